@@ -5,6 +5,7 @@
 
 #include "cli/ask.h"
 #include "cli/dev/plan.h"
+#include "cli/dev/rehearsal.h"
 #include "cli/dsn.h"
 #include "common/clock.h"
 #include "common/log.h"
@@ -158,7 +159,7 @@ static enum status add_namespace(struct dev *dev, struct error_line *error)
 
     if (dev->plan.namespace == 0 || has_namespace(dev)) return OK;
     for (uint32_t step = 0; status == OK && step <= dev->workspace.nodes + 1; step++) {
-        plan_motion(&child, &dev->plan, &dev->workspace, step);
+        plan_motion(&child, &dev->plan, &dev->workspace, step, NULL);
         status = run_command(dev, &child, error);
     }
     /* The motion of an interrupted start may have passed meanwhile. */
@@ -211,6 +212,24 @@ static void announce(const struct dev *dev, const struct address *observer)
     (void)fflush(stdout);
 }
 
+static enum status run_for_rehearsal(void *dev, struct child *child, struct error_line *error)
+{
+    return run_command(dev, child, error);
+}
+
+static enum status pause_for_rehearsal(void *dev, struct error_line *error)
+{
+    return pause_and_check(dev, error);
+}
+
+static enum status rehearse(struct dev *dev, struct error_line *error)
+{
+    const struct rehearsal rehearsal = {&dev->plan, &dev->workspace, run_for_rehearsal,
+                                        pause_for_rehearsal, dev};
+
+    return rehearsal_run(&rehearsal, error);
+}
+
 /* Returns only on a failure or a signal. */
 static enum status serve(struct dev *dev, struct error_line *error)
 {
@@ -220,6 +239,7 @@ static enum status serve(struct dev *dev, struct error_line *error)
     sequencer->http = plan_sequencer(&sequencer->child, &dev->plan, &dev->workspace);
     observer->http = plan_observer(&observer->child, &dev->plan, &dev->workspace);
     enum status status = start_services(dev, dev->workspace.nodes, error);
+    if (status == OK && dev->plan.upgrade_to[0] != '\0') status = rehearse(dev, error);
     if (status != OK) return status;
     child_forward_log(&sequencer->child, NULL);
     announce(dev, &observer->http);
@@ -233,6 +253,8 @@ static enum status run(struct dev *dev, struct error_line *error)
 {
     enum status status = plan_check_flags(&dev->plan, error);
 
+    if (status == OK && dev->plan.upgrade_to[0] != '\0')
+        status = rehearsal_prepare(&dev->plan, error);
     if (status == OK)
         status = workspace_open(&dev->workspace, dev->plan.data_dir, dev->plan.nodes, error);
     if (status != OK) return status;

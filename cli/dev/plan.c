@@ -20,6 +20,8 @@ static const struct config_field fields[] = {
      "your unpacked kernel.wasm, which gets all transactions again at each start and whenever the "
      "file changes; one that is not DSN's is wrapped; empty: the built-in kernel",
      'k'},
+    {"upgrade_to", CONFIG_STRING, AT(upgrade_to), "", 0, 0, NULL,
+     "new kernel.wasm to which a copy of the network upgrades from --kernel", 0},
     {"parameters", CONFIG_STRING, AT(parameters), "", 0, 0, NULL,
      "parameters for the application in --kernel, in hex, at most 63 bytes", 0},
     {"kernel_state", CONFIG_LIST, AT(kernel_state), "", 0, 0, NULL,
@@ -69,6 +71,14 @@ enum status plan_check_flags(const struct plan *plan, struct error_line *error)
     if (plan->kernel[0] == '\0' && (plan->setup[0] != '\0' || plan->preimages[0] != '\0'))
         return error_line_set(error, ERR_CONFIG, "%s: only with --kernel",
                               plan->setup[0] != '\0' ? "--setup" : "--preimages");
+    if (plan->upgrade_to[0] == '\0') return OK;
+    if (access(plan->upgrade_to, R_OK) != 0)
+        return error_line_set(error, ERR_CONFIG, "--upgrade-to: %s: %s", plan->upgrade_to,
+                              strerror(errno));
+    if (plan->kernel[0] == '\0' || plan->kernel_state.count > 0 || plan_has_guest(plan))
+        return error_line_set(
+            error, ERR_CONFIG,
+            "--upgrade-to: expected the old kernel of an application in --kernel");
     return OK;
 }
 
@@ -157,11 +167,16 @@ void plan_committee(struct child *ret, const struct plan *plan, const struct wor
 void plan_motion(struct child *ret,
                  const struct plan *plan,
                  const struct workspace *workspace,
-                 uint32_t step)
+                 uint32_t step,
+                 const struct plan_upgrade *upgrade)
 {
     child_init(ret, "committee", "consensus/tools/dsn", workspace->path);
     child_add(ret, "committee");
-    if (step == 0) {
+    if (step == 0 && upgrade != NULL) {
+        child_add(ret, "next");
+        child_add(ret, "--rollup=%s", upgrade->rollup);
+        child_add(ret, "--kernel=%s", upgrade->root);
+    } else if (step == 0) {
         child_add(ret, "next");
         child_add(ret, "--namespaces=%u", plan->namespace + 1);
     } else if (step <= workspace->nodes) {
@@ -171,9 +186,47 @@ void plan_motion(struct child *ret,
         child_add(ret, "submit");
         child_add(ret, "--wait=%" PRIu64 "us", plan->timeout);
         child_add(ret, "--force"); /* the same nodes continue, and all of them are ready */
+        if (upgrade != NULL)
+            child_add(ret, "--rollup-node-url=http://" LOOPBACK ":%u", plan->rollup_port);
     }
     child_add(ret, "--committee=%s", workspace->committee_path);
     child_add(ret, "%s%s/motion", step == 0 ? "--output=" : "", workspace->path);
+}
+
+void plan_announcement(struct child *ret,
+                       const struct plan *plan,
+                       const struct workspace *workspace,
+                       uint32_t step,
+                       const char *rollup)
+{
+    child_init(ret, "upgrade", "consensus/tools/dsn", workspace->path);
+    child_add(ret, "upgrade");
+    if (step == 0) {
+        child_add(ret, "propose");
+        child_add(ret, "--rollup=%s", rollup);
+        child_add(ret, "--number=1");
+        child_add(ret, "--until=%d", INT32_MAX);
+    } else if (step <= workspace->nodes) {
+        child_add(ret, "sign");
+        child_add(ret, "--key=%s/node-%u/key", workspace->path, step);
+    } else {
+        child_add(ret, "post");
+        child_add(ret, "--rollup-node-url=http://" LOOPBACK ":%u", plan->rollup_port);
+    }
+    if (step > 0) child_add(ret, "--committee=%s", workspace->committee_path);
+    child_add(ret, "--kernel=%s", plan->upgrade_to);
+    child_add(ret, "%s%s/upgrade.json", step == 0 ? "--output=" : "", workspace->path);
+}
+
+void plan_urls(char ret_rollup_node[ADDRESS_TEXT_BYTES_MAX],
+               char ret_sequencer[ADDRESS_TEXT_BYTES_MAX],
+               const struct plan *plan)
+{
+    const struct address node = make_address(LOOPBACK, plan->rollup_port);
+    const struct address sequencer = client_address(plan, plan->sequencer_port);
+
+    address_format(ret_rollup_node, &node);
+    address_format(ret_sequencer, &sequencer);
 }
 
 /* Each namespace has its own data directories. */
@@ -237,6 +290,7 @@ struct address plan_sequencer(struct child *ret,
     child_add(ret, "--block-time=%" PRIu64 "us", plan->block_time);
     child_add(ret, "--kernel=%s", plan->kernel);
     child_add(ret, "--parameters=%s", plan->parameters);
+    if (plan->upgrade_to[0] != '\0') child_add(ret, "--next-kernel=%s", plan->upgrade_to);
     if (plan->setup[0] != '\0') child_add(ret, "--setup=%s", plan->setup);
     if (plan->preimages[0] != '\0')
         child_add(ret, "--preimages=%s", plan->preimages);

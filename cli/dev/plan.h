@@ -11,6 +11,7 @@
 struct plan {
     char *data_dir;
     char *kernel;
+    char *upgrade_to;
     char *parameters;
     char *setup;
     char *preimages;
@@ -40,12 +41,29 @@ enum status plan_check_ports(const struct plan *plan, uint32_t nodes, struct err
  * Nodes count from 1. */
 void plan_committee(struct child *ret, const struct plan *plan, const struct workspace *workspace);
 
-/* The commands that add the namespace: step 0 writes the motion, step N signs it as node N, and the step after the last node
- * submits it. */
+struct plan_upgrade {
+    const char *rollup; /* sr1... */
+    const char *root;   /* of the announced kernel, in hex */
+};
+
+/* The commands that activate a kernel, or without `upgrade` add the namespace: step 0 writes the motion, step N signs it as node N,
+ * and the step after the last node submits it. */
 void plan_motion(struct child *ret,
                  const struct plan *plan,
                  const struct workspace *workspace,
-                 uint32_t step);
+                 uint32_t step,
+                 const struct plan_upgrade *upgrade);
+
+/* The same steps for the announcement of --upgrade-to. */
+void plan_announcement(struct child *ret,
+                       const struct plan *plan,
+                       const struct workspace *workspace,
+                       uint32_t step,
+                       const char *rollup);
+
+void plan_urls(char ret_rollup_node[ADDRESS_TEXT_BYTES_MAX],
+               char ret_sequencer[ADDRESS_TEXT_BYTES_MAX],
+               const struct plan *plan);
 
 struct address plan_node(struct child *ret,
                          const struct plan *plan,

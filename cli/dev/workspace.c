@@ -3,8 +3,11 @@
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <fts.h>
 #include <ftw.h>
+#include <limits.h>
 #include <sys/file.h>
+#include <sys/sendfile.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -123,6 +126,86 @@ enum status workspace_open(struct workspace *workspace,
         status =
             has_file(workspace, MARKER) ? load(workspace, error) : prepare_new(workspace, error);
     if (status != OK) workspace_close(workspace);
+    return status;
+}
+
+static bool copy_file(const FTSENT *entry, const char *target)
+{
+    const int from = open(entry->fts_path, O_RDONLY | O_CLOEXEC);
+    const int to = from < 0 ? -1
+                            : open(target, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC,
+                                   entry->fts_statp->st_mode & 0777);
+    ssize_t sent = to < 0 ? -1 : 1;
+
+    while (sent > 0)
+        sent = sendfile(to, from, NULL, INT_MAX);
+    const int cause = errno;
+    if (from >= 0) (void)close(from);
+    if (to >= 0) (void)close(to);
+    errno = cause;
+    return sent == 0;
+}
+
+/* False with errno. */
+static bool copy_entry(FTS *walk, FTSENT *entry, const char *path, const char *folder)
+{
+    char target[PATH_MAX];
+
+    if (entry->fts_level == 1 && strcmp(entry->fts_name, folder) == 0)
+        return fts_set(walk, entry, FTS_SKIP) == 0;
+    const int len =
+        snprintf(target, sizeof target, "%s/%s/%s", path, folder, entry->fts_path + strlen(path));
+    errno = entry->fts_errno != 0 ? entry->fts_errno : ENAMETOOLONG;
+    if (entry->fts_errno != 0 || len >= (int)sizeof target) return false;
+    if (entry->fts_info == FTS_D) return mkdir(target, 0700) == 0;
+    return entry->fts_info != FTS_F || copy_file(entry, target);
+}
+
+static enum status copy_into(const struct workspace *workspace,
+                             const char *folder,
+                             struct error_line *error)
+{
+    char root[WORKSPACE_PATH_BYTES_MAX + 1], target[PATH_MAX];
+    enum status status = OK;
+
+    (void)snprintf(root, sizeof root, "%s", workspace->path);
+    (void)snprintf(target, sizeof target, "%s/%s", root, folder);
+
+    /* The lock stays while that copy's programs run. */
+    struct workspace old = {.path = target, .fd = open(target, O_RDONLY | O_DIRECTORY | O_CLOEXEC)};
+    if (old.fd >= 0) {
+        status = lock(&old, error);
+        if (status == OK && nftw(target, remove_entry, 16, FTW_DEPTH | FTW_PHYS) != 0)
+            status = fail(&old, error);
+        workspace_close(&old);
+    }
+    if (status != OK) return status;
+
+    FTS *walk = fts_open((char *[]){root, NULL}, FTS_PHYSICAL | FTS_COMFOLLOW | FTS_NOCHDIR, NULL);
+    if (walk == NULL) return fail(workspace, error);
+    for (FTSENT *entry; status == OK && (entry = fts_read(walk)) != NULL;)
+        if (!copy_entry(walk, entry, root, folder))
+            status = error_line_set(error, ERR_IO, "--data-dir: cannot copy %s: %s",
+                                    entry->fts_path, strerror(errno));
+    (void)fts_close(walk);
+    return status;
+}
+
+enum status workspace_copy(const char *path, const char *folder, struct error_line *error)
+{
+    static struct workspace workspace; /* large */
+    char marker[PATH_MAX];
+
+    (void)snprintf(marker, sizeof marker, "%s/" MARKER, path);
+    if (access(marker, F_OK) != 0)
+        return error_line_set(
+            error, ERR_CONFIG,
+            "--data-dir: %s: has no network to copy; first run dsn dev there with the old kernel",
+            path);
+    enum status status = workspace_open(&workspace, path, 0, error);
+    if (status != OK) return status;
+    status = copy_into(&workspace, folder, error);
+    workspace_close(&workspace);
     return status;
 }
 

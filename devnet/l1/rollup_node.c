@@ -32,6 +32,7 @@ struct rollup_node {
     bool exit_on_missing_page;
     bool in_level;
     bool may_inject;
+    bool skips_timelock;
     bool is_waiting;       /* for a page */
     uint32_t due;          /* L1 blocks that the node has not begun to process */
     uint32_t degraded_for; /* L1 blocks */
@@ -403,6 +404,23 @@ static size_t slots_of(const struct bytes **ret_messages, struct rollup_node *no
     return dal_messages(ret_messages, node->dal, level, &settings);
 }
 
+void rollup_node_skip_timelock(struct rollup_node *node)
+{
+    node->skips_timelock = true;
+}
+
+/* Writes what the kernel writes when the timelock has ended. */
+static void end_timelock(struct durable *state)
+{
+    static const uint8_t ripe[sizeof(uint64_t)];
+    struct bytes value;
+
+    if (durable_value(&value, state, durable_path("/upgrade")) &&
+        value.len == sizeof(struct announcement))
+        (void)durable_write(state, durable_path("/upgrade"), offsetof(struct announcement, from),
+                            (struct bytes){ripe, sizeof ripe});
+}
+
 static void begin_level(struct rollup_node *node)
 {
     const struct bytes *messages;
@@ -421,6 +439,7 @@ static void begin_level(struct rollup_node *node)
     level.slots_count = slots_of(&level.slots, node, level.level);
     level.transfers_count = ledger_next_block(&level.transfers, node->ledger,
                                               pvm_durable(node->pvm), head, node->finalized);
+    if (node->skips_timelock) end_timelock(pvm_durable(node->pvm));
     pvm_begin(node->pvm, &level, messages, count);
     node->in_level = true;
 }

@@ -87,6 +87,9 @@ uint64_t rollup_node_take_delay(struct rollup_node *node);
  * fails the next step does. */
 enum status rollup_node_reorg(struct rollup_node *node, uint32_t levels, struct error_line *error);
 
+/* Until the node stops, an announced kernel is ripe in the next level, without a notice or a wait for exits. */
+void rollup_node_skip_timelock(struct rollup_node *node);
+
 /* What goes wrong on purpose: to be read, or set with faults_set. */
 struct faults *rollup_node_faults(struct rollup_node *node);
 

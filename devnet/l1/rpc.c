@@ -337,6 +337,7 @@ static const struct http_route routes[] = {
     {"GET", "/admin/faults", rpc_get_faults, 0, ""},
     {"POST", "/admin/faults", rpc_post_faults, FAULTS_TEXT_BYTES_MAX + 1, ""},
     {"POST", "/admin/reorg", rpc_post_reorg, 0, "levels"},
+    {"POST", "/admin/skip_timelock", rpc_post_skip_timelock, 16, ""},
 };
 
 enum status rpc_open(struct rpc **ret_rpc,

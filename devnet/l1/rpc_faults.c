@@ -171,3 +171,12 @@ void rpc_post_reorg(void *context, struct http_request *request)
     log_warn("rollup: reorg of %u blocks, the head is at level %d", levels, head->level);
     http_reply_json(request, 200, rpc_header(rpc->node, head));
 }
+
+void rpc_post_skip_timelock(void *context, struct http_request *request)
+{
+    struct rpc *rpc = context;
+
+    if (!rpc_is_local(request)) return;
+    rollup_node_skip_timelock(rpc->node);
+    http_reply_json(request, 200, json_object());
+}

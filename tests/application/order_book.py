@@ -6,16 +6,14 @@ import json
 from terminal import Terminal
 
 # isort: split
-from tests.lib.harness import ROOT, check, main, until
-
-TOKEN = "KT1XnTn74bUtxHfDtBmm2bGZAQfhPbvKWR8o:0"
+from tests.lib.harness import check, main, until
+from tests.lib.order_book import TOKEN, copy_example
 
 
 def test(args, directory, worlds):
     terminal = Terminal(args.build, directory, committee=True)
     worlds.append(terminal)
-    for name in ("application.rs", "tests.rs", "Cargo.toml", "Makefile"):
-        (directory / name).write_text((ROOT / "examples/order-book" / name).read_text().replace("../..", str(ROOT)))
+    copy_example(directory)
     terminal.type(f"export PATH={args.build}/consensus/tools:$PATH")
     check(terminal.type("make test").endswith("passed"), "the example's own tests fail")
     output = terminal.type("make")

@@ -83,6 +83,10 @@ class Terminal:
     def close(self):
         self.shell.kill()
         self.shell.wait()
+        self.stop()
+
+    def stop(self):
+        """Ctrl-C in the other terminal."""
         if self.rollup and self.rollup.is_alive():
             os.killpg(self.rollup.child.pid, signal.SIGTERM)
             self.rollup.child.wait()
