@@ -13,6 +13,7 @@ from large_slots import ignored_slots, large_slots
 from liar import Liar
 from manual import manual
 from namespace import namespace
+from order_book import run_order_book
 from payments import dsn, payments, sender
 from planted import planted
 from tests.lib.sandbox import get, request
@@ -282,6 +283,11 @@ def payments_0c1eeabe(world):
         check(get(url + "/status")["divergences_total"] == 0, f"{url}: the optimistic state diverged")
 
 
+def order_book(world):
+    """An order expires on an idle rollup, before and after an upgrade whose migration takes several calls."""
+    run_order_book(world, upgrade_to)
+
+
 def refutation(world):
     """A second staker disputes a step inside the kernel's code, and loses its bond by a proof of that step."""
     world.prepare("inbox")
@@ -298,6 +304,6 @@ def refutation(world):
 SCENARIOS = {each.__name__: each
              for each in (inbox, sustained, reveal, ipfs, dal, bridge, contracts, payments, tokens, transfers, upgrade,
                           bridge_74df9e1, bridge_0c1eeabe, payments_0c1eeabe, namespace, refutation, bonds, planted,
-                          large_slots, ignored_slots, manual, wrapped, wrapped_pace,
+                          order_book, large_slots, ignored_slots, manual, wrapped, wrapped_pace,
                           wrapped_hostile, wrapped_key_order, wrapped_refutation,
                           wrapped_life, wrapped_dal)}
