@@ -26,6 +26,7 @@ static void take_news(struct storage *storage)
         } else {
             storage->retain_segments = true;
             storage->segments_round = news->oldest_round;
+            if (news->owes_nothing) batch_log_note_end(storage->log);
         }
         free(news);
     }

@@ -138,6 +138,9 @@ void batch_log_note_executed(struct batch_log *log,
  * pruned, or skipped by a start from a checkpoint. */
 void batch_log_note_start(struct batch_log *log, round_t oldest_round);
 
+/* No further batch of this log will be executed or carried over. Its rounds have stopped, so a segment no longer waits for its age. */
+void batch_log_note_end(struct batch_log *log);
+
 /* Pre-blocks below `oldest_index` are gone; `oldest_round` is the leader round of the oldest kept
  * one. Deletes at most one segment: the oldest, when it is not being written, none of its batches
  * is executed by a kept pre-block, and it was not appended to nor looked up since round

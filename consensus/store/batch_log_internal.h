@@ -40,6 +40,7 @@ struct batch_log {
     size_t segments_capacity;
     struct batch_index *index;
     round_t newest_round; /* that was noted */
+    bool owes_nothing;    /* batch_log_note_end */
     round_t oldest_round; /* of those kept, as batch_log_retain was told */
     bool has_new_rounds;  /* one of the finished segments may have */
     size_t scanned;       /* where batch_log_retain goes on in the index */

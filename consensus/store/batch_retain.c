@@ -63,6 +63,13 @@ void batch_log_note_start(struct batch_log *log, round_t oldest_round)
         if (slot->executed == ROUND_CLOSED) count_late(log, slot->place, oldest_round);
 }
 
+void batch_log_note_end(struct batch_log *log)
+{
+    pthread_mutex_lock(&log->lock);
+    log->owes_nothing = true;
+    pthread_mutex_unlock(&log->lock);
+}
+
 /* True when enough of some first segments are late batches of pruned pre-blocks (under the lock). */
 static bool is_worth_emptying(const struct batch_log *log)
 {
@@ -85,7 +92,8 @@ static bool is_worth_emptying(const struct batch_log *log)
  * write keep it (under the lock). */
 static bool has_expired(const struct batch_log *log)
 {
-    return batch_log_is_due(log, log->segments) && log->segments[0].asked == 0;
+    return batch_log_is_due(log, log->segments) &&
+           (log->owes_nothing || log->segments[0].asked == 0);
 }
 
 /* Goes on through the index, until it has a group of the oldest segment's needed records (under the lock). */
@@ -160,7 +168,7 @@ static bool oldest_is_spent(struct batch_log *log, uint64_t oldest_index, round_
     log->oldest_round = oldest_round;
     const struct segment *oldest = &log->segments[0];
     return log->segments_count >= 2 && oldest->executed_index < oldest_index &&
-           oldest->used_round + RETAIN_ROUNDS < oldest_round;
+           (log->owes_nothing || oldest->used_round + RETAIN_ROUNDS < oldest_round);
 }
 
 /* Takes the oldest segment out of everything (under the lock). */

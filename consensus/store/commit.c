@@ -36,8 +36,8 @@ void storage_tell(struct storage *storage, struct store_batch *batch)
 
     CHECK(news != NULL);
     *news = (struct storage_news){.batch = batch,
-
-                                  .oldest_round = storage->oldest_round};
+                                  .oldest_round = storage->oldest_round,
+                                  .owes_nothing = storage->owes_nothing};
     if (storage->news_last == NULL) {
         storage->news_first = news;
     } else {

@@ -55,6 +55,7 @@ struct storage_lane {
 struct storage_news {
     struct store_batch *batch; /* owned */
     round_t oldest_round;
+    bool owes_nothing;
     struct storage_news *next;
 };
 

@@ -199,6 +199,28 @@ static void a_move_waits_for_room_on_the_disk(void **state)
     world_close(world);
 }
 
+/* After a start without the segments' rows, all segments count as written in the last round. */
+static void an_ended_log_keeps_only_retained_preblocks(void **state)
+{
+    (void)state;
+    struct world *world = world_open();
+    struct batch_log *log = batch_world_open(world);
+
+    batch_world_append(log, 0, 28, 30000);
+    batch_log_close(log);
+    log = batch_world_open(world);
+    batch_log_note_round(log, 1000);
+    batch_world_note(log, 14, 900, 900);
+    retain_all(log, 900);
+    batch_world_holds(log, 0, 28, 30000);
+    batch_log_note_end(log);
+    retain_all(log, 900);
+    assert_int_equal(batch_world_read(log, 13, 30000), ERR_NOT_FOUND);
+    batch_world_holds(log, 14, 14, 30000);
+    batch_log_close(log);
+    world_close(world);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -209,6 +231,7 @@ int main(void)
         cmocka_unit_test(a_batch_that_is_fetched_during_a_move_stays_our_own),
         cmocka_unit_test(a_segment_with_a_damaged_batch_is_not_emptied),
         cmocka_unit_test(a_move_waits_for_room_on_the_disk),
+        cmocka_unit_test(an_ended_log_keeps_only_retained_preblocks),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
