@@ -168,8 +168,8 @@ static void start(struct pending *pending)
     if (features == NULL) return;
     const struct dsn_fees *fees = &features->fees;
     pending->has_fees = fees->call > 0 || fees->byte > 0 || fees->million_steps > 0;
-    pending->is_call =
-        features->schemes != 0 && wallet_call_decode(&pending->call, transaction_of(pending));
+    pending->is_call = wallet_call_decode(&pending->call, transaction_of(pending)) &&
+                       outcome_features_take(features, pending->call.version);
     pending->obstacle = find_obstacle(pending);
     if (pending->obstacle == NULL) pending->query = ahead_query(ahead, transaction_of(pending));
     pending->is_running = pending->query != NULL;

@@ -40,7 +40,7 @@ enum status tz1_key_sign(char ret_hex[TZ1_CALL_HEX_BYTES],
                          const struct tz1_order *order,
                          struct error_line *error)
 {
-    uint8_t memory[WALLET_PAYLOAD_BYTES_MAX], signature[crypto_sign_ed25519_BYTES] = {0};
+    uint8_t memory[WALLET_CALL_BYTES_MAX], signature[crypto_sign_ed25519_BYTES] = {0};
     struct writer writer = writer_make(memory, sizeof memory);
     struct public_key key;
     struct secret_key secret;
@@ -54,6 +54,7 @@ enum status tz1_key_sign(char ret_hex[TZ1_CALL_HEX_BYTES],
         .max_fee = order->max_fee,
         .signature = {signature, sizeof signature},
         .action = text_view(order->action),
+        .version = order->version,
     };
 
     if (call.action.len == 0 || call.action.len > WALLET_ACTION_BYTES_MAX ||
@@ -64,14 +65,11 @@ enum status tz1_key_sign(char ret_hex[TZ1_CALL_HEX_BYTES],
     const enum status status = read_key(&key, &secret, order->key_file, error);
     if (status != OK) return status;
     randombytes_buf(&call.nonce, sizeof call.nonce);
-    wallet_call_write_payload(&writer, &call, order->rollup);
-    CHECK(!writer.failed);
-    crypto_hash_one(&digest, writer.data, writer.len);
+    wallet_call_digest(&digest, &call, order->rollup);
     if (!order->is_unsigned)
         CHECK(crypto_sign_ed25519_detached(signature, NULL, digest.bytes, sizeof digest.bytes,
                                            secret.bytes) == 0);
     explicit_bzero(&secret, sizeof secret);
-    writer = writer_make(memory, WALLET_CALL_BYTES_MAX);
     wallet_call_encode(&writer, &call);
     CHECK(!writer.failed && writer.len == TZ1_CALL_OVERHEAD_BYTES + call.action.len);
     hex_encode(ret_hex, memory, writer.len);

@@ -18,7 +18,8 @@ struct tz1_order {
     uint64_t now_ms;      /* by the rollup's clock */
     uint64_t lifetime_us; /* 0: the call never expires */
     uint64_t max_fee;
-    bool is_unsigned; /* the signature is zeros, which only a dry run accepts */
+    enum wallet_version version; /* one that the rollup takes */
+    bool is_unsigned;            /* the signature is zeros, which only a dry run accepts */
 };
 
 /* account_key.h has the forms of a key file. */

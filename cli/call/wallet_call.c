@@ -72,6 +72,19 @@ static bool accepts_tz1(const json_t *rollup)
     return false;
 }
 
+/* A sequencer that lists no versions takes only the first. */
+static enum wallet_version choose_version(const json_t *rollup)
+{
+    const json_t *version;
+    size_t i;
+
+    json_array_foreach(json_object_get(rollup, "call_versions"), i, version)
+    {
+        if (json_integer_value(version) == 2) return WALLET_V2;
+    }
+    return WALLET_V1;
+}
+
 static enum status sign_for(char ret_hex[TZ1_CALL_HEX_BYTES],
                             const struct call_settings *settings,
                             const json_t *rollup,
@@ -84,6 +97,7 @@ static enum status sign_for(char ret_hex[TZ1_CALL_HEX_BYTES],
         .action = settings->action,
         .now_ms = (uint64_t)time_ms,
         .lifetime_us = settings->lifetime,
+        .version = choose_version(rollup),
         .is_unsigned = settings->dry_run,
     };
     const json_t *fees = json_object_get(rollup, "fees");

@@ -5,11 +5,11 @@ import { bytesToHex, concatBytes, hexToBytes, utf8ToBytes } from "@noble/hashes/
 /** @typedef {import("./index.js").Scheme} Scheme */
 
 /** The fields that a sender signs. `expires` is in seconds since 1970, or NEVER.
- * @typedef {{ rollup: string, action: string, nonce: bigint, expires: number, maxFee: bigint }} Call */
+ * @typedef {{ rollup: string, action: string, nonce: bigint, expires: number, maxFee: bigint, version: 1 | 2 }} Call */
 
 export const NEVER = 0;
 
-const MAGIC = utf8ToBytes("DSC\x01");
+const MAGIC = utf8ToBytes("DSC");
 const SECP256K1_ORDER = 0xfffffffffffffffffffffffffffffffebaaedce6af48a03bbfd25e8cd0364141n;
 
 /** @type {Scheme[]} In the order of their bytes. */
@@ -22,13 +22,15 @@ const bigEndian = (value, size) => hexToBytes(value.toString(16).padStart(2 * si
 const expiryOf = ({ expires }) => (expires === NEVER ? "never" : new Date(expires * 1000).toISOString().replace(".000", ""));
 
 /** @param {Uint8Array} transaction */
-export const isCall = (transaction) => MAGIC.every((byte, i) => transaction[i] === byte);
+export const isCall = (transaction) => MAGIC.every((byte, i) => transaction[i] === byte) && [1, 2].includes(transaction[MAGIC.length]);
 
 /** A packed Micheline string. Temple and Kukai show it as text only if the hex is in lower case.
  * @param {Call} call */
 export function payloadOf(call) {
   const { rollup, maxFee, nonce, action } = call;
-  const text = `Tezos Signed Message: rollup ${rollup}, expires ${expiryOf(call)}, max fee ${maxFee}, nonce ${nonce}: ${action}`;
+  const text = call.version === 1
+    ? `Tezos Signed Message: rollup ${rollup}, expires ${expiryOf(call)}, max fee ${maxFee}, nonce ${nonce}: ${action}`
+    : `Tezos Signed Message: ${action}\n\nExpires: ${expiryOf(call)}\nMax fee: ${maxFee}\nDSN rollup: ${rollup}\nNonce: ${nonce}`;
   return `0501${bytesToHex(concatBytes(bigEndian(text.length, 4), utf8ToBytes(text)))}`;
 }
 
@@ -38,7 +40,7 @@ export function typedDataOf(call) {
   const { action, rollup, maxFee, nonce } = call;
   const fields = { action: "string", rollup: "string", expires: "string", maxFee: "uint64", nonce: "uint64" };
   return {
-    domain: { name: "DSN", version: "1" },
+    domain: { name: "DSN", version: String(call.version) },
     types: { Call: Object.entries(fields).map(([name, type]) => ({ name, type })) },
     primaryType: "Call",
     message: { action, rollup, expires: expiryOf(call), maxFee, nonce },
@@ -61,6 +63,6 @@ export function normalized(scheme, signature) {
 /** Without a signature it has zeros there, which only a dry run accepts.
  * @param {Call} call @param {{ scheme: Scheme, key: Uint8Array }} account @param {Uint8Array} signature */
 export function encodeCall(call, { scheme, key }, signature = new Uint8Array(scheme === "ethereum" ? 65 : 64)) {
-  return concatBytes(MAGIC, bigEndian(SCHEMES.indexOf(scheme), 1), key, bigEndian(call.nonce, 8), bigEndian(call.expires, 4),
-    bigEndian(call.maxFee, 8), signature, utf8ToBytes(call.action));
+  return concatBytes(MAGIC, Uint8Array.of(call.version, SCHEMES.indexOf(scheme)), key, bigEndian(call.nonce, 8),
+    bigEndian(call.expires, 4), bigEndian(call.maxFee, 8), signature, utf8ToBytes(call.action));
 }

@@ -450,6 +450,8 @@ export interface Info {
   wrapped?: boolean;
   complete_from: number | null;
   wallets: Scheme[];
+  /** The versions of calls that the rollup takes. A sequencer of 0.2.0 lists none, and takes version 1. */
+  call_versions?: number[];
   fees: { call: string; byte: string; million_steps: string };
   surcharges?: Record<Scheme | "refund", string>;
   /** Null or absent if the server does not know. */

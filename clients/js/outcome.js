@@ -28,6 +28,7 @@ export function readInfo(said) {
   expect(Number.isSafeInteger(said.time_ms) && Array.isArray(said.wallets), "time_ms and wallets");
   expect(["call", "byte", "million_steps"].every((name) => /^\d{1,20}$/.test(said.fees?.[name])), "three fees");
   expect(Object.values(said.surcharges ?? {}).every((price) => /^\d{1,20}$/.test(price)), "surcharges in decimal");
+  expect(Array.isArray(said.call_versions ?? []), "a list of call_versions");
   expect(Array.isArray(said.announcements ?? []), "a list of announcements");
   expect(said.bridge === null || Number.isSafeInteger(said.bridge?.items), "a bridge or null");
   return said;

@@ -353,7 +353,9 @@ export class Rollup {
       throw new DsnError(`this rollup accepts ${info.wallets.join(", ") || "no wallets"}, but the signer is ${account.scheme}`);
     }
     await checkAction(action, info, this.#options, signer);
-    const call = { rollup: info.address, action, nonce: viewOf(randomBytes(8)).getBigUint64(0), maxFee: 0n,
+    /** @type {import("./call.js").Call} */
+    const call = { version: info.call_versions?.includes(2) ? 2 : 1, rollup: info.address, action,
+      nonce: viewOf(randomBytes(8)).getBigUint64(0), maxFee: 0n,
       expires: expiryArgument(expires ?? new Date(Date.now() + offsetMs + LIFETIME_MS)) };
     const price = BigInt(info.fees.call) + BigInt(info.fees.byte) * BigInt(encodeCall(call, account).length) +
       BigInt(info.fees.million_steps) * DEFAULT_MILLION_STEPS + BigInt(info.surcharges?.[account.scheme] ?? 0);

@@ -7,13 +7,21 @@
  *   1 tz2, 2 tz3  compressed key 33     r 32 | s 32
  *   3 Ethereum    address 20            r 32 | s 32 | v u8, which is 27 or 28
  *
- * The wallet signs a message that is made from these fields and the rollup's address, not these bytes. */
+ * The wallet signs a message that is made from these fields and the rollup's address, not these bytes. The versions differ only
+ * in that message, and README.md has the argument for it. */
 #ifndef COMMON_WALLET_CALL_H
 #define COMMON_WALLET_CALL_H
 
 #include "common/format/format.h"
 
+/* The version that every kernel takes. */
 #define WALLET_CALL_VERSION 1u
+
+/* The version's byte is one higher, so that a struct wallet_call that names none has version 1. */
+enum wallet_version { WALLET_V1, WALLET_V2, WALLET_VERSIONS };
+
+/* In the byte /wallets of a kernel's storage, beside a bit for each scheme: the kernel takes version 2. */
+#define WALLET_TAKES_V2 0x80u
 
 /* A call of this size still fits into a forced transaction. */
 #define WALLET_ACTION_BYTES_MAX  2048u
@@ -34,12 +42,13 @@ struct wallet_call {
     uint64_t max_fee;
     struct bytes signature;
     struct bytes action; /* 1 to WALLET_ACTION_BYTES_MAX printable ASCII characters */
+    enum wallet_version version;
 };
 
 /* "tz1", "tz2", "tz3" or "ethereum". */
 const char *wallet_scheme_name(enum wallet_scheme scheme);
 
-/* True if the transaction begins like a call of this version. It can still be malformed. */
+/* True if the transaction begins like a call of either version. It can still be malformed. */
 bool wallet_is_call(struct bytes transaction);
 
 /* Does not check the signature. */
@@ -53,5 +62,18 @@ void wallet_call_write_expiry(struct writer *writer, const struct wallet_call *c
 void wallet_call_write_payload(struct writer *writer,
                                const struct wallet_call *call,
                                const char *rollup);
+
+/* The hash that the signature must be valid for, in any scheme and version. Any thread may call it. */
+void wallet_call_digest(struct digest *ret_digest,
+                        const struct wallet_call *call,
+                        const char *rollup);
+
+/* Its two cases, for a kernel that has code for only some schemes: BLAKE2b of the payload, and EIP-712. */
+void wallet_call_digest_tezos(struct digest *ret_digest,
+                              const struct wallet_call *call,
+                              const char *rollup);
+void wallet_call_digest_ethereum(struct digest *ret_digest,
+                                 const struct wallet_call *call,
+                                 const char *rollup);
 
 #endif

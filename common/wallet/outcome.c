@@ -94,6 +94,12 @@ bool outcome_decode_features(struct outcome_features *ret_features, struct bytes
     return true;
 }
 
+bool outcome_features_take(const struct outcome_features *features, enum wallet_version version)
+{
+    return features->schemes != 0 &&
+           (version == WALLET_V1 || (features->flags & OUTCOME_HAS_CALLS_V2) != 0);
+}
+
 const char *outcome_kind_name(enum outcome_kind kind)
 {
     static const char *const names[OUTCOME_KINDS] = {"transaction", "forced", "deposit",

@@ -20,6 +20,7 @@
 #define COMMON_WALLET_OUTCOME_H
 
 #include "common/format/format.h"
+#include "common/wallet/call.h"
 
 #define OUTCOME_VERSION         1u
 #define OUTCOME_VERSION_TIMERS  2u
@@ -67,6 +68,9 @@ struct dsn_surcharges {
  * those rules. Without this flag, it lists only calls that this kernel has admitted. A kernel that changes a verdict or the signed
  * text of an existing version of the call must not set it. */
 #define OUTCOME_HAS_STANDARD_VERDICTS 4u
+
+/* The kernel takes wallet calls of version 2 too. */
+#define OUTCOME_HAS_CALLS_V2 8u
 
 struct outcome_features {
     uint8_t flags;
@@ -157,6 +161,9 @@ bool outcome_next_entry(struct outcome_entry *ret_entry, struct bytes *entries);
 
 void outcome_encode_features(struct writer *writer, const struct outcome_features *features);
 bool outcome_decode_features(struct outcome_features *ret_features, struct bytes value);
+
+/* False if the kernel treats a call of this version as any other transaction. */
+bool outcome_features_take(const struct outcome_features *features, enum wallet_version version);
 
 const char *outcome_kind_name(enum outcome_kind kind);
 const char *outcome_status_name(enum outcome_status status);

@@ -68,6 +68,9 @@ static bool reply_if_known(struct wallet_call *ret_call,
         http_fail(request, 400, "bad_transaction", "this rollup takes no wallet calls");
     else if (ahead_find_call(&row, api->ahead, request->body))
         reply_outcome(api, request, &row);
+    else if (!outcome_features_take(ahead_features(api->ahead), ret_call->version))
+        http_fail(request, 400, "bad_transaction",
+                  "expected a call of version 1; this rollup's kernel takes no other");
     else
         return false;
     return true;

@@ -242,6 +242,16 @@ static json_t *surcharges_json(const struct outcome_features *features)
     return json;
 }
 
+static json_t *call_versions_json(const struct outcome_features *features)
+{
+    json_t *json = json_array();
+
+    for (enum wallet_version version = 0; features != NULL && version < WALLET_VERSIONS; version++)
+        if (outcome_features_take(features, version))
+            json_array_append_new(json, json_integer(version + 1));
+    return json;
+}
+
 void api_get_rollup(void *context, struct http_request *request)
 {
     const struct http_api *api = context;
@@ -271,6 +281,7 @@ void api_get_rollup(void *context, struct http_request *request)
         "wallets", wallets, "fees", "call", json_amount(fees.call), "byte", json_amount(fees.byte),
         "million_steps", json_amount(fees.million_steps), "surcharges", surcharges_json(features),
         "announcements", announcements_json(&status), "bridge", bridge_json(api, view, &status));
+    json_object_set_new(answer, "call_versions", call_versions_json(features));
     if (is_wrapped) json_object_set_new(answer, "wrapped", json_true());
     http_reply_json(request, 200, answer);
 }

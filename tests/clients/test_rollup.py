@@ -28,6 +28,7 @@ import dsn  # isort: skip
 
 DSN = sys.argv.pop(1)
 VECTORS = json.loads((ROOT / "tests/golden/wallet_calls_v1.json").read_text())
+VECTORS_V2 = json.loads((ROOT / "tests/golden/wallet_calls_v2.json").read_text())
 ALICE = VECTORS["calls"][0]
 SIGNER = dsn.TezosSigner(ALICE["secret_key"])
 SIGNED = bytes.fromhex(ALICE["transaction"])
@@ -108,10 +109,10 @@ class Stubbed(unittest.TestCase):
 
 class Encoding(unittest.TestCase):
     def test_vectors(self):
-        for vector in VECTORS["calls"]:
+        for vector in VECTORS["calls"] + VECTORS_V2["calls"]:
             scheme, signature = vector["scheme"], bytes.fromhex(vector["signature"])
             call = dsn.Call(VECTORS["rollup"], vector["action"], int(vector["nonce"]), vector["expires"],
-                            int(vector["max_fee"]))
+                            int(vector["max_fee"]), *([2] if vector in VECTORS_V2["calls"] else []))
             wallet = types.SimpleNamespace(scheme=scheme, public_key=bytes.fromhex(vector["signer"]))
             self.assertEqual(call.encode(wallet, signature).hex(), vector["transaction"])
             self.assertEqual(dsn.transaction_hash(call.encode(wallet, signature)), vector["hash"])
@@ -212,6 +213,16 @@ class Client(Stubbed):
             self.assertEqual(rollup.prepare(SIGNER, "pay").max_fee, before + 480)
         server.routes["/v1/rollup"] = [(200, INFO | {"wallets": ["tz2"]})]
         rollup.prepare(types.SimpleNamespace(scheme="tz2", public_key=bytes(33)), "pay")
+
+    def test_a_call_has_version_2_only_if_the_rollup_lists_it(self):
+        for listed, version in (None, 1), ([1], 1), ([1, 3], 1), ([1, 2, 3], 2):
+            server = self.stub(rollup=[(200, INFO | ({"call_versions": listed} if listed else {}))])
+            call = dsn.Rollup(server.url).prepare(SIGNER, "pay")
+            self.assertEqual(call.signed_by(SIGNER)[3], version)
+            self.assertTrue(dsn.call.is_call(call.signed_by(SIGNER)))
+            self.assertEqual(call.typed_data()["domain"]["version"], str(version))
+        self.assertFalse(dsn.call.is_call(b"DSC\x03"))
+        self.assertRaisesRegex(ValueError, "version: expected 1 or 2", dsn.Call, VECTORS["rollup"], "x", 1, 1, 1, 3)
 
     def test_a_read_waits_for_the_last_outcome(self):
         states = [(200, {"preblock": index, "finality": "optimistic", "value": f"0{index}"}) for index in (6, 7)]

@@ -16,6 +16,8 @@ from tests.lib.harness import check, main, step, until
 from tests.lib.web import fetch
 from tests.lib.payments_network import PROGRAMS, Network
 
+import dsn  # isort: skip
+
 KERNEL = "tests/payments/kernel_payments.wasm"
 SERVERS = "sequencer-1", "sequencer-2", "observer"
 
@@ -104,6 +106,20 @@ def take_over(network, current):
     step(f"today's programs serve the release's {len(outcomes)} outcomes and {len(balances)} balances")
 
 
+def use_todays_clients(network, current, version):
+    """They sign version 2 only if both the kernel and the sequencer take it."""
+    rollup, key = dsn.Rollup(network.urls["observer"]), network.new_file("tz1", ".key")
+    key.touch(0o600)
+    key.write_text(os.urandom(32).hex())
+    signer = dsn.TezosSigner(key.read_text())
+    action = f"pay 0.1 tez to {signer.address}"
+    rollup.deposit(signer.address, 1_000_000)
+    by_tool = network.run(current / "consensus/tools/dsn", "call", "--sequencer-url", network.urls["observer"],
+                          "--sign-key", key, "--action", action, "--sign-only").stdout
+    for call in rollup.sign(signer, action), bytes.fromhex(by_tool):
+        check(call[3] == version and rollup.send(call).ok, f"expected a call of version {version}: {call.hex()}")
+
+
 def test(args, directory, clusters):
     old = mixed.build_release(args.build, release.THIRD, more=[KERNEL])
     users = Users(args.build, old, directory)
@@ -111,9 +127,11 @@ def test(args, directory, clusters):
         clusters.append(network := Network(directory / name, build))
         network.launch()
         users.use(network)
+        use_todays_clients(network, args.build, 1 if build == old else 2)
         if build == old:
             take_over(network, args.build)
             users.use(network)
+            use_todays_clients(network, args.build, 1)
         final_outcomes(network)
         network.close()
         step(f"the release's clients work with today's programs and the kernel of {name}")

@@ -154,6 +154,7 @@ struct blob calls_sign(struct call_fields fields)
         .max_fee = fields.max_fee != 0 ? fields.max_fee : 1000000,
         .signature = {signature, sizeof signature},
         .action = text_view(fields.action),
+        .version = fields.version,
     };
     struct blob transaction = {0};
 

@@ -32,6 +32,7 @@ struct call_fields {
     uint64_t max_fee;
     const char *rollup;
     uint8_t account;
+    enum wallet_version version;
 };
 struct blob calls_sign(struct call_fields fields);
 

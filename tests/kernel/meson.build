@@ -173,6 +173,10 @@ test('kernel_calls',
       '-DGOLDEN_RESULTS="' + meson.project_source_root() / 'tests/golden/results_v4.bin' + '"',
       '-DGOLDEN_CALLS="' + meson.project_source_root() / 'tests/golden/calls_v1.bin' + '"']),
   depends: kernel_calls_library, suite: 'kernel', timeout: 600)
+test('kernel_call_versions',
+  executable('test_kernel_call_versions', 'test_call_versions.c', 'calls_rig.c', 'bridge_model.c', 'trap.c',
+    dependencies: kernel_rig_dep, c_args: kernel_calls_args),
+  depends: kernel_calls_library, suite: 'kernel', timeout: 120)
 
 # Timers, in runs and levels as short as the test wants.
 kernel_timers = custom_target('kernel_timers.wasm',

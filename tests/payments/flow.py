@@ -60,6 +60,7 @@ def commands(shell, rollup):
     check(json.loads(shell.run(f"dsn outcome --json 0x{name}", code=1))["hash"] == name, "the outcome as JSON")
     shell.run("dsn call --sign-key alice.key --action fail --max-fee 1", "(not ordered): the maximum", code=1)
     shell.run("dsn call --sign-key alice.key --action fail --lifetime 0", "refused (not ordered)", code=1)
+    shell.run("dsn call --sign-key alice.key --action fail --sign-only | cut -c1-8", b"DSC\x02".hex())
     shell.run("dsn outcome item-99 --timeout 100ms", "dsn outcome: ", code=3)
     shell.run("dsn outcome nonsense", "expected", code=2)
     shell.run(f"dsn bridge deposit 1 {BOB[:-1]}y --source {BOB}", "valid checksum", code=2)
@@ -81,6 +82,7 @@ def other_curves(rollup):
     for scheme in "tz2", "tz3":
         signer = dsn.TezosSigner(next(vector["secret_key"] for vector in vectors if vector["scheme"] == scheme))
         transaction = rollup.sign(signer, f"pay 1 tez to {BOB}")
+        check(transaction.startswith(b"DSC\x02"), "a new kernel and sequencer take version 2")
         try:
             check(False, f"an empty account got {rollup.send(transaction)}")
         except dsn.Rejected as rejection:

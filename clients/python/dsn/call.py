@@ -12,6 +12,7 @@ from typing import Any, Protocol
 from dsn.address import ETHEREUM_TAG, ROLLUP_PREFIX, address_text, base58_decode
 
 MAGIC = b"DSC\x01"
+MAGICS = {1: MAGIC, 2: b"DSC\x02"}  # the first bytes of each version
 NEVER = 0  # as an expiry; the kernel takes such a call only through L1
 ACTION_BYTES_MAX = 2048
 NUMBERS = struct.Struct(">QIQ")  # nonce, expiry, maximum fee
@@ -52,6 +53,7 @@ class Call:
     nonce: int
     expires: int  # in seconds since 1970, or NEVER
     max_fee: int
+    version: int = 1  # every rollup takes 1; Rollup.prepare() chooses 2 if the rollup takes it
 
     def __post_init__(self) -> None:
         if not base58_decode(self.rollup, ROLLUP_PREFIX, 20):
@@ -62,14 +64,20 @@ class Call:
             value = getattr(self, name)
             if type(value) is not int or not 0 <= value < 1 << bits:
                 raise ValueError(f"{name}: expected an integer from 0 to 2^{bits} - 1, got {value!r}")
+        if type(self.version) is not int or self.version not in MAGICS:
+            raise ValueError(f"version: expected 1 or 2, got {self.version!r}")
 
     def expiry(self) -> str:
         return "never" if self.expires == NEVER else time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime(self.expires))
 
     def payload(self) -> bytes:
         """A packed Micheline string. A Tezos wallet shows the text, and signs the BLAKE2b-256 of these bytes."""
-        text = (f"Tezos Signed Message: rollup {self.rollup}, expires {self.expiry()}, max fee {self.max_fee}, "
-                f"nonce {self.nonce}: {self.action}")
+        if self.version == 1:
+            text = (f"Tezos Signed Message: rollup {self.rollup}, expires {self.expiry()}, max fee {self.max_fee}, "
+                    f"nonce {self.nonce}: {self.action}")
+        else:
+            text = (f"Tezos Signed Message: {self.action}\n\nExpires: {self.expiry()}\nMax fee: {self.max_fee}\n"
+                    f"DSN rollup: {self.rollup}\nNonce: {self.nonce}")
         return b"\x05\x01" + len(text).to_bytes(4, "big") + text.encode()
 
     def typed_data(self) -> dict[str, Any]:
@@ -77,7 +85,7 @@ class Call:
         return {
             "types": {name: [{"name": field, "type": kind} for field, kind in TYPES[name]] for name in TYPES},
             "primaryType": "Call",
-            "domain": {"name": "DSN", "version": "1"},
+            "domain": {"name": "DSN", "version": str(self.version)},
             "message": {"action": self.action, "rollup": self.rollup, "expires": self.expiry(),
                         "maxFee": self.max_fee, "nonce": self.nonce},
         }
@@ -91,7 +99,7 @@ class Call:
                              f"{cause}")
         signature = bytes(size) if signature is None else normalized(signer.scheme, signature)
         numbers = NUMBERS.pack(self.nonce, self.expires, self.max_fee)
-        return MAGIC + bytes([tag]) + signer.public_key + numbers + signature + self.action.encode()
+        return MAGICS[self.version] + bytes([tag]) + signer.public_key + numbers + signature + self.action.encode()
 
     def signed_by(self, signer: Signer) -> bytes:
         scheme_of(signer)
@@ -132,6 +140,11 @@ def address_of(signer: Signer) -> str:
     if signer.scheme == "ethereum":
         return address_text(ETHEREUM_TAG + signer.public_key)
     return address_text(bytes([0, tag]) + hashlib.blake2b(signer.public_key, digest_size=20).digest())
+
+
+def is_call(transaction: bytes) -> bool:
+    """True if it begins like a call of either version."""
+    return transaction.startswith(tuple(MAGICS.values()))
 
 
 def transaction_hash(transaction: bytes) -> str:

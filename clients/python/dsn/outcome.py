@@ -112,6 +112,7 @@ class Info:
     surcharges: dict[str, int] = field(default_factory=dict)  # by scheme, and for a "refund"
     announcements: list[Announcement] | None = None  # None if the server does not know
     wrapped: bool = False  # such a kernel has neither outcomes, wallets nor DSN's bridge
+    call_versions: tuple[int, ...] = (1,)  # the versions of calls that the rollup takes
 
 
 @dataclass(frozen=True)
@@ -176,7 +177,8 @@ def read_info(said: Any) -> Info:
                 optional(str, said.get("rollup_node_url")),
                 surcharges={str(name): int(price) for name, price in dict(said.get("surcharges", {})).items()},
                 announcements=None if announced is None else [read_announcement(each) for each in announced],
-                wrapped=said.get("wrapped") is True)
+                wrapped=said.get("wrapped") is True,
+                call_versions=tuple(int(version) for version in said.get("call_versions", [1])))
 
 
 def read_state(said: Any) -> State:

@@ -15,7 +15,7 @@ from typing import Any, TypeVar
 from dsn import bridge
 from dsn.address import address_bytes, address_text
 from dsn.bridge import Operation, RollupNode, Send, SendBatch, WithdrawalStatus
-from dsn.call import MAGIC, Call, Signer, scheme_of, transaction_hash
+from dsn.call import Call, Signer, is_call, scheme_of, transaction_hash
 from dsn.call_status import CallStatus, ask_call_status
 from dsn.endpoints import RollupEndpoints, is_permanent, server_wait_ms
 from dsn.errors import Error, Refused, Unreachable, Unsure
@@ -97,7 +97,7 @@ class Rollup:
         if max_fee is None:
             max_fee = info.fees.price(len(Call(info.address, action, 0, 0, 0).encode(signer)), DEFAULT_STEPS)
             max_fee += info.surcharges.get(signer.scheme, 0)
-        call = Call(info.address, action, secrets.randbits(64), expires, max_fee)
+        call = Call(info.address, action, secrets.randbits(64), expires, max_fee, 2 if 2 in info.call_versions else 1)
         self._receivers.check_action(info, action)
         return call
 
@@ -253,7 +253,7 @@ class Rollup:
                 return outcome
             # The kernel refuses an expired copy, also of a call that ran, and maybe with another signature.
             with contextlib.suppress(Error):
-                if transaction.startswith(MAGIC) and (ran := self.call_status(transaction, wait=0).outcome):
+                if is_call(transaction) and (ran := self.call_status(transaction, wait=0).outcome):
                     return ran
             return self.outcome(name, wait=wait)
         except Error as error:
@@ -409,7 +409,7 @@ class Rollup:
 
 def check_call(transaction: bytes) -> None:
     check_type("transaction", transaction, bytes)
-    if not transaction.startswith(MAGIC):
+    if not is_call(transaction):
         raise ValueError("transaction: expected a wallet call, because other bytes would run again when resent")
 
 

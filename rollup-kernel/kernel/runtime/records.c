@@ -22,7 +22,7 @@ static void write_features(void)
     const struct outcome_features features = {
         .flags = (uint8_t)((has_calls || application.admit != NULL ? OUTCOME_HAS_ADMISSION : 0) |
                            (has_timers ? OUTCOME_HAS_TIMERS : 0) |
-                           (has_calls ? OUTCOME_HAS_STANDARD_VERDICTS : 0)),
+                           (has_calls ? OUTCOME_HAS_STANDARD_VERDICTS | OUTCOME_HAS_CALLS_V2 : 0)),
         .schemes = has_calls ? wallets_schemes() : 0,
         .fees = calls_fees(),
     };

@@ -45,17 +45,11 @@ void wallets_sender(struct dsn_address *ret_sender, const struct wallet_call *ca
 
 void wallets_digest(struct digest *ret_digest, const struct wallet_call *call, const char *rollup)
 {
-    uint8_t memory[WALLET_PAYLOAD_BYTES_MAX];
-    struct writer payload = writer_make(memory, sizeof memory);
-
     dsn_charge(WORK_MESSAGE + WORK_MESSAGE_BYTE * (uint32_t)call->action.len);
-    if (IS_SCHEME(call, WALLET_ETHEREUM)) {
+    if (IS_SCHEME(call, WALLET_ETHEREUM))
         ethereum_digest(ret_digest, call, rollup);
-        return;
-    }
-    wallet_call_write_payload(&payload, call, rollup);
-    CHECK(!payload.failed);
-    crypto_hash_one(ret_digest, payload.data, payload.len);
+    else
+        wallet_call_digest_tezos(ret_digest, call, rollup);
 }
 
 bool wallets_verify(const struct wallet_call *call, const struct digest *digest)

@@ -7,6 +7,7 @@ import { buffer } from "node:stream/consumers";
 import { blake2b } from "@noble/hashes/blake2.js";
 
 export const VECTORS = JSON.parse(readFileSync(new URL("wallet_calls_v1.json", import.meta.url)));
+export const VECTORS_V2 = JSON.parse(readFileSync(new URL("wallet_calls_v2.json", import.meta.url)));
 export const CONTRACT = "KT1RJ6PbjHpwc3M5rw5s2Nbmefwbuwbdxton";
 export const INFO = { address: VECTORS.rollup, preblock: 3, finalized: 1, time_ms: 1798481400000, outcomes: true, complete_from: 1,
   wallets: ["tz1", "tz2", "tz3", "ethereum"], fees: { call: "20", byte: "2", million_steps: "30" },

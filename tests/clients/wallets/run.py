@@ -13,7 +13,7 @@ from tests.lib.package import ROOT, javascript
 from tests.clients.wallets import python_tokens
 
 ORIGINATIONS = ROOT / "tests/golden/originations.json.xz"
-VECTORS = ROOT / "tests/golden/wallet_calls_v1.json"
+VECTORS = {version: ROOT / f"tests/golden/wallet_calls_v{version}.json" for version in ("1", "2")}
 
 
 def main(folder):
@@ -21,13 +21,14 @@ def main(folder):
     client = folder / "node_modules/dsn"
     client.unlink(missing_ok=True)
     client.symlink_to(javascript(folder / "client"))
-    for path in [VECTORS, ROOT / "tests/clients/receivers.json", ROOT / "tests/clients/keys.json",
+    for path in [*VECTORS.values(), ROOT / "tests/clients/receivers.json", ROOT / "tests/clients/keys.json",
                  ROOT / "tests/clients/retry_cases.json", *ROOT.glob("rollup-kernel/contracts/*.tz")]:
         shutil.copy(path, folder)
     (folder / "originations.json").write_bytes(lzma.decompress(ORIGINATIONS.read_bytes()))
-    if subprocess.check_output(["node", "make_vectors.js"], cwd=folder) != VECTORS.read_bytes():
-        sys.exit(f"FAILED  Taquito and ethers give other bytes than {VECTORS.name}")
-    vectors = json.loads(VECTORS.read_text())
+    for version, path in VECTORS.items():
+        if subprocess.check_output(["node", "make_vectors.js", version], cwd=folder) != path.read_bytes():
+            sys.exit(f"FAILED  Taquito and ethers give other bytes than {path.name}")
+    vectors = json.loads(VECTORS["1"].read_text())
     results = python_tokens.results(vectors["rollup"], vectors["calls"][0]["sender"])
     (folder / "python_tokens.json").write_text(json.dumps(results))
     return subprocess.run(["node", "all.js"], cwd=folder, check=False).returncode

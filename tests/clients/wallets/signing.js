@@ -9,7 +9,7 @@ import { Rollup, addressBytes, addressOf } from "dsn";
 import { BrowserProvider, Wallet } from "ethers";
 import { createWalletClient, custom } from "viem";
 import { privateKeyToAccount } from "viem/accounts";
-import { CONTRACT, INFO, VECTORS, hex, outcomeOf, serve } from "./mock.js";
+import { CONTRACT, INFO, VECTORS, VECTORS_V2, hex, ordered, outcomeOf, serve } from "./mock.js";
 
 const TZ1 = VECTORS.calls[0];
 
@@ -53,10 +53,11 @@ const ETHEREUM = {
   "an injected wallet whose v is 0 or 1": (vector) => injected(vector, (text) => text.slice(0, -2) + (text.endsWith("1b") ? "00" : "01")),
 };
 
-for (const [name, make] of Object.entries({ ...TEZOS, ...ETHEREUM })) {
-  test(`${name} signs the golden calls`, async (t) => {
-    const rollup = new Rollup((await serve(t)).url);
-    const vectors = VECTORS.calls.filter(({ scheme }) => (scheme === "ethereum") === name in ETHEREUM);
+const SIGNERS = Object.entries({ ...TEZOS, ...ETHEREUM });
+for (const [name, make, golden, call_versions] of SIGNERS.flatMap((row) => [[...row, VECTORS], [...row, VECTORS_V2, [1, 2]]])) {
+  test(`${name} signs the golden calls of version ${call_versions ? 2 : 1}`, async (t) => {
+    const rollup = new Rollup((await serve(t, { "/v1/rollup": () => ({ ...INFO, call_versions }) })).url);
+    const vectors = golden.calls.filter(({ scheme }) => (scheme === "ethereum") === name in ETHEREUM);
     let nonce;
     t.mock.method(webcrypto, "getRandomValues", (bytes) => {
       if (bytes.length === 8) new DataView(bytes.buffer).setBigUint64(0, nonce);
@@ -91,6 +92,17 @@ for (const scheme of ["tz2", "ethereum"]) {
     }
   });
 }
+
+test("a call has version 2 only if the rollup lists it, and both versions can be sent", async (t) => {
+  for (const [call_versions, version] of [[undefined, 1], [[1], 1], [[1, 3], 1], [[1, 2, 3], 2]]) {
+    const rollup = new Rollup((await serve(t, { "/v1/rollup": () => ({ ...INFO, call_versions }), "/v1/transactions": ordered() })).url);
+    const call = await rollup.sign(new InMemorySigner(TZ1.secret_key), "pay");
+    assert.equal(call[3], version);
+    assert.equal((await rollup.send(call)).status, "applied");
+    call[3] = 3;
+    await assert.rejects(rollup.send(call), /expected a wallet call/);
+  }
+});
 
 test("by default a call has its own nonce, the sequencer's time and the rollup's prices", async (t) => {
   const server = await serve(t, { "/v1/rollup": () => ({ ...INFO, time_ms: 1_000_000_000_000 }) });

@@ -23,8 +23,9 @@ const numberOf = (bytes) => BigInt('0x' + Buffer.from(bytes).toString('hex'));
 const expiry = ({ expires }) => (expires ? new Date(expires * 1000).toISOString().replace('.000', '') : 'never');
 
 function payload(call) {
-  const text = `Tezos Signed Message: rollup ${ROLLUP}, expires ${expiry(call)}, max fee ${call.maxFee}, ` +
-    `nonce ${call.nonce}: ${call.action}`;
+  const text = 'Tezos Signed Message: ' + (call.version === 2
+    ? `${call.action}\n\nExpires: ${expiry(call)}\nMax fee: ${call.maxFee}\nDSN rollup: ${ROLLUP}\nNonce: ${call.nonce}`
+    : `rollup ${ROLLUP}, expires ${expiry(call)}, max fee ${call.maxFee}, nonce ${call.nonce}: ${call.action}`);
   return Buffer.concat([Buffer.from([5, 1]), bigEndian(text.length, 4), Buffer.from(text)]);
 }
 
@@ -33,7 +34,7 @@ async function sign(scheme, secret, fields) {
     const wallet = new Wallet('0x' + secret.toString('hex'));
     const types = { Call: [['action', 'string'], ['rollup', 'string'], ['expires', 'string'], ['maxFee', 'uint64'],
       ['nonce', 'uint64']].map(([name, type]) => ({ name, type })) };
-    const signature = await wallet.signTypedData({ name: 'DSN', version: '1' }, types,
+    const signature = await wallet.signTypedData({ name: 'DSN', version: String(fields.version ?? 1) }, types,
       { ...fields, rollup: ROLLUP, expires: expiry(fields) });
     const signer = Buffer.from(wallet.address.slice(2), 'hex');
     return { ...fields, scheme, signer, signature: Buffer.from(signature.slice(2), 'hex'), sender: 'ff00' + signer.toString('hex') };
@@ -45,8 +46,8 @@ async function sign(scheme, secret, fields) {
 }
 
 function print(name, isValid, call) {
-  const bytes = Buffer.concat([Buffer.from('DSC\x01'), Buffer.from([call.scheme]), call.signer, bigEndian(call.nonce, 8),
-    bigEndian(call.expires, 4), bigEndian(call.maxFee, 8), call.signature, Buffer.from(call.action)]);
+  const bytes = Buffer.concat([Buffer.from('DSC'), Buffer.from([call.version ?? 1, call.scheme]), call.signer,
+    bigEndian(call.nonce, 8), bigEndian(call.expires, 4), bigEndian(call.maxFee, 8), call.signature, Buffer.from(call.action)]);
   console.log(`${SCHEMES[call.scheme]}_${name}`, isValid ? call.sender : 'refused', ROLLUP, bytes.toString('hex'));
 }
 
@@ -115,4 +116,17 @@ for (const scheme of SCHEMES.keys()) {
   print('largest', true, await sign(scheme, secret(8),
     { nonce: 2n ** 64n - 1n, expires: 2 ** 32 - 1, maxFee: 2n ** 64n - 1n, action: '~'.repeat(2048) }));
   (scheme === 0 ? printEd25519Variants : printEcdsaVariants)(await sign(scheme, secret(0), PAYMENT));
+}
+
+// A signature of one version is none of the other, even if the action repeats the other's text.
+for (const scheme of SCHEMES.keys()) {
+  const secret = hash('sha256', `wallet ${scheme} version 2`);
+  const [first, second] = [await sign(scheme, secret, PAYMENT), await sign(scheme, secret, { ...PAYMENT, version: 2 })];
+  print('v2_payment', true, second);
+  print('v2_smallest', true, await sign(scheme, secret, { version: 2, nonce: 0n, expires: 0, maxFee: 0n, action: ' ' }));
+  print('v2_largest', true, await sign(scheme, secret,
+    { version: 2, nonce: 2n ** 64n - 1n, expires: 2 ** 32 - 1, maxFee: 2n ** 64n - 1n, action: '~'.repeat(2048) }));
+  print('v2_sent_as_v1', false, { ...second, version: 1 });
+  print('v1_sent_as_v2', false, { ...first, version: 2 });
+  print('v1_text_as_v2_action', false, { ...first, version: 2, action: payload(first).toString().split('Message: ')[1] });
 }

@@ -70,12 +70,14 @@ static void calls_of_real_wallets_have_their_verdict_and_sender(void **state)
         uint8_t bytes[WALLET_CALL_BYTES_MAX];
         struct wallet_call call;
         struct dsn_address sender;
-        struct digest digest;
+        struct digest digest, native;
         const size_t len = from_hex(bytes, sizeof bytes, hex);
         assert_true(wallet_call_decode(&call, (struct bytes){bytes, len}));
         wallets_sender(&sender, &call);
         sodium_bin2hex(sender_hex, sizeof sender_hex, sender.bytes, sizeof sender.bytes);
         wallets_digest(&digest, &call, rollup);
+        wallet_call_digest(&native, &call, rollup);
+        assert_memory_equal(&native, &digest, sizeof digest);
         const bool is_valid = wallets_verify(&call, &digest);
         if (strcmp(is_valid ? sender_hex : "refused", expected) != 0) fail_msg("%s", name);
         if (call.scheme == WALLET_TZ1) verify_twice(call.signer.data, call.signature.data, &digest);

@@ -67,6 +67,7 @@ static struct bytes sign_action(const struct order *order, uint64_t nonce, const
         .max_fee = FEE_MAX,
         .signature = {signature.bytes, sizeof signature},
         .action = text_view(action),
+        .version = (enum wallet_version)(nonce % WALLET_VERSIONS),
     };
     struct writer writer =
         writer_make(sim_allocate(WALLET_PAYLOAD_BYTES_MAX), WALLET_PAYLOAD_BYTES_MAX);

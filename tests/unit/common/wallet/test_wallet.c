@@ -98,8 +98,8 @@ static void decimals_are_exact_or_refused(void **state)
 static void a_call_has_the_documented_bytes_and_message(void **state)
 {
     static const uint8_t zeros[64];
-    struct wallet_call call = {WALLET_TZ1,  {zeros, 32},     42, 1798481400, 300,
-                               {zeros, 64}, text_view("pay")};
+    struct wallet_call call = {WALLET_TZ1,  {zeros, 32},      42,       1798481400, 300,
+                               {zeros, 64}, text_view("pay"), WALLET_V1};
     struct writer writer = writer_make(memory, sizeof memory);
 
     (void)state;
@@ -121,6 +121,51 @@ static void a_call_has_the_documented_bytes_and_message(void **state)
     assert_false(wallet_call_decode(&call, writer_view(&writer)));
 }
 
+/* The text has one meaning only because an action has no line feed. */
+static void version_2_begins_with_an_action_of_one_line(void **state)
+{
+    static const uint8_t zeros[64];
+    struct wallet_call call = {WALLET_TZ1,  {zeros, 32},      42,       1798481400, 300,
+                               {zeros, 64}, text_view("pay"), WALLET_V2};
+    struct writer writer = writer_make(memory, sizeof memory);
+
+    (void)state;
+    wallet_call_write_payload(&writer, &call, "sr1X");
+    assert_text((struct bytes){memory + 6, writer.len - 6},
+                "Tezos Signed Message: pay\n\nExpires: 2026-12-28T18:10:00Z\nMax fee: 300\n"
+                "DSN rollup: sr1X\nNonce: 42");
+
+    writer.len = 0;
+    wallet_call_encode(&writer, &call);
+    assert_hex((struct bytes){memory, 5}, "4453430200");
+    for (unsigned byte = 0; byte <= UINT8_MAX; byte++) {
+        memory[writer.len - 2] = (uint8_t)byte;
+        assert_int_equal(wallet_call_decode(&call, writer_view(&writer)),
+                         byte >= ' ' && byte <= '~');
+    }
+    memory[writer.len - 2] = 'a';
+    for (unsigned byte = 0; byte <= UINT8_MAX; byte++) {
+        memory[3] = (uint8_t)byte;
+        assert_int_equal(wallet_is_call(writer_view(&writer)), byte == 1 || byte == 2);
+        assert_int_equal(wallet_call_decode(&call, writer_view(&writer)), byte == 1 || byte == 2);
+    }
+    assert_int_equal(call.version, WALLET_V2);
+}
+
+static void only_a_kernel_that_says_so_takes_version_2(void **state)
+{
+    const struct outcome_features none = {.flags = OUTCOME_HAS_ADMISSION};
+    const struct outcome_features first = {.flags = OUTCOME_HAS_ADMISSION, .schemes = 1};
+    const struct outcome_features both = {.flags = OUTCOME_HAS_CALLS_V2, .schemes = 1};
+
+    (void)state;
+    assert_false(outcome_features_take(&none, WALLET_V1));
+    assert_true(outcome_features_take(&first, WALLET_V1));
+    assert_false(outcome_features_take(&first, WALLET_V2));
+    assert_true(outcome_features_take(&both, WALLET_V1));
+    assert_true(outcome_features_take(&both, WALLET_V2));
+}
+
 static void the_longest_call_fits_its_limits(void **state)
 {
     static uint8_t letters[WALLET_ACTION_BYTES_MAX + 1];
@@ -130,13 +175,18 @@ static void the_longest_call_fits_its_limits(void **state)
                                UINT32_MAX,
                                UINT64_MAX,
                                {letters, 64},
-                               {letters, WALLET_ACTION_BYTES_MAX}};
+                               {letters, WALLET_ACTION_BYTES_MAX},
+                               WALLET_V1};
     struct writer writer = writer_make(memory, WALLET_PAYLOAD_BYTES_MAX);
 
     (void)state;
     memset(letters, 'a', sizeof letters);
-    wallet_call_write_payload(&writer, &call, "sr163Lv22CdE8QagCwf48PWDTquk6isQwv57");
-    assert_false(writer.failed);
+    for (enum wallet_version version = 0; version < WALLET_VERSIONS; version++) {
+        call.version = version;
+        writer.len = 0;
+        wallet_call_write_payload(&writer, &call, "sr163Lv22CdE8QagCwf48PWDTquk6isQwv57");
+        assert_false(writer.failed);
+    }
     writer = writer_make(memory, WALLET_CALL_BYTES_MAX);
     wallet_call_encode(&writer, &call);
     assert_true(wallet_call_decode(&call, writer_view(&writer)));
@@ -180,6 +230,8 @@ int main(void)
         cmocka_unit_test(times_are_those_of_the_c_library),
         cmocka_unit_test(decimals_are_exact_or_refused),
         cmocka_unit_test(a_call_has_the_documented_bytes_and_message),
+        cmocka_unit_test(version_2_begins_with_an_action_of_one_line),
+        cmocka_unit_test(only_a_kernel_that_says_so_takes_version_2),
         cmocka_unit_test(the_longest_call_fits_its_limits),
         cmocka_unit_test(a_cut_outcome_is_refused),
     };
