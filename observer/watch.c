@@ -94,6 +94,7 @@ static void read_rollup(struct watch_rollup *rollup, const json_t *json)
     rollup->accepted = number(json, "accepted_index");
     rollup->applied = number(json, "applied_index");
     rollup->finalized = number(json, "finalized_index");
+    rollup->waiting_max = number(json, "waiting_requests_limit");
     snprintf(rollup->waits_for, sizeof rollup->waits_for, "%s", waits_for == NULL ? "" : waits_for);
 }
 

@@ -37,6 +37,7 @@ struct watch_rollup {
     uint64_t applied;
     uint64_t finalized;
     char waits_for[32];
+    uint64_t waiting_max; /* requests of one client; 0: not stated */
 };
 
 /* What the sequencer's GET /v1/rollup last said about its kernel. */

@@ -181,7 +181,7 @@ enum status address_listen(int *ret_fd, const struct address *address, struct er
     if (fd >= 0 &&
         resolved.ss_family == AF_INET6) /* [::] also takes IPv4, whatever the sysctl says */
         (void)setsockopt(fd, IPPROTO_IPV6, IPV6_V6ONLY, &(int){0}, sizeof(int));
-    if (fd < 0 || bind(fd, (struct sockaddr *)&resolved, len) != 0 || listen(fd, 256) != 0) {
+    if (fd < 0 || bind(fd, (struct sockaddr *)&resolved, len) != 0 || listen(fd, SOMAXCONN) != 0) {
         enum status status =
             error_line_set(error, ERR_IO, "%s: cannot listen: %s", text, strerrordesc_np(errno));
         if (fd >= 0) (void)close(fd);

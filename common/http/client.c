@@ -5,6 +5,8 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <strings.h>
+#include <sys/queue.h>
+#include <sys/socket.h>
 
 #include "common/http/http.h"
 
@@ -14,9 +16,26 @@
 /* A wrong header or clock must not keep a client away until it is restarted. */
 #define RETRY_AFTER_SECONDS_MAX 3600
 
+/* Of a group's calls in one multi handle. libcurl searches a handle's connections in a list. */
+#define SHARED_CALLS_MAX 256u
+
+struct shared_multi {
+    SLIST_ENTRY(shared_multi) link;
+    CURLM *multi;
+    struct event *turn;
+    uint32_t calls;
+};
+
+struct http_group {
+    struct event_base *base;
+    int descriptor_min;
+    SLIST_HEAD(, shared_multi) multis;
+};
+
 struct http_call {
     struct http_call_options options; /* after the start: limits and callbacks only */
     CURL *easy;
+    struct shared_multi *shared; /* in a group, where it replaces the next two; else NULL */
     CURLM *multi; /* of this call alone, so that others may begin and end inside its callbacks */
     struct event *turn; /* at the time when libcurl wants one */
     struct evbuffer *body;
@@ -92,7 +111,9 @@ static void end_transfer(struct http_call *call, bool is_answered)
     curl_multi_remove_handle(call->multi,
                              call->easy); /* on_socket frees the events of its sockets */
     curl_easy_cleanup(call->easy);
-    if (is_answered && call->shares_connection)
+    if (call->shared != NULL)
+        call->shared->calls--;
+    else if (is_answered && call->shares_connection)
         idle_keep(&call->options.address, call->multi);
     else
         curl_multi_cleanup(call->multi);
@@ -102,7 +123,7 @@ static void end_transfer(struct http_call *call, bool is_answered)
 static void call_free(struct http_call *call)
 {
     if (call->multi != NULL) end_transfer(call, false);
-    event_free(call->turn);
+    if (call->turn != NULL) event_free(call->turn);
     evbuffer_free(call->body);
     curl_slist_free_all(call->headers);
     free(call);
@@ -121,13 +142,39 @@ static void read_busy(struct http_response *response, const struct http_call *ca
         response->retry_after_s = (uint32_t)u64_min((uint64_t)seconds, RETRY_AFTER_SECONDS_MAX);
 }
 
+static void finish(struct http_call *call, CURLcode result)
+{
+    struct http_response response = {0};
+    long code, sent = 0;
+
+    read_busy(&response, call);
+    if (result != CURLE_OK) {
+        response.failure = call->failure;
+        curl_easy_getinfo(call->easy, CURLINFO_REQUEST_SIZE, &sent);
+        response.is_unsent = sent == 0;
+        if (call->failure[0] == 0) response.failure = curl_easy_strerror(result);
+        if (result == CURLE_WRITE_ERROR) response.failure = "the reply is too large";
+        if (result == CURLE_OPERATION_TIMEDOUT) response.failure = "no reply in time";
+        if (result == CURLE_GOT_NOTHING && !uses_tls(&call->options))
+            response.failure = "hangs up on plain HTTP: does it speak TLS?";
+    } else {
+        curl_easy_getinfo(call->easy, CURLINFO_RESPONSE_CODE, &code);
+        response.code = (int)code;
+        response.body.len = evbuffer_get_length(call->body);
+        response.body.data = evbuffer_pullup(call->body, -1);
+        end_transfer(call, true); /* before on_done, which often starts the next call */
+    }
+    call->busy = true;
+    if (!call->cancelled) call->options.on_done(call->options.context, &response);
+    call_free(call);
+}
+
 /* A socket is ready, or it is time: then `fd` is -1, which libcurl knows as CURL_SOCKET_TIMEOUT. */
 static void on_turn(evutil_socket_t fd, short what, void *context)
 {
     struct http_call *call = context;
-    struct http_response response = {0};
     int left;
-    long ms, code, sent = 0;
+    long ms;
 
     (void)what; /* libcurl looks itself */
     if (call->holds_chunk && !call->is_paused) {
@@ -142,45 +189,112 @@ static void on_turn(evutil_socket_t fd, short what, void *context)
     curl_multi_timeout(call->multi, &ms);
     if (ms >= 0) event_add(call->turn, &(struct timeval){ms / 1000, ms % 1000 * 1000});
     const CURLMsg *end = curl_multi_info_read(call->multi, &left);
-    if (end == NULL) return;
-
-    read_busy(&response, call);
-    if (end->data.result != CURLE_OK) {
-        response.failure = call->failure;
-        curl_easy_getinfo(call->easy, CURLINFO_REQUEST_SIZE, &sent);
-        response.is_unsent = sent == 0;
-        if (call->failure[0] == 0) response.failure = curl_easy_strerror(end->data.result);
-        if (end->data.result == CURLE_WRITE_ERROR) response.failure = "the reply is too large";
-        if (end->data.result == CURLE_OPERATION_TIMEDOUT) response.failure = "no reply in time";
-        if (end->data.result == CURLE_GOT_NOTHING && !uses_tls(&call->options))
-            response.failure = "hangs up on plain HTTP: does it speak TLS?";
-    } else {
-        curl_easy_getinfo(call->easy, CURLINFO_RESPONSE_CODE, &code);
-        response.code = (int)code;
-        response.body.len = evbuffer_get_length(call->body);
-        response.body.data = evbuffer_pullup(call->body, -1);
-        end_transfer(call, true); /* before on_done, which often starts the next call */
-    }
-    call->busy = true;
-    if (!call->cancelled) call->options.on_done(call->options.context, &response);
-    call_free(call);
+    if (end != NULL) finish(call, end->data.result);
 }
 
-/* libcurl waits for `what` on a socket from now on; `event` is what waited there before. */
-static int on_socket(CURL *easy, curl_socket_t fd, int what, void *context, void *event)
+/* libcurl waits for `what` on a socket from now on; `event` is what waited there before. The socket calls what `turn` calls. */
+static int watch_socket(CURLM *multi, struct event *turn, curl_socket_t fd, int what, void *event)
 {
-    struct http_call *call = context;
     int events =
         EV_PERSIST | (what & CURL_POLL_IN ? EV_READ : 0) | (what & CURL_POLL_OUT ? EV_WRITE : 0);
 
-    (void)easy;
     if (event != NULL) event_free(event);
     event = what == CURL_POLL_REMOVE
                 ? NULL
-                : event_new(event_get_base(call->turn), fd, (short)events, on_turn, call);
+                : event_new(event_get_base(turn), fd, (short)events, event_get_callback(turn),
+                            event_get_callback_arg(turn));
     CHECK(event == NULL || event_add(event, NULL) == 0);
-    return (int)curl_multi_assign(call->multi, fd, event);
+    return (int)curl_multi_assign(multi, fd, event);
 }
+
+static int on_socket(CURL *easy, curl_socket_t fd, int what, void *context, void *event)
+{
+    const struct http_call *call = context;
+
+    (void)easy;
+    return watch_socket(call->multi, call->turn, fd, what, event);
+}
+
+/* ---- groups ---------------------------------------------------------------------------------- */
+
+static void on_shared_turn(evutil_socket_t fd, short what, void *context)
+{
+    const struct shared_multi *shared = context;
+    const CURLMsg *end;
+    int left;
+    long ms;
+
+    (void)what;
+    curl_multi_socket_action(shared->multi, fd, 0, &left);
+    while ((end = curl_multi_info_read(shared->multi, &left)) != NULL) {
+        char *call;
+
+        curl_easy_getinfo(end->easy_handle, CURLINFO_PRIVATE, &call);
+        finish((void *)call, end->data.result);
+    }
+    curl_multi_timeout(shared->multi, &ms);
+    if (ms >= 0) event_add(shared->turn, &(struct timeval){ms / 1000, ms % 1000 * 1000});
+}
+
+static int on_shared_socket(CURL *easy, curl_socket_t fd, int what, void *context, void *event)
+{
+    const struct shared_multi *shared = context;
+
+    (void)easy;
+    return watch_socket(shared->multi, shared->turn, fd, what, event);
+}
+
+static curl_socket_t open_socket(void *context, curlsocktype purpose, struct curl_sockaddr *address)
+{
+    const struct http_group *group = context;
+
+    (void)purpose;
+    return waiting_move_descriptor(
+        socket(address->family, address->socktype | SOCK_CLOEXEC, address->protocol),
+        group->descriptor_min);
+}
+
+static struct shared_multi *multi_with_room(struct http_group *group)
+{
+    struct shared_multi *shared = SLIST_FIRST(&group->multis);
+
+    while (shared != NULL && shared->calls == SHARED_CALLS_MAX)
+        shared = SLIST_NEXT(shared, link);
+    if (shared != NULL) return shared;
+    CHECK((shared = calloc(1, sizeof *shared)) != NULL);
+    shared->multi = curl_multi_init();
+    shared->turn = event_new(group->base, -1, 0, on_shared_turn, shared);
+    CHECK(shared->multi != NULL && shared->turn != NULL);
+    curl_multi_setopt(shared->multi, CURLMOPT_SOCKETFUNCTION, on_shared_socket);
+    curl_multi_setopt(shared->multi, CURLMOPT_SOCKETDATA, shared);
+    curl_multi_setopt(shared->multi, CURLMOPT_MAXCONNECTS, (long)IDLE_MAX);
+    SLIST_INSERT_HEAD(&group->multis, shared, link);
+    return shared;
+}
+
+struct http_group *http_group_new(struct event_base *base, int descriptor_min)
+{
+    struct http_group *group = malloc(sizeof *group);
+
+    CHECK(group != NULL);
+    *group = (struct http_group){.base = base, .descriptor_min = descriptor_min};
+    return group;
+}
+
+void http_group_free(struct http_group *group)
+{
+    for (struct shared_multi *shared = SLIST_FIRST(&group->multis), *next; shared != NULL;
+         shared = next) {
+        next = SLIST_NEXT(shared, link);
+        CHECK(shared->calls == 0);
+        curl_multi_cleanup(shared->multi);
+        event_free(shared->turn);
+        free(shared);
+    }
+    free(group);
+}
+
+/* ---- calls ----------------------------------------------------------------------------------- */
 
 /* libcurl has a piece of the body. Any other answer than its length ends the call. */
 static size_t on_body(char *data, size_t one, size_t len, void *context)
@@ -260,6 +374,33 @@ static void add_headers(struct http_call *call, const struct http_call_options *
 
 #define SET(option, value) CHECK(curl_easy_setopt(call->easy, option, value) == CURLE_OK)
 
+static void start_alone(struct http_call *call, struct event_base *base)
+{
+    call->multi =
+        call->shares_connection ? idle_take_or_new(&call->options.address) : curl_multi_init();
+    call->turn = event_new(base, -1, 0, on_turn, call);
+    CHECK(call->multi != NULL && call->turn != NULL);
+    curl_multi_setopt(call->multi, CURLMOPT_SOCKETFUNCTION, on_socket);
+    curl_multi_setopt(call->multi, CURLMOPT_SOCKETDATA, call);
+    CHECK(curl_multi_add_handle(call->multi, call->easy) == CURLM_OK);
+    event_active(call->turn, EV_TIMEOUT, 0);
+}
+
+static void start_in_group(struct http_call *call, struct http_group *group)
+{
+    CHECK(call->options.on_chunk == NULL && call->options.on_open == NULL);
+    call->shared = multi_with_room(group);
+    call->shared->calls++;
+    call->multi = call->shared->multi;
+    SET(CURLOPT_PRIVATE, call);
+    SET(CURLOPT_FRESH_CONNECT, (long)!call->shares_connection);
+    SET(CURLOPT_FORBID_REUSE, (long)!call->shares_connection);
+    SET(CURLOPT_OPENSOCKETFUNCTION, open_socket);
+    SET(CURLOPT_OPENSOCKETDATA, group);
+    CHECK(curl_multi_add_handle(call->multi, call->easy) == CURLM_OK);
+    event_active(call->shared->turn, EV_TIMEOUT, 0);
+}
+
 /* What goes without saying to libcurl: no redirects, no ~/.netrc, certificates are verified. */
 struct http_call *http_call_start(struct event_base *base, const struct http_call_options *options)
 {
@@ -270,10 +411,8 @@ struct http_call *http_call_start(struct event_base *base, const struct http_cal
     call->options = *options;
     call->easy = curl_easy_init();
     call->shares_connection = shares_connection(options);
-    call->multi = call->shares_connection ? idle_take_or_new(&options->address) : curl_multi_init();
-    call->turn = event_new(base, -1, 0, on_turn, call);
     call->body = evbuffer_new();
-    CHECK(call->easy != NULL && call->multi != NULL && call->turn != NULL && call->body != NULL);
+    CHECK(call->easy != NULL && call->body != NULL);
 
     address_format(host, &options->address);
     CHECK(asprintf(&url, "http%s://%s%s%s", uses_tls(options) ? "s" : "", host,
@@ -313,10 +452,10 @@ struct http_call *http_call_start(struct event_base *base, const struct http_cal
         SET(CURLOPT_CAPATH, NULL); /* or the system's would do as well */
     }
 
-    curl_multi_setopt(call->multi, CURLMOPT_SOCKETFUNCTION, on_socket);
-    curl_multi_setopt(call->multi, CURLMOPT_SOCKETDATA, call);
-    CHECK(curl_multi_add_handle(call->multi, call->easy) == CURLM_OK);
-    event_active(call->turn, EV_TIMEOUT, 0);
+    if (options->group != NULL)
+        start_in_group(call, options->group);
+    else
+        start_alone(call, base);
     return call;
 }
 

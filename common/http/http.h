@@ -1,7 +1,7 @@
-/* HTTP/1.1: servers (libmicrohttpd), with a thread for each connection, and calls (libcurl).
+/* HTTP/1.1: servers (libmicrohttpd) and calls (libcurl).
  *
- *   client --> its thread: access, route, body --+--> handler, right there                      (no `base`)
- *                                                +--> errand --> handler on `base`'s thread --> back to reply
+ *   client --> its own thread: access, route, body --> handler, right there                             (no `base`)
+ *   clients --> the poller's thread: the same --> turns --> handler on `base`'s thread --> back to reply
  *
  * Refusals are JSON {"code", "message"}, but of what is no HTTP: the library says that in its words. Bounds: connections
  * and what they have yet to take (common/http/waiting.h); silence; bytes of heads and bodies. */
@@ -12,6 +12,7 @@
 
 #include "common/access/access.h"
 #include "common/http/sse.h"
+#include "common/http/turns.h"
 #include "common/http/waiters.h"
 #include "common/http/waiting.h"
 
@@ -44,15 +45,17 @@ struct http_route {
 struct http_server_options {
     const struct http_route *routes; /* must outlive the server */
     size_t routes_count;
-    void *context;              /* for every handler */
-    struct event_base *base;    /* whose thread handlers run on; NULL: they reply at once */
-    uint32_t silence_s;         /* after which a client is cut; 0: 30 */
-    bool cors;                  /* pages of any origin may read the replies */
-    bool yields;                /* its threads get what others leave of the processors */
-    bool any_host;              /* on loopback, Host and Origin may name other machines */
-    bool value_newline;         /* http_reply_value adds a newline too */
-    struct tls_holder *tls;     /* NULL: plain */
-    struct access_guard *guard; /* NULL: everybody may */
+    void *context;            /* for every handler */
+    struct event_base *base;  /* whose thread handlers run on; NULL: they reply at once */
+    uint32_t connections_max; /* with `base`; 0: few, see waiting_room_new */
+    int descriptor_min;       /* connections leave lower descriptors to others */
+    uint32_t silence_s;       /* after which a client is cut; 0: 30 */
+    bool cors;                /* pages of any origin may read the replies */
+    bool yields;        /* without `base`: its threads get what others leave of the processors */
+    bool any_host;      /* on loopback, Host and Origin may name other machines */
+    bool value_newline; /* http_reply_value adds a newline too */
+    struct tls_holder *tls;                                             /* NULL: plain */
+    struct access_guard *guard;                                         /* NULL: everybody may */
     enum token_right (*right_of)(const char *method, const char *path); /* needed; with `guard` */
     const char *common_query; /* parameters of every route; NULL: none */
     bool (*may_repeat)(const struct http_request *request,
@@ -79,6 +82,9 @@ enum status http_server_open(struct http_server **ret,
                              struct error_line *error);
 uint16_t http_server_port(const struct http_server *server);
 
+/* Requests of one client for which http_may_wait can hold. */
+uint32_t http_server_waiting_max(const struct http_server *server);
+
 /* On `base`'s thread, with all streams closed. Who still holds a request replies to nobody. NULL is fine. */
 void http_server_close(struct http_server *server);
 
@@ -87,8 +93,16 @@ const char *http_query(const struct http_request *request, const char *name);
 const char *http_header(const struct http_request *request, const char *name);
 void http_handle(struct http_request *request); /* after an intercept */
 
-/* For a proxy: the path and the query, escaped again, and the client's IP address. The caller frees both. */
-char *http_target(const struct http_request *request);
+/* False if so many requests are being served that this one must be answered now, or others would find no place. */
+bool http_may_wait(const struct http_request *request);
+
+/* A number that stands for the request's client, for turns_add; and that client's unanswered requests, with this one. */
+uint32_t http_client_number(const struct http_request *request);
+uint32_t http_client_requests(const struct http_request *request);
+
+/* For a proxy: the path and the query, escaped again and without the parameter `omitted` (or NULL), and the client's IP
+ * address. The caller frees both. */
+char *http_target(const struct http_request *request, const char *omitted);
 char *http_client(const struct http_request *request);
 
 /* One more header for the reply, which pages of other origins may read too. `name` is static; `value` has at most
@@ -133,7 +147,13 @@ void http_backoff_note(struct http_backoff *backoff,
                        const struct http_response *response,
                        uint64_t now_us);
 
+/* For thousands of calls at once, on one loop. Calls of a group share libcurl's descriptors and tables, which are several times
+ * a call's own. Their sockets leave descriptors below `descriptor_min` to others. Never NULL. */
+struct http_group *http_group_new(struct event_base *base, int descriptor_min);
+void http_group_free(struct http_group *group); /* without calls, and not from a call's callback */
+
 struct http_call_options {
+    struct http_group *group; /* NULL: none, as for every stream */
     struct address address;
     const struct tls_roots *tls; /* NULL: plain HTTP */
     const char *token;           /* bearer token; NULL or "": none */
@@ -145,7 +165,7 @@ struct http_call_options {
     uint32_t timeout_ms;         /* of the whole call; of a stream: of silence, roughly; 0: none */
     uint32_t connect_timeout_ms; /* 0: `timeout_ms` */
     size_t response_bytes_max;   /* larger bodies fail the call; a stream's has no end */
-    /* Each header of the reply with at most HTTP_HEADER_BYTES_MAX bytes of value. It must not cancel the call. NULL is fine. */
+    /* Each header of the reply with at most HTTP_HEADER_BYTES_MAX bytes of value. It must not start or cancel a call. NULL is fine. */
     void (*on_header)(void *context, const char *name, const char *value);
     /* For streams: the body of a reply with code 200, in pieces that end anywhere; NULL: none. */
     void (*on_chunk)(void *context, const uint8_t *data, size_t len);

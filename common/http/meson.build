@@ -1,9 +1,11 @@
 common_http = static_library('common_http',
   'backoff.c',
   'client.c',
-  'errand.c',
+  'poller.c',
+  'reply.c',
   'server.c',
   'sse.c',
+  'turns.c',
   'waiters.c',
   'waiting.c',
   include_directories: root, dependencies: [jansson, gnutls, microhttpd, libevent, openssl, libcurl])

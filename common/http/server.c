@@ -1,52 +1,26 @@
 #include <ctype.h>
-#include <fcntl.h>
+#include <event2/event.h>
 #include <fnmatch.h>
 #include <gnutls/abstract.h>
 #include <microhttpd.h>
 #include <netdb.h>
 #include <netinet/in.h>
 #include <signal.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/resource.h>
 
-#include "common/http/errand.h"
-#include "common/http/http.h"
+#include "common/http/exchange.h"
+#include "common/mailbox.h"
 
 #define SILENCE_S_DEFAULT 30u
-#define SET_HEADERS_MAX   8u
 #define DISCARDED_MAX     (1u << 20)
 
+/* Every connection may have a body of this size, which any wallet call fits. Larger ones need a place in `uploads`. */
+#define SMALL_BODY_BYTES_MAX 4096u
+
 /* GnuTLS's defaults include TLS 1.0 and 1.1. */
-#define TLS_PRIORITIES "NORMAL:-VERS-ALL:+VERS-TLS1.3:+VERS-TLS1.2"
-
-struct http_server {
-    struct http_server_options options;
-    bool is_loopback;
-    struct MHD_Daemon *daemon;
-    struct errand_desk *desk; /* of `options.base`; NULL: none */
-    struct waiting_room *clients;
-};
-
-/* One request and its reply. */
-struct exchange {
-    struct errand errand; /* first: to a handler on another thread */
-    struct http_request request;
-    struct http_server *server;
-    struct MHD_Connection *connection;
-    const struct http_route *route;
-    char *body;
-    int code;                      /* of the reply */
-    int len;                       /* -1: a stream */
-    struct MHD_Response *response; /* NULL: no reply yet */
-    char retry_after[12];          /* seconds; "": no such header */
-    struct {
-        const char *name;
-        char value[HTTP_HEADER_BYTES_MAX + 1];
-    } headers[SET_HEADERS_MAX]; /* of http_set_header */
-    uint32_t headers_count;
-};
+#define TLS_PRIORITIES         "NORMAL:-VERS-ALL:+VERS-TLS1.3:+VERS-TLS1.2"
 
 #define INFO(connection, what) MHD_get_connection_info(connection, MHD_CONNECTION_INFO_##what)
 static struct waiting *client_of(struct MHD_Connection *connection)
@@ -57,119 +31,6 @@ static struct waiting *client_of(struct MHD_Connection *connection)
 const char *http_header(const struct http_request *request, const char *name)
 {
     return MHD_lookup_connection_value(request->exchange->connection, MHD_HEADER_KIND, name);
-}
-
-static void add_header(struct exchange *exchange, const char *name, const char *value)
-{
-    CHECK(MHD_add_response_header(exchange->response, name, value) == MHD_YES);
-}
-
-void http_set_header(struct http_request *request, const char *name, const char *value)
-{
-    struct exchange *exchange = request->exchange;
-    uint32_t at = 0;
-
-    while (at < exchange->headers_count && strcmp(exchange->headers[at].name, name) != 0)
-        at++;
-    CHECK(at < SET_HEADERS_MAX);
-    CHECK(strlen(value) < sizeof exchange->headers[at].value);
-    if (at == exchange->headers_count) exchange->headers_count++;
-    exchange->headers[at].name = name;
-    memcpy(exchange->headers[at].value, value, strlen(value) + 1);
-}
-
-static void exchange_free(struct exchange *exchange)
-{
-    if (exchange == NULL) return;
-    if (exchange->response != NULL) MHD_destroy_response(exchange->response);
-    free(exchange->body);
-    free(exchange);
-}
-
-static void reply(struct exchange *exchange, const char *type, struct MHD_Response *response)
-{
-    CHECK(response != NULL && exchange->response == NULL);
-    exchange->response = response;
-    add_header(exchange, "Content-Type", type);
-    if (!errand_done(&exchange->errand)) exchange_free(exchange);
-}
-
-static void reply_text(struct http_request *request,
-                       int code,
-                       const char *type,
-                       const char *text,
-                       const char *end)
-{
-    struct exchange *exchange = request->exchange;
-    char *copy;
-
-    exchange->code = code;
-    exchange->len = asprintf(&copy, "%s%s", text, end);
-    CHECK(exchange->len >= 0);
-    reply(exchange, type,
-          MHD_create_response_from_buffer((size_t)exchange->len, copy, MHD_RESPMEM_MUST_FREE));
-}
-
-void http_reply(struct http_request *request, int code, const char *type, const char *text)
-{
-    const size_t len = strlen(text);
-
-    reply_text(request, code, type, text, len > 0 && text[len - 1] == '\n' ? "" : "\n");
-}
-
-void http_reply_value(struct http_request *request, const char *text)
-{
-    reply_text(request, 200, "text/plain", text,
-               request->exchange->server->options.value_newline ? "\n" : "");
-}
-
-void http_reply_json(struct http_request *request, int code, json_t *json)
-{
-    char *text = json_dumps(json, JSON_COMPACT | JSON_ENCODE_ANY | JSON_REAL_PRECISION(9));
-
-    CHECK(text != NULL);
-    http_reply(request, code, "application/json", text);
-    free(text);
-    json_decref(json);
-}
-
-void http_fail(struct http_request *request, int code, const char *name, const char *format, ...)
-{
-    va_list arguments;
-
-    va_start(arguments, format);
-    json_t *text = json_vsprintf(format, arguments);
-    va_end(arguments);
-    if (text == NULL) text = json_string("refused"); /* not UTF-8: the client's, not repeated */
-    http_reply_json(request, code, json_pack("{s:s, s:o}", "code", name, "message", text));
-}
-
-void http_fail_busy(struct http_request *request, const char *text, uint32_t retry_ms)
-{
-    struct exchange *exchange = request->exchange;
-    json_t *message = json_string(text); /* NULL: not UTF-8 */
-
-    (void)snprintf(exchange->retry_after, sizeof exchange->retry_after, "%u",
-                   retry_ms / 1000 + (retry_ms % 1000 > 0));
-    http_reply_json(request, 429,
-                    json_pack("{s:s, s:o, s:I}", "code", "busy", "message",
-                              message != NULL ? message : json_string("busy"), "retry_after_ms",
-                              (json_int_t)retry_ms));
-}
-
-int http_reply_stream(struct http_request *request, const char *type)
-{
-    int ends[2]; /* read, write */
-
-    if (pipe2(ends, O_CLOEXEC) != 0) {
-        http_fail(request, 503, "unavailable", "no descriptor is left");
-        return -1;
-    }
-    CHECK(fcntl(ends[1], F_SETFL, O_NONBLOCK) == 0);
-    request->exchange->code = 200;
-    request->exchange->len = -1;
-    reply(request->exchange, type, MHD_create_response_from_pipe(ends[0]));
-    return ends[1];
 }
 
 const char *http_query(const struct http_request *request, const char *name)
@@ -189,6 +50,7 @@ static void write_escaped(FILE *out, const char *text)
 struct target {
     FILE *out;
     char separator;
+    const char *omitted;
 };
 
 static enum MHD_Result write_argument(void *context,
@@ -199,6 +61,7 @@ static enum MHD_Result write_argument(void *context,
     struct target *target = context;
 
     (void)kind;
+    if (target->omitted != NULL && strcmp(name, target->omitted) == 0) return MHD_YES;
     (void)fputc(target->separator, target->out);
     target->separator = '&';
     write_escaped(target->out, name);
@@ -207,11 +70,11 @@ static enum MHD_Result write_argument(void *context,
     return MHD_YES;
 }
 
-char *http_target(const struct http_request *request)
+char *http_target(const struct http_request *request, const char *omitted)
 {
     char *text = NULL;
     size_t len = 0;
-    struct target target = {open_memstream(&text, &len), '?'};
+    struct target target = {open_memstream(&text, &len), '?', omitted};
 
     CHECK(target.out != NULL);
     write_escaped(target.out, request->path);
@@ -226,13 +89,48 @@ void http_handle(struct http_request *request)
     request->exchange->route->handle(request->exchange->server->options.context, request);
 }
 
-static void hand_over(struct errand *errand)
+bool http_may_wait(const struct http_request *request)
 {
-    struct http_request *request = &((struct exchange *)errand)->request;
-    const struct http_server_options *options = &request->exchange->server->options;
+    return waiting_may_stay(request->exchange->client);
+}
 
-    if (options->intercept == NULL || !options->intercept(options->context, request))
-        http_handle(request);
+uint32_t http_client_number(const struct http_request *request)
+{
+    return waiting_client_number(request->exchange->client);
+}
+
+uint32_t http_client_requests(const struct http_request *request)
+{
+    return waiting_client_served(request->exchange->client);
+}
+
+static void hand_over(struct exchange *exchange)
+{
+    const struct http_server_options *options = &exchange->server->options;
+
+    if (options->intercept == NULL || !options->intercept(options->context, &exchange->request))
+        http_handle(&exchange->request);
+}
+
+static void on_turn(void *context, struct turn *turn)
+{
+    struct exchange *exchange = (struct exchange *)turn;
+
+    (void)context;
+    exchange->is_with_handler = true;
+    hand_over(exchange);
+}
+
+static void on_mail(evutil_socket_t fd, short what, void *context)
+{
+    struct http_server *server = context;
+    struct exchange *exchange;
+
+    (void)fd;
+    (void)what;
+    mailbox_drain_fd(server->requests);
+    while ((exchange = mailbox_take(server->requests)) != NULL)
+        turns_add(server->turns, &exchange->turn, http_client_number(&exchange->request));
 }
 
 #define NAME_BYTES_SHOWN 40u
@@ -311,34 +209,13 @@ static void find_route(struct exchange *exchange, const struct http_server_optio
         http_fail(request, 404, "not_found", "there is nothing at this path");
     } else if (options->cors && strcmp(request->method, "OPTIONS") == 0) {
         http_reply(request, 204, "text/plain", "");
-        add_header(exchange, "Access-Control-Allow-Methods", "GET, POST");
-        add_header(exchange, "Access-Control-Allow-Headers",
-                   "Content-Type, Authorization, Last-Event-ID");
-        add_header(exchange, "Access-Control-Max-Age", "600");
+        exchange_add_header(exchange, "Access-Control-Allow-Methods", "GET, POST");
+        exchange_add_header(exchange, "Access-Control-Allow-Headers",
+                            "Content-Type, Authorization, Last-Event-ID");
+        exchange_add_header(exchange, "Access-Control-Max-Age", "600");
     } else {
         http_fail(request, 405, "method_not_allowed", "expected %s", exchange->route->method);
-        add_header(exchange, "Allow", exchange->route->method);
-    }
-}
-
-/* A piece of the body; without `data` it is announced. */
-static void take_body(struct exchange *exchange, const char *data, uint64_t len)
-{
-    struct bytes *body = &exchange->request.body;
-
-    if (exchange->response != NULL) return;
-    if (len > exchange->route->body_bytes_max - body->len) {
-        if (exchange->route->body_bytes_max == 0)
-            http_fail(&exchange->request, 413, "too_large", "this path takes no body");
-        else
-            http_fail(&exchange->request, 413, "too_large",
-                      "the body is too large; this path takes at most %zu bytes",
-                      exchange->route->body_bytes_max);
-    } else if (data != NULL) {
-        exchange->body = realloc(exchange->body, body->len + len);
-        CHECK(exchange->body != NULL);
-        memcpy(exchange->body + body->len, data, len);
-        *body = (struct bytes){(const uint8_t *)exchange->body, body->len + len};
+        exchange_add_header(exchange, "Allow", exchange->route->method);
     }
 }
 
@@ -356,19 +233,20 @@ static void refuse_at_limit(struct exchange *exchange, const char *reason)
         MHD_create_response_from_buffer((size_t)exchange->len, text, MHD_RESPMEM_MUST_FREE);
     CHECK(exchange->response != NULL);
     exchange->request.tag[0] = '\0';
-    add_header(exchange, "Content-Type", "application/json");
-    add_header(exchange, "Connection", "close");
-    add_header(exchange, "Retry-After", "1");
+    exchange_add_header(exchange, "Content-Type", "application/json");
+    exchange_add_header(exchange, "Connection", "close");
+    exchange_add_header(exchange, "Retry-After", "1");
 }
 
 static void admit_stream(struct exchange *exchange)
 {
-    const char *refusal = waiting_stream(client_of(exchange->connection));
+    const char *refusal = waiting_stream(exchange->client);
 
     if (refusal != NULL)
         refuse_at_limit(exchange, refusal);
     else
-        add_header(exchange, "X-Accel-Buffering", "no"); /* nginx buffers replies by default */
+        exchange_add_header(exchange, "X-Accel-Buffering",
+                            "no"); /* nginx buffers replies by default */
 }
 
 static enum MHD_Result keep_forwarded_for(void *last,
@@ -409,11 +287,49 @@ char *http_client(const struct http_request *request)
     return text;
 }
 
+/* False with the reply made. */
+static bool may_keep_body(struct exchange *exchange, uint64_t len)
+{
+    if (len <= SMALL_BODY_BYTES_MAX || exchange->upload != NULL) return true;
+    struct sockaddr_in6 forwarded;
+    const struct sockaddr *client = find_forwarded_client(&forwarded, exchange)
+                                        ? (const struct sockaddr *)&forwarded
+                                        : INFO(exchange->connection, CLIENT_ADDRESS)->client_addr;
+
+    exchange->upload = waiting_enter(exchange->server->uploads,
+                                     INFO(exchange->connection, CONNECTION_FD)->connect_fd, client);
+    waiting_set_client(exchange->upload, client);
+    if (waiting_refusal(exchange->upload) == NULL) return true;
+    refuse_at_limit(exchange, "too many requests with large bodies");
+    return false;
+}
+
+/* A piece of the body; without `data` it is announced. */
+static void take_body(struct exchange *exchange, const char *data, uint64_t len)
+{
+    struct bytes *body = &exchange->request.body;
+
+    if (exchange->response != NULL) return;
+    if (len > exchange->route->body_bytes_max - body->len) {
+        if (exchange->route->body_bytes_max == 0)
+            http_fail(&exchange->request, 413, "too_large", "this path takes no body");
+        else
+            http_fail(&exchange->request, 413, "too_large",
+                      "the body is too large; this path takes at most %zu bytes",
+                      exchange->route->body_bytes_max);
+    } else if (may_keep_body(exchange, body->len + len) && data != NULL) {
+        exchange->body = realloc(exchange->body, body->len + len);
+        CHECK(exchange->body != NULL);
+        memcpy(exchange->body + body->len, data, len);
+        *body = (struct bytes){(const uint8_t *)exchange->body, body->len + len};
+    }
+}
+
 /* Looks at the head alone. What is refused has a reply then. */
 static void judge(struct exchange *exchange, const struct http_server_options *options)
 {
     struct http_request *request = &exchange->request;
-    const char *over_limit = waiting_refusal(client_of(exchange->connection));
+    const char *over_limit = waiting_refusal(exchange->client);
 
     if (over_limit != NULL) {
         refuse_at_limit(exchange, over_limit);
@@ -435,11 +351,11 @@ static void judge(struct exchange *exchange, const struct http_server_options *o
         access_guard_judge(options->guard, &access,
                            exchange->server->is_loopback && !is_forwarded && !options->any_host);
 
-    waiting_set_client(client_of(exchange->connection), access.peer);
+    waiting_set_client(exchange->client, access.peer);
     request->is_local = !is_forwarded && access_is_local(&access);
     if (refusal.code != 0) {
         http_fail(request, refusal.code, refusal.name, "%s", refusal.text);
-        if (refusal.header != NULL) add_header(exchange, refusal.header, refusal.value);
+        if (refusal.header != NULL) exchange_add_header(exchange, refusal.header, refusal.value);
     } else {
         find_route(exchange, options);
     }
@@ -452,18 +368,52 @@ static void judge(struct exchange *exchange, const struct http_server_options *o
 static enum MHD_Result send_reply(struct exchange *exchange)
 {
     if (exchange->len < 0) admit_stream(exchange);
-    if (exchange->server->options.cors) add_header(exchange, "Access-Control-Allow-Origin", "*");
+    if (exchange->server->options.cors)
+        exchange_add_header(exchange, "Access-Control-Allow-Origin", "*");
     if (exchange->server->options.cors && exchange->code == 429)
-        add_header(exchange, "Access-Control-Expose-Headers", "Retry-After");
+        exchange_add_header(exchange, "Access-Control-Expose-Headers", "Retry-After");
     for (uint32_t i = exchange->headers_count; i-- > 0;) { /* the route's own come first */
-        add_header(exchange, exchange->headers[i].name, exchange->headers[i].value);
+        exchange_add_header(exchange, exchange->headers[i].name, exchange->headers[i].value);
         if (exchange->server->options.cors)
-            add_header(exchange, "Access-Control-Expose-Headers", exchange->headers[i].name);
+            exchange_add_header(exchange, "Access-Control-Expose-Headers",
+                                exchange->headers[i].name);
     }
-    if (exchange->retry_after[0] != 0) add_header(exchange, "Retry-After", exchange->retry_after);
-    if (exchange->request.tag[0] != 0) add_header(exchange, "ETag", exchange->request.tag);
-    if (exchange->len >= 0) waiting_again(client_of(exchange->connection), (size_t)exchange->len);
+    if (exchange->retry_after[0] != 0)
+        exchange_add_header(exchange, "Retry-After", exchange->retry_after);
+    if (exchange->request.tag[0] != 0) exchange_add_header(exchange, "ETag", exchange->request.tag);
+    if (exchange->len >= 0) waiting_again(exchange->client, (size_t)exchange->len);
     return MHD_queue_response(exchange->connection, (unsigned)exchange->code, exchange->response);
+}
+
+/* False with the reply made. */
+static bool begin_serving(struct exchange *exchange)
+{
+    const char *refusal = waiting_serve(exchange->client);
+
+    if (refusal == NULL && exchange->upload != NULL) refusal = waiting_serve(exchange->upload);
+    if (refusal != NULL) refuse_at_limit(exchange, refusal);
+    return refusal == NULL;
+}
+
+/* Called until the request has its reply.
+ *
+ * A connection is suspended only at the second call. At the first, libmicrohttpd still waits for input. It would read on
+ * when it resumes, and drop the reply if the client has shut down its sending side. */
+static enum MHD_Result end_request(struct exchange *exchange)
+{
+    struct http_server *server = exchange->server;
+
+    if (exchange->response != NULL) return send_reply(exchange);
+    if (exchange->stage == EXCHANGE_READ) {
+        exchange->stage = EXCHANGE_HANDED_OVER;
+        poller_suspend(server->poller, &exchange->suspension, exchange->connection);
+        CHECK(mailbox_post(server->requests, exchange));
+        return MHD_YES;
+    }
+    CHECK(exchange->stage == EXCHANGE_READING);
+    exchange->stage = EXCHANGE_READ;
+    if (begin_serving(exchange) && server->options.base == NULL) hand_over(exchange);
+    return exchange->response != NULL ? send_reply(exchange) : MHD_YES;
 }
 
 /* Called with the head, with each piece of the body, and at its end. */
@@ -478,14 +428,15 @@ static enum MHD_Result on_request(void *context,
 {
     struct http_server *server = context;
     struct exchange *exchange = *state;
-    enum status status = OK;
 
     (void)version;
     if (exchange == NULL) {
         *state = exchange = calloc(1, sizeof *exchange);
         CHECK(exchange != NULL);
-        *exchange =
-            (struct exchange){.errand.run = hand_over, .server = server, .connection = connection};
+        *exchange = (struct exchange){.server = server,
+                                      .connection = connection,
+                                      .client = client_of(connection),
+                                      .pipe = -1};
         exchange->request = (struct http_request){method, path, .exchange = exchange};
         if (strcmp(method, "HEAD") == 0) exchange->request.method = "GET";
         judge(exchange, &server->options);
@@ -501,12 +452,7 @@ static enum MHD_Result on_request(void *context,
         *data_len = 0;
         return MHD_YES;
     }
-    if (exchange->response == NULL) {
-        waiting_serve(client_of(connection));
-        status = errand_send(server->desk, &exchange->errand);
-    }
-    if (status == ERR_MISSING) *state = NULL; /* the server closes, and a handler still has it */
-    return status == OK ? send_reply(exchange) : MHD_NO;
+    return end_request(exchange);
 }
 
 /* The reply was taken, or the client is gone. */
@@ -515,10 +461,16 @@ static void on_completed(void *context,
                          void **state,
                          enum MHD_RequestTerminationCode why)
 {
+    struct exchange *exchange = *state;
+
     (void)context;
     (void)why;
     waiting_again(client_of(connection), 0);
-    exchange_free(*state);
+    if (exchange != NULL && exchange->upload != NULL) waiting_leave(exchange->upload);
+    if (exchange != NULL && exchange->is_with_handler)
+        exchange->is_left = true; /* the loop's thread is closing the server */
+    else
+        exchange_free(exchange);
 }
 
 static void on_connection(void *context,
@@ -557,6 +509,43 @@ static int on_handshake(gnutls_session_t session,
     return tls_holder_give(server->options.tls, certificates, count, key) ? 0 : -1;
 }
 
+/* The poller's daemons have no listener, and get libmicrohttpd's default limit in its place. */
+static struct MHD_Daemon *start_daemon(void *context)
+{
+    struct http_server *server = context;
+    const struct http_server_options *options = &server->options;
+    const bool is_polled = options->base != NULL;
+    const unsigned flags =
+        is_polled ? POLLER_DAEMON_FLAGS
+                  : MHD_USE_THREAD_PER_CONNECTION | MHD_USE_INTERNAL_POLLING_THREAD | MHD_USE_POLL;
+
+    return MHD_start_daemon(
+        flags | (options->tls == NULL ? 0 : MHD_USE_TLS), 0, NULL, NULL, on_request, server,
+        is_polled ? MHD_OPTION_CONNECTION_LIMIT : MHD_OPTION_LISTEN_SOCKET,
+        is_polled ? FD_SETSIZE : server->listener, MHD_OPTION_NOTIFY_CONNECTION, on_connection,
+        server, MHD_OPTION_NOTIFY_COMPLETED, on_completed, server, MHD_OPTION_CONNECTION_TIMEOUT,
+        options->silence_s == 0 ? SILENCE_S_DEFAULT : options->silence_s,
+        options->tls == NULL ? MHD_OPTION_END : MHD_OPTION_HTTPS_CERT_CALLBACK2, on_handshake,
+        MHD_OPTION_HTTPS_PRIORITIES, TLS_PRIORITIES, MHD_OPTION_END);
+}
+
+static void start_poller(struct http_server *server)
+{
+    struct event_base *base = server->options.base;
+    const struct poller_options options = {.listener = server->listener,
+                                           .suspended_max = waiting_room_places(server->clients),
+                                           .descriptor_min = server->options.descriptor_min,
+                                           .start_daemon = start_daemon,
+                                           .context = server};
+
+    CHECK(mailbox_open(&server->requests, options.suspended_max) == OK);
+    server->turns = turns_new(base, on_turn, NULL);
+    server->mail =
+        event_new(base, mailbox_fd(server->requests), EV_READ | EV_PERSIST, on_mail, server);
+    CHECK(server->mail != NULL && event_add(server->mail, NULL) == 0);
+    CHECK(poller_open(&server->poller, &options) == OK);
+}
+
 enum status http_server_open(struct http_server **ret,
                              const struct address *address,
                              const struct http_server_options *options,
@@ -568,35 +557,42 @@ enum status http_server_open(struct http_server **ret,
     if (status != OK) return status;
     struct http_server *server = calloc(1, sizeof *server);
     CHECK(server != NULL);
-    *server =
-        (struct http_server){*options, address_is_loopback(address), .clients = waiting_room_new()};
-    if (options->base != NULL) CHECK(errand_desk_open(&server->desk, options->base) == OK);
+    CHECK(options->base != NULL ? !options->yields : options->connections_max == 0);
+    *server = (struct http_server){*options, address_is_loopback(address), listener,
+                                   .clients = waiting_room_new(options->connections_max),
+                                   .uploads = waiting_room_new(0)};
     (void)signal(SIGPIPE, SIG_IGN); /* who leaves a stream is an error of the next write to it */
-    server->daemon = MHD_start_daemon(
-        MHD_USE_THREAD_PER_CONNECTION | MHD_USE_INTERNAL_POLLING_THREAD | MHD_USE_POLL |
-            (options->tls == NULL ? 0 : MHD_USE_TLS),
-        0, NULL, NULL, on_request, server, MHD_OPTION_LISTEN_SOCKET, listener,
-        MHD_OPTION_NOTIFY_CONNECTION, on_connection, server, MHD_OPTION_NOTIFY_COMPLETED,
-        on_completed, server, MHD_OPTION_CONNECTION_TIMEOUT,
-        options->silence_s == 0 ? SILENCE_S_DEFAULT : options->silence_s,
-        options->tls == NULL ? MHD_OPTION_END : MHD_OPTION_HTTPS_CERT_CALLBACK2, on_handshake,
-        MHD_OPTION_HTTPS_PRIORITIES, TLS_PRIORITIES, MHD_OPTION_END);
-    CHECK(server->daemon != NULL);
+    if (options->base != NULL)
+        start_poller(server);
+    else
+        CHECK((server->daemon = start_daemon(server)) != NULL);
     *ret = server;
     return OK;
 }
 
 uint16_t http_server_port(const struct http_server *server)
 {
-    return MHD_get_daemon_info(server->daemon, MHD_DAEMON_INFO_BIND_PORT)->port;
+    struct sockaddr_in6 address = {0}; /* the port is at the same place for IPv4 */
+    socklen_t len = sizeof address;
+
+    CHECK(getsockname(server->listener, (struct sockaddr *)&address, &len) == 0);
+    return ntohs(address.sin6_port);
+}
+
+uint32_t http_server_waiting_max(const struct http_server *server)
+{
+    return waiting_room_client_places(server->clients);
 }
 
 void http_server_close(struct http_server *server)
 {
     if (server == NULL) return;
-    errand_desk_close(server->desk);
-    MHD_stop_daemon(server->daemon);
-    errand_desk_free(server->desk);
+    if (server->daemon != NULL) MHD_stop_daemon(server->daemon);
+    poller_close(server->poller);
+    turns_free(server->turns);
+    if (server->mail != NULL) event_free(server->mail);
+    mailbox_close(server->requests);
     waiting_room_free(server->clients);
+    waiting_room_free(server->uploads);
     free(server);
 }

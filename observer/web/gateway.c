@@ -1,25 +1,43 @@
 #include "observer/web/gateway.h"
 
+#include <event2/event.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <strings.h>
-#include <sys/resource.h>
+#include <sys/queue.h>
 
+#include "common/clock.h"
 #include "common/log.h"
 #include "common/wallet/wallet.h"
 #include "observer/web/session.h"
 
-/* A sequencer allows 128 connections from one address, and the observer's polls need some. */
-#define PENDING_MAX 120u
+/* A sequencer that states no limit allows 128 connections from one address, and the observer's polls need some. */
+#define PLACES_UNSTATED 120u
 
-/* A stream needs six descriptors, and may have only part of the process's. */
-#define DESCRIPTORS_EACH 12u
+/* Of a stated limit, for the same polls. */
+#define POLL_PLACES 8u
 
-#define PREBLOCK_HEADER  "DSN-Preblock"
+/* Places that requests which wait or stream cannot have: a quarter, up to so many. */
+#define SHORT_PLACES_MAX 512u
 
-#define FOREIGN_TEXT     "the observer's sequencer belongs to another network or namespace"
+/* A sequencer allows 96 from one address. Each needs six descriptors. */
+#define STREAMS_MAX 90u
 
-#define CONNECT_MS_MAX   3000u
+/* The descriptors of gRPC's clients (consensus/api/accept.h), and those for files, streams and members. */
+#define GRPC_DESCRIPTORS_MAX  4096u
+#define OTHER_DESCRIPTORS_MAX 1024u
+
+/* The sequencer's default and greatest `timeout_ms`. The default also bounds any other request's time in the queue. */
+#define TIMEOUT_MS_DEFAULT 10000u
+#define TIMEOUT_MS_MAX     20000u
+
+#define BUSY_TEXT          "too many requests are waiting for the sequencer"
+
+#define PREBLOCK_HEADER    "DSN-Preblock"
+
+#define FOREIGN_TEXT       "the observer's sequencer belongs to another network or namespace"
+
+#define CONNECT_MS_MAX     3000u
 
 /* Longer than any wait of the sequencer, so that its own error comes first. */
 #define ANSWER_S_MAX       60u
@@ -31,13 +49,19 @@
  * without a read by the client. */
 #define SILENCE_S_MAX 60u
 
+TAILQ_HEAD(forwards, forward); /* oldest first */
+
 struct forward {
+    TAILQ_ENTRY(forward) link;
+    struct forwards *list;
     struct gateway *gateway;
     struct gateway_options options;
     struct http_request *request; /* NULL: answered */
     struct http_call *call;       /* NULL: ended */
     struct sse_stream *stream;    /* NULL: not begun */
     char *client;                 /* its IP address */
+    struct event *deadline;       /* of the queue, then of the answer */
+    uint64_t queued_us;           /* 0: it went at once */
     uint32_t age_s;               /* of a stream: since the sequencer last sent something */
     char preblock[HTTP_HEADER_BYTES_MAX + 1]; /* the answer's header; "": none */
 };
@@ -46,22 +70,33 @@ struct gateway {
     struct event_base *base;
     const struct observer *observer;
     const struct sessions *sessions;
-    struct forward *pending[PENDING_MAX];
-    uint32_t count;
-    uint32_t count_max;
+    struct http_group *calls;
+    struct forwards requests, streams;       /* that are forwarded */
+    struct forwards short_queue, long_queue; /* that are not yet */
+    struct event *freed;                     /* a place */
+    uint32_t count;                          /* of all */
+    uint32_t forwarded;
+    uint32_t forwarded_max;
     uint64_t failures;
     struct log_change failing_logged;
     char chain[2 * HTTP_CHAIN_BYTES + 1];
 };
 
+static bool is_queued(const struct forward *forward)
+{
+    return forward->list == &forward->gateway->short_queue ||
+           forward->list == &forward->gateway->long_queue;
+}
+
 static void forward_free(struct forward *forward)
 {
     struct gateway *gateway = forward->gateway;
-    uint32_t at = 0;
 
-    while (gateway->pending[at] != forward)
-        at++;
-    gateway->pending[at] = gateway->pending[--gateway->count];
+    TAILQ_REMOVE(forward->list, forward, link);
+    gateway->count--;
+    gateway->forwarded -= !is_queued(forward);
+    if (gateway->count > gateway->forwarded) event_active(gateway->freed, EV_TIMEOUT, 0);
+    event_free(forward->deadline);
     http_call_cancel(forward->call);
     sse_close(forward->stream);
     free(forward->client);
@@ -214,7 +249,7 @@ static void on_open(void *context)
 
     forward->stream = sse_open(forward->request, &options);
     forward->request = NULL;
-    forward->age_s = 0;
+    event_del(forward->deadline);
     if (forward->stream == NULL) forward_free(forward);
 }
 
@@ -231,23 +266,64 @@ static void on_chunk(void *context, const uint8_t *data, size_t len)
 
 /* ---- requests -------------------------------------------------------------------------------- */
 
-/* The caller frees it. Of two parameters with one name, the sequencer reads the first. */
+/* The time for which the request waits. False if its `timeout_ms` is one that the sequencer refuses. */
+static bool read_timeout(uint64_t *ret_ms, const struct forward *forward)
+{
+    const char *text = http_query(forward->request, "timeout_ms");
+
+    *ret_ms = TIMEOUT_MS_DEFAULT;
+    return text == NULL ||
+           (text_read_decimal(ret_ms, text_view(text), 0) && *ret_ms <= TIMEOUT_MS_MAX);
+}
+
+/* The caller frees it. Of two parameters `after`, the sequencer reads the first. The time in the queue counts as waiting. */
 static char *target_of(const struct forward *forward)
 {
-    char *given = http_target(forward->request), *target;
-    const int path_len = (int)strcspn(given, "?");
+    char after[40] = "", timeout[40] = "", *target;
+    uint64_t timeout_ms;
 
-    if (forward->options.after == 0) return given;
-    CHECK(asprintf(&target, "%.*s?after=%llu&%s", path_len, given,
-                   (unsigned long long)forward->options.after,
-                   given[path_len] == '?' ? given + path_len + 1 : "") > 0);
+    if (forward->options.after > 0)
+        (void)snprintf(after, sizeof after, "&after=%llu",
+                       (unsigned long long)forward->options.after);
+    if (forward->queued_us > 0 && forward->options.waits && read_timeout(&timeout_ms, forward))
+        (void)snprintf(timeout, sizeof timeout, "&timeout_ms=%llu",
+                       (unsigned long long)u64_minus(timeout_ms,
+                                                     (clock_now_us() - forward->queued_us) / 1000));
+    char *given = http_target(forward->request, timeout[0] != '\0' ? "timeout_ms" : NULL);
+    const int path_len = (int)strcspn(given, "?");
+    if (given[path_len] == '?') given[path_len] = '&';
+    CHECK(asprintf(&target, "%.*s%s%s%s", path_len, given, after, timeout, given + path_len) > 0);
+    if (target[path_len] == '&') target[path_len] = '?';
     free(given);
     return target;
 }
 
+static void enter(struct forward *forward, struct forwards *list, uint64_t deadline_ms)
+{
+    if (forward->list != NULL) TAILQ_REMOVE(forward->list, forward, link);
+    forward->list = list;
+    TAILQ_INSERT_TAIL(list, forward, link);
+    event_add(forward->deadline, &(struct timeval){(time_t)(deadline_ms / 1000),
+                                                   (suseconds_t)(deadline_ms % 1000 * 1000)});
+}
+
+static void on_deadline(evutil_socket_t fd, short what, void *context)
+{
+    struct forward *forward = context;
+
+    (void)fd;
+    (void)what;
+    if (is_queued(forward))
+        http_fail_busy(forward->request, BUSY_TEXT, RETRY_MS);
+    else
+        answer(forward, &(struct http_response){.failure = "no reply in time"});
+    forward_free(forward);
+}
+
 static void start(struct forward *forward)
 {
-    const struct observer_options *parts = observer_parts(forward->gateway->observer);
+    struct gateway *gateway = forward->gateway;
+    const struct observer_options *parts = observer_parts(gateway->observer);
     const struct http_request *request = forward->request;
     const bool is_stream = forward->options.is_stream;
     const char *event_id = http_header(request, "Last-Event-ID");
@@ -257,9 +333,12 @@ static void start(struct forward *forward)
     (void)snprintf(forwarded, sizeof forwarded, "X-Forwarded-For: %s", forward->client);
     (void)snprintf(chain, sizeof chain, HTTP_CHAIN_HEADER ": %s", forward->gateway->chain);
     (void)snprintf(resumed, sizeof resumed, "Last-Event-ID: %s", event_id != NULL ? event_id : "");
-    const char *const headers[] = {forwarded, chain, is_stream ? "Accept: text/event-stream" : NULL,
-                                   event_id != NULL ? resumed : NULL, NULL};
+    /* A POST has a connection of its own. The side that closes it keeps its port busy, and the sequencer has only one. */
+    const char *last = strcmp(request->method, "POST") == 0 ? "Connection: close" : NULL;
+    const char *const headers[] = {forwarded, chain, is_stream ? "Accept: text/event-stream" : last,
+                                   is_stream && event_id != NULL ? resumed : NULL, NULL};
     const struct http_call_options call = {
+        .group = is_stream ? NULL : gateway->calls,
         .address = *parts->sequencer,
         .tls = parts->to_sequencer.tls,
         .token = parts->to_sequencer.token,
@@ -276,7 +355,9 @@ static void start(struct forward *forward)
         .on_done = on_done,
         .context = forward,
     };
-    forward->call = http_call_start(forward->gateway->base, &call);
+    enter(forward, is_stream ? &gateway->streams : &gateway->requests, ANSWER_S_MAX * 1000);
+    gateway->forwarded++;
+    forward->call = http_call_start(gateway->base, &call);
     free(target);
 }
 
@@ -287,20 +368,57 @@ static bool is_event_id(const char *text)
     return true;
 }
 
-/* A client of another machine may have half of the places. */
+/* Of the forwarded requests, as the descriptors and the sequencer allow. */
+static uint32_t places(const struct gateway *gateway, bool is_long)
+{
+    const uint64_t stated = watch_rollup(observer_watch(gateway->observer))->waiting_max;
+    const uint64_t all = u64_min(gateway->forwarded_max,
+                                 stated > POLL_PLACES ? stated - POLL_PLACES : PLACES_UNSTATED);
+
+    return (uint32_t)(is_long ? all - u64_min(all / 4, SHORT_PLACES_MAX) : all);
+}
+
+static void on_freed(evutil_socket_t fd, short what, void *context)
+{
+    struct gateway *gateway = context;
+
+    (void)fd;
+    (void)what;
+    while (!TAILQ_EMPTY(&gateway->short_queue) && gateway->forwarded < places(gateway, false))
+        start(TAILQ_FIRST(&gateway->short_queue));
+    while (!TAILQ_EMPTY(&gateway->long_queue) && gateway->forwarded < places(gateway, true))
+        start(TAILQ_FIRST(&gateway->long_queue));
+}
+
+/* A stream does not queue. */
+static bool has_stream_place(const struct gateway *gateway, const struct http_request *request)
+{
+    const uint64_t most = u64_min(STREAMS_MAX, gateway->forwarded_max / 4 * 3);
+    char *client = http_client(request);
+    uint32_t all = 0, own = 0;
+
+    for (const struct forward *stream = TAILQ_FIRST(&gateway->streams); stream != NULL;
+         stream = TAILQ_NEXT(stream, link)) {
+        all++;
+        own += strcmp(stream->client, client) == 0;
+    }
+    free(client);
+    return gateway->forwarded < places(gateway, true) && all < most &&
+           (request->is_local || own < most / 2);
+}
+
+/* A client of another machine may have half of the places, so that it cannot make others queue. */
 static bool has_place(const struct gateway *gateway,
                       const struct http_request *request,
                       const struct gateway_options *options)
 {
     const bool is_long = options->is_stream || options->waits;
-    const uint32_t places = is_long ? gateway->count_max / 4 * 3 : gateway->count_max;
-    char *client = http_client(request);
-    uint32_t taken = 0;
+    const bool is_brief =
+        !is_long && !options->is_submission && gateway->forwarded < places(gateway, false);
 
-    for (uint32_t i = 0; i < gateway->count; i++)
-        taken += strcmp(gateway->pending[i]->client, client) == 0;
-    free(client);
-    return gateway->count < places && (request->is_local || taken < places / 2);
+    return (is_brief || http_may_wait(request)) &&
+           (request->is_local || http_client_requests(request) <= places(gateway, is_long) / 2) &&
+           (!options->is_stream || has_stream_place(gateway, request));
 }
 
 /* True with the reply made. */
@@ -321,7 +439,7 @@ static bool refuse(const struct gateway *gateway,
     else if (!is_event_id(http_header(request, "Last-Event-ID")))
         http_fail(request, 400, "bad_request", "Last-Event-ID: expected the id of an event");
     else if (!has_place(gateway, request, options))
-        http_fail_busy(request, "too many requests are waiting for the sequencer", RETRY_MS);
+        http_fail_busy(request, BUSY_TEXT, RETRY_MS);
     else
         return false;
     return true;
@@ -336,20 +454,42 @@ void gateway_forward(struct gateway *gateway,
     CHECK(forward != NULL);
     *forward = (struct forward){.gateway = gateway, .options = options, .request = request};
     forward->client = http_client(request);
-    gateway->pending[gateway->count++] = forward;
-    start(forward);
+    forward->deadline = evtimer_new(gateway->base, on_deadline, forward);
+    CHECK(forward->deadline != NULL);
+    gateway->count++;
+    struct forwards *queue = options.waits ? &gateway->long_queue : &gateway->short_queue;
+    uint64_t timeout_ms;
+    if (options.is_stream ||
+        (TAILQ_EMPTY(queue) && gateway->forwarded < places(gateway, options.waits))) {
+        start(forward);
+        return;
+    }
+    forward->queued_us = clock_now_us();
+    enter(forward, queue,
+          options.waits && read_timeout(&timeout_ms, forward) ? timeout_ms : TIMEOUT_MS_DEFAULT);
 }
 
 /* ---- life ------------------------------------------------------------------------------------ */
+
+/* Clients get five sixths of the spare ones, because a request can queue but a client that is refused cannot. */
+struct gateway_descriptors gateway_descriptors(void)
+{
+    const uint32_t all = waiting_raise_descriptors();
+    const uint32_t lowest = (uint32_t)u64_min(all / 2, GRPC_DESCRIPTORS_MAX);
+    const uint32_t spare = all - lowest - (uint32_t)u64_min(all / 8, OTHER_DESCRIPTORS_MAX);
+    const uint32_t clients = (uint32_t)u64_min(spare / 6 * 5, WAITING_CONNECTIONS_MAX);
+
+    return (struct gateway_descriptors){(int)lowest, clients, spare - clients};
+}
 
 struct gateway *gateway_open(struct event_base *base,
                              const struct observer *observer,
                              const struct sessions *sessions)
 {
     struct gateway *gateway = calloc(1, sizeof *gateway);
-    struct rlimit descriptors;
+    const struct gateway_descriptors descriptors = gateway_descriptors();
 
-    CHECK(gateway != NULL && getrlimit(RLIMIT_NOFILE, &descriptors) == 0);
+    CHECK(gateway != NULL);
     const struct lineage *lineage = observer_parts(observer)->network->lineage;
     const struct digest chain =
         namespace_chain_id(&lineage_first(lineage)->digest, lineage_namespace(lineage));
@@ -357,39 +497,52 @@ struct gateway *gateway_open(struct event_base *base,
     gateway->base = base;
     gateway->observer = observer;
     gateway->sessions = sessions;
-    gateway->count_max = (uint32_t)u64_min(PENDING_MAX, descriptors.rlim_cur / DESCRIPTORS_EACH);
+    gateway->forwarded_max = descriptors.forwarded;
+    gateway->calls = http_group_new(base, descriptors.lowest);
+    gateway->freed = event_new(base, -1, 0, on_freed, gateway);
+    CHECK(gateway->freed != NULL);
+    TAILQ_INIT(&gateway->requests);
+    TAILQ_INIT(&gateway->streams);
+    TAILQ_INIT(&gateway->short_queue);
+    TAILQ_INIT(&gateway->long_queue);
     return gateway;
 }
 
-void gateway_close(struct gateway *gateway)
+static void close_all(struct forwards *list)
 {
-    if (gateway == NULL) return;
-    while (gateway->count > 0) {
-        struct forward *forward = gateway->pending[0];
-
-        if (forward->request != NULL && forward->options.is_submission)
+    for (struct forward *forward = TAILQ_FIRST(list), *next; forward != NULL; forward = next) {
+        next = TAILQ_NEXT(forward, link);
+        if (forward->request != NULL && forward->options.is_submission && !is_queued(forward))
             submission_fail(forward->request, SUBMITTED_UNCERTAIN, "the observer is stopping");
         else if (forward->request != NULL)
             http_fail(forward->request, 503, "unavailable", "the observer is stopping");
         forward_free(forward);
     }
+}
+
+void gateway_close(struct gateway *gateway)
+{
+    if (gateway == NULL) return;
+    close_all(&gateway->short_queue);
+    close_all(&gateway->long_queue);
+    close_all(&gateway->requests);
+    close_all(&gateway->streams);
+    http_group_free(gateway->calls);
+    event_free(gateway->freed);
     free(gateway);
 }
 
 void gateway_second(struct gateway *gateway)
 {
-    for (uint32_t i = gateway->count; i-- > 0;) {
-        struct forward *forward = gateway->pending[i];
-
-        if (forward->stream != NULL) {
-            if (sse_is_idle(forward->stream) && ++forward->age_s > SILENCE_S_MAX)
-                forward_free(forward);
-            else
-                sse_probe(forward->stream);
-        } else if (++forward->age_s > ANSWER_S_MAX) {
-            answer(forward, &(struct http_response){.failure = "no reply in time"});
+    on_freed(-1, 0, gateway); /* the sequencer may allow more now */
+    for (struct forward *forward = TAILQ_FIRST(&gateway->streams), *next; forward != NULL;
+         forward = next) {
+        next = TAILQ_NEXT(forward, link);
+        if (forward->stream == NULL) continue;
+        if (sse_is_idle(forward->stream) && ++forward->age_s > SILENCE_S_MAX)
             forward_free(forward);
-        }
+        else
+            sse_probe(forward->stream);
     }
 }
 

@@ -1,7 +1,10 @@
 /* Forwards requests to the observer's sequencer, so that a client needs one URL.
  *
  * The sequencer gets the method, path, query and body, the observer's token and the client's address. The client gets the
- * sequencer's status and JSON, or its stream of events. docs/reference/http.md lists the errors of the gateway itself. */
+ * sequencer's status and JSON, or its stream of events. docs/reference/http.md lists the errors of the gateway itself.
+ *
+ * Each forwarded request has a connection to the sequencer. While no descriptor or place there is free, further requests
+ * queue, and those that would wait at the sequencer come last. */
 #ifndef OBSERVER_WEB_GATEWAY_H
 #define OBSERVER_WEB_GATEWAY_H
 
@@ -25,6 +28,14 @@ struct gateway_options {
     void *context;
 };
 
+/* How the observer shares its descriptors. */
+struct gateway_descriptors {
+    int lowest; /* for clients and forwarded requests, because gRPC accepts connections only below it */
+    uint32_t clients;   /* HTTP connections */
+    uint32_t forwarded; /* requests */
+};
+struct gateway_descriptors gateway_descriptors(void);
+
 /* The observer and the sessions (or NULL) outlive it. Never NULL. */
 struct gateway *gateway_open(struct event_base *base,
                              const struct observer *observer,
@@ -42,7 +53,7 @@ void gateway_second(struct gateway *gateway);
 /* The value of HTTP_CHAIN_HEADER for this observer. */
 const char *gateway_chain(const struct gateway *gateway);
 
-uint32_t gateway_pending(const struct gateway *gateway);
+uint32_t gateway_pending(const struct gateway *gateway); /* forwarded or queued */
 uint64_t gateway_failures(const struct gateway *gateway);
 
 #endif

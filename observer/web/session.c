@@ -7,7 +7,7 @@
 #define CHAIN_DIGITS     8u
 #define INDEX_DIGITS_MAX 18u
 
-/* Streams may hold 192 of the server's 256 connections, and probes need some of the rest. */
+/* Each pre-block asks them all. */
 #define WAITERS_MAX 48u
 
 /* After this time, another replica is likely to answer sooner. */

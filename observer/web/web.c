@@ -302,12 +302,15 @@ enum status web_open(struct web **ret,
 {
     struct web *web = calloc(1, sizeof *web);
     const size_t count = sizeof routes / sizeof routes[0];
+    const struct gateway_descriptors descriptors = gateway_descriptors();
     const struct http_server_options options = {
         .routes = web->routes,
         .routes_count = count,
         .common_query = "seen",
         .context = web,
         .base = base,
+        .connections_max = descriptors.clients,
+        .descriptor_min = descriptors.lowest,
         .cors = true,
         .any_host = web_options.any_host,
         .tls = access->tls,

@@ -18,6 +18,7 @@ RETRY_SECONDS = 0.1
 OPENED_AT_ONCE = 64
 # A server closes a connection after 30 s of silence.
 IDLE_SECONDS = 20
+ASK_OUTCOME = b"GET /v1/outcomes/%s?wait=optimistic HTTP/1.1\r\nHost: 127.0.0.1\r\n\r\n"
 LENGTH = re.compile(rb"Content-Length: (\d+)")
 HASH = re.compile(rb'"hash":"(\w+)"')
 PREBLOCK = re.compile(rb'"preblock":(\d+)')
@@ -105,7 +106,7 @@ class Load:
         elif code != 200:
             self.answers.statuses[f"http {code}"] += 1
         elif b'"outcome":null' in answer and (found := HASH.search(answer)):
-            self.requests[number] = b"GET /v1/outcomes/%s?wait=optimistic HTTP/1.1\r\nHost: 127.0.0.1\r\n\r\n" % found[1]
+            self.requests[number] = ASK_OUTCOME % found[1]
             self.retry(number)
         else:
             start = max(0, answer.find(b'"outcome":'))

@@ -7,7 +7,7 @@ set -uo pipefail
 cd "$(dirname "$0")/../.." || exit 1
 build=build/tsan
 export LOCAL=build/tsan-local BUILD=$build NODES=4 PORT_BASE=63000
-tests=(test_mailbox test_buffer test_log test_errand test_storage test_history test_http_server test_http_client
+tests=(test_mailbox test_buffer test_log test_http_crowd test_storage test_history test_http_server test_http_client
     test_http_access test_mesh test_mesh_hostile test_intake test_api test_api_export test_api_access test_runner
     test_admission)
 seconds=${1:-20}

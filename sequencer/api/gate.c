@@ -35,6 +35,7 @@ static bool answer_when_current(void *owner, void *context, bool is_last)
     const uint64_t lag_us =
         uses_optimistic_state(api, request) ? sequencer_lag_us(api->sequencer) : 0;
 
+    waits_until(api->waits, WAIT_CURRENT, 0);
     if (lag_us == 0)
         http_handle(request);
     else if (!is_last && lag_us <= SEQUENCER_LAG_US_MAX)
@@ -63,9 +64,11 @@ bool api_gate(void *context, struct http_request *request)
     if (is_for_other_chain(api, request)) {
         http_fail(request, 421, "wrong_chain",
                   HTTP_CHAIN_HEADER ": this sequencer belongs to another network or namespace");
-    } else {
-        name_rollup(api, request);
-        request_wait_for(api, request, answer_when_current, SEQUENCER_LAG_US_MAX / 1000);
+        return true;
     }
+    name_rollup(api, request);
+    /* A submission cannot be refused once a member has it. Only the body shows whether a JSON-RPC call is one. */
+    if ((!is_submission(request) && strcmp(request->path, "/") != 0) || request_may_wait(request))
+        request_wait_for(api, request, answer_when_current, SEQUENCER_LAG_US_MAX / 1000);
     return true;
 }

@@ -17,6 +17,9 @@
 /* {"data": hex} of the largest transaction, with some air. */
 #define BODY_BYTES_MAX (2u * TRANSACTION_BYTES_MAX + 4096u)
 
+/* For the stores, streams, members and the rollup node. With few descriptors, three quarters of them are. */
+#define DESCRIPTORS_KEPT 2048u
+
 /* ---- transactions ---------------------------------------------------------------------------- */
 
 static void on_broadcast(void *context,
@@ -414,8 +417,10 @@ static void write_outcomes(FILE *stream,
          "Optimistic outcomes that forced bridge items changed."},
         {"outcome_streams", "gauge", outcome_streams_count(api->streams),
          "Open streams of outcomes."},
-        {"waiting_requests", "gauge", waiters_count(api->waiters),
+        {"waiting_requests", "gauge", waits_count(api->waits),
          "Requests that wait for an outcome or a pre-block."},
+        {"waiting_wakeups_total", "counter", (double)waits_asked(api->waits),
+         "Times that progress woke one."},
     };
 
     metrics_write(stream, "dsn_sequencer_", figures, sizeof figures / sizeof figures[0]);
@@ -470,6 +475,8 @@ static void get_status(void *context, struct http_request *request)
     json_object_set_new(
         object, "finality",
         json_string("places are final when certified; values when L1 has them: /state/final"));
+    json_object_set_new(object, "waiting_requests_limit",
+                        json_integer(http_server_waiting_max(api->server)));
     json_object_set_new(object, "ways", ways_json(status.posting.ways));
     json_object_set_new(object, "waits_for",
                         json_string(sequencer_wait_name(status.posting.waits_for)));
@@ -522,7 +529,7 @@ static void on_progress(void *context)
     struct http_api *api = context;
 
     (void)sequencer_lag_us(api->sequencer); /* notices when a lag begins and ends */
-    waiters_wake(api->waiters);
+    waits_note_progress(api->waits);
     outcome_streams_wake(api->streams);
 }
 
@@ -535,6 +542,7 @@ enum status http_api_open(struct http_api **ret_api,
                           struct error_line *error)
 {
     struct http_api *api = calloc(1, sizeof *api);
+    const uint32_t descriptors = waiting_raise_descriptors();
     const struct http_server_options options = {
         .common_query = "seen",
         .may_repeat = is_added_by_observer,
@@ -543,6 +551,8 @@ enum status http_api_open(struct http_api **ret_api,
         .context = api,
         .intercept = api_gate,
         .base = base,
+        .connections_max =
+            (uint32_t)u64_max(descriptors / 4, u64_minus(descriptors, DESCRIPTORS_KEPT)),
         .cors = true,
         .any_host = api_options.any_host,
         .value_newline = api_options.legacy_replies,
@@ -564,7 +574,7 @@ enum status http_api_open(struct http_api **ret_api,
     }
     api->rpc = json_rpc_open(base, sequencer);
     api->ahead = sequencer_ahead(sequencer);
-    api->waiters = waiters_new(base, api);
+    api->waits = waits_new(base, sequencer, api);
     api->streams = outcome_streams_new(base, sequencer);
     ahead_watch(api->ahead, on_progress, api);
     *ret_api = api;
@@ -575,7 +585,7 @@ void http_api_close(struct http_api *api)
 {
     if (api == NULL) return;
     ahead_watch(api->ahead, NULL, NULL);
-    waiters_close(api->waiters, NULL);
+    waits_close(api->waits);
     outcome_streams_close(api->streams);
     http_server_close(api->server);
     json_rpc_close(api->rpc);

@@ -5,6 +5,7 @@
 #include "common/http/http.h"
 #include "sequencer/api/http_api.h"
 #include "sequencer/api/outcome_streams.h"
+#include "sequencer/api/waits.h"
 #include "sequencer/rows/rows.h"
 
 struct http_api {
@@ -13,7 +14,7 @@ struct http_api {
     struct http_server *server;
     struct json_rpc *rpc;
     struct access_guard *guard;
-    struct waiters *waiters;
+    struct waits *waits;
     struct outcome_streams *streams;
     uint32_t queries; /* of dry runs and statuses */
     bool legacy_replies;
@@ -53,6 +54,9 @@ struct api_query *request_open_query(struct http_api *api, struct http_request *
 /* First in the query's `done`. After false, `api` may be gone, and `asked` is freed. Otherwise request_free_query does that. */
 bool request_end_query(struct api_query *asked, bool is_cancelled);
 void request_free_query(struct api_query *asked);
+
+/* False if the request may not wait, because too many do. */
+bool request_may_wait(struct http_request *request);
 
 /* Calls `answer` with the request until it has replied, or until the query's `timeout_ms`. */
 void request_wait(struct http_api *api, struct http_request *request, waiter_answer *answer);

@@ -44,8 +44,13 @@ static bool answer_outcome(void *owner, void *context, bool is_last)
     const bool is_doubtful = (!is_found || id.type == OUTCOME_ID_HASH) &&
                              outcomes_may_lack(&view, is_found ? &row : NULL);
     if (may_wait &&
-        (!is_found || is_doubtful || (wants_final && !outcomes_is_final(&view, row.place))))
+        (!is_found || is_doubtful || (wants_final && !outcomes_is_final(&view, row.place)))) {
+        if (is_found && !is_doubtful)
+            waits_until(api->waits, WAIT_VERIFIED, place_preblock(row.place));
+        else
+            waits_until_outcome(api->waits, &id);
         return false;
+    }
     if (is_doubtful)
         fail_incomplete(request, &view, is_found && row.outcome.status == OUTCOME_DUPLICATE);
     else if (is_found)
@@ -128,6 +133,7 @@ static enum request_progress read_cursor(struct outcome_cursor *cursor,
     const bool is_bound =
         is_descending && (origin == CURSOR_MALFORMED || cursor->seen.preblock == UINT64_MAX);
     if (is_bound || !cursor_is_ahead(api->sequencer, cursor)) return REQUEST_READY;
+    waits_until(api->waits, WAIT_APPLIED, cursor->seen.preblock);
     if (!is_last) return REQUEST_WAITS;
     const bool is_unknown = origin != CURSOR_OURS && cursor_is_unknown(api->sequencer, cursor);
     http_fail(

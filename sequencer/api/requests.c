@@ -8,9 +8,6 @@
 #define TIMEOUT_MS_DEFAULT 10000u
 #define TIMEOUT_MS_MAX     20000u
 
-/* Each holds one of the server's 256 connections. */
-#define WAITING_MAX 192u
-
 /* Each holds a state, and admission checks wait behind them. */
 #define QUERIES_MAX 256u
 
@@ -100,16 +97,20 @@ void request_free_query(struct api_query *asked)
     free(asked);
 }
 
+bool request_may_wait(struct http_request *request)
+{
+    if (http_may_wait(request)) return true;
+    http_fail_busy(request, "too many requests are waiting", 1000);
+    return false;
+}
+
 void request_wait_for(struct http_api *api,
                       struct http_request *request,
                       waiter_answer *answer,
                       uint32_t timeout_ms)
 {
-    if (answer(api, request, timeout_ms == 0)) return;
-    if (waiters_count(api->waiters) >= WAITING_MAX)
-        http_fail_busy(request, "too many requests are waiting", 1000);
-    else
-        waiters_add(api->waiters, answer, request, timeout_ms);
+    if (!waits_ask(api->waits, answer, request, timeout_ms == 0) && request_may_wait(request))
+        waits_add(api->waits, request, answer, request, timeout_ms);
 }
 
 void request_wait(struct http_api *api, struct http_request *request, waiter_answer *answer)
@@ -132,6 +133,7 @@ enum request_progress request_after(const struct http_api *api,
     if (!request_number(&after, request, "after", 0, INT64_MAX)) return REQUEST_FAILED;
     const uint64_t finalized = rollup == NULL ? 0 : rollup->finalized;
     if (is_final ? finalized >= after : ahead_has_applied(api->ahead, after)) return REQUEST_READY;
+    waits_until(api->waits, is_final ? WAIT_FINALIZED : WAIT_APPLIED, after);
     if (!is_last) return REQUEST_WAITS;
     if (!is_final && request_state(api, request) == NULL) return REQUEST_FAILED;
     const uint64_t index = is_final ? finalized : ahead_figures(api->ahead).optimistic;

@@ -55,6 +55,7 @@ static bool answer_for_guest(void *owner, void *context, bool is_last)
     struct posted *posted = context;
     const bool has_run = ahead_has_applied(api->ahead, posted->receipt.index);
 
+    waits_until(api->waits, WAIT_APPLIED, posted->receipt.index);
     if (!has_run && !is_last && sequencer_closed(api->sequencer) == NULL) return false;
     json_t *answer = receipt_to_answer(posted->request->body, &posted->receipt);
     json_object_set_new(answer, "outcome", json_null());
@@ -75,6 +76,7 @@ static bool answer_posted(void *owner, void *context, bool is_last)
     const bool may_come = is_reported || (ahead_state(api->ahead, &reason) == NULL &&
                                           wallet_is_call(posted->request->body));
 
+    waits_until(api->waits, WAIT_APPLIED, posted->receipt.index);
     if (!is_applied && may_come && !is_last) return false;
     reply_ordered(posted->request, &posted->receipt,
                   is_applied ? find_outcome(posted) : json_null());
@@ -97,8 +99,8 @@ static void on_ordered(void *context,
     posted->receipt = *receipt;
     waiter_answer *answer =
         sequencer_is_wrapped(posted->sequencer) ? answer_for_guest : answer_posted;
-    if (!answer(posted->api, posted, false))
-        waiters_add(posted->api->waiters, answer, posted, OUTCOME_TIMEOUT_MS);
+    if (!waits_ask(posted->api->waits, answer, posted, false))
+        waits_add(posted->api->waits, posted->request, answer, posted, OUTCOME_TIMEOUT_MS);
 }
 
 static void on_busy(void *context, const char *text, uint32_t retry_ms)

@@ -12,7 +12,7 @@ unit_tests = {
   'common/config': [['address', 'config', 'directory_label', 'key_file', 'value'], common_dep, 30],
   'common/membership': [['motion'], common_dep, 30],
   'common/access': [['access_files', 'rate_limit', 'replay_window'], [common_dep, pki_dep], 30],
-  'common/http': [['errand', 'http_access', 'http_client', 'http_server', 'waiters'], [common_dep, pki_dep], 60],
+  'common/http': [['http_access', 'http_client', 'http_crowd', 'http_server', 'waiters'], [common_dep, pki_dep], 60],
   'proto': [['certified', 'epochs', 'long_runs', 'proof', 'receipt', 'subdag', 'verify'], [proto_verify, proto_messages, verify_world_dep], 180],
   'proto/json': [['evidence_json'], [proto_json], 30],
   'clients/grpc': [['retry', 'roster'], [proto_client, verify_world_dep], 60],

@@ -1,5 +1,8 @@
 /* The part of libmicrohttpd that common/http/server.c uses, with a thread for each connection. A connection serves one
- * request of http_client.c, so nothing here is prepared for malformed HTTP. */
+ * request of http_client.c, so nothing here is prepared for malformed HTTP.
+ *
+ * A daemon without a listener runs its callbacks inside MHD_run. Here the connection's thread asks for a turn, and calls them
+ * while MHD_run waits. */
 #include <microhttpd.h>
 #include <netinet/in.h>
 #include <poll.h>
@@ -8,6 +11,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <strings.h>
+#include <sys/eventfd.h>
 #include <sys/queue.h>
 #include <unistd.h>
 
@@ -18,13 +22,14 @@
 #define STREAM_READ_BYTES 16384u
 
 struct MHD_Daemon {
-    int listener;
-    int stop[2]; /* a pipe that MHD_stop_daemon closes */
+    int listener; /* -1: the owner adds the connections */
+    int stop[2];  /* a pipe that MHD_stop_daemon closes */
     int timeout_ms;
-    union MHD_DaemonInfo port;
+    union MHD_DaemonInfo wakeup, count; /* an eventfd stands for the epoll descriptor */
+    bool is_stopping;
     pthread_t thread;
     pthread_mutex_t lock;
-    pthread_cond_t has_left;
+    pthread_cond_t has_yielded; /* a connection has left, or ended its turn */
     LIST_HEAD(, MHD_Connection) connections;
     MHD_AccessHandlerCallback on_request;
     MHD_NotifyConnectionCallback on_connection;
@@ -45,6 +50,8 @@ struct MHD_Connection {
         const char *name, *text;
     } values[VALUES_MAX];
     size_t values_count;
+    bool wants_turn, has_turn, is_suspended;
+    pthread_cond_t got_turn;
     struct MHD_Response *response; /* once it is queued; its owner keeps it until on_completed */
 };
 
@@ -52,7 +59,8 @@ struct MHD_Response {
     struct evbuffer *headers;
     void *body;
     size_t len;
-    int pipe; /* -1: the body is in memory */
+    MHD_ContentReaderCallback read; /* NULL: the body is in memory */
+    void *context;
 };
 
 /* ---- requests -------------------------------------------------------------------------------- */
@@ -168,15 +176,22 @@ struct MHD_Response *MHD_create_response_from_buffer(size_t len,
     struct MHD_Response *response = malloc(sizeof *response);
 
     CHECK(response != NULL && mode == MHD_RESPMEM_MUST_FREE);
-    *response = (struct MHD_Response){evbuffer_new(), body, len, -1};
+    *response = (struct MHD_Response){evbuffer_new(), body, len, NULL, NULL};
     return response;
 }
 
-struct MHD_Response *MHD_create_response_from_pipe(int fd)
+struct MHD_Response *MHD_create_response_from_callback(uint64_t size,
+                                                       size_t block_size,
+                                                       MHD_ContentReaderCallback read,
+                                                       void *context,
+                                                       MHD_ContentReaderFreeCallback release)
 {
     struct MHD_Response *response = MHD_create_response_from_buffer(0, NULL, MHD_RESPMEM_MUST_FREE);
 
-    response->pipe = fd;
+    (void)block_size;
+    CHECK(size == MHD_SIZE_UNKNOWN && release == NULL);
+    response->read = read;
+    response->context = context;
     return response;
 }
 
@@ -190,7 +205,6 @@ enum MHD_Result MHD_add_response_header(struct MHD_Response *response,
 
 void MHD_destroy_response(struct MHD_Response *response)
 {
-    if (response->pipe >= 0) (void)close(response->pipe);
     evbuffer_free(response->headers);
     free(response->body);
     free(response);
@@ -206,7 +220,7 @@ enum MHD_Result MHD_queue_response(struct MHD_Connection *connection,
     evbuffer_add_printf(out, "HTTP/1.1 %u\r\n", code);
     evbuffer_add(out, evbuffer_pullup(response->headers, -1),
                  evbuffer_get_length(response->headers));
-    if (response->pipe < 0) evbuffer_add_printf(out, "Content-Length: %zu\r\n", response->len);
+    if (response->read == NULL) evbuffer_add_printf(out, "Content-Length: %zu\r\n", response->len);
     evbuffer_add_printf(out, "\r\n");
     if (response->len > 0) evbuffer_add(out, response->body, response->len);
     return MHD_YES;
@@ -220,28 +234,103 @@ static bool send_output(struct MHD_Connection *connection)
     return true;
 }
 
-/* A client sends nothing after its request, so input on its socket means that it has left. */
-static bool read_stream(struct MHD_Connection *connection)
-{
-    struct pollfd watched[] = {{.fd = connection->response->pipe, .events = POLLIN},
-                               {.fd = connection->link.fd, .events = POLLIN}};
-    uint8_t data[STREAM_READ_BYTES];
+/* ---- turns ----------------------------------------------------------------------------------- */
 
-    if (poll(watched, 2, -1) < 0 || watched[1].revents != 0) return false;
-    const ssize_t len = read(watched[0].fd, data, sizeof data);
-    return len > 0 && evbuffer_add(connection->link.output, data, (size_t)len) == 0;
+static void begin_turn(struct MHD_Connection *connection)
+{
+    struct MHD_Daemon *daemon = connection->daemon;
+
+    if (daemon->listener >= 0) return;
+    pthread_mutex_lock(&daemon->lock);
+    connection->wants_turn = true;
+    if (!connection->is_suspended) CHECK(eventfd_write(daemon->wakeup.epoll_fd, 1) == 0);
+    while (!connection->has_turn && !daemon->is_stopping)
+        pthread_cond_wait(&connection->got_turn, &daemon->lock);
+    pthread_mutex_unlock(&daemon->lock);
+}
+
+static void end_turn(struct MHD_Connection *connection)
+{
+    struct MHD_Daemon *daemon = connection->daemon;
+
+    pthread_mutex_lock(&daemon->lock);
+    connection->wants_turn = connection->has_turn = false;
+    pthread_cond_signal(&daemon->has_yielded);
+    pthread_mutex_unlock(&daemon->lock);
+}
+
+/* A connection leaves the list only in its last turn. */
+enum MHD_Result MHD_run(struct MHD_Daemon *daemon)
+{
+    eventfd_t count;
+
+    (void)eventfd_read(daemon->wakeup.epoll_fd, &count);
+    pthread_mutex_lock(&daemon->lock);
+    for (struct MHD_Connection *one = LIST_FIRST(&daemon->connections), *next; one != NULL;
+         one = next) {
+        next = LIST_NEXT(one, entry);
+        if (!one->wants_turn || one->is_suspended) continue;
+        one->has_turn = true;
+        pthread_cond_signal(&one->got_turn);
+        pthread_cond_wait(&daemon->has_yielded, &daemon->lock);
+    }
+    pthread_mutex_unlock(&daemon->lock);
+    return MHD_YES;
+}
+
+enum MHD_Result MHD_get_timeout(struct MHD_Daemon *daemon, MHD_UNSIGNED_LONG_LONG *timeout)
+{
+    (void)daemon;
+    *timeout = 0;
+    return MHD_NO;
+}
+
+void MHD_suspend_connection(struct MHD_Connection *connection)
+{
+    CHECK(connection->has_turn && !connection->is_suspended);
+    connection->is_suspended = true;
+}
+
+void MHD_resume_connection(struct MHD_Connection *connection)
+{
+    CHECK(connection->is_suspended);
+    connection->is_suspended = false;
+    CHECK(eventfd_write(connection->daemon->wakeup.epoll_fd, 1) == 0);
 }
 
 /* ---- connections ----------------------------------------------------------------------------- */
 
-static bool call_handler(struct MHD_Connection *connection, void **state, size_t len)
+/* A client sends nothing after its request, so input on its socket means that it has left. */
+static bool read_stream(struct MHD_Connection *connection)
+{
+    const struct MHD_Response *response = connection->response;
+    char data[STREAM_READ_BYTES];
+
+    if (poll(&(struct pollfd){.fd = connection->link.fd, .events = POLLIN}, 1, 0) != 0)
+        return false;
+    begin_turn(connection);
+    const ssize_t len = connection->daemon->is_stopping
+                            ? MHD_CONTENT_READER_END_WITH_ERROR
+                            : response->read(response->context, 0, data, sizeof data);
+    end_turn(connection);
+    return len >= 0 && evbuffer_add(connection->link.output, data, (size_t)len) == 0;
+}
+
+/* With `len` bytes of the body. At the end it calls again, until the handler replies or suspends the connection. */
+static bool call_handler(struct MHD_Connection *connection, void **state, size_t len, bool is_end)
 {
     const struct MHD_Daemon *daemon = connection->daemon;
     const char *data = (const char *)evbuffer_pullup(connection->link.input, -1);
+    bool is_good = true;
 
-    return connection->response != NULL ||
-           daemon->on_request(daemon->context, connection, connection->path, connection->method,
-                              "HTTP/1.1", data, &len, state) == MHD_YES;
+    begin_turn(connection);
+    do {
+        is_good = !daemon->is_stopping &&
+                  daemon->on_request(daemon->context, connection, connection->path,
+                                     connection->method, "HTTP/1.1", data, &len, state) == MHD_YES;
+    } while (is_end && is_good && connection->response == NULL && !connection->is_suspended);
+    end_turn(connection);
+    return is_good;
 }
 
 /* The handler is called with the head, with the body, and at the end, until it queues a reply. */
@@ -250,12 +339,12 @@ static void answer(struct MHD_Connection *connection, void **state)
     const char *length = MHD_lookup_connection_value(connection, MHD_HEADER_KIND, "Content-Length");
     const size_t len = length != NULL ? strtoull(length, NULL, 10) : 0;
 
-    if (!call_handler(connection, state, 0)) return;
+    if (!call_handler(connection, state, 0, false)) return;
     while (evbuffer_get_length(connection->link.input) < len)
         if (!wait_for_client(connection)) return;
-    if (len > 0 && !call_handler(connection, state, len)) return;
-    if (!call_handler(connection, state, 0)) return;
-    while (send_output(connection) && connection->response->pipe >= 0 && read_stream(connection))
+    for (size_t left = len; connection->response == NULL; left = 0)
+        if (!call_handler(connection, state, left, true)) return;
+    while (send_output(connection) && connection->response->read != NULL && read_stream(connection))
         continue;
 }
 
@@ -263,44 +352,48 @@ static void *serve(void *context)
 {
     struct MHD_Connection *connection = context;
     struct MHD_Daemon *daemon = connection->daemon;
-    void **client = &connection->state.socket_context;
     void *state = NULL;
 
-    daemon->on_connection(daemon->context, connection, client, MHD_CONNECTION_NOTIFY_STARTED);
-    if (read_head(connection)) {
-        answer(connection, &state);
+    if (read_head(connection)) answer(connection, &state);
+    begin_turn(connection);
+    if (state != NULL)
         daemon->on_completed(daemon->context, connection, &state,
                              MHD_REQUEST_TERMINATED_COMPLETED_OK);
-    }
-    daemon->on_connection(daemon->context, connection, client, MHD_CONNECTION_NOTIFY_CLOSED);
+    daemon->on_connection(daemon->context, connection, &connection->state.socket_context,
+                          MHD_CONNECTION_NOTIFY_CLOSED);
     pthread_mutex_lock(&daemon->lock);
     LIST_REMOVE(connection, entry);
-    pthread_cond_signal(&daemon->has_left);
+    daemon->count.num_connections--;
+    pthread_cond_signal(&daemon->has_yielded);
     pthread_mutex_unlock(&daemon->lock);
     link_socket_close(&connection->link);
+    pthread_cond_destroy(&connection->got_turn);
     free(connection);
     return NULL;
 }
 
-static void accept_connection(struct MHD_Daemon *daemon)
+enum MHD_Result MHD_add_connection(struct MHD_Daemon *daemon,
+                                   MHD_socket fd,
+                                   const struct sockaddr *peer,
+                                   socklen_t len)
 {
-    struct sockaddr_storage peer;
-    socklen_t len = sizeof peer;
-    const int fd = accept4(daemon->listener, (struct sockaddr *)&peer, &len, SOCK_NONBLOCK);
+    struct MHD_Connection *connection = calloc(1, sizeof *connection);
     pthread_t thread;
 
-    if (fd < 0) return;
-    struct MHD_Connection *connection = calloc(1, sizeof *connection);
-    CHECK(connection != NULL);
+    CHECK(connection != NULL && pthread_cond_init(&connection->got_turn, NULL) == 0);
     connection->daemon = daemon;
-    connection->peer = peer;
+    memcpy(&connection->peer, peer, len);
     connection->fd.connect_fd = fd;
     connection->address.client_addr = (struct sockaddr *)&connection->peer;
     link_socket_open(&connection->link, fd);
+    daemon->on_connection(daemon->context, connection, &connection->state.socket_context,
+                          MHD_CONNECTION_NOTIFY_STARTED);
     pthread_mutex_lock(&daemon->lock);
     LIST_INSERT_HEAD(&daemon->connections, connection, entry);
+    daemon->count.num_connections++;
     pthread_mutex_unlock(&daemon->lock);
     CHECK(pthread_create(&thread, NULL, serve, connection) == 0 && pthread_detach(thread) == 0);
+    return MHD_YES;
 }
 
 static void *listen_for_clients(void *context)
@@ -309,8 +402,13 @@ static void *listen_for_clients(void *context)
     struct pollfd watched[] = {{.fd = daemon->listener, .events = POLLIN},
                                {.fd = daemon->stop[0], .events = POLLIN}};
 
-    while (poll(watched, 2, -1) < 0 || watched[1].revents == 0)
-        accept_connection(daemon);
+    while (poll(watched, 2, -1) < 0 || watched[1].revents == 0) {
+        struct sockaddr_storage peer;
+        socklen_t len = sizeof peer;
+        const int fd = accept4(daemon->listener, (struct sockaddr *)&peer, &len, SOCK_NONBLOCK);
+
+        if (fd >= 0) (void)MHD_add_connection(daemon, fd, (struct sockaddr *)&peer, len);
+    }
     return NULL;
 }
 
@@ -318,6 +416,8 @@ static void read_option(struct MHD_Daemon *daemon, int option, va_list *options)
 {
     if (option == MHD_OPTION_LISTEN_SOCKET) {
         daemon->listener = va_arg(*options, int);
+    } else if (option == MHD_OPTION_CONNECTION_LIMIT) {
+        (void)va_arg(*options, unsigned);
     } else if (option == MHD_OPTION_CONNECTION_TIMEOUT) {
         daemon->timeout_ms = (int)va_arg(*options, unsigned) * 1000;
     } else if (option == MHD_OPTION_NOTIFY_CONNECTION) {
@@ -339,24 +439,25 @@ struct MHD_Daemon *MHD_start_daemon(unsigned flags,
                                     ...)
 {
     struct MHD_Daemon *daemon = calloc(1, sizeof *daemon);
-    struct sockaddr_in address;
-    socklen_t len = sizeof address;
     va_list options;
 
     (void)port, (void)policy, (void)policy_context;
     CHECK(daemon != NULL && (flags & MHD_USE_TLS) == 0);
+    daemon->listener = -1;
     daemon->on_request = on_request;
     daemon->context = context;
     va_start(options, context);
     for (int option; (option = va_arg(options, int)) != MHD_OPTION_END;)
         read_option(daemon, option, &options);
     va_end(options);
-    CHECK(getsockname(daemon->listener, (struct sockaddr *)&address, &len) == 0);
-    daemon->port.port = ntohs(address.sin_port);
-    CHECK(pipe2(daemon->stop, 0) == 0);
     CHECK(pthread_mutex_init(&daemon->lock, NULL) == 0);
-    CHECK(pthread_cond_init(&daemon->has_left, NULL) == 0);
-    CHECK(pthread_create(&daemon->thread, NULL, listen_for_clients, daemon) == 0);
+    CHECK(pthread_cond_init(&daemon->has_yielded, NULL) == 0);
+    if (daemon->listener < 0) {
+        CHECK((daemon->wakeup.epoll_fd = eventfd(0, EFD_NONBLOCK)) >= 0);
+    } else {
+        CHECK(pipe2(daemon->stop, 0) == 0);
+        CHECK(pthread_create(&daemon->thread, NULL, listen_for_clients, daemon) == 0);
+    }
     return daemon;
 }
 
@@ -364,25 +465,31 @@ const union MHD_DaemonInfo *MHD_get_daemon_info(struct MHD_Daemon *daemon,
                                                 enum MHD_DaemonInfoType type,
                                                 ...)
 {
-    CHECK(type == MHD_DAEMON_INFO_BIND_PORT);
-    return &daemon->port;
+    CHECK(type == MHD_DAEMON_INFO_EPOLL_FD || type == MHD_DAEMON_INFO_CURRENT_CONNECTIONS);
+    return type == MHD_DAEMON_INFO_EPOLL_FD ? &daemon->wakeup : &daemon->count;
 }
 
 void MHD_stop_daemon(struct MHD_Daemon *daemon)
 {
-    struct MHD_Connection *connection;
-
-    (void)close(daemon->stop[1]);
-    CHECK(pthread_join(daemon->thread, NULL) == 0);
-    (void)close(daemon->stop[0]);
-    (void)close(daemon->listener);
+    if (daemon->listener >= 0) {
+        (void)close(daemon->stop[1]);
+        CHECK(pthread_join(daemon->thread, NULL) == 0);
+        (void)close(daemon->stop[0]);
+        (void)close(daemon->listener);
+    }
     pthread_mutex_lock(&daemon->lock);
-    LIST_FOREACH(connection, &daemon->connections, entry)
-    (void)shutdown(connection->link.fd, SHUT_RDWR);
+    daemon->is_stopping = true;
+    for (struct MHD_Connection *one = LIST_FIRST(&daemon->connections); one != NULL;
+         one = LIST_NEXT(one, entry)) {
+        CHECK(!one->is_suspended);
+        (void)shutdown(one->link.fd, SHUT_RDWR);
+        pthread_cond_signal(&one->got_turn);
+    }
     while (!LIST_EMPTY(&daemon->connections))
-        pthread_cond_wait(&daemon->has_left, &daemon->lock);
+        pthread_cond_wait(&daemon->has_yielded, &daemon->lock);
     pthread_mutex_unlock(&daemon->lock);
-    pthread_cond_destroy(&daemon->has_left);
+    if (daemon->listener < 0) (void)close(daemon->wakeup.epoll_fd);
+    pthread_cond_destroy(&daemon->has_yielded);
     pthread_mutex_destroy(&daemon->lock);
     free(daemon);
 }

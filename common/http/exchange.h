@@ -1,0 +1,56 @@
+/* Shared by server.c, which reads requests, and reply.c. */
+#ifndef COMMON_HTTP_EXCHANGE_H
+#define COMMON_HTTP_EXCHANGE_H
+
+#include "common/http/http.h"
+#include "common/http/poller.h"
+
+#define SET_HEADERS_MAX 8u
+
+struct http_server {
+    struct http_server_options options;
+    bool is_loopback;
+    int listener;
+    struct waiting_room *clients;
+    struct waiting_room *uploads; /* of the requests with large bodies */
+    struct MHD_Daemon *daemon;    /* without `options.base` */
+
+    /* With `options.base`: a request goes from the poller through `requests` to `turns`. */
+    struct poller *poller;
+    struct mailbox *requests;
+    struct event *mail;
+    struct turns *turns;
+};
+
+enum exchange_stage { EXCHANGE_READING, EXCHANGE_READ, EXCHANGE_HANDED_OVER };
+
+/* One request and its reply. It belongs to the loop's thread from the mailbox to poller_resume. */
+struct exchange {
+    struct turn turn; /* first */
+    struct suspension suspension;
+    enum exchange_stage stage;
+    bool is_with_handler; /* on the loop's thread, which has not replied */
+    bool is_left;         /* to that handler, because the server has closed */
+    struct http_request request;
+    struct http_server *server;
+    struct MHD_Connection *connection;
+    struct waiting *client;
+    struct waiting *upload; /* NULL: the body is small */
+    const struct http_route *route;
+    char *body;
+    int code;                      /* of the reply */
+    int len;                       /* -1: a stream, */
+    int pipe;                      /* which is read from here; else -1 */
+    struct MHD_Response *response; /* NULL: no reply yet */
+    char retry_after[12];          /* seconds; "": no such header */
+    struct {
+        const char *name;
+        char value[HTTP_HEADER_BYTES_MAX + 1];
+    } headers[SET_HEADERS_MAX]; /* of http_set_header */
+    uint32_t headers_count;
+};
+
+void exchange_add_header(struct exchange *exchange, const char *name, const char *value);
+void exchange_free(struct exchange *exchange); /* NULL is fine */
+
+#endif

@@ -1,0 +1,155 @@
+/* A handler's reply: made on the handler's thread, and sent by the connection's. */
+#include <errno.h>
+#include <fcntl.h>
+#include <limits.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <unistd.h>
+
+#include "common/http/exchange.h"
+
+#define STREAM_BLOCK_BYTES 4096u
+
+void exchange_add_header(struct exchange *exchange, const char *name, const char *value)
+{
+    CHECK(MHD_add_response_header(exchange->response, name, value) == MHD_YES);
+}
+
+void http_set_header(struct http_request *request, const char *name, const char *value)
+{
+    struct exchange *exchange = request->exchange;
+    uint32_t at = 0;
+
+    while (at < exchange->headers_count && strcmp(exchange->headers[at].name, name) != 0)
+        at++;
+    CHECK(at < SET_HEADERS_MAX);
+    CHECK(strlen(value) < sizeof exchange->headers[at].value);
+    if (at == exchange->headers_count) exchange->headers_count++;
+    exchange->headers[at].name = name;
+    memcpy(exchange->headers[at].value, value, strlen(value) + 1);
+}
+
+void exchange_free(struct exchange *exchange)
+{
+    if (exchange == NULL) return;
+    if (exchange->response != NULL) MHD_destroy_response(exchange->response);
+    if (exchange->pipe >= 0) (void)close(exchange->pipe);
+    free(exchange->body);
+    free(exchange);
+}
+
+static void reply(struct exchange *exchange, const char *type, struct MHD_Response *response)
+{
+    CHECK(response != NULL && exchange->response == NULL);
+    exchange->response = response;
+    exchange_add_header(exchange, "Content-Type", type);
+    if (exchange->is_left) {
+        exchange_free(exchange);
+    } else if (exchange->is_with_handler) {
+        exchange->is_with_handler = false;
+        poller_resume(exchange->server->poller, &exchange->suspension);
+    }
+}
+
+static void reply_text(struct http_request *request,
+                       int code,
+                       const char *type,
+                       const char *text,
+                       const char *end)
+{
+    struct exchange *exchange = request->exchange;
+    const size_t text_len = strlen(text), len = text_len + strlen(end);
+    char *copy = malloc(len + 1);
+
+    CHECK(copy != NULL && len <= INT_MAX);
+    memcpy(copy, text, text_len);
+    memcpy(copy + text_len, end, len - text_len + 1);
+    exchange->code = code;
+    exchange->len = (int)len;
+    reply(exchange, type,
+          MHD_create_response_from_buffer((size_t)exchange->len, copy, MHD_RESPMEM_MUST_FREE));
+}
+
+void http_reply(struct http_request *request, int code, const char *type, const char *text)
+{
+    const size_t len = strlen(text);
+
+    reply_text(request, code, type, text, len > 0 && text[len - 1] == '\n' ? "" : "\n");
+}
+
+void http_reply_value(struct http_request *request, const char *text)
+{
+    reply_text(request, 200, "text/plain", text,
+               request->exchange->server->options.value_newline ? "\n" : "");
+}
+
+void http_reply_json(struct http_request *request, int code, json_t *json)
+{
+    char *text = json_dumps(json, JSON_COMPACT | JSON_ENCODE_ANY | JSON_REAL_PRECISION(9));
+
+    CHECK(text != NULL);
+    http_reply(request, code, "application/json", text);
+    free(text);
+    json_decref(json);
+}
+
+void http_fail(struct http_request *request, int code, const char *name, const char *format, ...)
+{
+    va_list arguments;
+
+    va_start(arguments, format);
+    json_t *text = json_vsprintf(format, arguments);
+    va_end(arguments);
+    if (text == NULL) text = json_string("refused"); /* not UTF-8: the client's, not repeated */
+    http_reply_json(request, code, json_pack("{s:s, s:o}", "code", name, "message", text));
+}
+
+void http_fail_busy(struct http_request *request, const char *text, uint32_t retry_ms)
+{
+    struct exchange *exchange = request->exchange;
+    json_t *message = json_string(text); /* NULL: not UTF-8 */
+
+    (void)snprintf(exchange->retry_after, sizeof exchange->retry_after, "%u",
+                   retry_ms / 1000 + (retry_ms % 1000 > 0));
+    http_reply_json(request, 429,
+                    json_pack("{s:s, s:o, s:I}", "code", "busy", "message",
+                              message != NULL ? message : json_string("busy"), "retry_after_ms",
+                              (json_int_t)retry_ms));
+}
+
+/* On the poller's thread the pipe does not block, and the connection is suspended while it is empty. */
+static ssize_t read_stream(void *context, uint64_t position, char *buffer, size_t capacity)
+{
+    struct exchange *exchange = context;
+    const ssize_t len = read(exchange->pipe, buffer, capacity);
+
+    (void)position;
+    if (len > 0) return len;
+    if (len == 0) return MHD_CONTENT_READER_END_OF_STREAM;
+    if (errno == EINTR) return 0;
+    if (errno != EAGAIN) return MHD_CONTENT_READER_END_WITH_ERROR;
+    poller_await(exchange->server->poller, &exchange->suspension, exchange->connection,
+                 exchange->pipe);
+    return 0;
+}
+
+int http_reply_stream(struct http_request *request, const char *type)
+{
+    struct exchange *exchange = request->exchange;
+    int ends[2]; /* read, write */
+
+    if (pipe2(ends, O_CLOEXEC) != 0) {
+        http_fail(request, 503, "unavailable", "no descriptor is left");
+        return -1;
+    }
+    CHECK(fcntl(ends[1], F_SETFL, O_NONBLOCK) == 0);
+    if (exchange->is_with_handler) CHECK(fcntl(ends[0], F_SETFL, O_NONBLOCK) == 0);
+    exchange->code = 200;
+    exchange->len = -1;
+    exchange->pipe = ends[0];
+    reply(exchange, type,
+          MHD_create_response_from_callback(MHD_SIZE_UNKNOWN, STREAM_BLOCK_BYTES, read_stream,
+                                            exchange, NULL));
+    return ends[1];
+}
