@@ -13,6 +13,7 @@ enum {
     RECEIPT_SIGNATURE = 8,
     RECEIPT_EPOCH = 9,
     RECEIPT_NAMESPACE = 10,
+    RECEIPTS_ENTRY = 1,
     SUMMARY_ACCEPTED = 1,
     SUMMARY_BYTES = 2,
 };
@@ -90,6 +91,30 @@ enum status receipt_read(struct receipt *ret_receipt, struct bytes bytes)
     if (!reader_done(&reader)) return ERR_MALFORMED;
     *ret_receipt = receipt;
     return OK;
+}
+
+void receipts_append(struct writer *writer, const struct receipt *receipt)
+{
+    uint8_t memory[RECEIPT_BYTES_MAX];
+    struct writer entry = writer_make(memory, sizeof memory);
+
+    receipt_write(&entry, receipt);
+    CHECK(!entry.failed);
+    pb_write_bytes(writer, RECEIPTS_ENTRY, writer_view(&entry));
+}
+
+enum status receipts_read(struct receipt *ret_receipts, uint32_t count, struct bytes bytes)
+{
+    struct reader reader = reader_make(bytes.data, bytes.len);
+    struct pb_field field;
+    uint32_t found = 0;
+
+    while (pb_next(&field, &reader)) {
+        if (field.number != RECEIPTS_ENTRY || field.kind != PB_BYTES) continue;
+        if (found == count || receipt_read(&ret_receipts[found++], field.bytes) != OK)
+            return ERR_MALFORMED;
+    }
+    return reader_done(&reader) && found == count ? OK : ERR_MALFORMED;
 }
 
 void summary_write(struct writer *writer, const struct summary *summary)

@@ -2,6 +2,7 @@
  *
  *   Receipt         digest 1 | index 2 | position 3 | level 4 | offset 5 | hash 6 | signer 7 | signature 8 | epoch 9
  *                   | namespace 10
+ *   SubmitReceipts  receipts 1
  *   SubmitSummary   accepted 1 | bytes 2
  *
  * Fields that are 0 are not written, fields that are not known are skipped.
@@ -25,6 +26,9 @@
 #define RECEIPT_BYTES_MAX 192u
 #define SUMMARY_BYTES_MAX 32u
 
+/* Transactions of one SubmitManyAndWait. Its answer then has at most 50 KB. */
+#define SUBMIT_MANY_MAX 256u
+
 struct receipt {
     struct digest digest; /* of the batch */
     uint64_t index;       /* of the pre-block, when committed */
@@ -43,6 +47,13 @@ void receipt_write(struct writer *writer, const struct receipt *receipt);
 
 /* ERR_MALFORMED: no message, or a number or digest that is none. */
 enum status receipt_read(struct receipt *ret_receipt, struct bytes bytes);
+
+/* One more entry of SubmitReceipts, in at most RECEIPTS_ENTRY_BYTES_MAX. */
+#define RECEIPTS_ENTRY_BYTES_MAX (RECEIPT_BYTES_MAX + 3u)
+void receipts_append(struct writer *writer, const struct receipt *receipt);
+
+/* ERR_MALFORMED also if it has more or fewer than `count`. */
+enum status receipts_read(struct receipt *ret_receipts, uint32_t count, struct bytes bytes);
 
 /* ---- as promises ----------------------------------------------------------------------------- */
 

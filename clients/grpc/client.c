@@ -105,6 +105,7 @@ void client_event_free(struct client *client, struct client_event *shown)
     } else {
         CHECK(client->submissions >= 1);
         client->submissions--;
+        free(shown->receipts);
     }
     free(event);
 }

@@ -117,6 +117,8 @@ struct client_event {
     uint64_t elapsed_us;     /* SUBMITTED: from client_submit to the answer */
     enum client_level level; /* SUBMITTED: reached */
     struct receipt receipt;  /* SUBMITTED with a level other than PLAIN */
+    struct receipt
+        *receipts; /* in its place after client_submit_many, if the code is OK; else NULL */
     /* STREAM_DONE of a BATCHED stream */
     uint64_t accepted;
     uint64_t accepted_bytes;
@@ -190,6 +192,15 @@ enum status client_submit(struct client_channel *channel,
                           size_t len,
                           uint32_t timeout_ms,
                           void *user);
+
+/* The same for 2 to SUBMIT_MANY_MAX transactions in one call, at any level but PLAIN. A server takes or refuses them as a
+ * whole. One of an earlier release answers UNIMPLEMENTED. */
+enum status client_submit_many(struct client_channel *channel,
+                               enum client_level level,
+                               const struct bytes *transactions,
+                               uint32_t count,
+                               uint32_t timeout_ms,
+                               void *user);
 
 /* `window_bytes` bounds what was sent but not yet taken by the connection (a message may go over it
  * by half its size and its own length). `timeout_ms` is for the whole stream, 0: none. ERR_FULL:

@@ -19,6 +19,7 @@ struct submission {
     grpc_metadata_array initial;
     struct ending ending;
     enum client_level level;
+    uint32_t count; /* of transactions */
     uint32_t timeout_ms;
     uint64_t started_us;
     void *user;
@@ -53,6 +54,25 @@ static bool read_receipt(struct client_event *event, grpc_slice slice, namespace
     return true;
 }
 
+static bool read_receipts(struct client_event *event,
+                          grpc_slice slice,
+                          namespace_t ns,
+                          uint32_t count)
+{
+    struct bytes bytes = {GRPC_SLICE_START_PTR(slice), GRPC_SLICE_LENGTH(slice)};
+    struct receipt *receipts = calloc(count, sizeof *receipts);
+
+    CHECK(receipts != NULL);
+    bool is_good = receipts_read(receipts, count, bytes) == OK;
+    for (uint32_t i = 0; is_good && i < count; i++)
+        is_good = receipts[i].namespace == ns;
+    if (is_good)
+        event->receipts = receipts;
+    else
+        free(receipts);
+    return is_good;
+}
+
 static void finish(struct submission *submission)
 {
     struct client *client = submission->client;
@@ -65,7 +85,9 @@ static void finish(struct submission *submission)
     if (event->event.code == CLIENT_OK && submission->level != CLIENT_LEVEL_PLAIN) {
         grpc_slice slice = grpc_empty_slice();
         if (submission->response != NULL) slice = client_read_message(submission->response);
-        if (!read_receipt(&event->event, slice, client->namespace))
+        if (submission->count > 1
+                ? !read_receipts(&event->event, slice, client->namespace, submission->count)
+                : !read_receipt(&event->event, slice, client->namespace))
             event->event.code = CLIENT_INTERNAL;
         grpc_slice_unref(slice);
     }
@@ -104,7 +126,8 @@ static void on_start(struct queue_tag *tag, bool unused)
     struct submission *submission = QUEUE_ITEM(tag, struct submission, start_tag);
     const char *method = submission->level == CLIENT_LEVEL_PLAIN
                              ? "/narwhal.Transactions/SubmitTransaction"
-                             : "/dsn.Transactions/SubmitAndWait";
+                         : submission->count > 1 ? "/dsn.Transactions/SubmitManyAndWait"
+                                                 : "/dsn.Transactions/SubmitAndWait";
     submission->call = client_make_call(submission->channel, method, submission->timeout_ms);
     grpc_metadata_array_init(&submission->initial);
     ending_init(&submission->ending);
@@ -123,15 +146,19 @@ static void on_start(struct queue_tag *tag, bool unused)
     client_start(submission->client, submission->call, answers, 3, &submission->done_tag);
 }
 
-enum status client_submit(struct client_channel *channel,
+static enum status submit(struct client_channel *channel,
                           enum client_level level,
-                          const uint8_t *transaction,
-                          size_t len,
+                          const struct bytes *transactions,
+                          uint32_t count,
                           uint32_t timeout_ms,
                           void *user)
 {
     struct client *client = channel->client;
-    if (len > CLIENT_RECEIVE_BYTES_MAX) return ERR_TOO_LARGE;
+    size_t size = 0;
+    for (uint32_t i = 0; i < count; i++) {
+        if (transactions[i].len > CLIENT_RECEIVE_BYTES_MAX) return ERR_TOO_LARGE;
+        size += pb_bytes_bytes(transactions[i].len);
+    }
     if (client->submissions >= client->submissions_max) return ERR_FULL;
     struct submission *submission = calloc(1, sizeof *submission);
     CHECK(submission != NULL);
@@ -141,15 +168,16 @@ enum status client_submit(struct client_channel *channel,
     submission->channel = channel;
     submission->client = client;
     submission->level = level;
+    submission->count = count;
     submission->timeout_ms = timeout_ms;
     submission->user = user;
     submission->started_us = clock_now_us();
     /* Transaction { bytes transaction = 1; } and SubmitRequest { .., Level level = 2; } */
-    size_t size = pb_bytes_bytes(len);
     if (level > CLIENT_LEVEL_DEFAULT) size += pb_uint_bytes((uint64_t)level);
     grpc_slice slice = grpc_slice_malloc(size);
     struct writer writer = writer_make(GRPC_SLICE_START_PTR(slice), size);
-    pb_write_bytes(&writer, 1, (struct bytes){transaction, len});
+    for (uint32_t i = 0; i < count; i++)
+        pb_write_bytes(&writer, 1, transactions[i]);
     if (level > CLIENT_LEVEL_DEFAULT) pb_write_uint(&writer, 2, (uint64_t)level);
     CHECK(!writer.failed);
     submission->request = grpc_raw_byte_buffer_create(&slice, 1);
@@ -157,6 +185,27 @@ enum status client_submit(struct client_channel *channel,
     client->submissions++;
     queue_post(client->queue, &submission->start_tag);
     return OK;
+}
+
+enum status client_submit(struct client_channel *channel,
+                          enum client_level level,
+                          const uint8_t *transaction,
+                          size_t len,
+                          uint32_t timeout_ms,
+                          void *user)
+{
+    return submit(channel, level, &(struct bytes){transaction, len}, 1, timeout_ms, user);
+}
+
+enum status client_submit_many(struct client_channel *channel,
+                               enum client_level level,
+                               const struct bytes *transactions,
+                               uint32_t count,
+                               uint32_t timeout_ms,
+                               void *user)
+{
+    CHECK(count >= 2 && count <= SUBMIT_MANY_MAX && level != CLIENT_LEVEL_PLAIN);
+    return submit(channel, level, transactions, count, timeout_ms, user);
 }
 
 void submissions_cancel(struct client *client)

@@ -38,17 +38,18 @@ static void answer(struct submit *submit, const struct writer *writer)
 
 static bool write_receipt(struct writer *writer,
                           const struct submit *submit,
-                          const struct intake_result *result)
+                          const struct intake_result *result,
+                          uint32_t number)
 {
     const struct api_options *options = &submit->call->api->options;
     const bool committed = result->level == API_LEVEL_COMMITTED;
     struct receipt receipt = {
         .digest = result->digest,
         .index = committed ? tagged_number(result->index) : 0,
-        .position = committed ? result->position + submit->offset : 0,
+        .position = committed ? result->position + submit->offset + number : 0,
         .level = (uint32_t)result->level + 1,
-        .offset = submit->offset,
-        .hash = submit->hash,
+        .offset = submit->offset + number,
+        .hash = submit->hashes[number],
         .epoch = options->epoch,
         .namespace = submit->call->namespace,
     };
@@ -60,7 +61,10 @@ static bool write_receipt(struct writer *writer,
     } else if (options->key != NULL) {
         receipt_sign(&receipt, &options->access.network, options->signer, options->key);
     }
-    receipt_write(writer, &receipt);
+    if (submit->kind == SUBMIT_MANY)
+        receipts_append(writer, &receipt);
+    else
+        receipt_write(writer, &receipt);
     return true;
 }
 
@@ -71,9 +75,12 @@ static void answer_unary(struct intake_waiter *waiter, const struct intake_resul
         submit_fail(submit, GRPC_STATUS_UNAVAILABLE, result->failed);
         return;
     }
-    uint8_t memory[RECEIPT_BYTES_MAX];
+    uint8_t memory[SUBMIT_MANY_MAX * RECEIPTS_ENTRY_BYTES_MAX];
     struct writer writer = writer_make(memory, sizeof memory);
-    if (submit->kind == SUBMIT_WAIT && !write_receipt(&writer, submit, result))
+    bool is_signed = true;
+    for (uint32_t i = 0; submit_has_receipts(submit) && is_signed && i < submit->accepted; i++)
+        is_signed = write_receipt(&writer, submit, result, i);
+    if (!is_signed)
         submit_fail(submit, GRPC_STATUS_UNAVAILABLE, "taken, but the signer gives no receipt");
     else
         answer(submit, &writer);
@@ -105,6 +112,7 @@ static void tell_stream(struct intake_waiter *waiter, const struct intake_result
 void submit_wait_for(struct submit *submit, const struct intake_place *place)
 {
     struct api *api = submit->call->api;
+    submit->accepted += place->transactions;
     if (submit_is_unary(submit)) {
         submit->offset = place->offset;
         submit->waiter.tell = answer_unary;
@@ -113,7 +121,6 @@ void submit_wait_for(struct submit *submit, const struct intake_place *place)
         intake_wait(api->intake, &submit->waiter, place->ticket, submit->level);
         return;
     }
-    submit->accepted += place->transactions;
     submit->bytes += place->bytes;
     if (submit->last_ticket == place->ticket) return;
     submit->last_ticket = place->ticket;

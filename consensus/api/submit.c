@@ -1,4 +1,4 @@
-/* narwhal.Transactions and dsn.Transactions. Four methods, two shapes: one message and an answer
+/* narwhal.Transactions and dsn.Transactions. Five methods, two shapes: one message and an answer
  * when its batch reached a level, or a stream of messages and an answer when all batches they went
  * into did. */
 #include "consensus/api/submit.h"
@@ -202,6 +202,7 @@ static void on_end(struct call *call)
     grpc_byte_buffer_destroy(release(submit));
     submit_unwait(submit);
     if (!submit_is_unary(submit)) call->api->streams--;
+    free(submit->hashes);
     free(submit);
 }
 
@@ -231,12 +232,22 @@ static void start_unary(struct call *call)
 }
 
 /* It may wait long for `committed`: notice a client that gave up. */
-static void start_wait(struct call *call)
+static void start_watched(struct call *call, enum submit_kind kind)
 {
-    struct submit *submit = submit_start(call, SUBMIT_WAIT);
+    struct submit *submit = submit_start(call, kind);
     if (!is_open(submit)) return;
     call_watch(call);
     call_receive(call);
+}
+
+static void start_wait(struct call *call)
+{
+    start_watched(call, SUBMIT_WAIT);
+}
+
+static void start_many(struct call *call)
+{
+    start_watched(call, SUBMIT_MANY);
 }
 
 static void start_stream(struct call *call)
@@ -326,5 +337,6 @@ const struct method transactions_methods[] = {
     {"/narwhal.Transactions/SubmitTransactionStream", start_stream, TOKEN_SUBMIT},
     {"/dsn.Transactions/SubmitBatch", start_batches, TOKEN_SUBMIT},
     {"/dsn.Transactions/SubmitAndWait", start_wait, TOKEN_SUBMIT},
+    {"/dsn.Transactions/SubmitManyAndWait", start_many, TOKEN_SUBMIT},
     {NULL, NULL, TOKEN_ADMIN},
 };

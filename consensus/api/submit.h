@@ -5,7 +5,7 @@
 
 #include "consensus/api/internal.h"
 
-enum submit_kind { SUBMIT_UNARY, SUBMIT_WAIT, SUBMIT_STREAM, SUBMIT_BATCHES };
+enum submit_kind { SUBMIT_UNARY, SUBMIT_WAIT, SUBMIT_MANY, SUBMIT_STREAM, SUBMIT_BATCHES };
 
 struct submit {
     struct call *call;
@@ -14,13 +14,13 @@ struct submit {
     grpc_byte_buffer *held;      /* the message, while it is blocked or slowed */
     struct intake_waiter waiter; /* unary */
     enum api_level level;
-    uint32_t offset;    /* unary: in the batch */
-    struct digest hash; /* SUBMIT_WAIT: of the transaction */
+    uint32_t offset;       /* unary: of its first transaction in the batch */
+    struct digest *hashes; /* for the receipts, one for each accepted transaction */
+    uint64_t accepted;
     /* streams */
     struct link waits;
     uint64_t last_ticket; /* of the newest wait */
     bool closed;          /* by the client */
-    uint64_t accepted;
     uint64_t bytes;
     struct link slowed; /* in api->slowed while a limit holds it back */
     uint64_t resume_us;
@@ -28,9 +28,14 @@ struct submit {
     struct rate_address address; /* of the client, when addresses are limited */
 };
 
+static inline bool submit_has_receipts(const struct submit *submit)
+{
+    return submit->kind == SUBMIT_WAIT || submit->kind == SUBMIT_MANY;
+}
+
 static inline bool submit_is_unary(const struct submit *submit)
 {
-    return submit->kind == SUBMIT_UNARY || submit->kind == SUBMIT_WAIT;
+    return submit->kind == SUBMIT_UNARY || submit_has_receipts(submit);
 }
 
 /* ---- take.c ---------------------------------------------------------------------------------- */

@@ -11,7 +11,7 @@
 
 /* Field numbers of dsn.proto. */
 enum {
-    TRANSACTIONS = 1, /* of Transaction, TransactionBatch and SubmitRequest alike */
+    TRANSACTIONS = 1, /* of Transaction, TransactionBatch and both requests alike */
     REQUEST_LEVEL = 2,
 };
 
@@ -44,14 +44,16 @@ static bool make_canonical(struct writer *writer,
                            enum api_level *level,
                            struct refusal *refusal,
                            struct bytes message,
-                           enum submit_kind kind)
+                           const struct submit *submit)
 {
-    bool many = kind == SUBMIT_BATCHES;
+    bool many = submit->kind == SUBMIT_BATCHES || submit->kind == SUBMIT_MANY;
+    uint32_t count = 0;
     struct bytes single = {NULL, 0};
     struct reader reader = reader_make(message.data, message.len);
     struct pb_field field;
     while (pb_next(&field, &reader)) {
-        if (field.number == REQUEST_LEVEL && field.kind == PB_VARINT && kind == SUBMIT_WAIT) {
+        if (field.number == REQUEST_LEVEL && field.kind == PB_VARINT &&
+            submit_has_receipts(submit)) {
             if (field.value > API_LEVEL_COMMITTED + 1) return refuse(refusal, "unknown level");
             if (field.value > 0) *level = (enum api_level)(field.value - 1);
         }
@@ -60,6 +62,7 @@ static bool make_canonical(struct writer *writer,
         if (!many) continue;
         if (!transaction_is_good(refusal, field.bytes)) return false;
         batch_append(writer, field.bytes.data, field.bytes.len);
+        count++;
     }
     if (!reader_done(&reader)) return refuse(refusal, "the message is malformed");
     if (!many) {
@@ -68,17 +71,27 @@ static bool make_canonical(struct writer *writer,
     }
     if (writer->len == 0) return refuse(refusal, "the message holds no transaction");
     CHECK(!writer->failed);
+    /* So they fit one batch, and the call waits for one ticket. */
+    if (submit->kind == SUBMIT_MANY &&
+        (count > SUBMIT_MANY_MAX || writer->len > (size_t)TRANSACTION_BYTES_MAX))
+        return refuse(refusal, "expected at most 256 transactions, of 256 KiB together");
     return true;
 }
 
-/* What a receipt names. */
-static void note_hash(struct submit *submit, struct bytes canonical)
+/* What the receipts name. */
+static void note_hashes(struct submit *submit, struct bytes canonical)
 {
     struct reader reader = reader_make(canonical.data, canonical.len);
     struct bytes transaction;
+    struct digest hashes[SUBMIT_MANY_MAX];
+    size_t count = 0;
 
-    CHECK(batch_next_entry(&transaction, &reader));
-    crypto_hash_one(&submit->hash, transaction.data, transaction.len);
+    while (count < SUBMIT_MANY_MAX && batch_next_entry(&transaction, &reader))
+        crypto_hash_one(&hashes[count++], transaction.data, transaction.len);
+    CHECK(count > 0 && reader_done(&reader) && submit->hashes == NULL);
+    submit->hashes = malloc(count * sizeof hashes[0]);
+    CHECK(submit->hashes != NULL);
+    memcpy(submit->hashes, hashes, count * sizeof hashes[0]);
 }
 
 static void take_chunk(struct submit *submit, const uint8_t *data, size_t len)
@@ -100,7 +113,7 @@ static void take_canonical(struct submit *submit, struct bytes canonical)
     const uint8_t *end = begin;
     const size_t bytes_max = intake_entries_bytes_max(call_intake(submit->call));
 
-    if (submit->kind == SUBMIT_WAIT) note_hash(submit, canonical);
+    if (submit_has_receipts(submit)) note_hashes(submit, canonical);
     while (batch_next_entry(&transaction, &reader)) {
         if ((size_t)(reader.next - begin) > bytes_max) {
             take_chunk(submit, begin, (size_t)(end - begin));
@@ -127,12 +140,17 @@ static bool is_stray_envelope(const struct call *call, struct bytes transaction)
            memcmp(transaction.data + 1, network->bytes, sizeof network->bytes) == 0;
 }
 
-static bool begins_with_envelope(const struct call *call, struct bytes canonical)
+/* The transactions of SUBMIT_MANY are of different senders. Of a stream's message, the first stands for all. */
+static bool has_stray_envelope(const struct submit *submit, struct bytes canonical)
 {
     struct reader reader = reader_make(canonical.data, canonical.len);
-    struct bytes first;
+    struct bytes transaction;
 
-    return batch_next_entry(&first, &reader) && is_stray_envelope(call, first);
+    while (batch_next_entry(&transaction, &reader)) {
+        if (is_stray_envelope(submit->call, transaction)) return true;
+        if (submit->kind != SUBMIT_MANY) break;
+    }
+    return false;
 }
 
 static bool has_call_of(struct bytes canonical, const struct public_key *key)
@@ -155,7 +173,7 @@ static bool take_checked(struct submit *submit, struct refusal *refusal, struct 
     if (options->censors && has_call_of(canonical, &options->censored))
         return refuse(refusal, "censored");
     if (!wants_envelopes(submit->call->api)) {
-        if (begins_with_envelope(submit->call, canonical))
+        if (has_stray_envelope(submit, canonical))
             return refuse(refusal,
                           "a signed envelope, but this node keeps no list of submitters: send "
                           "the transaction as it is");
@@ -184,7 +202,7 @@ static bool take_slowly(struct submit *submit, struct refusal *refusal, grpc_byt
     uint8_t *memory = malloc(bytes.len + 1);
     CHECK(memory != NULL);
     struct writer writer = writer_make(memory, bytes.len);
-    bool good = make_canonical(&writer, &submit->level, refusal, bytes, submit->kind);
+    bool good = make_canonical(&writer, &submit->level, refusal, bytes, submit);
     if (good) good = take_checked(submit, refusal, writer_view(&writer));
     free(memory);
     grpc_slice_unref(slice);
@@ -195,7 +213,7 @@ static bool take_message(struct submit *submit, struct refusal *refusal, grpc_by
 {
     struct api *api = submit->call->api;
     size_t len = grpc_byte_buffer_length(message);
-    bool slowly = submit->kind == SUBMIT_WAIT || wants_envelopes(api) || api->options.censors;
+    bool slowly = submit_has_receipts(submit) || wants_envelopes(api) || api->options.censors;
     uint8_t *room = slowly ? NULL : intake_reserve(call_intake(submit->call), len);
     if (room == NULL) return take_slowly(submit, refusal, message);
 
@@ -213,7 +231,7 @@ static bool take_message(struct submit *submit, struct refusal *refusal, grpc_by
     }
     grpc_byte_buffer_reader_destroy(&reader);
     CHECK(filled == len);
-    if (begins_with_envelope(submit->call, (struct bytes){room, len}))
+    if (has_stray_envelope(submit, (struct bytes){room, len}))
         return take_slowly(submit, refusal, message);
     struct intake_place place;
     enum status status = intake_commit(call_intake(submit->call), &place, api->now_us, len,

@@ -142,6 +142,12 @@ test('epoch_files',
     include_directories: root, dependencies: [consensus_node_dep, cmocka]),
   suite: 'unit')
 
+test('submitter',
+  executable('test_submitter', 'clients/grpc/members/test_submitter.c',
+    link_args: '-Wl,--wrap=client_make_call,--wrap=clock_now_us',
+    include_directories: root, dependencies: [proto_members, api_world_dep, verify_world_dep, cmocka]),
+  suite: 'unit', timeout: 120)
+
 test('sse',
   executable('test_sse', 'common/http/test_sse.c', link_args: '-Wl,--wrap=http_reply_stream',
     include_directories: root, dependencies: [common_dep, cmocka]),

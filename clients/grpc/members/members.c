@@ -4,19 +4,14 @@
 #include <stdlib.h>
 
 #include "clients/grpc/client.h"
+#include "clients/grpc/members/submitter.h"
 #include "clients/grpc/members/tips.h"
 #include "common/clock.h"
 #include "common/format/format.h"
 #include "common/log.h"
 
-/* Transactions on their way to the nodes. */
-#define SUBMISSIONS_MAX 1024u
-
 /* What a node had for longer than this, and did not send, was kept back. */
 #define LATE_MS 5000u
-
-/* For one node to answer a submission. Committing takes a second at the most when the network is well. */
-#define SUBMIT_TIMEOUT_MS 10000u
 
 /* Deliveries of one stream before the event loop runs again. */
 #define TURN_ITEMS_MAX 32u
@@ -27,7 +22,7 @@ struct members {
     struct event *more; /* events may be left */
     struct roster *primaries;
     struct roster *workers;
-    uint32_t worker; /* that is asked first */
+    struct submitter *submitter;
     uint32_t rotations;
     struct lineage *lineage;
     struct lineage *own; /* the same, unless it is a network's */
@@ -35,13 +30,8 @@ struct members {
     bool trusts_retired;
     bool lack_namespace;
     struct members_stream *streams;
-    struct pending *pendings;
     struct tips *tips;
-    members_on_receipt *watch;
-    void *watch_context;
 };
-
-struct pending;
 
 struct members_stream {
     struct members *members;
@@ -55,16 +45,6 @@ struct members_stream {
     const char *silent_url;
     bool has_failed; /* once: a node that sends us away is up first, so only a pre-block is news */
     struct log_change up_logged;
-};
-
-struct pending {
-    struct members *members;
-    struct pending *next;
-    struct pending **link; /* what points to this one */
-    struct submission submission;
-    struct retry retry;
-    uint8_t *data;
-    size_t len;
 };
 
 /* ---- pre-blocks ------------------------------------------------------------------------------ */
@@ -255,71 +235,9 @@ void members_scout(struct members *members)
 
 /* ---- submissions ----------------------------------------------------------------------------- */
 
-static void pending_free(struct pending *pending)
-{
-    *pending->link = pending->next;
-    if (pending->next != NULL) pending->next->link = pending->link;
-    free(pending->data);
-    free(pending);
-}
-
-static void pending_end(struct pending *pending,
-                        enum submitted result,
-                        const struct receipt *receipt,
-                        const char *text)
-{
-    if (result == SUBMITTED_BUSY)
-        submission_end_busy(&pending->submission, text, pending->retry.retry_ms);
-    else
-        pending->submission.done(pending->submission.context, result, receipt, text);
-    pending_free(pending);
-}
-
-static void pending_try(struct pending *pending)
-{
-    struct client_channel *worker = retry_channel(&pending->retry);
-    enum status status = client_submit(
-        worker, pending->submission.committed ? CLIENT_LEVEL_COMMITTED : CLIENT_LEVEL_DEFAULT,
-        pending->data, pending->len, SUBMIT_TIMEOUT_MS, pending);
-
-    if (status == ERR_FULL) {
-        pending_end(pending, SUBMITTED_BUSY, NULL, "too many transactions are on their way");
-    } else if (status != OK) {
-        pending_end(pending, SUBMITTED_REFUSED, NULL, status_text(status));
-    }
-}
-
-static void on_submitted(struct pending *pending, const struct client_event *event)
-{
-    static const enum submitted results[] = {
-        [RETRY_UNREACHABLE] = SUBMITTED_DOWN,    [RETRY_DENIED] = SUBMITTED_REFUSED,
-        [RETRY_BUSY] = SUBMITTED_BUSY,           [RETRY_REJECTED] = SUBMITTED_REFUSED,
-        [RETRY_UNCERTAIN] = SUBMITTED_UNCERTAIN,
-    };
-    struct retry *retry = &pending->retry;
-
-    if (retry_judge(retry, event)) {
-        pending_try(pending);
-    } else if (retry->outcome == RETRY_ACCEPTED) {
-        pending->members->worker = retry->place;
-        if (pending->members->watch != NULL)
-            pending->members->watch(pending->members->watch_context, &event->receipt);
-        pending_end(pending, SUBMITTED_OK, &event->receipt, "");
-    } else {
-        /* A node of another network or namespace is the operator's mistake, not the sender's. */
-        const bool is_foreign = retry->outcome == RETRY_DENIED &&
-                                (event->is_foreign || retry->code == CLIENT_NOT_FOUND);
-
-        if (retry->outcome == RETRY_UNCERTAIN) pending->members->worker = retry->place + 1;
-        pending_end(pending, is_foreign ? SUBMITTED_DOWN : results[retry->outcome], NULL,
-                    retry->text[0] != '\0' ? retry->text : client_code_text(retry->code));
-    }
-}
-
 void members_watch_receipts(struct members *members, members_on_receipt *watch, void *context)
 {
-    members->watch = watch;
-    members->watch_context = context;
+    submitter_watch(members->submitter, watch, context);
 }
 
 void members_submit(struct members *members,
@@ -327,23 +245,7 @@ void members_submit(struct members *members,
                     size_t len,
                     const struct submission *submission)
 {
-    struct pending *pending = calloc(1, sizeof *pending);
-
-    CHECK(pending != NULL);
-    *pending = (struct pending){
-        .members = members,
-        .next = members->pendings,
-        .link = &members->pendings,
-        .submission = *submission,
-        .retry = {.roster = members->workers, .place = members->worker},
-        .data = malloc(len + 1),
-        .len = len,
-    };
-    CHECK(pending->data != NULL);
-    memcpy(pending->data, transaction, len);
-    if (pending->next != NULL) pending->next->link = &pending->next;
-    members->pendings = pending;
-    pending_try(pending);
+    submitter_submit(members->submitter, (struct bytes){transaction, len}, submission);
 }
 
 /* ---- life ------------------------------------------------------------------------------------ */
@@ -360,7 +262,7 @@ static void on_readable(evutil_socket_t fd, short what, void *context)
     struct client_event *event;
     while ((event = client_take(members->client)) != NULL &&
            event->kind == CLIENT_EVENT_SUBMITTED) {
-        on_submitted(event->user, event);
+        submitter_take(members->submitter, event);
         client_event_free(members->client, event);
     }
     if (event == NULL) return;
@@ -396,8 +298,7 @@ void members_close(struct members *members)
     if (members->readable != NULL) event_free(members->readable);
     if (members->more != NULL) event_free(members->more);
     client_close(members->client);
-    while (members->pendings != NULL)
-        pending_end(members->pendings, SUBMITTED_UNCERTAIN, NULL, "stopping");
+    submitter_free(members->submitter);
     tips_free(members->tips);
     lineage_free(members->own);
     free(members);
@@ -444,7 +345,7 @@ enum status members_open(struct members **ret,
     CHECK(members != NULL);
     members->contents_only = options->contents_only;
     members->trusts_retired = options->trusts_retired;
-    enum status status = client_open(&members->client, SUBMISSIONS_MAX);
+    enum status status = client_open(&members->client, SUBMITTER_CALLS_MAX);
     if (status != OK) {
         free(members);
         return error_line_set(error, status, "gRPC client: %s", status_text(status));
@@ -462,6 +363,7 @@ enum status members_open(struct members **ret,
         members_close(members);
         return status;
     }
+    members->submitter = submitter_new(base, members->workers);
     members->readable =
         event_new(base, client_fd(members->client), EV_READ | EV_PERSIST, on_readable, members);
     members->more = event_new(base, -1, 0, on_readable, members);

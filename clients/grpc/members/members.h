@@ -111,7 +111,8 @@ const char *members_tip_refusal(const struct members *members);
 
 /* ---- transactions ---------------------------------------------------------------------------- */
 
-/* To one node after the other, as long as it is certain that none has taken it: it is never executed twice. */
+/* To one node after the other, as long as it is certain that none has taken it: it is never executed twice. Under
+ * load it shares a call with others (submitter.h). */
 void members_submit(struct members *members,
                     const uint8_t *transaction,
                     size_t len,

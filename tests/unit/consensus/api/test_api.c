@@ -92,6 +92,35 @@ static void api_signs_what_it_promises(void **unused)
     close_world(&world);
 }
 
+static void api_signs_a_receipt_for_each_of_many_and_limits_them(void **unused)
+{
+    static const uint8_t data[TRANSACTION_BYTES_MAX / 2];
+    struct world world = open_world(sign_receipts);
+    struct lineage *lineage = lineage_new(&committee);
+    struct bytes many[SUBMIT_MANY_MAX];
+
+    (void)unused;
+    for (uint32_t i = 0; i < SUBMIT_MANY_MAX; i++)
+        many[i] = (struct bytes){data, i + 1};
+    assert_int_equal(client_submit_many(world.transactions, CLIENT_LEVEL_COMMITTED, many,
+                                        SUBMIT_MANY_MAX, PATIENCE_MS, NULL),
+                     OK);
+    struct client_event *event = expect(&world, CLIENT_EVENT_SUBMITTED, CLIENT_OK);
+    for (uint32_t i = 0; i < SUBMIT_MANY_MAX; i++) {
+        assert_int_equal(event->receipts[i].position, i);
+        assert_true(receipt_is_signed(&event->receipts[i], lineage));
+    }
+    client_event_free(world.client, event);
+    many[0].len = many[1].len = sizeof data;
+    assert_int_equal(
+        client_submit_many(world.transactions, CLIENT_LEVEL_DEFAULT, many, 2, PATIENCE_MS, NULL),
+        OK);
+    expect_text(&world, CLIENT_EVENT_SUBMITTED, CLIENT_INVALID_ARGUMENT, "256 KiB together");
+    assert_int_equal(world.loop->batches_count, 1);
+    lineage_free(lineage);
+    close_world(&world);
+}
+
 static void slow_batches(struct api_options *options)
 {
     options->batch_delay_us_min = 300000;
@@ -572,6 +601,7 @@ int main(void)
         cmocka_unit_test(api_acknowledges_at_the_level_asked_for),
         cmocka_unit_test(api_holds_a_batch_unless_its_acceptance_is_waited_for),
         cmocka_unit_test(api_signs_what_it_promises),
+        cmocka_unit_test(api_signs_a_receipt_for_each_of_many_and_limits_them),
         cmocka_unit_test(api_receipts_name_the_place_of_each_transaction),
         cmocka_unit_test(api_refuses_bad_transactions_with_a_reason),
         cmocka_unit_test(api_takes_or_refuses_a_message_as_a_whole),

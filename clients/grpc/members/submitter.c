@@ -1,0 +1,280 @@
+#include "clients/grpc/members/submitter.h"
+
+#include <event2/event.h>
+#include <stdlib.h>
+#include <sys/queue.h>
+
+#include "common/clock.h"
+
+/* For one node to answer a submission. Committing takes a second at the most when the network is well. */
+#define SUBMIT_TIMEOUT_MS 10000u
+
+/* A member's proxy counts a message of 8 KiB as an upload, and allows few of those at once (docker/grpc-proxy.cfg). */
+#define CALL_BYTES_MAX 8000u
+
+/* Transactions gather until so long after the last call, for each call that is unanswered. An idle submitter so adds no delay, and
+ * a busy one a small part of the members' own: 2 ms to 20 ms, or 7 ms to 250 ms. */
+#define GAP_US_EACH 200u
+#define GAP_US_MAX  20000u
+
+/* After a member of an earlier release has refused a call with several. */
+#define ALONE_US 60000000u
+
+_Static_assert(SUBMIT_TIMEOUT_MS * 1000u / GAP_US_MAX < SUBMITTER_CALLS_MAX,
+               "a silent member does not use up the calls");
+
+struct pending {
+    STAILQ_ENTRY(pending) link;
+    struct submission submission;
+    struct retry retry;
+    size_t len;
+    uint8_t data[];
+};
+
+/* Its transactions have the same level and place. */
+struct call {
+    LIST_ENTRY(call) link;
+    STAILQ_HEAD(, pending) pendings;
+    uint32_t count;
+    size_t bytes; /* encoded */
+};
+
+struct submitter {
+    struct roster *workers;
+    uint32_t worker;        /* that is asked first */
+    struct call *gathering; /* NULL: none */
+    struct event *due;      /* of that call */
+    LIST_HEAD(, call) calls;
+    uint32_t calls_count;
+    uint64_t sent_us; /* of the last gathered call */
+    uint64_t alone_until_us;
+    members_on_receipt *watch;
+    void *watch_context;
+};
+
+static void pending_end(struct pending *pending,
+                        enum submitted result,
+                        const struct receipt *receipt,
+                        const char *text)
+{
+    if (result == SUBMITTED_BUSY)
+        submission_end_busy(&pending->submission, text, pending->retry.retry_ms);
+    else
+        pending->submission.done(pending->submission.context, result, receipt, text);
+    free(pending);
+}
+
+/* ---- calls ----------------------------------------------------------------------------------- */
+
+static struct call *call_new(void)
+{
+    struct call *call = calloc(1, sizeof *call);
+
+    CHECK(call != NULL);
+    STAILQ_INIT(&call->pendings);
+    return call;
+}
+
+static void call_add(struct call *call, struct pending *pending)
+{
+    STAILQ_INSERT_TAIL(&call->pendings, pending, link);
+    call->count++;
+    call->bytes += pb_bytes_bytes(pending->len);
+}
+
+/* NULL: none is left. */
+static struct pending *call_take(struct call *call)
+{
+    struct pending *pending = STAILQ_FIRST(&call->pendings);
+
+    if (pending != NULL) STAILQ_REMOVE_HEAD(&call->pendings, link);
+    return pending;
+}
+
+static void call_fail(struct call *call, enum submitted result, const char *text)
+{
+    for (struct pending *pending; (pending = call_take(call)) != NULL;)
+        pending_end(pending, result, NULL, text);
+    free(call);
+}
+
+/* To the next server of its first transaction. */
+static void call_send(struct submitter *submitter, struct call *call)
+{
+    struct pending *first = STAILQ_FIRST(&call->pendings);
+    struct client_channel *worker = retry_channel(&first->retry);
+    const enum client_level level =
+        first->submission.committed ? CLIENT_LEVEL_COMMITTED : CLIENT_LEVEL_DEFAULT;
+    struct bytes transactions[SUBMIT_MANY_MAX];
+    uint32_t count = 0;
+
+    for (struct pending *one = first; one != NULL; one = STAILQ_NEXT(one, link)) {
+        one->retry.place = first->retry.place;
+        transactions[count++] = (struct bytes){one->data, one->len};
+    }
+    const enum status status =
+        count == 1
+            ? client_submit(worker, level, first->data, first->len, SUBMIT_TIMEOUT_MS, call)
+            : client_submit_many(worker, level, transactions, count, SUBMIT_TIMEOUT_MS, call);
+    if (status == OK) {
+        LIST_INSERT_HEAD(&submitter->calls, call, link);
+        submitter->calls_count++;
+    } else if (status == ERR_FULL) {
+        call_fail(call, SUBMITTED_BUSY, "too many transactions are on their way");
+    } else {
+        call_fail(call, SUBMITTED_REFUSED, status_text(status));
+    }
+}
+
+static void send_alone(struct submitter *submitter, struct pending *pending)
+{
+    struct call *call = call_new();
+
+    call_add(call, pending);
+    call_send(submitter, call);
+}
+
+/* ---- gathering ------------------------------------------------------------------------------- */
+
+static void send_gathered(struct submitter *submitter)
+{
+    struct call *call = submitter->gathering;
+
+    submitter->gathering = NULL;
+    submitter->sent_us = clock_now_us();
+    event_del(submitter->due);
+    STAILQ_FIRST(&call->pendings)->retry.place = submitter->worker;
+    call_send(submitter, call);
+}
+
+static void on_due(evutil_socket_t fd, short what, void *submitter)
+{
+    (void)fd;
+    (void)what;
+    send_gathered(submitter);
+}
+
+static bool fits(const struct call *call, const struct pending *pending)
+{
+    return call->count < SUBMIT_MANY_MAX &&
+           call->bytes + pb_bytes_bytes(pending->len) <= CALL_BYTES_MAX &&
+           STAILQ_FIRST(&call->pendings)->submission.committed == pending->submission.committed;
+}
+
+void submitter_submit(struct submitter *submitter,
+                      struct bytes transaction,
+                      const struct submission *submission)
+{
+    struct pending *pending = malloc(sizeof *pending + transaction.len);
+
+    CHECK(pending != NULL);
+    *pending = (struct pending){
+        .submission = *submission, .retry.roster = submitter->workers, .len = transaction.len};
+    memcpy(pending->data, transaction.data, transaction.len);
+    /* A loop, because the callback of a submission that fails may submit another. */
+    while (submitter->gathering != NULL && !fits(submitter->gathering, pending))
+        send_gathered(submitter);
+    if (submitter->gathering == NULL) submitter->gathering = call_new();
+    call_add(submitter->gathering, pending);
+
+    const uint64_t now_us = clock_now_us();
+    const uint64_t due_us =
+        submitter->sent_us + u64_min((uint64_t)submitter->calls_count * GAP_US_EACH, GAP_US_MAX);
+    if (now_us >= due_us || now_us < submitter->alone_until_us ||
+        submitter->gathering->bytes > CALL_BYTES_MAX)
+        send_gathered(submitter);
+    else if (submitter->gathering->count == 1)
+        event_add(submitter->due, &(struct timeval){0, (suseconds_t)(due_us - now_us)});
+}
+
+/* ---- answers --------------------------------------------------------------------------------- */
+
+static void judge(struct submitter *submitter,
+                  struct pending *pending,
+                  const struct client_event *event,
+                  const struct receipt *receipt)
+{
+    static const enum submitted results[] = {
+        [RETRY_UNREACHABLE] = SUBMITTED_DOWN,    [RETRY_DENIED] = SUBMITTED_REFUSED,
+        [RETRY_BUSY] = SUBMITTED_BUSY,           [RETRY_REJECTED] = SUBMITTED_REFUSED,
+        [RETRY_UNCERTAIN] = SUBMITTED_UNCERTAIN,
+    };
+    struct retry *retry = &pending->retry;
+
+    if (retry_judge(retry, event)) {
+        send_alone(submitter, pending);
+    } else if (retry->outcome == RETRY_ACCEPTED) {
+        submitter->worker = retry->place;
+        if (submitter->watch != NULL) submitter->watch(submitter->watch_context, receipt);
+        pending_end(pending, SUBMITTED_OK, receipt, "");
+    } else {
+        /* A node of another network or namespace is the operator's mistake, not the sender's. */
+        const bool is_foreign = retry->outcome == RETRY_DENIED &&
+                                (event->is_foreign || retry->code == CLIENT_NOT_FOUND);
+
+        if (retry->outcome == RETRY_UNCERTAIN) submitter->worker = retry->place + 1;
+        pending_end(pending, is_foreign ? SUBMITTED_DOWN : results[retry->outcome], NULL,
+                    retry->text[0] != '\0' ? retry->text : client_code_text(retry->code));
+    }
+}
+
+/* With each of these codes the server has taken nothing. A limit or an envelope's key can be one transaction's. */
+static bool may_differ_alone(const struct client_event *event)
+{
+    return !event->is_foreign &&
+           (event->code == CLIENT_INVALID_ARGUMENT || event->code == CLIENT_FAILED_PRECONDITION ||
+            event->code == CLIENT_ALREADY_EXISTS || event->code == CLIENT_RESOURCE_EXHAUSTED ||
+            event->code == CLIENT_UNAUTHENTICATED || event->code == CLIENT_PERMISSION_DENIED ||
+            event->code == CLIENT_UNIMPLEMENTED);
+}
+
+void submitter_take(struct submitter *submitter, const struct client_event *event)
+{
+    struct call *call = event->user;
+    const bool is_split = call->count > 1 && may_differ_alone(event);
+    struct pending *pending;
+
+    LIST_REMOVE(call, link);
+    submitter->calls_count--;
+    if (is_split && event->code == CLIENT_UNIMPLEMENTED)
+        submitter->alone_until_us = clock_now_us() + ALONE_US;
+    for (uint32_t i = 0; (pending = call_take(call)) != NULL; i++) {
+        if (is_split)
+            send_alone(submitter, pending);
+        else
+            judge(submitter, pending, event,
+                  event->receipts != NULL ? &event->receipts[i] : &event->receipt);
+    }
+    free(call);
+}
+
+/* ---- life ------------------------------------------------------------------------------------ */
+
+struct submitter *submitter_new(struct event_base *base, struct roster *workers)
+{
+    struct submitter *submitter = calloc(1, sizeof *submitter);
+
+    CHECK(submitter != NULL);
+    submitter->workers = workers;
+    submitter->due = evtimer_new(base, on_due, submitter);
+    CHECK(submitter->due != NULL);
+    return submitter;
+}
+
+void submitter_watch(struct submitter *submitter, members_on_receipt *watch, void *context)
+{
+    submitter->watch = watch;
+    submitter->watch_context = context;
+}
+
+void submitter_free(struct submitter *submitter)
+{
+    if (submitter == NULL) return;
+    if (submitter->gathering != NULL) call_fail(submitter->gathering, SUBMITTED_DOWN, "stopping");
+    for (struct call *call = LIST_FIRST(&submitter->calls), *next; call != NULL; call = next) {
+        next = LIST_NEXT(call, link);
+        call_fail(call, SUBMITTED_UNCERTAIN, "stopping");
+    }
+    event_free(submitter->due);
+    free(submitter);
+}
