@@ -19,10 +19,12 @@ sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2]))
 from tests.lib.bank import BRIDGE
 from tests.lib.harness import Cluster, check, free_port_base, main, step, until
 from tests.lib.observer import Observer
-from tests.lib.sequencer import digest
-from tests.lib.short import SHORT
+from tests.lib.short import IS_SHORT
 from tests.lib.state_world import StateWorld
 from tests.lib.wallet_user import Json, User, signer
+
+# isort: split
+from dsn.call import transaction_hash
 
 KERNEL = "tests/sequencer/kernel_outcomes.wasm"
 CROWD = 10_000
@@ -114,7 +116,7 @@ def events_wake_only_their_waiters(user: User) -> None:
     step("meanwhile, an event wakes its own requests and few others")
     before = user.metric("waiting_wakeups_total")
     payment, state = user.payment(SENDERS[0], 1, SENDERS[1]), user.get("/v1/rollup")
-    is_woken_by_its_event(user, f"/v1/outcomes/{digest(payment)}?wait=optimistic", lambda: user.submit(payment))
+    is_woken_by_its_event(user, f"/v1/outcomes/{transaction_hash(payment)}?wait=optimistic", lambda: user.submit(payment))
     index = user.get("/v1/state?path=/index")["preblock"]
     is_woken_by_its_event(user, f"/v1/state?path=/index&after={index + 1}",
                           lambda: user.submit(user.payment(SENDERS[0], 1, SENDERS[1])))
@@ -128,7 +130,7 @@ def events_wake_only_their_waiters(user: User) -> None:
 
 def waiters(user: User, port: int, pid: int, held: Callable[[], float]) -> None:
     payments = [user.payment(sender, 0.001, SENDERS[0]) for sender in SENDERS]
-    ids = [digest(payments[number % len(payments)]) for number in range(CROWD)]
+    ids = [transaction_hash(payments[number % len(payments)]) for number in range(CROWD)]
     before = megabytes(pid)
     # An observer with few descriptors queues some, and answers 429 if their time ends there.
     crowd = Crowd(port, [get(f"/v1/outcomes/{name}?wait=optimistic&{LONGEST}") for name in ids],
@@ -164,7 +166,7 @@ def submitters(world: StateWorld, user: User, port: int) -> None:
         world.nodes[n].signal(signal.SIGCONT)
     for payment, answer in zip(payments, crowd.finish(), strict=True):
         outcome = answer["outcome"] or user.outcome(answer["hash"])
-        check((outcome["id"], outcome["status"]) == (digest(payment), "applied"), f"{answer}")
+        check((outcome["id"], outcome["status"]) == (transaction_hash(payment), "applied"), f"{answer}")
 
 
 def test(args: argparse.Namespace, directory: pathlib.Path, clusters: list[Cluster]) -> None:
@@ -172,7 +174,7 @@ def test(args: argparse.Namespace, directory: pathlib.Path, clusters: list[Clust
     check(most >= 2 * CROWD, f"ulimit -Hn is {most}, expected at least {2 * CROWD}")
     resource.setrlimit(resource.RLIMIT_NOFILE, (1024, most))  # the programs must raise it themselves
     clusters.append(world := StateWorld(directory, args.build))
-    world.new_members()
+    world.new_members("--bridge-node-url", world.rollup_url)
     world.pack("--application", "own", "--bridge", BRIDGE, "--installer", directory / "pages", kernel=KERNEL)
     world.new_rollup()
     world.start_sequencer()
@@ -186,7 +188,7 @@ def test(args: argparse.Namespace, directory: pathlib.Path, clusters: list[Clust
     waiters(user, user.port, world.sequencer.child.pid, lambda: user.metric("waiting_requests"))
     step("through the observer")
     waiters(user, observer.port, observer.process.child.pid, lambda: observer.metric("forwarded"))
-    for port in () if SHORT else (user.port, observer.port):
+    for port in () if IS_SHORT else (user.port, observer.port):
         submitters(world, user, port)
     observer.stop()
 

@@ -8,6 +8,7 @@ import hashlib
 import http.client
 import json
 import pathlib
+import re
 import signal
 import sys
 import threading
@@ -186,11 +187,19 @@ def streams_leave_places(observer: Observer, sequencer: ScriptedSequencer) -> No
                 [stream.status for stream in streams] == [200] * places + [429],
                 f"{client}: {[s.status for s in streams]}",
             )
-        expect_error(observer.ask("/v1/outcomes/item-1?wait=final"), 429, "busy")
+        expect_error(observer.ask("/v1/outcomes/item-1?wait=final&timeout_ms=20"), 429, "busy")
         sequencer.answer_with(200, {})
         check(observer.ask("/v1/transactions", b"x") == (200, {}), "streams keep submissions out")
+        queued = http.client.HTTPConnection("127.0.0.1", observer.port, timeout=120)
+        queued.request("GET", "/v1/outcomes/item-2?timeout_ms=20000&wait=final")
+        wait_for_pending(observer, 91)
+        check("item-2" not in sequencer.asked[-1].path, "a wait took a place of the submissions")
+    if queued.getresponse().status != 429:  # which a very slow machine gives
+        left = re.fullmatch(r"/v1/outcomes/item-2\?timeout_ms=(\d+)&wait=final", sequencer.asked[-1].path)
+        check(left and int(left[1]) < 20000, f"expected the rest of its time: {sequencer.asked[-1].path}")
+    queued.close()
     wait_for_pending(observer, 0)
-    step("streams leave places for other clients and for submissions, and end with their clients")
+    step("streams leave places for other clients and for submissions, and a wait queues until they end")
 
 
 def failures_are_told_apart(observer: Observer, sequencer: ScriptedSequencer) -> None:
