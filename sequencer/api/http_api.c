@@ -203,7 +203,7 @@ static void read_rollup(struct http_api *api,
 
     if (!last_number(&number, request)) return;
     const struct rollup_state *state = need_state(api, request);
-    if (state == NULL) return;
+    if (state == NULL || !request_may_ask_rollup(api, request)) return;
     snprintf(path, sizeof path, "%s%s/%" PRIu64, state->is_wrapped ? WRAPPED_PREFIX : "", folder,
              number);
     rollup_get_value_for_guest(sequencer_rollup(api->sequencer), done, request, state->hash, path);

@@ -55,6 +55,13 @@ struct api_query *request_open_query(struct http_api *api, struct http_request *
 bool request_end_query(struct api_query *asked, bool is_cancelled);
 void request_free_query(struct api_query *asked);
 
+/* False if `what` serves `most` requests already. A client with very many requests gets only the first half of the places. */
+bool request_has_place(struct http_request *request,
+                       uint32_t used,
+                       uint32_t most,
+                       const char *what);
+bool request_may_ask_rollup(const struct http_api *api, struct http_request *request);
+
 /* False if the request may not wait, because too many do. */
 bool request_may_wait(struct http_request *request);
 

@@ -1,5 +1,6 @@
 /* Parameters and conditions that several routes have in common. */
 #include <inttypes.h>
+#include <stdio.h>
 #include <stdlib.h>
 
 #include "sequencer/api/internal.h"
@@ -10,6 +11,9 @@
 
 /* Each holds a state, and admission checks wait behind them. */
 #define QUERIES_MAX 256u
+
+/* The rollup node answers two of their requests at a time, and each read keeps what it has fetched. */
+#define ROLLUP_READS_MAX 256u
 
 bool request_number(uint64_t *number,
                     struct http_request *request,
@@ -62,12 +66,25 @@ bool request_outcomes(const struct http_api *api, struct http_request *request)
     return false;
 }
 
+bool request_has_place(struct http_request *request, uint32_t used, uint32_t most, const char *what)
+{
+    char text[64];
+
+    if (used < (http_client_requests(request) > most / 2 ? most / 2 : most)) return true;
+    (void)snprintf(text, sizeof text, "too many requests wait for %s", what);
+    http_fail_busy(request, text, 1000);
+    return false;
+}
+
+bool request_may_ask_rollup(const struct http_api *api, struct http_request *request)
+{
+    return request_has_place(request, rollup_client_guests(sequencer_rollup(api->sequencer)),
+                             ROLLUP_READS_MAX, "the rollup node");
+}
+
 struct api_query *request_open_query(struct http_api *api, struct http_request *request)
 {
-    if (api->queries == QUERIES_MAX) {
-        http_fail_busy(request, "too many requests wait for the kernel", 200);
-        return NULL;
-    }
+    if (!request_has_place(request, api->queries, QUERIES_MAX, "the kernel")) return NULL;
     struct query *query = ahead_query(api->ahead, request->body);
     if (query == NULL) {
         http_fail(request, 503, "no_state", REQUEST_NO_KERNEL_TEXT);

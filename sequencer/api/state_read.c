@@ -5,9 +5,6 @@
 
 #include "sequencer/api/internal.h"
 
-/* The rollup node answers two of their requests at a time, and each read keeps what it has fetched. */
-#define FINAL_READS_MAX 256u
-
 void state_read_name_preblock(const struct state_read *read)
 {
     char text[24];
@@ -209,10 +206,7 @@ bool state_read_final(struct http_api *api,
     }
     const enum request_progress progress = request_after(api, request, true, is_last);
     if (progress != REQUEST_READY) return progress == REQUEST_FAILED;
-    if (rollup_client_guests(client) >= FINAL_READS_MAX) {
-        http_fail_busy(request, "too many reads are waiting for the rollup node", 1000);
-        return true;
-    }
+    if (!request_may_ask_rollup(api, request)) return true;
     struct final_read *read = malloc(sizeof *read);
     CHECK(read != NULL);
     *read = (struct final_read){.state = {.api = api, .request = request},

@@ -19,7 +19,6 @@ sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2]))
 from tests.lib.bank import BRIDGE
 from tests.lib.harness import Cluster, check, free_port_base, main, step, until
 from tests.lib.observer import Observer
-from tests.lib.short import IS_SHORT
 from tests.lib.state_world import StateWorld
 from tests.lib.wallet_user import Json, User, signer
 
@@ -116,7 +115,8 @@ def events_wake_only_their_waiters(user: User) -> None:
     step("meanwhile, an event wakes its own requests and few others")
     before = user.metric("waiting_wakeups_total")
     payment, state = user.payment(SENDERS[0], 1, SENDERS[1]), user.get("/v1/rollup")
-    is_woken_by_its_event(user, f"/v1/outcomes/{transaction_hash(payment)}?wait=optimistic", lambda: user.submit(payment))
+    is_woken_by_its_event(user, f"/v1/outcomes/{transaction_hash(payment)}?wait=optimistic",
+                          lambda: user.submit(payment))
     index = user.get("/v1/state?path=/index")["preblock"]
     is_woken_by_its_event(user, f"/v1/state?path=/index&after={index + 1}",
                           lambda: user.submit(user.payment(SENDERS[0], 1, SENDERS[1])))
@@ -188,7 +188,7 @@ def test(args: argparse.Namespace, directory: pathlib.Path, clusters: list[Clust
     waiters(user, user.port, world.sequencer.child.pid, lambda: user.metric("waiting_requests"))
     step("through the observer")
     waiters(user, observer.port, observer.process.child.pid, lambda: observer.metric("forwarded"))
-    for port in () if IS_SHORT else (user.port, observer.port):
+    for port in user.port, observer.port:
         submitters(world, user, port)
     observer.stop()
 

@@ -30,7 +30,7 @@ test('sequencer_outcomes', find_program('outcomes.py'),
   args: ['--build', meson.project_build_root(), '--slow', sequencer_slow],
   depends: [dsn_sequencer, dsn_rollup, dsn_node, dsn_tool, kernel_outcomes], suite: 'cluster', timeout: 600)
 test('sequencer_crowd', find_program('crowd.py'), args: ['--build', meson.project_build_root()],
-  depends: [dsn_sequencer, dsn_observer, dsn_rollup, dsn_node, dsn_tool, kernel_outcomes], suite: ['cluster', 'plain'], timeout: 900)
+  depends: [dsn_sequencer, dsn_observer, dsn_rollup, dsn_node, dsn_tool, kernel_outcomes], suite: ['full', 'plain'], timeout: 900)
 if get_option('b_sanitize') == 'none'
   test('sequencer_future_clock', find_program('future_clock.py'), args: ['--build', meson.project_build_root()],
     depends: [dsn_sequencer, dsn_tool, kernel_outcomes, bad_machine], suite: 'full', timeout: 300)

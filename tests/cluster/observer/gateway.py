@@ -193,10 +193,10 @@ def streams_leave_places(observer: Observer, sequencer: ScriptedSequencer) -> No
         queued = http.client.HTTPConnection("127.0.0.1", observer.port, timeout=120)
         queued.request("GET", "/v1/outcomes/item-2?timeout_ms=20000&wait=final")
         wait_for_pending(observer, 91)
-        check("item-2" not in sequencer.asked[-1].path, "a wait took a place of the submissions")
+        check("item-2" not in sequencer.asked[-1].target, "a wait took a place of the submissions")
     if queued.getresponse().status != 429:  # which a very slow machine gives
-        left = re.fullmatch(r"/v1/outcomes/item-2\?timeout_ms=(\d+)&wait=final", sequencer.asked[-1].path)
-        check(left and int(left[1]) < 20000, f"expected the rest of its time: {sequencer.asked[-1].path}")
+        left = re.fullmatch(r"/v1/outcomes/item-2\?timeout_ms=(\d+)&wait=final", sequencer.asked[-1].target)
+        check(left and int(left[1]) < 20000, f"expected the rest of its time: {sequencer.asked[-1].target}")
     queued.close()
     wait_for_pending(observer, 0)
     step("streams leave places for other clients and for submissions, and a wait queues until they end")
