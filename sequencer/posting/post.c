@@ -35,6 +35,7 @@ struct post {
     bool posting;
     struct da_post plan; /* being posted */
     uint64_t posts_failed;
+    uint64_t failed_last; /* the last pre-block of the last post that failed */
     struct log_change batcher_logged;
 
     uint64_t fed; /* mode `reveal`: the pre-block up to which the feeder has pages */
@@ -103,6 +104,9 @@ static void on_injected(void *context, const json_t *json, const char *failure)
     }
     if (failure != NULL) {
         post->posts_failed++;
+        post->failed_last = 0;
+        for (uint32_t i = 0; i < post->plan.count; i++)
+            post->failed_last = u64_max(post->failed_last, post->plan.messages[i].index);
         return;
     }
     for (uint32_t i = 0; i < post->plan.count; i++)
@@ -300,10 +304,17 @@ const char *post_blocked(const struct post *post)
     return post->reason[0] != '\0' && is_needed ? post->reason : NULL;
 }
 
+/* The rollup may have got the messages all the same, and on an idle network no new post comes to clear the failure. */
+static bool batcher_fails(const struct post *post)
+{
+    return post->batcher_logged.last != 0 &&
+           rollup_state_consumed(&post->rollup->state) < post->failed_last;
+}
+
 void post_measure(const struct post *post, struct posting_figures *figures)
 {
     figures->blocked = post_blocked(post);
-    figures->batcher_fails = post->batcher_logged.last != 0;
+    figures->batcher_fails = batcher_fails(post);
     figures->feeder_fails = post->feeder_logged.last != 0;
     figures->posts_failed = post->posts_failed;
     figures->fed = post->fed;
