@@ -38,14 +38,14 @@ static void describe(struct migration_status *status, const struct value *fault)
                 (char)(fault->bytes[i] < ' ' || fault->bytes[i] > '~' ? '?' : fault->bytes[i]);
     } else if (status->stage == MIGRATION_RUNNING) {
         (void)snprintf(status->line, sizeof status->line,
-                       "migrating from layout %u: %u calls and %" PRIu64 " steps so far",
+                       "migrating from layout %u: at call %u, after %" PRIu64 " steps",
                        summary->layout, summary->calls, summary->steps);
     } else if (summary->calls > 0) {
         (void)snprintf(status->line, sizeof status->line,
-                       "the state has layout %u, after a migration of %u calls and %" PRIu64
+                       "the state has layout %u, after a migration of %u call%s and %" PRIu64
                        " steps; the longest call took %" PRIu64,
-                       summary->layout, summary->calls, summary->steps,
-                       summary->longest_call_steps);
+                       summary->layout, summary->calls, summary->calls == 1 ? "" : "s",
+                       summary->steps, summary->longest_call_steps);
     } else if (summary->layout > 0) {
         (void)snprintf(status->line, sizeof status->line, "the state has layout %u",
                        summary->layout);

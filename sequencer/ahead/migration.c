@@ -45,13 +45,13 @@ void migration_log_note(struct migration_log *log, const struct durable *state)
             log_error("migration: %.*s; it needs another kernel", (int)fault.len, fault.data);
     } else if (is_running) {
         if (clock_now_us() >= log->quiet_until_us) {
-            log_info("migration: from layout %u, %u calls so far; transactions wait or are refused",
+            log_info("migration: from layout %u, at call %u; transactions wait or are refused",
                      summary.layout, summary.calls);
             log->quiet_until_us = clock_now_us() + QUIET_US;
         }
     } else if (summary.calls > 0 && (log->is_running || summary.layout != log->layout)) {
-        log_info("migration: the state has layout %u, which took %u calls", summary.layout,
-                 summary.calls);
+        log_info("migration: the state has layout %u; the migration ended with call %u",
+                 summary.layout, summary.calls);
     }
     log->is_running = is_running;
     log->has_failed = has_failed;

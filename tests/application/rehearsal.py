@@ -13,7 +13,9 @@ from tests.lib.order_book import TOKEN, copy_example, follow_guide, replace
 
 CONVERSION = "ORDERS.put(&id, &Order {"
 FAULTY_CONVERSION = 'assert!(id != 4, "order {id} is odd"); ' + CONVERSION
-FINGERPRINT = "find build/run -path build/run/rehearsal -prune -o -type f -print | sort | xargs cat | cksum"
+
+# The programs of `dsn dev` hold the lock until the last one has ended.
+FINGERPRINT = "flock build/run find build/run -name rehearsal -prune -o -type f -print | sort | xargs cat | cksum"
 
 
 def test(args: argparse.Namespace, directory: pathlib.Path, worlds: list[Terminal]) -> None:

@@ -232,15 +232,21 @@ static void runs_levels_and_restarts_change_nothing(void **unused)
     assert_true(forced_meanwhile > 0);
 }
 
-static void the_digest_of_results_has_the_migration(void **unused)
+/* Only the first call differs, in what it writes for its withdrawal. */
+static void the_digest_of_results_has_every_call(void **unused)
 {
+    struct digest digests[2];
+
     (void)unused;
-    begin_at_border(FAULT_NONE);
-    const struct digest before = hash_at("/state/results");
-    level();
-    const struct digest after = hash_at("/state/results");
-    assert_false(digest_equal(&before, &after));
-    end();
+    for (uint32_t i = 0; i < 2; i++) {
+        begin_at_border(FAULT_NONE);
+        durable_set_number(storage(), durable_path(MIGRATION_PATH "/locked"), 10 + i);
+        level();
+        expect_migrated();
+        digests[i] = hash_at("/state/results");
+        end();
+    }
+    assert_false(digest_equal(&digests[0], &digests[1]));
 }
 
 static void one_trap_at_any_host_call_changes_nothing(void **unused)
@@ -462,7 +468,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_new_rollup_has_the_declared_layout),
         cmocka_unit_test(runs_levels_and_restarts_change_nothing),
-        cmocka_unit_test(the_digest_of_results_has_the_migration),
+        cmocka_unit_test(the_digest_of_results_has_every_call),
         cmocka_unit_test(one_trap_at_any_host_call_changes_nothing),
         cmocka_unit_test(a_query_does_not_see_the_old_state),
         cmocka_unit_test(a_faulty_migration_is_undone_and_another_kernel_can_follow),
