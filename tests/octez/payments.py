@@ -1,13 +1,15 @@
 """Wallet calls on Octez, through the Python client."""
 
+import contextlib
 import decimal
+import itertools
 import json
 
 from contracts import cost
 from tests.lib.sandbox import get
 
 # isort: split
-import tests.lib.package  # noqa: F401
+from tests.clients.tables.drivers import JavaScript, Python
 from tests.lib.harness import check, step
 
 import dsn  # isort: skip
@@ -72,6 +74,35 @@ def compare(world, rollup, last):
     step(f"{len(real)} values equal the sequencer's")
 
 
+def read_tables(world, rollup):
+    """Both clients read from Octez' rollup node what the sequencer has."""
+    wanted = [vars(row) for row in rollup.table("balance").scan()]
+    with contextlib.closing(JavaScript(world.build / "tests/octez/client")) as javascript:
+        for driver, final in itertools.product((Python(), javascript), (False, True)):
+            node = driver.open("NodeReader", world.url, address=rollup.info().address)
+            table, last = node.table("balance"), wanted[-1]
+            driver.expect(table.scan(descending=True, page_size=2, final=final), wanted[::-1], "the rows")
+            driver.expect([each["rows"] for each in node.tables(final=final)], [len(wanted), 0], "the counts")
+            driver.expect(table.get(world.l1.user, final=final), None, "an account without a row")
+            driver.expect(node.stateU64("balance", last["key"]["account"], final=final), last["value"]["balance"],
+                          "the old path")
+    step(f"both clients read {len(wanted)} rows from the rollup node")
+
+
+def leave(world, signer):
+    """Finds the balance and forces its withdrawal, with only the rollup node and L1. Returns the mutez."""
+    balances = dsn.NodeReader(world.url).table("balance")
+    mutez = balances.get(signer.address).value["balance"] - 101_000  # less both fees
+    key = world.directory / "leaving.key"
+    key.write_text(world.l1.client("show", "address", "ed25519", "--show-secret").split("unencrypted:")[1].strip())
+    key.chmod(0o600)
+    world.dsn("bridge", "--rollup-node-url", world.url, "--source", world.l1.user, "--octez-client", "octez-client",
+              "force", "--sign-key", key, "--max-fee", 1000, "--action",
+              f"withdraw {mutez / 10**6} tez to {world.l1.user}")
+    world.l1.wait(lambda: balances.get(signer.address).value["balance"] < 1000, "the balance is withdrawn", 30)
+    return mutez
+
+
 def payments(world):
     """Wallets of three schemes deposit, pay, overdraw and withdraw. Faulty calls, a refund and a forced call."""
     rollup, send = start(world)
@@ -100,6 +131,7 @@ def payments(world):
     copy = rollup.outcome(f"item-{refused.item + 1}", wait=WAIT)
     check(copy.status == "duplicate", f"the forced copy: {copy}")
     compare(world, rollup, copy)
+    read_tables(world, rollup)
     balances = sum(row.value["balance"] for row in dsn.NodeReader(world.url).table("balance").scan())
     fees = sum(outcome.fee for outcome in outcomes) + len(signers) * 100_000  # with those of the withdrawals
     check(balances + fees == world.node.number("/state/locked") == 9 * 10**6,
@@ -109,10 +141,11 @@ def payments(world):
     leaving = rollup.sign(signers[0], f"withdraw 1 tez to {l1.user}", max_fee=1000, expires=dsn.NEVER)
     world.cluster.kill9(1, 2, 3, 4)
     check(rollup.force(leaving, send=send, wait=WAIT).ok, "the forced withdrawal failed")
-    l1.wait(lambda: world.node.number("/withdrawals") == 5, "the last withdrawal is sent")
+    rest = leave(world, signers[0])
+    l1.wait(lambda: world.node.number("/withdrawals") == 6, "the last withdrawal is sent")
     world.wait_cemented(l1.level())
     l1.wait(lambda: get(world.url + "/local/outbox/pending") == [], "the node executes the outbox")
     owned = l1.balance(l1.user)
     rollup.claim(l1.user, send=send)
-    check(l1.balance(l1.user) > owned + 7.9e6, "the claim pays 8 tez")
-    step("a withdrawal was forced while all members were down, and the claim paid 8 tez")
+    check(l1.balance(l1.user) > owned + 7.9e6 + rest, f"the claim pays 8 tez and {rest} mutez")
+    step("two withdrawals were forced while all members were down, and the claim paid all")
