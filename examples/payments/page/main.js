@@ -37,8 +37,10 @@ function onAccountsChanged(addresses) {
 
 /** @param {string} address */
 async function readBalance(address) {
-  const optimistic = await rollup.stateU64("balance", address);
-  const final = await rollup.stateU64("balance", address, { final: true, after: 0 });
+  /** @type {import("dsn").Table<{ account: string }, { balance: bigint }>} */
+  const balances = rollup.table("balance");
+  const optimistic = (await balances.get(address))?.value.balance ?? 0n;
+  const final = (await balances.get(address, { final: true, after: 0 }))?.value.balance ?? 0n;
   const tokens = [];
   for (const token of account.tokens) {
     const amount = await rollup.stateAmount("token", Uint8Array.of(...addressBytes(address), ...tokenBytes(token)));
