@@ -481,6 +481,9 @@ export interface CallStatus {
   maySignAgain: boolean;
 }
 
+/** True for the error with which a Tezos or Ethereum wallet says that its user refused to connect, sign or send. */
+export function wasDeclined(error: unknown): boolean;
+
 /** Also true for a duplicate of a call that was applied. */
 export function wasApplied(outcome: Outcome): boolean;
 

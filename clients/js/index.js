@@ -6,6 +6,6 @@ export { NodeReader } from "./node_reader.js";
 export { wasApplied } from "./outcome.js";
 export { ProofError, verifyProof } from "./proof.js";
 export { Rollup } from "./rollup.js";
-export { addressOf } from "./signers.js";
+export { addressOf, wasDeclined } from "./signers.js";
 export { Rejected } from "./submission.js";
 export { fa2Token, ticketToken, tokenBytes, tokenText } from "./tokens.js";

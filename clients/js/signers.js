@@ -6,6 +6,7 @@ import { concatBytes, hexToBytes } from "@noble/hashes/utils.js";
 import { addressBytes, addressText, readBase58 } from "./address.js";
 import { badArgument, textArgument } from "./arguments.js";
 import { SCHEMES, payloadOf, typedDataOf } from "./call.js";
+import { DsnError } from "./errors.js";
 import { walletSeesContract } from "./receivers.js";
 
 /** @typedef {import("./call.js").Call} Call */
@@ -22,6 +23,29 @@ const TEZOS_CURVES = [
 ];
 const GENERIC_SIGNATURE = "04822b";
 const DOMAIN_TYPE = [{ name: "name", type: "string" }, { name: "version", type: "string" }];
+
+/** A user's refusal in EIP-1193 and viem, WalletConnect, ethers, and twice in octez.connect. */
+const DECLINED_CODES = [4001, 5000, "ACTION_REJECTED", "ABORTED_ERROR", "NOT_GRANTED_ERROR"];
+const CAUSES_MAX = 8; // a chain of causes can be a cycle
+
+/** The client passes a wallet's error on with its fields, because programs may test them.
+ * @param {any} error */
+export function wasDeclined(error) {
+  for (let depth = 0; error && depth < CAUSES_MAX; depth++, error = error.cause) {
+    // Beacon's error classes have their type only in the message.
+    const codes = [error.code, error.errorType, /^\[(\w+)\]:/.exec(error.message)?.[1]];
+    if (!(error instanceof DsnError) && codes.some((code) => DECLINED_CODES.includes(code))) return true;
+  }
+  return false;
+}
+
+/** octez.connect rejects with the wallet's response, which is no Error and has no message.
+ * @param {any} failure @returns {never} */
+function throwWithMessage(failure) {
+  if (typeof failure?.errorType !== "string" || failure.message) throw failure;
+  const message = wasDeclined(failure) ? "the user declined in the wallet" : `the wallet answered ${failure.errorType}`;
+  throw Object.assign(new Error(), failure, { message });
+}
 
 /** @param {unknown} publicKey @param {(payload: string) => Promise<unknown>} signPayload @returns {Account} */
 function tezosAccount(publicKey, signPayload) {
@@ -53,7 +77,8 @@ function ethereumAccount(address, signTypedData) {
 async function beaconAccount(client) {
   const active = await client.getActiveAccount();
   return tezosAccount(active?.publicKey, async (payload) =>
-    (await client.requestSignPayload({ signingType: "micheline", payload, sourceAddress: active.address })).signature);
+    (await Promise.resolve(client.requestSignPayload({ signingType: "micheline", payload, sourceAddress: active.address }))
+      .catch(throwWithMessage)).signature);
 }
 
 /** @param {any} provider of EIP-1193 */

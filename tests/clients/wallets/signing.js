@@ -5,7 +5,7 @@ import { webcrypto } from "node:crypto";
 import { test } from "node:test";
 import { InMemorySigner } from "@taquito/signer";
 import { PrefixV2, b58DecodeAddress, b58Encode } from "@taquito/utils";
-import { Rollup, addressBytes, addressOf } from "dsn";
+import { Rollup, addressBytes, addressOf, wasDeclined } from "dsn";
 import { BrowserProvider, Wallet } from "ethers";
 import { createWalletClient, custom } from "viem";
 import { privateKeyToAccount } from "viem/accounts";
@@ -122,6 +122,23 @@ test("the default maximum fee has the scheme's surcharge, and info has the annou
   const call = Buffer.from(await new Rollup(url).sign(new InMemorySigner(TZ1.secret_key), "pay"));
   assert.equal(call.readBigUInt64BE(49), BigInt(20 + 7 + 2 * call.length + 10 * 30));
   assert.deepEqual((await new Rollup(url).info()).announcements, announcements);
+});
+
+test("a user's refusal is recognized for every wallet, and has a message", async (t) => {
+  const rollup = new Rollup((await serve(t)).url);
+  const tezos = (failure) => ({ ...beacon(TZ1), requestSignPayload: () => Promise.reject(failure) });
+  const ethereum = (code) => injected(VECTORS.calls.at(-1), () => Promise.reject(Object.assign(new Error("no"), { code })));
+  const ethereumSigners = async (code) =>
+    [ethereum(code), await new BrowserProvider(ethereum(code)).getSigner(), createWalletClient({ transport: custom(ethereum(code)) })];
+  const declining = [tezos({ errorType: "ABORTED_ERROR" }), tezos({ errorType: "NOT_GRANTED_ERROR" }),
+    tezos({ message: "[ABORTED_ERROR]:The action was aborted by the user." }), ethereum(5000), ...await ethereumSigners(4001)];
+  const failing = [tezos({ errorType: "NO_PRIVATE_KEY_FOUND_ERROR" }), tezos(new Error("rate limit reached")), ...await ethereumSigners(4100)];
+  for (const signer of [...declining, ...failing]) {
+    await assert.rejects(rollup.sign(signer, "pay"), (error) => error.message.length > 0 && wasDeclined(error) === declining.includes(signer));
+  }
+  await assert.rejects(rollup.sign(declining[0], "pay"), { errorType: "ABORTED_ERROR", message: "the user declined in the wallet" });
+  const cycle = new Error("no");
+  for (const other of [null, undefined, "4001", Object.assign(cycle, { cause: cycle })]) assert.equal(wasDeclined(other), false);
 });
 
 test("a dry run asks for no signature", async (t) => {
