@@ -21,6 +21,7 @@ from tests.lib.web import fetch
 
 PAGE = "examples/payments/page"
 DEFAULT_URL = "http://127.0.0.1:64000"
+CONNECT = "@tezos-x/octez.connect-dapp"
 WALLETS = ["tz1", "tz2", "tz3", "ethereum"]
 OUTSIDER = "tz1VSUr8wwNhLAzempoch5d6hLRiTh8Cjcjb"
 TOKEN, SHORT_TOKEN = "KT1RJ6PbjHpwc3M5rw5s2Nbmefwbuwbdxton:7", "KT1RJ6P…xton:7"
@@ -47,18 +48,26 @@ def check_guide():
 class Project:
     """A copy of the page and the client, with the ports of this test."""
 
-    def __init__(self, cluster, dev):
+    def __init__(self, cluster, dev, tools="tests/browser/dapp", has_tezos_wallet=False):
         self.cluster, self.dev = cluster, dev
         self.folder = cluster.directory / PAGE
         self.port = dev.base + 9
         for path in PAGE, "clients/js":
             shutil.copytree(ROOT / path, cluster.directory / path,
                             ignore=shutil.ignore_patterns("node_modules", "build"))
-        for name, old, new in ("main.js", DEFAULT_URL, dev.url), ("package.json", ":3000", f":{self.port}"):
-            (self.folder / name).write_text((self.folder / name).read_text().replace(old, new))
-        self.tools = javascript(cluster.build / "tests/browser/dapp", ROOT / "tests/browser/dapp")
-        install = cluster.spawn(["npm", "--prefix", self.folder, "ci", "--prefer-offline"], "npm")
-        check(install.wait(400) == 0, f"npm ci: {install.tail()}")
+        self.replace("main.js", DEFAULT_URL, dev.url)
+        self.replace("package.json", ":3000", f":{self.port}")
+        self.tools = javascript(cluster.build / tools, ROOT / tools)
+        if not has_tezos_wallet:  # octez.connect has most of the packages, and only connect.py makes the page load it
+            self.replace("package.json", "--bundle", f"--bundle --external:{CONNECT}")
+        command = ["ci"] if has_tezos_wallet else ["uninstall", CONNECT]  # both install the locked versions
+        install = cluster.spawn(["npm", "--prefix", self.folder, *command, "--prefer-offline"], "npm")
+        check(install.wait(400) == 0, f"npm: {install.tail()}")
+
+    def replace(self, name, old, new):
+        text = (self.folder / name).read_text()
+        check(old in text, f"{name} lacks {old}")
+        (self.folder / name).write_text(text.replace(old, new))
 
     def serve(self):
         """esbuild serves until its input ends, which is when this test does."""
@@ -67,7 +76,8 @@ class Project:
             self.server = subprocess.Popen(["npm", "start"], cwd=self.folder, stdin=subprocess.PIPE, stdout=output,
                                            stderr=output)
         url = f"http://127.0.0.1:{self.port}/"
-        until(lambda: fetch(url + "build/main.js"), 60, lambda: f"the page is served: {log.read_text()}")
+        until(lambda: fetch(url + "build/main.js") or check("[ERROR]" not in log.read_text(), log.read_text()), 60,
+              lambda: f"the page is served: {log.read_text()}")
         return url
 
     def bundle(self, name, code, *flags):
@@ -236,7 +246,9 @@ def use_page(visit, ethereum_wallet, pictures):
     browser.click("[data-wallet=ethereum]")
     visit.sees("#message", "no Ethereum wallet")
     browser.run(ethereum_wallet)
-    visit.submit("pay", "1")
+    visit.submit("withdraw", "1")
+    visit.sees("#message", "^Enter the address to withdraw to")
+    visit.submit("pay", "1", OUTSIDER)
     visit.sees("#message", "not ordered: the balance does not cover the fee")
     check([entry for entry in browser.log() if "422" not in entry["message"]] == [], "errors in the console")
 
@@ -253,8 +265,8 @@ def use_page(visit, ethereum_wallet, pictures):
     pictures.mkdir(exist_ok=True)
     switch_accounts(visit, pictures)
     browser.run("ethereum.declines = true")
-    visit.submit("pay", "1")
-    visit.sees("#message", "User rejected")
+    visit.submit("pay", "1", OUTSIDER)
+    visit.sees("#message", "^You declined in the wallet")
     for wallet in WALLETS[:3]:
         claim(visit, wallet, left[wallet] + Decimal("1.5"), rows=5)
         visit.sees("#activity li", "^receive 1.5 tez from ")

@@ -1,28 +1,33 @@
 // A payment page for ../application.c. docs/build/dapp.md explains it step by step.
 
-import { DsnError, Rejected, Rollup, Unsure, addressBytes, addressOf, tokenBytes, wasApplied } from "dsn";
-import { find, fundsText, hexOf, say, showAccount, showAnnouncements, showBalance, showOutcome, unitsOf } from "./view.js";
+import { DsnError, Rejected, Rollup, Unsure, addressBytes, addressOf, tokenBytes, wasApplied, wasDeclined } from "dsn";
+import { TezosWallet } from "./tezos_wallet.js";
+import { find, fundsText, hexOf, say, showAccount, showAnnouncements, showBalance, showConnection, showOutcome, unitsOf } from "./view.js";
 import { followWallet, keys, signerOf } from "./wallets.js";
 
 const rollup = new Rollup("http://127.0.0.1:64000");
+const tezosWallet = new TezosWallet(onTezosWalletChanged);
 
 /** @type {{ name: string, signer: import("dsn").Signer, address: string, updates: import("dsn").Stream, tokens: Set<string> }} */
 let account;
+let choices = 0; // a slow choice of an account must not replace a later one
 const RETRY = "It may still be applied. Retrying here with the same values cannot pay twice.";
 const claimed = new Set();
 const proven = new Set(); // addresses that have given a valid signature
 
-/** @param {string} name tz1, tz2, tz3 or ethereum */
-async function choose(name) {
-  const signer = signerOf(name);
+/** @param {string} name tezos, tz1, tz2, tz3 or ethereum @param {string} message */
+async function choose(name, message = "") {
+  const choice = ++choices;
+  const signer = name === "tezos" ? await tezosWallet.signer() : signerOf(name);
   followWallet(signer, onAccountsChanged);
   const address = await addressOf(signer);
   const others = (await Promise.all(Object.values(keys).map(addressOf))).filter((other) => other !== address);
   const updates = await rollup.events({ account: address, after: 0 });
+  if (choice !== choices) return updates.close();
   account?.updates.close();
   account = { name, signer, address, updates, tokens: new Set() };
   showAccount(name, address, others);
-  say("");
+  say(message);
   await readBalance(address);
   for await (const { outcome } of updates) {
     if (outcome && outcome.status !== "duplicate") show(outcome);
@@ -33,6 +38,13 @@ async function choose(name) {
 /** @param {string[]} addresses none if the user has locked or disconnected the wallet */
 function onAccountsChanged(addresses) {
   if (account?.name === "ethereum" && addresses.length > 0) choose("ethereum").catch(report);
+}
+
+/** @param {boolean} isConnected */
+function onTezosWalletChanged(isConnected) {
+  showConnection(isConnected);
+  if (isConnected) choose("tezos").catch(report);
+  else if (!account || account.name === "tezos") choose("tz1", "The wallet is disconnected. This is a throw-away key.").catch(report);
 }
 
 /** @param {string} address */
@@ -85,6 +97,7 @@ async function call(signer, address, action) {
 async function submit(verb, amount, token, to) {
   const units = unitsOf(amount, token);
   const { signer, address } = account;
+  if (verb !== "deposit" && !to) throw new Error(`Enter the address to ${verb} to.`);
   await checkWallet(account, verb === "deposit");
   say(verb === "deposit" ? "Waiting for the deposit to be final on Tezos…" : "Signing…");
   const outcome = verb === "deposit"
@@ -105,14 +118,17 @@ async function claim({ id, amount, token, to }) {
 
 /** @param {Error} error */
 function report(error) {
-  if (error instanceof Rejected) say(`The call was not ordered: ${error.outcome.reason}. ${RETRY}`, true);
+  if (wasDeclined(error)) say("You declined in the wallet. Nothing was sent.", true);
+  else if (error instanceof Rejected) say(`The call was not ordered: ${error.outcome.reason}. ${RETRY}`, true);
   else if (error instanceof DsnError && error.transaction) say(`${error instanceof Unsure ? "No answer came" : error.message}. ${RETRY}`, true);
   else say(error instanceof Unsure ? "No answer came. It may still be applied, so watch the activity before you repeat it." : error.message, true);
 }
 
-for (const name of ["tz1", "tz2", "tz3", "ethereum"]) {
+for (const name of ["tezos", "tz1", "tz2", "tz3", "ethereum"]) {
   find(`[data-wallet=${name}]`).onclick = () => choose(name).catch(report);
 }
+find("#connect").onclick = () => tezosWallet.connect().catch(report);
+find("#disconnect").onclick = () => tezosWallet.disconnect().catch(report);
 find("form").onsubmit = (event) => {
   event.preventDefault();
   if (!account) return;
@@ -125,4 +141,4 @@ const readAnnouncements = () => rollup.info().then(showAnnouncements, () => {});
 readAnnouncements();
 setInterval(readAnnouncements, 10_000);
 say("Connecting. The rollup starts with `make run` in examples/payments.");
-choose("tz1").catch(report);
+tezosWallet.reconnect().then((isConnected) => (isConnected ? undefined : choose("tz1"))).catch(report);

@@ -36,9 +36,15 @@ export function showAccount(name, address, others) {
   find("#address").textContent = address;
   find("#balance").textContent = "–";
   find("#tokens").hidden = true;
-  find("#to").value = others[0];
-  find("#accounts").replaceChildren(...others.map((other) => new Option(other)));
+  find("#accounts").replaceChildren(...others.map((other) => new Option("A key of this page, lost at a reload", other)));
   find("#activity").replaceChildren();
+}
+
+/** @param {boolean} isConnected to a Tezos wallet */
+export function showConnection(isConnected) {
+  find("#connect").textContent = isConnected ? "Change account" : "Connect wallet";
+  find("#connect").className = isConnected ? "" : "primary";
+  find("#disconnect").hidden = find("[data-wallet=tezos]").hidden = !isConnected;
 }
 
 /** @param {import("dsn").Info} info */

@@ -1,4 +1,4 @@
-// The page's accounts. The client accepts any of these objects as a signer, and a Beacon wallet too.
+// The page's throw-away keys, and the browser's Ethereum wallet. The client accepts any of these objects as a signer.
 
 import { InMemorySigner } from "@taquito/signer";
 import { PrefixV2, b58Encode } from "@taquito/utils";

@@ -22,7 +22,8 @@ globalThis.ethereum = {
   async request({ method, params }) {
     if (method === "eth_requestAccounts") return [address];
     if (method === "eth_getCode") return "0x";
-    if (method !== "eth_signTypedData_v4" || this.declines) throw new Error("User rejected the request.");
+    if (method !== "eth_signTypedData_v4") throw Object.assign(new Error("Unsupported method."), { code: 4200 });
+    if (this.declines) throw Object.assign(new Error("User rejected the request."), { code: 4001 });
     const { domain, types, primaryType, message } = JSON.parse(params[1]);
     return wallet.signTypedData(domain, { [primaryType]: types[primaryType] }, message);
   },

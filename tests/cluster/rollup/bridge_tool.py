@@ -197,7 +197,8 @@ def reads_receivers(dsn, directory):
     (directory / "tz1.key").write_text("11" * 32)
     for wallets, version in ("09", "01"), ("89", "02"):
         routes[VALUE + "/wallets"] = wallets
-        dsn("a", "force", "--action", "x", "--sign-key", directory / "tz1.key", "--max-fee", 1, "--timeout", "1ms", code=3)
+        dsn("a", "force", "--action", "x", "--sign-key", directory / "tz1.key", "--max-fee", 1, "--timeout", "1ms",
+            code=3)
         check(f"0x{b'DSC'.hex()}{version}" in (directory / "transfer").read_text(), f"a call of version {version}")
     step("a forced call has the newest version that the kernel takes")
 
