@@ -176,6 +176,7 @@ static void publish_group(struct batch_log *log, const struct group *group)
             batch_log_remove(log, &item->record.digest, group->replaced[i]);
         CHECK(batch_index_add(log->index, &item->record.digest, group->places[i]));
         segment->batches++;
+        segment->appended_round = log->newest_round;
         batch_log_touch(log, segment, true);
         batch_ring_add(&log->ring, group->places[i], item);
     }

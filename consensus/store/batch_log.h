@@ -138,7 +138,8 @@ void batch_log_note_executed(struct batch_log *log,
  * pruned, or skipped by a start from a checkpoint. */
 void batch_log_note_start(struct batch_log *log, round_t oldest_round);
 
-/* No further batch of this log will be executed or carried over. Its rounds have stopped, so a segment no longer waits for its age. */
+/* No further batch of this log will be executed or carried over. Its rounds have stopped, so a segment no longer waits for its age,
+ * but only for the pre-blocks that can have one of its batches. */
 void batch_log_note_end(struct batch_log *log);
 
 /* Pre-blocks below `oldest_index` are gone; `oldest_round` is the leader round of the oldest kept

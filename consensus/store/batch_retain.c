@@ -167,8 +167,11 @@ static bool oldest_is_spent(struct batch_log *log, uint64_t oldest_index, round_
     }
     log->oldest_round = oldest_round;
     const struct segment *oldest = &log->segments[0];
+    /* Until the next opening, `executed_index` misses a record that was written after its pre-block, as by a repair. */
+    const round_t last_round =
+        log->owes_nothing ? oldest->appended_round : oldest->used_round + RETAIN_ROUNDS;
     return log->segments_count >= 2 && oldest->executed_index < oldest_index &&
-           (log->owes_nothing || oldest->used_round + RETAIN_ROUNDS < oldest_round);
+           last_round < oldest_round;
 }
 
 /* Takes the oldest segment out of everything (under the lock). */

@@ -38,6 +38,7 @@ struct segment {
     uint64_t executed_index; /* greatest pre-block that executes a batch of it */
     round_t written_round;   /* the node's round when a record was written last */
     round_t used_round;      /* and when one was vouched for last; see batch_log_retain */
+    round_t appended_round;  /* of its last write since the opening; 0: none */
     bool has_new_rounds;     /* for batch_log_take_rounds */
     uint64_t late_bytes;     /* of records that were written long after their pre-blocks' rounds, */
     round_t late_round;      /* and the highest of those rounds */

@@ -221,6 +221,30 @@ static void an_ended_log_keeps_only_retained_preblocks(void **state)
     world_close(world);
 }
 
+/* Batch 0 is ordered late, in round 900. No pre-block tells the log about the copy that replaces its damaged record. */
+static void an_ended_log_keeps_a_repaired_batch(void **state)
+{
+    (void)state;
+    struct world *world = world_open();
+    struct batch_log *log = batch_world_open(world);
+
+    batch_world_append(log, 0, 14, 30000);
+    batch_world_note(log, 0, 900, 900);
+    batch_log_drop_ring(log);
+    world_flip(world_path(world, "batches/00000001.log"), SEGMENT_PAGE + 1000);
+    assert_int_equal(batch_world_read(log, 0, 30000), ERR_CORRUPT);
+    batch_world_append(log, 0, 1, 30000);
+    batch_world_append(log, 14, 7, 30000);
+    batch_log_note_end(log);
+    retain_all(log, 900);
+    assert_int_equal(batch_world_read(log, 13, 30000), ERR_NOT_FOUND);
+    batch_world_holds(log, 0, 1, 30000);
+    retain_all(log, 901);
+    assert_int_equal(batch_world_segments(log), 1);
+    batch_log_close(log);
+    world_close(world);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -232,6 +256,7 @@ int main(void)
         cmocka_unit_test(a_segment_with_a_damaged_batch_is_not_emptied),
         cmocka_unit_test(a_move_waits_for_room_on_the_disk),
         cmocka_unit_test(an_ended_log_keeps_only_retained_preblocks),
+        cmocka_unit_test(an_ended_log_keeps_a_repaired_batch),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
