@@ -157,7 +157,9 @@ static void start(struct query *query, void (*run)(void *query), query_done *don
     CHECK(query->done == NULL);
     query->done = done;
     query->context = context;
-    query->job = (struct job){.run = run, .done = on_done, .context = query};
+    /* All later admission checks wait for a trial. */
+    query->job =
+        (struct job){.run = run, .done = on_done, .context = query, .is_urgent = run == run_trial};
     runner_add(query->runner, &query->job);
 }
 
