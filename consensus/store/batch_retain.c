@@ -1,8 +1,5 @@
 /* Deletes the oldest segment. A node that is behind writes old batches into segments that count as new, between batches of the
  * present rounds. To free those, the log moves what it still needs to its end. README.md has the argument. */
-#include <stdlib.h>
-#include <unistd.h>
-
 #include "common/metrics.h"
 #include "consensus/store/batch_log_internal.h"
 
@@ -206,8 +203,6 @@ enum status batch_log_retain(struct batch_log *log,
         pthread_mutex_unlock(&log->lock);
     }
 
-    char *path = segment_path(log->directory, number);
-    *ret_goes_on = unlink(path) == 0;
-    free(path);
+    *ret_goes_on = segment_remove(log->directory, number, log->sync == SYNC_ALWAYS) == OK;
     return *ret_goes_on ? OK : ERR_IO;
 }

@@ -174,6 +174,16 @@ static enum status directory_sync(const char *directory)
     return done ? OK : ERR_IO;
 }
 
+enum status segment_remove(const char *directory, uint32_t number, bool sync)
+{
+    char *path = segment_path(directory, number);
+    const bool is_removed = unlink(path) == 0;
+
+    free(path);
+    if (!is_removed) return ERR_IO;
+    return sync ? directory_sync(directory) : OK;
+}
+
 enum status segment_create(struct segment *ret_segment,
                            const char *directory,
                            uint32_t number,

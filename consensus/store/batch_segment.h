@@ -53,6 +53,9 @@ uint64_t segment_record_bytes(uint32_t batch_bytes);
 /* The path of a segment, malloc'ed. */
 char *segment_path(const char *directory, uint32_t number);
 
+/* Deletes the file, durably when `sync`. Otherwise a power cut could keep only a later deletion, and leave a gap. ERR_IO. */
+enum status segment_remove(const char *directory, uint32_t number, bool sync);
+
 /* Creates the file with a fresh salt and, when `sync`, makes it and its directory entry durable. */
 enum status segment_create(struct segment *ret_segment,
                            const char *directory,
