@@ -277,6 +277,11 @@ void admission_check(struct admission *admission,
     advance(admission);
 }
 
+uint32_t admission_open_checks(const struct admission *admission)
+{
+    return admission->count;
+}
+
 const char *check_result_name(enum check_result result)
 {
     static const char *const names[CHECK_RESULTS] = {"admitted", "refused", "repeated", "skipped",

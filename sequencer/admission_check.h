@@ -56,6 +56,8 @@ void admission_check(struct admission *admission,
                      admission_done *done,
                      void *context);
 
+uint32_t admission_open_checks(const struct admission *admission);
+
 const char *check_result_name(enum check_result result);
 
 #endif

@@ -138,3 +138,8 @@ void held_check(struct held *held, struct bytes transaction, held_done *done, vo
     *waiting = (struct waiting){.held = held, .done = done, .context = context};
     admission_check(held->admission, transaction, on_checked, waiting);
 }
+
+uint32_t held_open_checks(const struct held *held)
+{
+    return admission_open_checks(held->admission);
+}

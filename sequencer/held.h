@@ -20,4 +20,6 @@ void held_close(struct held *held);
 /* Calls `done` once, now or later. CHECK_BUSY: it has waited for too long, or too many wait. */
 void held_check(struct held *held, struct bytes transaction, held_done *done, void *context);
 
+uint32_t held_open_checks(const struct held *held); /* without those that wait here */
+
 #endif

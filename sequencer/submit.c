@@ -115,6 +115,11 @@ void sequencer_check(struct sequencer *sequencer,
     held_check(sequencer->held, transaction, done, context);
 }
 
+uint32_t sequencer_open_checks(const struct sequencer *sequencer)
+{
+    return held_open_checks(sequencer->held);
+}
+
 struct checked_submission {
     struct sequencer *sequencer;
     struct submission submission;

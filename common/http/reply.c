@@ -63,7 +63,7 @@ static void reply_text(struct http_request *request,
     char *copy = malloc(len + 1);
 
     CHECK(copy != NULL && len <= INT_MAX);
-    memcpy(copy, text, text_len);
+    memcpy(copy, text, text_len + 1);
     memcpy(copy + text_len, end, len - text_len + 1);
     exchange->code = code;
     exchange->len = (int)len;

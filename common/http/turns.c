@@ -11,6 +11,7 @@
 struct turns {
     struct event *event;
     turn_run *run;
+    bool (*may_run)(void *context); /* NULL: always */
     void *context;
     TAILQ_HEAD(, turn) lanes[TURNS_LANES];
     uint32_t lane; /* that ran last */
@@ -25,25 +26,35 @@ void turns_remove(struct turns *turns, struct turn *turn)
     turns->count--;
 }
 
+struct turn *turns_take(struct turns *turns)
+{
+    struct turn *turn = NULL;
+
+    while (turn == NULL && turns->count > 0) {
+        turns->lane = (turns->lane + 1) % TURNS_LANES;
+        turn = TAILQ_FIRST(&turns->lanes[turns->lane]);
+    }
+    if (turn != NULL) turns_remove(turns, turn);
+    return turn;
+}
+
 static void on_turn(evutil_socket_t fd, short what, void *context)
 {
     const uint64_t until_us = clock_now_us() + TURN_US;
     struct turns *turns = context;
+    bool is_paused = false;
 
     (void)fd;
     (void)what;
     while (turns->count > 0) {
-        turns->lane = (turns->lane + 1) % TURNS_LANES;
-        struct turn *turn = TAILQ_FIRST(&turns->lanes[turns->lane]);
-
-        if (turn == NULL) continue;
-        turns_remove(turns, turn);
-        turns->run(turns->context, turn);
+        is_paused = turns->may_run != NULL && !turns->may_run(turns->context);
+        if (is_paused) break;
+        turns->run(turns->context, turns_take(turns));
         if (clock_now_us() >= until_us) break;
     }
     turns->is_scheduled = turns->count > 0;
     /* Unlike an active event, a timeout lets the loop poll first. */
-    if (turns->is_scheduled) event_add(turns->event, &(struct timeval){0, 0});
+    if (turns->is_scheduled) event_add(turns->event, &(struct timeval){0, is_paused ? TURN_US : 0});
 }
 
 void turns_add(struct turns *turns, struct turn *turn, uint32_t client)
@@ -67,6 +78,11 @@ struct turns *turns_new(struct event_base *base, turn_run *run, void *context)
     for (uint32_t lane = 0; lane < TURNS_LANES; lane++)
         TAILQ_INIT(&turns->lanes[lane]);
     return turns;
+}
+
+void turns_run_only_if(struct turns *turns, bool (*may_run)(void *context))
+{
+    turns->may_run = may_run;
 }
 
 void turns_free(struct turns *turns)

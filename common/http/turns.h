@@ -25,6 +25,12 @@ typedef void turn_run(void *context, struct turn *turn);
 struct turns *turns_new(struct event_base *base, turn_run *run, void *context); /* never NULL */
 void turns_free(struct turns *turns); /* drops the jobs without touching them; NULL is fine */
 
+/* No job runs while this returns false. It is asked again each millisecond. */
+void turns_run_only_if(struct turns *turns, bool (*may_run)(void *context));
+
+/* Takes out the job whose turn it is; NULL if there is none. */
+struct turn *turns_take(struct turns *turns);
+
 /* The job runs from the loop, after the present callback. `client` is any number that stands for one. */
 void turns_add(struct turns *turns, struct turn *turn, uint32_t client);
 void turns_remove(struct turns *turns, struct turn *turn); /* one that has not run */

@@ -45,7 +45,7 @@ class CpuMeter:
 
 
 def by_program(seconds: dict[str, float]) -> dict[str, float]:
-    """Adds up the members, and the sequencers that only post."""
+    """Adds up the members, and the further sequencers, which get no submissions."""
     total: dict[str, float] = collections.defaultdict(float)
     for name, value in seconds.items():
         total["members" if name.startswith("node-") else "posters" if name.startswith("sequencer-") else name] += value

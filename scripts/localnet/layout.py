@@ -108,7 +108,7 @@ class Layout(Nodes):
                                    *self.settings["ROLLUP_ARGS"].split(), *(pages if self.mode == "reveal" else []))
 
     def sequencer_arguments(self, n: int = 1) -> Command:
-        """Only the first sequencer keeps an optimistic state. The others only post."""
+        """Only the first sequencer saves its optimistic state. The others keep theirs in memory."""
         port, nodes = self.ports["sequencer"] + n - 1, [1, 2] if n == 1 else [n]
         state = ["--kernel", self.kernel, "--data-dir", self.directory / f"sequencer-{port}"]
         publisher = {"reveal": self.urls["feeder"], "dal": f"{self.urls['rollup']}/publisher/{n}"}.get(self.mode)

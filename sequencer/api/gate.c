@@ -1,5 +1,16 @@
 /* What every request passes first: it must be meant for this chain, and its answer must not come from a stale state. */
+#include <stdlib.h>
+
 #include "sequencer/api/internal.h"
+
+/* Admission checks end in the order of their arrival. So only enough are open to keep the threads busy, and further submissions
+ * wait here, where clients take turns. */
+#define OPEN_CHECKS_MAX 512u
+
+struct queued {
+    struct turn turn; /* first */
+    struct http_request *request;
+};
 
 static bool is_for_other_chain(const struct http_api *api, const struct http_request *request)
 {
@@ -14,6 +25,50 @@ static bool is_submission(const struct http_request *request)
 {
     return strcmp(request->path, "/v1/transactions") == 0 ||
            strcmp(request->path, "/broadcast") == 0 || strcmp(request->path, "/operations") == 0;
+}
+
+/* Only the body shows whether a JSON-RPC call is a submission. */
+static bool may_submit(const struct http_request *request)
+{
+    return is_submission(request) || strcmp(request->path, "/") == 0;
+}
+
+static bool has_place_for_check(void *context)
+{
+    return sequencer_open_checks(((const struct http_api *)context)->sequencer) < OPEN_CHECKS_MAX;
+}
+
+static void on_turn(void *context, struct turn *turn)
+{
+    (void)context;
+    http_handle(((struct queued *)turn)->request);
+    free(turn);
+}
+
+static void pass(struct http_api *api, struct http_request *request)
+{
+    if (!may_submit(request)) {
+        http_handle(request);
+        return;
+    }
+    struct queued *queued = malloc(sizeof *queued);
+    CHECK(queued != NULL);
+    queued->request = request;
+    turns_add(api->submissions, &queued->turn, http_client_number(request));
+}
+
+void api_gate_open(struct http_api *api, struct event_base *base)
+{
+    api->submissions = turns_new(base, on_turn, api);
+    turns_run_only_if(api->submissions, has_place_for_check);
+}
+
+void api_gate_close(struct http_api *api)
+{
+    for (struct turn *turn; (turn = turns_take(api->submissions)) != NULL; free(turn))
+        submission_fail(((struct queued *)turn)->request, SUBMITTED_DOWN,
+                        "the sequencer is stopping");
+    turns_free(api->submissions);
 }
 
 /* Without a state, each route has its own answer. */
@@ -37,7 +92,7 @@ static bool answer_when_current(void *owner, void *context, bool is_last)
 
     waits_until(api->waits, WAIT_CURRENT, 0);
     if (lag_us == 0)
-        http_handle(request);
+        pass(api, request);
     else if (!is_last && lag_us <= SEQUENCER_LAG_US_MAX)
         return false;
     else if (is_submission(request)) /* this code tells clients that nothing was ordered */
@@ -67,8 +122,8 @@ bool api_gate(void *context, struct http_request *request)
         return true;
     }
     name_rollup(api, request);
-    /* A submission cannot be refused once a member has it. Only the body shows whether a JSON-RPC call is one. */
-    if ((!is_submission(request) && strcmp(request->path, "/") != 0) || request_may_wait(request))
+    /* A submission cannot be refused once a member has it. */
+    if (!may_submit(request) || request_may_wait(request))
         request_wait_for(api, request, answer_when_current, SEQUENCER_LAG_US_MAX / 1000);
     return true;
 }

@@ -575,6 +575,7 @@ enum status http_api_open(struct http_api **ret_api,
     api->rpc = json_rpc_open(base, sequencer);
     api->ahead = sequencer_ahead(sequencer);
     api->waits = waits_new(base, sequencer, api);
+    api_gate_open(api, base);
     api->streams = outcome_streams_new(base, sequencer);
     ahead_watch(api->ahead, on_progress, api);
     *ret_api = api;
@@ -586,6 +587,7 @@ void http_api_close(struct http_api *api)
     if (api == NULL) return;
     ahead_watch(api->ahead, NULL, NULL);
     waits_close(api->waits);
+    api_gate_close(api);
     outcome_streams_close(api->streams);
     http_server_close(api->server);
     json_rpc_close(api->rpc);

@@ -15,6 +15,7 @@ struct http_api {
     struct json_rpc *rpc;
     struct access_guard *guard;
     struct waits *waits;
+    struct turns *submissions; /* that wait for a place in the admission check */
     struct outcome_streams *streams;
     uint32_t queries; /* of dry runs and statuses */
     bool legacy_replies;
@@ -115,6 +116,8 @@ void state_read_fail(const struct state_read *read, enum status status); /* of s
 
 /* gate.c: the server's intercept. */
 bool api_gate(void *context, struct http_request *request);
+void api_gate_open(struct http_api *api, struct event_base *base);
+void api_gate_close(struct http_api *api); /* after the waits */
 
 /* state_routes.c */
 void api_get_state(void *context, struct http_request *request);

@@ -12,6 +12,7 @@ import resource
 import select
 import signal
 import socket
+import struct
 import sys
 from collections.abc import Callable
 
@@ -41,19 +42,24 @@ def post(transaction: bytes) -> bytes:
 
 
 class Crowd:
-    """A connection for each request. It repeats the request after a status in `repeated`."""
+    """A connection for each request. After a status in `repeated` it asks on a new one, because the server may
+    have closed the old one as idle."""
 
     def __init__(self, port: int, requests: list[bytes], repeated: tuple[int, ...] = ()) -> None:
-        self.requests, self.repeated = requests, repeated
+        self.port, self.requests, self.repeated = port, requests, repeated
         self.poller = select.epoll()
         self.open: dict[int, tuple[int, socket.socket]] = {}
         self.received: dict[int, bytes] = collections.defaultdict(bytes)
         self.answers: dict[int, tuple[int, Json]] = {}
-        for number, request in enumerate(requests):
-            link = socket.create_connection(("127.0.0.1", port))
-            link.sendall(request)
-            self.open[link.fileno()] = number, link
-            self.poller.register(link, select.EPOLLIN)
+        for number in range(len(requests)):
+            self.ask(number)
+
+    def ask(self, number: int) -> None:
+        link = socket.create_connection(("127.0.0.1", self.port))
+        link.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, struct.pack("ii", 1, 0))  # frees its port at once
+        link.sendall(self.requests[number])
+        self.open[link.fileno()] = number, link
+        self.poller.register(link, select.EPOLLIN)
 
     def take(self) -> None:
         for descriptor, _ in self.poller.poll(0):
@@ -66,11 +72,11 @@ class Crowd:
             if not length or len(body) < int(length[1]):
                 continue
             del self.received[number]
+            self.open.pop(descriptor)[1].close()
             if int(head[9:12]) in self.repeated:
-                link.sendall(self.requests[number])
+                self.ask(number)
             else:
                 self.answers[number] = int(head[9:12]), json.loads(body)
-                self.open.pop(descriptor)[1].close()
 
     def wait(self, condition: Callable[[], object], what: str) -> None:
         def holds() -> object:

@@ -237,10 +237,20 @@ static void note_turn(void *context, struct turn *turn)
     trace[strlen(trace)] = (char)('0' + turn->lane);
 }
 
+/* Refuses once, after the second job. */
+static bool pause_once(void *context)
+{
+    char *trace = context;
+    const bool pauses = strlen(trace) == 2;
+
+    if (pauses) trace[2] = '-';
+    return !pauses;
+}
+
 static void clients_take_turns(void **state)
 {
     struct turn jobs[7];
-    char trace[8] = "";
+    char trace[9] = "";
 
     (void)state;
     base = event_base_new();
@@ -248,8 +258,9 @@ static void clients_take_turns(void **state)
     for (uint32_t i = 0; i < 7; i++)
         turns_add(turns, &jobs[i], i < 4 ? 1 : i < 6 ? 2 : 3);
     turns_remove(turns, &jobs[1]);
+    turns_run_only_if(turns, pause_once);
     assert_int_equal(event_base_dispatch(base), 1);
-    assert_string_equal(trace, "123121");
+    assert_string_equal(trace, "12-3121");
     turns_free(turns);
     event_base_free(base);
 }

@@ -35,10 +35,12 @@ static _Atomic uint32_t calls, calls_of_many;
 static _Thread_local uint64_t stopped_us; /* 0: the clock runs */
 
 struct client_channel;
+/* NOLINTBEGIN(clang-diagnostic-reserved-identifier): the linker chooses these names. */
 grpc_call *__real_client_make_call(struct client_channel *channel, const char *method, uint64_t ms);
 grpc_call *__wrap_client_make_call(struct client_channel *channel, const char *method, uint64_t ms);
 uint64_t __real_clock_now_us(void);
 uint64_t __wrap_clock_now_us(void);
+/* NOLINTEND(clang-diagnostic-reserved-identifier) */
 
 /* Without a deadline, so that a slow machine changes nothing. */
 grpc_call *__wrap_client_make_call(struct client_channel *channel, const char *method, uint64_t ms)
