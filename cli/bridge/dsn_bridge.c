@@ -293,21 +293,13 @@ static void print_id(struct session *session, struct bridge_item_search *search)
     json_decref(rollup);
 }
 
-/* The kernel's schemes, and WALLET_TAKES_V2. */
-static uint8_t read_wallets(struct session *session)
-{
-    uint8_t wallets = 0;
-
-    (void)session_read_value(session, &wallets, sizeof wallets, "/wallets");
-    return wallets;
-}
-
 static struct receiver_check begin_check(struct session *session)
 {
-    const uint8_t schemes = read_wallets(session) & (uint8_t)~WALLET_TAKES_V2;
+    struct receiver_check check = {&session->settings.receivers, program.name,
+                                   session->settings.tls_ca, 0, session->contract};
 
-    return (struct receiver_check){&session->settings.receivers, program.name,
-                                   session->settings.tls_ca, schemes, session->contract};
+    (void)session_read_value(session, &check.schemes, sizeof check.schemes, "/wallets");
+    return check;
 }
 
 /* True for an address; other receivers are hex. */
@@ -366,7 +358,7 @@ static void deposit(struct session *session, const char *const *arguments)
     if (is_address) print_id(session, &search);
 }
 
-/* Needs no sequencer, so it works when the committee is hostile or gone. */
+/* Needs no sequencer, so it works when the committee is hostile or gone. The call has version 1, which every kernel takes. */
 static void sign_action(char ret_hex[TZ1_CALL_HEX_BYTES], struct session *session)
 {
     const struct bridge_settings *settings = &session->settings;
@@ -379,7 +371,6 @@ static void sign_action(char ret_hex[TZ1_CALL_HEX_BYTES], struct session *sessio
     const struct receiver_check check = begin_check(session);
     if (session->status == OK)
         session->status = receiver_check_action(&check, order.action, &session->error);
-    order.version = (read_wallets(session) & WALLET_TAKES_V2) != 0 ? WALLET_V2 : WALLET_V1;
     if (session->status == OK) session->status = tz1_key_sign(ret_hex, &order, &session->error);
     if (session_has_source(session))
         fprintf(stderr, "dsn bridge: to repeat this call safely, force these bytes: %s\n", ret_hex);

@@ -29,22 +29,30 @@ const char *wallet_scheme_name(enum wallet_scheme scheme)
     return schemes[scheme].name;
 }
 
-bool wallet_is_call(struct bytes transaction)
+/* The version's byte, or 0 if the transaction does not begin like a call. */
+static uint8_t version_of(struct bytes transaction)
 {
     if (transaction.len <= sizeof magic || memcmp(transaction.data, magic, sizeof magic) != 0)
-        return false;
-    return transaction.data[sizeof magic] >= 1 && transaction.data[sizeof magic] <= WALLET_VERSIONS;
+        return 0;
+    return transaction.data[sizeof magic];
+}
+
+bool wallet_is_call(struct bytes transaction)
+{
+    struct wallet_call call;
+
+    return version_of(transaction) == WALLET_CALL_VERSION || wallet_call_decode(&call, transaction);
 }
 
 bool wallet_call_decode(struct wallet_call *ret_call, struct bytes transaction)
 {
     struct reader reader = reader_make(transaction.data, transaction.len);
+    const uint8_t version = version_of(transaction);
     struct wallet_call call;
 
-    (void)reader_view(&reader, sizeof magic);
-    const uint8_t version = reader_u8(&reader);
+    (void)reader_view(&reader, sizeof magic + sizeof version);
     const uint8_t scheme = reader_u8(&reader);
-    if (!wallet_is_call(transaction) || scheme >= WALLET_SCHEMES) return false;
+    if (version == 0 || version > WALLET_VERSIONS || scheme >= WALLET_SCHEMES) return false;
     call.version = (enum wallet_version)(version - 1);
     call.scheme = scheme;
     call.signer = reader_view(&reader, schemes[scheme].signer_bytes);

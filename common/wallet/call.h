@@ -20,9 +20,6 @@
 /* The version's byte is one higher, so that a struct wallet_call that names none has version 1. */
 enum wallet_version { WALLET_V1, WALLET_V2, WALLET_VERSIONS };
 
-/* In the byte /wallets of a kernel's storage, beside a bit for each scheme: the kernel takes version 2. */
-#define WALLET_TAKES_V2 0x80u
-
 /* A call of this size still fits into a forced transaction. */
 #define WALLET_ACTION_BYTES_MAX  2048u
 #define WALLET_CALL_BYTES_MAX    (WALLET_ACTION_BYTES_MAX + 128u)
@@ -48,7 +45,8 @@ struct wallet_call {
 /* "tz1", "tz2", "tz3" or "ethereum". */
 const char *wallet_scheme_name(enum wallet_scheme scheme);
 
-/* True if the transaction begins like a call of either version. It can still be malformed. */
+/* True if the transaction decodes as a call, or begins like one of version 1 and is malformed. Applications may use all other bytes
+ * for their own transactions. */
 bool wallet_is_call(struct bytes transaction);
 
 /* Does not check the signature. */

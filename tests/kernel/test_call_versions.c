@@ -51,9 +51,33 @@ static void each_signature_runs_once(void **state)
     }
 }
 
+/* Release 0.2.0 promised `apply` every transaction that does not begin like a call of version 1. */
+static void apply_gets_bytes_that_only_begin_like_version_2(void **state)
+{
+    (void)state;
+    for (unsigned is_forced = 0; is_forced < 2; is_forced++) {
+        calls_begin();
+        struct blob cut = calls_sign((struct call_fields){.action = "x"});
+
+        cut.len--; /* a call needs an action */
+        order(&cut, is_forced);
+        cut.data[VERSION_AT] = 2;
+        order(&cut, is_forced);
+        assert_int_equal(calls_apply(CALLS_START), 2);
+        assert_outcome(0, OUTCOME_REFUSED, OUTCOME_CAUSE_MALFORMED);
+        assert_outcome(1, OUTCOME_APPLIED, OUTCOME_CAUSE_NONE);
+        assert_int_equal(calls_number("/state/app/others"), cut.len);
+        blob_free(&cut);
+        calls_end();
+    }
+}
+
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(each_signature_runs_once)};
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(each_signature_runs_once),
+        cmocka_unit_test(apply_gets_bytes_that_only_begin_like_version_2),
+    };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

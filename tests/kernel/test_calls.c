@@ -79,7 +79,7 @@ static void a_call_runs_reports_and_pays(void **state)
     assert_int_equal(count_entries(outcome, OUTCOME_DEBUG, "charged"), 1); /* not the trial's */
     assert_int_equal(calls_number("/state/app/pool"), CALLS_POOL - outcome->fee);
     assert_int_equal(calls_number("/state/app/kept"), 5);
-    assert_int_equal(calls_number("/wallets"), 1 << WALLET_TZ1 | WALLET_TAKES_V2);
+    assert_int_equal(calls_number("/wallets"), 1 << WALLET_TZ1);
     assert_int_equal(calls_number("/state/app/others"), 2);
     blob_free(&call);
     calls_end();

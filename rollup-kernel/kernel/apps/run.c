@@ -112,7 +112,7 @@ static bool run(void)
         runtime_close();
     if (is_first) tables_publish();
     if (is_first && application.call != NULL)
-        storage_write("/wallets", &(uint8_t){wallets_schemes() | WALLET_TAKES_V2}, 1);
+        storage_write("/wallets", &(uint8_t){wallets_schemes()}, 1);
     return event == DSN_AGAIN || must_migrate();
 }
 

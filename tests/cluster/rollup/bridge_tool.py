@@ -195,12 +195,9 @@ def reads_receivers(dsn, directory):
     step("receivers")
     (directory / "tz1.key").touch(0o600)
     (directory / "tz1.key").write_text("11" * 32)
-    for wallets, version in ("09", "01"), ("89", "02"):
-        routes[VALUE + "/wallets"] = wallets
-        dsn("a", "force", "--action", "x", "--sign-key", directory / "tz1.key", "--max-fee", 1, "--timeout", "1ms",
-            code=3)
-        check(f"0x{b'DSC'.hex()}{version}" in (directory / "transfer").read_text(), f"a call of version {version}")
-    step("a forced call has the newest version that the kernel takes")
+    dsn("a", "force", "--action", "x", "--sign-key", directory / "tz1.key", "--max-fee", 1, "--timeout", "1ms", code=3)
+    check(f"0x{b'DSC'.hex()}01" in (directory / "transfer").read_text(), "a call of version 1")
+    step("a forced call has the version that every kernel takes")
 
 
 def explains_refusals(cluster, url):
