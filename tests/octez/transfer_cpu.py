@@ -15,7 +15,7 @@ from deployment import Deployment
 from payments import KERNEL, dsn
 from tests.lib import release
 from tests.lib.harness import check, main, step
-from tests.lib.sandbox import Sandbox, require_programs
+from tests.lib.sandbox import Sandbox, get, require_programs
 from transfers import ACCOUNTS_PER_CALL, cpu_seconds, order, sign
 
 MINTED, PAID = 10**9, 1_500_000  # mutez
@@ -59,7 +59,7 @@ class Subject:
 
     def start(self) -> None:
         world = self.world
-        world.prepare("reveal")
+        world.prepare("reveal", fund=False)
         world.originate("--application", "own", installer=True, kernel=self.kernel)
         # The sandbox cements after 20 levels, so a node would collect garbage far more often than on Tezos.
         world.start(member_flags=("--backlog-levels", 0, "--retain-for", world.url),
@@ -78,6 +78,8 @@ class Subject:
         (sequencer,) = world.sequencers.values()
         sequencer.signal(signal.SIGSTOP)
         last = max(order(world, sign(world, calls)))
+        level = world.l1.level()
+        world.l1.wait(lambda: (get(world.url + "/global/block/head/level") or 0) >= level, "the node catches up", 600)
         used = cpu_seconds(self.node)
         sequencer.signal(signal.SIGCONT)
         world.l1.wait(lambda: world.node.number("/index") >= last, f"Octez applies pre-block {last}", levels=600)
