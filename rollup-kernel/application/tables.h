@@ -1,4 +1,4 @@
-/* Ordered tables. Many rows share a page of storage, so a rollup node spends far less time on them than on state_get and state_put.
+/* Ordered tables. Many rows share a page of storage, so a rollup node spends less time on them than on state_get and state_put.
  *
  *     static const struct dsn_table balances = {.name = "balance", .key = "account: address", .value = "balance: tez"};
  *     static const struct dsn_table orders = {

@@ -1,4 +1,4 @@
-//! Ordered tables with typed keys and values. Many rows share a page of storage, so they cost a rollup far less than
+//! Ordered tables with typed keys and values. Many rows share a page of storage, so they cost a rollup less than
 //! [`state`](crate::state). `rollup-kernel/application/tables.h` has their limits.
 //!
 //! ```ignore
