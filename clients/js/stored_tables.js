@@ -12,7 +12,8 @@ import { viewOf } from "./withdrawals.js";
 
 /** `keys` gives the subkeys that are hex, sorted.
  * @typedef {{ value(path: string): Promise<Uint8Array | null>, keys(path: string): Promise<string[]> }} Storage */
-/** @typedef {{ name: string, key: import("./index.js").Field[], value: import("./index.js").Field[], movedFrom: string }} Declaration */
+/** @typedef {{ name: string, key: import("./index.js").Field[], value: import("./index.js").Field[], movedFrom: string,
+ *   hasOldValues: boolean }} Declaration */
 /** @typedef {{ low: string, end: string }} Span The keys from `low` to before `end`. */
 /** @typedef {[key: string, value: string]} Entry */
 
@@ -42,14 +43,15 @@ const inOrder = (items, descending) => (descending ? items.reverse() : items);
 /** @param {string} line @returns {Declaration} */
 function parseDeclaration(line) {
   const [name, ...parts] = line.split("|");
-  const movedFrom = parts[2] ?? "";
-  expect(NAME.test(name) && [2, 3].includes(parts.length) && /^[\w.-]*$/.test(movedFrom), `NAME|KEY|VALUE, got ${JSON.stringify(line.slice(0, 60))}`);
+  const [movedFrom = "", mark] = parts.slice(2);
+  expect(NAME.test(name) && [2, 3, 4].includes(parts.length) && /^[\w.-]*$/.test(movedFrom) && [undefined, "moved"].includes(mark),
+    `NAME|KEY|VALUE, got ${JSON.stringify(line.slice(0, 60))}`);
   const [key, value] = parts.slice(0, 2).map((text) => text.split(",").filter((item) => item.trim()).map((item) => {
     const [field, type = ""] = item.split(":");
     return parseField(field.trim(), type.trim());
   }));
   expect(key.length > 0 && digitsOf(key) <= 2 * KEY_BYTES_MAX && digitsOf(value) <= 2 * VALUE_BYTES_MAX, `possible sizes for the rows of ${name}`);
-  return { name, key, value, movedFrom };
+  return { name, key, value, movedFrom, hasOldValues: movedFrom !== "" && !mark };
 }
 
 /** @param {Uint8Array | null} value */
@@ -115,14 +117,16 @@ export class StoredTable {
   #storage;
   #folder;
   #old;
+  #hasOldValues;
   #keyDigits;
   #valueDigits;
 
   /** @param {Storage} storage @param {Declaration} declared */
-  constructor(storage, { name, key, value, movedFrom }) {
+  constructor(storage, { name, key, value, movedFrom, hasOldValues }) {
     this.#storage = storage;
     this.#folder = `/state/tables/${name}`;
     this.#old = movedFrom && `/state/app/${movedFrom}`;
+    this.#hasOldValues = hasOldValues;
     this.#keyDigits = digitsOf(key);
     this.#valueDigits = digitsOf(value);
   }
@@ -151,7 +155,7 @@ export class StoredTable {
 
   /** Of the values of `moved_from`, in order. */
   async oldKeys() {
-    return this.#old ? this.#storage.keys(this.#old) : [];
+    return this.#hasOldValues ? this.#storage.keys(this.#old) : [];
   }
 
   /** @param {Span} span @param {boolean} descending @returns {AsyncGenerator<Entry, void, void>} */

@@ -155,10 +155,12 @@ enum status table_list_at(struct table_schema *ret_schema, struct bytes list, ui
     const struct bytes name = take_until(&line, '|');
     const struct bytes key = take_until(&line, '|');
     const struct bytes value = take_until(&line, '|');
+    const struct bytes old = take_until(&line, '|');
     if (!table_is_name(name) || table_schema_parse(ret_schema, name, key, value) != NULL ||
-        (line.len > 0 && !table_is_old_name(line)))
+        (old.len + line.len > 0 && !table_is_old_name(old)) ||
+        (line.len > 0 && !is_equal(line, text_view(TABLE_LIST_MOVED))))
         return ERR_CORRUPT;
-    ret_schema->moved_from = line;
+    ret_schema->moved_from = old;
     return OK;
 }
 

@@ -8,6 +8,9 @@
 #define TABLE_LIST_PATH "/tables"
 #define TABLE_LIST_HEAD "dsn-tables 1\n"
 
+/* Ends the line of a table whose `moved_from` has no values, for readers that cannot list a directory. */
+#define TABLE_LIST_MOVED "moved"
+
 /* Rows that have not moved yet are the values OLD/HEX below this directory (README.md#rows-that-move). */
 #define TABLE_OLD_ROOT_PATH  "/state/app"
 

@@ -50,6 +50,7 @@ class Declaration:
     key: list[Field]
     value: list[Field]
     moved_from: str  # "" if there is none
+    has_old_values: bool  # False if the list says that there are none
 
 
 @dataclass(frozen=True)
@@ -65,10 +66,11 @@ def parse_declaration(line: str) -> Declaration:
         pairs = (item.partition(":") for item in text.split(",") if item.strip())
         return [parse_field(name.strip(), declared.strip(" :")) for name, _, declared in pairs]
 
-    match = re.fullmatch(rf"({NAME})\|([^|]*)\|([^|]*)(?:\|([A-Za-z0-9_.-]*))?", line)
+    match = re.fullmatch(rf"({NAME})\|([^|]*)\|([^|]*)(?:\|([A-Za-z0-9_.-]*)(\|moved)?)?", line)
     if not match:
         raise ValueError(f"expected NAME|KEY|VALUE, got {line!r:.60}")
-    table = Declaration(match[1], parse_fields(match[2]), parse_fields(match[3]), match[4] or "")
+    table = Declaration(match[1], parse_fields(match[2]), parse_fields(match[3]), match[4] or "",
+                        bool(match[4] and not match[5]))
     if not 0 < size_of(table.key) <= KEY_BYTES_MAX or size_of(table.value) > VALUE_BYTES_MAX:
         raise ValueError(f"the rows of {table.name} have an impossible size")
     return table
@@ -119,6 +121,7 @@ class StoredTable:
     def __init__(self, storage: Storage, declared: Declaration) -> None:
         self._storage, self._folder = storage, f"/state/tables/{declared.name}"
         self._old = declared.moved_from and f"/state/app/{declared.moved_from}"
+        self._has_old_values = declared.has_old_values
         self._key_bytes, self._value_bytes = size_of(declared.key), size_of(declared.value)
         self._height = self._root = self.rows = 0  # without those that have not moved
         if head := storage.value(f"{self._folder}/head"):
@@ -136,7 +139,7 @@ class StoredTable:
 
     def old_keys(self) -> list[bytes]:
         """Of the values of `moved_from`, in order."""
-        return self._storage.keys(self._old) if self._old else []
+        return self._storage.keys(self._old) if self._has_old_values else []
 
     def entries(self, span: Span, descending: bool) -> Iterator[Entry]:
         keys = self.old_keys()

@@ -166,9 +166,12 @@ static void write_list(void)
     append(&list, TABLE_LIST_HEAD);
     for (const struct known_table *table = known; table < known + known_count; table++) {
         const struct dsn_table *declared = &table->declared;
-        const char *const before_old = table->moved_from[0] == '\0' ? "" : "|";
+        const bool has_old_name = table->moved_from[0] != '\0';
+        const char *const before_old = has_old_name ? "|" : "";
+        const char *const end =
+            has_old_name && !table->had_old_values ? "|" TABLE_LIST_MOVED "\n" : "\n";
         const char *const line[] = {declared->name,  "|",        declared->key,     "|",
-                                    declared->value, before_old, table->moved_from, "\n"};
+                                    declared->value, before_old, table->moved_from, end};
 
         for (size_t i = 0; table->problem == NULL && i < sizeof line / sizeof line[0]; i++)
             append(&list, line[i]);
@@ -178,15 +181,8 @@ static void write_list(void)
     storage_move("/incoming", &path);
 }
 
-void tables_publish(void)
-{
-    if (application.tables == NULL && application.accounts == NULL) return;
-    declare_all();
-    write_list();
-}
-
-/* A new kernel can take over inside a level. Readers must find its tables before it deletes an old value. */
-static void find_old_values(void)
+/* True if any table has some. */
+static bool find_old_values(void)
 {
     bool has_any = false;
     struct path path;
@@ -198,7 +194,15 @@ static void find_old_values(void)
         table->had_old_values = storage_has(&path);
         has_any = has_any || table->had_old_values;
     }
-    if (has_any) write_list();
+    return has_any;
+}
+
+void tables_publish(void)
+{
+    if (application.tables == NULL && application.accounts == NULL) return;
+    declare_all();
+    (void)find_old_values();
+    write_list();
 }
 
 /* ---- items ----------------------------------------------------------------------------------- */
@@ -207,7 +211,8 @@ void tables_open(void)
 {
     cache_open();
     declare_all();
-    find_old_values();
+    /* A new kernel can take over inside a level. Readers must find its tables before it deletes an old value. */
+    if (find_old_values()) write_list();
     is_in_item = has_changes = false;
 }
 

@@ -84,6 +84,7 @@ def fill(dev, rng):
             check((outcome := rollup.call(signer, action, wait=WAIT)).ok, outcome)
     head = rollup.state("/state/tables/wide/head").value
     check(head[3] >= 2, f"the wide table has only {head[3]} levels of branches")
+    check(b"|balance|moved\n" in rollup.state("/tables").value, "a new rollup has no old values")
     return [balances, wide, numbers], outcome.preblock
 
 

@@ -195,6 +195,19 @@ def test_rows_that_move(driver):
     fails("bad_table", "expected 8 bytes", client.table("balance").get, model.absent[0][1])
 
 
+def test_rows_that_have_all_moved(driver):
+    rng = random.Random(5)
+    model, storage = balances(rng, 20)
+    node = Node(storage | {"/tables": f"dsn-tables 1\n{BALANCES}|moved\n".encode()})
+    node.lists_keys = False
+    client, row = driver.open("NodeReader", node.url), next(iter(model.rows.values()))
+    compare(driver, client, model, rng, 1)
+    check(client.tables()[0]["rows"] == 20, "the head counts every row")
+    driver.expect(client.stateU64("old.1", row["key"]["account"]), row["value"]["balance"], "the old path")
+    node.blocks["B1"]["/tables"] = f"dsn-tables 1\n{BALANCES}|moving\n".encode()
+    fails("bad_table", "/tables", client.tables)
+
+
 def test_blocks(driver):
     """The second block has the same rows and later ones, in other pages."""
     first, storage = balances(random.Random(3), 120)

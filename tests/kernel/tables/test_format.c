@@ -3,6 +3,7 @@
 #include "rollup-kernel/application/tables.h"
 #include "rollup-kernel/host/durable_table.h"
 #include "rollup-kernel/kernel/storage.h"
+#include "rollup-kernel/kernel/tables/tables.h"
 #include "tests/application/calls.h"
 #include "tests/unit/unit.h"
 
@@ -258,6 +259,33 @@ static void an_old_value_is_the_row_until_it_is_written(void **state)
     expect_failure(get_changing, "moved_from has 1 to 24");
 }
 
+static bool is_listed_as_moved(void)
+{
+    static const char end[] = "|old|" TABLE_LIST_MOVED "\n";
+    struct table_schema schema;
+    struct bytes list;
+
+    assert_true(durable_value(&list, test_storage(), durable_path(TABLE_LIST_PATH)));
+    assert_int_equal(table_list_find(&schema, list, text_view("changing")), OK);
+    assert_int_equal(schema.moved_from.len, 3);
+    return memcmp(list.data + list.len - strlen(end), end, strlen(end)) == 0;
+}
+
+static void the_list_says_that_no_old_value_is_left(void **state)
+{
+    (void)state;
+    changing = (struct dsn_table){"changing", "a: u8", "b: u16", .moved_from = "old"};
+    test_begin(NO_KEY);
+    assert_true(is_listed_as_moved());
+    test_put_earlier("old", "\1", 1, "\2\3", 2);
+    assert_false(is_listed_as_moved());
+    tables_publish();
+    assert_false(is_listed_as_moved());
+    expect_success(replace_changing);
+    tables_publish();
+    assert_true(is_listed_as_moved());
+}
+
 /* ---- the stored bytes ------------------------------------------------------------------------ */
 
 /* Later kernels and readers must understand these. */
@@ -302,6 +330,8 @@ static void a_reader_refuses_other_versions(void **state)
     assert_int_equal(table_list_at(&schema, text_view("dsn-tables 2\n"), 0), ERR_VERSION);
     assert_int_equal(table_list_at(&schema, text_view(TABLE_LIST_HEAD "a|b|\n"), 0), ERR_CORRUPT);
     assert_int_equal(table_list_at(&schema, text_view(TABLE_LIST_HEAD "a|b:u8||c/d\n"), 0),
+                     ERR_CORRUPT);
+    assert_int_equal(table_list_at(&schema, text_view(TABLE_LIST_HEAD "a|b:u8||c|d\n"), 0),
                      ERR_CORRUPT);
     assert_int_equal(table_list_at(&schema, NO_KEY, 0), ERR_MISSING);
 }
@@ -366,6 +396,7 @@ int main(int argc, char **argv)
         cmocka_unit_test(rows_are_structs_in_the_order_of_their_fields),
         cmocka_unit_test(a_mistake_fails_the_callback_with_its_reason),
         cmocka_unit_test(an_old_value_is_the_row_until_it_is_written),
+        cmocka_unit_test(the_list_says_that_no_old_value_is_left),
         cmocka_unit_test(a_reader_refuses_other_versions),
         cmocka_unit_test(a_list_has_a_limit),
         cmocka_unit_test(a_reader_survives_damaged_pages),
