@@ -23,12 +23,14 @@ bool migration_is_running(const struct durable *state)
     return durable_has(state, durable_path(MIGRATION_PROGRESS_PATH)) > 0;
 }
 
-uint32_t migration_calls(const struct durable *state)
+uint64_t migration_progress(const struct durable *state)
 {
-    struct bytes value;
+    struct bytes stored, running;
 
-    (void)durable_value(&value, state, durable_path(MIGRATION_PROGRESS_PATH));
-    return layout_summary_decode(value).calls;
+    (void)durable_value(&stored, state, durable_path(LAYOUT_PATH));
+    (void)durable_value(&running, state, durable_path(MIGRATION_PROGRESS_PATH));
+    return (uint64_t)layout_summary_decode(stored).layout << 32 |
+           layout_summary_decode(running).calls;
 }
 
 void migration_log_note(struct migration_log *log, const struct durable *state)

@@ -12,7 +12,9 @@ struct durable;
 bool migration_is_possible(const struct durable *state);
 
 bool migration_is_running(const struct durable *state);
-uint32_t migration_calls(const struct durable *state); /* of one that is running */
+
+/* Rises with each call of `migrate`, including the last one. */
+uint64_t migration_progress(const struct durable *state);
 
 /* For the operator. Starts as zeros. */
 struct migration_log {

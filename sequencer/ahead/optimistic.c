@@ -676,7 +676,7 @@ uint64_t optimistic_progress(const struct optimistic *optimistic)
     return forcing.len > 0 && machine_index(optimistic) > reader_u64(&place)
                ? 0
                : machine_index(optimistic) + done.items +
-                     migration_calls(machine_state(optimistic));
+                     migration_progress(machine_state(optimistic));
 }
 
 /* A copy has begun no pre-block above its /accepted. Between two runs it is as good as between two levels. */

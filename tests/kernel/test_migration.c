@@ -402,8 +402,13 @@ static void expect_same_state(struct event_base *base,
 {
     struct digest ahead;
 
-    while (!optimistic_is_idle(machine))
+    /* A sequencer whose progress falls takes its replay for stalled. */
+    while (!optimistic_is_idle(machine)) {
+        const uint64_t progress = optimistic_progress(machine);
+
         assert_int_equal(event_base_loop(base, EVLOOP_ONCE), 0);
+        assert_true(optimistic_progress(machine) >= progress);
+    }
     durable_hash(&ahead, optimistic_view(machine), durable_path(path));
     expect_hash(path, ahead);
 }
