@@ -109,8 +109,8 @@ static void upgrade(void)
     assert_true(is_upgraded());
 }
 
-/* The old kernel has 10 mutez. The new one has no work in its first level, so it has not called `migrate` yet. */
-static void begin_at_border(enum migration_fault fault)
+/* It has 10 mutez. */
+static void begin_with_old_kernel(void)
 {
     if (next.entry == NULL) rig_kernel_load(&next, KERNEL_MIGRATION, KERNEL_MIGRATION_LIBRARY);
     announcements = 0;
@@ -118,6 +118,12 @@ static void begin_at_border(enum migration_fault fault)
     begin_bridge(TIMEOUT);
     send_item(10);
     levels(TIMEOUT + 2);
+}
+
+/* The new kernel has no work in its first level, so it has not called `migrate` yet. */
+static void begin_at_border(enum migration_fault fault)
+{
+    begin_with_old_kernel();
     durable_set_number(storage(), durable_path("/state/app/fault"), fault);
     set_limits(1, 1);
     upgrade();
@@ -367,6 +373,23 @@ static void a_newer_layout_halts_the_rollup(void **unused)
     end();
 }
 
+/* As after a return to the rollup's first kernel, which declares no layout. */
+static void a_kernel_without_a_layout_does_not_see_a_migrated_state(void **unused)
+{
+    const struct layout_summary migrated = {.layout = 2};
+
+    (void)unused;
+    begin_with_old_kernel();
+    durable_set(storage(), durable_path(LAYOUT_PATH), KEY(migrated));
+    level();
+    expect_halted(HALTED "2 failed: the kernel's layout is an older one");
+    upgrade();
+    apply_preblock();
+    assert_false(has(MIGRATION_FAULT_PATH) || has("/state/app/calls"));
+    assert_int_equal(number_at("/state/app/apply"), 1);
+    end();
+}
+
 /* ---- a sequencer ----------------------------------------------------------------------------- */
 
 static void on_applied(void *context, uint64_t index)
@@ -478,6 +501,7 @@ int main(void)
         cmocka_unit_test(a_query_does_not_see_the_old_state),
         cmocka_unit_test(a_faulty_migration_is_undone_and_another_kernel_can_follow),
         cmocka_unit_test(a_newer_layout_halts_the_rollup),
+        cmocka_unit_test(a_kernel_without_a_layout_does_not_see_a_migrated_state),
         cmocka_unit_test(a_sequencer_follows_from_the_middle),
     };
 

@@ -19,7 +19,6 @@ void layout_open(void)
     uint32_t stored = 0;
 
     status = LAYOUT_CURRENT;
-    if (application.layout == 0) return;
     storage_read(LAYOUT_PATH, &stored, sizeof stored);
     if (stored == application.layout) return;
     failure_len = storage_read(MIGRATION_FAULT_PATH, failure, sizeof failure);

@@ -1,6 +1,4 @@
-/* Whether the state has the layout that the application declares (common/wallet/layout.h). migration.h converts it.
- *
- * For an application whose layout is 0, these functions make no host call, and the state always counts as current. */
+/* Whether the state has the layout that the application declares (common/wallet/layout.h). migration.h converts it. */
 #ifndef KERNEL_RUNTIME_LAYOUT_H
 #define KERNEL_RUNTIME_LAYOUT_H
 
