@@ -1,6 +1,6 @@
 // A payment page for ../application.c. docs/build/dapp.md explains it step by step.
 
-import { DsnError, Rejected, Rollup, Unsure, addressBytes, addressOf, tokenBytes, wasApplied, wasDeclined } from "dsn";
+import { DsnError, Rejected, Rollup, Unsure, addressOf, wasApplied, wasDeclined } from "dsn";
 import { TezosWallet } from "./tezos_wallet.js";
 import { find, fundsText, hexOf, say, showAccount, showAnnouncements, showBalance, showConnection, showOutcome, unitsOf } from "./view.js";
 import { followWallet, keys, signerOf } from "./wallets.js";
@@ -8,7 +8,7 @@ import { followWallet, keys, signerOf } from "./wallets.js";
 const rollup = new Rollup("http://127.0.0.1:64000");
 const tezosWallet = new TezosWallet(onTezosWalletChanged);
 
-/** @type {{ name: string, signer: import("dsn").Signer, address: string, updates: import("dsn").Stream, tokens: Set<string> }} */
+/** @type {{ name: string, signer: import("dsn").Signer, address: string, updates: import("dsn").Stream }} */
 let account;
 let choices = 0; // a slow choice of an account must not replace a later one
 const RETRY = "It may still be applied. Retrying here with the same values cannot pay twice.";
@@ -25,7 +25,7 @@ async function choose(name, message = "") {
   const updates = await rollup.events({ account: address, after: 0 });
   if (choice !== choices) return updates.close();
   account?.updates.close();
-  account = { name, signer, address, updates, tokens: new Set() };
+  account = { name, signer, address, updates };
   showAccount(name, address, others);
   say(message);
   await readBalance(address);
@@ -53,18 +53,16 @@ async function readBalance(address) {
   const balances = rollup.table("balance");
   const optimistic = (await balances.get(address))?.value.balance ?? 0n;
   const final = (await balances.get(address, { final: true, after: 0 }))?.value.balance ?? 0n;
+  /** @type {import("dsn").Table<{ account: string, token: string }, { amount: bigint }>} */
+  const holdings = rollup.table("token");
   const tokens = [];
-  for (const token of account.tokens) {
-    const amount = await rollup.stateAmount("token", Uint8Array.of(...addressBytes(address), ...tokenBytes(token)));
-    tokens.push({ amount, token });
-  }
+  for await (const { key, value } of holdings.scan({ prefix: address })) tokens.push({ amount: value.amount, token: key.token });
   if (address === account.address) showBalance(optimistic, final, tokens);
 }
 
 /** @param {import("dsn").Outcome} outcome */
 function show(outcome) {
   const button = showOutcome(outcome, account.address);
-  for (const { fields } of outcome.events) if (fields.token) account.tokens.add(fields.token);
   const [withdrawal] = outcome.withdrawals;
   button.hidden = !withdrawal || outcome.finality !== "final" || claimed.has(withdrawal.id);
   button.onclick = () => claim(withdrawal).then(() => (button.hidden = true), report);
