@@ -1,5 +1,6 @@
 #include "sequencer/admission_check.h"
 
+#include <search.h>
 #include <stdio.h>
 #include <stdlib.h>
 
@@ -7,9 +8,13 @@
  * are recent and hold little memory. */
 #define STARTED_MAX 256u
 
+/* Of those, for one signer. Its trials run one at a time, so more would only wait with older states. */
+#define SIGNER_STARTED_MAX 8u
+
 struct pending {
     STAILQ_ENTRY(pending) link;
     struct admission *admission;
+    struct queue *queue;
     admission_done *done;
     void *context;
 
@@ -27,16 +32,27 @@ struct pending {
     uint8_t transaction[];
 };
 
-STAILQ_HEAD(queue, pending);
+/* One sender's open checks. It exists while it has any. */
+struct queue {
+    struct sender_name name; /* first, for the tree */
+    bool has_signer;
+    STAILQ_HEAD(, pending) checks;
+    struct pending *next; /* the first that has not started; or NULL */
+    uint32_t count;
+    uint32_t started_count;
+    bool has_turn;
+    STAILQ_ENTRY(queue) turn;
+};
 
 struct admission {
     struct ahead *ahead;
-    struct queue started;
-    struct queue waiting;
+    void *queues;               /* a tree of <search.h> */
+    STAILQ_HEAD(, queue) turns; /* the queues whose next check may start */
     uint32_t started_count;
     uint32_t count;
     size_t bytes;
     bool is_advancing;
+    bool is_closing;
 };
 
 static void on_ran(void *context, bool is_cancelled);
@@ -121,7 +137,7 @@ static const char *find_obstacle(const struct pending *pending)
                             : NULL;
 }
 
-/* For the oldest check. There is no result yet if that is running afterwards. */
+/* For a sender's oldest check. There is no result yet if that is running afterwards. */
 static void judge(struct check *ret_check, struct pending *pending)
 {
     const struct ahead *ahead = pending->admission->ahead;
@@ -150,7 +166,7 @@ static void judge(struct check *ret_check, struct pending *pending)
     }
 }
 
-/* ---- the queue ------------------------------------------------------------------------------- */
+/* ---- the queues ------------------------------------------------------------------------------ */
 
 static const struct outcome_features *features_with_check(const struct ahead *ahead)
 {
@@ -176,12 +192,44 @@ static void start(struct pending *pending)
     if (pending->is_running) query_run(pending->query, OUTCOME_MODE_ADMIT, on_ran, pending);
 }
 
+static struct queue *find_queue(struct admission *admission, struct bytes transaction)
+{
+    struct sender_name name = {{WALLET_SCHEMES}}; /* no signer's */
+    struct wallet_call call;
+    const bool has_signer = wallet_call_decode(&call, transaction);
+
+    if (has_signer) name = sender_name_of(&call);
+    struct queue *const *found = tfind(&name, &admission->queues, sender_name_compare);
+    if (found != NULL) return *found;
+    struct queue *queue = malloc(sizeof *queue);
+    CHECK(queue != NULL);
+    *queue = (struct queue){.name = name, .has_signer = has_signer};
+    STAILQ_INIT(&queue->checks);
+    CHECK(tsearch(queue, &admission->queues, sender_name_compare) != NULL);
+    return queue;
+}
+
+static void free_queue(struct admission *admission, struct queue *queue)
+{
+    tdelete(queue, &admission->queues, sender_name_compare);
+    free(queue);
+}
+
+static void offer_turn(struct admission *admission, struct queue *queue)
+{
+    if (queue->has_turn || queue->next == NULL ||
+        (queue->has_signer && queue->started_count == SIGNER_STARTED_MAX))
+        return;
+    queue->has_turn = true;
+    STAILQ_INSERT_TAIL(&admission->turns, queue, turn);
+}
+
 static void end_first(struct admission *admission, struct queue *queue, struct check *check)
 {
-    struct pending *pending = STAILQ_FIRST(queue);
+    struct pending *pending = STAILQ_FIRST(&queue->checks);
 
-    STAILQ_REMOVE_HEAD(queue, link);
-    admission->started_count -= queue == &admission->started;
+    STAILQ_REMOVE_HEAD(&queue->checks, link);
+    queue->count--;
     admission->count--;
     admission->bytes -= pending->len;
     pending->done(pending->context, check, transaction_of(pending));
@@ -190,31 +238,45 @@ static void end_first(struct admission *admission, struct queue *queue, struct c
     free(pending);
 }
 
-/* A `done` can add a check, which the outer call then handles. */
-static void advance(struct admission *admission)
+/* Ends the queue's first checks, as far as they have run. It may free the queue. */
+static void end_checks(struct admission *admission, struct queue *queue)
 {
     struct check check;
 
+    for (;;) {
+        struct pending *first = queue->started_count > 0 ? STAILQ_FIRST(&queue->checks) : NULL;
+
+        in_flight_hold(ahead_in_flight(admission->ahead), &queue->name,
+                       first != NULL ? first->settled : UINT64_MAX);
+        if (first == NULL || first->is_running) break;
+        judge(&check, first);
+        if (first->is_running) break;
+        check.may_wait = check.result == CHECK_BUSY && first->is_call;
+        queue->started_count--;
+        admission->started_count--;
+        end_first(admission, queue, &check);
+    }
+    offer_turn(admission, queue);
+    if (queue->count == 0) free_queue(admission, queue);
+}
+
+/* `changed` is the queue of a check that has run, or NULL. A `done` can add a check, which the outer call then starts. */
+static void advance(struct admission *admission, struct queue *changed)
+{
     if (admission->is_advancing) return;
     admission->is_advancing = true;
-    for (;;) {
-        struct pending *first = STAILQ_FIRST(&admission->started);
-        struct pending *next = STAILQ_FIRST(&admission->waiting);
+    if (changed != NULL) end_checks(admission, changed);
+    while (admission->started_count < STARTED_MAX && !STAILQ_EMPTY(&admission->turns)) {
+        struct queue *queue = STAILQ_FIRST(&admission->turns);
+        struct pending *next = queue->next;
 
-        in_flight_hold(ahead_in_flight(admission->ahead),
-                       first != NULL ? first->settled : UINT64_MAX);
-        if (first != NULL && !first->is_running) {
-            judge(&check, first);
-            check.may_wait = check.result == CHECK_BUSY && first->is_call;
-            if (!first->is_running) end_first(admission, &admission->started, &check);
-        } else if (next != NULL && admission->started_count < STARTED_MAX) {
-            STAILQ_REMOVE_HEAD(&admission->waiting, link);
-            STAILQ_INSERT_TAIL(&admission->started, next, link);
-            admission->started_count++;
-            start(next);
-        } else {
-            break;
-        }
+        STAILQ_REMOVE_HEAD(&admission->turns, turn);
+        queue->has_turn = false;
+        queue->next = STAILQ_NEXT(next, link);
+        queue->started_count++;
+        admission->started_count++;
+        start(next);
+        end_checks(admission, queue);
     }
     admission->is_advancing = false;
 }
@@ -224,7 +286,7 @@ static void on_ran(void *context, bool is_cancelled)
     struct pending *pending = context;
 
     pending->is_running = false;
-    if (!is_cancelled) advance(pending->admission);
+    if (!is_cancelled) advance(pending->admission, pending->queue);
 }
 
 struct admission *admission_open(struct ahead *ahead)
@@ -233,19 +295,21 @@ struct admission *admission_open(struct ahead *ahead)
 
     CHECK(admission != NULL);
     admission->ahead = ahead;
-    STAILQ_INIT(&admission->started);
-    STAILQ_INIT(&admission->waiting);
+    STAILQ_INIT(&admission->turns);
     return admission;
 }
 
 void admission_close(struct admission *admission)
 {
-    admission->is_advancing = true;
+    admission->is_closing = true;
     ahead_cancel_queries(admission->ahead);
-    while (admission->count > 0)
-        end_first(admission,
-                  admission->started_count > 0 ? &admission->started : &admission->waiting,
-                  &CHECK_STOPPING);
+    while (admission->queues != NULL) {
+        struct queue *queue = *(struct queue **)admission->queues; /* the root's */
+
+        while (queue->count > 0)
+            end_first(admission, queue, &CHECK_STOPPING);
+        free_queue(admission, queue);
+    }
     free(admission);
 }
 
@@ -254,12 +318,18 @@ void admission_check(struct admission *admission,
                      admission_done *done,
                      void *context)
 {
+    if (admission->is_closing) {
+        done(context, &CHECK_STOPPING, transaction);
+        return;
+    }
     if (admission->count == 0 && features_with_check(admission->ahead) == NULL) {
         done(context, &(struct check){.result = CHECK_SKIPPED}, transaction);
         return;
     }
-    if (admission->count == CHECKS_OPEN_MAX ||
-        admission->bytes + transaction.len > CHECKS_OPEN_BYTES_MAX) {
+    const bool has_room = admission->count < CHECKS_OPEN_MAX &&
+                          admission->bytes + transaction.len <= CHECKS_OPEN_BYTES_MAX;
+    struct queue *queue = has_room ? find_queue(admission, transaction) : NULL;
+    if (queue == NULL || (queue->has_signer && queue->count == CHECKS_OPEN_MAX / 2)) {
         done(context,
              &(struct check){.result = CHECK_BUSY,
                              .text = "too many transactions wait for the admission check"},
@@ -268,13 +338,19 @@ void admission_check(struct admission *admission,
     }
     struct pending *pending = malloc(sizeof *pending + transaction.len);
     CHECK(pending != NULL);
-    *pending = (struct pending){
-        .admission = admission, .done = done, .context = context, .len = transaction.len};
+    *pending = (struct pending){.admission = admission,
+                                .queue = queue,
+                                .done = done,
+                                .context = context,
+                                .len = transaction.len};
     memcpy(pending->transaction, transaction.data, transaction.len);
-    STAILQ_INSERT_TAIL(&admission->waiting, pending, link);
+    STAILQ_INSERT_TAIL(&queue->checks, pending, link);
+    if (queue->next == NULL) queue->next = pending;
+    queue->count++;
     admission->count++;
     admission->bytes += transaction.len;
-    advance(admission);
+    offer_turn(admission, queue);
+    advance(admission, NULL);
 }
 
 uint32_t admission_open_checks(const struct admission *admission)

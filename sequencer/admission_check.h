@@ -2,9 +2,12 @@
  * the sequencer forwards it.
  *
  * The kernel's runs take place on several threads, and the optimistic state can advance meanwhile. The results are still those of
- * checks that are made one after the other. Checks take their states, and later end, in the order of their arrival. And a call
- * counts as in flight until the state of the oldest open check has it. So a check finds each call that was admitted before it
- * either in its state or in flight. */
+ * checks that are made one after the other. One sender's checks take their states, and later end, in the order of their arrival. And
+ * a call counts as in flight until the state of its sender's oldest open check has it. So a check finds each admitted call of its
+ * sender either in its state or in flight.
+ *
+ * Senders take turns and do not wait for each other, because a trial can take long. All transactions that are no calls count as one
+ * sender's, so they keep their order. */
 #ifndef SEQUENCER_ADMISSION_CHECK_H
 #define SEQUENCER_ADMISSION_CHECK_H
 
@@ -13,7 +16,8 @@
 /* A call that expires before it is ordered pays nothing. */
 #define CHECK_SECONDS_LEFT_MIN 30u
 
-/* Checks that have no result yet, and their transactions. More calls could not be in flight anyway. */
+/* Checks that have no result yet, and their transactions. More calls could not be in flight anyway. One signer
+ * gets half of the checks. */
 #define CHECKS_OPEN_MAX       IN_FLIGHT_CALLS_MAX
 #define CHECKS_OPEN_BYTES_MAX ((size_t)64 << 20)
 

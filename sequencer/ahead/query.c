@@ -157,9 +157,7 @@ static void start(struct query *query, void (*run)(void *query), query_done *don
     CHECK(query->done == NULL);
     query->done = done;
     query->context = context;
-    /* All later admission checks wait for a trial. */
-    query->job =
-        (struct job){.run = run, .done = on_done, .context = query, .is_urgent = run == run_trial};
+    query->job = (struct job){.run = run, .done = on_done, .context = query};
     runner_add(query->runner, &query->job);
 }
 

@@ -5,13 +5,7 @@
 #include <sys/queue.h>
 
 /* A private state misses what others did meanwhile, and grows. After so many calls the sender starts from a new one. */
-#define TRIALS_MAX       4096u
-
-#define SIGNER_BYTES_MAX 33u
-
-struct sender_name {
-    uint8_t bytes[1 + SIGNER_BYTES_MAX]; /* the scheme and the signer */
-};
+#define TRIALS_MAX 4096u
 
 struct sender {
     struct sender_name name; /* first, for the tree */
@@ -21,6 +15,7 @@ struct sender {
     bool is_full;  /* until no call is left */
     bool is_risky; /* the same; a call has failed its trial */
     uint32_t trials;
+    uint64_t held;         /* in_flight_hold */
     struct durable *state; /* NULL: only `first` was added, and is tried when a second call comes */
     size_t first_len;
     uint8_t first[];
@@ -52,7 +47,6 @@ struct in_flight {
     size_t unpaid_bytes; /* of risky senders, in this period */
     uint64_t period;
     uint64_t settled;
-    uint64_t held;
 };
 
 static int compare_keys(const void *a, const void *b)
@@ -60,7 +54,7 @@ static int compare_keys(const void *a, const void *b)
     return memcmp(a, b, sizeof(struct call_key));
 }
 
-static int compare_names(const void *a, const void *b)
+int sender_name_compare(const void *a, const void *b)
 {
     return memcmp(a, b, sizeof(struct sender_name));
 }
@@ -72,19 +66,19 @@ static struct flight *find_flight(const struct in_flight *in_flight, const struc
     return found == NULL ? NULL : *found;
 }
 
-static struct sender_name name_of(const struct wallet_call *call)
+struct sender_name sender_name_of(const struct wallet_call *call)
 {
     struct sender_name name = {{(uint8_t)call->scheme}};
 
-    CHECK(call->signer.len <= SIGNER_BYTES_MAX);
+    CHECK(call->signer.len < sizeof name.bytes);
     memcpy(name.bytes + 1, call->signer.data, call->signer.len);
     return name;
 }
 
 static struct sender *find_sender(const struct in_flight *in_flight, const struct wallet_call *call)
 {
-    const struct sender_name name = name_of(call);
-    struct sender *const *found = tfind(&name, &in_flight->senders, compare_names);
+    const struct sender_name name = sender_name_of(call);
+    struct sender *const *found = tfind(&name, &in_flight->senders, sender_name_compare);
 
     return found == NULL ? NULL : *found;
 }
@@ -101,7 +95,7 @@ static void remove_flight(struct in_flight *in_flight, struct flights *list, str
     if (sender->is_risky) in_flight->risked_bytes -= flight->bytes;
     free(flight);
     if (--sender->calls > 0) return;
-    tdelete(sender, &in_flight->senders, compare_names);
+    tdelete(sender, &in_flight->senders, sender_name_compare);
     durable_close(sender->state);
     free(sender);
 }
@@ -121,7 +115,6 @@ struct in_flight *in_flight_new(void)
     struct in_flight *in_flight = calloc(1, sizeof *in_flight);
 
     CHECK(in_flight != NULL);
-    in_flight->held = UINT64_MAX;
     TAILQ_INIT(&in_flight->sent);
     TAILQ_INIT(&in_flight->ordered);
     return in_flight_retain(in_flight);
@@ -206,10 +199,11 @@ static struct sender *add_sender(struct in_flight *in_flight,
     struct sender *sender = calloc(1, sizeof *sender + first.len);
 
     CHECK(sender != NULL);
-    sender->name = name_of(call);
+    sender->name = sender_name_of(call);
+    sender->held = UINT64_MAX;
     sender->first_len = first.len;
     memcpy(sender->first, first.data, first.len);
-    CHECK(tsearch(sender, &in_flight->senders, compare_names) != NULL);
+    CHECK(tsearch(sender, &in_flight->senders, sender_name_compare) != NULL);
     return sender;
 }
 
@@ -285,12 +279,11 @@ uint64_t in_flight_note_ordered(struct in_flight *in_flight,
 
 static void remove_settled(struct in_flight *in_flight)
 {
-    const uint64_t preblock = u64_min(in_flight->settled, in_flight->held);
-
     for (struct flight *flight = TAILQ_FIRST(&in_flight->ordered), *next; flight != NULL;
          flight = next) {
         next = TAILQ_NEXT(flight, link);
-        if (flight->preblock <= preblock) remove_flight(in_flight, &in_flight->ordered, flight);
+        if (flight->preblock <= u64_min(in_flight->settled, flight->sender->held))
+            remove_flight(in_flight, &in_flight->ordered, flight);
     }
 }
 
@@ -305,10 +298,12 @@ uint64_t in_flight_settled(const struct in_flight *in_flight)
     return in_flight->settled;
 }
 
-void in_flight_hold(struct in_flight *in_flight, uint64_t preblock)
+void in_flight_hold(struct in_flight *in_flight, const struct sender_name *name, uint64_t preblock)
 {
-    const bool frees_calls = in_flight->held < u64_min(in_flight->settled, preblock);
+    struct sender *const *found = tfind(name, &in_flight->senders, sender_name_compare);
 
-    in_flight->held = preblock;
+    if (found == NULL) return;
+    const bool frees_calls = (*found)->held < u64_min(in_flight->settled, preblock);
+    (*found)->held = preblock;
     if (frees_calls) remove_settled(in_flight);
 }

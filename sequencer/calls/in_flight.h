@@ -23,6 +23,13 @@
 
 #define IN_FLIGHT_SENDER_WAITS   "this sender's earlier calls must run first"
 
+struct sender_name {
+    uint8_t bytes[1 + 33]; /* the scheme and the signer */
+};
+
+struct sender_name sender_name_of(const struct wallet_call *call);
+int sender_name_compare(const void *a, const void *b); /* for <search.h> */
+
 struct in_flight;
 
 struct in_flight *in_flight_new(void); /* never NULL */
@@ -36,8 +43,8 @@ const char *in_flight_obstacle(struct in_flight *in_flight,
                                const struct wallet_call *call,
                                struct local_time now);
 
-/* The trial that a call with fees and without an obstacle must pass; NULL if it needs none. No other call may be added before this
- * one is, or is given up. */
+/* The trial that a call with fees and without an obstacle must pass; NULL if it needs none. No other call of its sender may be
+ * added before this one is, or is given up. */
 struct trial *in_flight_new_trial(const struct in_flight *in_flight,
                                   const struct wallet_call *call);
 
@@ -61,7 +68,8 @@ uint64_t in_flight_note_ordered(struct in_flight *in_flight,
 void in_flight_settle(struct in_flight *in_flight, uint64_t preblock);
 uint64_t in_flight_settled(const struct in_flight *in_flight);
 
-/* Keeps the calls after this pre-block in flight, for a check whose state lacks them. UINT64_MAX: none. */
-void in_flight_hold(struct in_flight *in_flight, uint64_t preblock);
+/* Keeps the sender's calls after this pre-block in flight, for a check whose state lacks them. UINT64_MAX: none. It has no effect on
+ * a sender without calls in flight, so repeat it after in_flight_add. */
+void in_flight_hold(struct in_flight *in_flight, const struct sender_name *name, uint64_t preblock);
 
 #endif

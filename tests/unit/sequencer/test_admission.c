@@ -1,5 +1,5 @@
-/* Goal: checks that run on threads have the results and the order of checks that are made one after the other. Method: a real kernel
- * whose senders pay from one pool, and jobs that keep the threads busy until the test lets them go. `make tsan` runs this too. */
+/* Goal: checks that run on threads have the results of checks that are made one after the other, and senders do not wait for each other.
+ * Method: a real kernel whose senders pay from one pool, and jobs that keep the threads busy until the test lets them go. `make tsan` runs this too. */
 #include "tests/unit/unit.h"
 
 #include <semaphore.h>
@@ -18,7 +18,8 @@ static struct admission *admission;
 static uint32_t now;
 
 static struct blob calls[CHECKS];
-static enum check_result results[CHECKS];
+static enum check_result results[CHECKS]; /* the last of each call */
+static uint32_t places[CHECKS];           /* how many checks had ended before that one */
 static uint32_t asked, ended;
 
 static struct job blockers[RUNNER_THREADS_MAX];
@@ -64,7 +65,8 @@ static void on_checked(void *call, struct check *check, struct bytes transaction
     assert_memory_equal(transaction.data, ((struct blob *)call)->data, transaction.len);
     assert_int_equal(check->is_in_flight, check->result == CHECK_ADMITTED);
     json_decref(check->outcome);
-    results[ended++] = check->result;
+    results[(struct blob *)call - calls] = check->result;
+    places[(struct blob *)call - calls] = ended++;
 }
 
 static void ask(struct blob *call)
@@ -148,6 +150,50 @@ static void test_concurrent_checks_end_in_order(void **unused)
         assert_int_equal(results[i], i % 7 == 6        ? CHECK_REFUSED
                                      : i >= 3 && i < 6 ? CHECK_BUSY
                                                        : CHECK_ADMITTED);
+    for (uint32_t i = 1; i < CHECKS; i++) {
+        if (i < 6) assert_true(places[i] > places[i - 1]);
+        if (i >= 106) assert_true(places[i] > places[i - 100]);
+    }
+}
+
+/* Each of the first sender's calls but one has a trial. The last call is another sender's. */
+static void test_a_sender_does_not_stall_others(void **unused)
+{
+    struct runner *workers = ahead->workers;
+
+    (void)unused;
+    ahead->workers = runner_open(base, "worker", 1); /* so that jobs end in their order */
+    for (uint32_t i = 0; i < CHECKS; i++) {
+        calls[i] = sign(i == CHECKS - 1, 100000);
+        ask(&calls[i]);
+    }
+    wait_for_checks(CHECKS);
+    runner_close(ahead->workers);
+    ahead->workers = workers;
+    for (uint32_t i = 0; i < CHECKS; i++)
+        assert_int_equal(results[i], CHECK_ADMITTED);
+    assert_in_range(places[CHECKS - 1], 0, CHECKS / 10);
+}
+
+static void count_busy(void *count, struct check *check, struct bytes transaction)
+{
+    (void)transaction;
+    *(uint32_t *)count += check->result == CHECK_BUSY;
+}
+
+static void test_a_sender_leaves_room_for_others(void **unused)
+{
+    static uint32_t busy; /* the close counts too */
+
+    (void)unused;
+    calls[0] = sign(0, 0);
+    calls[1] = sign(1, 0);
+    for (uint32_t i = 0; i < CHECKS_OPEN_MAX; i++)
+        admission_check(admission, (struct bytes){calls[0].data, calls[0].len}, count_busy, &busy);
+    assert_int_equal(busy, CHECKS_OPEN_MAX / 2);
+    ask(&calls[1]);
+    wait_for_checks(1);
+    assert_int_equal(results[1], CHECK_ADMITTED);
 }
 
 /* The state of the second check lacks the call, and the served one has it before that check ends. */
@@ -159,18 +205,37 @@ static void test_a_slow_check_admits_no_copy(void **unused)
     block_threads();
     ask(&calls[0]);
     wait_for_checks(1);
+    assert_int_equal(results[0], CHECK_ADMITTED);
     order(&calls[0], 1);
     assert_int_equal(ended, 1);
     release_threads();
     wait_for_checks(2);
+    assert_int_equal(results[0], CHECK_REPEATED);
 
     /* With a call in flight, the pool would not cover this one. */
     calls[1] = sign(0, calls_number("/state/app/pool"));
     ask(&calls[1]);
     wait_for_checks(3);
-    assert_memory_equal(results,
-                        ((enum check_result[]){CHECK_ADMITTED, CHECK_REPEATED, CHECK_ADMITTED}),
-                        3 * sizeof *results);
+    assert_int_equal(results[1], CHECK_ADMITTED);
+}
+
+/* Otherwise the calls in flight, and with them the trials, would grow with the age of the oldest check. */
+static void test_a_slow_check_keeps_no_other_sender_in_flight(void **unused)
+{
+    (void)unused;
+    calls[0] = sign(0, 0);
+    calls[1] = sign(1, 0);
+    ask(&calls[0]);
+    wait_for_checks(1);
+    block_threads();
+    ask(&calls[1]);
+    order(&calls[0], 1);
+    struct wallet_call call;
+    CHECK(wallet_call_decode(&call, (struct bytes){calls[0].data, calls[0].len}));
+    const char *obstacle = in_flight_obstacle(ahead_in_flight(ahead), &call, local_time_now());
+    release_threads();
+    wait_for_checks(2);
+    assert_null(obstacle);
 }
 
 static void test_preblocks_run_beside_checks(void **unused)
@@ -207,6 +272,10 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(test_concurrent_checks_end_in_order, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_a_slow_check_admits_no_copy, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(test_a_sender_does_not_stall_others, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(test_a_sender_leaves_room_for_others, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(test_a_slow_check_keeps_no_other_sender_in_flight, set_up,
+                                        tear_down),
         cmocka_unit_test_setup_teardown(test_preblocks_run_beside_checks, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_open_checks_end_at_the_close, set_up, tear_down),
     };
