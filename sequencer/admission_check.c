@@ -326,16 +326,15 @@ void admission_check(struct admission *admission,
         done(context, &(struct check){.result = CHECK_SKIPPED}, transaction);
         return;
     }
-    const bool has_room = admission->count < CHECKS_OPEN_MAX &&
-                          admission->bytes + transaction.len <= CHECKS_OPEN_BYTES_MAX;
-    struct queue *queue = has_room ? find_queue(admission, transaction) : NULL;
-    if (queue == NULL || (queue->has_signer && queue->count == CHECKS_OPEN_MAX / 2)) {
+    if (admission->count == CHECKS_OPEN_MAX ||
+        admission->bytes + transaction.len > CHECKS_OPEN_BYTES_MAX) {
         done(context,
              &(struct check){.result = CHECK_BUSY,
                              .text = "too many transactions wait for the admission check"},
              transaction);
         return;
     }
+    struct queue *queue = find_queue(admission, transaction);
     struct pending *pending = malloc(sizeof *pending + transaction.len);
     CHECK(pending != NULL);
     *pending = (struct pending){.admission = admission,

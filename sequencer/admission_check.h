@@ -16,8 +16,7 @@
 /* A call that expires before it is ordered pays nothing. */
 #define CHECK_SECONDS_LEFT_MIN 30u
 
-/* Checks that have no result yet, and their transactions. More calls could not be in flight anyway. One signer
- * gets half of the checks. */
+/* Checks that have no result yet, and their transactions. More calls could not be in flight anyway. */
 #define CHECKS_OPEN_MAX       IN_FLIGHT_CALLS_MAX
 #define CHECKS_OPEN_BYTES_MAX ((size_t)64 << 20)
 

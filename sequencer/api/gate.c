@@ -3,7 +3,7 @@
 
 #include "sequencer/api/internal.h"
 
-/* Admission checks end in the order of their arrival. So only enough are open to keep the threads busy, and further submissions
+/* The admission check does not know clients. So only enough checks are open to keep the threads busy, and further submissions
  * wait here, where clients take turns. */
 #define OPEN_CHECKS_MAX 512u
 

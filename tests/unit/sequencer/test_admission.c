@@ -175,27 +175,6 @@ static void test_a_sender_does_not_stall_others(void **unused)
     assert_in_range(places[CHECKS - 1], 0, CHECKS / 10);
 }
 
-static void count_busy(void *count, struct check *check, struct bytes transaction)
-{
-    (void)transaction;
-    *(uint32_t *)count += check->result == CHECK_BUSY;
-}
-
-static void test_a_sender_leaves_room_for_others(void **unused)
-{
-    static uint32_t busy; /* the close counts too */
-
-    (void)unused;
-    calls[0] = sign(0, 0);
-    calls[1] = sign(1, 0);
-    for (uint32_t i = 0; i < CHECKS_OPEN_MAX; i++)
-        admission_check(admission, (struct bytes){calls[0].data, calls[0].len}, count_busy, &busy);
-    assert_int_equal(busy, CHECKS_OPEN_MAX / 2);
-    ask(&calls[1]);
-    wait_for_checks(1);
-    assert_int_equal(results[1], CHECK_ADMITTED);
-}
-
 /* The state of the second check lacks the call, and the served one has it before that check ends. */
 static void test_a_slow_check_admits_no_copy(void **unused)
 {
@@ -273,7 +252,6 @@ int main(void)
         cmocka_unit_test_setup_teardown(test_concurrent_checks_end_in_order, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_a_slow_check_admits_no_copy, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_a_sender_does_not_stall_others, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(test_a_sender_leaves_room_for_others, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_a_slow_check_keeps_no_other_sender_in_flight, set_up,
                                         tear_down),
         cmocka_unit_test_setup_teardown(test_preblocks_run_beside_checks, set_up, tear_down),
