@@ -9,7 +9,7 @@ from contracts import cost
 from tests.lib.sandbox import get
 
 # isort: split
-from tests.clients.tables.drivers import JavaScript, Python
+from tests.lib.table_clients import JavaScript, Python
 from tests.lib.harness import check, step
 
 import dsn  # isort: skip

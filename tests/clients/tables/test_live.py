@@ -8,7 +8,7 @@ import sys
 from decimal import Decimal
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[3]))
-from tests.clients.tables.drivers import JavaScript, Python, fails
+from tests.lib.table_clients import JavaScript, Python, fails
 from tests.clients.tables.model import Model, compare
 from tests.lib.dev_network import Dev
 from tests.lib.harness import check, main, step

@@ -13,7 +13,7 @@ import urllib.parse
 from decimal import Decimal
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[3]))
-from tests.clients.tables.drivers import Failed, JavaScript, Python, fails
+from tests.lib.table_clients import Failed, JavaScript, Python, fails
 from tests.clients.tables.model import Model, compare
 from tests.lib.harness import ROOT, check, step
 from tests.lib.short import short_or_full

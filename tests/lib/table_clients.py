@@ -95,9 +95,9 @@ class JavaScript(Driver):
     tag_decimal = str
 
     def __init__(self, folder):
-        shutil.copy(pathlib.Path(__file__).with_name("driver.js"), javascript(folder))
-        self.node = subprocess.Popen(["node", "driver.js"], cwd=folder, stdin=subprocess.PIPE, stdout=subprocess.PIPE,
-                                     encoding="utf-8")
+        shutil.copy(pathlib.Path(__file__).with_name("table_client.js"), javascript(folder))
+        self.node = subprocess.Popen(["node", "table_client.js"], cwd=folder, stdin=subprocess.PIPE,
+                                     stdout=subprocess.PIPE, encoding="utf-8")
 
     def close(self):
         self.node.kill()

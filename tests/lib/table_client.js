@@ -1,4 +1,4 @@
-// Runs the requests of drivers.py in the JavaScript client: one line of JSON each way.
+// Runs the requests of table_clients.py in the JavaScript client: one line of JSON each way.
 
 import { createInterface } from "node:readline";
 import * as dsn from "dsn";
