@@ -19,12 +19,19 @@ struct wait {
     TAILQ_ENTRY(wait) link;
     struct condition condition;
     bool is_woken;
-    bool is_swept;
     uint64_t sequence; /* orders equal conditions */
     uint32_t client;
     struct waiter *deadline;
     waiter_answer *answer;
     void *context;
+};
+
+/* When one of these changes, outcomes may have come or moved before the last one, or an answer may now wait for something else. */
+struct history {
+    bool is_served;
+    bool is_reported;
+    bool has_gap;
+    uint64_t forcings;
 };
 
 struct waits {
@@ -38,6 +45,8 @@ struct waits {
     struct condition named; /* by the answer that ran last */
     uint32_t for_outcomes;  /* in the tree, with a topic from WAIT_HASH on */
     struct place seen;      /* the outcomes up to here have woken their requests */
+    struct history history; /* at the last progress */
+    uint64_t final_items;   /* the same */
     uint64_t sequence;
     uint64_t asked;
 };
@@ -78,11 +87,13 @@ static int compare_range(const void *key, const void *wait)
 static bool find_met(uint64_t *ret_value, struct waits *waits, enum wait_topic topic)
 {
     const struct rollup_state *rollup = sequencer_state(waits->sequencer);
+    const struct outcome_header *header = ahead_outcomes(waits->ahead).header;
 
     *ret_value = 0;
     if (topic == WAIT_CURRENT) return sequencer_lag_us(waits->sequencer) == 0;
     if (topic == WAIT_FINALIZED && rollup != NULL) *ret_value = rollup->finalized;
-    if (topic == WAIT_VERIFIED) *ret_value = ahead_outcomes(waits->ahead).header->finalized;
+    if (topic == WAIT_VERIFIED) /* `finalized` stops at a gap */
+        *ret_value = u64_max(header->finalized, header->verified[0].until.preblock);
     if (topic == WAIT_APPLIED) *ret_value = ahead_figures(waits->ahead).optimistic;
     return topic != WAIT_APPLIED || ahead_has_applied(waits->ahead, *ret_value);
 }
@@ -118,11 +129,10 @@ static void unfile(struct waits *waits, struct wait *wait)
 
 /* ---- waking ---------------------------------------------------------------------------------- */
 
-static void wake(struct waits *waits, struct wait *wait, bool is_swept)
+static void wake(struct waits *waits, struct wait *wait)
 {
     unfile(waits, wait);
     wait->is_woken = true;
-    wait->is_swept = is_swept;
     turns_add(waits->turns, &wait->turn, wait->client);
 }
 
@@ -131,13 +141,13 @@ static void wake_range(struct waits *waits, enum wait_topic topic, uint64_t low,
     const struct range range = {topic, low, high};
 
     for (struct wait **found; (found = tfind(&range, &waits->tree, compare_range)) != NULL;)
-        wake(waits, *found, false);
+        wake(waits, *found);
 }
 
 static void sweep(struct waits *waits, struct wait_list *list, uint32_t count)
 {
     while (count-- > 0 && !TAILQ_EMPTY(list))
-        wake(waits, TAILQ_FIRST(list), true);
+        wake(waits, TAILQ_FIRST(list));
 }
 
 static uint64_t first_eight(const uint8_t *bytes)
@@ -164,11 +174,32 @@ static bool wake_for_outcome(void *context, const struct outcome_row *row)
     return waits->for_outcomes > 0;
 }
 
+static void wake_for_history(struct waits *waits, const struct outcomes_view *view)
+{
+    const struct history *before = &waits->history;
+    const struct history now = {.is_served = ahead_has_applied(waits->ahead, 0),
+                                .is_reported = ahead_features(waits->ahead) != NULL,
+                                .has_gap = view->header->has_gap,
+                                .forcings = view->forcings};
+    const bool has_changed = now.is_served != before->is_served ||
+                             now.is_reported != before->is_reported ||
+                             now.has_gap != before->has_gap || now.forcings != before->forcings;
+    /* A forced item becomes final after its pre-block, so its request has no condition. */
+    const uint64_t final_items =
+        u64_max(view->header->final_items, view->header->verified[0].until.item);
+
+    if (has_changed) sweep(waits, &waits->known, UINT32_MAX);
+    if (has_changed || final_items != waits->final_items) sweep(waits, &waits->unknown, UINT32_MAX);
+    waits->history = now;
+    waits->final_items = final_items;
+}
+
 void waits_note_progress(struct waits *waits)
 {
     const struct outcomes_view view = ahead_outcomes(waits->ahead);
     uint64_t met;
 
+    wake_for_history(waits, &view);
     for (enum wait_topic topic = WAIT_CURRENT; topic < WAIT_HASH; topic++)
         if (find_met(&met, waits, topic)) wake_range(waits, topic, 0, met);
     if (waits->for_outcomes > 0 && view.store != NULL &&
@@ -218,7 +249,6 @@ static void on_turn(void *context, struct turn *turn)
         file(waits, wait);
         return;
     }
-    if (wait->is_swept) sweep(waits, list_of(waits, wait), 1);
     waiters_remove(wait->deadline);
     free(wait);
 }

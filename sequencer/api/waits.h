@@ -1,9 +1,9 @@
 /* The requests that wait for the sequencer to make progress, indexed by what each waits for.
  *
  * Progress wakes the requests whose condition it has met, so its cost does not depend on how many others wait. A condition is only
- * a hint, because a request's `answer` decides. What the index cannot foresee, such as a rewind or a replayed gap, is covered in
- * two ways. Each progress also asks a few of the requests that were asked longest ago, and one more for each that replies. And the
- * deadline asks each for the last time. */
+ * a hint, because a request's `answer` decides. A rewind, a forced item, a gap, and a state that comes or goes wake all requests,
+ * because the index cannot foresee their effect. For anything else, such as the other signature of a tz3 call, each progress also
+ * asks a few of the requests that were asked longest ago, and the deadline asks each for the last time. */
 #ifndef SEQUENCER_API_WAITS_H
 #define SEQUENCER_API_WAITS_H
 

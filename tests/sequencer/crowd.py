@@ -105,18 +105,18 @@ def megabytes(pid: int) -> int:
     return int(pathlib.Path(f"/proc/{pid}/status").read_text().split("VmRSS:")[1].split()[0]) // 1024
 
 
-def is_woken_by_its_event(user: User, path: str, cause: Callable[[], object]) -> None:
+def is_woken_by_its_event(user: User, path: str, cause: Callable[[], object], others: int = 1) -> None:
     """A deadline would end an older request first. If that one ends before the cause, nothing is shown."""
-    older = Crowd(user.port, [get(f"/v1/outcomes/{'00' * 32}?wait=final&{LONGEST}")])
+    older = Crowd(user.port, [get(f"/v1/outcomes/{'00' * 32}?wait=final&{LONGEST}")] * others)
     user.get("/healthz")
     waiter = Crowd(user.port, [get(f"{path}&{LONGEST}")], (404, 503))
     user.get("/healthz")
     cause()
     older.take()
-    was_in_time = bool(older.open)
+    was_in_time = not older.answers
     waiter.finish()
     older.take()
-    check(older.open or not was_in_time, f"{path} was answered only at its deadline")
+    check(not older.answers or not was_in_time, f"{path} was answered only at its deadline")
     older.close()
 
 
@@ -178,6 +178,34 @@ def submitters(world: StateWorld, user: User, port: int) -> None:
         check((outcome["id"], outcome["status"]) == (transaction_hash(payment), "applied"), f"{answer}")
 
 
+def is_woken_behind_a_crowd(user: User, path: str, cause: Callable[[], object]) -> None:
+    """Each progress asks a few requests without a reason, but would not get past so many in time."""
+    is_woken_by_its_event(user, f"{path}?wait=optimistic",
+                          lambda: (cause(), until(lambda: user.ask(path)[0] == 200, 120, f"{path} is known")),
+                          CROWD // 2)
+
+
+def changes_of_the_past(world: StateWorld) -> None:
+    flags = "--batcher-url", f"http://127.0.0.1:{free_port_base(1)}"  # so no pre-block reaches L1
+    world.new_members()
+    world.pack("--application", "own", "--bridge", BRIDGE, "--bridge-timeout", 1, "--installer",
+               world.directory / "pages", kernel=KERNEL)
+    world.new_rollup()
+    world.start_sequencer(*flags)
+    user = User(world.api, world.api + 1)
+    user.deposit(SENDERS[0], 5)
+    user.outcome("item-1", "final")
+    user.submit(user.payment(SENDERS[0], 1, SENDERS[1]))
+    step("an item that L1 forces before the last outcome wakes its request")
+    is_woken_behind_a_crowd(user, "/v1/outcomes/item-2", lambda: user.deposit(SENDERS[0], 1))
+
+    step("a request that came before the state is woken")
+    world.rollup.signal(signal.SIGSTOP)
+    world.start_sequencer(*flags)
+    until(lambda: user.ask("/healthz")[0] == 200, 120, "it listens")
+    is_woken_behind_a_crowd(user, "/v1/outcomes/item-1", lambda: world.rollup.signal(signal.SIGCONT))
+
+
 def test(args: argparse.Namespace, directory: pathlib.Path, clusters: list[Cluster]) -> None:
     most = resource.getrlimit(resource.RLIMIT_NOFILE)[1]
     check(most >= 2 * CROWD, f"ulimit -Hn is {most}, expected at least {2 * CROWD}")
@@ -201,6 +229,10 @@ def test(args: argparse.Namespace, directory: pathlib.Path, clusters: list[Clust
     for port in user.port, observer.port:
         submitters(world, user, port)
     observer.stop()
+    world.close()
+    (directory / "past").mkdir()
+    clusters.append(world := StateWorld(directory / "past", args.build))
+    changes_of_the_past(world)
 
 
 if __name__ == "__main__":
