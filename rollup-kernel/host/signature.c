@@ -2,9 +2,9 @@
 
 #include "rollup-kernel/kernel/wallets/wallets.h"
 
-/* The wallets' code charges its work to the kernel's run, and here there is none. */
-void dsn_charge(uint32_t instructions);
-void dsn_charge(uint32_t instructions)
+/* The wallets' code charges its work to the kernel's run, and here there is none. The build gives dsn_charge this name. */
+void signature_charge(uint32_t instructions);
+void signature_charge(uint32_t instructions)
 {
     (void)instructions;
 }

@@ -15,6 +15,7 @@ kernel_wallets_native = declare_dependency(link_with: kernel_wallets_library, de
 
 # The same for host/signature.c, with this machine's arithmetic for Ed25519. common/key_tables includes libsodium's source too, so
 # its functions get other names here.
+wallets_args += '-Ddsn_charge=signature_charge'
 wallets_args += cc.has_type('__int128') ? ['-DHAVE_TI_MODE'] : []
 foreach prefix, names : {
   'fe25519': ['frombytes', 'invert', 'tobytes'],
