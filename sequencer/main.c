@@ -123,8 +123,10 @@ static enum status open_directory(struct program *program, struct error_line *er
             return error_line_set(error, ERR_CONFIG, "--data-dir: too long");
         memcpy(program->directory, settings->data_dir, strlen(settings->data_dir) + 1);
         if (directory_make(program->directory, 0755)) return OK;
-        return error_line_set(error, ERR_CONFIG, "--data-dir: %s: %s", program->directory,
-                              strerror(errno));
+        /* systemd does not restart a program that reports a wrong flag. */
+        const bool is_disk = errno == EIO || errno == ENOSPC || errno == EDQUOT;
+        return error_line_set(error, is_disk ? ERR_IO : ERR_CONFIG, "--data-dir: %s: %s",
+                              program->directory, strerror(errno));
     }
     if (!settings->mock_consensus && !settings->mock_rollup && !is_set(settings->kernel) &&
         !is_set(settings->next_kernel))
