@@ -128,7 +128,7 @@ struct usage {
     uint64_t meta;
 };
 
-static struct usage bound_of(const struct machine *machine)
+static struct usage present_bound(const struct machine *machine)
 {
     const uint64_t stores = u64_min(world.epoch + 1, RUNNING_EPOCHS);
     const uint64_t limit = machine->retention.bytes;
@@ -140,6 +140,16 @@ static struct usage bound_of(const struct machine *machine)
                                      stores * SPARE_SEGMENTS * world.settings.segment_bytes,
                           .meta = stores * (META_BYTES_MIN + KEPT_ROUNDS * META_BYTES_PER_ROUND) +
                                   (limit > 0 ? u64_min(older_meta, limit + kept) : older_meta)};
+}
+
+/* RocksDB frees the space of deleted rows only when later writes make it compact, so a store at rest can keep its earlier size. */
+static struct usage bound_of(const struct machine *machine)
+{
+    static uint64_t highest_meta[MACHINES_MAX];
+    struct usage bound = present_bound(machine);
+
+    bound.meta = highest_meta[machine->number] = u64_max(highest_meta[machine->number], bound.meta);
+    return bound;
 }
 
 static void count_file(void *argument, const char *path, uint64_t size)
