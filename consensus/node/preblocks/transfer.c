@@ -87,17 +87,6 @@ static struct ranges lacking(const struct transfer *transfer, namespace_t ns)
     return ranges;
 }
 
-/* Without those that no peer has and no rollup needs. */
-static struct ranges missing(const struct transfer *transfer, namespace_t ns)
-{
-    const uint64_t last_free = hold_last_free(transfer->holds, ns);
-    struct ranges ranges = lacking(transfer, ns), needless = transfer->fetch.chains[ns].denied;
-
-    if (last_free < UINT64_MAX) ranges_remove(&needless, (struct range){last_free + 1, UINT64_MAX});
-    ranges_subtract(&ranges, &needless);
-    return ranges;
-}
-
 /* The one that ends the epoch of this pre-block; NULL: it is of the newest epoch. */
 static const struct handover *next_handover(const struct transfer *transfer, uint64_t index)
 {
@@ -126,22 +115,43 @@ static struct ranges unlinked(const struct transfer *transfer, uint64_t index)
     return rest;
 }
 
+/* The holes that no peer has. Below such a hole of an ended epoch, the node also has no digest to check an answer against. */
+static struct ranges unobtainable(const struct transfer *transfer,
+                                  struct ranges holes,
+                                  namespace_t ns)
+{
+    const struct ranges *denied = &transfer->fetch.chains[ns].denied;
+    struct ranges ranges = *denied;
+
+    ranges_subtract(&holes, denied);
+    for (uint32_t i = 0; i < holes.count; i++) {
+        struct ranges above = unlinked(transfer, holes.items[i].end - 1);
+        const uint64_t size = ranges_size(&above);
+
+        ranges_subtract(&above, denied);
+        if (ranges_size(&above) < size) ranges_add(&ranges, holes.items[i]);
+    }
+    return ranges;
+}
+
+/* Without those that no peer can supply and no rollup needs. */
+static struct ranges missing(const struct transfer *transfer, namespace_t ns)
+{
+    const uint64_t last_free = hold_last_free(transfer->holds, ns);
+    struct ranges ranges = lacking(transfer, ns), needless = unobtainable(transfer, ranges, ns);
+
+    if (last_free < UINT64_MAX) ranges_remove(&needless, (struct range){last_free + 1, UINT64_MAX});
+    ranges_subtract(&ranges, &needless);
+    return ranges;
+}
+
 /* Above the highest hole that a peer may still fill; 0: there is none. */
 static uint64_t fetching_end(const struct transfer *transfer, struct ranges holes, namespace_t ns)
 {
-    const struct ranges *denied = &transfer->fetch.chains[ns].denied;
+    const struct ranges lost = unobtainable(transfer, holes, ns);
 
-    ranges_subtract(&holes, denied);
-    for (; holes.count > 0; holes.count--) {
-        const uint64_t end = holes.items[holes.count - 1].end;
-        struct ranges above = unlinked(transfer, end - 1);
-        const uint64_t size = ranges_size(&above);
-
-        /* Below a denied hole of an ended epoch, the node has no digest to check an answer against. */
-        ranges_subtract(&above, denied);
-        if (ranges_size(&above) == size) return end;
-    }
-    return 0;
+    ranges_subtract(&holes, &lost);
+    return holes.count > 0 ? holes.items[holes.count - 1].end : 0;
 }
 
 struct transfer_status transfer_status(const struct transfer *transfer, namespace_t ns)
