@@ -150,11 +150,12 @@ def try_requests(visit):
     check(titles == paths, f"{titles} are described, not {paths}")
     browser.run("for (const form of document.querySelectorAll('form')) form.requestSubmit()")
     until(lambda: browser.run("""return [...document.querySelectorAll('pre')].filter(({textContent: text}) =>
-        /^([{[]|event: |[0-9a-f]+$)/.test(text) && !/"code": "(?!no_outcomes)/.test(text)).length""") == len(paths), 60,
+        /^([{[]|event: |[0-9a-f]+$)/.test(text) && !/"code": "(?!no_outcomes|no_table)/.test(text)).length""") == len(paths), 60,
           lambda: f"all answer: {browser.text('main')}")
     visit.browser.picture(visit.pictures / "api.png")
     for entry in browser.log():
-        check("status of 501" in entry["message"], f"the console has {entry}")  # the plain kernel has no outcomes
+        # The plain kernel has no outcomes and no tables.
+        check("status of 501" in entry["message"] or "/v1/tables/balance" in entry["message"], f"the console has {entry}")
     visit.browser.open(visit.url)
     visit.sees_change("the graph moves again")
     step(f"{len(paths)} requests of the API tried")
