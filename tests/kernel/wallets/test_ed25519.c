@@ -56,13 +56,6 @@ void dsn_charge(uint32_t instructions)
     (void)instructions;
 }
 
-/* The same in the host's build. */
-void signature_charge(uint32_t instructions);
-void signature_charge(uint32_t instructions)
-{
-    (void)instructions;
-}
-
 /* NOLINTBEGIN(clang-diagnostic-reserved-identifier) */
 int __real_crypto_hash_sha512_final(crypto_hash_sha512_state *state, unsigned char *out);
 int __wrap_crypto_hash_sha512_final(crypto_hash_sha512_state *state, unsigned char *out);
