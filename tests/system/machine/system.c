@@ -151,6 +151,13 @@ UNSUPPORTED(syscall);
 UNSUPPORTED(wait);
 UNSUPPORTED(waitpid);
 
+/* Only `dsn dev` makes these. */
+UNSUPPORTED(fts64_close);
+UNSUPPORTED(fts64_open);
+UNSUPPORTED(fts64_read);
+UNSUPPORTED(fts64_set);
+UNSUPPORTED(sendfile64);
+
 SIM_SEAM(crypto_shorthash_keygen, draw_hash_key);
 SIM_SEAM(dlsym, find_symbol);
 SIM_SEAM(fork, refuse_fork);
