@@ -136,6 +136,7 @@ wrapper_files = files(
 
 kernel_wallets_sources = files('wallets/ecdsa_p256.c', 'wallets/ecdsa_secp256k1.c', 'wallets/ed25519.c',
   'wallets/ed25519_scalar.c', 'wallets/ethereum.c', 'wallets/wallets.c')
+kernel_wallets_host_charge = files('wallets/host_charge.c')
 kernel_wallets_files = kernel_wallets_sources + files('wallets/ed25519_field.h', 'wallets/ed25519_scalar.h',
   'wallets/schemes.h', 'wallets/wallets.h', '../../scripts/kernel_curves.sh', '../../scripts/kernel_multiples.py')
 kernel_sources += kernel_wallets_files

@@ -30,5 +30,5 @@ foreach prefix, names : {
   endforeach
 endforeach
 kernel_wallets_host = declare_dependency(dependencies: sodium,
-  link_with: static_library('kernel_wallets_host', kernel_wallets_sources, '../blake2b.c', 'host_charge.c',
+  link_with: static_library('kernel_wallets_host', kernel_wallets_sources, '../blake2b.c', kernel_wallets_host_charge,
     ed25519_multiples, libsodium_source, include_directories: root, c_args: wallets_args))
