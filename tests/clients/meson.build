@@ -25,7 +25,8 @@ if get_option('b_sanitize') == 'none'
     env: {'APPLICATION': meson.current_source_dir() / 'tables/application.c'},
     command: [build_kernel, '@OUTPUT@', libsodium_directory])
   test('clients_tables_live', find_program('tables/test_live.py'), args: ['--build', meson.project_build_root()],
-    depends: [kernel_client_tables, dsn_node, dsn_tool, dsn_rollup, dsn_sequencer, dsn_observer], suite: 'cluster', timeout: 900)
+    depends: [kernel_client_tables, dsn_node, dsn_tool, dsn_rollup, dsn_sequencer, dsn_observer],
+    suite: ['cluster', 'full'], timeout: 900)
 endif
 test('clients_endpoints', find_program('test_endpoints.py'), args: [dsn_tool], suite: 'interop', timeout: 300)
 test('clients_python_rollup', find_program('test_rollup.py'), args: [dsn_tool], suite: 'interop', timeout: 300)

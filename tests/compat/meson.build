@@ -37,6 +37,6 @@ foreach commit, suites : {'5b4c319': ['compat', 'plain'], '74df9e1': ['compat', 
     depends: [dsn_node, dsn_listener, dsn_tool, dsn_rollup, dsn_sequencer, dsn_feeder, cluster_submit],
     suite: suites, timeout: 400)
 endforeach
-test('compat_payments', find_program('test_payments.py'), args: compat_args, suite: ['compat', 'plain'], timeout: 400,
+test('compat_payments', find_program('test_payments.py'), args: compat_args, suite: ['compat', 'full'], timeout: 400,
   depends: [dsn_node, dsn_tool, dsn_rollup, dsn_sequencer, cluster_submit, wallets_built['payments']])
 subdir('migration')
