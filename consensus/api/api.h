@@ -71,6 +71,9 @@
 /* Calls open at once on each port; further ones are answered RESOURCE_EXHAUSTED at once. */
 #define API_CALLS_MAX 2048u
 
+/* Receipts a second for SubmitManyAndWait, over all clients. A proxy limits calls, and each of these can ask for 256 signatures. */
+#define API_MANY_RECEIPTS_RATE 10000u
+
 /* Unary submissions that may wait for room. */
 #define API_WAITING_CALLS_MAX 1024u
 
@@ -145,6 +148,7 @@ struct api_options {
     struct api_access access;         /* borrowed until api_open returns */
     uint64_t export_stall_us;     /* a subscriber that takes nothing for so long is cut; 0: 30 s */
     uint32_t exports_max;         /* 0: API_EXPORTS_MAX */
+    uint32_t many_receipts_rate;  /* 0: API_MANY_RECEIPTS_RATE */
     uint64_t epoch;               /* of whose committee */
     uint32_t signer;              /* the member whose `key` signs receipts, */
     const struct secret_key *key; /* which outlives the API; NULL: they are not signed */

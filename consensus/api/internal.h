@@ -194,6 +194,8 @@ struct api {
     struct share held_share;
     uint32_t streams; /* open streams of submissions */
     struct window_meter window_meter;
+    /* take.c */
+    struct rate_bucket many_receipts;
     /* export.c */
     struct link exports;
     unsigned exports_count;

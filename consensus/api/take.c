@@ -241,12 +241,33 @@ static bool take_message(struct submit *submit, struct refusal *refusal, grpc_by
     return true;
 }
 
+/* A client that is refused here submits its transactions one by one, under the proxy's limit for its own address. */
+static bool take_many(struct submit *submit, struct refusal *refusal, grpc_byte_buffer *message)
+{
+    struct api *api = submit->call->api;
+    const uint32_t rate = api->options.many_receipts_rate;
+    const struct rates rates = {.transactions = rate > 0 ? rate : API_MANY_RECEIPTS_RATE};
+    const uint64_t now_ns = api->now_us * 1000u;
+
+    if (rate_bucket_wait_ns(&api->many_receipts, &rates, now_ns) > 0) {
+        *refusal = (struct refusal){
+            .code = GRPC_STATUS_RESOURCE_EXHAUSTED,
+            .text = "over this node's limit of receipts for SubmitManyAndWait; use SubmitAndWait"};
+        return false;
+    }
+    if (!take_message(submit, refusal, message)) return false;
+    rate_bucket_take(&api->many_receipts, &rates,
+                     &(struct rate_cost){.transactions = submit->accepted}, now_ns);
+    return true;
+}
+
 bool submit_take_message(struct submit *submit, struct refusal *refusal, grpc_byte_buffer *message)
 {
     struct guard_meter meter;
     if (!guard_admit(&meter, submit, refusal)) return false;
     if (!backpressure_admit(submit, refusal, grpc_byte_buffer_length(message))) return false;
-    bool good = take_message(submit, refusal, message);
+    bool good = submit->kind == SUBMIT_MANY ? take_many(submit, refusal, message)
+                                            : take_message(submit, refusal, message);
     guard_charge(submit, &meter, message);
     return good;
 }

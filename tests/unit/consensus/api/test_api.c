@@ -121,6 +121,32 @@ static void api_signs_a_receipt_for_each_of_many_and_limits_them(void **unused)
     close_world(&world);
 }
 
+static void one_of_many_receipts_a_second(struct api_options *options)
+{
+    options->many_receipts_rate = 1;
+}
+
+static void api_limits_the_receipts_of_many_but_not_of_single_submissions(void **unused)
+{
+    struct world world = open_world(one_of_many_receipts_a_second);
+    struct bytes many[SUBMIT_MANY_MAX];
+
+    (void)unused;
+    for (uint32_t i = 0; i < SUBMIT_MANY_MAX; i++)
+        many[i] = (struct bytes){(const uint8_t *)"x", 1};
+    for (int i = 0; i < 2; i++) {
+        assert_int_equal(client_submit_many(world.transactions, CLIENT_LEVEL_COMMITTED, many,
+                                            SUBMIT_MANY_MAX, PATIENCE_MS, NULL),
+                         OK);
+        expect_and_free(&world, CLIENT_EVENT_SUBMITTED,
+                        i == 0 ? CLIENT_OK : CLIENT_RESOURCE_EXHAUSTED);
+    }
+    assert_int_equal(world.loop->batches_count, 1);
+    submit(&world, CLIENT_LEVEL_COMMITTED, "alone");
+    expect_and_free(&world, CLIENT_EVENT_SUBMITTED, CLIENT_OK);
+    close_world(&world);
+}
+
 static void slow_batches(struct api_options *options)
 {
     options->batch_delay_us_min = 300000;
@@ -602,6 +628,7 @@ int main(void)
         cmocka_unit_test(api_holds_a_batch_unless_its_acceptance_is_waited_for),
         cmocka_unit_test(api_signs_what_it_promises),
         cmocka_unit_test(api_signs_a_receipt_for_each_of_many_and_limits_them),
+        cmocka_unit_test(api_limits_the_receipts_of_many_but_not_of_single_submissions),
         cmocka_unit_test(api_receipts_name_the_place_of_each_transaction),
         cmocka_unit_test(api_refuses_bad_transactions_with_a_reason),
         cmocka_unit_test(api_takes_or_refuses_a_message_as_a_whole),
