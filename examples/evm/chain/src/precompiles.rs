@@ -1,0 +1,80 @@
+//! Ethereum's precompiles within a budget of gas, and the one for withdrawals.
+
+use crate::config::Config;
+use crate::signature::Libsecp256k1;
+use crate::{evm, limits, withdrawal};
+use alloy_primitives::map::AddressSet;
+use alloy_primitives::{B256, U256};
+use alloy_sol_types::{Revert, SolError};
+use revm::context::{Cfg, ContextTr, JournalTr};
+use revm::handler::{EthPrecompiles, PrecompileProvider, precompile_output_to_interpreter_result};
+use revm::interpreter::{CallInputs, InterpreterResult};
+use revm::precompile::{PrecompileHalt, PrecompileOutput, install_crypto};
+
+/// Serves one transaction.
+pub struct Precompiles {
+    ethereum: EthPrecompiles,
+    has_bridge: bool,
+    /// By Ethereum's precompiles, also in calls that were reverted later.
+    pub gas_used: u64,
+}
+
+impl Precompiles {
+    pub fn new(config: &Config) -> Self {
+        install_crypto(Libsecp256k1);
+        Self { ethereum: EthPrecompiles::new(evm::SPEC), has_bridge: config.ticketer.is_some(), gas_used: 0 }
+    }
+
+    /// The EVM has already moved the call's value to `withdrawal::ADDRESS`. This function only adds a log, so a revert
+    /// of any enclosing call undoes both.
+    fn withdraw(&self, context: &mut impl ContextTr, call: &CallInputs) -> PrecompileOutput {
+        if call.gas_limit < withdrawal::GAS {
+            return PrecompileOutput::halt(PrecompileHalt::OutOfGas, call.reservoir);
+        }
+        let log = if !self.has_bridge {
+            Err("this rollup has no bridge")
+        } else if !call.scheme.is_call() || call.is_static {
+            // DELEGATECALL and CALLCODE have a value, but do not move it here.
+            Err("a withdrawal needs a plain call")
+        } else {
+            withdrawal::request(call.caller, call.call_value(), &call.input.bytes(context))
+        };
+        match log {
+            Ok(log) => {
+                context.journal_mut().log(log);
+                PrecompileOutput::new(withdrawal::GAS, B256::from(U256::ONE).into(), call.reservoir)
+            }
+            Err(reason) => {
+                PrecompileOutput::revert(withdrawal::GAS, Revert::from(reason).abi_encode().into(), call.reservoir)
+            }
+        }
+    }
+}
+
+impl<C: ContextTr> PrecompileProvider<C> for Precompiles {
+    type Output = InterpreterResult;
+
+    fn set_spec(&mut self, _: <C::Cfg as Cfg>::Spec) -> bool {
+        false
+    }
+
+    fn run(&mut self, context: &mut C, call: &CallInputs) -> Result<Option<InterpreterResult>, String> {
+        let output = if call.bytecode_address == withdrawal::ADDRESS {
+            self.withdraw(context, call)
+        } else if let Some(precompile) = self.ethereum.precompiles.get(&call.bytecode_address) {
+            let allowed = call.gas_limit.min(limits::TRANSACTION_PRECOMPILE_GAS - self.gas_used);
+            let input = call.input.as_bytes(context);
+            let output = precompile.execute(&input, allowed, call.reservoir).map_err(|error| error.to_string())?;
+            // A precompile that fails does not say how much it had done.
+            self.gas_used += if output.is_halt() { allowed } else { output.gas_used.min(allowed) };
+            output
+        } else {
+            return Ok(None);
+        };
+        Ok(Some(precompile_output_to_interpreter_result(output, call.gas_limit)))
+    }
+
+    fn warm_addresses(&self) -> &AddressSet {
+        self.ethereum.warm_addresses()
+    }
+}

@@ -1,0 +1,135 @@
+//! Signers and a chain in memory, for tests.
+
+use crate::block::{Block, Head};
+use crate::builder::Builder;
+use crate::config::Config;
+use crate::storage::{Account, HEAD_PATH, Key, Storage, StorageError, block_path};
+use crate::transaction::Transaction;
+use crate::withdrawal::{self, WEI_PER_MUTEZ, Withdrawal};
+use alloy_consensus::{SignableTransaction, TxEip1559, TxEnvelope};
+use alloy_eips::eip2718::Encodable2718;
+use alloy_primitives::{Address, Bytes, Signature, TxKind, U256};
+use alloy_sol_types::SolCall;
+use secp256k1::{Message, Secp256k1, SecretKey};
+use std::collections::BTreeMap;
+
+pub const ALICE: Signer = Signer(1);
+pub const BOB: Signer = Signer(2);
+/// The first balance of both.
+pub const FUNDS: U256 = U256::from_limbs([10_000_000_000_000_000_000, 0, 0, 0]);
+pub const BASE_FEE: u64 = 1000;
+pub const BYTE_FEE: u64 = 7;
+pub const RECEIVER: &str = "tz1KqTpEZ7Yob7QbPE4Hy4Wo8fHG8LhKxZSx";
+
+#[derive(Clone, Copy)]
+pub struct Signer(pub u8);
+
+impl Signer {
+    fn key(self) -> SecretKey {
+        SecretKey::from_byte_array([self.0; 32]).unwrap()
+    }
+
+    pub fn address(self) -> Address {
+        Address::from_raw_public_key(&self.key().public_key(&Secp256k1::new()).serialize_uncompressed()[1..])
+    }
+
+    pub fn signature(self, transaction: &impl SignableTransaction<Signature>) -> Signature {
+        let message = Message::from_digest(transaction.signature_hash().0);
+        let (id, compact) = Secp256k1::new().sign_ecdsa_recoverable(message, &self.key()).serialize_compact();
+        Signature::from_bytes_and_parity(&compact, i32::from(id) == 1)
+    }
+
+    pub fn sign(self, transaction: TxEip1559) -> Bytes {
+        let signature = self.signature(&transaction);
+        TxEnvelope::from(transaction.into_signed(signature)).encoded_2718().into()
+    }
+}
+
+pub fn call(nonce: u64, to: Address, wei: u64, input: &[u8]) -> TxEip1559 {
+    TxEip1559 {
+        chain_id: 42,
+        nonce,
+        gas_limit: 1_000_000,
+        max_fee_per_gas: BASE_FEE.into(),
+        to: to.into(),
+        value: U256::from(wei),
+        input: input.to_vec().into(),
+        ..TxEip1559::default()
+    }
+}
+
+/// Creates a contract with this code, of at most 255 bytes.
+pub fn deploy(nonce: u64, code: &[u8]) -> TxEip1559 {
+    // PUSH1 size, DUP1, PUSH1 9, PUSH0, CODECOPY, PUSH0, RETURN
+    let constructor = [0x60, code.len() as u8, 0x80, 0x60, 9, 0x5f, 0x39, 0x5f, 0xf3];
+    TxEip1559 { to: TxKind::Create, ..call(nonce, Address::ZERO, 0, &[&constructor, code].concat()) }
+}
+
+pub fn withdraw(nonce: u64, mutez: u64, receiver: &str) -> TxEip1559 {
+    let input = withdrawal::withdrawCall { receiver: receiver.into() }.abi_encode();
+    TxEip1559 { value: U256::from(mutez) * WEI_PER_MUTEZ, ..call(nonce, withdrawal::ADDRESS, 0, &input) }
+}
+
+/// The durable storage after the setup file.
+pub fn setup() -> BTreeMap<String, Vec<u8>> {
+    let config = [
+        vec![42],
+        BASE_FEE.to_be_bytes().to_vec(),
+        vec![BYTE_FEE as u8],
+        vec![0xfe; 20],
+        vec![0xaa; 20],
+        vec![0xbb; 20],
+    ];
+    let funds = [ALICE, BOB].map(|signer| (Key::Account(signer.address()).path(), FUNDS.to_be_bytes_vec()));
+    Config::PATHS.map(String::from).into_iter().zip(config).chain(funds).collect()
+}
+
+#[derive(Clone)]
+pub struct Chain {
+    pub config: Config,
+    pub head: Head,
+    /// By their paths.
+    pub values: BTreeMap<String, Vec<u8>>,
+}
+
+/// A block, with what else its builder returned.
+pub struct Made {
+    pub block: Block,
+    pub withdrawals: Vec<Withdrawal>,
+    pub refusals: Vec<String>,
+}
+
+impl Default for Chain {
+    fn default() -> Self {
+        let values = setup();
+        let config = Config::parse(Config::PATHS.map(|path| values.get(path).cloned())).unwrap();
+        Self { head: Head::genesis(&config), config, values }
+    }
+}
+
+impl Chain {
+    pub fn account(&self, address: Address) -> Account {
+        Account::from_value(&self.read(Key::Account(address)).unwrap())
+    }
+
+    pub fn make_block(&mut self, transactions: &[Bytes]) -> Made {
+        let mut builder = Builder::new(self, &self.config, &self.head.header).unwrap();
+        let mut execute = |raw: &Bytes| builder.execute(Transaction::decode(raw.clone(), &self.config)?);
+        let refusals = transactions.iter().filter_map(|raw| execute(raw).err()).map(|refusal| refusal.0).collect();
+        let (block, withdrawals) = builder.finish();
+
+        let number = block.header.number;
+        self.values
+            .extend(block.changes.iter().map(|change| (change.key.path(), change.key.pack(&change.new, number))));
+        self.values.insert(block_path(number), alloy_rlp::encode(&block));
+        self.head.header = block.header.clone();
+        self.values.insert(HEAD_PATH.into(), alloy_rlp::encode(&self.head));
+        Made { block, withdrawals, refusals }
+    }
+}
+
+impl Storage for Chain {
+    fn read(&self, key: Key) -> Result<Bytes, StorageError> {
+        Ok(key.unpack(self.values.get(&key.path()).cloned()).value)
+    }
+}

@@ -1,0 +1,76 @@
+//! The command line.
+
+use hyper::header::HeaderValue;
+use std::net::SocketAddr;
+use std::num::NonZeroU64;
+use std::path::PathBuf;
+use std::str::FromStr;
+
+pub const USAGE: &str = "\
+usage: evm-gateway [flags]
+
+Serves Ethereum's JSON-RPC, over HTTP and WebSocket, for the EVM example's rollup.
+
+  --sequencer URL       a DSN sequencer or observer [default http://127.0.0.1:8080]
+  --token-file FILE     has the bearer token to send to it [default none]
+  --listen ADDRESS      where to serve; port 0 picks a free one [default 127.0.0.1:8545]
+  --data DIRECTORY      for the history of blocks; created if missing [default evm-gateway]
+  --history-blocks N    how many blocks to keep [default 1000000]
+  --empty-blocks N      how many blocks to ask for after the last transaction, for tools that wait
+                        for confirmations [0 to 255; default 5]
+";
+
+pub struct Flags {
+    pub sequencer: String,
+    /// The value of the header `Authorization`.
+    pub authorization: Option<HeaderValue>,
+    pub listen: SocketAddr,
+    pub data: PathBuf,
+    pub history_blocks: u64,
+    pub empty_blocks: u8,
+}
+
+impl Flags {
+    /// None for `--help`.
+    pub fn parse(mut words: impl Iterator<Item = String>) -> Result<Option<Self>, String> {
+        let mut flags = Self {
+            sequencer: "http://127.0.0.1:8080".into(),
+            authorization: None,
+            listen: ([127, 0, 0, 1], 8545).into(),
+            data: "evm-gateway".into(),
+            history_blocks: 1_000_000,
+            empty_blocks: 5,
+        };
+        while let Some(flag) = words.next() {
+            let word = words.next();
+            match flag.as_str() {
+                "--help" => return Ok(None),
+                "--sequencer" => flags.sequencer = value(&flag, word, "a URL")?,
+                "--token-file" => flags.authorization = Some(bearer(value(&flag, word, "a file")?)?),
+                "--listen" => flags.listen = value(&flag, word, "an address such as 127.0.0.1:8545")?,
+                "--data" => flags.data = value(&flag, word, "a directory")?,
+                "--history-blocks" => flags.history_blocks = value::<NonZeroU64>(&flag, word, "1 or more")?.get(),
+                "--empty-blocks" => flags.empty_blocks = value(&flag, word, "0 to 255")?,
+                _ => return Err(format!("{flag}: unknown flag, expected one that --help lists")),
+            }
+        }
+        if !flags.sequencer.parse::<hyper::Uri>().is_ok_and(|url| url.scheme_str() == Some("http")) {
+            return Err(format!("--sequencer: got {:?}, expected http://HOST:PORT", flags.sequencer));
+        }
+        Ok(Some(flags))
+    }
+}
+
+fn bearer(file: String) -> Result<HeaderValue, String> {
+    let text = std::fs::read_to_string(&file).map_err(|error| format!("--token-file {file}: {error}"))?;
+    let header = match text.split_whitespace().collect::<Vec<_>>()[..] {
+        [token] => HeaderValue::try_from(format!("Bearer {token}")).ok(),
+        _ => None,
+    };
+    header.ok_or(format!("--token-file {file}: expected one token and nothing else"))
+}
+
+fn value<T: FromStr>(flag: &str, word: Option<String>, expected: &str) -> Result<T, String> {
+    let word = word.ok_or(format!("{flag}: no value, expected {expected}"))?;
+    word.parse().map_err(|_| format!("{flag}: got {word:?}, expected {expected}"))
+}

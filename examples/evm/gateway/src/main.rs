@@ -1,0 +1,108 @@
+//! Ethereum's JSON-RPC for the example's kernel, on the public API of a DSN sequencer.
+//!
+//! **This is an unaudited example.**
+
+mod error;
+mod flags;
+mod follower;
+mod history;
+mod pool;
+mod rpc;
+mod sequencer;
+mod state;
+mod submit;
+#[cfg(test)]
+mod tests;
+mod ticks;
+
+use alloy_primitives::B256;
+use error::Result;
+use evm_chain::block::Block;
+use evm_chain::config::Config;
+use flags::Flags;
+use history::History;
+use pool::Pool;
+use sequencer::Sequencer;
+use std::process::ExitCode;
+use std::sync::{Arc, Mutex};
+use tokio::sync::{broadcast, watch};
+
+/// A filter or subscription ends when it falls this far behind.
+const EVENTS_KEPT: usize = 4096;
+
+/// What all tasks share.
+pub struct Gateway {
+    config: Config,
+    sequencer: Sequencer,
+    history: History,
+    pool: Mutex<Pool>,
+    /// The pre-block whose blocks `history` has.
+    preblock: watch::Sender<u64>,
+    chain_events: broadcast::Sender<Event>,
+    pool_events: broadcast::Sender<Event>,
+}
+
+#[derive(Clone)]
+pub enum Event {
+    Added(Arc<Block>),
+    /// By a reorganization.
+    Removed(Arc<Block>),
+    /// The gateway has missed blocks.
+    Gap,
+    /// The pool has taken the transaction with this hash.
+    Pending(B256),
+}
+
+impl Gateway {
+    fn new(config: Config, sequencer: Sequencer, history: History) -> Arc<Self> {
+        Arc::new(Self {
+            config,
+            sequencer,
+            history,
+            pool: Mutex::default(),
+            preblock: watch::Sender::new(0),
+            chain_events: broadcast::Sender::new(EVENTS_KEPT),
+            pool_events: broadcast::Sender::new(EVENTS_KEPT),
+        })
+    }
+
+    fn pool(&self) -> std::sync::MutexGuard<'_, Pool> {
+        self.pool.lock().expect("no task panics while it has the pool")
+    }
+}
+
+async fn serve(flags: Flags) -> Result<()> {
+    let sequencer = Sequencer::new(&flags.sequencer, flags.authorization);
+    let config = follower::retry(|| sequencer.config()).await?;
+    let history = History::open(&flags.data, flags.history_blocks, &Block::genesis(&config))?;
+    let gateway = Gateway::new(config, sequencer, history);
+
+    follower::retry(|| follower::catch_up(&gateway, None)).await?;
+    let (address, _server) = rpc::start(gateway.clone(), flags.listen).await?;
+    println!("listening on http://{address}");
+
+    tokio::spawn(ticks::run(gateway.clone(), flags.empty_blocks));
+    follower::run(&gateway).await
+}
+
+#[tokio::main]
+async fn main() -> ExitCode {
+    let flags = match Flags::parse(std::env::args().skip(1)) {
+        Ok(Some(flags)) => flags,
+        Ok(None) => {
+            print!("{}", flags::USAGE);
+            return ExitCode::SUCCESS;
+        }
+        Err(reason) => {
+            eprintln!("evm-gateway: {reason}");
+            return ExitCode::from(2);
+        }
+    };
+    match serve(flags).await {
+        Ok(()) => ExitCode::SUCCESS,
+        Err(error) => {
+            eprintln!("evm-gateway: {}", error.message);
+            ExitCode::FAILURE
+        }
+    }
+}

@@ -1,0 +1,173 @@
+//! The transactions that the gateway has accepted, and that are in no block yet.
+
+use crate::error::{Code, Result};
+use alloy_consensus::Transaction as _;
+use alloy_primitives::{Address, B256, Bytes, U256};
+use evm_chain::storage::Account;
+use evm_chain::transaction::Transaction;
+use std::collections::{BTreeMap, HashMap};
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+use tokio::sync::{Notify, oneshot};
+
+/// Each transaction counts with its bytes and `ENTRY_BYTES`. Those behind a missing nonce cost their senders nothing,
+/// so they get in only while the pool is less than half full.
+pub const POOL_BYTES: usize = 32 << 20;
+const ENTRY_BYTES: usize = 1024;
+
+/// How far a nonce may be ahead of its account's.
+pub const NONCES_AHEAD: u64 = 1024;
+
+pub const LIFETIME: Duration = Duration::from_secs(600);
+
+/// By how much a replacement must raise both prices, as in geth.
+const BUMP_PERCENT: u64 = 10;
+
+struct Entry {
+    transaction: Arc<Transaction>,
+    added: Instant,
+    /// The committee may have it, so it cannot be replaced.
+    is_sent: bool,
+    _on_drop: oneshot::Sender<()>,
+}
+
+/// One sender's transactions by their nonces. Each queue has one task that submits them.
+#[derive(Default)]
+struct Queue {
+    entries: BTreeMap<u64, Entry>,
+    wake: Arc<Notify>,
+}
+
+#[derive(Default)]
+pub struct Pool {
+    queues: HashMap<Address, Queue>,
+    by_hash: HashMap<B256, Arc<Transaction>>,
+    bytes: usize,
+}
+
+pub struct Added {
+    /// Ends when the transaction leaves the pool, for any reason.
+    pub left: oneshot::Receiver<()>,
+    /// For a new queue, whose task the caller must start. It tells that task of further transactions.
+    pub new_queue: Option<Arc<Notify>>,
+}
+
+impl Pool {
+    /// Takes the sender's account in the newest block.
+    pub fn add(&mut self, transaction: Transaction, account: &Account) -> Result<Added> {
+        self.check(&transaction, account)?;
+        let (sender, nonce) = (transaction.sender, transaction.nonce());
+        self.remove(sender, nonce);
+
+        let transaction = Arc::new(transaction);
+        self.bytes += transaction.raw.len() + ENTRY_BYTES;
+        self.by_hash.insert(*transaction.envelope.tx_hash(), transaction.clone());
+
+        let is_new = !self.queues.contains_key(&sender);
+        let queue = self.queues.entry(sender).or_default();
+        let (_on_drop, left) = oneshot::channel();
+        queue.entries.insert(nonce, Entry { transaction, added: Instant::now(), is_sent: false, _on_drop });
+        queue.wake.notify_one();
+        Ok(Added { left, new_queue: is_new.then(|| queue.wake.clone()) })
+    }
+
+    fn check(&self, transaction: &Transaction, account: &Account) -> Result<()> {
+        let refuse = |message: String| Err(Code::Default.error(message));
+        let (sender, nonce) = (transaction.sender, transaction.nonce());
+        if self.by_hash.contains_key(transaction.envelope.tx_hash()) {
+            return refuse("already known".into());
+        }
+        transaction.check_sender(account)?;
+        if nonce - account.nonce >= NONCES_AHEAD {
+            let next = account.nonce;
+            return refuse(format!("nonce too high: tx nonce {nonce}, next nonce {next}, limit {NONCES_AHEAD} ahead"));
+        }
+
+        let mut queued = U256::ZERO;
+        for (&other_nonce, other) in self.entries(sender, account.nonce) {
+            if other_nonce != nonce {
+                queued = queued.saturating_add(other.transaction.cost());
+            } else if other.is_sent {
+                return refuse(format!("replacement transaction underpriced: nonce {nonce} is already being ordered"));
+            } else if !outbids(transaction, &other.transaction) {
+                return refuse("replacement transaction underpriced".into());
+            }
+        }
+        let (balance, cost) = (account.balance, transaction.cost());
+        if queued > balance - cost {
+            let overshot = queued - (balance - cost);
+            return refuse(format!(
+                "insufficient funds for gas * price + value: balance {balance}, queued cost {queued}, \
+                 tx cost {cost}, overshot {overshot}"
+            ));
+        }
+
+        let has_gap = nonce > next_nonce(&self.nonces(sender), account.nonce);
+        if self.bytes + transaction.raw.len() + ENTRY_BYTES > if has_gap { POOL_BYTES / 2 } else { POOL_BYTES } {
+            return refuse("txpool is full".into());
+        }
+        Ok(())
+    }
+
+    fn entries(&self, sender: Address, from_nonce: u64) -> impl Iterator<Item = (&u64, &Entry)> {
+        self.queues.get(&sender).into_iter().flat_map(move |queue| queue.entries.range(from_nonce..))
+    }
+
+    pub fn get(&self, hash: B256) -> Option<Arc<Transaction>> {
+        self.by_hash.get(&hash).cloned()
+    }
+
+    /// In rising order.
+    pub fn nonces(&self, sender: Address) -> Vec<u64> {
+        self.entries(sender, 0).map(|(nonce, _)| *nonce).collect()
+    }
+
+    /// The sender's transactions that can run next, in order.
+    pub fn ready(&self, sender: Address, account_nonce: u64) -> Vec<Bytes> {
+        let without_gap = self.entries(sender, account_nonce).zip(account_nonce..);
+        without_gap
+            .take_while(|((nonce, _), expected)| *nonce == expected)
+            .map(|((_, entry), _)| entry.transaction.raw.clone())
+            .collect()
+    }
+
+    /// Marks these nonces as sent, and the sender's other ones as not sent.
+    pub fn mark_sent(&mut self, sender: Address, nonces: std::ops::Range<u64>) {
+        for (nonce, entry) in self.queues.get_mut(&sender).into_iter().flat_map(|queue| &mut queue.entries) {
+            entry.is_sent = nonces.contains(nonce);
+        }
+    }
+
+    pub fn remove(&mut self, sender: Address, nonce: u64) {
+        if let Some(entry) = self.queues.get_mut(&sender).and_then(|queue| queue.entries.remove(&nonce)) {
+            self.bytes -= entry.transaction.raw.len() + ENTRY_BYTES;
+            self.by_hash.remove(entry.transaction.envelope.tx_hash());
+        }
+    }
+
+    /// Removes the sender's used nonces and expired transactions. False if that ends the queue, and with it its task.
+    pub fn prune(&mut self, sender: Address, account_nonce: u64, now: Instant) -> bool {
+        let is_over = |(nonce, entry): &(&u64, &Entry)| **nonce < account_nonce || now - entry.added > LIFETIME;
+        let nonces: Vec<u64> = self.entries(sender, 0).filter(is_over).map(|(nonce, _)| *nonce).collect();
+        for nonce in nonces {
+            self.remove(sender, nonce);
+        }
+        let has_entries = self.entries(sender, 0).next().is_some();
+        if !has_entries {
+            self.queues.remove(&sender);
+        }
+        has_entries
+    }
+}
+
+/// The first nonce from the account's on that is not among `pooled`, which are in rising order.
+pub fn next_nonce(pooled: &[u64], account_nonce: u64) -> u64 {
+    pooled.iter().fold(account_nonce, |next, &nonce| if nonce == next { next + 1 } else { next })
+}
+
+fn outbids(new: &Transaction, old: &Transaction) -> bool {
+    let is_bumped =
+        |new: u128, old: u128| U256::from(new) * U256::from(100) >= U256::from(old) * U256::from(100 + BUMP_PERCENT);
+    is_bumped(new.envelope.max_fee_per_gas(), old.envelope.max_fee_per_gas())
+        && is_bumped(new.envelope.priority_fee_or_price(), old.envelope.priority_fee_or_price())
+}

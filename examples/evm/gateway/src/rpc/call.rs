@@ -1,0 +1,226 @@
+//! `eth_call` and `eth_estimateGas`. They run the kernel's code for a transaction, and keep none of its changes.
+
+use super::{Args, blocks, heavy};
+use crate::Gateway;
+use crate::error::{Code, Error, Result};
+use crate::state::StateAt;
+use alloy_consensus::Header;
+use alloy_eips::BlockId;
+use alloy_primitives::{B256, Bytes, TxKind, U64, U256, keccak256};
+use alloy_rpc_types_eth::TransactionRequest;
+use alloy_rpc_types_eth::state::StateOverride;
+use alloy_sol_types::{Panic, Revert, SolError};
+use evm_chain::config::Config;
+use evm_chain::state::State;
+use evm_chain::storage::{Account, Key, Storage, StorageError};
+use evm_chain::{builder, evm, limits, transaction};
+use revm::context::TxEnv;
+use revm::context::result::{ExecutionResult, HaltReason};
+use serde_json::{Value, json};
+use std::sync::Arc;
+use std::time::{Duration, Instant, SystemTime};
+use tokio::runtime::Handle;
+
+/// A simulation can read thousands of keys from a slow sequencer. The limit is geth's.
+const TIMEOUT: Duration = Duration::from_secs(5);
+
+/// An estimate may exceed the least gas by this fraction, which saves most rounds of the search.
+const ESTIMATE_TOLERANCE: u64 = 64;
+
+pub async fn call(gateway: Arc<Gateway>, args: Args) -> Result<Value> {
+    let in_next_block = args.optional(1)? == Some(BlockId::pending());
+    simulate(gateway, args, in_next_block, |simulation| match simulation.run(simulation.transaction.gas_limit)? {
+        ExecutionResult::Success { output, .. } => Ok(json!(output.into_data())),
+        failure => Err(to_error(failure)),
+    })
+    .await
+}
+
+pub async fn estimate_gas(gateway: Arc<Gateway>, args: Args) -> Result<Value> {
+    // The newest block of an idle chain can be old, and the transaction will see the present time.
+    let in_next_block = args.optional::<BlockId>(1)?.is_none_or(|block| block.is_latest() || block.is_pending());
+    simulate(gateway, args, in_next_block, |simulation| Ok(json!(U64::from(simulation.least_gas()?)))).await
+}
+
+async fn simulate(
+    gateway: Arc<Gateway>,
+    args: Args,
+    in_next_block: bool,
+    job: fn(&mut Simulation) -> Result<Value>,
+) -> Result<Value> {
+    let (request, overrides) = (args.required(0)?, args.optional(2)?.unwrap_or_default());
+    if args.optional::<Value>(3)?.is_some() {
+        return Err(Code::InvalidParams.error("invalid argument 3: block overrides are not supported"));
+    }
+    let state = blocks::state(&gateway, args.optional(1)?).await?;
+    heavy(move || {
+        let storage = Overridden { state, overrides, deadline: Instant::now() + TIMEOUT };
+        job(&mut Simulation::new(&gateway.config, &storage, request, in_next_block)?)
+    })
+    .await
+}
+
+/// A block's state with a request's overrides. revm cannot wait asynchronously, so a read blocks the thread.
+struct Overridden {
+    state: StateAt,
+    overrides: StateOverride,
+    deadline: Instant,
+}
+
+impl Overridden {
+    fn value(&self, key: Key) -> Result<Bytes> {
+        if Instant::now() > self.deadline {
+            return Err(Code::Default.error(format!("execution aborted (timeout = {TIMEOUT:?})")));
+        }
+        if let Key::Slot(address, slot) = key
+            && let Some(changed) = self.overrides.get(&address)
+        {
+            // `state` replaces all slots, and `stateDiff` only those that it names.
+            if let Some(slots) = &changed.state {
+                return Ok(slots.get(&slot).copied().unwrap_or(B256::ZERO).into());
+            }
+            if let Some(value) = changed.state_diff.as_ref().and_then(|slots| slots.get(&slot)) {
+                return Ok((*value).into());
+            }
+        }
+        Handle::current().block_on(self.state.read(key))
+    }
+
+    fn apply_to_accounts(&self, state: &mut State) -> Result<()> {
+        for (&address, changed) in &self.overrides {
+            let old = state.account(address)?;
+            let mut code_hash = old.code_hash.unwrap_or_default();
+            if let Some(code) = &changed.code {
+                code_hash = keccak256(code);
+                state.set(Key::Code(code_hash), code.clone())?;
+            }
+            let (balance, nonce) = (changed.balance.unwrap_or(old.balance), changed.nonce.unwrap_or(old.nonce));
+            state.set_account(address, Account::new(balance, nonce, code_hash))?;
+        }
+        Ok(())
+    }
+}
+
+impl Storage for Overridden {
+    fn read(&self, key: Key) -> std::result::Result<Bytes, StorageError> {
+        self.value(key).map_err(|error| StorageError(error.message))
+    }
+}
+
+struct Simulation<'a> {
+    config: &'a Config,
+    state: State<'a>,
+    header: Header,
+    /// With the most gas that the request and the sender's balance allow.
+    transaction: TxEnv,
+}
+
+impl<'a> Simulation<'a> {
+    fn new(config: &'a Config, storage: &'a Overridden, request: TransactionRequest, is_next: bool) -> Result<Self> {
+        let mut state = State::new(storage);
+        storage.apply_to_accounts(&mut state)?;
+
+        let mut header = storage.state.header.clone();
+        if is_next {
+            header = builder::begin_block(&mut state, config, &header)?;
+            header.timestamp = header.timestamp.max(SystemTime::UNIX_EPOCH.elapsed().unwrap_or_default().as_secs());
+        }
+
+        let has_gas = request.gas.is_some();
+        let mut transaction = to_env(request, config)?;
+        if transaction.gas_price == 0 {
+            // As in geth, a call without a price pays no fee.
+            header.base_fee_per_gas = Some(0);
+        } else if !has_gas {
+            let spare = state.account(transaction.caller)?.balance.saturating_sub(transaction.value);
+            let affordable: u64 = (spare / U256::from(transaction.gas_price)).saturating_to();
+            // With less than the cheapest transaction's gas, the error should be about the balance.
+            transaction.gas_limit = affordable.clamp(21_000, transaction.gas_limit);
+        }
+        Ok(Self { config, state, header, transaction })
+    }
+
+    fn run(&mut self, gas_limit: u64) -> Result<ExecutionResult> {
+        let transaction = TxEnv { gas_limit, ..self.transaction.clone() };
+        transaction::check_gas(&transaction, self.header.base_fee_per_gas.unwrap_or(0))?;
+        let mut rules = evm::rules(self.config);
+        rules.disable_nonce_check = true;
+        // The sender may be a contract.
+        rules.disable_eip3607 = true;
+        Ok(evm::run(&mut self.state, self.config, rules, &self.header, transaction)?.result)
+    }
+
+    fn least_gas(&mut self) -> Result<u64> {
+        let mut enough = self.transaction.gas_limit;
+        let spent = match self.run(enough)? {
+            ExecutionResult::Success { gas, .. } => gas.total_gas_spent().max(gas.tx_gas_used()),
+            ExecutionResult::Halt { reason: HaltReason::OutOfGas(_), .. } => {
+                return Err(Code::Default.error(format!("gas required exceeds allowance ({enough})")));
+            }
+            failure => return Err(to_error(failure)),
+        };
+        if self.run(spent)?.is_success() {
+            return Ok(spent);
+        }
+        // A call passes on only 63/64 of its gas (EIP-150), so a transaction can need more than it spends.
+        let mut too_little = spent;
+        while enough - too_little > enough / ESTIMATE_TOLERANCE {
+            let gas = too_little.midpoint(enough).min(2 * too_little);
+            if self.run(gas)?.is_success() {
+                enough = gas;
+            } else {
+                too_little = gas;
+            }
+        }
+        Ok(enough)
+    }
+}
+
+fn to_env(request: TransactionRequest, config: &Config) -> Result<TxEnv> {
+    let refuse = |message: String| Err(Code::Default.error(message));
+    if request.blob_versioned_hashes.is_some() || request.authorization_list.is_some() {
+        return refuse("transaction type not supported: expected type 0, 1 or 2".into());
+    }
+    if request.gas_price.is_some() && request.max_fee_per_gas.or(request.max_priority_fee_per_gas).is_some() {
+        return refuse("both gasPrice and (maxFeePerGas or maxPriorityFeePerGas) specified".into());
+    }
+    if let Some(id) = request.chain_id.filter(|id| *id != config.chain_id) {
+        return refuse(format!("chainId does not match node's (have={id}, want={})", config.chain_id));
+    }
+    let data = request.input.try_into_unique_input().map_err(|error| Code::Default.error(error.to_string()))?;
+
+    // Type 2 can express the other two.
+    let gas_price = request.gas_price.or(request.max_fee_per_gas).unwrap_or(0);
+    let tip = request.gas_price.or(request.max_priority_fee_per_gas).unwrap_or(0);
+    Ok(TxEnv {
+        tx_type: 2,
+        caller: request.from.unwrap_or_default(),
+        gas_limit: request.gas.unwrap_or(u64::MAX).min(limits::TRANSACTION_GAS),
+        gas_price,
+        gas_priority_fee: Some(tip.min(gas_price)),
+        kind: request.to.unwrap_or(TxKind::Create),
+        value: request.value.unwrap_or_default(),
+        data: data.unwrap_or_default(),
+        chain_id: Some(config.chain_id),
+        access_list: request.access_list.unwrap_or_default(),
+        ..TxEnv::default()
+    })
+}
+
+fn to_error(failure: ExecutionResult) -> Error {
+    if let ExecutionResult::Halt { reason, .. } = failure {
+        return Code::Default.error(match reason {
+            HaltReason::OutOfGas(_) => "out of gas".into(),
+            HaltReason::InvalidFEOpcode => "invalid opcode: INVALID".into(),
+            HaltReason::OpcodeNotFound | HaltReason::NotActivated => "invalid opcode".into(),
+            other => other.to_string(),
+        });
+    }
+    let output = failure.into_output().unwrap_or_default();
+    let reason = match (Revert::abi_decode(&output), Panic::abi_decode(&output)) {
+        (Ok(revert), _) => format!(": {}", revert.reason),
+        (_, Ok(panic)) => format!(": {}", panic.as_geth_str()),
+        _ => String::new(),
+    };
+    Code::Reverted.error(format!("execution reverted{reason}")).with_data(output)
+}

@@ -1,0 +1,77 @@
+//! A sequencer's two routes on a chain in memory. A test changes the chain as it likes.
+
+use alloy_primitives::{Bytes, hex};
+use evm_chain::testing::Chain;
+use serde_json::{Value, json};
+use std::io::{BufRead, BufReader, Read, Write};
+use std::net::{TcpListener, TcpStream};
+use std::sync::{Arc, Mutex};
+
+#[derive(Default)]
+pub struct Fake {
+    pub chain: Chain,
+    pub finalized: Chain,
+    pub preblock: u64,
+    /// The number of transactions in each submission.
+    pub submissions: Vec<usize>,
+    /// It orders this many submissions without executing them.
+    pub to_lose: usize,
+    /// It answers this many submissions with 429.
+    pub to_refuse: usize,
+}
+
+/// Returns the URL.
+pub fn start(fake: Arc<Mutex<Fake>>) -> String {
+    let listener = TcpListener::bind("127.0.0.1:0").unwrap();
+    let url = format!("http://{}", listener.local_addr().unwrap());
+    std::thread::spawn(move || listener.incoming().for_each(|stream| drop(serve(&fake, &stream.unwrap()))));
+    url
+}
+
+fn serve(fake: &Mutex<Fake>, mut stream: &TcpStream) -> std::io::Result<()> {
+    let mut reader = BufReader::new(stream);
+    let lines: Vec<_> = reader.by_ref().lines().map_while(Result::ok).take_while(|line| !line.is_empty()).collect();
+    let length = lines.iter().find_map(|line| line.strip_prefix("content-length: ")?.parse().ok());
+    let mut body = vec![0; length.unwrap_or(0)];
+    reader.read_exact(&mut body)?;
+
+    let Some(route) = lines.first().and_then(|line| line.split(' ').nth(1)) else { return Ok(()) };
+    let (status, answer) = fake.lock().unwrap().answer(route, &body);
+    write!(stream, "HTTP/1.1 {status} -\r\nconnection: close\r\n\r\n{answer}")
+}
+
+impl Fake {
+    fn answer(&mut self, route: &str, body: &[u8]) -> (u16, Value) {
+        if let Some(query) = route.strip_prefix("/v1/state?path=") {
+            let chain = if query.ends_with("final=true") { &self.finalized } else { &self.chain };
+            let value = chain.values.get(query.split('&').next().unwrap()).map(hex::encode);
+            return (200, json!({"preblock": self.preblock, "value": value}));
+        }
+        if self.to_refuse > 0 {
+            self.to_refuse -= 1;
+            return (429, json!({"message": "busy"}));
+        }
+        let messages = messages(body);
+        self.submissions.push(messages.len());
+        self.preblock += 1;
+        if self.to_lose > 0 {
+            self.to_lose -= 1;
+        } else {
+            self.chain.make_block(&messages);
+        }
+        (200, json!({"preblock": self.preblock}))
+    }
+}
+
+fn messages(mut submission: &[u8]) -> Vec<Bytes> {
+    if submission.len() <= 4095 {
+        return vec![submission.to_vec().into()];
+    }
+    let mut messages = vec![];
+    while let Some((length, rest)) = submission.split_first_chunk() {
+        let message;
+        (message, submission) = rest.split_at(u16::from_le_bytes(*length).into());
+        messages.push(message.to_vec().into());
+    }
+    messages
+}

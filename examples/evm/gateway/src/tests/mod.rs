@@ -1,0 +1,83 @@
+//! Tests of the whole gateway, through its table of methods. The follower moves only when a test says so.
+
+mod fake_sequencer;
+mod reading;
+mod sending;
+
+use crate::history::History;
+use crate::sequencer::Sequencer;
+use crate::{Gateway, follower, rpc};
+use alloy_primitives::{Address, B128, Bytes};
+use evm_chain::block::Block;
+use evm_chain::testing::{Chain, Made};
+use fake_sequencer::Fake;
+use jsonrpsee::RpcModule;
+use serde_json::{Value, json};
+use std::path::PathBuf;
+use std::sync::{Arc, Mutex, MutexGuard};
+
+const CAROL: Address = Address::repeat_byte(3);
+
+struct World {
+    fake: Arc<Mutex<Fake>>,
+    gateway: Arc<Gateway>,
+    methods: RpcModule<Gateway>,
+    directory: PathBuf,
+}
+
+impl World {
+    fn new(history_blocks: u64) -> Self {
+        let (fake, config) = (Arc::<Mutex<Fake>>::default(), Chain::default().config);
+        let directory = std::env::temp_dir().join(format!("evm-gateway-{}", B128::random()));
+        let history = History::open(&directory, history_blocks, &Block::genesis(&config)).unwrap();
+        let gateway = Gateway::new(config, Sequencer::new(&fake_sequencer::start(fake.clone()), None), history);
+        Self { fake, methods: rpc::methods(gateway.clone()), gateway, directory }
+    }
+
+    fn fake(&self) -> MutexGuard<'_, Fake> {
+        self.fake.lock().unwrap()
+    }
+
+    fn make_block(&self, transactions: &[Bytes]) -> Made {
+        let made = self.fake().chain.make_block(transactions);
+        assert_eq!(made.refusals, [""; 0]);
+        made
+    }
+
+    async fn follow(&self) {
+        follower::catch_up(&self.gateway, None).await.unwrap();
+    }
+
+    /// Follows until the request has its answer.
+    async fn following<T>(&self, request: impl Future<Output = T>) -> T {
+        let follow = async {
+            loop {
+                self.follow().await;
+                tokio::time::sleep(std::time::Duration::from_millis(5)).await;
+            }
+        };
+        tokio::select! { answer = request => answer, () = follow => unreachable!() }
+    }
+
+    async fn request(&self, method: &str, params: Value) -> Value {
+        let request = json!({"jsonrpc": "2.0", "id": 1, "method": method, "params": params});
+        let (response, _) = self.methods.raw_json_request(&request.to_string(), 1).await.unwrap();
+        serde_json::from_str(response.get()).unwrap()
+    }
+
+    async fn result(&self, method: &str, params: Value) -> Value {
+        let response = self.request(method, params).await;
+        response.get("result").unwrap_or_else(|| panic!("{method}: {response}")).clone()
+    }
+
+    async fn error(&self, method: &str, params: Value) -> Value {
+        let response = self.request(method, params).await;
+        response.get("error").unwrap_or_else(|| panic!("{method}: {response}")).clone()
+    }
+}
+
+impl Drop for World {
+    fn drop(&mut self) {
+        let _ = std::fs::remove_dir_all(&self.directory);
+    }
+}

@@ -1,0 +1,129 @@
+use super::{CAROL, World};
+use alloy_primitives::{Bytes, U256, hex, keccak256};
+use alloy_sol_types::{Revert, SolError};
+use evm_chain::storage::{HEAD_PATH, block_path};
+use evm_chain::testing::*;
+use evm_chain::withdrawal;
+use serde_json::json;
+
+fn pay_carol(nonce: u64, wei: u64) -> Bytes {
+    ALICE.sign(call(nonce, CAROL, wei, b""))
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn it_answers_for_each_block_of_its_history() {
+    let world = World::new(3);
+    for transactions in [vec![BOB.sign(call(0, CAROL, 1, b""))], vec![], vec![], vec![pay_carol(0, 2)], vec![]] {
+        world.make_block(&transactions);
+    }
+    world.follow().await;
+    for (block, balance) in [("0x3", "0x1"), ("0x4", "0x3"), ("latest", "0x3")] {
+        assert_eq!(world.result("eth_getBalance", json!([CAROL, block])).await, balance);
+    }
+    assert_eq!(world.result("eth_getTransactionCount", json!([BOB.address(), "0x3"])).await, "0x1");
+    assert_eq!(world.error("eth_getBalance", json!([CAROL, "0x2"])).await["code"], 4444);
+    assert_eq!(world.error("eth_getLogs", json!([{"fromBlock": "0x0"}])).await["code"], 4444);
+    assert_eq!(world.error("eth_getBalance", json!([CAROL, "0x6"])).await["message"], "header not found");
+    assert_eq!(world.result("eth_getBlockByNumber", json!(["0x6", false])).await, json!(null));
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn it_uses_no_value_from_a_block_that_it_lacks() {
+    // The block either stays, or a reorganization removes it before the gateway has seen it.
+    for stays in [true, false] {
+        let world = World::new(100);
+        world.make_block(&[pay_carol(0, 5)]);
+        let mut read = Box::pin(world.result("eth_getBalance", json!([CAROL, "0x0"])));
+        let wait = std::time::Duration::from_millis(100);
+        assert!(tokio::time::timeout(wait, &mut read).await.is_err(), "it answered with the newer state");
+        if !stays {
+            world.fake().chain = Chain::default();
+        }
+        assert_eq!(world.following(read).await, "0x0");
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_reorganization_replaces_receipts_and_removes_logs() {
+    let world = World::new(100);
+    world.make_block(&[]);
+    let fork = world.fake().chain.clone();
+    world.fake().finalized = fork.clone();
+    let filter = world.result("eth_newFilter", json!([{"address": withdrawal::ADDRESS}])).await;
+    let (kept, lost) = (BOB.sign(withdraw(0, 1, RECEIVER)), pay_carol(0, 5));
+    let old = world.make_block(&[kept.clone(), lost.clone()]).block.header.hash_slow();
+    world.follow().await;
+
+    world.fake().chain = fork;
+    world.make_block(&[]);
+    let new = world.make_block(std::slice::from_ref(&kept)).block.header.hash_slow();
+    world.follow().await;
+
+    let changes = world.result("eth_getFilterChanges", json!([filter])).await;
+    let seen: Vec<_> =
+        changes.as_array().unwrap().iter().map(|log| json!([log["blockHash"], log["removed"]])).collect();
+    assert_eq!(seen, [json!([old, false]), json!([old, true]), json!([new, false])]);
+    assert_eq!(world.result("eth_getTransactionReceipt", json!([keccak256(kept)])).await["blockHash"], json!(new));
+    assert_eq!(world.result("eth_getTransactionReceipt", json!([keccak256(lost)])).await, json!(null));
+    assert_eq!(world.result("eth_getBlockByHash", json!([old, false])).await, json!(null));
+    assert_eq!(world.result("eth_getBalance", json!([CAROL])).await, "0x0");
+    assert_eq!(world.result("eth_getBlockByNumber", json!(["finalized", false])).await["number"], "0x1");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn it_begins_again_after_a_gap_or_on_a_new_chain() {
+    let world = World::new(100);
+    let filter = world.result("eth_newBlockFilter", json!([])).await;
+    for nonce in 0..4 {
+        world.make_block(&[pay_carol(nonce, 1)]);
+    }
+    {
+        let chain = &mut world.fake().chain;
+        chain.head.oldest_stored = 3;
+        chain.values.retain(|path, _| ![block_path(1), block_path(2)].contains(path));
+        chain.values.insert(HEAD_PATH.into(), alloy_rlp::encode(&chain.head));
+    }
+    world.follow().await;
+    assert_eq!(world.result("eth_getBalance", json!([CAROL, "earliest"])).await, "0x3");
+    assert_eq!(world.error("eth_getFilterChanges", json!([filter])).await["message"], "filter not found");
+
+    world.fake().chain = Chain::default();
+    world.follow().await;
+    assert_eq!(world.result("eth_blockNumber", json!([])).await, "0x0");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_revert_has_its_reason_and_data() {
+    let world = World::new(100);
+    let request = json!({"to": withdrawal::ADDRESS, "data": withdraw(0, 0, "nobody").input});
+    let reason = "the receiver is not a tz or KT1 address";
+    let data = Bytes::from(Revert::from(reason).abi_encode());
+    for method in ["eth_call", "eth_estimateGas"] {
+        let expected = json!({"code": 3, "message": format!("execution reverted: {reason}"), "data": data});
+        assert_eq!(world.error(method, json!([request])).await, expected);
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn an_estimate_is_enough_and_close() {
+    let world = World::new(100);
+    assert_eq!(world.result("eth_estimateGas", json!([{"to": CAROL}])).await, "0x5208");
+
+    // Reverts unless 100,000 gas are left, and uses almost none.
+    world.make_block(&[BOB.sign(deploy(0, &hex!("620186a05a11600c575f5ffd5b")))]);
+    world.follow().await;
+    let estimate = world.result("eth_estimateGas", json!([{"to": BOB.address().create(0)}])).await;
+    let estimate: u64 = serde_json::from_value::<U256>(estimate).unwrap().to();
+    assert!((121_006..123_000).contains(&estimate), "{estimate}");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_call_takes_overrides() {
+    // Returns slot 0.
+    let overrides = json!({CAROL.to_string(): {
+        "code": "0x5f545f5260205ff3",
+        "stateDiff": {format!("0x{:064x}", 0): format!("0x{:064x}", 9)},
+    }});
+    let output = World::new(100).result("eth_call", json!([{"to": CAROL}, "latest", overrides])).await;
+    assert_eq!(output, format!("0x{:064x}", 9));
+}

@@ -1,0 +1,108 @@
+use super::{CAROL, World};
+use crate::pool::{LIFETIME, NONCES_AHEAD, POOL_BYTES, Pool};
+use crate::sequencer::pack;
+use alloy_consensus::TxEip1559;
+use alloy_primitives::{Bytes, U256, keccak256};
+use evm_chain::testing::*;
+use evm_chain::transaction::Transaction;
+use serde_json::json;
+use std::time::Instant;
+
+const SEND: &str = "eth_sendRawTransaction";
+const SEND_SYNC: &str = "eth_sendRawTransactionSync";
+
+fn payment(nonce: u64) -> TxEip1559 {
+    call(nonce, CAROL, 1, b"")
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn later_nonces_wait_and_then_go_in_order() {
+    let world = World::new(100);
+    for nonce in (1..60).rev() {
+        world.result(SEND, json!([ALICE.sign(payment(nonce))])).await;
+    }
+    assert_eq!(world.result("eth_getTransactionCount", json!([ALICE.address(), "pending"])).await, "0x0");
+    let held = world.result("eth_getTransactionByHash", json!([keccak256(ALICE.sign(payment(9)))])).await;
+    assert_eq!((&held["nonce"], &held["blockHash"]), (&json!("0x9"), &json!(null)));
+
+    let receipt = world.following(world.result(SEND_SYNC, json!([ALICE.sign(payment(0))]))).await;
+    assert_eq!((&receipt["status"], &receipt["transactionIndex"]), (&json!("0x1"), &json!("0x0")));
+    assert_eq!(world.result("eth_getBalance", json!([CAROL])).await, "0x3c");
+    assert_eq!(world.fake().submissions, [60]);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn the_pending_nonce_counts_the_pool() {
+    let world = World::new(100);
+    world.fake().to_refuse = usize::MAX;
+    for nonce in [0, 1, 3] {
+        world.result(SEND, json!([ALICE.sign(payment(nonce))])).await;
+    }
+    assert_eq!(world.result("eth_getTransactionCount", json!([ALICE.address(), "pending"])).await, "0x2");
+    assert_eq!(world.result("eth_getTransactionCount", json!([ALICE.address(), "latest"])).await, "0x0");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_synchronous_call_survives_backpressure_and_reports_a_loss_or_a_timeout() {
+    let world = World::new(100);
+    world.fake().to_refuse = 1;
+    assert_eq!(world.following(world.result(SEND_SYNC, json!([ALICE.sign(payment(0))]))).await["status"], "0x1");
+
+    world.fake().to_lose = 1;
+    for (nonce, timeout, code) in [(1, json!(null), 5), (7, json!(1), 4), (8, json!("0x1"), 4)] {
+        let raw = ALICE.sign(payment(nonce));
+        let error = world.following(world.error(SEND_SYNC, json!([raw, timeout]))).await;
+        assert_eq!((&error["code"], &error["data"]), (&json!(code), &json!(keccak256(raw))));
+    }
+}
+
+fn add(pool: &mut Pool, transaction: TxEip1559) -> Result<(), String> {
+    let chain = Chain::default();
+    let transaction = Transaction::decode(ALICE.sign(transaction), &chain.config).unwrap();
+    pool.add(transaction, &chain.account(ALICE.address())).map(drop).map_err(|error| error.message)
+}
+
+#[test]
+fn the_pool_refuses_as_geth_does() {
+    let pool = &mut Pool::default();
+    let priced = |price| TxEip1559 { max_fee_per_gas: price, ..payment(0) };
+    let half = |nonce| TxEip1559 { value: FUNDS / U256::from(2), ..payment(nonce) };
+    add(pool, priced(1000)).unwrap();
+    assert_eq!(add(pool, priced(1000)).unwrap_err(), "already known");
+    assert_eq!(add(pool, priced(1099)).unwrap_err(), "replacement transaction underpriced");
+    add(pool, priced(1100)).unwrap();
+    pool.mark_sent(ALICE.address(), 0..1);
+    assert!(add(pool, priced(9000)).unwrap_err().ends_with("already being ordered"));
+
+    add(pool, half(1)).unwrap();
+    assert!(add(pool, half(2)).unwrap_err().contains("queued cost"));
+    assert!(add(pool, payment(NONCES_AHEAD)).unwrap_err().starts_with("nonce too high"));
+}
+
+#[test]
+fn transactions_behind_a_gap_get_half_of_the_pool_and_expire() {
+    let pool = &mut Pool::default();
+    let chain = Chain::default();
+    let takes_large = |pool: &mut Pool, nonce| {
+        let small = Transaction::decode(ALICE.sign(payment(nonce)), &chain.config).unwrap();
+        pool.add(Transaction { raw: vec![0; 127 << 10].into(), ..small }, &chain.account(ALICE.address())).is_ok()
+    };
+    let held = (1..NONCES_AHEAD).take_while(|nonce| takes_large(pool, *nonce)).count();
+    assert_eq!(held, POOL_BYTES / 2 / (128 << 10));
+    assert!(takes_large(pool, 0));
+
+    assert!(pool.prune(ALICE.address(), 0, Instant::now()));
+    assert!(!pool.prune(ALICE.address(), 0, Instant::now() + 2 * LIFETIME));
+    assert!(takes_large(pool, 500));
+}
+
+#[test]
+fn a_submission_is_one_message_or_a_list_within_dsns_limit() {
+    let sized = |sizes: &[usize]| {
+        let (submission, count) = pack(&sizes.iter().map(|size| Bytes::from(vec![2; *size])).collect::<Vec<_>>());
+        (submission.len(), count)
+    };
+    assert_eq!(sized(&[2000, 2091]), (2000, 1));
+    assert_eq!(sized(&[2000, 2092]), (4096, 2));
+    assert_eq!(sized(&[128 << 10, 128 << 10]), ((128 << 10) + 33 * 3, 1));
+}

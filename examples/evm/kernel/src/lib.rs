@@ -1,0 +1,116 @@
+//! A plain Tezos kernel that runs an EVM chain. It knows nothing of DSN.
+//!
+//! **This is an unaudited example, and must not hold value.**
+//!
+//! A run first executes messages in memory, and then writes one block. So if the machine stops a transaction, the
+//! storage still has the state after the previous block.
+
+mod blocks;
+mod host;
+mod inbox;
+mod micheline;
+mod outbox;
+mod parts;
+#[cfg(test)]
+mod tests;
+
+use evm_chain::block::Head;
+use evm_chain::builder::Builder;
+use evm_chain::config::Config;
+use evm_chain::message::Message;
+use evm_chain::transaction::{Refusal, Transaction};
+use host::{Host, HostStorage};
+use inbox::Input;
+
+/// An invalid transaction uses no gas, so this limit bounds the work of refusing them.
+const MESSAGES_PER_RUN: usize = 500;
+
+/// The block that a run makes.
+struct Run<'a, H> {
+    host: &'a H,
+    config: &'a Config,
+    head: Head,
+    builder: Builder<'a>,
+    wants_block: bool,
+    takes_transactions: bool,
+}
+
+impl<H: Host> Run<'_, H> {
+    fn read_inbox(&mut self) {
+        let mut count = 0;
+        while let Some(message) = self.host.next_message() {
+            if let Err(Refusal(reason)) = self.take(&message) {
+                self.host.debug(&format!("refused: {reason}\n"));
+            }
+            count += 1;
+            if self.takes_transactions && (self.builder.is_full() || count == MESSAGES_PER_RUN) {
+                if self.host.ask_for_reboot() {
+                    // The block carries the level's time to the next run.
+                    self.wants_block = true;
+                    return;
+                }
+                // Tezos drops what the level's last run leaves unread. A sender can repeat a transaction, but a
+                // deposit would be lost.
+                self.takes_transactions = false;
+            }
+        }
+    }
+
+    fn take(&mut self, message: &[u8]) -> Result<(), Refusal> {
+        match inbox::parse(self.host, self.config, message).map_err(|reason| Refusal(reason.into()))? {
+            Input::Time(seconds) => self.builder.advance_time(seconds),
+            Input::Deposit { receiver, mutez } => {
+                self.builder.deposit(self.head.deposit_count, receiver, mutez)?;
+                self.head.deposit_count += 1;
+            }
+            Input::Upgrade(root) => self.host.install_kernel(root).map_err(|reason| Refusal(reason.into()))?,
+            Input::External(message) if self.takes_transactions => self.take_external(message)?,
+            Input::External(_) | Input::Other => {}
+        }
+        Ok(())
+    }
+
+    fn take_external(&mut self, message: Message) -> Result<(), Refusal> {
+        match message {
+            Message::Transaction(raw) => self.execute(raw.to_vec())?,
+            Message::FirstPart(part) => parts::begin(self.host, part),
+            Message::NextPart(part) => parts::append(self.host, part)?,
+            Message::LastPart(part) => self.execute(parts::finish(self.host, part)?)?,
+            Message::Tick => self.wants_block = true,
+        }
+        Ok(())
+    }
+
+    fn execute(&mut self, raw: Vec<u8>) -> Result<(), Refusal> {
+        self.builder.execute(Transaction::decode(raw.into(), self.config)?)
+    }
+}
+
+fn run(host: &impl Host) -> Result<(), String> {
+    let config = &Config::parse(Config::PATHS.map(|path| host.read(path)))?;
+    let head = blocks::read_head(host, config)?;
+    let storage = HostStorage(host);
+    let builder = Builder::new(&storage, config, &head.header).map_err(|error| error.0)?;
+
+    let mut run = Run { host, config, head, builder, wants_block: false, takes_transactions: true };
+    run.read_inbox();
+
+    let mut withdrawals = vec![];
+    if run.wants_block || !run.builder.is_empty() {
+        let block;
+        (block, withdrawals) = run.builder.finish();
+        blocks::write(host, run.head, block, evm_chain::limits::STORED_BLOCK_BYTES);
+    }
+    if let Some(ticketer) = &config.ticketer {
+        outbox::send(host, ticketer, &withdrawals);
+    }
+    Ok(())
+}
+
+pub fn entry(_: &mut impl tezos_smart_rollup::host::Runtime) {
+    if let Err(reason) = run(&host::Tezos) {
+        host::Tezos.debug(&format!("cannot run: {reason}\n"));
+    }
+}
+
+tezos_smart_rollup::kernel_entry!(entry);

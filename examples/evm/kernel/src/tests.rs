@@ -1,0 +1,206 @@
+use crate::host::{Host, HostStorage};
+use crate::{MESSAGES_PER_RUN, blocks, micheline, run};
+use alloy_primitives::{Address, U256, hex};
+use evm_chain::block::{Block, Head};
+use evm_chain::message::{self, TICK};
+use evm_chain::storage::{Account, Key, Storage, block_path};
+use evm_chain::testing::*;
+use evm_chain::withdrawal::WEI_PER_MUTEZ;
+use std::cell::{Cell, RefCell};
+use std::collections::{BTreeMap, VecDeque};
+
+const ROLLUP: [u8; 20] = [0x55; 20];
+const CAROL: Address = Address::repeat_byte(3);
+
+/// Tezos' machine, in memory.
+#[derive(Default)]
+struct Machine {
+    values: RefCell<BTreeMap<String, Vec<u8>>>,
+    inbox: RefCell<VecDeque<Vec<u8>>>,
+    outbox: RefCell<Vec<Vec<u8>>>,
+    reboots_left: Cell<u32>,
+    wants_reboot: Cell<bool>,
+    installed: Cell<Option<[u8; 33]>>,
+}
+
+impl Host for Machine {
+    fn next_message(&self) -> Option<Vec<u8>> {
+        self.inbox.borrow_mut().pop_front()
+    }
+
+    fn read(&self, path: &str) -> Option<Vec<u8>> {
+        self.values.borrow().get(path).cloned()
+    }
+
+    fn size(&self, path: &str) -> Option<usize> {
+        self.values.borrow().get(path).map(Vec::len)
+    }
+
+    fn write(&self, path: &str, offset: usize, bytes: &[u8]) {
+        let mut values = self.values.borrow_mut();
+        let value = values.entry(path.into()).or_default();
+        value.splice(offset..value.len().min(offset + bytes.len()), bytes.iter().copied());
+    }
+
+    fn delete(&self, path: &str) {
+        self.values.borrow_mut().remove(path);
+    }
+
+    fn send_to_l1(&self, message: &[u8]) -> bool {
+        let has_room = self.outbox.borrow().len() < 100;
+        self.outbox.borrow_mut().extend(has_room.then(|| message.to_vec()));
+        has_room
+    }
+
+    fn ask_for_reboot(&self) -> bool {
+        self.wants_reboot.set(self.reboots_left.get() > 0);
+        self.wants_reboot.get()
+    }
+
+    fn rollup_address(&self) -> [u8; 20] {
+        ROLLUP
+    }
+
+    fn install_kernel(&self, root: &[u8; 33]) -> Result<(), &'static str> {
+        self.installed.set(Some(*root));
+        Ok(())
+    }
+
+    fn debug(&self, _: &str) {}
+}
+
+impl Machine {
+    fn new() -> Self {
+        Self { values: setup().into(), reboots_left: 1000.into(), ..Self::default() }
+    }
+
+    /// Returns the level's outbox.
+    fn level(&self, seconds: i64, messages: impl IntoIterator<Item = Vec<u8>>) -> Vec<Vec<u8>> {
+        let info = [&[0, 3], &seconds.to_be_bytes()[..], &[0; 32]].concat();
+        *self.inbox.borrow_mut() = [vec![0, 1], info].into_iter().chain(messages).chain([vec![0, 2]]).collect();
+        run(self).unwrap();
+        while self.wants_reboot.take() {
+            self.reboots_left.set(self.reboots_left.get() - 1);
+            run(self).unwrap();
+        }
+        self.outbox.take()
+    }
+
+    fn head(&self) -> Head {
+        blocks::read_head(self, &Chain::default().config).unwrap()
+    }
+
+    fn block(&self, number: u64) -> Block {
+        alloy_rlp::decode_exact(self.read(&block_path(number)).unwrap()).unwrap()
+    }
+
+    fn account(&self, address: Address) -> Account {
+        Account::from_value(&HostStorage(self).read(Key::Account(address)).unwrap())
+    }
+}
+
+fn external(message: impl AsRef<[u8]>) -> Vec<u8> {
+    [&[1], message.as_ref()].concat()
+}
+
+fn transfer(parameter: &str, sender: u8, rollup: [u8; 20]) -> Vec<u8> {
+    [&[0, 0], &hex::decode(parameter).unwrap()[..], &[sender; 20], &[0; 21], &rollup].concat()
+}
+
+/// Of 100 mutez for Carol.
+fn deposit(ticketer: &str, rollup: [u8; 20]) -> Vec<u8> {
+    let (receiver, ticketer) = (hex::encode(CAROL), ticketer.repeat(20));
+    transfer(&format!("050507070a00000014{receiver}07070a0000001601{ticketer}000707030b00a401"), 0xaa, rollup)
+}
+
+/// It halts at once, which takes all of its gas.
+fn heaviest(nonce: u64) -> Vec<u8> {
+    let mut transaction = deploy(nonce, b"");
+    (transaction.gas_limit, transaction.input) = (1 << 24, [0xfe].into());
+    external(ALICE.sign(transaction))
+}
+
+#[test]
+fn a_level_makes_a_block_only_if_it_has_content() {
+    let machine = Machine::new();
+    machine.level(100, [external("junk"), external(""), external([0x72]), vec![0], vec![0, 3], vec![]]);
+    assert_eq!(*machine.values.borrow(), setup());
+
+    machine.level(100, [external(ALICE.sign(call(0, CAROL, 1, b"")))]);
+    machine.level(90, [external([TICK])]);
+    assert_eq!(machine.block(1).transactions.len(), 1);
+    assert_eq!(machine.head().header.parent_hash, machine.block(1).header.hash_slow());
+    assert_eq!(machine.head().header.timestamp, 100);
+}
+
+#[test]
+fn only_the_ticketers_tickets_for_this_rollup_are_deposits() {
+    let machine = Machine::new();
+    machine.level(1, [deposit("aa", ROLLUP), deposit("cc", ROLLUP), deposit("aa", [0; 20]), deposit("aa", ROLLUP)]);
+    assert_eq!(machine.account(CAROL).balance, U256::from(200) * WEI_PER_MUTEZ);
+    let listed: Vec<_> = machine.block(1).deposits.iter().map(|each| (each.index, each.amount)).collect();
+    assert_eq!(listed, [(0, 100_000), (1, 100_000)]);
+}
+
+#[test]
+fn only_the_admin_upgrades() {
+    let machine = Machine::new();
+    let parameter = format!("05080a00000021{}", "07".repeat(33));
+    machine.level(1, [transfer(&parameter, 0xaa, ROLLUP)]);
+    assert_eq!(machine.installed.get(), None);
+    machine.level(1, [transfer(&parameter, 0xbb, ROLLUP)]);
+    assert_eq!(machine.installed.get(), Some([7; 33]));
+}
+
+#[test]
+fn a_full_block_drops_no_transaction() {
+    let machine = Machine::new();
+    let junk = vec![external("junk"); MESSAGES_PER_RUN];
+    machine.level(77, junk.into_iter().chain((0..3).map(heaviest)));
+    assert_eq!(machine.account(ALICE.address()).nonce, 3);
+    assert_eq!((machine.head().header.number, machine.head().header.timestamp), (4, 77));
+}
+
+#[test]
+fn the_last_run_of_a_level_still_takes_deposits() {
+    let machine = Machine::new();
+    machine.reboots_left.set(1);
+    machine.level(1, (0..3).map(heaviest).chain([deposit("aa", ROLLUP)]));
+    assert_eq!(machine.account(ALICE.address()).nonce, 2);
+    assert_eq!(machine.account(CAROL).balance, U256::from(100) * WEI_PER_MUTEZ);
+}
+
+#[test]
+fn the_parts_of_a_transaction_can_span_levels() {
+    let machine = Machine::new();
+    let parts: Vec<_> = message::split(&ALICE.sign(call(0, CAROL, 1, &[0; 20_000]))).iter().map(external).collect();
+    machine.level(1, parts[..2].iter().chain(&parts[..3]).cloned());
+    machine.level(2, parts[3..].to_vec());
+    assert_eq!(machine.account(CAROL).balance, U256::ONE);
+
+    machine.level(3, [parts[0].clone()].into_iter().chain(vec![parts[1].clone(); 40]));
+    assert_eq!(machine.read("/evm/parts"), None);
+}
+
+#[test]
+fn a_full_outbox_loses_no_withdrawal() {
+    let machine = Machine::new();
+    let request = |nonce| external(ALICE.sign(withdraw(nonce, nonce + 1, RECEIVER)));
+    let outboxes = [machine.level(1, (0..230).map(request)), machine.level(2, [request(230)]), machine.level(3, [])];
+
+    assert_eq!(outboxes.each_ref().map(Vec::len), [100, 100, 31]);
+    let expected: Vec<_> = (1..=231).map(|mutez| micheline::withdrawal(&[0xaa; 20].into(), RECEIVER, mutez)).collect();
+    assert_eq!(outboxes.concat(), expected);
+    assert!(machine.level(4, []).is_empty());
+}
+
+#[test]
+fn the_oldest_blocks_make_room() {
+    let (machine, mut chain) = (Machine::new(), Chain::default());
+    for _ in 0..10 {
+        blocks::write(&machine, machine.head(), chain.make_block(&[]).block, 2500);
+    }
+    let stored: Vec<_> = (0..=10).filter_map(|number| machine.size(&block_path(number))).collect();
+    assert_eq!((stored.len(), machine.head().oldest_stored), (3, 8));
+    assert_eq!(machine.head().stored_bytes, stored.iter().sum::<usize>() as u64);
+}
