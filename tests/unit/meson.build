@@ -158,6 +158,14 @@ test('signing',
     include_directories: root, dependencies: [consensus_node_dep, cmocka]),
   suite: 'unit')
 
+transfer_stand_ins = ['clock_now_us', 'core_chain', 'hold_first_reported', 'hold_last_free', 'lineage_end_of', 'lineage_first',
+  'lineage_newest', 'mesh_is_up', 'mesh_send', 'migrator_is_waiting', 'migrator_target', 'past_view', 'run_item_header',
+  'stores_held', 'stores_read']
+test('transfer',
+  executable('test_transfer', 'consensus/node/test_transfer.c', link_args: '-Wl,--wrap=' + ',--wrap='.join(transfer_stand_ins),
+    include_directories: root, dependencies: [consensus_node_dep, cmocka]),
+  suite: 'unit')
+
 test('posting',
   executable('test_posting', 'sequencer/plan/test_posting.c', 'sequencer/plan/posting_world.c',
     c_args: '-DGOLDEN="' + meson.project_source_root() / 'tests/golden' + '"',

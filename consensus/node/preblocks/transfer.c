@@ -115,21 +115,22 @@ static struct ranges unlinked(const struct transfer *transfer, uint64_t index)
     return rest;
 }
 
-/* The holes that no peer has. Below such a hole of an ended epoch, the node also has no digest to check an answer against. */
+/* The holes that no peer has. Below an unobtainable hole of an ended epoch, the node also has no digest to check an answer
+ * against. Only reports use this: the fetch goes on trying every hole. */
 static struct ranges unobtainable(const struct transfer *transfer,
                                   struct ranges holes,
                                   namespace_t ns)
 {
-    const struct ranges *denied = &transfer->fetch.chains[ns].denied;
-    struct ranges ranges = *denied;
+    struct ranges ranges = transfer->fetch.chains[ns].denied;
 
-    ranges_subtract(&holes, denied);
-    for (uint32_t i = 0; i < holes.count; i++) {
-        struct ranges above = unlinked(transfer, holes.items[i].end - 1);
+    ranges_subtract(&holes, &ranges);
+    for (; holes.count > 0; holes.count--) {
+        const struct range hole = holes.items[holes.count - 1];
+        struct ranges above = unlinked(transfer, hole.end - 1);
         const uint64_t size = ranges_size(&above);
 
-        ranges_subtract(&above, denied);
-        if (ranges_size(&above) < size) ranges_add(&ranges, holes.items[i]);
+        ranges_subtract(&above, &ranges);
+        if (ranges_size(&above) < size) ranges_add(&ranges, hole);
     }
     return ranges;
 }

@@ -40,7 +40,7 @@ bool transfer_has_all(const struct transfer *transfer, struct range range);
 struct transfer_status {
     uint64_t missing;
     uint64_t under_way;    /* of those: the ones whose fetch has not stalled */
-    uint64_t fetching_end; /* above the highest one that not every peer has denied; 0: none */
+    uint64_t fetching_end; /* above the highest one that a peer may still supply; 0: none */
 };
 struct transfer_status transfer_status(const struct transfer *transfer, namespace_t ns);
 
