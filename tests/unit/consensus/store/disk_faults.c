@@ -28,6 +28,8 @@ static _Atomic uint64_t failing; /* number of the call; 0: none */
 static _Atomic int fault_kind;
 static atomic_bool struck;
 
+bool (*disk_faults_on_directory_sync)(void);
+
 void disk_faults_set(uint64_t number, enum disk_fault fault)
 {
     atomic_store(&calls, 0);
@@ -98,6 +100,13 @@ ssize_t faulty_pwritev64(int fd, const struct iovec *parts, int count, off_t off
 
 int faulty_fsync(int fd)
 {
+    struct stat about;
+
+    if (disk_faults_on_directory_sync != NULL && syscall(SYS_fstat, fd, &about) == 0 &&
+        S_ISDIR(about.st_mode) && !disk_faults_on_directory_sync()) {
+        errno = EIO;
+        return -1;
+    }
     return fails(fd) ? -1 : (int)syscall(SYS_fsync, fd);
 }
 

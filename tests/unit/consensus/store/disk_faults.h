@@ -19,4 +19,7 @@ void disk_faults_set(uint64_t number, enum disk_fault fault);
 /* A call failed since disk_faults_set. */
 bool disk_faults_struck(void);
 
+/* Runs before each fsync of a directory, which fails with EIO if it returns false. NULL: nothing runs. */
+extern bool (*disk_faults_on_directory_sync)(void);
+
 #endif

@@ -12,6 +12,7 @@
 #include <unistd.h>
 
 #include "tests/unit/consensus/store/batch_world.h"
+#include "tests/unit/consensus/store/disk_faults.h"
 
 static void batches_of_all_sizes_come_back(void **state)
 {
@@ -266,6 +267,46 @@ static void segments_go_when_nothing_kept_needs_them(void **state)
     batch_world_holds(log, 0, 1, 30000);
     batch_log_close(log);
     world_close(world);
+}
+
+static struct world *synced_world;
+static uint32_t directory_syncs;
+
+/* The n-th sync follows the deletion of segment n, and of no later one. The second fails. */
+static bool check_deletions(void)
+{
+    char name[32];
+
+    directory_syncs++;
+    for (uint32_t number = 1; number <= 4; number++) {
+        (void)snprintf(name, sizeof name, "batches/%08u.log", number);
+        assert_int_equal(access(world_path(synced_world, name), F_OK) == 0,
+                         number > directory_syncs);
+    }
+    return directory_syncs < 2;
+}
+
+/* A power cut that kept only a later deletion would leave a gap, with which the log does not open. */
+static void each_deletion_is_durable_before_the_next(void **state)
+{
+    (void)state;
+    struct batch_log *log = batch_world_open(synced_world = world_open());
+    bool deleted = false;
+
+    for (uint64_t i = 0; i < 28; i++) {
+        batch_world_append(log, i, 1, 30000);
+        batch_world_note(log, i, i + 1, 10 * (i + 1));
+    }
+    disk_faults_on_directory_sync = check_deletions;
+    const enum status first = batch_log_retain(log, &deleted, 1000, 100000);
+    const enum status second = batch_log_retain(log, &deleted, 1000, 100000);
+    disk_faults_on_directory_sync = NULL;
+    assert_int_equal(directory_syncs, 2);
+    assert_int_equal(first, OK);
+    assert_int_equal(second, ERR_IO);
+    assert_false(deleted);
+    batch_log_close(log);
+    world_close(synced_world);
 }
 
 static void a_batch_asked_for_keeps_its_segment(void **state)
@@ -536,6 +577,7 @@ int main(void)
         cmocka_unit_test(the_ring_answers_without_the_disk_and_stays_within_its_bound),
         cmocka_unit_test(a_missing_directory_is_not_made_up),
         cmocka_unit_test(segments_go_when_nothing_kept_needs_them),
+        cmocka_unit_test(each_deletion_is_durable_before_the_next),
         cmocka_unit_test(a_batch_asked_for_keeps_its_segment),
         cmocka_unit_test(a_batch_appended_again_is_kept_as_a_new_one),
         cmocka_unit_test(asking_does_not_keep_a_segment_for_ever),
