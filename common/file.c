@@ -40,6 +40,13 @@ bool file_write_fd(int fd, struct bytes content)
     return true;
 }
 
+enum status file_blame(enum status status)
+{
+    const bool is_disk = errno == EIO || errno == ENOSPC || errno == EDQUOT;
+
+    return status == ERR_IO && is_disk ? ERR_IO : ERR_CONFIG;
+}
+
 /* Of the directory that `path` is in; cuts `path` short. */
 static bool sync_parent(char *path)
 {

@@ -11,6 +11,10 @@ bool file_read_fd(void *ret, size_t *ret_len, size_t capacity, int fd);
 /* Writes all of it, also after a short write. */
 bool file_write_fd(int fd, struct bytes content);
 
+/* For a file or directory that a setting names, right after the call that failed with `status`. ERR_IO if errno says that the
+ * disk has failed or is full. Else ERR_CONFIG, which makes a program exit with 2, so that systemd does not restart it. */
+enum status file_blame(enum status status);
+
 enum file_kind {
     /* One writer. Goes through PATH.new, with mode 0644, and fsyncs the file and its directory. */
     FILE_DURABLE,

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <unistd.h>
 
+#include "common/file.h"
 #include "common/log.h"
 #include "common/service/service.h"
 #include "consensus/api/api.h"
@@ -273,9 +274,9 @@ static enum status open_program(void *context, struct event_base *base, struct e
     if (status == OK) status = check_rollup_flags(settings, error);
     if (status != OK) return status;
     const bool has_sequencer = settings->sequencer_url[0] != '\0';
-    if (handovers_load_network(&program->network, settings->committee, settings->namespace,
-                               error) != OK)
-        return ERR_CONFIG;
+    status =
+        handovers_load_network(&program->network, settings->committee, settings->namespace, error);
+    if (status != OK) return file_blame(status);
     uint64_t from;
     status = read_from(&from, settings->from_id, error);
     if (status == OK && has_sequencer)

@@ -10,6 +10,7 @@
 #include "common/access/access.h"
 #include "common/config/config.h"
 #include "common/directory.h"
+#include "common/file.h"
 #include "common/http/http.h"
 #include "common/key_tables/key_tables.h"
 #include "common/log.h"
@@ -89,9 +90,9 @@ static enum status check_kernel(const char *path,
     uint8_t *data;
     size_t len;
 
-    if (kernel_file_read(&data, &len, path, &unread) != OK)
-        return error_line_set(error, ERR_CONFIG, "--kernel: %s", unread.text);
-    enum status status = pack_read_config(&config, (struct bytes){data, len});
+    enum status status = kernel_file_read(&data, &len, path, &unread);
+    if (status != OK) return error_line_set(error, file_blame(status), "--kernel: %s", unread.text);
+    status = pack_read_config(&config, (struct bytes){data, len});
     free(data);
     if (status != OK)
         return error_line_set(error, ERR_CONFIG, "--kernel: %s: %s", path,
@@ -123,10 +124,8 @@ static enum status open_directory(struct program *program, struct error_line *er
             return error_line_set(error, ERR_CONFIG, "--data-dir: too long");
         memcpy(program->directory, settings->data_dir, strlen(settings->data_dir) + 1);
         if (directory_make(program->directory, 0755)) return OK;
-        /* systemd does not restart a program that reports a wrong flag. */
-        const bool is_disk = errno == EIO || errno == ENOSPC || errno == EDQUOT;
-        return error_line_set(error, is_disk ? ERR_IO : ERR_CONFIG, "--data-dir: %s: %s",
-                              program->directory, strerror(errno));
+        return error_line_set(error, file_blame(ERR_IO), "--data-dir: %s: %s", program->directory,
+                              strerror(errno));
     }
     if (!settings->mock_consensus && !settings->mock_rollup && !is_set(settings->kernel) &&
         !is_set(settings->next_kernel))
@@ -185,7 +184,7 @@ static enum status open_consensus(struct program *program, struct error_line *er
         return error_line_set(error, ERR_CONFIG, "--committee: required without --mock-consensus");
     enum status status =
         handovers_load_network(&program->network, settings->committee, settings->namespace, error);
-    if (status != OK) return ERR_CONFIG;
+    if (status != OK) return file_blame(status);
     status = open_namespace(program, error);
     if (status != OK) return status;
     return consensus_client_open(&program->consensus, program->base, &options, error);
@@ -202,9 +201,9 @@ static enum status find_kernel(struct engine *engine,
     engine_entry *entry;
     const char *reason;
 
-    if (kernel_file_read(&data, &len, kernel, &unread) != OK)
-        return error_line_set(error, ERR_CONFIG, "%s: %s", flag, unread.text);
-    enum status status = engine_find(&entry, &reason, engine, (struct bytes){data, len});
+    enum status status = kernel_file_read(&data, &len, kernel, &unread);
+    if (status != OK) return error_line_set(error, file_blame(status), "%s: %s", flag, unread.text);
+    status = engine_find(&entry, &reason, engine, (struct bytes){data, len});
     if (status != OK) (void)error_line_set(error, status, "%s: %s: %s", flag, kernel, reason);
     free(data);
     return status;
@@ -387,8 +386,9 @@ static enum status open_wakeups(struct wakeups_settings *wakeups,
     wakeups->interval_us = settings->wakeup_interval;
     wakeups->has_key = is_set(settings->wakeup_key);
     if (!wakeups->has_key) return OK;
-    if (key_file_read(seed, settings->wakeup_key, &unread) != OK)
-        return error_line_set(error, ERR_CONFIG, "--wakeup-key: %s", unread.text);
+    const enum status status = key_file_read(seed, settings->wakeup_key, &unread);
+    if (status != OK)
+        return error_line_set(error, file_blame(status), "--wakeup-key: %s", unread.text);
     crypto_key_pair(&wakeups->key, &wakeups->secret, seed);
     return OK;
 }

@@ -2,6 +2,8 @@
 
 #include <sodium/utils.h>
 
+#include "common/file.h"
+
 bool client_access_any_tls(const struct config_list *urls)
 {
     for (size_t i = 0; i < urls->count; i++)
@@ -18,12 +20,15 @@ enum status client_access_load(struct client_access *ret_access,
 {
     struct client_access access = {NULL, ""};
     struct error_line line = {""};
+    enum status status = OK;
 
-    if (token_file[0] != '\0' && token_file_read(access.token, token_file, &line) != OK)
-        return error_line_set(error, ERR_CONFIG, "%s: %s", token_flag, line.text);
-    if ((tls || tls_ca[0] != '\0') && tls_roots_load(&access.roots, tls_ca, &line) != OK) {
+    if (token_file[0] != '\0') status = token_file_read(access.token, token_file, &line);
+    if (status != OK)
+        return error_line_set(error, file_blame(status), "%s: %s", token_flag, line.text);
+    if (tls || tls_ca[0] != '\0') status = tls_roots_load(&access.roots, tls_ca, &line);
+    if (status != OK) {
         client_access_clear(&access);
-        return error_line_set(error, ERR_CONFIG, "--tls-ca: %s", line.text);
+        return error_line_set(error, file_blame(status), "--tls-ca: %s", line.text);
     }
     *ret_access = access;
     sodium_memzero(access.token, sizeof access.token);

@@ -29,7 +29,7 @@ struct client_access {
     }
 
 /* Reads the files; empty names stand for the system's roots and for no token. Roots are read only
- * when `tls` says that somebody will need them. ERR_CONFIG with a line that names the flag, the token file's
+ * when `tls` says that somebody will need them. ERR_CONFIG or ERR_IO with a line that names the flag, the token file's
  * by `token_flag`. */
 enum status client_access_load(struct client_access *ret_access,
                                bool tls,

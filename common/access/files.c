@@ -1,5 +1,6 @@
 #include "common/access/files.h"
 
+#include "common/file.h"
 #include "common/log.h"
 
 static bool is_set(const char *text)
@@ -35,8 +36,9 @@ enum status access_set_load(struct access_set *ret_set,
         *ret_set = set;
         return OK;
     }
+    status = file_blame(status);
     access_set_clear(&set);
-    return error_line_set(error, ERR_CONFIG, "%s: %s", flag, line.text);
+    return error_line_set(error, status, "%s: %s", flag, line.text);
 }
 
 void access_set_clear(struct access_set *set)

@@ -27,7 +27,7 @@ struct access_set {
     struct allow_list *allow;
 };
 
-/* ERR_CONFIG with a line that names flag and file. */
+/* ERR_CONFIG, or ERR_IO if the disk fails, with a line that names flag and file. */
 enum status access_set_load(struct access_set *ret_set,
                             const struct access_files *files,
                             struct error_line *error);
@@ -41,7 +41,7 @@ struct server_access {
     struct tls_holder *tls; /* NULL: plain */
 };
 
-/* ERR_CONFIG with a line. On failure there is nothing to close. The files' names stay the caller's. */
+/* Fails as access_set_load does. On failure there is nothing to close. The files' names stay the caller's. */
 enum status server_access_open(struct server_access *ret_access,
                                const struct access_files *files,
                                const struct rates *rates,

@@ -8,6 +8,7 @@
 
 #include "common/config/value.h"
 #include "common/config/variables.h"
+#include "common/file.h"
 #include "common/log.h"
 #include "common/version.h"
 
@@ -160,12 +161,12 @@ static enum status load_file(struct loader *loader, const char *path)
 
     loader->listed_count = 0;
     if (stream == NULL) {
-        return error_line_set(loader->error, ERR_CONFIG, "%s: cannot be read: %s", path,
+        return error_line_set(loader->error, file_blame(ERR_IO), "%s: cannot be read: %s", path,
                               strerror(errno));
     }
     const enum status parsed = text_json_read(&root, path, stream, FILE_BYTES_MAX, loader->error);
     fclose(stream);
-    if (parsed != OK) return ERR_CONFIG;
+    if (parsed != OK) return file_blame(parsed);
     enum status status = load_object(loader, path, root);
     json_decref(root);
     return status;
@@ -398,10 +399,11 @@ int config_start(void *values,
         version_print(program->name);
         return EXIT_SUCCESS;
     }
-    if (load(&loader, argc, argv) != OK) {
+    const enum status status = load(&loader, argc, argv);
+    if (status != OK) {
         variables_warn_unknown(program); /* a misspelled one may be the cause */
         log_plain("%s: %s", program->name, error.text);
-        return EXIT_USAGE;
+        return status == ERR_IO ? EXIT_FAILURE : EXIT_USAGE;
     }
     log_set_level((enum log_level)loader.common.log_level);
     log_set_json(loader.common.log_format == 1);

@@ -96,7 +96,7 @@ int config_start(void *values,
                  int argc,
                  char *const *argv);
 
-/* The same without printing and without --help: ERR_CONFIG with a line. On failure nothing is to be
+/* The same without printing and without --help: ERR_CONFIG or ERR_IO with a line. On failure nothing is to be
  * freed. */
 enum status config_load(void *values,
                         struct config_arguments *ret_arguments,

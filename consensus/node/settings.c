@@ -5,6 +5,7 @@
 #include <stdlib.h>
 
 #include "common/config/config.h"
+#include "common/file.h"
 #include "common/format/format.h"
 #include "common/http/http.h"
 #include "common/log.h"
@@ -497,8 +498,10 @@ enum status settings_apply(struct node_options *ret_options,
                                 "--limit-key-tps and --limit-key-bytes need --allow-file");
     ret_options->network = ret_network;
     if (status == OK) status = apply_signer(&ret_options->keyring, &error, settings);
-    if (status == OK && apply_files(ret_options, &error, settings) != OK)
-        status = ERR_CONFIG; /* also a file that is named wrongly */
+    if (status == OK) {
+        status = apply_files(ret_options, &error, settings);
+        if (status != OK) status = file_blame(status);
+    }
     if (status == OK && ret_options->keyring.signer != NULL)
         status =
             signer_check_network(settings->signer, &ret_options->keyring.signing.key,

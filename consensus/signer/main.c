@@ -9,6 +9,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "common/file.h"
 #include "common/log.h"
 #include "common/supervisor.h"
 #include "consensus/signer/call.h"
@@ -119,8 +120,9 @@ int main(int argc, char **argv)
 
     if (code != CONFIG_RUN) return code;
     if (take_directory(settings.data_dir, &error) != OK) return fail(&error, EXIT_FAILURE);
-    if (vault_init(&vault, settings.key, settings.data_dir, settings.bonded, &error) != OK)
-        return fail(&error, EXIT_USAGE);
+    const enum status status =
+        vault_init(&vault, settings.key, settings.data_dir, settings.bonded, &error);
+    if (status != OK) return fail(&error, file_blame(status) == ERR_IO ? EXIT_FAILURE : EXIT_USAGE);
     if (take_socket(&listener, settings.socket, &error) != OK) return fail(&error, EXIT_FAILURE);
 
     struct event_base *base = event_base_new();

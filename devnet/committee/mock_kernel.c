@@ -6,6 +6,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "common/file.h"
 #include "common/format/format.h"
 #include "rollup-kernel/host/host.h"
 
@@ -119,7 +120,8 @@ enum status mock_kernel_pack(bool *ret_is_wrapped,
         if (access(packed, F_OK) == 0) return OK;
         return write_packed(packed, engine_builtin_wasm(), &config, error);
     }
-    if (kernel_file_read(&data, &len, source->kernel, error) != OK) return ERR_CONFIG;
+    status = kernel_file_read(&data, &len, source->kernel, error);
+    if (status != OK) return file_blame(status);
     if (!source->is_custom && pack_is_foreign((struct bytes){data, len}))
         status = wrap(&data, &len, source, error);
     else if (source->setup[0] != '\0')

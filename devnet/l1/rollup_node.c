@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "common/file.h"
 #include "common/format/format.h"
 #include "common/log.h"
 #include "common/wrapped/wrapped.h"
@@ -117,9 +118,10 @@ static enum status read_kernel(struct bytes *ret_kernel, const char *path, struc
     uint8_t *data;
     size_t len;
 
-    if (kernel_file_read(&data, &len, path, error) != OK) return ERR_CONFIG;
+    enum status status = kernel_file_read(&data, &len, path, error);
+    if (status != OK) return file_blame(status);
     static struct config config;
-    enum status status = pack_read_config(&config, (struct bytes){data, len});
+    status = pack_read_config(&config, (struct bytes){data, len});
     bool other = status == ERR_NOT_FOUND && len != engine_builtin_wasm().len;
     if (len == 0 || (status != OK && !other)) {
         free(data);

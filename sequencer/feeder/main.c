@@ -6,6 +6,7 @@
 
 #include "common/access/access.h"
 #include "common/config/config.h"
+#include "common/file.h"
 #include "common/http/http.h"
 #include "common/log.h"
 #include "common/metrics.h"
@@ -218,11 +219,10 @@ static enum status open_consensus(struct program *program, struct error_line *er
         .access = &program->access,
     };
 
-    if (handovers_load_network(&program->network, settings->committee, settings->namespace,
-                               error) != OK)
-        return ERR_CONFIG;
-    const enum status status =
-        open_namespace(&program->network, (namespace_t)settings->namespace, error);
+    enum status status =
+        handovers_load_network(&program->network, settings->committee, settings->namespace, error);
+    if (status != OK) return file_blame(status);
+    status = open_namespace(&program->network, (namespace_t)settings->namespace, error);
     if (status != OK) return status;
     return consensus_client_open(&program->consensus, program->base, &options, error);
 }

@@ -1,9 +1,14 @@
 /* Faults of the product that seeds have found. A seed stops reaching its fault when the timing
  * changes, so each has a script here. */
+#include <signal.h>
+#include <stdlib.h>
+
 #include "tests/system/selftest/cases.h"
 
 /* Enough for a power cut to make each of its choices. */
-#define CUTS 16
+#define CUTS  16
+
+#define TOKEN "0123456789abcdef0123456789abcdef"
 
 static struct sim_host *create_host(void)
 {
@@ -64,11 +69,106 @@ static void new_keys_survive_a_power_cut(void *unused)
     }
 }
 
+/* The exit code, or SIM_RUNNING if the program has started. */
+static int try_start(struct sim_host *host, const char *const *words)
+{
+    struct sim_process *process = sim_spawn(host, words);
+    const int status = sim_process_wait(process, sim_now() + 100 * SIM_MS);
+
+    if (status != SIM_RUNNING && status != EXIT_FAILURE)
+        sim_fail("%s ended with status %d: %s", words[0], status, sim_process_log(process));
+    if (status == SIM_RUNNING) sim_process_signal(process, SIGKILL);
+    (void)sim_process_wait(process, SIM_NEVER);
+    return status;
+}
+
+/* systemd does not restart a program after exit code 2. Ever fewer calls fail, so that later ones are reached too. */
+static void check_exit_codes(const char *const *words)
+{
+    struct sim_host *host = create_host();
+    struct sim_disk_faults *faults = sim_disk_faults(host);
+    uint32_t *const rates[] = {&faults->read_error_ppm, &faults->write_error_ppm,
+                               &faults->sync_error_ppm};
+    uint32_t failures = 0;
+
+    create_committee(host);
+    sim_disk_write(host, "/net/empty.json", (struct bytes){(const uint8_t *)"{}", 2});
+    sim_disk_write(host, "/net/token", (struct bytes){(const uint8_t *)TOKEN, sizeof TOKEN - 1});
+    CHECK(try_start(host, words) == SIM_RUNNING);
+    for (size_t kind = 0; kind < sizeof rates / sizeof rates[0]; kind++) {
+        for (uint32_t ppm = 1000000; ppm > 50000; ppm -= ppm / 12) {
+            (void)sim_disk_remove(host, "/var/data");
+            *rates[kind] = ppm;
+            failures += try_start(host, words) == EXIT_FAILURE;
+        }
+        *rates[kind] = 0;
+    }
+    CHECK(failures > 0);
+    (void)sim_disk_remove(host, "/var/data");
+    sim_disk_resize(host, sim_disk_used(host, "/"));
+    (void)try_start(host, words);
+}
+
+static void node_exits_with_1_if_the_disk_fails(void *unused)
+{
+    (void)unused;
+    check_exit_codes((const char *[]){"dsn-node", "--config", "/net/empty.json", "--committee",
+                                      "/net/committee.json", "--key", "/net/node-1/key",
+                                      "--network-key", "/net/node-1/network-key", "--data-dir",
+                                      "/var/data", "--init", NULL});
+}
+
+static void signer_exits_with_1_if_the_disk_fails(void *unused)
+{
+    (void)unused;
+    check_exit_codes((const char *[]){"dsn-signer", "--key", "/net/node-1/key", "--data-dir",
+                                      "/var/data", "--socket", "/var/socket", NULL});
+}
+
+static void sequencer_exits_with_1_if_the_disk_fails(void *unused)
+{
+    (void)unused;
+    check_exit_codes((const char *[]){"dsn-sequencer", "--committee", "/net/committee.json",
+                                      "--wakeup-key", "/net/node-1/key", "--node-token-file",
+                                      "/net/token", "--data-dir", "/var/data", NULL});
+}
+
+static void feeder_exits_with_1_if_the_disk_fails(void *unused)
+{
+    (void)unused;
+    check_exit_codes((const char *[]){"dsn-feeder", "--committee", "/net/committee.json",
+                                      "--pages-dir", "/var/pages", "--data-dir", "/var/data",
+                                      NULL});
+}
+
+static void a_wrong_path_still_exits_with_2(void *unused)
+{
+    const char *const *const commands[] = {
+        (const char *[]){"dsn-node", "--config", "/none", NULL},
+        (const char *[]){"dsn-signer", "--key", "/none", "--data-dir", "/var/data", "--socket",
+                         "/var/socket", NULL},
+        (const char *[]){"dsn-sequencer", "--committee", "/none", NULL},
+        (const char *[]){"dsn-sequencer", "--committee", "/net/committee.json", "--data-dir",
+                         "/net/committee.json/data", NULL},
+    };
+    struct sim_host *host = create_host();
+
+    (void)unused;
+    create_committee(host);
+    for (size_t i = 0; i < sizeof commands / sizeof commands[0]; i++)
+        CHECK(sim_process_wait(sim_spawn(host, commands[i]), SIM_NEVER) == 2);
+}
+
 int main(void)
 {
     static const struct test_case cases[] = {
         TEST_CASE(new_store_survives_a_power_cut),
         TEST_CASE(new_keys_survive_a_power_cut),
+        TEST_CASE(node_exits_with_1_if_the_disk_fails),
+        TEST_CASE(signer_exits_with_1_if_the_disk_fails),
+        TEST_CASE(sequencer_exits_with_1_if_the_disk_fails),
+        TEST_CASE(feeder_exits_with_1_if_the_disk_fails),
+        TEST_CASE(a_wrong_path_still_exits_with_2),
     };
 
     sim_load_programs(NULL);
