@@ -14,6 +14,7 @@ struct want {
     uint64_t since_us;
     bool certified;
     bool reading;
+    bool has_failed;  /* a read of it, which is then repeated once */
     bool lacks_batch; /* waits for the repair of `lacking` */
     uint32_t repairs; /* so far */
     struct digest lacking;
@@ -86,15 +87,20 @@ static void begin_reads(struct exports *exports)
     }
 }
 
+/* True when the pre-block is not kept, which the API is then told. */
+static bool post_if_gone(struct exports *exports, uint64_t index, bool certified)
+{
+    const uint64_t next = exports->options.next(exports->options.context, index);
+
+    if (next > index) api_post_hole(exports->options.api, index, certified, next);
+    return next > index;
+}
+
 void exports_want(struct exports *exports, uint64_t index, bool certified)
 {
     for (size_t i = 0; i < exports->wants_count; i++)
         if (exports->wants[i].index == index && exports->wants[i].certified == certified) return;
-    const uint64_t next = exports->options.next(exports->options.context, index);
-    if (next > index) {
-        api_post_hole(exports->options.api, index, certified, next);
-        return;
-    }
+    if (post_if_gone(exports, index, certified)) return;
     if (exports->wants_count == API_WANTS_MAX) {
         api_post_gone(exports->options.api, index, certified,
                       exports_oldest(exports, tagged_namespace(index)));
@@ -125,12 +131,20 @@ static void drop_want(struct exports *exports, struct want *want)
     memmove(want, want + 1, after * sizeof *want);
 }
 
-static void give_up(struct exports *exports, struct want *want, const char *why)
+/* During the read, retention may have pruned the pre-block, or compaction may have moved it to a run file. */
+static void note_failure(struct exports *exports, struct want *want, const char *why)
 {
-    log_warn("export: pre-block %s cannot be read: %s", index_text(want->index).text, why);
-    api_post_gone(exports->options.api, want->index, want->certified,
-                  exports_oldest(exports, tagged_namespace(want->index)));
-    drop_want(exports, want);
+    if (post_if_gone(exports, want->index, want->certified)) {
+        drop_want(exports, want);
+    } else if (!want->has_failed) {
+        want->has_failed = true;
+        want->reading = false;
+    } else {
+        log_warn("export: pre-block %s cannot be read: %s", index_text(want->index).text, why);
+        api_post_gone(exports->options.api, want->index, want->certified,
+                      exports_oldest(exports, tagged_namespace(want->index)));
+        drop_want(exports, want);
+    }
 }
 
 /* True when the want waits for a repair now. */
@@ -141,7 +155,7 @@ static bool begin_repair(struct exports *exports,
     const struct exports_options *options = &exports->options;
 
     if (request->status != ERR_MISSING || !request->lacks_batch) return false;
-    if (want->index < exports_oldest(exports, tagged_namespace(want->index)) ||
+    if (options->next(options->context, want->index) > want->index ||
         want->repairs == WANT_REPAIRS_MAX)
         return false;
     want->reading = false;
@@ -164,7 +178,7 @@ enum status exports_completed(struct exports *exports, struct storage_request *r
         latency_add(&exports->handed_out, clock_now_us() - want->since_us);
         drop_want(exports, want);
     } else if (!begin_repair(exports, want, request)) {
-        give_up(exports, want, status_text(status));
+        note_failure(exports, want, status_text(status));
     }
     storage_request_free(request);
     begin_reads(exports);
@@ -178,7 +192,9 @@ void exports_repaired(struct exports *exports, const struct digest *digest, bool
 
         if (!want->lacks_batch || !digest_equal(&want->lacking, digest)) continue;
         want->lacks_batch = false;
-        if (!back) give_up(exports, want, "one of its batches is corrupt here, and no peer has it");
+        want->has_failed |= !back; /* another read would only repeat the repair */
+        if (!back)
+            note_failure(exports, want, "one of its batches is corrupt here, and no peer has it");
     }
     begin_reads(exports);
 }

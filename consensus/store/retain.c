@@ -369,7 +369,9 @@ void storage_retain_slice(struct storage *storage)
     storage->retain_done =
         forget_some(storage, chain, request->index) && sweep_some(storage, request->rounds);
     const round_t lowest = update_oldest_round(storage);
-    if (chain->oldest > before) forget_below(storage, chain->oldest, lowest);
+    if (chain->oldest <= before) return;
+    forget_below(storage, chain->oldest, lowest);
+    storage_publish_commits(storage); /* before a read can fail for this deletion */
 }
 
 void storage_retain_committed(struct storage *storage)

@@ -10,6 +10,16 @@ static void note_pruned(struct epoch *epoch, uint64_t oldest)
     history_post_chain(&epoch->driver->node->history, tagged_namespace(oldest));
 }
 
+/* A store deletes pre-blocks before it answers the request to prune, but only after its figures show that. */
+static void note_failed_read(struct epoch *epoch, uint64_t index)
+{
+    struct storage_stats stats;
+
+    storage_get_stats(epoch->storage, &stats);
+    const uint64_t oldest = stats.chains[tagged_namespace(index)].oldest;
+    if (index < oldest) epoch_forget_below(epoch, oldest);
+}
+
 static enum status take_answer(struct epoch *epoch, struct storage_request *request)
 {
     struct node *node = epoch->driver->node;
@@ -37,6 +47,7 @@ static enum status take_answer(struct epoch *epoch, struct storage_request *requ
         return serve_completed(epoch->driver->serve, request);
     case STORAGE_EXPORT:
         epoch->reads--;
+        if (status != OK) note_failed_read(epoch, request->index);
         return history_completed(&node->history, request);
     case STORAGE_COMMIT:
         if (status == OK) journal_committed(epoch->driver->journal, request->token);

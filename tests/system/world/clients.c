@@ -127,6 +127,10 @@ static void take_export_event(namespace_t ns, const struct client_event *event)
     } else if (event->kind == CLIENT_EVENT_EXPORT_DOWN || !counts) {
         if (event->code == CLIENT_INTERNAL)
             world_note("  %s: %s", reader->machine->name, event->text);
+        if (event->code == CLIENT_INTERNAL && counts && !reader->machine->is_rotten &&
+            sim_now() >= reader->machine->may_fail_until)
+            sim_fail("retention: %s has a sound disk, but tells a reader: %s",
+                     reader->machine->name, event->text);
         close_export(reader);
     }
 }

@@ -171,6 +171,15 @@ void fault_slow_disk(const struct step *step)
     faults->sync_us = world.settings.sync_us;
 }
 
+void fault_slow_reads(const struct step *step)
+{
+    struct machine *machine = member_at(step_value(step, "member"));
+
+    sim_disk_faults(machine->host)->read_us = step_value(step, "ms") * SIM_MS;
+    last(step);
+    machine_set_retention(machine, machine->retention);
+}
+
 void fault_disk_errors(const struct step *step)
 {
     struct machine *machine = victim(step);

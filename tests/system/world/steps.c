@@ -74,6 +74,9 @@ const struct step_kind step_kinds[] = {
      {AFTER, NAMESPACE, MAYBE("is_down", 1, 1, 50), AT_LEAST("for_ms", 2000, 60000)}},
     {"rollup_halts", STEP_BLOCKING, 3, stand_in_halt, {NAMESPACE}},
     {"deposits", STEP_BLOCKING, 3, stand_in_deposit, {NAMESPACE, AT_LEAST("count", 1, UINT64_MAX / 2)}},
+
+    /* Only for plans that are written by hand. */
+    {"slow_reads", STEP_CLOSING, 0, fault_slow_reads, {MEMBER, AT_LEAST("ms", 1, 100), LASTS}},
     {NULL, STEP_SETTING, 0, NULL, {{NULL}}},
 };
 

@@ -37,7 +37,7 @@ step_function clients_set_traffic, clients_burst;
 /* faults.c */
 step_function fault_restart, fault_kill, fault_power_cut, fault_blackout, fault_absence,
     fault_kill_signer, fault_pause, fault_partition, fault_reset, fault_slow_links, fault_slow_disk,
-    fault_disk_errors, fault_full_disk, fault_wrong_clock;
+    fault_slow_reads, fault_disk_errors, fault_full_disk, fault_wrong_clock;
 
 /* operator.c */
 step_function operator_add_namespaces, operator_hand_over, operator_rekey, operator_move_ports,

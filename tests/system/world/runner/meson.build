@@ -7,7 +7,7 @@ foreach first : ['1', '7']
   test('system_seeds_from_' + first, system, args: ['--seed', first, '--count', '6'], depends: system_programs,
     suite: ['sim', 'full'], timeout: 1800)
 endforeach
-foreach name : ['handover_during_fetch']
+foreach name : ['handover_during_fetch', 'read_during_pruning']
   test('system_' + name, system, args: ['--plan', files('../../regressions/' + name + '.plan'), '--shrink', '0us'],
     depends: system_programs, suite: 'sim', timeout: 300)
 endforeach
