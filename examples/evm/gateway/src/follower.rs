@@ -7,6 +7,7 @@ use evm_chain::block::{Block, Head};
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::task::block_in_place;
+use tokio::time::Instant;
 
 const RETRY_DELAY: Duration = Duration::from_millis(200);
 
@@ -31,8 +32,12 @@ pub async fn retry<T, F: Future<Output = Result<T>>>(attempt: impl Fn() -> F) ->
 pub async fn run(gateway: &Gateway) -> Result<()> {
     loop {
         let next = *gateway.preblock.borrow() + 1;
-        // The wait fails if no pre-block comes in time.
+        let began = Instant::now();
         let awaited = gateway.sequencer.head(&gateway.config, At::Preblock(next)).await.ok();
+        if awaited.is_none() {
+            // Either no pre-block came in time, or the sequencer refused to wait. The second must not make a busy loop.
+            tokio::time::sleep_until(began + RETRY_DELAY).await;
+        }
         if catch_up(gateway, awaited).await.is_err() {
             retry(|| catch_up(gateway, None)).await?;
         }
@@ -73,7 +78,7 @@ async fn move_to(gateway: &Gateway, head: &Head) -> Result<bool> {
             let Some(block) = gateway.sequencer.block(newest + 1).await? else { return Ok(false) };
             if block.header.parent_hash == newest_hash {
                 block_in_place(|| gateway.history.append(&block))?;
-                announce(gateway, Event::Added(Arc::new(block)));
+                announce(gateway, Event::Added(without_changes(block)));
                 continue;
             }
         }
@@ -88,7 +93,7 @@ async fn move_to(gateway: &Gateway, head: &Head) -> Result<bool> {
         }
         let block = block_in_place(|| gateway.history.remove_newest(newest))?;
         eprintln!("reorganization: removed block {newest}, {newest_hash}");
-        announce(gateway, Event::Removed(Arc::new(block)));
+        announce(gateway, Event::Removed(without_changes(block)));
     }
 }
 
@@ -97,16 +102,25 @@ async fn restart(gateway: &Gateway, head: &Head) -> Result<()> {
     if gateway.sequencer.config().await? != gateway.config {
         return Err(Code::Internal.error("the sequencer now has a chain with another /evm/config; start again"));
     }
-    let block = match head.oldest_stored {
-        1 => Some(Block::genesis(&gateway.config)),
-        number => gateway.sequencer.block(number).await?,
-    };
+    let mut block = gateway.sequencer.block(head.oldest_stored).await?;
+    if head.oldest_stored == 1 {
+        let genesis = Block::genesis(&gateway.config);
+        if block.is_some_and(|first| first.header.parent_hash != genesis.header.hash_slow()) {
+            return Err(Code::Internal.error("the kernel has another block 0; expected the same version of `chain`"));
+        }
+        block = Some(genesis);
+    }
     if let Some(block) = block {
         block_in_place(|| gateway.history.restart(&block))?;
         eprintln!("the history does not connect to the sequencer's blocks, and now begins at {}", block.header.number);
         announce(gateway, Event::Gap);
     }
     Ok(())
+}
+
+/// Events stay in memory until every filter has seen them, and none needs the changes.
+fn without_changes(block: Block) -> Arc<Block> {
+    Arc::new(Block { changes: vec![], ..block })
 }
 
 fn announce(gateway: &Gateway, event: Event) {

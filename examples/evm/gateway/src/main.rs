@@ -24,11 +24,12 @@ use history::History;
 use pool::Pool;
 use sequencer::Sequencer;
 use std::process::ExitCode;
-use std::sync::{Arc, Mutex};
+use std::sync::{Arc, Mutex, MutexGuard};
 use tokio::sync::{broadcast, watch};
 
 /// A filter or subscription ends when it falls this far behind.
-const EVENTS_KEPT: usize = 4096;
+const BLOCKS_KEPT: usize = 1024;
+const HASHES_KEPT: usize = 16_384;
 
 /// What all tasks share.
 pub struct Gateway {
@@ -61,12 +62,12 @@ impl Gateway {
             history,
             pool: Mutex::default(),
             preblock: watch::Sender::new(0),
-            chain_events: broadcast::Sender::new(EVENTS_KEPT),
-            pool_events: broadcast::Sender::new(EVENTS_KEPT),
+            chain_events: broadcast::Sender::new(BLOCKS_KEPT),
+            pool_events: broadcast::Sender::new(HASHES_KEPT),
         })
     }
 
-    fn pool(&self) -> std::sync::MutexGuard<'_, Pool> {
+    fn pool(&self) -> MutexGuard<'_, Pool> {
         self.pool.lock().expect("no task panics while it has the pool")
     }
 }

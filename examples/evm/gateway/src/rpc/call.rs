@@ -17,6 +17,7 @@ use evm_chain::{builder, evm, limits, transaction};
 use revm::context::TxEnv;
 use revm::context::result::{ExecutionResult, HaltReason};
 use serde_json::{Value, json};
+use std::cell::Cell;
 use std::sync::Arc;
 use std::time::{Duration, Instant, SystemTime};
 use tokio::runtime::Handle;
@@ -54,8 +55,9 @@ async fn simulate(
     }
     let state = blocks::state(&gateway, args.optional(1)?).await?;
     heavy(move || {
-        let storage = Overridden { state, overrides, deadline: Instant::now() + TIMEOUT };
-        job(&mut Simulation::new(&gateway.config, &storage, request, in_next_block)?)
+        let storage = Overridden { state, overrides, deadline: Instant::now() + TIMEOUT, failure: Cell::new(None) };
+        let result = Simulation::new(&gateway.config, &storage, request, in_next_block).and_then(|mut it| job(&mut it));
+        storage.failure.take().map_or(result, Err)
     })
     .await
 }
@@ -65,6 +67,8 @@ struct Overridden {
     state: StateAt,
     overrides: StateOverride,
     deadline: Instant,
+    /// Why a read failed. revm would return only the message, without the code.
+    failure: Cell<Option<Error>>,
 }
 
 impl Overridden {
@@ -103,7 +107,11 @@ impl Overridden {
 
 impl Storage for Overridden {
     fn read(&self, key: Key) -> std::result::Result<Bytes, StorageError> {
-        self.value(key).map_err(|error| StorageError(error.message))
+        self.value(key).map_err(|error| {
+            let message = error.message.clone();
+            self.failure.set(Some(error));
+            StorageError(message)
+        })
     }
 }
 

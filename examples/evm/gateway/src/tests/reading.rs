@@ -5,6 +5,10 @@ use evm_chain::storage::{HEAD_PATH, block_path};
 use evm_chain::testing::*;
 use evm_chain::withdrawal;
 use serde_json::json;
+use std::time::Duration;
+
+/// For an answer that must not come.
+const WAIT: Duration = Duration::from_millis(100);
 
 fn pay_carol(nonce: u64, wei: u64) -> Bytes {
     ALICE.sign(call(nonce, CAROL, wei, b""))
@@ -34,8 +38,7 @@ async fn it_uses_no_value_from_a_block_that_it_lacks() {
         let world = World::new(100);
         world.make_block(&[pay_carol(0, 5)]);
         let mut read = Box::pin(world.result("eth_getBalance", json!([CAROL, "0x0"])));
-        let wait = std::time::Duration::from_millis(100);
-        assert!(tokio::time::timeout(wait, &mut read).await.is_err(), "it answered with the newer state");
+        assert!(tokio::time::timeout(WAIT, &mut read).await.is_err(), "it answered with the newer state");
         if !stays {
             world.fake().chain = Chain::default();
         }
@@ -90,6 +93,20 @@ async fn it_begins_again_after_a_gap_or_on_a_new_chain() {
     world.fake().chain = Chain::default();
     world.follow().await;
     assert_eq!(world.result("eth_blockNumber", json!([])).await, "0x0");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_call_fails_if_a_reorganization_removes_its_block() {
+    let world = World::new(100);
+    world.make_block(&[]);
+    world.follow().await;
+
+    // The call has to wait for Carol's account, which a block of the new chain has written.
+    world.fake().chain = Chain::default();
+    world.make_block(&[pay_carol(0, 5)]);
+    let mut call = Box::pin(world.error("eth_call", json!([{"to": CAROL}, "0x1"])));
+    assert!(tokio::time::timeout(WAIT, &mut call).await.is_err(), "it answered with the other chain's state");
+    assert_eq!(world.following(call).await["code"], -32002);
 }
 
 #[tokio::test(flavor = "multi_thread")]
