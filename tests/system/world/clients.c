@@ -187,6 +187,7 @@ const struct transaction *clients_submit(const struct machine *machine,
                                         .machine = machine,
                                         .submitted = sim_now(),
                                         .losses = machine->wipes + machine->checkpoint_starts,
+                                        .epoch = machine->status.epoch,
                                         .refusal = "too many submissions are open"};
     transactions[transactions_count++] = transaction;
     memset(content.data, filling_of(transaction->number), len);

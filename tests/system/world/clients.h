@@ -12,6 +12,7 @@ struct transaction {
     const struct machine *machine;
     uint64_t submitted;
     uint32_t losses; /* the machine's wipes and checkpoint starts before that */
+    uint64_t epoch;  /* that the node had last reported by then */
     bool is_answered;
     bool has_receipt;
     struct receipt receipt;

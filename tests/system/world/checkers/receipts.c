@@ -65,15 +65,19 @@ static bool may_be_lost(const struct transaction *transaction)
             machine->wipes + machine->checkpoint_starts > transaction->losses);
 }
 
-/* A batch that is carried over to another epoch gets a new identity, and so a new digest. */
-static bool is_where_promised(const struct receipt *receipt, const struct place *place)
+/* A batch that is carried over to another epoch gets a new identity, and so a new digest. A receipt names the epoch of its key,
+ * which may have begun while the batch was being written. */
+static bool is_where_promised(const struct transaction *transaction, const struct place *place)
 {
+    const struct receipt *receipt = &transaction->receipt;
+    const uint64_t epoch = batch_get_id(place->batch.data, place->batch.len).author >> 16;
+    const bool may_be_carried = receipt->level == CLIENT_LEVEL_ACCEPTED &&
+                                epoch > u64_min(receipt->epoch, transaction->epoch);
     struct digest digest;
 
     page_tree(&digest, place->batch.data, place->batch.len, NULL, NULL);
-    if (receipt->level == CLIENT_LEVEL_ACCEPTED && !digest_equal(&digest, &receipt->digest))
-        return batch_get_id(place->batch.data, place->batch.len).author >> 16 > receipt->epoch;
-    return digest_equal(&digest, &receipt->digest) && receipt->offset == place->offset &&
+    return (may_be_carried || digest_equal(&digest, &receipt->digest)) &&
+           receipt->offset == place->offset &&
            (receipt->level < CLIENT_LEVEL_COMMITTED ||
             (receipt->index == place->index && receipt->position == place->position));
 }
@@ -88,7 +92,7 @@ static void check_receipt(const struct transaction *transaction, uint64_t since)
         sim_sleep(SIM_SECOND);
     const struct place *place = place_of(transaction);
     if (place->index == 0 && may_be_lost(transaction)) return;
-    if (place->index == 0 || !is_where_promised(receipt, place))
+    if (place->index == 0 || !is_where_promised(transaction, place))
         sim_fail("receipts: transaction %" PRIu64 " of namespace %u is %s, although %s gave the "
                  "receipt `%s` for it at %.3f s",
                  transaction->number, transaction->ns, place->index == 0 ? "lost" : "elsewhere",
