@@ -1,0 +1,36 @@
+# make:     build/kernel.wasm and build/evm-gateway
+# make run: both on `dsn dev`, until Ctrl-C. A `make` beside it puts a changed kernel in, and `make clean` forgets the chain.
+#
+# DSN is a clone, built in BUILD, or the installed SDK, PREFIX/lib/dsn/sdk. With the SDK, the Rust on PATH must be recent
+# and have the target wasm32-unknown-unknown.
+DSN := ../..
+ifneq ($(wildcard $(DSN)/meson.build),)
+BUILD ?= $(DSN)/build/release
+dsn := $(BUILD)/consensus/tools/dsn
+choose_rust := rust=$$($(DSN)/scripts/evm/rust.sh) && export PATH="$$rust:$$PATH" &&
+else
+dsn := $(DSN)/../../../bin/dsn
+endif
+RPC_PORT ?= 8545
+PORT_BASE ?= 64000
+PORT ?= 8080
+ROLLUP_PORT ?= 8932
+DATA_DIR ?= build/run
+export CARGO_TARGET_DIR ?= build/cargo
+
+# `dsn dev` starts the chain anew when the kernel's file changes, so an equal file stays.
+update = cmp -s "$(CARGO_TARGET_DIR)/$(1)" $(2) || { cp "$(CARGO_TARGET_DIR)/$(1)" $(2).new && mv $(2).new $(2); }
+
+.PHONY: all run clean
+all:
+	@$(choose_rust) cargo build --locked --profile kernel --target wasm32-unknown-unknown -p evm-kernel
+	@$(choose_rust) cargo build --locked --release -p evm-gateway
+	@mkdir -p build
+	@$(call update,wasm32-unknown-unknown/kernel/evm_kernel.wasm,build/kernel.wasm)
+	@$(call update,release/evm-gateway,build/evm-gateway)
+
+run: all
+	@exec ./run.sh "$(dsn)" "$(DATA_DIR)" $(RPC_PORT) $(PORT_BASE) $(PORT) $(ROLLUP_PORT)
+
+clean:
+	@rm -rf build

@@ -1,0 +1,41 @@
+#!/usr/bin/env bash
+# run.sh DSN DATA_DIR RPC_PORT PORT_BASE SEQUENCER_PORT ROLLUP_PORT
+# What `make run` does after the build: runs `dsn dev` and the gateway, until Ctrl-C or until one of them exits.
+set -euo pipefail
+[ $# -eq 6 ] || { sed -n '2s/^# /usage: /p' "$0" >&2; exit 2; }
+dsn=$1 data=$2 rpc_port=$3 port_base=$4 sequencer_port=$5 rollup_port=$6
+[ -x "$dsn" ] || { echo "run: $dsn does not exist; run \`make programs\` in DSN's folder" >&2; exit 2; }
+
+started=()
+stop() {
+    trap '' INT TERM HUP
+    kill "${started[@]}" 2>/dev/null || true
+    wait "${started[@]}" || true
+}
+trap stop EXIT
+trap 'exit 0' INT TERM HUP
+
+# Sets `url` from the line that the program prints when it is ready. A program that exits before has said why.
+start() {
+    local output
+    exec {output}< <(exec setpriv --pdeathsig TERM "$@")
+    started+=($!)
+    read -r url <&"$output" || exit 1
+    url=${url##* }
+}
+
+mkdir -p "$data"
+start "$dsn" dev --kernel build/kernel.wasm --setup setup.yaml --data-dir "$data/network" --port-base "$port_base" \
+    --sequencer-port "$sequencer_port" --rollup-port "$rollup_port"
+explorer=$url
+start build/evm-gateway --sequencer "http://127.0.0.1:$sequencer_port" --listen "127.0.0.1:$rpc_port" --data "$data/gateway"
+
+chain_id=$(curl -sS --noproxy '*' --json '{"jsonrpc": "2.0", "id": 1, "method": "eth_chainId"}' "$url" | grep -o '0x[0-9a-f]*')
+printf '\nFunded accounts and their private keys, which everybody knows:\n\n'
+awk '$4 == "key" { key = $5 } sub(".*/evm/accounts/", "0x") && key { print "  " $1, key; key = "" }' setup.yaml
+printf '\nRPC URL   %s\nChain id  %u\nDSN       %s\n\nCtrl-C stops everything.\n' "$url" "$chain_id" "$explorer"
+
+while kill -0 "${started[0]}" 2>/dev/null && kill -0 "${started[1]}" 2>/dev/null; do
+    sleep 0.5
+done
+exit 1
