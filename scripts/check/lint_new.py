@@ -4,6 +4,7 @@
   lint_new.py python [FILE...]   ruff, and mypy outside tests/
   lint_new.py js [FILE...]       eslint, and tsc outside tests/
   lint_new.py rust [FILE...]     clippy
+  lint_new.py evm                clippy on examples/evm, which needs a recent Rust and so is not in the part rust
   lint_new.py tidy [FILE...]     clang-tidy, with the compiler flags of $BUILD (default: build/release)
 
 `scripts/setup.sh lint` installs the tools.
@@ -122,6 +123,10 @@ def check_rust(files: list[str]) -> bool:
     return all(results)
 
 
+def check_evm(_: list[str]) -> bool:
+    return passes("scripts/evm/unit.sh", "--no-run")
+
+
 def check_c(files: list[str]) -> bool:
     build = os.environ.get("BUILD", "build/release")
     database = pathlib.Path(build, "compile_commands.json")
@@ -150,7 +155,8 @@ def check_c(files: list[str]) -> bool:
 
 def main() -> int:
     checks = {"python": (check_python, r"\.py$"), "js": (check_js, r"\.([cm]?js|ts)$"),
-              "rust": (check_rust, r"\.rs$"), "tidy": (check_c, r"\.[ch]$")}
+              "rust": (check_rust, r"^(?!examples/evm/).*\.rs$"), "evm": (check_evm, r"^examples/evm/.*\.rs$"),
+              "tidy": (check_c, r"\.[ch]$")}
     if len(sys.argv) < 2 or sys.argv[1] not in checks:
         print(__doc__, file=sys.stderr)
         return 2

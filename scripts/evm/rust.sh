@@ -1,10 +1,12 @@
 #!/usr/bin/env bash
 # Prints the folder of a cargo that can build examples/evm: it is new enough, and has the WebAssembly target. Put that
 # folder first on PATH. If the cargo on PATH will not do, the first call installs conda-forge's into build/evm-rust.
+# With the argument `host`, it needs clippy instead of that target.
 set -euo pipefail
 cd "$(dirname "$0")/../.."
 
 oldest=$(sed -n 's/^rust-version = "\(.*\)"/\1/p' examples/evm/Cargo.toml)
+purpose=${1:-}
 version=1.96.0
 target=wasm32-unknown-unknown
 prefix=$PWD/build/evm-rust
@@ -13,7 +15,11 @@ will_do() {
     local found
     [ -x "$1/cargo" ] && found=$("$1/rustc" --version 2>/dev/null | cut -d' ' -f2) &&
         printf '%s\n' "$oldest" "$found" | sort --version-sort --check=quiet &&
-        [ -d "$("$1/rustc" --print target-libdir --target $target)" ]
+        if [ "$purpose" = host ]; then
+            "$1/clippy-driver" --version >/dev/null 2>&1
+        else
+            [ -d "$("$1/rustc" --print target-libdir --target $target)" ]
+        fi
 }
 
 if cargo=$(command -v cargo) && will_do "${cargo%/*}"; then

@@ -10,7 +10,7 @@ from fractions import Fraction
 PLAIN_SUITES = frozenset({"sim", "lint", "plain"})
 
 # Suites whose tests start no network.
-COMPUTING_SUITES = frozenset({"sim", "fuzz", "lint", "golden", "kernel"})
+COMPUTING_SUITES = frozenset({"sim", "fuzz", "lint", "golden", "kernel", "evm"})
 
 # Tests start these programs by path, so they are built whether or not a test declares them.
 SHARED_FOLDERS = ("tests/cluster/", "tests/bench/")
