@@ -20,14 +20,14 @@ def commands(terminal, build, page):
 def expect(terminal, command, wanted):
     """The first line of the output, in which ... stands for any text. A failed call ends with code 1."""
     pattern = ".*".join(map(re.escape, wanted.split("...")))
-    typed = f"! {command}" if wanted.startswith("failed") else command
+    typed = f"! {command}" if wanted.startswith(("failed", "Error")) else command
     said = []
 
     def matches():
         said.append(terminal.type(typed).partition("\n")[0])
         return re.fullmatch(pattern, said[-1])
 
-    if command.startswith(("curl", "dsn bridge withdrawals")):
+    if command.startswith(("curl", "cast balance", "dsn bridge withdrawals")):
         until(matches, 40, lambda: f"{command} prints {said[-1]!r}, not {wanted!r}")
     else:
         check(matches(), f"{command} prints {said[-1]!r}, not {wanted!r}")

@@ -1,0 +1,20 @@
+#!/usr/bin/env bash
+# Installs the Ethereum tools of tests/evm/package.json into build/evm-tools, with their programs in its folder bin.
+set -euo pipefail
+cd "$(dirname "$0")/../.."
+
+tools=build/evm-tools
+files=(tests/evm/{package.json,package-lock.json,.npmrc,solc.cjs})
+mkdir -p "$tools/bin"
+exec 9>"$tools/lock"
+flock 9
+wanted=$(cat "${files[@]}" | sha256sum)
+[ "$(cat "$tools/installed" 2>/dev/null)" != "$wanted" ] || exit 0
+echo "setup: installing Foundry, Hardhat, viem, ethers, OpenZeppelin and solc" >&2
+cp "${files[@]}" "$tools/"
+cd "$tools"
+npm ci --include=dev --loglevel=error >&2
+# npm's launchers of Foundry's programs lose their exit codes.
+ln -sfr node_modules/@foundry-rs/*-linux-*/bin/* node_modules/.bin/hardhat bin/
+ln -sfr solc.cjs bin/solc
+echo "$wanted" >installed

@@ -1,0 +1,106 @@
+"""Checks examples/evm with Ethereum's own tools (make test-evm)."""
+
+import argparse
+import contextlib
+import pathlib
+import shutil
+import sys
+
+from failures import failures
+from start import Network, start
+from tools import foundry, hardhat
+
+from tests.lib import evm
+from tests.lib.harness import ROOT, Failure, Process, check, free_port_base, main, step, until
+
+HERE = ROOT / "tests/evm"
+
+
+class World:
+    """The parts share a project, and a network that starts when the first one needs it."""
+
+    def __init__(self, args, directory):
+        self.args, self.build, self.directory = args, args.build, directory
+        self.project = evm.Project(directory / "project", HERE / "Workload.sol")
+        for script in HERE.glob("*.mjs"):
+            shutil.copy(script, self.project.folder)
+        self.network = None
+
+    def connect(self):
+        """The project, with its tools pointed at the network."""
+        if not self.network:
+            self.network = Network(self.build, self.directory / "network")
+            self.network.start()
+        self.project.variables["ETH_RPC_URL"] = self.network.rpc.url
+        return self.project
+
+    def close(self):
+        if self.network:
+            self.network.close()
+        self.project.close()
+
+
+def libraries(world):
+    """viem and ethers deploy and use a token and an NFT."""
+    print(world.connect().run("node", "--test-reporter=spec", "libraries.mjs"))
+
+
+def rpc(world):
+    """Filters, subscriptions, fees, sending, later nonces, and errors."""
+    print(world.connect().run("node", "--test-reporter=spec", "rpc.mjs"))
+
+
+def differential(world):
+    """Seeded transactions have the same results on the rollup and on anvil."""
+    project = world.connect()
+    for seed in world.args.seeds:
+        port = free_port_base(1)
+        url = f"http://127.0.0.1:{port}"
+        anvil = Process([evm.TOOLS / "bin/anvil", "--port", port, "--chain-id", 1337, "--hardfork", "osaka",
+                         "--no-mining", "--order", "fifo", "--gas-limit", 10**9, "--quiet"],
+                        world.directory / "anvil.log", environment=evm.environment(**project.variables))
+        try:
+            until(lambda url=url: "result" in evm.Rpc(url).ask("eth_chainId"), 30, anvil.tail)
+            step(project.run("node", "differential.mjs", seed, world.args.rounds, ANVIL_URL=url))
+        finally:
+            anvil.kill()
+
+
+def guide(world):
+    """The commands of docs/build/evm.md."""
+    print(world.project.run(sys.executable, ROOT / "tests/application/evm_guide.py", "--build", world.build,
+                            HOME=str(pathlib.Path.home())))
+
+
+PARTS = {each.__name__: each for each in (foundry, libraries, hardhat, differential, rpc, start, guide, failures)}
+
+
+def part(name):
+    if name not in PARTS:
+        raise argparse.ArgumentTypeError(f"{name}: expected one of {', '.join(PARTS)}")
+    return name
+
+
+def options(parser):
+    parser.add_argument("parts", nargs="*", type=part, help=f"default: {' '.join(PARTS)}")
+    parser.add_argument("--seeds", nargs="+", type=int, default=[1], help="of the differential test")
+    parser.add_argument("--rounds", type=int, default=25, help="of 20 transactions, for each seed; at least 5")
+
+
+def test(args, directory, _):
+    evm.build()
+    names, failed = list(dict.fromkeys(args.parts or PARTS)), []
+    with contextlib.closing(World(args, directory)) as world:
+        for name in names:
+            step(f"{name}: {PARTS[name].__doc__}")
+            try:
+                PARTS[name](world)
+            except Failure as failure:
+                step(f"{name} FAILED: {failure}")
+                failed.append(name)
+    print(f"{len(names) - len(failed)} passed, {len(failed)} failed")
+    check(not failed, ", ".join(failed))
+
+
+if __name__ == "__main__":
+    main(__doc__, test, options)
