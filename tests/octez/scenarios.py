@@ -6,6 +6,7 @@ from tests.lib import payments_upgrade, release
 from bonds import bonds
 from contracts import contracts
 from deployment import RollupNode
+from evm import evm, evm_transfers
 from tests.lib.harness import check, step
 from tests.lib.quorum import Quorum
 from ipfs import ipfs
@@ -306,4 +307,4 @@ SCENARIOS = {each.__name__: each
                           bridge_74df9e1, bridge_0c1eeabe, payments_0c1eeabe, namespace, refutation, bonds, planted,
                           order_book, large_slots, ignored_slots, manual, wrapped, wrapped_pace,
                           wrapped_hostile, wrapped_key_order, wrapped_refutation,
-                          wrapped_life, wrapped_dal)}
+                          wrapped_life, wrapped_dal, evm, evm_transfers)}

@@ -1,0 +1,185 @@
+"""examples/evm on Octez, with its bridge contract and its gateway."""
+
+import contextlib
+import os
+import re
+import time
+
+from transfers import cpu_seconds, peak_mib
+
+from tests.lib import evm as example
+from tests.lib.evm import ADDRESSES, KEYS, MUTEZ
+from tests.lib.harness import check, free_port_base, step
+from tests.lib.sandbox import COMMITMENT_LEVELS, get, local
+
+TIMEOUT = 8  # T
+TEZ = 10**6 * MUTEZ
+TRANSFERS = int(os.environ.get("EVM_TRANSFERS", "60000"))
+BLOCK_TRANSFERS = 100
+
+
+def originate(world, setup, *packing):
+    file, kernel = world.directory / "setup.yaml", world.directory / "evm.wasm"
+    file.write_text(setup)
+    world.dsn("kernel", "wrap", example.KERNEL, "--setup", file, "--no-pace", "-o", kernel)
+    world.operator.settings["ROLLUP_TYPE"] = "or (pair bytes (ticket unit)) bytes"
+    world.originate(*packing, installer=True, kernel=kernel)
+
+
+def start_gateway(world):
+    (url,) = world.sequencers
+    return example.Gateway(lambda words, name: world.l1.spawn(name, *words), world.directory, url).start(
+        "--empty-blocks", 0)
+
+
+def hash_on_octez(world, project, number):
+    """The stored block is a long list of RLP, whose first item is the header, a list of more than 255 bytes."""
+    block = bytes.fromhex(world.node.value(f"/evm/blocks/{number}"))
+    items = block[1 + block[0] - 0xF7:]
+    return project.run("cast", "keccak", "0x" + items[:3 + int.from_bytes(items[1:3], "big")].hex())
+
+
+class Users:
+    """The first account has only what it deposits. `receipts` has the latest one of each transaction."""
+
+    def __init__(self, world, project, contract):
+        self.world, self.project, self.contract = world, project, contract
+        self.rpc, self.nonce, self.receipts = start_gateway(world), 0, {}
+
+    def sign(self, *fields, **more):
+        self.nonce += 1
+        return self.project.sign(KEYS[0], self.nonce - 1, *fields, **more)
+
+    def keep(self, receipt):
+        check(receipt["status"] == "0x1", f"a transaction failed: {receipt}")
+        self.receipts[receipt["transactionHash"]] = receipt
+        return receipt
+
+    def send(self, *fields, **more):
+        return self.keep(self.rpc.transact(self.sign(*fields, **more)))
+
+    def force(self, raw):
+        self.world.dsn("bridge", "--rollup-node-url", self.world.url, "--octez-client", "octez-client",
+                       "--source", "user", "force", raw[2:])
+        digest = self.project.run("cast", "keccak", raw)
+        return self.keep(self.world.l1.wait(lambda: self.rpc("eth_getTransactionReceipt", digest),
+                                            "the forced call has a receipt", 3 * TIMEOUT))
+
+    def deposit(self, receiver, tez):
+        self.world.l1.client("--wait", 1, "transfer", tez, "from", "user", "to", self.contract, "--entrypoint",
+                             "deposit", "--arg", f'Pair "{self.world.address}" {receiver}', "--burn-cap", 1)
+        self.world.l1.wait(lambda: self.rpc.balance(receiver) == tez * TEZ, "the deposit arrives")
+
+    def compare(self, what):
+        """Once every block is final, no item of L1 can precede one."""
+        self.world.l1.wait(lambda: self.rpc.height("finalized") == self.rpc.height(), "every block is final", 30)
+        for receipt in self.receipts.values():
+            real = hash_on_octez(self.world, self.project, int(receipt["blockNumber"], 16))
+            check(receipt["blockHash"] == real, f"Octez has the block hash {real} for {receipt}")
+        step(f"{what}; {len(self.receipts)} receipts have Octez' block hashes")
+
+
+def restart_sequencer(world, *flags):
+    ((url, process),) = world.sequencers.items()
+    world.l1.stop(process)
+    words = process.child.args
+    kept = words[:words.index("--batcher-url")] if "--batcher-url" in words else words
+    world.sequencers[url] = world.l1.spawn("sequencer-1", *kept, *flags)
+    world.l1.wait(lambda: get(url + "/v1/state?path=/evm/head"), "the sequencer serves its state")
+
+
+def reorganize(world, users, token):
+    """The sequencer cannot post, so L1 lacks the early block when it forces the call."""
+    rpc = users.rpc
+    restart_sequencer(world, "--batcher-url", local(free_port_base(1)))
+    logs = rpc("eth_newFilter", {"address": token})
+    early = rpc.transact(users.sign(token, example.transfer_call(ADDRESSES[2], 1)))
+    check(rpc("eth_getFilterChanges", logs) == early["logs"], "the filter lacks the early log")
+    world.cluster.kill9(*world.cluster.running())
+    forced = users.force(users.project.sign(KEYS[1], 0, token, example.transfer_call(ADDRESSES[2], 2)))
+    world.cluster.start_all("--rollup-node-url", world.url, "--bridge-node-url", world.url)
+    moved = users.keep(rpc.receipt(early["transactionHash"]))
+    check(forced["blockNumber"] == early["blockNumber"] != moved["blockNumber"], f"{early} became {moved}")
+    changes = rpc("eth_getFilterChanges", logs)
+    check(changes == [early["logs"][0] | {"removed": True}, *forced["logs"], *moved["logs"]], f"logs: {changes}")
+    restart_sequencer(world)
+    users.compare("L1 has forced a call, which the gateway reported as a reorganization")
+
+
+def evm(world):
+    """The EVM example: deposits, contract calls, forced calls, and a withdrawal. Receipts have Octez' block hashes."""
+    example.build()
+    world.prepare("inbox")
+    l1 = world.l1
+    said = l1.client("--wait", 1, "originate", "contract", "bridge", "transferring", 0, "from", "user", "running",
+                     example.EXAMPLE / "bridge.tz", "--init", "Unit", "--burn-cap", 1)
+    contract = re.search(r"KT1\w+", said)[0]
+    unfunded = example.SETUP.read_text().partition("  # Delete the rest")[0]
+    originate(world, unfunded.replace("a" * 40, world.dsn("bridge", "address", contract)[2:42]),
+              "--bridge-timeout", TIMEOUT)
+    world.start(member_flags=("--bridge-node-url", world.url))
+    with contextlib.closing(example.Project(world.directory / "project")) as project:
+        users = Users(world, project, contract)
+        check(users.rpc.balance(ADDRESSES[0]) == 0, "the account has tez before its deposit")
+        users.deposit(ADDRESSES[0], 100)
+        users.send(ADDRESSES[1], value=TEZ)
+        token = users.send(data=project.bytecode("Token"))["contractAddress"]
+        for amount in range(1, 21):
+            users.send(token, example.transfer_call(ADDRESSES[1], amount))
+        receiver, _ = l1.new_key("receiver")
+        users.send(example.WITHDRAWALS, project.run("cast", "calldata", "withdraw(string)", receiver), 7 * TEZ)
+        users.compare("a deposit has paid for a token, 20 transfers and a withdrawal")
+
+        users.force(users.sign(token, example.transfer_call(ADDRESSES[1], 90)))
+        users.compare("a call through L1 has run")
+        reorganize(world, users, token)
+        held = [users.rpc.tokens(token, address, "finalized") for address in ADDRESSES[1:3]]
+        check(held == [298, 3], f"the accounts have {held} tokens")
+
+    l1.wait(lambda: l1.balance(contract) == 93 * 10**6, "L1 executes the withdrawal", 5 * COMMITMENT_LEVELS)
+    check(l1.balance(receiver) == 7 * 10**6, f"the receiver has {l1.balance(receiver)} mutez")
+    step("the bridge has paid 7 tez to the receiver, and keeps 93")
+
+
+def write_blocks(file, transfers):
+    """Lists of messages, filled up to one length with a message that the kernel ignores. Returns that length."""
+    def framed(message):
+        return len(message).to_bytes(2, "little") + message
+
+    lists = [b"".join(framed(bytes.fromhex(raw[2:])) for raw in transfers[at:at + BLOCK_TRANSFERS])
+             for at in range(0, len(transfers), BLOCK_TRANSFERS)]
+    size = max(map(len, lists)) + 3
+    file.write_bytes(b"".join(each + framed(bytes(size - len(each) - 2)) for each in lists))
+    return size
+
+
+def evm_transfers(world):
+    """EVM_TRANSFERS=60000 token transfers in blocks of 100, in mode reveal. It reports the rollup node's rate."""
+    check(TRANSFERS > 0 and TRANSFERS % BLOCK_TRANSFERS == 0, "EVM_TRANSFERS: expected a multiple of 100")
+    example.build()
+    world.prepare("reveal")
+    originate(world, example.SETUP.read_text())
+    world.start(member_flags=("--backlog-levels", 0, "--retain-for", world.url))
+    node = next(process for process in world.l1.processes if process.log.stem == "operator-run_node")
+    rpc = start_gateway(world)
+    with contextlib.closing(example.Project(world.directory / "project")) as project:
+        crowd = example.Crowd(project, rpc, BLOCK_TRANSFERS)
+        size = write_blocks(file := world.directory / "transfers", crowd.transfers(TRANSFERS))
+    world.l1.wait(lambda: rpc.height("finalized") == rpc.height(), "the accounts have tokens", 30)
+    first, blocks = rpc.height(), TRANSFERS // BLOCK_TRANSFERS
+
+    begun, used = time.monotonic(), cpu_seconds(node)
+    receipts = world.cluster.submit([1], "transfers", "--file", file, "--count", blocks, "--interval", "0ms",
+                                    "--window", 1, size=size).finish(1800)
+    check(len(receipts) == blocks, f"{len(receipts)} of {blocks} blocks are ordered")
+    ordering = time.monotonic() - begun
+    world.l1.wait(lambda: world.node.number("/dsn/index") >= receipts[-1].index, "Octez applies them", levels=100)
+    seconds, busy = time.monotonic() - begun, cpu_seconds(node) - used
+    step(f"{TRANSFERS} transfers were ordered after {ordering:.0f} s, and applied after {seconds:.0f} s, L1's delay "
+         f"included: {TRANSFERS / seconds:.0f} a second; the rollup node used {busy / seconds:.2f} cores, or "
+         f"{1000 * busy / TRANSFERS:.2f} ms for each, and at most {peak_mib(node)} MiB")
+
+    world.l1.wait(lambda: rpc.height("finalized") == first + blocks, "the gateway has them as final", 100)
+    last = rpc("eth_getBlockReceipts", "latest")
+    check([receipt["status"] for receipt in last] == ["0x1"] * BLOCK_TRANSFERS, f"the last block has {last[:1]}")
+    check(last[0]["blockHash"] == hash_on_octez(world, project, first + blocks), "Octez has another last block")
