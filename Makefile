@@ -75,6 +75,17 @@ test-kubernetes: ## the Helm chart on a real Kubernetes of one node, by the manu
 	@TARGETS="$(DEMO_TARGETS) sequencer/dsn-feeder tests/lib/wrapped_guest.wasm" ./scripts/build.sh $(BUILD)
 	@./tests/kubernetes/run.py --build $(BUILD) $(ARGS)
 
+.PHONY: run-evm test-evm bench-evm
+run-evm: programs ## the EVM example on `dsn dev`, with funded accounts; Ctrl-C stops it (RPC_PORT=8545)
+	@CARGO_TARGET_DIR="$${CARGO_TARGET_DIR:-$(CURDIR)/build/evm-target}" DATA_DIR="$${DATA_DIR:-$(CURDIR)/build/evm-run}" \
+		$(MAKE) --no-print-directory -C examples/evm run BUILD=$(abspath $(BUILD))
+
+test-evm: setup programs ## the EVM example with Foundry, viem, ethers and Hardhat, and against anvil (ARGS="differential --seeds 2 3")
+	@PYTHONPATH=. python3 tests/evm/run.py --build $(BUILD) $(ARGS)
+
+bench-evm: setup programs ## eth_sendRawTransactionSync against a plain receipt, at 100 tx/s (ARGS="--down 1")
+	@python3 scripts/bench/evm.py --build $(BUILD) $(ARGS)
+
 run-dsn: programs ## a fresh local committee of 7 nodes in the foreground; Ctrl-C stops them
 	@./scripts/cluster.sh run
 
