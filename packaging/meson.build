@@ -11,7 +11,7 @@ foreach folder : ['clients/grpc', 'common/format', 'consensus', 'consensus/compa
     'rollup-kernel/rust',
     'scripts', 'sequencer/ahead', 'sequencer/plan', 'tests', 'tests/bench', 'tests/cluster', 'tests/compat', 'tests/fuzz',
     'tests/kernel/wrap', 'tests/octez', 'tests/sim', 'tests/system', 'tests/system/rollups', 'tests/system/world', 'model',
-    'tests/system/mutations', 'clients', 'common/tables']
+    'tests/system/mutations', 'clients', 'common/tables', 'examples/evm']
   install_data('..' / folder / 'README.md', install_dir: get_option('datadir') / 'doc/dsn' / folder)
 endforeach
 install_data('../rollup-kernel/application/MIGRATION.md', install_dir: get_option('datadir') / 'doc/dsn/rollup-kernel/application')

@@ -7,6 +7,8 @@ foreach folder : ['common/format', 'common/tables', 'common/wallet', 'common/wra
     exclude_files: ['meson.build', 'wallets/meson.build', 'Cargo.lock'],
     exclude_directories: ['build', 'target', 'page/node_modules'])
 endforeach
+install_subdir('../../examples/evm', install_dir: sdk_directory / 'examples',
+  exclude_directories: ['build', 'target', 'contracts/node_modules', 'contracts/out', 'contracts/cache', 'contracts/broadcast'])
 install_data('../../scripts/build_kernel.sh', '../../scripts/kernel_curves.sh', '../../scripts/kernel_meter.py',
   '../../scripts/kernel_multiples.py', '../../scripts/kernel_refusal.py', '../../scripts/kernel_rustc.sh',
   install_dir: sdk_directory / 'scripts')
