@@ -220,12 +220,14 @@ static void take_status(struct machine *machine, const json_t *json)
                                    .missing_preblocks = number_of(json, "missing_preblocks"),
                                    .missing_batches = number_of(json, "missing_batches"),
                                    .lag_preblocks = number_of(json, "lag_preblocks"),
-                                   .made = {number_of(json, "preblock_index")}};
+                                   .made = {number_of(json, "preblock_index")},
+                                   .oldest = {number_of(json, "oldest_index")}};
     (void)snprintf(status->reason, sizeof status->reason, "%s", reason != NULL ? reason : "ready");
     for (size_t ns = 1; ns < json_array_size(namespaces); ns++) {
         const json_t *chain = json_array_get(namespaces, ns);
 
         status->made[ns] = number_of(chain, "preblock_index");
+        status->oldest[ns] = number_of(chain, "oldest_index");
         if (strcmp(json_string_value(json_object_get(chain, "rollup_node")), "none") != 0)
             machine->follows |= 1u << ns;
     }

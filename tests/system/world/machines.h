@@ -28,6 +28,7 @@ struct node_status {
     uint64_t epoch, round;
     uint64_t missing_preblocks, missing_batches, lag_preblocks;
     uint64_t made[NAMESPACES_MAX]; /* the newest pre-block */
+    uint64_t oldest[NAMESPACES_MAX];
 };
 
 struct machine {

@@ -1,5 +1,6 @@
 /* A member's disk is bounded by its flags. It refuses the transactions of a namespace for whose rollup it holds too much, and
  * at rest its data directory shrinks to what docs/operate/node.md says. */
+#include "consensus/history/run_file.h"
 #include "tests/system/programs/limits.h"
 #include "tests/system/world/checkers/checkers.h"
 
@@ -152,14 +153,32 @@ static struct usage bound_of(const struct machine *machine)
     return bound;
 }
 
+/* A run file is deleted whole, so the one in which a namespace's history begins also has older pre-blocks. */
+static bool is_partly_pruned_run(const struct machine *machine, const char *path)
+{
+    struct range range;
+
+    if (!run_file_range(&range, strrchr(path, '/') + 1)) return false;
+    const uint64_t oldest = machine->status.oldest[tagged_namespace(range.begin)];
+    return tagged_number(range.begin) < oldest && oldest < tagged_number(range.end);
+}
+
+struct counting {
+    const struct machine *machine;
+    struct usage *usage;
+};
+
 static void count_file(void *argument, const char *path, uint64_t size)
 {
-    struct usage *usage = argument;
+    const struct counting *counting = argument;
+    struct usage *usage = counting->usage;
 
     if (strstr(path, "/meta") != NULL)
         usage->meta += size;
     else if (strstr(path, "/batches/") != NULL)
         usage->payload += u64_minus(size, SEGMENT_HEADER_BYTES);
+    else if (is_partly_pruned_run(counting->machine, path))
+        usage->payload += u64_minus(size, RUN_BYTES);
     else if (strcmp(path, DATA_DIRECTORY "/reserve") != 0)
         usage->payload += size;
 }
@@ -191,7 +210,7 @@ static uint64_t percent_of_bound(struct usage *ret_used, const struct machine *m
     const struct usage bound = bound_of(machine);
 
     *ret_used = (struct usage){.payload = nameless_bytes(machine->host)};
-    sim_disk_walk(machine->host, DATA_DIRECTORY, count_file, ret_used);
+    sim_disk_walk(machine->host, DATA_DIRECTORY, count_file, &(struct counting){machine, ret_used});
     return u64_max(100 * ret_used->payload / bound.payload, 100 * ret_used->meta / bound.meta);
 }
 
