@@ -16,6 +16,7 @@ Serves Ethereum's JSON-RPC, over HTTP and WebSocket, for the EVM example's rollu
   --listen ADDRESS      where to serve; port 0 picks a free one [default 127.0.0.1:8545]
   --data DIRECTORY      for the history of blocks; created if missing [default evm-gateway]
   --history-blocks N    how many blocks to keep [default 1000000]
+  --history-mib N       how many MiB of blocks to keep; their indexes take further room [default 16384]
   --empty-blocks N      how many blocks to ask for after the last transaction, for tools that wait
                         for confirmations [0 to 255; default 5]
 ";
@@ -27,6 +28,7 @@ pub struct Flags {
     pub listen: SocketAddr,
     pub data: PathBuf,
     pub history_blocks: u64,
+    pub history_bytes: u64,
     pub empty_blocks: u8,
 }
 
@@ -39,6 +41,7 @@ impl Flags {
             listen: ([127, 0, 0, 1], 8545).into(),
             data: "evm-gateway".into(),
             history_blocks: 1_000_000,
+            history_bytes: 16 << 30,
             empty_blocks: 5,
         };
         while let Some(flag) = words.next() {
@@ -50,6 +53,7 @@ impl Flags {
                 "--listen" => flags.listen = value(&flag, word, "an address such as 127.0.0.1:8545")?,
                 "--data" => flags.data = value(&flag, word, "a directory")?,
                 "--history-blocks" => flags.history_blocks = value::<NonZeroU64>(&flag, word, "1 or more")?.get(),
+                "--history-mib" => flags.history_bytes = value::<u64>(&flag, word, "a number")?.saturating_mul(1 << 20),
                 "--empty-blocks" => flags.empty_blocks = value(&flag, word, "0 to 255")?,
                 _ => return Err(format!("{flag}: unknown flag, expected one that --help lists")),
             }

@@ -2,7 +2,8 @@
 
 use crate::error::{Code, Result};
 use crate::sequencer::At;
-use crate::{Event, Gateway};
+use crate::{BLOCK_UNIT_BYTES, Event, Gateway};
+use alloy_rlp::Encodable;
 use evm_chain::block::{Block, Head};
 use std::sync::Arc;
 use std::time::Duration;
@@ -124,6 +125,12 @@ fn without_changes(block: Block) -> Arc<Block> {
 }
 
 fn announce(gateway: &Gateway, event: Event) {
-    // The only error is that nobody listens.
-    let _ = gateway.chain_events.send(event);
+    let padding = match &event {
+        Event::Added(block) | Event::Removed(block) => block.length() / BLOCK_UNIT_BYTES,
+        _ => 0,
+    };
+    for event in [event].into_iter().chain(vec![Event::Padding; padding]) {
+        // The only error is that nobody listens.
+        let _ = gateway.chain_events.send(event);
+    }
 }

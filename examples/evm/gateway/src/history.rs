@@ -3,6 +3,7 @@
 use crate::error::{Code, Error, Result};
 use alloy_consensus::Header;
 use alloy_primitives::{B256, Bytes};
+use alloy_rlp::Encodable;
 use evm_chain::block::Block;
 use evm_chain::storage::Key;
 use redb::{Database, Durability, ReadTransaction, ReadableDatabase, ReadableTable, TableDefinition, WriteTransaction};
@@ -18,6 +19,7 @@ const BLOCKS: TableDefinition<u64, &[u8]> = TableDefinition::new("blocks");
 const NUMBERS: TableDefinition<[u8; 32], u64> = TableDefinition::new("block numbers by hash");
 const PLACES: TableDefinition<[u8; 32], (u64, u32)> = TableDefinition::new("places of transactions by hash");
 const CHANGES: TableDefinition<ChangeKey, ChangeValues> = TableDefinition::new("changes");
+const BYTES: TableDefinition<(), u64> = TableDefinition::new("size of all blocks");
 
 /// The number is the version of the format.
 const FILE: &str = "history-1.redb";
@@ -29,11 +31,12 @@ const SYNC_INTERVAL: Duration = Duration::from_secs(10);
 pub struct History {
     database: Database,
     blocks_max: u64,
+    bytes_max: u64,
     last_sync: Mutex<Instant>,
 }
 
 impl History {
-    pub fn open(directory: &Path, blocks_max: u64, genesis: &Block) -> Result<Self> {
+    pub fn open(directory: &Path, blocks_max: u64, bytes_max: u64, genesis: &Block) -> Result<Self> {
         let failure = |reason: String| Code::Internal.error(format!("{}: {reason}", directory.display()));
         std::fs::create_dir_all(directory).map_err(|error| failure(error.to_string()))?;
         let database = Database::builder()
@@ -41,7 +44,7 @@ impl History {
             .create(directory.join(FILE))
             .map_err(|error| failure(error.to_string()))?;
 
-        let history = Self { database, blocks_max, last_sync: Mutex::new(Instant::now()) };
+        let history = Self { database, blocks_max, bytes_max, last_sync: Mutex::new(Instant::now()) };
         history.write(|writer| {
             let is_new = writer.open_table(BLOCKS)?.first()?.is_none();
             if is_new { insert(writer, genesis) } else { Ok(()) }
@@ -68,7 +71,10 @@ impl History {
         self.write(|writer| {
             insert(writer, block)?;
             let oldest = writer.open_table(BLOCKS)?.first()?.map_or(0, |(number, _)| number.value());
-            for number in oldest..(block.header.number + 1).saturating_sub(self.blocks_max) {
+            for number in oldest..block.header.number {
+                if block.header.number - number < self.blocks_max && bytes(writer)? <= self.bytes_max {
+                    break;
+                }
                 remove(writer, number)?;
             }
             Ok(())
@@ -87,6 +93,7 @@ impl History {
             writer.delete_table(NUMBERS)?;
             writer.delete_table(PLACES)?;
             writer.delete_table(CHANGES)?;
+            writer.delete_table(BYTES)?;
             insert(writer, block)
         })
     }
@@ -100,7 +107,18 @@ impl History {
     }
 }
 
+fn bytes(writer: &WriteTransaction) -> Result<u64> {
+    Ok(writer.open_table(BYTES)?.get(())?.map_or(0, |bytes| bytes.value()))
+}
+
+fn add_bytes(writer: &WriteTransaction, difference: i64) -> Result<()> {
+    let sum = bytes(writer)?.saturating_add_signed(difference);
+    writer.open_table(BYTES)?.insert((), sum)?;
+    Ok(())
+}
+
 fn insert(writer: &WriteTransaction, block: &Block) -> Result<()> {
+    add_bytes(writer, block.length() as i64)?;
     let number = block.header.number;
     writer.open_table(BLOCKS)?.insert(number, &alloy_rlp::encode(block)[..])?;
     writer.open_table(NUMBERS)?.insert(block.header.hash_slow().0, number)?;
@@ -117,6 +135,7 @@ fn insert(writer: &WriteTransaction, block: &Block) -> Result<()> {
 fn remove(writer: &WriteTransaction, number: u64) -> Result<Block> {
     let mut blocks = writer.open_table(BLOCKS)?;
     let block: Block = alloy_rlp::decode_exact(blocks.remove(number)?.ok_or_else(Error::pruned)?.value())?;
+    add_bytes(writer, -(block.length() as i64))?;
     writer.open_table(NUMBERS)?.remove(block.header.hash_slow().0)?;
     let (mut places, mut changes) = (writer.open_table(PLACES)?, writer.open_table(CHANGES)?);
     for transaction in &block.transactions {

@@ -29,6 +29,8 @@ use tokio::sync::{broadcast, watch};
 
 /// A filter or subscription ends when it falls this far behind.
 const BLOCKS_KEPT: usize = 1024;
+/// A block counts once more for each such size, which bounds the memory of waiting events.
+const BLOCK_UNIT_BYTES: usize = 128 << 10;
 const HASHES_KEPT: usize = 16_384;
 
 /// What all tasks share.
@@ -48,6 +50,8 @@ pub enum Event {
     Added(Arc<Block>),
     /// By a reorganization.
     Removed(Arc<Block>),
+    /// Follows a large block, to take its further places in the queue.
+    Padding,
     /// The gateway has missed blocks.
     Gap,
     /// The pool has taken the transaction with this hash.
@@ -75,7 +79,7 @@ impl Gateway {
 async fn serve(flags: Flags) -> Result<()> {
     let sequencer = Sequencer::new(&flags.sequencer, flags.authorization);
     let config = follower::retry(|| sequencer.config()).await?;
-    let history = History::open(&flags.data, flags.history_blocks, &Block::genesis(&config))?;
+    let history = History::open(&flags.data, flags.history_blocks, flags.history_bytes, &Block::genesis(&config))?;
     let gateway = Gateway::new(config, sequencer, history);
 
     follower::retry(|| follower::catch_up(&gateway, None)).await?;

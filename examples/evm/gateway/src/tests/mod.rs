@@ -17,6 +17,7 @@ use std::path::PathBuf;
 use std::sync::{Arc, Mutex, MutexGuard};
 
 const CAROL: Address = Address::repeat_byte(3);
+const HISTORY_BYTES: u64 = 400_000;
 
 struct World {
     fake: Arc<Mutex<Fake>>,
@@ -29,7 +30,7 @@ impl World {
     fn new(history_blocks: u64) -> Self {
         let (fake, config) = (Arc::<Mutex<Fake>>::default(), Chain::default().config);
         let directory = std::env::temp_dir().join(format!("evm-gateway-{}", B128::random()));
-        let history = History::open(&directory, history_blocks, &Block::genesis(&config)).unwrap();
+        let history = History::open(&directory, history_blocks, HISTORY_BYTES, &Block::genesis(&config)).unwrap();
         let gateway = Gateway::new(config, Sequencer::new(&fake_sequencer::start(fake.clone()), None), history);
         Self { fake, methods: rpc::methods(gateway.clone()), gateway, directory }
     }

@@ -1,4 +1,5 @@
 use super::{CAROL, World};
+use alloy_consensus::TxEip1559;
 use alloy_primitives::{Bytes, U256, hex, keccak256};
 use alloy_sol_types::{Revert, SolError};
 use evm_chain::storage::{HEAD_PATH, block_path};
@@ -29,6 +30,22 @@ async fn it_answers_for_each_block_of_its_history() {
     assert_eq!(world.error("eth_getLogs", json!([{"fromBlock": "0x0"}])).await["code"], 4444);
     assert_eq!(world.error("eth_getBalance", json!([CAROL, "0x6"])).await["message"], "header not found");
     assert_eq!(world.result("eth_getBlockByNumber", json!(["0x6", false])).await, json!(null));
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn large_blocks_take_more_of_the_history_and_of_the_events() {
+    let world = World::new(100);
+    let filter = world.result("eth_newBlockFilter", json!([])).await;
+    for nonce in 0..3 {
+        // Logs 150,000 bytes.
+        let input = hex!("620249f05fa0").into();
+        world.make_block(&[ALICE.sign(TxEip1559 { input, gas_limit: 2_000_000, ..deploy(nonce, b"") })]);
+    }
+    world.make_block(&[]);
+    world.follow().await;
+    assert_eq!(world.result("eth_getBlockByNumber", json!(["earliest", false])).await["number"], "0x2");
+    assert_eq!(world.gateway.chain_events.len(), 3 * 2 + 1);
+    assert_eq!(world.result("eth_getFilterChanges", json!([filter])).await.as_array().unwrap().len(), 4);
 }
 
 #[tokio::test(flavor = "multi_thread")]
