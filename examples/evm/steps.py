@@ -3,12 +3,15 @@
 """Measures the steps that the kernel takes for each unit of gas, for the heaviest opcodes and each precompile.
 
     pip install wasmtime eth-account py_ecc
-    python3 steps.py target/wasm32-unknown-unknown/kernel/evm_kernel.wasm
+    dsn kernel wrap --pace=false --output wrapped.wasm target/wasm32-unknown-unknown/kernel/evm_kernel.wasm
+    python3 steps.py wrapped.wasm
 
-A step is one unit of Wasmtime's fuel, which is about one instruction. Host calls have the prices of DSN's wrapper.
+The steps are those that DSN's wrapper counts. Without a committee, it takes direct messages from L1 at once.
 """
 
 import hashlib
+import pathlib
+import struct
 import sys
 from typing import Any
 
@@ -19,76 +22,118 @@ from py_ecc import bls12_381, bn128
 from py_ecc.bls import G2Basic
 
 SENDER = Account.from_key(b"\1" * 32)
+SENDER_PATH = "/evm/accounts/" + SENDER.address[2:].lower()
 CONTRACT = b"\xcc" * 20
-FUEL = 10**12
 ONES = b"\xff" * 32
+PART_BYTES = 4000
+NO_VALUE = -3
+LOAD_GAS = 2400 + 100  # with an access list
 
 
 class Machine:
-    """Runs one level with one transaction, which calls a contract with the given code."""
+    """As much of Tezos' machine as the wrapper needs. The rollup's address is zero."""
 
     def __init__(self, path: str) -> None:
-        config = wasmtime.Config()
-        config.consume_fuel = True
-        self.engine = wasmtime.Engine(config)
+        self.engine = wasmtime.Engine()
         self.module = wasmtime.Module.from_file(self.engine, path)
+        self.values = {"/kernel/boot.wasm": pathlib.Path(path).read_bytes()}
+        self.values |= {"/evm/config/chain_id": b"\1", "/evm/config/base_fee": b"\1"}
+        self.values[SENDER_PATH] = ONES
+        self.level = 1
+        self.run_level([])
+        self.first_values = self.values
 
     def steps(self, code: bytes, data: bytes, gas: int) -> int:
-        fields = {"chainId": 1, "nonce": 0, "gas": gas, "gasPrice": 1, "to": CONTRACT, "data": data}
-        raw = bytes(SENDER.sign_transaction(fields).raw_transaction)
-        parts = [raw[at : at + 4094] for at in range(0, len(raw), 4094)]
-        self.inbox = [b"\1\x70", *(b"\1\x71" + part for part in parts), b"\1\x72"] if parts[1:] else [b"\1" + raw]
-        self.values = {
-            "/evm/config/chain_id": b"\1",
-            "/evm/config/base_fee": b"\1",
-            "/evm/accounts/" + SENDER.address[2:].lower(): ONES,
-            "/evm/accounts/" + CONTRACT.hex(): bytes(40) + keccak(code),
-            "/evm/code/" + keccak(code).hex(): code,
-        }
-        self.host_steps = 0
-        self.store = wasmtime.Store(self.engine)
-        self.store.set_fuel(FUEL)
-        imports = [self.function(each.name or "", each.type) for each in self.module.imports]
-        exports: Any = wasmtime.Instance(self.store, self.module, imports).exports(self.store)
-        self.memory = exports["memory"]
-        exports["kernel_run"](self.store)
+        """Of a transaction that calls a contract with that code."""
+        steps = self.run(messages(gas=gas, data=data), {CONTRACT: code})
         if "/evm/blocks/1" not in self.values:
             sys.exit("the kernel made no block")
-        return FUEL - self.store.get_fuel() + self.host_steps
+        return steps
+
+    def run(self, externals: list[bytes], contracts: dict[bytes, bytes]) -> int:
+        self.values = dict(self.first_values)
+        for address, code in contracts.items():
+            code_hash = hashlib.sha256(code).digest()  # Any name will do.
+            self.values["/evm/accounts/" + address.hex()] = bytes(40) + code_hash
+            self.values["/evm/code/" + code_hash.hex()] = code
+        return sum(self.run_level(level) for level in (externals, [], []))
+
+    def run_level(self, externals: list[bytes]) -> int:
+        self.level += 1
+        info = b"\0\3" + words(6 * self.level, size=8) + bytes(32)
+        direct = [b"\1\0" + bytes(20) + b"\x09" + each for each in externals]
+        self.inbox = list(enumerate([b"\0\1", info, *direct, b"\0\2"]))
+        self.guest_calls = 0
+        for reboots_left in range(1000, 0, -1):
+            self.values["/readonly/kernel/env/reboot_counter"] = struct.pack("<i", reboots_left)
+            self.store = wasmtime.Store(self.engine)
+            imports = [self.function(each.name or "", each.type) for each in self.module.imports]
+            exports: Any = wasmtime.Instance(self.store, self.module, imports).exports(self.store)
+            self.memory = exports["memory"]
+            exports["kernel_run"](self.store)
+            if self.values.pop("/kernel/env/reboot", None) is None:
+                break
+        # `l1_work` of `struct wrapped_progress` counts 90,000 steps more for a host call than a run's limit does.
+        work: int = struct.unpack_from("<Q", self.values["/dsn/wrapper"], 200)[0]
+        return work - 90_000 * self.guest_calls
 
     def function(self, name: str, kind: Any) -> wasmtime.Func:
-        def call(*arguments: int) -> int | None:
-            self.host_steps += 10_000
-            return self.host_call(name, arguments)
+        return wasmtime.Func(self.store, kind, lambda *arguments: self.host_call(name, arguments))
 
-        return wasmtime.Func(self.store, kind, call)
-
-    def charged(self, address: int, size: int) -> bytes:
-        self.host_steps += 64 * size
+    def take(self, address: int, size: int) -> bytes:
         return bytes(self.memory.read(self.store, address, address + size))
 
     def give(self, address: int, value: bytes) -> int:
-        self.memory.write(self.store, value, address)
+        if value:
+            self.memory.write(self.store, value, address)
         return len(value)
 
     def host_call(self, name: str, arguments: tuple[int, ...]) -> int | None:
-        if name == "read_input":
-            return self.give(arguments[1], self.inbox.pop(0)) if self.inbox else 0
-        path = self.charged(*arguments[:2]).decode()
         if name == "write_debug":
-            sys.exit(path)
+            return None
+        if name == "reveal_metadata":
+            return self.give(arguments[0], bytes(24))
+        if name != "read_input":
+            return self.storage_call(name, self.take(*arguments[:2]).decode(), arguments[2:])
+        if not self.inbox:
+            return 0
+        index, message = self.inbox.pop(0)
+        self.give(arguments[0], struct.pack("<ii", self.level, index))
+        return self.give(arguments[1], message)
+
+    def storage_call(self, name: str, path: str, arguments: tuple[int, ...]) -> int:
+        self.guest_calls += path.startswith("/evm/")
+        value = self.values.get(path)
         if name == "store_write":
-            self.values[path] = self.values.get(path, b"")[: arguments[2]] + self.charged(*arguments[3:])
+            offset, address, size = arguments
+            self.values[path] = (value or b"")[:offset] + self.take(address, size) + (value or b"")[offset + size :]
             return 0
-        if path not in self.values:
-            return 0 if name == "store_has" else -3
         if name == "store_read":
-            offset, address, size = arguments[2:]
-            return self.give(address, self.values[path][offset : offset + size])
-        if name == "store_delete":
-            del self.values[path]
+            offset, address, size = arguments
+            return NO_VALUE if value is None else self.give(address, value[offset : offset + size])
+        if name == "store_value_size":
+            return NO_VALUE if value is None else len(value)
+        if name == "store_delete_value":
+            self.values.pop(path, None)
             return 0
-        return 1 if name == "store_has" else len(self.values[path])
+
+        tree = {key: each for key, each in self.values.items() if (key + "/").startswith(path + "/")}
+        if name == "store_has":
+            return (path in tree) + 2 * any(key != path for key in tree)
+        if name not in ("store_copy", "store_move", "store_delete"):
+            sys.exit(f"{name}: a host function that this script lacks")
+        if name != "store_copy":
+            self.values = {key: each for key, each in self.values.items() if key not in tree}
+        if name != "store_delete":
+            self.values |= {self.take(*arguments).decode() + key[len(path) :]: each for key, each in tree.items()}
+        return 0
+
+
+def messages(**fields: Any) -> list[bytes]:
+    signed = SENDER.sign_transaction({"chainId": 1, "nonce": 0, "gasPrice": 1, "to": CONTRACT} | fields)
+    raw = bytes(signed.raw_transaction)
+    parts = [raw[at : at + PART_BYTES] for at in range(0, len(raw), PART_BYTES)]
+    return [b"\x70", *(b"\x71" + part for part in parts), b"\x72"] if parts[1:] else [raw]
 
 
 def words(*numbers: Any, size: int = 32) -> bytes:
@@ -100,10 +145,15 @@ def push(value: bytes) -> str:
 
 
 # Each runs in a loop. GAS (5a) gives a new number in each round.
-BIG, ODD = push(ONES), push(b"\1" * 17)
+BIG = push(ONES)
 OPCODES = {
-    "MULMOD": f"{push(b'1' * 32)}{BIG}80" + "82828209 50" * 20 + "505050",
-    "DIV": f"{ODD}{BIG}" + "818104 50" * 20 + "5050",
+    # Each result is an operand of the next operation, which saves gas.
+    # The least gas for an operand is that of PREVRANDAO (44), or of the last result.
+    "MULMOD by 32 bytes": (push(keccak(b"")) + "444409" * 12 + "50") * 20,
+    "MULMOD by 23 bytes": (push(keccak(b"")[:23]) + "444409" * 12 + "50") * 20,
+    "SDIV": (push(keccak(b"")[:17]) + "4405" * 20 + "50") * 20,
+    "SMOD": (push(keccak(b"")[:23]) + "4407" * 20 + "50") * 20,
+    "SELFBALANCE": "4750" * 200,
     "EXP": f"{BIG}800a50",
     "KECCAK256 of 32 bytes": "60205f2050" * 20,
     "KECCAK256 of 32 KiB": "6180005f2050",
@@ -166,6 +216,30 @@ def precompiles() -> dict[str, tuple[int, int, bytes]]:
     }
 
 
+def large_contracts(count: int) -> dict[bytes, bytes]:
+    return {words(2**16 + index, size=20): words(index, size=2) + b"\x5b" * 24_574 for index in range(count)}
+
+
+def load(first: int, count: int) -> bytes:
+    """EXTCODESIZE of large contracts."""
+    return bytes.fromhex("".join(f"{push(words(2**16 + index, size=3))}3b50" for index in range(first, first + count)))
+
+
+def heaviest_run(machine: Machine) -> int:
+    """One transaction leaves just room for the largest. Both spend all they can on point evaluations and on loading."""
+    address, price, data = precompiles()["point evaluation"]
+    evaluate = bytes.fromhex(f"5f5f365f{push(words(address, size=2))}{push(words(price, size=4))}fa50")
+    contracts, externals = large_contracts(7000), []
+    for nonce, (gas, precompile_gas, first) in enumerate([(1_521_000, 250_000, 0), (2**24, 1_500_000, 1000)]):
+        to = bytes([0xC0 + nonce]) * 20
+        contracts[to] = bytes.fromhex("365f5f37") + evaluate * (precompile_gas // price) + load(first, 6000)
+        externals += messages(nonce=nonce, gas=gas, to=to, data=data)
+    steps = machine.run(externals, contracts)
+    if machine.values[SENDER_PATH][32:] != words(2, size=8) + bytes(32) + words(1, size=8):
+        sys.exit("block 1 does not have both transactions; compare `heaviest_run` with chain/src/limits.rs")
+    return steps
+
+
 def main() -> None:
     machine = Machine(sys.argv[1])
     plain = machine.steps(b"\0", b"", 21_000)
@@ -178,11 +252,29 @@ def main() -> None:
         steps = machine.steps(bytes.fromhex(f"5b{body}{repeat}"), b"", 21_000 + gas + reserve) - plain
         print(f"{name:32}{steps // gas:6}")
 
+    steps = machine.run(messages(gas=gas), large_contracts(20) | {CONTRACT: load(0, 20)}) - plain
+    print(f"{'loading a contract of 24 KiB':32}{steps // (20 * LOAD_GAS):6}")
+
     for name, (address, price, data) in precompiles().items():
         calls = min(100, 1 + 50_000 // price)
         call = f"5f5f365f{push(words(address, size=2))}{push(words(price, size=4))}fa50"
         steps, idle = (machine.steps(bytes.fromhex("365f5f37" + call * n), data, 4_000_000) for n in (calls, 0))
         print(f"{name:32}{(steps - idle) // (calls * price):6}")
+
+    print("steps for each message of a transaction whose nonce is too high:")
+    addresses = [{"address": "0x" + keccak(words(index))[:20].hex(), "storageKeys": []} for index in range(5600)]
+    refused: dict[str, dict[str, Any]] = {
+        "no data": {},
+        "3,800 bytes": {"data": bytes(3800)},
+        "168 addresses": {"accessList": addresses[:168]},
+        "127 KiB": {"data": bytes(127 << 10)},
+        "5,600 addresses": {"accessList": addresses},
+    }
+    for name, fields in refused.items():
+        externals = messages(nonce=1, gas=2**24, **fields)
+        print(f"{name:32}{machine.run(externals, {}) // len(externals):,}")
+
+    print(f"the heaviest run: {heaviest_run(machine):,} steps")
 
 
 if __name__ == "__main__":

@@ -1,8 +1,8 @@
 //! Blocks as the kernel stores them, in RLP.
 
 use crate::config::Config;
-use crate::limits;
 use crate::storage::Key;
+use crate::{limits, withdrawal};
 use alloy_consensus::{EMPTY_ROOT_HASH, Header, Receipt, ReceiptEnvelope, TxEnvelope, TxType};
 use alloy_eips::eip2718::Decodable2718;
 use alloy_eips::eip4895::Withdrawal;
@@ -71,6 +71,11 @@ impl Block {
             ..Header::default()
         };
         Self { header, transactions: vec![], deposits: vec![], changes: vec![] }
+    }
+
+    /// What L1 must pay for this block.
+    pub fn withdrawals(&self) -> impl Iterator<Item = withdrawal::Withdrawal> {
+        self.transactions.iter().flat_map(|each| &each.logs).filter_map(withdrawal::from_log)
     }
 
     /// Decodes no more of a block than its header.

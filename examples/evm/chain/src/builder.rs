@@ -5,12 +5,12 @@ use crate::config::Config;
 use crate::state::State;
 use crate::storage::{Key, Storage, StorageError};
 use crate::transaction::{Refusal, Transaction};
-use crate::withdrawal::{self, WEI_PER_MUTEZ, Withdrawal};
+use crate::withdrawal::{self, WEI_PER_MUTEZ};
 use crate::{evm, limits};
 use alloy_consensus::proofs::{calculate_receipt_root, calculate_withdrawals_root, ordered_trie_root_with_encoder};
 use alloy_consensus::{Header, ReceiptEnvelope};
 use alloy_eips::eip4895;
-use alloy_primitives::{Address, Bloom, U256, keccak256};
+use alloy_primitives::{Address, B256, Bloom, U256, keccak256};
 
 const GWEI_PER_MUTEZ: u64 = 1000;
 
@@ -21,10 +21,10 @@ pub struct Builder<'a> {
     transactions: Vec<Executed>,
     receipts: Vec<ReceiptEnvelope>,
     deposits: Vec<eip4895::Withdrawal>,
-    withdrawals: Vec<Withdrawal>,
-    /// Before refunds, because those undo no work.
-    gas_spent: u64,
+    execution_gas: u64,
     precompile_gas: u64,
+    /// A hash of the parent, and of each deposit and transaction since.
+    inputs: B256,
 }
 
 /// Begins the block after `parent` in `state`, and returns as much of its header as a transaction can see.
@@ -48,12 +48,12 @@ impl<'a> Builder<'a> {
         Ok(Self {
             config,
             state,
+            inputs: header.parent_hash,
             header,
             transactions: vec![],
             receipts: vec![],
             deposits: vec![],
-            withdrawals: vec![],
-            gas_spent: 0,
+            execution_gas: 0,
             precompile_gas: 0,
         })
     }
@@ -69,13 +69,21 @@ impl<'a> Builder<'a> {
 
     /// Whether the heaviest transaction might not fit. A caller that stops here never has to put one back.
     pub fn is_full(&self) -> bool {
-        self.gas_spent + limits::TRANSACTION_GAS > limits::BLOCK_GAS
+        self.header.gas_used + limits::TRANSACTION_GAS > limits::BLOCK_GAS
+            || self.execution_gas + limits::TRANSACTION_GAS > limits::BLOCK_EXECUTION_GAS
             || self.precompile_gas + limits::TRANSACTION_PRECOMPILE_GAS > limits::BLOCK_PRECOMPILE_GAS
+    }
+
+    /// The seed of revm's hash maps depends on all that a transaction can read, so nobody can prepare colliding keys.
+    fn reseed(&mut self, input: &[u8]) {
+        self.inputs = keccak256([self.inputs.as_slice(), input].concat());
+        foldhash::set_seed(U256::from_be_bytes(self.inputs.0).wrapping_to());
     }
 
     /// `index` counts the chain's deposits.
     pub fn deposit(&mut self, index: u64, receiver: Address, mutez: u64) -> Result<(), Refusal> {
         let gwei = mutez.checked_mul(GWEI_PER_MUTEZ).ok_or(Refusal("the deposit exceeds all tez that exist".into()))?;
+        self.reseed(&[receiver.as_slice(), &mutez.to_be_bytes()].concat());
         self.state.credit(receiver, U256::from(mutez) * WEI_PER_MUTEZ)?;
         self.deposits.push(eip4895::Withdrawal { index, validator_index: 0, address: receiver, amount: gwei });
         Ok(())
@@ -86,6 +94,7 @@ impl<'a> Builder<'a> {
         let Transaction { sender, l1_fee, .. } = transaction;
         let account = self.state.account(sender)?;
         transaction.check_sender(&account)?;
+        self.reseed(&transaction.raw);
 
         // The L1 fee comes first, or the transaction could spend it.
         self.state.debit(sender, l1_fee)?;
@@ -104,14 +113,13 @@ impl<'a> Builder<'a> {
         let base_fee = U256::from(gas_used) * U256::from(self.config.base_fee);
         self.state.credit(self.config.fee_account, base_fee + l1_fee)?;
         self.header.gas_used += gas_used;
-        self.gas_spent += gas_used.max(outcome.result.gas().total_gas_spent());
+        self.execution_gas += gas_used.max(outcome.result.gas().total_gas_spent()).saturating_sub(21_000);
         self.precompile_gas += outcome.precompile_gas;
 
         let is_success = outcome.result.is_success();
         let logs = if is_success { outcome.result.into_logs() } else { vec![] };
         for request in logs.iter().filter_map(withdrawal::from_log) {
             self.state.debit(withdrawal::ADDRESS, request.mutez * WEI_PER_MUTEZ)?;
-            self.withdrawals.push(request);
         }
 
         let cumulative_gas_used = self.header.gas_used;
@@ -122,9 +130,8 @@ impl<'a> Builder<'a> {
         Ok(())
     }
 
-    /// Returns the block, and the withdrawals that L1 must pay for it.
-    pub fn finish(self) -> (Block, Vec<Withdrawal>) {
-        let Self { state, header, transactions, receipts, deposits, withdrawals, .. } = self;
+    pub fn finish(self) -> Block {
+        let Self { state, header, transactions, receipts, deposits, .. } = self;
         let changes = state.into_changes();
         let header = Header {
             // Tezos already commits to the whole storage, so a running hash replaces Ethereum's trie.
@@ -135,6 +142,6 @@ impl<'a> Builder<'a> {
             logs_bloom: receipts.iter().fold(Bloom::ZERO, |bloom, receipt| bloom | *receipt.logs_bloom()),
             ..header
         };
-        (Block { header, transactions, deposits, changes }, withdrawals)
+        Block { header, transactions, deposits, changes }
     }
 }

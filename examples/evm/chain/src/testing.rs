@@ -116,7 +116,8 @@ impl Chain {
         let mut builder = Builder::new(self, &self.config, &self.head.header).unwrap();
         let mut execute = |raw: &Bytes| builder.execute(Transaction::decode(raw.clone(), &self.config)?);
         let refusals = transactions.iter().filter_map(|raw| execute(raw).err()).map(|refusal| refusal.0).collect();
-        let (block, withdrawals) = builder.finish();
+        let block = builder.finish();
+        let withdrawals = block.withdrawals().collect();
 
         let number = block.header.number;
         self.values

@@ -9,6 +9,8 @@ use alloy_consensus::proofs::calculate_transaction_root;
 use alloy_consensus::{SignableTransaction, TxEip1559, TxEip2930, TxEnvelope, TxLegacy};
 use alloy_eips::eip2718::Encodable2718;
 use alloy_primitives::{Address, B256, Bytes, Signature, U256, hex};
+use revm::state::{EvmState, EvmStorage};
+use std::hash::BuildHasher;
 
 const CAROL: Address = Address::repeat_byte(3);
 
@@ -186,6 +188,42 @@ fn precompiles_have_a_budget_and_fill_a_block() {
     let mut builder = Builder::new(&chain, &chain.config, &chain.head.header).unwrap();
     builder.execute(Transaction::decode(modexp(budget), &chain.config).unwrap()).unwrap();
     assert!(builder.is_full());
+}
+
+#[test]
+fn only_gas_for_execution_fills_a_block_early() {
+    let chain = Chain::default();
+    let is_full_after = |transactions: Vec<TxEip1559>| {
+        let mut builder = Builder::new(&chain, &chain.config, &chain.head.header).unwrap();
+        for transaction in transactions {
+            builder.execute(Transaction::decode(ALICE.sign(transaction), &chain.config).unwrap()).unwrap();
+        }
+        builder.is_full()
+    };
+    let burn = |gas_limit| vec![TxEip1559 { gas_limit, input: [0xfe].into(), ..deploy(0, b"") }];
+    let room = 21_000 + limits::BLOCK_EXECUTION_GAS - limits::TRANSACTION_GAS;
+    assert!(!is_full_after(burn(room)) && is_full_after(burn(room + 1)));
+    assert!(!is_full_after((0..=room / 21_000).map(|nonce| call(nonce, CAROL, 1, b"")).collect()));
+}
+
+#[test]
+fn each_input_changes_the_hashes_of_revms_maps() {
+    let hashes_after = |mutez: u64, wei: [u64; 2]| {
+        let chain = Chain::default();
+        let mut builder = Builder::new(&chain, &chain.config, &chain.head.header).unwrap();
+        builder.deposit(0, CAROL, mutez).unwrap();
+        for (nonce, wei) in (0..).zip(wei) {
+            let raw = ALICE.sign(call(nonce, CAROL, wei, b""));
+            builder.execute(Transaction::decode(raw, &chain.config).unwrap()).unwrap();
+        }
+        [EvmState::default().hasher().hash_one(CAROL), EvmStorage::default().hasher().hash_one(U256::ONE)]
+    };
+    // Only the crate in `hasher` gives equal hashes here.
+    let hashes = hashes_after(1, [1, 1]);
+    assert_eq!(hashes_after(1, [1, 1]), hashes);
+    for others in [hashes_after(2, [1, 1]), hashes_after(1, [2, 1]), hashes_after(1, [1, 2])] {
+        assert!(others.iter().all(|other| !hashes.contains(other)));
+    }
 }
 
 #[test]

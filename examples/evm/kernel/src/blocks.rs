@@ -1,35 +1,58 @@
 //! Writes a block and its changes, and deletes the oldest blocks.
+//!
+//! The machine can stop a run at any write, and undoes nothing. So the block comes first, and the head last. The writes
+//! between them follow from the block, and the next run repeats them if it finds a whole block after the head.
 
 use crate::host::Host;
-use alloy_rlp::Decodable;
+use crate::outbox;
+use alloy_rlp::{Decodable, Encodable};
 use evm_chain::block::{Block, Head};
 use evm_chain::config::Config;
 use evm_chain::storage::{HEAD_PATH, block_path};
 
-pub fn read_head(host: &impl Host, config: &Config) -> Result<Head, String> {
-    match host.read(HEAD_PATH) {
+/// Returns the head, after it has completed or deleted a block that a stopped run has left.
+pub fn recover(host: &impl Host, config: &Config, stored_bytes_max: u64) -> Result<Head, String> {
+    let head = match host.read(HEAD_PATH) {
         // The end of an earlier, longer value can follow.
-        Some(bytes) => Head::decode(&mut &bytes[..]).map_err(|error| format!("{HEAD_PATH}: {error}")),
-        None => Ok(Head::genesis(config)),
+        Some(bytes) => Head::decode(&mut &bytes[..]).map_err(|error| format!("{HEAD_PATH}: {error}"))?,
+        None => Head::genesis(config),
+    };
+    let path = block_path(head.header.number + 1);
+    match host.read(&path).map(alloy_rlp::decode_exact) {
+        Some(Ok(block)) => return Ok(apply(host, config, head, &block, stored_bytes_max)),
+        Some(Err(_)) => host.delete(&path),
+        None => {}
     }
+    Ok(head)
 }
 
-pub fn write(host: &impl Host, mut head: Head, block: Block, stored_bytes_max: u64) {
+pub fn write(host: &impl Host, config: &Config, head: Head, block: &Block, stored_bytes_max: u64) {
+    host.write(&block_path(block.header.number), 0, &alloy_rlp::encode(block));
+    apply(host, config, head, block, stored_bytes_max);
+}
+
+fn apply(host: &impl Host, config: &Config, mut head: Head, block: &Block, stored_bytes_max: u64) -> Head {
     let number = block.header.number;
     for change in &block.changes {
         host.write(&change.key.path(), 0, &change.key.pack(&change.new, number));
     }
-
-    let encoded = alloy_rlp::encode(&block);
-    host.write(&block_path(number), 0, &encoded);
-    head.stored_bytes += encoded.len() as u64;
-    while head.stored_bytes > stored_bytes_max && head.oldest_stored < number {
-        let path = block_path(head.oldest_stored);
-        head.stored_bytes -= host.size(&path).unwrap_or(0) as u64;
-        host.delete(&path);
-        head.oldest_stored += 1;
+    if let Some(ticketer) = &config.ticketer {
+        outbox::add(host, ticketer, block);
     }
 
-    head.header = block.header;
+    let oldest = head.oldest_stored;
+    head.header = block.header.clone();
+    head.deposit_count += block.deposits.len() as u64;
+    head.stored_bytes += block.length() as u64;
+    while head.stored_bytes > stored_bytes_max && head.oldest_stored < number {
+        head.stored_bytes -= host.size(&block_path(head.oldest_stored)).unwrap_or(0) as u64;
+        head.oldest_stored += 1;
+    }
+    // It is short enough for one host call.
     host.write(HEAD_PATH, 0, &alloy_rlp::encode(&head));
+
+    for number in oldest..head.oldest_stored {
+        host.delete(&block_path(number));
+    }
+    head
 }

@@ -2,8 +2,8 @@
 //!
 //! **This is an unaudited example, and must not hold value.**
 //!
-//! A run first executes messages in memory, and then writes one block. So if the machine stops a transaction, the
-//! storage still has the state after the previous block.
+//! A run first executes messages in memory, and then writes one block. Wherever the machine stops it, the next run
+//! has all of that block or none.
 
 mod blocks;
 mod host;
@@ -14,9 +14,9 @@ mod parts;
 #[cfg(test)]
 mod tests;
 
-use evm_chain::block::Head;
 use evm_chain::builder::Builder;
 use evm_chain::config::Config;
+use evm_chain::limits::STORED_BLOCK_BYTES;
 use evm_chain::message::Message;
 use evm_chain::transaction::{Refusal, Transaction};
 use host::{Host, HostStorage};
@@ -29,7 +29,7 @@ const MESSAGES_PER_RUN: usize = 500;
 struct Run<'a, H> {
     host: &'a H,
     config: &'a Config,
-    head: Head,
+    deposit_count: u64,
     builder: Builder<'a>,
     wants_block: bool,
     takes_transactions: bool,
@@ -60,8 +60,8 @@ impl<H: Host> Run<'_, H> {
         match inbox::parse(self.host, self.config, message).map_err(|reason| Refusal(reason.into()))? {
             Input::Time(seconds) => self.builder.advance_time(seconds),
             Input::Deposit { receiver, mutez } => {
-                self.builder.deposit(self.head.deposit_count, receiver, mutez)?;
-                self.head.deposit_count += 1;
+                self.builder.deposit(self.deposit_count, receiver, mutez)?;
+                self.deposit_count += 1;
             }
             Input::Upgrade(root) => self.host.install_kernel(root).map_err(|reason| Refusal(reason.into()))?,
             Input::External(message) if self.takes_transactions => self.take_external(message)?,
@@ -88,21 +88,23 @@ impl<H: Host> Run<'_, H> {
 
 fn run(host: &impl Host) -> Result<(), String> {
     let config = &Config::parse(Config::PATHS.map(|path| host.read(path)))?;
-    let head = blocks::read_head(host, config)?;
+    let head = blocks::recover(host, config, STORED_BLOCK_BYTES)?;
+    outbox::send(host);
+
     let storage = HostStorage(host);
     let builder = Builder::new(&storage, config, &head.header).map_err(|error| error.0)?;
 
-    let mut run = Run { host, config, head, builder, wants_block: false, takes_transactions: true };
+    let deposit_count = head.deposit_count;
+    let mut run = Run { host, config, deposit_count, builder, wants_block: false, takes_transactions: true };
     run.read_inbox();
 
-    let mut withdrawals = vec![];
     if run.wants_block || !run.builder.is_empty() {
-        let block;
-        (block, withdrawals) = run.builder.finish();
-        blocks::write(host, run.head, block, evm_chain::limits::STORED_BLOCK_BYTES);
-    }
-    if let Some(ticketer) = &config.ticketer {
-        outbox::send(host, ticketer, &withdrawals);
+        let block = run.builder.finish();
+        blocks::write(host, config, head, &block, STORED_BLOCK_BYTES);
+        if block.withdrawals().next().is_some() {
+            // The next run sends them.
+            host.ask_for_reboot();
+        }
     }
     Ok(())
 }

@@ -3,34 +3,53 @@
 use crate::host::Host;
 use crate::micheline;
 use alloy_rlp::{Decodable, RlpDecodable, RlpEncodable};
+use evm_chain::block::Block;
 use evm_chain::config::Contract;
 use evm_chain::withdrawal::Withdrawal;
 
 const QUEUE_PATH: &str = "/evm/outbox/queue";
 
 /// The messages with the numbers `first..end` wait.
-#[derive(Clone, Copy, Default, PartialEq, RlpEncodable, RlpDecodable)]
+#[derive(Default, RlpEncodable, RlpDecodable)]
 struct Queue {
     first: u64,
     end: u64,
+    /// The last block that added some.
+    block: u64,
 }
 
 fn message_path(number: u64) -> String {
     format!("/evm/outbox/{number}")
 }
 
-/// Adds the withdrawals to the queue, and sends as many messages as the outbox takes.
-pub fn send(host: &impl Host, ticketer: &Contract, withdrawals: &[Withdrawal]) {
-    let before = match host.read(QUEUE_PATH) {
+fn read_queue(host: &impl Host) -> Queue {
+    match host.read(QUEUE_PATH) {
         Some(bytes) => Queue::decode(&mut &bytes[..]).expect("the kernel wrote the queue"),
         None => Queue::default(),
-    };
-    let mut queue = before;
+    }
+}
 
-    for Withdrawal { receiver, mutez, .. } in withdrawals {
-        host.write(&message_path(queue.end), 0, &micheline::withdrawal(ticketer, receiver, mutez.to()));
+/// Adds the block's withdrawals to the queue, unless it has them already.
+pub fn add(host: &impl Host, ticketer: &Contract, block: &Block) {
+    if block.withdrawals().next().is_none() {
+        return;
+    }
+    let mut queue = read_queue(host);
+    if queue.block == block.header.number {
+        return;
+    }
+    for Withdrawal { receiver, mutez, .. } in block.withdrawals() {
+        host.write(&message_path(queue.end), 0, &micheline::withdrawal(ticketer, &receiver, mutez.to()));
         queue.end += 1;
     }
+    host.write(QUEUE_PATH, 0, &alloy_rlp::encode(Queue { block: block.header.number, ..queue }));
+}
+
+/// Sends as many messages as the outbox takes. Nothing can undo or safely repeat that, so call it before any
+/// transaction, while the run has steps to spare.
+pub fn send(host: &impl Host) {
+    let mut queue = read_queue(host);
+    let first = queue.first;
     while queue.first < queue.end {
         let path = message_path(queue.first);
         if !host.send_to_l1(&host.read(&path).expect("the queue has no gaps")) {
@@ -39,8 +58,7 @@ pub fn send(host: &impl Host, ticketer: &Contract, withdrawals: &[Withdrawal]) {
         host.delete(&path);
         queue.first += 1;
     }
-
-    if queue != before {
+    if queue.first != first {
         host.write(QUEUE_PATH, 0, &alloy_rlp::encode(queue));
     }
 }

@@ -1,13 +1,15 @@
 use crate::host::{Host, HostStorage};
 use crate::{MESSAGES_PER_RUN, blocks, micheline, run};
 use alloy_primitives::{Address, U256, hex};
+use alloy_rlp::Decodable;
 use evm_chain::block::{Block, Head};
 use evm_chain::message::{self, TICK};
-use evm_chain::storage::{Account, Key, Storage, block_path};
+use evm_chain::storage::{Account, HEAD_PATH, Key, Storage, block_path};
 use evm_chain::testing::*;
 use evm_chain::withdrawal::WEI_PER_MUTEZ;
 use std::cell::{Cell, RefCell};
 use std::collections::{BTreeMap, VecDeque};
+use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
 
 const ROLLUP: [u8; 20] = [0x55; 20];
 const CAROL: Address = Address::repeat_byte(3);
@@ -21,6 +23,8 @@ struct Machine {
     reboots_left: Cell<u32>,
     wants_reboot: Cell<bool>,
     installed: Cell<Option<[u8; 33]>>,
+    /// It stops the next run after this many changes of the storage and the outbox.
+    changes_left: Cell<Option<u32>>,
 }
 
 impl Host for Machine {
@@ -37,16 +41,21 @@ impl Host for Machine {
     }
 
     fn write(&self, path: &str, offset: usize, bytes: &[u8]) {
-        let mut values = self.values.borrow_mut();
-        let value = values.entry(path.into()).or_default();
-        value.splice(offset..value.len().min(offset + bytes.len()), bytes.iter().copied());
+        for (chunk, offset) in bytes.chunks(2048).zip((offset..).step_by(2048)) {
+            self.count_change();
+            let mut values = self.values.borrow_mut();
+            let value = values.entry(path.into()).or_default();
+            value.splice(offset..value.len().min(offset + chunk.len()), chunk.iter().copied());
+        }
     }
 
     fn delete(&self, path: &str) {
+        self.count_change();
         self.values.borrow_mut().remove(path);
     }
 
     fn send_to_l1(&self, message: &[u8]) -> bool {
+        self.count_change();
         let has_room = self.outbox.borrow().len() < 100;
         self.outbox.borrow_mut().extend(has_room.then(|| message.to_vec()));
         has_room
@@ -74,11 +83,18 @@ impl Machine {
         Self { values: setup().into(), reboots_left: 1000.into(), ..Self::default() }
     }
 
+    fn count_change(&self) {
+        if let Some(left) = self.changes_left.take() {
+            self.changes_left.set(Some(left.checked_sub(1).unwrap_or_else(|| resume_unwind(Box::new(())))));
+        }
+    }
+
     /// Returns the level's outbox.
     fn level(&self, seconds: i64, messages: impl IntoIterator<Item = Vec<u8>>) -> Vec<Vec<u8>> {
         let info = [&[0, 3], &seconds.to_be_bytes()[..], &[0; 32]].concat();
         *self.inbox.borrow_mut() = [vec![0, 1], info].into_iter().chain(messages).chain([vec![0, 2]]).collect();
         run(self).unwrap();
+        self.changes_left.set(None);
         while self.wants_reboot.take() {
             self.reboots_left.set(self.reboots_left.get() - 1);
             run(self).unwrap();
@@ -87,7 +103,7 @@ impl Machine {
     }
 
     fn head(&self) -> Head {
-        blocks::read_head(self, &Chain::default().config).unwrap()
+        self.read(HEAD_PATH).map_or(Chain::default().head, |bytes| Head::decode(&mut &bytes[..]).unwrap())
     }
 
     fn block(&self, number: u64) -> Block {
@@ -195,10 +211,37 @@ fn a_full_outbox_loses_no_withdrawal() {
 }
 
 #[test]
+fn a_stopped_run_leaves_its_whole_block_or_nothing() {
+    let transactions = [withdraw(0, 1, RECEIVER), call(1, CAROL, 5, &[0; 3000]), withdraw(2, 2, RECEIVER)];
+    let messages = transactions.map(|each| external(ALICE.sign(each)));
+    let whole = Machine::new();
+    let paid = whole.level(1, messages.clone());
+    assert_eq!(paid.len(), 2);
+
+    let mut completed = 0;
+    for changes in 0.. {
+        let machine = Machine::new();
+        machine.changes_left.set(Some(changes));
+        if catch_unwind(AssertUnwindSafe(|| machine.level(1, messages.clone()))).is_ok() {
+            break;
+        }
+        let outbox = machine.level(2, []);
+        if machine.values.borrow().contains_key(&block_path(1)) {
+            assert_eq!((&machine.values, &outbox), (&whole.values, &paid), "after {changes} changes");
+            completed += 1;
+        } else {
+            assert_eq!((machine.values.take(), outbox), (setup(), vec![]), "after {changes} changes");
+        }
+    }
+    assert!(completed > 0);
+}
+
+#[test]
 fn the_oldest_blocks_make_room() {
     let (machine, mut chain) = (Machine::new(), Chain::default());
     for _ in 0..10 {
-        blocks::write(&machine, machine.head(), chain.make_block(&[]).block, 2500);
+        let block = chain.make_block(&[]).block;
+        blocks::write(&machine, &chain.config, machine.head(), &block, 2500);
     }
     let stored: Vec<_> = (0..=10).filter_map(|number| machine.size(&block_path(number))).collect();
     assert_eq!((stored.len(), machine.head().oldest_stored), (3, 8));
