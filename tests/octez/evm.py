@@ -154,7 +154,7 @@ def write_blocks(file, transfers):
 
 
 def evm_transfers(world):
-    """EVM_TRANSFERS=60000 token transfers in blocks of 100, in mode reveal. It reports the rollup node's rate."""
+    """EVM_TRANSFERS=60000 token transfers, 100 in a pre-block, in mode reveal. It reports Octez' rate."""
     check(TRANSFERS > 0 and TRANSFERS % BLOCK_TRANSFERS == 0, "EVM_TRANSFERS: expected a multiple of 100")
     example.build()
     world.prepare("reveal")
@@ -166,7 +166,7 @@ def evm_transfers(world):
         crowd = example.Crowd(project, rpc, BLOCK_TRANSFERS)
         size = write_blocks(file := world.directory / "transfers", crowd.transfers(TRANSFERS))
     world.l1.wait(lambda: rpc.height("finalized") == rpc.height(), "the accounts have tokens", 30)
-    first, blocks = rpc.height(), TRANSFERS // BLOCK_TRANSFERS
+    blocks = TRANSFERS // BLOCK_TRANSFERS
 
     begun, used = time.monotonic(), cpu_seconds(node)
     receipts = world.cluster.submit([1], "transfers", "--file", file, "--count", blocks, "--interval", "0ms",
@@ -179,7 +179,10 @@ def evm_transfers(world):
          f"included: {TRANSFERS / seconds:.0f} a second; the rollup node used {busy / seconds:.2f} cores, or "
          f"{1000 * busy / TRANSFERS:.2f} ms for each, and at most {peak_mib(node)} MiB")
 
-    world.l1.wait(lambda: rpc.height("finalized") == first + blocks, "the gateway has them as final", 100)
+    def is_final(address):
+        return rpc.ask("eth_getTransactionCount", address, "finalized").get("result") == hex(blocks)
+
+    world.l1.wait(lambda: all(map(is_final, crowd.addresses)), "the gateway has every transfer as final", 100)
     last = rpc("eth_getBlockReceipts", "latest")
-    check([receipt["status"] for receipt in last] == ["0x1"] * BLOCK_TRANSFERS, f"the last block has {last[:1]}")
-    check(last[0]["blockHash"] == hash_on_octez(world, project, first + blocks), "Octez has another last block")
+    check({receipt["status"] for receipt in last} == {"0x1"}, f"the last block has {last[:1]}")
+    check(last[0]["blockHash"] == hash_on_octez(world, project, rpc.height()), "Octez has another last block")
