@@ -44,12 +44,10 @@ test('ethers', async (t) => {
   const provider = new ethers.JsonRpcProvider(URL);
   const socket = new ethers.WebSocketProvider(WS_URL);
   t.after(() => Promise.all([provider.destroy(), socket.destroy()]));
-  // ethers caches a nonce for 250 ms, so on any fast chain a sender needs its NonceManager.
   const [owner, friend] = KEYS.slice(3).map((key) => new ethers.Wallet(key, provider));
-  const signer = new ethers.NonceManager(owner);
   const deploy = async (name) => {
     const {abi, bytecode} = artifact(name);
-    return (await new ethers.ContractFactory(abi, bytecode, signer).deploy()).waitForDeployment();
+    return (await new ethers.ContractFactory(abi, bytecode, owner).deploy()).waitForDeployment();
   };
   const token = await deploy('Token');
   const nft = await deploy('Collectible');
@@ -66,6 +64,12 @@ test('ethers', async (t) => {
   assert.equal(await nft.ownerOf(7n), friend.address);
   assert.equal((await nft.queryFilter('Transfer')).length, 1);
 
+  // ethers repeats a nonce for 250 ms, which is longer than a transaction takes.
+  const sent = [];
+  for (let i = 0; i < 5; i++) sent.push(await token.transfer(friend, 1n));
+  await sent.at(-1).wait();
+  assert.equal(await token.balanceOf(friend), 10n);
+
   await assert.rejects(nft.connect(friend).mint(friend, 8n), {reason: 'only the creator mints'});
-  await assert.rejects(token.connect(friend).transfer.staticCall(owner, 6n), /ERC20InsufficientBalance/);
+  await assert.rejects(token.connect(friend).transfer.staticCall(owner, 11n), /ERC20InsufficientBalance/);
 });

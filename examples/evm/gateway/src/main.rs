@@ -6,6 +6,7 @@ mod error;
 mod flags;
 mod follower;
 mod history;
+mod nonce_reads;
 mod pool;
 mod rpc;
 mod sequencer;
@@ -21,6 +22,7 @@ use evm_chain::block::Block;
 use evm_chain::config::Config;
 use flags::Flags;
 use history::History;
+use nonce_reads::NonceReads;
 use pool::Pool;
 use sequencer::Sequencer;
 use std::process::ExitCode;
@@ -39,6 +41,7 @@ pub struct Gateway {
     sequencer: Sequencer,
     history: History,
     pool: Mutex<Pool>,
+    nonce_reads: NonceReads,
     /// The pre-block whose blocks `history` has.
     preblock: watch::Sender<u64>,
     chain_events: broadcast::Sender<Event>,
@@ -65,6 +68,7 @@ impl Gateway {
             sequencer,
             history,
             pool: Mutex::default(),
+            nonce_reads: NonceReads::new(),
             preblock: watch::Sender::new(0),
             chain_events: broadcast::Sender::new(BLOCKS_KEPT),
             pool_events: broadcast::Sender::new(HASHES_KEPT),

@@ -22,8 +22,14 @@ const FOLLOWER_TIMEOUT: Duration = Duration::from_secs(30);
 /// A missing nonce can also come through L1 or another gateway, so a queue that waits for one looks this often.
 const GAP_INTERVAL: Duration = Duration::from_secs(2);
 
-/// Returns the transaction's hash, and a future that ends when it has left the pool.
-pub async fn accept(gateway: &Arc<Gateway>, raw: Bytes) -> Result<(B256, oneshot::Receiver<()>)> {
+pub struct Accepted {
+    pub hash: B256,
+    pub sender: Address,
+    /// Ends when the transaction has left the pool.
+    pub left_pool: oneshot::Receiver<()>,
+}
+
+pub async fn accept(gateway: &Arc<Gateway>, raw: Bytes) -> Result<Accepted> {
     let transaction = Transaction::decode(raw, &gateway.config)?;
     if transaction.envelope.chain_id().is_none() {
         return Err(Code::Default.error("only replay-protected (EIP-155) transactions allowed over RPC"));
@@ -36,7 +42,7 @@ pub async fn accept(gateway: &Arc<Gateway>, raw: Bytes) -> Result<(B256, oneshot
         tokio::spawn(serve_queue(gateway.clone(), sender, wake));
     }
     let _ = gateway.pool_events.send(Event::Pending(hash));
-    Ok((hash, added.left))
+    Ok(Accepted { hash, sender, left_pool: added.left })
 }
 
 async fn account_nonce(gateway: &Arc<Gateway>, sender: Address) -> Result<u64> {

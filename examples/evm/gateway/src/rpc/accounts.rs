@@ -16,8 +16,12 @@ pub async fn balance(gateway: Arc<Gateway>, args: Args) -> Result<Value> {
 
 pub async fn nonce(gateway: Arc<Gateway>, args: Args) -> Result<Value> {
     let (address, block) = (args.required(0)?, args.optional(1)?);
-    // A transaction enters the history before it leaves the pool, so this order of reads cannot miss it.
-    let pooled = if block == Some(BlockId::pending()) { gateway.pool().nonces(address) } else { vec![] };
+    let mut pooled = vec![];
+    if block == Some(BlockId::pending()) {
+        gateway.nonce_reads.note(address);
+        // A transaction enters the history before it leaves the pool, so this order of reads cannot miss it.
+        pooled = gateway.pool().nonces(address);
+    }
     let account = blocks::state(&gateway, block).await?.account(address).await?;
     Ok(json!(U64::from(pool::next_nonce(&pooled, account.nonce))))
 }

@@ -2,8 +2,9 @@
 
 use super::Args;
 use super::json::{self, View};
+use crate::Gateway;
 use crate::error::{Code, Result};
-use crate::{Gateway, submit};
+use crate::submit::{self, Accepted};
 use alloy_primitives::{B256, U64};
 use serde_json::{Value, json};
 use std::sync::Arc;
@@ -14,7 +15,9 @@ const SYNC_TIMEOUT_DEFAULT: Duration = Duration::from_secs(20);
 const SYNC_TIMEOUT_MAX: Duration = Duration::from_secs(60);
 
 pub async fn send(gateway: Arc<Gateway>, args: Args) -> Result<Value> {
-    let (hash, _) = submit::accept(&gateway, args.required(0)?).await?;
+    let Accepted { hash, sender, .. } = submit::accept(&gateway, args.required(0)?).await?;
+    let cached_until = gateway.nonce_reads.cached_until(sender);
+    tokio::time::sleep_until(cached_until).await;
     Ok(json!(hash))
 }
 
@@ -24,7 +27,7 @@ pub async fn send_sync(gateway: Arc<Gateway>, args: Args) -> Result<Value> {
         0 => SYNC_TIMEOUT_DEFAULT,
         milliseconds => Duration::from_millis(milliseconds).min(SYNC_TIMEOUT_MAX),
     };
-    let (hash, left_pool) = submit::accept(&gateway, args.required(0)?).await?;
+    let Accepted { hash, left_pool, .. } = submit::accept(&gateway, args.required(0)?).await?;
     let has_left = tokio::time::timeout(timeout, left_pool).await.is_ok();
 
     let error = match find_receipt(&gateway, hash)? {

@@ -1,4 +1,5 @@
 use super::{CAROL, World};
+use crate::nonce_reads::CLIENT_CACHE_TIME;
 use crate::pool::{LIFETIME, NONCES_AHEAD, POOL_BYTES, Pool};
 use crate::sequencer::pack;
 use alloy_consensus::TxEip1559;
@@ -29,6 +30,16 @@ async fn later_nonces_wait_and_then_go_in_order() {
     assert_eq!((&receipt["status"], &receipt["transactionIndex"]), (&json!("0x1"), &json!("0x0")));
     assert_eq!(world.result("eth_getBalance", json!([CAROL])).await, "0x3c");
     assert_eq!(world.fake().submissions, [60]);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_send_answers_when_ethers_has_forgotten_the_nonce() {
+    let world = World::new(100);
+    let raw = ALICE.sign(payment(0));
+    let asked = Instant::now();
+    world.result("eth_getTransactionCount", json!([ALICE.address(), "pending"])).await;
+    world.result(SEND, json!([raw])).await;
+    assert!(asked.elapsed() >= CLIENT_CACHE_TIME);
 }
 
 #[tokio::test(flavor = "multi_thread")]
