@@ -70,6 +70,8 @@ class User(Visit):
 
     def open_dialog(self):
         self.pace()
+        until(lambda: not self.browser.run(FIND_IN_DIALOG, ".alert-wrapper-show, .top-wallets-wrapper", ""), 90,
+              "the last dialog has closed")
         self.press("#connect")
         self.in_dialog(".top-wallets-wrapper", "Temple")
 
