@@ -130,7 +130,7 @@ async fn a_call_fails_if_a_reorganization_removes_its_block() {
 async fn a_revert_has_its_reason_and_data() {
     let world = World::new(100);
     let request = json!({"to": withdrawal::ADDRESS, "data": withdraw(0, 0, "nobody").input});
-    let reason = "the receiver is not a tz or KT1 address";
+    let reason = "the receiver is not a tz address";
     let data = Bytes::from(Revert::from(reason).abi_encode());
     for method in ["eth_call", "eth_estimateGas"] {
         let expected = json!({"code": 3, "message": format!("execution reverted: {reason}"), "data": data});
