@@ -159,6 +159,16 @@ void key_file_beside(char *ret, size_t len, const char *path, const struct publi
     snprintf(ret, len, "%.*s.%s", (int)stem_len(path), path, hex);
 }
 
+static bool holds_key(const char *path)
+{
+    uint8_t seed[KEY_SEED_BYTES];
+    struct error_line ignored;
+    const enum status status = key_file_read(seed, path, &ignored);
+
+    sodium_memzero(seed, sizeof seed);
+    return status == OK;
+}
+
 const char *key_file_or_heir(char *ret, size_t len, const char *path)
 {
     CHECK(path != NULL);
@@ -172,9 +182,11 @@ const char *key_file_or_heir(char *ret, size_t len, const char *path)
     snprintf(ret, len, "%s", path);
     if (directory == NULL) return ret;
     for (const struct dirent *entry; (entry = readdir(directory)) != NULL;) {
-        if (strncmp(entry->d_name, name, stem) == 0 && stem_len(entry->d_name) == stem &&
-            entry->d_name[stem] != '\0')
-            snprintf(ret, len, "%.*s%s", folder, path, entry->d_name);
+        if (strncmp(entry->d_name, name, stem) != 0 || stem_len(entry->d_name) != stem ||
+            entry->d_name[stem] == '\0')
+            continue;
+        snprintf(ret, len, "%.*s%s", folder, path, entry->d_name);
+        if (holds_key(ret)) break;
     }
     (void)closedir(directory);
     return ret;

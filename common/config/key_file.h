@@ -40,7 +40,8 @@ const char *key_word_decode(uint8_t *ret_seed, struct bytes word);
  * with such digits already gets others in their place. */
 void key_file_beside(char *ret, size_t len, const char *path, const struct public_key *key);
 
-/* `path`, or when that was destroyed any file that replaces it. Returns `ret`. */
+/* `path`, or when that was destroyed any file that replaces it. It prefers one that can be read as a key, because an
+ * interrupted rekey leaves a file that is empty or has the wrong owner. Returns `ret`. */
 const char *key_file_or_heir(char *ret, size_t len, const char *path);
 
 #endif

@@ -185,6 +185,26 @@ static void a_refusal_names_the_cause_and_not_the_secret(void **state)
     unlink(path);
 }
 
+/* Each name has the key once, so the directory's order does not matter. */
+static void an_interrupted_rekey_does_not_hide_the_key(void **state)
+{
+    (void)state;
+    char names[3][96], found[96];
+    uint8_t seed[KEY_SEED_BYTES] = {1};
+    struct error_line error;
+
+    for (uint8_t whole = 0; whole < 3; whole++) {
+        for (uint8_t i = 0; i < 3; i++) {
+            key_file_beside(names[i], sizeof names[i], path, &(struct public_key){{i}});
+            assert_int_equal(key_file_create(names[i], seed, &error), OK);
+            if (i != whole) assert_int_equal(truncate(names[i], 20 * i), 0);
+        }
+        assert_string_equal(key_file_or_heir(found, sizeof found, path), names[whole]);
+        for (uint8_t i = 0; i < 3; i++)
+            unlink(names[i]);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -194,6 +214,7 @@ int main(void)
         cmocka_unit_test(anything_but_a_key_is_refused),
         cmocka_unit_test(a_key_is_read_as_editors_save_it),
         cmocka_unit_test(a_refusal_names_the_cause_and_not_the_secret),
+        cmocka_unit_test(an_interrupted_rekey_does_not_hide_the_key),
     };
     return cmocka_run_group_tests(tests, set_up, tear_down);
 }
