@@ -148,9 +148,11 @@ class Sandbox:
         mockup = "octez-client", "--base-dir", self.directory / "mockup", "--mode", "mockup", "--protocol", PROTOCOL
         self.run(*mockup, "create", "mockup")
         constants = json.loads(self.run(*mockup, "rpc", "get", "/chains/main/blocks/head/context/constants/parametric"))
+        # The only baker has all 512 shards. With mainnet's traps, it would not attest nearly a quarter of the slots.
+        no_traps = {"traps_fraction": {"numerator": "0", "denominator": "1"}}
         return constants | self.constants | {
             "bootstrap_accounts": accounts,
-            "dal_parametric": constants["dal_parametric"] | self.dal_constants,
+            "dal_parametric": constants["dal_parametric"] | no_traps | self.dal_constants,
             "minimal_block_delay": str(self.block_time),
             "proof_of_work_threshold": "-1",
             "consensus_committee_size": 512,

@@ -8,8 +8,7 @@ from tests.lib.harness import check, step
 from tests.lib.quorum import Quorum
 
 # Redundancy 4 keeps the encoded slot within the trusted setup that mainnet's slots need.
-# The only baker has all 512 shards. With mainnet's traps, it would refuse to attest nearly a quarter of the slots.
-DAL = {"slot_size": 128 * 3967, "redundancy_factor": 4, "traps_fraction": {"numerator": "0", "denominator": "1"}}
+DAL = {"slot_size": 128 * 3967, "redundancy_factor": 4}
 IGNORED = "slot_size / page_size is 128, expected at most 96: the rollup's kernel ignores every DAL slot"
 SIZE = 20000  # in mode dal, a sequencer never sends so much through the inbox
 
