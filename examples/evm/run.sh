@@ -30,7 +30,8 @@ start "$dsn" dev --kernel build/kernel.wasm --setup setup.yaml --data-dir "$data
 explorer=$url
 start build/evm-gateway --sequencer "http://127.0.0.1:$sequencer_port" --listen "127.0.0.1:$rpc_port" --data "$data/gateway"
 
-chain_id=$(curl -sS --noproxy '*' --json '{"jsonrpc": "2.0", "id": 1, "method": "eth_chainId"}' "$url" | grep -o '0x[0-9a-f]*')
+request='{"jsonrpc": "2.0", "id": 1, "method": "eth_chainId"}'
+chain_id=$(curl -sS --noproxy '*' -H 'Content-Type: application/json' -d "$request" "$url" | grep -o '0x[0-9a-f]*')
 printf '\nFunded accounts and their private keys, which everybody knows:\n\n'
 awk '$4 == "key" { key = $5 } sub(".*/evm/accounts/", "0x") && key { print "  " $1, key; key = "" }' setup.yaml
 printf '\nRPC URL   %s\nChain id  %u\nDSN       %s\n\nCtrl-C stops everything.\n' "$url" "$chain_id" "$explorer"
