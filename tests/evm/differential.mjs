@@ -74,10 +74,13 @@ function remember(fields, receipt) {
   if (address && BigInt(address) && !contracts.includes(address)) contracts.push(address);
 }
 
+let answeredCalls = 0;
+
 async function compareCall({to, data, value, gas}) {
   const call = {from: senders[0].address, to, data, value: numberToHex(value ?? 0), gas: numberToHex(gas)};
   await same(`eth_call of ${JSON.stringify(call)}`, async (chain) => {
     const {result, error} = await chain.ask('eth_call', call, 'latest');
+    if (result !== undefined) answeredCalls++;
     return {result, reverted: error?.code === 3 ? error.data : undefined};
   });
 }
@@ -121,4 +124,5 @@ await compareState();
 for (const name of ['type 0', 'type 1', 'type 2', 'successes', 'reverts', 'out of gas', 'creations']) {
   assert.ok(counts[name] > 0, `no ${name} in ${rounds} rounds`);
 }
+assert.ok(answeredCalls > 0, `no eth_call had a result in ${rounds} rounds`);
 console.log(`seed ${seed}: ${contracts.length} contracts are equal, after ${JSON.stringify(counts)}`);
