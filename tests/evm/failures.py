@@ -94,15 +94,18 @@ def bridge(story):
                                   10**6, order(TEZOS_ACCOUNT), undo)
         rpc.receipt(rpc("eth_sendRawTransaction", story.sign(workload, relay, mutez * evm.MUTEZ)))
     rpc.transact(story.sign(evm.WITHDRAWALS, order(TEZOS_ACCOUNT), 13 * evm.MUTEZ))
+    resend = story.project.run("cast", "calldata", "resend(uint256)", 1)
+    rpc.transact(story.sign(evm.WITHDRAWALS, resend, 10**6 * evm.MUTEZ))
 
     def outbox():
-        return [int(message["message"]["transactions"][0]["parameters"]["args"][1]["args"][-1]["int"])
-                for level in json.loads(answer_of(story.rollup.url + "/local/outbox/pending"))
-                for message in level["messages"]]
+        calls = [message["message"]["transactions"][0]["parameters"]["args"]
+                 for level in json.loads(answer_of(story.rollup.url + "/local/outbox/pending"))
+                 for message in level["messages"]]
+        return [(int(number["int"]), int(rest["args"][1]["args"][-1]["int"])) for number, rest in calls]
 
-    until(lambda: outbox() == [12, 13], 60, lambda: f"the outbox has {outbox()}")
+    until(lambda: outbox() == [(1, 12), (2, 13), (1, 12)], 60, lambda: f"the outbox has {outbox()}")
     check(rpc.balance(evm.WITHDRAWALS) == rpc.balance(workload) == 0, "withdrawn tez stays in the rollup")
-    step("a deposit arrives, and the outbox has the two withdrawals that did not revert")
+    step("a deposit arrives, and the outbox has the two withdrawals that did not revert, and a resent one")
 
 
 def restart(story):

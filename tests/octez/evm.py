@@ -9,7 +9,7 @@ from transfers import cpu_seconds, peak_mib
 
 from tests.lib import evm as example
 from tests.lib.evm import ADDRESSES, KEYS, MUTEZ
-from tests.lib.harness import check, free_port_base, step
+from tests.lib.harness import Failure, check, free_port_base, step
 from tests.lib.sandbox import COMMITMENT_LEVELS, get, local
 
 TIMEOUT = 8  # T
@@ -30,6 +30,11 @@ def start_gateway(world):
     (url,) = world.sequencers
     return example.Gateway(lambda words, name: world.l1.spawn(name, *words), world.directory, url).start(
         "--empty-blocks", 0)
+
+
+def bridge(world, *words):
+    return world.dsn("bridge", "--rollup-node-url", world.url, "--octez-client", "octez-client", "--source", "user",
+                     *words)
 
 
 def hash_on_octez(world, project, number):
@@ -59,8 +64,7 @@ class Users:
         return self.keep(self.rpc.transact(self.sign(*fields, **more)))
 
     def force(self, raw):
-        self.world.dsn("bridge", "--rollup-node-url", self.world.url, "--octez-client", "octez-client",
-                       "--source", "user", "force", raw[2:])
+        bridge(self.world, "force", raw[2:])
         digest = self.project.run("cast", "keccak", raw)
         return self.keep(self.world.l1.wait(lambda: self.rpc("eth_getTransactionReceipt", digest),
                                             "the forced call has a receipt", 3 * TIMEOUT))
@@ -112,7 +116,7 @@ def evm(world):
     world.prepare("inbox")
     l1 = world.l1
     said = l1.client("--wait", 1, "originate", "contract", "bridge", "transferring", 0, "from", "user", "running",
-                     example.EXAMPLE / "bridge.tz", "--init", "Unit", "--burn-cap", 1)
+                     example.EXAMPLE / "bridge.tz", "--init", "{}", "--burn-cap", 1)
     contract = re.search(r"KT1\w+", said)[0]
     unfunded = example.SETUP.read_text().partition("  # Delete the rest")[0]
     originate(world, unfunded.replace("a" * 40, world.dsn("bridge", "address", contract)[2:42]),
@@ -127,8 +131,11 @@ def evm(world):
         for amount in range(1, 21):
             users.send(token, example.transfer_call(ADDRESSES[1], amount))
         receiver, _ = l1.new_key("receiver")
-        users.send(example.WITHDRAWALS, project.run("cast", "calldata", "withdraw(string)", receiver), 7 * TEZ)
-        users.compare("a deposit has paid for a token, 20 transfers and a withdrawal")
+        withdraw = project.run("cast", "calldata", "withdraw(string)", receiver)
+        users.send(example.WITHDRAWALS, withdraw, 7 * TEZ)
+        users.send(example.WITHDRAWALS, project.run("cast", "calldata", "resend(uint256)", 1), TEZ)
+        users.send(example.WITHDRAWALS, withdraw, 2 * TEZ)
+        users.compare("a deposit has paid for a token, 20 transfers and two withdrawals, of which one is sent twice")
 
         users.force(users.sign(token, example.transfer_call(ADDRESSES[1], 90)))
         users.compare("a call through L1 has run")
@@ -136,9 +143,14 @@ def evm(world):
         held = [users.rpc.tokens(token, address, "finalized") for address in ADDRESSES[1:3]]
         check(held == [298, 3], f"the accounts have {held} tokens")
 
-    l1.wait(lambda: l1.balance(contract) == 93 * 10**6, "L1 executes the withdrawal", 5 * COMMITMENT_LEVELS)
-    check(l1.balance(receiver) == 7 * 10**6, f"the receiver has {l1.balance(receiver)} mutez")
-    step("the bridge has paid 7 tez to the receiver, and keeps 93")
+    l1.wait(lambda: l1.balance(contract) == 91 * 10**6, "L1 executes the withdrawals", 5 * COMMITMENT_LEVELS)
+    try:
+        said = bridge(world, "execute")
+    except Failure as failure:
+        said = str(failure)
+    check('with "the withdrawal is paid already"' in " ".join(said.split()), f"the copy: {said}")
+    check(l1.balance(receiver) == 9 * 10**6, f"the receiver has {l1.balance(receiver)} mutez")
+    step("the bridge has paid 9 tez to the receiver, keeps 91, and refuses the copy")
 
 
 def write_blocks(file, transfers):
@@ -166,7 +178,7 @@ def evm_transfers(world):
         crowd = example.Crowd(project, rpc, BLOCK_TRANSFERS)
         size = write_blocks(file := world.directory / "transfers", crowd.transfers(TRANSFERS))
     world.l1.wait(lambda: rpc.height("finalized") == rpc.height(), "the accounts have tokens", 30)
-    blocks = TRANSFERS // BLOCK_TRANSFERS
+    blocks, first = TRANSFERS // BLOCK_TRANSFERS, rpc.height() + 1
 
     begun, used = time.monotonic(), cpu_seconds(node)
     receipts = world.cluster.submit([1], "transfers", "--file", file, "--count", blocks, "--interval", "0ms",
@@ -183,6 +195,9 @@ def evm_transfers(world):
         return rpc.ask("eth_getTransactionCount", address, "finalized").get("result") == hex(blocks)
 
     world.l1.wait(lambda: all(map(is_final, crowd.addresses)), "the gateway has every transfer as final", 100)
-    last = rpc("eth_getBlockReceipts", "latest")
-    check({receipt["status"] for receipt in last} == {"0x1"}, f"the last block has {last[:1]}")
+    succeeded = 0
+    for number in range(first, rpc.height() + 1):
+        last = rpc("eth_getBlockReceipts", hex(number))
+        succeeded += sum(receipt["status"] == "0x1" for receipt in last)
+    check(succeeded == TRANSFERS, f"{succeeded} transfers have succeeded")
     check(last[0]["blockHash"] == hash_on_octez(world, project, rpc.height()), "Octez has another last block")

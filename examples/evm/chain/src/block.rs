@@ -73,7 +73,7 @@ impl Block {
         Self { header, transactions: vec![], deposits: vec![], changes: vec![] }
     }
 
-    /// What L1 must pay for this block.
+    /// The outbox messages that this block asks for.
     pub fn withdrawals(&self) -> impl Iterator<Item = withdrawal::Withdrawal> {
         self.transactions.iter().flat_map(|each| &each.logs).filter_map(withdrawal::from_log)
     }

@@ -5,7 +5,7 @@ use crate::config::Config;
 use crate::state::State;
 use crate::storage::{Key, Storage, StorageError};
 use crate::transaction::{Refusal, Transaction};
-use crate::withdrawal::{self, WEI_PER_MUTEZ};
+use crate::withdrawal::{self, RESEND_FEE, WEI_PER_MUTEZ};
 use crate::{evm, limits};
 use alloy_consensus::proofs::{calculate_receipt_root, calculate_withdrawals_root, ordered_trie_root_with_encoder};
 use alloy_consensus::{Header, ReceiptEnvelope};
@@ -119,7 +119,12 @@ impl<'a> Builder<'a> {
         let is_success = outcome.result.is_success();
         let logs = if is_success { outcome.result.into_logs() } else { vec![] };
         for request in logs.iter().filter_map(withdrawal::from_log) {
-            self.state.debit(withdrawal::ADDRESS, request.mutez * WEI_PER_MUTEZ)?;
+            if request.isResent {
+                self.state.debit(withdrawal::ADDRESS, RESEND_FEE)?;
+                self.state.credit(self.config.fee_account, RESEND_FEE)?;
+            } else {
+                self.state.debit(withdrawal::ADDRESS, request.mutez * WEI_PER_MUTEZ)?;
+            }
         }
 
         let cumulative_gas_used = self.header.gas_used;

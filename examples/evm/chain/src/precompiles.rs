@@ -2,11 +2,12 @@
 
 use crate::config::Config;
 use crate::signature::Libsecp256k1;
-use crate::{evm, limits, withdrawal};
+use crate::withdrawal::{self, Failure};
+use crate::{evm, limits};
 use alloy_primitives::map::AddressSet;
 use alloy_primitives::{B256, U256};
 use alloy_sol_types::{Revert, SolError};
-use revm::context::{Cfg, ContextTr, JournalTr};
+use revm::context::{Cfg, ContextTr};
 use revm::handler::{EthPrecompiles, PrecompileProvider, precompile_output_to_interpreter_result};
 use revm::interpreter::{CallInputs, InterpreterResult};
 use revm::precompile::{PrecompileHalt, PrecompileOutput, install_crypto};
@@ -25,28 +26,25 @@ impl Precompiles {
         Self { ethereum: EthPrecompiles::new(evm::SPEC), has_bridge: config.ticketer.is_some(), gas_used: 0 }
     }
 
-    /// The EVM has already moved the call's value to `withdrawal::ADDRESS`. This function only adds a log, so a revert
-    /// of any enclosing call undoes both.
-    fn withdraw(&self, context: &mut impl ContextTr, call: &CallInputs) -> PrecompileOutput {
+    fn withdraw(&self, context: &mut impl ContextTr, call: &CallInputs) -> Result<PrecompileOutput, String> {
         if call.gas_limit < withdrawal::GAS {
-            return PrecompileOutput::halt(PrecompileHalt::OutOfGas, call.reservoir);
+            return Ok(PrecompileOutput::halt(PrecompileHalt::OutOfGas, call.reservoir));
         }
-        let log = if !self.has_bridge {
-            Err("this rollup has no bridge")
+        let done = if !self.has_bridge {
+            Err(Failure::Revert("this rollup has no bridge"))
         } else if !call.scheme.is_call() || call.is_static {
             // DELEGATECALL and CALLCODE have a value, but do not move it here.
-            Err("a withdrawal needs a plain call")
+            Err(Failure::Revert("a withdrawal needs a plain call"))
         } else {
-            withdrawal::request(call.caller, call.call_value(), &call.input.bytes(context))
+            let input = call.input.bytes(context);
+            withdrawal::call(context.journal_mut(), call.caller, call.call_value(), &input)
         };
-        match log {
-            Ok(log) => {
-                context.journal_mut().log(log);
-                PrecompileOutput::new(withdrawal::GAS, B256::from(U256::ONE).into(), call.reservoir)
+        match done {
+            Ok(()) => Ok(PrecompileOutput::new(withdrawal::GAS, B256::from(U256::ONE).into(), call.reservoir)),
+            Err(Failure::Revert(reason)) => {
+                Ok(PrecompileOutput::revert(withdrawal::GAS, Revert::from(reason).abi_encode().into(), call.reservoir))
             }
-            Err(reason) => {
-                PrecompileOutput::revert(withdrawal::GAS, Revert::from(reason).abi_encode().into(), call.reservoir)
-            }
+            Err(Failure::Storage(error)) => Err(error),
         }
     }
 }
@@ -60,7 +58,7 @@ impl<C: ContextTr> PrecompileProvider<C> for Precompiles {
 
     fn run(&mut self, context: &mut C, call: &CallInputs) -> Result<Option<InterpreterResult>, String> {
         let output = if call.bytecode_address == withdrawal::ADDRESS {
-            self.withdraw(context, call)
+            self.withdraw(context, call)?
         } else if let Some(precompile) = self.ethereum.precompiles.get(&call.bytecode_address) {
             let allowed = call.gas_limit.min(limits::TRANSACTION_PRECOMPILE_GAS - self.gas_used);
             let input = call.input.as_bytes(context);

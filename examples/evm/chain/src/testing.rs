@@ -70,6 +70,11 @@ pub fn withdraw(nonce: u64, mutez: u64, receiver: &str) -> TxEip1559 {
     TxEip1559 { value: U256::from(mutez) * WEI_PER_MUTEZ, ..call(nonce, withdrawal::ADDRESS, 0, &input) }
 }
 
+pub fn resend(nonce: u64, number: u64) -> TxEip1559 {
+    let input = withdrawal::resendCall { number: U256::from(number) }.abi_encode();
+    TxEip1559 { value: withdrawal::RESEND_FEE, ..call(nonce, withdrawal::ADDRESS, 0, &input) }
+}
+
 /// The durable storage after the setup file.
 pub fn setup() -> BTreeMap<String, Vec<u8>> {
     let config = [

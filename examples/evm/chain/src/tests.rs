@@ -2,7 +2,7 @@ use crate::block::Block;
 use crate::message::{self, Message};
 use crate::storage::{Account, Key, Storage};
 use crate::testing::*;
-use crate::withdrawal::{self, WEI_PER_MUTEZ};
+use crate::withdrawal::{self, RESEND_FEE, WEI_PER_MUTEZ, Withdrawal};
 use crate::{builder::Builder, limits, transaction::Transaction};
 use alloy_consensus::crypto::SECP256K1N_HALF;
 use alloy_consensus::proofs::calculate_transaction_root;
@@ -117,10 +117,25 @@ fn blockhash_sees_256_blocks() {
 #[test]
 fn a_withdrawal_burns_exactly_what_l1_pays() {
     let mut chain = Chain::default();
-    let made = chain.make_block(&[ALICE.sign(withdraw(0, 25, RECEIVER))]);
-    let expected = withdrawal::Withdrawal { sender: ALICE.address(), receiver: RECEIVER.into(), mutez: U256::from(25) };
-    assert_eq!(made.withdrawals, [expected]);
-    assert_eq!(supply(&chain), FUNDS + FUNDS - U256::from(25) * WEI_PER_MUTEZ);
+    let made = chain.make_block(&[ALICE.sign(withdraw(0, 25, RECEIVER)), BOB.sign(resend(0, 1))]);
+    let (number, mutez) = (U256::ONE, U256::from(25));
+    let event =
+        |sender, is_resent| Withdrawal { sender, number, receiver: RECEIVER.into(), mutez, isResent: is_resent };
+    assert_eq!(made.withdrawals, [event(ALICE.address(), false), event(BOB.address(), true)]);
+    assert_eq!(supply(&chain), FUNDS + FUNDS - mutez * WEI_PER_MUTEZ);
+    assert!(chain.account(chain.config.fee_account).balance > RESEND_FEE);
+    assert_eq!(chain.account(withdrawal::ADDRESS), Account::default());
+}
+
+#[test]
+fn resending_needs_a_withdrawal_and_the_fee() {
+    let mut chain = Chain::default();
+    chain.make_block(&[BOB.sign(withdraw(0, 25, RECEIVER))]);
+    let [underpaid, overpaid] = [U256::ZERO, RESEND_FEE + U256::ONE].map(|value| TxEip1559 { value, ..resend(0, 1) });
+    for transaction in [resend(0, 0), resend(0, 2), underpaid, overpaid] {
+        let made = chain.clone().make_block(&[ALICE.sign(transaction)]);
+        assert!(!made.block.transactions[0].is_success && made.withdrawals.is_empty());
+    }
 }
 
 #[test]
@@ -130,6 +145,7 @@ fn a_bad_withdrawal_reverts() {
         TxEip1559 { value: WEI_PER_MUTEZ + U256::ONE, ..withdraw(0, 1, RECEIVER) },
         withdraw(0, 1, &RECEIVER.replace('x', "y")),
         withdraw(0, 1, "sr1RYurGZtN8KNSpkMcCt9CgWeUaNkzsAfXf"),
+        withdraw(0, 1, "KT1Q9AtWDGeEooPTJkqDzTPCiPKdDiJHsmuL"),
         withdraw(0, 1, &"z".repeat(10_000)),
         TxEip1559 { input: Bytes::new(), ..withdraw(0, 1, RECEIVER) },
         TxEip1559 { gas_limit: 60_000, ..withdraw(0, 1, RECEIVER) },
@@ -162,6 +178,7 @@ fn a_contract_withdraws_only_with_a_plain_call_that_stays() {
         let made = chain.make_block(&[ALICE.sign(TxEip1559 { to: contract.into(), ..withdraw(0, 1, RECEIVER) })]);
         assert_eq!(made.withdrawals.len(), count, "{name}");
         assert_eq!(supply(&chain), FUNDS + FUNDS - U256::from(count) * WEI_PER_MUTEZ, "{name}");
+        assert_eq!(chain.make_block(&[ALICE.sign(resend(1, 1))]).withdrawals.len(), count, "{name}");
     }
 
     // The caller of the first kind of contract reverts, and its own caller goes on.
@@ -170,6 +187,7 @@ fn a_contract_withdraws_only_with_a_plain_call_that_stays() {
     let request = TxEip1559 { to: BOB.address().create(1).into(), ..withdraw(0, 1, RECEIVER) };
     let made = chain.make_block(&[BOB.sign(deploy(1, &outer)), ALICE.sign(request)]);
     assert!(made.block.transactions[1].is_success && made.withdrawals.is_empty());
+    assert_eq!(chain.make_block(&[ALICE.sign(resend(1, 1))]).withdrawals, []);
 }
 
 #[test]

@@ -1,18 +1,28 @@
-//! The contract call that sends tez back to L1.
+//! The contract calls that send tez back to L1.
+//!
+//! L1 lets an outbox message expire if nobody executes it. So each withdrawal has a number and stays in the storage of
+//! `ADDRESS`, and anyone can have it sent again. The bridge contract pays each number once.
 
-use alloy_primitives::{Address, Log, U256, address};
+use alloy_primitives::{Address, B256, Log, LogData, U256, address};
 use alloy_sol_types::{SolCall, SolEvent, sol};
+use revm::context::JournalTr;
 
 pub const ADDRESS: Address = address!("ff00000000000000000000000000000000000001");
 pub const GAS: u64 = 50_000;
 pub const WEI_PER_MUTEZ: U256 = U256::from_limbs([1_000_000_000_000, 0, 0, 0]);
 
-sol! {
-    /// It returns a value, because Solidity otherwise refuses to call an address that has no code.
-    function withdraw(string receiver) external payable returns (bool);
+/// 1 tez, for the fee account. A needless copy fails on L1 until it expires, and the operator's node tries it in every
+/// block, so cheap copies could delay other withdrawals.
+pub const RESEND_FEE: U256 = U256::from_limbs([1_000_000_000_000_000_000, 0, 0, 0]);
 
+sol! {
+    /// Both return a value, because Solidity otherwise refuses to call an address that has no code.
+    function withdraw(string receiver) external payable returns (bool);
+    function resend(uint256 number) external payable returns (bool);
+
+    /// Asks for one outbox message. The rollup burns the tez only for a number's first event.
     #[derive(Debug, PartialEq)]
-    event Withdrawal(address indexed sender, string receiver, uint256 mutez);
+    event Withdrawal(address indexed sender, uint256 indexed number, string receiver, uint256 mutez, bool isResent);
 }
 
 /// The selector, the string's offset and length, and its 36 characters in two words.
@@ -20,38 +30,67 @@ const CALL_BYTES: usize = 4 + 4 * 32;
 
 /// tz1, tz2, tz3 and tz4. The kernel cannot see whether a KT1 exists and takes tez, so paying one could lose it.
 const PREFIXES: [[u8; 3]; 4] = [[6, 161, 159], [6, 161, 161], [6, 161, 164], [6, 161, 166]];
+const RECEIVER_BYTES: usize = 3 + 20;
 
-fn is_tz_address(text: &str) -> bool {
-    let decoded = bs58::decode(text).with_check(None).into_vec().unwrap_or_default();
-    decoded.len() == 3 + 20 && PREFIXES.iter().any(|prefix| decoded.starts_with(prefix))
+/// Withdrawals count from 1. The slot of each number has the receiver's bytes, and then the mutez.
+const COUNT_SLOT: U256 = U256::ZERO;
+
+pub(crate) enum Failure {
+    Revert(&'static str),
+    Storage(String),
 }
 
-/// Checks a call, and returns the log that records it or the reason to revert.
-pub(crate) fn request(sender: Address, wei: U256, input: &[u8]) -> Result<Log, &'static str> {
+impl<E: std::error::Error> From<E> for Failure {
+    fn from(error: E) -> Self {
+        Self::Storage(error.to_string())
+    }
+}
+
+fn require(condition: bool, reason: &'static str) -> Result<(), Failure> {
+    condition.then_some(()).ok_or(Failure::Revert(reason))
+}
+
+/// Serves a plain call, whose value the EVM has already moved to `ADDRESS`. All its effects are in the journal, so a
+/// revert of any enclosing call undoes them.
+pub(crate) fn call(journal: &mut impl JournalTr, sender: Address, wei: U256, input: &[u8]) -> Result<(), Failure> {
     // Base58 takes quadratic time, so a longer string must not reach it.
     let input = &input[..input.len().min(CALL_BYTES)];
-    let call = withdrawCall::abi_decode(input).map_err(|_| "expected withdraw(string) with a tz address")?;
-    if !is_tz_address(&call.receiver) {
-        return Err("the receiver is not a tz address");
-    }
+    let data = if let Ok(call) = withdrawCall::abi_decode(input) {
+        withdraw(journal, sender, wei, call.receiver)?
+    } else if let Ok(call) = resendCall::abi_decode(input) {
+        require(wei == RESEND_FEE, "the value must be the fee of 1 tez")?;
+        resend(journal, sender, call.number)?
+    } else {
+        return Err(Failure::Revert("expected withdraw(string) with a tz address, or resend(uint256)"));
+    };
+    journal.log(Log { address: ADDRESS, data });
+    Ok(())
+}
+
+fn withdraw(journal: &mut impl JournalTr, sender: Address, wei: U256, receiver: String) -> Result<LogData, Failure> {
+    let bytes = bs58::decode(&receiver).with_check(None).into_vec().unwrap_or_default();
+    let is_tz = bytes.len() == RECEIVER_BYTES && PREFIXES.iter().any(|prefix| bytes.starts_with(prefix));
+    require(is_tz, "the receiver is not a tz address")?;
     let (mutez, fraction) = wei.div_rem(WEI_PER_MUTEZ);
-    if mutez.is_zero() || !fraction.is_zero() {
-        return Err("the value must be a positive multiple of 10^12 wei, which is one mutez");
-    }
-    if mutez > U256::from(i64::MAX) {
-        return Err("the value exceeds Tezos' largest amount");
-    }
-    Ok(Log { address: ADDRESS, data: Withdrawal { sender, receiver: call.receiver, mutez }.encode_log_data() })
+    let is_whole = !mutez.is_zero() && fraction.is_zero();
+    require(is_whole, "the value must be a positive multiple of 10^12 wei, which is one mutez")?;
+    require(mutez <= U256::from(i64::MAX), "the value exceeds Tezos' largest amount")?;
+
+    let number = journal.sload(ADDRESS, COUNT_SLOT)?.data + U256::ONE;
+    journal.sstore(ADDRESS, COUNT_SLOT, number)?;
+    journal.sstore(ADDRESS, number, U256::from_be_bytes(B256::right_padding_from(&bytes).0) | mutez)?;
+    Ok(Withdrawal { sender, number, receiver, mutez, isResent: false }.encode_log_data())
 }
 
-/// No contract can have `ADDRESS`, so only `request` makes logs with it.
+fn resend(journal: &mut impl JournalTr, sender: Address, number: U256) -> Result<LogData, Failure> {
+    let stored: [u8; 32] = journal.sload(ADDRESS, number)?.data.to_be_bytes();
+    require(number != COUNT_SLOT && stored != [0; 32], "no withdrawal has this number")?;
+    let (receiver, mutez) = stored.split_at(RECEIVER_BYTES);
+    let (receiver, mutez) = (bs58::encode(receiver).with_check().into_string(), U256::from_be_slice(mutez));
+    Ok(Withdrawal { sender, number, receiver, mutez, isResent: true }.encode_log_data())
+}
+
+/// No contract can have `ADDRESS`, so only `call` makes logs with it.
 pub(crate) fn from_log(log: &Log) -> Option<Withdrawal> {
-    (log.address == ADDRESS).then(|| Withdrawal::decode_log_data(&log.data).expect("`request` made this log"))
-}
-
-#[test]
-fn only_a_tz_address_can_be_the_receiver() {
-    let withdraw = |text: &str| request(ADDRESS, WEI_PER_MUTEZ, &withdrawCall { receiver: text.into() }.abi_encode());
-    assert!(withdraw("tz1KqTpEZ7Yob7QbPE4Hy4Wo8fHG8LhKxZSx").is_ok());
-    assert_eq!(withdraw("KT1Q9AtWDGeEooPTJkqDzTPCiPKdDiJHsmuL"), Err("the receiver is not a tz address"));
+    (log.address == ADDRESS).then(|| Withdrawal::decode_log_data(&log.data).expect("`call` made this log"))
 }

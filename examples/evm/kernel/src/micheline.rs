@@ -100,13 +100,15 @@ fn nat(value: u64) -> Vec<u8> {
     [INT, &bytes].concat()
 }
 
-/// The outbox message that calls the ticketer's `withdraw` with `Pair RECEIVER (Ticket TICKETER unit Unit AMOUNT)`.
-pub fn withdrawal(ticketer: &Contract, receiver: &str, amount: u64) -> Vec<u8> {
+/// The outbox message that calls the ticketer's `withdraw` with
+/// `Pair NUMBER (Pair RECEIVER (Ticket TICKETER unit Unit AMOUNT))`.
+pub fn withdrawal(ticketer: &Contract, number: u64, receiver: &str, amount: u64) -> Vec<u8> {
     let contract = address(ticketer);
     let arguments = [BYTES, &sized(&contract), UNIT_TYPE, UNIT, &nat(amount)].concat();
     let no_annotations = sized(b"");
     let ticket = [TICKET, &sized(&arguments), &no_annotations].concat();
-    let call = [PAIR, STRING, &sized(receiver.as_bytes()), &ticket, &contract, &sized(b"withdraw")].concat();
+    let parameter = [PAIR, &nat(number), PAIR, STRING, &sized(receiver.as_bytes()), &ticket].concat();
+    let call = [parameter, contract, sized(b"withdraw")].concat();
 
     [BATCH, &sized(&call)].concat()
 }

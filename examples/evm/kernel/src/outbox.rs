@@ -38,8 +38,8 @@ pub fn add(host: &impl Host, ticketer: &Contract, block: &Block) {
     if queue.block == block.header.number {
         return;
     }
-    for Withdrawal { receiver, mutez, .. } in block.withdrawals() {
-        host.write(&message_path(queue.end), 0, &micheline::withdrawal(ticketer, &receiver, mutez.to()));
+    for Withdrawal { number, receiver, mutez, .. } in block.withdrawals() {
+        host.write(&message_path(queue.end), 0, &micheline::withdrawal(ticketer, number.to(), &receiver, mutez.to()));
         queue.end += 1;
     }
     host.write(QUEUE_PATH, 0, &alloy_rlp::encode(Queue { block: block.header.number, ..queue }));

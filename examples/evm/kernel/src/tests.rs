@@ -205,9 +205,18 @@ fn a_full_outbox_loses_no_withdrawal() {
     let outboxes = [machine.level(1, (0..230).map(request)), machine.level(2, [request(230)]), machine.level(3, [])];
 
     assert_eq!(outboxes.each_ref().map(Vec::len), [100, 100, 31]);
-    let expected: Vec<_> = (1..=231).map(|mutez| micheline::withdrawal(&[0xaa; 20].into(), RECEIVER, mutez)).collect();
+    let expected: Vec<_> = (1..=231).map(|n| micheline::withdrawal(&[0xaa; 20].into(), n, RECEIVER, n)).collect();
     assert_eq!(outboxes.concat(), expected);
     assert!(machine.level(4, []).is_empty());
+}
+
+#[test]
+fn a_resent_withdrawal_is_the_same_message() {
+    let machine = Machine::new();
+    let requests = [withdraw(0, 7, RECEIVER), withdraw(1, 9_000_000, "tz2BFTyPeYRzxd5aiBchbXN3WCZhx7BqbMBq")];
+    let sent = machine.level(1, requests.map(|each| external(ALICE.sign(each))));
+    let resent = machine.level(2, [resend(0, 2), resend(1, 1)].map(|each| external(BOB.sign(each))));
+    assert_eq!(resent, [sent[1].clone(), sent[0].clone()]);
 }
 
 #[test]
