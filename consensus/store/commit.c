@@ -10,8 +10,10 @@
 #define COMMITS_MAX 256u
 
 /* Estimates that cost something are refreshed this often; maxima are kept for this long. */
-#define STATS_REFRESH_US 1000000u
-#define STATS_WINDOW_US  10000000u
+#define STATS_REFRESH_US  1000000u
+#define STATS_WINDOW_US   10000000u
+
+#define RECLAIM_PERIOD_US 5000000u
 
 /* News that found the batches thread's mailbox full are posted again after this. */
 #define NEWS_RETRY_MS 5
@@ -124,6 +126,16 @@ static void do_commits(struct storage *storage)
         storage_complete(storage, requests[i], status);
 }
 
+/* Retention sends a request every second, so this also runs on an idle network. */
+static void reclaim_if_due(struct storage *storage)
+{
+    const uint64_t now_us = clock_now_us();
+
+    if (now_us - storage->reclaimed_us < RECLAIM_PERIOD_US) return;
+    storage->reclaimed_us = now_us;
+    store_reclaim(storage->store);
+}
+
 /* ---- figures --------------------------------------------------------------------------------- */
 
 void storage_publish_commits(struct storage *storage)
@@ -163,6 +175,7 @@ void *storage_records_main(void *argument)
             storage_retain_slice(storage);
             do_commits(storage);
             storage_retain_committed(storage);
+            reclaim_if_due(storage);
         } else if (storage->records.stopping) {
             return NULL;
         } else {

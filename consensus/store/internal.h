@@ -86,6 +86,7 @@ struct storage {
     struct storage_news *news_last;
     uint64_t commits_refreshed_us;
     uint64_t commits_window_us;
+    uint64_t reclaimed_us;
 
     /* ---- the batches thread's own after start: appends ---- */
     struct request_queue appends;

@@ -140,6 +140,10 @@ bool store_batch_next(const struct store_batch *batch,
  * The batches stay the caller's. ERR_IO: nothing more may be written; stop the process. */
 enum status store_commit(struct store *store, struct store_batch *const *batches, size_t count);
 
+/* Starts a compaction if pruned history takes much of the disk. Call it now and then, on the thread that commits: RocksDB
+ * needs several. */
+void store_reclaim(struct store *store);
+
 /* ---- reading --------------------------------------------------------------------------------- */
 
 /* The value of a key in malloc'ed memory, to be free()d. ERR_NOT_FOUND, ERR_CORRUPT or ERR_IO. */

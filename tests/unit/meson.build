@@ -25,7 +25,7 @@ unit_tests = {
   'consensus/compat/migration': [['migration'], consensus_migration_dep, 60],
   'consensus/mesh': [['mesh', 'mesh_hello', 'mesh_hostile', 'mesh_queue', 'mesh_short_refs', 'mesh_stream'], mesh_world_dep, 90],
   'consensus/store': [['batch_index', 'batch_log', 'batch_move', 'batch_recover', 'disk_faults', 'storage', 'store',
-    'store_tail', 'store_unreadable'],
+    'store_reclaim', 'store_tail', 'store_unreadable'],
     [storage_world_dep, proto_messages], 240],
   'consensus/api': [['api', 'api_accept', 'api_access', 'api_backpressure', 'api_compressed', 'api_export', 'api_health',
     'api_namespaces', 'intake', 'intake_namespaces', 'window'], api_world_dep, 120],

@@ -80,6 +80,7 @@ struct rocksdb_t {
     bool has_time_suffix;
     struct manifest manifest;
     struct rows *rows[FAMILIES_MAX];
+    struct rows *in_tables[FAMILIES_MAX]; /* what the table files have, deleted or not */
     uint64_t sequence;
     struct pile memtable; /* the operations since the last flush */
     bool has_unlogged_writes;

@@ -171,8 +171,10 @@ void rocksdb_close(rocksdb_t *db)
     if (db->has_unlogged_writes && db->failure == NULL) free(write_flush(db, false));
     if (db->log_fd >= 0) (void)descriptor_close(db->log_fd);
     if (db->lock_fd >= 0) (void)descriptor_close(db->lock_fd);
-    for (size_t family = 0; family < FAMILIES_MAX; family++)
+    for (size_t family = 0; family < FAMILIES_MAX; family++) {
         rows_free(db->rows[family]);
+        rows_free(db->in_tables[family]);
+    }
     free(db->memtable.data);
     free(db->failure);
     free(db->path);

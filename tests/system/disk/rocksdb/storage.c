@@ -156,6 +156,21 @@ static char *load_table(rocksdb_t *db, uint64_t number, uint64_t size)
     return storage_error("Corruption: block checksum mismatch in %s", path.text);
 }
 
+/* The memtable's operations are in the table files now, or after a compaction only the live rows. */
+static void note_tables(rocksdb_t *db, bool has_compacted)
+{
+    struct bytes operations = pile_bytes(&db->memtable);
+
+    for (struct operation operation; !has_compacted && batch_decode(&operation, &operations);) {
+        if (operation.kind == OPERATION_PUT)
+            batch_apply(&db->in_tables[operation.family], &operation);
+    }
+    for (size_t family = 0; has_compacted && family < FAMILIES_MAX; family++) {
+        rows_free(db->in_tables[family]);
+        db->in_tables[family] = rows_copy(db->rows[family]);
+    }
+}
+
 char *storage_load(rocksdb_t *db)
 {
     const struct manifest *manifest = &db->manifest;
@@ -165,6 +180,7 @@ char *storage_load(rocksdb_t *db)
 
     for (size_t i = 0; error == NULL && i < manifest->tables_count; i++)
         error = load_table(db, manifest->tables[i].number, manifest->tables[i].size);
+    note_tables(db, false);
     db->memtable.len = 0;
     db->sequence = manifest->sequence;
     /* RocksDB does not notice that a log is missing. */
@@ -287,8 +303,8 @@ char *storage_flush(rocksdb_t *db, bool compacts)
     struct manifest next = db->manifest;
     char *error = NULL;
 
-    if (compacts || db->memtable.len > 0)
-        error = write_table(&next, db, compacts || is_compaction_due(&next));
+    compacts |= db->memtable.len > 0 && is_compaction_due(&next);
+    if (compacts || db->memtable.len > 0) error = write_table(&next, db, compacts);
     if (error != NULL) return error;
     next.sequence = db->sequence;
     const struct path log = numbered(db->path, ++next.log, "log");
@@ -297,6 +313,7 @@ char *storage_flush(rocksdb_t *db, bool compacts)
     error = write_manifest(db->path, &next);
     (void)descriptor_close(error == NULL ? db->log_fd : log_fd);
     if (error != NULL) return error;
+    note_tables(db, compacts);
     db->manifest = next;
     db->log_fd = log_fd;
     db->log_size = 0;

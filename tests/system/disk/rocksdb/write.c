@@ -84,6 +84,43 @@ void rocksdb_compact_range_cf(rocksdb_t *db,
     flush(db, true, NULL);
 }
 
+void rocksdb_suggest_compact_range_cf(rocksdb_t *db,
+                                      rocksdb_column_family_handle_t *family,
+                                      const char *start_key,
+                                      size_t start_key_len,
+                                      const char *limit_key,
+                                      size_t limit_key_len,
+                                      char **errptr)
+{
+    uint64_t bytes;
+
+    rocksdb_approximate_sizes_cf(db, family, 1, &start_key, &start_key_len, &limit_key,
+                                 &limit_key_len, &bytes, errptr);
+    if (bytes > 0) flush(db, true, NULL);
+}
+
+void rocksdb_approximate_sizes_cf(rocksdb_t *db,
+                                  rocksdb_column_family_handle_t *family,
+                                  int count,
+                                  const char *const *starts,
+                                  const size_t *start_lens,
+                                  const char *const *limits,
+                                  const size_t *limit_lens,
+                                  uint64_t *sizes,
+                                  char **errptr)
+{
+    const struct rows *rows = db->in_tables[family->id];
+    const struct bytes before = bytes_of_chars(*limits, *limit_lens);
+
+    (void)errptr;
+    CHECK(count == 1);
+    *sizes = 0;
+    for (const struct row *row = rows_search(rows, ROW_FROM, bytes_of_chars(*starts, *start_lens));
+         row != NULL && rows_compare(row->key, before) < 0;
+         row = rows_search(rows, ROW_AFTER, row->key))
+        *sizes += row->key.len + row->value.len;
+}
+
 void rocksdb_flush_wal(rocksdb_t *db, unsigned char syncs, char **errptr)
 {
     if (!syncs || db->options.is_in_memory || refuses_writes(db, errptr)) return;

@@ -143,7 +143,7 @@ static struct usage present_bound(const struct machine *machine)
                                   (limit > 0 ? u64_min(older_meta, limit + kept) : older_meta)};
 }
 
-/* RocksDB frees the space of deleted rows only when later writes make it compact, so a store at rest can keep its earlier size. */
+/* A node asks RocksDB to free only large ranges of deleted rows, so a store at rest can keep its earlier size. */
 static struct usage bound_of(const struct machine *machine)
 {
     static uint64_t highest_meta[MACHINES_MAX];
