@@ -228,7 +228,8 @@ int rocksdb_property_int_cf(rocksdb_t *db,
         *out_val = db->has_background_failure;
     else if (strcmp(name, "rocksdb.cur-size-all-mem-tables") == 0)
         *out_val = family == NULL || family->id == 0 ? db->memtable.len : 0;
-    else if (strcmp(name, "rocksdb.num-immutable-mem-table") == 0)
+    else if (strcmp(name, "rocksdb.num-immutable-mem-table") == 0 ||
+             strstr(name, "rocksdb.num-running-") == name)
         *out_val = 0;
     else
         sim_fail("the simulated RocksDB has no property %s", name);

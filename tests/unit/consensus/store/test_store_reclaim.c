@@ -43,9 +43,8 @@ static uint64_t count_rows(struct store *store, enum core_table table)
     return count;
 }
 
-static void pruned_rows_leave_the_disk_of_an_idle_store(void **state)
+static void prune_and_wait(bool restarts)
 {
-    (void)state;
     struct world *world = world_open();
     struct store_options options = world_store_options(world, STORE_INIT);
     struct store *store;
@@ -55,9 +54,11 @@ static void pruned_rows_leave_the_disk_of_an_idle_store(void **state)
     write_and_prune(store, TABLE_CERTIFICATES, 0);
     write_and_prune(store, TABLE_PREBLOCKS, 5);
     write_and_prune(store, TABLE_PREBLOCKS, 0);
-    store_close(store);
-    options.mode = STORE_EXISTING;
-    assert_int_equal(store_open(&store, world->error, &options), OK);
+    if (restarts) {
+        store_close(store);
+        options.mode = STORE_EXISTING;
+        assert_int_equal(store_open(&store, world->error, &options), OK);
+    }
 
     for (int turn = 0; store_bytes(store) > ROWS * ROW_BYTES * 3 / 4; turn++) {
         assert_true(turn < 1200);
@@ -70,10 +71,23 @@ static void pruned_rows_leave_the_disk_of_an_idle_store(void **state)
     world_close(world);
 }
 
+static void pruned_rows_leave_the_disk_of_an_idle_store(void **state)
+{
+    (void)state;
+    prune_and_wait(false);
+}
+
+static void rows_that_were_pruned_before_a_restart_leave_too(void **state)
+{
+    (void)state;
+    prune_and_wait(true);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(pruned_rows_leave_the_disk_of_an_idle_store),
+        cmocka_unit_test(rows_that_were_pruned_before_a_restart_leave_too),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
