@@ -9,8 +9,8 @@ from transfers import cpu_seconds, peak_mib
 
 from tests.lib import evm as example
 from tests.lib.evm import ADDRESSES, KEYS, MUTEZ
-from tests.lib.harness import Failure, check, free_port_base, step
-from tests.lib.sandbox import COMMITMENT_LEVELS, get, local
+from tests.lib.harness import check, free_port_base, step
+from tests.lib.sandbox import COMMITMENT_LEVELS, get, local, request
 
 TIMEOUT = 8  # T
 TEZ = 10**6 * MUTEZ
@@ -30,11 +30,6 @@ def start_gateway(world):
     (url,) = world.sequencers
     return example.Gateway(lambda words, name: world.l1.spawn(name, *words), world.directory, url).start(
         "--empty-blocks", 0)
-
-
-def bridge(world, *words):
-    return world.dsn("bridge", "--rollup-node-url", world.url, "--octez-client", "octez-client", "--source", "user",
-                     *words)
 
 
 def hash_on_octez(world, project, number):
@@ -64,7 +59,8 @@ class Users:
         return self.keep(self.rpc.transact(self.sign(*fields, **more)))
 
     def force(self, raw):
-        bridge(self.world, "force", raw[2:])
+        self.world.dsn("bridge", "--rollup-node-url", self.world.url, "--octez-client", "octez-client",
+                       "--source", "user", "force", raw[2:])
         digest = self.project.run("cast", "keccak", raw)
         return self.keep(self.world.l1.wait(lambda: self.rpc("eth_getTransactionReceipt", digest),
                                             "the forced call has a receipt", 3 * TIMEOUT))
@@ -131,7 +127,7 @@ def evm(world):
         for amount in range(1, 21):
             users.send(token, example.transfer_call(ADDRESSES[1], amount))
         receiver, _ = l1.new_key("receiver")
-        withdraw = project.run("cast", "calldata", "withdraw(string)", receiver)
+        withdraw, withdrawn_at = project.run("cast", "calldata", "withdraw(string)", receiver), l1.level()
         users.send(example.WITHDRAWALS, withdraw, 7 * TEZ)
         users.send(example.WITHDRAWALS, project.run("cast", "calldata", "resend(uint256)", 1), TEZ)
         users.send(example.WITHDRAWALS, withdraw, 2 * TEZ)
@@ -143,14 +139,13 @@ def evm(world):
         held = [users.rpc.tokens(token, address, "finalized") for address in ADDRESSES[1:3]]
         check(held == [298, 3], f"the accounts have {held} tokens")
 
-    l1.wait(lambda: l1.balance(contract) == 91 * 10**6, "L1 executes the withdrawals", 5 * COMMITMENT_LEVELS)
-    try:
-        said = bridge(world, "execute")
-    except Failure as failure:
-        said = str(failure)
-    check('with "the withdrawal is paid already"' in " ".join(said.split()), f"the copy: {said}")
-    check(l1.balance(receiver) == 9 * 10**6, f"the receiver has {l1.balance(receiver)} mutez")
-    step("the bridge has paid 9 tez to the receiver, keeps 91, and refuses the copy")
+    l1.wait(lambda: len(l1.operations("smart_rollup_execute_outbox_message", withdrawn_at)) == 3,
+            "L1 executes the withdrawals and the copy", 5 * COMMITMENT_LEVELS)
+    ticket = {"ticketer": contract, "content_type": {"prim": "unit"}, "content": {"prim": "Unit"}}
+    url = f"{l1.url}/chains/main/blocks/head/context/smart_rollups/smart_rollup/{world.address}/ticket_balance"
+    found = [l1.balance(receiver), l1.balance(contract), int(request(url, ticket)[1])]
+    check(found == [9 * 10**6, 91 * 10**6, 91 * 10**6], f"the receiver, the bridge and the rollup have {found} mutez")
+    step("the bridge has paid 9 tez to the receiver and keeps 91, for which the rollup has the tickets")
 
 
 def write_blocks(file, transfers):

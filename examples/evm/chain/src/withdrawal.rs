@@ -11,8 +11,8 @@ pub const ADDRESS: Address = address!("ff00000000000000000000000000000000000001"
 pub const GAS: u64 = 50_000;
 pub const WEI_PER_MUTEZ: U256 = U256::from_limbs([1_000_000_000_000, 0, 0, 0]);
 
-/// 1 tez, for the fee account. A needless copy fails on L1 until it expires, and the operator's node tries it in every
-/// block, so cheap copies could delay other withdrawals.
+/// 1 tez, for the fee account. A needless copy for more tickets than the rollup has cannot be executed, and the
+/// operator's node tries it in every block until it expires. So cheap copies could delay other withdrawals.
 pub const RESEND_FEE: U256 = U256::from_limbs([1_000_000_000_000_000_000, 0, 0, 0]);
 
 sol! {

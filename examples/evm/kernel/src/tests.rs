@@ -159,6 +159,14 @@ fn only_the_ticketers_tickets_for_this_rollup_are_deposits() {
 }
 
 #[test]
+fn a_returned_ticket_credits_nobody() {
+    let machine = Machine::new();
+    let parameter = format!("050507070a0000000007070a0000001601{}000707030b00a401", "aa".repeat(20));
+    machine.level(1, [transfer(&parameter, 0xaa, ROLLUP)]);
+    assert_eq!(*machine.values.borrow(), setup());
+}
+
+#[test]
 fn only_the_admin_upgrades() {
     let machine = Machine::new();
     let parameter = format!("05080a00000021{}", "07".repeat(33));
