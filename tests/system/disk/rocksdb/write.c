@@ -101,21 +101,22 @@ void rocksdb_suggest_compact_range_cf(rocksdb_t *db,
 
 void rocksdb_approximate_sizes_cf(rocksdb_t *db,
                                   rocksdb_column_family_handle_t *family,
-                                  int count,
-                                  const char *const *starts,
-                                  const size_t *start_lens,
-                                  const char *const *limits,
-                                  const size_t *limit_lens,
+                                  int num_ranges,
+                                  const char *const *range_start_key,
+                                  const size_t *range_start_key_len,
+                                  const char *const *range_limit_key,
+                                  const size_t *range_limit_key_len,
                                   uint64_t *sizes,
                                   char **errptr)
 {
     const struct rows *rows = db->in_tables[family->id];
-    const struct bytes before = bytes_of_chars(*limits, *limit_lens);
+    const struct bytes from = bytes_of_chars(*range_start_key, *range_start_key_len);
+    const struct bytes before = bytes_of_chars(*range_limit_key, *range_limit_key_len);
 
     (void)errptr;
-    CHECK(count == 1);
+    CHECK(num_ranges == 1);
     *sizes = 0;
-    for (const struct row *row = rows_search(rows, ROW_FROM, bytes_of_chars(*starts, *start_lens));
+    for (const struct row *row = rows_search(rows, ROW_FROM, from);
          row != NULL && rows_compare(row->key, before) < 0;
          row = rows_search(rows, ROW_AFTER, row->key))
         *sizes += row->key.len + row->value.len;
