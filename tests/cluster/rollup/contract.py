@@ -274,9 +274,11 @@ def version_3_carries_tokens(rollup, contract, address):
         check(why in str(refusals[0]) and refusals[0] in refusals[1], f"both refuse {order} alike: {refusals}")
     check("the fee is" in fa2.deposit(contract, address, 1, fee=0), "no deposit without its fee")
 
+    place = rollup.value(f"/withdrawals/{first}/message")
     until(lambda: ask_again(rollup, first), 60, "the message can be resent")
-    until(lambda: calls_of(rollup, first)[1] != messages[first][1], 60, "it leaves again")
+    until(lambda: rollup.value(f"/withdrawals/{first}/message") != place, 60, "it leaves again")
     copy = calls_of(rollup, first)[1]
+    check(copy != messages[first][1], f"the copy is at {copy}, like the original")
     until(lambda: "not cemented" not in rollup.dsn("withdrawals"), 60, "all are cemented")
     said = rollup.dsn("execute")
     check(said.startswith(f"{len(messages)} executed") and "paid already" in said, f"the copy is skipped: {said}")
