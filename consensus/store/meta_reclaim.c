@@ -1,7 +1,6 @@
 /* Makes RocksDB free the space of pruned history. It picks the compactions that rewrite the least, so it leaves the deletion
  * of a large range for last, and an idle store never compacts at all. */
-#include <sys/statvfs.h>
-
+#include "common/metrics.h"
 #include "consensus/store/meta_internal.h"
 
 /* A compaction also rewrites live rows, so it must free at least so many bytes, and this part of the table. */
@@ -53,9 +52,7 @@ static struct key_range pruned_range(struct store *store, enum core_table table,
 /* A compaction writes the live rows before it frees anything, and must leave room for the store's other writes. */
 static bool has_room(const struct store *store, uint64_t live_bytes)
 {
-    struct statvfs found;
-
-    return statvfs(store->path, &found) == 0 && live_bytes <= found.f_bavail * found.f_frsize / 2;
+    return live_bytes <= metrics_disk_free(store->path) / 2;
 }
 
 /* RocksDB compacts in its own threads, and each suggestion moves the deletions down by one level. */
