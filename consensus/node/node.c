@@ -286,5 +286,6 @@ void node_close(struct node *node)
     publish_close(node->publisher);
     snapshot_board_free(node->board);
     event_base_free(node->runtime.base);
+    runtime_repeat_failure(&node->runtime);
     free(node);
 }

@@ -23,10 +23,15 @@ struct runtime {
     bool stopping;
     bool restarts; /* the stop is to be followed by a start */
     enum status result;
+    char reason[NODE_ERROR_BYTES]; /* of the stop */
 };
 
 /* Stops the loop with a result; logs `why` once. */
 void runtime_stop(struct runtime *runtime, enum status result, const char *why);
+
+/* After a failure, logs its reason again. Call it when the other threads have ended: they log an
+ * error for each request that was still queued, and an operator reads the last lines first. */
+void runtime_repeat_failure(const struct runtime *runtime);
 
 /* An epoch may have to end or begin. The loop runs succession.c after the current callback. */
 void runtime_wake(struct runtime *runtime);

@@ -83,7 +83,7 @@ def refuse(cluster, listener):
     other.process.kill()
     tail = cluster.nodes[4].tail()
     check(code == 1, f"node 4 ends with {code}: {tail}")
-    check("corrupt store, start with --rejoin" in tail, f"node 4 does not say what to do: {tail}")
+    check(tail.endswith("stopped: corrupt store, start with --rejoin"), f"node 4's last line does not say what to do: {tail}")
     step(f"{files} table files damaged at node 4: it stopped and said so")
     cluster.start(4, "--rejoin")
     cluster.wait_ready([4], 60)
