@@ -116,6 +116,7 @@ def build(current, *targets, commit=SECOND):
         skip(f"the programs of release {commit} build only with wabt 1.0.32 (Debian 12), and this is {wabt}")
     tree = source(current, commit)
     with locked(tree):
+        (tree / "build").mkdir(exist_ok=True)  # the first release's script writes its log there
         command = [tree / "scripts/build.sh", "build/release", "-Doptimization=0", "-Ddebug=false", "-Dwerror=false"]
         done = subprocess.run(command, env=dict(os.environ, TARGETS=" ".join(targets)), check=False)
     check(done.returncode == 0, f"release {commit} does not build in {tree}")
