@@ -30,7 +30,8 @@ OPTIONS = {PLAIN: [], SANITIZED: SANITIZER_OPTIONS}
 ENVIRONMENT = {
     PLAIN: {"MALLOC_PERTURB_": "165"},
     SANITIZED: {
-        "ASAN_OPTIONS": "detect_leaks=1:abort_on_error=0",
+        # Tests preload libraries that change clocks and disks. By default ASan refuses to start behind those.
+        "ASAN_OPTIONS": "detect_leaks=1:abort_on_error=0:verify_asan_link_order=0",
         "UBSAN_OPTIONS": "halt_on_error=1:print_stacktrace=1",
         "SIM_SEEDS": os.environ.get("SIM_SEEDS_SANITIZE", "10%"),
     },
