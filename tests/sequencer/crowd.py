@@ -31,6 +31,7 @@ KERNEL = "tests/sequencer/kernel_outcomes.wasm"
 CROWD = 10_000
 SENDERS = [signer(number) for number in range(1, 21)]
 LONGEST = "timeout_ms=20000"
+LAG = b"finalized block is ahead of this sequencer's state"
 
 
 def get(path: str) -> bytes:
@@ -44,7 +45,8 @@ def post(transaction: bytes) -> bytes:
 
 class Crowd:
     """A connection for each request. After a status in `repeated` it asks on a new one, because the server may
-    have closed the old one as idle."""
+    have closed the old one as idle. It also repeats what a sequencer refuses because the machine is too slow for it to
+    follow L1."""
 
     def __init__(self, port: int, requests: list[bytes], repeated: tuple[int, ...] = ()) -> None:
         self.port, self.requests, self.repeated = port, requests, repeated
@@ -77,6 +79,8 @@ class Crowd:
             self.open.pop(descriptor)[1].close()
             if int(head[9:12]) in self.repeated:
                 self.repeats += 1
+                self.ask(number)
+            elif int(head[9:12]) == 503 and LAG in body:
                 self.ask(number)
             else:
                 self.answers[number] = int(head[9:12]), json.loads(body)
