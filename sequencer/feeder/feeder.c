@@ -72,8 +72,9 @@ struct feeder {
     struct consensus_stream *stream; /* what comes; NULL: not begun, or it ended */
     uint64_t last;
     uint64_t safe;        /* likewise, whatever happens to the power */
-    uint64_t safe_soon;   /* once the thread is done; 0: there is none */
+    uint64_t safe_soon;   /* once the thread is done */
     pthread_t safe_maker; /* a disk may take seconds */
+    bool has_safe_maker;
     atomic_bool is_made;
     uint64_t applied;
     bool knows_applied;
@@ -518,17 +519,18 @@ static void *sync_pages(void *context)
 
 static void end_safe(struct feeder *feeder)
 {
-    if (feeder->safe_soon == 0) return;
+    if (!feeder->has_safe_maker) return;
     CHECK(pthread_join(feeder->safe_maker, NULL) == 0);
     feeder->safe = feeder->safe_soon;
-    feeder->safe_soon = 0;
+    feeder->has_safe_maker = false;
     page_index_set_last(feeder->index, feeder->safe);
 }
 
 /* Whatever happens to the power, what is up to here was written; known when the thread is done. */
 static void begin_safe(struct feeder *feeder)
 {
-    if (feeder->last == feeder->safe || feeder->safe_soon != 0) return;
+    if (feeder->last == feeder->safe || feeder->has_safe_maker) return;
+    feeder->has_safe_maker = true;
     feeder->safe_soon = feeder->last;
     atomic_store(&feeder->is_made, false);
     CHECK(pthread_create(&feeder->safe_maker, NULL, sync_pages, feeder) == 0);

@@ -207,25 +207,46 @@ static void a_directory_that_takes_no_pages_is_named_as_the_reason(void **state)
     event_base_free(base);
 }
 
-static void pages_that_were_written_without_headers_are_read_again(void **state)
+static void write_index_without_headers(uint64_t first, uint64_t last)
 {
-    struct event_base *base = event_base_new();
     struct page_index *index;
     struct error_line error;
     uint32_t before;
 
-    (void)state;
     unit_remove_tree(data);
     assert_int_equal(page_index_open(&index, data, NULL, &error), OK);
-    for (uint64_t i = 5; i <= 9; i++)
+    for (uint64_t i = first; i <= last; i++)
         assert_true(page_index_add(index, &before, i, &(struct digest){{(uint8_t)i}}, 1, 1));
-    page_index_set_last(index, 9);
+    page_index_set_last(index, last);
     page_index_close(index);
+}
+
+static void pages_that_were_written_without_headers_are_read_again(void **state)
+{
+    struct event_base *base = event_base_new();
+
+    (void)state;
+    write_index_without_headers(5, 9);
     struct feeder *feeder = open_feeder(base, 3600000, 1u << 30);
     assert_int_equal(feeder_get_status(feeder).last, 4);
     give(9);
     check_pages(5, true);
     feeder_close(feeder);
+    event_base_free(base);
+}
+
+static void closing_waits_for_the_sync_also_before_the_first_pre_block(void **state)
+{
+    struct event_base *base = event_base_new();
+    struct page_index *index;
+    struct error_line error;
+
+    (void)state;
+    write_index_without_headers(1, 9);
+    feeder_close(open_feeder(base, 3600000, 1u << 30));
+    assert_int_equal(page_index_open(&index, data, NULL, &error), OK);
+    assert_int_equal(page_index_last(index), 0);
+    page_index_close(index);
     event_base_free(base);
 }
 
@@ -346,6 +367,7 @@ int main(void)
         cmocka_unit_test(a_pre_block_that_is_read_again_changes_nothing_for_others),
         cmocka_unit_test(a_directory_that_takes_no_pages_is_named_as_the_reason),
         cmocka_unit_test(pages_that_were_written_without_headers_are_read_again),
+        cmocka_unit_test(closing_waits_for_the_sync_also_before_the_first_pre_block),
         cmocka_unit_test(a_damaged_page_index_is_not_taken_for_an_empty_one),
         cmocka_unit_test(the_page_index_survives_a_full_disk),
         cmocka_unit_test(pages_are_counted_until_their_list_is_gone),
