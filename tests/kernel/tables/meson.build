@@ -16,8 +16,8 @@ test('tables_model', test_tables_model, suite: 'kernel', timeout: 300)
 test('tables_model_long', test_tables_model, args: '40', suite: 'full', timeout: 600)
 
 test_tables_cost = executable('test_tables_cost', 'test_cost.c', 'application.c', dependencies: tables_native_dep)
-test('tables_cost', test_tables_cost, args: ['20000', '5000'], suite: 'kernel', timeout: 300)
-test('tables_cost_million', test_tables_cost, args: ['1000000', '50000'], suite: 'full', timeout: 600)
+test('tables_cost', test_tables_cost, args: ['20000', '5000', '500'], suite: 'kernel', timeout: 300)
+test('tables_cost_million', test_tables_cost, args: ['1000000', '50000', '630'], suite: 'full', timeout: 600)
 
 kernel_tables = custom_target('kernel_tables.wasm',
   output: 'kernel_tables.wasm',

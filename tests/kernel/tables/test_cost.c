@@ -1,5 +1,6 @@
 /* Goal: a transfer reads two leaves and writes two, and makes few other host calls. Method: application.c natively, with the cache of
- * a real kernel, and with random pairs among as many accounts as the first argument says. The second has the number of transfers. */
+ * a real kernel, and with random pairs among as many accounts as the first argument says. The second has the number of transfers,
+ * and the third the bytes that one may write: a larger table has more branches to write. */
 #include <stdlib.h>
 
 #include "common/tables/tables.h"
@@ -13,7 +14,7 @@
 
 #define OPENED_AT_ONCE 1000u
 
-static uint32_t accounts, transfers;
+static uint32_t accounts, transfers, written_max;
 
 static double each(uint64_t count)
 {
@@ -69,7 +70,7 @@ static void a_transfer_uses_two_leaves(void **state)
 
     assert_true(each(counts->reads[TABLE_LEAF]) < 2.05);
     assert_true(each(counts->writes[TABLE_LEAF]) < 2.15);
-    assert_true(each(counts->bytes_written) < 600);
+    assert_true(each(counts->bytes_written) < written_max);
     assert_true(counts->reads[TABLE_BRANCH] <=
                 (uint64_t)shape.branches * (transfers / RUN_TRANSFERS + 1));
     assert_true(shape.branches <= 4 + accounts / 2000);
@@ -82,8 +83,9 @@ int main(int argc, char **argv)
 {
     const struct CMUnitTest tests[] = {cmocka_unit_test(a_transfer_uses_two_leaves)};
 
-    if (argc != 3) return EXIT_FAILURE;
+    if (argc != 4) return EXIT_FAILURE;
     accounts = (uint32_t)strtoul(argv[1], NULL, 10);
     transfers = (uint32_t)strtoul(argv[2], NULL, 10);
+    written_max = (uint32_t)strtoul(argv[3], NULL, 10);
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
