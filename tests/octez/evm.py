@@ -5,6 +5,7 @@ import os
 import re
 import time
 
+from bonds import fails
 from transfers import cpu_seconds, peak_mib
 
 from tests.lib import evm as example
@@ -16,6 +17,7 @@ TIMEOUT = 8  # T
 TEZ = 10**6 * MUTEZ
 TRANSFERS = int(os.environ.get("EVM_TRANSFERS", "60000"))
 BLOCK_TRANSFERS = 100
+OTHER_ROLLUP = "sr163Lv22CdE8QagCwf48PWDTquk6isQwv57"  # the hash of 20 zero bytes
 
 
 def originate(world, setup, *packing):
@@ -106,17 +108,41 @@ def reorganize(world, users, token):
     users.compare("L1 has forced a call, which the gateway reported as a reorganization")
 
 
+def bind(world, contract):
+    """The bridge takes tez only for the rollup that its binder has named."""
+    def call(source, tez, entrypoint, argument):
+        world.l1.client("--wait", 1, "transfer", tez, "from", source, "to", contract, "--entrypoint", entrypoint,
+                        "--arg", argument, "--burn-cap", 1)
+
+    rollup = f'"{world.address}"'
+    fails('with "the bridge is not bound yet"', call, "user", 1, "deposit", f"Pair {rollup} {ADDRESSES[0]}")
+    fails('with "only the binder may bind"', call, "baker", 0, "bind", rollup)
+    fails('with "bind takes no tez"', call, "user", 1, "bind", rollup)
+    fails('with "the rollup does not exist', call, "user", 0, "bind", f'"{OTHER_ROLLUP}"')
+    call("user", 0, "bind", rollup)
+    fails('with "the bridge is bound already"', call, "user", 0, "bind", rollup)
+    fails('with "the bridge is bound to another rollup"', call, "user", 1, "deposit",
+          f'Pair "{OTHER_ROLLUP}" {ADDRESSES[0]}')
+    fails('with "only the rollup may withdraw"', world.l1.client, "run", "script", example.EXAMPLE / "bridge.tz",
+          "on", "storage", f"Pair (Right {rollup}) {{}}", "and", "input",
+          f'Pair 1 "{contract}" (Ticket "{contract}" unit Unit 1)', "--entrypoint", "withdraw", "--amount", 0)
+    step("the bridge is bound, and refuses a deposit for another rollup")
+
+
 def evm(world):
     """The EVM example: deposits, contract calls, forced calls, and a withdrawal. Receipts have Octez' block hashes."""
     example.build()
     world.prepare("inbox")
     l1 = world.l1
+    binder = l1.client("show", "address", "user").split()[1]
+    storage = f'Pair (Left "{binder}") {{Elt 1 Unit}}'  # if bind kept this map, the first withdrawal would not be paid
     said = l1.client("--wait", 1, "originate", "contract", "bridge", "transferring", 0, "from", "user", "running",
-                     example.EXAMPLE / "bridge.tz", "--init", "{}", "--burn-cap", 1)
+                     example.EXAMPLE / "bridge.tz", "--init", storage, "--burn-cap", 1)
     contract = re.search(r"KT1\w+", said)[0]
     unfunded = example.SETUP.read_text().partition("  # Delete the rest")[0]
     originate(world, unfunded.replace("a" * 40, world.dsn("bridge", "address", contract)[2:42]),
               "--bridge-timeout", TIMEOUT)
+    bind(world, contract)
     world.start(member_flags=("--bridge-node-url", world.url))
     with contextlib.closing(example.Project(world.directory / "project")) as project:
         users = Users(world, project, contract)
