@@ -26,6 +26,7 @@ def traffic(rollup):
     messages = external(*sent, *parts)
     rollup.expect(messages)
     rollup.wait(lambda: "kernel: from the guest" in rollup.sequencer.log.read_text(), "the guest's output is logged")
+    rollup.settle(last)  # or L1 could force the transfer before these pre-blocks
     messages.append(rollup.transfer(4000 * b"x"))
     rollup.expect(messages)
     rollup.settle(last)
