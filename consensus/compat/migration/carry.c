@@ -15,20 +15,30 @@ static void note_executed(void *context, struct bytes bytes)
     if (batch != NULL) batch->executed = UINT64_MAX;
 }
 
-/* The log outlives the pre-blocks that executed its batches. Own batches count as executed if they precede the first one
- * that a kept pre-block has. Their age decides if there is none, or if the node skipped pre-blocks for a checkpoint. */
-const struct old_batch *carry_first_candidate(const struct old_store *store)
+/* The last own batch that a pruned pre-block may have, or NULL. The dates alone would miss some after the clock was ahead. */
+static const struct old_batch *find_last_pruned(const struct old_store *store)
 {
-    const struct old_batch *batch = store->log.first_own;
+    const struct old_batch *last = NULL;
+    bool is_old = true;
 
-    if (!store->is_pruned) return batch;
-    while (batch != NULL && batch->executed == 0)
-        batch = batch->next_own;
-    if (batch != NULL && !store->is_restored) return batch;
-    if (batch == NULL) batch = store->log.first_own;
-    while (batch != NULL && batch->header.created_at <= store->oldest.timestamp)
-        batch = batch->next_own;
-    return batch;
+    for (const struct old_batch *batch = store->log.first_own; batch != NULL;
+         batch = batch->next_own) {
+        is_old = is_old && batch->header.created_at <= store->oldest.timestamp;
+        if (is_old || batch->is_named_early) last = batch;
+    }
+    return last;
+}
+
+/* The log outlives the pre-blocks that executed its batches. That a kept pre-block has one batch tells nothing about the next,
+ * because a batch that was named again is executed after later ones. */
+void carry_exclude_pruned(struct old_store *store)
+{
+    const struct old_batch *last = store->is_pruned ? find_last_pruned(store) : NULL;
+
+    if (last == NULL) return;
+    for (struct old_batch *batch = store->log.first_own; batch != last->next_own;
+         batch = batch->next_own)
+        if (!batch->is_named_late) batch->executed = UINT64_MAX;
 }
 
 static uint64_t count_unexecuted(const struct old_batch *batch)
@@ -100,9 +110,10 @@ enum status carry_old_batches(const struct migration *migration,
                               struct runs *runs,
                               struct error_line *error)
 {
-    const struct old_batch *first = carry_first_candidate(store);
+    const struct old_batch *first = store->log.first_own;
     bool has_hole = false;
 
+    carry_exclude_pruned(store);
     if (count_unexecuted(first) == 0) return OK;
     for (uint64_t index = migration->own.last.index + 1; index <= migration->votes.end.index;
          index++) {

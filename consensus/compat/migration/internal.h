@@ -20,7 +20,9 @@ struct old_batch {
     struct legacy_log_header header;
     uint32_t segment;
     uint64_t offset;
-    round_t executed; /* of the last known pre-block that has it; 0: none */
+    round_t executed;    /* of the last known pre-block that has it; 0: none */
+    bool is_named_early; /* by an own header up to the oldest pre-block's round */
+    bool is_named_late;  /* by one long after it */
     struct old_batch *next_own;
 };
 
@@ -52,7 +54,6 @@ struct old_store {
     struct old_log log;
     struct preblock oldest; /* that it has kept; without any, report.last */
     bool is_pruned;
-    bool is_restored; /* it has started from a checkpoint */
     struct end_report report;
     round_t highest_round;          /* in which it signed */
     struct certificate certificate; /* scratch */
@@ -105,8 +106,8 @@ enum status runs_certify(struct runs *runs,
 
 /* ---- carry.c --------------------------------------------------------------------------------- */
 
-/* The first own batch that may be unexecuted, or NULL. */
-const struct old_batch *carry_first_candidate(const struct old_store *store);
+/* Marks as executed the own batches that a pruned pre-block may have. */
+void carry_exclude_pruned(struct old_store *store);
 
 /* Appends this member's unexecuted old batches to today's batch log, under the numbers from 1. */
 enum status carry_old_batches(const struct migration *migration,

@@ -26,6 +26,28 @@ static bool take_preblock(struct old_store *store, struct bytes row)
     return true;
 }
 
+static void note_names(struct old_store *store, const struct header *header)
+{
+    if (header->author != store_member(store->meta)) return;
+    for (uint32_t i = 0; i < header->payload_count; i++) {
+        struct old_batch *batch = digest_index_get(store->log.batches, &header->payload[i].digest);
+
+        if (batch == NULL) continue;
+        batch->is_named_early |= header->round <= store->oldest.round;
+        batch->is_named_late |= header->round > store->oldest.round + (round_t)2 * GC_DEPTH;
+    }
+}
+
+/* A damaged one is no reason to refuse the store, because peers have its pre-block. */
+static bool take_certificate(struct old_store *store, struct bytes row)
+{
+    bool is_checked;
+
+    if (legacy_certificate_row_read(&store->certificate, &is_checked, row))
+        note_names(store, &store->certificate.header);
+    return true;
+}
+
 /* One that this member made or voted for, and has not collected. */
 static bool take_header(struct old_store *store, struct bytes row)
 {
@@ -34,6 +56,7 @@ static bool take_header(struct old_store *store, struct bytes row)
 
     if (header_row_read(header, &signature, row) != OK) return false;
     store->highest_round = u64_max(store->highest_round, header->round);
+    note_names(store, header);
     for (uint32_t i = 0; i < header->payload_count; i++) {
         const struct old_batch *batch =
             digest_index_get(store->log.batches, &header->payload[i].digest);
@@ -77,6 +100,10 @@ static enum status make_report(struct old_store *store, struct error_line *error
         knows_its_votes(meta) && store_number(meta, META_CUT) == store_number(meta, META_ORDERING);
     enum status status = scan(store, TABLE_CHECKPOINTS, take_checkpoint);
     if (status == OK) status = scan(store, TABLE_PREBLOCKS, take_preblock);
+    store->is_pruned = report->last.index > 0 && store->oldest.index != 1;
+    if (store->oldest.index == 0) store->oldest = report->last;
+    if (status == OK && store->is_pruned)
+        status = scan(store, TABLE_CERTIFICATES, take_certificate);
     if (status == OK) status = scan(store, TABLE_OWN_HEADERS, take_header);
     if (status == OK) status = scan(store, TABLE_HEADERS, take_header);
     if (status == OK && report->last.index != store_number(meta, META_PREBLOCK))
@@ -84,9 +111,6 @@ static enum status make_report(struct old_store *store, struct error_line *error
     if (status != OK)
         return error_line_set(error, status, "%s/meta: %s; see " MIGRATION_MANUAL, store->directory,
                               status_text(status));
-    store->is_restored = store_number(meta, META_KEY("restored")) > 0;
-    store->is_pruned = report->last.index > 0 && store->oldest.index != 1;
-    if (store->oldest.index == 0) store->oldest = report->last;
     /* Other members may have been some rounds further. */
     if (store->highest_round + DAG_ROUNDS < end_genesis_round(&report->last)) return OK;
     return error_line_set(

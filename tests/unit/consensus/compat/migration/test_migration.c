@@ -314,24 +314,54 @@ static void a_start_deletes_a_tail_that_was_not_voted_for(void **state)
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 
-static void a_pending_batch_is_carried_whatever_its_clock_said(void **state)
+static void only_pending_batches_of_a_pruned_store_are_carried(void **state)
 {
-    static struct old_store store = {.is_pruned = true, .oldest.timestamp = 1000};
-    static struct old_batch pending = {.header.created_at = 30};
-    static struct old_batch kept = {.header.created_at = 20, .executed = 5, .next_own = &pending};
-    static struct old_batch pruned = {.header.created_at = 10, .next_own = &kept};
+    static struct old_store store = {.oldest.timestamp = 100};
+    struct old_batch log[] = {
+        {.header.created_at = 10},                        /* in a pruned pre-block */
+        {.header.created_at = 20, .executed = 5},         /* named again, so in a kept one */
+        {.header.created_at = 30, .is_named_late = true}, /* has waited all the time */
+        {.header.created_at = 100},                       /* in a pruned pre-block */
+        {.header.created_at = 101},                       /* overtaken by the next */
+        {.header.created_at = 102, .executed = 9},
+        {.header.created_at = 50}, /* after the clock was set back */
+    };
+    const bool is_pending[] = {false, false, true, false, true, false, true};
+    const size_t count = sizeof log / sizeof log[0];
 
     (void)state;
-    store.log.first_own = &pruned;
-    assert_ptr_equal(carry_first_candidate(&store), &kept);
-    store.is_restored = true; /* a skipped pre-block may have executed it */
-    assert_null(carry_first_candidate(&store));
+    for (size_t i = 0; i + 1 < count; i++)
+        log[i].next_own = &log[i + 1];
+    store.log.first_own = log;
+    carry_exclude_pruned(&store);
+    assert_int_equal(log[0].executed, 0);
+    store.is_pruned = true;
+    carry_exclude_pruned(&store);
+    store.log.first_own = NULL;
+    for (size_t i = 0; i < count; i++)
+        assert_int_equal(log[i].executed == 0, is_pending[i]);
+}
+
+static void a_pruned_batch_with_a_future_date_is_not_carried(void **state)
+{
+    static struct old_store store = {.is_pruned = true, .oldest.timestamp = 100};
+    static struct old_batch pending = {.header.created_at = 9002};
+    static struct old_batch named = {
+        .header.created_at = 9001, .is_named_early = true, .next_own = &pending};
+    static struct old_batch earlier = {.header.created_at = 9000, .next_own = &named};
+
+    (void)state;
+    store.log.first_own = &earlier;
+    carry_exclude_pruned(&store);
+    assert_true(earlier.executed > 0 && named.executed > 0);
+    assert_int_equal(pending.executed, 0);
 }
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_pending_batch_is_carried_whatever_its_clock_said),
+        cmocka_unit_test(only_pending_batches_of_a_pruned_store_are_carried),
+        cmocka_unit_test(a_pruned_batch_with_a_future_date_is_not_carried),
         TEST(old_formats_verify_only_unmixed_and_first),
         TEST(an_invented_tail_is_refused),
         TEST(a_longer_chain_does_not_replace_a_reported_preblock),
