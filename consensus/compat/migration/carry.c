@@ -21,7 +21,7 @@ static const struct old_batch *find_last_pruned(const struct old_store *store)
     const struct old_batch *last = NULL;
     bool is_old = true;
 
-    for (const struct old_batch *batch = store->log.first_own; batch != NULL;
+    for (const struct old_batch *batch = store->log.first_own; batch != store->first_after_restore;
          batch = batch->next_own) {
         is_old = is_old && batch->header.created_at <= store->oldest.timestamp;
         if (is_old || batch->is_named_early) last = batch;

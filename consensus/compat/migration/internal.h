@@ -54,6 +54,7 @@ struct old_store {
     struct old_log log;
     struct preblock oldest; /* that it has kept; without any, report.last */
     bool is_pruned;
+    const struct old_batch *first_after_restore; /* NULL: none, or unknown */
     struct end_report report;
     round_t highest_round;          /* in which it signed */
     struct certificate certificate; /* scratch */
@@ -68,6 +69,9 @@ enum status old_store_open(struct old_store **ret,
                            const char *directory,
                            struct error_line *error);
 void old_store_close(struct old_store *store); /* NULL is fine */
+
+/* The first own batch after a start from a checkpoint. NULL if there is none, or retention may have pruned since. */
+const struct old_batch *old_store_find_first_after_restore(const struct old_store *store);
 
 /* Writes the exporter.SubDag that the old node would send. ERR_MISSING: a part of it is absent or damaged. */
 enum status old_store_export(struct old_store *store,

@@ -2,6 +2,8 @@
 
 #include "consensus/compat/migration/internal.h"
 
+#define OLD_RETAIN_ROUNDS_MIN ((round_t)4 * GC_DEPTH)
+
 /* ---- where the store ends -------------------------------------------------------------------- */
 
 /* After a start from a checkpoint, the last pre-block may be in no other table. */
@@ -90,6 +92,29 @@ static bool knows_its_votes(struct store *meta)
     return !store_is_rejoined(meta) || (floor > 0 && floor <= store_number(meta, META_GC));
 }
 
+/* The row "given_up" is sequence u64 | digest 32: the checkpoint, and the last own batch at the first start from it that
+ * found any. The old node wrote it before its next pre-block. */
+const struct old_batch *old_store_find_first_after_restore(const struct old_store *store)
+{
+    const uint64_t sequence = store_number(store->meta, META_KEY("restored"));
+    struct digest digest;
+    uint8_t *row = NULL;
+    size_t len = 0;
+
+    if (sequence == 0 || store->oldest.index == 0 ||
+        store->report.last.round >= store->oldest.round + OLD_RETAIN_ROUNDS_MIN)
+        return NULL;
+    const enum status status = store_get(store->meta, &row, &len, TABLE_META, META_KEY("given_up"));
+    if (status != OK) return status == ERR_NOT_FOUND ? store->log.first_own : NULL;
+    struct reader reader = reader_make(row, len);
+    const bool is_current = reader_u64(&reader) == sequence;
+    reader_copy(&reader, digest.bytes, sizeof digest.bytes);
+    free(row);
+    if (!reader_done(&reader)) return NULL;
+    const struct old_batch *last = digest_index_get(store->log.batches, &digest);
+    return is_current && last != NULL ? last->next_own : store->log.first_own;
+}
+
 static enum status make_report(struct old_store *store, struct error_line *error)
 {
     struct end_report *report = &store->report;
@@ -101,6 +126,7 @@ static enum status make_report(struct old_store *store, struct error_line *error
     enum status status = scan(store, TABLE_CHECKPOINTS, take_checkpoint);
     if (status == OK) status = scan(store, TABLE_PREBLOCKS, take_preblock);
     store->is_pruned = report->last.index > 0 && store->oldest.index != 1;
+    store->first_after_restore = old_store_find_first_after_restore(store);
     if (store->oldest.index == 0) store->oldest = report->last;
     if (status == OK && store->is_pruned)
         status = scan(store, TABLE_CERTIFICATES, take_certificate);

@@ -8,6 +8,8 @@ foreach part : ['crashed', 'killed', 'idle', 'lost', 'files']
     depends: migration_programs, suite: part in ['crashed', 'killed'] ? ['compat', 'plain'] : 'compat', timeout: 400)
 endforeach
 if get_option('b_sanitize') == 'none'
-  test('migration_live', find_program('test_live.py'), args: migration_args,
-    depends: migration_programs, suite: 'full', timeout: 1800)
+  foreach part : ['live', 'restored']
+    test('migration_' + part, find_program('test_' + part + '.py'), args: migration_args,
+      depends: migration_programs, suite: 'full', timeout: 1800)
+  endforeach
 endif

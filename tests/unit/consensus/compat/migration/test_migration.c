@@ -357,11 +357,64 @@ static void a_pruned_batch_with_a_future_date_is_not_carried(void **state)
     assert_int_equal(pending.executed, 0);
 }
 
+static void put_meta(struct store *meta, struct bytes name, uint64_t sequence, const void *digest)
+{
+    struct store_batch *batch = store_batch_new();
+    uint8_t memory[40];
+    struct writer row = writer_make(memory, sizeof memory);
+
+    writer_u64(&row, sequence);
+    if (digest != NULL) writer_copy(&row, digest, sizeof(struct digest));
+    store_batch_put(batch, TABLE_META, name, writer_view(&row));
+    assert_int_equal(store_commit(meta, &batch, 1), OK);
+    store_batch_free(batch);
+}
+
+static void a_batch_after_a_start_from_a_checkpoint_is_carried(void **state)
+{
+    static struct old_store store = {.is_pruned = true,
+                                     .oldest = {.index = 9, .round = 1000, .timestamp = 100},
+                                     .report.last.round = 1199};
+    static struct old_batch after = {.header.created_at = 99, .is_named_early = true};
+    static struct old_batch before = {.header = {.digest = {{1}}}, .next_own = &after};
+    const struct store_options options = {
+        .directory = directory, .mode = STORE_INIT, .committee = &committee};
+
+    (void)state;
+    assert_int_equal(store_open(&store.meta, error.text, &options), OK);
+    store.log = (struct old_log){.batches = digest_index_new(), .first_own = &before};
+    digest_index_add(store.log.batches, &before.header.digest, &before);
+    assert_null(old_store_find_first_after_restore(&store));
+
+    /* The log had no own batch at this start, or no longer has those. */
+    put_meta(store.meta, META_KEY("restored"), 7, NULL);
+    assert_ptr_equal(old_store_find_first_after_restore(&store), &before);
+    put_meta(store.meta, META_KEY("given_up"), 6, &before.header.digest);
+    assert_ptr_equal(old_store_find_first_after_restore(&store), &before);
+    put_meta(store.meta, META_KEY("given_up"), 7, &(struct digest){{2}});
+    assert_ptr_equal(old_store_find_first_after_restore(&store), &before);
+
+    put_meta(store.meta, META_KEY("given_up"), 7, &before.header.digest);
+    store.first_after_restore = old_store_find_first_after_restore(&store);
+    carry_exclude_pruned(&store);
+    assert_true(before.executed > 0);
+    assert_int_equal(after.executed, 0);
+
+    store.report.last.round++; /* retention may have pruned */
+    assert_null(old_store_find_first_after_restore(&store));
+    store.oldest.index = 0; /* the row may not be written yet */
+    store.report.last.round--;
+    assert_null(old_store_find_first_after_restore(&store));
+    digest_index_free(store.log.batches);
+    store_close(store.meta);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(only_pending_batches_of_a_pruned_store_are_carried),
         cmocka_unit_test(a_pruned_batch_with_a_future_date_is_not_carried),
+        TEST(a_batch_after_a_start_from_a_checkpoint_is_carried),
         TEST(old_formats_verify_only_unmixed_and_first),
         TEST(an_invented_tail_is_refused),
         TEST(a_longer_chain_does_not_replace_a_reported_preblock),
