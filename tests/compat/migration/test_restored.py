@@ -22,14 +22,14 @@ class OldNetwork(Network):
     def start_old(self, members, *flags):
         today, self.build = self.build, self.old
         for n in members:
-            self.start(n, "--idle-delay", "20ms", *flags)
+            self.start(n, *flags)
         self.build = today
-        self.wait_ready()
+        self.wait_ready(members)
 
 
 def leave_behind(network):
     """Returns the promises of node 4, whose pre-blocks the others prune."""
-    network.start_old(MEMBERS, "--init", "--retain", 10)
+    network.start_old(MEMBERS, "--init", "--retain", 10, "--idle-delay", "20ms")
     executed = network.submit([4], "before", "--count", 3).finish()
     network.terminate(4)
     absent_since = network.value(1, "preblock_index")
@@ -38,6 +38,9 @@ def leave_behind(network):
     load.stop()
     last = network.status(1)["anchor_round"]
     until(lambda: network.status(1)["anchor_round"] > last + 450, 600, "a checkpoint covers all pre-blocks")
+    # Such short rounds can take all the CPU time of a node that catches up.
+    network.terminate(*OTHERS)
+    network.start_old(OTHERS)
     return executed
 
 
