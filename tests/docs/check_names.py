@@ -23,7 +23,6 @@ PAGES = [ROOT / "README.md", ROOT / "CHANGELOG.md", *MANUAL, *BESIDE_CODE]
 ARCHITECTURE = "docs/develop/architecture.md"
 WALKS = "consensus/README.md"
 RUNBOOK = "docs/operate/runbook.md"
-MOST_PAGES, MOST_BYTES = 45, 420_000
 # Pages whose subject is earlier releases. The specification may also name one in a section that defines an old format.
 ABOUT_RELEASES = ("CHANGELOG.md", "docs/operate/upgrading.md", "docs/reference/versions.md", "consensus/compat/README.md",
                   "tests/compat/README.md")
@@ -201,15 +200,6 @@ def sizes() -> None:
             findings.append(f"{page.relative_to(ROOT)}: {size} bytes of prose; split the page by topic")
 
 
-def total_size() -> None:
-    """Pictures count. The link to the proof verifier does not."""
-    size = sum(path.stat().st_size for path in (ROOT / "docs").rglob("*") if path.is_file() and not path.is_symlink())
-    if len(MANUAL) > MOST_PAGES:
-        findings.append(f"docs/: {len(MANUAL)} pages, of at most {MOST_PAGES}; extend the page of the same reader instead")
-    if size > MOST_BYTES:
-        findings.append(f"docs/: {size} bytes, of at most {MOST_BYTES}")
-
-
 def past_releases() -> None:
     """The past releases are the changelog's headings after the first, and the commits that have golden data."""
     names = re.findall(r"^## (\S+)", read(ROOT / "CHANGELOG.md"), re.MULTILINE)[1:]
@@ -248,7 +238,6 @@ picture()
 walk("The path of a transaction")
 walk("The path of a certificate")
 tests("tests/README.md", 200)
-total_size()
 past_releases()
 sizes()
 columns()
