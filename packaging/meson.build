@@ -60,10 +60,11 @@ tcp = 'RestrictAddressFamilies=AF_INET AF_INET6 AF_UNIX AF_NETLINK'
 socket = '\n'.join(['RestrictAddressFamilies=AF_UNIX', 'PrivateNetwork=yes', 'IPAddressDeny=any', 'Group=dsn',
   'RuntimeDirectory=dsn-signer/%i', 'RuntimeDirectoryMode=0750', 'Environment=DSN_SOCKET=/run/dsn-signer/%i/socket'])
 # The node's launcher turns the file `init` or `rejoin` in its data directory into that flag, for one start.
+# Such a flag is never left on by accident, so it deletes the file `rejoined`, with which the node would refuse it.
 # DSN_REJOIN reaches every instance, so it counts only where there is no store to put aside.
 launchers = {'dsn-node': 'sh -ec \'if [ -n "$$DSN_REJOIN" ] && [ -e "$$STATE_DIRECTORY/meta" ]; then unset DSN_REJOIN; '
   + 'echo "DSN_REJOIN is ignored because a store exists; to replace it, create the file $$STATE_DIRECTORY/rejoin" >&2; fi; '
-  + 'for word in init rejoin; do if rm "$$STATE_DIRECTORY/$$word" 2>/dev/null; then '
+  + 'for word in init rejoin; do if rm "$$STATE_DIRECTORY/$$word" 2>/dev/null; then rm -f "$$STATE_DIRECTORY/rejoined"; '
   + 'set -- "$$@" --$$word; fi; done; exec "$$0" "$$@"\' '}
 memory = '\n'.join(['# HAProxy, a child process, bounds the memory that gRPC clients can take. It must outlive the last answer.',
   'Environment=DSN_GRPC_PROXY=true', 'KillMode=mixed', 'MemoryMax=4G', 'MemorySwapMax=0'])

@@ -11,6 +11,7 @@
 #include "common/log.h"
 #include "consensus/node/epochs/marks.h"
 #include "consensus/node/internal.h"
+#include "consensus/node/rejoin_mark.h"
 
 static void directory_of(char ret[PATH_MAX],
                          const struct node *node,
@@ -146,6 +147,24 @@ static enum status open_anew(struct node *node, bool is_marked, struct error_lin
     return status == OK ? marks_write(&node->epochs.marks, directory, error) : status;
 }
 
+/* The previous start had --rejoin too. OK only if the store of that start is damaged or gone. */
+static enum status check_repeated_rejoin(struct node *node,
+                                         uint64_t number,
+                                         struct error_line *error)
+{
+    if (number < epochs_first_number(&node->epochs) || number > epochs_newest_number(&node->epochs))
+        return OK;
+    const enum status status = add_epoch(node, number, STORE_EXISTING, error);
+
+    if (status == OK)
+        return error_line_set(error, ERR_DUPLICATE,
+                              "%s: has rejoined at its last start, and the store is intact; start "
+                              "without --rejoin. If it is a restored snapshot, keep the flag and "
+                              "delete its file \"" REJOIN_MARK_FILE "\"",
+                              node->runtime.options.data_directory);
+    return status == ERR_IO || status == ERR_CONFIG || status == ERR_VERSION ? status : OK;
+}
+
 enum status data_dir_open(struct node *node, struct error_line *error)
 {
     const enum store_mode mode = node->runtime.options.mode;
@@ -154,6 +173,12 @@ enum status data_dir_open(struct node *node, struct error_line *error)
         marks_read(&node->epochs.marks, node->runtime.options.data_directory, error);
     const bool is_marked = status != ERR_NOT_FOUND;
 
+    if (mode == STORE_REJOIN && (status == OK || !is_marked) &&
+        rejoin_mark_is_there(node->runtime.options.data_directory)) {
+        status =
+            check_repeated_rejoin(node, is_marked ? node->epochs.marks.next - 1 : first, error);
+        if (status != OK) return status;
+    }
     if (mode == STORE_EXISTING && is_marked)
         return status == OK ? open_marked(node, error) : status;
     if (mode != STORE_EXISTING && (is_marked || epochs_newest_number(&node->epochs) > first ||

@@ -13,6 +13,7 @@
 #include "common/log.h"
 #include "consensus/api/api.h"
 #include "consensus/node/node.h"
+#include "consensus/node/rejoin_mark.h"
 #include "consensus/node/settings.h"
 
 static int fail(const char *text, int code)
@@ -61,9 +62,11 @@ static int run(struct node_options *options)
     bool again = true;
     enum status status = OK;
 
+    options->has_rejoin_flag = options->mode == STORE_REJOIN;
     while (again) {
         status = node_open(&node, error, options);
         if (status != OK) return fail(error, exit_code(status));
+        if (!options->has_rejoin_flag) rejoin_mark_remove(options->data_directory);
         if (options->mode == STORE_REJOIN)
             log_warn(
                 "node: --rejoin: the store that was here is in %s/lost, if there was one; start "
@@ -75,6 +78,8 @@ static int run(struct node_options *options)
         if (status == ERR_CONFLICT) again = has_epoch_ended(options->network);
         options->mode = STORE_EXISTING; /* when it begins anew */
     }
+    if (status == ERR_CORRUPT || status == ERR_CONFLICT)
+        rejoin_mark_remove(options->data_directory);
     return status == OK ? EXIT_SUCCESS : EXIT_FAILURE;
 }
 

@@ -8,6 +8,7 @@
 #include "consensus/node/data_dir.h"
 #include "consensus/node/epochs/marks.h"
 #include "consensus/node/internal.h"
+#include "consensus/node/rejoin_mark.h"
 
 /* Between two questions of the scout: when a handover is awaited; when the node is not well; else. */
 #define SCOUT_US_EAGER  100000u
@@ -264,6 +265,8 @@ static void on_succession(evutil_socket_t fd, short what, void *context)
     if (status != OK) runtime_stop(&node->runtime, status, error.text);
     if (node->runtime.stopping) return;
     if (submissions_turn(node->submissions)) {
+        if (node->runtime.options.has_rejoin_flag)
+            rejoin_mark_write(node->runtime.options.data_directory);
         publish_now(node->publisher);
         log_info("node: ready");
     }

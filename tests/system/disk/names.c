@@ -45,6 +45,17 @@ int disk_stat(const char *path, struct stat64 *ret_status)
     return stat_at(AT_FDCWD, path, ret_status, 0);
 }
 
+/* Inode numbers are never used again here, so a time of birth would add nothing. */
+static int statx_at(int at, const char *path, int flags, unsigned mask, struct statx *ret_status)
+{
+    struct stat64 status;
+
+    (void)mask;
+    if (stat_at(at, path, &status, flags) != 0) return -1;
+    *ret_status = (struct statx){.stx_mask = STATX_INO, .stx_ino = status.st_ino};
+    return 0;
+}
+
 static int access_at(int at, const char *path, int mode, int flags)
 {
     (void)mode;
@@ -246,5 +257,6 @@ SIM_SEAM(renameat, rename_at);
 SIM_SEAM(rmdir, remove_directory);
 SIM_SEAM(stat64, disk_stat);
 SIM_SEAM(statvfs64, describe_disk_of_path);
+SIM_SEAM(statx, statx_at);
 SIM_SEAM(unlink, remove_file);
 SIM_SEAM(unlinkat, unlink_at);

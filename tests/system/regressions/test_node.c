@@ -1,6 +1,7 @@
 /* Faults of the product that seeds have found. A seed stops reaching its fault when the timing
  * changes, so each has a script here. */
 #include <signal.h>
+#include <stdio.h>
 #include <stdlib.h>
 
 #include "tests/system/selftest/cases.h"
@@ -52,6 +53,70 @@ static void new_store_survives_a_power_cut(void *unused)
         start_node(host, NULL);
         sim_host_cut_power(host);
     }
+}
+
+static struct sim_process *spawn_member(struct sim_host *host, int number, const char *flag)
+{
+    char key[32], network_key[32], data[32];
+
+    snprintf(key, sizeof key, "/net/node-%d/key", number);
+    snprintf(network_key, sizeof network_key, "/net/node-%d/network-key", number);
+    snprintf(data, sizeof data, "/var/%d", number);
+    return sim_spawn(host, (const char *[]){"dsn-node", "--committee", "/net/committee.json",
+                                            "--key", key, "--network-key", network_key,
+                                            "--data-dir", data, flag, NULL});
+}
+
+/* Runs member 4 until it is ready. True if it has set a store aside. */
+static bool replaces_store(struct sim_host *host, const char *flag)
+{
+    struct sim_process *node = spawn_member(host, 4, flag);
+
+    for (int seconds = 0; strstr(sim_process_log(node), "node: ready") == NULL; seconds++)
+        if (sim_process_wait(node, sim_now() + SIM_SECOND) != SIM_RUNNING || seconds == 120)
+            sim_fail("%s", sim_process_log(node));
+    sim_process_signal(node, SIGKILL);
+    (void)sim_process_wait(node, SIM_NEVER);
+    return sim_disk_remove(host, "/var/4/lost");
+}
+
+static void check_rejoin_is_refused(struct sim_host *host)
+{
+    struct sim_process *node = spawn_member(host, 4, "--rejoin");
+
+    CHECK(sim_process_wait(node, sim_now() + SIM_SECOND) == 2);
+    CHECK(strstr(sim_process_log(node), "the store is intact; start without --rejoin") != NULL);
+    CHECK(!sim_disk_exists(host, "/var/4/lost"));
+}
+
+static void rejoin_replaces_a_store_only_on_purpose(void *unused)
+{
+    const char *const words[] = {"dsn", "committee", "new", "--nodes", "4", "--dir", "/net", NULL};
+    struct sim_host *host = create_host();
+
+    (void)unused;
+    CHECK(sim_process_wait(sim_spawn(host, words), SIM_NEVER) == 0);
+    for (int number = 1; number < 4; number++)
+        (void)spawn_member(host, number, "--init");
+    CHECK(!replaces_store(host, "--rejoin"));
+    check_rejoin_is_refused(host);
+    check_rejoin_is_refused(host);
+
+    /* After a start without the flag. */
+    CHECK(!replaces_store(host, NULL));
+    CHECK(replaces_store(host, "--rejoin"));
+    check_rejoin_is_refused(host);
+
+    /* A restored backup. */
+    CHECK(sim_disk_copy(host, "/backup", host, "/var/4") && sim_disk_remove(host, "/var/4"));
+    CHECK(sim_disk_copy(host, "/var/4", host, "/backup"));
+    CHECK(replaces_store(host, "--rejoin"));
+
+    /* A damaged store, and what the refusal advises for a snapshot. */
+    CHECK(sim_disk_remove(host, "/var/4/meta"));
+    CHECK(replaces_store(host, "--rejoin"));
+    CHECK(sim_disk_remove(host, "/var/4/rejoined"));
+    CHECK(replaces_store(host, "--rejoin"));
 }
 
 /* Others may rely on a public key as soon as the command has ended. */
@@ -163,6 +228,7 @@ int main(void)
 {
     static const struct test_case cases[] = {
         TEST_CASE(new_store_survives_a_power_cut),
+        TEST_CASE(rejoin_replaces_a_store_only_on_purpose),
         TEST_CASE(new_keys_survive_a_power_cut),
         TEST_CASE(node_exits_with_1_if_the_disk_fails),
         TEST_CASE(signer_exits_with_1_if_the_disk_fails),

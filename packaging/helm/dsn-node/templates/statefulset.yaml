@@ -76,7 +76,7 @@ spec:
             - -ec
             - |
               for word in init rejoin; do
-                if rm /data/$word 2>/dev/null; then set -- "$@" --$word; fi
+                if rm /data/$word 2>/dev/null; then rm -f /data/store/rejoined; set -- "$@" --$word; fi
               done
               exec dsn-node "$@"
             - dsn-node
