@@ -12,6 +12,7 @@
 
 #include "clients/grpc/internal.h"
 #include "common/access/access.h"
+#include "common/access/system_roots.h"
 #include "common/clock.h"
 #include "common/membership/membership.h"
 #include "proto/proto.h"
@@ -163,6 +164,11 @@ void client_secure(struct client *client, const struct tls_roots *roots, const c
     if (roots != NULL && roots->text != NULL) {
         client->roots = strdup(roots->text);
         CHECK(client->roots != NULL);
+    } else if (roots != NULL) {
+        struct system_roots system;
+
+        system_roots_find(&system, "");
+        client->roots = system_roots_for_grpc(&system);
     }
     if (token == NULL || token[0] == '\0') return;
     size_t capacity = sizeof scheme + strlen(token);

@@ -4,7 +4,7 @@
  *             files.h          the files that say who may, read together at the start and at SIGHUP
  *             token_table.h    bearer tokens and their rights     allow_list.h      submitters by their keys
  *             rate_limit.h     limits per address and per key     replay_window.h   an envelope's nonce, once
- *   clients   client_access.h  what a program trusts and shows
+ *   clients   client_access.h  what a program trusts and shows     system_roots.h    the authorities that the system trusts
  *   both      tls_files.h      certificates and roots from PEM files */
 #ifndef COMMON_ACCESS_ACCESS_H
 #define COMMON_ACCESS_ACCESS_H

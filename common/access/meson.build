@@ -5,6 +5,7 @@ common_access = static_library('common_access',
   'guard.c',
   'rate_limit.c',
   'replay_window.c',
+  'system_roots.c',
   'tls_files.c',
   'token_table.c',
   include_directories: root, dependencies: [openssl, gnutls, sodium])

@@ -43,7 +43,7 @@ bool tls_holder_give(struct tls_holder *holder,
 
 /* What a client trusts; does not change. */
 struct tls_roots {
-    char *text; /* PEM; NULL: the system's, which gRPC and libcurl find themselves */
+    char *text; /* PEM; NULL: the system's (system_roots.h) */
 };
 
 /* `file` is a PEM file of certificates; NULL or "": the system's. */

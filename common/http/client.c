@@ -9,6 +9,7 @@
 #include <sys/socket.h>
 
 #include "common/http/http.h"
+#include "common/http/trust_store.h"
 
 #define IDLE_MAX         8u
 #define IDLE_SECONDS_MAX 20L /* our servers close a connection after 30 s of silence */
@@ -445,11 +446,13 @@ struct http_call *http_call_start(struct event_base *base, const struct http_cal
         SET(CURLOPT_COPYPOSTFIELDS, options->body.len == 0 ? "" : (const char *)options->body.data);
     }
     SET(CURLOPT_SSLVERSION, (long)CURL_SSLVERSION_TLSv1_2);
-    SET(CURLOPT_CAINFO, NULL); /* 50 ms to read; CAPATH, a directory, has the same certificates */
     if (options->tls != NULL && options->tls->text != NULL) {
         struct curl_blob roots = {options->tls->text, strlen(options->tls->text), CURL_BLOB_COPY};
         SET(CURLOPT_CAINFO_BLOB, &roots);
+        SET(CURLOPT_CAINFO, NULL);
         SET(CURLOPT_CAPATH, NULL); /* or the system's would do as well */
+    } else if (uses_tls(options)) {
+        trust_store_apply(call->easy);
     }
 
     if (options->group != NULL)

@@ -148,6 +148,11 @@ test('submitter',
     include_directories: root, dependencies: [proto_members, api_world_dep, verify_world_dep, cmocka]),
   suite: 'unit', timeout: 120)
 
+test('system_roots',
+  executable('test_system_roots', 'common/access/test_system_roots.c', link_args: '-Wl,--wrap=X509_STORE_load_file',
+    include_directories: root, dependencies: [api_world_dep, common_dep, cmocka]),
+  suite: 'unit', timeout: 120)
+
 test('sse',
   executable('test_sse', 'common/http/test_sse.c', link_args: '-Wl,--wrap=http_reply_stream',
     include_directories: root, dependencies: [common_dep, cmocka]),
