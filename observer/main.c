@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <unistd.h>
 
+#include "common/config/value.h"
 #include "common/file.h"
 #include "common/log.h"
 #include "common/service/service.h"
@@ -104,9 +105,9 @@ static const struct config_field fields[] = {
      0},
     {"limit_address_tps", CONFIG_U64, FIELD(access.limit_address_tps), "0", 0, RATE_MAX, NULL,
      "transactions per second of one client address; 0: no limit", 0},
-    {"trusted_proxy", CONFIG_STRING, FIELD(access.trusted_proxy), "", 0, 0, NULL,
-     "IP address or subnet of a reverse proxy for the HTTP port; limits then apply to the last "
-     "address in its X-Forwarded-For header; empty: none",
+    {"trusted_proxy", CONFIG_LIST, FIELD(access.trusted_proxy), "", CONFIG_WAS_STRING, 0, NULL,
+     "IP addresses or subnets of reverse proxies for the HTTP port; limits then apply to the last "
+     "other address in X-Forwarded-For; empty: none",
      0},
     {"tls_ca", CONFIG_STRING, FIELD(tls_ca), "", 0, 0, NULL,
      "PEM file of the certificate authorities to trust for https; empty: the system's", 0},

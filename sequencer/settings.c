@@ -2,6 +2,7 @@
 
 #include "clients/grpc/members/members.h"
 #include "common/access/access.h"
+#include "common/config/value.h"
 #include "common/http/http.h"
 #include "common/rollup/rollup.h"
 
@@ -107,9 +108,9 @@ static const struct config_field fields[] = {
      "POST requests per second of one client address; 0: no limit", 0},
     {"limit_address_bytes", CONFIG_SIZE, FIELD(access.limit_address_bytes), "0", 0, RATE_MAX, NULL,
      "bytes of POST requests per second of one client address; 0: no limit", 0},
-    {"trusted_proxy", CONFIG_STRING, FIELD(access.trusted_proxy), "", 0, 0, NULL,
-     "IP address or subnet of observers or a reverse proxy; limits then apply to the last address "
-     "in its X-Forwarded-For header; empty: none",
+    {"trusted_proxy", CONFIG_LIST, FIELD(access.trusted_proxy), "", CONFIG_WAS_STRING, 0, NULL,
+     "IP addresses or subnets of observers and reverse proxies; limits then apply to the last "
+     "other address in X-Forwarded-For; empty: none",
      0},
     {"tls_ca", CONFIG_STRING, FIELD(tls_ca), "", 0, 0, NULL,
      "PEM file of the certificate authorities to trust for https; empty: the system's", 0},

@@ -7,15 +7,20 @@
 #include <stdlib.h>
 
 #include "common/clock.h"
+#include "common/config/config.h"
+
+struct subnet {
+    struct in6_addr address;
+    uint32_t bits; /* the prefix of `address` that a peer must share */
+};
 
 struct access_guard {
     pthread_mutex_t lock; /* of all that follows */
     struct token_table *tokens;
     struct rate_table *limits; /* NULL: none */
     struct access_refusals refusals;
-    bool has_proxy;
-    struct in6_addr proxy;
-    uint32_t proxy_bits; /* the prefix of `proxy` that a peer must share */
+    struct subnet proxies[CONFIG_LIST_MAX];
+    size_t proxies_count;
 };
 
 struct access_guard *access_guard_new(const struct rates *rates)
@@ -53,33 +58,39 @@ static struct in6_addr map_ip4(struct in_addr ip4)
     return mapped;
 }
 
-static bool parse_ip(struct in6_addr *ret, const char *text)
+/* The number of bits of the address's family; 0 if the text is no address. An IPv6 zone is dropped. */
+static uint32_t parse_ip(struct in6_addr *ret, const char *text, size_t len)
 {
+    char host[ADDRESS_HOST_BYTES_MAX];
+    struct address with_port;
     struct in_addr ip4;
 
-    if (inet_pton(AF_INET, text, &ip4) != 1) return inet_pton(AF_INET6, text, ret) == 1;
-    *ret = map_ip4(ip4);
-    return true;
+    if (len >= sizeof host) return 0;
+    const bool is_bracketed = len > 2 && text[0] == '[' && text[len - 1] == ']';
+    (void)snprintf(host, sizeof host, "%.*s", (int)len - 2 * is_bracketed, text + is_bracketed);
+    if (address_parse(&with_port, host) == OK) memcpy(host, with_port.host, sizeof host);
+    if (inet_pton(AF_INET, host, &ip4) == 1) {
+        *ret = map_ip4(ip4);
+        return 32;
+    }
+    host[strcspn(host, "%")] = '\0';
+    return inet_pton(AF_INET6, host, ret) == 1 ? 128 : 0;
 }
 
 /* ADDRESS or ADDRESS/BITS. */
-static bool parse_subnet(struct in6_addr *ret, uint32_t *ret_bits, const char *text)
+static bool parse_subnet(struct subnet *ret, const char *text)
 {
     const size_t len = strcspn(text, "/");
-    const uint32_t width = strchr(text, ':') != NULL ? 128 : 32;
-    char address[INET6_ADDRSTRLEN] = "";
+    const uint32_t width = parse_ip(&ret->address, text, len);
     unsigned long bits = width;
 
-    if (len >= sizeof address) return false;
-    memcpy(address, text, len);
     if (text[len] == '/') {
         const char *digits = text + len + 1;
         if (digits[0] == '\0' || digits[strspn(digits, "0123456789")] != '\0') return false;
         bits = strtoul(digits, NULL, 10);
     }
-    if (bits > width || !parse_ip(ret, address)) return false;
-    *ret_bits = 128 - width + (uint32_t)bits;
-    return true;
+    ret->bits = 128 - width + (uint32_t)bits;
+    return width > 0 && bits <= width;
 }
 
 static bool shares_prefix(const struct in6_addr *a, const struct in6_addr *b, uint32_t bits)
@@ -92,16 +103,14 @@ static bool shares_prefix(const struct in6_addr *a, const struct in6_addr *b, ui
 
 bool access_guard_trust_proxy(struct access_guard *guard, const char *address)
 {
-    struct in6_addr proxy;
-    uint32_t bits;
+    struct subnet subnet;
 
-    if (!parse_subnet(&proxy, &bits, address)) return false;
+    if (!parse_subnet(&subnet, address)) return false;
     pthread_mutex_lock(&guard->lock);
-    guard->has_proxy = true;
-    guard->proxy = proxy;
-    guard->proxy_bits = bits;
+    const bool has_room = guard->proxies_count < CONFIG_LIST_MAX;
+    if (has_room) guard->proxies[guard->proxies_count++] = subnet;
     pthread_mutex_unlock(&guard->lock);
-    return true;
+    return has_room;
 }
 
 bool access_guard_is_proxy(struct access_guard *guard, const struct sockaddr *peer)
@@ -113,20 +122,17 @@ bool access_guard_is_proxy(struct access_guard *guard, const struct sockaddr *pe
                                         ? ((const struct sockaddr_in6 *)any)->sin6_addr
                                         : map_ip4(((const struct sockaddr_in *)any)->sin_addr);
     pthread_mutex_lock(&guard->lock);
-    const bool is_proxy =
-        guard->has_proxy && shares_prefix(&address, &guard->proxy, guard->proxy_bits);
+    bool is_proxy = false;
+    for (size_t i = 0; i < guard->proxies_count && !is_proxy; i++)
+        is_proxy = shares_prefix(&address, &guard->proxies[i].address, guard->proxies[i].bits);
     pthread_mutex_unlock(&guard->lock);
     return is_proxy;
 }
 
 bool access_forwarded_client(struct sockaddr_in6 *ret, const char *forwarded_for)
 {
-    if (forwarded_for == NULL) return false;
-    const char *comma = strrchr(forwarded_for, ',');
-    const char *last = comma == NULL ? forwarded_for : comma + 1;
-
     *ret = (struct sockaddr_in6){.sin6_family = AF_INET6};
-    return parse_ip(&ret->sin6_addr, last + strspn(last, " \t"));
+    return parse_ip(&ret->sin6_addr, forwarded_for, strlen(forwarded_for)) > 0;
 }
 
 static struct access_refusal judge_token(struct access_guard *guard,

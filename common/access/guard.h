@@ -41,11 +41,11 @@ void access_guard_free(struct access_guard *guard); /* NULL is fine */
 /* Takes the table over, NULL: nobody is asked for a token; the old one is freed. */
 void access_guard_set_tokens(struct access_guard *guard, struct token_table *tokens);
 
-/* Names a reverse proxy, whose X-Forwarded-For header is believed. False if `address` is not an IP address. */
+/* Adds a proxy or a subnet of them, whose X-Forwarded-For header is believed. False if `address` is neither, or the 65th. */
 bool access_guard_trust_proxy(struct access_guard *guard, const char *address);
 bool access_guard_is_proxy(struct access_guard *guard, const struct sockaddr *peer); /* NULL: no */
 
-/* The last address of an X-Forwarded-For value, which the proxy appended. False if there is none, or the value is NULL. */
+/* One entry of X-Forwarded-For: 192.0.2.1, 192.0.2.1:80, ::1, [::1] or [::1]:80. The port is dropped. False: it is none. */
 bool access_forwarded_client(struct sockaddr_in6 *ret, const char *forwarded_for);
 
 /* A NULL guard lets everybody in. `is_loopback`: the port is for this machine alone, so access_is_local must hold. */

@@ -38,6 +38,13 @@ const struct config_field config_common_fields[CONFIG_COMMON_FIELDS] = {
      .help = "json: an object for each line, with time, level and text"},
 };
 
+/* A flag that takes one value. */
+struct given_flag {
+    const struct config_field *field;
+    const char *value;
+    bool is_replaced; /* an earlier value, by another one */
+};
+
 /* One run over the layers. */
 struct loader {
     const struct config_program *program;
@@ -48,6 +55,8 @@ struct loader {
     const struct config_field *listed[CONFIG_LIST_MAX]; /* lists that this layer has begun */
     size_t listed_count;
     bool is_reload;
+    struct given_flag given[CONFIG_LIST_MAX]; /* the first ones of the command line */
+    size_t given_count;
 };
 
 /* The i-th field of program and common together, with where its value lies; NULL at the end. */
@@ -205,6 +214,32 @@ static const struct config_field *find_flag(struct loader *loader,
     return field != NULL && field->kind == CONFIG_BOOL ? field : NULL;
 }
 
+static void note_flag(struct loader *loader, const struct config_field *field, const char *value)
+{
+    if (field->kind == CONFIG_LIST) return;
+    for (size_t i = 0; i < loader->given_count; i++) {
+        struct given_flag *given = &loader->given[i];
+
+        if (given->field != field) continue;
+        given->is_replaced |= strcmp(given->value, value) != 0;
+        return;
+    }
+    if (loader->given_count < CONFIG_LIST_MAX)
+        loader->given[loader->given_count++] = (struct given_flag){field, value, false};
+}
+
+/* The values stay out of the log, because one may be a secret. */
+static void warn_of_replaced_flags(const struct loader *loader)
+{
+    for (size_t i = 0; i < loader->given_count; i++) {
+        char name[CONFIG_NAME_BYTES_MAX];
+
+        if (!loader->given[i].is_replaced) continue;
+        config_flag_name(name, loader->given[i].field);
+        log_warn("config: --%s: given more than once; only the last value applies", name);
+    }
+}
+
 /* Takes the flag at argv[*at] and, if it has one, the value behind it. */
 static enum status load_flag(struct loader *loader, int argc, char *const *argv, int *at)
 {
@@ -231,6 +266,7 @@ static enum status load_flag(struct loader *loader, int argc, char *const *argv,
     begin_list(loader, field, values);
     if (!config_set_text(field, values, value))
         return refuse(loader, where, field, config_cause(field, value));
+    note_flag(loader, field, value);
     return OK;
 }
 
@@ -239,6 +275,7 @@ static enum status load_command_line(struct loader *loader, int argc, char *cons
     bool flags = true;
 
     loader->listed_count = 0;
+    loader->given_count = 0;
     loader->arguments.count = 0;
     for (int i = 1; i < argc; i++) {
         if (flags && strcmp(argv[i], "--") == 0) {
@@ -409,6 +446,7 @@ int config_start(void *values,
     log_set_json(loader.common.log_format == 1);
     log_take_signals();
     variables_warn_unknown(program);
+    warn_of_replaced_flags(&loader);
     event_set_log_callback(log_libevent); /* by itself it would wait for stderr */
     if (ret_arguments != NULL) *ret_arguments = loader.arguments;
     return CONFIG_RUN;

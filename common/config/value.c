@@ -122,6 +122,8 @@ bool config_set_text(const struct config_field *field, void *values, const char 
     void *at = (char *)values + field->offset;
 
     if (field->kind == CONFIG_STRING) return store_text(field, at, text);
+    if (field->kind == CONFIG_LIST && field->min == CONFIG_WAS_STRING && *text == '\0')
+        config_clear(field, values, true);
     char *trimmed = copy_trimmed(text, strlen(text));
     const bool stored = store_text(field, at, trimmed);
     free(trimmed);
@@ -181,6 +183,7 @@ bool config_set_json(const struct config_field *field, void *values, const json_
         }
         break;
     case CONFIG_LIST:
+        if (field->min == CONFIG_WAS_STRING && json_is_string(json)) break;
         return set_json_list(field, values, json);
     case CONFIG_DURATION:
     case CONFIG_STRING:

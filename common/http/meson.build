@@ -1,6 +1,7 @@
 common_http = static_library('common_http',
   'backoff.c',
   'client.c',
+  'forwarded.c',
   'poller.c',
   'reply.c',
   'server.c',

@@ -11,6 +11,7 @@
 #include <sys/resource.h>
 
 #include "common/http/exchange.h"
+#include "common/http/forwarded.h"
 #include "common/mailbox.h"
 
 #define SILENCE_S_DEFAULT 30u
@@ -249,37 +250,36 @@ static void admit_stream(struct exchange *exchange)
                             "no"); /* nginx buffers replies by default */
 }
 
-static enum MHD_Result keep_forwarded_for(void *last,
-                                          enum MHD_ValueKind kind,
-                                          const char *name,
-                                          const char *value)
+static enum MHD_Result add_forwarded(void *forwarded,
+                                     enum MHD_ValueKind kind,
+                                     const char *name,
+                                     const char *value)
 {
     (void)kind;
-    if (strcasecmp(name, "X-Forwarded-For") == 0) *(const char **)last = value;
+    forwarded_add_header(forwarded, name, value);
     return MHD_YES;
 }
 
-/* True if the request came through the trusted proxy, and that names its client. */
-static bool find_forwarded_client(struct sockaddr_in6 *ret, const struct exchange *exchange)
+/* True if the request came through a trusted proxy, and that names its client. */
+static bool find_forwarded_client(struct forwarded *ret, const struct exchange *exchange)
 {
     const struct sockaddr *peer = INFO(exchange->connection, CLIENT_ADDRESS)->client_addr;
-    const char *last = NULL;
 
-    if (!access_guard_is_proxy(exchange->server->options.guard, peer)) return false;
-    (void)MHD_get_connection_values(exchange->connection, MHD_HEADER_KIND, keep_forwarded_for,
-                                    &last);
-    return access_forwarded_client(ret, last);
+    *ret = (struct forwarded){.guard = exchange->server->options.guard};
+    if (!access_guard_is_proxy(ret->guard, peer)) return false;
+    (void)MHD_get_connection_values(exchange->connection, MHD_HEADER_KIND, add_forwarded, ret);
+    return ret->has_client;
 }
 
 char *http_client(const struct http_request *request)
 {
     const struct sockaddr *peer = INFO(request->exchange->connection, CLIENT_ADDRESS)->client_addr;
-    struct sockaddr_in6 forwarded;
+    struct forwarded forwarded;
     char *text = calloc(1, NI_MAXHOST);
 
     CHECK(text != NULL);
     if (find_forwarded_client(&forwarded, request->exchange))
-        peer = (const struct sockaddr *)&forwarded;
+        peer = (const struct sockaddr *)&forwarded.client;
     (void)getnameinfo(peer,
                       peer->sa_family == AF_INET6 ? sizeof(struct sockaddr_in6)
                                                   : sizeof(struct sockaddr_in),
@@ -291,9 +291,9 @@ char *http_client(const struct http_request *request)
 static bool may_keep_body(struct exchange *exchange, uint64_t len)
 {
     if (len <= SMALL_BODY_BYTES_MAX || exchange->upload != NULL) return true;
-    struct sockaddr_in6 forwarded;
+    struct forwarded forwarded;
     const struct sockaddr *client = find_forwarded_client(&forwarded, exchange)
-                                        ? (const struct sockaddr *)&forwarded
+                                        ? (const struct sockaddr *)&forwarded.client
                                         : INFO(exchange->connection, CLIENT_ADDRESS)->client_addr;
 
     exchange->upload = waiting_enter(exchange->server->uploads,
@@ -335,15 +335,15 @@ static void judge(struct exchange *exchange, const struct http_server_options *o
         refuse_at_limit(exchange, over_limit);
         return;
     }
-    struct sockaddr_in6 client;
-    const bool is_forwarded = find_forwarded_client(&client, exchange);
+    struct forwarded forwarded;
+    const bool is_forwarded = find_forwarded_client(&forwarded, exchange);
     const char *length = http_header(request, "Content-Length");
     const struct access_request access = {
         .right = options->guard == NULL ? 0 : options->right_of(request->method, request->path),
         .authorization = http_header(request, "Authorization"),
         .host = http_header(request, "Host"),
         .origin = http_header(request, "Origin"),
-        .peer = is_forwarded ? (const struct sockaddr *)&client
+        .peer = is_forwarded ? (const struct sockaddr *)&forwarded.client
                              : INFO(exchange->connection, CLIENT_ADDRESS)->client_addr,
         .bytes = length == NULL ? 0 : strtoull(length, NULL, 10),
     };
@@ -351,6 +351,7 @@ static void judge(struct exchange *exchange, const struct http_server_options *o
         access_guard_judge(options->guard, &access,
                            exchange->server->is_loopback && !is_forwarded && !options->any_host);
 
+    forwarded_warn(&forwarded);
     waiting_set_client(exchange->client, access.peer);
     request->is_local = !is_forwarded && access_is_local(&access);
     if (refusal.code != 0) {

@@ -84,16 +84,17 @@ enum status service_open_access(struct server_access *access,
     const struct access_files files = {
         flags->tls_certificate, flags->tls_key, flags->token_file, NULL, true, ns};
     const struct rates rates = {flags->limit_address_tps, flags->limit_address_bytes};
-    const char *proxy = flags->trusted_proxy;
+    const struct config_list *proxies = &flags->trusted_proxy;
     const enum status status = server_access_open(access, &files, &rates, error);
 
     if (status != OK) return status;
-    if (proxy != NULL && proxy[0] != '\0' && !access_guard_trust_proxy(access->guard, proxy))
-        return error_line_set(
-            error, ERR_CONFIG,
-            "--trusted-proxy: %s: expected an IP address, such as 127.0.0.1 or ::1, or a "
-            "subnet, such as 10.0.0.0/8",
-            proxy);
+    for (size_t i = 0; i < proxies->count; i++)
+        if (!access_guard_trust_proxy(access->guard, proxies->items[i]))
+            return error_line_set(
+                error, ERR_CONFIG,
+                "--trusted-proxy: %s: expected an IP address, such as 127.0.0.1 or ::1, or a "
+                "subnet, such as 10.0.0.0/8",
+                proxies->items[i]);
     server_access_warn(access, listen);
     return OK;
 }

@@ -44,7 +44,7 @@ struct service_access_flags {
     char *tls_certificate;
     char *tls_key;
     char *token_file;
-    char *trusted_proxy;
+    struct config_list trusted_proxy;
     uint64_t limit_address_tps;
     uint64_t limit_address_bytes;
 };

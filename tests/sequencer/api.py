@@ -260,14 +260,18 @@ def refusals(world):
 def behind_proxy(directory, clusters, build):
     (directory / "proxied").mkdir()
     clusters.append(world := Sequencer(directory / "proxied", build))
-    world.start_sequencer("--mock-rollup", "--trusted-proxy", "127.0.0.1", "--limit-address-bytes", 1)
+    world.start_sequencer("--mock-rollup", "--trusted-proxy", "127.0.0.1", "--trusted-proxy", "::1,10.0.0.0/8",
+                          "--limit-address-bytes", 1000000, "--limit-address-bytes", 1, "--rpc-addr", "127.0.0.1")
     world.ready()
     codes = []
-    for client in "192.0.2.1", "192.0.2.1", "192.0.2.2":
+    for client in "192.0.2.1", "192.0.2.1:80", "192.0.2.2, 10.0.0.1", "192.0.2.3:80, 10.0.0.1", "unknown", "unknown":
         with contextlib.closing(http.client.HTTPConnection("127.0.0.1", world.api)) as connection:
             connection.request("POST", "/v1/transactions", b"a" * 600, {"X-Forwarded-For": client})
             codes.append(connection.getresponse().status)
-    check(codes == [200, 429, 200], f"each client has its own limit: {codes}")
+    check(codes == [200, 429, 200, 200, 200, 429], f"each client has its own limit: {codes}")
+    until(lambda: 'expected an IP address, not "unknown"' in world.sequencer.log.read_text(), 30, world.sequencer.tail)
+    log = world.sequencer.log.read_text()
+    check(log.count("given more than once") == 1 and "--limit-address-bytes: given more than once" in log, log)
     step("clients behind a trusted proxy")
 
 

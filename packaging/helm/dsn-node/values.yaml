@@ -110,7 +110,7 @@ observer:
   # Leave room for the hash index and for compaction.
   keepBytes: 64GiB
   storage: {size: 100Gi, className: ""}
-  # The address or subnet of an ingress controller that sets X-Forwarded-For.
+  # The addresses or subnets, separated by commas, of the proxies that set X-Forwarded-For.
   trustedProxy: ""
   # The RPC API of a Kubo node to publish pages to.
   ipfsApi: ""

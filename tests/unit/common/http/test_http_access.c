@@ -28,7 +28,17 @@ static void handle(void *context, struct http_request *request)
         json_pack("{s:s%}", "body", body.len == 0 ? "" : (const char *)body.data, body.len));
 }
 
+static void get_client(void *context, struct http_request *request)
+{
+    char *client = http_client(request);
+
+    (void)context;
+    http_reply(request, 200, "text/plain", client);
+    free(client);
+}
+
 static const struct http_route routes[] = {
+    {"GET", "/client", get_client, 0, ""},
     {"GET", "/healthz", handle, 0, ""},
     {"GET", "/status", handle, 0, ""},
     {"POST", "/submit", handle, 400000, ""},
@@ -158,12 +168,55 @@ static void only_a_trusted_proxy_names_the_client(void **state)
     assert_false(access_guard_trust_proxy(guard, "127.0.0.0/"));
     assert_false(access_guard_trust_proxy(guard, "127.0.0.0/33"));
     assert_false(access_guard_trust_proxy(guard, "127.0.0.0/8x"));
+    close_server();
+
+    open_server(NULL, &rates, "");
     assert_true(access_guard_trust_proxy(guard, "127.0.0.2/31"));
-    assert_int_equal(submit_for("X-Forwarded-For: 192.0.2.4"), 429);
     assert_true(access_guard_trust_proxy(guard, "fd00::/8"));
+    assert_int_equal(submit_for("X-Forwarded-For: 192.0.2.3"), 200);
     assert_int_equal(submit_for("X-Forwarded-For: 192.0.2.4"), 429);
     assert_true(access_guard_trust_proxy(guard, "127.0.0.2/30"));
     assert_int_equal(submit_for("X-Forwarded-For: 192.0.2.4"), 200);
+    close_server();
+}
+
+static void expect_client(const char *header, const char *client)
+{
+    char head[256], body[80];
+
+    snprintf(head, sizeof head, "GET /client HTTP/1.1\r\nX-Forwarded-For: %s", header);
+    snprintf(body, sizeof body, "\r\n\r\n%s\n", client);
+    if (ask(head, "") != 200 || strstr(reply, body) == NULL) fail_msg("%s: %s", header, reply);
+}
+
+static void the_client_is_the_last_address_that_is_not_trusted(void **state)
+{
+    static const char *const cases[][2] = {
+        {"192.0.2.1:4711", "::ffff:192.0.2.1"},
+        {"[2001:db8::1]:443", "2001:db8::1"},
+        {"[2001:db8::1]", "2001:db8::1"},
+        {"2001:db8::1:443", "2001:db8::1:443"},
+        {"192.0.2.1, 127.0.0.1", "::ffff:192.0.2.1"},
+        {"192.0.2.1:1 ,\t10.1.2.3:2,, [::1]:3,", "::ffff:192.0.2.1"},
+        {"192.0.2.1\r\nx-forwarded-for: 10.0.0.1\r\nX-Forwarded-For: ::1", "::ffff:192.0.2.1"},
+        {"10.0.0.1, 10.0.0.2", "::ffff:10.0.0.1"},
+        /* The client wrote what precedes its address. */
+        {"192.0.2.9, 10.0.0.9, 192.0.2.1, 10.0.0.1", "::ffff:192.0.2.1"},
+        {"nonsense\r\nX-Forwarded-For: 192.0.2.1", "::ffff:192.0.2.1"},
+        {"192.0.2.9, unknown, 10.0.0.1", "::ffff:10.0.0.1"},
+        {"192.0.2.9, 192.0.2.1:99999", "127.0.0.1"},
+        {"192.0.2.9 192.0.2.1", "127.0.0.1"},
+    };
+
+    (void)state;
+    open_server(NULL, &(struct rates){0, 0}, "");
+    assert_true(access_guard_trust_proxy(guard, "127.0.0.1:8080"));
+    assert_true(access_guard_trust_proxy(guard, "10.0.0.0/8"));
+    assert_true(access_guard_trust_proxy(guard, "[::1]"));
+    for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++)
+        expect_client(cases[i][0], cases[i][1]);
+    assert_true(access_guard_trust_proxy(guard, "0.0.0.0/0"));
+    expect_client("2001:db8::9, 192.0.2.9, 192.0.2.1", "::ffff:192.0.2.1");
     close_server();
 }
 
@@ -327,6 +380,7 @@ int main(void)
         cmocka_unit_test(a_guard_asks_for_the_right_token),
         cmocka_unit_test(a_guard_limits_an_address),
         cmocka_unit_test(only_a_trusted_proxy_names_the_client),
+        cmocka_unit_test(the_client_is_the_last_address_that_is_not_trusted),
         cmocka_unit_test(tls_carries_requests_and_nothing_else_does),
         cmocka_unit_test(tls_below_1_2_is_refused),
     };
