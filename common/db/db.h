@@ -1,4 +1,4 @@
-/* A RocksDB database that survives a full disk, for everything but a member's store.
+/* A RocksDB database that survives a full disk, for everything but a member's store. That store shares only the format.
  *
  * RocksDB refuses all writes after a failed one. So the first failure stays until db_retry has opened the files again, and reads go
  * on meanwhile. Debian's RocksDB also has assertions, and aborts when it logs after a failed write to its own log file. That log
@@ -39,7 +39,10 @@ struct db_options {
     const char *name;
 
     /* Sets the owner's options. Those of DB_DEFAULT are also the database's. */
-    void (*tune)(void *context, rocksdb_options_t *options, uint32_t family);
+    void (*tune)(void *context,
+                 rocksdb_options_t *options,
+                 rocksdb_block_based_table_options_t *tables,
+                 uint32_t family);
     void *context;
 };
 
@@ -63,13 +66,28 @@ bool db_retry(struct db *db);
 
 void db_close(struct db *db);
 
-/* Of a database that is not open. ERR_CONFLICT or ERR_IO with a line. */
+/* Of a database that is not open. ERR_VERSION (db_check_format), ERR_CONFLICT or ERR_IO with a line. */
 enum status db_destroy(const char *directory, struct error_line *error);
+
+/* ---- the format ------------------------------------------------------------------------------ */
+
+/* Every build must read what another one wrote, so each database takes its options from these two. They fix the format to
+ * that of RocksDB 7.8, the oldest that DSN builds with. The second one frees `tables`. */
+rocksdb_options_t *db_options_new(void);
+void db_options_take_tables(rocksdb_options_t *options,
+                            rocksdb_block_based_table_options_t *tables);
+
+/* ERR_VERSION with a line if the directory has files in a format that is too new for this build's RocksDB. Such a database is
+ * sound: never call it corrupt, move it or replace it. Otherwise OK, also if it is missing or damaged. Changes no file. */
+enum status db_check_format(const char *directory, struct error_line *error);
+
+/* The same verdict from RocksDB's text of a failure, which may be NULL. */
+enum status db_check_reason(const char *directory, const char *reason, struct error_line *error);
 
 /* ---- failures -------------------------------------------------------------------------------- */
 
-/* The first failure since the files were opened; NULL: none. Its status is ERR_CORRUPT, ERR_CONFLICT (another process has the files
- * open) or ERR_IO, with a line. */
+/* The first failure since the files were opened; NULL: none. Its status is ERR_CORRUPT, ERR_VERSION (db_check_format),
+ * ERR_CONFLICT (another process has the files open) or ERR_IO, with a line. */
 const char *db_failure(const struct db *db);
 enum status db_status(const struct db *db, struct error_line *error);
 void db_fail(struct db *db, const char *reason);
@@ -107,9 +125,13 @@ void db_end(struct db *db, struct db_scan *scan);
 
 /* ---- writing --------------------------------------------------------------------------------- */
 
-/* These three add to the batch. A range is without `before`, and needs a database that holds no commits. */
+/* These add to the batch. */
 void db_put(struct db *db, uint32_t family, struct bytes key, struct bytes value);
 void db_delete(struct db *db, uint32_t family, struct bytes key);
+
+/* Deletes the committed rows of the range, which is without `before`. Needs a database that holds no commits. Put no rows there
+ * afterwards: where deleted ranges overlap or contain newer rows, a compaction by RocksDB 8 or later can write a manifest
+ * that 7.8 refuses, and no option prevents that. For the same reason the deletion begins only at the first row. */
 void db_delete_range(struct db *db, uint32_t family, struct bytes from, struct bytes before);
 uint32_t db_batch_count(const struct db *db);
 size_t db_batch_bytes(const struct db *db);

@@ -29,13 +29,23 @@ const char *db_failure(const struct db *db)
 
 enum status db_status(const struct db *db, struct error_line *error)
 {
-    return db_status_of(db->directory, db->failure.text, error);
+    if (db->too_new.text[0] == '\0') return db_status_of(db->directory, db->failure.text, error);
+    *error = db->too_new;
+    return ERR_VERSION;
+}
+
+/* Notes damage. Returns the reason, or a better one if RocksDB has mistaken a newer format for damage. */
+static const char *classify(struct db *db, const char *reason)
+{
+    if (db->directory != NULL && db_check_reason(db->directory, reason, &db->too_new) != OK)
+        return db->too_new.text;
+    db->is_damaged |= strstr(reason, "Corruption") != NULL;
+    return reason;
 }
 
 void db_fail(struct db *db, const char *reason)
 {
-    keep_first(&db->failure, reason);
-    db->is_damaged |= strstr(reason, "Corruption") != NULL;
+    keep_first(&db->failure, classify(db, reason));
     /* The caller of an open reports its failure. */
     if (db->options.name == NULL || db->handle == NULL || db->is_failure_logged) return;
     db->is_failure_logged = true;
@@ -60,8 +70,9 @@ bool db_read_failed(const struct db *db)
 
 enum status db_read_status(const struct db *db, struct error_line *error)
 {
-    return db->lacks_files ? db_status(db, error)
-                           : db_status_of(db->directory, db->read_failure.text, error);
+    return db->lacks_files || db->too_new.text[0] != '\0'
+               ? db_status(db, error)
+               : db_status_of(db->directory, db->read_failure.text, error);
 }
 
 bool db_is_damaged(const struct db *db)
@@ -71,8 +82,8 @@ bool db_is_damaged(const struct db *db)
 
 void db_fail_read(struct db *db, const char *reason)
 {
+    reason = classify(db, reason);
     keep_first(&db->read_failure, reason);
-    db->is_damaged |= strstr(reason, "Corruption") != NULL;
     if (db->options.name == NULL) {
         db_fail(db, reason);
         return;

@@ -30,6 +30,8 @@ struct db {
     struct db_reason failure;
     struct db_reason read_failure;
     uint64_t read_errors;
+    struct error_line
+        too_new; /* the line of a format that is too new, met since the last open; or empty */
     bool is_damaged;
     bool is_failure_logged;
 };

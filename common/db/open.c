@@ -68,7 +68,8 @@ void db_free(struct db *db)
 
 enum status db_destroy(const char *directory, struct error_line *error)
 {
-    rocksdb_options_t *options = rocksdb_options_create();
+    if (db_check_format(directory, error) != OK) return ERR_VERSION;
+    rocksdb_options_t *options = db_options_new();
     char *reason = NULL;
 
     rocksdb_destroy_db(options, directory, &reason);
@@ -155,15 +156,16 @@ bool db_need_room(struct db *db)
 
 static rocksdb_options_t *make_options(const struct db *db, uint32_t family)
 {
-    rocksdb_options_t *options = rocksdb_options_create();
+    rocksdb_options_t *options = db_options_new();
+    rocksdb_block_based_table_options_t *tables = rocksdb_block_based_options_create();
 
     rocksdb_options_set_create_if_missing(options, 1);
     rocksdb_options_set_create_missing_column_families(options, db->families_count > 1);
-    rocksdb_options_set_compression(options, rocksdb_no_compression);
     rocksdb_options_set_info_log_level(options, INFO_LOG_LEVEL_HEADER);
     rocksdb_options_set_keep_log_file_num(options, 2);
     if (db->memory != NULL) rocksdb_options_set_env(options, db->memory);
-    if (db->options.tune != NULL) db->options.tune(db->options.context, options, family);
+    if (db->options.tune != NULL) db->options.tune(db->options.context, options, tables, family);
+    db_options_take_tables(options, tables);
     return options;
 }
 
@@ -209,9 +211,12 @@ enum status db_open(struct db *db, struct error_line *error)
 {
     db_close(db);
     db->failure = db->read_failure = (struct db_reason){0};
+    db->too_new.text[0] = '\0';
     db->lacks_files = false;
     if (db->directory == NULL)
         (void)open_as(db, IN_MEMORY);
+    else if (db_check_format(db->directory, &db->too_new) != OK)
+        db_fail(db, db->too_new.text);
     else if (db_need_room(db))
         (void)open_as(db, WRITABLE);
     return db_status(db, error);

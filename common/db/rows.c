@@ -143,8 +143,18 @@ void db_delete(struct db *db, uint32_t family, struct bytes key)
 void db_delete_range(struct db *db, uint32_t family, struct bytes from, struct bytes before)
 {
     CHECK(!db->options.holds_commits && db->families[family] != NULL);
-    rocksdb_writebatch_delete_range_cf(db->batch, db->families[family], chars(from), from.len,
-                                       chars(before), before.len);
+    struct db_scan scan = {.family = family, .from = from, .before = before, .skips_cache = true};
+    const bool has_row = db_next(db, &scan);
+    const struct bytes first = has_row ? scan.key : from;
+    char *reason = NULL;
+
+    /* Rows that cannot be read are deleted too. */
+    if (!has_row) rocksdb_iter_get_error(scan.rows, &reason);
+    if (has_row || reason != NULL)
+        rocksdb_writebatch_delete_range_cf(db->batch, db->families[family], chars(first), first.len,
+                                           chars(before), before.len);
+    rocksdb_free(reason);
+    db_end(db, &scan);
 }
 
 uint32_t db_batch_count(const struct db *db)

@@ -165,6 +165,19 @@ static enum status check_repeated_rejoin(struct node *node,
     return status == ERR_IO || status == ERR_CONFIG || status == ERR_VERSION ? status : OK;
 }
 
+enum status data_dir_check_formats(const struct node *node, struct error_line *error)
+{
+    char directory[PATH_MAX];
+    enum status status = OK;
+
+    for (uint64_t number = epochs_first_number(&node->epochs);
+         status == OK && number <= epochs_newest_number(&node->epochs); number++) {
+        directory_of(directory, node, number, "");
+        if (has_store(node, number)) status = store_check_format(error->text, directory);
+    }
+    return status;
+}
+
 enum status data_dir_open(struct node *node, struct error_line *error)
 {
     const enum store_mode mode = node->runtime.options.mode;

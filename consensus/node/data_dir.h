@@ -4,6 +4,10 @@
 
 #include "consensus/node/node.h"
 
+/* Before anything is opened: ERR_VERSION if the store of any epoch needs a newer RocksDB. Otherwise the node would leave out
+ * the store of a past epoch as damaged. */
+enum status data_dir_check_formats(const struct node *node, struct error_line *error);
+
 /* At startup: adds the epochs that the directory has, or that options.mode creates, to the node's list. */
 enum status data_dir_open(struct node *node, struct error_line *error);
 

@@ -295,6 +295,7 @@ enum status succession_open(struct node *node, char *ret_error)
     node->succession.told = epochs_first_number(&node->epochs);
     node->succession.scout.turn = (uint32_t)clock_now_us();
     enum status status = network_check_whole(node->runtime.network, &error);
+    if (status == OK) status = data_dir_check_formats(node, &error);
     if (status == OK) status = history_open(&node->history, &node->epochs, &error);
     if (status == OK) status = data_dir_open(node, &error);
     if (status == OK) status = history_start(&node->history, &error);

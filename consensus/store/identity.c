@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <unistd.h>
 
+#include "common/db/db.h"
 #include "common/format/format.h"
 #include "consensus/store/meta_internal.h"
 
@@ -10,7 +11,13 @@
 
 enum status store_refuse_rocksdb(char *ret_error, const char *path, char *error)
 {
+    struct error_line too_new;
     char text[256];
+
+    if (db_check_reason(path, error, &too_new) != OK) {
+        rocksdb_free(error);
+        return store_refuse(ret_error, ERR_VERSION, "%s", too_new.text);
+    }
     (void)snprintf(text, sizeof text, "%s", error);
     for (char *at = text; *at != '\0'; at++) {
         if (*at == '\n') *at = ' ';

@@ -28,6 +28,6 @@ consensus_store = static_library('consensus_store',
   'segment_rows.c',
   'storage.c',
   'sweep.c',
-  include_directories: root, dependencies: [consensus_core_dep, common_dep, proto_wire, rocksdb, threads])
+  include_directories: root, dependencies: [consensus_core_dep, common_db_dep, proto_wire, threads])
 consensus_store_dep = declare_dependency(link_with: consensus_store, include_directories: root,
-  dependencies: [consensus_core_dep, common_dep, proto_wire, rocksdb, threads])
+  dependencies: [consensus_core_dep, common_db_dep, proto_wire, threads])

@@ -62,13 +62,32 @@ static int key_compare(const void *a, size_t a_len, const void *b, size_t b_len)
     return a_len < b_len ? -1 : a_len > b_len;
 }
 
+/* The first row from the namespace on, or the key if that is lower. After a failed search, the start of the namespace. */
+static struct store_floor find_floor(struct store *store,
+                                     const struct store_change *change,
+                                     namespace_t ns)
+{
+    struct store_floor floor = {.is_known = true, .len = ns > 0, .bytes = {ns}};
+    struct store_cursor *cursor =
+        store_cursor_open(store, change->table, (struct bytes){floor.bytes, floor.len});
+    const struct store_floor start = floor;
+    struct bytes key, value;
+
+    if (!store_cursor_next(cursor, &key, &value) ||
+        key_compare(change->key.data, change->key.len, key.data, key.len) < 0)
+        key = change->key;
+    floor.len = u64_min(key.len, sizeof floor.bytes);
+    memcpy(floor.bytes, key.data, floor.len);
+    return store_cursor_close(cursor) == OK ? floor : start;
+}
+
 static struct store_floor *floor_of(struct store *store, const struct store_change *change)
 {
     const namespace_t first = change->key.data[0];
     const namespace_t ns = table_is_by_index(change->table) && first < NAMESPACES_MAX ? first : 0;
     struct store_floor *floor = &store->floors[change->table][ns];
 
-    if (ns > 0 && floor->len == 0) floor->bytes[floor->len++] = ns;
+    if (!floor->is_known) *floor = find_floor(store, change, ns);
     return floor;
 }
 

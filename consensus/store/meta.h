@@ -59,7 +59,7 @@ struct store;
 /* Opens `directory`/meta. On failure `ret_error` (STORE_ERROR_BYTES) holds one line that names the
  * directory and says what to do. ERR_NOT_FOUND: missing; ERR_DUPLICATE: --init and one exists, or
  * --rejoin and `lost` exists; ERR_CONFLICT: another committee's or another member's; ERR_VERSION:
- * newer schema; ERR_STALE: sync=process in another boot; ERR_CORRUPT; ERR_IO (also: in use by
+ * newer schema or format; ERR_STALE: sync=process in another boot; ERR_CORRUPT; ERR_IO (also: in use by
  * another process). */
 enum status store_open(struct store **ret_store,
                        char *ret_error,
@@ -71,6 +71,10 @@ enum status store_open_read_only(struct store **ret_store,
                                  char *ret_error,
                                  const struct store_options *options,
                                  uint32_t schema);
+
+/* ERR_VERSION with a line if `directory`/meta was written in a format that is too new for this build's RocksDB. No mode opens or
+ * moves such a store. Changes no file. */
+enum status store_check_format(char *ret_error, const char *directory);
 
 /* True when `directory`/meta has a column family of this name. Changes no file. */
 bool store_has_table(const char *directory, const char *name);

@@ -24,7 +24,6 @@ struct store {
     rocksdb_t *db;
     rocksdb_options_t *options;
     rocksdb_cache_t *cache;
-    rocksdb_block_based_table_options_t *table_options;
     rocksdb_readoptions_t *read_options;
     rocksdb_writeoptions_t *write_options;
     rocksdb_column_family_handle_t *default_family;
@@ -34,10 +33,10 @@ struct store {
     rocksdb_writebatch_t *write_batch; /* reused by every commit */
     bool failed;                       /* a write failed: nothing more is written */
 
-    /* Everything below this key was deleted already, per table; length 0: nothing known. Lets
-     * repeated delete_below become disjoint ranges instead of a pile of nested ones, which RocksDB
-     * reads slowly. */
+    /* No row is below this key, per table and namespace. So repeated delete_below become disjoint ranges, also across a restart.
+     * RocksDB reads nested ones slowly, and may then write a manifest that 7.8 refuses (db_delete_range). */
     struct store_floor {
+        bool is_known;
         size_t len;
         uint8_t bytes[CORE_KEY_BYTES_MAX];
     } floors[CORE_TABLES][NAMESPACES_MAX];

@@ -8,6 +8,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "common/db/db.h"
 #include "common/directory.h"
 #include "consensus/store/meta_internal.h"
 #include "consensus/store/meta_tail.h"
@@ -25,7 +26,6 @@
 #define MANIFEST_STEP_BYTES (64u * 1024u)   /* preallocated, and kept by each past epoch */
 #define OPEN_FILES_MAX      128
 #define BACKGROUND_JOBS     2
-#define CHECKSUM_XXH3       4 /* rocksdb::ChecksumType::kXXH3 */
 #define INFO_LOG_LEVEL_WARN 2
 
 #define IDENTITY_KEY        "identity"
@@ -68,7 +68,8 @@ static bool directory_takes_direct(const char *directory)
 
 static void store_make_options(struct store *store, bool direct)
 {
-    rocksdb_options_t *options = rocksdb_options_create();
+    rocksdb_options_t *options = db_options_new();
+    rocksdb_block_based_table_options_t *tables = rocksdb_block_based_options_create();
 
     store->options = options;
     rocksdb_options_set_paranoid_checks(options, 1);
@@ -85,7 +86,6 @@ static void store_make_options(struct store *store, bool direct)
     rocksdb_options_set_max_open_files(options, OPEN_FILES_MAX);
     rocksdb_options_set_max_background_jobs(options, BACKGROUND_JOBS);
     rocksdb_options_set_max_file_opening_threads(options, 1);
-    rocksdb_options_set_compression(options, rocksdb_no_compression);
     rocksdb_options_set_allow_concurrent_memtable_write(options, 0);
     rocksdb_options_set_skip_stats_update_on_db_open(options, 1);
     rocksdb_options_set_stats_dump_period_sec(options, 0);
@@ -96,11 +96,9 @@ static void store_make_options(struct store *store, bool direct)
     rocksdb_options_set_max_manifest_file_size(options, 4u * 1024u * 1024u);
 
     store->cache = rocksdb_cache_create_lru(BLOCK_CACHE_BYTES);
-    store->table_options = rocksdb_block_based_options_create();
-    rocksdb_block_based_options_set_block_cache(store->table_options, store->cache);
-    rocksdb_block_based_options_set_cache_index_and_filter_blocks(store->table_options, 1);
-    rocksdb_block_based_options_set_checksum(store->table_options, CHECKSUM_XXH3);
-    rocksdb_options_set_block_based_table_factory(options, store->table_options);
+    rocksdb_block_based_options_set_block_cache(tables, store->cache);
+    rocksdb_block_based_options_set_cache_index_and_filter_blocks(tables, 1);
+    db_options_take_tables(options, tables);
 
     store->read_options = rocksdb_readoptions_create();
     store->write_options = rocksdb_writeoptions_create();
@@ -196,9 +194,9 @@ static enum status store_peek_identity(struct store *store,
     store->db = rocksdb_open_for_read_only_column_families(
         store->options, store->path, 1, &name, &family_options, store->handles, 0, &error);
     if (error != NULL) {
-        rocksdb_free(error);
         store->db = NULL;
-        return OK;
+        status = store_refuse_rocksdb(ret_error, store->path, error);
+        return status == ERR_VERSION ? status : OK;
     }
     store->handles_count = 1;
     store->default_family = store->handles[0];
@@ -292,6 +290,16 @@ static enum status move_to_lost(char *ret_error, const char *directory)
     return status == OK ? sync_directory(ret_error, directory) : status;
 }
 
+enum status store_check_format(char *ret_error, const char *directory)
+{
+    char *path = path_join(directory, "meta");
+    struct error_line line;
+    const enum status status = db_check_format(path, &line);
+
+    free(path);
+    return status == OK ? OK : store_refuse(ret_error, status, "%s", line.text);
+}
+
 /* Takes the directory's lock and sorts out whether a store may be, must be, or must not be there.
  */
 static enum status store_prepare(struct store *store,
@@ -326,6 +334,7 @@ static enum status store_prepare(struct store *store,
     if (flock(store->lock_fd, LOCK_EX | LOCK_NB) != 0) {
         return store_refuse(ret_error, ERR_IO, "%s: in use by another process", directory);
     }
+    if (store_check_format(ret_error, directory) != OK) return ERR_VERSION;
     if (!create && !directory_has(directory, "meta")) {
         return store_refuse(ret_error, ERR_CORRUPT,
                             "%s: missing beside its batches, start with --rejoin", store->path);
@@ -421,6 +430,7 @@ enum status store_open_read_only(struct store **ret_store,
     enum status status = store_read_boot_id(boot_id, ret_error, options);
 
     store->keeps_identity = true;
+    if (status == OK) status = store_check_format(ret_error, options->directory);
     if (status == OK) status = store_check_logs(store, ret_error);
     if (status == OK) status = store_open_tables_read_only(store, ret_error);
     if (status == OK) status = store_identity_read(store, ret_error);
@@ -491,7 +501,6 @@ void store_close(struct store *store)
     if (store->write_batch != NULL) rocksdb_writebatch_destroy(store->write_batch);
     if (store->write_options != NULL) rocksdb_writeoptions_destroy(store->write_options);
     if (store->read_options != NULL) rocksdb_readoptions_destroy(store->read_options);
-    if (store->table_options != NULL) rocksdb_block_based_options_destroy(store->table_options);
     if (store->options != NULL) rocksdb_options_destroy(store->options);
     if (store->cache != NULL) rocksdb_cache_destroy(store->cache);
     if (store->mark_fd >= 0) (void)close(store->mark_fd);

@@ -66,13 +66,13 @@ static size_t piece_end(const struct tail_log *log, size_t at)
     return at + HEADER_BYTES + bytes;
 }
 
-/* Its type when it is whole; else 0. */
+/* Its type when it is whole; else 0. A type of a newer RocksDB is whole too, and left to RocksDB. */
 static uint8_t piece_type(const struct tail_log *log, size_t at)
 {
     const size_t end = piece_end(log, at);
     const uint8_t *header = log->data + at;
 
-    if (end == 0 || header[6] < PIECE_WHOLE || header[6] > PIECE_LAST) return 0;
+    if (end == 0 || header[6] == 0) return 0;
     const uint32_t stored = header[0] | (uint32_t)header[1] << 8 | (uint32_t)header[2] << 16 |
                             (uint32_t)header[3] << 24;
     return masked(crc32c(header + 6, end - at - 6)) == stored ? header[6] : 0;
@@ -95,7 +95,7 @@ static bool find_broken(const struct tail_log *log, size_t *ret_broken, size_t *
         *ret_broken = at;
         if (type == 0) return true;
         at = piece_end(log, at);
-        if (type == PIECE_WHOLE || type == PIECE_LAST) *ret_end = at;
+        if (type != PIECE_FIRST && type != PIECE_MIDDLE) *ret_end = at;
     }
     return false;
 }
@@ -103,6 +103,12 @@ static bool find_broken(const struct tail_log *log, size_t *ret_broken, size_t *
 static bool is_beginning(uint8_t type)
 {
     return type == PIECE_WHOLE || type == PIECE_FIRST;
+}
+
+/* This is asked at every byte, so the type is checked before the checksum. */
+static bool begins_record(const struct tail_log *log, size_t at)
+{
+    return piece_end(log, at) != 0 && is_beginning(log->data[at + 6]) && piece_type(log, at) != 0;
 }
 
 /* True when a record begins anywhere behind the broken piece. Whole pieces follow each other; behind a broken one,
@@ -120,7 +126,7 @@ static bool record_begins_behind(const struct tail_log *log, size_t broken)
             at = piece_end(log, at);
         } else {
             while (++at < block_end)
-                if (is_beginning(piece_type(log, at))) return true;
+                if (begins_record(log, at)) return true;
         }
         if (block_left(at) < HEADER_BYTES) at += block_left(at);
     }

@@ -193,10 +193,14 @@ static void no_destructor(void *context)
     (void)context;
 }
 
-static void tune(void *context, rocksdb_options_t *options, uint32_t family)
+static void tune(void *context,
+                 rocksdb_options_t *options,
+                 rocksdb_block_based_table_options_t *tables,
+                 uint32_t family)
 {
     const struct archive *archive = context;
 
+    (void)tables;
     rocksdb_options_set_atomic_flush(options, 1);
     rocksdb_options_set_write_buffer_size(options, MEMTABLE_BYTES);
     rocksdb_options_set_max_background_jobs(options, 2); /* one of them flushes */
@@ -290,13 +294,14 @@ static enum status open_database(struct archive **ret,
         .tune = tune,
         .context = archive,
     });
-    if (db_open_even_if_full(archive->db, error) != OK) {
+    enum status status = db_open_even_if_full(archive->db, error);
+    if (status != OK) {
         archive_close(archive);
-        return ERR_IO;
+        return status == ERR_VERSION ? ERR_CONFIG : ERR_IO;
     }
     snprintf(archive->handovers_path, sizeof archive->handovers_path, "%s/" HANDOVERS_FILE,
              options->directory);
-    enum status status = find_range(archive, error);
+    status = find_range(archive, error);
     if (status == OK && options->network != NULL)
         status = network_read(options->network, archive->handovers_path, error);
     if (status != OK) {

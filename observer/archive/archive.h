@@ -41,7 +41,7 @@ struct archive_options {
     struct network *network;
 };
 
-/* ERR_IO, ERR_CORRUPT or ERR_CONFIG (of another network) with a line. */
+/* ERR_IO, ERR_CORRUPT or ERR_CONFIG (of another network, or of a newer format) with a line. */
 enum status archive_open(struct archive **ret,
                          const struct archive_options *options,
                          struct error_line *error);

@@ -138,13 +138,25 @@ static void put_level(struct archive *archive,
     rows_put(archive, BLOCKS, &key, writer_view(&writer));
 }
 
+/* Row by row, because later levels use these keys again (db_delete_range). */
+static void undo_levels(struct archive *archive, enum archive_stage stage, uint64_t index)
+{
+    const struct key from = rows_number_key(stage_kinds[stage], index),
+                     to = rows_number_key(stage_kinds[stage], UINT64_MAX);
+    struct db_scan scan = {.family = BLOCKS, .from = rows_view(&from), .before = rows_view(&to)};
+
+    while (db_next(archive->db, &scan))
+        db_delete(archive->db, BLOCKS, scan.key);
+    db_end(archive->db, &scan);
+}
+
 /* Less than before: blocks were undone. */
 void archive_note_head(struct archive *archive, const struct archive_head *head, uint64_t now_ms)
 {
     if (archive_failure(archive) != NULL) return;
     for (enum archive_stage stage = 0; stage < ARCHIVE_STAGES; stage++) {
         const uint64_t before = archive->head.last[stage], now = head->last[stage];
-        if (now < before) rows_drop(archive, BLOCKS, stage_kinds[stage], now + 1, UINT64_MAX);
+        if (now < before) undo_levels(archive, stage, now + 1);
         if (now != before) put_level(archive, stage, head, now_ms);
     }
     archive->head = *head;

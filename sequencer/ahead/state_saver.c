@@ -73,9 +73,8 @@ static void finish_job(struct state_saver *saver)
     if (!is_kept) saver->saved = saver->next;
     saver->next = (struct saved_state){0};
     if (saver->status == ERR_VERSION) {
-        log_error(
-            "optimistic: %s; the state is not saved until you remove that directory and restart",
-            saver->error.text);
+        log_error("optimistic: %s; this build saves no state while that directory is there",
+                  saver->error.text);
         saver->disabled = true;
     } else if (saver->status != OK && saver->loaded) {
         log_error("optimistic: cannot save the state: %s; trying again in %u s", saver->error.text,

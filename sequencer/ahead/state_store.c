@@ -34,9 +34,13 @@ void saved_state_clear(struct saved_state *state)
     state->view = state->base = NULL;
 }
 
-static void tune(void *context, rocksdb_options_t *options, uint32_t family)
+static void tune(void *context,
+                 rocksdb_options_t *options,
+                 rocksdb_block_based_table_options_t *tables,
+                 uint32_t family)
 {
     (void)context;
+    (void)tables;
     (void)family;
     rocksdb_options_set_max_log_file_size(options, MEMTABLE_BYTES);
     rocksdb_options_set_max_manifest_file_size(options, MEMTABLE_BYTES);

@@ -189,23 +189,22 @@ void spent_log_commit(struct spent_log *log, uint64_t entries_max)
 
 /* ---- life ------------------------------------------------------------------------------------ */
 
-static void tune(void *context, rocksdb_options_t *options, uint32_t family)
+static void tune(void *context,
+                 rocksdb_options_t *options,
+                 rocksdb_block_based_table_options_t *tables,
+                 uint32_t family)
 {
-    rocksdb_block_based_table_options_t *tables = rocksdb_block_based_options_create();
-
     (void)context;
     (void)family;
     /* Nearly every call that is added is new, which a filter tells without a read. */
     rocksdb_block_based_options_set_filter_policy(tables,
                                                   rocksdb_filterpolicy_create_bloom_full(10));
-    rocksdb_options_set_block_based_table_factory(options, tables);
     rocksdb_options_set_max_manifest_file_size(options, MEMTABLE_BYTES);
     rocksdb_options_set_max_open_files(options, OPEN_FILES_MAX);
     rocksdb_options_set_write_buffer_size(options, MEMTABLE_BYTES);
     rocksdb_options_set_target_file_size_base(options, 4 * MEMTABLE_BYTES);
     rocksdb_options_set_max_bytes_for_level_base(options, 4 * MEMTABLE_BYTES);
     rocksdb_options_set_level_compaction_dynamic_level_bytes(options, 1);
-    rocksdb_block_based_options_destroy(tables);
 }
 
 static enum status decode_header(struct spent_header *ret_header,

@@ -29,15 +29,15 @@ bool page_index_read_failed(const struct page_index *index)
     return db_read_failed(index->db);
 }
 
-static void tune(void *context, rocksdb_options_t *options, uint32_t family)
+static void tune(void *context,
+                 rocksdb_options_t *options,
+                 rocksdb_block_based_table_options_t *tables,
+                 uint32_t family)
 {
-    rocksdb_block_based_table_options_t *table = rocksdb_block_based_options_create();
-
     (void)context;
+    (void)options;
     (void)family;
-    rocksdb_block_based_options_set_filter_policy(table, rocksdb_filterpolicy_create_bloom(10));
-    rocksdb_options_set_block_based_table_factory(options, table);
-    rocksdb_block_based_options_destroy(table);
+    rocksdb_block_based_options_set_filter_policy(tables, rocksdb_filterpolicy_create_bloom(10));
 }
 
 static enum status open_database(struct page_index **ret,
@@ -51,9 +51,10 @@ static enum status open_database(struct page_index **ret,
                                             .ttl_seconds = PAGE_INDEX_DAYS * 24 * 3600,
                                             .name = "page index",
                                             .tune = tune});
-    if (db_open_even_if_full(index->db, error) != OK) {
+    const enum status status = db_open_even_if_full(index->db, error);
+    if (status != OK) {
         page_index_close(index);
-        return ERR_IO;
+        return status == ERR_VERSION ? ERR_CONFIG : ERR_IO;
     }
     *ret = index;
     return OK;

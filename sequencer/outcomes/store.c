@@ -208,16 +208,17 @@ void outcome_store_sync(struct outcome_store *store)
 
 /* ---- life ------------------------------------------------------------------------------------ */
 
-static void tune(void *context, rocksdb_options_t *options, uint32_t family)
+static void tune(void *context,
+                 rocksdb_options_t *options,
+                 rocksdb_block_based_table_options_t *tables,
+                 uint32_t family)
 {
-    rocksdb_block_based_table_options_t *tables = rocksdb_block_based_options_create();
     rocksdb_cache_t *cache = rocksdb_cache_create_lru(CACHE_BYTES);
 
     (void)context;
     (void)family;
     rocksdb_block_based_options_set_block_cache(tables, cache);
     rocksdb_block_based_options_set_cache_index_and_filter_blocks(tables, 1);
-    rocksdb_options_set_block_based_table_factory(options, tables);
     rocksdb_options_set_max_log_file_size(options, MEMTABLE_BYTES);
     rocksdb_options_set_max_manifest_file_size(options, MEMTABLE_BYTES);
     rocksdb_options_set_max_open_files(options, OPEN_FILES_MAX);
@@ -227,7 +228,6 @@ static void tune(void *context, rocksdb_options_t *options, uint32_t family)
     rocksdb_options_set_max_bytes_for_level_base(options, 4 * MEMTABLE_BYTES);
     rocksdb_options_set_level_compaction_dynamic_level_bytes(options, 1);
     rocksdb_cache_destroy(cache);
-    rocksdb_block_based_options_destroy(tables);
 }
 
 void outcome_store_retry(struct outcome_store *store)

@@ -126,6 +126,13 @@ test('history',
     include_directories: root, dependencies: [storage_world_dep, proto_messages, cmocka]),
   suite: 'unit', timeout: 240)
 
+test('db_format',
+  executable('test_db_format', 'common/db/test_db_format.c',
+    c_args: '-DGOLDEN="' + meson.project_source_root() / 'tests/golden' + '"',
+    link_args: '-Wl,--wrap=rocksdb_writebatch_delete_range_cf',
+    include_directories: root, dependencies: [storage_world_dep, observer_archive_dep, sequencer_dep, cmocka]),
+  suite: 'unit', timeout: 120)
+
 test('short_refs',
   executable('test_short_refs', 'consensus/core/test_short_refs.c', dependencies: [consensus_core_dep, common_dep, cmocka]),
   args: files('../golden/short_refs_v1.bin'), suite: 'unit')
