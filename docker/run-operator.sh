@@ -128,8 +128,11 @@ done
 case $1 in
 deploy_rollup | bind_bridge)
     [ -n "$kernel" ] || fail "KERNEL is not set: the packed kernel, or its installer"
-    info=$(dsn kernel info "$kernel") || exit 2
-    settings+=("KERNEL_INFO=$info")
+    # dsn checks more of the file than the container's script can. That of release 0.2.0 lacks this command.
+    if dsn kernel info --help &>/dev/null; then
+        info=$(dsn kernel info "$kernel") || exit 2
+        settings+=("KERNEL_INFO=$info")
+    fi
     ;;
 run_node) publish "$(setting RPC_PORT 8932)" ;;
 run_publisher) publish "$(setting PUBLISHER_PORT 8933)" ;;

@@ -9,12 +9,123 @@ hex_of() { od -An -v -tx1 "$@" | tr -d ' \n'; }
 # fact NAME: a line of `dsn kernel info`.
 fact() { echo "$KERNEL_INFO" | sed -n "s/^$1: //p"; }
 
-# The container has no dsn, so run-operator.sh runs it outside and sets KERNEL_INFO.
+# section 'OFFSET LENGTH': those bytes of $module.
+section() { tail -c "+$((${1% *} + 1))" "$module" | head -c "${1#* }"; }
+
+# next_byte, next_length: set `value` to the byte or the ULEB128 number at the offset `at` of $module, and move past it.
+next_byte() {
+    [ "$at" -lt "$size" ] || fail "$kernel: cut or damaged; expected a WebAssembly module" 2
+    value=$(($(od -An -tu1 -j "$at" -N 1 "$module"))) at=$((at + 1))
+}
+
+next_length() {
+    sum=0
+    for scale in 0 7 14 21 28; do
+        next_byte
+        sum=$((sum + (value % 128 << scale)))
+        [ "$value" -ge 128 ] || break
+    done
+    value=$sum
+}
+
+# read_sections FILE: sets `data`, `config` and `root` to the offset and length of those sections' contents, or to nothing.
+read_sections() {
+    module=$1 size=$(($(wc -c <"$1"))) at=8 data='' config='' root=''
+    case $(hex_of -N 8 "$module") in
+    0061736d01000000) ;;
+    0061736d*) return ;; # another version of WebAssembly, so DSN has not packed it
+    *) fail "$kernel: expected a WebAssembly module" 2 ;;
+    esac
+    while [ "$at" -lt "$size" ]; do
+        next_byte
+        kind=$value
+        next_length
+        [ $((at + value)) -le "$size" ] || fail "$kernel: cut or damaged; expected a WebAssembly module" 2
+        case $kind.$([ "$kind" -ne 0 ] || section "$at 7" | hex_of) in
+        11.*) data="$at $value" ;;
+        0.06636f6e666967) config="$((at + 7)) $((value - 7))" ;;
+        0.04726f6f74*) [ "$value" -ne 37 ] || root="$((at + 5)) 32" ;;
+        esac
+        at=$((at + value))
+    done
+}
+
+has_text() { [ -n "$data" ] && section "$data" | LC_ALL=C tr -c 'a-z0-9_/ ' '\n' | grep -qF "$1"; }
+
+# join_pages NAME DEPTH: the content below a page of the installer. BusyBox has no b2sum; the rollup node checks the hashes too.
+join_pages() (
+    page=$beside/$1
+    [ -r "$page" ] || [ ! -d "$beside/pages" ] || page=$beside/pages/$1
+    [ -r "$page" ] || fail "$page: this page of the installer is missing" 2
+    damaged="$kernel: a page beside it is damaged; expected the files of dsn pack-kernel --installer"
+    ! command -v b2sum >/dev/null || [ "00$(b2sum -l 256 <"$page")" = "$1  -" ] || fail "$damaged" 2
+    length=$(printf %08x $(($(wc -c <"$page") - 5)))
+    case $2.$(hex_of -N 5 "$page") in
+    [123].00"$length") tail -c +6 "$page" ;;
+    [23].01"$length") for name in $(hex_of -j 5 "$page" | fold -w 66); do join_pages "$name" $(($2 - 1)) || exit; done ;;
+    *) fail "$damaged" 2 ;;
+    esac
+)
+
+# rollup-kernel/kernel/config.h has the layout, and rollup-kernel/host/pack.c explains the texts.
+describe_bridge() {
+    if has_text "no config" && has_text /mode && ! has_text /settings/next; then
+        echo "bridge: none" # the first release
+        return
+    fi
+    at=${config% *}
+    next_byte
+    case $value in
+    1) ;;
+    2) at=$((at + 33)) ;; # chain id, namespace
+    *) fail "$kernel: its configuration has version $value; expected a kernel packed by this release or an earlier one" 2 ;;
+    esac
+    at=$((at + 40)) # network, epoch
+    next_length
+    at=$((at + 68 * value)) # members
+    next_byte
+    at=$((at + 20 * value)) # governance
+    next_byte
+    [ "$value" -le 1 ] || fail "$kernel: its configuration is damaged; expected a file of dsn pack-kernel" 2
+    [ "$value" -eq 1 ] || { echo "bridge: none" && return; }
+    contract=$(client normalize data "0x01$(section "$at 20" | hex_of)00" of type address | grep -o 'KT1[0-9A-Za-z]*') ||
+        fail "octez-client did not convert the address of the kernel's bridge"
+    version=1
+    ! has_text "bridge_v2 paid" || version=2
+    [ "$version" -eq 1 ] || ! has_text "bridge_v3 token" || version=4
+    printf 'bridge: %s\nnewest bridge version: %s\n' "$contract" "$version"
+}
+
+# The lines of `dsn kernel info` that this file needs, with no other tools than the container's.
+describe_kernel() {
+    echo "sha256: $(sha256sum <"$kernel" | cut -d ' ' -f 1)"
+    read_sections "$kernel"
+    if [ -n "$root" ]; then
+        echo "installer: yes"
+        beside=$(dirname "$kernel")
+        copy=$([ -z "$config" ] || section "$config" | hex_of)
+        join_pages "00$(section "$root" | hex_of)" 3 >"$scratch/kernel" || exit
+        read_sections "$scratch/kernel"
+        [ -z "$copy" ] || [ "$copy" = "$(section "${config:-0 0}" | hex_of)" ] ||
+            fail "$kernel: a page beside it is damaged: the kernel there has another configuration" 2
+    fi
+    if [ -n "$config" ]; then echo "packed: yes"; else echo "packed: no"; fi
+    if [ "$(section "10 12" | hex_of)" = "$(printf '\013dsn.wrapped' | hex_of)" ]; then
+        echo "wrapped: yes"
+    elif [ -n "$config" ]; then
+        describe_bridge
+    fi
+}
+
+# dsn checks more of the file, so it is preferred. That of release 0.2.0 lacks this command.
 read_kernel() {
-    if [ -z "${KERNEL_INFO:-}" ]; then
-        PATH=$PATH:$here/../../build/release/consensus/tools
-        command -v dsn >/dev/null || fail "$command needs dsn on PATH, or KERNEL_INFO with the output of: dsn kernel info KERNEL" 2
+    if [ -n "${KERNEL_INFO:-}" ]; then
+        :
+    elif dsn kernel info --help >/dev/null 2>&1; then
         KERNEL_INFO=$(dsn kernel info "$kernel") || exit 2
+    else
+        make_scratch
+        KERNEL_INFO=$(describe_kernel) || exit
     fi
     [ "$(fact sha256)" = "$(sha256sum <"$kernel" | cut -d ' ' -f 1)" ] ||
         fail "KERNEL_INFO describes another file; expected the output of: dsn kernel info $kernel" 2

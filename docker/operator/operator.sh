@@ -36,7 +36,7 @@
 #                   Default: those that call the entrypoint withdraw of any contract
 #   LOG_CONFIG      logging of the octez programs (their TEZOS_LOG), such as "* -> info"
 #   KERNEL          packed kernel (default /kernel/kernel.wasm, see dsn pack-kernel), or an installer with its pages beside it
-#   KERNEL_INFO     output of dsn kernel info for that file; only needed where there is no dsn
+#   KERNEL_INFO     output of dsn kernel info for that file; optional, because the script can read the file itself
 set -eu
 
 alias=operator
@@ -90,6 +90,7 @@ probe() {
     answer=$(client rpc "$1" "$2" 2>&1 </dev/null) && return
     case $answer in
     *"Access denied"* | *"Unexpected server answer"*)
+        [ "$command" != account_info ] || return 0 # it only reads balances
         fail "the L1 node at NODE_URI refuses $2: start it with --rpc-addr ADDRESS:PORT --allow-all-rpc ADDRESS:PORT, on a private address" 2
         ;;
     esac

@@ -119,7 +119,7 @@ cluster_tests = {
 
   'cluster_backpressure': ['rollup/backpressure.py', 'cluster plain waits', 600, libdsn_probe],
   'cluster_bridge': ['rollup/bridge.py', 'cluster plain waits', 800],
-  'cluster_bridge_operator': ['rollup/bridge_operator.py', 'cluster', 800],
+  'cluster_bridge_operator': ['rollup/bridge_operator.py', 'cluster', 800, wrapped_guest],
   'cluster_bridge_tool': ['rollup/bridge_tool.py', 'cluster', 800],
   'cluster_contract': ['rollup/contract.py', 'cluster release', 800],
   'cluster_ipfs': ['rollup/ipfs.py', 'cluster plain waits', 800],

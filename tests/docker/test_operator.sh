@@ -111,6 +111,9 @@ expect 0 "bridge: KT18am" deploy_bridge
 expect 0 "of type or bytes (pair bytes (ticket (pair nat (option bytes)))) with kernel file:" deploy_rollup
 [ "$(cat "$work/home/testnet/kernel.hex")" = 0061736dff ] || { echo "kernel.hex is wrong" >&2 && failed=1; }
 expect 2 "there is a rollup already: sr1RYur" deploy_rollup
+printf '#!/bin/sh\nexit 2\n' >"$work/bin/dsn" # of release 0.2.0, in front of any that is installed
+chmod +x "$work/bin/dsn"
+KERNEL_INFO='' expect 0 "rollup: sr1RYur" deploy_rollup --force
 KERNEL_INFO=$KERNEL_INFO$'\npacked: no' expect 0 "warning: KERNEL names no committee: run dsn pack" deploy_rollup --force
 head -c 32768 /dev/zero >"$work/large.wasm"
 KERNEL=$work/large.wasm KERNEL_INFO="sha256: $(sha256sum <"$work/large.wasm" | cut -d ' ' -f 1)"$'\npacked: no' \
@@ -185,6 +188,7 @@ for rpc in smart_rollups simulate_operation /monitor/heads; do
 done
 REFUSED_RPC=smart_rollups expect 2 "--allow-all-rpc" fund_keys 10
 REFUSED_RPC=smart_rollups expect 0 "tz1abc" generate_key
+REFUSED_RPC=smart_rollups expect 0 "balance: 20000.5" account_info
 touch "$work/down"
 expect 1 "the L1 node at NODE_URI does not answer" account_info
 touch "$work/down"

@@ -55,6 +55,18 @@ holds [ "$(operator run_node | grep -c KERNEL)" = 0 ]
 holds grep -q -- "/k.wasm:/kernel/kernel.wasm:ro .*/00ab:/kernel/00ab:ro" "$work/engine.record"
 holds grep -q -- "-p 127.0.0.1:8942:8942" "$work/engine.record"
 holds grep -q -- "--build-arg OCTEZ_IMAGE=ours" "$work/engine.record"
+mkdir -p installed/bin installed/share/dsn/operator
+cp "$root/docker/run-operator.sh" installed/bin
+installed() { ENGINE=$work/engine installed/bin/run-operator.sh "$@"; }
+printf '#!/bin/sh\necho "facts of $3"\n' >installed/bin/dsn
+chmod +x installed/bin/dsn
+holds grep -qx "KERNEL_INFO=facts of $work/k.wasm" <(installed deploy_rollup)
+for code in 2 127; do # the dsn of release 0.2.0, and none
+    printf '#!/bin/sh\nexit %s\n' "$code" >installed/bin/dsn
+    for command in deploy_rollup bind_bridge; do
+        holds [ "$(installed "$command" | grep -e NETWORK -e KERNEL)" = NETWORK=test ]
+    done
+done
 mkdir guest
 holds grep -qx PREIMAGES=/preimages <(PREIMAGES=$work/guest operator run_node)
 holds grep -q -- "/guest:/preimages:ro .*/00ab:/kernel/00ab:ro" "$work/engine.record"

@@ -1,12 +1,15 @@
 #!/usr/bin/env python3
-"""operator.sh under BusyBox, with packed kernels and a stub octez-client: the rollup's type, and binding a bridge."""
+"""operator.sh under BusyBox, with packed kernels and a stub octez-client: the rollup's type, and binding a bridge.
+The script decides alike with dsn, and without it as in its container."""
 
 import pathlib
 import shutil
 import sys
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[3]))
+from tests.lib.bank import unbase58
 from tests.lib.harness import ROOT, Cluster, check, main
+from tests.lib.wrapped import GUEST
 
 CONTRACT = "KT1BEqzn5Wx8uJrZNvuS9DVHmLvG9td3fDLi"
 ROLLUP = "sr1RYurGZtN8KNSpkMcCt9CgWeUaNkzsAfXf"
@@ -18,6 +21,7 @@ case "$*" in
 "show address operator") echo "Hash: tz1abc" ;;
 "get balance"*) echo 20000 ;;
 */all/inbox) ;;
+"normalize data 0x01{unbase58(CONTRACT).hex()}00 of type address") echo '"{CONTRACT}"' ;;
 "get contract storage for {CONTRACT}") [ -n "$STORAGE" ] && echo "$STORAGE" ;;
 *originate* | *transfer*) echo "$* {CONTRACT} {ROLLUP}" ;;
 *) exit 1 ;;
@@ -25,17 +29,16 @@ esac
 """
 
 
-def test(args, directory, clusters):
-    cluster = Cluster(directory, args.build, count=4)
-    clusters.append(cluster)
-    cluster.make_committee()
+def decisions(cluster, build, has_dsn):
+    (directory := cluster.directory / ("host" if has_dsn else "container")).mkdir()
     (directory / "octez-client").write_text(CLIENT)
     (directory / "octez-client").chmod(0o755)
     (tools := directory / "tools").mkdir()
     cluster.run(shutil.which("busybox"), "--install", "-s", tools)
-    (tools / "dsn").symlink_to(cluster.tool("dsn"))
+    if has_dsn:
+        (tools / "dsn").symlink_to(cluster.tool("dsn"))
     pack = cluster.tool("dsn"), "pack-kernel", "--committee", cluster.committee, "--application", "own"
-    pack += "--kernel", args.build / "tests/kernel/kernel_bank.wasm", "--installer", directory, "--output"
+    pack += "--kernel", build / "tests/kernel/kernel_bank.wasm", "--installer", directory, "--output"
     cluster.run(*pack, directory / "plain.wasm")
     cluster.run(*pack, directory / "packed.wasm", "--bridge", CONTRACT)
     (directory / "old.wasm").write_bytes((directory / "packed.wasm").read_bytes().replace(b"bridge_v2", b"123456789"))
@@ -64,6 +67,14 @@ def test(args, directory, clusters):
         check(BIND not in expect("of type or bytes (pair bytes", kernel, "STORAGE=Pair 4 5"), "version 1")
         check(BIND in expect("of type or bytes (or (pair address bytes", kernel, "ROLLUP_ADDRESS=sr1x"), "version 2")
     expect(BIND, "installer", command="bind_bridge")
+    (directory / "mounted").mkdir()
+    shutil.copy(directory / "installer.wasm", directory / "mounted")
+    (directory / "mounted/pages").symlink_to(directory)
+    if not has_dsn:
+        expect(BIND, "mounted/installer")  # where dsn-operator mounts many pages
+        (tools / "dsn").write_text("#!/bin/sh\necho 'dsn: kernel: no such command' >&2; exit 2")
+        (tools / "dsn").chmod(0o755)
+        expect(BIND, "installer")  # with the dsn of release 0.2.0
     packed = (directory / "packed.wasm").read_bytes()
     size = int.from_bytes(packed[-4:], "little")
     body = (ROOT / "tests/golden/kernel_config_v2.bin").read_bytes()[:34] + packed[-3 - size:-4]
@@ -93,17 +104,48 @@ def test(args, directory, clusters):
     expect("bridge_v3.tz: not there", "packed", "BRIDGE_VERSION=3", command="deploy_bridge", code=2)
     (directory / "cut.wasm").write_bytes(packed[:-9])
     expect("expected a WebAssembly module", "cut", code=2)
-    shutil.copy(args.build / "tests/kernel/kernel_bank.wasm", directory / "bare.wasm")
+    shutil.copy(build / "tests/kernel/kernel_bank.wasm", directory / "bare.wasm")
     expect("run dsn pack-kernel --installer", "bare", code=2)  # too large for an origination
     (directory / "bare.wasm").write_bytes(b"\0asm\1\0\0\0")
     expect("of type or bytes (pair bytes", "bare")
+    (directory / "text.wasm").write_text("{}")
+    expect("expected a WebAssembly module", "text", code=2)
+    (directory / "later.wasm").write_bytes(packed[:-4 - size] + b"\3" + packed[-3 - size:])
+    expect("packed by this release or an earlier one", "later", code=2)
+    wrapped_kernels(cluster, directory, expect)
     pages = [page for page in directory.glob("00*") if page.read_bytes()[0] == 0]
+    if not has_dsn:
+        page, good = pages[0], pages[0].read_bytes()
+        page.write_bytes(good[:-1])
+        expect("a page beside it is damaged", "installer", code=2)
+        page.write_bytes(good)
+        (tools / "b2sum").symlink_to(shutil.which("b2sum"))  # only a hash shows the damage below
+        expect(BIND, "installer")
     for page in pages:
         page.write_bytes(page.read_bytes()[:5] + page.read_bytes()[:4:-1])
     expect("a page beside it is damaged", "installer", code=2)
     for page in pages:
         page.unlink()
     expect("page of the installer is missing", "installer", code=2)
+
+
+def wrapped_kernels(cluster, directory, expect):
+    dsn, guest = cluster.tool("dsn"), cluster.build / GUEST
+    cluster.run(dsn, "kernel", "wrap", guest, "--output", directory / "wrapped.wasm")
+    cluster.run(dsn, "pack-kernel", "--committee", cluster.committee, "--kernel", directory / "wrapped.wasm",
+                "--installer", directory / "guest", "--output", directory / "guest.wasm")
+    expect("is wrapped but has no committee", "wrapped", code=2)
+    expect("too large for an origination", "guest", code=2)
+    expect("ROLLUP_TYPE is not set", "guest/installer", code=2)
+    check(BIND not in expect("of type nat with", "guest/installer", "ROLLUP_TYPE=nat"), "a guest has no bridge")
+
+
+def test(args, directory, clusters):
+    cluster = Cluster(directory, args.build, count=4)
+    clusters.append(cluster)
+    cluster.make_committee()
+    for has_dsn in False, True:
+        decisions(cluster, args.build, has_dsn)
 
 
 main(__doc__, test)
