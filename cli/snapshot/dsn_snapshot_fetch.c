@@ -178,7 +178,7 @@ static enum status fill(struct fetch *fetch)
         return error_line_set(&fetch->error, ERR_IO, "--endpoint: none completed the snapshot");
     if (fetch->refusals > 0) { /* so a replica exists, and this one is not the first */
         fetch->error = fetch->refusal;
-        return ERR_CONFIG;
+        return ERR_IO;
     }
     if (!fetch->settings.first_replica)
         return error_line_set(&fetch->error, ERR_IO,

@@ -150,7 +150,7 @@ def check_snapshots(cluster, observer):
            "namespace 1")
     for words in [], ["--first-replica"]:
         expect(tool(cluster, 0, "snapshot", "fetch", "--endpoint", url(observer.port + 1), "--data-dir",
-                    cluster.directory / "fetched", *words, code=2), "has only namespace 1; check --namespace")
+                    cluster.directory / "fetched", *words, code=1), "has only namespace 1; check --namespace")
     expect(tool(cluster, 1, "snapshot", "fetch", "--endpoint", url(observer.port + 1), "--data-dir",
                 cluster.directory / "fetched"), f"1 to {last} fetched")
     late = Observer(cluster, "late", free_port_base(2), "--namespace", 1, "--from-id", "tip")
