@@ -10,6 +10,7 @@
 #include <time.h>
 
 #include "common/clock.h"
+#include "common/log.h"
 #include "proto/tsan.h"
 
 /* gRPC documents that an empty batch on a call puts its tag into the call's queue at once, from any
@@ -35,6 +36,35 @@ static void stop_deadlock_detection(void)
     if (set_mode != NULL) set_mode(ON_DEADLOCK_CYCLE_IGNORE);
 }
 
+/* As gpr_log_func_args, which later releases of gRPC lack. */
+struct grpc_line {
+    const char *file;
+    int line;
+    int severity;
+    const char *message;
+};
+
+static void log_grpc(struct grpc_line *line)
+{
+    log_debug("grpc: %s", line->message);
+}
+
+/* By default gRPC writes to stderr in its own format, even for a client's failed handshake. Up to release 1.63, whose core has
+ * version 40, it can give us those lines instead. */
+static void take_log(void)
+{
+    const long core = strtol(grpc_version_string(), NULL, 10);
+    void (*set_function)(void (*)(struct grpc_line *));
+
+    if (getenv("GRPC_VERBOSITY") != NULL) return;
+    const void *found = core > 0 && core <= 40 ? dlsym(RTLD_DEFAULT, "gpr_set_log_function") : NULL;
+    memcpy(&set_function, &found, sizeof set_function);
+    if (set_function != NULL)
+        set_function(log_grpc);
+    else
+        CHECK(setenv("GRPC_VERBOSITY", "NONE", 0) == 0);
+}
+
 struct queue *queue_open(void)
 {
     struct queue *queue = calloc(1, sizeof *queue);
@@ -43,8 +73,7 @@ struct queue *queue_open(void)
     sigset_t before;
     sigfillset(&all);
     CHECK(pthread_sigmask(SIG_SETMASK, &all, &before) == 0);
-    /* gRPC writes to stderr in its own format, even for a client's failed handshake. */
-    CHECK(setenv("GRPC_VERBOSITY", "NONE", 0) == 0);
+    take_log();
     /* Names are looked up as every other program of the machine does; c-ares, gRPC's own choice,
      * does not read all of that configuration, and leaks. Whoever set the variable means it. */
     CHECK(setenv("GRPC_DNS_RESOLVER", "native", 0) == 0);

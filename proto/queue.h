@@ -2,8 +2,8 @@
  *
  * Every tag is a struct queue_tag, and its completion is a call of `run` on the thread that runs
  * the queue. Other threads reach that thread by posting a tag of their own: tags posted by one
- * thread run in the order they were posted. gRPC's own log is off unless GRPC_VERBOSITY is set, as it
- * repeats what its results say. */
+ * thread run in the order they were posted. gRPC's own log goes to our level debug where gRPC
+ * allows that, and is off otherwise, unless GRPC_VERBOSITY is set. */
 #ifndef PROTO_QUEUE_H
 #define PROTO_QUEUE_H
 

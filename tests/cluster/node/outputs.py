@@ -5,7 +5,9 @@ that cannot start, and all tell a wrong flag from a server that is down."""
 import json
 import pathlib
 import socket
+import socketserver
 import sys
+import threading
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[3]))
 from tests.lib.harness import Cluster, check, main, step
@@ -121,6 +123,26 @@ def wrong_flags_are_no_outage(cluster, url):
     step("a wrong flag gives exit code 2, and a server that is down gives 1")
 
 
+def answer_without_tls(client, *_):
+    client.recv(4096)
+    client.sendall(b"no TLS here\n")
+
+
+def grpc_errors_are_in_the_debug_log(cluster):
+    """gRPC hands its log over up to version 40 of its core."""
+    core = int(cluster.run("pkg-config", "--modversion", "gpr").stdout.split(".")[0])
+    with socketserver.TCPServer(("127.0.0.1", 0), answer_without_tls) as plain:
+        threading.Thread(target=plain.serve_forever, daemon=True).start()
+        for level in "info", "debug":
+            said = cluster.run(cluster.tool("dsn"), "submit", "--text", "x", "--log-level", level, "--endpoint",
+                               f"https://127.0.0.1:{plain.server_address[1]}", code=1).stderr
+            logged = said.splitlines()[:-1]
+            check(all(" DEBUG " in line for line in logged), f"a line in gRPC's own format: {said}")
+            check(any(" grpc: " in line for line in logged) == (level == "debug" and core <= 40), f"{level}: {said}")
+        plain.shutdown()
+    step("--log-level debug shows gRPC's errors")
+
+
 def test(args, directory, clusters):
     cluster = Cluster(directory, args.build, count=4)
     clusters.append(cluster)
@@ -129,6 +151,7 @@ def test(args, directory, clusters):
     edited_proposal_is_signed(cluster)
     each_address_gets_its_host(cluster)
     kernels_can_start(cluster)
+    grpc_errors_are_in_the_debug_log(cluster)
     with socket.socket() as closed:  # bound, and not listening
         closed.bind(("127.0.0.1", 0))
         wrong_flags_are_no_outage(cluster, f"http://127.0.0.1:{closed.getsockname()[1]}")
