@@ -92,7 +92,8 @@ static const struct config_field fields[] = {
     {"tls_key", CONFIG_STRING, FIELD(access.tls_key), "", 0, 0, NULL,
      "PEM private key (mode 0600) for --tls-certificate; reloaded on SIGHUP", 0},
     {"max_subkeys", CONFIG_U32, FIELD(max_subkeys), "10000", 1, UINT32_MAX, NULL,
-     "names in one answer of /state/subkeys; each 10000 delay all other requests by about 20 ms",
+     "greatest limit of /state/subkeys; each 10000 names of such a page delay all other requests "
+     "by about 20 ms",
      0},
     {"legacy_replies", CONFIG_BOOL, FIELD(legacy_replies), "false", 0, 0, NULL,
      "reply as release 74df9e1: a newline after plain values, and code bad_request for a body that "

@@ -1,4 +1,4 @@
-/* Shared by server.c, which reads requests, and reply.c. */
+/* Shared by server.c, which reads requests, query.c and reply.c. */
 #ifndef COMMON_HTTP_EXCHANGE_H
 #define COMMON_HTTP_EXCHANGE_H
 
@@ -41,6 +41,8 @@ struct exchange {
     int code;                      /* of the reply */
     int len;                       /* -1: a stream, */
     int pipe;                      /* which is read from here; else -1 */
+    bool is_json;                  /* a stream that is whole only */
+    bool has_newline;              /* if it ends with one */
     struct MHD_Response *response; /* NULL: no reply yet */
     char retry_after[12];          /* seconds; "": no such header */
     struct {
@@ -52,5 +54,8 @@ struct exchange {
 
 void exchange_add_header(struct exchange *exchange, const char *name, const char *value);
 void exchange_free(struct exchange *exchange); /* NULL is fine */
+
+/* Replies if the route refuses a parameter of the query. */
+void exchange_check_query(struct exchange *exchange);
 
 #endif

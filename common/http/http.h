@@ -34,12 +34,15 @@ struct http_route {
     const char *path; /* a star takes one segment */
     void (*handle)(void *context, struct http_request *request);
     size_t body_bytes_max; /* 0: no body */
-    /* Its parameters, separated by spaces. Any other but the cache buster `_`, or a repeated one, gets status 400: an answer
-     * that ignored a filter would look right. */
+    /* Its parameters, separated by spaces. An answer that ignored one would look right, so a parameter with two values gets status
+     * 400, and so does an unknown one other than the cache buster `_`.
+     *
+     * Releases up to 0.2.0 ignored unknown parameters. With a star after the list, the route refuses only a mistyped name of the
+     * list, and the names after the star. */
     const char *query;
 };
 
-/* For pages, whose links may carry anything, and for routes that imitate a server which ignores unknown parameters. */
+/* For routes without parameters, and for those that imitate a server which ignores unknown ones. */
 #define HTTP_ANY_QUERY NULL
 
 struct http_server_options {

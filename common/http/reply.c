@@ -125,8 +125,13 @@ static ssize_t read_stream(void *context, uint64_t position, char *buffer, size_
     const ssize_t len = read(exchange->pipe, buffer, capacity);
 
     (void)position;
-    if (len > 0) return len;
-    if (len == 0) return MHD_CONTENT_READER_END_OF_STREAM;
+    if (len > 0) {
+        exchange->has_newline = buffer[len - 1] == '\n';
+        return len;
+    }
+    if (len == 0)
+        return exchange->is_json && !exchange->has_newline ? MHD_CONTENT_READER_END_WITH_ERROR
+                                                           : MHD_CONTENT_READER_END_OF_STREAM;
     if (errno == EINTR) return 0;
     if (errno != EAGAIN) return MHD_CONTENT_READER_END_WITH_ERROR;
     poller_await(exchange->server->poller, &exchange->suspension, exchange->connection,
@@ -148,6 +153,7 @@ int http_reply_stream(struct http_request *request, const char *type)
     exchange->code = 200;
     exchange->len = -1;
     exchange->pipe = ends[0];
+    exchange->is_json = strcmp(type, "application/json") == 0;
     reply(exchange, type,
           MHD_create_response_from_callback(MHD_SIZE_UNKNOWN, STREAM_BLOCK_BYTES, read_stream,
                                             exchange, NULL));

@@ -62,7 +62,7 @@ static enum MHD_Result write_argument(void *context,
     struct target *target = context;
 
     (void)kind;
-    if (target->omitted != NULL && strcmp(name, target->omitted) == 0) return MHD_YES;
+    if (target->omitted != NULL && strcasecmp(name, target->omitted) == 0) return MHD_YES;
     (void)fputc(target->separator, target->out);
     target->separator = '&';
     write_escaped(target->out, name);
@@ -132,68 +132,6 @@ static void on_mail(evutil_socket_t fd, short what, void *context)
     mailbox_drain_fd(server->requests);
     while ((exchange = mailbox_take(server->requests)) != NULL)
         turns_add(server->turns, &exchange->turn, http_client_number(&exchange->request));
-}
-
-#define NAME_BYTES_SHOWN 40u
-
-static bool has_word(const char *words, const char *word)
-{
-    for (const char *at = words; at != NULL && *at != '\0'; at += strspn(at, " ")) {
-        const size_t len = strcspn(at, " ");
-
-        if (len == strlen(word) && memcmp(at, word, len) == 0) return true;
-        at += len;
-    }
-    return false;
-}
-
-struct name_count {
-    const char *name;
-    uint32_t count;
-};
-
-static enum MHD_Result count_name(void *context,
-                                  enum MHD_ValueKind kind,
-                                  const char *name,
-                                  const char *value)
-{
-    struct name_count *counted = context;
-
-    (void)kind;
-    (void)value;
-    if (strcasecmp(name, counted->name) == 0) counted->count++; /* as http_query compares */
-    return counted->count < 2 ? MHD_YES : MHD_NO;
-}
-
-/* Replies and ends the iteration at the first parameter that the route does not take. */
-static enum MHD_Result check_parameter(void *context,
-                                       enum MHD_ValueKind kind,
-                                       const char *name,
-                                       const char *value)
-{
-    struct exchange *exchange = context;
-    const struct http_server_options *options = &exchange->server->options;
-    const char *known = exchange->route->query;
-    struct name_count counted = {name, 0};
-    char shown[NAME_BYTES_SHOWN + 1] = "";
-
-    if (strcmp(name, "_") == 0 || (name[0] == '\0' && (value == NULL || value[0] == '\0')))
-        return MHD_YES;
-    for (size_t i = 0; i < NAME_BYTES_SHOWN && name[i] != '\0'; i++)
-        shown[i] = name[i] >= ' ' && name[i] <= '~' ? name[i] : '?';
-    if (!has_word(known, name) && !has_word(options->common_query, name)) {
-        http_fail(&exchange->request, 400, "bad_request",
-                  "%s: unknown query parameter; expected %s%s", shown,
-                  known[0] == '\0' ? "none" : "one of: ", known);
-        return MHD_NO;
-    }
-    (void)MHD_get_connection_values(exchange->connection, kind, count_name, &counted);
-    if (counted.count == 1 ||
-        (options->may_repeat != NULL && options->may_repeat(&exchange->request, name)))
-        return MHD_YES;
-    http_fail(&exchange->request, 400, "bad_request",
-              "%s: repeated query parameter; expected it once", shown);
-    return MHD_NO;
 }
 
 /* Finds the route. Who asked for none that there is has a reply then. */
@@ -360,9 +298,7 @@ static void judge(struct exchange *exchange, const struct http_server_options *o
     } else {
         find_route(exchange, options);
     }
-    if (exchange->response == NULL && exchange->route->query != HTTP_ANY_QUERY)
-        (void)MHD_get_connection_values(exchange->connection, MHD_GET_ARGUMENT_KIND,
-                                        check_parameter, exchange);
+    if (exchange->response == NULL) exchange_check_query(exchange);
     take_body(exchange, NULL, access.bytes);
 }
 

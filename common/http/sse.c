@@ -8,6 +8,7 @@
 #include <stdlib.h>
 #include <unistd.h>
 
+#include "common/clock.h"
 #include "common/http/http.h"
 
 struct sse_stream {
@@ -16,6 +17,11 @@ struct sse_stream {
     struct evbuffer *backlog;
     struct event *writable; /* pending unless the stream is idle */
     uint32_t newlines;      /* at the end of what was added; two or more: between events */
+
+    uint32_t bytes_per_s_min; /* 0: events, which may take any time */
+    uint64_t added;           /* bytes */
+    uint64_t woken_us;
+    uint64_t waited_us; /* for the pipe, in all */
 };
 
 char *sse_format(const char *name, const char *id, json_t *data)
@@ -51,6 +57,7 @@ static void on_writable(evutil_socket_t fd, short what, void *context)
     struct sse_stream *stream = context;
 
     (void)fd;
+    stream->waited_us += clock_now_us() - stream->woken_us;
     if (is_stalled(stream, what) || !write_backlog(stream))
         stream->options.on_end(stream->options.context);
     else if (sse_backlog(stream) > 0)
@@ -59,9 +66,11 @@ static void on_writable(evutil_socket_t fd, short what, void *context)
         stream->options.on_ready(stream->options.context);
 }
 
-struct sse_stream *sse_open(struct http_request *request, const struct sse_options *options)
+static struct sse_stream *open_stream(struct http_request *request,
+                                      const struct sse_options *options,
+                                      const char *type)
 {
-    const int fd = http_reply_stream(request, "text/event-stream");
+    const int fd = http_reply_stream(request, type);
 
     if (fd < 0) return NULL;
     struct sse_stream *stream = calloc(1, sizeof *stream);
@@ -74,6 +83,24 @@ struct sse_stream *sse_open(struct http_request *request, const struct sse_optio
         .newlines = 2,
     };
     CHECK(stream->backlog != NULL && stream->writable != NULL);
+    return stream;
+}
+
+struct sse_stream *sse_open(struct http_request *request, const struct sse_options *options)
+{
+    return open_stream(request, options, "text/event-stream");
+}
+
+struct sse_stream *sse_open_json(struct http_request *request,
+                                 const struct sse_options *options,
+                                 uint32_t bytes_per_s_min)
+{
+    struct sse_stream *stream = open_stream(request, options, "application/json");
+
+    CHECK(bytes_per_s_min > 0);
+    if (stream == NULL) return NULL;
+    stream->newlines = 0; /* never between events, so it gets no probe */
+    stream->bytes_per_s_min = bytes_per_s_min;
     return stream;
 }
 
@@ -92,6 +119,7 @@ void sse_add(struct sse_stream *stream, const void *text, size_t len)
 
     for (size_t i = len > 2 ? len - 2 : 0; i < len; i++)
         stream->newlines = bytes[i] == '\n' ? stream->newlines + 1 : 0;
+    stream->added += len;
     if (len > 0) CHECK(evbuffer_add(stream->backlog, text, len) == 0);
 }
 
@@ -108,13 +136,24 @@ void sse_flush(struct sse_stream *stream)
     if (sse_backlog(stream) > 0) sse_wake(stream);
 }
 
+static uint64_t timeout_ms(const struct sse_stream *stream)
+{
+    const uint64_t stall_ms = stream->options.stall_ms;
+
+    if (stream->bytes_per_s_min == 0) return stall_ms;
+    const uint64_t earned_ms = stream->added * 1000 / stream->bytes_per_s_min;
+    return u64_min(stall_ms, u64_minus(stall_ms + earned_ms, stream->waited_us / 1000));
+}
+
 /* A stream that waits already keeps its deadline. */
 void sse_wake(struct sse_stream *stream)
 {
-    const uint32_t stall_ms = stream->options.stall_ms;
-    const struct timeval stall = {stall_ms / 1000, (suseconds_t)(stall_ms % 1000) * 1000};
+    const uint64_t ms = timeout_ms(stream);
+    const struct timeval timeout = {(time_t)(ms / 1000), (suseconds_t)(ms % 1000) * 1000};
 
-    if (sse_is_idle(stream)) CHECK(event_add(stream->writable, &stall) == 0);
+    if (!sse_is_idle(stream)) return;
+    stream->woken_us = clock_now_us();
+    CHECK(event_add(stream->writable, &timeout) == 0);
 }
 
 bool sse_is_idle(const struct sse_stream *stream)

@@ -33,6 +33,15 @@ char *sse_format(const char *name, const char *id, json_t *data);
 /* Replies to the request. NULL: no descriptor is left, and the reply was 503. */
 struct sse_stream *sse_open(struct http_request *request, const struct sse_options *options);
 
+/* The same for a reply that is one long JSON text. Its only newline is its last byte; if the stream is closed before that, the
+ * client sees a broken connection. The stream also ends when the client has made it wait for `stall_ms` longer than its bytes
+ * take at `bytes_per_s_min`, so a slow client cannot keep it for ever. */
+struct sse_stream *sse_open_json(struct http_request *request,
+                                 const struct sse_options *options,
+                                 uint32_t bytes_per_s_min);
+#define SSE_JSON_STALL_MS        60000u
+#define SSE_JSON_BYTES_PER_S_MIN 32768u
+
 /* Ends the reply and drops the backlog. NULL is fine. */
 void sse_close(struct sse_stream *stream);
 
@@ -49,7 +58,7 @@ void sse_wake(struct sse_stream *stream);
 /* False from sse_wake, or from an sse_flush that left a backlog, until the next callback. */
 bool sse_is_idle(const struct sse_stream *stream);
 
-/* Sends a comment, which clients ignore, if the stream is idle and between two events. */
+/* Sends a comment, which clients ignore, if the stream is idle and between two events. JSON has no comments. */
 void sse_probe(struct sse_stream *stream);
 
 #endif

@@ -42,6 +42,7 @@
 /* Longer than any wait of the sequencer, so that its own error comes first. */
 #define ANSWER_S_MAX       60u
 #define ANSWER_BYTES_MAX   (16u * 1024u * 1024u)
+#define LIST_BYTES_MAX     (1024u * 1024u)
 #define EVENT_ID_BYTES_MAX 128u
 #define RETRY_MS           1000u
 
@@ -142,17 +143,22 @@ static uint64_t preblock_of(const struct forward *forward, const struct http_res
     return index > 0 ? (uint64_t)index : 0;
 }
 
+static void name_preblock(const struct forward *forward, const struct http_response *response)
+{
+    if (forward->preblock[0] != '\0')
+        http_set_header(forward->request, PREBLOCK_HEADER, forward->preblock);
+    if (forward->gateway->sessions != NULL && response->code == 200)
+        sessions_stamp(forward->gateway->sessions, forward->request,
+                       preblock_of(forward, response));
+}
+
 /* False if the body does not have the route's form. */
 static bool pass_on(const struct forward *forward, const struct http_response *response)
 {
     const struct gateway_options *options = &forward->options;
     const struct bytes body = response->body;
 
-    if (forward->preblock[0] != '\0')
-        http_set_header(forward->request, PREBLOCK_HEADER, forward->preblock);
-    if (forward->gateway->sessions != NULL && response->code == 200)
-        sessions_stamp(forward->gateway->sessions, forward->request,
-                       preblock_of(forward, response));
+    name_preblock(forward, response);
     if (options->is_value && response->code == 200) return pass_value(forward->request, body);
     if (body.len == 0 || (body.data[0] != '{' && body.data[0] != '[')) return false;
     if (response->code != 429 && (response->code != 200 || options->amend == NULL)) {
@@ -212,11 +218,19 @@ static void on_header(void *context, const char *name, const char *value)
         http_set_header(forward->request, HTTP_ROLLUP_HEADER, value);
 }
 
+static void stream_list(struct forward *forward);
+
 static void on_done(void *context, const struct http_response *response)
 {
     struct forward *forward = context;
 
     forward->call = NULL;
+    /* The sequencer names a pre-block only with status 200, so such a failure is one of the body. */
+    if (forward->options.is_list && !forward->options.is_stream && response->code == 0 &&
+        forward->preblock[0] != '\0') {
+        stream_list(forward);
+        return;
+    }
     if (forward->request != NULL) answer(forward, response);
     if (forward->stream == NULL || sse_is_idle(forward->stream)) forward_free(forward);
 }
@@ -247,7 +261,12 @@ static void on_open(void *context)
                                         .on_end = on_stream_end,
                                         .context = forward};
 
-    forward->stream = sse_open(forward->request, &options);
+    if (forward->options.is_list) {
+        name_preblock(forward, &(struct http_response){.code = 200});
+        forward->stream = sse_open_json(forward->request, &options, SSE_JSON_BYTES_PER_S_MIN);
+    } else {
+        forward->stream = sse_open(forward->request, &options);
+    }
     forward->request = NULL;
     event_del(forward->deadline);
     if (forward->stream == NULL) forward_free(forward);
@@ -326,6 +345,7 @@ static void start(struct forward *forward)
     const struct observer_options *parts = observer_parts(gateway->observer);
     const struct http_request *request = forward->request;
     const bool is_stream = forward->options.is_stream;
+    const bool is_list = forward->options.is_list, has_events = is_stream && !is_list;
     const char *event_id = http_header(request, "Last-Event-ID");
     char *target = target_of(forward);
     char forwarded[100], chain[100], resumed[EVENT_ID_BYTES_MAX + 20];
@@ -335,8 +355,9 @@ static void start(struct forward *forward)
     (void)snprintf(resumed, sizeof resumed, "Last-Event-ID: %s", event_id != NULL ? event_id : "");
     /* A POST has a connection of its own. The side that closes it keeps its port busy, and the sequencer has only one. */
     const char *last = strcmp(request->method, "POST") == 0 ? "Connection: close" : NULL;
-    const char *const headers[] = {forwarded, chain, is_stream ? "Accept: text/event-stream" : last,
-                                   is_stream && event_id != NULL ? resumed : NULL, NULL};
+    const char *const headers[] = {forwarded, chain,
+                                   has_events ? "Accept: text/event-stream" : last,
+                                   has_events && event_id != NULL ? resumed : NULL, NULL};
     const struct http_call_options call = {
         .group = is_stream ? NULL : gateway->calls,
         .address = *parts->sequencer,
@@ -348,7 +369,7 @@ static void start(struct forward *forward)
         .is_binary = true,
         .headers = headers,
         .connect_timeout_ms = CONNECT_MS_MAX,
-        .response_bytes_max = ANSWER_BYTES_MAX,
+        .response_bytes_max = is_list ? LIST_BYTES_MAX : ANSWER_BYTES_MAX,
         .on_header = on_header,
         .on_chunk = is_stream ? on_chunk : NULL,
         .on_open = is_stream ? on_open : NULL,
@@ -405,6 +426,19 @@ static bool has_stream_place(const struct gateway *gateway, const struct http_re
     free(client);
     return gateway->forwarded < places(gateway, true) && all < most &&
            (request->is_local || own < most / 2);
+}
+
+static void stream_list(struct forward *forward)
+{
+    if (!has_stream_place(forward->gateway, forward->request)) {
+        http_fail_busy(forward->request, BUSY_TEXT, RETRY_MS);
+        forward_free(forward);
+        return;
+    }
+    forward->options.is_stream = true;
+    forward->preblock[0] = '\0';
+    forward->gateway->forwarded--; /* it keeps its place */
+    start(forward);
 }
 
 /* A client of another machine may have half of the places, so that it cannot make others queue. */

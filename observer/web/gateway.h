@@ -3,6 +3,8 @@
  * The sequencer gets the method, path, query and body, the observer's token and the client's address. The client gets the
  * sequencer's status and JSON, or its stream of events. docs/reference/http.md lists the errors of the gateway itself.
  *
+ * An answer is buffered. If a list is too long for that, the gateway asks again and passes it on as a stream.
+ *
  * Each forwarded request has a connection to the sequencer. While no descriptor or place there is free, further requests
  * queue, and those that would wait at the sequencer come last. */
 #ifndef OBSERVER_WEB_GATEWAY_H
@@ -16,6 +18,7 @@ struct sessions;
 struct gateway_options {
     bool is_stream;     /* asks for server-sent events */
     bool is_value;      /* the answer is plain hex instead of JSON */
+    bool is_list;       /* the answer may have any length */
     bool waits;         /* may take long, so it cannot have the last places */
     bool is_submission; /* has an effect even if its answer is lost */
     uint64_t after;     /* overrides the query's `after`; 0: does not */

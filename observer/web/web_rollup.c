@@ -24,7 +24,8 @@ static void forward(const struct web *web, struct http_request *request, bool is
 {
     const bool waits = http_query(request, "wait") != NULL || http_query(request, "after") != NULL;
     const uint64_t seen = sessions_seen(web->sessions, request);
-    struct gateway_options options = {.is_value = is_value, .waits = waits};
+    const bool is_list = strcmp(request->path, "/state/subkeys") == 0;
+    struct gateway_options options = {.is_value = is_value, .is_list = is_list, .waits = waits};
 
     if (seen > 0 && reads_optimistic_state(request)) {
         if (!web_query_number(&options.after, request, "after", 0, INT64_MAX)) return;

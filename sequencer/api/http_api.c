@@ -494,34 +494,36 @@ static void get_status(void *context, struct http_request *request)
 /* Observers pass `seen` on, and for such a request put their own `after` before the client's (observer/web/gateway.c). */
 static bool is_added_by_observer(const struct http_request *request, const char *name)
 {
-    return strcmp(name, "after") == 0 && http_query(request, "seen") != NULL;
+    return strcasecmp(name, "after") == 0 && http_query(request, "seen") != NULL;
 }
 
 static const struct http_route routes[] = {
-    {"POST", "/broadcast", post_broadcast, BODY_BYTES_MAX, ""},
-    {"POST", "/operations", post_operations, BODY_BYTES_MAX, ""},
-    {"POST", "/v1/transactions", api_post_transaction, TRANSACTION_BYTES_MAX, ""},
-    {"POST", "/v1/dry-run", api_post_dry_run, TRANSACTION_BYTES_MAX, "after timeout_ms"},
-    {"POST", "/v1/call-status", api_post_call_status, TRANSACTION_BYTES_MAX, ""},
-    {"GET", "/v1/rollup", api_get_rollup, 0, ""},
+    {"POST", "/broadcast", post_broadcast, BODY_BYTES_MAX, HTTP_ANY_QUERY},
+    {"POST", "/operations", post_operations, BODY_BYTES_MAX, HTTP_ANY_QUERY},
+    {"POST", "/v1/transactions", api_post_transaction, TRANSACTION_BYTES_MAX, HTTP_ANY_QUERY},
+    {"POST", "/v1/dry-run", api_post_dry_run, TRANSACTION_BYTES_MAX,
+     "after timeout_ms * final preblock"},
+    {"POST", "/v1/call-status", api_post_call_status, TRANSACTION_BYTES_MAX, HTTP_ANY_QUERY},
+    {"GET", "/v1/rollup", api_get_rollup, 0, HTTP_ANY_QUERY},
     {"GET", "/v1/outcomes", api_get_outcomes, 0,
      "account token event kind preblock after order limit timeout_ms"},
-    {"GET", "/v1/outcomes/*", api_get_outcome, 0, "wait timeout_ms"},
-    {"GET", "/v1/state", api_get_state, 0, "path after final timeout_ms"},
+    {"GET", "/v1/outcomes/*", api_get_outcome, 0, "wait timeout_ms * final"},
+    {"GET", "/v1/state", api_get_state, 0, "path after final timeout_ms * preblock"},
     {"GET", "/v1/tables", api_get_tables, 0, "after final timeout_ms"},
     {"GET", "/v1/tables/*", api_get_rows, 0,
      "key prefix from to order limit cursor after final timeout_ms"},
-    {"POST", "/", post_rpc, BODY_BYTES_MAX, ""},
-    {"GET", "/head", get_head, 0, ""},
-    {"GET", "/blocks/*", get_block, 0, ""},
-    {"GET", "/authorities/*", get_authorities, 0, ""},
-    {"GET", "/state/value", api_get_optimistic, 0, "path after timeout_ms"},
-    {"GET", "/state/final", api_get_final, 0, "path after timeout_ms"},
-    {"GET", "/state/subkeys", api_get_optimistic, 0, "path after_key limit after timeout_ms"},
-    {"GET", "/status", get_status, 0, ""},
-    {"GET", "/healthz", service_healthz, 0, ""},
-    {"GET", "/readyz", get_readyz, 0, ""},
-    {"GET", "/metrics", get_metrics, 0, ""},
+    {"POST", "/", post_rpc, BODY_BYTES_MAX, HTTP_ANY_QUERY},
+    {"GET", "/head", get_head, 0, HTTP_ANY_QUERY},
+    {"GET", "/blocks/*", get_block, 0, HTTP_ANY_QUERY},
+    {"GET", "/authorities/*", get_authorities, 0, HTTP_ANY_QUERY},
+    {"GET", "/state/value", api_get_optimistic, 0, "path after timeout_ms * final preblock"},
+    {"GET", "/state/final", api_get_final, 0, "path after timeout_ms * preblock"},
+    {"GET", "/state/subkeys", api_get_optimistic, 0,
+     "path after_key limit after timeout_ms * final preblock"},
+    {"GET", "/status", get_status, 0, HTTP_ANY_QUERY},
+    {"GET", "/healthz", service_healthz, 0, HTTP_ANY_QUERY},
+    {"GET", "/readyz", get_readyz, 0, HTTP_ANY_QUERY},
+    {"GET", "/metrics", get_metrics, 0, HTTP_ANY_QUERY},
 };
 
 static void on_progress(void *context)
@@ -563,6 +565,7 @@ enum status http_api_open(struct http_api **ret_api,
     };
 
     CHECK(api != NULL);
+    api->base = base;
     api->sequencer = sequencer;
     api->guard = access->guard;
     api->legacy_replies = api_options.legacy_replies;
@@ -589,6 +592,7 @@ void http_api_close(struct http_api *api)
     waits_close(api->waits);
     api_gate_close(api);
     outcome_streams_close(api->streams);
+    name_lists_close(api);
     http_server_close(api->server);
     json_rpc_close(api->rpc);
     free(api);

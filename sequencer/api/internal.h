@@ -9,6 +9,7 @@
 #include "sequencer/rows/rows.h"
 
 struct http_api {
+    struct event_base *base;
     struct sequencer *sequencer;
     struct ahead *ahead; /* the sequencer's */
     struct http_server *server;
@@ -17,6 +18,8 @@ struct http_api {
     struct waits *waits;
     struct turns *submissions; /* that wait for a place in the admission check */
     struct outcome_streams *streams;
+    LIST_HEAD(, name_list) lists; /* that are being written */
+    uint32_t lists_count;
     uint32_t queries; /* of dry runs and statuses */
     bool legacy_replies;
     uint32_t max_subkeys;
@@ -83,7 +86,7 @@ enum request_progress request_after(const struct http_api *api,
 /* ---- state_read.c ---------------------------------------------------------------------------- */
 
 struct state_read {
-    const struct http_api *api;
+    struct http_api *api;
     struct http_request *request;
     uint64_t index; /* the state's last pre-block */
     struct rows_storage storage;
@@ -111,6 +114,12 @@ bool state_read_either(struct http_api *api,
 void state_read_reply(const struct state_read *read, json_t *fields);
 void state_read_name_preblock(const struct state_read *read);            /* for another reply */
 void state_read_fail(const struct state_read *read, enum status status); /* of sequencer/rows */
+
+/* ---- name_lists.c ---------------------------------------------------------------------------- */
+
+/* Replies with the names under a valid path of the optimistic state, as the query's `after_key` and `limit` say. The root is "". */
+void name_lists_reply(struct state_read *read, const char *path);
+void name_lists_close(struct http_api *api);
 
 /* ---- handlers; the context is the API -------------------------------------------------------- */
 

@@ -46,48 +46,9 @@ static bool answer_value(struct state_read *read)
     return true;
 }
 
-/* `limit` is 0 if the query has none. */
-static void reply_subkeys(const struct state_read *read, const struct durable *tree, uint64_t limit)
-{
-    const char *after = http_query(read->request, "after_key");
-    const struct bytes path = durable_path(path_of(read->request));
-    const size_t first = after == NULL ? 0 : rows_names_until(tree, path, text_view(after));
-    const uint32_t max = read->api->max_subkeys;
-    struct bytes name;
-
-    state_read_name_preblock(read);
-    /* A list that was cut unasked would look complete. */
-    if (limit == 0 && durable_list_size(tree, path) - first > max) {
-        http_fail(read->request, 400, "too_many_keys",
-                  "path: has more than %u subkeys (--max-subkeys); expected pages with limit and "
-                  "after_key",
-                  max);
-        return;
-    }
-    json_t *names = json_array();
-    for (size_t i = 0; (limit == 0 || i < limit) && durable_nth_key(&name, tree, path, first + i);
-         i++)
-        json_array_append_new(names,
-                              json_stringn(name.len == 0 ? "" : (const char *)name.data, name.len));
-    http_reply_json(read->request, 200, names);
-}
-
 static bool answer_subkeys(struct state_read *read)
 {
-    const char *after = http_query(read->request, "after_key");
-    const uint64_t max = read->api->max_subkeys;
-    uint64_t limit = 0;
-
-    if (!request_number(&limit, read->request, "limit", 1, max)) return true;
-    struct durable *tree = durable_snapshot(read->storage.whole);
-    const enum status status =
-        rows_path_add_names(tree, &read->storage, path_of(read->request),
-                            after != NULL ? after : "", limit > 0 ? limit : max + 1);
-    if (status == OK)
-        reply_subkeys(read, tree, limit);
-    else
-        state_read_fail(read, status);
-    durable_close(tree);
+    name_lists_reply(read, path_of(read->request));
     return true;
 }
 

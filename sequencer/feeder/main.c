@@ -191,9 +191,11 @@ static void get_readyz(void *context, struct http_request *request)
 }
 
 static const struct http_route routes[] = {
-    {"GET", "/status", get_status, 0, ""},       {"GET", "/metrics", get_metrics, 0, ""},
-    {"GET", "/healthz", service_healthz, 0, ""}, {"GET", "/readyz", get_readyz, 0, ""},
-    {"GET", "/*", get_page, 0, "known"},
+    {"GET", "/status", get_status, 0, HTTP_ANY_QUERY},
+    {"GET", "/metrics", get_metrics, 0, HTTP_ANY_QUERY},
+    {"GET", "/healthz", service_healthz, 0, HTTP_ANY_QUERY},
+    {"GET", "/readyz", get_readyz, 0, HTTP_ANY_QUERY},
+    {"GET", "/*", get_page, 0, "known *"},
 };
 
 /* ---- life ------------------------------------------------------------------------------------ */

@@ -140,16 +140,22 @@ def wrong_filters(dev, rollup):
         for target, name in ((f"/v1/outcomes?sender={BOB}", "sender: unknown"),
                              (f"/v1/outcomes?account={BOB}&account={ETHEREUM}", "account: repeated"),
                              ("/v1/state?path=/index&preblock=1", "preblock: unknown"),
-                             ("/v1/state?path=/index&after=1&after=2", "after: repeated")):
+                             ("/v1/state?path=/index&after=1&after=2", "after: repeated"),
+                             ("/state/value?path=/index&final=true", "final: unknown"),
+                             ("/state/value?path=/index&afer=9", "afer: unknown")):
             code, body = ask(url + target)
             check(code == 400 and name in body, f"{url}{target}: {code} {body}")
+        for target in ("/healthz?probe=1", "/metrics?module=dsn", "/v1/rollup?t=1&t=2", "/v1/state?path=/index&t=1",
+                       "/state/value?Path=/index&path=/index&nocache", "/state/subkeys?path=/&api_key=1",
+                       "/v1/outcomes/item-1?t=1", f"/v1/outcomes?account={BOB}&account={BOB}"):
+            check(ask(url + target)[0] == 200, f"{url}{target}: {ask(url + target)}")
     forwarded = ask(sequencer + "/v1/state?after=1&path=/index&after=0&seen=0a1b2c3d.1&_=1")
     check(forwarded[0] == 200, f"what an observer forwards: {forwarded}")
     try:
         check(False, f"an empty account gave {rollup.events(account='')}")
     except dsn.Error as error:
         check("account" in str(error), error)
-    step("unknown, repeated and empty filters are refused")
+    step("wrong filters are refused, and parameters that change no answer are ignored")
 
 
 def test(args, directory, clusters):

@@ -164,7 +164,7 @@ def stuck(world):
 
 
 def subkeys(world):
-    step("more subkeys than one answer has")
+    step("more subkeys than one page has")
     world.stop_sequencer()
     world.new_members()
     world.pack_table()
@@ -174,18 +174,19 @@ def subkeys(world):
     world.append(0, 6000)
     route = f"/state/subkeys?path=/state/app/accounts&after={world.append(6000, 4001)}"
     until(lambda: user.ask(route)[0] != 503, 120, world.sequencer.tail)
-    expect_error(user, route, 400, "too_many_keys")
     names = user.get(route + "&limit=3000")
     while len(page := user.get(f"{route}&limit=3000&after_key={names[-1]}")) > 0:
         names += page
     check(names == sorted(account(number)[-64:] for number in range(10_001)), "the pages have every name once")
-    check(user.get(f"{route}&after_key={names[0]}") == names[1:], "10,000 names need no limit")
+    check(user.get(route) == names, "without a limit, the answer has every name")
+    check(user.get(f"{route}&after_key={names[0]}") == names[1:], "the longest list that is one reply")
     check(user.get(f"{route}&limit=1&after_key={names[7][:-1]}") == names[7:8], "a key that does not exist")
     check(user.get("/state/subkeys?path=/accepted&after_key=") == ["digest"], "after the path's own value")
     for limit in 0, 10_001:
         expect_error(user, f"{route}&limit={limit}", 400, "bad_request")
     world.stop_sequencer()
     world.start_sequencer("--max-subkeys", 10_001)
+    route += "&limit=10001"
     check(until(lambda: user.ask(route)[0] == 200 and user.get(route), 120, world.sequencer.tail) == names, "the flag")
 
 

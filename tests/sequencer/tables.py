@@ -1,11 +1,13 @@
 #!/usr/bin/env python3
-"""/v1/tables and the old paths of rows that have moved, through the observer of `dsn dev`, optimistic and final.
-The test writes the stored pages itself, and compares each answer with a sorted list."""
+"""/v1/tables and the old paths of rows that have moved, through the observer of `dsn dev`, optimistic and final;
+and long lists of names. The test writes the stored pages itself, and compares each answer with a sorted list."""
 
 import argparse
+import http.client
 import json
 import pathlib
 import random
+import socket
 import struct
 import sys
 import threading
@@ -17,7 +19,7 @@ from tests.lib.dev_network import Dev
 from tests.lib.harness import check, main, step, until
 from tests.lib.short import short_or_full
 from tests.lib.table_pages import table_values
-from tests.lib.web import request
+from tests.lib.web import request, send
 
 Json = dict[str, Any]
 Key = tuple[str, int]
@@ -49,9 +51,13 @@ class Rollup:
             transactions[-1] += bytes([len(staged)]) + staged
             transactions[-1] += struct.pack("<I", 0) if value is None else struct.pack("<I", len(value) + 1) + value
         for transaction in transactions:
-            status, text, _ = request(self.url + "/v1/transactions", transaction)
+            status, text, _ = until(lambda data=transaction: self.submit(data), 120, "the backlog has room")
             check(status == 200, f"a write: {status} {text}")
             self.index = json.loads(text)["preblock"]
+
+    def submit(self, transaction: bytes) -> tuple[int, str, str] | None:
+        reply: tuple[int, str, str] = request(self.url + "/v1/transactions", transaction)
+        return None if reply[0] == 429 else reply
 
     def ask(self, path: str, /, **query: object) -> tuple[int, Any]:
         def answer() -> tuple[int, Any] | None:
@@ -215,6 +221,45 @@ def a_final_page_has_one_block(rollup: Rollup) -> None:
     step("a final page comes from one block, while every block changes every row")
 
 
+def begin_list(port: int, target: str) -> http.client.HTTPResponse:
+    """Reads only the head. Small segments keep the kernel's buffers small, so a long answer has to wait."""
+    connection = http.client.HTTPConnection("127.0.0.1", port)
+    connection.sock = socket.socket()
+    connection.sock.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 4096)
+    connection.sock.setsockopt(socket.IPPROTO_TCP, socket.TCP_MAXSEG, 1024)
+    connection.sock.connect(("127.0.0.1", port))
+    connection.request("GET", target, headers={"Connection": "close"})
+    return connection.getresponse()
+
+
+def long_lists(rollup: Rollup, observer: int, sequencer: int) -> None:
+    """The rows' names come after 10,001 others, in pages that mix moved rows and old ones."""
+    rows = [stored(key).hex() for key in fill(rollup, random.Random(0), 500, 50)]
+    others = [f"-{n:05}" + "x" * 100 for n in range(10_001)]
+    rollup.write({f"{OLD}/{name}": b"" for name in others})
+    names, target = others + rows, f"/state/subkeys?path={OLD}&after={rollup.index}"
+    check(rollup.get("/state/subkeys", path=OLD) == names, "more names than the observer buffers")
+    readers = [begin_list(port, target) for port in (observer, sequencer)]
+    rollup.write({"/state/tables/score": None, f"{OLD}/new": b""})
+    changed = rollup.get("/state/subkeys", path=OLD)
+    check(len(changed) == 10_052 and changed[-1] == "new", "requests pass waiting readers")
+    for reader in readers:
+        check(reader.headers["Content-Type"] == "application/json" and reader.headers["DSN-Rollup"]
+              and 0 < int(reader.headers["DSN-Preblock"]) < rollup.index, f"{reader.headers}")
+        check(json.loads(reader.read()) == names, "a list keeps the state in which it began")
+
+    readers = []
+    while (reader := begin_list(sequencer, target)).status == 200 and len(readers) < 100:
+        readers.append(reader)
+    check(reader.status == 429 and len(readers) == 16, f"{len(readers)} waiting readers, then {reader.status}")
+    check(rollup.get("/state/subkeys", path=OLD, limit=2) == names[:2], "a page needs no place")
+    for reader in readers:
+        reader.close()
+    until(lambda: send(f"http://127.0.0.1:{sequencer}{target}").status == 200, 60, "readers that left are forgotten")
+    rollup.write({OLD: None})
+    step("long lists are whole, of one state, and limited in number")
+
+
 def damage_is_an_error(rollup: Rollup) -> None:
     key = stored(("a", 1))
     good = table_values({stored(("a", rank)): b"ok" for rank in range(40)}, 12, 2, random.Random(0))
@@ -255,6 +300,7 @@ def test(args: argparse.Namespace, directory: pathlib.Path, clusters: list[Any])
     bad_requests(rollup)
     final_reads_are_bounded(rollup)
     a_final_page_has_one_block(rollup)
+    long_lists(rollup, dev.base, dev.base + 2)
     damage_is_an_error(rollup)
     dev.stop()
 

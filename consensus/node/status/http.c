@@ -365,9 +365,11 @@ static void get_dag(void *context, struct http_request *request)
 }
 
 static const struct http_route routes[] = {
-    {"GET", "/metrics", get_metrics, 0, ""}, {"GET", "/healthz", get_healthz, 0, ""},
-    {"GET", "/readyz", get_readyz, 0, ""},   {"GET", "/status", get_status, 0, ""},
-    {"GET", "/dag", get_dag, 0, "from"},
+    {"GET", "/metrics", get_metrics, 0, HTTP_ANY_QUERY},
+    {"GET", "/healthz", get_healthz, 0, HTTP_ANY_QUERY},
+    {"GET", "/readyz", get_readyz, 0, HTTP_ANY_QUERY},
+    {"GET", "/status", get_status, 0, HTTP_ANY_QUERY},
+    {"GET", "/dag", get_dag, 0, "from *"},
 };
 
 static enum token_right right_of(const char *method, const char *path)

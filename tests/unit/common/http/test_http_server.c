@@ -95,6 +95,7 @@ static const struct http_route routes[] = {
     {"GET", "/stream", handle_stream, 0, ""},
     {"GET", "/large", handle_large, 0, HTTP_ANY_QUERY},
     {"GET", "/huge", handle_huge, 0, ""},
+    {"GET", "/released", handle_hello, 0, "path after * final"},
 };
 
 static void open_server(struct http_server_options options)
@@ -160,12 +161,21 @@ static void unknown_parameters_are_refused(void **state)
         {"/hello?key=1", "key: unknown query parameter; expected none"},
         {"/blocks/7/value?key=1&keys",
          "keys: unknown query parameter; expected one of: key keys_max"},
-        {"/blocks/7/value?Key=1", "Key: unknown"},
+        {"/blocks/7/value?Key=1&key=1&key=1", NULL},
         {"/blocks/7/value?key+keys_max=1", "key keys_max: unknown"},
         {"/blocks/7/value?=1", ": unknown"},
         {"/blocks/7/value?%ff%0a=1", "??: unknown"},
-        {"/blocks/7/value?key=1&k%65y=1", "key: repeated"},
+        {"/blocks/7/value?key=1&k%65y=2", "key: repeated"},
         {"/hello?common=1&common=2", "common: repeated"},
+        {"/released?path=1&t=2&t=3&nocache&api_key=4&pa=5&pathxy=6&=7&*=8&Common=9", NULL},
+        {"/released?path=1&Path=2", "Path: repeated"},
+        {"/released?path&path=2", "path: repeated"},
+        {"/released?final=1", "final: unknown query parameter; expected one of: path after\""},
+        {"/released?afer=1", "afer: unknown"},
+        {"/released?afters=1", "afters: unknown"},
+        {"/released?aftter=1", "aftter: unknown"},
+        {"/released?Bath=1", "Bath: unknown"},
+        {"/released?atfer=1", "atfer: unknown"},
     };
     char request[200];
 

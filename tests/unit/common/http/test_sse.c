@@ -157,6 +157,51 @@ static void a_client_that_reads_is_not_blamed_for_a_late_loop(void **state)
     assert_int_equal(readies, 1);
 }
 
+static void open_json(struct http_request *request, uint32_t stall_ms, uint32_t bytes_per_s_min)
+{
+    stream = sse_open_json(request, &(struct sse_options){base, stall_ms, on_ready, on_end, NULL},
+                           bytes_per_s_min);
+    assert_non_null(stream);
+}
+
+/* The client reads often enough for `stall_ms`. At the lowest rate it reads before every turn, so a late test cannot stall it. */
+static void read_slowly(uint32_t bytes_per_s_min)
+{
+    static char got[4096];
+
+    open_json(NULL, 100, bytes_per_s_min);
+    send_text(large, sizeof large);
+    for (uint32_t i = 0; ends == 0 && readies == 0; i++) {
+        assert_int_equal(poll(NULL, 0, 10), 0);
+        if (i % 3 == 0 || bytes_per_s_min == 1) assert_true(read(client, got, sizeof got) > 0);
+        turn();
+    }
+}
+
+static void json_ends_for_a_client_below_the_rate(void **state)
+{
+    (void)state;
+    read_slowly(UINT32_MAX);
+    assert_int_equal(ends, 1);
+}
+
+static void json_goes_on_for_a_client_above_the_rate(void **state)
+{
+    (void)state;
+    read_slowly(1);
+    assert_int_equal(readies, 1);
+}
+
+static void json_gets_no_probe(void **state)
+{
+    (void)state;
+    open_json(NULL, NEVER_MS, 1);
+    sse_probe(stream);
+    send_text("[]\n", 3);
+    sse_probe(stream);
+    expect("[]\n");
+}
+
 static void a_probe_never_splits_an_event(void **state)
 {
     (void)state;
@@ -235,6 +280,44 @@ static void a_socket_that_is_closed_ends_its_stream(void **state)
     send_until_the_end(NEVER_MS, true);
 }
 
+static void get_json(void *text, struct http_request *request)
+{
+    open_json(request, NEVER_MS, 1);
+    send_text(text, strlen(text));
+    on_end(NULL);
+}
+
+/* True if the reply with this text has HTTP's last chunk. */
+static bool arrives_whole(const char *text)
+{
+    static const struct http_route route = {"GET", "/", get_json, 0, ""};
+    static const char request[] = "GET / HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n";
+    char body[10], got[1000] = "";
+    const struct http_server_options options = {
+        .routes = &route, .routes_count = 1, .context = body, .base = base};
+    struct http_server *server;
+    struct error_line error;
+
+    memcpy(body, text, strlen(text) + 1);
+    assert_int_equal(http_server_open(&server, &(struct address){"127.0.0.1", 0}, &options, &error),
+                     OK);
+    const int fd = loopback_connect(http_server_port(server));
+    assert_int_equal(write(fd, request, strlen(request)), strlen(request));
+    for (ends = 0; ends == 0;)
+        assert_int_equal(event_base_loop(base, EVLOOP_ONCE), 0);
+    (void)recv(fd, got, sizeof got - 1, MSG_WAITALL);
+    assert_int_equal(close(fd), 0);
+    http_server_close(server);
+    return strstr(got, "\r\n0\r\n\r\n") != NULL;
+}
+
+static void json_that_ends_early_breaks_its_connection(void **state)
+{
+    (void)state;
+    assert_true(arrives_whole("[1,2]\n"));
+    assert_false(arrives_whole("[1,2"));
+}
+
 static int set_up(void **state)
 {
     (void)state;
@@ -264,10 +347,14 @@ int main(void)
         TEST(wakes_give_one_callback_from_the_loop),
         TEST(a_client_that_never_reads_ends_its_stream_in_spite_of_wakes),
         TEST(a_client_that_reads_is_not_blamed_for_a_late_loop),
+        TEST(json_ends_for_a_client_below_the_rate),
+        TEST(json_goes_on_for_a_client_above_the_rate),
+        TEST(json_gets_no_probe),
         TEST(a_probe_never_splits_an_event),
         TEST(a_probe_finds_that_the_client_has_left),
         TEST(a_socket_that_is_never_read_ends_its_stream),
         TEST(a_socket_that_is_closed_ends_its_stream),
+        TEST(json_that_ends_early_breaks_its_connection),
     };
 
     (void)signal(SIGPIPE, SIG_IGN); /* as a server does */

@@ -1,0 +1,93 @@
+/* Which query parameters a route refuses; http.h has the rules. */
+#include <strings.h>
+
+#include "common/http/exchange.h"
+
+#define NAME_BYTES_SHOWN 40u
+
+/* Many shorter names are one edit away from each other. */
+#define TYPO_NAME_BYTES_MIN 3u
+
+typedef bool word_test(const char *word, size_t len, const char *name);
+
+/* Ignores case, as http_query does. */
+static bool is_same(const char *word, size_t len, const char *name)
+{
+    return len == strlen(name) && strncasecmp(word, name, len) == 0;
+}
+
+/* True if the name has one letter more, fewer or different, or two neighbours exchanged. */
+static bool is_typo(const char *word, size_t len, const char *name)
+{
+    const size_t name_len = strlen(name), shorter = u64_min(len, name_len);
+    size_t head = 0, tail = 0;
+
+    if (name_len < TYPO_NAME_BYTES_MIN) return false;
+    while (head < shorter && strncasecmp(word + head, name + head, 1) == 0)
+        head++;
+    while (head + tail < shorter &&
+           strncasecmp(word + len - 1 - tail, name + name_len - 1 - tail, 1) == 0)
+        tail++;
+    const size_t differing = u64_max(len, name_len) - head - tail;
+    return differing == 1 || (differing == 2 && len == name_len && word[head] == name[head + 1] &&
+                              word[head + 1] == name[head]);
+}
+
+/* Tests the words up to the end or to a star. */
+static bool any_word(const char *words, word_test *test, const char *name)
+{
+    for (const char *at = words; at != NULL && *at != '\0' && *at != '*'; at += strspn(at, " ")) {
+        const size_t len = strcspn(at, " ");
+
+        if (len > 0 && test(at, len, name)) return true;
+        at += len;
+    }
+    return false;
+}
+
+static bool is_ignored(const char *query, const char *name, const char *value)
+{
+    const char *star = strchr(query, '*');
+
+    if (strcmp(name, "_") == 0 || (name[0] == '\0' && (value == NULL || value[0] == '\0')))
+        return true;
+    return star != NULL && !any_word(query, is_typo, name) && !any_word(star + 1, is_same, name);
+}
+
+/* Replies and ends the iteration at the first parameter that the route refuses. */
+static enum MHD_Result check_parameter(void *context,
+                                       enum MHD_ValueKind kind,
+                                       const char *name,
+                                       const char *value)
+{
+    struct exchange *exchange = context;
+    struct http_request *request = &exchange->request;
+    const struct http_server_options *options = &exchange->server->options;
+    const char *query = exchange->route->query, *first = http_query(request, name);
+    const char *star = strstr(query, " *");
+    char shown[NAME_BYTES_SHOWN + 1] = "";
+
+    (void)kind;
+    for (size_t i = 0; i < NAME_BYTES_SHOWN && name[i] != '\0'; i++)
+        shown[i] = name[i] >= ' ' && name[i] <= '~' ? name[i] : '?';
+    if (!any_word(query, is_same, name) && !any_word(options->common_query, is_same, name)) {
+        if (is_ignored(query, name, value)) return MHD_YES;
+        http_fail(request, 400, "bad_request", "%s: unknown query parameter; expected %s%.*s",
+                  shown, query[0] == '\0' ? "none" : "one of: ",
+                  (int)(star != NULL ? (size_t)(star - query) : strlen(query)), query);
+        return MHD_NO;
+    }
+    if (strcmp(first != NULL ? first : "", value != NULL ? value : "") == 0 ||
+        (options->may_repeat != NULL && options->may_repeat(request, name)))
+        return MHD_YES;
+    http_fail(request, 400, "bad_request", "%s: repeated query parameter; expected one value",
+              shown);
+    return MHD_NO;
+}
+
+void exchange_check_query(struct exchange *exchange)
+{
+    if (exchange->route->query != HTTP_ANY_QUERY)
+        (void)MHD_get_connection_values(exchange->connection, MHD_GET_ARGUMENT_KIND,
+                                        check_parameter, exchange);
+}
