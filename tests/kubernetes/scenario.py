@@ -296,7 +296,7 @@ def main(test):
         test()
     except Failure as failure:
         subprocess.run("kubectl get events --all-namespaces >/var/log/events.log", shell=True, check=False)
-        sys.exit(f"FAILED  {failure}")
+        sys.exit(f"FAILED  {failure.report()}")
 
 
 if __name__ == "__main__":

@@ -3,10 +3,20 @@
 import time
 
 from scripts.localnet.probes import poll
+from tests.lib import failure_place
 
 
 class Failure(Exception):
     """A check that did not hold."""
+
+    def __init__(self, text):
+        super().__init__(text)
+        self.place = failure_place.describe()
+
+    def report(self):
+        """The text, then the file, line and values. A failure that wraps another gives the place of that one."""
+        origin = self.__cause__ if isinstance(self.__cause__, Failure) else self
+        return f"{self}\n{origin.place}"
 
 
 def check(condition, text):

@@ -64,7 +64,7 @@ def main(description, test, options=None):
         test(args, directory, clusters)
         code = 0
     except Failure as failure:
-        print(f"FAILED  {failure}\nlogs: {directory}", flush=True)
+        print(f"FAILED  {failure.report()}\nlogs: {directory}", flush=True)
     finally:
         for cluster in clusters:
             cluster.close()

@@ -32,7 +32,7 @@ def test(args, directory, _):
             try:
                 SCENARIOS[name](world)
             except Failure as failure:
-                step(f"{name} FAILED: {failure}")
+                step(f"{name} FAILED: {failure.report()}")
                 failed.append(name)
     print(f"{len(names) - len(failed)} passed, {len(failed)} failed")
     check(not failed, ", ".join(failed))
