@@ -20,6 +20,8 @@ subdir('packaging')
 subdir('bench')
 
 test('runner', find_program('runner/test_runner.py'), suite: 'unit', timeout: 120)
+test('failure_place', find_program('runner/test_failure_place.py'), suite: 'unit')
+test('lint_safety_tests', find_program('runner/check_safety_tests.py'), args: meson.project_build_root(), suite: 'lint')
 
 # What no compiler checks. Not in the sanitizer builds: nothing there would be different.
 lint = find_program('../scripts/lint.sh')

@@ -47,8 +47,8 @@ cluster_tests = {
 
   'cluster_faults': ['chaos/faults.py', 'full plain', 800],
   'cluster_netns': ['chaos/netns.py --short', 'full release', 800],
-  'cluster_power': ['chaos/power.py', 'full release', 800],
-  'cluster_power_handovers': ['chaos/power_handovers.py', 'full release', 800],
+  'cluster_power': ['chaos/power.py', 'cluster release', 800],
+  'cluster_power_handovers': ['chaos/power_handovers.py', 'cluster release', 800],
   'cluster_power_steps': ['chaos/power_steps.py', 'cluster release', 400],
 
   'cluster_absence': ['epochs/absence.py', 'full plain', 400],
@@ -56,7 +56,7 @@ cluster_tests = {
   'cluster_epochs': ['epochs/epochs.py', 'full release', 800],
   'cluster_followers': ['epochs/followers.py', 'full plain', 400, libdsn_probe],
   'cluster_gaps': ['epochs/gaps.py', 'cluster release waits', 1200, libdsn_probe],
-  'cluster_handovers': ['epochs/handovers.py', 'full plain', 800],
+  'cluster_handovers': ['epochs/handovers.py', 'cluster plain', 800],
   'cluster_history': ['epochs/history.py', 'full plain', 800],
   'cluster_large_headers': ['epochs/large_headers.py', 'full release', 800],
   'cluster_moves': ['epochs/moves.py', 'cluster', 400],

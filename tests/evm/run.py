@@ -4,6 +4,7 @@ import argparse
 import contextlib
 import pathlib
 import shutil
+import subprocess
 import sys
 
 from failures import failures
@@ -40,6 +41,12 @@ class World:
         self.project.close()
 
 
+def unit(_):
+    """The example's unit tests, and clippy."""
+    code = subprocess.run([ROOT / "scripts/evm/unit.sh"], check=False).returncode
+    check(code == 0, "cargo test failed")
+
+
 def libraries(world):
     """viem and ethers deploy and use a token and an NFT."""
     print(world.connect().run("node", "--test-reporter=spec", "libraries.mjs"))
@@ -72,7 +79,7 @@ def guide(world):
                             HOME=str(pathlib.Path.home())))
 
 
-PARTS = {each.__name__: each for each in (foundry, libraries, hardhat, differential, rpc, start, guide, failures)}
+PARTS = {each.__name__: each for each in (unit, foundry, libraries, hardhat, differential, rpc, start, guide, failures)}
 
 
 def part(name):
@@ -96,7 +103,7 @@ def test(args, directory, _):
             try:
                 PARTS[name](world)
             except Failure as failure:
-                step(f"{name} FAILED: {failure}")
+                step(f"{name} FAILED: {failure.report()}")
                 failed.append(name)
     print(f"{len(names) - len(failed)} passed, {len(failed)} failed")
     check(not failed, ", ".join(failed))

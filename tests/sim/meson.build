@@ -174,7 +174,7 @@ subdir('succession')
 if sim_is_plain
   foreach shard : ['1', '2', '3', '4']
     test('sim_mutations_' + shard, find_program('mutations.py'), depends: mutated_programs,
-      args: ['--programs', meson.current_build_dir(), '--jobs', '1', '--shard', shard + '/4'], suite: ['sim', 'full'], timeout: 900)
+      args: ['--programs', meson.current_build_dir(), '--jobs', '1', '--shard', shard + '/4'], suite: 'sim', timeout: 900)
   endforeach
   test('sim_mutation_runner', find_program('test_mutations.py'), suite: 'sim', timeout: 120)
   test('lint_seeds', find_program('lint_seeds.py'), args: meson.project_build_root(),

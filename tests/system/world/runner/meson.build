@@ -7,14 +7,11 @@ foreach first : ['1', '7']
   test('system_seeds_from_' + first, system, args: ['--seed', first, '--count', '6'], depends: system_programs,
     suite: ['sim', 'full'], timeout: 1800)
 endforeach
-foreach name : ['handover_during_fetch', 'read_during_pruning']
-  test('system_' + name, system, args: ['--plan', files('../../regressions/' + name + '.plan'), '--shrink', '0us'],
-    depends: system_programs, suite: 'sim', timeout: 300)
-endforeach
 foreach name : ['catch_up_exceeds_disk', 'catch_up_under_traffic', 'pruned_while_sequencer_is_away', 'forced_before_first_copy', 'missed_checkpoints', 'old_batches_ordered_late',
-    'pruning_after_cementing', 'sparse_late_batches', 'late_member_keeps_new_namespace', 'ended_epoch_owes_nothing', 'posted_despite_timeout']
+    'pruning_after_cementing', 'sparse_late_batches', 'late_member_keeps_new_namespace', 'ended_epoch_owes_nothing', 'posted_despite_timeout',
+    'handover_during_fetch', 'read_during_pruning']
   test('system_' + name, system, args: ['--plan', files('../../regressions/' + name + '.plan'), '--shrink', '0us'],
-    depends: system_programs, suite: ['sim', 'full'], timeout: 900)
+    depends: system_programs, suite: 'sim', timeout: 900)
 endforeach
 test('system_shrink', find_program('test_shrink.py'), args: system, depends: system_programs, suite: 'sim', timeout: 120)
 if get_option('b_sanitize') == 'none'
