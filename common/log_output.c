@@ -17,7 +17,7 @@
 #include "common/log.h"
 
 static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
-static pthread_cond_t changed = PTHREAD_COND_INITIALIZER;
+static pthread_cond_t changed;        /* start_writer initializes it */
 static char kept[LOG_KEPT_BYTES_MAX]; /* lines, the first of them perhaps without its beginning */
 static size_t kept_len;
 static uint64_t dropped; /* lines, since the last line that told of it */
@@ -119,7 +119,12 @@ static bool start_writer(void)
     pthread_t thread;
     sigset_t all;
     sigset_t before;
+    pthread_condattr_t monotonic;
 
+    pthread_condattr_init(&monotonic);
+    pthread_condattr_setclock(&monotonic, CLOCK_MONOTONIC);
+    pthread_cond_init(&changed, &monotonic);
+    pthread_condattr_destroy(&monotonic);
     sigfillset(&all);
     pthread_sigmask(SIG_SETMASK, &all, &before);
     has_writer = pthread_create(&thread, NULL, run_writer, NULL) == 0;
@@ -152,7 +157,7 @@ void log_output_flush(void)
     deadline.tv_sec += LOG_FLUSH_MS_MAX / 1000;
     pthread_mutex_lock(&lock);
     while (has_writer && (kept_len > 0 || is_writing || dropped > 0)) {
-        if (pthread_cond_clockwait(&changed, &lock, CLOCK_MONOTONIC, &deadline) != 0) break;
+        if (pthread_cond_timedwait(&changed, &lock, &deadline) != 0) break;
     }
     pthread_mutex_unlock(&lock);
 }

@@ -100,6 +100,9 @@ BANNED = {
     "system": "posix_spawn with an argument list",
     "popen": "posix_spawn with an argument list",
     "tmpnam": "mkstemp",
+    "close_range": "syscall, because glibc 2.28 lacks it",
+    "pthread_cond_clockwait": "pthread_cond_timedwait, because glibc 2.28 lacks it",
+    "strerrordesc_np": "strerror, because glibc 2.28 lacks it",
 }
 
 findings = []

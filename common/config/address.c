@@ -183,7 +183,7 @@ enum status address_listen(int *ret_fd, const struct address *address, struct er
         (void)setsockopt(fd, IPPROTO_IPV6, IPV6_V6ONLY, &(int){0}, sizeof(int));
     if (fd < 0 || bind(fd, (struct sockaddr *)&resolved, len) != 0 || listen(fd, SOMAXCONN) != 0) {
         enum status status =
-            error_line_set(error, ERR_IO, "%s: cannot listen: %s", text, strerrordesc_np(errno));
+            error_line_set(error, ERR_IO, "%s: cannot listen: %s", text, strerror(errno));
         if (fd >= 0) (void)close(fd);
         return status;
     }

@@ -10,6 +10,7 @@
 #include <stdlib.h>
 #include <sys/mman.h>
 #include <sys/prctl.h>
+#include <sys/syscall.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -23,6 +24,14 @@
 #define EXIT_NOT_EXECUTED 127
 #define VARIABLES_MAX     (2 * PROXY_PORTS + 2)
 #define VARIABLE_BYTES    64
+
+/* The headers of glibc 2.28 and Linux 4.18 lack these. They are the same on amd64 and arm64. */
+#ifndef SYS_close_range
+#define SYS_close_range 436
+#endif
+#ifndef CLOSE_RANGE_CLOEXEC
+#define CLOSE_RANGE_CLOEXEC (1u << 2)
+#endif
 
 struct proxy {
     struct api_tls *tls;
@@ -80,7 +89,7 @@ static _Noreturn void execute(pid_t parent,
 
     if (prctl(PR_SET_PDEATHSIG, SIGKILL) != 0 || getppid() != parent) _exit(EXIT_FAILURE);
     (void)setsid(); /* a terminal's signals must not end it before the last answers have passed */
-    (void)close_range(STDERR_FILENO + 1, ~0u, CLOSE_RANGE_CLOEXEC);
+    (void)syscall(SYS_close_range, STDERR_FILENO + 1, ~0u, CLOSE_RANGE_CLOEXEC);
     for (size_t i = 0; i < fds_count; i++)
         if (fds[i] >= 0) (void)fcntl(fds[i], F_SETFD, 0);
     sigemptyset(&none);
@@ -138,7 +147,7 @@ static void spawn(struct proxy *proxy)
     if (child > 0)
         proxy->child = child;
     else
-        log_error("--grpc-proxy: cannot start haproxy: %s", strerrordesc_np(errno));
+        log_error("--grpc-proxy: cannot start haproxy: %s", strerror(errno));
     if (rules >= 0) (void)close(rules);
     if (pem >= 0) (void)close(pem);
 }
@@ -185,7 +194,7 @@ static int open_probe(int listener)
     const int fd = socket(address.ss_family, SOCK_STREAM | SOCK_CLOEXEC, 0);
     if (fd >= 0 && connect(fd, (struct sockaddr *)&address, len) == 0 && shutdown(fd, SHUT_WR) == 0)
         return fd;
-    log_error("--grpc-proxy: cannot connect to its port: %s", strerrordesc_np(errno));
+    log_error("--grpc-proxy: cannot connect to its port: %s", strerror(errno));
     if (fd >= 0) (void)close(fd);
     return -1;
 }

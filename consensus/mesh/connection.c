@@ -195,7 +195,7 @@ static void on_writable(evutil_socket_t fd, short what, void *context)
         error = ECONNRESET;
     if (error != 0) {
         char reason[MESH_REASON_BYTES];
-        snprintf(reason, sizeof reason, "cannot connect: %s", strerrordesc_np(error));
+        snprintf(reason, sizeof reason, "cannot connect: %s", strerror(error));
         mesh_connection_kill(connection, reason);
         return;
     }

@@ -209,7 +209,7 @@ static void begin_visit(struct gate *gate,
 /* The oldest stranger gives its descriptor back; the listener rests until the next tick. */
 static void rest(struct gate *gate, enum mesh_link kind)
 {
-    log_warn("mesh: cannot accept a connection: %s", strerrordesc_np(errno));
+    log_warn("mesh: cannot accept a connection: %s", strerror(errno));
     struct mesh *mesh = gate->options.find(gate->options.context, NULL);
 
     if (gate->visits_count > 0)
@@ -283,7 +283,7 @@ enum status gate_listen(struct gate *gate,
         getsockname(fd, (struct sockaddr *)&gate->options.listen[link], &len) != 0) {
         snprintf(error, error_len, "%s: cannot listen on %s: %s",
                  link == MESH_CONTROL ? "primary_listen" : "worker_listen",
-                 mesh_address_text(text, address), strerrordesc_np(errno));
+                 mesh_address_text(text, address), strerror(errno));
         if (fd >= 0) (void)close(fd);
         return ERR_IO;
     }

@@ -20,7 +20,7 @@
 static void note(struct mesh_slot *slot, const char *reason)
 {
     if (clock_now_us() < slot->mesh->opened_us + START_US &&
-        strstr(reason, strerrordesc_np(ECONNREFUSED)) != NULL)
+        strstr(reason, strerror(ECONNREFUSED)) != NULL)
         return;
     if (slot->mesh->is_past) return;
     if (strncmp(slot->reason, reason, sizeof slot->reason - 1) == 0) return;
@@ -73,7 +73,7 @@ static void connect_to(struct mesh_slot *slot)
             fd = -1;
         }
     }
-    snprintf(reason, sizeof reason, "cannot connect: %s", strerrordesc_np(errno));
+    snprintf(reason, sizeof reason, "cannot connect: %s", strerror(errno));
     if (fd >= 0) (void)close(fd);
     note(slot, reason);
     plan_retry(slot, MESH_RETRY_UNREACHED_US_MAX);

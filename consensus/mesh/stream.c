@@ -148,7 +148,7 @@ enum mesh_stream_result mesh_stream_fill(size_t *ret_len, struct mesh_stream *st
         return MESH_STREAM_DONE;
     }
     if (len < 0 && (errno == EAGAIN || errno == EINTR)) return MESH_STREAM_WAIT;
-    stream->error = len == 0 ? "it closed the connection" : strerrordesc_np(errno);
+    stream->error = len == 0 ? "it closed the connection" : strerror(errno);
     return MESH_STREAM_CLOSED;
 }
 
@@ -239,7 +239,7 @@ enum mesh_stream_result mesh_stream_send(struct mesh_stream *stream)
         } else if (errno == EAGAIN) {
             return MESH_STREAM_WAIT;
         } else if (errno != EINTR) {
-            stream->error = strerrordesc_np(errno);
+            stream->error = strerror(errno);
             return MESH_STREAM_CLOSED;
         }
     }

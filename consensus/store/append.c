@@ -97,7 +97,7 @@ static void do_appends(struct storage *storage)
         status = batch_log_append(storage->log, items, count);
         if (status == ERR_IO)
             log_error("store: batches cannot be written: %s",
-                      errno == 0 ? "a short write" : strerrordesc_np(errno));
+                      errno == 0 ? "a short write" : strerror(errno));
     }
     if (status == ERR_IO) storage->failed = true;
     const uint64_t now_us = clock_now_us();
@@ -118,7 +118,7 @@ static void retain_segments(struct storage *storage)
     if (!storage->failed && batch_log_retain(storage->log, &goes_on, storage->segments_round,
                                              storage->segments_round) != OK) {
         log_error("store: old batches cannot be moved or deleted: %s",
-                  errno == 0 ? "a short write" : strerrordesc_np(errno));
+                  errno == 0 ? "a short write" : strerror(errno));
         storage->failed = true;
     }
     storage->retain_segments = goes_on;

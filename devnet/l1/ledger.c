@@ -97,12 +97,14 @@ static const char *call_any_contract(struct bytes message)
     return is_batch ? NULL : "the message is no batch of transactions";
 }
 
+static const char executable[] = "executable";
+
 static const char *status_of(const struct ledger *ledger, int32_t level, int32_t head)
 {
     const int64_t cemented_for = (int64_t)head - level - ledger->options.cement_levels;
 
     return cemented_for < 0                               ? "pending"
-           : cemented_for < ledger->options.outbox_levels ? "executable"
+           : cemented_for < ledger->options.outbox_levels ? executable
                                                           : "lost";
 }
 
@@ -118,7 +120,7 @@ static const char *execute(const struct ledger *ledger,
 
     if (!durable_value(&message, state, durable_path(key.text)))
         return "there is no such message, or it was executed";
-    if (strcmp(status, "executable") != 0) return status;
+    if (status != executable) return status;
     message.data = memcpy(copy, message.data, message.len);
     const char *refusal = ledger->has_bridge
                               ? withdraw(&ledger->contract, state, operation, message)

@@ -110,7 +110,7 @@ static bool judge(struct http_call *call)
         response->body = (struct bytes){evbuffer_pullup(link->input, -1), len};
         return true;
     } else if (link->has_ended) {
-        response->failure = strerrordesc_np(link->error != 0 ? link->error : ECONNRESET);
+        response->failure = strerror(link->error != 0 ? link->error : ECONNRESET);
     } else if (clock_now_us() >= deadline_us(call)) {
         response->failure = "no reply in time";
     } else {

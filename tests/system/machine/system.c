@@ -137,7 +137,6 @@ static _Noreturn void fail_as_unsupported(void)
 #define UNSUPPORTED(name)                                                              \
     void seam_of_##name(void) __asm__("__wrap_" #name) __attribute__((alias("fail_as_" \
                                                                             "unsupported")))
-UNSUPPORTED(close_range);
 UNSUPPORTED(dup2);
 UNSUPPORTED(execve);
 UNSUPPORTED(execvpe);

@@ -169,18 +169,21 @@ static int condition_wait(pthread_cond_t *condition, pthread_mutex_t *mutex)
     return wait_until(condition, mutex, SIM_NEVER);
 }
 
+/* The programs wait with a deadline only on conditions that use the monotonic clock. */
 static int condition_wait_until(pthread_cond_t *condition,
                                 pthread_mutex_t *mutex,
-                                clockid_t clock,
                                 const struct timespec *time)
 {
     return wait_until(condition, mutex,
-                      sim_now() + u64_minus(clock_us_of(time), sim_clock_us(clock)));
+                      sim_now() + u64_minus(clock_us_of(time), sim_clock_us(CLOCK_MONOTONIC)));
 }
 
 static int condition_init(pthread_cond_t *condition, const pthread_condattr_t *attributes)
 {
-    CHECK(attributes == NULL);
+    clockid_t clock = CLOCK_MONOTONIC;
+
+    if (attributes != NULL) pthread_condattr_getclock(attributes, &clock);
+    CHECK(clock == CLOCK_MONOTONIC);
     *(struct sim_waiters *)condition = (struct sim_waiters){0};
     return 0;
 }
@@ -248,10 +251,10 @@ static int semaphore_post(sem_t *real)
 
 SIM_SEAM(__tls_get_addr, find_thread_local);
 SIM_SEAM(pthread_cond_broadcast, condition_broadcast);
-SIM_SEAM(pthread_cond_clockwait, condition_wait_until);
 SIM_SEAM(pthread_cond_destroy, condition_destroy);
 SIM_SEAM(pthread_cond_init, condition_init);
 SIM_SEAM(pthread_cond_signal, condition_signal);
+SIM_SEAM(pthread_cond_timedwait, condition_wait_until);
 SIM_SEAM(pthread_cond_wait, condition_wait);
 SIM_SEAM(pthread_detach, thread_detach);
 SIM_SEAM(pthread_join, thread_join);
