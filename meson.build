@@ -2,7 +2,7 @@ project('dsn', 'c',
   version: '0.4.0',
   license: 'MIT',
   meson_version: '>= 1.0.0',
-  default_options: ['c_std=c17', 'warning_level=3', 'werror=true', 'buildtype=debugoptimized', 'b_ndebug=false'])
+  default_options: ['c_std=c17', 'warning_level=3', 'buildtype=debugoptimized', 'b_ndebug=false'])
 
 cc = meson.get_compiler('c')
 add_project_arguments(cc.get_supported_arguments(
@@ -27,7 +27,8 @@ protobuf_c = dependency('libprotobuf-c')
 dependency('gpr', version: '>= 29')
 grpc = declare_dependency(dependencies: [cc.find_library('grpc'), cc.find_library('gpr')])
 jansson = dependency('jansson')
-threads = dependency('threads')
+# Before glibc 2.34, dlsym is in a library of its own.
+threads = [dependency('threads'), cc.find_library('dl', required: false)]
 libm = cc.find_library('m')
 
 foreach folder : ['common', 'proto', 'clients/grpc',
@@ -42,5 +43,9 @@ alias_target('programs', dsn_tool, dsn_node, dsn_signer, dsn_sequencer, dsn_feed
 
 if get_option('tests')
   cmocka = dependency('cmocka')
+  # Version 2 deprecates assertions whose successors version 1 lacks.
+  if cmocka.version().version_compare('>= 2')
+    cmocka = declare_dependency(dependencies: cmocka, compile_args: '-Wno-deprecated-declarations')
+  endif
   subdir('tests')
 endif

@@ -8,8 +8,8 @@ ARG BASE=debian:12
 
 FROM ${BASE} AS build
 WORKDIR /src
-COPY scripts/setup.sh scripts/
-RUN ./scripts/setup.sh deb
+COPY scripts/setup/apt.sh scripts/setup/
+RUN ./scripts/setup/apt.sh deb
 COPY . .
 # The context has no .git. Without this argument, --version says that the commit is unknown.
 ARG SOURCE_COMMIT

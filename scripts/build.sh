@@ -3,12 +3,34 @@
 #
 # With -Dtests=false a new DIR needs only the packages of `setup.sh build`. A later call without that option adds the
 # tests to DIR and keeps what was compiled.
+#
+# WERROR=1 makes warnings errors in DIR, until a call with WERROR=0.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 # Copies of the tree, such as the image test's, share compiled objects.
 export CCACHE_NOHASHDIR=1
 dir=$1
 shift
+[ ! -d build/tools ] || PATH=$PWD/build/tools/bin:$PATH
+
+# The conda environment of the compiler, if it has one. Objects of one set of tools do not link with those of another.
+environment=$(realpath "$(command -v gcc || echo /)")
+environment=${environment%/bin/*}
+[ -d "$environment/conda-meta" ] || environment=
+if [ -f "$dir/build.ninja" ] && [ "$(cat "$dir/conda-environment" 2>/dev/null)" != "$environment" ]; then
+    echo "build: the tools have changed, so $dir is built again" >&2
+    rm -rf "${dir:?}/"
+fi
+
+case ${WERROR:-} in
+1) werror=true ;;
+0) werror=false ;;
+"") werror= ;;
+*)
+    echo "build: WERROR=$WERROR: expected 1 or 0" >&2
+    exit 2
+    ;;
+esac
 
 configure() {
     echo "build: configuring $dir" >&2
@@ -16,12 +38,16 @@ configure() {
     # Meson finds Debian's library directory only with dpkg-dev, which `make deb` may install after this.
     local triplet
     triplet=$(gcc -print-multiarch 2>/dev/null) || true
-    if [[ -n $triplet && "$*" != *libdir* && "$*" != *--cross-file* ]]; then set -- "$@" "--libdir=lib/$triplet"; fi
+    if [[ "$*" != *libdir* && "$*" != *--cross-file* ]]; then
+        [ -z "$environment" ] || set -- "$@" --libdir=lib
+        [[ -n $environment || -z $triplet ]] || set -- "$@" "--libdir=lib/$triplet"
+    fi
     CC="${CC:-$(command -v ccache >/dev/null 2>&1 && echo 'ccache gcc' || echo gcc)}" \
         meson setup "$dir" "$@" >"$dir.log" 2>&1 || {
         tail -n 20 "$dir.log" >&2
         exit 1
     }
+    echo "$environment" >"$dir/conda-environment"
 }
 
 # Passes on ninja's messages in full, but only one of its status lines every five seconds.
@@ -42,9 +68,12 @@ show_progress() {
 wants_tests=true
 [[ " $* " != *" -Dtests=false "* ]] || wants_tests=false
 if [ ! -f "$dir/build.ninja" ]; then
-    configure "$@"
+    configure ${werror:+"-Dwerror=$werror"} "$@"
 elif $wants_tests && grep -qxF '[]' "$dir/meson-info/intro-tests.json"; then
     configure --reconfigure -Dtests=true
+fi
+if [ -n "$werror" ] && ! grep -qix "werror = $werror" "$dir/meson-private/cmd_line.txt"; then
+    configure --reconfigure "-Dwerror=$werror"
 fi
 
 # From meson 1.7 on, `all` leaves out the files that only tests need.

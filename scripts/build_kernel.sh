@@ -15,6 +15,8 @@
 # With BUILT_KERNELS=DIRECTORY a kernel is copied from there if the same command has made it. The test runner passes an
 # empty directory to its two builds.
 #
+# With WERROR=1 warnings are errors.
+#
 # The same sources and tools give the same bytes: no paths, dates or host names get in. The result is checked with
 # every WebAssembly feature after the MVP switched off. rollup-kernel/README.md tells what each option is for.
 set -eu
@@ -52,7 +54,8 @@ common="$target -std=c17 -flto -ffreestanding -fno-builtin
     -I. -isystem $sodium/include/sodium -isystem $sodium/include
     -isystem $sodium/crypto_sign/ed25519/ref10
     -DNATIVE_LITTLE_ENDIAN -DCONFIGURED=1 -DSODIUM_STATIC"
-warnings="-Wall -Wextra -Werror -Wconversion -Wshadow -Wstrict-prototypes -Wmissing-prototypes -Wvla -Wundef"
+warnings="-Wall -Wextra -Wconversion -Wshadow -Wstrict-prototypes -Wmissing-prototypes -Wvla -Wundef"
+[ "${WERROR:-}" != 1 ] || warnings="$warnings -Werror"
 
 # Only the plain kernel trades speed for size: it must fit into one origination.
 small_field='' small_link='' small_passes=''

@@ -6,15 +6,15 @@ set -eu
 [ $# = 1 ] || { echo "usage: fetch_curves.sh DIRECTORY" >&2; exit 2; }
 mkdir -p "$1"
 target=$(cd "$1" && pwd)
-tarball=
-. "$(dirname "$0")/fetch_debian.sh"
+file=
+. "$(dirname "$0")/download.sh"
 rm -rf "${target:?}/curves"
 
 unpack() { # FOLDER tar options...
     folder=$target/curves/$1
     shift
     mkdir -p "$folder"
-    tar -xf "$tarball" -C "$folder" --no-same-owner --wildcards --no-wildcards-match-slash "$@"
+    tar -xf "$file" -C "$folder" --no-same-owner --wildcards --no-wildcards-match-slash "$@"
 }
 
 fetch_debian libs/libsecp256k1/libsecp256k1_0.5.0.orig.tar.xz 13b70138be52d7a23bdf0ea39ed79799a30eb855f2ed82c028357f6432cd536b

@@ -3,7 +3,7 @@
 # path.
 #
 # The kernel is compiled from the upstream tarball inside Debian's source package, so that rollup and
-# nodes accept exactly the same signatures. fetch_debian.sh says where it comes from and where it is kept.
+# nodes accept exactly the same signatures. download.sh says where it comes from and where it is kept.
 set -eu
 
 sha256=d59323c6b712a1519a5daf710b68f5e7fde57040845ffec53850911f10a5d4f4
@@ -12,11 +12,11 @@ folder=libsodium-1.0.18
 [ $# = 1 ] || { echo "usage: fetch_libsodium.sh DIRECTORY" >&2; exit 2; }
 mkdir -p "$1"
 target=$(cd "$1" && pwd)
-tarball=
-. "$(dirname "$0")/fetch_debian.sh"
+file=
+. "$(dirname "$0")/download.sh"
 fetch_debian libs/libsodium/libsodium_1.0.18.orig.tar.gz $sha256
 
 rm -rf "${target:?}/libsodium" "${target:?}/${folder:?}"
-tar -xzf "$tarball" -C "$target" "$folder/src/libsodium" "$folder/LICENSE"
+tar -xzf "$file" -C "$target" "$folder/src/libsodium" "$folder/LICENSE"
 mv "$target/$folder" "$target/libsodium"
 echo "$target/libsodium"

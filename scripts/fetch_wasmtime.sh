@@ -7,36 +7,18 @@ set -eu
 
 version=51.0.0
 
-fail() {
-    echo "fetch_wasmtime.sh: $1" >&2
-    exit 1
-}
-
 [ $# = 3 ] || { echo "usage: fetch_wasmtime.sh CPU LIBRARY LICENSE" >&2; exit 2; }
 cpu=$1 library=$2 license=$3
+target=$(dirname "$library") file='' work=
+. "$(dirname "$0")/download.sh"
 case $cpu in
 x86_64) platform=manylinux1_x86_64 sha256=cb4a48bae3de3c0ca99a67e05debbe4bfe48bea7f25ac71ee42fb3fd681ef93c ;;
 aarch64) platform=manylinux2014_aarch64 sha256=4c1ea115c98b1b0fe6dca5f7feb72691ec570fd153a6f9402920233118cacadb ;;
 *) fail "no library for the CPU $cpu; expected x86_64 or aarch64" ;;
 esac
-wheel=wasmtime-$version-py3-none-$platform.whl
-cache=${DSN_CACHE:-${HOME:-$(dirname "$library")}/.cache/dsn}
-work=$(mktemp -d)
-trap 'rm -rf "$work"' EXIT
+fetch_wheel wasmtime $version $platform $sha256
 
-matches() { [ -f "$1" ] && echo "$sha256  $1" | sha256sum --check --status; }
-
-if ! matches "$cache/$wheel"; then
-    python3 -m pip download --quiet --disable-pip-version-check --no-cache-dir --no-deps --only-binary :all: \
-        --platform "$platform" --dest "$work" "wasmtime==$version" ||
-        fail "pip cannot fetch $wheel; without access to PyPI, put that file into $cache"
-    matches "$work/$wheel" || fail "$wheel does not have the pinned SHA-256, $sha256"
-    mkdir -p "$cache"
-    cp "$work/$wheel" "$cache/$wheel.$$"
-    mv "$cache/$wheel.$$" "$cache/$wheel"
-fi
-
-python3 -m zipfile --extract "$cache/$wheel" "$work"
+python3 -m zipfile --extract "$file" "$work"
 cp "$work/wasmtime-$version.dist-info/licenses/LICENSE" "$license"
 # Without a soname, programs would refer to the library by its path in the build directory.
 patchelf --set-soname "$(basename "$library")" --output "$library" "$work/wasmtime/linux-$cpu/_libwasmtime.so"

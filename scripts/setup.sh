@@ -1,5 +1,5 @@
-#!/usr/bin/env bash
-# Installs the Debian packages that are missing. Runs as root or with sudo.
+#!/bin/sh
+# Installs the tools and libraries that are missing.
 #
 #   setup.sh build   what is needed to build the programs and run the demo
 #   setup.sh deb     also what `make deb` needs
@@ -10,96 +10,81 @@
 #   setup.sh arm64   the test tools, a cross compiler and qemu-user
 #
 # `setup.sh list-libraries` prints the libraries that a cross build needs for its target.
-set -euo pipefail
+#
+# They come from apt where its packages are recent enough and the user may install them, and otherwise from conda-forge.
+# DSN_TOOLS=apt or conda chooses, and DSN_TOOLS=system installs nothing. build/tools links to the conda environment, and
+# the Makefile puts its programs first on PATH. This script needs only a POSIX shell, because bash may be missing too.
+set -eu
 cd "$(dirname "$0")/.."
 
-if [ "${1:-}" = lint ]; then
-    scripts/setup.sh
-    exec scripts/linters/install.sh
-fi
-
-# These names must exist in every release of Debian and Ubuntu, so none may name a compiler's or library's release.
-build_packages=(
-    gcc make ninja-build meson pkgconf ccache python3 ca-certificates curl protobuf-compiler protobuf-c-compiler
-    clang lld llvm wabt binaryen python3-pip patchelf xz-utils
-)
-libraries=(
-    libc6-dev libsodium-dev libssl-dev libgnutls28-dev libmicrohttpd-dev libcurl4-openssl-dev libevent-dev
-    librocksdb-dev libjansson-dev libgrpc-dev libprotobuf-c-dev
-)
-build_packages+=("${libraries[@]}")
-
-test_packages=(
-    libcmocka-dev libclang-rt-dev
-    clang-format clang-tidy shellcheck rust-clippy
-    rustc cargo libstd-rust-dev-wasm32
-    git dpkg-dev openssl iproute2 procps python3-yaml python3-venv python3-cryptography
-    busybox docker-compose debootstrap man-db
-    haproxy prometheus chromium chromium-driver
-)
-# The interop and kernel tests run JavaScript; any Node.js from 18 on will do.
-command -v node >/dev/null 2>&1 || test_packages+=(nodejs)
-command -v npm >/dev/null 2>&1 || test_packages+=(npm)
-
 case "$*" in
-build) packages=("${build_packages[@]}") ;;
-deb) packages=("${build_packages[@]}" dpkg-dev) ;;
-"") packages=("${build_packages[@]}" "${test_packages[@]}") ;;
-arm64) packages=("${build_packages[@]}" "${test_packages[@]}" gcc-aarch64-linux-gnu qemu-user mmdebstrap) ;;
-model) packages=("${build_packages[@]}" "${test_packages[@]}" berkeley-abc) ;;
-podman) packages=("${build_packages[@]}" "${test_packages[@]}" podman runc catatonit iptables netavark) ;;
-list-libraries) exec echo "${libraries[@]}" libcmocka-dev ;;
+"" | build | deb | model | podman | arm64) purpose=${1:-test} ;;
+list-libraries) exec scripts/setup/apt.sh list-libraries ;;
+lint)
+    scripts/setup.sh
+    PATH=$PWD/build/tools/bin:$PATH exec scripts/linters/install.sh
+    ;;
 *)
     echo "setup: unknown argument '$*': expected build, deb, lint, model, podman, arm64, list-libraries or none" >&2
     exit 2
     ;;
 esac
 
-if ! command -v dpkg-query >/dev/null 2>&1; then
-    echo "setup: this system has no dpkg, so nothing is installed; you need its equivalents of: ${packages[*]}" >&2
-    exit 0
-fi
-installed=$(dpkg-query -W -f='[${db:Status-Status} ${Package}]')
-missing=()
-for package in "${packages[@]}"; do
-    [[ $installed == *"[installed $package]"* ]] || missing+=("$package")
-done
-[ "${#missing[@]}" -gt 0 ] || exit 0
+# Debian 12, Ubuntu 24.04 or later. Debian's testing and unstable have no version.
+apt_is_recent() (
+    ID='' VERSION_ID=99
+    # shellcheck source=/dev/null
+    [ -r "${OS_RELEASE:=/etc/os-release}" ] && . "$OS_RELEASE" && command -v apt-get >/dev/null || exit 1
+    case $ID in
+    debian) [ "${VERSION_ID%%.*}" -ge 12 ] ;;
+    ubuntu) [ "${VERSION_ID%%.*}" -ge 24 ] ;;
+    *) false ;;
+    esac
+)
 
-as_root=()
-if [ "$(id -u)" -ne 0 ]; then
-    command -v sudo >/dev/null 2>&1 || {
-        echo "setup: not root and no sudo; install by hand: ${missing[*]}" >&2
-        exit 1
-    }
-    as_root=(sudo)
-fi
+may_install() {
+    [ "$(id -u)" -ne 0 ] || return 0
+    command -v sudo >/dev/null || return 1
+    case " $(id -Gn) " in *" sudo "* | *" admin "*) ;; *) sudo -n true 2>/dev/null ;; esac
+}
 
-# Reduces apt's output to the sizes and the latest step every five seconds.
-show_progress() {
-    local line shown=$SECONDS
-    while read -r line; do
-        case $line in
-        *"newly installed"* | "Need to get"* | "After this operation"*) ;;
-        Get:* | Unpacking* | "Setting up"*) [ $((SECONDS - shown)) -ge 5 ] || continue ;;
-        *) continue ;;
-        esac
-        echo "setup: $line" >&2
-        shown=$SECONDS
+system_has_tools() {
+    for tool in bash gcc meson ninja protoc-c clang wasm-ld wasm-opt wat2wasm patchelf; do
+        command -v $tool >/dev/null || return 1
     done
+    pkg-config --exists libsodium openssl gnutls libmicrohttpd libcurl libevent rocksdb libprotobuf-c gpr jansson 2>/dev/null
 }
 
-echo "setup: installing ${missing[*]}" >&2
-apt=("${as_root[@]}" env LC_ALL=C DEBIAN_FRONTEND=noninteractive apt-get
-    -o DPkg::Lock::Timeout=600 -o DPkg::Use-Pty=false -o Acquire::Retries=3 -o APT::Keep-Downloaded-Packages=false)
-"${apt[@]}" update -qq
-mkdir -p build
-"${apt[@]}" install -y -q --no-install-recommends "${missing[@]}" 2>&1 | tee build/setup.log | show_progress || {
-    tail -n 20 build/setup.log >&2
-    echo "setup: apt-get failed; its whole output is in build/setup.log" >&2
-    exit 1
+choose() {
+    if [ -L build/tools ]; then
+        echo conda
+    elif apt_is_recent && { may_install || scripts/setup/apt.sh --check "$purpose"; }; then
+        echo apt
+    elif ! scripts/setup/conda.sh --check && system_has_tools; then
+        echo system
+    else
+        echo conda
+    fi
 }
-# Of Prometheus tests want the programs alone.
-if [ -d /run/systemd/system ] && [[ " ${missing[*]} " == *" prometheus "* ]]; then
-    "${as_root[@]}" systemctl --quiet disable --now prometheus
-fi
+
+tools=${DSN_TOOLS:-$(choose)}
+case $tools-$purpose in
+apt-*)
+    rm -f build/tools
+    exec scripts/setup/apt.sh "$purpose"
+    ;;
+system-*) rm -f build/tools ;;
+conda-build | conda-test)
+    prefix=$(scripts/setup/conda.sh "$purpose")
+    mkdir -p build
+    [ "$(readlink build/tools)" = "$prefix" ] || ln -sfn "$prefix" build/tools
+    ;;
+conda-*)
+    echo "setup: the tools for '$purpose' come only from apt; on Debian or Ubuntu, run this with root or sudo and DSN_TOOLS=apt" >&2
+    exit 1
+    ;;
+*)
+    echo "setup: DSN_TOOLS=$tools: expected apt, conda or system" >&2
+    exit 2
+    ;;
+esac

@@ -8,7 +8,9 @@
 
 /* One environment often serves several programs, so each knows the variables of all. */
 static const char *const known[] = {
-    "DSN_CACHE",         /* scripts/fetch_libsodium.sh */
+    "DSN_CACHE",         /* scripts/download.sh */
+    "DSN_SOURCE_MIRROR", /* scripts/download.sh */
+    "DSN_TOOLS",         /* scripts/setup.sh */
     "DSN_RELEASE_BUILD", /* tests/lib/release.py */
 #include "setting_names.inc"
 };

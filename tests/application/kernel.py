@@ -8,7 +8,7 @@ import shutil
 
 from terminal import Terminal
 
-from tests.lib import crates  # pylint: disable=wrong-import-order
+from tests.lib import crates, rust  # pylint: disable=wrong-import-order
 from tests.lib.harness import ROOT, check, main, step, until  # pylint: disable=wrong-import-order
 from tests.lib.web import answer_of
 
@@ -24,7 +24,7 @@ def test(args, directory, worlds):
         crates.provide(args.build, folder, folder / "build/cargo")
     terminal = Terminal(args.build, folder)
     worlds.append(terminal)
-    terminal.run(f"PATH=/usr/bin:$PATH make run LANGUAGE={args.language}")  # Debian's cargo, which has wasm32
+    terminal.run(f"PATH={rust.FOLDER}:$PATH make run LANGUAGE={args.language}")
     rollup = re.search(r"rollup: node (\S+) answers", terminal.log.read_text()).group(1)
     step("the rollup runs")
 

@@ -50,8 +50,8 @@ class Ledger(Terminal):
             DSN_ROLLUP_PORT=str(self.port + 1),
         )
 
-    def follow_guide(self, rust="/usr/bin"):
-        """Debian's Rust finds the crates compiled already."""
+    def follow_guide(self, rust=crates.rust.FOLDER):
+        """The usual Rust finds the crates compiled already."""
         crates.provide(self.build, self.folder, self.folder / "compiled")
         self.type(f"PATH={rust}:$PATH")
         self.type(f'cargo() {{ mv {self.folder}/compiled target; command cargo "$@"; }}')

@@ -5,12 +5,14 @@ import shutil
 import subprocess
 import sys
 
+from tests.lib import rust
+
 
 def find_rust(build):
-    """Debian's, or conda-forge's of the version in RUST_VERSION."""
+    """The usual one, or conda-forge's of the version in RUST_VERSION."""
     version = os.environ.get("RUST_VERSION")
     if not version:
-        return "/usr/bin"
+        return rust.FOLDER
     folder = build / f"tests/rust-{version}"
     if not (folder / "bin/cargo").exists():
         if not shutil.which("micromamba"):

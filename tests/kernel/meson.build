@@ -299,7 +299,7 @@ endif
 kernel_crypto_native = static_library('kernel_crypto_native',
   '../../rollup-kernel/kernel/blake2b.c', '../../rollup-kernel/kernel/sha512.c',
   '../../rollup-kernel/kernel/scalar.c',
-  include_directories: [root, include_directories('/usr/include/sodium')], dependencies: sodium,
+  include_directories: [root, include_directories(sodium.get_variable('includedir') / 'sodium')], dependencies: sodium,
   c_args: ['-Dcrypto_hash_sha512_init=kernel_sha512_init', '-Dcrypto_hash_sha512_update=kernel_sha512_update',
            '-Dcrypto_hash_sha512_final=kernel_sha512_final', '-Dsc25519_reduce=kernel_sc25519_reduce'])
 test('kernel_crypto',

@@ -1,14 +1,14 @@
-"""Tezos' Rust SDK, fetched and compiled with Debian's cargo once for a build directory."""
+"""Tezos' Rust SDK, fetched and compiled once for a build directory."""
 
 import fcntl
 import os
 import shutil
 import subprocess
 
+from tests.lib import rust
 from tests.lib.harness import ROOT, check
 
-# Debian's Rust has the target wasm32-unknown-unknown.
-PATH = "/usr/bin:" + os.environ["PATH"]
+PATH = f"{rust.FOLDER}:{os.environ['PATH']}"
 MANIFEST = ROOT / "examples/guest/Cargo.toml"
 
 

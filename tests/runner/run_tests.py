@@ -16,6 +16,7 @@ import time
 
 from execution import IdleCpus, Outcome, execute
 from selection import Case, choose, read_cases, targets
+from tools import lacking, setup_installs_all
 from verdicts import Verdict, judge, read_allowed
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
@@ -70,22 +71,26 @@ def environment(case: Case, is_full: bool) -> dict[str, str]:
     return variables | (SIMULATOR_ENVIRONMENT if "sim" in case.suites else {}) | case.environment
 
 
-def prepare(patterns: list[str], is_full: bool) -> list[Case]:
+def prepare(patterns: list[str], is_full: bool) -> tuple[list[Case], dict[str, str]]:
+    """Builds the chosen tests. Returns those that can run, and the tool that each of the others lacks."""
     with concurrent.futures.ThreadPoolExecutor() as pool:
         list(pool.map(lambda directory: build(directory, ["build.ninja"]), OPTIONS))
     cases = [
         dataclasses.replace(case, environment=environment(case, is_full),
                             timeout=case.timeout * TIMEOUT_FACTOR[case.build])
         for case in choose(read_cases(PLAIN), read_cases(SANITIZED), is_full)
-        if any(matches(case, pattern) for pattern in patterns)
+        if (any(matches(case, pattern) for pattern in patterns) if patterns else is_full or "evm" not in case.suites)
     ]
     for pattern in patterns:
         if not any(matches(case, pattern) for case in cases):
             sys.exit(f"test: no test or suite of this run matches {pattern}")
+    needs = [] if setup_installs_all() else read_allowed(ROOT / "tests/optional_tools.txt")
+    not_run = lacking([case.name for case in cases], needs)
+    cases = [case for case in cases if case.name not in not_run]
     with tempfile.TemporaryDirectory() as kernels:
         for directory in sorted({case.build for case in cases}):
             build(directory, targets(directory, cases), BUILT_KERNELS=kernels)
-    return cases
+    return cases, not_run
 
 
 def matches(case: Case, pattern: str) -> bool:
@@ -113,7 +118,7 @@ def run(cases: list[Case], jobs: int) -> Results:
     return results
 
 
-def summarize(results: Results) -> int:
+def summarize(results: Results, not_run: dict[str, str]) -> int:
     """Repeats failures and skips for those who see only the end of the output. Returns the exit code."""
     longest = sorted((outcome for outcome, _ in results), key=lambda outcome: -outcome.seconds)
     TIMES.write_text("test\tseconds\tCPU seconds\n" + "".join(
@@ -124,15 +129,17 @@ def summarize(results: Results) -> int:
             print_output(outcome, 8)
         if verdict.kind != "passed":
             print(f"{verdict.kind}: {outcome.case.title}: {verdict.reason}; see {os.path.relpath(outcome.log)}")
+    for name, tool in sorted(not_run.items()):
+        print(f"not run: {name}: this system lacks {tool}")
     counts = collections.Counter(verdict.kind for _, verdict in results)
     skipped = f", {counts['skipped']} skipped" if counts["skipped"] else ""
-    print(f"{counts['passed']} passed, {counts['failed']} failed{skipped}")
+    print(f"{counts['passed']} passed, {counts['failed']} failed{skipped}" + (f", {len(not_run)} not run" if not_run else ""))
     return 1 if counts["failed"] else 0
 
 
 def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("patterns", nargs="*", default=["*"], metavar="TEST",
+    parser.add_argument("patterns", nargs="*", metavar="TEST",
                         help="only these tests or suites; a test's name may have wildcards")
     parser.add_argument("--full", action="store_true",
                         help="add the suite full, and run each test whole in both builds")
@@ -147,12 +154,12 @@ def main() -> int:
     begun = time.monotonic()
     with concurrent.futures.ThreadPoolExecutor() as pool:
         linters = pool.submit(install_linters if args.install_linters else lambda: None)
-        cases = prepare(args.patterns, args.full)
+        cases, not_run = prepare(args.patterns, args.full)
         linters.result()
     built = time.monotonic()
     results = run(cases, args.jobs)
     print(f"builds: {built - begun:.0f} s, tests: {time.monotonic() - built:.0f} s")
-    return summarize(results)
+    return summarize(results, not_run)
 
 
 if __name__ == "__main__":

@@ -7,6 +7,7 @@ import unittest
 
 from execution import execute
 from selection import Case, choose
+from tools import lacking
 from verdicts import judge, read_allowed
 
 
@@ -28,6 +29,11 @@ class Selection(unittest.TestCase):
 
     def test_a_full_run_uses_both_builds(self):
         self.assertEqual(self.chosen(True), "ap as bp bs cp cs dp ds ep es fp gp".split())
+
+    def test_only_a_test_whose_own_tool_is_missing_is_left_out(self):
+        needs = [("page_*", "browser"), ("page_two", "proxy"), ("net", "proxy"), ("other", "sh")]
+        self.assertEqual(lacking(["page_one", "page_two", "net", "other", "unit"], needs, lambda tool: tool == "sh"),
+                         {"page_one": "browser", "page_two": "browser", "net": "proxy"})
 
 
 class Verdicts(unittest.TestCase):
