@@ -1,7 +1,8 @@
-# The doorway: every target sets up what it needs (scripts/setup.sh, Debian packages) and builds with
+# The doorway: every target sets up what it needs (scripts/setup.sh) and builds with
 # meson. `make help` lists the targets.
 .DEFAULT_GOAL := help
-SHELL := /bin/bash
+# build/tools exists where the tools come from conda-forge.
+export PATH := $(CURDIR)/build/tools/bin:$(PATH)
 
 BUILD := build/release
 ENDPOINT ?= http://127.0.0.1:64011
@@ -18,7 +19,7 @@ ARGS ?=
 help: ## this list
 	@awk -f scripts/make_help.awk Makefile
 
-setup: ## install missing Debian packages (root or sudo)
+setup: ## install missing tools, with apt or from conda-forge (DSN_TOOLS=apt|conda|system)
 	@./scripts/setup.sh
 
 programs: ## build only the programs, without installing test tools
@@ -35,6 +36,9 @@ test-full: build ## also the long searches and live earlier releases, and each t
 	@./scripts/setup.sh lint
 	@./scripts/test.sh --full $(TESTS)
 	@$(if $(TESTS),:,$(MAKE) --no-print-directory model)
+
+# Warnings are errors for developers. The build directory keeps that setting.
+test-quick lint: export WERROR ?= 1
 
 test-quick: build ## unit, golden and lint tests only
 	@./scripts/setup.sh lint
@@ -220,6 +224,10 @@ install: ## install programs, library, SDK and manual (PREFIX=/usr/local, DESTDI
 	@./scripts/setup.sh build
 	@TARGETS=installable ./scripts/build.sh $(BUILD) -Dtests=false
 	@./scripts/install.sh $(BUILD) "$(PREFIX)"
+
+.PHONY: dist
+dist: ## an archive that runs on any x86-64 Linux, in build/dist (needs micromamba, conda or pixi)
+	@prefix=$$(./scripts/setup/conda.sh build) && PATH="$$prefix/bin:$$PATH" ./scripts/dist.sh
 
 deb: ## Debian packages of programs, SDK and library, in build/release/deb
 	@./scripts/setup.sh deb

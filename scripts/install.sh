@@ -1,14 +1,17 @@
 #!/usr/bin/env bash
-# install.sh BUILD PREFIX: copies the programs, library, SDK and manual that BUILD holds to $DESTDIR/PREFIX.
+# install.sh BUILD PREFIX [--licences]: copies the programs, library, SDK and manual that BUILD holds to $DESTDIR/PREFIX.
 #
-# Only dsn.pc depends on the prefix, so BUILD is not configured again.
+# Only dsn.pc depends on the prefix, so BUILD is not configured again. A build with conda-forge's tools also
+# gets their libraries, because that environment is only a cache. --licences adds the licences of those.
 set -euo pipefail
-if [ $# -ne 2 ] || [[ $2 != /* ]]; then
+if [ $# -lt 2 ] || [[ $2 != /* ]]; then
     echo "install: PREFIX '${2:-}': expected an absolute path" >&2
     exit 2
 fi
 build=$1 prefix=$2
 target=${DESTDIR:-}$prefix
+environment=$(cat "$build/conda-environment" 2>/dev/null) || true
+PATH=${environment:+$environment/bin:}$PATH
 umask 022
 if ! mkdir -p "$target" 2>/dev/null || [ ! -w "$target" ]; then
     echo "install: $target is not a writable directory; use sudo, or set PREFIX" >&2
@@ -22,6 +25,7 @@ pc=$(find "$stage" -name dsn.pc)
 staged=$stage$(sed -n 's/^prefix=//p' "$pc")
 rest=$(grep -v '^prefix=' "$pc")
 printf 'prefix=%s\n%s\n' "$prefix" "$rest" >"$pc"
+[ -z "$environment" ] || "$(dirname "$0")/bundle_libraries.py" "$environment" "$staged" "${@:3}"
 
 # tar replaces a program that is running, and can follow a linked directory such as /usr/local/lib.
 (cd "$staged" && find . ! -type d -print0 | tar --create --null --files-from=-) |

@@ -12,6 +12,7 @@ install_subdir('../../examples/evm', install_dir: sdk_directory / 'examples',
 install_data('../../scripts/build_kernel.sh', '../../scripts/kernel_curves.sh', '../../scripts/kernel_meter.py',
   '../../scripts/kernel_multiples.py', '../../scripts/kernel_refusal.py', '../../scripts/kernel_rustc.sh',
   install_dir: sdk_directory / 'scripts')
+install_data('../../scripts/setup/conda-build.txt', install_dir: sdk_directory)
 install_data('../../tests/application/calls.h', '../../tests/application/testing.h', '../../tests/application/variables.h',
   install_dir: sdk_directory / 'tests/application')
 # The include paths of release 5b4c319.

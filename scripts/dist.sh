@@ -1,0 +1,31 @@
+#!/usr/bin/env bash
+# Builds DSN with the pinned tools, and packs what `make install` installs into build/dist, with its checksum.
+# The archive runs wherever it is unpacked, on Linux for x86-64 with glibc 2.28 or later.
+set -euo pipefail
+cd "$(dirname "$0")/.."
+build=build/pinned
+out=build/dist
+
+environment=$(scripts/setup/conda.sh build)
+export PATH=$environment/bin:$PATH
+unset CC CFLAGS CPPFLAGS LDFLAGS PKG_CONFIG_PATH
+TARGETS=installable scripts/build.sh $build -Dtests=false
+
+name=dsn-$(sed -n "s/^  version: '\(.*\)',$/\1/p" meson.build)-linux-x86_64
+mkdir -p $out
+stage=$(mktemp -d "$PWD/$out/stage.XXXXXX")
+trap 'rm -rf "$stage"' EXIT
+DESTDIR=$stage scripts/install.sh $build "/$name" --licences
+# shellcheck disable=SC2016 # pkg-config's own variable
+sed -i 's,^prefix=.*,prefix=${pcfiledir}/../..,' "$stage/$name/lib/pkgconfig/dsn.pc"
+cp LICENSE "$stage/$name/"
+
+echo "dist: packing $name" >&2
+date=${SOURCE_DATE_EPOCH:-$(git log -1 --format=%ct 2>/dev/null || stat -c %Y meson.build)}
+cd "$stage"
+tar --create --sort=name --owner=0 --group=0 --numeric-owner --mode=go-w,a+rX --mtime="@$date" "$name" |
+    gzip --no-name >"$name.tar.gz"
+sha256sum "$name.tar.gz" >"$name.tar.gz.sha256"
+mv "$name.tar.gz" "$name.tar.gz.sha256" ..
+echo "dist: the kernel has the SHA-256 $(sha256sum <"$name/share/dsn/kernel.wasm" | cut -d ' ' -f 1)" >&2
+echo "$out/$name.tar.gz"
