@@ -9,6 +9,7 @@ version=51.0.0
 
 [ $# = 3 ] || { echo "usage: fetch_wasmtime.sh CPU LIBRARY LICENSE" >&2; exit 2; }
 cpu=$1 library=$2 license=$3
+# shellcheck disable=SC2034 # download.sh reads it
 target=$(dirname "$library") file='' work=
 . "$(dirname "$0")/download.sh"
 case $cpu in

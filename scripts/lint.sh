@@ -1,8 +1,9 @@
 #!/usr/bin/env bash
-# lint.sh [rules|format|shell|python|js|rust|evm|tidy]...: what no compiler checks, all parts by default.
+# lint.sh [rules|format|shell|workflows|python|js|rust|evm|tidy]...: what no compiler checks, all parts by default.
 #   rules   scripts/lint.py: include floors, guards, banned calls, sizes, leftovers; scripts/check/imports.py: what tests import
 #   format  every C file is as clang-format writes it
 #   shell   shellcheck over the scripts
+#   workflows  actionlint over the files for hosted CI
 #   python  scripts/check/lint_new.py: ruff and mypy
 #   js      scripts/check/lint_new.py: eslint and tsc
 #   rust    scripts/check/lint_new.py: clippy
@@ -30,14 +31,16 @@ shell() {
     list '*.sh' | xargs shellcheck --severity=warning
 }
 
-[ $# -gt 0 ] || set -- rules format shell python js rust evm tidy
+workflows() { scripts/linters/actionlint.sh .github/workflows/*.yml; }
+
+[ $# -gt 0 ] || set -- rules format shell workflows python js rust evm tidy
 failed=0
 for part in "$@"; do
     case $part in
-    rules | format | shell) "$part" ;;
+    rules | format | shell | workflows) "$part" ;;
     python | js | rust | evm | tidy) python3 scripts/check/lint_new.py "$part" ;;
     *)
-        echo "usage: $0 [rules|format|shell|python|js|rust|evm|tidy]..." >&2
+        echo "usage: $0 [rules|format|shell|workflows|python|js|rust|evm|tidy]..." >&2
         exit 2
         ;;
     esac || failed=1
