@@ -18,8 +18,8 @@ from collections.abc import Iterator
 # might own that path, so it is replaced with one that only root can create.
 NEUTRAL_PREFIX = b"/opt/dsn"
 GLIBC = re.compile(r"(ld-linux-x86-64|lib(c|dl|m|pthread|resolv|rt|util))\.so\.\d+")
-INDEX = """The libraries in lib/dsn are conda-forge's builds of these packages, with their search paths changed. The recipe of
-each package names its source archive. You may replace any of these libraries with your own build.
+INDEX = """The libraries in lib/dsn are conda-forge's builds of these packages, with their search paths changed. The
+recipe of each package names its source archive. You may replace any of these libraries with your own build.
 
 """
 
@@ -76,7 +76,7 @@ def copy_licences(environment: pathlib.Path, libraries: set[pathlib.Path], folde
         cached = pathlib.Path(package["link"]["source"])
         texts = [path for path in (cached / "info/licenses", cached / "share/licenses") if path.is_dir()]
         if not texts:
-            sys.exit(f"bundle: {cached} has no licence; if that cache was cleaned, delete {environment} and run this again")
+            sys.exit(f"bundle: {cached} has no licence; if that cache was cleaned, delete {environment} and try again")
         shutil.copytree(texts[0], folder / package["name"])
         index += f"{package['name']} {package['version']} {package['build']}: {package['license']}\n"
     if wanted:

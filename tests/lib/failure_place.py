@@ -78,8 +78,8 @@ def describe():
         if os.path.abspath(frame.f_code.co_filename) not in OWN_FILES:
             frames.append(frame)
         frame = frame.f_back
-    lines = [f"  {'at' if each is frames[0] else 'from'} {os.path.relpath(each.f_code.co_filename, ROOT)}:{each.f_lineno}"
-             for each in frames]
+    lines = [f"  {'from' if depth else 'at'} {os.path.relpath(each.f_code.co_filename, ROOT)}:{each.f_lineno}"
+             for depth, each in enumerate(frames)]
     if frames and (call := running_call(frames[0])) and call.args:
         values = dict(operands(call.args[0], frames[0].f_globals | dict(frames[0].f_locals)))
         lines[0] += f": {shorten(ast.unparse(call.args[0]))}"

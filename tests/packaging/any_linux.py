@@ -30,7 +30,7 @@ def make_archive(cluster, args):
 
 def unpack(cluster, args, folder):
     folder.mkdir()
-    cluster.run("tar", "--extract", "--strip-components=1", "--file", make_archive(cluster, args), "--directory", folder)
+    cluster.run("tar", "-xf", make_archive(cluster, args), "--strip-components=1", "--directory", folder)
     return folder
 
 
@@ -69,7 +69,7 @@ def stores(cluster, args):
     """This build and the archive take turns with the data of one `dsn dev`."""
     programs = [cluster.tool("dsn"), unpack(cluster, args, cluster.directory / "for-stores") / "bin/dsn"]
     places, base = {}, free_port_base(50)
-    for turn in range(5):  # RocksDB writes its log into a table at the next start, so the third turn reads the first table
+    for turn in range(5):  # RocksDB writes a table only at the next start, so the third turn is the first to read one
         dev = Dev([programs[turn % 2]], cluster.new_file("dev", ".log"), "--data-dir", cluster.directory / "dev",
                   "--block-time", "200ms", base=base)
         cluster.processes.append(dev.process)
@@ -87,7 +87,8 @@ def committee(cluster, args):
     members = 1, 2, 3, 4
 
     def start(n, turn, *flags):
-        cluster.nodes[n] = cluster.spawn([programs[(n + turn) % 2], *cluster.node_arguments(n, *flags)[1:]], f"node-{n}")
+        command = [programs[(n + turn) % 2], *cluster.node_arguments(n, *flags)[1:]]
+        cluster.nodes[n] = cluster.spawn(command, f"node-{n}")
 
     cluster.make_committee()
     for n in members:

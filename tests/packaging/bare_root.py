@@ -11,6 +11,7 @@ import subprocess
 
 USER = 1000
 HOME = "/home/user"
+SHARED_LIBRARY = re.compile(r"-[\d.]+\.so$|\.so\.\d")
 NETWORK_VARIABLES = re.compile(r"_proxy$|CERT|CA_BUNDLE", re.IGNORECASE)
 
 
@@ -30,7 +31,7 @@ class BareRoot:
         packages = self.path.with_name(self.path.name + "-glibc")
         install(packages, "sysroot_linux-64=2.28")
         shutil.copytree(packages / "x86_64-conda-linux-gnu/sysroot/lib64", self.path / "lib64", symlinks=True,
-                        ignore=lambda _, names: [name for name in names if not re.search(r"-[\d.]+\.so$|\.so\.\d", name)])
+                        ignore=lambda _, names: [name for name in names if not SHARED_LIBRARY.search(name)])
         shutil.rmtree(packages)
         for folder in "dev", "etc", "proc", "sys", "tmp", HOME[1:]:
             (self.path / folder).mkdir(parents=True)
@@ -39,7 +40,8 @@ class BareRoot:
 
     def add_git_make_and_micromamba(self):
         """Also a shell with its basic commands, and what this machine needs to reach the package registries."""
-        install(self.path / "opt/base", "--relocate-prefix", "/opt/base", "git", "make", "micromamba", "bash", "coreutils")
+        install(self.path / "opt/base", "--relocate-prefix", "/opt/base",
+                "git", "make", "micromamba", "bash", "coreutils")
         for folder in "bin", "usr/bin":
             (self.path / folder).mkdir(parents=True)
         for link, program in {"bin/sh": "bash", "usr/bin/env": "env"}.items():
@@ -57,7 +59,8 @@ class BareRoot:
 
     def enter(self, path="/opt/base/bin:/bin", has_network=False):
         """The words to put before a command. The mounts are in a namespace that ends with it."""
-        variables = [f"{name}={value}" for name, value in os.environ.items() if has_network and NETWORK_VARIABLES.search(name)]
+        variables = [f"{name}={value}" for name, value in os.environ.items()
+                     if has_network and NETWORK_VARIABLES.search(name)]
         script = ('mount -t proc proc "$0/proc" && mount --rbind /dev "$0/dev" && mount --rbind /sys "$0/sys" && '
                   'exec env -i "$@"')
         return ["unshare", "--mount", "sh", "-c", script, self.path, f"HOME={HOME}", f"PATH={path}", *variables,

@@ -14,7 +14,8 @@ import tempfile
 import unittest
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
-BASIC = "sh bash env awk cat chmod cksum cp curl cut dirname grep ln mkdir mktemp mv readlink rm sha256sum tail tee".split()
+BASIC = """sh bash env awk cat chmod cksum cp curl cut dirname grep ln mkdir mktemp mv readlink rm sha256sum tail
+    tee""".split()
 INSTALLER = """for word; do [ "$previous" != --prefix ] || mkdir -p "$word/ssl"; previous=$word; done"""
 
 
@@ -116,7 +117,8 @@ class Sources(Copy):
         place = self.folder / "mirror/pool" / component / "b/bear"
         place.mkdir(parents=True, exist_ok=True)
         (place / "bear_1+dfsg.tar").write_bytes(content)
-        script = f". scripts/download.sh; fetch_debian b/bear/bear_1+dfsg.tar {hashlib.sha256(self.CONTENT).hexdigest()}"
+        digest = hashlib.sha256(self.CONTENT).hexdigest()
+        script = f". scripts/download.sh; fetch_debian b/bear/bear_1+dfsg.tar {digest}"
         return self.call("sh", "-euc", script, **options)
 
     def cached(self):
@@ -141,7 +143,8 @@ class Sources(Copy):
     if shutil.which("apt-get"):
         def test_from_an_apt_mirror_in_ubuntus_layout(self):
             (self.folder / "bin/apt-get").symlink_to(shutil.which("apt-get"))
-            (self.folder / "sources.list").write_text(f"deb [trusted=yes] copy:{self.folder}/mirror noble main universe\n")
+            (self.folder / "sources.list").write_text(
+                f"deb [trusted=yes] copy:{self.folder}/mirror noble main universe\n")
             (self.folder / "apt.conf").write_text(
                 f'Dir::Etc::SourceList "{self.folder}/sources.list";\nDir::Etc::SourceParts "{self.folder}/none";\n')
             self.fetch("universe", APT_CONFIG=f"{self.folder}/apt.conf")
@@ -156,7 +159,8 @@ class Warnings(Copy):
 
     def test_the_project_does_not_make_them_errors(self):
         (options,) = re.findall(r"default_options: (\[.*?\])", (ROOT / "meson.build").read_text())
-        (self.folder / "meson.build").write_text(f"project('a', 'c', default_options: {options})\nexecutable('a', 'a.c')\n")
+        (self.folder / "meson.build").write_text(
+            f"project('a', 'c', default_options: {options})\nexecutable('a', 'a.c')\n")
         (self.folder / "meson_options.txt").write_text("option('tests', type: 'boolean')\n")
         for werror, code in ("", 0), ("1", 1), ("", 1), ("0", 0):
             (self.folder / "a.c").write_text(f"int main(void) {{ int unused_{werror}{code}; }}\n")

@@ -133,7 +133,8 @@ def summarize(results: Results, not_run: dict[str, str]) -> int:
         print(f"not run: {name}: this system lacks {tool}")
     counts = collections.Counter(verdict.kind for _, verdict in results)
     skipped = f", {counts['skipped']} skipped" if counts["skipped"] else ""
-    print(f"{counts['passed']} passed, {counts['failed']} failed{skipped}" + (f", {len(not_run)} not run" if not_run else ""))
+    left_out = f", {len(not_run)} not run" if not_run else ""
+    print(f"{counts['passed']} passed, {counts['failed']} failed{skipped}{left_out}")
     return 1 if counts["failed"] else 0
 
 

@@ -41,7 +41,8 @@ class Report(unittest.TestCase):
             def get(self, path):
                 calls.append(path)
 
-        self.assertIn("wanted = 5", self.report(lambda server=Server(): check(server.get("/a") == wanted, "wrong")))
+        server = Server()
+        self.assertIn("wanted = 5", self.report(lambda: check(server.get("/a") == wanted, "wrong")))
         self.assertEqual(calls, ["/a"])
 
     def test_an_operand_that_cannot_be_evaluated_is_left_out(self):
@@ -50,7 +51,7 @@ class Report(unittest.TestCase):
 
     def test_a_condition_that_never_held(self):
         seen = {"height": 2}
-        self.assertIn("seen['height'] = 2", self.report(lambda seen=seen: until(lambda: seen["height"] > 4, 0, "stuck")))
+        self.assertIn("seen['height'] = 2", self.report(lambda: until(lambda: seen["height"] > 4, 0, "stuck")))
 
     def test_a_long_value_is_cut(self):
         data = b"x" * 100_000
