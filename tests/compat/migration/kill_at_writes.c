@@ -4,6 +4,7 @@
 #include <signal.h>
 #include <stdio.h>
 #include <sys/stat.h>
+#include <sys/syscall.h>
 
 #include "tests/cluster/programs/preload.h"
 
@@ -42,7 +43,7 @@ int fdatasync(int fildes)
     NEXT(fdatasync);
     snprintf(link, sizeof link, "/proc/self/fd/%d", fildes);
     /* A running node appends on another thread. */
-    if (gettid() == getpid() && readlink(link, path, sizeof path - 1) > 0 &&
+    if (syscall(SYS_gettid) == getpid() && readlink(link, path, sizeof path - 1) > 0 &&
         strstr(path, "/batches/") != NULL)
         kill_once("syncing", path);
     return next(fildes);
