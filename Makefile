@@ -115,7 +115,7 @@ run-observer: programs ## an observer for the local network, at http://127.0.0.1
 run-sequencer: programs ## a sequencer between the local cluster and the local rollup node
 	@./scripts/cluster.sh sequencer $(ARGS)
 
-run-operator: $(if $(filter deploy_rollup bind_bridge,$(ARGS)),programs) ## the container that originates and runs a rollup on Tezos (ARGS=COMMAND)
+run-operator: ## the container that originates and runs a rollup on Tezos (ARGS=COMMAND)
 	@./docker/run-operator.sh $(ARGS)
 
 bench: build ## load the local cluster, print SUMMARY, write build/bench/summary.json
