@@ -368,10 +368,9 @@ static int open_files(struct listener *listener)
     if (settings->tx_output[0] != 0) {
         if (output_check("--tx-output", settings->tx_output, OUTPUT_TIMES, &error) != OK)
             return dsn_fail(program.name, &error, ERR_CONFIG);
-        listener->csv = fopen(settings->tx_output, "w");
+        listener->csv = output_create(settings->tx_output, &error);
         if (listener->csv == NULL)
-            return dsn_failf(program.name, ERR_CONFIG, "--tx-output: %s: cannot be written",
-                             settings->tx_output);
+            return dsn_failf(program.name, ERR_CONFIG, "--tx-output: %s", error.text);
         if (settings->header)
             fprintf(listener->csv, "sent_ms,received_ms,tx_len,num_rounds,num_blocks\n");
     }

@@ -6,8 +6,10 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
 #include "common/file.h"
+#include "common/file_draft.h"
 #include "common/membership/membership.h"
 
 /* What is read of an existing file. Motions and proposals fit whole. */
@@ -93,11 +95,31 @@ enum status output_check(const char *flag,
                           path, kinds[kind].name);
 }
 
+FILE *output_create(const char *path, struct error_line *error)
+{
+    FILE *file = fopen(path, "abe");
+    struct stat found;
+
+    if (file == NULL) {
+        (void)error_line_set(error, ERR_IO, "%s: %s", path, strerror(errno));
+        return NULL;
+    }
+    if (fstat(fileno(file), &found) != 0 || !S_ISREG(found.st_mode)) return file;
+    if (!file_lock_at(fileno(file), path))
+        (void)error_line_set(error, ERR_IO, "%s: another process is writing it", path);
+    else if (ftruncate(fileno(file), 0) != 0)
+        (void)error_line_set(error, ERR_IO, "%s: %s", path, strerror(errno));
+    else
+        return file;
+    (void)fclose(file);
+    return NULL;
+}
+
 static enum status write_in_place(const char *path, struct bytes content, struct error_line *error)
 {
-    FILE *file = fopen(path, "wbe");
+    FILE *file = output_create(path, error);
 
-    if (file == NULL) return error_line_set(error, ERR_IO, "%s: %s", path, strerror(errno));
+    if (file == NULL) return ERR_IO;
     const bool is_whole = fwrite(content.data, 1, content.len, file) == content.len;
     if (fclose(file) == 0 && is_whole) return OK;
     return error_line_set(error, ERR_IO, "%s: %s", path, strerror(errno));

@@ -27,4 +27,8 @@ enum status output_write(const char *path,
                          struct bytes content,
                          struct error_line *error);
 
+/* Empties or creates a file that others read while it grows, so it cannot be replaced at the end. A regular file stays locked until
+ * it is closed. NULL with a line, also while another process writes it. */
+FILE *output_create(const char *path, struct error_line *error);
+
 #endif

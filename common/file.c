@@ -7,6 +7,8 @@
 #include <stdio.h>
 #include <unistd.h>
 
+#include "common/file_draft.h"
+
 bool file_read_fd(void *ret, size_t *ret_len, size_t capacity, int fd)
 {
     *ret_len = 0;
@@ -63,25 +65,26 @@ enum status file_write_atomic(const char *path,
                               enum file_kind kind)
 {
     const bool is_durable = kind == FILE_DURABLE;
-    char temporary[PATH_MAX], suffix[24] = "new";
+    const char *slash = strrchr(path, '/');
+    char stem[PATH_MAX];
+    struct file_draft draft;
     bool written = true;
 
-    if (!is_durable) (void)snprintf(suffix, sizeof suffix, "%ld", (long)getpid());
-    if (snprintf(temporary, sizeof temporary, "%s.%s", path, suffix) >= (int)sizeof temporary) {
+    if (strlen(path) + sizeof FILE_DRAFT_SUFFIX > sizeof stem) {
         errno = ENAMETOOLONG;
         return ERR_TOO_LARGE;
     }
-    const int fd =
-        open(temporary, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, is_durable ? 0644 : 0666);
-    if (fd < 0) return ERR_NOT_FOUND;
+    const size_t stem_len = is_durable      ? strlen(path)
+                            : slash == NULL ? 0
+                                            : (size_t)(slash + 1 - path);
+    (void)snprintf(stem, sizeof stem, "%.*s", (int)stem_len, path);
+    if (!file_draft_open(&draft, stem, FILE_DRAFT_SUFFIX, is_durable ? 0644 : 0666))
+        return ERR_NOT_FOUND;
     for (size_t i = 0; i < count && written; i++)
-        written = file_write_fd(fd, parts[i]);
-    if (written && is_durable) written = fsync(fd) == 0;
-    if (close(fd) == 0 && written && rename(temporary, path) == 0)
-        return !is_durable || sync_parent(temporary) ? OK : ERR_IO;
-
-    const int reason = errno;
-    (void)unlink(temporary);
-    errno = reason;
+        written = file_write_fd(draft.fd, parts[i]);
+    if (written && is_durable) written = fsync(draft.fd) == 0;
+    if (written && file_draft_publish(&draft, path))
+        return !is_durable || sync_parent(stem) ? OK : ERR_IO;
+    file_draft_discard(&draft);
     return ERR_IO;
 }

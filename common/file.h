@@ -16,13 +16,14 @@ bool file_write_fd(int fd, struct bytes content);
 enum status file_blame(enum status status);
 
 enum file_kind {
-    /* One writer. Goes through PATH.new, with mode 0644, and fsyncs the file and its directory. */
+    /* Has mode 0644. The file and its directory are synced. */
     FILE_DURABLE,
-    /* Several processes may write it. Goes through PATH.PID, with mode 0666. No fsync: a power loss may tear it. */
+    /* Has mode 0666. No fsync: a power loss may tear it. The temporary names are the directory's, because the targets do not repeat. */
     FILE_CACHE,
 };
 
-/* Replaces the file by the concatenated parts. Readers see the old content or the new. ERR_TOO_LARGE: the path is too
+/* Replaces the file by the concatenated parts. Readers see the old content or the new, also if several processes write it
+ * at once (file_draft.h). ERR_TOO_LARGE: the path is too
  * long. ERR_NOT_FOUND: the temporary file cannot be created. ERR_IO: a later step failed. */
 enum status file_write_atomic(const char *path,
                               const struct bytes *parts,

@@ -15,6 +15,9 @@ shared=${SHARED:-/network}
 keys=${KEYS:-/keys}
 share=${SHARE:-/usr/local/share/dsn}
 
+# A second run waits here, and then finds the network of the first.
+exec 9<"$shared"
+flock 9
 if [ -f "$shared/committee.json" ]; then
     echo "make-network: $shared/committee.json is there already" >&2
     exit 0

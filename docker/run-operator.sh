@@ -93,11 +93,18 @@ start() {
 # standard streams.
 export_file() {
     [ ! -e "$2" ] || fail "$2: exists already; expected the name of a new file"
-    part=$(mktemp "$2.XXXXXX" 2>/dev/null) || fail "$2: cannot be created"
+    # The file of a killed run has no lock. Without the program flock, as on macOS, it stays.
+    for part in "$2".dsn-part.??????; do
+        [ ! -f "$part" ] || flock -n "$part" rm -f "$part" 2>/dev/null || true
+    done
+    part=$(mktemp "$2.dsn-part.XXXXXX" 2>/dev/null) || fail "$2: cannot be created"
     trap 'rm -f "$part"' EXIT
+    exec 9<"$part"
+    flock 9 2>/dev/null || true
     (start "$1" - "${@:3}") >"$part"
     sync "$part"
-    mv "$part" "$2"
+    mv -n "$part" "$2" 2>/dev/null || true
+    [ ! -e "$part" ] || fail "$2: was created meanwhile, or cannot be written"
 }
 
 settings=()

@@ -6,6 +6,7 @@
 
 #include "common/config/value.h"
 #include "common/file.h"
+#include "common/hangup.h"
 #include "common/log.h"
 #include "common/service/service.h"
 #include "consensus/api/api.h"
@@ -353,9 +354,11 @@ int main(int argc, char **argv)
 {
     static struct program program; /* large */
     const struct service service = {program_info.name, open_program, run, close_program};
-    int code = config_start(&program.settings, NULL, &program_info, argc, argv);
 
+    hangup_defer();
+    int code = config_start(&program.settings, NULL, &program_info, argc, argv);
     if (code != CONFIG_RUN) return code;
+    hangup_choose(service_has_access_files(&program.settings.access));
     (void)api_accept_bound();
     code = service_run(&service, &program);
     config_free(&program.settings, &program_info);

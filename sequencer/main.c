@@ -1,7 +1,6 @@
 /* dsn-sequencer: from certified pre-blocks to the rollup's inbox. */
 #include <errno.h>
 #include <event2/event.h>
-#include <ftw.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/stat.h>
@@ -11,6 +10,7 @@
 #include "common/config/config.h"
 #include "common/directory.h"
 #include "common/file.h"
+#include "common/hangup.h"
 #include "common/http/http.h"
 #include "common/key_tables/key_tables.h"
 #include "common/log.h"
@@ -20,6 +20,7 @@
 #include "devnet/l1/local_rollup.h"
 #include "rollup-kernel/host/host.h"
 #include "sequencer/api/http_api.h"
+#include "sequencer/scratch.h"
 #include "sequencer/sequencer.h"
 #include "sequencer/settings.h"
 #include "sequencer/source/source.h"
@@ -43,7 +44,8 @@ struct program {
     char state_directory[1024 + 16];
     char outcome_directory[1024 + 16];
     char calls_directory[1024 + 16];
-    bool temporary; /* it is removed at the end */
+    int scratch_lock; /* if `temporary` */
+    bool temporary;   /* it is removed at the end */
     char kernel[2048];
     bool is_built;             /* and not packed: --kernel is under construction */
     bool is_wrapped;           /* that one */
@@ -130,21 +132,11 @@ static enum status open_directory(struct program *program, struct error_line *er
     if (!settings->mock_consensus && !settings->mock_rollup && !is_set(settings->kernel) &&
         !is_set(settings->next_kernel))
         return OK;
-    const char *parent = getenv("TMPDIR");
-    snprintf(program->directory, sizeof program->directory, "%.1000s/dsn-sequencer-XXXXXX",
-             parent != NULL ? parent : "/tmp");
-    if (mkdtemp(program->directory) == NULL)
+    program->scratch_lock = scratch_open(program->directory, sizeof program->directory);
+    if (program->scratch_lock < 0)
         return error_line_set(error, ERR_IO, "%s: %s", program->directory, strerror(errno));
     program->temporary = true;
     return OK;
-}
-
-static int remove_one(const char *path, const struct stat *status, int kind, struct FTW *walk)
-{
-    (void)status;
-    (void)kind;
-    (void)walk;
-    return remove(path);
 }
 
 /* Only a mock rollup needs the members' answer. Otherwise their gRPC ports refuse an unknown namespace later. */
@@ -291,7 +283,7 @@ static enum status open_mock_rollup(struct program *program,
         const struct digest id =
             namespace_chain_id(&options->committee->digest, options->namespace);
 
-        nftw(directory, remove_one, 16, FTW_DEPTH | FTW_PHYS);
+        scratch_delete_tree(directory);
         base58_encode(address, BASE58_ROLLUP, id.bytes);
         mock.node.rollup_address = address;
         snprintf(journal, sizeof journal, "%s/transfers.log", program->directory);
@@ -491,7 +483,7 @@ static void close_program(void *context)
     consensus_close(program->consensus);
     local_rollup_close(program->rollup);
     client_access_clear(&program->client_access);
-    if (program->temporary) nftw(program->directory, remove_one, 16, FTW_DEPTH | FTW_PHYS);
+    if (program->temporary) scratch_close(program->scratch_lock, program->directory);
 }
 
 static int run(void *context)
@@ -513,9 +505,11 @@ int main(int argc, char **argv)
     static struct program program; /* large */
     const struct service service = {settings_program.name, open_program, run, close_program};
     struct settings settings = {0};
-    int code = config_start(&settings, NULL, &settings_program, argc, argv);
 
+    hangup_defer();
+    int code = config_start(&settings, NULL, &settings_program, argc, argv);
     if (code != CONFIG_RUN) return code;
+    hangup_choose(service_has_access_files(&settings.access));
     crypto_set_recall(key_tables_recall,
                       NULL); /* the loop checks a certificate for each pre-block */
     do {

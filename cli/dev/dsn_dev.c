@@ -251,14 +251,13 @@ static enum status serve(struct dev *dev, struct error_line *error)
 
 static enum status run(struct dev *dev, struct error_line *error)
 {
+    take_signals();
     enum status status = plan_check_flags(&dev->plan, error);
-
     if (status == OK && dev->plan.upgrade_to[0] != '\0')
         status = rehearsal_prepare(&dev->plan, error);
     if (status == OK)
         status = workspace_open(&dev->workspace, dev->plan.data_dir, dev->plan.nodes, error);
     if (status != OK) return status;
-    take_signals();
     dev->deadline_us = clock_now_us() + dev->plan.timeout;
     status = plan_check_ports(&dev->plan, dev->workspace.nodes, error);
     if (status == OK) status = start_committee(dev, error);

@@ -11,6 +11,7 @@
 #include "cli/output.h"
 #include "common/config/config.h"
 #include "common/directory.h"
+#include "common/file.h"
 #include "rollup-kernel/host/host.h"
 
 static enum status write_file(const char *path,
@@ -18,13 +19,8 @@ static enum status write_file(const char *path,
                               size_t len,
                               struct error_line *error)
 {
-    FILE *file = fopen(path, "wb");
-    bool ok;
-
-    if (file == NULL) return error_line_set(error, ERR_IO, "%s: %s", path, strerror(errno));
-    ok = fwrite(data, 1, len, file) == len;
-    ok = fclose(file) == 0 && ok;
-    return ok ? OK : error_line_set(error, ERR_IO, "%s: cannot be written", path);
+    if (file_write_atomic(path, &(struct bytes){data, len}, 1, FILE_CACHE) == OK) return OK;
+    return error_line_set(error, ERR_IO, "%s: %s", path, strerror(errno));
 }
 
 /* ---- pack-kernel ----------------------------------------------------------------------------- */

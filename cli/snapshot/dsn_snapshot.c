@@ -18,6 +18,7 @@
 #include "cli/snapshot/saved.h"
 #include "clients/grpc/members/members.h"
 #include "common/clock.h"
+#include "common/directory.h"
 #include "common/http/http.h"
 #include "observer/archive/archive.h"
 
@@ -169,11 +170,10 @@ struct export
     bool has_answer;
     uint32_t questions_open;
     struct question questions[AUTHORITIES_MAX];
-    char target[PATH_MAX]; /* the output, with links resolved */
-    char part[PATH_MAX +
-              sizeof ".part"]; /* name of the output until it is whole; "": it is no file */
-    uint64_t received;         /* members_received at the last idle check */
-    bool uncovered;            /* the last one written has its certificate in a later one */
+    char target[PATH_MAX];   /* the output, with links resolved */
+    struct file_draft draft; /* the output until it is whole; closed if that is no regular file */
+    uint64_t received;       /* members_received at the last idle check */
+    bool uncovered;          /* the last one written has its certificate in a later one */
     struct error_line error;
 };
 
@@ -355,27 +355,54 @@ static void on_idle(evutil_socket_t fd, short what, void *context)
 
 /* ---- export: the file ------------------------------------------------------------------------ */
 
+/* Standard output, a pipe or a device, which is written in place. */
+static bool is_stream(const char *path)
+{
+    struct stat there;
+
+    return strcmp(path, "-") == 0 || (stat(path, &there) == 0 && !S_ISREG(there.st_mode));
+}
+
 static enum status create_output(struct export *export)
 {
     const char *path = export->settings->output;
-    struct stat there;
 
-    if (strcmp(path, "-") == 0 || (stat(path, &there) == 0 && !S_ISREG(there.st_mode)))
-        return saved_create(&export->saved, path, &export->error);
+    if (is_stream(path)) return saved_create(&export->saved, path, &export->error);
     if (realpath(path, export->target) == NULL)
         (void)snprintf(export->target, sizeof export->target, "%s", path);
-    (void)snprintf(export->part, sizeof export->part, "%s.part", export->target);
     const enum status status = saved_check_replaceable(path, &export->error);
-    return status == OK ? saved_create(&export->saved, export->part, &export->error) : status;
+    return status == OK
+               ? saved_create_draft(&export->saved, &export->draft, export->target, &export->error)
+               : status;
 }
 
 /* Only what is whole takes the place of what was there. */
 static void place_output(struct export *export)
 {
-    if (export->part[0] == '\0') return;
-    if (export->error.text[0] == '\0' && rename(export->part, export->target) != 0)
+    if (export->draft.fd < 0) return;
+    if (export->error.text[0] == '\0' && !(file_draft_publish(&export->draft, export->target) &&
+                                           directory_sync_parent(export->target)))
         (void)error_line_set(&export->error, ERR_IO, "%s: %s", export->target, strerror(errno));
-    (void)unlink(export->part);
+    file_draft_discard(&export->draft);
+}
+
+static void on_signal(evutil_socket_t number, short what, void *context)
+{
+    struct export *export = context;
+
+    (void)what;
+    (void)error_line_set(&export->error, ERR_IO, "stopped by signal %d", number);
+    event_base_loopbreak(export->base);
+}
+
+/* So that the temporary file goes. A write to a pipe can block, so there the signal keeps its action. */
+static struct event *catch_signal(struct export *export, int number)
+{
+    struct event *event = evsignal_new(export->base, number, on_signal, export);
+
+    CHECK(event != NULL);
+    if (!is_stream(export->settings->output)) event_add(event, NULL);
+    return event;
 }
 
 static void run_export(struct export *export)
@@ -431,13 +458,16 @@ int dsn_snapshot_export(int argc, char **argv)
     static struct network network; /* large */
     struct client_access access = {0};
     struct settings settings;
-    struct export export = {.settings = &settings, .network = &network, .access = &access};
+    struct export export = {
+        .settings = &settings, .network = &network, .access = &access, .draft.fd = -1};
     int code = config_start(&settings, NULL, &export_program, argc, argv);
 
     if (code != CONFIG_RUN) return code;
     signal(SIGPIPE, SIG_IGN);
     export.base = event_base_new();
     CHECK(export.base != NULL);
+    struct event *terminate = catch_signal(&export, SIGTERM);
+    struct event *interrupt = catch_signal(&export, SIGINT);
     const enum status status = open_export(&export, &network, &access);
     if (status == OK) {
         run_export(&export);
@@ -450,6 +480,8 @@ int dsn_snapshot_export(int argc, char **argv)
     members_close(export.members);
     saved_close(export.saved);
     client_access_clear(&access);
+    event_free(terminate);
+    event_free(interrupt);
     event_base_free(export.base);
     network_close(&network);
     config_free(&settings, &export_program);
@@ -546,6 +578,16 @@ static const char *file_of(const struct config_arguments *arguments)
     return arguments->count == 0 ? "-" : arguments->items[0];
 }
 
+/* A compressed file gives exit code 1, as a damaged one does. */
+static enum status open_snapshot(struct saved **ret,
+                                 const struct config_arguments *arguments,
+                                 struct error_line *error)
+{
+    const enum status status = saved_open(ret, file_of(arguments), error);
+
+    return status == ERR_CORRUPT ? ERR_IO : status;
+}
+
 int dsn_snapshot_import(int argc, char **argv)
 {
     static struct network network; /* large */
@@ -560,8 +602,9 @@ int dsn_snapshot_import(int argc, char **argv)
     const struct archive_options options = {.directory = settings.data_dir, .network = &network};
     enum status status =
         handovers_load_network(&network, settings.committee, settings.namespace, &error);
-    if (status == OK) status = saved_open(&saved, file_of(&arguments), &error);
+    if (status == OK) status = open_snapshot(&saved, &arguments, &error);
     if (status == OK) status = saved_check_network(saved, network.lineage, &error);
+    if (status == OK) status = archive_check_directory(settings.data_dir, true, &error);
     if (status == OK) status = archive_open(&import.archive, &options, &error);
     if (status == OK) {
         status = run_import(&import, saved, network.lineage, &error);
@@ -632,7 +675,7 @@ int dsn_snapshot_info(int argc, char **argv)
     const int code = config_start(&settings, &arguments, &info_program, argc, argv);
 
     if (code != CONFIG_RUN) return code;
-    enum status status = saved_open(&saved, file_of(&arguments), &error);
+    enum status status = open_snapshot(&saved, &arguments, &error);
     if (status == OK && read_info(&tally, saved) != OK)
         status = error_line_set(&error, ERR_IO, "%s: damaged or cut after pre-block %" PRIu64,
                                 file_of(&arguments), tally.last);

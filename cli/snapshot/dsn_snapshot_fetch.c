@@ -218,6 +218,7 @@ static enum status run(struct fetch *fetch)
         status = handovers_load_network(&fetch->network, settings->committee, settings->namespace,
                                         error);
     if (status == OK) status = connect_access(&fetch->access, &CONNECT_FLAGS(settings), error);
+    if (status == OK) status = archive_check_directory(settings->data_dir, true, error);
     if (status != OK) return ERR_CONFIG;
     if (has_archive(settings->data_dir)) {
         const struct directory_label label = {settings->data_dir, "archive", ARCHIVE_VERSION,

@@ -6,6 +6,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "cli/output.h"
 #include "common/format/format.h"
 #include "proto/proto.h"
 
@@ -13,8 +14,10 @@
 #define SUBDAG_ID_TAG 0x08u
 
 /* As the length of an item, its first four bytes are above SAVED_ITEM_BYTES_MAX. */
-#define MAGIC       "DSNSAVED"
-#define MAGIC_BYTES (sizeof MAGIC - 1)
+#define MAGIC        "DSNSAVED"
+#define MAGIC_BYTES  (sizeof MAGIC - 1)
+
+#define DRAFT_SUFFIX ".part"
 
 struct saved {
     FILE *file;
@@ -31,21 +34,13 @@ struct saved {
     struct bytes ahead;
 };
 
-static enum status open_file(struct saved **ret_saved,
-                             const char *path,
-                             const char *mode,
-                             struct error_line *error)
+static struct saved *saved_new(FILE *file)
 {
-    FILE *const standard = mode[0] == 'r' ? stdin : stdout;
-    FILE *file = strcmp(path, "-") == 0 ? standard : fopen(path, mode);
-    struct saved *saved;
+    struct saved *saved = calloc(1, sizeof *saved);
 
-    if (file == NULL) return error_line_set(error, ERR_IO, "%s: %s", path, strerror(errno));
-    saved = calloc(1, sizeof *saved);
     CHECK(saved != NULL);
     saved->file = file;
-    *ret_saved = saved;
-    return OK;
+    return saved;
 }
 
 static void add_digest(struct saved *saved, struct bytes subdag)
@@ -57,6 +52,46 @@ static void add_digest(struct saved *saved, struct bytes subdag)
     saved->digest = digest;
 }
 
+/* Version 1 begins with a length, which can look like gzip's first bytes. Its next byte tells them apart. */
+static enum status check_uncompressed(struct saved *saved,
+                                      const char *path,
+                                      struct error_line *error)
+{
+    static const struct {
+        const char *magic;
+        const char *format;
+        const char *command;
+    } packers[] = {
+        {"\x1f\x8b\x08", "gzip", "gzip -dc"},
+        {"\x28\xb5\x2f\xfd", "zstd", "zstd -dc"},
+        {"\x50\x2a\x4d\x18", "zstd", "zstd -dc"}, /* as pzstd writes it */
+        {"\xfd\x37\x7a\x58", "xz", "xz -dc"},
+        {"BZh", "bzip2", "bzip2 -dc"},
+        {"\x04\x22\x4d\x18", "lz4", "lz4 -dc"},
+        {"\x02\x21\x4c\x18", "lz4", "lz4 -dc"},
+        {"LZIP", "lzip", "lzip -dc"},
+        {"\x89LZO", "lzop", "lzop -dc"},
+        {"\x1f\x9d\x90", "compress", "gzip -dc"},
+        {"PK\x03\x04", "zip", "unzip -p"},
+        {"7z\xbc\xaf", "7-Zip", "7z x -so"},
+        {"\x5d", "lzma", "xz -dc"}, /* and a zero */
+    };
+    struct reader reader = reader_make(saved->prefix, sizeof saved->prefix);
+    const uint32_t len = reader_u32(&reader);
+    const int next = ungetc(fgetc(saved->file), saved->file);
+
+    if (next == EOF || (len <= SAVED_ITEM_BYTES_MAX && next == SUBDAG_ID_TAG)) return OK;
+    for (size_t i = 0; i < sizeof packers / sizeof packers[0]; i++) {
+        if (strncmp((const char *)saved->prefix, packers[i].magic,
+                    u64_max(3, strlen(packers[i].magic))) == 0)
+            return error_line_set(
+                error, ERR_CORRUPT,
+                "%s: is compressed with %s; unpack it, or pipe it in: %s FILE | dsn ... -",
+                strcmp(path, "-") == 0 ? "stdin" : path, packers[i].format, packers[i].command);
+    }
+    return OK;
+}
+
 static enum status read_header(struct saved *saved, const char *path, struct error_line *error)
 {
     uint8_t header[SAVED_HEADER_BYTES];
@@ -65,7 +100,7 @@ static enum status read_header(struct saved *saved, const char *path, struct err
     if (ferror(saved->file)) return error_line_set(error, ERR_IO, "%s: %s", path, strerror(errno));
     if (memcmp(saved->prefix, MAGIC, sizeof saved->prefix) != 0) {
         saved->prefix_len = len;
-        return OK;
+        return len == sizeof saved->prefix ? check_uncompressed(saved, path, error) : OK;
     }
     memcpy(header, saved->prefix, len);
     len += fread(header + len, 1, sizeof header - len, saved->file);
@@ -86,10 +121,11 @@ static enum status read_header(struct saved *saved, const char *path, struct err
 
 enum status saved_open(struct saved **ret_saved, const char *path, struct error_line *error)
 {
-    struct saved *saved = NULL;
-    enum status status = open_file(&saved, path, "rb", error);
+    FILE *file = strcmp(path, "-") == 0 ? stdin : fopen(path, "rb");
 
-    if (saved != NULL) status = read_header(saved, path, error);
+    if (file == NULL) return error_line_set(error, ERR_IO, "%s: %s", path, strerror(errno));
+    struct saved *saved = saved_new(file);
+    const enum status status = read_header(saved, path, error);
     if (status == OK)
         *ret_saved = saved;
     else
@@ -153,9 +189,36 @@ enum status saved_check_replaceable(const char *path, struct error_line *error)
 
 enum status saved_create(struct saved **ret_saved, const char *path, struct error_line *error)
 {
-    const enum status status = strcmp(path, "-") == 0 ? OK : saved_check_replaceable(path, error);
+    const bool is_stdout = strcmp(path, "-") == 0;
+    const enum status status = is_stdout ? OK : saved_check_replaceable(path, error);
 
-    return status == OK ? open_file(ret_saved, path, "wb", error) : status;
+    if (status != OK) return status;
+    FILE *file = is_stdout ? stdout : output_create(path, error);
+    if (file == NULL) return ERR_IO;
+    *ret_saved = saved_new(file);
+    return OK;
+}
+
+enum status saved_create_draft(struct saved **ret_saved,
+                               struct file_draft *ret_draft,
+                               const char *target,
+                               struct error_line *error)
+{
+    char first[PATH_MAX + sizeof DRAFT_SUFFIX];
+
+    (void)snprintf(first, sizeof first, "%s" DRAFT_SUFFIX, target);
+    /* A file of that name that is no snapshot was not left by an export. */
+    const enum status status = saved_check_replaceable(first, error);
+    if (status != OK) return status;
+    FILE *file = file_draft_open(ret_draft, target, DRAFT_SUFFIX, 0666)
+                     ? fopen(ret_draft->path, "abe")
+                     : NULL;
+    if (file == NULL) {
+        file_draft_discard(ret_draft);
+        return error_line_set(error, ERR_IO, "%s: %s", first, strerror(errno));
+    }
+    *ret_saved = saved_new(file);
+    return OK;
 }
 
 void saved_close(struct saved *saved)

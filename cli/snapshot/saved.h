@@ -10,6 +10,7 @@
 #define CLI_SNAPSHOT_SAVED_H
 
 #include "common/config/config.h"
+#include "common/file_draft.h"
 
 /* An item is at most this long: the gRPC message limit and some slack. */
 #define SAVED_ITEM_BYTES_MAX (8u * 1024u * 1024u)
@@ -19,7 +20,8 @@
 
 struct saved;
 
-/* For reading; "-": stdin. With a line: ERR_IO, also for a header that is cut, or ERR_CONFIG for a later version. */
+/* For reading; "-": stdin. With a line: ERR_IO, also for a header that is cut; ERR_CORRUPT for a compressed file; or ERR_CONFIG
+ * for a later version. */
 enum status saved_open(struct saved **ret_saved, const char *path, struct error_line *error);
 
 /* NULL for version 1. */
@@ -36,6 +38,12 @@ enum status saved_check_replaceable(const char *path, struct error_line *error);
 
 /* For writing, from the beginning; "-": stdout. ERR_IO, or the error of saved_check_replaceable, with a line. */
 enum status saved_create(struct saved **ret_saved, const char *path, struct error_line *error);
+
+/* The same for a temporary file, TARGET.part unless another export has that name. The caller publishes or discards the draft. */
+enum status saved_create_draft(struct saved **ret_saved,
+                               struct file_draft *ret_draft,
+                               const char *target,
+                               struct error_line *error);
 
 void saved_close(struct saved *saved); /* NULL is fine */
 

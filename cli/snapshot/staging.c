@@ -5,10 +5,10 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/file.h>
 #include <unistd.h>
 
 #include "common/directory.h"
+#include "common/file_draft.h"
 
 static void delete_files(DIR *directory)
 {
@@ -32,7 +32,7 @@ enum status staging_open(struct staging *ret, const char *target, struct error_l
                        ? open(ret->path, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC)
                        : -1;
     if (fd < 0) return error_line_set(error, ERR_IO, "%s: %s", ret->path, strerror(errno));
-    if (flock(fd, LOCK_EX | LOCK_NB) != 0) {
+    if (!file_lock_at(fd, ret->path)) {
         (void)close(fd);
         return error_line_set(error, ERR_IO, "%s: another process is writing it", ret->path);
     }

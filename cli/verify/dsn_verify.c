@@ -119,12 +119,13 @@ int dsn_verify(int argc, char **argv)
     if (status == OK) lineage_set_namespace(network.lineage, (namespace_t)settings.namespace);
     if (status == OK && arguments.count != 1)
         status = error_line_set(&error, ERR_CONFIG, "expected one FILE; see --help");
-    if (status == OK) status = saved_open(&saved, arguments.items[0], &error);
+    const bool is_compressed =
+        status == OK && (status = saved_open(&saved, arguments.items[0], &error)) == ERR_CORRUPT;
     if (status == OK) status = saved_check_network(saved, network.lineage, &error);
     if (status == OK) {
         code = check_stream(saved, network.lineage, &settings);
     } else {
-        code = dsn_fail(program.name, &error, ERR_CONFIG);
+        code = dsn_fail(program.name, &error, is_compressed ? ERR_IO : ERR_CONFIG);
     }
     saved_close(saved);
     network_close(&network);

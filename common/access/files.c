@@ -99,11 +99,6 @@ void server_access_close(struct server_access *access)
     access->tls = NULL;
 }
 
-bool server_access_is_open(const struct server_access *access)
-{
-    return access->set.tls == NULL && access->set.tokens == NULL && access->set.allow == NULL;
-}
-
 void server_access_warn(const struct server_access *access, const char *address)
 {
     struct address parsed;

@@ -51,9 +51,6 @@ enum status server_access_open(struct server_access *ret_access,
 bool server_access_reload(struct server_access *access);
 void server_access_close(struct server_access *access); /* zeroed is fine */
 
-/* True when there is no file to read again. */
-bool server_access_is_open(const struct server_access *access);
-
 /* Logs a warning when tokens come in the clear to an address that is not this machine's alone. */
 void server_access_warn(const struct server_access *access, const char *address);
 

@@ -45,4 +45,11 @@ enum status label_file_write(const struct label_file *label,
  * False when that cannot be told: `hex` is NULL, or the lineage does not begin with epoch 0. */
 bool committee_hex_is_foreign(const struct lineage *lineage, const char *hex);
 
+/* For a directory without a label (directory_owner.c). ERR_CONFIG with a line if the names in it are a member's. With `is_strict`
+ * also if they are another program's, with which none would collide. `kind` is what the caller wants to write, such as "an archive". */
+enum status directory_owner_check(const char *directory,
+                                  const char *kind,
+                                  bool is_strict,
+                                  struct error_line *error);
+
 #endif

@@ -308,6 +308,5 @@ enum status file_replace(const char *path, struct bytes content, struct error_li
     if (status == OK) return OK;
     if (status == ERR_TOO_LARGE)
         return error_line_set(error, ERR_IO, "%s: the path is too long", path);
-    return error_line_set(error, ERR_IO, "%s%s: %s", path, status == ERR_NOT_FOUND ? ".new" : "",
-                          strerror(errno));
+    return error_line_set(error, ERR_IO, "%s: %s", path, strerror(errno));
 }

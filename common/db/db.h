@@ -69,6 +69,12 @@ void db_close(struct db *db);
 /* Of a database that is not open. ERR_VERSION (db_check_format), ERR_CONFLICT or ERR_IO with a line. */
 enum status db_destroy(const char *directory, struct error_line *error);
 
+/* These three only read the directory. A database that was only created exists, but was not written. ERR_NOT_FOUND: it lacks the
+ * family. ERR_IO: no database can be read. */
+bool db_exists(const char *directory);
+bool db_was_written(const char *directory);
+enum status db_find_family(const char *directory, const char *name);
+
 /* ---- the format ------------------------------------------------------------------------------ */
 
 /* Every build must read what another one wrote, so each database takes its options from these two. They fix the format to

@@ -1,7 +1,9 @@
+#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/stat.h>
 #include <sys/statvfs.h>
 #include <unistd.h>
 
@@ -77,6 +79,49 @@ enum status db_destroy(const char *directory, struct error_line *error)
     rocksdb_free(reason);
     rocksdb_options_destroy(options);
     return status;
+}
+
+enum status db_find_family(const char *directory, const char *name)
+{
+    rocksdb_options_t *options = db_options_new();
+    char *reason = NULL;
+    size_t count = 0;
+    char **names = rocksdb_list_column_families(options, directory, &count, &reason);
+    enum status status = reason == NULL ? ERR_NOT_FOUND : ERR_IO;
+
+    for (size_t i = 0; i < count; i++)
+        if (strcmp(names[i], name) == 0) status = OK;
+    rocksdb_list_column_families_destroy(names, count);
+    rocksdb_free(reason);
+    rocksdb_options_destroy(options);
+    return status;
+}
+
+bool db_exists(const char *directory)
+{
+    char *path;
+
+    CHECK(asprintf(&path, "%s/CURRENT", directory) > 0);
+    const bool exists = access(path, F_OK) == 0 || (errno != ENOENT && errno != ENOTDIR);
+    free(path);
+    return exists;
+}
+
+bool db_was_written(const char *directory)
+{
+    DIR *listing = opendir(directory);
+    bool has_rows = false;
+
+    if (listing == NULL) return false;
+    for (const struct dirent *entry; !has_rows && (entry = readdir(listing)) != NULL;) {
+        const char *suffix = entry->d_name + strspn(entry->d_name, "0123456789");
+        struct stat found;
+
+        has_rows = (strcmp(suffix, ".sst") == 0 || strcmp(suffix, ".log") == 0) &&
+                   fstatat(dirfd(listing), entry->d_name, &found, 0) == 0 && found.st_size > 0;
+    }
+    (void)closedir(listing);
+    return has_rows;
 }
 
 /* ---- room ------------------------------------------------------------------------------------ */
@@ -222,16 +267,6 @@ enum status db_open(struct db *db, struct error_line *error)
     return db_status(db, error);
 }
 
-static bool has_files(const struct db *db)
-{
-    char *path;
-
-    CHECK(asprintf(&path, "%s/CURRENT", db->directory) > 0);
-    const bool exists = access(path, F_OK) == 0 || (errno != ENOENT && errno != ENOTDIR);
-    free(path);
-    return exists;
-}
-
 enum status db_open_even_if_full(struct db *db, struct error_line *error)
 {
     const enum status status = db_open(db, error);
@@ -240,7 +275,7 @@ enum status db_open_even_if_full(struct db *db, struct error_line *error)
     /* The write-ahead log may need more room than the check asks for. */
     const bool is_full =
         strstr(db->failure.text, strerror(ENOSPC)) != NULL || check_room(db->directory, 0) != 0;
-    if (!is_full || !has_files(db) || !open_as(db, READ_ONLY)) return status;
+    if (!is_full || !db_exists(db->directory) || !open_as(db, READ_ONLY)) return status;
     db_fail(db, db->failure.text); /* for the log */
     return OK;
 }
@@ -248,8 +283,8 @@ enum status db_open_even_if_full(struct db *db, struct error_line *error)
 void db_fall_back(struct db *db)
 {
     CHECK(db_failure(db) != NULL);
-    if (has_files(db) && open_as(db, READ_ONLY)) return;
-    db->lacks_files = has_files(db);
+    if (db_exists(db->directory) && open_as(db, READ_ONLY)) return;
+    db->lacks_files = db_exists(db->directory);
     CHECK(open_as(db, IN_MEMORY));
 }
 

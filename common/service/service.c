@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "common/hangup.h"
 #include "common/log.h"
 #include "common/supervisor.h"
 
@@ -46,20 +47,19 @@ void service_serve(struct event_base *base,
                    ...)
 {
     struct service_reload own = {0};
-    struct event *hangup = evsignal_new(base, SIGHUP, on_hangup, &own);
+    struct event *hangup = NULL;
     char ready[LOG_LINE_BYTES_MAX];
     va_list arguments;
 
-    CHECK(hangup != NULL);
-    if (reload != NULL && (!server_access_is_open(reload->access) || supervisor_is_there())) {
+    if (reload != NULL) {
         own = *reload;
-        event_add(hangup, NULL);
+        hangup = hangup_open(base, on_hangup, &own);
     }
     va_start(arguments, ready_format);
     (void)vsnprintf(ready, sizeof ready, ready_format, arguments);
     va_end(arguments);
     supervisor_serve(base, ready);
-    event_free(hangup);
+    hangup_close(hangup);
 }
 
 enum status service_read_address(struct address *ret,
@@ -73,6 +73,11 @@ enum status service_read_address(struct address *ret,
     *ret = (struct address){.port = (uint16_t)port};
     memcpy(ret->host, host, strlen(host) + 1);
     return OK;
+}
+
+bool service_has_access_files(const struct service_access_flags *flags)
+{
+    return flags->tls_certificate[0] != '\0' || flags->token_file[0] != '\0';
 }
 
 enum status service_open_access(struct server_access *access,

@@ -25,8 +25,8 @@ struct service_reload {
     void *context;
 };
 
-/* Logs the ready line and serves until SIGINT, SIGTERM or a loop break. SIGHUP reloads the access files. It ends the
- * process instead if `reload` is NULL, or if there are neither files nor a supervisor. */
+/* Logs the ready line and serves until SIGINT, SIGTERM or a loop break. With `reload`, SIGHUP reloads the access files as
+ * common/hangup.h says, and main has made that header's first two calls. */
 void service_serve(struct event_base *base,
                    const struct service_reload *reload,
                    const char *ready_format,
@@ -48,6 +48,8 @@ struct service_access_flags {
     uint64_t limit_address_tps;
     uint64_t limit_address_bytes;
 };
+
+bool service_has_access_files(const struct service_access_flags *flags);
 
 /* Reads the files, and warns if tokens would reach `listen` ("host:port") unencrypted. ERR_CONFIG with a line. `access`
  * starts zeroed, and the caller closes it also after a failure. */

@@ -8,6 +8,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "common/file_draft.h"
 #include "common/log.h"
 
 struct catalog {
@@ -82,6 +83,20 @@ static enum status scan_runs(struct catalog *catalog, struct error_line *error)
         qsort(catalog->runs, catalog->runs_count, sizeof range, descending);
     const enum status status = directory_label_check(&catalog->label, error);
     return status == ERR_NOT_FOUND ? OK : status;
+}
+
+void catalog_delete_drafts(const struct catalog *catalog)
+{
+    DIR *directory = opendir(catalog->directory);
+    char path[PATH_MAX];
+
+    if (directory == NULL) return;
+    for (const struct dirent *entry; (entry = readdir(directory)) != NULL;) {
+        if (strstr(entry->d_name, FILE_DRAFT_SUFFIX) == NULL) continue;
+        (void)snprintf(path, sizeof path, "%s/%s", catalog->directory, entry->d_name);
+        (void)file_draft_delete_abandoned(path);
+    }
+    (void)closedir(directory);
 }
 
 void catalog_list_runs(const struct catalog *catalog, struct ranges *held)

@@ -19,6 +19,9 @@ enum status catalog_open(struct catalog **ret,
                          struct error_line *error);
 void catalog_close(struct catalog *catalog); /* NULL is fine */
 
+/* Deletes the unfinished run files of a node that was killed. */
+void catalog_delete_drafts(const struct catalog *catalog);
+
 /* Adds the pre-blocks of the run files to `held`, which has a set for each namespace. */
 void catalog_list_runs(const struct catalog *catalog, struct ranges *held);
 

@@ -433,6 +433,7 @@ enum status past_ensure_floor(struct past *past, uint64_t floor, struct error_li
 enum status past_start(struct past *past, struct error_line *error)
 {
     CHECK(past->view.floors.of[0] > 0);
+    catalog_delete_drafts(past->catalog);
     past->saved_floors = past->view.floors;
     past->view.bytes = catalog_bytes(past->catalog);
     if (mailbox_open(&past->jobs, JOBS_MAX) != OK || mailbox_open(&past->done, JOBS_MAX) != OK ||

@@ -8,6 +8,7 @@
 #include "common/buffer.h"
 #include "common/config/config.h"
 #include "common/format/format.h"
+#include "common/hangup.h"
 #include "common/http/http.h"
 #include "common/key_tables/key_tables.h"
 #include "common/log.h"
@@ -90,9 +91,12 @@ int main(int argc, char **argv)
     static struct node_options options;
     char error[NODE_ERROR_BYTES];
     enum status status;
-    int code = config_start(&settings, NULL, &settings_program, argc, argv);
 
+    hangup_defer();
+    int code = config_start(&settings, NULL, &settings_program, argc, argv);
     if (code != CONFIG_RUN) return code;
+    hangup_choose(settings.tls_certificate[0] != '\0' || settings.token_file[0] != '\0' ||
+                  settings.allow_file[0] != '\0');
     signal(SIGPIPE, SIG_IGN);
     struct error_line few;
     if (waiting_check_descriptors(&few) != OK) return fail(few.text, EXIT_FAILURE);

@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "common/clock.h"
+#include "common/hangup.h"
 #include "common/supervisor.h"
 #include "common/timer.h"
 #include "consensus/core/core.h"
@@ -163,9 +164,7 @@ static void open_events(struct node *node)
     node->api_in = add_event(node, api_fd(node->runtime.api), EV_READ | EV_PERSIST, on_api);
     node->signals[0] = add_event(node, SIGTERM, EV_SIGNAL | EV_PERSIST, on_signal);
     node->signals[1] = add_event(node, SIGINT, EV_SIGNAL | EV_PERSIST, on_signal);
-    /* Without files to read again a hangup ends the process, as it always did. */
-    if (!server_access_is_open(&node->access) || supervisor_is_there())
-        node->signals[2] = add_event(node, SIGHUP, EV_SIGNAL | EV_PERSIST, on_hangup);
+    node->signals[2] = hangup_open(node->runtime.base, on_hangup, node);
     node->housekeeping = event_new(node->runtime.base, -1, EV_PERSIST, on_housekeeping, node);
     event_add(node->housekeeping, &second);
     node->runtime.publishing = evtimer_new(node->runtime.base, on_publishing, node);
@@ -277,7 +276,7 @@ void node_close(struct node *node)
     timer_free(node->runtime.publishing);
     timer_free(node->signals[0]);
     timer_free(node->signals[1]);
-    timer_free(node->signals[2]);
+    hangup_close(node->signals[2]);
     succession_close(node);
     motions_close(node->motions);
     tickets_close(node->runtime.tickets);

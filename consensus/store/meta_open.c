@@ -382,17 +382,9 @@ static struct store *store_new(const struct store_options *options, uint32_t sch
 
 bool store_has_table(const char *directory, const char *name)
 {
-    rocksdb_options_t *options = rocksdb_options_create();
-    char *path = path_join(directory, "meta"), *error = NULL;
-    size_t count = 0;
-    char **names = rocksdb_list_column_families(options, path, &count, &error);
-    bool found = false;
+    char *path = path_join(directory, "meta");
+    const bool found = db_find_family(path, name) == OK;
 
-    for (size_t i = 0; i < count; i++)
-        found |= strcmp(names[i], name) == 0;
-    rocksdb_list_column_families_destroy(names, count);
-    rocksdb_free(error);
-    rocksdb_options_destroy(options);
     free(path);
     return found;
 }

@@ -4,12 +4,25 @@
 
 wallet_files="client/public_key_hashs client/public_keys client/secret_keys"
 
+# lock FD: false if another run has the lock. Octez' image has flock, but not every build of BusyBox does.
+lock() { ! command -v flock >/dev/null || flock -n "$1"; }
+
+# private_directory STEM: sets `private` to a new directory STEM.XXXXXX, and removes those that killed runs have left. The
+# caller locks it, which shows that its run is alive.
+private_directory() {
+    for old in "$1".*; do
+        [ ! -d "$old" ] || (lock 5 && rm -rf "$old") 5<"$old" || true
+    done
+    private=$(mktemp -d "$1.XXXXXX")
+}
+
 # Sets `scratch` to a new directory that is removed at exit. It is on the volume, because /tmp is small in a container.
-# It also removes what a killed run of the same command has left.
 make_scratch() {
-    rm -rf "$home/scratch.$command".*
-    scratch=$(mktemp -d "$home/scratch.$command.XXXXXX")
-    trap 'rm -rf "$scratch"' EXIT
+    private_directory "$home/scratch.$command"
+    scratch=$private
+    exec 9<"$scratch"
+    lock 9
+    trap 'rm -rf "$scratch" "$private"' EXIT
     trap 'exit 1' HUP INT PIPE TERM
 }
 
@@ -26,14 +39,18 @@ need_new_file() {
     [ -d "$(dirname "$1")" ] || fail "$1: its directory does not exist" 2
 }
 
-# deliver FILE TARGET: TARGET appears whole or not at all.
+# deliver FILE TARGET: TARGET appears whole or not at all. Needs make_scratch.
 deliver() {
     if [ "$2" = - ]; then
         cat "$1"
     else
-        mv "$1" "$2.part"
-        sync "$2.part"
-        mv "$2.part" "$2"
+        private_directory "$2.dsn-part"
+        exec 8<"$private"
+        lock 8
+        mv "$1" "$private/file"
+        sync "$private/file"
+        mv -n "$private/file" "$2" 2>/dev/null || true
+        [ ! -e "$private/file" ] || fail "$2: was created meanwhile, or cannot be written"
     fi
 }
 

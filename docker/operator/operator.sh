@@ -225,6 +225,12 @@ account_info() {
     done
 }
 
+# A deployment passes the kernel and the new address through files in $home.
+deploy_alone() {
+    exec 7<"$home"
+    lock 7 || fail "another deployment is under way in $home"
+}
+
 deploy_bridge() {
     need_key
     beside=$(dirname "$kernel")
@@ -240,6 +246,7 @@ deploy_bridge() {
     *) fail "BRIDGE_VERSION: expected 1, 2, 3 or 4" 2 ;;
     esac
     [ -r "$contract" ] || fail "$contract: not there (see rollup-kernel/contracts)" 2
+    deploy_alone
     client --wait 1 originate contract "bridge-$(date +%s)" transferring 0 from "$alias" running "file:$contract" \
         --init "$storage" --burn-cap 2 | tee "$home/bridge.log"
     found=$(grep -o 'KT1[1-9A-HJ-NP-Za-km-z]\{33\}' "$home/bridge.log" | head -n 1)
@@ -255,6 +262,7 @@ deploy_rollup() {
     *) fail "deploy_rollup: unknown argument $1" 2 ;;
     esac
     need_key
+    deploy_alone
     if [ "$force" = no ] && [ -n "${ROLLUP_ADDRESS:-}$(cat "$home/rollup-address" 2>/dev/null)" ]; then
         fail "there is a rollup already: $(rollup_address); --force originates another one" 2
     fi

@@ -19,7 +19,7 @@ DATA_DIR ?= build/run
 export CARGO_TARGET_DIR ?= build/cargo
 
 # `dsn dev` starts the chain anew when the kernel's file changes, so an equal file stays.
-update = cmp -s "$(CARGO_TARGET_DIR)/$(1)" $(2) || { cp "$(CARGO_TARGET_DIR)/$(1)" $(2).new && mv $(2).new $(2); }
+update = cmp -s "$(CARGO_TARGET_DIR)/$(1)" $(2) || { cp "$(CARGO_TARGET_DIR)/$(1)" $(2).$$$$ && mv $(2).$$$$ $(2); }
 
 .PHONY: all run clean
 all:

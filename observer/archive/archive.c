@@ -5,6 +5,8 @@
 #include "observer/archive/internal.h"
 
 #define BLOB_FILE      (256u * 1024u * 1024u)
+#define SUBDAGS_NAME   "subdags"
+
 #define MEMTABLE_BYTES (64u * 1024u * 1024u)
 
 /* What was not written for so long is flushed. */
@@ -289,7 +291,7 @@ static enum status open_database(struct archive **ret,
     archive->db = db_new(&(struct db_options){
         .directory = options->directory,
         .log = DB_LOG_NONE,
-        .families = {[SUBDAGS] = "subdags", [TRANSACTIONS] = "transactions"},
+        .families = {[SUBDAGS] = SUBDAGS_NAME, [TRANSACTIONS] = "transactions"},
         .name = "archive",
         .tune = tune,
         .context = archive,
@@ -313,6 +315,19 @@ static enum status open_database(struct archive **ret,
     return OK;
 }
 
+enum status archive_check_directory(const char *directory, bool is_strict, struct error_line *error)
+{
+    if (!db_exists(directory))
+        return directory_owner_check(directory, "an archive", is_strict, error);
+    /* A crash while the archive is created leaves one without its families, and without rows. */
+    if (db_find_family(directory, SUBDAGS_NAME) == ERR_NOT_FOUND && db_was_written(directory))
+        return error_line_set(
+            error, ERR_CONFIG,
+            "%s: holds a database that is no archive; give an archive a directory of its own",
+            directory);
+    return is_strict ? directory_owner_check(directory, "an archive", false, error) : OK;
+}
+
 enum status archive_open(struct archive **ret,
                          const struct archive_options *options,
                          struct error_line *error)
@@ -324,7 +339,8 @@ enum status archive_open(struct archive **ret,
 
     enum status status = network != NULL ? directory_label_check(&label, error) : OK;
     const bool lacks_label = status == ERR_NOT_FOUND;
-    if (status == OK || lacks_label) status = open_database(&archive, options, error);
+    if (lacks_label) status = archive_check_directory(options->directory, false, error);
+    if (status == OK) status = open_database(&archive, options, error);
     if (status == OK && lacks_label) status = verify_last(archive, error);
     if (status == OK && lacks_label) status = directory_label_write(&label, error);
     if (status != OK) {

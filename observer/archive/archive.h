@@ -41,6 +41,13 @@ struct archive_options {
     struct network *network;
 };
 
+/* ERR_CONFIG with a line if the directory is a member's, or has another kind of database. With `is_strict` also if it has no archive
+ * and is any other program's. Changes nothing. archive_open checks a directory without a label itself, but not strictly, because
+ * operators may have given one directory to several programs. */
+enum status archive_check_directory(const char *directory,
+                                    bool is_strict,
+                                    struct error_line *error);
+
 /* ERR_IO, ERR_CORRUPT or ERR_CONFIG (of another network, or of a newer format) with a line. */
 enum status archive_open(struct archive **ret,
                          const struct archive_options *options,

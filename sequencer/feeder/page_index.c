@@ -70,7 +70,11 @@ enum status page_index_open(struct page_index **ret,
 
     enum status status = lineage != NULL ? directory_label_check(&label, error) : OK;
     const bool lacks_label = status == ERR_NOT_FOUND;
-    if (status == OK || lacks_label) status = open_database(&index, directory, error);
+    if (lacks_label)
+        status = db_exists(directory)
+                     ? OK
+                     : directory_owner_check(directory, "a page index", false, error);
+    if (status == OK) status = open_database(&index, directory, error);
     /* Releases that wrote no label had only namespace 0. */
     if (status == OK && lacks_label && lineage_namespace(lineage) > 0 && page_index_last(index) > 0)
         status = error_line_set(error, ERR_CONFIG,

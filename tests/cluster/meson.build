@@ -87,6 +87,7 @@ cluster_tests = {
   'cluster_dev': ['node/dev.py', 'cluster plain', 400],
   'cluster_doctor': ['node/doctor.py', 'cluster release', 800],
   'cluster_failover': ['node/failover.py', 'cluster', 400],
+  'cluster_hangup': ['node/hangup.py', 'cluster', 400],
   'cluster_happy': ['node/happy.py', 'cluster', 800],
   'cluster_launcher': ['node/launcher.py', 'cluster plain', 400],
   'cluster_long_links': ['node/long_links.py', 'cluster waits', 800],

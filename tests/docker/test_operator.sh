@@ -208,6 +208,20 @@ SAVEPOINT=120 expect 1 "no recent commitment" export_snapshot -
 CEMENTED=120 expect 1 "cemented several commitments since level 120" export_snapshot -
 mkdir "$home/scratch.export_snapshot.killed"
 CEMENTED=120 expect 0 "--level head with" export_snapshot - --level head
+if [ "$tools" = "$PATH" ] || [ -e "$tools/flock" ]; then
+    mkdir "$home/scratch.export_snapshot.running"
+    exec 6<"$home/scratch.export_snapshot.running"
+    flock 6
+    expect 0 "--level 120" export_snapshot -
+    holds rmdir "$home/scratch.export_snapshot.running"
+    exec 6<"$home"
+    flock 6
+    expect 1 "another deployment" deploy_rollup --force
+    exec 6<&-
+fi
+mkdir "$work/late.dsn-part.killed"
+expect 0 "--level 120" export_snapshot "$work/late"
+holds [ "$(echo "$work"/late*)" = "$work/late" ]
 holds cmp "$work/snapshot" "$node/metadata"
 holds cmp "$work/snapshot" <(operator export_snapshot - 2>/dev/null)
 expect 2 "exists already" export_snapshot "$work/snapshot"

@@ -77,7 +77,9 @@ holds grep -q -- "/guest:/kernel/pages:ro " "$work/engine.record"
 holds [ "$(tail -n 1 "$work/engine.record" | grep -o -e ' -v [^ ]*/guest[^ ]*' | wc -l)" = 2 ]
 ! EXIT=1 operator export_keys "$work/keys" || failed=1
 holds [ -z "$(find "$work" -name 'keys*')" ]
+touch "$work/keys.dsn-part.killed"
 operator export_keys keys
+holds [ "$(echo "$work"/keys*)" = "$work/keys" ]
 holds grep -q -- "--log-driver none .* export_keys" "$work/engine.record"
 holds [ "$(stat -c %a "$work/keys")" = 600 ]
 holds grep -q "exists already" <(operator export_keys "$work/keys")

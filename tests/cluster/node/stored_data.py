@@ -5,12 +5,16 @@ an archive and a page index are refused by the other network; a damaged archive 
 ignores the sequencer of another network; a snapshot is complete or is not written."""
 
 import argparse
+import bz2
+import gzip
 import hashlib
 import json
+import lzma
 import pathlib
 import shutil
 import signal
 import sys
+import zipfile
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[3]))
 from tests.lib.harness import EXPORT, HTTP, ROOT, Cluster, Process, check, main, step, until
@@ -138,6 +142,75 @@ def snapshots(own: Cluster, _: Cluster, __: Observer) -> None:
     step("a snapshot replaces no other file, and an empty one is an error")
 
 
+def compressed_snapshots(own: Cluster, _: Cluster, __: Observer) -> None:
+    dsn, packed, archive = own.tool("dsn"), own.directory / "packed", own.directory / "unpacked"
+    whole = (own.directory / "backup").read_bytes()
+    with zipfile.ZipFile(packed, "w") as writer:
+        writer.writestr("backup", whole)
+    samples = {"zip": packed.read_bytes(), "gzip": gzip.compress(whole, mtime=0), "bzip2": bz2.compress(whole),
+               "xz": lzma.compress(whole), "lzma": lzma.compress(whole, lzma.FORMAT_ALONE),
+               "zstd": b"\x28\xb5\x2f\xfd\x00\x58" + (len(whole) << 3 | 1).to_bytes(3, "little") + whole}
+    for name, content in samples.items():
+        packed.write_bytes(content)
+        said = own.run(dsn, "snapshot", "info", packed, code=1).stderr
+        check(f"is compressed with {name};" in said, said)
+    for command in ("snapshot", "import", "--data-dir", archive), ("verify",):
+        said = own.run(dsn, *command, "--committee", own.committee, packed, code=1).stderr
+        check("zstd -dc" in said and not archive.exists(), said)
+    step("a compressed snapshot is named as such")
+
+
+def directories_of_others(own: Cluster, _: Cluster, __: Observer) -> None:
+    """The member runs. The other directories have what their programs write first."""
+    dsn, member = own.tool("dsn"), own.data(1)
+    others = [member, member / "meta", member / "batches"]
+    for number, name in enumerate(("outcomes/CURRENT", "rollup.log", "guard.0123456789abcdef", "dsn-dev-1")):
+        others.append(own.directory / f"taken-{number}")
+        (others[-1] / name).parent.mkdir(parents=True)
+        (others[-1] / name).touch()
+    for taken in others:
+        before = {path.name for path in taken.iterdir()}
+        for command in ("import", own.directory / "backup"), ("fetch", "--endpoint", f"http://127.0.0.1:{own.base + 9}"):
+            said = refusal(own, dsn, "snapshot", *command, "--data-dir", taken)
+            check("a directory of its own" in said, said)
+        check({path.name for path in taken.iterdir()} == before, f"{taken} has changed")
+    check("holds the data of dsn-node" in observer_refusal(own, member), "an observer takes a member's directory")
+    beside = own.directory / "beside"
+    beside.mkdir()
+    shutil.copy(own.directory / "backup", beside)
+    own.run(dsn, "snapshot", "import", "--committee", own.committee, "--data-dir", beside, beside / "backup")
+    step("no archive is written into another program's directory")
+
+
+def overlapping_writers(own: Cluster, _: Cluster, __: Observer) -> None:
+    """One export waits for the next pre-block, while others, whose server is down, begin and end."""
+    dsn, folder = own.tool("dsn"), own.directory / "overlap"
+    folder.mkdir()
+    backup, last = folder / "backup", own.value(1, "preblock_index") + 1
+    export = [dsn, "snapshot", "export", "--committee", own.committee, "--output", backup, "--to-id", last, "--endpoint"]
+    member = f"http://127.0.0.1:{own.port(1, EXPORT)}"
+    first = own.spawn([*export, member], "first")
+    until(lambda: any(path.stat().st_size for path in folder.iterdir()), 30, first.tail)
+    for number, code in (signal.SIGTERM, 1), (signal.SIGKILL, -signal.SIGKILL):
+        second = own.spawn([*export, f"http://127.0.0.1:{own.base + 9}"], f"second-{number}")
+        until(lambda: len(list(folder.iterdir())) == 2, 30, "the second export has a file of its own")
+        second.signal(number)
+        check(second.wait(30) == code and len(list(folder.iterdir())) == (1 if code == 1 else 2), second.tail())
+    own.submit([1], "awaited", "--count", 1).finish()
+    check(first.wait(60) == 0, first.tail())
+    info = json.loads(own.run(dsn, "snapshot", "info", backup).stdout)
+    check((info["first"], info["last"], info["sealed"]) == (1, last, True), f"the snapshot is whole: {info}")
+    own.run(*export, member)
+    check(list(folder.iterdir()) == [backup], "the next export deletes the file of the killed one")
+
+    listen = [own.tool("dsn-listener"), "--endpoint", member, "--save", folder / "stream"]
+    listener = own.spawn(listen, "listener")
+    until(lambda: (folder / "stream").exists() and (folder / "stream").stat().st_size, 30, listener.tail)
+    check("another process is writing it" in own.run(*listen, seconds=20, code=2).stderr, "two listeners share a file")
+    stop(listener)
+    step("overlapping writers do not share a file")
+
+
 def silence(own: Cluster, _: Cluster, observer: Observer) -> None:
     """An observer that has lost its member is up and silent, while the network goes on."""
     dsn, backup = own.tool("dsn"), own.directory / "backup"
@@ -193,7 +266,8 @@ def test(args: argparse.Namespace, directory: pathlib.Path, clusters: list[Clust
     until(lambda: observer.last() == PREBLOCKS, 30, observer.process.tail)
     stop(observer.process)
     for part in (archive_of_another_network, page_index_of_another_network, damaged_archive,
-                 sequencer_of_another_network, snapshots, silence, unlabelled_archive_after_a_handover):
+                 sequencer_of_another_network, snapshots, compressed_snapshots, directories_of_others, silence,
+                 overlapping_writers, unlabelled_archive_after_a_handover):
         part(own, other, observer)
 
 

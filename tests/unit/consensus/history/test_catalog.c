@@ -2,6 +2,7 @@
 #include <limits.h>
 #include <stdlib.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
 #include "consensus/history/catalog.h"
 #include "tests/unit/proto/epoch_world.h"
@@ -106,8 +107,12 @@ static void runs_survive_a_restart_until_they_are_pruned(void **state)
     add_run(7, 9);
     add_run(1, 3);
     assert_int_equal(file_replace(path_of("history/5-6.run.new"), epoch_handover(0), &error), OK);
+    assert_int_equal(file_replace(path_of("history/5-6.run.new-dsn"), epoch_handover(0), &error),
+                     OK);
     catalog_close(catalog);
     assert_int_equal(catalog_open(&catalog, directory, lineage, &error), OK);
+    catalog_delete_drafts(catalog);
+    assert_int_equal(access(path_of("history/5-6.run.new-dsn"), F_OK), -1); /* of a killed node */
     catalog_list_runs(catalog, &held);
     assert_int_equal(ranges_size(&held), 6);
     for (uint64_t index = 1; index < 10; index++)
