@@ -4,7 +4,6 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-#include "common/config/value.h"
 #include "common/file.h"
 #include "common/hangup.h"
 #include "common/log.h"

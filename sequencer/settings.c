@@ -2,7 +2,6 @@
 
 #include "clients/grpc/members/members.h"
 #include "common/access/access.h"
-#include "common/config/value.h"
 #include "common/http/http.h"
 #include "common/rollup/rollup.h"
 

@@ -12,7 +12,6 @@
 
 #include "clients/grpc/internal.h"
 #include "common/access/access.h"
-#include "common/access/system_roots.h"
 #include "common/clock.h"
 #include "common/membership/membership.h"
 #include "proto/proto.h"

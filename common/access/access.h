@@ -15,6 +15,7 @@
 #include "common/access/guard.h"
 #include "common/access/rate_limit.h"
 #include "common/access/replay_window.h"
+#include "common/access/system_roots.h"
 #include "common/access/tls_files.h"
 #include "common/access/token_table.h"
 

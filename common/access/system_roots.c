@@ -6,7 +6,7 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-#include "common/config/text_file.h"
+#include "common/config/config.h"
 #include "common/log.h"
 
 /* Of one file, and of all together. A distribution's bundle has about 220 kB. */

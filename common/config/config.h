@@ -56,6 +56,10 @@ enum config_kind {
     CONFIG_LIST,     /* struct config_list of strings; repeat the flag, or separate by commas */
 };
 
+/* As `min` of a CONFIG_LIST that was a CONFIG_STRING in a release. A file may still give it as a string, and an empty value
+ * still removes the ones before it. */
+#define CONFIG_WAS_STRING 1u
+
 struct config_field {
     const char *name; /* as in the file: snake_case */
     enum config_kind kind;

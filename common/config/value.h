@@ -8,10 +8,6 @@
 
 #define CONFIG_EXPECTED_BYTES_MAX 256u
 
-/* As `min` of a CONFIG_LIST that was a CONFIG_STRING in a release. A file may still give it as a string, and an empty value
- * still removes the ones before it. */
-#define CONFIG_WAS_STRING 1u
-
 /* Stores a value; false when text or JSON is not one that the field allows. Lists are appended to.
  */
 bool config_set_text(const struct config_field *field, void *values, const char *text);

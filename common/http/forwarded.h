@@ -8,7 +8,7 @@
 
 #include <netinet/in.h>
 
-#include "common/access/guard.h"
+#include "common/access/access.h"
 
 /* Begins zero-filled but for `guard`, for a request whose peer is a trusted proxy. */
 struct forwarded {

@@ -8,7 +8,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "common/access/system_roots.h"
+#include "common/access/access.h"
 #include "common/log.h"
 
 static struct {

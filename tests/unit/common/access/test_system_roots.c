@@ -5,7 +5,6 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-#include "common/access/system_roots.h"
 #include "common/directory.h"
 #include "common/http/http.h"
 #include "tests/unit/common/access/pki.h"

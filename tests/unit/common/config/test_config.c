@@ -8,7 +8,6 @@
 #include <unistd.h>
 
 #include "common/config/config.h"
-#include "common/config/value.h"
 #include "common/log.h"
 
 struct values {
