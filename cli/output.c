@@ -31,8 +31,8 @@ static bool is_motion(struct bytes head)
 
 static bool is_proposal(struct bytes head)
 {
-    const size_t mark = starts_with(head, "\xef\xbb\xbf", 3) ? 3 : 0; /* byte order mark */
-    json_t *json = json_loadb((const char *)head.data + mark, head.len - mark, 0, NULL);
+    struct error_line ignored;
+    json_t *json = text_json_parse(head, 0, "", &ignored);
     const bool is = json_is_string(json_object_get(json, "body")) &&
                     json_is_object(json_object_get(json, "signatures"));
 

@@ -57,8 +57,10 @@ enum status label_file_read(struct network_name *ret,
         return ERR_NOT_FOUND;
     enum status status = text_file_read(&file, label->path, LABEL_BYTES_MAX, false, error);
     if (status != OK) return status;
-    json_t *json = json_loadb(file.text, file.len, 0, NULL);
+    json_t *json = text_json_parse((struct bytes){(const uint8_t *)file.text, file.len}, 0,
+                                   label->path, error);
     text_file_free(&file);
+    if (json == NULL) return ERR_CORRUPT;
     status = read_json(ret, label, json, error);
     json_decref(json);
     return status;

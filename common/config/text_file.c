@@ -141,23 +141,25 @@ static const char *json_problem(struct bytes text, const json_error_t *where)
     return NULL;
 }
 
-static enum status parse_json(json_t **ret,
-                              const char *name,
-                              struct bytes text,
-                              struct error_line *error)
+json_t *text_json_parse(struct bytes text, size_t flags, const char *name, struct error_line *error)
 {
     const char *problem = encoding_problem(text);
-    const size_t mark = match(text, 0, BYTE_ORDER_MARK);
     json_error_t where;
 
-    if (problem != NULL) return error_line_set(error, ERR_MALFORMED, "%s:1: %s", name, problem);
+    if (problem != NULL) {
+        (void)error_line_set(error, ERR_MALFORMED, "%s:1: %s", name, problem);
+        return NULL;
+    }
+    if (text.len == 0) text.data = (const uint8_t *)""; /* an empty body has none */
+    const size_t mark = match(text, 0, BYTE_ORDER_MARK);
     text = (struct bytes){text.data + mark, text.len - mark};
-    *ret = json_loadb((const char *)text.data, text.len, JSON_REJECT_DUPLICATES, &where);
-    if (*ret != NULL) return OK;
+    json_t *json = json_loadb((const char *)text.data, text.len, flags, &where);
+    if (json != NULL) return json;
     problem = json_problem(text, &where);
-    return error_line_set(error, ERR_MALFORMED, "%s:%d: %s%s%s", name, where.line,
-                          error_line_unquoted(where.text), problem == NULL ? "" : ": ",
-                          problem == NULL ? "" : problem);
+    (void)error_line_set(error, ERR_MALFORMED, "%s:%d: %s%s%s", name, where.line,
+                         error_line_unquoted(where.text), problem == NULL ? "" : ": ",
+                         problem == NULL ? "" : problem);
+    return NULL;
 }
 
 enum status text_json_read(json_t **ret,
@@ -167,7 +169,7 @@ enum status text_json_read(json_t **ret,
                            struct error_line *error)
 {
     uint8_t *text = malloc(bytes_max + 1);
-    enum status status;
+    enum status status = OK;
 
     CHECK(text != NULL);
     const size_t len = fread(text, 1, bytes_max + 1, stream);
@@ -176,8 +178,9 @@ enum status text_json_read(json_t **ret,
     else if (len > bytes_max)
         status = error_line_set(error, ERR_TOO_LARGE, "%s: larger than %g MiB", name,
                                 (double)bytes_max / (1 << 20));
-    else
-        status = parse_json(ret, name, (struct bytes){text, len}, error);
+    else if ((*ret = text_json_parse((struct bytes){text, len}, JSON_REJECT_DUPLICATES, name,
+                                     error)) == NULL)
+        status = ERR_MALFORMED;
     free(text);
     return status;
 }

@@ -58,6 +58,13 @@ enum status text_json_read(struct json_t **ret,
                            size_t bytes_max,
                            struct error_line *error);
 
+/* The same for a text in memory, because people also send files as request bodies. Both skip a byte order mark. `flags` are
+ * those of json_loadb. NULL with a line that begins with "NAME:LINE: " and names the syntax error. */
+struct json_t *text_json_parse(struct bytes text,
+                               size_t flags,
+                               const char *name,
+                               struct error_line *error);
+
 /* ---- lines ----------------------------------------------------------------------------------- */
 
 struct text_lines {

@@ -190,9 +190,11 @@ static void post_injection(void *context, struct http_request *request)
     struct batcher_submission submission;
 
     if (!injection_options(&submission, request)) return;
-    json_t *messages =
-        json_loadb((const char *)request->body.data, request->body.len, JSON_DECODE_ANY, NULL);
-    if (json_is_array(messages)) {
+    struct error_line syntax;
+    json_t *messages = text_json_parse(request->body, JSON_DECODE_ANY, "body", &syntax);
+    if (messages == NULL) {
+        rpc_fail(request, "rollup.node.invalid_body", "%s", syntax.text);
+    } else if (json_is_array(messages)) {
         inject(context, request, messages, &submission);
     } else {
         rpc_fail(request, "rollup.node.invalid_body", "expected an array of hex strings");

@@ -34,7 +34,12 @@ void rpc_post_slot_indexes(void *context, struct http_request *request)
     const json_t *item;
 
     if (!publisher_of(&publisher, request)) return;
-    json_t *body = json_loadb((const char *)request->body.data, request->body.len, 0, NULL);
+    struct error_line syntax;
+    json_t *body = text_json_parse(request->body, 0, "body", &syntax);
+    if (body == NULL) {
+        rpc_fail(request, "rollup.node.invalid_body", "%s", syntax.text);
+        return;
+    }
     const json_t *list = json_object_get(body, "indices");
     bool good = json_is_array(list) && json_array_size(list) <= DAL_SLOTS;
     json_array_foreach(list, at, item)

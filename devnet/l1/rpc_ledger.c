@@ -167,9 +167,10 @@ void rpc_post_operation(void *context, struct http_request *request)
     struct order order = {.source = ""};
 
     if (!rpc_is_local(request)) return;
-    json_t *body = json_loadb((const char *)request->body.data, request->body.len, 0, NULL);
+    struct error_line syntax;
+    json_t *body = text_json_parse(request->body, 0, "body", &syntax);
     rpc_part(name, request, 2);
-    const char *refusal = read_order(&order, body);
+    const char *refusal = body == NULL ? syntax.text : read_order(&order, body);
     if (refusal == NULL) refusal = operate(rpc->node, &order, name);
     json_decref(body);
     const dsn_amount claimed = strcmp(name, "claim") == 0 ? order.funds.amount : 0;

@@ -55,7 +55,9 @@ enum status progress_read(struct progress *ret, const char *directory, struct er
     if (access(path, F_OK) != 0 && errno == ENOENT) return OK;
     const enum status status = text_file_read(&file, path, PROGRESS_BYTES_MAX, false, error);
     if (status != OK) return status;
-    json_t *json = json_loadb(file.text, file.len, 0, NULL);
+    struct error_line syntax = {""};
+    json_t *json =
+        text_json_parse((struct bytes){(const uint8_t *)file.text, file.len}, 0, path, &syntax);
     const bool is_valid = unpack(ret, json);
     json_decref(json);
     text_file_free(&file);
@@ -64,7 +66,7 @@ enum status progress_read(struct progress *ret, const char *directory, struct er
         error, ERR_CORRUPT,
         "%s: expected JSON with version 1 or %u, as the observer writes it; delete it to "
         "publish the archive again",
-        path, PROGRESS_VERSION);
+        syntax.text[0] != '\0' ? syntax.text : path, PROGRESS_VERSION);
 }
 
 static json_t *pack_digest(const struct digest *digest)

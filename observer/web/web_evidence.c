@@ -25,9 +25,12 @@ void web_post_evidence(void *context, struct http_request *request)
 {
     const struct web *web = context;
     struct evidence *evidence = observer_parts(web->observer)->evidence;
-    json_t *documents = json_loadb((const char *)request->body.data, request->body.len, 0, NULL);
+    struct error_line syntax;
+    json_t *documents = text_json_parse(request->body, 0, "body", &syntax);
 
-    if (is_list_of_documents(documents)) {
+    if (documents == NULL) {
+        http_fail(request, 400, "bad_request", "%s", syntax.text);
+    } else if (is_list_of_documents(documents)) {
         json_t *valid = json_array();
 
         for (size_t i = 0; i < json_array_size(documents); i++)

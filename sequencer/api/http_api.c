@@ -53,9 +53,8 @@ static void submit(struct http_api *api,
                    struct http_request *request,
                    void (*done)(void *, enum submitted, const struct receipt *, const char *))
 {
-    json_error_t error;
-    json_t *body =
-        json_loadb((const char *)request->body.data, request->body.len, JSON_DECODE_ANY, &error);
+    struct error_line syntax;
+    json_t *body = text_json_parse(request->body, JSON_DECODE_ANY, "body", &syntax);
     const struct submission submission = {
         .done = done, .context = request, .busy = submission_reply_busy};
     size_t count;
@@ -65,8 +64,7 @@ static void submit(struct http_api *api,
 
     CHECK(transaction != NULL);
     if (body == NULL && !api->legacy_replies) {
-        http_fail(request, 400, "malformed", "the body is not JSON: line %d: %s", error.line,
-                  error.text);
+        http_fail(request, 400, "malformed", "not JSON: %s", syntax.text);
     } else if (digits == NULL) {
         http_fail(request, 400, "bad_request", "expected {\"data\": \"<hex>\"}");
     } else if (!hex_decode(transaction, len, digits, count)) {

@@ -407,8 +407,8 @@ static void dispatch(struct json_rpc *rpc, struct exchange *exchange, const json
 
 void json_rpc_handle(struct json_rpc *rpc, struct http_request *request)
 {
-    struct bytes body = request->body;
-    json_t *json = json_loadb((const char *)body.data, body.len, JSON_DECODE_ANY, NULL);
+    struct error_line syntax;
+    json_t *json = text_json_parse(request->body, JSON_DECODE_ANY, "not JSON: body", &syntax);
     struct exchange *exchange = calloc(1, sizeof *exchange);
     size_t count = json_is_array(json) ? json_array_size(json) : 1;
 
@@ -419,7 +419,7 @@ void json_rpc_handle(struct json_rpc *rpc, struct http_request *request)
         CHECK(call != NULL);
         *call = (struct call){exchange, json_null()};
         if (json == NULL)
-            call_fail(call, RPC_NOT_JSON, "not JSON");
+            call_fail(call, RPC_NOT_JSON, syntax.text);
         else
             call_fail(call, RPC_NOT_A_REQUEST, "a batch has 1 to 32 requests");
         json_decref(json);

@@ -47,6 +47,7 @@ def transactions(world):
         expect_error(world, path, 400, {"dada": "00"}, name="bad_request")
         expect_error(world, path, 400, ["00"], name="bad_request")
         expect_error(world, path, 400, b"{")
+        expect_error(world, path, 400, b'\xef\xbb\xbf{"data": "0g"}', name="bad_hex")
         expect_error(world, path, 413, {"data": "00" * TOO_LARGE})
         expect_error(world, path, 413, {"data": "00" * (TOO_LARGE + 10000)})
         expect_error(world, path, 405, method="GET")
@@ -80,6 +81,7 @@ def json_rpc(world):
 
     good = {"jsonrpc": "2.0", "id": 1, "method": "sequencer_read", "params": [1, 1]}
     check(error(b"{") == (-32700, None), "not JSON")
+    check(error(b"\xef\xbb\xbf7") == (-32600, None), "a byte order mark")
     check(error([]) == (-32600, None), "empty batch")
     check(error(7) == (-32600, None), "a number")
     check(error(dict(good, jsonrpc="1.0")) == (-32600, 1), "another version")

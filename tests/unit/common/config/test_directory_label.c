@@ -3,6 +3,7 @@
 #include "tests/unit/unit.h"
 
 #include <stdlib.h>
+#include <unistd.h>
 
 static void another_namespace_is_refused(void **state)
 {
@@ -28,9 +29,27 @@ static void another_namespace_is_refused(void **state)
     unit_remove_tree(directory);
 }
 
+static void an_edited_label_is_read_like_any_json_file(void **state)
+{
+    char path[] = "/tmp/dsn-label-XXXXXX";
+    const int fd = mkstemp(path);
+    const struct label_file label = {.path = path, .kind = "archive", .version = 1};
+    struct network_name name;
+    struct error_line error;
+
+    (void)state;
+    dprintf(fd, "\xef\xbb\xbf{\"kind\": \"archive\",\n\"version\": 1,\n}");
+    assert_int_equal(label_file_read(&name, &label, &error), ERR_CORRUPT);
+    assert_non_null(strstr(error.text, ":3: string or '}' expected: JSON allows no comma"));
+    assert_int_equal(close(fd) | unlink(path), 0);
+}
+
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(another_namespace_is_refused)};
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(another_namespace_is_refused),
+        cmocka_unit_test(an_edited_label_is_read_like_any_json_file),
+    };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
