@@ -1,6 +1,7 @@
 // A rollup's state through rollup nodes alone, for when no sequencer answers or is trusted. clients/README.md.
 
-import { hexToBytes } from "@noble/hashes/utils.js";
+import { blake2b } from "@noble/hashes/blake2.js";
+import { bytesToHex, hexToBytes, utf8ToBytes } from "@noble/hashes/utils.js";
 import { badArgument, integerArgument, textArgument } from "./arguments.js";
 import { Endpoints } from "./endpoints.js";
 import { Refused, Unreachable } from "./errors.js";
@@ -16,6 +17,7 @@ import { numberOf } from "./tokens.js";
 /** @import { Declaration, Entry, Span } from "./stored_tables.js" */
 /** @import { Freshness, Query } from "./tables.js" */
 
+const TAGGED_KEY_DIGITS_MAX = 120;
 const KEPT_VALUES_MAX = 256; // of 16 KiB at most
 /** A node lists subkeys only all at once. This is enough for two million addresses. */
 const SUBKEYS_CHARS_MAX = 128 << 20;
@@ -112,11 +114,29 @@ async function describe(block, declared) {
   return { name: declared.name, key: declared.key, value: declared.value, rows: isCounted ? table.rows : null };
 }
 
-/** @param {Partial<Record<string, string>>} filters @param {Query} query @returns {Span} */
-function spanOf({ prefix = "", low = "", high = "" }, { cursor, descending }) {
+/** As the sequencer writes it: the key, and then 4 bytes that stand for the table, unless the key is too long.
+ * @param {Declaration} table @param {string} key */
+function cursorOf(table, key) {
+  const tag = bytesToHex(blake2b(utf8ToBytes(table.name), { dkLen: 32 }).slice(0, 4));
+  return key.length <= TAGGED_KEY_DIGITS_MAX ? key + tag : key;
+}
+
+/** Release 0.3.0 wrote the key alone.
+ * @param {Block} block @param {Declaration} table @param {string} cursor */
+async function keyOfCursor(block, table, cursor) {
+  const isOf = (/** @type {Declaration} */ other) =>
+    cursor.length >= digitsOf(other.key) && cursor === cursorOf(other, cursor.slice(0, digitsOf(other.key)));
+  if (!isOf(table) && (cursor.length !== digitsOf(table.key) || parseList(await block.value(LIST_PATH)).some(isOf))) {
+    throw badArgument("cursor", `the cursor of a page of ${table.name}`, cursor);
+  }
+  return cursor.slice(0, digitsOf(table.key));
+}
+
+/** @param {Partial<Record<string, string>>} filters @param {string | null} after @param {boolean} descending @returns {Span} */
+function spanOf({ prefix = "", low = "", high = "" }, after, descending) {
   const [lows, ends] = [[prefix, low], [prefix + ABOVE_ALL, high + ABOVE_ALL]];
-  if (cursor && descending) ends.push(cursor);
-  else if (cursor) lows.push(`${cursor}00`);
+  if (after && descending) ends.push(after);
+  else if (after) lows.push(`${after}00`);
   return { low: lows.sort()[lows.length - 1], end: ends.sort()[0] };
 }
 
@@ -124,7 +144,7 @@ function spanOf({ prefix = "", low = "", high = "" }, { cursor, descending }) {
 async function readPage(block, name, query) {
   const declared = await block.find(name);
   const filters = encodeFilters(query, declared.key);
-  if (query.cursor && query.cursor.length !== digitsOf(declared.key)) throw badArgument("cursor", `the cursor of a page of ${name}`, query.cursor);
+  const span = spanOf(filters, query.cursor && await keyOfCursor(block, declared, query.cursor), query.descending);
   const table = await new StoredTable(block, declared).open();
   /** @type {Entry[]} */
   const entries = [];
@@ -132,10 +152,11 @@ async function readPage(block, name, query) {
     const value = await table.get(filters.key);
     if (value !== null) entries.push([filters.key, value]);
   } else {
-    for await (const entry of table.entries(spanOf(filters, query), query.descending)) if (entries.push(entry) > query.limit) break;
+    for await (const entry of table.entries(span, query.descending)) if (entries.push(entry) > query.limit) break;
   }
   const rows = entries.slice(0, query.limit).map(([key, value]) => ({ key: decodeFields(declared.key, key), value: decodeFields(declared.value, value) }));
-  return { rows, cursor: entries.length > query.limit ? entries[query.limit - 1][0] : null, preblock: block.preblock, finality: block.finality };
+  const cursor = entries.length > query.limit ? cursorOf(declared, entries[query.limit - 1][0]) : null;
+  return { rows, cursor, preblock: block.preblock, finality: block.finality };
 }
 
 /** The Source of a NodeReader. */

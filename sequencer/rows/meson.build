@@ -1,4 +1,5 @@
 sequencer_rows_sources = files(
+  'cursor.c',
   'fields.c',
   'old_paths.c',
   'scan.c',

@@ -25,7 +25,7 @@ Json = dict[str, Any]
 Key = tuple[str, int]
 Writes = dict[str, bytes | None]
 
-LIST = b"dsn-tables 1\nscore|team: text4, rank: i64|points: u16|old.score\nflags|id: u16||flag\nnone|id: u8|\n"
+LIST = b"dsn-tables 1\nscore|team: text4, rank: i64|points: u16|old.score\nflags|id: u16||flag\nnone|id: u16|\n"
 OLD = "/state/app/old.score"
 TEAMS = ["", "a", "a,b", "[", "a&=+", "ë", "zzzz"]
 RANKS = [-2**63, *range(-40, 41), 2**63 - 1]
@@ -179,6 +179,8 @@ def bad_requests(rollup: Rollup) -> None:
 
 def final_reads_are_bounded(rollup: Rollup) -> None:
     rollup.write({f"/state/app/flag/{n:04x}": b"" for n in range(200)} | {"/state/app/flag/0007.note": b"x"})
+    cursor = rollup.get("/v1/tables/flags", limit=1)["next"]
+    rollup.refuses("/v1/tables/none", {"cursor": cursor}, 400, "bad_request", "a page of this table")
     pages = rollup.pages("flags", final="true", limit=1000)
     check(len(pages) == 2 and sum(pages, []) == [{"key": {"id": n}, "value": {}} for n in range(200)], f"{pages}")
     rollup.write({f"/state/app/flag/{n:04x}": b"" for n in range(200, 10_001)})

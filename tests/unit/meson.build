@@ -105,6 +105,11 @@ test('row_fields',
     include_directories: root, dependencies: [sequencer_dep, cmocka]),
   args: files('../golden/table_rows_v1.json'), suite: 'unit')
 
+test('row_cursor',
+  executable('test_row_cursor', 'sequencer/rows/test_row_cursor.c',
+    include_directories: root, dependencies: [sequencer_dep, cmocka]),
+  args: files('../golden/table_cursors_v2.txt'), suite: 'unit')
+
 test('outcome_history',
   executable('test_outcome_history', 'sequencer/outcomes/test_outcome_history.c',
     include_directories: root, dependencies: [sequencer_dep, cmocka]),

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import hashlib
 import itertools
 import math
 import re
@@ -25,6 +26,7 @@ from dsn.tables import Freshness, Query, Row, RowPage, Table, TableInfo, is_last
 T = TypeVar("T")
 
 PATH_BYTES_MAX = 250
+TAGGED_KEY_BYTES_MAX = 60
 KEPT_VALUES_MAX = 256  # of 16 KiB at most
 # A node lists subkeys only all at once. This is enough for two million addresses.
 SUBKEYS_BYTES_MAX = 128 << 20
@@ -102,30 +104,47 @@ def describe(block: Block, declared: Declaration) -> TableInfo:
     return TableInfo(declared.name, declared.key, declared.value, table.rows if is_counted else None)
 
 
-def span_of(filters: dict[str, bytes], query: Query) -> Span:
+def cursor_of(table: Declaration, key: bytes) -> str:
+    """As the sequencer writes it: the key, and then 4 bytes that stand for the table, unless the key is too long."""
+    tag = hashlib.blake2b(table.name.encode(), digest_size=32).digest()[:4]
+    return (key + tag if len(key) <= TAGGED_KEY_BYTES_MAX else key).hex()
+
+
+def key_of_cursor(block: Block, table: Declaration, cursor: str) -> bytes:
+    """Release 0.3.0 wrote the key alone."""
+    data, size = bytes.fromhex(cursor), size_of(table.key)
+
+    def is_of(other: Declaration) -> bool:
+        return len(data) >= size_of(other.key) and cursor == cursor_of(other, data[:size_of(other.key)])
+
+    if not is_of(table) and (len(data) != size or any(map(is_of, parse_list(block.value(LIST_PATH))))):
+        raise ValueError(f"cursor: expected the cursor of a page of {table.name}, got {cursor!r:.60}")
+    return data[:size]
+
+
+def span_of(filters: dict[str, bytes], after: bytes | None, descending: bool) -> Span:
     lows = [filters.get("prefix", b""), filters.get("low", b"")]
     ends = [filters.get(name, b"") + ABOVE_ALL for name in ("prefix", "high")]
-    if query.cursor and query.descending:
-        ends.append(bytes.fromhex(query.cursor))
-    elif query.cursor:
-        lows.append(bytes.fromhex(query.cursor) + b"\0")
+    if after and descending:
+        ends.append(after)
+    elif after:
+        lows.append(after + b"\0")
     return Span(max(lows), min(ends))
 
 
 def read_page(name: str, query: Query, block: Block) -> RowPage:
     declared = block.find(name)
     filters = query.encode(declared.key)
-    if query.cursor and len(query.cursor) != 2 * size_of(declared.key):
-        raise ValueError(f"cursor: expected the cursor of a page of {name}, got {query.cursor!r:.60}")
+    span = span_of(filters, key_of_cursor(block, declared, query.cursor) if query.cursor else None, query.descending)
     table = StoredTable(block, declared)
     if "key" in filters:
         value = table.get(filters["key"])
         entries = [] if value is None else [(filters["key"], value)]
     else:
-        entries = list(itertools.islice(table.entries(span_of(filters, query), query.descending), query.limit + 1))
+        entries = list(itertools.islice(table.entries(span, query.descending), query.limit + 1))
     rows = [Row(decode_fields(declared.key, key), decode_fields(declared.value, value))
             for key, value in entries[:query.limit]]
-    cursor = entries[query.limit - 1][0].hex() if len(entries) > query.limit else None
+    cursor = cursor_of(declared, entries[query.limit - 1][0]) if len(entries) > query.limit else None
     return RowPage(rows, cursor, block.preblock, block.finality)
 
 
