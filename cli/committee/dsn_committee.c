@@ -65,11 +65,9 @@ static enum status set_address(struct address *ret,
     char text[ADDRESS_TEXT_BYTES_MAX];
     struct address again;
 
-    if (strlen(host) >= sizeof ret->host)
-        return error_line_set(error, ERR_CONFIG, "%s: too long", flag);
-    snprintf(ret->host, sizeof ret->host, "%s", host);
     CHECK(port <= UINT16_MAX);
-    ret->port = (uint16_t)port;
+    if (!address_of_host(ret, host, (uint16_t)port))
+        return error_line_set(error, ERR_CONFIG, "%s: too long", flag);
     /* What everybody reads from the file later. */
     address_format(text, ret);
     if (address_parse(&again, text) != OK || strcmp(again.host, ret->host) != 0)

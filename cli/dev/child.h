@@ -10,7 +10,7 @@
 
 #include "common/config/config.h"
 
-#define CHILD_ARGUMENTS_MAX (CONFIG_LIST_MAX + 18u)
+#define CHILD_ARGUMENTS_MAX (CONFIG_LIST_MAX + 19u)
 
 struct child {
     char name[32];

@@ -1,4 +1,5 @@
 /* dsn dev: starts the programs of plan.h in order, and stops all of them when one ends. */
+#include <inttypes.h>
 #include <signal.h>
 #include <stdlib.h>
 #include <unistd.h>
@@ -14,6 +15,9 @@
 #define PROBE_TIMEOUT_US 2000000u
 #define STOP_TIMEOUT_US  10000000u /* from SIGTERM to SIGKILL */
 #define NOTICE_AFTER_US  15000000u /* a start that takes longer says what it waits for */
+#define STALL_US         15000000u /* without a further pre-block in the state */
+
+#define STATE_PROBE      "/v1/state?path=/index"
 
 /* Of the simulated L1, where every address exists. */
 #define ANY_CONTRACT "KT18amZmM5W7qDWVt2pH6uj7sCEd3kbzLrHT"
@@ -60,25 +64,37 @@ static enum status pause_and_check(struct dev *dev, struct error_line *error)
     return OK;
 }
 
-static bool is_ready(const struct service *service, struct error_line *reason)
+static struct answer probe(const struct service *service,
+                           const char *path,
+                           struct error_line *reason)
 {
     char url[ADDRESS_TEXT_BYTES_MAX];
     const struct server server = {service->child.name, url, "", "", PROBE_TIMEOUT_US};
-    int code;
+    struct answer answer;
 
     address_format(url, &service->http);
-    json_decref(ask_with_code(&code, &server, "/readyz", NULL, reason));
-    return code == 200;
+    answer.json = ask_with_code(&answer.code, &server, path, NULL, reason);
+    return answer;
 }
 
-static enum status wait_ready(struct dev *dev,
-                              const struct service *service,
-                              struct error_line *error)
+static bool answers(const struct service *service, const char *path, struct error_line *reason)
+{
+    const struct answer answer = probe(service, path, reason);
+
+    json_decref(answer.json);
+    return answer.code == 200;
+}
+
+/* Until it answers a GET of `path` with 200. */
+static enum status wait_for(struct dev *dev,
+                            const struct service *service,
+                            const char *path,
+                            struct error_line *error)
 {
     uint64_t notice_us = clock_now_us() + NOTICE_AFTER_US;
     struct error_line reason = {""};
 
-    while (!is_ready(service, &reason)) {
+    while (!answers(service, path, &reason)) {
         const enum status status = pause_and_check(dev, error);
 
         if (status != OK) return status;
@@ -100,7 +116,7 @@ static enum status start_services(struct dev *dev, size_t first, struct error_li
     for (size_t i = first; status == OK && i < dev->count; i++)
         status = child_start(&dev->services[i].child, error);
     for (size_t i = first; status == OK && i < dev->count; i++)
-        status = wait_ready(dev, &dev->services[i], error);
+        status = wait_for(dev, &dev->services[i], "/readyz", error);
     return status;
 }
 
@@ -165,7 +181,7 @@ static enum status add_namespace(struct dev *dev, struct error_line *error)
     /* The motion of an interrupted start may have passed meanwhile. */
     if (status != OK && !is_stopping && has_namespace(dev)) status = OK;
     for (size_t i = 0; status == OK && i < dev->count; i++)
-        status = wait_ready(dev, &dev->services[i], error);
+        status = wait_for(dev, &dev->services[i], "/readyz", error);
     return status;
 }
 
@@ -230,6 +246,44 @@ static enum status rehearse(struct dev *dev, struct error_line *error)
     return rehearsal_run(&rehearsal, error);
 }
 
+/* 0 without an answer. */
+static uint64_t last_preblock(const struct service *observer)
+{
+    struct error_line ignored;
+    json_t *status = probe(observer, "/v1/status", &ignored).json;
+    const json_int_t last =
+        json_integer_value(json_object_get(json_object_get(status, "archive"), "last"));
+
+    json_decref(status);
+    return (uint64_t)last;
+}
+
+/* A sequencer is ready when it takes submissions, which is before it serves the state. The state of a resumed network then
+ * still lacks the last pre-blocks. A kernel that never applies them must not keep its author from the network. */
+static enum status wait_for_state(struct dev *dev,
+                                  const struct service *observer,
+                                  struct error_line *error)
+{
+    struct error_line reason = {""}, before = {""};
+    enum status status = wait_for(dev, observer, STATE_PROBE, error);
+    uint64_t stall_us = 0;
+    char path[sizeof STATE_PROBE + 64];
+
+    if (status != OK) return status;
+    (void)snprintf(path, sizeof path, STATE_PROBE "&timeout_ms=500&after=%" PRIu64,
+                   last_preblock(observer));
+    while (status == OK && !answers(observer, path, &reason)) {
+        if (strcmp(reason.text, before.text) != 0) stall_us = clock_now_us() + STALL_US;
+        before = reason;
+        if (clock_now_us() >= u64_min(stall_us, dev->deadline_us)) {
+            log_warn("dev: the state does not catch up: %s", reason.text);
+            break;
+        }
+        status = pause_and_check(dev, error);
+    }
+    return status;
+}
+
 /* Returns only on a failure or a signal. */
 static enum status serve(struct dev *dev, struct error_line *error)
 {
@@ -240,6 +294,7 @@ static enum status serve(struct dev *dev, struct error_line *error)
     observer->http = plan_observer(&observer->child, &dev->plan, &dev->workspace);
     enum status status = start_services(dev, dev->workspace.nodes, error);
     if (status == OK && dev->plan.upgrade_to[0] != '\0') status = rehearse(dev, error);
+    if (status == OK) status = wait_for_state(dev, observer, error);
     if (status != OK) return status;
     child_forward_log(&sequencer->child, NULL);
     announce(dev, &observer->http);

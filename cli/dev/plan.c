@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <unistd.h>
 
+#include "common/http/http.h"
 #include "rollup-kernel/host/host.h"
 
 #define LOOPBACK "127.0.0.1"
@@ -50,6 +51,7 @@ static const struct config_field fields[] = {
      "port of the local rollup node", 0},
     {"http_addr", CONFIG_STRING, AT(http_addr), LOOPBACK, 0, 0, NULL,
      "address that the observer's and the sequencer's HTTP APIs listen on", 0},
+    {"allow_any_host", CONFIG_BOOL, AT(allow_any_host), "false", 0, 0, NULL, HTTP_ANY_HOST_HELP, 0},
 };
 
 const struct config_program plan_program = {
@@ -105,17 +107,17 @@ static struct address make_address(const char *host, uint32_t port)
 {
     struct address address = {.port = (uint16_t)port};
 
-    (void)snprintf(address.host, sizeof address.host, "%s", host);
+    (void)address_of_host(&address, host, address.port); /* if it is too long, listening fails */
     return address;
 }
 
 /* Where a client on this machine reaches a server that listens on --http-addr. */
 static struct address client_address(const struct plan *plan, uint32_t port)
 {
-    const bool is_any =
-        strcmp(plan->http_addr, "0.0.0.0") == 0 || strcmp(plan->http_addr, "::") == 0;
+    const struct address address = make_address(plan->http_addr, port);
+    const bool is_any = strcmp(address.host, "0.0.0.0") == 0 || strcmp(address.host, "::") == 0;
 
-    return make_address(is_any ? LOOPBACK : plan->http_addr, port);
+    return is_any ? make_address(LOOPBACK, port) : address;
 }
 
 enum status plan_check_ports(const struct plan *plan, uint32_t nodes, struct error_line *error)
@@ -264,6 +266,7 @@ struct address plan_node(struct child *ret,
         child_add(ret, "--bridge-node-url=http://" LOOPBACK ":%u", plan->rollup_port);
     if (plan->kernel_state.count > 0)
         child_add(ret, "--bridge-log=%s/log", plan->kernel_state.items[0]);
+    if (plan->allow_any_host) child_add(ret, "--allow-any-host");
     if (workspace->is_new)
         child_add(ret, "--init");
     else if (access(data, F_OK) != 0)
@@ -285,6 +288,7 @@ struct address plan_sequencer(struct child *ret,
               node_port(plan, 1, PORT_TRANSACTIONS));
     child_add(ret, "--rpc-addr=%s", plan->http_addr);
     child_add(ret, "--rpc-port=%u", plan->sequencer_port);
+    if (plan->allow_any_host) child_add(ret, "--allow-any-host");
     child_add(ret, "--mock-rollup");
     child_add(ret, "--mock-rollup-port=%u", plan->rollup_port);
     child_add(ret, "--block-time=%" PRIu64 "us", plan->block_time);
@@ -314,6 +318,7 @@ struct address plan_observer(struct child *ret,
     add_namespace_flags(ret, plan, workspace, "observer");
     child_add(ret, "--http-addr=%s", plan->http_addr);
     child_add(ret, "--http-port=%u", plan->port_base);
+    if (plan->allow_any_host) child_add(ret, "--allow-any-host");
     child_add(ret, "--export-listen=" LOOPBACK ":%u", plan->port_base + 1);
     child_add(ret, "--sequencer-url=http://%s", text);
     child_add(ret, "--require-sequencer");

@@ -24,6 +24,7 @@ struct plan {
     uint32_t sequencer_port;
     uint32_t rollup_port;
     char *http_addr;
+    bool allow_any_host;
 };
 
 extern const struct config_program plan_program;

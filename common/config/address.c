@@ -75,6 +75,20 @@ enum status address_parse(struct address *ret, const char *text)
     return OK;
 }
 
+bool address_of_host(struct address *ret, const char *host, uint16_t port)
+{
+    size_t len = strlen(host);
+
+    if (host[0] == '[' && host[len - 1] == ']' && strchr(host, ':') != NULL) {
+        host++;
+        len -= 2;
+    }
+    if (len >= sizeof ret->host) return false;
+    *ret = (struct address){.port = port};
+    memcpy(ret->host, host, len);
+    return true;
+}
+
 bool address_is_loopback(const struct address *address)
 {
     struct in_addr ip4;

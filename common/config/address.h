@@ -19,6 +19,9 @@ struct address {
 /* ERR_MALFORMED for anything else than the forms above. */
 enum status address_parse(struct address *ret, const char *text);
 
+/* From a host without a port, in which an IPv6 address may have brackets. False if it is too long. */
+bool address_of_host(struct address *ret, const char *host, uint16_t port);
+
 /* "http://host[:port][/path]", the same with https and `*ret_tls` true, or "host:port[/path]". The port defaults to the
  * scheme's. ERR_MALFORMED. */
 enum status address_parse_url(struct address *ret, bool *ret_tls, const char *text);

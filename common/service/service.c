@@ -68,11 +68,8 @@ enum status service_read_address(struct address *ret,
                                  uint32_t port,
                                  struct error_line *error)
 {
-    if (strlen(host) >= sizeof ret->host)
-        return error_line_set(error, ERR_CONFIG, "%s: too long", host_flag);
-    *ret = (struct address){.port = (uint16_t)port};
-    memcpy(ret->host, host, strlen(host) + 1);
-    return OK;
+    if (address_of_host(ret, host, (uint16_t)port)) return OK;
+    return error_line_set(error, ERR_CONFIG, "%s: too long", host_flag);
 }
 
 bool service_has_access_files(const struct service_access_flags *flags)

@@ -2,6 +2,7 @@
 """`dsn dev`: finality through its URL, resuming after SIGKILL, and one line for each failure."""
 
 import functools
+import json
 import os
 import pathlib
 import shutil
@@ -11,7 +12,8 @@ import sys
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[3]))
 from tests.lib.dev_network import fails, finalize, finalized_place, start_dev
-from tests.lib.harness import Process, check, free_port_base, main, step, until
+from tests.lib.harness import ROOT, Process, check, free_port_base, main, step, until
+from tests.lib.web import send
 
 
 def refusals(start, data):
@@ -19,6 +21,7 @@ def refusals(start, data):
     for offset, flag in (0, "--port-base"), (43, "--port-base"), (2, "--sequencer-port"), (3, "--rollup-port"):
         with socket.create_server(("127.0.0.1", base + offset)):
             fails(start(base=base), 1, f"127.0.0.1:{base + offset}", "in use", flag)
+    fails(start("--http-addr", "[2001:db8::1]"), 1, " [2001:db8::1]:0: cannot listen")  # no machine has it
     fails(start("--kernel", data / "absent.wasm"), 2, "--kernel", "No such file")
     fails(start("--parameters", "00"), 2, "only with --kernel")
     fails(start("--setup", "setup.yaml"), 2, "--setup", "only with --kernel")
@@ -30,6 +33,20 @@ def refusals(start, data):
     step("busy ports, wrong flags and a foreign directory are refused")
 
 
+def forwarded(port, path):
+    return send(f"http://127.0.0.1:{port}{path}", None, {"Host": "port.example", "Origin": "https://port.example"}).status
+
+
+def bodies_from_files(dev):
+    deposit = (ROOT / "examples/guest/deposit.json").read_bytes()
+    for body, status, text in ((b"\xef\xbb\xbf" + deposit, 200, "received"),
+                               (b'{\n"data": "00",\n}', 400, "body:3: string or '}' expected: JSON allows no comma")):
+        reply = send(f"http://127.0.0.1:{dev.base + 3}/l1/transfer", body, {})
+        check(reply.status == status and text in reply.body.decode(), f"{body}: {reply}")
+    reply = send(dev.url + "/v1/evidence", b"[{},]", {})
+    check(reply.status == 400 and b"no comma after the last item" in reply.body, f"{reply}")
+
+
 def resumes(start, data, build):
     # What a first start leaves when it is killed while it makes the keys.
     check(os.listdir(data) == ["dsn-dev-1.incomplete"], f"{os.listdir(data)}")
@@ -37,6 +54,7 @@ def resumes(start, data, build):
     (data / "node-1/key").touch()
     dev = start().ready()
     check(len(dev.children) == 6 and (data / "dsn-dev-1").exists(), f"{dev.children} in {os.listdir(data)}")
+    check(forwarded(dev.base, "/v1/status") == 403, "another host's name is answered")
     second = start()
     digest, place = finalize(dev.url, b"hello")
     fails(second, 1, "another dsn dev")
@@ -46,7 +64,12 @@ def resumes(start, data, build):
 
     fails(start("--nodes", 3), 2, "--nodes: 3", "has 4")
     fails(start("--kernel", data / "committee.json"), 2, "sequencer exited", "--kernel")
-    dev = start().ready()
+    dev = start("--allow-any-host").ready()
+    reply = send(dev.url + "/v1/state?path=/index", None, {})
+    check(reply.status == 200 and json.loads(reply.body)["preblock"] >= place[0], f"the first read: {reply}")
+    for offset, path in (0, "/v1/status"), (2, "/status"), (3, "/global/block/head/level"), (14, "/status"):
+        check(forwarded(dev.base + offset, path) == 200, f"a forwarded port: {offset}")
+    bodies_from_files(dev)
     check(finalized_place(dev.url, digest) == place, "the transaction has moved")
     check(finalize(dev.url, b"again")[1] > place, "the chain began again")
     dev.stop()

@@ -127,10 +127,26 @@ static void numbers_resolve_to_socket_addresses(void **state)
     assert_int_equal(storage.ss_family, AF_INET6);
 }
 
+static void a_host_may_have_brackets(void **state)
+{
+    static const char *const cases[][2] = {
+        {"[::1]", "::1"}, {"::1", "::1"}, {"[fe80::1%lo]", "fe80::1%lo"},
+        {"[", "["},       {"[a]", "[a]"}, {"", ""}};
+    struct address address;
+
+    (void)state;
+    for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+        assert_true(address_of_host(&address, cases[i][0], 80));
+        assert_string_equal(address.host, cases[i][1]);
+        assert_int_equal(address.port, 80);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(good_addresses_are_read),
+        cmocka_unit_test(a_host_may_have_brackets),
         cmocka_unit_test(other_forms_are_refused),
         cmocka_unit_test(urls_may_have_a_path_and_no_port),
         cmocka_unit_test(a_refused_url_gets_its_cause),
