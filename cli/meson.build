@@ -57,6 +57,7 @@ dsn_sources = files(
   'committee/dsn_status.c',
   'committee/machine.c',
   'committee/petition.c',
+  'committee/quota_check.c',
   'committee/quota_flag.c',
   'committee/roll_call.c',
   'committee/rollup_check.c',

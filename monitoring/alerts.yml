@@ -267,6 +267,14 @@ groups:
           summary: "{{ $labels.instance }} keeps refusing submissions because of the rollup's backlog."
           runbook: docs/operate/runbook.md#submissionsrefused
 
+      - alert: QuotaRefuses
+        expr: increase(dsn_quota_refusals_total[5m]) > 0
+        for: 10m
+        labels: {severity: ticket}
+        annotations:
+          summary: "{{ $labels.instance }} keeps refusing submissions because of a quota."
+          runbook: docs/operate/runbook.md#quotarefuses
+
       - alert: BacklogUnknown
         expr: dsn_backlog_stale == 1
         for: 10m

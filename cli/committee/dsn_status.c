@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "cli/committee/quota_check.h"
 #include "cli/committee/roll_call.h"
 #include "cli/connect.h"
 #include "cli/dsn.h"
@@ -97,6 +98,15 @@ static void print_rollup_nodes(const json_t *namespaces)
     }
 }
 
+static void print_quotas(const json_t *json)
+{
+    for (size_t ns = 0; ns < NAMESPACES_MAX; ns++) {
+        const struct quota_finding finding = quota_check(json, ns);
+
+        if (finding.remedy != NULL) printf("%-10s quota: %s\n", "", finding.line.text);
+    }
+}
+
 static void print_table(const struct answer *answers, const struct committee_file *file)
 {
     printf("%-10s %-5s %8s %8s %9s %9s %4s %5s %8s %5s %s\n", "node", "ready", "round", "anchor",
@@ -121,6 +131,7 @@ static void print_table(const struct answer *answers, const struct committee_fil
                    number(json_array_get(namespaces, ns), "preblock_index"),
                    number(json_array_get(namespaces, ns), "certified_index"));
         print_rollup_nodes(namespaces);
+        print_quotas(json);
         if (json_is_true(json_object_get(json, "closing")))
             printf("%-10s hands over to the next committee\n", "");
         if (reason != NULL) printf("%-10s not ready: %.100s\n", "", reason);

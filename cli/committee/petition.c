@@ -7,6 +7,7 @@
 #include <stdlib.h>
 #include <unistd.h>
 
+#include "cli/committee/quota_flag.h"
 #include "cli/dsn.h"
 #include "cli/output.h"
 #include "common/clock.h"
@@ -138,6 +139,7 @@ void petition_print(const struct petition *petition)
     base58_encode(rollup, BASE58_ROLLUP, motion->change.upgrade.rollup);
     if (!digest_is_zero(&motion->change.upgrade.kernel))
         printf("NEW KERNEL %s for %s\n", hex, rollup);
+    quota_flag_print_missing(now, next);
     dsn_committee_print(next);
     hex_encode(hex, &motion->change.root, sizeof(struct digest));
     printf("change %s\nsigned by:", hex);

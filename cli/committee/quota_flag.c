@@ -37,8 +37,10 @@ static enum status apply(struct committee_file *file, const char *item, struct e
     if (field == NULL)
         return error_line_set(error, ERR_CONFIG,
                               "--quotas: %s: expected held, daily or burst after the colon", item);
-    if (quantity_size(&bytes, item + size_at) != NULL ||
-        (bytes > 0 && (bytes < field->min || bytes > field->max)))
+    const char *problem = quantity_size(&bytes, item + size_at);
+    if (problem != NULL && *problem != '\0')
+        return error_line_set(error, ERR_CONFIG, "--quotas: %s: %s", item, problem);
+    if (problem != NULL || (bytes > 0 && (bytes < field->min || bytes > field->max)))
         return error_line_set(error, ERR_CONFIG,
                               "--quotas: %s: expected 0, or a size from %" PRIu64 "KiB to %" PRIu64
                               "MiB",
@@ -78,5 +80,36 @@ void quota_flag_print(const struct committee_file *file)
             printf("%s %" PRIu64 " bytes a day for each member, in bursts of %" PRIu64,
                    quota->held_bytes > 0 ? ";" : "", quota->daily_bytes, quota_burst_bytes(quota));
         printf("\n");
+    }
+}
+
+/* The first namespace that has this quota; above `last_namespace` if none has. */
+static namespace_t first_with(const struct committee_file *file, const struct quota_field *field)
+{
+    namespace_t ns = 0;
+
+    while (ns <= file->last_namespace && quota_get(&file->quotas[ns], field) == 0)
+        ns++;
+    return ns;
+}
+
+void quota_flag_print_missing(const struct committee_file *now, const struct committee_file *next)
+{
+    for (namespace_t ns = (namespace_t)(now->last_namespace + 1); ns <= next->last_namespace;
+         ns++) {
+        const struct quota_field *field;
+
+        if (!quota_is_set(&next->quotas[ns]))
+            printf("note: the new namespace %u has no quota, because it inherits none\n", ns);
+        for (size_t i = 0; (field = quota_field(i)) != NULL; i++) {
+            const namespace_t other = first_with(next, field);
+            const int stem = (int)strcspn(field->name, "_");
+
+            if (other > now->last_namespace || quota_get(&next->quotas[ns], field) > 0) continue;
+            printf("note: namespace %u has the quota %.*s, and the new namespace %u does not; for "
+                   "the same, add --quotas %u:%.*s=%" PRIu64 " to dsn committee next\n",
+                   other, stem, field->name, ns, ns, stem, field->name,
+                   quota_get(&next->quotas[other], field));
+        }
     }
 }

@@ -12,4 +12,7 @@ enum status quota_flag_apply(struct committee_file *file,
 /* One line for each namespace that has a quota. */
 void quota_flag_print(const struct committee_file *file);
 
+/* Notes on the quotas that the new namespaces of `next` lack. `all` in --quotas covers only the namespaces of its time. */
+void quota_flag_print_missing(const struct committee_file *now, const struct committee_file *next);
+
 #endif

@@ -305,6 +305,7 @@ struct api_counters {
     uint64_t refused_backlog;     /* calls; also in `refused_exhausted`, like the next */
     uint64_t refused_budget;
     uint64_t refused_quota;
+    uint64_t refused_quota_of[NAMESPACES_MAX];
     uint64_t bytes_in_flight;    /* now */
     uint64_t allowance;          /* now: bytes that may be in flight */
     uint64_t tickets;            /* without an end, now */

@@ -56,6 +56,14 @@ static bool refuse(const struct submit *submit, struct refusal *refusal, const c
     return false;
 }
 
+static void count_quota_refusal(const struct submit *submit)
+{
+    struct api_counters *counters = &submit->call->api->counters;
+
+    counters->refused_quota++;
+    counters->refused_quota_of[submit->call->namespace]++;
+}
+
 bool backpressure_admit(struct submit *submit, struct refusal *refusal, size_t len)
 {
     struct api *api = submit->call->api;
@@ -69,7 +77,7 @@ bool backpressure_admit(struct submit *submit, struct refusal *refusal, size_t l
 
         (void)snprintf(text, sizeof text, "quota: send at most %" PRIu64 " bytes in one message",
                        largest);
-        api->counters.refused_quota++;
+        count_quota_refusal(submit);
         *refusal = (struct refusal){.code = GRPC_STATUS_INVALID_ARGUMENT};
         return refuse(submit, refusal, text);
     }
@@ -85,7 +93,7 @@ bool backpressure_admit(struct submit *submit, struct refusal *refusal, size_t l
                        "rollup backlog: too many submissions are waiting");
     if (verdict.action == PRESSURE_ADMIT) {
         verdict = judge_quota(submit, bytes, delayed_ms);
-        api->counters.refused_quota += verdict.action == PRESSURE_REFUSE_BACKLOG;
+        if (verdict.action == PRESSURE_REFUSE_BACKLOG) count_quota_refusal(submit);
     }
     if (verdict.action == PRESSURE_ADMIT) {
         submit->judged_us = 0;

@@ -74,6 +74,7 @@ cluster_tests = {
   'namespace_quotas_unknown': ['namespaces/quotas.py unknown', 'full plain', 1200, greedy_node],
   'namespace_quotas_uncemented': ['namespaces/quotas.py uncemented', 'full plain', 1200, greedy_node],
   'namespace_quotas_share': ['namespaces/quotas.py share', 'full plain', 1200, greedy_node],
+  'namespace_quotas_visible': ['namespaces/quotas.py visible', 'cluster plain', 600],
   'namespace_quotas_early': ['namespaces/quotas.py early', 'full plain', 1200, greedy_node],
   'namespace_quotas_tokens': ['namespaces/quotas.py tokens', 'full plain', 1200, greedy_node],
   'namespace_quotas_released': ['namespaces/quotas.py released', 'full plain', 1200, greedy_node],

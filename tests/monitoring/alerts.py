@@ -36,7 +36,7 @@ GOOD = {
     "dsn_sequencer_published_age_levels": 160, "dsn_sequencer_cemented_age_levels": 201800, "dsn_sequencer_disputes": 0,
     "dsn_sequencer_settings_pending_levels": -1, "dsn_sequencer_upgrade_pending_levels": -1, "dsn_sequencer_rollup_up": 1,
     "dsn_feeder_ready": 1, "dsn_feeder_requests_waiting": 0, "dsn_observer_members_up": 1, "dsn_observer_last_index": "+60",
-    "dsn_observer_accused_keys": 0,
+    "dsn_observer_accused_keys": 0, "dsn_quota_refusals_total": 2,
 }
 
 
@@ -84,6 +84,7 @@ FAULTS = {
     "ObserverBehind": {"dsn_observer_last_index": "+0"},
     "ConflictingStatements": {"dsn_observer_accused_keys": 1},
     "SubmissionsRefused": {"dsn_backlog_refusals_total": "+1"},
+    "QuotaRefuses": {"dsn_quota_refusals_total": "+1"},
     "BacklogUnknown": {"dsn_backlog_stale": 1},
     "FeeBudgetLow": {"dsn_fee_spent_tez": 81},
     "FeeBudgetSpent": {"dsn_fee_spent_tez": 100},

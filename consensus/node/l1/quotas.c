@@ -208,6 +208,16 @@ static void log_round_limit(struct quotas *quotas)
         log_info("quota: no round limit applies any more");
 }
 
+static void note_refusals(struct quotas *quotas, namespace_t last)
+{
+    struct api_counters counters;
+
+    api_get_counters(runtime_of(quotas)->api, &counters);
+    for (namespace_t ns = 0; ns <= last; ns++)
+        quota_refusals_note(&quotas->of[ns].refusals, ns, counters.refused_quota_of[ns],
+                            &quotas->of[ns].told, clock_now_us());
+}
+
 bool quotas_turn(struct quotas *quotas)
 {
     if (quotas->history == NULL || epochs_of(quotas)->newest == NULL) return false;
@@ -217,6 +227,7 @@ bool quotas_turn(struct quotas *quotas)
     const uint32_t before = quotas->full;
     uint64_t all_held = 0, all_retained = 0;
 
+    note_refusals(quotas, last);
     for (namespace_t ns = 0; ns <= last; ns++) {
         quotas->of[ns].bytes = measure(quotas, ns, retained.of[ns]);
         all_held += quotas->of[ns].bytes;

@@ -7,6 +7,7 @@
 #define CONSENSUS_NODE_L1_QUOTAS_H
 
 #include "consensus/node/l1/ledger.h"
+#include "consensus/node/l1/quota_refusals.h"
 #include "consensus/node/l1/rollups.h"
 #include "consensus/node/preblocks/history.h"
 
@@ -18,6 +19,7 @@ struct held {
     enum quota_state logged;
     struct quota next;      /* in the epoch that is decided to follow */
     struct quota_view told; /* to the gRPC thread */
+    struct quota_refusals refusals;
 };
 
 /* Begins zero-filled. */

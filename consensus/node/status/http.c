@@ -159,6 +159,8 @@ static json_t *namespaces_json(const struct snapshot *snapshot)
         put(json, "retained_bytes", status->retained_bytes);
         put(json, "held_bytes", status->held_bytes);
         json_object_set_new(json, "quota", json_string(quota_states[status->quota]));
+        put(json, "quota_refusals", status->quota_refusals);
+        json_object_set_new(json, "is_over_daily_quota", json_boolean(status->is_over_daily_quota));
         put(json, "backlog_bytes", status->pressure.backlog_bytes);
         json_object_set_new(json, "rollup_node", json_string(states[status->rollup_node]));
         json_array_append_new(list, json);

@@ -158,6 +158,9 @@ static void look_at_namespaces(const struct node *node, struct snapshot *snapsho
             .held_bytes = node->quotas.of[ns].bytes,
             .held_limit_bytes = node->quotas.of[ns].limit_bytes,
             .quota = node->quotas.of[ns].told.state,
+            .quota_refusals = node->quotas.of[ns].refusals.count,
+            .is_over_daily_quota =
+                quota_refusals_is_over_daily(&node->quotas.of[ns].refusals, clock_now_us()),
             .report = node->rollups.bridges[ns].count,
             .pressure = node->rollups.backlogs[ns].view,
             .rollup_node = rollups_node_state(&node->rollups, ns),

@@ -27,6 +27,8 @@ struct namespace_status {
     uint64_t held_bytes;
     uint64_t held_limit_bytes;
     enum quota_state quota;
+    uint64_t quota_refusals;
+    bool is_over_daily_quota;
     uint64_t report;
     struct pressure_view pressure;
     enum rollup_node_state rollup_node;

@@ -250,6 +250,12 @@ def clients_offer_too_much(site):
         yield [ask(site.url_of("sequencer") + "/broadcast", {"data": "6a" * 250000}) for _ in range(2)]
 
 
+@drill("QuotaRefuses")
+def a_client_exceeds_the_daily_quota(site):
+    site.change("--quotas", "0:daily=5MB")
+    site.submit([2], "greedy", "--interval", "200ms", size=100_000)
+
+
 @drill("FeeBudgetLow FeeBudgetSpent", "SubmissionsRefused", rollup="bridge")
 def the_fee_budget_runs_out(site):
     site.start_program("sequencer", "--daily-fee-budget", 1)

@@ -2,6 +2,7 @@
 """Quotas on four real members, one case at a time."""
 
 import pathlib
+import subprocess
 import sys
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[3]))
@@ -102,6 +103,41 @@ def share(cluster, _):
     step("each honest member has a share of its own, and remembers what it has used")
 
 
+def visible(cluster, _):
+    def propose(*flags, code=0):
+        return cluster.operate("next", "--output", cluster.new_file("motion", ""), *flags, code=code)
+
+    def says(command, *texts):
+        def output():
+            done = subprocess.run([cluster.tool("dsn"), command, "--committee", cluster.committee, *flags],
+                                  capture_output=True, text=True, check=False)
+            return done.stdout + done.stderr
+        own = ["--key", cluster.home(1) / "key", "--network-key", cluster.home(1) / "network-key", "--data-dir",
+               cluster.data(1)]
+        flags = own if command == "doctor" else []
+        until(lambda: all(text in output() for text in texts), 60, output)
+
+    cluster.start_all("--init")
+    for size, cause in ("20G", "one letter is ambiguous"), ("25Mb", "b can mean bits"):
+        check(cause in (said := propose("--quotas", f"0:held={size}", code=2)), said)
+    cluster.change("--namespaces", 2, "--quotas", "0:daily=1MB,1:held=64KiB")
+    said = propose("--namespaces", 4, "--quotas", "3:held=1GiB")
+    check(all(text in said for text in ("namespace 2 has no quota", "--quotas 2:held=65536 ", "--quotas 3:daily=1000000 "))
+          and "3:held" not in said and "namespace 3 has no quota" not in said, said)
+    step("dsn committee next names the quotas that a new namespace lacks")
+
+    check(cluster.metric(1, "dsn_quota_daily_exceeded") == 0, "nothing was refused yet")
+    for ns, cause in (0, "its quota daily"), (1, "its held bytes"):
+        fill(cluster, 1, ns)
+        line = f"quota: namespace {ns} refuses submissions because of {cause}"
+        until(lambda line=line: line in cluster.nodes[1].log.read_text(), 60, cluster.nodes[1].tail)
+    for command in ("status",):
+        says(command, "namespace 0 refuses submissions over its daily quota", "namespace 1 refuses all submissions")
+    check(cluster.metric(1, "dsn_quota_daily_exceeded") == 1 and cluster.metric(2, "dsn_quota_daily_exceeded") == 0,
+          f"{cluster.chain(1, 0)} {cluster.chain(2, 0)}")
+    step("the log, dsn status, dsn doctor and the metrics show the refusals")
+
+
 def early(cluster, _):
     """Namespace 1 has no quota, 2 has one, and 0 shows how far the members could prune."""
     cluster.flags += ["--retain", 5, "--retain-early", "256KiB"]
@@ -159,7 +195,7 @@ def released(cluster, args):
     step("a member of release 0.2.0 keeps quotas out of the committee file, and runs beside full members")
 
 
-CASES = {case.__name__: case for case in (unknown, uncemented, share, early, tokens, released)}
+CASES = {case.__name__: case for case in (unknown, uncemented, share, visible, early, tokens, released)}
 
 
 def test(args, directory, clusters):
