@@ -11,6 +11,7 @@
 #include "cli/committee/bridge_check.h"
 #include "cli/committee/constants_check.h"
 #include "cli/committee/machine.h"
+#include "cli/committee/quota_check.h"
 #include "cli/committee/roll_call.h"
 #include "cli/committee/rollup_check.h"
 #include "cli/connect.h"
@@ -580,6 +581,20 @@ static void check_rollups(struct doctor *doctor)
     }
 }
 
+/* A daily quota that refuses one client's excess works as the committee has set it. */
+static void check_quotas(struct doctor *doctor)
+{
+    for (size_t ns = 0; doctor->self < AUTHORITIES_MAX && ns < NAMESPACES_MAX; ns++) {
+        const struct quota_finding finding = quota_check(doctor->answers[doctor->self].json, ns);
+
+        if (finding.refuses_all)
+            wrong(doctor, "quota", finding.remedy, "%s", finding.line.text);
+        else if (finding.remedy != NULL)
+            printf("%-6s %-10s %s\n%-17s -> %s\n", "note", "quota", finding.line.text, "",
+                   finding.remedy);
+    }
+}
+
 int dsn_doctor(int argc, char **argv)
 {
     static struct doctor doctor; /* large */
@@ -606,6 +621,7 @@ int dsn_doctor(int argc, char **argv)
     if (doctor.self < AUTHORITIES_MAX) check_ports(&doctor);
     if (doctor.network.newest.committee.count > 0) check_members(&doctor);
     if (doctor.network.newest.committee.count > 0) check_rollups(&doctor);
+    check_quotas(&doctor);
     roll_call_free(doctor.answers);
     network_close(&doctor.network);
     client_access_clear(&doctor.access);

@@ -122,8 +122,9 @@ def visible(cluster, _):
         check(cause in (said := propose("--quotas", f"0:held={size}", code=2)), said)
     cluster.change("--namespaces", 2, "--quotas", "0:daily=1MB,1:held=64KiB")
     said = propose("--namespaces", 4, "--quotas", "3:held=1GiB")
-    check(all(text in said for text in ("namespace 2 has no quota", "--quotas 2:held=65536 ", "--quotas 3:daily=1000000 "))
-          and "3:held" not in said and "namespace 3 has no quota" not in said, said)
+    for text in "namespace 2 has no quota", "--quotas 2:held=65536 ", "--quotas 3:daily=1000000 ":
+        check(text in said, said)
+    check("3:held" not in said and "namespace 3 has no quota" not in said, said)
     step("dsn committee next names the quotas that a new namespace lacks")
 
     check(cluster.metric(1, "dsn_quota_daily_exceeded") == 0, "nothing was refused yet")
@@ -131,7 +132,7 @@ def visible(cluster, _):
         fill(cluster, 1, ns)
         line = f"quota: namespace {ns} refuses submissions because of {cause}"
         until(lambda line=line: line in cluster.nodes[1].log.read_text(), 60, cluster.nodes[1].tail)
-    for command in ("status",):
+    for command in "status", "doctor":
         says(command, "namespace 0 refuses submissions over its daily quota", "namespace 1 refuses all submissions")
     check(cluster.metric(1, "dsn_quota_daily_exceeded") == 1 and cluster.metric(2, "dsn_quota_daily_exceeded") == 0,
           f"{cluster.chain(1, 0)} {cluster.chain(2, 0)}")
