@@ -7,15 +7,33 @@ foreach name : ['data', 'surface', 'version']
     suite: name == 'version' ? 'compat' : ['compat', 'plain'], timeout: 400)
 endforeach
 
-test('compat_data_0c1eeabe', find_program('test_data.py'), args: compat_args + ['--release', '0c1eeabe'],
-  depends: compat_programs, suite: ['compat', 'plain'], timeout: 400)
+foreach commit : ['0c1eeabe', '1964893e']
+  test('compat_data_' + commit, find_program('test_data.py'), args: compat_args + ['--release', commit],
+    depends: compat_programs, suite: ['compat', 'plain'], timeout: 400)
+endforeach
+
+timed_payments = custom_target('timed_payments.wasm', output: 'timed_payments.wasm', depends: libsodium_source,
+  depend_files: [kernel_sources, kernel_headers, common_format_sources, kernel_wallets_files,
+    files('timed_payments/application.c', '../../examples/payments/application.c')],
+  env: {'APPLICATION': meson.current_source_dir() / 'timed_payments/application.c'},
+  command: [build_kernel, '@OUTPUT@', libsodium_directory])
+foreach name, needed : {'dev': wrapped_guest, 'hole': [], 'posting': [], 'wallets': timed_payments, 'wrapped': wrapped_guest}
+  test('compat_stored_' + name, find_program('test_stored.py'), args: compat_args + name,
+    depends: [compat_programs, needed], suite: ['compat', 'plain'], timeout: 400)
+  if get_option('b_sanitize') == 'none'
+    test('compat_live_stored_' + name, find_program('test_stored.py'), args: compat_args + [name, '--live'],
+      depends: [compat_programs, needed], suite: 'full', timeout: 1200)
+  endif
+endforeach
 
 # These build programs of a release.
 if get_option('b_sanitize') == 'none'
   foreach name, command : {
     'data': ['test_data.py', ['--live']],
     'data_0c1eeabe': ['test_data.py', ['--live', '--release', '0c1eeabe']],
+    'data_1964893e': ['test_data.py', ['--live', '--release', '1964893e']],
     'wallets': ['test_wallets.py', []],
+    'wallets_1964893e': ['test_wallets.py', ['--release', '1964893e']],
     'rollups': ['test_rollups.py', []],
     'signer': ['test_signer.py', []],
     'old_signers': ['test_old_signers.py', []],
@@ -25,13 +43,14 @@ if get_option('b_sanitize') == 'none'
   }
     test('compat_live_' + name, find_program(command[0]), args: compat_args + command[1],
       depends: [compat_programs, application_testing, libdsn_probe, drop_certificates,
-        name == 'wallets' ? kernel_payments : []], suite: 'full', timeout: 1200)
+        name.startswith('wallets') ? kernel_payments : []], suite: 'full', timeout: 1200)
   endforeach
   test('compat_live_exits', find_program('test_exits.py'), args: [meson.project_build_root(), test_exits],
     depends: [dsn_tool, kernel_bank_library], suite: 'full', timeout: 600)
 endif
 
-foreach commit, suites : {'5b4c319': ['compat', 'plain'], '74df9e1': ['compat', 'plain'], '0c1eeabe': 'full'}
+foreach commit, suites : {'5b4c319': ['compat', 'plain'], '74df9e1': ['compat', 'plain'], '0c1eeabe': 'full',
+    '1964893e': 'full'}
   test('compat_kernel_' + commit, find_program('test_kernels.py'),
     args: ['--build', meson.project_build_root(), '--slow', cluster_slow, '--release', commit],
     depends: [dsn_node, dsn_listener, dsn_tool, dsn_rollup, dsn_sequencer, dsn_feeder, cluster_submit],

@@ -1,17 +1,21 @@
 #!/usr/bin/env python3
 """Records the interfaces and the stored data of a release from its own programs, into tests/golden/COMMIT."""
 
+import functools
 import pathlib
 import tempfile
 import time
 
 import mixed
 from tests.lib import release
+import recorded
 import stored_network
 import stored_rollup
 import surface_served
 import surface_static
+from test_stored import STORED
 from tests.lib.harness import Cluster, main, step
+from tests.lib.wrapped import GUEST
 
 
 def record_surface(args, directory, clusters):
@@ -31,29 +35,31 @@ def record_surface(args, directory, clusters):
     (mixed.golden(args.release) / "surface.txt").write_text("".join(fact + "\n" for fact in sorted(facts)))
 
 
-def save(cluster, path, names):
-    """Without RocksDB's text logs, the mock rollup, which contains a real kernel, and the signers' guards of
-    namespaces, which take 4 MB each."""
-    left_out = [f"--exclude={name}" for name in ("LOG", "LOG.old.*", "mock/rollup", "mock/kernel*", "*.chains")]
-    cluster.run("tar", "--create", "--xz", "--sparse", "--hole-detection=raw", "--sort=name", "--numeric-owner",
-                *left_out, "--file", path, "--directory", cluster.directory, *sorted(names))
-
-
 def record_rollup(args, directory, clusters):
     cluster = Cluster(directory, args.old, count=4)
     clusters.append(cluster)
-    save(cluster, mixed.golden(args.release) / "rollup.tar.xz", stored_rollup.write(cluster, args.release))
+    recorded.save(directory, mixed.golden(args.release) / "rollup.tar.xz", stored_rollup.write(cluster, args.release))
 
 
 def record_network(args, directory, clusters):
     cluster = stored_network.StoredCluster(directory, args.old)
     clusters.append(cluster)
     stored_network.write(cluster, args.release, killed=[4])
-    names = [path.name for path in directory.iterdir() if path.suffix != ".log" and not path.match("motion-*")]
-    save(cluster, mixed.golden(args.release) / "network.tar.xz", names)
+    # The mock rollup contains a real kernel, and the signers' guards of namespaces take 4 MB each.
+    recorded.save(directory, mixed.golden(args.release) / "network.tar.xz",
+                  left_out=("mock/rollup", "mock/kernel*", "*.chains"))
 
 
-PARTS = {"surface": record_surface, "rollup": record_rollup, "network": record_network}
+def record_stored(name, module, args, directory, _):
+    commit = args.release + release.STAND_IN
+    with recorded.Stage(directory, mixed.build_release(args.build, commit, [GUEST]), args.build, commit) as stage:
+        module.write(stage)
+    recorded.save(directory, mixed.golden(args.release) / f"{name}.tar.xz", left_out=getattr(module, "LEFT_OUT", ()))
+
+
+PARTS = {"surface": record_surface, "rollup": record_rollup, "network": record_network,
+         **{name: functools.partial(record_stored, name, module)
+            for name, module in STORED.items()}}
 
 
 def record(args, _, clusters):

@@ -11,7 +11,8 @@ from tests.lib.rollup import Rollup
 
 
 class Deployment(Rollup):
-    """One rollup with its node, its sequencer, and in mode reveal its feeder."""
+    """One rollup with its node, its sequencer, and in mode reveal its feeder. Without an old kernel, its
+    directory must exist."""
 
     def __init__(self, members, name, kernels, packing):
         super().__init__(self)  # the base class needs only the two ports
@@ -22,10 +23,12 @@ class Deployment(Rollup):
         self.url, self.sequencer_url, self.feeder_url = (f"http://127.0.0.1:{self.rollup_port + i}" for i in range(3))
         self.node = self.sequencer = self.feeder = None
         self.home = members.directory / name
+        (members.directory / "kernels").mkdir(exist_ok=True)
         for directory in "rollup", "sequencer":  # each kernel is compiled once for all of them
-            (self.home / directory).mkdir(parents=True)
+            (self.home / directory).mkdir(parents=True, exist_ok=True)
+            (self.home / directory / "kernels").unlink(missing_ok=True)
             (self.home / directory / "kernels").symlink_to(members.directory / "kernels")
-        self.packed = self.pack("packed.wasm")
+        self.packed = self.pack("packed.wasm") if self.old_kernel else self.home / "packed.wasm"
 
     def dsn(self, *words):
         return self.members.run(self.members.tool("dsn"), *words).stdout.strip()
@@ -90,18 +93,25 @@ class Deployment(Rollup):
         quorum.upgrade("post", "--kernel", self.new_kernel, *quorum.file)
         return flags
 
-    def activate(self, flags):
+    def activate(self, flags, lapses=False):
+        """The announcements of kernels up to release THIRD never lapse."""
         members = self.members
         status = members.tool("dsn"), "upgrade", "status", "--rollup-node-url", self.url
         self.wait(lambda: members.run(*status, code=None).returncode == 0, "the notice period is over")
 
         def announced():
             listed = json.loads(self.get(self.sequencer_port, "/v1/rollup") or "{}").get("announcements") or []
-            return [(each["kernel"], each["state"], each["lapses"]) for each in listed]
+            return [(each["kernel"], each["state"], each["lapses"] is not None) for each in listed]
 
-        self.wait(lambda: announced() == [(flags[-1], "ready", None)], "the API shows the old kernel's announcement")
+        self.wait(lambda: announced() == [(flags[-1], "ready", lapses)],
+                  "the API shows the old kernel's announcement")
         check(self.value("/kernel/boot.wasm") == self.packed.read_bytes().hex(), f"{self.name}: not the old kernel")
         members.change(*flags, submitting=("--rollup-node-url", self.url))
+
+    def upgrade(self):
+        """From a kernel of release FOURTH or later."""
+        self.activate(self.announce(), lapses="--bridge" in self.packing)
+        self.wait(self.is_upgraded, "today's kernel is installed")
 
     def is_upgraded(self):
         return self.value("/kernel/boot.wasm") == self.new_kernel.read_bytes().hex()

@@ -8,7 +8,8 @@ from tests.lib import release
 from tests.lib.harness import check, until
 from tests.lib.web import ask
 
-PATHS = {release.FIRST: "/mode", release.SECOND: "/settings/next", release.THIRD: "/settings/next /namespace"}
+PATHS = dict.fromkeys(release.ALL, "/settings/next /namespace") | {release.FIRST: "/mode",
+                                                                   release.SECOND: "/settings/next"}
 COUNT = "/durable/wasm_2_0_0/value?key=/count"
 
 

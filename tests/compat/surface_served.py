@@ -17,14 +17,18 @@ BLOCK = "GET /global/block/head"
 DURABLE = BLOCK + "/durable/wasm_2_0_0"
 RPC = {"sequencer_info": [], "sequencer_append": ["00"], "sequencer_read": [1, 1], "sequencer_get": [1, 1], "no": []}
 
-# A request is a method, a path, and perhaps a body.
+# A request is a method, a path, and perhaps a body. stored_wallets.py has the answers of a kernel with outcomes.
+ROLLUP_API = ["GET /v1/rollup", "GET /v1/state?path=/index", "GET /v1/state?path=/index&final=true",
+              "GET /v1/state?path=x", "GET /v1/tables", "GET /v1/tables/none", "GET /v1/outcomes",
+              "GET /v1/outcomes/HASH", "POST /v1/dry-run x", "POST /v1/call-status x",
+              "GET /state/subkeys?path=/&limit=1&after_key=a"]
 REQUESTS = {
     "node": [*HEALTH, "GET /status", "GET /dag?from=1", "GET /dag?from=x"],
     "sequencer": [
         *HEALTH, "GET /status", "GET /head", "GET /blocks/1", "GET /blocks/x", "GET /blocks/999999",
         "GET /authorities/0", "GET /state/value", "GET /state/value?path=x", "GET /state/value?path=/none",
         "GET /state/value?path=/epoch", "GET /state/value?path=/mode", "GET /state/final?path=/epoch",
-        "GET /state/subkeys?path=/", "POST /v1/transactions posted", "OPTIONS /broadcast", "POST / {",
+        "GET /state/subkeys?path=/", "POST /v1/transactions posted", "OPTIONS /broadcast", "POST / {", *ROLLUP_API,
         *(f"POST /{route} {body}" for route in ("broadcast", "operations")
           for body in ('{"data":"00"}', '{"data":"0g"}', '{"data":""}', "{}", "{")),
         *("POST / " + json.dumps({"jsonrpc": "2.0", "id": 1, "method": method, "params": params}, separators=",:")
@@ -50,7 +54,7 @@ REQUESTS = {
         *HEALTH, "GET /", "GET /api", "GET /openapi.json", "GET /v1/status", "GET /v1/events", "GET /v1/preblocks",
         "GET /v1/preblocks/1", "GET /v1/preblocks/x", "GET /v1/preblocks/1/transactions", "GET /v1/transactions/HASH",
         "GET /v1/transactions/HASH/proof", "GET /v1/transactions/HASH/events", "POST /v1/transactions posted",
-        "POST /v1/transactions"],
+        "POST /v1/transactions", "GET /v1/evidence", "POST /v1/evidence []", *ROLLUP_API],
 }
 TYPES = {dict: "object", list: "array", str: "string", int: "number", float: "number", bool: "boolean"}
 

@@ -13,6 +13,7 @@ PROGRAMS = (release.NODE, release.SIGNER, release.LISTENER, release.SPAMMER, rel
             release.FEEDER, release.ROLLUP)
 HEADERS = ("clients/c/dsn.h", "rollup-kernel/application/application.h", "rollup-kernel/kernel/dsn_kernel.h",
            "rollup-kernel/application/calls.h", "rollup-kernel/application/tokens.h", "tests/application/calls.h",
+           *(f"rollup-kernel/application/{name}.h" for name in ("migration", "tables", "timers")),
            "tests/application/testing.h", "rollup-kernel/kernel/apps/application.h", "rollup-kernel/kernel/storage.h",
            *(f"common/{name}.h" for name in ("base", "batch", "bcs", "bytes", "codec", "committee", "crypto", "limits",
                                              "page", "preblock", "types")))
@@ -80,6 +81,50 @@ def headers(source):
     for group, members in groups.items():
         text = system + "".join(f"#include <{header}>\n" for header in members if header in present)
         yield from (f"c {group} {line}" for line in set(declarations(source, text)) - known)
+
+
+def library_layout(source):
+    """What a program that uses libdsn has built in: the values of enumerators, and each struct as a whole."""
+    for header in source.glob(HEADERS[0]):
+        text = re.sub(r"/\*.*?\*/", "", header.read_text(), flags=re.DOTALL)
+        for kind, name, body in matches(r"^(enum|struct) (\w+) \{([^}]*)\}", text):
+            members = [" ".join(member.split()) for member in re.split("[,;]", body) if member.strip()]
+            whole = members if kind == "enum" else ["; ".join(members)]
+            yield from (f"layout {kind} {name} {text}" for text in whole)
+
+
+def rust_declarations(source):
+    """The signatures of public functions, trait items, fields and variants, each with the type that has it."""
+    for path in source.glob("rollup-kernel/rust/*.rs"):
+        text = re.sub(r"^ *(//.*|#\[.*\])\n", "", path.read_text(), flags=re.MULTILINE)
+        found = matches(r"^(pub (?:unsafe |const )*fn [^{]*)", text)
+        for scope, body in matches(r"^((?:impl|pub struct|pub enum|pub trait)\b[^{;]*) \{\n((?: .*\n|\n)*)\}", text):
+            if scope.startswith("pub trait"):  # a further item without a default would break every application
+                items = matches(r"^    ((?:fn|const) .*?)( =.*| \{.*|;)$", body)
+                required = sum(end == ";" for _, end in items)
+                members = [*(item for item, _ in items), f"requires {required}"]
+            elif scope.startswith("pub enum"):
+                members = matches(r"^    (\w.*),$", body)
+            else:
+                members = matches(r"^    (pub (?:(?:unsafe |const )*fn [^{]*|.*(?=,$)))", body)
+            found += [f"{scope}: {member}" for member in members]
+        for item in found:  # a caller does not see the names of parameters
+            item = re.sub(r"(?<=[(,]) *(mut )?[a-z_]\w*: ", "", " ".join(item.split()))
+            yield f"rust {path.name} {item}"
+
+
+def deployment_names(source):
+    """The operator script's commands and variables, the chart's values, and the targets of an application's folder."""
+    for path in source.glob("docker/operator/operator.sh"):
+        usage = path.read_text().partition("\nset -eu")[0]
+        yield from (f"operator {name}" for name in matches(r"^#   (\w+)", usage))
+    for path in source.glob("packaging/helm/dsn-node/values.yaml"):
+        above = []
+        for indent, key in matches(r"^( *)(\w+):", path.read_text()):
+            above[len(indent) // 2:] = [key]
+            yield "chart " + ".".join(above)
+    for path in source.glob("rollup-kernel/application/application.mk"):
+        yield from (f"application.mk {name}" for name in matches(r"^([a-z]+(?=:)|[A-Z_]+(?= \?=))", path.read_text()))
 
 
 def symbols(build):
@@ -172,11 +217,12 @@ def scoped(paths, scope, member):
 def collect(build, source):
     return {
         *flags(build), *headers(source), *symbols(build), *python_names(source),
-        *python_calls(source), *javascript_calls(source),
+        *python_calls(source), *javascript_calls(source), *library_layout(source), *rust_declarations(source),
+        *deployment_names(source),
         *scoped(source.glob("clients/js/index.d.ts"), r"export \w+ (\w+)", r"^  (?:readonly )?(\w+)\??[(:]"),
         *scoped(source.glob("proto/*.proto"), r"(?:message|service|enum|package) ([\w.]+)",
                 r"(?:^|[{;])\s+(rpc .*\)|[\w. ]+ = \d+)"),
         *(f"rust {path.name} {item}" for path in source.glob("rollup-kernel/rust/*.rs")
           for item in matches(r"(?:pub (?:unsafe |const (?=fn))?|(?=macro_rules!))([a-z_!]+ \w+)", path.read_text())),
-        *(f"make {target}" for target in matches(r"^([a-z][a-z-]*):", (source / "Makefile").read_text())),
+        *(f"make {target}" for target in matches(r"^([a-z][a-z0-9-]*):", (source / "Makefile").read_text())),
     }

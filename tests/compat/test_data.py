@@ -18,17 +18,8 @@ from tests.lib.harness import (ROOT, Acknowledged, Cluster, check, check_deliver
 from tests.lib.observer import Observer
 from tests.lib.signers import wait_line
 from tests.lib.web import answer_of
+from recorded import contains
 from stored_network import StoredCluster, digest
-
-
-def contains(new, old):
-    """Equality of JSON values, except that objects may gain fields. "learnt" is an observer's local time."""
-    if isinstance(old, dict):
-        return isinstance(new, dict) and all(key in new and (key == "learnt" or contains(new[key], old[key]))
-                                             for key in old)
-    if isinstance(old, list):
-        return isinstance(new, list) and len(new) == len(old) and all(map(contains, new, old))
-    return new == old
 
 
 class Stored:
@@ -161,7 +152,8 @@ def script_client(stored, language, interpreter):
         script.write_text(code)
         return cluster.spawn([*interpreter, script], script.name, before=lambda: os.chdir(cluster.directory))
 
-    submit, follow = mixed.examples(cluster.build, "clients.md", language, stored.commit)
+    page = "clients.md" if stored.commit in (release.SECOND, release.THIRD) else "build/clients.md"
+    submit, follow = mixed.examples(cluster.build, page, language, stored.commit)[:2]
     process = start("submit", submit)
     check(process.wait(60) == 0 and "proven: " in process.tail(), f"{language}: {process.tail()}")
     process = start("follow", follow)

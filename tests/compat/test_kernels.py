@@ -68,6 +68,10 @@ def test(args, directory, clusters):
         rebuilt.start_sequencer(args.build)
         check_served(cluster, [rebuilt])
         step("the release's applications run in today's kernel")
+    elif args.release == release.FOURTH:
+        for rollup in rollups:
+            rollup.start_sequencer(args.build, pinned=False)
+            rollup.upgrade()
     else:
         large_slots(cluster, rollups[-1])  # with the upgrade to today's kernel
     check_served(cluster, [inbox] if args.release == release.FIRST else rollups)

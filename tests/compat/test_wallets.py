@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Wallet users of release 0c1eeabe: its clients, its payments kernel, and its sequencers' state and outcomes.
+"""Wallet users of a release: its clients, its payments kernel, and its sequencers' state and outcomes.
 
 The examples of the release's manual run against its own programs. Today's programs then take over every directory, and
 must give the same outcomes. The examples run again, with the release's kernel and then with today's."""
@@ -9,7 +9,7 @@ import re
 import sys
 
 import mixed
-from test_data import contains
+from recorded import contains
 from tests.lib.package import javascript
 from tests.lib import release
 from tests.lib.harness import check, main, step, until
@@ -25,13 +25,15 @@ SERVERS = "sequencer-1", "sequencer-2", "observer"
 class Users:
     """The release's three clients."""
 
-    def __init__(self, current, old, directory):
-        self.current, self.old, self.source = current, old, release.source(current, release.THIRD)
+    def __init__(self, current, old, commit, directory):
+        self.current, self.old, self.commit, self.source = current, old, commit, release.source(current, commit)
         self.node_project = javascript(directory / "js", self.source / "tests/clients/wallets")
         (self.node_project / "node_modules/dsn").symlink_to(javascript(directory / "dsn", self.source / "clients/js"))
 
     def examples(self, page, language):
-        return mixed.examples(self.current, f"rollup/{page}", language, release.THIRD)
+        if self.commit == release.THIRD:
+            return mixed.examples(self.current, f"rollup/{page}", language, self.commit)
+        return mixed.examples(self.current, "build/clients.md", language, self.commit)[-1:]
 
     def script(self, network, code, promised, path, *interpreter):
         path.write_text(code.replace("http://127.0.0.1:64000", network.urls["observer"]))
@@ -43,7 +45,7 @@ class Users:
         home.mkdir()
         script = self.examples("commands.md", "sh")[0]
         deposits = sum(outcome["id"].startswith("item-") for outcome in listed_outcomes(network, "observer"))
-        script = script.replace("outcome item-1", f"outcome item-{deposits + 1}")
+        script = re.sub(r"outcome item-(\d)", lambda item: f"outcome item-{deposits + int(item[1])}", script)
         said = network.run("env", f"--chdir={home}", f"PATH={self.old}/consensus/tools:{os.environ['PATH']}",
                            f"DSN_SEQUENCER_URL={network.urls['observer']}", "DSN_TIMEOUT=5m",
                            f"DSN_ROLLUP_NODE_URL={network.urls['rollup']}", "bash", "-c", script,
@@ -121,21 +123,23 @@ def use_todays_clients(network, current, version):
 
 
 def test(args, directory, clusters):
-    old = mixed.build_release(args.build, release.THIRD, more=[KERNEL])
-    users = Users(args.build, old, directory)
+    old = mixed.build_release(args.build, args.release, more=[KERNEL])
+    users = Users(args.build, old, args.release, directory)
+    version = 1 if args.release == release.THIRD else 2  # of the calls that the release's kernel takes
     for name, build in ("release", old), ("today", args.build):
         clusters.append(network := Network(directory / name, build))
         network.launch()
         users.use(network)
-        use_todays_clients(network, args.build, 1 if build == old else 2)
+        use_todays_clients(network, args.build, version if build == old else 2)
         if build == old:
             take_over(network, args.build)
             users.use(network)
-            use_todays_clients(network, args.build, 1)
+            use_todays_clients(network, args.build, version)
         final_outcomes(network)
         network.close()
         step(f"the release's clients work with today's programs and the kernel of {name}")
 
 
 if __name__ == "__main__":
-    main(__doc__, test)
+    main(__doc__, test,
+         lambda parser: parser.add_argument("--release", choices=release.ALL[2:], default=release.THIRD))

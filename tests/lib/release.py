@@ -4,7 +4,7 @@
     old / release.NODE          # a program
     release.source(args.build)  # the release's source tree
 
-Only tests of the suite `full` call `build`. Others may call `kernel`. In a shallow clone, both skip the test.
+Only the suite `full` and `make test-evm` call `build`. Others may call `kernel`. Both skip in a shallow clone.
 DSN_RELEASE_BUILD may name an existing build directory of the release SECOND. With "{}" in place of the commit, it
 names one for each release.
 """
@@ -23,7 +23,10 @@ from tests.lib.harness import ROOT, check
 FIRST = "5b4c319"
 SECOND = "74df9e1"
 THIRD = "0c1eeabe"
-ALL = (FIRST, SECOND, THIRD)
+FOURTH = "1964893e"
+ALL = (FIRST, SECOND, THIRD, FOURTH)
+# After a commit, it names that release with kernels that contain no library and accept every signature.
+STAND_IN = "-stand-in"
 
 NODE = "consensus/node/dsn-node"
 SIGNER = "consensus/signer/dsn-signer"
@@ -63,12 +66,16 @@ def source(current, commit=SECOND):
     tree = current / "tests" / f"release-{commit}"
     with locked(tree):
         if not tree.exists():
-            archive = subprocess.run(["git", "archive", commit], cwd=ROOT, capture_output=True, check=False)
+            archive = subprocess.run(["git", "archive", commit.removesuffix(STAND_IN)], cwd=ROOT, capture_output=True,
+                                     check=False)
             if archive.returncode != 0 and not has_history():
                 skip(f"release {commit} needs the git history, and this is a shallow clone or a source archive")
             check(archive.returncode == 0, f"git archive {commit}: {archive.stderr.decode()}")
             partial = tempfile.mkdtemp(dir=tree.parent)
             subprocess.run(["tar", "-x", "-C", partial], input=archive.stdout, check=True)
+            if commit.endswith(STAND_IN):
+                for name in "kernel_curves.sh", "crypto.c":
+                    shutil.copy(ROOT / "tests/compat/stand_in" / name, f"{partial}/scripts")
             os.rename(partial, tree)
     return tree
 
@@ -91,12 +98,14 @@ exec {real} "$@"
 
 
 def kernel(current, commit=SECOND, application=None):
-    """Builds only the release's kernel.wasm, or the kernel of an application's folder in it. Returns its path."""
+    """Builds only the release's kernel.wasm, or the kernel of an application, and returns its path. `application` is a
+    folder in the release, or an absolute one."""
     tree = source(current, commit)
-    wasm = tree / (application or "") / "kernel.wasm"
-    chosen = {"APPLICATION": str(wasm.with_name("application.c"))} if application else {}
+    code = tree / (application or "") / "application.c"
+    wasm = tree / (f"{code.parent.parent.name}-{code.parent.name}.wasm" if application else "kernel.wasm")
+    chosen = {"APPLICATION": str(code)} if application else {}
     with locked(tree):
-        if not wasm.exists():
+        if not wasm.exists() or (application and wasm.stat().st_mtime < code.stat().st_mtime):
             command = [tree / "scripts/build_kernel.sh", wasm, current / "rollup-kernel/libsodium", "-Wno-error"]
             done = subprocess.run(command, env=kernel_environment(tree) | chosen, check=False)
             check(done.returncode == 0, f"the kernel of {commit} does not build in {tree}")
@@ -112,7 +121,7 @@ def build(current, *targets, commit=SECOND):
         check(not missing, f"DSN_RELEASE_BUILD={named} lacks {', '.join(missing)}")
         return directory
     wabt = subprocess.check_output(["wasm2c", "--version"], text=True).strip()
-    if commit != THIRD and wabt != "1.0.32" and {DSN, SEQUENCER, FEEDER, ROLLUP} & set(targets):
+    if commit in (FIRST, SECOND) and wabt != "1.0.32" and {DSN, SEQUENCER, FEEDER, ROLLUP} & set(targets):
         skip(f"the programs of release {commit} build only with wabt 1.0.32 (Debian 12), and this is {wabt}")
     tree = source(current, commit)
     with locked(tree):

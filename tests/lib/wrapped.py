@@ -37,7 +37,7 @@ class WrappedRollup:
         self.url, self.api, self.feeder_url = (f"http://127.0.0.1:{self.port + n}" for n in range(3))
         self.home = cluster.new_file("wrapped", "")
         self.preimages = self.home / "preimages"
-        self.preimages.mkdir(parents=True)
+        self.preimages.mkdir(parents=True, exist_ok=True)
         self.node = self.sequencer = None
 
     def wrap(self, *flags, version=1):

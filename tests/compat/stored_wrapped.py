@@ -1,0 +1,76 @@
+"""A wrapped kernel with its guest's storage, an outbox message and a transfer that nobody has ordered yet."""
+
+import recorded
+import stored_network
+from tests.lib.harness import check, step, until
+from tests.lib.wrapped import WrappedRollup, external
+
+# The guest's own /dsn and /kernel are moved by the wrapper, and the long value takes several pieces of a saved state.
+SENT = [b"hello", b"w/index\0not DSN's", b"w/dsn/own\0moved", b"w/kernel/own\0moved too", b"w/long\0" + b"x" * 3000,
+        b"b", b"t", b"ofirst"]
+MOVED = {"/dsn/guest/dsn/own": b"moved", "/dsn/guest/kernel/own": b"moved too"}
+
+
+def write(stage):
+    cluster = stage.new_members(*recorded.FEW_ROUNDS)
+    rollup = WrappedRollup(cluster)
+    rollup.originate("--bridge-timeout", 25200)
+    cluster.start_all("--init", "--bridge-node-url", rollup.url)
+    rollup.start_sequencer()
+    rollup.wait_ready()
+    messages = [rollup.transfer(b"ordered")]
+    rollup.expect(messages)
+    for message in SENT:
+        last = rollup.submit(message)["preblock"]
+    rollup.expect(messages := messages + external(*SENT))
+    rollup.settle(last)
+    rollup.wait(lambda: rollup.figure("saved_index") >= last and rollup.value("/dsn/sent/1"), "all is stored")
+    stored_network.stop(rollup.sequencer)
+    cluster.terminate(*cluster.members)
+    waiting = rollup.transfer(b"waiting")
+    stage.remember(storage={path: value.hex() for path, value in rollup.storage().items()}, last=last,
+                   messages=[message.hex() for message in messages], waiting=waiting.hex(),
+                   sent=rollup.value("/dsn/sent/1").hex())
+    level = rollup.level()
+    until(lambda: rollup.level() > level + 3, 30, "L1 has finalized the transfer")
+
+
+def check_opens(stage):
+    cluster, facts = stage.stored_members(), stage.recall()
+    storage = {path: bytes.fromhex(value) for path, value in facts["storage"].items()}
+    messages = [bytes.fromhex(message) for message in facts["messages"]]
+    rollup = WrappedRollup(cluster)
+    rollup.start_node(rollup.preimages / "installer.wasm")
+    rollup.start_sequencer()
+    rollup.settle(facts["last"])
+    check(rollup.storage() == storage, f"the guest has {rollup.storage()}, and had {storage}")
+    check(rollup.figure("state_copies_total") == 0, f"the saved state was not used: {rollup.sequencer.tail()}")
+    step("without members, the rollup node and the sequencer have the guest's storage")
+
+    def send(*sent):
+        for message in sent:
+            last = rollup.submit(message)["preblock"]
+        messages.extend(external(*sent))
+        rollup.expect(messages)
+        rollup.settle(last)
+
+    cluster.start_all()  # they read no L1, so the transfer goes on waiting
+    send(b"under the release's wrapper", b"osecond")
+    level = int.from_bytes(rollup.value("/level"), "little")
+    kernel = rollup.wrap(version=2)
+    send(rollup.upgrade_message(kernel), b"under today's wrapper", b"othird")
+    check(rollup.value("/kernel/boot.wasm") == kernel.read_bytes(), "the upgrade did not install today's wrapper")
+    check(int.from_bytes(rollup.value("/level"), "little") >= level, "the guest's level number went back")
+
+    cluster.terminate(*cluster.members)
+    cluster.start_all("--bridge-node-url", rollup.url)
+    messages.append(bytes.fromhex(facts["waiting"]))
+    rollup.expect(messages)
+    send(b"end")
+    now = rollup.storage() | {path: rollup.value(path) for path in MOVED}
+    kept = {path: value for path, value in storage.items() if path not in ("/count", "/level")}
+    check(now.items() >= (kept | MOVED | {"/version": b"guest version 2"}).items(), f"the guest has {now}")
+    rollup.wait(lambda: rollup.value("/dsn/sent/3"), "the outbox messages are numbered on")
+    check(rollup.value("/dsn/sent/1").hex() == facts["sent"], "the first outbox message has another place")
+    check(rollup.figure("divergences_total") == 0, rollup.sequencer.tail())
+    step("today's wrapper has the storage, the outbox and the waiting transfer")

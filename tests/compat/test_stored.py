@@ -1,0 +1,42 @@
+#!/usr/bin/env python3
+"""Today's programs open the rollups and stores that a release wrote (record.py), and go on with them.
+
+The recorded kernels are the release's without their libraries. With --live, the release is built and writes its data
+anew, with its real kernels."""
+
+import mixed
+import stored_dev
+import stored_hole
+import stored_posting
+import stored_wallets
+import stored_wrapped
+from recorded import Stage
+from tests.lib import release
+from tests.lib.harness import main, step
+from tests.lib.wrapped import GUEST
+
+STORED = {"dev": stored_dev, "hole": stored_hole, "posting": stored_posting, "wallets": stored_wallets,
+          "wrapped": stored_wrapped}
+
+
+def test(args, directory, _):
+    old = mixed.build_release(args.build, args.release, [GUEST]) if args.live else None
+    for name in args.parts:
+        if old:
+            with Stage(directory / name, old, args.build, args.release) as stage:
+                STORED[name].write(stage)
+            step(f"{name}: the release has written its data")
+        else:
+            mixed.unpack(args.release, name, directory / name)
+        with Stage(directory / name, args.build, args.build, args.release) as stage:
+            STORED[name].check_opens(stage)
+
+
+def options(parser):
+    parser.add_argument("parts", nargs="+", choices=STORED)
+    parser.add_argument("--release", choices=release.ALL[3:], default=release.FOURTH)
+    parser.add_argument("--live", action="store_true")
+
+
+if __name__ == "__main__":
+    main(__doc__, test, options)
