@@ -30,11 +30,11 @@ FORMATS = {
 def check_formats():
     page = (ROOT / "docs/reference/versions.md").read_text().partition("## Formats")[2]
     rows = [[cell.strip() for cell in line.split("|")] for line in page.splitlines() if line.startswith("| ")]
-    today = {row[1]: row[4] for row in rows}
+    today = {row[1]: row[-3] for row in rows}
     for name, path in FORMATS.items():
         defined = set(re.findall(r"#define \w*(?:VERSION|SCHEMA) +(\d+)u", (ROOT / path).read_text()))
         check(defined == {today[name]}, f"{name}: the manual says {today[name]}, and {path} {defined}")
-    for name in re.findall(r"(?<= )[\w/]+\.[\w.]+", "".join(" " + row[5] for row in rows)):
+    for name in re.findall(r"(?<= )[\w/]+\.[\w.]+", "".join(" " + row[-2] for row in rows)):
         check((ROOT / "tests/golden" / name).exists(), f"the golden file {name} is missing")
 
 
