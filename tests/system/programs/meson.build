@@ -12,6 +12,7 @@ endif
 system_program_settings = {
   'name_prefix': '',
   'include_directories': root,
+  'implicit_include_directories': false, # or <limits.h> would be this folder's
   'link_args': ['-Wl,-Bsymbolic', '-Wl,@' + system_seams.full_path()],
   'link_depends': system_seams,
   'link_with': system_gcov,
@@ -27,7 +28,7 @@ foreach file : ['core/accounts.c', 'core/batch_table.c', 'core/checkpoint.c', 'c
     'compat/migration/old_store.c']
   variable_sources += files('../../../consensus' / file)
 endforeach
-variable_limits = static_library('variable_limits', variable_sources, include_directories: root,
+variable_limits = static_library('variable_limits', variable_sources, include_directories: root, implicit_include_directories: false,
   c_args: ['-include', 'tests/system/programs/variable_limits.h'], dependencies: consensus_node_dep)
 variable_objects = {
   'dsn-node': variable_limits.extract_all_objects(recursive: false),
