@@ -203,8 +203,10 @@ static enum status check_namespace(const struct program *program, struct error_l
 static enum status open_archive(struct program *program, struct error_line *error)
 {
     const struct settings *settings = &program->settings;
-    const struct archive_options archive = {settings->data_dir, settings->keep_bytes,
-                                            settings->keep / 1000, &program->network};
+    const struct archive_options archive = {.directory = settings->data_dir,
+                                            .bytes_max = settings->keep_bytes,
+                                            .age_ms_max = settings->keep / 1000,
+                                            .network = &program->network};
     const struct api_access access = {.tokens = program->access.set.tokens,
                                       .tls = program->access.set.tls};
 

@@ -24,6 +24,7 @@ struct observer {
     struct members_stream *stream;
     struct event *again;
     bool waits_for_disk; /* without a stream */
+    bool is_paused;      /* the stream, while the archive is crowded */
     uint64_t from;       /* of an empty archive */
     uint64_t epoch;      /* that relay and watch know of */
     uint64_t transactions;
@@ -88,6 +89,15 @@ static void count(struct observer *observer, const struct preblock *preblock)
         add_delays(observer, preblock->transactions, preblock->timestamp);
 }
 
+static void keep_pace(struct observer *observer)
+{
+    const bool pause = archive_is_crowded(observer->options.archive);
+
+    if (observer->stream == NULL || pause == observer->is_paused) return;
+    observer->is_paused = pause;
+    members_pause(observer->stream, pause);
+}
+
 static bool on_item(void *context, const struct verify_item *item, struct bytes subdag)
 {
     struct observer *observer = context;
@@ -107,6 +117,8 @@ static bool on_item(void *context, const struct verify_item *item, struct bytes 
     }
     if (observer->listener.on_preblock != NULL)
         observer->listener.on_preblock(observer->listener.context, item->preblock.index);
+    archive_trim(observer->options.archive, clock_wall_ms());
+    keep_pace(observer);
     return true;
 }
 
@@ -126,6 +138,7 @@ static void follow(struct observer *observer)
         .context = observer,
     };
 
+    observer->is_paused = false;
     observer->stream = members_follow(observer->options.members, &options);
 }
 
@@ -243,6 +256,7 @@ static void on_second(void *context)
     take_handovers(observer);
     if (rollup->is_up) archive_note_head(options->archive, &head, clock_wall_ms());
     archive_tend(options->archive, clock_wall_ms());
+    keep_pace(observer);
     if (observer->waits_for_disk && archive_failure(options->archive) == NULL) {
         observer->waits_for_disk = false;
         follow(observer);

@@ -12,6 +12,10 @@
 /* What was not written for so long is flushed. */
 #define FLUSH_MS 30000u
 
+/* The default of archive_options.slack_bytes. The least is two memtables, so that ordinary traffic never waits. */
+#define SLACK_SHARE     8u
+#define SLACK_BYTES_MIN (2u * MEMTABLE_BYTES)
+
 /* Between two attempts to open the files again. */
 #define RETRY_MS 5000u
 
@@ -246,6 +250,7 @@ static enum status find_range(struct archive *archive, struct error_line *error)
     const bool has_row =
         archive->last == 0 || rows_bytes_up_to(archive, &archive->bytes_all, archive->last);
     if (first > 0) (void)rows_bytes_up_to(archive, &archive->bytes_before, first - 1);
+    archive->bytes_freed = archive->bytes_freeing = archive->bytes_before;
     if (archive_read_failed(archive)) return unreadable(archive, error);
     if (!has_row)
         return error_line_set(error, ERR_CORRUPT, "%s: pre-block %llu has no row",
@@ -368,6 +373,7 @@ static void join_compactor(struct archive *archive)
 {
     if (archive->has_compactor) CHECK(pthread_join(archive->compactor, NULL) == 0);
     archive->has_compactor = false;
+    archive->bytes_freed = archive->bytes_freeing;
 }
 
 /* Digests of pre-blocks stay: they are few bytes, and say that there was one. */
@@ -467,25 +473,14 @@ static void free_files(struct archive *archive)
     atomic_store(&archive->is_compacted, false);
     CHECK(pthread_create(&archive->compactor, NULL, compact, archive) == 0);
     archive->has_compactor = true;
+    archive->bytes_freeing = archive->bytes_before;
     archive->has_dropped = false;
 }
 
-void archive_tend(struct archive *archive, uint64_t now_ms)
+static void drop_oldest(struct archive *archive, uint64_t now_ms)
 {
     uint64_t first = archive->first;
 
-    if (atomic_load(&archive->is_compacted)) join_compactor(archive);
-    db_poll(archive->db);
-    if (now_ms >= archive->retry_ms && retry(archive)) archive->retry_ms = now_ms + RETRY_MS;
-    /* A request for another flush would wait for the one that runs. */
-    if (archive_failure(archive) == NULL && archive->is_dirty &&
-        now_ms >= archive->flushed_ms + FLUSH_MS && !archive->has_compactor &&
-        !db_is_flushing(archive->db)) {
-        flush(archive, false);
-        if (archive->has_dropped && archive_failure(archive) == NULL) free_files(archive);
-        archive->flushed_ms = now_ms;
-    }
-    if (archive_failure(archive) != NULL) return;
     while (first < archive->last && is_too_much(archive, first, now_ms)) {
         if (!rows_bytes_up_to(archive, &archive->bytes_before, first)) break;
         first++;
@@ -493,4 +488,51 @@ void archive_tend(struct archive *archive, uint64_t now_ms)
     if (first == archive->first) return;
     atomic_store(&archive->first, first);
     drop_before(archive, first);
+}
+
+static uint64_t slack_bytes(const struct archive *archive)
+{
+    const struct archive_options *options = &archive->options;
+
+    return options->slack_bytes > 0 ? options->slack_bytes
+                                    : u64_max(options->bytes_max / SLACK_SHARE, SLACK_BYTES_MIN);
+}
+
+void archive_trim(struct archive *archive, uint64_t now_ms)
+{
+    if (archive_failure(archive) == NULL && archive->options.bytes_max > 0 &&
+        u64_minus(archive_bytes(archive), archive->options.bytes_max) >= slack_bytes(archive) / 8)
+        drop_oldest(archive, now_ms);
+}
+
+/* Of deleted sub-DAGs that files may still hold. */
+static uint64_t unfreed_bytes(const struct archive *archive)
+{
+    return archive->options.bytes_max > 0 ? archive->bytes_before - archive->bytes_freed : 0;
+}
+
+bool archive_is_crowded(const struct archive *archive)
+{
+    return unfreed_bytes(archive) >= slack_bytes(archive);
+}
+
+static bool is_flush_due(const struct archive *archive, uint64_t now_ms)
+{
+    return unfreed_bytes(archive) >= slack_bytes(archive) / 2 ||
+           (archive->is_dirty && now_ms >= archive->flushed_ms + FLUSH_MS);
+}
+
+void archive_tend(struct archive *archive, uint64_t now_ms)
+{
+    if (atomic_load(&archive->is_compacted)) join_compactor(archive);
+    db_poll(archive->db);
+    if (now_ms >= archive->retry_ms && retry(archive)) archive->retry_ms = now_ms + RETRY_MS;
+    /* A request for another flush would wait for the one that runs. */
+    if (archive_failure(archive) == NULL && is_flush_due(archive, now_ms) &&
+        !archive->has_compactor && !db_is_flushing(archive->db)) {
+        flush(archive, false);
+        if (archive->has_dropped && archive_failure(archive) == NULL) free_files(archive);
+        archive->flushed_ms = now_ms;
+    }
+    if (archive_failure(archive) == NULL) drop_oldest(archive, now_ms);
 }

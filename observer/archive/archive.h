@@ -39,6 +39,9 @@ struct archive_options {
     /* Gets the handovers that were kept; those that it has learnt are kept with the next pre-block. NULL: none are, and
      * the label is neither checked nor written. */
     struct network *network;
+
+    /* For archive_is_crowded. 0: an eighth of bytes_max, and at least 128 MiB. */
+    uint64_t slack_bytes;
 };
 
 /* ERR_CONFIG with a line if the directory is a member's, or has another kind of database. With `is_strict` also if it has no archive
@@ -78,6 +81,13 @@ void archive_hold(struct archive *archive, uint64_t index);
 
 /* Once in a while: what is new begins to reach the disk, and the oldest go. Waits for no flush or compaction. */
 void archive_tend(struct archive *archive, uint64_t now_ms);
+
+/* After archive_add: the oldest go at once, if the archive is well above bytes_max. */
+void archive_trim(struct archive *archive, uint64_t now_ms);
+
+/* Files still hold so many deleted sub-DAGs that the caller should add none until archive_tend has freed them. A reader that
+ * catches up can be faster than that. */
+bool archive_is_crowded(const struct archive *archive);
 
 /* ---- reading --------------------------------------------------------------------------------- */
 

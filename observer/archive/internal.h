@@ -23,9 +23,11 @@ struct archive {
     rocksdb_compactionfilter_t *filter;
     _Atomic uint64_t first; /* read by threads that merge files */
     uint64_t last;
-    uint64_t bytes_before; /* of all before `first` */
-    uint64_t bytes_all;    /* of all up to `last` */
-    uint64_t held;         /* archive_hold */
+    uint64_t bytes_before;  /* of all before `first` */
+    uint64_t bytes_all;     /* of all up to `last` */
+    uint64_t bytes_freed;   /* bytes_before when the last finished compaction began, */
+    uint64_t bytes_freeing; /* and when the last one began */
+    uint64_t held;          /* archive_hold */
     uint64_t flushed_ms;
     uint64_t retry_ms; /* the files are not opened again before */
     bool has_dropped;  /* pre-blocks whose files are still there */

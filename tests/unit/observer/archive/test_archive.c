@@ -4,6 +4,7 @@
 #include "tests/unit/unit.h"
 
 #include <errno.h>
+#include <glob.h>
 #include <pthread.h>
 #include <spawn.h>
 #include <stdatomic.h>
@@ -194,6 +195,42 @@ static void the_oldest_go_by_bytes_and_by_age(void **state)
     assert_int_equal(archive_first(archive), 6);
     archive_tend(archive, 99999);
     assert_int_equal(archive_first(archive), 6); /* the last one stays */
+}
+
+/* The clock stands still, as it nearly does for a reader that catches up. */
+static void files_are_freed_by_their_size_without_waiting(void **state)
+{
+    char pattern[80];
+    glob_t blobs;
+
+    (void)state;
+    add(1);
+    archive_close(archive);
+    (void)snprintf(pattern, sizeof pattern, "%s/*.blob", directory);
+    assert_int_equal(glob(pattern, 0, NULL, &blobs), 0);
+    options.bytes_max = 1;
+    options.slack_bytes = subdag_of(1).len + 1;
+    open_archive();
+    add(2);
+    archive_trim(archive, 1);
+    assert_int_equal(archive_first(archive), 2);
+    assert_false(archive_is_crowded(archive));
+    add(3);
+    archive_trim(archive, 1);
+    assert_true(archive_is_crowded(archive));
+    archive_tend(archive, 1);
+    archive_close(archive);
+    assert_int_equal(access(blobs.gl_pathv[0], F_OK), -1);
+    globfree(&blobs);
+
+    options.slack_bytes = 2;
+    open_archive();
+    add(4);
+    archive_trim(archive, 1);
+    assert_true(archive_is_crowded(archive));
+    for (; archive_is_crowded(archive); usleep(1000))
+        archive_tend(archive, 1);
+    assert_int_equal(archive_bytes(archive), subdag_of(4).len);
 }
 
 static void levels_of_a_rollup_are_told_by_preblock(void **state)
@@ -420,6 +457,7 @@ int main(void)
         ARCHIVE_TEST(what_was_added_is_found_also_after_a_restart),
         ARCHIVE_TEST(a_transaction_has_as_many_places_as_it_was_executed_times),
         ARCHIVE_TEST(the_oldest_go_by_bytes_and_by_age),
+        ARCHIVE_TEST(files_are_freed_by_their_size_without_waiting),
         ARCHIVE_TEST(a_flush_holds_nothing_up_and_a_crash_in_it_leaves_whole_preblocks),
         ARCHIVE_TEST(a_compaction_holds_nothing_up),
         ARCHIVE_TEST(a_full_disk_loses_nothing),
