@@ -330,6 +330,7 @@ static void begin(struct core *core, const struct core_event *event)
             event->reports != NULL ? u64_min(event->reports[ns], TAGGED_NUMBER_MAX) : 0;
     core->full = event->full | accounts_needed_limits(&core->accounts);
     accounts_set_clock(&core->accounts, event->wall_ms, event->now_us);
+    core->restore.may_skip = event->may_skip;
     core->wish = event->wish;
     core->approved = event->approved;
     core->batch_due_us = event->batch_due_us;

@@ -109,6 +109,7 @@ struct core_event {
     struct digest
         approved;     /* root of the decided change, if this member holds a valid motion for it */
     uint32_t full;    /* a bit for each namespace that is over its quota here (fullness.h) */
+    bool may_skip;    /* if far behind, start from a checkpoint even though peers have the rounds */
     authority_t peer; /* MESSAGE, PEER_UP, PEER_DOWN: who */
     struct bytes message;              /* MESSAGE; alive until the step returns */
     const struct signature *signature; /* SIGNED; NULL: refused, which costs that one alone */

@@ -158,6 +158,7 @@ static void work(struct past *past, struct job *job)
         break;
     case JOB_RUN:
         if (!past->is_closing) job->status = store_run(past, job);
+        job->bytes = catalog_bytes(past->catalog);
         break;
     case JOB_KEEP:
         CHECK(run_split(&past->run, (struct bytes){job->run->data, job->run->len}, job->range));
@@ -263,6 +264,7 @@ static void finish(struct past *past, struct job *job)
     } else if (job->kind == JOB_RUN) {
         for (namespace_t ns = 0; ns < NAMESPACES_MAX; ns++)
             ranges_remove(&past->view.held[ns], job->ranges.of[ns]);
+        past->view.bytes = job->bytes;
         if (job->status == OK) add_held(past, job->range);
         if (job->status == OK)
             ranges_remove(&past->view.damaged[tagged_namespace(job->range.begin)], job->range);

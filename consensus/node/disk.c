@@ -112,6 +112,26 @@ static void prune_all(struct node_history *history, const struct holds *holds)
     }
 }
 
+static const char *other_remedy(const struct node_history *history)
+{
+    char path[PATH_MAX];
+
+    snprintf(path, sizeof path, "%s/lost", history->runtime->options.data_directory);
+    if (access(path, F_OK) == 0) return "move away its folder lost, which has an earlier store";
+    if (!retention_has_limit(&history->runtime->options))
+        return "start with --retain or --retain-bytes";
+    switch (retention_obstacle(history)) {
+    case RETENTION_LIMIT:
+        return "start with a lower --retain or --retain-bytes";
+    case RETENTION_ROLLUP:
+        return "let the rollups catch up. No lower limit helps, because they may need the rest";
+    case RETENTION_CONSENSUS:
+        break;
+    }
+    return "empty the directory and start with --rejoin. No lower limit helps, because consensus "
+           "needs the batches of the last rounds";
+}
+
 enum status disk_make_room(struct node_history *history, const struct holds *holds, char *ret_error)
 {
     const struct runtime *runtime = history->runtime;
@@ -123,8 +143,7 @@ enum status disk_make_room(struct node_history *history, const struct holds *hol
     }
     if (disk_keep_reserve(directory) && !runtime->stopping) return OK;
     snprintf(ret_error, NODE_ERROR_BYTES,
-             "%s: the disk is full, and retention frees too little; free %u MiB, or start with a "
-             "lower --retain or --retain-bytes",
-             directory, RESERVE_BYTES / MIB);
+             "%s: the disk is full, and retention frees too little; free %u MiB, or %s", directory,
+             RESERVE_BYTES / MIB, other_remedy(history));
     return ERR_IO;
 }

@@ -85,9 +85,13 @@ static void on_publishing(evutil_socket_t fd, short what, void *context)
     publish_now(node->publisher);
 }
 
-static void on_fetched(void *publisher)
+/* A namespace may have become too large to be kept, and so to be fetched, from its beginning. */
+static void on_fetched(void *context)
 {
-    publish_now(publisher);
+    struct node *node = context;
+
+    if (quotas_turn(&node->quotas)) on_bridge(node);
+    publish_now(node->publisher);
 }
 
 static void on_signal(evutil_socket_t fd, short what, void *context)
@@ -226,8 +230,8 @@ enum status node_open(struct node **ret_node, char *ret_error, const struct node
     node->epochs.network = options->network;
     node->motions = motions_open(&node->runtime);
     node->submissions = submissions_open(&node->runtime, &node->epochs);
-    node->history = (struct node_history){
-        .runtime = &node->runtime, .on_fetched = on_fetched, .context = node->publisher};
+    node->history =
+        (struct node_history){.runtime = &node->runtime, .on_fetched = on_fetched, .context = node};
     status = node_access_open(&node->access, &node->runtime, ret_error);
     if (status == OK) status = open_all(node, ret_error);
     if (status == OK) {

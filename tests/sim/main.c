@@ -20,6 +20,7 @@ static const char help[] =
     "  --unequal 0|1   stakes 1..5                --faults LIST   all, none, drawn, or names with "
     "commas\n"
     "  --prune 0|1     forget what checkpoints allow\n"
+    "  --skip 0|1      members that are far behind start from a checkpoint, even if nobody prunes\n"
     "  --namespaces N  chains of pre-blocks; each has half the traffic of the one before\n"
     "  --bridge 0|1    a log on L1 that members report\n"
     "  --signer 0|1    members ask a signer, which must never have to refuse\n"

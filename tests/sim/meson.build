@@ -213,6 +213,8 @@ foreach faults : ['crash,wipe,partition', 'wipe,junk,slow-disk', 'crash,wipe,dea
     'equivocate,withhold,crash,power']
   sim_searches += {'sim_forgetful_' + faults.underscorify(): ['sim', 1, 20, forgetful + faults]}
 endforeach
+sim_searches += {'sim_skipping': ['sim_shallow', 8, 60, '--seconds 20 --prune 0 --skip 1 --delay-min 1000 --delay-mean 2000 '
+  + '--sync 300 --faults equivocate,withhold,junk,wipe,power,slow-disk']}
 foreach nodes : ['4', '7']
   sim_searches += {
     'sim_old_copy_' + nodes: ['sim', 4, 40, '--faults old-copy,crash,partition --nodes ' + nodes],
@@ -235,6 +237,8 @@ endforeach
 # name: [scenario, arguments in `make test`, arguments of the long form if there is one]
 sim_scenarios = {
   'sim_a_late_record_ends_who_starts_from_a_checkpoint': ['return', 'late-record'],
+  'sim_a_member_without_room_skips': ['return', 'skips'],
+  'sim_a_member_without_room_gets_no_checkpoint': ['return', 'cannot-skip'],
   'sim_one_member_keeps_a_returning_one_out': ['return', 'small-answers'],
   'sim_what_a_dead_member_promised': ['orphan', 'short', ''],
   'sim_a_network_that_keeps_anchors_back_for_hours': ['withheld', ''],

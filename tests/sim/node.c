@@ -232,6 +232,7 @@ static void node_step(struct sim_node *node, struct core_event *event)
     event->reports = node->reports;
     event->wish = world_wish(node->world, node->index);
     event->approved = core_closing(node->core)->change;
+    event->may_skip = node->world->options.skip > 0;
     if (node->world->options.quotas) event->full = quotas_full(node);
     if (node->world->edit_event != NULL) node->world->edit_event(node, event);
     if (sim_options_has(&node->world->options, FAULT_SLOW_NODE)) feign_usage(node);

@@ -194,6 +194,7 @@ static const struct number_option numbers[] = {
     NUMBER("--namespaces", namespaces, 0, SIM_NAMESPACES_MAX),
     NUMBER("--bridge", bridge, 0, 1),
     NUMBER("--signer", signer, 0, 1),
+    NUMBER("--skip", skip, 0, 1),
     NUMBER("--short-links", short_links, 0, 1),
     NUMBER("--quotas", quotas, 0, 1),
     NUMBER("--handover", handover, 0, 1),
@@ -257,7 +258,7 @@ void sim_options_text(char *ret, size_t len, const struct sim_options *options)
         "--delay-min %llu "
         "--delay-mean %llu "
         "--sync %llu "
-        "--rate %u --bytes %u --header-bytes %u%s%s%s",
+        "--rate %u --bytes %u --header-bytes %u%s%s%s%s",
         (unsigned long long)options->seed, options->nodes, options->seconds, options->heal_seconds,
         options->stride, options->fast, options->every, options->unequal, options->prune,
         options->namespaces, options->bridge, options->handover,
@@ -265,5 +266,6 @@ void sim_options_text(char *ret, size_t len, const struct sim_options *options)
         (unsigned long long)options->delay_us_min, (unsigned long long)options->delay_us_mean,
         (unsigned long long)options->sync_us_mean, options->batches_per_minute,
         options->batch_bytes, options->header_bytes, options->signer ? " --signer 1" : "",
-        options->short_links ? " --short-links 1" : "", options->quotas ? " --quotas 1" : "");
+        options->short_links ? " --short-links 1" : "", options->quotas ? " --quotas 1" : "",
+        options->skip ? " --skip 1" : "");
 }

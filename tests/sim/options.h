@@ -77,12 +77,13 @@ struct sim_options {
     uint32_t namespaces;   /* 0: one */
     int bridge;            /* L1 has a log that grows, and members report it */
     int signer;            /* cores are without their keys */
-    int short_links;       /* honest members send each other short references */
-    int quotas;            /* a daily quota, and a namespace that is full at some members */
-    int handover;          /* the epoch follows another one, and members come to wish for its end */
-    int prune;             /* forget all that checkpoints allow; -1: drawn */
-    uint32_t faults;       /* bit per enum sim_fault */
-    bool faults_drawn;     /* the seed chooses among all */
+    int skip; /* members that are far behind start from a checkpoint, even if peers have the rounds */
+    int short_links;   /* honest members send each other short references */
+    int quotas;        /* a daily quota, and a namespace that is full at some members */
+    int handover;      /* the epoch follows another one, and members come to wish for its end */
+    int prune;         /* forget all that checkpoints allow; -1: drawn */
+    uint32_t faults;   /* bit per enum sim_fault */
+    bool faults_drawn; /* the seed chooses among all */
     enum sim_bug bug;
     uint32_t check_every; /* core_check after every so many steps of a node; 0: never */
     uint32_t trace_nodes; /* bit per node */

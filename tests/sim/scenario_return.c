@@ -7,8 +7,11 @@
  *                  highest round
  *   forged         it hears of no checkpoint until it has asked that member, who forges the checkpoint or the records
  *                  below it, as the seed says (junk_checkpoint.c)
+ *   skips          it has no room for what it has missed, and the first checkpoint that it asks for is withheld. It must
+ *                  fetch nothing meanwhile
+ *   cannot-skip    the same, but every checkpoint is withheld. It must fetch what it has missed after all
  *
- * In each it must be in step with the others again within BACK_US. */
+ * In the first three it must be in step with the others again within BACK_US. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -204,6 +207,24 @@ static uint64_t route_forged(struct world *unused,
     return ROUTE_USUAL;
 }
 
+/* ---- skips, cannot-skip ---------------------------------------------------------------------- */
+
+#define CAUGHT_UP_US 30000000u
+
+static uint32_t checkpoints_to_drop;
+
+static uint64_t route_checkpoints(struct world *unused,
+                                  authority_t from,
+                                  authority_t to,
+                                  const struct packet *packet)
+{
+    (void)unused, (void)from;
+    if (to != VICTIM || packet->data[0] != WIRE_CHECKPOINT || checkpoints_to_drop == 0)
+        return ROUTE_USUAL;
+    checkpoints_to_drop--;
+    return ROUTE_DROP;
+}
+
 /* ---- all ------------------------------------------------------------------------------------- */
 
 static void open_world(bool fast, int prune, uint32_t byzantine)
@@ -291,11 +312,41 @@ static int forged(uint64_t seed)
     return in_step_within(feed);
 }
 
+static int without_room(bool gets_checkpoint)
+{
+    open_world(true, 0, 0);
+    world.options.skip = 1;
+    world.route = route_checkpoints;
+    world_run(&world, 1000000);
+    const round_t left = status_of(VICTIM).anchor_round;
+    node_crash(&world.nodes[VICTIM]);
+    while (status_of(0).checkpoint < left + 4 * CHECKPOINT_INTERVAL)
+        world_run(&world, world.now_us + 100000);
+    const uint64_t missed = status_of(0).preblock_index;
+    checkpoints_to_drop = gets_checkpoint ? 1 : UINT32_MAX;
+    come_back();
+    const uint64_t end_us = world.now_us + CAUGHT_UP_US, first = status_of(VICTIM).preblock_index;
+
+    for (uint64_t made; (made = status_of(VICTIM).preblock_index) < missed;) {
+        if (gets_checkpoint && world.faults.restores == 0 && made > first + (missed - first) / 4)
+            world_fail(&world, FAILURE_SAFETY, "a member fetches what it has no room for");
+        if (world.now_us > end_us)
+            world_fail(&world, FAILURE_LIVENESS, "a member without room stays at pre-block %llu",
+                       (unsigned long long)made);
+        world_run(&world, world.now_us + 1000);
+    }
+    CHECK(world.faults.restores == gets_checkpoint);
+    return 0;
+}
+
 int main(int count, char **words)
 {
     if (count == 2 && strcmp(words[1], "late-record") == 0) return late_record();
     if (count == 2 && strcmp(words[1], "small-answers") == 0) return small_answers();
+    if (count == 2 && strcmp(words[1], "skips") == 0) return without_room(true);
+    if (count == 2 && strcmp(words[1], "cannot-skip") == 0) return without_room(false);
     if (count == 4 && strcmp(words[1], "forged") == 0) return forged(strtoull(words[3], NULL, 10));
-    fprintf(stderr, "usage: scenario_return late-record | small-answers | forged --seed S\n");
+    fprintf(stderr, "usage: scenario_return late-record | small-answers | skips | cannot-skip | "
+                    "forged --seed S\n");
     return 2;
 }

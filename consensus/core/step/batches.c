@@ -260,6 +260,8 @@ uint64_t core_fetch_batches(struct core *core)
     uint32_t number;
 
     if (core->committee->count == 1) return UINT64_MAX;
+    const uint64_t pause_end_us = core_restore_pause_end(core);
+    if (pause_end_us > 0) return pause_end_us;
     while (core_has_room(core)) {
         const struct batch_entry *entry;
 

@@ -49,6 +49,7 @@ static void final_now(struct core *core)
     uint64_t kept = checkpointer->older > 0 ? checkpointer->older : newest->checkpoint.round;
 
     CHECK(newest->checkpoint.round <= core->cut + 1);
+    core->restore.pause_end_us = 0;
     core_persist_checkpoint(core, newest);
     core_erase_below(core, TABLE_CHECKPOINTS, kept);
     core_erase_below(core, TABLE_ORDERING, kept - CHECKPOINT_RECORDS + 1);

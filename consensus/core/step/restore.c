@@ -5,6 +5,7 @@
  *
  *   peers of stake >= V have no certificates of the rounds that follow ours     behind
  *   or no batch that the next pre-block waits for                               starved
+ *   or are far ahead, and the driver has no room for all that lies between      skipping
  *     -> WANT_CHECKPOINT to one of them -> CHECKPOINT, its quorum verified
  *     -> of a record that is not ordered here: WANT_RECORDS, the last W down from it, each checked by the chain
  *     -> one atomic write that makes the store go on from it -> RESTART
@@ -36,6 +37,15 @@ static bool is_lacking(const struct core *core, authority_t peer)
            pending_waits(&core->pending, &missing) && digest_equal(&missing, &core->restore.lacked);
 }
 
+/* The peer keeps signatures of two checkpoints, so none that we make can become final, and nothing can be pruned here. */
+static bool is_to_skip_to(const struct core *core, authority_t peer)
+{
+    const struct sync_peer *known = &core->synchronizer.peers[peer];
+
+    return core->restore.may_skip && known->up &&
+           u64_max(known->claimed, core_quorum_round(core)) > core->cut + 2 * CHECKPOINT_INTERVAL;
+}
+
 /* One honest member at least says so. */
 static bool is_said_by_validity(const struct core *core,
                                 bool (*says)(const struct core *core, authority_t peer))
@@ -48,12 +58,23 @@ static bool is_said_by_validity(const struct core *core,
     return committee_stake(core->committee, &set) >= core->committee->validity;
 }
 
+static bool is_skipping(const struct core *core)
+{
+    return core->restore.may_skip && is_said_by_validity(core, is_to_skip_to);
+}
+
+/* Ordering records alone do not help this node. */
+static bool needs_preblocks(const struct core *core)
+{
+    return is_said_by_validity(core, is_lacking) || is_skipping(core);
+}
+
 /* Ordering record above which a checkpoint helps; UINT64_MAX: none is needed. */
 static uint64_t needed_above(const struct core *core)
 {
     if (core->halted || core->replaced) return UINT64_MAX;
     if (is_said_by_validity(core, is_beyond)) return orderer_round(core->orderer);
-    if (is_said_by_validity(core, is_lacking)) return core->cut;
+    if (needs_preblocks(core)) return core->cut;
     return UINT64_MAX;
 }
 
@@ -195,8 +216,7 @@ static void drop_passed(struct core *core)
     bool ordered = round <= orderer_round(core->orderer);
 
     if (round == 0) return;
-    if (core->halted || round <= core->cut || (ordered && !is_said_by_validity(core, is_lacking)))
-        give_up(core);
+    if (core->halted || round <= core->cut || (ordered && !needs_preblocks(core))) give_up(core);
 }
 
 /* The record is whole and its digest is the expected one. */
@@ -283,7 +303,9 @@ static authority_t choose_peer(const struct core *core)
     for (uint32_t i = 0; i < count; i++) {
         authority_t peer = (authority_t)((core->restore.turn + i) % count);
 
-        if (peer != core->self && (is_beyond(core, peer) || is_lacking(core, peer))) return peer;
+        if (peer == core->self) continue;
+        if (is_beyond(core, peer) || is_lacking(core, peer) || is_to_skip_to(core, peer))
+            return peer;
     }
     return core->self;
 }
@@ -299,6 +321,16 @@ static void want_checkpoint(struct core *core, uint64_t above)
     core->restore.peer = peer;
     core->restore.turn = peer + 1u;
     core->restore.due_us = core->now_us + CORE_RESTORE_RETRY_US;
+}
+
+/* The pause is bounded, because the others may be unable to make a checkpoint final without us. */
+uint64_t core_restore_pause_end(struct core *core)
+{
+    struct core_restore *restore = &core->restore;
+
+    if (!is_skipping(core)) return 0;
+    if (restore->pause_end_us == 0) restore->pause_end_us = core->now_us + CORE_SKIP_PAUSE_US;
+    return core->now_us < restore->pause_end_us ? restore->pause_end_us : 0;
 }
 
 uint64_t core_restore_turn(struct core *core)

@@ -72,6 +72,9 @@
 /* A checkpoint that is needed is asked for this often, each time of another peer. */
 #define CORE_RESTORE_RETRY_US 2000000u
 
+/* A node that wants to skip fetches no batch for so long: the time to ask five peers for a checkpoint. */
+#define CORE_SKIP_PAUSE_US (5u * CORE_RESTORE_RETRY_US)
+
 /* An own batch that is missing is in the own log, or the store was lost: no stream will bring it, and who lost its store
  * should have all again soon. */
 #define CORE_LOOK_UP_US 50000u
@@ -139,6 +142,8 @@ struct core_restore {
     struct authority_set lacking; /* peers that said they do not have it */
     uint32_t turn;                /* who is asked next */
     uint64_t due_us;              /* when somebody else is asked */
+    bool may_skip;                /* of the last event */
+    uint64_t pause_end_us;        /* 0: there was no pause since a checkpoint became final */
 };
 
 /* The pre-blocks of one namespace. Its indexes are not tagged. */
@@ -475,6 +480,9 @@ void core_recv_record(struct core *core, authority_t peer, struct reader *reader
 
 /* Asks when it is time; returns when to come back. */
 uint64_t core_restore_turn(struct core *core);
+
+/* Until when no batch is to be fetched, because the node expects to skip it; 0: now. */
+uint64_t core_restore_pause_end(struct core *core);
 
 /* ---- propose.c ------------------------------------------------------------------------------- */
 

@@ -25,6 +25,11 @@ static void on_found(void *context, const struct batch_record *record)
     own_batches_add(&epoch->own, record);
 }
 
+static void check_room(struct epoch *epoch)
+{
+    epoch->may_skip = retention_may_skip(&epoch->driver->node->history, epoch);
+}
+
 static void on_stored(void *context, const struct batch_record *record, enum worker_stored how)
 {
     struct core_event event = {.kind = CORE_EVENT_BATCH_STORED};
@@ -37,6 +42,7 @@ static void on_stored(void *context, const struct batch_record *record, enum wor
     event.batch.written = how == WORKER_STREAMED || how == WORKER_FETCHED;
     event.batch.sealed = record->own;
     if (how != WORKER_FOUND) on_found(context, record);
+    if (how == WORKER_FETCHED) check_room(context);
     epoch_feed(context, &event);
 }
 
@@ -255,6 +261,7 @@ enum status epoch_start(struct epoch *epoch, char *ret_error)
 
     if (status != OK) return status;
     open_parts(epoch);
+    check_room(epoch);
     (void)quotas_turn(&epoch->driver->node->quotas);
     epoch_feed(epoch, &(struct core_event){.kind = CORE_EVENT_START});
     /* Only now does the core know the time, and so how much of each burst is used. */
@@ -284,6 +291,7 @@ void epoch_turn(struct epoch *epoch)
 
     if (migrator_is_waiting(node->history.migrator)) return;
     adapt_interval(epoch);
+    check_room(epoch);
     worker_turn(epoch->worker);
     motions_turn(node->motions, epoch);
     gaps_turn(epoch->gaps);

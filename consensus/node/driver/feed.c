@@ -25,6 +25,14 @@ static bool takes_batches(const struct epoch *epoch)
     return epoch == submissions_taker(epoch->driver->node->submissions);
 }
 
+/* Otherwise the node could not get the pre-blocks that it skips. */
+static bool has_suppliers(const struct epoch *epoch)
+{
+    const struct committee *committee = &epoch->file.committee;
+
+    return committee_stake(committee, &epoch->rules.suppliers) >= committee->validity;
+}
+
 static void pass_actions(struct epoch *epoch, struct core_actions actions)
 {
     const struct driver *driver = epoch->driver;
@@ -51,6 +59,7 @@ void epoch_feed(struct epoch *epoch, struct core_event *event)
         reports[ns] = node->rollups.bridges[ns].count;
     event->reports = reports;
     event->full = node->quotas.full;
+    event->may_skip = epoch->may_skip && has_suppliers(epoch);
     if (epoch->end == NULL) event->wish = motions_wish(node->motions, epoch);
     event->approved = motions_approved(node->motions, epoch);
     pacer_before_step(&driver->journal->pacer, event,

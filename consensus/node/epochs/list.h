@@ -46,6 +46,7 @@ struct epoch {
     uint32_t reads;  /* of pre-blocks, in progress */
     round_t round;   /* as the storage was told */
     bool ready;      /* the core said so, once */
+    bool may_skip;   /* as retention_may_skip last said */
     bool is_closing; /* its end is decided */
     bool is_leaving; /* the next committee is without us */
     const char *alarm;

@@ -152,9 +152,10 @@ static uint64_t local_limit_bytes(const struct quotas *quotas, uint64_t others_b
 }
 
 /* A member that is late in a handover gets the next epoch's pre-blocks before the last ones of the ended epoch. So pre-block 1
- * can still be to come. */
+ * can still be to come. It can also be in a hole that the node is still to fetch. */
 static bool has_beginning(const struct quotas *quotas, namespace_t ns)
 {
+    if (past_view(quotas->history->stores.past)->floors.of[ns] <= tagged(ns, 1)) return true;
     for (const struct epoch *epoch = epochs_of(quotas)->oldest; epoch != NULL; epoch = epoch->next)
         if (ns <= epoch->file.last_namespace && epoch->preblocks[ns].first <= tagged(ns, 1))
             return true;

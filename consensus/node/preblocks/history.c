@@ -1,6 +1,7 @@
 #include "consensus/node/preblocks/history.h"
 
 #include "consensus/node/preblocks/gaps.h"
+#include "consensus/node/preblocks/retention.h"
 
 /* Readers below this index are told to retry instead of to skip. Between the end of one epoch and the start of the next, the
  * node does not know what it will fetch. */
@@ -126,6 +127,11 @@ enum status history_start(struct node_history *history, struct error_line *error
     return status == OK ? past_start(history->stores.past, error) : status;
 }
 
+static uint64_t first_to_fetch(void *history, namespace_t ns)
+{
+    return retention_first_to_fetch(history, ns);
+}
+
 void history_serve(struct node_history *history, const struct holds *holds)
 {
     const struct exports_options exports = {
@@ -136,8 +142,10 @@ void history_serve(struct node_history *history, const struct holds *holds)
         .context = &history->stores,
     };
 
+    history->holds = holds;
     history->exports = exports_open(&exports);
-    history->transfer = transfer_open(history->runtime, &history->stores, history->migrator, holds);
+    history->transfer = transfer_open(history->runtime, &history->stores, history->migrator, holds,
+                                      first_to_fetch, history);
 }
 
 void history_close(struct node_history *history)

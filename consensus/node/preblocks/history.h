@@ -14,6 +14,7 @@ struct node_history {
     void *context;
 
     struct stores stores;
+    const struct holds *holds; /* from history_serve on */
     struct migrator *migrator;
     struct transfer *transfer;
     struct exports *exports;

@@ -5,6 +5,9 @@
 #define ROUNDS_PER_PREBLOCK  16u
 #define ROUNDS_WITHOUT_LIMIT 100000u
 
+/* A node that is far behind may exceed its limits by one part in so many, and then skips. */
+#define SKIP_SHARE 4u
+
 /* What counts against --retain-bytes. */
 struct usage {
     uint64_t total;
@@ -70,6 +73,15 @@ static uint64_t step_above_limit(const struct node_history *history, uint64_t ma
     return twentieth + (before > 0 ? u64_minus(newest->preblocks[ns].certified, since) : 0);
 }
 
+/* The oldest pre-block that --retain keeps. */
+static uint64_t mark_by_count(const struct node_history *history, namespace_t ns)
+{
+    const uint64_t count = history->runtime->options.retain_preblocks;
+    const uint64_t certified = history->stores.epochs->newest->preblocks[ns].certified;
+
+    return u64_max(tagged(ns, 1), count > 0 ? u64_minus(certified + 1, count) : 0);
+}
+
 /* The oldest pre-block to keep; the namespace's first: all. */
 static uint64_t find_mark(const struct node_history *history,
                           const struct usage *usage,
@@ -77,10 +89,8 @@ static uint64_t find_mark(const struct node_history *history,
 {
     const struct node_options *options = &history->runtime->options;
     const uint64_t certified = history->stores.epochs->newest->preblocks[ns].certified;
-    uint64_t mark = tagged(ns, 1);
+    uint64_t mark = mark_by_count(history, ns);
 
-    if (options->retain_preblocks > 0)
-        mark = u64_max(mark, u64_minus(certified + 1, options->retain_preblocks));
     if (has_too_many_bytes(history, usage, ns)) {
         mark = u64_max(mark, exports_oldest(history->exports, ns));
         mark = u64_max(mark, u64_min(mark + step_above_limit(history, mark), certified));
@@ -187,4 +197,98 @@ void retention_turn(struct node_history *history, const struct holds *holds)
     if (retention_has_limit(&history->runtime->options))
         compaction_turn(&history->compaction, &marks);
     history_post_tip(history);
+}
+
+/* ---- catching up ----------------------------------------------------------------------------- */
+
+/* The pre-blocks here that no rollup needs. */
+static struct ranges unneeded(const struct node_history *history,
+                              struct ranges held,
+                              namespace_t ns)
+{
+    const uint64_t last = hold_last_prunable(history->holds, ns);
+
+    if (last < UINT64_MAX) ranges_remove(&held, (struct range){last + 1, UINT64_MAX});
+    return held;
+}
+
+static bool is_far_above(uint64_t amount, uint64_t limit)
+{
+    return limit > 0 && u64_minus(amount, limit) > limit / SKIP_SHARE;
+}
+
+/* The bytes that rollups need are estimated from the mean size of a pre-block. */
+static bool is_far_above_limits(const struct node_history *history)
+{
+    const struct node_options *options = &history->runtime->options;
+    const struct usage usage = find_usage(history);
+    uint64_t bytes = usage.total;
+
+    for (namespace_t ns = 0; ns <= epochs_last_namespace(history->stores.epochs); ns++) {
+        const struct ranges held = stores_held(&history->stores, ns);
+        const struct ranges spare = unneeded(history, held, ns);
+        const uint64_t count = ranges_size(&held), spare_count = ranges_size(&spare);
+
+        if (is_far_above(spare_count, options->retain_preblocks)) return true;
+        if (count > 0) bytes = u64_minus(bytes, usage.of[ns] / count * (count - spare_count));
+    }
+    return is_far_above(bytes, options->retain_bytes);
+}
+
+bool retention_may_skip(const struct node_history *history, const struct epoch *epoch)
+{
+    struct storage_stats stats;
+    struct core_status status;
+
+    if (!retention_has_limit(&history->runtime->options) ||
+        migrator_holds_history(history->migrator))
+        return false;
+    core_get_status(epoch->core, &status);
+    if (status.checkpoint == 0 && epoch == history->stores.epochs->oldest) return true;
+    storage_get_stats(epoch->storage, &stats);
+    return u64_minus(status.anchor_round, status.checkpoint) > whole_rounds(epoch, &stats) ||
+           is_far_above_limits(history);
+}
+
+uint64_t retention_first_to_fetch(const struct node_history *history, namespace_t ns)
+{
+    if (migrator_holds_history(history->migrator)) return 0;
+    const struct usage usage = find_usage(history);
+    const uint64_t first =
+        has_too_many_bytes(history, &usage, ns) ? UINT64_MAX : mark_by_count(history, ns);
+
+    return u64_min(first - 1, hold_last_prunable(history->holds, ns)) + 1;
+}
+
+/* ---- a full disk ----------------------------------------------------------------------------- */
+
+/* Whether consensus could do without this pre-block, which is the oldest of its namespace here. */
+static bool is_old_enough(const struct node_history *history, uint64_t index)
+{
+    const namespace_t ns = tagged_namespace(index);
+    struct storage_stats stats;
+
+    if (index >= history->stores.epochs->newest->preblocks[ns].certified) return false;
+    for (const struct epoch *epoch = history->stores.epochs->oldest; epoch != NULL;
+         epoch = epoch->next) {
+        if (!range_has(epoch_span(epoch, ns), index)) continue;
+        storage_get_stats(epoch->storage, &stats);
+        return stats.chains[ns].oldest_round < stats.prunable_round;
+    }
+    return true;
+}
+
+enum retention_obstacle retention_obstacle(const struct node_history *history)
+{
+    enum retention_obstacle obstacle = RETENTION_CONSENSUS;
+
+    if (history->stores.epochs->newest == NULL) return obstacle;
+    for (namespace_t ns = 0; ns <= epochs_last_namespace(history->stores.epochs); ns++) {
+        const struct ranges held = stores_held(&history->stores, ns);
+
+        if (held.count == 0 || !is_old_enough(history, held.items[0].begin)) continue;
+        if (held.items[0].begin <= hold_last_prunable(history->holds, ns)) return RETENTION_LIMIT;
+        obstacle = RETENTION_ROLLUP;
+    }
+    return obstacle;
 }

@@ -8,6 +8,21 @@
 /* Once a second: prunes by count of pre-blocks and by bytes, but nothing that `holds` keep. */
 void retention_turn(struct node_history *history, const struct holds *holds);
 
+/* True when this running epoch, if it is far behind, should start from a checkpoint. It could not prune what it would store
+ * otherwise. */
+bool retention_may_skip(const struct node_history *history, const struct epoch *epoch);
+
+/* The first pre-block of a namespace that the limits have room for now, or that a rollup may need. */
+uint64_t retention_first_to_fetch(const struct node_history *history, namespace_t ns);
+
+/* What keeps the oldest pre-blocks, once nothing more is pruned. */
+enum retention_obstacle {
+    RETENTION_LIMIT,     /* a lower one would prune more */
+    RETENTION_ROLLUP,    /* else, one of `holds` */
+    RETENTION_CONSENSUS, /* else */
+};
+enum retention_obstacle retention_obstacle(const struct node_history *history);
+
 bool retention_has_limit(const struct node_options *options);
 
 /* Of the batch logs and run files of all epochs. */

@@ -17,10 +17,12 @@ struct transfer {
     struct stores *stores;
     const struct migrator *migrator;
     const struct holds *holds;
+    transfer_limit *limit;
+    void *limit_context;
 
     uint64_t epoch; /* by whose committee the two below number the peers */
     struct fetch fetch;
-    struct ranges lacking[NAMESPACES_MAX]; /* as of the last step of `fetch` */
+    struct ranges lacking[NAMESPACES_MAX]; /* within the limit, as of the last step of `fetch` */
     struct supply supply;
     struct event *supply_timer;
     uint64_t run_epoch; /* in which the run came that is being verified */
@@ -187,11 +189,11 @@ static enum hole_state state_of(const struct transfer *transfer,
                                 namespace_t ns)
 {
     const struct fetch_chain *chain = &transfer->fetch.chains[ns];
-    const struct ranges *all = &transfer->lacking[ns];
+    const struct ranges all = lacking(transfer, ns);
 
-    if (all->count == 0) return COMPLETE;
+    if (all.count == 0) return COMPLETE;
     const struct ranges needed = missing(transfer, ns);
-    *ret_hole = needed.count > 0 ? needed.items[needed.count - 1] : all->items[all->count - 1];
+    *ret_hole = needed.count > 0 ? needed.items[needed.count - 1] : all.items[all.count - 1];
     return needed.count == 0                                 ? PRUNED
            : ranges_have(&chain->denied, ret_hole->end - 1)  ? LOST
            : ranges_have(&chain->stalled, ret_hole->end - 1) ? UNANSWERED
@@ -210,7 +212,7 @@ static void log_state(struct transfer *transfer)
     enum hole_state state = COMPLETE;
     struct range hole = {0};
 
-    for (namespace_t ns = 0; ns < NAMESPACES_MAX; ns++) {
+    for (namespace_t ns = 0; ns <= epochs_last_namespace(transfer->stores->epochs); ns++) {
         struct range highest = {0};
         const enum hole_state found = state_of(transfer, &highest, ns);
 
@@ -229,6 +231,16 @@ static void log_state(struct transfer *transfer)
 
 /* ---- fetching -------------------------------------------------------------------------------- */
 
+/* Retention gives up the rest at one of its next turns, or makes room for it. */
+static struct ranges to_fetch(const struct transfer *transfer, namespace_t ns)
+{
+    struct ranges ranges = lacking(transfer, ns);
+
+    if (ranges.count > 0)
+        ranges_remove(&ranges, (struct range){0, transfer->limit(transfer->limit_context, ns)});
+    return ranges;
+}
+
 static void step_fetch(struct transfer *transfer)
 {
     const struct epoch *epoch = linked_epoch(transfer);
@@ -245,7 +257,7 @@ static void step_fetch(struct transfer *transfer)
                  mesh_is_up(epoch->mesh, peer, MESH_BULK))
             authority_set_add(&peers.reachable, peer);
     for (namespace_t ns = 0; ns <= epochs_last_namespace(transfer->stores->epochs); ns++)
-        transfer->lacking[ns] = lacking(transfer, ns);
+        transfer->lacking[ns] = to_fetch(transfer, ns);
     fetch_step(&transfer->fetch, transfer->lacking, &peers, clock_now_us());
     log_state(transfer);
 }
@@ -408,7 +420,9 @@ bool transfer_take_read(struct transfer *transfer, const struct storage_request 
 struct transfer *transfer_open(const struct runtime *runtime,
                                struct stores *stores,
                                const struct migrator *migrator,
-                               const struct holds *holds)
+                               const struct holds *holds,
+                               transfer_limit *limit,
+                               void *limit_context)
 {
     struct transfer *transfer = calloc(1, sizeof *transfer);
 
@@ -417,6 +431,8 @@ struct transfer *transfer_open(const struct runtime *runtime,
     transfer->stores = stores;
     transfer->migrator = migrator;
     transfer->holds = holds;
+    transfer->limit = limit;
+    transfer->limit_context = limit_context;
     transfer->fetch.options =
         (struct fetch_options){find_anchor, send_question, take_run, transfer};
     transfer->supply.options = (struct supply_options){read_for_peer, send_answer, transfer};

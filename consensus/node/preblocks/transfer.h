@@ -7,11 +7,16 @@
 struct migrator;
 struct transfer;
 
+/* The first pre-block of a namespace that the node has room to fetch now. */
+typedef uint64_t transfer_limit(void *context, namespace_t ns);
+
 /* The arguments outlive it. */
 struct transfer *transfer_open(const struct runtime *runtime,
                                struct stores *stores,
                                const struct migrator *migrator,
-                               const struct holds *holds);
+                               const struct holds *holds,
+                               transfer_limit *limit,
+                               void *limit_context);
 void transfer_close(struct transfer *transfer); /* NULL is fine */
 
 /* After a handover, and about once a second. */

@@ -134,6 +134,32 @@ static void new_keys_survive_a_power_cut(void *unused)
     }
 }
 
+static void check_advice(struct sim_host *host, const char *flag, const char *advice)
+{
+    struct sim_process *node = spawn_member(host, 1, flag);
+
+    if (sim_process_wait(node, sim_now() + 60 * SIM_SECOND) != EXIT_FAILURE ||
+        strstr(sim_process_log(node), advice) == NULL)
+        sim_fail("expected \"%s\": %s", advice, sim_process_log(node));
+}
+
+static void full_disk_gets_advice_that_can_help(void *unused)
+{
+    struct sim_host *host = create_host();
+
+    (void)unused;
+    create_committee(host);
+    struct sim_process *node = spawn_member(host, 1, "--init");
+    CHECK(sim_process_wait(node, sim_now() + 200 * SIM_MS) == SIM_RUNNING);
+    sim_process_signal(node, SIGKILL);
+    (void)sim_process_wait(node, SIM_NEVER);
+    (void)sim_disk_remove(host, "/var/1/reserve");
+    sim_disk_resize(host, sim_disk_used(host, "/") + (16u << 20));
+    check_advice(host, NULL, "or start with --retain or");
+    check_advice(host, "--retain=1", "No lower limit helps, because consensus");
+    check_advice(host, "--rejoin", "its folder lost");
+}
+
 /* The exit code, or SIM_RUNNING if the program has started. */
 static int try_start(struct sim_host *host, const char *const *words)
 {
@@ -230,6 +256,7 @@ int main(void)
         TEST_CASE(new_store_survives_a_power_cut),
         TEST_CASE(rejoin_replaces_a_store_only_on_purpose),
         TEST_CASE(new_keys_survive_a_power_cut),
+        TEST_CASE(full_disk_gets_advice_that_can_help),
         TEST_CASE(node_exits_with_1_if_the_disk_fails),
         TEST_CASE(signer_exits_with_1_if_the_disk_fails),
         TEST_CASE(sequencer_exits_with_1_if_the_disk_fails),

@@ -1,5 +1,7 @@
 /* A member's disk is bounded by its flags. It refuses the transactions of a namespace for whose rollup it holds too much, and
- * at rest its data directory shrinks to what docs/operate/node.md says. */
+ * at rest its data directory shrinks to what docs/operate/node.md says. While it catches up, the directory grows by no more
+ * than that, however much its peers keep. */
+#include "consensus/core/batch_table.h"
 #include "consensus/history/run_file.h"
 #include "tests/system/programs/limits.h"
 #include "tests/system/world/checkers/checkers.h"
@@ -22,6 +24,9 @@
 
 /* Not counted: it is at most 0.2 % of a real segment, but up to 6 % of a simulated one. */
 #define SEGMENT_HEADER_BYTES (4 * KIB)
+
+/* What a member may have asked its peers for when it reaches its limit. */
+#define UNDER_WAY_BYTES (RUN_BYTES + BATCH_FETCH_BYTES)
 
 static uint64_t fullest_percent;
 
@@ -205,12 +210,19 @@ static uint64_t nameless_bytes(struct sim_host *host)
     return sim_disk_used(host, "/") - files.bytes;
 }
 
+static struct usage usage_of(const struct machine *machine)
+{
+    struct usage used = {.payload = nameless_bytes(machine->host)};
+
+    sim_disk_walk(machine->host, DATA_DIRECTORY, count_file, &(struct counting){machine, &used});
+    return used;
+}
+
 static uint64_t percent_of_bound(struct usage *ret_used, const struct machine *machine)
 {
     const struct usage bound = bound_of(machine);
 
-    *ret_used = (struct usage){.payload = nameless_bytes(machine->host)};
-    sim_disk_walk(machine->host, DATA_DIRECTORY, count_file, &(struct counting){machine, ret_used});
+    *ret_used = usage_of(machine);
     return u64_max(100 * ret_used->payload / bound.payload, 100 * ret_used->meta / bound.meta);
 }
 
@@ -246,6 +258,54 @@ static void at_rest(void)
             check_directory(member_at(i), since);
 }
 
+/* ---- catching up ----------------------------------------------------------------------------- */
+
+/* Since the member was last complete, had no limit, or lost its disk. */
+struct catch_up {
+    uint32_t wipes;
+    uint64_t first_bytes; /* of payload, then */
+    uint64_t bound_bytes; /* the highest since */
+};
+
+static bool is_catching_up(const struct machine *machine)
+{
+    const struct node_status *status = &machine->status;
+
+    return !status->is_ready ||
+           status->missing_preblocks + status->missing_batches + status->lag_preblocks > 0;
+}
+
+/* A member keeps everything while a rollup node does not answer it. */
+static bool may_keep_all(const struct machine *machine)
+{
+    for (namespace_t ns = 0; ns < world.namespaces_count; ns++)
+        if (world.namespaces[ns].rollup.url[0] != '\0' &&
+            sim_now() < world.faults_end + MEASURE_DELAY)
+            return true;
+    return machine->retention.count == 0 && machine->retention.bytes == 0;
+}
+
+static void on_status(const struct machine *machine)
+{
+    static struct catch_up catch_ups[MACHINES_MAX];
+    struct catch_up *catch_up = &catch_ups[machine->number];
+
+    if (!sim_disk_exists(machine->host, DATA_DIRECTORY)) return;
+    const uint64_t used = usage_of(machine).payload;
+    if (catch_up->wipes != machine->wipes) *catch_up = (struct catch_up){.wipes = machine->wipes};
+    if (!is_catching_up(machine) || may_keep_all(machine) || machine->is_leaving) {
+        *catch_up = (struct catch_up){.wipes = machine->wipes, .first_bytes = used};
+        return;
+    }
+    if (machine->node.process == NULL) return;
+    catch_up->bound_bytes = u64_max(catch_up->bound_bytes, present_bound(machine).payload);
+    if (used <= catch_up->first_bytes + catch_up->bound_bytes + UNDER_WAY_BYTES) return;
+    sim_disk_walk(machine->host, DATA_DIRECTORY, note_file, NULL);
+    sim_fail("disk: the payload of %s has grown from %" PRIu64 " to %" PRIu64
+             " KiB while it catches up, and its flags allow %" PRIu64,
+             machine->name, catch_up->first_bytes / KIB, used / KIB, catch_up->bound_bytes / KIB);
+}
+
 static void report(FILE *out)
 {
     fprintf(out, "disk at %" PRIu64 " %% of its bound, ", fullest_percent);
@@ -253,6 +313,7 @@ static void report(FILE *out)
 
 const struct checker disk_checker = {.on_preblock = on_preblock,
                                      .on_receipt = on_receipt,
+                                     .on_status = on_status,
                                      .at_pause = at_rest,
                                      .at_rest = at_rest,
                                      .report = report};

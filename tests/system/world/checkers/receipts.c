@@ -55,14 +55,24 @@ static void on_recorded(const struct recorded *item)
     }
 }
 
-/* The manual allows the loss of an `accepted` transaction with its member's store. */
+static uint32_t pruners; /* a bit for each machine that has had a retention limit */
+
+static void on_status(const struct machine *machine)
+{
+    if (machine->retention.count > 0 || machine->retention.bytes > 0)
+        pruners |= 1u << machine->number;
+}
+
+/* The manual allows the loss of an `accepted` transaction with its member's store, or if its peers have pruned what it has
+ * missed. A member that skips rounds only for lack of room loses nothing. */
 static bool may_be_lost(const struct transaction *transaction)
 {
     const struct machine *machine = transaction->machine;
+    const bool had_choice = machine->wipes == 0 && pruners == 1u << machine->number;
 
     return transaction->receipt.level == CLIENT_LEVEL_ACCEPTED &&
            (machine->is_leaving ||
-            machine->wipes + machine->checkpoint_starts > transaction->losses);
+            (!had_choice && machine->wipes + machine->checkpoint_starts > transaction->losses));
 }
 
 /* A batch that is carried over to another epoch gets a new identity, and so a new digest. A receipt names the epoch of its key,
@@ -120,5 +130,6 @@ static void report(FILE *out)
 }
 
 const struct checker receipts_checker = {.on_recorded = on_recorded,
+                                         .on_status = on_status,
                                          .at_rest = at_rest,
                                          .report = report};

@@ -11,7 +11,7 @@ static const struct committee first = {.epoch = 0}, newest = {.epoch = 2};
 #define PEER 1u
 
 static struct past_view view;
-static uint64_t last_free, now_us;
+static uint64_t last_free, first_with_room, now_us;
 static uint64_t asked_end; /* of the open question; 0: there is none */
 
 #define STAND_IN(type, name, ...)                               \
@@ -111,6 +111,11 @@ static void expect(uint64_t missing, uint64_t fetching_end)
     assert_int_equal(status.fetching_end, fetching_end);
 }
 
+static uint64_t limit(void *context, namespace_t ns)
+{
+    return first_with_room;
+}
+
 static int open_node(void **state)
 {
     static struct network network = {.newest.committee.epoch = 2};
@@ -129,8 +134,9 @@ static int open_node(void **state)
     view = (struct past_view){.floors.of[0] = 1};
     ranges_add(&view.held[0], (struct range){1, 300});
     last_free = UINT64_MAX;
+    first_with_room = 0;
     *state = runtime.base = event_base_new();
-    transfer = transfer_open(&runtime, &stores, NULL, NULL);
+    transfer = transfer_open(&runtime, &stores, NULL, NULL, limit, NULL);
     return 0;
 }
 
@@ -161,6 +167,16 @@ static void it_counts_again_when_the_hole_above_is_filled(void **state)
     (void)try_holes(LACKS);
     ranges_add(&view.held[0], (struct range){150, 160});
     expect(5, 125);
+    assert_int_equal(try_holes(CANNOT_READ), 1);
+}
+
+static void a_hole_waits_for_room_and_still_counts(void **state)
+{
+    lack(150, 160);
+    first_with_room = 160;
+    assert_int_equal(try_holes(CANNOT_READ), 0);
+    expect(10, 160);
+    first_with_room = 159;
     assert_int_equal(try_holes(CANNOT_READ), 1);
 }
 
@@ -199,6 +215,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         CASE(a_hole_below_a_denied_one_does_not_count),
         CASE(it_counts_again_when_the_hole_above_is_filled),
+        CASE(a_hole_waits_for_room_and_still_counts),
         CASE(it_counts_as_far_as_a_rollup_needs_it),
         CASE(a_hole_of_an_earlier_epoch_has_its_own_handover),
         CASE(a_hole_across_a_handover_passes_the_denial_on),
