@@ -143,8 +143,8 @@ def full_disk(args, directory, clusters):
     check(shutil.disk_usage(data).free < 16 << 20, f"the disk is not full: {shutil.disk_usage(data)}")
     step("the disk is full, and restarts with the same flags do not help")
 
-    for flags, advice in ((("--retain-bytes", "1GB"), "start with a lower --retain"),
-                          (("--retain", 1, "--retain-for", rollup_url(cluster, lambda: 0)), "let the rollups catch up")):
+    held = "--retain", 1, "--retain-for", rollup_url(cluster, lambda: 0)
+    for flags, advice in (("--retain-bytes", "1GB"), "start with a lower --retain"), (held, "let the rollups catch up"):
         cluster.start(1, *flags)
         check(cluster.nodes[1].wait(120) == 1 and advice in cluster.nodes[1].tail(), cluster.nodes[1].tail())
     step("with a limit that frees nothing, it says what keeps the pre-blocks")
