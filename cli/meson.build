@@ -61,6 +61,7 @@ dsn_sources = files(
   'committee/quota_flag.c',
   'committee/roll_call.c',
   'committee/rollup_check.c',
+  'committee/space_check.c',
   'dev/child.c',
   'dev/dsn_dev.c',
   'dev/plan.c',

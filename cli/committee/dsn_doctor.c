@@ -14,17 +14,17 @@
 #include "cli/committee/quota_check.h"
 #include "cli/committee/roll_call.h"
 #include "cli/committee/rollup_check.h"
+#include "cli/committee/space_check.h"
 #include "cli/connect.h"
 #include "cli/dsn.h"
 #include "common/crypto/hash_pages.h"
-#include "common/metrics.h"
+#include "consensus/node/check.h"
 #include "consensus/signer/signer.h"
 
 /* Bounds of what is well. */
-#define WRITE_US_MAX   10000u
-#define FREE_BYTES_MIN 5000000000u
-#define FILES_MIN      8192u
-#define CLOCK_MS_MAX   500u
+#define WRITE_US_MAX 10000u
+#define FILES_MIN    8192u
+#define CLOCK_MS_MAX 500u
 
 struct doctor_settings {
     char *committee;
@@ -97,18 +97,20 @@ static const struct config_field fields[] = {
 
 static const struct config_program program = {
     .name = "dsn doctor",
-    .about = "Checks the machine, keys, ports, members and rollup nodes of a node, whether it runs "
-             "or not. Takes the "
-             "node's own --config; run it as the node's user. Exit code 1 when something is wrong.",
+    .about =
+        "Makes the checks of a node's start, and checks its machine, ports, members and rollup "
+        "nodes, whether it runs or not. Takes the node's own --config and every flag of dsn-node; "
+        "run it as the node's user. Exit code 1 when something is wrong.",
     .fields = fields,
     .fields_count = sizeof fields / sizeof fields[0],
-    .is_guest = true,
+    .host = &settings_program,
 };
 
 struct doctor {
     struct doctor_settings settings;
     struct network network;
     struct client_access access;
+    struct check_report node;
     struct answer answers[AUTHORITIES_MAX];
     authority_t self; /* AUTHORITIES_MAX: not known */
     bool has_findings;
@@ -119,7 +121,7 @@ struct doctor {
 /* Members' words, too: without what could drive a terminal. */
 static void say(const char *verdict, const char *what, const char *format, va_list arguments)
 {
-    char text[400];
+    char text[sizeof(struct error_line)];
     struct error_line line;
 
     vsnprintf(text, sizeof text, format, arguments);
@@ -134,6 +136,16 @@ static void good(const char *what, const char *format, ...)
 
     va_start(arguments, format);
     say("ok", what, format, arguments);
+    va_end(arguments);
+}
+
+static void note(const char *what, const char *format, ...) __attribute__((format(printf, 2, 3)));
+static void note(const char *what, const char *format, ...)
+{
+    va_list arguments;
+
+    va_start(arguments, format);
+    say("note", what, format, arguments);
     va_end(arguments);
 }
 
@@ -248,6 +260,14 @@ static void check_keys(struct doctor *doctor)
              holds(doctor, settings->network_key, network_key, &member->network_key)))
             doctor->self = i;
     }
+    if (doctor->self == AUTHORITIES_MAX &&
+        doctor->node.of[CHECK_SETTINGS].verdict == CHECK_PASSED) {
+        note("key",
+             "no member of epoch %llu has it; the node starts, and takes no part until the "
+             "committee admits it",
+             (unsigned long long)file->committee.epoch);
+        return;
+    }
     if (doctor->self == AUTHORITIES_MAX) {
         wrong(doctor, "key",
               "compare committee.json with another member's (dsn committee show); a new member "
@@ -268,6 +288,33 @@ static void check_keys(struct doctor *doctor)
               "the committee has namespaces, but %s", error.text);
 }
 
+/* `is_explained`: the checks of the committee and the keys have already said why the settings do not apply. */
+static void report_node(struct doctor *doctor, bool is_explained)
+{
+    static const struct {
+        const char *what;
+        const char *remedy;
+    } topics[CHECK_TOPICS] = {
+        [CHECK_CONFIG] =
+            {"config",
+             "correct it, or the node does not start; dsn-node --help lists the settings"},
+        [CHECK_SETTINGS] = {"settings", "correct it, or the node does not start"},
+        [CHECK_ACCESS] = {"access", "correct the file or its name, or the node does not start"},
+        [CHECK_PROXY] = {"proxy", "install HAProxy, or the node does not start"},
+        [CHECK_STORE] = {"store", "the node does not start like this; see docs/operate/node.md "
+                                  "before you delete anything"},
+    };
+
+    for (size_t i = 0; i < CHECK_TOPICS; i++) {
+        const struct check_finding *finding = &doctor->node.of[i];
+
+        if (finding->verdict == CHECK_PASSED) good(topics[i].what, "%s", finding->line.text);
+        if (finding->verdict == CHECK_NOTED) note(topics[i].what, "%s", finding->line.text);
+        if (finding->verdict == CHECK_REFUSED && !(i == CHECK_SETTINGS && is_explained))
+            wrong(doctor, topics[i].what, topics[i].remedy, "%s", finding->line.text);
+    }
+}
+
 /* ---- the machine ----------------------------------------------------------------------------- */
 
 /* Before the first start the directory may not be there yet: then what it will be in. */
@@ -275,6 +322,18 @@ static void shorten_to_what_exists(char *path)
 {
     for (char *end; access(path, F_OK) != 0 && (end = strrchr(path, '/')) != NULL && end != path;)
         *end = '\0';
+    if (access(path, F_OK) != 0) memcpy(path, path[0] == '/' ? "/" : ".", 2);
+}
+
+static void check_space(struct doctor *doctor, const char *directory)
+{
+    const struct space_finding finding =
+        space_check(&doctor->node, directory, doctor->network.newest.last_namespace > 0);
+
+    if (finding.remedy != NULL)
+        wrong(doctor, "space", finding.remedy, "%s", finding.line.text);
+    else
+        (finding.is_note ? note : good)("space", "%s", finding.line.text);
 }
 
 static void check_disk(struct doctor *doctor)
@@ -282,7 +341,6 @@ static void check_disk(struct doctor *doctor)
     char *directory = doctor->settings.data_dir;
 
     shorten_to_what_exists(directory);
-    const uint64_t free_bytes = metrics_disk_free(directory);
     struct disk_speed speed;
     struct error_line error;
 
@@ -298,11 +356,7 @@ static void check_disk(struct doctor *doctor)
     else
         good("disk", "a synced write takes %.1f ms, and up to %.1f ms",
              (double)speed.median_us / 1000, (double)speed.longest_us / 1000);
-    if (free_bytes < FREE_BYTES_MIN)
-        wrong(doctor, "space", "free some space, or set --retain or --retain-bytes",
-              "%.1f GB are free in %s", (double)free_bytes / 1e9, directory);
-    else
-        good("space", "%.0f GB are free", (double)free_bytes / 1e9);
+    check_space(doctor, directory);
 }
 
 static void check_files_limit(struct doctor *doctor)
@@ -368,7 +422,8 @@ static struct address own_address(const struct doctor *doctor, size_t port)
     struct address address = *others[port];
 
     if (doctor->settings.listen[port].host[0] != '\0') return doctor->settings.listen[port];
-    if (port == HTTP_PORT) snprintf(address.host, sizeof address.host, "127.0.0.1");
+    if (port == HTTP_PORT && !address_is_loopback(&address))
+        snprintf(address.host, sizeof address.host, "127.0.0.1");
     return address;
 }
 
@@ -392,6 +447,9 @@ static bool has_own_node(const struct doctor *doctor)
 static void check_ports(struct doctor *doctor)
 {
     const struct answer *own = &doctor->answers[doctor->self];
+    int held[sizeof port_flags /
+             sizeof port_flags[0]]; /* so that two flags with one port collide */
+    size_t held_count = 0;
     bool are_free = true;
 
     if (own->json != NULL || own->code == 401 || own->code == 403) {
@@ -405,10 +463,9 @@ static void check_ports(struct doctor *doctor)
     for (size_t i = 0; i < sizeof port_flags / sizeof port_flags[0]; i++) {
         const struct address address = own_address(doctor, i);
         struct error_line error;
-        int fd;
 
-        if (address_listen(&fd, &address, &error) == OK) {
-            (void)close(fd);
+        if (address_listen(&held[held_count], &address, &error) == OK) {
+            held_count++;
             continue;
         }
         wrong(doctor, "ports",
@@ -416,6 +473,8 @@ static void check_ports(struct doctor *doctor)
               "%s: %s", port_flags[i], error.text);
         are_free = false;
     }
+    while (held_count > 0)
+        (void)close(held[--held_count]);
     if (are_free) good("ports", "the node does not run, and its ports are free");
 }
 
@@ -504,7 +563,7 @@ static void check_bridge(struct doctor *doctor, const struct rollup_case *rollup
     else if (finding.verdict == ORIGINATION_EMPTY)
         good("bridge", "%s", finding.line.text);
     else
-        printf("%-6s %-10s %s\n", "note", "bridge", finding.line.text);
+        note("bridge", "%s", finding.line.text);
 }
 
 static void check_rollup(struct doctor *doctor,
@@ -609,8 +668,10 @@ int dsn_doctor(int argc, char **argv)
                                         .tls = settings->tls};
     const enum status status = connect_access(&doctor.access, &flags, &error);
     if (status != OK) return dsn_fail("dsn doctor", &error, status);
+    check_node(&doctor.node, &program, argc, argv, settings->timeout);
     check_committee(&doctor);
     check_keys(&doctor);
+    report_node(&doctor, doctor.has_findings);
     check_disk(&doctor);
     check_files_limit(&doctor);
     if (doctor.self < AUTHORITIES_MAX)

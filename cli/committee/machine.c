@@ -48,13 +48,12 @@ enum status machine_measure_disk(struct disk_speed *ret,
     uint64_t times_us[WRITES];
 
     snprintf(path, sizeof path, "%.1000s/.doctor-XXXXXX", directory);
-    const int fd = mkostemp(path, O_CLOEXEC);
+    /* A file without a name leaves the directory as it is, also if we are killed. */
+    int fd = open(directory, O_TMPFILE | O_WRONLY | O_CLOEXEC, 0600);
+    if (fd < 0 && (fd = mkostemp(path, O_CLOEXEC)) >= 0) (void)unlink(path);
     const size_t count = fd < 0 ? 0 : write_synced(times_us, fd);
     const int why = errno;
-    if (fd >= 0) {
-        (void)unlink(path);
-        (void)close(fd);
-    }
+    if (fd >= 0) (void)close(fd);
     if (count == 0) return error_line_set(error, ERR_IO, "%s: %s", directory, strerror(why));
     qsort(times_us, count, sizeof times_us[0], compare);
     *ret = (struct disk_speed){times_us[count / 2], times_us[count - 1]};

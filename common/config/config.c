@@ -55,6 +55,7 @@ struct loader {
     const struct config_field *listed[CONFIG_LIST_MAX]; /* lists that this layer has begun */
     size_t listed_count;
     bool is_reload;
+    const struct config_program *guest;       /* of config_load_host */
     struct given_flag given[CONFIG_LIST_MAX]; /* the first ones of the command line */
     size_t given_count;
 };
@@ -151,7 +152,13 @@ static enum status load_object(struct loader *loader, const char *path, json_t *
         void *values;
         char where[sizeof loader->error->text];
         const struct config_field *field = find_field(loader, key, strlen(key), &values);
-        if (field == NULL && loader->program->is_guest) continue;
+        if (field == NULL && loader->program->host != NULL) continue;
+        if (field == NULL && loader->guest != NULL &&
+            find_field(&(struct loader){.program = loader->guest}, key, strlen(key), &values) !=
+                NULL) {
+            (void)error_line_set(loader->error, OK, "%s: %s: unknown field", path, key);
+            continue;
+        }
         if (field == NULL || field == &config_common_fields[0]) {
             return error_line_set(loader->error, ERR_CONFIG, "%s: %s: unknown field", path, key);
         }
@@ -249,7 +256,12 @@ static enum status load_flag(struct loader *loader, int argc, char *const *argv,
     void *values;
     bool negated;
     const struct config_field *field = find_flag(loader, flag, len, &values, &negated);
+    const struct config_program *other =
+        loader->guest != NULL ? loader->guest : loader->program->host;
+    const bool is_passed_over = field == NULL && other != NULL;
 
+    if (is_passed_over)
+        field = find_flag(&(struct loader){.program = other}, flag, len, &values, &negated);
     if (field == NULL) {
         return error_line_set(loader->error, ERR_CONFIG, "%.*s: unknown flag (see --help)",
                               (int)len, flag);
@@ -261,6 +273,7 @@ static enum status load_flag(struct loader *loader, int argc, char *const *argv,
         }
         value = argv[++*at];
     }
+    if (is_passed_over) return OK;
     char where[CONFIG_NAME_BYTES_MAX + 2];
     snprintf(where, sizeof where, "%.*s", (int)len, flag);
     begin_list(loader, field, values);
@@ -337,6 +350,7 @@ static enum status load_layers(struct loader *loader, int argc, char *const *arg
     if ((status = load_command_line(loader, argc, argv)) != OK) return status;
     if (loader->is_reload && !is_regular_file(loader->common.config)) return ERR_NOT_FOUND;
     if (*loader->common.config != '\0') {
+        if (loader->guest != NULL && !is_regular_file(loader->common.config)) return ERR_NOT_FOUND;
         char *path = loader->common.config;
         loader->common.config = NULL;
         status = load_file(loader, path);
@@ -392,6 +406,19 @@ enum status config_reload(void *values,
     struct loader loader = {
         .program = program, .values = values, .error = error, .is_reload = true};
 
+    return load(&loader, argc, argv);
+}
+
+enum status config_load_host(void *values,
+                             const struct config_program *program,
+                             int argc,
+                             char *const *argv,
+                             struct error_line *error)
+{
+    struct loader loader = {
+        .program = program->host, .values = values, .error = error, .guest = program};
+
+    error->text[0] = '\0';
     return load(&loader, argc, argv);
 }
 

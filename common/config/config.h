@@ -79,7 +79,9 @@ struct config_program {
     const char *about;     /* for --help: what the program does */
     const struct config_field *fields;
     size_t fields_count;
-    bool is_guest; /* the file is another program's: what that one alone has is passed over */
+    /* The program whose configuration this one takes. The fields of the file that this one lacks are passed over, and so are
+     * the flags that only the host has. */
+    const struct config_program *host;
 };
 
 /* What was on the command line besides flags: views of argv. */
@@ -116,6 +118,14 @@ enum status config_reload(void *values,
                           int argc,
                           char *const *argv,
                           struct error_line *error);
+
+/* config_load of the host's values, from the command line of `program`. What only `program` has is passed over, and after OK
+ * `error` names such a field of the file, or is empty. ERR_NOT_FOUND without a line if the file is a pipe. */
+enum status config_load_host(void *values,
+                             const struct config_program *program,
+                             int argc,
+                             char *const *argv,
+                             struct error_line *error);
 
 /* Frees strings and lists of `values`. */
 void config_free(void *values, const struct config_program *program);

@@ -185,6 +185,9 @@ struct api;
  * true). */
 enum status api_open(struct api **ret_api, const struct api_options *options);
 
+/* Whether api_open will find HAProxy, which `has_proxy` needs. */
+bool api_can_proxy(void);
+
 /* The ports really bound. */
 uint16_t api_export_port(const struct api *api);
 uint16_t api_transactions_port(const struct api *api);

@@ -3,6 +3,7 @@
 #include <arpa/inet.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <limits.h>
 #include <netinet/in.h>
 #include <poll.h>
 #include <signal.h>
@@ -16,6 +17,7 @@
 
 #include "common/config/config.h"
 #include "common/log.h"
+#include "consensus/api/api.h"
 
 #define CHECK_INTERVAL_US 500000u
 #define POLL_MS           10
@@ -78,6 +80,24 @@ enum status proxy_listen(struct proxy *proxy,
     return OK;
 }
 
+/* An ordinary user's PATH lacks this directory. */
+#define HAPROXY_FALLBACK "/usr/sbin/haproxy"
+
+bool api_can_proxy(void)
+{
+    const char *folders = getenv("PATH");
+    char path[PATH_MAX];
+
+    for (const char *at = folders != NULL ? folders : "/bin:/usr/bin"; *at != '\0';) {
+        const size_t len = strcspn(at, ":");
+
+        (void)snprintf(path, sizeof path, "%.*s%shaproxy", (int)len, at, len > 0 ? "/" : "");
+        if (access(path, X_OK) == 0) return true;
+        at += len + (at[len] == ':');
+    }
+    return access(HAPROXY_FALLBACK, X_OK) == 0;
+}
+
 /* Runs between fork and exec, so it makes system calls only. */
 static _Noreturn void execute(pid_t parent,
                               char *const *arguments,
@@ -95,7 +115,7 @@ static _Noreturn void execute(pid_t parent,
     sigemptyset(&none);
     (void)pthread_sigmask(SIG_SETMASK, &none, NULL);
     execvpe("haproxy", arguments, environment);
-    execve("/usr/sbin/haproxy", arguments, environment);
+    execve(HAPROXY_FALLBACK, arguments, environment);
     _exit(EXIT_NOT_EXECUTED);
 }
 

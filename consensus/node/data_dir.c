@@ -25,6 +25,12 @@ static void directory_of(char ret[PATH_MAX],
                  number, rest);
 }
 
+/* Then every function here decides as usual, but writes nothing and adds no epoch to the list. */
+static bool only_checks(const struct node *node)
+{
+    return node->runtime.options.only_checks;
+}
+
 static bool has_store(const struct node *node, uint64_t number)
 {
     char path[PATH_MAX];
@@ -61,8 +67,10 @@ static enum status add_epoch(struct node *node,
     directory_of(epoch->directory, node, number, "");
     const bool runs = data_dir_may_run(node, &epoch->seat, number);
     enum status status = network_file(&epoch->file, node->runtime.network, number, error);
-    if (status == OK) status = epoch_open(epoch, node, mode, runs, error->text);
-    if (status != OK) {
+    if (status == OK)
+        status =
+            (only_checks(node) ? epoch_check : epoch_open)(epoch, node, mode, runs, error->text);
+    if (status != OK || only_checks(node)) {
         epoch_close(epoch);
         free(epoch);
         return status;
@@ -93,8 +101,8 @@ static enum status open_ended(struct node *node, uint64_t number, struct error_l
     char directory[PATH_MAX];
 
     directory_of(directory, node, number, "");
-    closed_store_finish_removal(directory);
-    if (!has_store(node, number)) return OK;
+    if (!only_checks(node)) closed_store_finish_removal(directory);
+    if (!has_store(node, number) || (only_checks(node) && !stays_open)) return OK;
     const enum status status = stays_open ? add_epoch(node, number, STORE_EXISTING, error)
                                           : past_find_store(node->history.stores.past, directory,
                                                             number, is_rejoining, error);
@@ -131,7 +139,7 @@ static enum status open_anew(struct node *node, bool is_marked, struct error_lin
         return error_line_set(error, ERR_DUPLICATE,
                               "%s: there is a store already; --init never overwrites one",
                               directory);
-    if (!directory_ensure(directory, 0700))
+    if (!only_checks(node) && !directory_ensure(directory, 0700))
         return error_line_set(error, ERR_IO, "%s: %s", directory, strerror(errno));
     node->epochs.marks =
         (struct marks){.from = number, .next = number, .forgot = mode == STORE_REJOIN};
@@ -142,6 +150,7 @@ static enum status open_anew(struct node *node, bool is_marked, struct error_lin
     for (uint64_t ended = epochs_first_number(&node->epochs); status == OK && ended < number;
          ended++)
         status = open_ended(node, ended, error);
+    if (only_checks(node)) return status;
     if (status == OK) status = past_ensure_floor(node->history.stores.past, 1, error);
     if (status == OK) status = data_dir_write_handovers(node, error);
     return status == OK ? marks_write(&node->epochs.marks, directory, error) : status;
@@ -163,6 +172,14 @@ static enum status check_repeated_rejoin(struct node *node,
                               "delete its file \"" REJOIN_MARK_FILE "\"",
                               node->runtime.options.data_directory);
     return status == ERR_IO || status == ERR_CONFIG || status == ERR_VERSION ? status : OK;
+}
+
+bool data_dir_is_in_use(const struct node *node)
+{
+    char directory[PATH_MAX];
+
+    directory_of(directory, node, epochs_newest_number(&node->epochs), "");
+    return store_is_in_use(directory);
 }
 
 enum status data_dir_check_formats(const struct node *node, struct error_line *error)
@@ -200,7 +217,7 @@ enum status data_dir_open(struct node *node, struct error_line *error)
     node->epochs.marks = (struct marks){.from = first};
     marks_begin(&node->epochs.marks, first);
     status = add_epoch(node, first, mode, error);
-    if (status == OK)
+    if (status == OK && !only_checks(node))
         node->epochs.marks.forgot = store_is_rejoined(storage_store(node->epochs.newest->storage));
     return status;
 }

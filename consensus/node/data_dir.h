@@ -8,7 +8,11 @@
  * the store of a past epoch as damaged. */
 enum status data_dir_check_formats(const struct node *node, struct error_line *error);
 
-/* At startup: adds the epochs that the directory has, or that options.mode creates, to the node's list. */
+/* True when another process has the store of the newest epoch open. */
+bool data_dir_is_in_use(const struct node *node);
+
+/* At startup: adds the epochs that the directory has, or that options.mode creates, to the node's list. With
+ * options.only_checks it only returns the verdict. */
 enum status data_dir_open(struct node *node, struct error_line *error);
 
 /* True when the marks let this epoch run and the node has its keys. `ret_seat` may be NULL. */

@@ -95,8 +95,7 @@ int main(int argc, char **argv)
     hangup_defer();
     int code = config_start(&settings, NULL, &settings_program, argc, argv);
     if (code != CONFIG_RUN) return code;
-    hangup_choose(settings.tls_certificate[0] != '\0' || settings.token_file[0] != '\0' ||
-                  settings.allow_file[0] != '\0');
+    hangup_choose(settings_has_access_files(&settings));
     signal(SIGPIPE, SIG_IGN);
     struct error_line few;
     if (waiting_check_descriptors(&few) != OK) return fail(few.text, EXIT_FAILURE);

@@ -33,6 +33,7 @@ struct node_options {
         entry; /* this member's name and addresses, as they were last or are to be */
     const char *data_directory;
     enum store_mode mode;
+    bool only_checks;     /* check.h: nothing is written, here or by the signer */
     bool has_rejoin_flag; /* also once the node has started again by itself, with another mode */
     struct authority_set migrate_without; /* other members of the first committee */
     enum sync_mode sync;

@@ -9,6 +9,7 @@
 #include "common/format/format.h"
 #include "common/http/http.h"
 #include "common/log.h"
+#include "consensus/pacing/pacing.h"
 #include "consensus/signer/signer.h"
 
 #define FIELD(member) .offset = offsetof(struct settings, member)
@@ -376,6 +377,23 @@ static void apply_api(struct api_options *ret,
     ret->access.key_rates = (struct rates){settings->limit_key_tps, settings->limit_key_bytes};
 }
 
+static enum status check_batch_delays(const struct api_options *api, char *ret_error)
+{
+    struct batch_maker unused;
+    char least[32], most[32], limit[32];
+
+    if (batch_maker_init(&unused, api->batch_bytes, api->batch_delay_us_min,
+                         api->batch_delay_us_max) == OK)
+        return OK;
+    config_format_duration(least, api->batch_delay_us_min);
+    config_format_duration(most, api->batch_delay_us_max);
+    config_format_duration(limit, BATCH_MAKER_DELAY_US_MAX);
+    snprintf(ret_error, NODE_ERROR_BYTES,
+             "--batch-delay-max: %s: expected at least --batch-delay-min, %s, and at most %s", most,
+             least, limit);
+    return ERR_CONFIG;
+}
+
 /* What shows the node's inside is for this machine, unless a flag says otherwise. */
 static const char *http_text(const struct settings *settings, const struct authority_entry *self)
 {
@@ -482,6 +500,22 @@ static enum status apply_pressure(struct node_options *options,
     return problem == NULL ? OK : ERR_CONFIG;
 }
 
+struct access_files settings_access_files(const struct settings *settings)
+{
+    return (struct access_files){settings->tls_certificate,
+                                 settings->tls_key,
+                                 settings->token_file,
+                                 settings->allow_file,
+                                 false,
+                                 0};
+}
+
+bool settings_has_access_files(const struct settings *settings)
+{
+    return settings->tls_certificate[0] != '\0' || settings->token_file[0] != '\0' ||
+           settings->allow_file[0] != '\0';
+}
+
 enum status settings_apply(struct node_options *ret_options,
                            struct network *ret_network,
                            char *ret_error,
@@ -503,9 +537,9 @@ enum status settings_apply(struct node_options *ret_options,
         if (status != OK) status = file_blame(status);
     }
     if (status == OK && ret_options->keyring.signer != NULL)
-        status =
-            signer_check_network(settings->signer, &ret_options->keyring.signing.key,
-                                 &ret_network->first.committee, settings->signer_timeout, &error);
+        status = (ret_options->only_checks ? signer_peek_network : signer_check_network)(
+            settings->signer, &ret_options->keyring.signing.key, &ret_network->first.committee,
+            settings->signer_timeout, &error);
     if (status == OK) status = apply_mesh(ret_options, &error, settings);
     if (status == OK)
         status = apply_link_delays(ret_options->delays_us, &error,
@@ -528,18 +562,14 @@ enum status settings_apply(struct node_options *ret_options,
     apply_api(&ret_options->api, settings, self);
     ret_options->api.access.network = ret_network->first.committee.digest;
     ret_options->api.network = network_name_of(&ret_network->first.committee);
-    ret_options->access_files = (struct access_files){settings->tls_certificate,
-                                                      settings->tls_key,
-                                                      settings->token_file,
-                                                      settings->allow_file,
-                                                      false,
-                                                      0};
+    ret_options->access_files = settings_access_files(settings);
     ret_options->http_address = http_text(settings, self);
     ret_options->http_any_host = settings->allow_any_host;
     ret_options->old_keys_us = settings->test_old_keys;
     ret_options->retain_preblocks = settings->retain;
     ret_options->retain_bytes = settings->retain_bytes;
     ret_options->retain_early_bytes = settings->retain_early;
+    if (check_batch_delays(&ret_options->api, ret_error) != OK) return ERR_CONFIG;
     if (apply_migration(ret_options, &settings->migrate_without, ret_error) != OK)
         return ERR_CONFIG;
     if (apply_bridge(ret_options, settings, ret_error) != OK) return ERR_CONFIG;

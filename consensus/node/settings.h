@@ -3,6 +3,7 @@
 #define CONSENSUS_NODE_SETTINGS_H
 
 #include "common/config/config.h"
+#include "consensus/node/check.h"
 #include "consensus/node/node.h"
 
 struct settings {
@@ -63,7 +64,10 @@ struct settings {
     struct config_list link_delay;
 };
 
-extern const struct config_program settings_program;
+struct access_files settings_access_files(const struct settings *settings);
+
+/* Whether SIGHUP has something to reload. */
+bool settings_has_access_files(const struct settings *settings);
 
 /* Reads the files that the settings name and fills the options.
  * All of the arguments must outlive the node. ERR_CONFIG, ERR_MALFORMED or ERR_IO with one

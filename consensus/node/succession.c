@@ -287,6 +287,15 @@ static enum status tell(enum status status, char *ret_error, const struct error_
     return status;
 }
 
+enum status succession_open_stores(struct node *node, struct error_line *error)
+{
+    enum status status = network_check_whole(node->runtime.network, error);
+
+    if (status == OK) status = data_dir_check_formats(node, error);
+    if (status == OK) status = history_open(&node->history, &node->epochs, error);
+    return status == OK ? data_dir_open(node, error) : status;
+}
+
 enum status succession_open(struct node *node, char *ret_error)
 {
     struct error_line error = {""};
@@ -294,10 +303,7 @@ enum status succession_open(struct node *node, char *ret_error)
     node->runtime.succession = evtimer_new(node->runtime.base, on_succession, node);
     node->succession.told = epochs_first_number(&node->epochs);
     node->succession.scout.turn = (uint32_t)clock_now_us();
-    enum status status = network_check_whole(node->runtime.network, &error);
-    if (status == OK) status = data_dir_check_formats(node, &error);
-    if (status == OK) status = history_open(&node->history, &node->epochs, &error);
-    if (status == OK) status = data_dir_open(node, &error);
+    enum status status = succession_open_stores(node, &error);
     if (status == OK) status = history_start(&node->history, &error);
     return tell(status, ret_error, &error);
 }

@@ -18,6 +18,9 @@ struct succession {
 /* Opens the node's history and epochs. Call succession_close even after an error. */
 enum status succession_open(struct node *node, char *ret_error);
 
+/* The part of succession_open that reads the data directory. It needs no event loop, and honours options.only_checks. */
+enum status succession_open_stores(struct node *node, struct error_line *error);
+
 /* Starts the epochs, once the API is open. */
 enum status succession_start(struct node *node, char *ret_error);
 

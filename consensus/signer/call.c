@@ -99,6 +99,36 @@ enum status signer_first_key(struct public_key *ret_key,
     return status;
 }
 
+static enum status compare_network(const struct request_answer *answer,
+                                   const struct committee *committee,
+                                   struct error_line *error)
+{
+    const struct network_name own = network_name_of(committee);
+    struct network_name found = {.epoch = 0};
+
+    memcpy(&found.id, &answer->signature, sizeof found.id);
+    return network_name_check(&found, &own, "--signer: its record of signatures", error);
+}
+
+enum status signer_peek_network(const char *path,
+                                const struct public_key *key,
+                                const struct committee *committee,
+                                uint64_t timeout_us,
+                                struct error_line *error)
+{
+    uint8_t memory[REQUEST_HEAD_BYTES];
+    struct writer writer = writer_make(memory, sizeof memory);
+    struct request_answer answer = {0};
+    struct digest id;
+
+    request_begin(&writer, REQUEST_HAS_KEY, key);
+    const enum status status =
+        call_at_start(&answer, path, request_end(&writer), timeout_us, error);
+    memcpy(&id, &answer.signature, sizeof id);
+    return status != OK || digest_is_zero(&id) ? status
+                                               : compare_network(&answer, committee, error);
+}
+
 enum status signer_check_network(const char *path,
                                  const struct public_key *key,
                                  const struct committee *committee,
@@ -109,15 +139,13 @@ enum status signer_check_network(const char *path,
     uint8_t memory[REQUEST_HEAD_BYTES + NETWORK_NAME_BYTES];
     struct writer writer = writer_make(memory, sizeof memory);
     struct request_answer answer = {0};
-    struct network_name found = {.epoch = 0};
 
     request_begin(&writer, REQUEST_NETWORK, key);
     network_name_encode(&writer, &own);
     const enum status status =
         call_at_start(&answer, path, request_end(&writer), timeout_us, error);
     if (status != OK || -answer.refusal != ERR_CONFIG) return status;
-    memcpy(&found.id, &answer.signature, sizeof found.id);
-    return network_name_check(&found, &own, "--signer: its record of signatures", error);
+    return compare_network(&answer, committee, error);
 }
 
 static enum status ask_for_key(struct request_answer *ret_answer,

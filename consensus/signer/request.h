@@ -5,7 +5,8 @@
  *
  *   scope               body
  *   REQUEST_FIRST_KEY   none; the answer has that key in place of a signature
- *   REQUEST_HAS_KEY     none; the answer is ERR_NOT_FOUND when the signer cannot read that key
+ *   REQUEST_HAS_KEY     none; the answer is ERR_NOT_FOUND when the signer cannot read that key. Else it has the id of the
+ *                       key's network, or zeros if none is recorded or the signer is of release 0.3.0 or earlier
  *   REQUEST_NETWORK     network name; the answer is ERR_CONFIG, with the id of the key's network, when that is another
  *   SCOPE_HEADER        header
  *   SCOPE_VOTES         depth of the tree u8 | the headers voted for, of one epoch and round, authors ascending

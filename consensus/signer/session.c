@@ -240,6 +240,16 @@ static enum status check_network(struct session *session,
                               session->held.guard_path, session->error);
 }
 
+/* Records nothing. A label that cannot be read fails the node's REQUEST_NETWORK. */
+static void tell_network(struct session *session, struct signature *ret_id)
+{
+    const struct label_file label = label_of(&session->held);
+    struct network_name found;
+    struct error_line unused;
+
+    if (label_file_read(&found, &label, &unused) == OK) memcpy(ret_id, &found.id, sizeof found.id);
+}
+
 static enum status sign(struct session *session,
                         struct signature *ret_signature,
                         struct bytes bytes)
@@ -253,6 +263,7 @@ static enum status sign(struct session *session,
         return OK;
     }
     enum status status = hold_key(session, &request.key);
+    if (status == OK && request.scope == REQUEST_HAS_KEY) tell_network(session, ret_signature);
     if (request.scope == REQUEST_HAS_KEY) return status;
     if (status == OK)
         status = session->failure =

@@ -73,6 +73,13 @@ enum status signer_check_network(const char *path,
                                  uint64_t timeout_us,
                                  struct error_line *error);
 
+/* The same verdict. But a signer that has no network for the key yet does not take this one. */
+enum status signer_peek_network(const char *path,
+                                const struct public_key *key,
+                                const struct committee *committee,
+                                uint64_t timeout_us,
+                                struct error_line *error);
+
 /* A connection of one thread, made when it is needed. Begins with a path and an fd of -1. */
 struct signer_caller {
     const char *path;

@@ -152,6 +152,7 @@ enum status batch_log_open(struct batch_log **ret_log,
     CHECK(log != NULL);
     log->directory = strdup(options->directory);
     log->sync = options->sync;
+    log->only_checks = log->failed = options->only_checks;
     log->segment_bytes =
         options->segment_bytes == 0 ? BATCH_LOG_SEGMENT_BYTES : options->segment_bytes;
     CHECK(log->segment_bytes <= SEGMENT_BYTES_MAX);
@@ -166,7 +167,8 @@ enum status batch_log_open(struct batch_log **ret_log,
     if (status == OK) status = batch_log_recover(log, ret_error, options);
     /* A tail that was cut off took along what it said of the records before it: that they are synced. A segment that
      * is not the last one needs no such word. */
-    if (status == OK && (log->segments_count == 0 || log->cut) && batch_log_roll(log) != OK) {
+    if (status == OK && !log->only_checks && (log->segments_count == 0 || log->cut) &&
+        batch_log_roll(log) != OK) {
         status = store_refuse(ret_error, ERR_IO, "%s: can not be written: %s", log->directory,
                               strerror(errno));
     }

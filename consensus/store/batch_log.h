@@ -59,6 +59,7 @@ struct batch_log_options {
     enum sync_mode sync;
     uint64_t segment_bytes; /* 0: BATCH_LOG_SEGMENT_BYTES */
     size_t ring_bytes;      /* memory for recent buffers; 0: none */
+    bool only_checks;       /* changes no file; the log is good only for closing */
     bool buffered;          /* do not try O_DIRECT (tests) */
     /* Called for every record found at opening, in append order; may be NULL. A batch that was moved comes late,
      * and after a crash maybe twice. */

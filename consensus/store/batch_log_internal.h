@@ -48,6 +48,7 @@ struct batch_log {
     struct batch_log_stats stats;
     bool direct;
 
+    bool only_checks;
     bool cut;                 /* recovery cut off a torn tail */
     bool failed;              /* a write failed: nothing more is written; the appender's own */
     struct batch_ahead ahead; /* the reader's own */

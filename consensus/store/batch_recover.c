@@ -185,11 +185,12 @@ static enum status recover_tail(struct batch_log *log, char *ret_error, struct s
     status = tail_check(&end, segment, mark, end);
     if (status != OK) return refuse_io(ret_error, log, segment);
     if (end < segment->bytes) {
-        if (ftruncate(segment->fd, (off_t)end) != 0) return refuse_io(ret_error, log, segment);
+        if (!log->only_checks && ftruncate(segment->fd, (off_t)end) != 0)
+            return refuse_io(ret_error, log, segment);
         segment->bytes = end;
         log->cut = true;
     }
-    if (segment_sync(segment) != OK) return refuse_io(ret_error, log, segment);
+    if (!log->only_checks && segment_sync(segment) != OK) return refuse_io(ret_error, log, segment);
     return OK;
 }
 
@@ -271,16 +272,16 @@ static enum status list_segments(uint32_t **ret_numbers, size_t *ret_count, cons
 }
 
 /* The newest file may have been begun and not finished: it holds no record then, and goes. */
-static bool segment_is_unfinished(const char *directory, uint32_t number)
+static bool segment_is_unfinished(const struct batch_log *log, uint32_t number)
 {
-    char *path = segment_path(directory, number);
+    char *path = segment_path(log->directory, number);
     FILE *file = fopen(path, "rb");
     long size = -1;
 
     if (file != NULL && fseek(file, 0, SEEK_END) == 0) size = ftell(file);
     if (file != NULL) (void)fclose(file);
     const bool unfinished = size >= 0 && size <= (long)SEGMENT_PAGE;
-    if (unfinished) (void)unlink(path);
+    if (unfinished && !log->only_checks) (void)unlink(path);
     free(path);
     return unfinished;
 }
@@ -294,7 +295,7 @@ static enum status recover_segment(struct batch_log *log,
     struct segment opened;
     enum status status = segment_open(&opened, log->directory, number, log->direct);
 
-    if (status == ERR_CORRUPT && last && segment_is_unfinished(log->directory, number)) return OK;
+    if (status == ERR_CORRUPT && last && segment_is_unfinished(log, number)) return OK;
     if (status == ERR_CORRUPT) {
         return store_refuse(ret_error, ERR_CORRUPT,
                             "%s/%08u.log: corrupt at offset 0, start with --rejoin", log->directory,

@@ -130,6 +130,9 @@ void storage_tell(struct storage *storage, struct store_batch *batch);
  * log what they execute. Before the threads run. */
 enum status storage_retain_start(struct storage *storage, char *ret_error);
 
+/* Its first step: reads every pre-block, and notes it in `storage` unless that is NULL. */
+enum status storage_read_preblocks(struct store *store, struct storage *storage, char *ret_error);
+
 /* Each member's executed numbers at the oldest final checkpoint. Returns how many: one for each member, or none. */
 uint32_t storage_read_executed(struct storage *storage, struct executed *ret_executed);
 

@@ -185,6 +185,7 @@ struct store_cursor *store_cursor_open(struct store *store,
 
     CHECK(cursor != NULL);
     CHECK(table < CORE_TABLES);
+    if (store->families[table] == NULL) return cursor; /* TABLE_PROOFS, after store_check */
     cursor->iterator =
         rocksdb_create_iterator_cf(store->db, store->read_options, store->families[table]);
     if (from.len == 0) {
@@ -197,6 +198,7 @@ struct store_cursor *store_cursor_open(struct store *store,
 
 bool store_cursor_next(struct store_cursor *cursor, struct bytes *ret_key, struct bytes *ret_value)
 {
+    if (cursor->iterator == NULL) return false;
     if (cursor->started && rocksdb_iter_valid(cursor->iterator))
         rocksdb_iter_next(cursor->iterator);
     cursor->started = true;
@@ -210,8 +212,11 @@ bool store_cursor_next(struct store_cursor *cursor, struct bytes *ret_key, struc
 enum status store_cursor_close(struct store_cursor *cursor)
 {
     char *error = NULL;
-    rocksdb_iter_get_error(cursor->iterator, &error);
-    rocksdb_iter_destroy(cursor->iterator);
+
+    if (cursor->iterator != NULL) {
+        rocksdb_iter_get_error(cursor->iterator, &error);
+        rocksdb_iter_destroy(cursor->iterator);
+    }
     free(cursor);
     return store_status_of(error);
 }

@@ -65,6 +65,15 @@ enum status store_open(struct store **ret_store,
                        char *ret_error,
                        const struct store_options *options);
 
+/* Makes the checks of store_open, with its errors, and changes no file. It does not check that a missing directory can be created.
+ * `*ret_store` is the store, for reading only. It is NULL if the mode would create one, or if the store is in use and did not
+ * open. Damage of a store in use is not reported. */
+enum status store_check(struct store **ret_store,
+                        char *ret_error,
+                        const struct store_options *options,
+                        bool is_in_use);
+bool store_is_in_use(const char *directory);
+
 /* Opens a store of an earlier `schema` that has today's identity row, and today's tables up to TABLE_VOTES. Takes no lock
  * and changes no file. The errors of store_open. */
 enum status store_open_read_only(struct store **ret_store,

@@ -119,16 +119,39 @@ static size_t name_families(const char **ret_names, char *const *listed, size_t 
     return count;
 }
 
-static enum status store_open_database(struct store *store, char *ret_error, bool create)
+enum database_access { DATABASE_CREATE, DATABASE_WRITE, DATABASE_READ };
+
+static rocksdb_t *open_families(struct store *store,
+                                const char **names,
+                                size_t count,
+                                enum database_access how,
+                                char **ret_error)
+{
+    const rocksdb_options_t *options[STORE_FAMILIES_MAX];
+
+    for (size_t i = 0; i < count; i++)
+        options[i] = store->options;
+    if (how == DATABASE_READ)
+        return rocksdb_open_for_read_only_column_families(
+            store->options, store->path, (int)count, names, options, store->handles, 0, ret_error);
+    rocksdb_options_set_create_if_missing(store->options, how == DATABASE_CREATE);
+    rocksdb_options_set_error_if_exists(store->options, how == DATABASE_CREATE);
+    rocksdb_options_set_create_missing_column_families(store->options, true);
+    return rocksdb_open_column_families(store->options, store->path, (int)count, names, options,
+                                        store->handles, ret_error);
+}
+
+static enum status store_open_database(struct store *store,
+                                       char *ret_error,
+                                       enum database_access how)
 {
     const char *names[STORE_FAMILIES_MAX] = {"default"};
-    const rocksdb_options_t *options[STORE_FAMILIES_MAX];
     size_t count = 1;
     size_t listed_count = 0;
     char **listed = NULL;
     char *error = NULL;
 
-    if (create) {
+    if (how == DATABASE_CREATE) {
         for (size_t i = 0; i < CORE_TABLES; i++)
             names[count++] = family_names[i];
     } else {
@@ -144,14 +167,10 @@ static enum status store_open_database(struct store *store, char *ret_error, boo
                                 store->path);
         }
         count = name_families(names, listed, listed_count);
+        /* A reader cannot add the last one. */
+        if (how == DATABASE_READ && count > listed_count) count--;
     }
-    for (size_t i = 0; i < count; i++)
-        options[i] = store->options;
-    rocksdb_options_set_create_if_missing(store->options, create);
-    rocksdb_options_set_error_if_exists(store->options, create);
-    rocksdb_options_set_create_missing_column_families(store->options, true);
-    store->db = rocksdb_open_column_families(store->options, store->path, (int)count, names,
-                                             options, store->handles, &error);
+    store->db = open_families(store, names, count, how, &error);
     if (store->db != NULL) {
         store->handles_count = count;
         for (size_t i = 0; i < count; i++) {
@@ -229,7 +248,7 @@ static enum status store_create(struct store *store,
     store->path = path_join(options->directory, "meta.new");
     rocksdb_destroy_db(store->options, store->path, &error);
     if (error != NULL) rocksdb_free(error);
-    enum status status = store_open_database(store, ret_error, true);
+    enum status status = store_open_database(store, ret_error, DATABASE_CREATE);
     if (status == OK) {
         store->identity = (struct store_identity){
             .schema = STORE_SCHEMA,
@@ -269,14 +288,8 @@ static enum status move_to_lost(char *ret_error, const char *directory)
     char *lost = path_join(directory, "lost");
     enum status status = OK;
 
-    if (mkdir(lost, 0700) != 0) {
-        status = errno == EEXIST
-                     ? store_refuse(ret_error, ERR_DUPLICATE,
-                                    "%s: an earlier --rejoin put a store here; remove it, or start "
-                                    "without --rejoin when that one had succeeded",
-                                    lost)
-                     : store_refuse(ret_error, ERR_IO, "%s: %s", lost, strerror(errno));
-    }
+    if (mkdir(lost, 0700) != 0)
+        status = store_refuse(ret_error, ERR_IO, "%s: %s", lost, strerror(errno));
     for (size_t i = 0; status == OK && i < sizeof names / sizeof names[0]; i++) {
         char *from = path_join(directory, names[i]);
         char *to = path_join(lost, names[i]);
@@ -300,32 +313,70 @@ enum status store_check_format(char *ret_error, const char *directory)
     return status == OK ? OK : store_refuse(ret_error, status, "%s", line.text);
 }
 
-/* Takes the directory's lock and sorts out whether a store may be, must be, or must not be there.
- */
-static enum status store_prepare(struct store *store,
-                                 char *ret_error,
-                                 const struct store_options *options)
+static bool holds_store(const char *directory)
+{
+    return directory_has(directory, "meta") || directory_has(directory, "batches");
+}
+
+/* What can be told before the directory is locked. */
+static enum status check_directory(char *ret_error, const struct store_options *options)
 {
     const char *directory = options->directory;
-    const bool create = options->mode != STORE_EXISTING;
-
-    if (create && !directory_ensure(directory, 0700)) {
-        return store_refuse(ret_error, ERR_IO, "%s: %s", directory, strerror(errno));
-    }
     struct stat found;
+
     if (stat(directory, &found) != 0 && lstat(directory, &found) == 0)
         return store_refuse(ret_error, ERR_IO,
                             "%s: a link that leads nowhere; is the volume mounted?", directory);
     if (lstat(directory, &found) == 0 && !S_ISDIR(found.st_mode) && !S_ISLNK(found.st_mode))
         return store_refuse(ret_error, ERR_IO, "%s: not a directory", directory);
-    const bool holds = directory_has(directory, "meta") || directory_has(directory, "batches");
-    if (!create && !holds) {
-        return store_refuse(
-            ret_error, ERR_NOT_FOUND,
-            "%s: no store here; --init creates one for a key that never ran, --rejoin "
-            "replaces a lost one",
-            directory);
+    if (options->mode != STORE_EXISTING || holds_store(directory)) return OK;
+    return store_refuse(ret_error, ERR_NOT_FOUND,
+                        "%s: no store here; --init creates one for a key that never ran, --rejoin "
+                        "replaces a lost one",
+                        directory);
+}
+
+/* Whether a store may be, must be, or must not be there. */
+static enum status check_mode(char *ret_error, const struct store_options *options)
+{
+    const char *directory = options->directory;
+
+    if (store_check_format(ret_error, directory) != OK) return ERR_VERSION;
+    if (options->mode == STORE_EXISTING && !directory_has(directory, "meta")) {
+        return store_refuse(ret_error, ERR_CORRUPT,
+                            "%s/meta: missing beside its batches, start with --rejoin", directory);
     }
+    if (options->mode == STORE_INIT && directory_has(directory, "lost")) {
+        return store_refuse(
+            ret_error, ERR_DUPLICATE,
+            "%s: holds a lost store (lost/), so this key has run: start with --rejoin", directory);
+    }
+    if (options->mode == STORE_INIT && holds_store(directory)) {
+        return store_refuse(ret_error, ERR_DUPLICATE,
+                            "%s: there is a store already; --init never overwrites one", directory);
+    }
+    if (options->mode == STORE_REJOIN && holds_store(directory) &&
+        directory_has(directory, "lost")) {
+        return store_refuse(ret_error, ERR_DUPLICATE,
+                            "%s/lost: an earlier --rejoin put a store here; remove it, or start "
+                            "without --rejoin when that one had succeeded",
+                            directory);
+    }
+    return OK;
+}
+
+/* Takes the directory's lock, and makes room for a new store if the mode asks for one. */
+static enum status store_prepare(struct store *store,
+                                 char *ret_error,
+                                 const struct store_options *options)
+{
+    const char *directory = options->directory;
+
+    if (options->mode != STORE_EXISTING && !directory_ensure(directory, 0700)) {
+        return store_refuse(ret_error, ERR_IO, "%s: %s", directory, strerror(errno));
+    }
+    enum status status = check_directory(ret_error, options);
+    if (status != OK) return status;
     char *lock = path_join(directory, "lock");
     store->lock_fd = open(lock, O_CREAT | O_RDWR | O_CLOEXEC, 0600);
     if (store->lock_fd < 0) (void)store_refuse(ret_error, ERR_IO, "%s: %s", lock, strerror(errno));
@@ -334,21 +385,9 @@ static enum status store_prepare(struct store *store,
     if (flock(store->lock_fd, LOCK_EX | LOCK_NB) != 0) {
         return store_refuse(ret_error, ERR_IO, "%s: in use by another process", directory);
     }
-    if (store_check_format(ret_error, directory) != OK) return ERR_VERSION;
-    if (!create && !directory_has(directory, "meta")) {
-        return store_refuse(ret_error, ERR_CORRUPT,
-                            "%s: missing beside its batches, start with --rejoin", store->path);
-    }
-    if (options->mode == STORE_INIT && directory_has(directory, "lost")) {
-        return store_refuse(
-            ret_error, ERR_DUPLICATE,
-            "%s: holds a lost store (lost/), so this key has run: start with --rejoin", directory);
-    }
-    if (options->mode == STORE_INIT && holds) {
-        return store_refuse(ret_error, ERR_DUPLICATE,
-                            "%s: there is a store already; --init never overwrites one", directory);
-    }
-    return options->mode == STORE_REJOIN && holds ? move_to_lost(ret_error, directory) : OK;
+    status = check_mode(ret_error, options);
+    if (status != OK || options->mode != STORE_REJOIN || !holds_store(directory)) return status;
+    return move_to_lost(ret_error, directory);
 }
 
 static enum status store_check_logs(const struct store *store, char *ret_error)
@@ -434,6 +473,90 @@ enum status store_open_read_only(struct store **ret_store,
     return status;
 }
 
+/* Of the open database. */
+static enum status check_contents(struct store *store,
+                                  char *ret_error,
+                                  const struct store_options *options,
+                                  const char *boot_id)
+{
+    enum status status = store_identity_read(store, ret_error);
+
+    if (status == OK) status = store_identity_check(store, ret_error, options, boot_id);
+    for (size_t i = 0; status == OK && i < CORE_TABLES; i++) {
+        if (store->families[i] == NULL && i != TABLE_PROOFS) {
+            status = store_refuse(ret_error, ERR_CORRUPT,
+                                  "%s: corrupt store, start with --rejoin: no table %s",
+                                  store->path, family_names[i]);
+        }
+    }
+    return status == OK ? store_mark_check(store, ret_error) : status;
+}
+
+bool store_is_in_use(const char *directory)
+{
+    char *path = path_join(directory, "lock");
+    const int fd = open(path, O_RDWR | O_CLOEXEC);
+    const bool is_locked = fd >= 0 && flock(fd, LOCK_EX | LOCK_NB) != 0 && errno == EWOULDBLOCK;
+
+    if (fd >= 0) (void)close(fd);
+    free(path);
+    return is_locked;
+}
+
+/* What store_open writes to, if it exists. */
+static enum status check_writable(char *ret_error, const char *directory)
+{
+    static const char *const names[] = {".",         "lock",           "meta",
+                                        "meta/LOCK", "meta/COMMITTED", "batches"};
+    enum status status = OK;
+
+    for (size_t i = 0; status == OK && i < sizeof names / sizeof names[0]; i++) {
+        char *path = path_join(directory, names[i]);
+
+        if (access(path, R_OK | W_OK) != 0 && errno != ENOENT)
+            status = store_refuse(ret_error, ERR_IO, "%s: %s", path, strerror(errno));
+        free(path);
+    }
+    return status;
+}
+
+static enum status open_for_check(struct store *store, char *ret_error, bool is_in_use)
+{
+    const enum status status = is_in_use ? OK : store_check_logs(store, ret_error);
+
+    store_make_options(store, false);
+    /* store_open would cut the torn end off. */
+    if (is_in_use || store_tail_is_torn(store->path))
+        rocksdb_options_set_wal_recovery_mode(store->options, rocksdb_point_in_time_recovery);
+    return status == OK ? store_open_database(store, ret_error, DATABASE_READ) : status;
+}
+
+enum status store_check(struct store **ret_store,
+                        char *ret_error,
+                        const struct store_options *options,
+                        bool is_in_use)
+{
+    char boot_id[STORE_BOOT_ID_BYTES];
+    enum status status = store_read_boot_id(boot_id, ret_error, options);
+
+    *ret_store = NULL;
+    if (status == OK) status = check_directory(ret_error, options);
+    if (status == OK) status = check_writable(ret_error, options->directory);
+    if (status == OK) status = check_mode(ret_error, options);
+    if (status != OK || options->mode != STORE_EXISTING) return status;
+    struct store *store = store_new(options, STORE_SCHEMA);
+    store->keeps_identity = true;
+    status = open_for_check(store, ret_error, is_in_use);
+    if (status == OK) status = check_contents(store, ret_error, options, boot_id);
+    /* A node that runs deletes files and commits while we read. */
+    const bool may_be_race = is_in_use && (status == ERR_CORRUPT || status == ERR_IO);
+    if (status == OK || (may_be_race && store->db != NULL))
+        *ret_store = store;
+    else
+        store_close(store);
+    return may_be_race ? OK : status;
+}
+
 enum status store_open(struct store **ret_store,
                        char *ret_error,
                        const struct store_options *options)
@@ -450,21 +573,12 @@ enum status store_open(struct store **ret_store,
     if (status == OK && create) status = store_create(store, ret_error, options, boot_id);
     if (status == OK && !create) status = store_peek_identity(store, ret_error, options, boot_id);
     if (status == OK && !create) status = store_check_logs(store, ret_error);
-    if (status == OK) status = store_open_database(store, ret_error, false);
+    if (status == OK) status = store_open_database(store, ret_error, DATABASE_WRITE);
     if (status == ERR_CORRUPT && !create && store_tail_mend(store->path)) {
         status = store_peek_identity(store, ret_error, options, boot_id);
-        if (status == OK) status = store_open_database(store, ret_error, false);
+        if (status == OK) status = store_open_database(store, ret_error, DATABASE_WRITE);
     }
-    if (status == OK) status = store_identity_read(store, ret_error);
-    if (status == OK) status = store_identity_check(store, ret_error, options, boot_id);
-    for (size_t i = 0; status == OK && i < CORE_TABLES; i++) {
-        if (store->families[i] == NULL) {
-            status = store_refuse(ret_error, ERR_CORRUPT,
-                                  "%s: corrupt store, start with --rejoin: no table %s",
-                                  store->path, family_names[i]);
-        }
-    }
-    if (status == OK) status = store_mark_check(store, ret_error);
+    if (status == OK) status = check_contents(store, ret_error, options, boot_id);
     store->keeps_identity = options->of_anybody;
     if (status == OK && !store->keeps_identity) status = store_mark_open(store, ret_error);
     if (status == OK && !store->keeps_identity)

@@ -248,17 +248,38 @@ static char *path_of(const char *path, const char *name)
     return file;
 }
 
-bool store_tail_mend(const char *path)
+/* NULL: there is none. */
+static char *newest_log_path(const char *path)
 {
     unsigned long long number = 0;
     char name[STORE_TAIL_NAME_BYTES];
 
-    if (!newest_log(path, &number)) return false;
+    if (!newest_log(path, &number)) return NULL;
     (void)snprintf(name, sizeof name, "%06llu.log", number);
-    char *file = path_of(path, name);
-    const bool mended = cut_torn(file);
+    return path_of(path, name);
+}
+
+bool store_tail_mend(const char *path)
+{
+    char *file = newest_log_path(path);
+    const bool mended = file != NULL && cut_torn(file);
+
     free(file);
     return mended;
+}
+
+bool store_tail_is_torn(const char *path)
+{
+    char *file = newest_log_path(path);
+    const int fd = file == NULL ? -1 : open(file, O_RDONLY | O_CLOEXEC);
+    const struct tail_log log = read_log(fd);
+    size_t end;
+    const bool is_torn = log.data != NULL && store_tail_torn(log.data, log.len, &end);
+
+    free((void *)(uintptr_t)log.data);
+    if (fd >= 0) (void)close(fd);
+    free(file);
+    return is_torn;
 }
 
 bool store_tail_is_missing(const char *path)

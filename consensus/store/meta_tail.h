@@ -31,6 +31,9 @@
  * anything was cut: opening is worth another try. */
 bool store_tail_mend(const char *path);
 
+/* True when store_tail_mend would cut something. Changes nothing. */
+bool store_tail_is_torn(const char *path);
+
 /* True when no write-ahead log of the database in this directory is damaged before its last record. Else `ret_name`
  * (STORE_TAIL_NAME_BYTES) is the name of one that is. Changes nothing. */
 #define STORE_TAIL_NAME_BYTES 64u

@@ -135,30 +135,37 @@ static void note_ends(struct storage *storage)
     batch_log_note_start(storage->log, oldest == UINT64_MAX ? 0 : oldest);
 }
 
-enum status storage_retain_start(struct storage *storage, char *ret_error)
+enum status storage_read_preblocks(struct store *store, struct storage *storage, char *ret_error)
 {
     struct store_cursor *cursor =
-        store_cursor_open(storage->store, TABLE_PREBLOCKS, (struct bytes){NULL, 0});
+        store_cursor_open(store, TABLE_PREBLOCKS, (struct bytes){NULL, 0});
     struct bytes key;
     struct bytes value;
     uint64_t last = 0;
     enum status status = OK;
 
-    storage->swept_round = store_number(storage->store, META_SWEPT);
     while (status == OK && store_cursor_next(cursor, &key, &value)) {
         struct preblock_record record;
         status = preblock_record_open(&record, value);
         if (status != OK) break;
-        note_found(storage, &record);
+        if (storage != NULL) note_found(storage, &record);
         last = record.header.index;
     }
     const enum status cursor_status = store_cursor_close(cursor);
     if (status == OK) status = cursor_status;
-    if (status == OK) note_ends(storage);
     if (status == OK) return OK;
     return store_refuse(ret_error, status, "pre-block %llu: %s%s", (unsigned long long)last + 1,
                         status_text(status),
                         status == ERR_IO ? ": the reason is in the log" : ", start with --rejoin");
+}
+
+enum status storage_retain_start(struct storage *storage, char *ret_error)
+{
+    storage->swept_round = store_number(storage->store, META_SWEPT);
+    const enum status status = storage_read_preblocks(storage->store, storage, ret_error);
+
+    if (status == OK) note_ends(storage);
+    return status;
 }
 
 /* The next pre-block that the batch makes; false: no more. */

@@ -357,6 +357,20 @@ static enum status storage_start(struct storage *storage, char *ret_error, const
     return store_refuse(ret_error, ERR_IO, "%s: no thread to be had", directory);
 }
 
+enum status storage_check(struct store *store, char *ret_error, const char *directory)
+{
+    struct batch_log *log = NULL;
+    char *path = NULL;
+
+    CHECK(asprintf(&path, "%s/batches", directory) > 0);
+    const enum status status = batch_log_open(
+        &log, ret_error, &(struct batch_log_options){.directory = path, .only_checks = true});
+    batch_log_close(log);
+    free(path);
+    if (status == ERR_NOT_FOUND && store_is_empty(store)) return OK;
+    return status == OK ? storage_read_preblocks(store, NULL, ret_error) : status;
+}
+
 enum status storage_open(struct storage **ret_storage,
                          char *ret_error,
                          const struct storage_options *options)

@@ -67,6 +67,9 @@ enum status storage_open(struct storage **ret_storage,
                          char *ret_error,
                          const struct storage_options *options);
 
+/* After store_check, of a store that is not in use: what storage_open checks of the batch log and the pre-blocks. Changes no file. */
+enum status storage_check(struct store *store, char *ret_error, const char *directory);
+
 /* Finishes what was submitted, stops the threads, flushes and closes. Completions not taken yet stay
  * in their clients' mailboxes. NULL is fine. */
 void storage_close(struct storage *storage);

@@ -87,6 +87,7 @@ cluster_tests = {
   'cluster_config': ['node/config.py', 'cluster plain', 800],
   'cluster_dev': ['node/dev.py', 'cluster plain', 400],
   'cluster_doctor': ['node/doctor.py', 'cluster release', 800],
+  'cluster_doctor_verdicts': ['node/doctor_verdicts.py', 'cluster', 800],
   'cluster_failover': ['node/failover.py', 'cluster', 400],
   'cluster_hangup': ['node/hangup.py', 'cluster', 400],
   'cluster_happy': ['node/happy.py', 'cluster', 800],

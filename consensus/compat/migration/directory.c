@@ -166,6 +166,19 @@ static enum status advance(struct migration *migration, struct error_line *error
     return status;
 }
 
+/* Opens the old store wherever it is now. Today's store can be checked only after the next step. */
+static enum status check_pending(struct migration *migration, bool is_old, struct error_line *error)
+{
+    struct old_store *store = NULL;
+    enum status status = OK;
+
+    if (is_old) status = old_store_open(&store, migration, migration->directory, error);
+    old_store_close(store);
+    if (migration->stage == MIGRATION_WAITING && !has(migration, COPYING))
+        status = check_kept(migration, error);
+    return status == OK ? ERR_STOPPING : status;
+}
+
 /* Under the directory's lock. */
 static enum status open_locked(struct migration *migration,
                                enum store_mode *mode,
@@ -192,6 +205,7 @@ static enum status open_locked(struct migration *migration,
         return refuse(migration, error,
                       "migrating a store of release " LEGACY_RELEASE
                       " needs the member's original --key, not a signer");
+    if (migration->only_checks) return check_pending(migration, is_old, error);
     status = advance(migration, error);
     /* Until the migration is done, today's store records no signature. */
     *mode =
@@ -226,6 +240,7 @@ enum status migration_open(struct migration *migration,
     if (!has(migration, STATE_FILE) && !has(migration, COPYING) &&
         !old_store_exists(migration->directory))
         return check_remains(migration, *mode, error);
+    if (migration->only_checks) return open_locked(migration, mode, error);
     const int lock = open(path_of(path, migration, "lock"), O_CREAT | O_RDWR | O_CLOEXEC, 0600);
     if (lock < 0) return fail(path, error);
     const enum status status =

@@ -24,6 +24,8 @@ struct migration {
     uint32_t span;    /* the greatest distance between two pre-block certificates */
 
     /* The content of DATA/migration. */
+    bool
+        only_checks; /* migration_open refuses as usual, but returns ERR_STOPPING in place of a step */
     enum migration_stage stage;
     struct end_report own;
     struct end_votes votes; /* none, this member's, or a quorum's */

@@ -17,6 +17,13 @@ struct drivers {
     struct gaps_counters gaps;
 };
 
+/* The checks of epoch_open. It changes no file, and leaves nothing open. */
+enum status epoch_check(struct epoch *epoch,
+                        struct node *node,
+                        enum store_mode mode,
+                        bool runs,
+                        char *ret_error);
+
 /* Opens the store, and for one that `runs` recovers the core from it. To be closed in any case. */
 enum status epoch_open(struct epoch *epoch,
                        struct node *node,

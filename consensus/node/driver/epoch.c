@@ -97,7 +97,7 @@ static struct preblock handover_before(const struct epoch *epoch, namespace_t ns
     return begin != NULL ? begin->last : (struct preblock){0};
 }
 
-static enum status open_core(struct epoch *epoch, char *ret_error)
+static enum status open_core(struct epoch *epoch, struct store *store, char *ret_error)
 {
     struct driver *driver = epoch->driver;
     struct core_options options = {
@@ -109,7 +109,7 @@ static enum status open_core(struct epoch *epoch, char *ret_error)
         .last_namespace = epoch->file.last_namespace,
         .network = epoch->runtime->network->first.committee.digest,
         .tracer = log_decision,
-        .rejoin = store_is_rejoined(storage_store(epoch->storage)),
+        .rejoin = store_is_rejoined(store),
     };
 
     options.parameters.rule = rules_commit_parameters(epoch);
@@ -140,7 +140,7 @@ static enum status open_core(struct epoch *epoch, char *ret_error)
                  epoch->seat.self + 1u);
         return status;
     }
-    return epoch_recover(epoch, ret_error);
+    return epoch_recover(epoch, store, ret_error);
 }
 
 static void open_parts(struct epoch *epoch)
@@ -213,11 +213,54 @@ static void read_tip(struct epoch *epoch)
 static enum status open_journal(struct epoch *epoch, char *ret_error)
 {
     struct journal *journal = journal_open(epoch, epoch->driver->node->drivers.doublings);
-    const enum status status = rules_keep(epoch, journal->batch, ret_error);
+    const enum status status =
+        rules_keep(epoch, storage_store(epoch->storage), journal->batch, ret_error);
 
     epoch->driver->journal = journal;
     if (store_batch_count(journal->batch) > 0)
         pacer_note_record(&journal->pacer, store_batch_bytes(journal->batch), clock_now_us());
+    return status;
+}
+
+static struct store_options store_options_of(const struct epoch *epoch,
+                                             const struct node *node,
+                                             enum store_mode mode,
+                                             bool runs)
+{
+    return (struct store_options){
+        .directory = epoch->directory,
+        .mode = mode,
+        .sync = migrator_is_waiting(node->history.migrator) ? SYNC_ALWAYS
+                                                            : epoch->runtime->options.sync,
+        .committee = &epoch->file.committee,
+        .self = epoch->seat.self,
+        .of_anybody = !runs,
+    };
+}
+
+enum status epoch_check(struct epoch *epoch,
+                        struct node *node,
+                        enum store_mode mode,
+                        bool runs,
+                        char *ret_error)
+{
+    const struct store_options options = store_options_of(epoch, node, mode, runs);
+    const bool is_in_use = store_is_in_use(epoch->directory);
+    struct driver driver = {.node = node};
+    struct store *store;
+    enum status status = store_check(&store, ret_error, &options, is_in_use);
+
+    if (store == NULL) return status;
+    struct store_batch *unwritten = store_batch_new();
+    epoch->driver = &driver;
+    if (!is_in_use) status = storage_check(store, ret_error, epoch->directory);
+    if (status == OK && runs) status = rules_keep(epoch, store, unwritten, ret_error);
+    if (status == OK && runs && !is_in_use) status = open_core(epoch, store, ret_error);
+    if (epoch->core != NULL) (void)munmap(driver.core_memory, driver.core_bytes);
+    epoch->core = NULL;
+    epoch->driver = NULL;
+    store_batch_free(unwritten);
+    store_close(store);
     return status;
 }
 
@@ -228,14 +271,7 @@ enum status epoch_open(struct epoch *epoch,
                        char *ret_error)
 {
     const struct storage_options options = {
-        .store = {.directory = epoch->directory,
-                  .mode = mode,
-                  .sync = migrator_is_waiting(node->history.migrator)
-                              ? SYNC_ALWAYS
-                              : epoch->runtime->options.sync,
-                  .committee = &epoch->file.committee,
-                  .self = epoch->seat.self,
-                  .of_anybody = !runs},
+        .store = store_options_of(epoch, node, mode, runs),
         .segment_bytes = epoch->runtime->segment_bytes,
         .found = runs ? on_found : NULL,
         .context = epoch,
@@ -249,7 +285,7 @@ enum status epoch_open(struct epoch *epoch,
     epoch->driver = driver;
     answers_open(epoch);
     if (runs) status = open_journal(epoch, ret_error);
-    if (runs && status == OK) status = open_core(epoch, ret_error);
+    if (runs && status == OK) status = open_core(epoch, storage_store(epoch->storage), ret_error);
     if (status == OK) read_tip(epoch);
     if (runs && status == OK) epoch->gaps = gaps_open(epoch, &node->drivers.gaps);
     return status;

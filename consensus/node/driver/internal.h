@@ -32,7 +32,7 @@ void epoch_feed_message(struct epoch *epoch, authority_t peer, struct bytes mess
 void epoch_perform(struct epoch *epoch, const struct core_action *action);
 
 /* Feeds every wanted record of the store to the core. */
-enum status epoch_recover(struct epoch *epoch, char *ret_error);
+enum status epoch_recover(struct epoch *epoch, struct store *store, char *ret_error);
 
 /* After START: own batches of the log that no pre-block executed. */
 void epoch_restore_batches(struct epoch *epoch);

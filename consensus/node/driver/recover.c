@@ -5,7 +5,10 @@
 #include "consensus/core/core.h"
 #include "consensus/node/driver/internal.h"
 
-static enum status recover_table(struct epoch *epoch, enum core_table table, uint64_t *records)
+static enum status recover_table(struct epoch *epoch,
+                                 struct store *store,
+                                 enum core_table table,
+                                 uint64_t *records)
 {
     uint8_t first[CORE_KEY_BYTES_MAX];
     size_t first_len = core_recover_first(epoch->core, table, first);
@@ -16,8 +19,7 @@ static enum status recover_table(struct epoch *epoch, enum core_table table, uin
     enum status end;
 
     if (first_len == SIZE_MAX) return OK;
-    cursor =
-        store_cursor_open(storage_store(epoch->storage), table, (struct bytes){first, first_len});
+    cursor = store_cursor_open(store, table, (struct bytes){first, first_len});
     while (status == OK && store_cursor_next(cursor, &key, &value)) {
         status = core_recover(epoch->core, table, key, value);
         (*records)++;
@@ -38,13 +40,13 @@ static void renew_open_batches(const struct epoch *epoch)
     }
 }
 
-enum status epoch_recover(struct epoch *epoch, char *ret_error)
+enum status epoch_recover(struct epoch *epoch, struct store *store, char *ret_error)
 {
     uint64_t records = 0;
     uint64_t begun = clock_now_us();
 
     for (int table = 0; table < CORE_TABLES; table++) {
-        enum status status = recover_table(epoch, (enum core_table)table, &records);
+        enum status status = recover_table(epoch, store, (enum core_table)table, &records);
         if (status == OK) continue;
         snprintf(ret_error, NODE_ERROR_BYTES,
                  status == ERR_IO ? "%s: table %d cannot be read (%s): the reason is in the log"
@@ -53,7 +55,7 @@ enum status epoch_recover(struct epoch *epoch, char *ret_error)
                  epoch->directory, table, status_text(status));
         return status;
     }
-    renew_open_batches(epoch);
+    if (epoch->storage != NULL) renew_open_batches(epoch);
     if (records > 1) /* more than its rule */
 
         log_info("node: recovered %llu records in %llu ms", (unsigned long long)records,

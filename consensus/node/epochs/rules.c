@@ -38,15 +38,18 @@ struct commit_parameters rules_commit_parameters(const struct epoch *epoch)
     return commit_rules[epoch->rules.commit_rule];
 }
 
-enum status rules_keep(struct epoch *epoch, struct store_batch *batch, char *ret_error)
+enum status rules_keep(struct epoch *epoch,
+                       struct store *store,
+                       struct store_batch *batch,
+                       char *ret_error)
 {
-    const uint64_t kept = store_number(storage_store(epoch->storage), META_RULE);
+    const uint64_t kept = store_number(store, META_RULE);
 
     epoch->rules.commit_rule = choose_rule(epoch, kept);
     const uint8_t row[8] = {(uint8_t)(epoch->rules.commit_rule + 1)};
     if (kept == row[0]) return OK;
     /* Who has ordered nothing yet may mend a wrong flag. */
-    if (kept == 0 || store_number(storage_store(epoch->storage), META_ORDERING) == 0) {
+    if (kept == 0 || store_number(store, META_ORDERING) == 0) {
         store_batch_put(batch, TABLE_META, META_RULE, (struct bytes){row, sizeof row});
         return OK;
     }

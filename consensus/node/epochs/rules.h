@@ -17,7 +17,10 @@ struct rules {
 
 /* Call first. Chooses the epoch's commit rule, and adds it to `batch` unless the store has it. ERR_CONFIG: the node has
  * ordered in this epoch under another rule. */
-enum status rules_keep(struct epoch *epoch, struct store_batch *batch, char *ret_error);
+enum status rules_keep(struct epoch *epoch,
+                       struct store *store,
+                       struct store_batch *batch,
+                       char *ret_error);
 
 struct commit_parameters rules_commit_parameters(const struct epoch *epoch);
 

@@ -367,6 +367,7 @@ enum status migrator_open(struct migrator **ret_migrator,
         options->keyring.signer == NULL &&
         keyring_find(&options->keyring, &seat, migrator->file, options->entry.name);
     migration->directory = options->data_directory;
+    migration->only_checks = options->only_checks;
     migration->lineage = migrator->runtime->network->lineage;
     migration->self = has_key ? seat.self : AUTHORITIES_MAX;
     migration->span = span_of(&migrator->file->committee);

@@ -45,7 +45,7 @@ class Patient:
         self.config = cluster.directory / "node-1.json"
         self.settings = {"committee": str(cluster.committee), "key": str(cluster.home(1) / "key"),
                          "network_key": str(cluster.home(1) / "network-key"), "data_dir": str(cluster.data(1)),
-                         "commit_rule": "shoal-fast"}
+                         "commit_rule": "all-anchors"}
         self.config.write_text(json.dumps(self.settings))
 
     def ask(self, *flags, before=(), environment=None):

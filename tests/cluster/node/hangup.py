@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
-"""SIGHUP during the start of a node, an observer and a sequencer. Each reads its configuration from a named pipe, so the signal
-arrives at a known point. With an access file the program reloads it once it serves. Without one it ends, as it would later."""
+"""SIGHUP during the start of a node, an observer and a sequencer. Each reads its configuration from a named pipe, so
+the signal arrives at a known point. With an access file the program reloads it once it serves. Without one it ends."""
 
 import argparse
 import json
@@ -43,11 +43,12 @@ def test(args: argparse.Namespace, directory: pathlib.Path, clusters: list[Clust
     tokens.chmod(0o600)
     committee = ("--committee", cluster.committee)
     survives(cluster, "node", [cluster.build / "consensus/node/dsn-node", *committee, "--key", cluster.home(1) / "key",
-                               "--network-key", cluster.home(1) / "network-key", "--data-dir", cluster.data(1), "--init"], tokens)
-    survives(cluster, "observer", [cluster.build / "observer/dsn-observer", *committee, "--data-dir", directory / "archive",
-                                   "--http-port", 0, "--export-listen", "127.0.0.1:0"], tokens)
+                               "--network-key", cluster.home(1) / "network-key", "--data-dir", cluster.data(1),
+                               "--init"], tokens)
+    survives(cluster, "observer", [cluster.build / "observer/dsn-observer", *committee, "--http-port", 0,
+                                   "--data-dir", directory / "archive", "--export-listen", "127.0.0.1:0"], tokens)
     survives(cluster, "sequencer", [cluster.build / "sequencer/dsn-sequencer", "--mock-consensus", "--mock-rollup",
-                                    "--mock-rollup-port", 0, "--rpc-port", 0, "--data-dir", directory / "sequencer"], tokens)
+                                    "--rpc-port", 0, "--data-dir", directory / "sequencer"], tokens)
 
 
 if __name__ == "__main__":

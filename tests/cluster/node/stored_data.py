@@ -170,7 +170,7 @@ def directories_of_others(own: Cluster, _: Cluster, __: Observer) -> None:
         (others[-1] / name).touch()
     for taken in others:
         before = {path.name for path in taken.iterdir()}
-        for command in ("import", own.directory / "backup"), ("fetch", "--endpoint", f"http://127.0.0.1:{own.base + 9}"):
+        for command in ("import", own.directory / "backup"), ("fetch", "-e", f"http://127.0.0.1:{own.base + 9}"):
             said = refusal(own, dsn, "snapshot", *command, "--data-dir", taken)
             check("a directory of its own" in said, said)
         check({path.name for path in taken.iterdir()} == before, f"{taken} has changed")
@@ -187,7 +187,7 @@ def overlapping_writers(own: Cluster, _: Cluster, __: Observer) -> None:
     dsn, folder = own.tool("dsn"), own.directory / "overlap"
     folder.mkdir()
     backup, last = folder / "backup", own.value(1, "preblock_index") + 1
-    export = [dsn, "snapshot", "export", "--committee", own.committee, "--output", backup, "--to-id", last, "--endpoint"]
+    export = [dsn, "snapshot", "export", "--committee", own.committee, "--output", backup, "--to-id", last, "-e"]
     member = f"http://127.0.0.1:{own.port(1, EXPORT)}"
     first = own.spawn([*export, member], "first")
     until(lambda: any(path.stat().st_size for path in folder.iterdir()), 30, first.tail)
