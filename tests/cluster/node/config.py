@@ -39,7 +39,8 @@ class Refusals:
     def expect(self, what, arguments, fragments, code=2, changes=False):
         before = fingerprint(self.cluster.directory)
         done = self.cluster.run(*arguments, code=code)
-        lines = done.stderr.splitlines()
+        # The cases replace a good flag by repeating it.
+        lines = [line for line in done.stderr.splitlines() if "given more than once" not in line]
         check(len(lines) == 1, f"{what}: {len(lines)} lines: {done.stderr!r}")
         for fragment in fragments:
             check(str(fragment) in lines[0], f"{what}: {lines[0]!r} does not name {fragment}")

@@ -65,8 +65,6 @@ def resumes(start, data, build):
     fails(start("--nodes", 3), 2, "--nodes: 3", "has 4")
     fails(start("--kernel", data / "committee.json"), 2, "sequencer exited", "--kernel")
     dev = start("--allow-any-host").ready()
-    reply = send(dev.url + "/v1/state?path=/index", None, {})
-    check(reply.status == 200 and json.loads(reply.body)["preblock"] >= place[0], f"the first read: {reply}")
     for offset, path in (0, "/v1/status"), (2, "/status"), (3, "/global/block/head/level"), (14, "/status"):
         check(forwarded(dev.base + offset, path) == 200, f"a forwarded port: {offset}")
     bodies_from_files(dev)
@@ -77,6 +75,8 @@ def resumes(start, data, build):
 
     shutil.rmtree(data / "node-4/data")
     dev = start("--kernel", build / "rollup-kernel/kernel.wasm").ready()
+    reply = send(dev.url + "/v1/state?path=/index")
+    check(reply.status == 200 and json.loads(reply.body)["preblock"] > place[0], f"the first read: {reply}")
     dev.expect_final_state(f"/blocks/{place[0]}", "01" + digest)
     os.kill(dev.children["node-2"], signal.SIGKILL)
     last = dev.ended(1)[-1]

@@ -20,12 +20,13 @@ static const struct tls_roots system_roots = {NULL};
 
 static int bundles_parsed;
 
-int __real_X509_STORE_load_file(X509_STORE *store, const char *file);
-int __wrap_X509_STORE_load_file(X509_STORE *store, const char *file);
-int __wrap_X509_STORE_load_file(X509_STORE *store, const char *file)
+int load_file(X509_STORE *store, const char *file) __asm__("__real_X509_STORE_load_file");
+int count_and_load(X509_STORE *store, const char *file) __asm__("__wrap_X509_STORE_load_file");
+
+int count_and_load(X509_STORE *store, const char *file)
 {
     bundles_parsed++;
-    return __real_X509_STORE_load_file(store, file);
+    return load_file(store, file);
 }
 
 /* The working directory is pki.path, so certificate N is N.pem. */
