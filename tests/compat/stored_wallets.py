@@ -81,9 +81,11 @@ def write(stage):
 
     listed = rollup.answer("/v1/outcomes?limit=1000")
     cursor = rollup.answer("/v1/outcomes?limit=3")["cursor"]
+    next_row = rollup.answer("/v1/tables/balance?limit=398")["next"]
     requests = ["/v1/outcomes?limit=1000", f"/v1/outcomes?after={cursor}", f"/v1/outcomes?account={BOB.address}",
                 "/v1/outcomes?event=reminder", f"/v1/outcomes?token={TOKEN}", "/v1/outcomes/withdrawal-1",
                 *(f"/v1/outcomes/{outcome['id']}" for outcome in listed["outcomes"]), "/v1/tables", *TABLES,
+                f"/v1/tables/balance?cursor={next_row}",
                 f"/v1/state?path=/state/app/balance/{dsn.address_bytes(BOB.address).hex()}",
                 *(f"/v1/call-status {call.hex()}" for call in calls)]
     answers = {request: rollup.answer(request) for request in requests}
