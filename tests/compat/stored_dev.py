@@ -13,8 +13,8 @@ TRANSFER = {"sender": "KT18amZmM5W7qDWVt2pH6uj7sCEd3kbzLrHT", "source": "tz1KqTp
             "data": "0a00000001ff"}
 
 
-def start(stage, *flags):
-    return stage.own(Dev([stage.build / release.DSN], stage.directory / "dev.log", "--block-time", "200ms",
+def start(stage, *flags, block_time="200ms"):
+    return stage.own(Dev([stage.build / release.DSN], stage.directory / "dev.log", "--block-time", block_time,
                          "--data-dir", stage.directory / "dev", *flags)).ready()
 
 
@@ -44,7 +44,7 @@ def write(stage):
 
 def check_opens(stage):
     facts = stage.recall()
-    dev = start(stage, "--block-time", "1s")  # the node keeps 100 blocks
+    dev = start(stage, block_time="1s")  # the node keeps 100 blocks
     recorded.check_answers(f"http://127.0.0.1:{dev.base + 3}", facts["blocks"])
     recorded.check_answers(dev.url, facts["observer"])
     finalize(dev.url, b"today")

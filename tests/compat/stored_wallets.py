@@ -1,7 +1,6 @@
 """A payments rollup with tables and timers, and its sequencer's state, outcomes and spent calls."""
 
 import dataclasses
-import time
 
 import recorded
 import stored_network
@@ -19,6 +18,7 @@ PACKING = ["--application", "own", "--bridge", BRIDGE, "--bridge-timeout", 2]
 TOKEN = "KT1BEqzn5Wx8uJrZNvuS9DVHmLvG9td3fDLi:7"
 ALICE, BOB = (dsn.TezosSigner(bytes([n] * 32)) for n in (1, 2))
 CENTURY_MS = 100 * 365 * 86_400_000
+LONG_AGO = 1_700_000_000
 TABLES = [f"/v1/tables/{name}?limit=1000{final}" for name in ("balance", "token") for final in ("", "&final=true")]
 
 
@@ -75,7 +75,6 @@ def write(stage):
         (ALICE, "spread 400"), (BOB, f"withdraw 1 tez to {BOB.address}"))]
     calls.append(client.sign(BOB, f"pay 1 tez to {ALICE.address}", wait=WAIT))
     check(client.force(calls[-1], wait=WAIT).ok, "a forced call failed")
-    unsent = client.sign(ALICE, f"pay 2 tez to {BOB.address}", expires=int(time.time()), wait=WAIT)
     calls.append(rollup.call(BOB, "remind 1")[0])
     rollup.settle()
 
@@ -89,8 +88,7 @@ def write(stage):
                 f"/v1/state?path=/state/app/balance/{dsn.address_bytes(BOB.address).hex()}",
                 *(f"/v1/call-status {call.hex()}" for call in calls)]
     answers = {request: rollup.answer(request) for request in requests}
-    stage.remember(answers=answers, shapes=sorted(rollup.shapes()), calls=[call.hex() for call in calls],
-                   unsent=unsent.hex())
+    stage.remember(answers=answers, shapes=sorted(rollup.shapes()), calls=[call.hex() for call in calls])
     rollup.wait(lambda: rollup.status()["saved_index"] == listed["preblock"], "the state is saved")
     stored_network.stop(rollup.sequencer)
     cluster.terminate(*cluster.members)
@@ -139,8 +137,9 @@ def check_opens(stage):
 
     cluster.start_all("--bridge-node-url", rollup.url)
     until(lambda: len(rollup.answer("/v1/outcomes?event=reminder")["outcomes"]) == 2, 60, "the pending timer runs")
-    status = rollup.client.call_status(bytes.fromhex(facts["unsent"]), wait=WAIT).status
-    check(status == "never", f"a call that was not sent is {status}; only the spent calls show that it never ran")
+    unsent = rollup.client.sign(ALICE, f"pay 2 tez to {BOB.address}", expires=LONG_AGO, wait=WAIT)
+    status = rollup.client.call_status(unsent, wait=WAIT).status
+    check(status == "never", f"an old call is {status}; only the stored spent calls show that it never ran")
     check(rollup.client.execute_withdrawal("withdrawal-1", wait=WAIT).status == "executed", "the withdrawal is lost")
     books = Books(rollup, [bytes.fromhex(call) for call in facts["calls"]])
     books.pay(version=2)
