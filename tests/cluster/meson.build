@@ -85,7 +85,7 @@ cluster_tests = {
   'cluster_backfill': ['node/backfill.py', 'cluster plain', 800],
   'cluster_checkpoint': ['node/checkpoint.py', 'full plain waits', 800],
   'cluster_config': ['node/config.py', 'cluster plain', 800],
-  'cluster_dev': ['node/dev.py', 'cluster plain', 400],
+  'cluster_dev': ['node/dev.py', 'cluster plain', 400, wallets_built['payments']],
   'cluster_doctor': ['node/doctor.py', 'cluster release', 800],
   'cluster_doctor_verdicts': ['node/doctor_verdicts.py', 'cluster', 800],
   'cluster_failover': ['node/failover.py', 'cluster', 400],

@@ -11,7 +11,7 @@ import socket
 import sys
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[3]))
-from tests.lib.dev_network import fails, finalize, finalized_place, start_dev
+from tests.lib.dev_network import Dev, fails, finalize, finalized_place, start_dev
 from tests.lib.harness import ROOT, Process, check, free_port_base, main, step, until
 from tests.lib.web import send
 
@@ -84,6 +84,17 @@ def resumes(start, data, build):
     step("a node without a store rejoins, another kernel gets the history, and a dead node stops the rest")
 
 
+def the_url_means_ready(build, directory, started):
+    """The sequencer is ready while it still compiles an application's kernel and copies its state."""
+    for run in "new", "resumed":
+        started.append(dev := Dev([build / "consensus/tools/dsn"], directory / f"{run}.log", "--nodes", 1, "--data-dir",
+                                  directory / "payments", "--kernel", build / "tests/kernel/wallets/payments.wasm"))
+        reply = send(dev.ready().url + "/v1/state?path=/index")
+        check(reply.status == 200, f"the first read of a {run} network: {reply}")
+        dev.stop()
+    step("the state is served as soon as the URL is printed")
+
+
 def programs_create_parents(build, directory, data):
     port = free_port_base(2)
     for program, created, flags in (
@@ -104,6 +115,7 @@ def test(args, directory, started):
     data = directory / "a b/net"
     refusals(start, data)
     resumes(start, data, args.build)
+    the_url_means_ready(args.build, directory, started)
     programs_create_parents(args.build, directory, data)
 
 

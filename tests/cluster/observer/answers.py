@@ -117,8 +117,6 @@ def test(args: argparse.Namespace, directory: pathlib.Path, clusters: list[Any])
               "--block-time", "500ms", "--kernel", args.build / "tests/kernel/wallets/payments.wasm")
     clusters.append(dev)
     user = RecordingUser(dev.ready().url)
-    # This kernel takes a while to compile, and the sequencer is ready before that.
-    check((first := send(dev.url + "/v1/state?path=/index")).status == 200, f"the first read of the state: {first}")
     paid = use_the_rollup(user)
     read_everything(user, paid)
     a_page_may_read(user, paid["preblock"])
