@@ -81,6 +81,17 @@ static CURLM *idle_remove(size_t at)
     return multi;
 }
 
+/* In recent releases of libcurl, the handle owns the threads that look up names. Its cleanup would
+ * block the loop until the resolver answers. Older releases ignore the option. */
+static CURLM *multi_new(void)
+{
+    enum { OPTION_QUICK_EXIT = CURLOPTTYPE_LONG + 21 }; /* CURLMOPT_QUICK_EXIT */
+    CURLM *multi = curl_multi_init();
+
+    if (multi != NULL) (void)curl_multi_setopt(multi, (CURLMoption)OPTION_QUICK_EXIT, 1L);
+    return multi;
+}
+
 /* libcurl itself checks that the connection has the call's TLS settings. */
 static CURLM *idle_take_or_new(const struct address *address)
 {
@@ -93,7 +104,7 @@ static CURLM *idle_take_or_new(const struct address *address)
             multi = idle_remove(i - 1);
     }
     CHECK(pthread_mutex_unlock(&idle.lock) == 0);
-    return multi != NULL ? multi : curl_multi_init();
+    return multi != NULL ? multi : multi_new();
 }
 
 static void idle_keep(const struct address *address, CURLM *multi)
@@ -263,7 +274,7 @@ static struct shared_multi *multi_with_room(struct http_group *group)
         shared = SLIST_NEXT(shared, link);
     if (shared != NULL) return shared;
     CHECK((shared = calloc(1, sizeof *shared)) != NULL);
-    shared->multi = curl_multi_init();
+    shared->multi = multi_new();
     shared->turn = event_new(group->base, -1, 0, on_shared_turn, shared);
     CHECK(shared->multi != NULL && shared->turn != NULL);
     curl_multi_setopt(shared->multi, CURLMOPT_SOCKETFUNCTION, on_shared_socket);
@@ -377,8 +388,7 @@ static void add_headers(struct http_call *call, const struct http_call_options *
 
 static void start_alone(struct http_call *call, struct event_base *base)
 {
-    call->multi =
-        call->shares_connection ? idle_take_or_new(&call->options.address) : curl_multi_init();
+    call->multi = call->shares_connection ? idle_take_or_new(&call->options.address) : multi_new();
     call->turn = event_new(base, -1, 0, on_turn, call);
     CHECK(call->multi != NULL && call->turn != NULL);
     curl_multi_setopt(call->multi, CURLMOPT_SOCKETFUNCTION, on_socket);

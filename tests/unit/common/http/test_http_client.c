@@ -455,7 +455,7 @@ static void a_name_that_takes_its_time_holds_up_nothing(void **state)
     assert_string_equal(call(&options)->failure, "no reply in time");
     assert_false(slow.done);
 
-    for (int i = 0; i < 3; i++)
+    for (int i = 0; i < 3 * 2; i++) /* a recent libcurl looks up IPv4 and IPv6 separately */
         sem_post(&resolver);
     run_until(&slow.done);
     assert_int_equal(slow.code, 200);
