@@ -42,7 +42,7 @@ proto_wire = declare_dependency(link_with: proto_wire_lib, include_directories: 
 # Each distribution names Abseil's inline namespace; a mangled name has its length in front.
 abseil_namespace = cc.get_define('ABSL_OPTION_INLINE_NAMESPACE_NAME', prefix: '#include <absl/base/options.h>')
 abseil_mangled = run_command('sh', '-c', 'printf %s "${#0}$0"', abseil_namespace, check: true).stdout()
-proto_queue_lib = static_library('proto_queue', 'queue.c', include_directories: root, dependencies: grpc,
+proto_queue_lib = static_library('proto_queue', 'queue.c', include_directories: root, dependencies: [grpc, openssl],
   c_args: '-DABSEIL_NAMESPACE="@0@"'.format(abseil_mangled))
 proto_queue = declare_dependency(link_with: proto_queue_lib, include_directories: root,
   dependencies: [grpc, common_dep])

@@ -4,6 +4,7 @@
 
 #include <dlfcn.h>
 #include <grpc/support/time.h>
+#include <openssl/crypto.h>
 #include <pthread.h>
 #include <signal.h>
 #include <stdlib.h>
@@ -20,6 +21,13 @@ struct queue {
     grpc_channel *nowhere;
     grpc_call *post_call;
 };
+
+/* Recent releases of gRPC leave threads running at the exit. By default OpenSSL would then free
+ * what those threads use. Only the first initialization of OpenSSL can turn that off. */
+__attribute__((constructor)) static void keep_openssl_at_exit(void)
+{
+    (void)OPENSSL_init_crypto(OPENSSL_INIT_NO_ATEXIT, NULL);
+}
 
 /* Debian builds Abseil for debugging: then each lock that gRPC takes is entered into a graph of all locks, which is searched
  * for cycles. The switch is absl::SetMutexDeadlockDetectionMode (absl/synchronization/mutex.h) and has no name in C; an
