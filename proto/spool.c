@@ -8,11 +8,13 @@
 #include <sys/statvfs.h>
 #include <unistd.h>
 
+/* A minimal system may have only /tmp. */
 const char *spool_directory(void)
 {
     const char *directory = getenv("TMPDIR");
 
-    return directory != NULL && directory[0] != '\0' ? directory : "/var/tmp";
+    if (directory != NULL && directory[0] != '\0') return directory;
+    return access("/var/tmp", F_OK) != 0 && access("/tmp", F_OK) == 0 ? "/tmp" : "/var/tmp";
 }
 
 static bool open_file(struct spool *spool)
