@@ -143,7 +143,9 @@ def check_c(files: list[str]) -> bool:
     headers = [path for path in files if path.endswith(".h") and path not in FRAGMENTS]
     text = "".join(pathlib.Path(path).read_text() for path in sources)
     alone = [path for path in headers if f'#include "{path}"' not in text]
-    command = ("clang-tidy", "--quiet", "-p", str(unique), "--extra-arg=-Wno-everything",
+    sysroot = run("gcc", "-print-sysroot").stdout.strip() or "/"  # conda-forge's compiler has its own C library
+    command = ("clang-tidy", "--quiet", "-p", str(unique), f"--extra-arg=--sysroot={sysroot}",
+               "--extra-arg=-Wno-everything",
                "--extra-arg=-Wreserved-identifier", "--extra-arg=-Wno-error",
                f"--header-filter=(^|/)({'|'.join(map(re.escape, files))})$")
     paths = sources + alone

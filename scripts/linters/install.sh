@@ -14,11 +14,16 @@ if command -v rustup >/dev/null && ! cargo clippy --version >/dev/null 2>&1; the
     rustup component add clippy
 fi
 
-wanted="${pypi[*]} $(python3 --version) $(cat "${npm_files[@]}" | sha256sum)"
+wanted="${pypi[*]} $(readlink build/tools || true) $(python3 --version) $(cat "${npm_files[@]}" | sha256sum)"
 [ "$(cat "$tools/installed" 2>/dev/null)" != "$wanted" ] || exit 0
 echo "setup: installing ${pypi[*]} eslint typescript" >&2
 python3 -m venv --clear "$tools"
 "$tools/bin/pip" install --quiet --no-compile --disable-pip-version-check "${pypi[@]}"
+# These wheels expect the system's libgcc and libstdc++, which a system with conda-forge's tools need not have.
+if [ -d build/tools ]; then
+    find "$tools" -type f \( -path '*/data/bin/clang-format' -o -path '*/bin/ruff' \) \
+        -exec patchelf --force-rpath --add-rpath "$PWD/build/tools/lib" {} \;
+fi
 cp "${npm_files[@]}" "$tools/"
 (cd "$tools" && npm ci --include=dev --loglevel=error >&2)
 echo "$wanted" >"$tools/installed"

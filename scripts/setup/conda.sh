@@ -52,6 +52,12 @@ trust_what_the_system_trusts() {
     done
 }
 
+# The launcher of Rust's linker looks for libgcc only in this folder and in the system, which may have none.
+give_rust_its_libgcc() {
+    folder=$prefix/lib/rustlib/x86_64-unknown-linux-gnu/bin
+    [ ! -d "$folder" ] || { mkdir -p "$folder/lib" && ln -sf "$prefix/lib/libgcc_s.so.1" "$folder/lib/"; }
+}
+
 check_system() {
     [ "$(uname -sm)" = "Linux x86_64" ] ||
         fail "the pinned tools are for Linux on x86-64, not $(uname -sm); use Debian 12 or later, or the dev container"
@@ -77,6 +83,7 @@ add() { # PURPOSE LIST...
         fail "${installer##*/} failed; its whole output is in $prefix.log"
     }
     trust_what_the_system_trusts
+    give_rust_its_libgcc
     : >"$prefix/installed-$purpose-$(stamp "$purpose")"
 }
 

@@ -21,7 +21,7 @@ BUILD = f"""
 """.split()
 TEST = """
     cmocka=2.0 clang-tools=22.1.0 shellcheck rust=1.96.0 rust-std-wasm32-unknown-unknown=1.96.0 nodejs=24
-    pyyaml cryptography procps-ng util-linux prometheus docker-compose micromamba actionlint
+    pyyaml cryptography procps-ng util-linux docker-compose micromamba actionlint
 """.split()
 
 

@@ -20,7 +20,8 @@ from tests.lib.short import IS_SHORT
 
 from dsn import proof as verifier
 
-SODIUM = ctypes.CDLL("libsodium.so.23")
+SODIUM_FOLDER = subprocess.check_output(["pkg-config", "--variable=libdir", "libsodium"], text=True).strip()
+SODIUM = ctypes.CDLL(f"{SODIUM_FOLDER}/libsodium.so")
 
 
 def cases():

@@ -48,6 +48,7 @@ class BareRoot:
             (self.path / link).symlink_to(f"/opt/base/bin/{program}")
         (self.path / "etc/passwd").write_text(f"user:x:{USER}:{USER}::{HOME}:/bin/sh\n")
         (self.path / "etc/group").write_text(f"user:x:{USER}:\n")
+        (self.path / "etc/nsswitch.conf").write_text("hosts: files dns\n")
         bundle = ssl.get_default_verify_paths().cafile
         shutil.copy(bundle, self.path / "opt/base/ssl/cacert.pem")
         for file in "/etc/resolv.conf", "/etc/hosts", bundle:

@@ -188,7 +188,8 @@ def check_flags(cluster, objects):
         if "--committee=/network/committee.json" in container.get("args", []):
             name = container["command"][-1]
             words = ["snapshot", "fetch"] if name == "dsn" else []
-            flags = [re.sub("=/(data|keys|network)/", f"={cluster.directory}/", flag) for flag in container["args"]]
+            flags = [re.sub("=/(data/|keys/|network/|(?=preimages))", f"={cluster.directory}/", flag)
+                     for flag in container["args"]]
             said = cluster.run(programs[name], *words, *flags, code=2).stderr
             check(re.search("committee.json: .*No such file", said), said)
             given += flags

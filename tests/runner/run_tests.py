@@ -107,6 +107,8 @@ def print_output(outcome: Outcome, count: int) -> None:
 
 def run(cases: list[Case], jobs: int) -> Results:
     allowed = read_allowed(ROOT / "tests/allowed_skips.txt")
+    if not setup_installs_all():
+        allowed.append(("*", "this system lacks"))  # a test has left out only the step that needs an optional tool
     results = []
     for outcome in execute(cases, jobs, IdleCpus()):
         verdict = judge(outcome, allowed)

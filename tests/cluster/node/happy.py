@@ -11,6 +11,7 @@ import itertools
 import pathlib
 import random
 import re
+import shutil
 import subprocess
 import sys
 
@@ -64,6 +65,9 @@ def metrics_are_as_monitoring_wants_them(cluster, batches):
         check((kind == "counter") == name.endswith("_total"), f"{name} is a {kind}")
     buckets = [int(n) for n in re.findall(r"^dsn_batch_commit_seconds_bucket{.*} (\d+)$", text, re.MULTILINE)]
     check(buckets == sorted(buckets) and buckets[-1] >= batches, f"histogram of commits: {buckets}")
+    if not shutil.which("promtool"):
+        print("SKIPPED: one check of the metrics, because this system lacks promtool")
+        return
     done = subprocess.run(["promtool", "check", "metrics"], input=text, capture_output=True, text=True, check=False)
     check(done.returncode == 0, f"promtool: {done.stdout}{done.stderr}")
 

@@ -239,6 +239,24 @@ int disk_rename(const char *from, const char *to)
     return rename_at(AT_FDCWD, from, AT_FDCWD, to);
 }
 
+/* Before glibc 2.33, the headers turn the stat functions into calls of these. */
+#if !__GLIBC_PREREQ(2, 33)
+static int old_stat_at(int version, int at, const char *path, struct stat64 *ret_status, int flags)
+{
+    (void)version;
+    return stat_at(at, path, ret_status, flags);
+}
+
+static int old_stat(int version, const char *path, struct stat64 *ret_status)
+{
+    return old_stat_at(version, AT_FDCWD, path, ret_status, 0);
+}
+
+SIM_SEAM(__fxstatat64, old_stat_at);
+SIM_SEAM(__lxstat64, old_stat);
+SIM_SEAM(__xstat64, old_stat);
+#endif
+
 SIM_SEAM(access, access_path);
 SIM_SEAM(chmod, set_mode);
 SIM_SEAM(chown, set_owner);

@@ -213,3 +213,14 @@ SIM_SEAM(isatty, is_terminal);
 SIM_SEAM(poll, poll_descriptors);
 SIM_SEAM(read, descriptor_read);
 SIM_SEAM(write, descriptor_write);
+
+/* Before glibc 2.33, the headers turn fstat into a call of this. */
+#if !__GLIBC_PREREQ(2, 33)
+static int old_describe(int version, int fd, struct stat64 *ret_status)
+{
+    (void)version;
+    return descriptor_describe(fd, ret_status);
+}
+
+SIM_SEAM(__fxstat64, old_describe);
+#endif

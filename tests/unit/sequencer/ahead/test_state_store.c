@@ -366,6 +366,7 @@ static void test_no_state_is_not_waited_for(void **unused)
     assert_int_equal(empty, OK);
 
     save(&state);
+    release(); /* a recent RocksDB writes a lost manifest again when it closes */
     (void)snprintf(pattern, sizeof pattern, "%s/MANIFEST-*", directory);
     assert_int_equal(glob(pattern, 0, NULL, &manifests), 0);
     for (size_t i = 0; i < manifests.gl_pathc; i++)
