@@ -3,6 +3,7 @@
 #include <fcntl.h>
 #include <limits.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -77,7 +78,7 @@ static bool newest_writer(unsigned ret[2], const char *directory)
     if (listing == NULL) return false;
     for (const struct dirent *entry; (entry = readdir(listing)) != NULL;) {
         char path[PATH_MAX], head[OPTIONS_HEAD_BYTES + 1] = "";
-        unsigned major, minor;
+        char *rest;
         size_t len;
 
         (void)snprintf(path, sizeof path, "%s/%s", directory, entry->d_name);
@@ -85,7 +86,9 @@ static bool newest_writer(unsigned ret[2], const char *directory)
             !file_read(head, &len, OPTIONS_HEAD_BYTES, path))
             continue;
         const char *at = strstr(head, key);
-        if (at == NULL || sscanf(at + strlen(key), "%4u.%4u", &major, &minor) != 2) continue;
+        if (at == NULL) continue;
+        const unsigned major = (unsigned)strtoul(at + strlen(key), &rest, 10);
+        const unsigned minor = *rest == '.' ? (unsigned)strtoul(rest + 1, NULL, 10) : 0;
         if (major < ret[0] || (major == ret[0] && minor < ret[1])) continue;
         ret[0] = major;
         ret[1] = minor;
@@ -96,7 +99,7 @@ static bool newest_writer(unsigned ret[2], const char *directory)
 
 static enum status refuse(const char *directory, const char *feature, struct error_line *error)
 {
-    char writer[48] = "";
+    char writer[64] = "";
     unsigned version[2];
 
     if (newest_writer(version, directory))

@@ -163,6 +163,22 @@ def signer(cluster: Cluster, trial: Trial) -> None:
     step("a signer's network is checked, and not set")
 
 
+def after_a_handover(cluster: Cluster, trial: Trial) -> None:
+    cluster.start(1)
+    cluster.wait_ready()
+    cluster.run(cluster.tool("dsn"), "committee", "rekey", "--committee", cluster.committee, "--offline-key",
+                cluster.home(1) / "offline-key", "--dir", cluster.home(1))
+    until(lambda: cluster.value(1, "epoch") == 1 and cluster.is_ready(1), 60, cluster.nodes[1].tail)
+    check(not (complaints := trial.complaints({})), f"a running node in its second epoch: {complaints}")
+    cluster.terminate(1)
+    trial.compare({}, starts=True)
+    trial.compare({"init": True}, starts=False)
+    overwrite(max(cluster.data(1).glob("meta/*.sst")), -12, b"\x63")  # a newer format, in the past epoch
+    trial.compare({}, starts=False)
+    trial.compare({"rejoin": True}, starts=False)
+    step("the stores of several epochs get the node's verdict")
+
+
 def test(args: argparse.Namespace, directory: pathlib.Path, clusters: list[Cluster]) -> None:
     cluster = Cluster(directory, args.build, 1)
     clusters.append(cluster)
@@ -176,6 +192,7 @@ def test(args: argparse.Namespace, directory: pathlib.Path, clusters: list[Clust
     stores(cluster, trial)
     remarks(trial)
     signer(cluster, trial)
+    after_a_handover(cluster, trial)
 
 
 if __name__ == "__main__":

@@ -310,17 +310,18 @@ static void has_sample(const char *directory)
 }
 
 /* As 100 * major + minor, from a database that it creates. */
-static unsigned version_of_rocksdb(const char *directory)
+static unsigned long version_of_rocksdb(const char *directory)
 {
-    unsigned major, minor;
+    char *rest;
     size_t len;
 
     write_sample(directory);
     glob_t options = files_of(directory, "OPTIONS-*");
     char *data = (char *)world_read_file(options.gl_pathv[0], &len);
     data[len - 1] = '\0';
-    assert_int_equal(
-        sscanf(strstr(data, "rocksdb_version="), "rocksdb_version=%u.%u", &major, &minor), 2);
+    const unsigned long major =
+        strtoul(strchr(strstr(data, "rocksdb_version="), '=') + 1, &rest, 10);
+    const unsigned long minor = strtoul(rest + 1, NULL, 10);
     free(data);
     globfree(&options);
     return 100 * major + minor;
@@ -448,6 +449,7 @@ static void a_members_log_of_a_future_format_is_not_damage(void **state)
 /* The beginning of the last range that was deleted. */
 static char deleted_from[16];
 
+/* NOLINTBEGIN(clang-diagnostic-reserved-identifier): the linker chooses these names. */
 void __real_rocksdb_writebatch_delete_range_cf(rocksdb_writebatch_t *batch,
                                                rocksdb_column_family_handle_t *family,
                                                const char *from,
@@ -470,6 +472,7 @@ void __wrap_rocksdb_writebatch_delete_range_cf(rocksdb_writebatch_t *batch,
     (void)snprintf(deleted_from, sizeof deleted_from, "%.*s", (int)from_len, from);
     __real_rocksdb_writebatch_delete_range_cf(batch, family, from, from_len, to, to_len);
 }
+/* NOLINTEND(clang-diagnostic-reserved-identifier) */
 
 /* RocksDB 11.8 answers overlapping ranges with a manifest that 7.8 refuses, once the tables fill three levels. */
 static void deleted_ranges_do_not_overlap(void **state)
