@@ -253,7 +253,9 @@ def clients_offer_too_much(site):
 @drill("QuotaRefuses")
 def a_client_exceeds_the_daily_quota(site):
     site.change("--quotas", "0:daily=5MB")
-    site.submit([2], "greedy", "--interval", "200ms", size=100_000)
+    submit = [site.tool("dsn"), "submit", "--endpoint", site.url(2, TRANSACTIONS), "--text", "x" * 100_000]
+    while True:
+        yield subprocess.run(submit, capture_output=True, check=False)
 
 
 @drill("FeeBudgetLow FeeBudgetSpent", "SubmissionsRefused", rollup="bridge")
