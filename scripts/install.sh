@@ -20,7 +20,7 @@ fi
 
 stage=$(mktemp -d)
 trap 'rm -rf "$stage"' EXIT
-DESTDIR=$stage meson install -C "$build" --no-rebuild --quiet --strip
+DESTDIR=$stage meson install -C "$build" --no-rebuild --quiet --strip | sed '/^Skipping RPATH fixing$/d'
 pc=$(find "$stage" -name dsn.pc)
 staged=$stage$(sed -n 's/^prefix=//p' "$pc")
 rest=$(grep -v '^prefix=' "$pc")
