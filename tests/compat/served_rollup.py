@@ -110,7 +110,7 @@ class Deployment(Rollup):
 
     def upgrade(self):
         """From a kernel of release FOURTH or later."""
-        self.activate(self.announce(), lapses="--bridge" in self.packing)
+        self.activate(self.announce(), lapses=True)
         self.wait(self.is_upgraded, "today's kernel is installed")
 
     def is_upgraded(self):

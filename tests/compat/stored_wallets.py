@@ -8,7 +8,7 @@ from served_rollup import Deployment
 from surface_served import fields
 from tests.lib import release
 from tests.lib.bank import BRIDGE
-from tests.lib.harness import ROOT, check, step, until
+from tests.lib.harness import ROOT, check, step
 from tests.lib.payments_upgrade import TEZ, WAIT, dsn
 
 LEFT_OUT = ["payments/*.log"]
@@ -48,6 +48,13 @@ class Payments(Deployment):
         status = self.status()
         check(status["divergences_total"] == 0, f"the optimistic state diverged: {self.sequencer.tail()}")
         return status
+
+    def expect_timers(self, *ids):
+        def ran():
+            return tuple(outcome["timer"]["id"] for outcome in self.answer("/v1/outcomes?kind=timer")["outcomes"])
+
+        self.wait(lambda: len(ran()) >= len(ids), f"the timers {ids} run")
+        check(ran() == ids, f"the timers {ran()} have run; expected {ids}")
 
     def shapes(self):
         """The fields of the answers that change with the time."""
@@ -136,7 +143,7 @@ def check_opens(stage):
     step(f"without members, the sequencer gives the release's {len(facts['answers'])} answers")
 
     cluster.start_all("--bridge-node-url", rollup.url)
-    until(lambda: len(rollup.answer("/v1/outcomes?event=reminder")["outcomes"]) == 2, 60, "the pending timer runs")
+    rollup.expect_timers("1", "3")
     unsent = rollup.client.sign(ALICE, f"pay 2 tez to {BOB.address}", expires=LONG_AGO, wait=WAIT)
     status = rollup.client.call_status(unsent, wait=WAIT).status
     check(status == "never", f"an old call is {status}; only the stored spent calls show that it never ran")
@@ -151,6 +158,8 @@ def check_opens(stage):
     books.pay(version=2)
     books.call("cancel 1", is_applied=False)
     books.call("cancel 2")
+    books.call("remind 1")
+    rollup.expect_timers("1", "3", "4")
     books.check()
     old = facts["answers"]["/v1/outcomes?limit=1000"]["outcomes"]
     check(recorded.contains(rollup.answer(f"/v1/outcomes?limit={len(old)}")["outcomes"], old), "old outcomes differ")
