@@ -199,7 +199,7 @@ def check_flags(cluster, objects):
         "--ipfs-api=http://kubo.invalid:5001",
         "--ipfs-gateway=http://kubo.invalid:8080,http://other.invalid:8080",
         "--publisher-url=http://acme-rollup:8933",
-        "--preimages=/preimages",
+        f"--preimages={cluster.directory}/preimages",
         f"--pages-dir={cluster.directory}/testnet/rollup-node/wasm_2_0_0",
     }
     check(wanted <= set(given), f"missing: {wanted - set(given)}")

@@ -268,7 +268,7 @@ def clients_of_another(cluster):
     done = cluster.run(cluster.tool("dsn"), "submit", "--endpoint", cluster.url(1, TRANSACTIONS), "--text", "x", *envelope,
                        code=1)
     check("keeps no list of submitters" in done.stderr, f"an envelope that nobody opens: {done.stderr}")
-    done = cluster.run(cluster.tool("dsn-listener"), "--endpoint", cluster.url(9, EXPORT), "--duration", "300ms", code=1)
+    done = cluster.run(cluster.tool("dsn-listener"), "--endpoint", cluster.url(0, EXPORT), "--duration", "300ms", code=1)
     check("refused" in done.stderr, f"a listener of nobody: {done.stderr}")
 
 
