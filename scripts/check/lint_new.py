@@ -144,7 +144,10 @@ def check_c(files: list[str]) -> bool:
     text = "".join(pathlib.Path(path).read_text() for path in sources)
     alone = [path for path in headers if f'#include "{path}"' not in text]
     sysroot = run("gcc", "-print-sysroot").stdout.strip() or "/"  # conda-forge's compiler has its own C library
+    # A file that meson does not compile gets the flags of another, which may lack these folders.
+    libraries = run("pkg-config", "--variable=includedir", "libsodium").stdout.strip()
     command = ("clang-tidy", "--quiet", "-p", str(unique), f"--extra-arg=--sysroot={sysroot}",
+               f"--extra-arg=-idirafter{libraries}", f"--extra-arg=-idirafter{libraries}/sodium",
                "--extra-arg=-Wno-everything",
                "--extra-arg=-Wreserved-identifier", "--extra-arg=-Wno-error",
                f"--header-filter=(^|/)({'|'.join(map(re.escape, files))})$")

@@ -62,35 +62,35 @@ def two_ask_while_one_sleeps(cluster):
 
 def a_thief(cluster):
     """With all that is on the machine of member 1, which dials everybody."""
-    shutil.copytree(cluster.home(1), cluster.home(9), ignore=shutil.ignore_patterns("data", "offline-key"))
-    for key in cluster.home(9).glob("*key*"):
-        said = cluster.operate("rekey", "--offline-key", key, "--dir", cluster.home(9), code=2)
+    shutil.copytree(cluster.home(1), cluster.home(0), ignore=shutil.ignore_patterns("data", "offline-key"))
+    for key in cluster.home(0).glob("*key*"):
+        said = cluster.operate("rekey", "--offline-key", key, "--dir", cluster.home(0), code=2)
         check("is that of no present member" in said, said)
     ports = [word for at, name in enumerate(("primary", "export", "transactions", "worker", "http"))
-             for word in (f"--{name}-listen", f"127.0.0.1:{cluster.port(9, at)}")]
+             for word in (f"--{name}-listen", f"127.0.0.1:{cluster.port(0, at)}")]
 
     def steal(prefix):
-        shutil.rmtree(cluster.data(9), ignore_errors=True)
-        cluster.start(9, "--rejoin", "--committee", cluster.directory / "operator.json", *ports)
-        cluster.wait_ready([9])
-        check(cluster.submit([9], prefix, "--count", 3).finish(), "the thief has not taken the member's place")
+        shutil.rmtree(cluster.data(0), ignore_errors=True)
+        cluster.start(0, "--rejoin", "--committee", cluster.directory / "operator.json", *ports)
+        cluster.wait_ready([0])
+        check(cluster.submit([0], prefix, "--count", 3).finish(), "the thief has not taken the member's place")
 
     cluster.nodes[1].signal(signal.SIGSTOP)  # links that answer are not given to another
     steal("slipped")
-    cluster.kill9(9)
+    cluster.kill9(0)
     cluster.nodes[1].signal(signal.SIGCONT)
     check(cluster.nodes[1].wait(60) == 1 and "signed with our key" in log_of(cluster, 1), cluster.nodes[1].tail())
     steal("stolen")
     refusals = [log_of(cluster, n).count(NO_KEY) for n in ALL[1:]]
     cluster.operate("rekey", *cluster.alone(1), "--dir", cluster.home(1))
     cluster.handed_over()
-    until(lambda: "no member" in cluster.status(9).get("reason", ""), 30, "the thief is out")
-    check(not cluster.submit([9], "late", "--count", 1).finish(), "the thief still orders")
+    until(lambda: "no member" in cluster.status(0).get("reason", ""), 30, "the thief is out")
+    check(not cluster.submit([0], "late", "--count", 1).finish(), "the thief still orders")
     check("node-1" not in cluster.links(2), "the thief has a link")
     for n, before in zip(ALL[1:], refusals):
         until(lambda n=n, before=before: log_of(cluster, n).count(NO_KEY) > before, 30,
               f"node {n} refuses the thief a link of the epoch before")
-    cluster.kill9(9)
+    cluster.kill9(0)
     cluster.start(1)  # and meets those signatures again
     cluster.handed_over(0)
     check(cluster.submit([1], "back", "--count", 1).finish(), "the member orders nothing")
