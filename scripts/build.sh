@@ -4,14 +4,20 @@
 # With -Dtests=false a new DIR needs only the packages of `setup.sh build`. A later call without that option adds the
 # tests to DIR and keeps what was compiled.
 #
-# WERROR=1 makes warnings errors in DIR, until a call with WERROR=0.
+# WERROR=1 makes warnings errors in DIR, until a call with WERROR=0. CONDA_TOOLS names another environment than
+# build/tools.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 # Copies of the tree, such as the image test's, share compiled objects.
 export CCACHE_NOHASHDIR=1
 dir=$1
 shift
-[ ! -d build/tools ] || PATH=$PWD/build/tools/bin:$PATH
+if [[ $PWD == *[[:space:]]* ]]; then
+    echo "build: '$PWD': the kernel's build needs a clone whose path has no spaces" >&2
+    exit 2
+fi
+tools=${CONDA_TOOLS:-$PWD/build/tools}
+[ ! -d "$tools" ] || PATH=$tools/bin:$PATH
 
 # The conda environment of the compiler, if it has one. Objects of one set of tools do not link with those of another.
 environment=$(realpath "$(command -v gcc || echo /)")

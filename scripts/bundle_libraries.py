@@ -18,8 +18,12 @@ from collections.abc import Iterator
 # might own that path, so it is replaced with one that only root can create.
 NEUTRAL_PREFIX = b"/opt/dsn"
 GLIBC = re.compile(r"(ld-linux-x86-64|lib(c|dl|m|pthread|resolv|rt|util))\.so\.\d+")
-INDEX = """The libraries in lib/dsn are conda-forge's builds of these packages, with their search paths changed. The
-recipe of each package names its source archive. You may replace any of these libraries with your own build.
+INDEX = """Wasmtime's licence is ../LICENSE.wasmtime. The kernel and the programs also contain code of libsodium,
+libsecp256k1, BearSSL and RHash, whose licences are beside their sources in lib/dsn/sdk/rollup-kernel.
+
+The other libraries in lib/dsn are conda-forge's builds of the packages below, with their search paths changed. Each
+package's folder has its licence, and its recipe, which names the source archive. The LGPL 3 is in gmp, and the GPL 3 in
+libidn2. You may replace any of these libraries with your own build.
 
 """
 
@@ -78,6 +82,7 @@ def copy_licences(environment: pathlib.Path, libraries: set[pathlib.Path], folde
         if not texts:
             sys.exit(f"bundle: {cached} has no licence; if that cache was cleaned, delete {environment} and try again")
         shutil.copytree(texts[0], folder / package["name"])
+        shutil.copytree(cached / "info/recipe", folder / package["name"] / "recipe", symlinks=True)
         index += f"{package['name']} {package['version']} {package['build']}: {package['license']}\n"
     if wanted:
         sys.exit(f"bundle: no package in {environment} has {', '.join(sorted(wanted))}")

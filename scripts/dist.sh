@@ -9,7 +9,7 @@ out=build/dist
 environment=$(scripts/setup/conda.sh build)
 export PATH=$environment/bin:$PATH
 unset CC CFLAGS CPPFLAGS LDFLAGS PKG_CONFIG_PATH
-TARGETS=installable scripts/build.sh $build -Dtests=false
+CONDA_TOOLS=$environment TARGETS=installable scripts/build.sh $build -Dtests=false
 
 name=dsn-$(sed -n "s/^  version: '\(.*\)',$/\1/p" meson.build)-linux-x86_64
 mkdir -p $out
@@ -17,8 +17,7 @@ stage=$(mktemp -d "$PWD/$out/stage.XXXXXX")
 trap 'rm -rf "$stage"' EXIT
 DESTDIR=$stage scripts/install.sh $build "/$name" --licences
 # shellcheck disable=SC2016 # pkg-config's own variable
-sed -i 's,^prefix=.*,prefix=${pcfiledir}/../..,' "$stage/$name/lib/pkgconfig/dsn.pc"
-cp LICENSE "$stage/$name/"
+sed -i 's|^prefix=.*|prefix=${pcfiledir}/../..|; s|^Libs: .*|& -Wl,-rpath,${libdir}|' "$stage/$name/lib/pkgconfig/dsn.pc"
 
 echo "dist: packing $name" >&2
 date=${SOURCE_DATE_EPOCH:-$(git log -1 --format=%ct 2>/dev/null || stat -c %Y meson.build)}

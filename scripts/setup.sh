@@ -56,7 +56,7 @@ system_has_tools() {
 }
 
 choose() {
-    if [ -L build/tools ]; then
+    if [ -d build/tools ]; then
         echo conda
     elif apt_is_recent && { may_install || scripts/setup/apt.sh --check "$purpose"; }; then
         echo apt
@@ -70,10 +70,14 @@ choose() {
 tools=${DSN_TOOLS:-$(choose)}
 case $tools-$purpose in
 apt-*)
-    rm -f build/tools
+    rm -f build/tools build/system-tools
     exec scripts/setup/apt.sh "$purpose"
     ;;
-system-*) rm -f build/tools ;;
+system-*)
+    rm -f build/tools
+    mkdir -p build
+    touch build/system-tools # the test runner then expects no optional tool
+    ;;
 conda-build | conda-test)
     prefix=$(scripts/setup/conda.sh "$purpose")
     mkdir -p build

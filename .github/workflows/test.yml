@@ -28,6 +28,7 @@ jobs:
       - uses: mamba-org/setup-micromamba@v2
         with:
           init-shell: none
+      - run: sudo sysctl kernel.apparmor_restrict_unprivileged_userns=0 # for Chromium's sandbox
       - run: make demo test
         env:
           DSN_TOOLS: conda

@@ -14,9 +14,16 @@ fail() {
 
 stamp() { cksum <"conda-$1.txt" | cut -d ' ' -f 1; }
 cache=${DSN_CACHE:-${HOME:-$PWD/../../build}/.cache/dsn}
-case $cache in /*) ;; *) cache=$PWD/../../$cache ;; esac
-prefix=$cache/tools-$(stamp build)
-is_installed() { [ -e "$prefix/installed-$1-$(stamp "$1")" ]; }
+case $cache in /*) ;; *) fail "DSN_CACHE=$cache: expected an absolute path" ;; esac
+[ ! -d "$cache" ] || cache=$(cd "$cache" && pwd -P)
+
+# A stamp holds the environment's path, because a copy at another path does not work.
+read_stamp() { cat "$1/installed-$2-$(stamp "$2")" 2>/dev/null; }
+is_installed() { [ "$(read_stamp "$prefix" "$1")" = "$prefix" ]; }
+
+# The clone keeps its environment under `sudo make install`, which has another HOME.
+prefix=$(read_stamp ../../build/tools build) || prefix=
+[ -z "${DSN_CACHE:-}" ] && [ -n "$prefix" ] && is_installed build || prefix=$cache/tools-$(stamp build)
 
 # A shell that has initialized micromamba or conda may know the program only by a variable.
 installer=
@@ -60,7 +67,7 @@ give_rust_its_libgcc() {
 
 check_system() {
     [ "$(uname -sm)" = "Linux x86_64" ] ||
-        fail "the pinned tools are for Linux on x86-64, not $(uname -sm); use Debian 12 or later, or the dev container"
+        fail "the pinned tools are for Linux on x86-64, not $(uname -sm); docs/operate/install.md lists the other ways"
     glibc=$(getconf GNU_LIBC_VERSION 2>/dev/null) || glibc=
     case $glibc in
     "glibc 2."[0-9] | "glibc 2.1"[0-9] | "glibc 2.2"[0-7]) fail "this system has $glibc; expected 2.28 or later" ;;
@@ -84,7 +91,9 @@ add() { # PURPOSE LIST...
     }
     trust_what_the_system_trusts
     give_rust_its_libgcc
-    : >"$prefix/installed-$purpose-$(stamp "$purpose")"
+    # The wrapper of pkg-config would search the environment that the user's shell has activated.
+    ln -sf pkg-config.bin "$prefix/bin/pkg-config"
+    echo "$prefix" >"$prefix/installed-$purpose-$(stamp "$purpose")"
 }
 
 case "$*" in

@@ -1,11 +1,13 @@
 """Describes where a check failed, and the values that it compared.
 
-The values come from the frames of the failed call. A function in the condition is called again only if it is known to
-have no effects, because a second request to a server could give another answer than the one that failed.
+The values come from the frames of the failed call. A function or property in the condition is called again only if it is
+known to have no effects, because a second request to a server could give another answer than the one that failed.
 """
 
 import ast
+import collections.abc
 import functools
+import inspect
 import linecache
 import os
 import pathlib
@@ -42,6 +44,10 @@ def is_pure(node, names):
             return node.func.id in PURE_FUNCTIONS and node.func.id not in names
         return (isinstance(node.func, ast.Attribute) and node.func.attr in PURE_METHODS
                 and isinstance(value_of(node.func.value, names), PLAIN_TYPES))
+    if isinstance(node, ast.Attribute):
+        return not isinstance(inspect.getattr_static(value_of(node.value, names), node.attr, None), property)
+    if isinstance(node, ast.Name):
+        return not isinstance(names.get(node.id), collections.abc.Iterator)  # the check has used it up
     return not isinstance(node, ast.NamedExpr)
 
 
@@ -49,7 +55,8 @@ def value_of(node, names):
     if not all(is_pure(part, names) for part in ast.walk(node)):
         return NO_VALUE
     try:
-        return eval(compile(ast.Expression(node), "<check>", "eval"), names)
+        value = eval(compile(ast.Expression(node), "<check>", "eval"), names)
+        return value if repr(value) else NO_VALUE
     except Exception:  # for example, the check itself stopped at an `and` before this operand
         return NO_VALUE
 

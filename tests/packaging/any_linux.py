@@ -17,9 +17,10 @@ from tests.lib.dev_network import Dev, finalize, finalized_place
 from tests.lib.harness import ROOT, Cluster, check, check_delivered, check_same, free_port_base, main, step
 
 ARCHIVE_BYTES_MAX = 80_000_000
-CONTENTS = ["LICENSE", "bin/dsn-node", "bin/dsn-sequencer", "include/dsn.h", "lib/libdsn.so", "share/dsn/kernel.wasm",
+CONTENTS = ["bin/dsn-node", "bin/dsn-sequencer", "include/dsn.h", "lib/libdsn.so", "share/dsn/kernel.wasm",
             "share/dsn/client-js.tar.gz", "share/dsn/client-python.tar.gz", "share/doc/dsn/docs/start.md",
-            "share/doc/dsn/LICENSE.wasmtime", "share/doc/dsn/licenses/rocksdb", "share/doc/dsn/licenses/gnutls"]
+            "share/doc/dsn/LICENSE", "share/doc/dsn/LICENSE.wasmtime",
+            "share/doc/dsn/licenses/rocksdb", "share/doc/dsn/licenses/gnutls"]
 
 
 def make_archive(cluster, args):

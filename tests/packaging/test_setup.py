@@ -16,7 +16,7 @@ import unittest
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 BASIC = """sh bash env awk cat chmod cksum cp curl cut dirname grep ln mkdir mktemp mv readlink rm sha256sum tail
     tee""".split()
-INSTALLER = """for word; do [ "$previous" != --prefix ] || mkdir -p "$word/ssl"; previous=$word; done"""
+INSTALLER = """for word; do [ "$previous" != --prefix ] || mkdir -p "$word/ssl" "$word/bin"; previous=$word; done"""
 
 
 class Copy(unittest.TestCase):
@@ -96,6 +96,15 @@ class Tools(Copy):
         self.assertRegex(self.calls, "micromamba install .*conda-build.txt .*conda-test.txt")
         self.call("scripts/setup.sh")
         self.assertNotIn("micromamba", self.calls)
+
+    def test_the_clone_keeps_its_environment_for_another_user_but_not_at_another_path(self):
+        self.system("fedora", "43")
+        self.call("scripts/setup.sh", "build")
+        self.call("scripts/setup.sh", "build", DSN_CACHE="", HOME=f"{self.folder}/root")
+        self.assertNotIn("micromamba", self.calls)
+        (self.folder / "cache").rename(self.folder / "moved")
+        self.call("scripts/setup.sh", "build", DSN_CACHE=f"{self.folder}/moved")
+        self.assertIn("micromamba create", self.calls)
 
     def test_one_line_says_what_is_missing(self):
         self.system("centos", "7", glibc="2.17")

@@ -45,6 +45,13 @@ class Report(unittest.TestCase):
         self.assertIn("wanted = 5", self.report(lambda: check(server.get("/a") == wanted, "wrong")))
         self.assertEqual(calls, ["/a"])
 
+    def test_a_value_that_would_differ_the_second_time_is_left_out(self):
+        class Clock:
+            level = property(lambda _: next(numbers))
+
+        numbers, clock, huge = iter(range(3, 100)), Clock(), 10**5000
+        self.assertNotIn(" = ", self.report(lambda: check(clock.level == 1 or sum(numbers) == 7 or huge < 0, "wrong")))
+
     def test_an_operand_that_cannot_be_evaluated_is_left_out(self):
         rows = []
         self.assertIn("rows = []", self.report(lambda: check(rows and rows[0] == 1, "empty")))

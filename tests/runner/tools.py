@@ -24,7 +24,7 @@ def setup_installs_all() -> bool:
         is_debian = platform.freedesktop_os_release().get("ID") == "debian"
     except OSError:
         return False
-    return is_debian and not uses_conda() and os.environ.get("DSN_TOOLS") != "system"
+    return is_debian and not uses_conda() and not (ROOT / "build/system-tools").exists()
 
 
 def is_present(tool: str) -> bool:
