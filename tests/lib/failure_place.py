@@ -1,6 +1,6 @@
 """Describes where a check failed, and the values that it compared.
 
-The values come from the frames of the failed call. A function or property in the condition is called again only if it is
+The values come from the frames of the failed call. A function or property in the condition runs again only if it is
 known to have no effects, because a second request to a server could give another answer than the one that failed.
 """
 
