@@ -24,6 +24,7 @@ sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[3]))
 from tests.cluster.chaos.drill_site import ROOM, SPARE, Site
 from tests.lib.bad_disks import damage_batches
 from tests.lib.bank import USER
+from tests.lib.bond_statements import Key, header
 from tests.lib.harness import EXPORT, TRANSACTIONS, check, die_with_parent, main, step, until
 from tests.lib.prometheus import RULES, longest
 from tests.lib.quorum import Quorum
@@ -242,6 +243,15 @@ def a_member_keeps_preblocks_from_the_observer(site):
     last = site.value(2, "preblock_index") + 20
     site.spawn([site.build / "tests/cluster/liar", site.url(2, EXPORT), site.nowhere, "stop", last], "liar")
     site.start_program("observer", "--primary-node-url", f"http://{site.nowhere}")
+
+
+@drill("ConflictingStatements", rollup="feeder")
+def a_key_signs_two_headers_for_one_preblock(site):
+    site.start_program("observer", "--detect-conflicts")
+    until(lambda: site.ask("observer", "/readyz")[0] == 200, 30, "the observer is back")
+    key = Key.read(site.home(1) / "key")
+    proofs = [{"headers": [each.hex()], "certificate": "010001" + key.sign(each)} for each in (header(1), header(2))]
+    answer_of(site.url_of("observer") + "/v1/evidence", proofs)
 
 
 @drill("SubmissionsRefused", "SequencerNotReady", rollup="bridge")

@@ -25,7 +25,7 @@ class Machine:
         self.rest.touch()
         self.slow(0)
         self.set()
-        libraries = " ".join(str(site.build / f"tests/lib{library}.so") for library in ("slow_disk", "bad_machine"))
+        libraries = " ".join(str(site.build / f"tests/cluster/lib{name}.so") for name in ("slow_disk", "bad_machine"))
         self.environment = dict(os.environ, LD_PRELOAD=libraries, SLOW_DISK=str(self.disk), BAD_MACHINE=str(self.rest))
 
     def slow(self, seconds):
