@@ -678,6 +678,9 @@ int dsn_doctor(int argc, char **argv)
         doctor.network.newest.entries[doctor.self].http = own_address(&doctor, HTTP_PORT);
     if (doctor.network.newest.committee.count > 0)
         roll_call(doctor.answers, &doctor.network, &doctor.access, settings->timeout);
+    if (doctor.self < AUTHORITIES_MAX)
+        roll_call_expect_name(&doctor.answers[doctor.self],
+                              doctor.network.newest.entries[doctor.self].name);
     check_clock(&doctor);
     if (doctor.self < AUTHORITIES_MAX) check_ports(&doctor);
     if (doctor.network.newest.committee.count > 0) check_members(&doctor);

@@ -83,6 +83,16 @@ void roll_call(struct answer *ret_answers,
         drop_stranger(&ret_answers[i], &network->first.committee);
 }
 
+void roll_call_expect_name(struct answer *answer, const char *name)
+{
+    const char *theirs = json_string_value(json_object_get(answer->json, "name"));
+
+    if (theirs == NULL || strcmp(theirs, name) == 0) return;
+    snprintf(answer->failure, sizeof answer->failure, "another member has its HTTP port");
+    json_decref(answer->json);
+    answer->json = NULL;
+}
+
 void roll_call_free(struct answer *answers)
 {
     for (uint32_t i = 0; i < AUTHORITIES_MAX; i++) {

@@ -24,4 +24,7 @@ void roll_call(struct answer *ret_answers,
                uint64_t timeout_us);
 void roll_call_free(struct answer *answers);
 
+/* Drops the status if another member gave it, as can happen when two run on one machine. */
+void roll_call_expect_name(struct answer *answer, const char *name);
+
 #endif

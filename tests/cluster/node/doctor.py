@@ -126,6 +126,8 @@ def faults_of_ports(cluster, patient):
         found = patient.ask("--timeout", "300ms")
     check("http_listen" in found.get("ports", ""), f"a port that is taken: {found}")
     step(found["ports"])
+    found = patient.ask("--timeout", "30s", "--http-listen", f"127.0.0.1:{cluster.port(2, HTTP)}")
+    check("http_listen" in found.get("ports", ""), f"another member's port: {found}")
 
 
 def log_changes(cluster):
