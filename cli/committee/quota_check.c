@@ -14,7 +14,8 @@ static const struct {
 
 struct quota_finding quota_check(const json_t *status, size_t ns)
 {
-    const json_t *chain = json_array_get(json_object_get(status, "namespaces"), ns);
+    const json_t *chain =
+        ns == 0 ? status : json_array_get(json_object_get(status, "namespaces"), ns);
     const char *state = json_string_value(json_object_get(chain, "quota"));
     struct quota_finding finding = {.remedy = NULL};
 

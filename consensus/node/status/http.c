@@ -130,6 +130,20 @@ static json_t *submissions_json(const struct api_counters *api)
     return json_pack("{s:o, s:o}", "accepted", json_number(api->transactions), "refused", refused);
 }
 
+static void put_quota(json_t *json, const struct namespace_status *status)
+{
+    static const char *const quota_states[] = {
+        [QUOTA_OPEN] = "open",
+        [QUOTA_FULL] = "full",
+        [QUOTA_SPENT] = "spent",
+        [QUOTA_CLOSED] = "closed",
+    };
+
+    json_object_set_new(json, "quota", json_string(quota_states[status->quota]));
+    put(json, "quota_refusals", status->quota_refusals);
+    json_object_set_new(json, "is_over_daily_quota", json_boolean(status->is_over_daily_quota));
+}
+
 static json_t *namespaces_json(const struct snapshot *snapshot)
 {
     static const char *const states[] = {
@@ -138,12 +152,6 @@ static json_t *namespaces_json(const struct snapshot *snapshot)
         [ROLLUP_NODE_WRONG_ROLLUP] = "wrong_rollup",
         [ROLLUP_NODE_BEHIND] = "behind",
         [ROLLUP_NODE_OK] = "ok",
-    };
-    static const char *const quota_states[] = {
-        [QUOTA_OPEN] = "open",
-        [QUOTA_FULL] = "full",
-        [QUOTA_SPENT] = "spent",
-        [QUOTA_CLOSED] = "closed",
     };
     json_t *list = json_array();
 
@@ -158,9 +166,7 @@ static json_t *namespaces_json(const struct snapshot *snapshot)
         put(json, "delayed", status->chain.delayed);
         put(json, "retained_bytes", status->retained_bytes);
         put(json, "held_bytes", status->held_bytes);
-        json_object_set_new(json, "quota", json_string(quota_states[status->quota]));
-        put(json, "quota_refusals", status->quota_refusals);
-        json_object_set_new(json, "is_over_daily_quota", json_boolean(status->is_over_daily_quota));
+        put_quota(json, status);
         put(json, "backlog_bytes", status->pressure.backlog_bytes);
         json_object_set_new(json, "rollup_node", json_string(states[status->rollup_node]));
         json_array_append_new(list, json);
@@ -220,6 +226,7 @@ static void get_status(void *context, struct http_request *request)
         json, "sync",
         json_string(http->runtime->options.sync == SYNC_ALWAYS ? "always" : "process"));
     json_object_set_new(json, "submissions", submissions_json(&snapshot.api));
+    put_quota(json, &snapshot.namespaces[0]);
     if (snapshot.namespaces_count > 1)
         json_object_set_new(json, "namespaces", namespaces_json(&snapshot));
     json_object_set_new(json, "peers", peers);

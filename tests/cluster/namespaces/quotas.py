@@ -17,7 +17,7 @@ def fill(cluster, n, ns):
     """Until member n refuses. Returns the receipts."""
     load = cluster.load([n], ns, "--window", 2, "--count", 400, size=LARGE)
     until(lambda: load.failed or not load.process.is_alive(), 120, "the load ends")
-    check(load.failed, f"member {n} takes all {len(load.acknowledged)} transactions: {cluster.chain(n, ns)}")
+    check(load.failed, f"member {n} takes all {len(load.acknowledged)} transactions: {cluster.status(n)}")
     return load.stop()
 
 
@@ -120,14 +120,20 @@ def visible(cluster, _):
     cluster.start_all("--init")
     for size, cause in ("20G", "one letter is ambiguous"), ("25Mb", "b can mean bits"):
         check(cause in (said := propose("--quotas", f"0:held={size}", code=2)), said)
-    cluster.change("--namespaces", 2, "--quotas", "0:daily=1MB,1:held=64KiB")
+    cluster.change("--quotas", "0:daily=1MB")
+    check(cluster.metric(1, "dsn_quota_daily_exceeded") == 0, "nothing was refused yet")
+    fill(cluster, 1, 0)
+    for command in "status", "doctor":
+        says(command, "namespace 0 refuses submissions over its daily quota")
+    step("a network with one namespace shows its refusals")
+
+    cluster.change("--namespaces", 2, "--quotas", "1:held=64KiB")
     said = propose("--namespaces", 4, "--quotas", "3:held=1GiB")
     for text in "namespace 2 has no quota", "--quotas 2:held=65536 ", "--quotas 3:daily=1000000 ":
         check(text in said, said)
     check("3:held" not in said and "namespace 3 has no quota" not in said, said)
     step("dsn committee next names the quotas that a new namespace lacks")
 
-    check(cluster.metric(1, "dsn_quota_daily_exceeded") == 0, "nothing was refused yet")
     for ns, cause in (0, "its quota daily"), (1, "its held bytes"):
         fill(cluster, 1, ns)
         line = f"quota: namespace {ns} refuses submissions because of {cause}"
