@@ -122,20 +122,22 @@ def key_of_cursor(block: Block, table: Declaration, cursor: str) -> bytes:
     return data[:size]
 
 
-def span_of(filters: dict[str, bytes], after: bytes | None, descending: bool) -> Span:
+def span_of(filters: dict[str, bytes], query: Query) -> Span:
+    """The cursor of `query` is a key alone."""
     lows = [filters.get("prefix", b""), filters.get("low", b"")]
     ends = [filters.get(name, b"") + ABOVE_ALL for name in ("prefix", "high")]
-    if after and descending:
-        ends.append(after)
-    elif after:
-        lows.append(after + b"\0")
+    if query.cursor and query.descending:
+        ends.append(bytes.fromhex(query.cursor))
+    elif query.cursor:
+        lows.append(bytes.fromhex(query.cursor) + b"\0")
     return Span(max(lows), min(ends))
 
 
 def read_page(name: str, query: Query, block: Block) -> RowPage:
     declared = block.find(name)
     filters = query.encode(declared.key)
-    span = span_of(filters, key_of_cursor(block, declared, query.cursor) if query.cursor else None, query.descending)
+    last_key = key_of_cursor(block, declared, query.cursor).hex() if query.cursor else None
+    span = span_of(filters, replace(query, cursor=last_key))
     table = StoredTable(block, declared)
     if "key" in filters:
         value = table.get(filters["key"])
