@@ -20,6 +20,8 @@ import dsn  # isort: skip
 
 KERNEL = "tests/payments/kernel_payments.wasm"
 SERVERS = "sequencer-1", "sequencer-2", "observer"
+# The exit code of the commands in each release's manual, and what only they print.
+COMMANDS = {release.THIRD: (1, "applied (dry run)"), release.FOURTH: (0, "applied (final)", "duplicate")}
 
 
 class Users:
@@ -43,14 +45,15 @@ class Users:
     def commands(self, network):
         home = network.new_file("commands", "")
         home.mkdir()
+        code, *lines = COMMANDS[self.commit]
         script = self.examples("commands.md", "sh")[0]
         deposits = sum(outcome["id"].startswith("item-") for outcome in listed_outcomes(network, "observer"))
         script = re.sub(r"outcome item-(\d)", lambda item: f"outcome item-{deposits + int(item[1])}", script)
         said = network.run("env", f"--chdir={home}", f"PATH={self.old}/consensus/tools:{os.environ['PATH']}",
                            f"DSN_SEQUENCER_URL={network.urls['observer']}", "DSN_TIMEOUT=5m",
                            f"DSN_ROLLUP_NODE_URL={network.urls['rollup']}", "bash", "-c", script,
-                           code=1, seconds=120).stdout
-        for wanted in "applied (dry run)", "amount: 1500000", "the balance is too low":
+                           code=code, seconds=120).stdout
+        for wanted in *lines, "amount: 1500000", "the balance is too low":
             check(wanted in said, f"the release's dsn did not print '{wanted}': {said}")
 
     def use(self, network):
@@ -142,4 +145,4 @@ def test(args, directory, clusters):
 
 if __name__ == "__main__":
     main(__doc__, test,
-         lambda parser: parser.add_argument("--release", choices=release.ALL[2:], default=release.THIRD))
+         lambda parser: parser.add_argument("--release", choices=COMMANDS, default=release.THIRD))
