@@ -9,6 +9,7 @@ import time
 import mixed
 from tests.lib import release
 import recorded
+import stored_evm
 import stored_network
 import stored_rollup
 import surface_served
@@ -59,7 +60,7 @@ def record_stored(name, module, args, directory, _):
 
 PARTS = {"surface": record_surface, "rollup": record_rollup, "network": record_network,
          **{name: functools.partial(record_stored, name, module)
-            for name, module in STORED.items()}}
+            for name, module in (STORED | {"evm": stored_evm}).items()}}
 
 
 def record(args, _, clusters):

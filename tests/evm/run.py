@@ -8,6 +8,7 @@ import subprocess
 import sys
 
 from failures import failures
+from releases import stored, upgraded
 from start import Network, start
 from tools import foundry, hardhat
 
@@ -79,7 +80,8 @@ def guide(world):
                             HOME=str(pathlib.Path.home())))
 
 
-PARTS = {each.__name__: each for each in (unit, foundry, libraries, hardhat, differential, rpc, start, guide, failures)}
+PARTS = {each.__name__: each for each in (unit, foundry, libraries, hardhat, differential, rpc, start, guide, failures,
+                                          stored, upgraded)}
 
 
 def part(name):

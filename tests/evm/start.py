@@ -13,9 +13,10 @@ from tests.lib.harness import Process, check, free_port_base, is_over, step, unt
 
 class Network:
     def __init__(self, build, folder):
-        folder.mkdir()
+        folder.mkdir(exist_ok=True)
         self.folder, self.base, self.process = folder, free_port_base(50), None
         self.rpc = evm.Rpc(f"http://127.0.0.1:{self.base + 4}")
+        self.command = ["make", "--silent", "-C", evm.EXAMPLE, "run"]
         self.environment = evm.environment(
             BUILD=str(build), DATA_DIR=str(folder / "a b"), PORT_BASE=str(self.base), PORT=str(self.base + 2),
             ROLLUP_PORT=str(self.base + 3), RPC_PORT=str(self.base + 4), DSN_BLOCK_TIME="200ms")
@@ -23,8 +24,7 @@ class Network:
     def spawn(self):
         """As the foreground job of a terminal."""
         (log := self.folder / "terminal.log").unlink(missing_ok=True)
-        self.process = Process(["make", "--silent", "-C", evm.EXAMPLE, "run"], log, before=os.setsid,
-                               environment=self.environment)
+        self.process = Process(self.command, log, before=os.setsid, environment=self.environment)
 
     def start(self):
         """Returns what the terminal shows."""

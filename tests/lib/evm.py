@@ -143,29 +143,31 @@ class Crowd:
 class Gateway(Rpc):
     """`spawn(arguments, name)` starts a program."""
 
-    def __init__(self, spawn, directory, sequencer_url):
+    def __init__(self, spawn, directory, sequencer_url, program=GATEWAY):
         self.port = free_port_base(1)
         super().__init__(f"http://127.0.0.1:{self.port}")
         self.spawn, self.data, self.sequencer_url = spawn, directory / f"gateway-{self.port}", sequencer_url
-        self.process = None
+        self.program, self.process = program, None
 
     def start(self, *flags):
         """In the place of the one before."""
         if self.process:
             self.process.kill()
-        self.process = self.spawn([GATEWAY, "--sequencer", self.sequencer_url, "--listen", f"127.0.0.1:{self.port}",
-                                   "--data", self.data, *flags], self.data.name)
+        self.process = self.spawn([self.program, "--sequencer", self.sequencer_url, "--listen",
+                                   f"127.0.0.1:{self.port}", "--data", self.data, *flags], self.data.name)
         until(lambda: check(self.process.is_alive(), self.process.tail()) or "result" in self.ask("eth_blockNumber"),
               120, lambda: f"the gateway answers: {self.process.tail()}")
         return self
 
 
 class EvmRollup(WrappedRollup):
+    example = EXAMPLE
+
     def wrap(self, *flags, version=1):
         wrapped = self.cluster.new_file("wrapped", ".wasm")
-        self.cluster.run(self.cluster.tool("dsn"), "kernel", "wrap", KERNEL, "--setup", SETUP, "--no-pace",
-                         "-o", wrapped, *flags)
+        self.cluster.run(self.cluster.tool("dsn"), "kernel", "wrap", self.example / "build" / KERNEL.name, "--setup",
+                         self.example / SETUP.name, "--no-pace", "-o", wrapped, *flags)
         return wrapped
 
     def gateway(self, *flags):
-        return Gateway(self.cluster.spawn, self.home, self.api).start(*flags)
+        return Gateway(self.cluster.spawn, self.home, self.api, self.example / "build" / GATEWAY.name).start(*flags)
