@@ -91,6 +91,10 @@ def take_over(network, current):
         until(lambda server=server: metric(network, server, "dsn_sequencer_saved_index") >= outcomes[-1]["preblock"],
               60, f"{server} saves its state")
     balances = network.table_on_l1("/state/app/balance")
+    if not balances:  # from release FOURTH on they are in a table
+        rows = network.read(f"{network.urls['observer']}/v1/tables/balance?final=true")["rows"]
+        balances = {dsn.address_bytes(row["key"]["account"]).hex(): int(row["value"]["balance"]) for row in rows}
+    check(balances, "the release's rollup has no balance")
     network.build = current
     network.restart("sequencer-1")
     for giver, taker in SERVERS[:2], SERVERS[1::-1]:  # as in a rolling upgrade
