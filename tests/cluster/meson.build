@@ -154,3 +154,5 @@ foreach name, row : cluster_tests
       depends: [cluster_programs, row.get(3, [])])
   endif
 endforeach
+
+test('lint_drills', find_program('chaos/test_drills.py'), suite: 'lint')

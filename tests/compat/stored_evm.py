@@ -1,5 +1,5 @@
 """A chain of examples/evm: the transactions that make it, what the gateway must answer about it, and the directory of
-`make run-evm`. tests/evm/releases.py checks them."""
+`make run-evm`. test_evm.py checks them."""
 
 import contextlib
 import json
@@ -9,9 +9,9 @@ import subprocess
 import time
 
 import recorded
-from tests.evm.start import Network
 from tests.lib import evm, release
 from tests.lib.evm import ADDRESSES, KEYS
+from tests.lib.evm_network import Network
 from tests.lib.harness import ROOT, check, until
 from tests.lib.web import answer_of
 

@@ -8,11 +8,11 @@ import subprocess
 import sys
 
 from failures import failures
-from releases import stored, upgraded
-from start import Network, start
+from start import start
 from tools import foundry, hardhat
 
 from tests.lib import evm
+from tests.lib.evm_network import Network
 from tests.lib.harness import ROOT, Failure, Process, check, free_port_base, main, step, until
 
 HERE = ROOT / "tests/evm"
@@ -78,6 +78,21 @@ def guide(world):
     """The commands of docs/build/evm.md."""
     print(world.project.run(sys.executable, ROOT / "tests/application/evm_guide.py", "--build", world.build,
                             HOME=str(pathlib.Path.home())))
+
+
+def earlier_release(world, name):
+    code = subprocess.run([ROOT / "tests/compat/test_evm.py", "--build", world.build, name], check=False).returncode
+    check(code == 0, f"tests/compat/test_evm.py {name} failed")
+
+
+def stored(world):
+    """`make run` continues the recorded directory of release 0.3.0."""
+    earlier_release(world, "stored")
+
+
+def upgraded(world):
+    """Today's programs, gateway and kernel take over a rollup of release 0.3.0."""
+    earlier_release(world, "upgraded")
 
 
 PARTS = {each.__name__: each for each in (unit, foundry, libraries, hardhat, differential, rpc, start, guide, failures,

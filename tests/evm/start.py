@@ -2,60 +2,13 @@
 
 import contextlib
 import os
-import pathlib
 import re
 import signal
 import socket
 
 from tests.lib import evm
-from tests.lib.harness import Process, check, free_port_base, is_over, step, until
-
-
-class Network:
-    def __init__(self, build, folder):
-        folder.mkdir(exist_ok=True)
-        self.folder, self.base, self.process = folder, free_port_base(50), None
-        self.rpc = evm.Rpc(f"http://127.0.0.1:{self.base + 4}")
-        self.command = ["make", "--silent", "-C", evm.EXAMPLE, "run"]
-        self.environment = evm.environment(
-            BUILD=str(build), DATA_DIR=str(folder / "a b"), PORT_BASE=str(self.base), PORT=str(self.base + 2),
-            ROLLUP_PORT=str(self.base + 3), RPC_PORT=str(self.base + 4), DSN_BLOCK_TIME="200ms")
-
-    def spawn(self):
-        """As the foreground job of a terminal."""
-        (log := self.folder / "terminal.log").unlink(missing_ok=True)
-        self.process = Process(self.command, log, before=os.setsid, environment=self.environment)
-
-    def start(self):
-        """Returns what the terminal shows."""
-        self.spawn()
-        until(lambda: check(self.process.is_alive(), self.process.tail())
-              or "Ctrl-C stops everything" in self.shown(), 120, self.process.tail)
-        return self.shown()
-
-    def shown(self):
-        return self.process.log.read_text()
-
-    def programs(self):
-        """The process id of each that uses the folder, by its name."""
-        found = {}
-        for entry in pathlib.Path("/proc").glob("[0-9]*"):
-            with contextlib.suppress(OSError):
-                if bytes(self.folder) in (entry / "cmdline").read_bytes() and not is_over(int(entry.name)):
-                    found[(entry / "comm").read_text().strip()] = int(entry.name)
-        return found
-
-    def expect_end(self):
-        self.process.wait(30)
-        check(not self.programs(), f"still running: {self.programs()}")
-
-    def interrupt(self):
-        os.killpg(self.process.child.pid, signal.SIGINT)
-        self.expect_end()
-
-    def close(self):
-        if self.process and self.process.is_alive():
-            self.interrupt()
+from tests.lib.evm_network import Network
+from tests.lib.harness import check, step, until
 
 
 def start(world):

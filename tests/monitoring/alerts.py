@@ -12,9 +12,6 @@ import subprocess
 import sys
 import tempfile
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2]))
-from tests.cluster.chaos.drill import DRILLS
-
 RULES = pathlib.Path(__file__).resolve().parent.parent.parent / "monitoring/alerts.yml"
 WELL, FAULT = 30, 80  # minutes
 
@@ -173,9 +170,6 @@ def main():
     alerts = re.findall(r"alert: (\w+)", RULES.read_text(encoding="utf-8"))
     if sorted(alerts) != sorted(FAULTS):
         print(f"alerts without a fault here, or faults without an alert: {set(alerts) ^ set(FAULTS)}")
-        return 1
-    if unmatched := set(alerts) ^ {alert for drill in DRILLS.values() for alert in drill.alerts}:
-        print(f"make fire-drill refuses alerts without a drill, and drills without an alert: {unmatched}")
         return 1
     with tempfile.NamedTemporaryFile("w", suffix=".json") as file:
         json.dump({"rule_files": [str(RULES)], "evaluation_interval": "2m",

@@ -1,23 +1,22 @@
-"""Chains of earlier releases, with today's programs, gateway and kernel. tests/compat/README.md has the other tests."""
+#!/usr/bin/env python3
+"""EVM chains of earlier releases, with today's programs, gateway and kernel. `make test-evm` runs this."""
 
 import contextlib
 import http.server
 import re
 import shutil
-import sys
 import threading
+import types
 
-from start import Network
-
-from tests.lib import evm, release
-from tests.lib.harness import ROOT, check, step, until
-from tests.lib.web import answer_of, send
-
-sys.path.append(str(ROOT / "tests/compat"))
 import mixed
 import stored_evm
 from recorded import Stage
 from stored_evm import Chain
+
+from tests.lib import evm, release
+from tests.lib.evm_network import Network
+from tests.lib.harness import ROOT, check, main, step, until
+from tests.lib.web import answer_of, send
 
 ADMIN = "KT1RhQpaVtZFWFyYrEEX5cMDCWEKqWXx7694"  # of the release's setup.yaml
 PROGRAMS = release.NODE, release.DSN, release.ROLLUP, release.SEQUENCER
@@ -124,3 +123,15 @@ def upgraded(world):
         chain.check_answers(answers)
         check(rollup.figure("divergences_total") == 0, rollup.sequencer.tail())
         step("today's kernel continues the chain")
+
+
+def test(args, directory, _):
+    with contextlib.closing(evm.Project(directory / "project", ROOT / "tests/evm/Workload.sol")) as project:
+        for part in stored, upgraded:
+            if args.part in (None, part.__name__):
+                step(f"{part.__name__}: {part.__doc__}")
+                part(types.SimpleNamespace(build=args.build, directory=directory, project=project))
+
+
+if __name__ == "__main__":
+    main(__doc__, test, lambda parser: parser.add_argument("part", nargs="?", choices=["stored", "upgraded"]))
