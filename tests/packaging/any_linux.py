@@ -84,7 +84,8 @@ def stores(cluster, args):
 
 def committee(cluster, args):
     """Two members of each build order under load, and each changes its build three times."""
-    programs = [cluster.node_arguments(1)[0], unpack(cluster, args, cluster.directory / "for-committee") / "bin/dsn-node"]
+    unpacked = unpack(cluster, args, cluster.directory / "for-committee")
+    programs = [cluster.node_arguments(1)[0], unpacked / "bin/dsn-node"]
     members = 1, 2, 3, 4
 
     def start(n, turn, *flags):
