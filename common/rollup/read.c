@@ -84,15 +84,11 @@ static enum status take_hash(struct rollup_read *read, const json_t *json)
 /* Any other kernel may have a value of its own at this path, so no answer is malformed. */
 static bool decode_progress(struct wrapped_progress *ret_progress, const json_t *json)
 {
-    const uint32_t magic = WRAPPED_MAGIC;
     uint8_t data[PROGRESS_BYTES_MAX];
     size_t len = 0;
 
-    if (!rollup_read_hex(data, &len, sizeof data, json) || len < sizeof *ret_progress ||
-        memcmp(data, &magic, sizeof magic) != 0)
-        return false;
-    memcpy(ret_progress, data, sizeof *ret_progress);
-    return true;
+    return rollup_read_hex(data, &len, sizeof data, json) &&
+           wrapped_read_progress(ret_progress, (struct bytes){data, len});
 }
 
 static enum status take_wrapper(struct rollup_read *read, const json_t *json)

@@ -13,7 +13,7 @@
 #include "common/format/format.h"
 
 /* Of the options and of the wrapper's storage. A wrapper installs no successor with a lower one. */
-#define WRAPPED_VERSION 1u
+#define WRAPPED_VERSION 2u
 
 #define WRAPPED_START   "\0asm\1\0\0\0\0"
 #define WRAPPED_NAME    "\13dsn.wrapped"
@@ -21,11 +21,15 @@
 enum wrapped_option {
     WRAPPED_LEAVE = 1 << 0,
     WRAPPED_NEW_COMMITTEE = 1 << 1,
+    WRAPPED_ISOLATE = 1 << 2, /* a level has one transaction or direct message */
 };
 
 /* The default limit of a run. Etherlink takes up to 1.4e10 steps for a transaction near its gas limit. */
 #define WRAPPED_STEPS         UINT64_C(30000000000)
 #define WRAPPED_LEVEL_SECONDS 6u
+
+/* No run gets more, however its limit was raised: Tezos allows 5e13 ticks, and a step is at most six. */
+#define WRAPPED_RUN_STEPS_MAX UINT64_C(8000000000000)
 
 struct wrapped_options {
     uint32_t version;
@@ -42,7 +46,7 @@ struct wrapped_options {
 #define WRAPPED_OPTIONS_AT   (sizeof WRAPPED_START - 1 + 1 + sizeof WRAPPED_NAME - 1)
 #define WRAPPED_HEADER_BYTES (WRAPPED_OPTIONS_AT + sizeof(struct wrapped_options))
 
-/* False unless `file` begins like a wrapped kernel of this or a later version. */
+/* False unless `file` begins like a wrapped kernel of any version. */
 static inline bool wrapped_read_options(struct wrapped_options *ret_options, struct bytes file)
 {
     if (file.len < WRAPPED_HEADER_BYTES ||
@@ -50,7 +54,7 @@ static inline bool wrapped_read_options(struct wrapped_options *ret_options, str
         memcmp(file.data + sizeof WRAPPED_START, WRAPPED_NAME, sizeof WRAPPED_NAME - 1) != 0)
         return false;
     memcpy(ret_options, file.data + WRAPPED_OPTIONS_AT, sizeof *ret_options);
-    return ret_options->version >= WRAPPED_VERSION;
+    return ret_options->version > 0;
 }
 
 /* The wrapper's part of the memory. The guest's address 0 follows it. */
@@ -69,9 +73,39 @@ enum wrapped_stop {
 /* A longer transaction is a list of messages, each as: length u16 | 1 to so many bytes. */
 #define WRAPPED_MESSAGE_BYTES_MAX 4095u
 
+/* From version 2 on, a transaction of any length is a list after these bytes. Its messages can be empty. */
+#define WRAPPED_LIST_PREFIX       "\0\0dsn.list"
+#define WRAPPED_LIST_PREFIX_BYTES (sizeof WRAPPED_LIST_PREFIX - 1)
+
 /* A guest level holds at most so many messages and bytes. Each message counts with its kind byte and 2 bytes of length. */
 #define WRAPPED_LEVEL_MESSAGES_MAX 256u
 #define WRAPPED_LEVEL_BYTES_MAX    400000u
+
+struct wrapped_messages {
+    uint32_t count;    /* 0: the transaction is a malformed list */
+    struct bytes list; /* without its prefix; empty if the transaction is itself the message */
+};
+
+/* How a wrapper of `version` reads a transaction. From version 2 on, it drops one with more messages than a level holds. */
+static inline struct wrapped_messages wrapped_split(struct bytes transaction, uint32_t version)
+{
+    const bool has_prefix =
+        version >= 2 && transaction.len >= WRAPPED_LIST_PREFIX_BYTES &&
+        memcmp(transaction.data, WRAPPED_LIST_PREFIX, WRAPPED_LIST_PREFIX_BYTES) == 0;
+    const size_t skipped = has_prefix ? WRAPPED_LIST_PREFIX_BYTES : 0;
+    struct wrapped_messages messages = {0, {transaction.data + skipped, transaction.len - skipped}};
+    struct reader reader = reader_make(messages.list.data, messages.list.len);
+
+    if (!has_prefix && transaction.len <= WRAPPED_MESSAGE_BYTES_MAX)
+        return (struct wrapped_messages){.count = 1};
+    for (; reader.left > 0; messages.count++) {
+        const size_t len = reader_view(&reader, reader_u16(&reader)).len;
+
+        if (reader.failed || len > WRAPPED_MESSAGE_BYTES_MAX || (len == 0 && !has_prefix))
+            return (struct wrapped_messages){.count = 0};
+    }
+    return messages;
+}
 
 /* The external message `00 | rollup address 20 | this tag | message` on L1 is a direct message to the guest. */
 #define WRAPPED_TAG_DIRECT 9u
@@ -117,6 +151,15 @@ enum wrapped_flag {
     WRAPPED_RUN_WROTE_BOOT = 1 << 13,
     WRAPPED_RUN_SAW_BOOT = 1 << 14,
     WRAPPED_RUN_SAW_READONLY = 1 << 15,
+
+    /* What has happened in this level of the guest. */
+    WRAPPED_LEVEL_READ = 1 << 16,  /* a transaction or a message from L1 */
+    WRAPPED_LEVEL_ENDED = 1 << 17, /* the guest has read End of level */
+    WRAPPED_LEVEL_HIT_STEPS = 1 << 18,
+    WRAPPED_LEVEL_HIT_DEPTH = 1 << 19,
+
+    WRAPPED_NEEDS_STACK = 1 << 20, /* one of the `overruns` was of the stack */
+    WRAPPED_IN_ENTRY = 1 << 21,    /* the guest has had a level for the next entry of the queue */
 };
 
 struct wrapped_progress {
@@ -127,7 +170,7 @@ struct wrapped_progress {
 
     uint64_t done;    /* entries of the queue */
     uint64_t retired; /* entries up to this one were made for an earlier committee */
-    uint64_t items;   /* of the log, that the guest has finished */
+    uint64_t items;   /* of the log, that the guest has finished or that are held */
 
     /* Totals since the adoption. */
     uint64_t levels;
@@ -144,7 +187,7 @@ struct wrapped_progress {
     /* In the guest's level. */
     uint64_t outbox_before; /* messages of earlier levels */
     uint32_t next_id;
-    uint32_t next_at;
+    uint32_t next_at; /* in the messages of its entry, which can take several levels */
     uint32_t reboots;
 
     /* In this L1 level. Nothing that the guest sees depends on these. */
@@ -152,12 +195,65 @@ struct wrapped_progress {
     uint64_t l1_work;
     uint64_t l1_time;
     uint32_t l1_level;
-    uint32_t zero;
-};
-_Static_assert(sizeof(struct wrapped_progress) == 224, "the size of /dsn/wrapper");
 
-/* After so many levels L1 executes a message no more: it cements after 201,600, and executes for 151,200 more. */
-#define WRAPPED_SENT_LEVELS (201600u + 151200u)
+    /* Version 1 has zero here, and ends after it. */
+    uint32_t first_id; /* of the guest's level */
+
+    /* Totals since version 2. */
+    uint64_t work;   /* steps that the guest's runs took from the budgets of L1 levels */
+    uint64_t unread; /* struct wrapped_unread */
+
+    /* Items that wait until the guest reads again. */
+    uint64_t held_done;
+    uint64_t held_end;
+    uint32_t misses; /* consecutive levels in which the guest has read none of the messages */
+
+    /* What raises the limits of a run. */
+    uint32_t overruns; /* consecutive levels with messages that reached a limit */
+    uint32_t retries;  /* consecutive levels without messages since the last of those */
+
+    /* L1's block time as items have shown it, or 0, and the item from which it is measured next. */
+    uint32_t block_seconds;
+    uint64_t sample_time;
+    uint32_t sample_level;
+
+    /* At this L1 level and time so many outbox messages had left. `expired` is that count of the period before. */
+    uint32_t period_level;
+    uint64_t period_time;
+    uint64_t period_sent;
+    uint64_t expired;
+};
+_Static_assert(sizeof(struct wrapped_progress) == 312, "the size of /dsn/wrapper");
+
+#define WRAPPED_PROGRESS_BYTES_MIN 224u
+
+/* Reads the record of any version. False, with all zero, for another value. */
+static inline bool wrapped_read_progress(struct wrapped_progress *ret_progress, struct bytes value)
+{
+    const uint32_t magic = WRAPPED_MAGIC;
+
+    *ret_progress = (struct wrapped_progress){0};
+    if (value.len < WRAPPED_PROGRESS_BYTES_MIN || memcmp(value.data, &magic, sizeof magic) != 0)
+        return false;
+    memcpy(ret_progress, value.data, (size_t)u64_min(value.len, sizeof *ret_progress));
+    return true;
+}
+
+/* A transaction of which the guest has not read every message. The value at the path has the last ones: the N-th, from 0, is at
+ * place N % WRAPPED_UNREAD_MAX. The count restarts with a new committee. */
+#define WRAPPED_UNREAD_PATH "/dsn/unread"
+#define WRAPPED_UNREAD_MAX  4096u
+
+struct wrapped_unread {
+    uint64_t index; /* of the pre-block */
+    uint32_t batch;
+    uint32_t transaction;
+};
+
+/* With blocks of 6 s, L1 cements a message after 201,600 levels and executes it for 151,200 more. Shorter blocks raise those
+ * numbers, so the seconds must have passed too: two weeks for each, and one for late blocks. */
+#define WRAPPED_SENT_LEVELS  (201600u + 151200u)
+#define WRAPPED_SENT_SECONDS (UINT64_C(35) * 86400)
 
 /* /dsn/sent/N: where the guest's N-th outbox message, from 1, is in the rollup's outbox. It is deleted after that time, and
  * /dsn/sent counts the deleted ones. */

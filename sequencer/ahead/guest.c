@@ -17,10 +17,11 @@ static struct reader read_value(const struct durable *state, const char *path)
 
 static struct wrapped_progress read_progress(const struct durable *state)
 {
-    struct reader reader = read_value(state, WRAPPED_PROGRESS_PATH);
-    struct wrapped_progress progress = {0};
+    struct wrapped_progress progress;
+    struct bytes value;
 
-    reader_copy(&reader, &progress, sizeof progress);
+    (void)durable_value(&value, state, durable_path(WRAPPED_PROGRESS_PATH));
+    (void)wrapped_read_progress(&progress, value);
     return progress;
 }
 

@@ -69,11 +69,13 @@ static void upgrade(void)
     struct wrapped_options options;
 
     if (store_read(LITERAL(BOOT), 0, header, sizeof header) == sizeof header &&
-        wrapped_read_options(&options, (struct bytes){header, sizeof header})) {
+        wrapped_read_options(&options, (struct bytes){header, sizeof header}) &&
+        options.version >= WRAPPED_VERSION) {
         CHECK(store_move(LITERAL(BOOT), LITERAL(HOST_KERNEL_PATH)) == 0);
         progress_set(WRAPPED_IS_NEW_KERNEL, true);
     } else {
-        debug_number("refused a kernel that is not wrapped, in guest level", progress.level);
+        debug_number("refused a kernel that lacks this or a later wrapper, in guest level",
+                     progress.level);
         progress_set(WRAPPED_UPGRADE_ERROR, true);
     }
 }

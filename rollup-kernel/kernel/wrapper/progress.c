@@ -8,8 +8,8 @@ struct wrapped_progress progress;
 
 bool progress_load(void)
 {
-    return store_read(LITERAL(WRAPPED_PROGRESS_PATH), 0, &progress, sizeof progress) ==
-               sizeof progress &&
+    return store_read(LITERAL(WRAPPED_PROGRESS_PATH), 0, &progress, sizeof progress) >=
+               (int32_t)WRAPPED_PROGRESS_BYTES_MIN &&
            progress.magic == WRAPPED_MAGIC;
 }
 
