@@ -131,6 +131,8 @@ wrapper_files = files(
   'wrapper/progress.h',
   'wrapper/queue.c',
   'wrapper/queue.h',
+  'wrapper/setup.c',
+  'wrapper/setup.h',
   'wrapper/store_calls.c',
 )
 

@@ -8,6 +8,7 @@
 #include "rollup-kernel/kernel/wrapper/outbox.h"
 #include "rollup-kernel/kernel/wrapper/progress.h"
 #include "rollup-kernel/kernel/wrapper/queue.h"
+#include "rollup-kernel/kernel/wrapper/setup.h"
 #include "rollup-kernel/kernel/wrapper_hooks.h"
 
 #define GUEST_KERNEL ENVIRONMENT_ROOT "/kernel"
@@ -16,48 +17,6 @@
 /* The chains that the rollup has followed, and their place while its guest is bare again. */
 #define CHAINS      "/chains"
 #define LEFT_CHAINS "/kernel/dsn_chains"
-
-/* ---- the kernel's own file ------------------------------------------------------------------- */
-
-static void read_file(void *ret_data, uint32_t at, uint32_t len)
-{
-    CHECK(len == 0 || store_read(LITERAL(HOST_KERNEL_PATH), at, ret_data, len) == (int32_t)len);
-}
-
-static void copy_from_file(const char *path, uint32_t path_len, uint32_t at, uint32_t len)
-{
-    uint32_t done = 0;
-
-    store_delete_value(path, path_len);
-    do {
-        const uint32_t slice = (uint32_t)u64_min(len - done, HOST_STORE_BYTES_MAX);
-
-        read_file(kernel_arena, at + done, slice);
-        CHECK(store_write(path, path_len, done, kernel_arena, slice) == 0);
-        done += slice;
-    } while (done < len);
-}
-
-static void read_options(void)
-{
-    read_file(&progress.options, WRAPPED_OPTIONS_AT, sizeof progress.options);
-}
-
-static void apply_setup(void)
-{
-    const uint32_t end = progress.options.setup_at + progress.options.setup_len;
-    char path[UINT8_MAX];
-    uint8_t path_len;
-    uint32_t len;
-
-    for (uint32_t at = progress.options.setup_at; at < end; at += len) {
-        read_file(&path_len, at++, sizeof path_len);
-        read_file(path, at, path_len);
-        read_file(&len, at + path_len, sizeof len);
-        at += path_len + (uint32_t)sizeof len;
-        copy_from_file(path, path_len, at, len);
-    }
-}
 
 /* ---- committees ------------------------------------------------------------------------------ */
 
@@ -163,15 +122,15 @@ static void adopt(void)
 
     progress = (struct wrapped_progress){.magic = WRAPPED_MAGIC};
     reveal_metadata(progress.metadata, sizeof progress.metadata);
-    read_options();
-    apply_setup();
+    setup_read_options();
+    setup_apply();
     progress_save();
 }
 
 /* If Tezos could not load the new kernel, the old one runs here. */
 static void take_upgrade(void)
 {
-    read_options();
+    setup_read_options();
     if (store_has(LITERAL("/readonly/kernel/env/upgrade_error")) > 0)
         progress_set(WRAPPED_UPGRADE_ERROR, true);
     if (progress_is_leaving())
@@ -209,7 +168,7 @@ bool life_leave(void)
         bridge_done() < storage_read_u64("/log"))
         return false;
 
-    copy_from_file(LITERAL(ENVIRONMENT_ROOT HOST_KERNEL_PATH), progress.options.guest_at,
+    setup_copy_out(LITERAL(ENVIRONMENT_ROOT HOST_KERNEL_PATH), progress.options.guest_at,
                    progress.options.guest_len);
     CHECK(store_move(LITERAL(GUEST_KERNEL), LITERAL("/kernel")) == 0);
     store_move(LITERAL(WRAPPED_PREFIX CHAINS), LITERAL(LEFT_CHAINS));
