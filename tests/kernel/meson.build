@@ -307,6 +307,7 @@ test('kernel_crypto',
     link_with: kernel_crypto_native, dependencies: kernel_rig_dep),
   suite: 'kernel')
 
+subdir('inbox_rules')
 subdir('merger')
 subdir('tables')
 subdir('wallets')
