@@ -9,6 +9,7 @@
 
 #include "cli/dsn.h"
 #include "cli/kernel/kernel_pages.h"
+#include "cli/kernel/wrap_report.h"
 #include "common/file.h"
 
 /* As in rollup-kernel/kernel/apps/installer.c. */
@@ -67,6 +68,7 @@ static void print_options(const struct wrapped_options *options)
     printf("wrapped: yes\nwrapper version: %u\n", options->version);
     printf("level: %s\n", options->level_seconds > 0 ? "clock" : "count");
     printf("steps: %" PRIu64 "\nsetup bytes: %u\n", options->steps, options->setup_len);
+    printf("isolate: %s\n", yes_no((options->flags & WRAPPED_ISOLATE) != 0));
     printf("leave: %s\n", yes_no((options->flags & WRAPPED_LEAVE) != 0));
     printf("new committee: %s\n", yes_no((options->flags & WRAPPED_NEW_COMMITTEE) != 0));
 }
@@ -95,6 +97,7 @@ static enum status print_kernel(struct bytes file,
     if (wrapped_read_options(&options, wasm)) print_options(&options);
     printf("packed: %s\n", yes_no(status == OK));
     if (status == OK) print_config(&config, wasm);
+    wrap_report_old_wrapper(info_program.name, wasm);
     return OK;
 }
 

@@ -9,6 +9,7 @@ struct settings {
     char *output;
     uint32_t level;
     uint64_t steps;
+    bool isolate;
     char *setup;
     bool leave;
     bool new_committee;
@@ -27,7 +28,11 @@ static const struct config_field fields[] = {
     {"level", CONFIG_CHOICE, FIELD(level), "clock", 0, 0, levels,
      "the guest's level number rises every 6 s, or with each of its levels", 0},
     {"steps", CONFIG_U64, FIELD(steps), "30000000000", 1, WRAP_STEPS_MAX, NULL,
-     "instructions after which a run of the guest is stopped", 0},
+     "instructions that a run of the guest may take for each transaction", 0},
+    {"isolate", CONFIG_BOOL, FIELD(isolate), "false", 0, 0, NULL,
+     "give each transaction and direct message its own level, for a guest that collects a level "
+     "before it acts",
+     0},
     {"setup", CONFIG_STRING, FIELD(setup), "", 0, 0, NULL,
      "the guest's first values, as set instructions in a setup file of smart-rollup-installer", 0},
     {"leave", CONFIG_BOOL, FIELD(leave), "false", 0, 0, NULL,
@@ -83,6 +88,7 @@ static enum status run(const struct settings *settings, const char *path, struct
     struct wrap_report report = {
         .output = settings->output,
         .request = {.flags = (settings->leave ? WRAPPED_LEAVE : 0u) |
+                             (settings->isolate ? WRAPPED_ISOLATE : 0u) |
                              (settings->new_committee ? WRAPPED_NEW_COMMITTEE : 0u),
                     .steps = settings->steps,
                     .level_seconds = settings->level == LEVEL_CLOCK ? WRAPPED_LEVEL_SECONDS : 0},

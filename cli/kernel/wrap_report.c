@@ -30,11 +30,18 @@ static void print_imports(const struct wrap_imports *imports)
 
 static void print_inbox_differences(const struct wrap_request *request)
 {
-    printf("  inbox: a level has one pre-block's transactions, one transfer, or direct messages. "
-           "An idle network makes none.\n");
+    if ((request->flags & WRAPPED_ISOLATE) != 0)
+        printf("  inbox: a level has one transaction, one transfer, or one direct message. An idle "
+               "network makes none.\n");
+    else
+        printf("  inbox: a level has one pre-block's transactions, one transfer, or direct "
+               "messages. An idle network makes none.\n"
+               "  traps: after a trap or a limit, the unread messages get a new level. A guest "
+               "that collects a level before\n"
+               "    it acts loses those that it has read, so wrap such a guest with --isolate.\n");
     if (request->level_seconds > 0)
         printf("  level numbers: they rise every %u s as on L1, so several levels can have the "
-               "same.\n",
+               "same.\n    A guest that expects consecutive numbers needs --level count.\n",
                request->level_seconds);
     else
         printf("  level numbers: they rise with every level, up to 375 times as fast as L1's. "
@@ -61,9 +68,10 @@ static void print_differences(const struct wrap_imports *imports,
         printf("  preimages: every rollup node and sequencer needs their files. Whoever may name a "
                "preimage can stop the rollup.\n");
     if (has_reveal) printf("  DAL: the guest gets no slots, and every page is empty.\n");
-    printf("  limits: a run ends after %" PRIu64 " steps, or when it recurses too deeply. That can "
-           "lose its whole level,\n    so try the guest's heaviest input, and raise --steps if "
-           "it needs more.\n",
+    printf("  limits: a run ends after %" PRIu64
+           " steps for each transaction, or when it recurses too deeply.\n"
+           "    The limit rises for work that the guest has stored. Try its heaviest input, and "
+           "raise --steps if it needs more.\n",
            request->steps);
 }
 
@@ -154,5 +162,22 @@ void wrap_report_print(const struct wrap_report *report)
     print_imports(&imports);
     print_differences(&imports, &report->request);
     if (report->measures_pace) print_pace(report->wrapped);
+    if (report->measures_pace && (report->request.flags & WRAPPED_ISOLATE) != 0)
+        printf("  with --isolate each transaction takes a level, so that pace is for one "
+               "transaction in a pre-block\n");
     print_next(report);
+}
+
+void wrap_report_old_wrapper(const char *program, struct bytes wasm)
+{
+    struct wrapped_options options;
+
+    if (!wrapped_read_options(&options, wasm) || options.version > 1) return;
+    (void)fflush(stdout);
+    fprintf(stderr,
+            "%s: warning: wrapper version 1 can lose equal deposits of one L1 block, the messages "
+            "behind a trap, and a list that it splits between levels; work that the guest has "
+            "stored can stop it for good. Wrap the bare guest again with dsn kernel wrap, and "
+            "upgrade a running rollup to the result\n",
+            program);
 }

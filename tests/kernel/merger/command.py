@@ -83,9 +83,26 @@ def packing_needs_no_flag():
             "--kernel", "packed.wasm", "--output", "upgrade.json", code=2), "the guest's own governance")
 
 
+def isolating_is_shown():
+    has(dsn("kernel", "wrap", "plain.wasm", "-o", "other.wasm", "--no-pace"), "get a new level", "with --isolate")
+    has(dsn("kernel", "info", "other.wasm"), "isolate: no\n")
+    has(dsn("kernel", "wrap", "plain.wasm", "-o", "other.wasm", "--no-pace", "--isolate"), "has one transaction")
+    has(dsn("kernel", "info", "other.wasm"), "isolate: yes\n", "wrapper version: 2\n")
+
+
+def the_first_wrapper_gets_a_warning():
+    (home / "old.wasm").write_bytes((home / "wrapped.wasm").read_bytes().replace(b"dsn.wrapped\2", b"dsn.wrapped\1", 1))
+    for name in "wrapped.wasm", "old.wasm":
+        for said in (dsn("pack-kernel", "--kernel", name, "--committee", "net/committee.json", "-o", "packed.wasm"),
+                     dsn("kernel", "info", "packed.wasm")):
+            assert ("can lose equal deposits" in said) == (name == "old.wasm"), said
+
+
 with tempfile.TemporaryDirectory() as folder:
     home = pathlib.Path(folder)
     report_says_what_applies()
     wrapping_refuses()
     output_is_reproducible()
     packing_needs_no_flag()
+    isolating_is_shown()
+    the_first_wrapper_gets_a_warning()
