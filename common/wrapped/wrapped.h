@@ -158,8 +158,7 @@ enum wrapped_flag {
     WRAPPED_LEVEL_HIT_STEPS = 1 << 18,
     WRAPPED_LEVEL_HIT_DEPTH = 1 << 19,
 
-    WRAPPED_NEEDS_STACK = 1 << 20, /* one of the `overruns` was of the stack */
-    WRAPPED_IN_ENTRY = 1 << 21,    /* the guest has had a level for the next entry of the queue */
+    WRAPPED_NEEDS_STACK = 1 << 20, /* it has exceeded the stack since it last finished a message */
 };
 
 struct wrapped_progress {
@@ -210,7 +209,7 @@ struct wrapped_progress {
 
     /* What raises the limits of a run. */
     uint32_t overruns; /* consecutive levels with messages that reached a limit */
-    uint32_t retries;  /* consecutive levels without messages since the last of those */
+    uint32_t retries;  /* levels since the guest last read a message, while each reached a limit */
 
     /* L1's block time as items have shown it, or 0, and the item from which it is measured next. */
     uint32_t block_seconds;

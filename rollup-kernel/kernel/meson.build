@@ -112,6 +112,8 @@ kernel_headers = application_headers + common_wallet_sources + common_tables_sou
 
 # Built only to wasm32.
 wrapper_files = files(
+  'wrapper/clock.c',
+  'wrapper/clock.h',
   'wrapper/delayed.c',
   'wrapper/delayed.h',
   'wrapper/entry.c',
@@ -123,6 +125,8 @@ wrapper_files = files(
   'wrapper/life.c',
   'wrapper/life.h',
   'wrapper/message_calls.c',
+  'wrapper/offer.c',
+  'wrapper/offer.h',
   'wrapper/outbox.c',
   'wrapper/outbox.h',
   'wrapper/pointers.c',
@@ -131,6 +135,8 @@ wrapper_files = files(
   'wrapper/progress.h',
   'wrapper/queue.c',
   'wrapper/queue.h',
+  'wrapper/run_limits.c',
+  'wrapper/run_limits.h',
   'wrapper/setup.c',
   'wrapper/setup.h',
   'wrapper/store_calls.c',

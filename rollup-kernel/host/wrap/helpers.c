@@ -11,7 +11,7 @@ static const struct {
     uint8_t count;
     uint8_t result;
 } helpers[HELPERS] = {
-    [HELPER_RUN] = {"run", {TYPE_I64}, 1, TYPE_I32},
+    [HELPER_RUN] = {"run", {TYPE_I64, TYPE_I32}, 2, TYPE_I32},
     [HELPER_STEPS_LEFT] = {"steps_left", {0}, 0, TYPE_I64},
     [HELPER_SPEND] = {"spend", {TYPE_I64}, 1, TYPE_NONE},
     [HELPER_TRAP] = {"trap", {0}, 0, TYPE_NONE},
@@ -40,6 +40,13 @@ static void leave_if_stopped(struct merge *merge)
     EMIT(&merge->out, OP_GLOBAL_GET, merge->steps, OP_I64_CONST, 0, OP_I64_LT_S, OP_BR_IF, 0);
 }
 
+/* Adds the second parameter of `run`. */
+static void reset_room(struct merge *merge)
+{
+    EMIT(&merge->out, OP_I32_CONST, merge_room(merge), OP_LOCAL_GET, 1, OP_I32_ADD);
+    EMIT(&merge->out, OP_GLOBAL_SET, merge->room);
+}
+
 /* Only the depth limit leaves `room` negative, which tells it from a trap. */
 static void emit_run(struct merge *merge)
 {
@@ -50,10 +57,11 @@ static void emit_run(struct merge *merge)
     EMIT(out, OP_GLOBAL_SET, merge->steps, OP_BLOCK, TYPE_NONE);
     leave_if_stopped(merge);
     if (merge->guest.start != MODULE_NONE) {
+        reset_room(merge);
         EMIT(out, OP_CALL, merge->functions[merge->guest.start].index);
         leave_if_stopped(merge);
-        EMIT(out, OP_I32_CONST, merge_room(merge), OP_GLOBAL_SET, merge->room);
     }
+    reset_room(merge);
     EMIT(out, OP_CALL, merge->functions[merge->entry].index);
     leave_if_stopped(merge);
     EMIT(out, OP_I32_CONST, WRAPPED_RETURNED, OP_RETURN, OP_END);

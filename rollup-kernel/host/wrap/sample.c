@@ -41,6 +41,12 @@ static enum pvm_result step(struct wrap_sample *sample, struct sampler *sampler)
     return result;
 }
 
+/* The guest has reached a limit, or has not read the message. Its next levels can take very long. */
+static bool needs_another_level(const struct sampler *sampler)
+{
+    return sampler->progress.retries > 0 || sampler->progress.misses > 0;
+}
+
 /* Without a committee, L1 forces a direct message at once. Returns PVM_LEVEL_DONE unless the sample must end here. */
 static enum pvm_result sample_level(struct wrap_sample *ret_sample, struct sampler *sampler)
 {
@@ -58,7 +64,8 @@ static enum pvm_result sample_level(struct wrap_sample *ret_sample, struct sampl
         pvm_begin(sampler->pvm, &level, &message, i == 0);
         do
             result = step(ret_sample, sampler);
-        while (result == PVM_AGAIN && ret_sample->work < SAMPLE_WORK_MAX);
+        while (result == PVM_AGAIN && ret_sample->work < SAMPLE_WORK_MAX &&
+               !needs_another_level(sampler));
         if (ret_sample->is_finished) break;
     }
     return result;
@@ -77,7 +84,7 @@ enum status wrap_sample(struct wrap_sample *ret_sample,
     engine_compile_in_memory(engine);
     enum pvm_result result = sample_level(ret_sample, &sampler);
 
-    if (result == PVM_LEVEL_DONE && ret_sample->is_finished)
+    if (result == PVM_LEVEL_DONE && ret_sample->is_finished && !needs_another_level(&sampler))
         result = sample_level(ret_sample, &sampler);
     if (result == PVM_BROKEN) status = error_line_set(error, ERR_IO, "%s", pvm_error(sampler.pvm));
     pvm_close(sampler.pvm);

@@ -3,9 +3,8 @@
 #include "rollup-kernel/kernel/host.h"
 #include "rollup-kernel/kernel/storage.h"
 #include "rollup-kernel/kernel/wrapper/progress.h"
+#include "rollup-kernel/kernel/wrapper/queue.h"
 
-#define MESSAGE_INTERNAL  0u
-#define MESSAGE_EXTERNAL  1u
 #define INTERNAL_TRANSFER 0u
 #define FRAME_TARGETTED   0u
 
@@ -66,6 +65,7 @@ static void take_transfer(struct bytes message)
     if (message.len < 2 + HOST_ADDRESS_BYTES ||
         !is_own_address(message.data + message.len - HOST_ADDRESS_BYTES))
         return;
+    delayed_end(); /* keeps L1's order */
     writer_u16(&writer, (uint16_t)message.len);
     writer_copy(&writer, message.data, message.len);
     add_item(writer_view(&writer));
@@ -91,6 +91,16 @@ static void take_direct(struct bytes payload)
     direct.len += (uint32_t)len;
 }
 
+/* A guest that counts levels can wait long for L1 to catch up, and its users have no committee meanwhile. */
+static bool take_plain(struct bytes message)
+{
+    if (!progress_is_leaving() || progress.level <= progress.l1_level ||
+        message.data[0] != MESSAGE_EXTERNAL)
+        return false;
+    take_direct((struct bytes){message.data + 1, message.len - 1});
+    return true;
+}
+
 bool delayed_take(struct bytes message)
 {
     const uint8_t *data = message.data;
@@ -101,7 +111,7 @@ bool delayed_take(struct bytes message)
     }
     if (message.len < DIRECT_BYTES || data[0] != MESSAGE_EXTERNAL || data[1] != FRAME_TARGETTED ||
         data[DIRECT_BYTES - 1] != WRAPPED_TAG_DIRECT || !is_own_address(data + 2))
-        return false;
+        return take_plain(message);
     take_direct((struct bytes){data + DIRECT_BYTES, message.len - DIRECT_BYTES});
     return true;
 }

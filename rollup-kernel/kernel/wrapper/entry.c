@@ -2,7 +2,7 @@
  *
  *   L1's inbox --+--> certified pre-blocks ---------------+--> queue.h --> level.h --> the guest --> outbox.h --> L1
  *                +--> delayed.h: transfers, direct ones --+                    |
- *                                                         environment.h, store_calls.c, message_calls.c
+ *                                                         clock.h, offer.h, run_limits.h, environment.h, *_calls.c
  *
  * A run does one of three things. The first one of a level reads the inbox. A later one runs the guest if the queue has an entry,
  * and otherwise applies pre-blocks to fill the queue. The guest therefore never runs while the inbox is unread or a step is open,
@@ -42,7 +42,7 @@ static void apply(void)
 }
 
 /* The message with L1's time comes once in a level, before those of users. */
-static void begin_l1_level(void)
+static void begin_l1_level(uint32_t first_id)
 {
     struct reader reader = reader_make(message + 2, INFO_BYTES - 2);
     const bool is_started = progress_has(WRAPPED_IS_STARTED);
@@ -50,29 +50,31 @@ static void begin_l1_level(void)
     progress.l1_time = reader_u64_be(&reader);
     progress.l1_work = progress.l1_sent = 0;
     delayed_set_predecessor(reader.next);
-    if (!is_started) life_start();
+    if (!is_started) life_start(first_id);
     if (!is_started) open_library();
     (void)outbox_flush();
     outbox_prune();
     progress_save();
 }
 
-static void take_message(int32_t level, uint32_t len)
+static void take_message(struct host_message_info first, uint32_t len)
 {
     const bool is_info = len == INFO_BYTES && message[0] == 0 && message[1] == 3;
 
-    if (is_info) begin_l1_level();
+    if (is_info) begin_l1_level((uint32_t)first.id);
     if (delayed_take((struct bytes){message, len}) || !progress_has(WRAPPED_IS_STARTED)) return;
     /* The library needs one message to know that a level has begun. */
-    if (is_info || !life_is_closed()) (void)dsn_message(level, message, len);
+    if (is_info || !life_is_closed()) (void)dsn_message(first.level, message, len);
 }
 
-static void read_inbox(struct host_message_info info, int32_t len)
+static void read_inbox(struct host_message_info first, int32_t len)
 {
-    progress.l1_level = (uint32_t)info.level;
+    struct host_message_info info;
+
+    progress.l1_level = (uint32_t)first.level;
     if (progress_has(WRAPPED_IS_STARTED)) open_library();
     for (; len > 0; len = read_input(&info, message, sizeof message))
-        take_message(info.level, (uint32_t)len);
+        take_message(first, (uint32_t)len);
     delayed_end();
     if (!progress_has(WRAPPED_IS_STARTED)) return;
     apply();

@@ -16,13 +16,13 @@
 #endif
 
 /* Calls the guest's start function, if it has one, and its kernel_run. Returns an enum wrapped_stop. At most once in a run. */
-GUEST_IMPORT(run) uint32_t guest_run(uint64_t steps);
+GUEST_IMPORT(run) uint32_t guest_run(uint64_t steps, uint32_t extra_stack_bytes);
 
 /* Negative once the guest has exceeded its limit. */
 GUEST_IMPORT(steps_left) int64_t guest_steps_left(void);
 
 /* Subtracts steps, and stops the guest if the rest is negative. */
-GUEST_IMPORT(spend) void guest_spend(uint64_t steps);
+GUEST_IMPORT(spend) void guest_spend(int64_t steps);
 
 /* Stops the guest as if it had trapped, unless it is stopped already. */
 GUEST_IMPORT(trap) void guest_trap(void);

@@ -2,42 +2,26 @@
 
 #include "rollup-kernel/kernel/host.h"
 #include "rollup-kernel/kernel/results.h"
-#include "rollup-kernel/kernel/work.h"
+#include "rollup-kernel/kernel/wrapper/clock.h"
 #include "rollup-kernel/kernel/wrapper/environment.h"
-#include "rollup-kernel/kernel/wrapper/guest.h"
+#include "rollup-kernel/kernel/wrapper/offer.h"
 #include "rollup-kernel/kernel/wrapper/outbox.h"
 #include "rollup-kernel/kernel/wrapper/progress.h"
 #include "rollup-kernel/kernel/wrapper/queue.h"
+#include "rollup-kernel/kernel/wrapper/run_limits.h"
 
-/* A host call takes few ticks, which the limit of a run is about. The L1 level is charged a rollup node's time for it. */
-#define CALL_STEPS 10000u
-#define BYTE_STEPS 64u /* covers hashing */
-
-/* The messages before the level's own. */
-enum { ID_START, ID_INFO, ID_FIRST };
+#define LEVEL_FLAGS \
+    (WRAPPED_LEVEL_READ | WRAPPED_LEVEL_ENDED | WRAPPED_LEVEL_HIT_STEPS | WRAPPED_LEVEL_HIT_DEPTH)
 
 #define RUN_FLAGS                                                                               \
     (WRAPPED_IN_RUN | WRAPPED_RUN_CHANGED | WRAPPED_RUN_WROTE_KERNEL | WRAPPED_RUN_WROTE_BOOT | \
      WRAPPED_RUN_SAW_BOOT | WRAPPED_RUN_SAW_READONLY)
 
 static struct queue_entry entry; /* the one after `progress.done` */
-static uint64_t calls;
 
 bool level_is_waiting(void)
 {
     return progress.done < queue_end();
-}
-
-bool level_is_item(void)
-{
-    return entry.item > 0;
-}
-
-bool level_charge_call(uint32_t bytes)
-{
-    calls++;
-    guest_spend(CALL_STEPS + (uint64_t)BYTE_STEPS * bytes);
-    return guest_steps_left() >= 0;
 }
 
 /* ---- marks ----------------------------------------------------------------------------------- */
@@ -61,6 +45,7 @@ static void write_mark(const struct queue_entry *marked)
 
 void level_start_chain(void)
 {
+    offer_forget_unread();
     storage_write_u64(RESULTS_PATH, 0);
     write_mark(&(struct queue_entry){.items = progress.items});
 }
@@ -76,34 +61,12 @@ static void publish_mark(void)
 
 /* ---- levels ---------------------------------------------------------------------------------- */
 
-/* True if the entry's committee has no say any more. Dropping its entries here, and not when they are appended, makes the guest's
- * last pre-block the same on L1 and in a sequencer. */
-static bool is_retired(void)
-{
-    return progress.done < progress.retired;
-}
-
 static void finish_entry(void)
 {
-    if (entry.has_mark && !is_retired()) publish_mark();
-    if (level_is_item()) progress.items = entry.item;
+    if (entry.has_mark && !progress_is_retired()) publish_mark();
+    if (entry.item > 0) progress.items = entry.item;
+    if (!offer_has_held_items()) progress.next_at = 0;
     queue_delete(++progress.done);
-}
-
-/* An item tells the true level at its time, so the guest's level does not drift far from L1's. */
-static void advance_clock(void)
-{
-    const uint32_t seconds = progress.options.level_seconds;
-    uint64_t level = (uint64_t)progress.level + 1;
-
-    progress.time = u64_max(progress.time, entry.time);
-    if (level_is_item() && entry.time > 0) {
-        progress.anchor_level = entry.l1_level;
-        progress.anchor_time = entry.time;
-    }
-    if (seconds > 0)
-        level = progress.anchor_level + (progress.time - progress.anchor_time) / seconds;
-    progress.level = (uint32_t)u64_min(u64_max(level, progress.level), INT32_MAX);
 }
 
 /* False if the queue has no level. */
@@ -111,15 +74,45 @@ static bool begin_level(void)
 {
     for (; level_is_waiting(); finish_entry()) {
         queue_read(&entry, progress.done + 1);
-        if (entry.messages == 0 || (is_retired() && !level_is_item())) continue;
-        advance_clock();
+        if (entry.messages == 0 || (progress_is_retired() && entry.item == 0)) continue;
+        clock_begin_level(&entry);
         progress.outbox_before = outbox_count();
-        progress.next_id = progress.next_at = progress.reboots = 0;
+        progress.reboots = 0;
+        progress_set(LEVEL_FLAGS, false);
         progress_set(WRAPPED_IN_LEVEL, true);
         return true;
     }
     return false;
 }
+
+static void end_level(void)
+{
+    progress_set(WRAPPED_IN_LEVEL, false);
+    progress.levels++;
+    if (progress_has(WRAPPED_LEVEL_READ))
+        progress.misses = 0;
+    else if (!progress_is_empty_level())
+        progress.misses++;
+    limits_end_level();
+    if (offer_end_level()) finish_entry();
+}
+
+/* Version 1 began each level at id 0, so with a repeating number the ids go on above all of those. */
+void level_migrate(void)
+{
+    if (progress_has(WRAPPED_IN_LEVEL)) {
+        queue_read(&entry, progress.done + 1);
+        progress_set(WRAPPED_LEVEL_READ, progress.next_id > PLACE_FIRST);
+        progress_set(WRAPPED_LEVEL_ENDED, progress.next_id > PLACE_FIRST + entry.messages);
+    } else {
+        progress.next_at = 0;
+    }
+    if (progress.options.level_seconds == 0) return;
+    progress.first_id = PLACE_FIRST + WRAPPED_LEVEL_MESSAGES_MAX + 1;
+    progress.next_id += progress.first_id;
+}
+
+/* ---- reading --------------------------------------------------------------------------------- */
 
 static struct bytes info_message(void)
 {
@@ -132,21 +125,37 @@ static struct bytes info_message(void)
     return writer_view(&writer);
 }
 
+/* Transactions share the reboots and the outbox of a level, so each finds at least half of both unused. */
+static bool takes_transaction(void)
+{
+    if (!offer_has_message() || progress_is_empty_level()) return false;
+    if (!progress_has(WRAPPED_LEVEL_READ)) return true;
+    return (progress.options.flags & WRAPPED_ISOLATE) == 0 && !limits_is_run_long() &&
+           progress.reboots <= ENVIRONMENT_REBOOTS / 2 &&
+           outbox_count() - progress.outbox_before <= OUTBOX_MESSAGES_MAX / 2;
+}
+
 struct bytes level_next_message(void)
 {
-    const uint32_t id = progress.next_id;
-    struct bytes message = {(const uint8_t *)"\0\2", 2};
+    const uint32_t place = progress.next_id - progress.first_id;
+    struct bytes message = {(const uint8_t *)"\0\1", 2};
+    bool is_offered = false;
 
-    if (id > ID_FIRST + entry.messages) return (struct bytes){message.data, 0};
-    if (id == ID_START)
-        message.data = (const uint8_t *)"\0\1";
-    else if (id == ID_INFO)
+    if (progress_has(WRAPPED_LEVEL_ENDED)) return (struct bytes){message.data, 0};
+    if (place == PLACE_INFO) {
         message = info_message();
-    else if (id < ID_FIRST + entry.messages)
-        message = queue_read_message(&progress.next_at);
+    } else if (place >= PLACE_FIRST) {
+        const bool is_in_list = offer_is_in_list();
+
+        is_offered = is_in_list || takes_transaction();
+        message = is_offered ? offer_take() : (struct bytes){(const uint8_t *)"\0\2", 2};
+        progress_set(is_offered ? WRAPPED_LEVEL_READ : WRAPPED_LEVEL_ENDED, true);
+        if (!is_in_list) limits_renew();
+    }
     progress.next_id++;
     progress_set(WRAPPED_RUN_CHANGED, true);
-    if (progress_has(WRAPPED_RUN_WROTE_KERNEL)) progress_save(); /* for a reboot after a trap */
+    /* After an access out of bounds, the next level or a reboot goes on from the saved place. */
+    if (is_offered || progress_has(WRAPPED_RUN_WROTE_KERNEL)) progress_save();
     return message;
 }
 
@@ -186,33 +195,21 @@ static void end_run(enum wrapped_stop stop, bool has_crashed)
         return;
     }
     progress_set(WRAPPED_TOO_MANY_REBOOTS, wants_reboot);
-    progress_set(WRAPPED_IN_LEVEL, false);
-    progress.levels++;
-    finish_entry();
+    end_level();
 }
 
 void level_run(void)
 {
-    const uint64_t steps = progress.options.steps;
-    const uint64_t work = progress.l1_work;
-
     if (progress_has(WRAPPED_IN_LEVEL))
         queue_read(&entry, progress.done + 1);
     else if (!begin_level())
         return;
+    offer_open(&entry);
+    limits_open(offer_is_transfer());
     if (progress_has(WRAPPED_IN_RUN)) {
         end_run(WRAPPED_TRAPPED, true);
         return;
     }
-
-    /* If the run does not come back, Octez interprets the rest of the L1 level, thousands of times more slowly. */
-    progress.l1_work = WORK_LEVEL_MAX;
     progress_set(WRAPPED_IN_RUN, true);
-    progress_save();
-    const enum wrapped_stop stop = (enum wrapped_stop)guest_run(steps);
-    const int64_t left = guest_steps_left();
-
-    progress.l1_work =
-        work + steps - (left > 0 ? (uint64_t)left : 0) + calls * (WORK_HOST_CALL - CALL_STEPS);
-    end_run(stop, false);
+    end_run(limits_run_guest(), false);
 }

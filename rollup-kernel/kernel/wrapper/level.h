@@ -14,14 +14,12 @@ void level_run(void);
 /* Writes the first mark of a committee's chain. */
 void level_start_chain(void);
 
+/* Converts the guest's position from version 1, whose options the progress still has. */
+void level_migrate(void);
+
 /* ---- while the guest runs --------------------------------------------------------------------- */
 
 /* The next message, which is empty after the last. */
 struct bytes level_next_message(void);
-
-bool level_is_item(void);
-
-/* Takes the steps of a host call that moves so many bytes. False if the guest has none left. */
-bool level_charge_call(uint32_t bytes);
 
 #endif

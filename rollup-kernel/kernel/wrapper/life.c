@@ -3,8 +3,10 @@
 #include "rollup-kernel/kernel/apply.h"
 #include "rollup-kernel/kernel/bridge.h"
 #include "rollup-kernel/kernel/host.h"
+#include "rollup-kernel/kernel/wrapper/clock.h"
 #include "rollup-kernel/kernel/wrapper/environment.h"
 #include "rollup-kernel/kernel/wrapper/level.h"
+#include "rollup-kernel/kernel/wrapper/offer.h"
 #include "rollup-kernel/kernel/wrapper/outbox.h"
 #include "rollup-kernel/kernel/wrapper/progress.h"
 #include "rollup-kernel/kernel/wrapper/queue.h"
@@ -130,6 +132,7 @@ static void adopt(void)
 /* If Tezos could not load the new kernel, the old one runs here. */
 static void take_upgrade(void)
 {
+    if (progress.options.version == 1) level_migrate();
     setup_read_options();
     if (store_has(LITERAL("/readonly/kernel/env/upgrade_error")) > 0)
         progress_set(WRAPPED_UPGRADE_ERROR, true);
@@ -149,11 +152,9 @@ void life_open(void)
     if (progress_has(WRAPPED_IS_NEW_KERNEL)) take_upgrade();
 }
 
-void life_start(void)
+void life_start(uint32_t first_id)
 {
-    progress.time = progress.anchor_time = progress.l1_time;
-    progress.anchor_level = progress.l1_level;
-    progress.level = (uint32_t)u64_minus(progress.l1_level, 1);
+    clock_start(first_id);
     if (!install_committee()) install_no_committee();
     progress_set(WRAPPED_IS_STARTED, true);
 }
@@ -164,8 +165,8 @@ bool life_leave(void)
 {
     if (!progress_is_leaving() || !progress_has(WRAPPED_IS_STARTED)) return false;
     bridge_open(0);
-    if (!outbox_flush() || bridge.timeout == 0 || level_is_waiting() ||
-        bridge_done() < storage_read_u64("/log"))
+    if (!outbox_flush() || bridge.timeout == 0 || level_is_waiting() || offer_has_held_items() ||
+        clock_is_ahead_of_l1() || bridge_done() < storage_read_u64("/log"))
         return false;
 
     setup_copy_out(LITERAL(ENVIRONMENT_ROOT HOST_KERNEL_PATH), progress.options.guest_at,

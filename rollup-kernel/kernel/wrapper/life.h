@@ -9,14 +9,14 @@
 void life_open(void);
 
 /* Once, when L1's level and time are known. A bare kernel may have read them before it installed the wrapper, which then starts
- * in the next level. */
-void life_start(void);
+ * in the next level. `first_id`: of the first message that the wrapper has read in this one. */
+void life_start(uint32_t first_id);
 
 /* True if only L1's messages reach the guest: the rollup is leaving, or its kernel was not packed. */
 bool life_is_closed(void);
 
-/* Last in an L1 level. If the rollup is leaving and nothing waits, installs the bare guest, deletes the wrapper's storage
- * except its list of chains, and returns true. */
+/* Last in an L1 level. If the rollup is leaving, nothing waits and L1 has reached the guest's clock, installs the bare guest,
+ * deletes the wrapper's storage except its list of chains, and returns true. */
 bool life_leave(void);
 
 #endif

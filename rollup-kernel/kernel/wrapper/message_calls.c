@@ -1,9 +1,11 @@
 /* The guest's host functions for its inbox, outbox, debug log and reveals. Checks are in the order of Tezos' host_funcs.ml. */
 #include "rollup-kernel/kernel/host.h"
 #include "rollup-kernel/kernel/wrapper/level.h"
+#include "rollup-kernel/kernel/wrapper/offer.h"
 #include "rollup-kernel/kernel/wrapper/outbox.h"
 #include "rollup-kernel/kernel/wrapper/pointers.h"
 #include "rollup-kernel/kernel/wrapper/progress.h"
+#include "rollup-kernel/kernel/wrapper/run_limits.h"
 
 enum { REVEAL_PREIMAGE = 0, REVEAL_METADATA = 1, REVEAL_DAL_PARAMETERS = 3 };
 
@@ -12,7 +14,7 @@ int32_t guest_read_input(uint32_t info, uint32_t to, uint32_t capacity)
     const struct host_message_info place = {(int32_t)progress.level, (int32_t)progress.next_id};
     const uint32_t most = capacity < HOST_MESSAGE_BYTES_MAX ? capacity : HOST_MESSAGE_BYTES_MAX;
 
-    if (!level_charge_call(0)) return GUEST_STOPPED;
+    if (!limits_charge_call(0)) return GUEST_STOPPED;
     /* Tezos wants one more byte behind each. */
     if (guest_memory(info, sizeof place + 1) == NULL || capacity > INT32_MAX ||
         guest_memory(to, most + 1) == NULL)
@@ -28,7 +30,7 @@ int32_t guest_read_input(uint32_t info, uint32_t to, uint32_t capacity)
 static int32_t take(struct bytes *ret_bytes, uint32_t from, uint32_t len)
 {
     *ret_bytes = (struct bytes){guest_memory(from, len), len};
-    if (!level_charge_call(len <= HOST_MESSAGE_BYTES_MAX ? len : 0)) return GUEST_STOPPED;
+    if (!limits_charge_call(len <= HOST_MESSAGE_BYTES_MAX ? len : 0)) return GUEST_STOPPED;
     if (len > INT32_MAX) return GUEST_NEGATIVE;
     if (len > HOST_MESSAGE_BYTES_MAX) return GUEST_IO_TOO_LARGE;
     return ret_bytes->data == NULL ? GUEST_MEMORY_ACCESS : 0;
@@ -40,7 +42,7 @@ int32_t guest_write_output(uint32_t from, uint32_t len)
     const int32_t error = take(&message, from, len);
 
     if (error != 0) return error;
-    if (!outbox_append(message, level_is_item())) return GUEST_OUTBOX_FULL;
+    if (!outbox_append(message, offer_is_item())) return GUEST_OUTBOX_FULL;
     progress_add_write("o", 1);
     progress_add_write(message.data, len);
     progress_note(WRAPPED_RUN_CHANGED);
@@ -51,7 +53,7 @@ void guest_write_debug(uint32_t from, uint32_t len)
 {
     const uint8_t *text = guest_memory(from, len);
 
-    if (level_charge_call(text == NULL ? 0 : len) && text != NULL)
+    if (limits_charge_call(text == NULL ? 0 : len) && text != NULL)
         write_debug((const char *)text, len);
 }
 
@@ -68,7 +70,7 @@ static int32_t put_preimage(struct bytes hash, uint32_t to, uint32_t capacity)
     uint8_t page[HOST_MESSAGE_BYTES_MAX];
     int32_t len = 0;
 
-    if (!level_charge_call(sizeof page)) return GUEST_STOPPED;
+    if (!limits_charge_call(sizeof page)) return GUEST_STOPPED;
     if (hash.len == PAGE_HASH_BYTES && hash.data[0] == 0)
         len = reveal_preimage(hash.data, PAGE_HASH_BYTES, page, sizeof page);
     return len < 0 ? len : guest_put(to, capacity, page, (uint32_t)len);
@@ -88,7 +90,7 @@ static int32_t put_dal_parameters(uint32_t to, uint32_t capacity)
 
 int32_t guest_reveal_metadata(uint32_t to, uint32_t capacity)
 {
-    return level_charge_call(0) ? put_metadata(to, capacity) : GUEST_STOPPED;
+    return limits_charge_call(0) ? put_metadata(to, capacity) : GUEST_STOPPED;
 }
 
 int32_t guest_reveal_preimage(uint32_t hash, uint32_t len, uint32_t to, uint32_t capacity)

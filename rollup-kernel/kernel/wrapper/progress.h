@@ -31,6 +31,19 @@ static inline bool progress_is_leaving(void)
     return (progress.options.flags & WRAPPED_LEAVE) != 0;
 }
 
+/* True if the committee of the queue's next entry has no say any more. Dropping its entries when they are next, and not when they
+ * are appended, makes the guest's last pre-block the same on L1 and in a sequencer. */
+static inline bool progress_is_retired(void)
+{
+    return progress.done < progress.retired;
+}
+
+/* A guest that reached a limit after a message may have stored work. It does that work in levels without messages. */
+static inline bool progress_is_empty_level(void)
+{
+    return progress.retries > 0 && progress.misses == 0;
+}
+
 /* Sets flags of the run. They are saved only once the guest has written below /kernel. Until then it has asked for no reboot and
  * no upgrade, so a trap ends its level whatever they are. */
 void progress_note(uint32_t flags);

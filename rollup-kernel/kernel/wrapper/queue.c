@@ -7,14 +7,18 @@
 #include "rollup-kernel/kernel/storage.h"
 #include "rollup-kernel/kernel/wrapper_hooks.h"
 
-#define MESSAGE_EXTERNAL 1u
-#define LENGTH_BYTES     2u
+#define HEAD_BYTES          2u
+#define PLACE_BYTES         8u
+
+#define HEAD_HAS_PLACE      0x4000u
+#define HEAD_CONTINUES_LIST 0x8000u
 
 /* A run therefore ends after about 67 entries, and the next one that applies waits until the guest has finished them. */
 #define WORK_ENTRY 60000000u
 
 _Static_assert(sizeof(struct queue_entry) == 144, "it has no padding");
-_Static_assert(sizeof(struct queue_entry) + WRAPPED_LEVEL_BYTES_MAX + HOST_STORE_BYTES_MAX <=
+_Static_assert(sizeof(struct queue_entry) + WRAPPED_LEVEL_BYTES_MAX +
+                       (size_t)WRAPPED_LEVEL_MESSAGES_MAX * PLACE_BYTES + HOST_STORE_BYTES_MAX <=
                    APPLY_ARENA_BYTES,
                "the arena takes an entry");
 
@@ -94,26 +98,22 @@ static void complete_entry(void)
     dsn_charge(WORK_ENTRY);
 }
 
-static void add_message(uint8_t kind, struct bytes payload)
+static void add_message(uint8_t kind,
+                        struct bytes payload,
+                        uint32_t flags,
+                        const struct dsn_item *item)
 {
-    const uint16_t len = (uint16_t)(1 + payload.len);
+    const uint16_t head = (uint16_t)(flags | (1 + payload.len));
+    const uint32_t place[] = {item->batch, item->transaction};
+    const uint32_t place_len = (flags & HEAD_HAS_PLACE) != 0 ? PLACE_BYTES : 0;
 
     if (tail.open.messages == 0) append(&tail.open, sizeof tail.open); /* keeps its place */
-    append(&len, sizeof len);
+    append(&head, sizeof head);
+    append(place, place_len);
     append(&kind, sizeof kind);
     append(payload.data, payload.len);
     tail.open.messages++;
-    tail.open.bytes += LENGTH_BYTES + len;
-}
-
-static void add_external(struct bytes payload, const struct preblock *preblock)
-{
-    if (tail.open.messages == WRAPPED_LEVEL_MESSAGES_MAX ||
-        tail.open.bytes + LENGTH_BYTES + 1 + payload.len > WRAPPED_LEVEL_BYTES_MAX)
-        complete_entry();
-    tail.open.time = preblock->timestamp / 1000;
-    tail.open.predecessor = preblock->previous;
-    add_message(MESSAGE_EXTERNAL, payload);
+    tail.open.bytes += HEAD_BYTES + place_len + 1 + (uint32_t)payload.len;
 }
 
 static struct bytes read_listed(struct reader *reader)
@@ -121,31 +121,35 @@ static struct bytes read_listed(struct reader *reader)
     return reader_view(reader, reader_u16(reader));
 }
 
-static bool is_list(struct bytes transaction)
+/* Places do not count, so that version 1 has ended its entries at the same transactions. */
+static bool has_room(uint32_t messages, size_t bytes)
 {
-    struct reader reader = reader_make(transaction.data, transaction.len);
+    const uint64_t used = u64_minus(tail.open.bytes, (uint64_t)PLACE_BYTES * tail.open.messages);
 
-    while (reader.left > 0 && !reader.failed) {
-        const size_t len = read_listed(&reader).len;
-
-        if (len == 0 || len > WRAPPED_MESSAGE_BYTES_MAX) return false;
-    }
-    return !reader.failed;
+    return tail.open.messages + messages <= WRAPPED_LEVEL_MESSAGES_MAX &&
+           used + bytes <= WRAPPED_LEVEL_BYTES_MAX;
 }
 
 static void add_transaction(const struct dsn_item *item)
 {
     const struct bytes transaction = {item->data, item->len};
-    struct reader list = reader_make(item->data, item->len);
+    const struct wrapped_messages messages = wrapped_split(transaction, WRAPPED_VERSION);
+    struct reader list = reader_make(messages.list.data, messages.list.len);
+    const bool is_list = list.left > 0;
 
-    if (transaction.len <= WRAPPED_MESSAGE_BYTES_MAX) {
-        add_external(transaction, item->preblock);
-    } else if (!is_list(transaction)) {
-        debug_number("dropped a long transaction that is no list, in pre-block", item->index);
-    } else {
-        while (list.left > 0)
-            add_external(read_listed(&list), item->preblock);
+    if (messages.count == 0 || messages.count > WRAPPED_LEVEL_MESSAGES_MAX) {
+        debug_number("dropped a transaction that is no list of 1 to 256 messages, in pre-block",
+                     item->index);
+        return;
     }
+    if (!has_room(messages.count, messages.count + (is_list ? list.left : HEAD_BYTES + item->len)))
+        complete_entry();
+    tail.open.index = item->index;
+    tail.open.time = item->preblock->timestamp / 1000;
+    tail.open.predecessor = item->preblock->previous;
+    for (uint32_t i = 0; i < messages.count; i++)
+        add_message(MESSAGE_EXTERNAL, is_list ? read_listed(&list) : transaction,
+                    HEAD_HAS_PLACE | (i > 0 ? HEAD_CONTINUES_LIST : 0), item);
 }
 
 /* An item is a level of its own, so that no transaction can make the guest lose a deposit. */
@@ -162,7 +166,7 @@ static void add_item(const struct dsn_item *item)
         const struct bytes message = read_listed(&reader);
 
         CHECK(message.len > 0);
-        add_message(message.data[0], (struct bytes){message.data + 1, message.len - 1});
+        add_message(message.data[0], (struct bytes){message.data + 1, message.len - 1}, 0, item);
     }
     complete_entry();
 }
@@ -203,27 +207,61 @@ static const uint8_t *load(uint32_t at, uint32_t len)
     return kernel_arena + at;
 }
 
-void queue_read(struct queue_entry *ret_entry, uint64_t number)
+static void read_entry(struct queue_entry *ret_entry, const char *folder, uint64_t number)
 {
-    CHECK(number <= tail.end);
-    path_set_item(&reading.path, "/state/app/queue", number);
+    path_set_item(&reading.path, folder, number);
     reading.loaded = 0;
     memcpy(ret_entry, load(0, sizeof *ret_entry), sizeof *ret_entry);
 }
 
-struct bytes queue_read_message(uint32_t *at)
+void queue_read(struct queue_entry *ret_entry, uint64_t number)
 {
-    const uint32_t offset = (uint32_t)sizeof(struct queue_entry) + *at;
-    uint16_t len;
+    CHECK(number <= tail.end);
+    read_entry(ret_entry, "/state/app/queue", number);
+}
 
-    memcpy(&len, load(offset, LENGTH_BYTES), sizeof len);
-    *at += LENGTH_BYTES + len;
-    return (struct bytes){load(offset + LENGTH_BYTES, len), len};
+void queue_read_held(struct queue_entry *ret_entry, uint64_t number)
+{
+    read_entry(ret_entry, "/held", number);
+}
+
+struct queue_message queue_read_message(uint32_t at)
+{
+    const uint32_t offset = (uint32_t)sizeof(struct queue_entry) + at;
+    uint16_t head;
+
+    memcpy(&head, load(offset, HEAD_BYTES), sizeof head);
+    struct queue_message message = {.continues_list = (head & HEAD_CONTINUES_LIST) != 0,
+                                    .has_place = (head & HEAD_HAS_PLACE) != 0};
+    const uint32_t len = (message.has_place ? PLACE_BYTES : 0) + head % HEAD_HAS_PLACE;
+    struct reader reader = reader_make(load(offset + HEAD_BYTES, len), len);
+
+    if (message.has_place) {
+        message.batch = reader_u32(&reader);
+        message.transaction = reader_u32(&reader);
+    }
+    message.bytes = reader_view(&reader, reader.left);
+    message.next_at = at + HEAD_BYTES + len;
+    return message;
+}
+
+void queue_hold(uint64_t number, uint64_t held_number)
+{
+    struct path from, to;
+
+    path_set_item(&from, "/state/app/queue", number);
+    path_set_item(&to, "/held", held_number);
+    CHECK(store_move(from.text, from.len, to.text, to.len) == 0);
 }
 
 void queue_delete(uint64_t number)
 {
     storage_delete_item("/state/app/queue", number);
+}
+
+void queue_delete_held(uint64_t number)
+{
+    storage_delete_item("/held", number);
 }
 
 void queue_drop_open(void)

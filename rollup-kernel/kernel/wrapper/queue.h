@@ -1,7 +1,11 @@
 /* The levels that wait for the guest. A run that applies pre-blocks appends them in its steps, so each is appended once.
  *
- *   /state/app/queue/N   struct queue_entry | messages, each as: length u16 | kind byte | payload
+ *   /state/app/queue/N   struct queue_entry | messages, each as: head u16 | [batch u32 | transaction u32] | kind byte | payload
  *   /state/app/tail      how many entries are complete, u64 | the struct queue_entry of the next one
+ *   /held/N              the entry of an item that the guest has not read
+ *
+ * The head is the length from the kind byte on. Bit 14 says that the place in the pre-block follows, and bit 15 that the message
+ * continues a list. Items, and entries of version 1, have neither.
  *
  * The entries depend only on the pre-blocks, the items and the places at which L1 forced those. They do not depend on the
  * wrapper's options, because the guest can upgrade the wrapper while entries wait, and a sequencer's queue is shorter than L1's. */
@@ -10,6 +14,10 @@
 
 #include "common/format/format.h"
 #include "rollup-kernel/kernel/dsn_kernel.h"
+
+/* The kind bytes. */
+#define MESSAGE_INTERNAL 0u
+#define MESSAGE_EXTERNAL 1u
 
 /* As stored, little-endian. An entry without messages is no level; it only has a mark. */
 struct queue_entry {
@@ -23,10 +31,19 @@ struct queue_entry {
 
     /* What is complete once the guest has finished this entry: results.h. */
     uint32_t has_mark;
-    uint64_t index;
+    uint64_t index; /* also without a mark, if the messages are of a pre-block */
     uint64_t items;
     struct digest digest;
     struct digest position;
+};
+
+struct queue_message {
+    struct bytes bytes; /* with the kind byte */
+    uint32_t next_at;
+    bool continues_list;
+    bool has_place;
+    uint32_t batch;
+    uint32_t transaction;
 };
 
 /* First in each run. */
@@ -43,11 +60,14 @@ void queue_add(enum dsn_event event, const struct dsn_item *item);
 
 /* Reads the beginning of a complete entry into the arena. */
 void queue_read(struct queue_entry *ret_entry, uint64_t number);
+void queue_read_held(struct queue_entry *ret_entry, uint64_t number);
 
-/* The message at `*at` in the entry that was read last, and moves `*at` behind it. The first one is at 0. */
-struct bytes queue_read_message(uint32_t *at);
+/* Of the entry that was read last. The first one is at 0, and `at` must not go back. */
+struct queue_message queue_read_message(uint32_t at);
 
+void queue_hold(uint64_t number, uint64_t held_number);
 void queue_delete(uint64_t number);
+void queue_delete_held(uint64_t number);
 
 /* Forgets the entry that is not complete. */
 void queue_drop_open(void);

@@ -1,9 +1,9 @@
 /* The guest's host functions for durable storage. Checks are in the order of Tezos' host_funcs.ml. */
 #include "rollup-kernel/kernel/host.h"
 #include "rollup-kernel/kernel/wrapper/environment.h"
-#include "rollup-kernel/kernel/wrapper/level.h"
 #include "rollup-kernel/kernel/wrapper/pointers.h"
 #include "rollup-kernel/kernel/wrapper/progress.h"
+#include "rollup-kernel/kernel/wrapper/run_limits.h"
 
 enum use {
     USE_READ,
@@ -24,7 +24,7 @@ static bool find_key(struct key *key, uint32_t at, uint32_t len, enum use use, u
 {
     key->own = (struct bytes){guest_memory(at, len), len};
     key->error = 0;
-    if (!level_charge_call(bytes + (len <= PATH_BYTES_MAX ? len : 0))) {
+    if (!limits_charge_call(bytes + (len <= PATH_BYTES_MAX ? len : 0))) {
         key->error = GUEST_STOPPED;
         return false;
     }

@@ -75,8 +75,9 @@ static const char frame[] = IMPORT("read_input", "(param i32 i32 i32) (result i3
                                         "(i32.const 0) (i32.const 1040) (i32.const 8))))"
                                         "%s"
                                         "(func (export \"kernel_run\")"
-                                        "  (loop (drop (call $read_input (i32.const 1056) "
-                                        "(i32.const 1088) (i32.const 64)))"
+                                        "  (loop (br_if 1 (i32.eqz (call $read_input (i32.const "
+                                        "1056) "
+                                        "(i32.const 1088) (i32.const 64))))"
                                         "    (br_if 0 (i32.ne (i32.load8_u (i32.const 1088)) "
                                         "(i32.const 1))))"
                                         "  %s)";
@@ -165,15 +166,22 @@ struct ending rollup_run(struct rollup *rollup, size_t number)
     struct bytes value;
 
     durable_delete(pvm_durable(rollup->pvm), durable_path("/value"));
+    if (rollup->is_wrapped) /* so that each case has the same limits */
+        durable_write(pvm_durable(rollup->pvm), durable_path(WRAPPED_PROGRESS_PATH),
+                      offsetof(struct wrapped_progress, overruns),
+                      (struct bytes){(const uint8_t[4]){0}, 4});
     rollup->debug[rollup->debug_len = 0] = '\0';
     run_level(rollup, &(struct bytes){direct + skipped, sizeof direct - skipped}, 1);
     const struct wrapped_progress after = read_progress(rollup);
     struct ending ending = {.has_failed = pvm_traps(rollup->pvm) > traps, .steps = after.l1_work};
 
-    assert_int_equal(after.levels - before.levels, rollup->is_wrapped);
     if (ending.has_failed || after.traps > before.traps) ending.stop = WRAPPED_TRAPPED;
     if (strstr(rollup->debug, "step limit") != NULL) ending.stop = WRAPPED_STEP_LIMIT;
     if (strstr(rollup->debug, "recursion limit") != NULL) ending.stop = WRAPPED_DEPTH_LIMIT;
+    assert_int_equal(after.levels - before.levels,
+                     after.misses > 0
+                         ? after.misses - before.misses
+                         : (uint32_t)rollup->is_wrapped + (ending.stop >= WRAPPED_STEP_LIMIT));
     const bool has_value = durable_value(&value, pvm_durable(rollup->pvm), durable_path("/value"));
 
     if (has_value != (ending.stop == WRAPPED_RETURNED))

@@ -142,7 +142,7 @@ static void the_header_points_at_the_setup_and_the_guest(void **state)
     release(last);
 }
 
-static void the_header_is_that_of_version_1(void **state)
+static void the_header_is_golden_and_version_1_is_read(void **state)
 {
     const struct bytes guest = assemble(KERNEL(""));
     const struct bytes wrapped = wrap_or_fail(
@@ -151,9 +151,14 @@ static void the_header_is_that_of_version_1(void **state)
     size_t len;
 
     (void)state;
-    assert_true(file_read(golden, &len, sizeof golden, GOLDEN "/wrapped_header_v1.bin"));
+    assert_true(file_read(golden, &len, sizeof golden, GOLDEN "/wrapped_header_v2.bin"));
     assert_int_equal(len, WRAPPED_HEADER_BYTES);
     assert_memory_equal(wrapped.data, golden, len);
+
+    struct wrapped_options options = {0};
+    assert_true(file_read(golden, &len, sizeof golden, GOLDEN "/wrapped_header_v1.bin"));
+    assert_true(wrapped_read_options(&options, (struct bytes){golden, len}));
+    assert_true(options.version == 1 && options.steps == 5000000000);
     release(guest);
     release(wrapped);
 }
@@ -383,7 +388,7 @@ int main(int argc, char **argv)
         cmocka_unit_test(what_exceeds_a_limit_is_named),
         cmocka_unit_test(padded_numbers_and_custom_sections_change_nothing),
         cmocka_unit_test(the_header_points_at_the_setup_and_the_guest),
-        cmocka_unit_test(the_header_is_that_of_version_1),
+        cmocka_unit_test(the_header_is_golden_and_version_1_is_read),
         cmocka_unit_test(wrong_requests_are_refused),
         cmocka_unit_test(a_setup_file_has_any_style),
         cmocka_unit_test(a_wrong_setup_file_gets_its_line),

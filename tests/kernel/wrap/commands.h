@@ -5,6 +5,7 @@
 #include <stdint.h>
 
 #define STATE_PATH "/state"
+#define JOB_PATH   "/job"
 
 /* These are not compared. */
 #define RESULT_PATH  "/own/result"  /* i32 */
@@ -43,6 +44,18 @@ enum command_kind {
     COMMAND_RECURSE,
     COMMAND_INDIRECT,  /* an index in the table, and whether to call it with the wrong type */
     COMMAND_DEEP_LOOP, /* the depth of calls at which it loops */
+    COMMAND_WORK,      /* rounds, depth of calls */
+    COMMAND_STORE_JOB, /* rounds, depth, enum command_job; the guest then reboots */
+};
+
+/* When the guest does the stored work, or what it does instead. */
+enum command_job {
+    JOB_AT_START = 1, /* of a run */
+    JOB_AT_INFO,
+    JOB_AT_MESSAGE, /* of a user */
+    JOB_AT_END,     /* of the inbox */
+    JOB_REBOOTS,    /* one for each round */
+    JOB_PAUSE,      /* it reads no user's message until the time `rounds` */
 };
 
 enum command_call {

@@ -69,6 +69,8 @@ static bool take_setting(const char *word, const char *first, const char *second
         request.steps = read_number(first);
     } else if (strcmp(word, "count-levels") == 0) {
         request.level_seconds = 0;
+    } else if (strcmp(word, "isolate") == 0) {
+        request.flags |= WRAPPED_ISOLATE;
     } else if (strcmp(word, "same-hash") == 0) {
         twin.has_same_hash = true;
     } else if (strcmp(word, "preimages") == 0) {
@@ -184,6 +186,8 @@ static void report(size_t differences)
            (size_t)progress.runs);
     printf("traps            %zu bare, %zu wrapped\n", (size_t)pvm_traps(twin.bare),
            (size_t)progress.traps);
+    printf("unread           %zu transactions, %zu items\n", (size_t)progress.unread,
+           (size_t)(progress.held_end - progress.held_done));
     printf("keys             %zu\n", twin.keys);
     printf("outbox messages  %zu\n", twin.bare_outbox.count);
     printf("differences      %zu\n", differences);

@@ -18,9 +18,11 @@
 #define WINDOW_BYTES 2048u
 
 /* Programs use those from FIRST_PATH on. */
-enum { PATH_LOG, PATH_WINDOW, PATH_REBOOT, PATH_REQUESTS, FIRST_PATH };
+enum { PATH_LOG, PATH_READS, PATH_IS_BARE, PATH_WINDOW, PATH_REBOOT, PATH_REQUESTS, FIRST_PATH };
 static const char *const paths[] = {
     GENERATE_LOG,
+    GENERATE_READS,
+    GENERATE_IS_BARE,
     "/window",
     "/kernel/env/reboot",
     "\1\2\3\4",
@@ -51,10 +53,10 @@ static const struct import {
     {"store_write", "poan", I32},
     {"store_value_size", "p", I32},
     {"store_has", "p", I32},
+    {"store_delete", "p", I32},
     {"write_output", "an", I32},
     {"write_debug", "an", VOID},
     {"store_exists", "p", I32},
-    {"store_delete", "p", I32},
     {"store_delete_value", "p", I32},
     {"store_copy", "Pp", I32},
     {"store_move", "pp", I32},
@@ -68,17 +70,19 @@ static const struct import {
     {"reveal", "ran", I32},
 };
 
-/* An import has the type of its own number. Leaves call only imports, so nothing recurses. */
+/* An import has the type of its own number. Leaves call only imports, so no program recurses. */
 #define LEAVES 6u
 enum function {
     READ_INPUT,
     STORE_WRITE,
     STORE_VALUE_SIZE,
     STORE_HAS,
+    STORE_DELETE,
     OBSERVE = COUNT(imports),
     FIRST_LEAF,
     FIRST_PROGRAM = FIRST_LEAF + LEAVES,
     START = FIRST_PROGRAM + GENERATE_PROGRAMS,
+    RECURSE,
     KERNEL_RUN,
 };
 enum { TYPE_OBSERVE = COUNT(imports), TYPE_PROGRAM, TYPE_RUN };
@@ -90,6 +94,7 @@ enum { FIRST_I64 = 4, FIRST_COUNTER = 6 };
 static uint64_t seed_state;
 static struct blob code; /* of the function at hand */
 static bool is_leaf;
+static bool is_reader;
 static bool is_loop[DEPTH_MAX + 1]; /* by depth */
 
 static uint8_t below(uint32_t bound)
@@ -176,8 +181,9 @@ static void any_path(bool may_be_root)
 /* Leaves an i32. */
 static void host_call(uint32_t depth)
 {
-    const uint8_t function = one_in(4) ? STORE_WRITE : below(COUNT(imports));
+    uint8_t function = one_in(4) ? STORE_WRITE : below(COUNT(imports));
 
+    if (function == READ_INPUT && !is_reader) function = STORE_HAS;
     for (const char *kind = imports[function].arguments; *kind != '\0'; kind++) {
         if (*kind == 'p' || *kind == 'P') any_path(*kind == 'p');
         if (*kind == 'a') address(6, depth);
@@ -493,23 +499,53 @@ static void write_program(void)
     number(I32, 2);
 }
 
+/* Uses local 1. */
+static void append(uint32_t to, uint8_t from, uint32_t len)
+{
+    path(to);
+    path(to);
+    EMIT(CALL, STORE_VALUE_SIZE, LOCAL_TEE, 1, I32_CONST, 0, LOCAL_GET, 1, I32_CONST, 0, I32_GT_S,
+         SELECT, I32_CONST, from);
+    constant(len);
+    EMIT(CALL, STORE_WRITE, DROP);
+}
+
 static void write_observe(void)
 {
     EMIT(1, 1, I32, I32_CONST, RESULT_AT, LOCAL_GET, 0, I64_STORE, 0, 0);
-    path(PATH_LOG);
-    path(PATH_LOG);
-    EMIT(CALL, STORE_VALUE_SIZE, LOCAL_TEE, 1, I32_CONST, 0, LOCAL_GET, 1, I32_CONST, 0, I32_GT_S,
-         SELECT);
-    EMIT(I32_CONST, RESULT_AT, I32_CONST, 8, CALL, STORE_WRITE, DROP);
+    append(PATH_LOG, RESULT_AT, 8);
+}
+
+static void if_program(uint8_t program)
+{
+    EMIT(I32_CONST, MESSAGE_AT, I32_LOAD8_U, 0, 1, I32_CONST, program, I32_EQ, IF, VOID);
+}
+
+/* The step limit ends a level even if the guest has asked for a reboot. */
+static void write_stops(void)
+{
+    if_program(GENERATE_TRAP);
+    EMIT(UNREACHABLE, END);
+    if_program(GENERATE_RECURSE);
+    EMIT(CALL, RECURSE, END);
+    if_program(GENERATE_LOOP);
+    path(PATH_IS_BARE);
+    EMIT(CALL, STORE_HAS, IF, VOID);
+    path(PATH_REBOOT);
+    EMIT(CALL, STORE_DELETE, UNREACHABLE, END, LOOP, VOID, BR, 0, END, END);
 }
 
 static void write_kernel_run(void)
 {
-    EMIT(0, LOOP, VOID, I32_CONST, INFO_AT, I32_CONST, MESSAGE_AT, I32_CONST, 10, CALL, READ_INPUT,
-         I32_EQZ, BR_IF, 1);
+    EMIT(1, 2, I32, LOOP, VOID, I32_CONST, INFO_AT, I32_CONST, MESSAGE_AT);
+    constant(sizeof(struct generate_read) - offsetof(struct generate_read, message));
+    EMIT(CALL, READ_INPUT, LOCAL_TEE, 0, I32_EQZ, BR_IF, 1);
+    EMIT(I32_CONST, INFO_AT, LOCAL_GET, 0, I32_STORE, 0, offsetof(struct generate_read, len));
+    append(PATH_READS, INFO_AT, sizeof(struct generate_read));
     EMIT(I32_CONST, MESSAGE_AT, I32_LOAD8_U, 0, 0, I32_EQZ, BR_IF, 0);
+    write_stops();
     for (uint8_t i = 0; i < GENERATE_PROGRAMS; i++) {
-        EMIT(I32_CONST, MESSAGE_AT, I32_LOAD8_U, 0, 1, I32_CONST, i, I32_EQ, IF, VOID);
+        if_program(i);
         EMIT(I32_CONST, MESSAGE_AT, I32_LOAD, 0, 2, I32_CONST, MESSAGE_AT, I32_LOAD, 0, 6);
         EMIT(CALL, (uint8_t)(FIRST_PROGRAM + i), I64_EXTEND_S, CALL, OBSERVE, END);
     }
@@ -608,12 +644,15 @@ static void add_code(struct blob *wasm)
     blob_u8(&bodies, KERNEL_RUN + 1 - OBSERVE);
     for (unsigned function = OBSERVE; function <= KERNEL_RUN; function++) {
         is_leaf = function < FIRST_PROGRAM;
+        is_reader = function >= FIRST_PROGRAM + GENERATE_FIRST_READER;
         if (function == OBSERVE)
             write_observe();
         else if (function < START)
             write_program();
         else if (function == START)
             EMIT(0, MEMORY_SIZE, 0, GLOBAL_SET, 0);
+        else if (function == RECURSE)
+            EMIT(0, CALL, RECURSE);
         else
             write_kernel_run();
         EMIT(END);

@@ -1,5 +1,5 @@
 /* Random guests. Each has many small programs, and writes their results to storage as they come, so that the place of a trap shows.
- * None does what docs/build/wrap.md lists as an exception, and each run ends. */
+ * None does what docs/build/wrap.md lists as an exception, and each program ends. */
 #ifndef TESTS_KERNEL_WRAP_GENERATE_H
 #define TESTS_KERNEL_WRAP_GENERATE_H
 
@@ -7,6 +7,24 @@
 
 /* An external message is: the number of a program u8 | its two arguments u32. */
 #define GENERATE_PROGRAMS 48u
+
+/* Only programs from this one on call read_input themselves. */
+#define GENERATE_FIRST_READER 32u
+
+/* Further numbers, which are the same in every guest. A guest that finds GENERATE_IS_BARE traps where it would loop. */
+enum { GENERATE_TRAP = GENERATE_PROGRAMS, GENERATE_LOOP, GENERATE_RECURSE, GENERATE_NOTHING };
+#define GENERATE_IS_BARE "/own/is_bare"
+
+/* What kernel_run has read. */
+#define GENERATE_READS "/reads"
+
+struct generate_read {
+    uint32_t level;
+    uint32_t id;
+    uint32_t len;
+    uint32_t zero;
+    uint8_t message[72];
+};
 
 /* The results, 8 bytes each. */
 #define GENERATE_LOG "/log"

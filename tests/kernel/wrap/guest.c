@@ -33,6 +33,9 @@ __attribute__((export_name("kernel_run"))) void kernel_run(void);
 static struct guest_state state;
 static struct command command;
 static uint8_t message[4096];
+static struct {
+    uint32_t rounds, depth, kind;
+} job;
 static volatile uint32_t always = 1;
 
 static void trace(const void *data, uint32_t len)
@@ -138,6 +141,42 @@ __attribute__((noinline)) static void loop_at(uint32_t depth)
         always = 1;
 }
 
+__attribute__((noinline)) static void work(uint32_t rounds, uint32_t depth)
+{
+    if (depth > 0) work(0, depth - 1);
+    do
+        always = 1;
+    while (rounds-- > 0);
+}
+
+static void save_job(void)
+{
+    store_write(PATH(JOB_PATH), 0, AT(&job), sizeof job);
+    ask_reboot();
+}
+
+static void do_job(enum command_job kind)
+{
+    if (job.kind != kind) return;
+    work(job.rounds, job.depth);
+    store_delete(PATH(JOB_PATH));
+    job.kind = 0;
+}
+
+/* False if the job ends the run. */
+static bool load_job(void)
+{
+    store_read(PATH(JOB_PATH), 0, AT(&job), sizeof job);
+    if (job.kind == JOB_REBOOTS && job.rounds > 0) {
+        job.rounds--;
+        save_job();
+        return false;
+    }
+    do_job(JOB_REBOOTS);
+    do_job(JOB_AT_START);
+    return true;
+}
+
 /* The table has only `save`, at index 1. */
 static void call_indirect(uint32_t index, bool has_wrong_type)
 {
@@ -209,6 +248,14 @@ static bool obey(void)
     case COMMAND_DEEP_LOOP:
         loop_at(a[0]);
         break;
+    case COMMAND_WORK:
+        work(a[0], a[1]);
+        break;
+    case COMMAND_STORE_JOB:
+        __builtin_memcpy(&job, a, sizeof job);
+        save_job();
+        if (job.kind == JOB_PAUSE) store_delete(PATH(REBOOT_PATH));
+        return false;
     }
     save();
     return true;
@@ -242,17 +289,24 @@ void kernel_run(void)
         ask_reboot();
         return;
     }
+    if (!load_job()) return;
     store_read(PATH(STATE_PATH), 0, AT(&state), sizeof state);
     while ((len = read_input(AT(place), AT(message), sizeof message)) > 0) {
+        const bool is_info = message[0] == 0 && message[1] == 3;
+
+        if (is_info) do_job(JOB_AT_INFO);
+        if (message[0] == 1 || message[1] == 0) do_job(JOB_AT_MESSAGE);
         trace(place, sizeof place);
         trace_number(len + (VERSION << 16));
         trace(message, (uint32_t)len);
         count(place[0], (uint32_t)len);
         save();
+        if (is_info && job.kind == JOB_PAUSE && state.time < job.rounds) return;
         if (len != 1 + sizeof command || message[0] != 1 || message[1] != COMMAND_MARK) continue;
         __builtin_memcpy(&command, message + 1, sizeof command);
         if (!obey()) return;
     }
+    do_job(JOB_AT_END);
     if (state.forever != 0) ask_reboot();
     if (state.forever != COMMAND_REBOOT_BUSY) return;
     trace_number(0);

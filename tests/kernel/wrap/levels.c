@@ -1,6 +1,6 @@
 #include "tests/kernel/wrap/levels.h"
 
-#define MESSAGES_MAX      256u
+#define MISSES_MAX        16u
 #define LEVEL_BYTES_MAX   400000u
 #define DIRECT_BYTES_MAX  (32768u - 76u)
 #define MESSAGE_BYTES_MAX 4095u
@@ -41,8 +41,8 @@ static void add_item(struct levels *model, const struct level *stamp, struct blo
 {
     if (messages->count == 0) return;
     model->items = array_grow(model->items, model->items_count, sizeof *model->items);
-    model->items[model->items_count] = *stamp;
-    model->items[model->items_count++].messages = *messages;
+    model->items[model->items_count] = (struct levels_entry){.level = *stamp};
+    model->items[model->items_count++].level.messages = *messages;
     *messages = (struct blobs){0};
 }
 
@@ -67,21 +67,28 @@ void levels_read(struct levels *model, const struct level *l1, size_t first)
     if (model->l1_time == 0 && first <= 1) {
         model->time = model->anchor_time = l1->time;
         model->anchor_number = l1->number;
-        model->number = l1->number - 1;
+        model->number = l1->number - (first == 0);
+        model->next_id = (uint32_t)first;
     }
     model->l1_time = stamp.time;
     for (size_t i = first < 2 ? 0 : first - 2; i < l1->messages.count; i++) {
         const struct bytes message = blob_view(&l1->messages.items[i]);
+        const size_t frame = is_direct(model, message) ? 23 : 1;
 
-        if (is_transfer(model, message)) blobs_add(&transfer, message.data, message.len);
-        add_item(model, &stamp, &transfer);
-        if (!is_direct(model, message)) continue;
-        if (direct.count == MESSAGES_MAX || bytes + 3 + (message.len - 23) > DIRECT_BYTES_MAX) {
+        if (is_transfer(model, message)) {
+            add_item(model, &stamp, &direct);
+            blobs_add(&transfer, message.data, message.len);
+            add_item(model, &stamp, &transfer);
+            bytes = 0;
+        }
+        if (frame == 1 && !(model->takes_plain && message.data[0] == 1)) continue;
+        if (direct.count == LEVELS_MESSAGES_MAX ||
+            bytes + 3 + (message.len - frame) > DIRECT_BYTES_MAX) {
             add_item(model, &stamp, &direct);
             bytes = 0;
         }
-        blob_add(blobs_add(&direct, "\1", 1), message.data + 23, message.len - 23);
-        bytes += 3 + (message.len - 23);
+        blob_add(blobs_add(&direct, "\1", 1), message.data + frame, message.len - frame);
+        bytes += 3 + (message.len - frame);
     }
     add_item(model, &stamp, &direct);
 }
@@ -92,14 +99,20 @@ void levels_add_forcing(struct levels *model, const struct levels_forcing *forci
     model->forcings[model->forcings_count++] = *forcing;
 }
 
+void levels_add_ending(struct levels *model, struct levels_ending ending)
+{
+    model->endings = array_grow(model->endings, model->endings_count, sizeof ending);
+    model->endings[model->endings_count++] = ending;
+}
+
 /* ---- the guest's levels ---------------------------------------------------------------------- */
 
-/* Each of these functions gives nothing more once the guest has ended `chain`. */
-
-static void give(struct levels *model, struct level *level)
+static void set_clock(struct levels *model, struct level *level)
 {
-    const uint32_t seconds = model->kernel.level_seconds;
+    const int32_t before = model->number;
+    uint64_t seconds = model->kernel.level_seconds;
 
+    if (model->block_seconds > 0 && model->block_seconds < seconds) seconds = model->block_seconds;
     if (level->time > model->time) model->time = level->time;
     if (seconds == 0) {
         model->number++;
@@ -111,13 +124,83 @@ static void give(struct levels *model, struct level *level)
     }
     level->time = model->time;
     level->number = model->number;
-    model->give(level);
+    level->first_id = model->number == before ? model->next_id : 0;
+}
+
+static void set_anchor(struct levels *model, const struct level *item)
+{
+    const uint64_t levels = (uint64_t)(item->number - model->sample_number);
+
+    model->anchor_number = item->number;
+    model->anchor_time = item->time;
+    if (model->sample_time > 0 && levels < 600) return;
+    if (model->sample_time > 0)
+        model->block_seconds = u64_max(1, (item->time - model->sample_time) / levels);
+    model->sample_number = item->number;
+    model->sample_time = item->time;
+}
+
+/* Rounds a number of messages up to whole transactions. */
+static size_t round_up(const struct levels_entry *entry, size_t count)
+{
+    while (entry->continues_list[entry->taken + count])
+        count++;
+    return count;
+}
+
+static size_t count_offered(struct levels *model, const struct levels_entry *entry, size_t cut)
+{
+    const size_t count =
+        model->kernel.isolates ? round_up(entry, 1) : entry->level.messages.count - entry->taken;
+
+    if (cut == 0 || cut >= count) return count;
+    model->cuts++;
+    return round_up(entry, cut);
+}
+
+/* `level` has the Info. */
+static void give_level(struct levels *model, struct level level, struct levels_entry *entry)
+{
+    const struct levels_ending ending = model->given < model->endings_count
+                                            ? model->endings[model->given]
+                                            : (struct levels_ending){SIZE_MAX, false};
+    const bool is_empty = model->is_retry && model->misses == 0;
+
+    level.messages.items = entry->level.messages.items + entry->taken;
+    level.messages.count = is_empty ? 0 : count_offered(model, entry, ending.messages);
+    set_clock(model, &level);
+    const size_t read = u64_min(u64_minus(model->give(&level), 2), level.messages.count);
+
+    model->given++;
+    model->next_id = level.first_id + (uint32_t)read + 3;
+    model->misses = read > 0 || is_empty ? 0 : model->misses + 1;
+    model->is_retry = ending.is_retried;
+    entry->taken += round_up(entry, read);
+}
+
+/* Each of the functions below gives no further transaction once the guest has ended `chain`. */
+
+/* Items that the guest has not read come first. */
+static void give(struct levels *model, const struct chain *chain, struct levels_entry *entry)
+{
+    while (entry != &model->open || model->kernel.chain == chain) {
+        struct levels_entry *offered =
+            model->items_read < model->items_given ? &model->items[model->items_read] : entry;
+
+        give_level(model, entry->level, offered);
+        if (model->is_retry) continue;
+        if (model->misses >= MISSES_MAX) return;
+        if (offered->taken < offered->level.messages.count) continue;
+        if (offered != &model->open) model->items_read++;
+        if (offered == entry) return;
+    }
 }
 
 static void end_open(struct levels *model, const struct chain *chain)
 {
-    if (model->open.messages.count > 0 && model->kernel.chain == chain) give(model, &model->open);
-    blobs_free(&model->open.messages);
+    if (model->open.level.messages.count > 0) give(model, chain, &model->open);
+    blobs_free(&model->open.level.messages);
+    model->open = (struct levels_entry){0};
     model->open_bytes = 0;
 }
 
@@ -126,13 +209,10 @@ static void give_items(struct levels *model, const struct chain *chain, uint64_t
     CHECK(until <= model->items_count);
     if (model->items_given < until) end_open(model, chain);
     while (model->items_given < until && model->kernel.chain == chain) {
-        struct level *item = &model->items[model->items_given++];
+        struct levels_entry *item = &model->items[model->items_given++];
 
-        if (item->time > 0) {
-            model->anchor_number = item->number;
-            model->anchor_time = item->time;
-        }
-        give(model, item);
+        if (item->level.time > 0) set_anchor(model, &item->level);
+        give(model, chain, item);
     }
 }
 
@@ -151,33 +231,47 @@ static void give_forced(struct levels *model,
     }
 }
 
-static void add_message(struct levels *model,
-                        const struct chain *chain,
-                        const uint8_t *header,
-                        struct bytes message)
+static void add_transaction(struct levels *model,
+                            const struct chain *chain,
+                            const uint8_t *header,
+                            const struct blobs *messages)
 {
     struct reader time = reader_make(header + TIME_AT, 8);
+    struct level *open = &model->open.level;
+    size_t bytes = 0;
 
-    if (model->open.messages.count == MESSAGES_MAX ||
-        model->open_bytes + 3 + message.len > LEVEL_BYTES_MAX)
+    if (messages->count == 0 || messages->count > LEVELS_MESSAGES_MAX) return;
+    for (size_t i = 0; i < messages->count; i++)
+        bytes += 3 + messages->items[i].len;
+    if (open->messages.count + messages->count > LEVELS_MESSAGES_MAX ||
+        model->open_bytes + bytes > LEVEL_BYTES_MAX)
         end_open(model, chain);
-    model->open.time = reader_u64(&time) / 1000;
-    memcpy(model->open.predecessor, header + PREVIOUS_AT, sizeof model->open.predecessor);
-    blob_add(blobs_add(&model->open.messages, "\1", 1), message.data, message.len);
-    model->open_bytes += 3 + message.len;
+    open->time = reader_u64(&time) / 1000;
+    memcpy(open->predecessor, header + PREVIOUS_AT, sizeof open->predecessor);
+    for (size_t i = 0; i < messages->count; i++) {
+        const struct bytes message = blob_view(&messages->items[i]);
+
+        model->open.continues_list[open->messages.count] = i > 0;
+        blob_add(blobs_add(&open->messages, "\1", 1), message.data, message.len);
+    }
+    model->open_bytes += bytes;
 }
 
 static void split(struct blobs *ret_messages, struct bytes transaction)
 {
-    if (transaction.len <= MESSAGE_BYTES_MAX) {
+    const bool has_prefix =
+        transaction.len >= 10 && memcmp(transaction.data, "\0\0dsn.list", 10) == 0;
+
+    if (!has_prefix && transaction.len <= MESSAGE_BYTES_MAX) {
         blobs_add(ret_messages, transaction.data, transaction.len);
         return;
     }
-    for (size_t at = 0; at < transaction.len;) {
+    for (size_t at = has_prefix ? 10 : 0; at < transaction.len;) {
         const size_t len =
             at + 2 > transaction.len ? 0 : transaction.data[at] + 256u * transaction.data[at + 1];
 
-        if (len == 0 || len > MESSAGE_BYTES_MAX || at + 2 + len > transaction.len) {
+        if ((len == 0 && !has_prefix) || len > MESSAGE_BYTES_MAX ||
+            at + 2 + len > transaction.len) {
             blobs_free(ret_messages);
             return;
         }
@@ -200,8 +294,7 @@ static void give_transactions(struct levels *model,
             give_forced(model, chain, b, t);
             reader_u8(&reader);
             split(&messages, reader_view(&reader, bcs_read_length(&reader, UINT32_MAX)));
-            for (size_t i = 0; i < messages.count; i++)
-                add_message(model, chain, preblock->header, blob_view(&messages.items[i]));
+            add_transaction(model, chain, preblock->header, &messages);
             blobs_free(&messages);
         }
     }
@@ -241,7 +334,8 @@ void levels_catch_up(struct levels *model)
 void levels_close(struct levels *model)
 {
     for (size_t i = 0; i < model->items_count; i++)
-        blobs_free(&model->items[i].messages);
+        blobs_free(&model->items[i].level.messages);
     free(model->items);
     free(model->forcings);
+    free(model->endings);
 }

@@ -18,6 +18,19 @@ static struct {
 } modules[MODULES_MAX];
 static uint64_t uses;
 
+/* The machine's ids are places in its inbox. */
+static void skip_ids(struct pvm *pvm, size_t count)
+{
+    struct message_list *inbox = &pvm->inbox;
+    struct bytes *items = calloc(count + inbox->count, sizeof *items);
+
+    CHECK(items != NULL);
+    memcpy(items + count, inbox->items, inbox->count * sizeof *items);
+    free(inbox->items);
+    *inbox = (struct message_list){items, count + inbox->count, count + inbox->count};
+    pvm->next = count;
+}
+
 void machine_begin(struct pvm *pvm, const struct level *level)
 {
     const size_t count = level->messages.count;
@@ -31,6 +44,7 @@ void machine_begin(struct pvm *pvm, const struct level *level)
     head.transfers = messages; /* which the machine takes as they are */
     head.transfers_count = count;
     pvm_begin(pvm, &head, NULL, 0);
+    skip_ids(pvm, level->first_id);
     free(messages);
 }
 

@@ -8,6 +8,7 @@
 /* A level of L1 or of a guest. */
 struct level {
     int32_t number;
+    uint32_t first_id;
     uint64_t time;
     uint8_t predecessor[32];
     struct blobs messages; /* between Info and End of level, each with its kind byte */

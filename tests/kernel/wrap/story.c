@@ -173,5 +173,7 @@ uint64_t cursor_index(void)
 int main(int argc, char **argv)
 {
     if (argc > 1) cmocka_set_test_filter(argv[1]);
-    return run_order_tests() + run_hostile_tests() + run_delayed_tests() + run_life_tests() > 0;
+    return run_order_tests() + run_hostile_tests() + run_delayed_tests() + run_life_tests() +
+               run_unread_tests() >
+           0;
 }

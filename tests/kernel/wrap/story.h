@@ -19,6 +19,7 @@ int run_delayed_tests(void);
 int run_hostile_tests(void);
 int run_life_tests(void);
 int run_order_tests(void);
+int run_unread_tests(void);
 
 /* cmocka's fixtures. The rollup is not originated yet. */
 int story_open(void **state);

@@ -72,8 +72,8 @@ static void the_guest_gets_no_other_message_of_l1(void **state)
     for (size_t beyond = 0; beyond <= 1; beyond++) { /* the limit of an item */
         for (int i = 0; i < 8; i++)
             twin_add_direct((struct bytes){longest, sizeof longest});
-        send_deposit();
         twin_add_direct((struct bytes){longest, 81 + beyond});
+        send_deposit();
         twin_level();
     }
     assert_int_equal(twin_number("/dsn/log"), 2 + 3);
@@ -115,7 +115,7 @@ static void outbox_messages_leave_once_and_in_order(void **state)
     (void)state;
     begin();
     for (int i = 0; i < 10; i++) {
-        submit(command(COMMAND_SEND, 60, 0, 0));
+        submit(command(COMMAND_SEND, 50, 0, 0));
         submit(command(COMMAND_ASK_REBOOT, 0, 0, 0));
         /* A trap ends its L1 level, and the first one must fill the outbox. */
         if (i > 0) submit(command(COMMAND_STORE, 0x1000000, 0, 0));
@@ -132,7 +132,13 @@ static void outbox_messages_leave_once_and_in_order(void **state)
 
 static void the_places_of_expired_messages_are_deleted(void **state)
 {
-    static const uint64_t deleted[] = {0, 100, 150, 150};
+    /* The first period ends. Short blocks do not end the second, and neither do long ones the third. */
+    static const struct {
+        int32_t levels;
+        uint32_t days;
+        uint64_t deleted;
+    } steps[] = {{352800, 35, 0}, {979200, 34, 0},    {0, 1, 100},
+                 {0, 0, 150},     {352000, 100, 150}, {800, 0, 151}};
 
     (void)state;
     begin();
@@ -142,17 +148,22 @@ static void the_places_of_expired_messages_are_deleted(void **state)
     }
     run_levels(3);
     assert_int_equal(twin.outbox.count, 150);
-    twin.rig.level += 201600 + 151200 - 2; /* the last level for the first 100 */
-    for (size_t i = 0; i < sizeof deleted / sizeof deleted[0]; i++) {
+    for (size_t i = 0; i < sizeof steps / sizeof steps[0]; i++) {
+        twin.rig.level += steps[i].levels;
+        twin.time += UINT64_C(86400) * steps[i].days;
         twin_level();
-        assert_int_equal(twin_number("/dsn/sent"), deleted[i]);
-        assert_int_equal(rollup_has("/dsn/sent/100"), deleted[i] < 100);
-        assert_int_equal(rollup_has("/dsn/sent/101"), deleted[i] < 150);
+        assert_int_equal(twin_number("/dsn/sent"), steps[i].deleted);
+        assert_int_equal(rollup_has("/dsn/sent/100"), steps[i].deleted < 100);
+        assert_int_equal(rollup_has("/dsn/sent/101"), steps[i].deleted < 150);
+        if (i > 0) continue;
+        submit(command(COMMAND_SEND, 1, 0, 0));
+        certify();
+        twin_settle();
     }
     submit(command(COMMAND_SEND, 1, 0, 0));
     certify();
     expect_same();
-    expect_numbered_outbox(151);
+    expect_numbered_outbox(152);
     assert_int_equal(durable_list_size(pvm_durable(twin.rollup), durable_path("/dsn/sent")), 2);
 }
 

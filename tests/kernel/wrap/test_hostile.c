@@ -46,8 +46,8 @@ static void expect_no_harm(void)
     assert_int_equal(twin_number("/dsn/index"), committee.chain.count);
 }
 
-/* `lost`: how many of the two messages behind the blow the guest never reads. Returns how often the machine itself trapped. */
-static uint64_t strike(struct command blow, bool asks_reboot, uint32_t lost)
+/* Returns how often the machine itself trapped. */
+static uint64_t strike(struct command blow, bool asks_reboot)
 {
     const uint64_t traps = pvm_traps(twin.rollup), stops = twin_progress().traps;
     const uint32_t externals = guest_state().externals;
@@ -59,7 +59,7 @@ static uint64_t strike(struct command blow, bool asks_reboot, uint32_t lost)
     submit(command(COMMAND_PROBE, 0, 0, 0));
     submit(command(COMMAND_SEND, 1, 0, 0));
     expect_no_harm();
-    assert_int_equal(guest_state().externals, externals + 7 - lost);
+    assert_int_equal(guest_state().externals, externals + 7);
     assert_int_equal(twin_progress().traps, stops + 1);
     return pvm_traps(twin.rollup) - traps;
 }
@@ -72,22 +72,18 @@ static void only_an_access_out_of_bounds_traps_the_machine(void **state)
     metadata.call = CALL_METADATA;
     begin_with_few_steps();
     for (uint32_t reboots = 0; reboots <= 1; reboots++) {
-        const uint32_t lost = reboots ? 0 : 2;
-
-        assert_int_equal(strike(command(COMMAND_TRAP, 0, 0, 0), reboots, lost), 0);
-        assert_int_equal(strike(command(COMMAND_DIVIDE, 1, 0, 0), reboots, lost), 0);
-        assert_int_equal(strike(command(COMMAND_DIVIDE, 0x80000000, UINT32_MAX, 0), reboots, lost),
-                         0);
-        assert_int_equal(strike(command(COMMAND_RECURSE, 0, 0, 0), reboots, lost), 0);
-        assert_int_equal(strike(command(COMMAND_LOOP, 0, 0, 0), reboots, 2), 0);
-        assert_int_equal(strike(metadata, reboots, lost), 0);
-        assert_int_equal(strike(command(COMMAND_STORE, 0x1000000, 0, 0), reboots, lost), 1);
-        assert_int_equal(strike(command(COMMAND_STORE, WRAPS + 70000, 0, 0), reboots, lost), 1);
-        assert_in_range(strike(command(COMMAND_FILL, WRAPS, 200000, 0), reboots, lost), 0, 1);
-        assert_in_range(strike(command(COMMAND_FILL, 0, UINT32_MAX, 0), false, 2), 0, 1);
-        assert_in_range(strike(command(COMMAND_COPY, WRAPS + 65536, 0, 60000), reboots, lost), 0,
-                        1);
-        assert_in_range(strike(command(COMMAND_COPY, 0, WRAPS + 65536, 16), reboots, lost), 0, 1);
+        assert_int_equal(strike(command(COMMAND_TRAP, 0, 0, 0), reboots), 0);
+        assert_int_equal(strike(command(COMMAND_DIVIDE, 1, 0, 0), reboots), 0);
+        assert_int_equal(strike(command(COMMAND_DIVIDE, 0x80000000, UINT32_MAX, 0), reboots), 0);
+        assert_int_equal(strike(command(COMMAND_RECURSE, 0, 0, 0), reboots), 0);
+        assert_int_equal(strike(command(COMMAND_LOOP, 0, 0, 0), reboots), 0);
+        assert_int_equal(strike(metadata, reboots), 0);
+        assert_int_equal(strike(command(COMMAND_STORE, 0x1000000, 0, 0), reboots), 1);
+        assert_int_equal(strike(command(COMMAND_STORE, WRAPS + 70000, 0, 0), reboots), 1);
+        assert_in_range(strike(command(COMMAND_FILL, WRAPS, 200000, 0), reboots), 0, 1);
+        assert_in_range(strike(command(COMMAND_FILL, 0, UINT32_MAX, 0), false), 0, 1);
+        assert_in_range(strike(command(COMMAND_COPY, WRAPS + 65536, 0, 60000), reboots), 0, 1);
+        assert_in_range(strike(command(COMMAND_COPY, 0, WRAPS + 65536, 16), reboots), 0, 1);
     }
 }
 
@@ -97,7 +93,7 @@ static void a_trap_at_the_end_of_an_l1_level_loses_nothing(void **state)
     (void)state;
     begin();
     for (twin.reboots = 2; twin.reboots <= 4; twin.reboots++)
-        assert_int_equal(strike(command(COMMAND_STORE, 0x1000000, 0, 0), true, 0), 1);
+        assert_int_equal(strike(command(COMMAND_STORE, 0x1000000, 0, 0), true), 1);
 }
 
 static void endless_reboots_end_as_on_tezos(void **state)

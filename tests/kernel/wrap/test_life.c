@@ -375,6 +375,24 @@ static void a_rollup_that_stops_leaving_has_no_committee(void **state)
     assert_int_equal(twin_number("/dsn/index"), 1);
 }
 
+static void a_rollup_leaves_when_l1_has_reached_its_level(void **state)
+{
+    (void)state;
+    begin();
+    submit(install(wrap_guest(1, WRAPPED_LEAVE, NULL)));
+    poster_certify(&committee, (twin.time + 60) * 1000, 0);
+    twin_level();
+    const uint32_t level = guest_state().level;
+    send_plain(command(COMMAND_SEND, 1, 0, 0));
+    run_levels(9);
+    assert_false(twin.has_left);
+    assert_int_equal(twin.outbox.count, 1);
+    run_levels(2);
+    assert_true(twin.has_left);
+    assert_int_equal(guest_state().level, level + 1);
+    assert_int_equal(twin_compare(), 0);
+}
+
 /* The model knows one adoption, so this test reads the rollup alone. */
 static void a_rollup_that_has_left_does_not_follow_its_chain_again(void **state)
 {
@@ -418,7 +436,7 @@ static void add_line(void *context, struct bytes path, struct bytes value)
     if (path.len == strlen(WRAPPED_PROGRESS_PATH) &&
         memcmp(path.data, WRAPPED_PROGRESS_PATH, path.len) == 0) {
         progress = twin_progress();
-        progress.l1_work = progress.options.setup_at = progress.options.guest_at =
+        progress.work = progress.l1_work = progress.options.setup_at = progress.options.guest_at =
             0; /* they depend on the compiler */
         value.data = (const uint8_t *)&progress;
     }
@@ -460,14 +478,21 @@ static void load_storage(const char *text)
     }
 }
 
-/* The file has the storage of a rollup whose guest is inside a level, while entries, items and outbox messages wait. A later wrapper
- * may write another, but must go on from this one. */
-static void the_wrapper_writes_and_continues_the_golden_storage(void **state)
+static struct blob read_golden(const char *file)
 {
     struct error_line error;
     struct blob golden = {0};
 
-    (void)state;
+    assert_int_equal(kernel_file_read(&golden.data, &golden.len, file, &error), OK);
+    golden.capacity = golden.len;
+    blob_u8(&golden, 0);
+    return golden;
+}
+
+/* The golden files have the storage of a rollup whose guest is inside a level, while entries, items and outbox messages wait. A later
+ * wrapper may write another, but must go on from these. */
+static void stop_inside_a_level(void)
+{
     begin();
     submit(command(COMMAND_SEND, 1, 0, 0));
     certify();
@@ -485,20 +510,63 @@ static void the_wrapper_writes_and_continues_the_golden_storage(void **state)
     deposit();
     twin.reboots = 3;
     twin_level();
+}
 
+static void the_wrapper_writes_and_continues_the_golden_storage(void **state)
+{
+    struct blob golden = read_golden(GOLDEN "/wrapper_v2.txt");
+
+    (void)state;
+    stop_inside_a_level();
     struct blob text = describe_storage();
-    assert_int_equal(kernel_file_read(&golden.data, &golden.len, GOLDEN_STORAGE, &error), OK);
-    golden.capacity = golden.len;
+    blob_u8(&text, 0);
     if (!blob_equals(&golden, blob_view(&text))) {
         printf("%.*s", (int)text.len, (const char *)text.data);
-        fail_msg("the storage is not that of " GOLDEN_STORAGE);
+        fail_msg("the storage is not that of " GOLDEN "/wrapper_v2.txt");
     }
-    blob_u8(&golden, 0);
     load_storage((const char *)golden.data);
     expect_nothing_lost();
     assert_int_equal(twin.outbox.count, 3);
     blob_free(&text);
     blob_free(&golden);
+}
+
+/* The flag is what version 1 sets when its guest installs a kernel. The model does not know the gap in the ids. */
+static void the_wrapper_continues_the_storage_of_version_1(void **state)
+{
+    struct blob golden = read_golden(GOLDEN "/wrapper_v1.txt");
+
+    (void)state;
+    stop_inside_a_level();
+    load_storage((const char *)golden.data);
+    struct wrapped_progress old = twin_progress();
+    old.flags |= WRAPPED_IS_NEW_KERNEL;
+    put_file(twin.rollup, WRAPPED_PROGRESS_PATH,
+             (struct bytes){(const uint8_t *)&old, WRAPPED_PROGRESS_BYTES_MIN});
+    twin_level();
+    assert_int_equal(twin_progress().level, old.level);
+    assert_true(twin_progress().first_id > 2 + WRAPPED_LEVEL_MESSAGES_MAX);
+    certify();
+    twin_settle();
+    assert_int_equal(twin_progress().options.version, 2);
+    assert_int_equal(guest_state().externals, 8);
+    assert_int_equal(guest_state().transfers, 2);
+    assert_int_equal(twin.outbox.count, 3);
+    blob_free(&golden);
+}
+
+/* It would not find the held items, and would misread the queue. */
+static void version_1_cannot_come_back(void **state)
+{
+    const struct twin_kernel *kernel = wrap_guest(1, 0, &committee);
+    struct blob old = {0};
+
+    (void)state;
+    begin_with(kernel);
+    blob_add(&old, kernel->wrapped.data, kernel->wrapped.len);
+    old.data[WRAPPED_OPTIONS_AT] = 1;
+    fail_to_upgrade(blob_view(&old));
+    blob_free(&old);
 }
 
 #define LIFE(test) cmocka_unit_test_setup_teardown(test, life_open, life_close)
@@ -516,6 +584,9 @@ int run_life_tests(void)
         LIFE(a_rollup_that_stops_leaving_has_no_committee),
         LIFE(a_rollup_that_has_left_does_not_follow_its_chain_again),
         LIFE(the_wrapper_writes_and_continues_the_golden_storage),
+        LIFE(the_wrapper_continues_the_storage_of_version_1),
+        LIFE(version_1_cannot_come_back),
+        LIFE(a_rollup_leaves_when_l1_has_reached_its_level),
     };
 
     return cmocka_run_group_tests_name("life", tests, NULL, NULL);

@@ -41,7 +41,7 @@ static void submit_random(uint64_t *random)
         submit_list(random, 2 + random_below(random, 3), 4095, none);
         break;
     case 1:
-        submit_list(random, 300, 12, none);
+        submit_list(random, 255 + random_below(random, 3), 15, none);
         break;
     case 2:
         submit_list(random, 2, 3000, (struct bytes){ends, 1});
@@ -203,15 +203,15 @@ static void a_forced_item_splits_a_level(void **state)
     (void)state;
     begin();
     twin.reboots = 15;
-    for (int i = 0; i < 30; i++)
-        submit_list(&random, 1400, 1, durable_path(""));
+    for (int i = 0; i < 100; i++)
+        submit_list(&random, 256, 15, durable_path(""));
     certify();
     send_deposit();
     expect_same();
     assert_int_equal(guest_state().transfers, 1);
-    assert_int_equal(guest_state().externals, 30 * 1400);
+    assert_int_equal(guest_state().externals, 100 * 256);
     assert_int_equal(twin.model.forcings_count, 1);
-    assert_in_range(twin.model.forcings[0].transaction, 1, 29);
+    assert_in_range(twin.model.forcings[0].transaction, 1, 99);
 }
 
 static void the_index_waits_for_the_guest(void **state)

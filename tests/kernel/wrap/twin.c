@@ -12,7 +12,7 @@
 
 struct twin twin;
 
-static void give(const struct level *level);
+static size_t give(const struct level *level);
 
 void twin_open(void)
 {
@@ -67,6 +67,7 @@ const struct twin_kernel *twin_wrap(struct bytes guest,
     kernel->meaning = (struct levels_kernel){
         .chain = poster != NULL ? &poster->chain : NULL,
         .level_seconds = request->level_seconds,
+        .isolates = (request->flags & WRAPPED_ISOLATE) != 0,
         .is_leaving = (request->flags & WRAPPED_LEAVE) != 0,
         .has_new_committee = (request->flags & WRAPPED_NEW_COMMITTEE) != 0,
     };
@@ -144,7 +145,7 @@ static void run_bare(const struct level *level)
     twin.bare_levels++;
 }
 
-static void give(const struct level *level)
+static size_t give(const struct level *level)
 {
     struct digest before, after;
 
@@ -154,6 +155,7 @@ static void give(const struct level *level)
     const struct twin_kernel *kernel =
         digest_equal(&before, &after) ? NULL : find_kernel(twin.bare);
     if (kernel != NULL) levels_install(&twin.model, &kernel->meaning);
+    return twin.bare->next - level->first_id;
 }
 
 static void adopt(const struct twin_kernel *kernel)
@@ -178,9 +180,9 @@ static void adopt(const struct twin_kernel *kernel)
 struct wrapped_progress twin_progress(void)
 {
     const struct bytes value = machine_value(twin.rollup, WRAPPED_PROGRESS_PATH);
-    struct wrapped_progress progress = {0};
+    struct wrapped_progress progress;
 
-    if (value.len == sizeof progress) memcpy(&progress, value.data, value.len);
+    (void)wrapped_read_progress(&progress, value);
     return progress;
 }
 
@@ -208,6 +210,18 @@ static void note_forcings(void)
         forcing.until = reader_u64(&reader);
         levels_add_forcing(&twin.model, &forcing);
     }
+}
+
+static void note_ending(void)
+{
+    const struct wrapped_progress progress = twin_progress();
+    const bool has_read_end = (progress.flags & WRAPPED_LEVEL_ENDED) != 0;
+
+    if (progress.levels <= twin.model.endings_count) return;
+    levels_add_ending(
+        &twin.model,
+        (struct levels_ending){has_read_end ? progress.next_id - progress.first_id - 3 : SIZE_MAX,
+                               progress.retries > 0});
 }
 
 static void note_mark(void)
@@ -251,6 +265,7 @@ static bool step_rollup(void)
     *(twin_progress().runs != runs ? &twin.guest_seconds : &twin.other_seconds) += seconds;
     if (twin_progress().magic == WRAPPED_MAGIC) {
         note_forcings();
+        note_ending();
         note_mark();
     }
     return is_again;
@@ -318,6 +333,8 @@ bool twin_level(void)
 
     machine_begin(twin.rollup, &twin.next);
     twin.rollup->reboots_left = twin.reboots;
+    twin.model.takes_plain = (twin_progress().options.flags & WRAPPED_LEAVE) != 0 &&
+                             twin_progress().level > (uint32_t)twin.next.number;
     if (twin.has_left)
         run_bare(&twin.next);
     else if (twin.bare != NULL)
