@@ -52,7 +52,8 @@ struct watch_sequencer {
     bool is_foreign; /* it named another network or namespace */
     bool has_other_namespace;
     enum watch_outcomes outcomes;
-    bool is_wrapped; /* its kernel */
+    bool is_wrapped;  /* its kernel */
+    uint32_t wrapper; /* its version; 0: none, or not stated */
 };
 
 /* What it takes to ask somebody. */

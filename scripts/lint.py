@@ -43,7 +43,7 @@ ROOMS = [
     ("shared", "common/service", "service.h", "agreed common common/http"),
     ("shared", "proto", "proto.h", "agreed common common/crypto common/legacy common/membership"),
     ("shared", "proto/json", "json.h", "agreed common common/config proto"),
-    ("shared", "proto/submission", "submission.h", "agreed common common/http proto proto/json"),
+    ("shared", "proto/submission", "submission.h", "agreed common common/config common/http proto proto/json"),
     ("shared", "proto/bond", "bond.h", "agreed common common/config proto proto/json"),
     ("decisions", "consensus/order", "orderer.h", "agreed"),
     ("decisions", "consensus/core", "core.h", "agreed consensus/order"),

@@ -1,18 +1,25 @@
 #include "sequencer/backpressure.h"
 
+#include <inttypes.h>
+#include <stdio.h>
 #include <stdlib.h>
 
 #include "common/clock.h"
 #include "sequencer/rollup/rollup.h"
 
 /* Reservations expire this long after the last one, in case a member lost a transaction. */
-#define RESERVED_US_MAX 30000000u
+#define RESERVED_US_MAX    30000000u
+
+#define GUEST_RETRY_MS_MIN 1000u
+#define GUEST_RETRY_MS_MAX 30000u
 
 struct backpressure {
     struct pressure *pressure;
+    uint32_t backlog_levels;
     uint32_t references; /* the owner's, and one for each forwarded submission */
     uint64_t counted;    /* pre-blocks; after a restart, one stream begins far ahead of the other */
     uint64_t reserved_bytes;
+    uint64_t reserved_messages;
     uint64_t reserved_us;
     uint64_t refused_backlog;
     uint64_t refused_budget;
@@ -22,6 +29,7 @@ struct forwarded {
     struct backpressure *backpressure;
     struct submission submission;
     size_t bytes;
+    uint32_t messages;
 };
 
 struct backpressure *backpressure_new(const struct pressure_options *options)
@@ -30,6 +38,7 @@ struct backpressure *backpressure_new(const struct pressure_options *options)
 
     CHECK(backpressure != NULL);
     backpressure->pressure = pressure_new(options);
+    backpressure->backlog_levels = options->backlog_levels;
     backpressure->references = 1;
     return backpressure;
 }
@@ -41,11 +50,19 @@ void backpressure_release(struct backpressure *backpressure)
     free(backpressure);
 }
 
-void backpressure_note_preblock(struct backpressure *backpressure, const struct preblock *header)
+static void unreserve(struct backpressure *backpressure, uint64_t bytes, uint64_t messages)
+{
+    backpressure->reserved_bytes = u64_minus(backpressure->reserved_bytes, bytes);
+    backpressure->reserved_messages = u64_minus(backpressure->reserved_messages, messages);
+}
+
+void backpressure_note_preblock(struct backpressure *backpressure,
+                                const struct preblock *header,
+                                uint64_t messages)
 {
     if (backpressure == NULL || header->index != backpressure->counted + 1) return;
     backpressure->counted++;
-    backpressure->reserved_bytes = u64_minus(backpressure->reserved_bytes, header->bytes);
+    unreserve(backpressure, header->bytes, messages);
     pressure_note_ordered(backpressure->pressure, header->index, header->bytes, clock_now_us());
 }
 
@@ -74,7 +91,7 @@ static struct submission settle(struct forwarded *forwarded, enum submitted resu
     struct backpressure *backpressure = forwarded->backpressure;
 
     if (result != SUBMITTED_OK && result != SUBMITTED_UNCERTAIN)
-        backpressure->reserved_bytes = u64_minus(backpressure->reserved_bytes, forwarded->bytes);
+        unreserve(backpressure, forwarded->bytes, forwarded->messages);
     backpressure_release(backpressure);
     free(forwarded);
     return submission;
@@ -97,21 +114,56 @@ static void on_busy(void *context, const char *text, uint32_t retry_ms)
     submission_end_busy(&submission, text, retry_ms);
 }
 
-/* Reserves the bytes if it admits them. */
-static struct pressure_verdict judge(struct backpressure *backpressure, size_t bytes, bool is_stale)
+/* Deposits wait behind the guest's runs, so those get only half of the backlog's levels, and all that DAL's latency adds. By default
+ * that is about twice what is on its way to L1 for a guest at full pace. */
+static struct pressure_verdict judge_runs(const struct backpressure *backpressure,
+                                          const struct pressure_view *view,
+                                          struct backpressure_guest guest)
+{
+    if (guest.messages == 0 || view->limit_bytes == 0)
+        return (struct pressure_verdict){.action = PRESSURE_ADMIT};
+    const uint64_t levels =
+        view->limit_bytes / view->level_bytes - backpressure->backlog_levels / 2;
+    const uint64_t limit = levels * PVM_REBOOTS_MAX;
+    const uint64_t used = guest.runs + guest.ordered_messages + backpressure->reserved_messages;
+    /* A list leaves room for shorter ones, but fits a backlog that is half empty. */
+    const uint64_t needed = u64_min(2 * (uint64_t)guest.messages - 1, limit / 2);
+
+    if (used + needed <= limit) return (struct pressure_verdict){.action = PRESSURE_ADMIT};
+    const uint64_t wait_ms =
+        u64_minus(guest.runs + needed, limit) * (view->level_us / 1000) / PVM_REBOOTS_MAX;
+    struct pressure_verdict verdict = {
+        .action = PRESSURE_REFUSE_BACKLOG,
+        .retry_ms = (uint32_t)u64_min(u64_max(wait_ms, GUEST_RETRY_MS_MIN), GUEST_RETRY_MS_MAX)};
+
+    (void)snprintf(verdict.text, sizeof verdict.text,
+                   "rollup backlog: the guest would need more than %" PRIu64
+                   " L1 levels to catch up; retry in %u s",
+                   levels, (verdict.retry_ms + 999) / 1000);
+    return verdict;
+}
+
+/* Reserves the bytes and messages if it admits them. */
+static struct pressure_verdict judge(struct backpressure *backpressure,
+                                     size_t bytes,
+                                     struct backpressure_guest guest,
+                                     bool is_stale)
 {
     const uint64_t now_us = clock_now_us();
     struct pressure_view view = pressure_view(backpressure->pressure, now_us);
 
-    if (now_us - backpressure->reserved_us > RESERVED_US_MAX) backpressure->reserved_bytes = 0;
+    if (now_us - backpressure->reserved_us > RESERVED_US_MAX)
+        backpressure->reserved_bytes = backpressure->reserved_messages = 0;
     view.is_stale = is_stale;
     const struct pressure_request request = {.bytes = bytes,
                                              .unordered_bytes = backpressure->reserved_bytes};
-    const struct pressure_verdict verdict = pressure_judge(&view, &request);
+    struct pressure_verdict verdict = pressure_judge(&view, &request);
+    if (verdict.action == PRESSURE_ADMIT) verdict = judge_runs(backpressure, &view, guest);
     backpressure->refused_backlog += verdict.action == PRESSURE_REFUSE_BACKLOG;
     backpressure->refused_budget += verdict.action == PRESSURE_REFUSE_BUDGET;
     if (verdict.action == PRESSURE_ADMIT) {
         backpressure->reserved_bytes += bytes;
+        backpressure->reserved_messages += guest.messages;
         backpressure->reserved_us = now_us;
     }
     return verdict;
@@ -120,20 +172,22 @@ static struct pressure_verdict judge(struct backpressure *backpressure, size_t b
 void backpressure_submit(struct backpressure *backpressure,
                          struct consensus *consensus,
                          struct bytes transaction,
+                         struct backpressure_guest guest,
                          const struct submission *submission,
                          bool is_stale)
 {
     struct submission wrapped = *submission;
 
     if (backpressure != NULL) {
-        const struct pressure_verdict verdict = judge(backpressure, transaction.len, is_stale);
+        const struct pressure_verdict verdict =
+            judge(backpressure, transaction.len, guest, is_stale);
         if (verdict.action != PRESSURE_ADMIT) {
             submission_end_busy(submission, verdict.text, verdict.retry_ms);
             return;
         }
         struct forwarded *forwarded = malloc(sizeof *forwarded);
         CHECK(forwarded != NULL);
-        *forwarded = (struct forwarded){backpressure, *submission, transaction.len};
+        *forwarded = (struct forwarded){backpressure, *submission, transaction.len, guest.messages};
         backpressure->references++;
         wrapped.done = on_done;
         wrapped.busy = on_busy;

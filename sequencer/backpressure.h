@@ -1,7 +1,10 @@
 /* A sequencer's side of backpressure (common/rollup/pressure.h): measures the backlog, and refuses submissions before they reach a member.
  *
  * A forwarded transaction is reserved against the limit until pre-blocks of that size arrive. The member's answer may come
- * earlier than the pre-block, so only a refusal releases the reservation. */
+ * earlier than the pre-block, so only a refusal releases the reservation.
+ *
+ * A wrapped rollup's backlog is also limited in runs of its guest, of which an L1 level has 1,000. The optimistic state shows what
+ * L1 has yet to do. A message that has not run there counts as one run. */
 #ifndef SEQUENCER_BACKPRESSURE_H
 #define SEQUENCER_BACKPRESSURE_H
 
@@ -19,7 +22,10 @@ void backpressure_release(struct backpressure *backpressure);
 
 /* With NULL as their first argument, the functions below measure nothing and admit everything. */
 
-void backpressure_note_preblock(struct backpressure *backpressure, const struct preblock *header);
+/* `messages`: that it gives a guest. */
+void backpressure_note_preblock(struct backpressure *backpressure,
+                                const struct preblock *header,
+                                uint64_t messages);
 
 /* `fees_tez`: of everything that this sequencer has posted. */
 void backpressure_note_state(struct backpressure *backpressure,
@@ -27,10 +33,18 @@ void backpressure_note_state(struct backpressure *backpressure,
                              struct tezos_slots slots,
                              double fees_tez);
 
+/* All zeros unless the kernel is wrapped. */
+struct backpressure_guest {
+    uint32_t messages;         /* of the transaction */
+    uint64_t ordered_messages; /* that the optimistic state lacks */
+    uint64_t runs; /* by which L1 is behind that state; a level's work counts as a level's runs */
+};
+
 /* Forwards or refuses. `is_stale`: the rollup node is down or behind L1. */
 void backpressure_submit(struct backpressure *backpressure,
                          struct consensus *consensus,
                          struct bytes transaction,
+                         struct backpressure_guest guest,
                          const struct submission *submission,
                          bool is_stale);
 

@@ -1,8 +1,9 @@
-/* The inside of struct sequencer: sequencer.c follows heads, and status.c and submit.c answer the API. */
+/* The inside of struct sequencer: sequencer.c follows heads, and the other files answer the API. */
 #ifndef SEQUENCER_INTERNAL_H
 #define SEQUENCER_INTERNAL_H
 
 #include "common/log.h"
+#include "sequencer/guest_inputs.h"
 #include "sequencer/sequencer.h"
 
 struct sequencer {
@@ -15,6 +16,7 @@ struct sequencer {
     struct chain *chain;
     struct posting *posting;
     struct ahead *ahead;
+    struct guest_inputs *guest_inputs; /* NULL unless the kernel is wrapped */
     struct held *held;
     struct wakeups *wakeups;
     uint64_t checks[CHECK_RESULTS];
@@ -36,6 +38,13 @@ struct sequencer {
 void sequencer_forward_own(void *sequencer,
                            struct bytes transaction,
                            const struct submission *submission);
+
+/* True if it has ended the submission, because the guest cannot take the transaction, or cannot now. */
+bool sequencer_refuse_for_guest(const struct sequencer *sequencer,
+                                struct bytes transaction,
+                                const struct submission *submission);
+struct backpressure_guest sequencer_guest_load(const struct sequencer *sequencer,
+                                               struct bytes transaction);
 
 /* Why the sequencer is not ready; NULL when it is. */
 const char *sequencer_unready(const struct rollup_view *rollup,

@@ -94,6 +94,7 @@ static void take_wrapper(struct sequencer *sequencer)
     log_info("rollup: its kernel is wrapped");
     sequencer->rollup.is_wrapped = true;
     sequencer->rollup.prefix = WRAPPED_PREFIX;
+    sequencer->guest_inputs = guest_inputs_new();
     sequencer->head_waits = true; /* once more, to learn whose the finalized block is */
     end_head(sequencer);
 }
@@ -123,6 +124,9 @@ static void on_state(void *context,
     if (!sequencer->rollup.has_state || state->applied != sequencer->rollup.state.applied)
         log_debug("rollup: level %" PRId32 ": accepted %" PRIu64 ", applied %" PRIu64, state->level,
                   state->accepted, state->applied);
+    if (state->wrapper == 1 && sequencer->rollup.state.wrapper == 0)
+        log_warn("rollup: its wrapper has version 1, which can lose deposits and acknowledged "
+                 "transactions; upgrade it: docs/operate/upgrading.md#a-wrapped-rollup");
     sequencer->rollup.state = *state;
     if (state->is_ours)
         use_state(sequencer);
@@ -235,12 +239,15 @@ static void on_head(void *context, int32_t level, const char *hash)
 
 /* ---- life ------------------------------------------------------------------------------------ */
 
-static void on_preblock(void *context, const struct preblock *header)
+static void on_preblock(void *context, const struct da_preblock *preblock)
 {
     const struct sequencer *sequencer = context;
+    const uint32_t wrapper = sequencer_wrapper(sequencer);
+    const uint64_t messages =
+        wrapper == 0 ? 0 : guest_inputs_add(sequencer->guest_inputs, preblock, wrapper);
 
-    backpressure_note_preblock(sequencer->backpressure, header);
-    wakeups_note_preblock(sequencer->wakeups, header);
+    backpressure_note_preblock(sequencer->backpressure, &preblock->header, messages);
+    wakeups_note_preblock(sequencer->wakeups, &preblock->header);
 }
 
 static bool publishes_through_batcher(const struct sequencer_options *options)
@@ -348,6 +355,7 @@ void sequencer_close(struct sequencer *sequencer)
     posting_close(sequencer->posting);
     ahead_close(sequencer->ahead);
     wakeups_close(sequencer->wakeups);
+    guest_inputs_free(sequencer->guest_inputs);
     chain_free(sequencer->chain);
     backpressure_release(sequencer->backpressure);
     free(sequencer);

@@ -6,10 +6,6 @@
 
 #define BUSY_RETRY_MS 200u
 
-/* Nothing else bounds the work that waits for a guest, because a short message can take it seconds. */
-#define GUEST_DELAY_US_MAX 2000000u
-#define GUEST_RETRY_MS     1000u
-
 /* The operator pays for each of these transactions, and anyone can ask for them. */
 #define CLOCK_INTERVAL_US 30000000u
 
@@ -20,19 +16,6 @@ struct forwarded_call {
     struct submission submission;
 };
 
-/* The wrapper drops any other, and the answer would say that the guest has run it. */
-static bool reaches_guest(struct bytes transaction)
-{
-    struct reader list = reader_make(transaction.data, transaction.len);
-
-    while (transaction.len > WRAPPED_MESSAGE_BYTES_MAX && list.left > 0) {
-        const size_t len = reader_view(&list, reader_u16(&list)).len;
-
-        if (list.failed || len == 0 || len > WRAPPED_MESSAGE_BYTES_MAX) return false;
-    }
-    return true;
-}
-
 static void forward(struct sequencer *sequencer,
                     struct bytes transaction,
                     const struct submission *submission)
@@ -42,17 +25,11 @@ static void forward(struct sequencer *sequencer,
 
     if (blocked != NULL) {
         submission->done(submission->context, SUBMITTED_DOWN, NULL, blocked);
-    } else if (sequencer->rollup.is_wrapped && !reaches_guest(transaction)) {
-        submission->done(submission->context, SUBMITTED_REFUSED, NULL,
-                         "a wrapped kernel takes at most 4095 bytes, or a list of such messages, "
-                         "each after its length as u16 LE");
-    } else if (ahead_guest_delay_us(sequencer->ahead) > GUEST_DELAY_US_MAX) {
-        submission_end_busy(submission, "the rollup's kernel is behind the ordered transactions",
-                            GUEST_RETRY_MS);
-    } else {
+    } else if (!sequencer_refuse_for_guest(sequencer, transaction, submission)) {
         const bool is_down = !rollup_client_is_up(sequencer->rollup.client);
         backpressure_submit(sequencer->backpressure, sequencer->options.consensus, transaction,
-                            submission, is_down || rollup_view_is_behind(&sequencer->rollup));
+                            sequencer_guest_load(sequencer, transaction), submission,
+                            is_down || rollup_view_is_behind(&sequencer->rollup));
     }
 }
 

@@ -32,6 +32,8 @@ export interface Receipt {
   hash: string;
   /** The index of the one that it is in. */
   preblock: number;
+  /** Whether a wrapped kernel's guest has read all its messages. Absent where that is unknown. */
+  hasRead?: boolean;
 }
 
 export interface Transaction {
@@ -448,6 +450,7 @@ export interface Info {
   outcomes: boolean;
   /** True if the kernel is wrapped. It then has neither outcomes, wallets nor DSN's bridge. */
   wrapped?: boolean;
+  wrapper_version?: number;
   complete_from: number | null;
   wallets: Scheme[];
   /** The versions of calls that the rollup takes. A sequencer of 0.2.0 lists none, and takes version 1. */

@@ -133,7 +133,7 @@ export class Network {
     const hash = bytesToHex(digestOf(body));
     await server.ready(this.timeoutMs);
     try {
-      const read = ({ preblock }) => ({ hash, preblock });
+      const read = ({ preblock, has_read: hasRead }) => ({ hash, preblock, ...(typeof hasRead === "boolean" && { hasRead }) });
       return await server.call("/v1/transactions", read, Math.max(end - Date.now(), 1000), body);
     } catch (failure) {
       if (failure.code === "consensus_down") throw failure; // no member took it

@@ -224,6 +224,20 @@ struct access_refusal access_guard_judge(struct access_guard *guard,
     return refusal;
 }
 
+void access_guard_charge(struct access_guard *guard,
+                         const struct sockaddr *peer,
+                         uint32_t transactions)
+{
+    const struct rate_address address = rate_address_of(peer);
+
+    if (guard == NULL) return;
+    pthread_mutex_lock(&guard->lock);
+    if (guard->limits != NULL)
+        rate_table_take(guard->limits, &address, &(struct rate_cost){transactions, 0},
+                        clock_now_ns());
+    pthread_mutex_unlock(&guard->lock);
+}
+
 struct access_refusals access_guard_refusals(struct access_guard *guard)
 {
     pthread_mutex_lock(&guard->lock);

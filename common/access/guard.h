@@ -53,6 +53,11 @@ struct access_refusal access_guard_judge(struct access_guard *guard,
                                          const struct access_request *request,
                                          bool is_loopback);
 
+/* Counts further transactions for a request that was let in. They delay the peer's later requests. A NULL guard is fine. */
+void access_guard_charge(struct access_guard *guard,
+                         const struct sockaddr *peer,
+                         uint32_t transactions);
+
 struct access_refusals access_guard_refusals(struct access_guard *guard);
 
 /* True for a client on this machine that asks in this machine's name. A web page from elsewhere that an operator's browser shows reaches loopback ports, too, but can not

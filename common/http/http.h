@@ -103,6 +103,9 @@ bool http_may_wait(const struct http_request *request);
 uint32_t http_client_number(const struct http_request *request);
 uint32_t http_client_requests(const struct http_request *request);
 
+/* Counts further transactions in the client's rate limit, for a request whose body turns out to have several. */
+void http_charge(const struct http_request *request, uint32_t transactions);
+
 /* For a proxy: the path and the query, escaped again and without the parameter `omitted` (or NULL), and the client's IP
  * address. The caller frees both. */
 char *http_target(const struct http_request *request, const char *omitted);

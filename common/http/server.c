@@ -209,15 +209,30 @@ static bool find_forwarded_client(struct forwarded *ret, const struct exchange *
     return ret->has_client;
 }
 
+/* The result can point into `memory`. */
+static const struct sockaddr *find_client(struct forwarded *memory, const struct exchange *exchange)
+{
+    return find_forwarded_client(memory, exchange)
+               ? (const struct sockaddr *)&memory->client
+               : INFO(exchange->connection, CLIENT_ADDRESS)->client_addr;
+}
+
+void http_charge(const struct http_request *request, uint32_t transactions)
+{
+    struct forwarded forwarded;
+
+    if (transactions > 0)
+        access_guard_charge(request->exchange->server->options.guard,
+                            find_client(&forwarded, request->exchange), transactions);
+}
+
 char *http_client(const struct http_request *request)
 {
-    const struct sockaddr *peer = INFO(request->exchange->connection, CLIENT_ADDRESS)->client_addr;
     struct forwarded forwarded;
+    const struct sockaddr *peer = find_client(&forwarded, request->exchange);
     char *text = calloc(1, NI_MAXHOST);
 
     CHECK(text != NULL);
-    if (find_forwarded_client(&forwarded, request->exchange))
-        peer = (const struct sockaddr *)&forwarded.client;
     (void)getnameinfo(peer,
                       peer->sa_family == AF_INET6 ? sizeof(struct sockaddr_in6)
                                                   : sizeof(struct sockaddr_in),
@@ -230,9 +245,7 @@ static bool may_keep_body(struct exchange *exchange, uint64_t len)
 {
     if (len <= SMALL_BODY_BYTES_MAX || exchange->upload != NULL) return true;
     struct forwarded forwarded;
-    const struct sockaddr *client = find_forwarded_client(&forwarded, exchange)
-                                        ? (const struct sockaddr *)&forwarded.client
-                                        : INFO(exchange->connection, CLIENT_ADDRESS)->client_addr;
+    const struct sockaddr *client = find_client(&forwarded, exchange);
 
     exchange->upload = waiting_enter(exchange->server->uploads,
                                      INFO(exchange->connection, CONNECTION_FD)->connect_fd, client);

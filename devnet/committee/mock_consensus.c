@@ -29,6 +29,7 @@ struct record {
 
 struct waiting {
     struct submission submission;
+    uint32_t position; /* in the next pre-block */
     struct waiting *next;
 };
 
@@ -210,7 +211,7 @@ static bool append_file(const struct mock *mock, const struct record *record)
 
 static void answer_waiting(struct mock *mock,
                            enum submitted result,
-                           const struct receipt *receipt,
+                           struct receipt *receipt,
                            const char *text)
 {
     struct waiting *waiting = mock->waiting;
@@ -218,6 +219,7 @@ static void answer_waiting(struct mock *mock,
     mock->waiting = NULL;
     while (waiting != NULL) {
         struct waiting *next = waiting->next;
+        if (receipt != NULL) receipt->position = waiting->position;
         waiting->submission.done(waiting->submission.context, result, receipt, text);
         free(waiting);
         waiting = next;
@@ -309,7 +311,7 @@ static void mock_submit(struct consensus *consensus,
     }
     struct waiting *waiting = malloc(sizeof *waiting);
     CHECK(waiting != NULL);
-    *waiting = (struct waiting){*submission, mock->waiting};
+    *waiting = (struct waiting){*submission, mock->transactions, mock->waiting};
     mock->waiting = waiting;
     add_transaction(mock, transaction, len);
     if (mock->open_bytes >= FULL_BYTES) {

@@ -139,9 +139,15 @@ static void add_stamp(struct submission *submission,
 static void submit_to_members(void *context, struct http_request *request)
 {
     const struct web *web = context;
+    const uint32_t wrapper = watch_sequencer(observer_watch(web->observer))->wrapper;
     struct submission submission;
+    struct error_line error;
 
     if (!submission_of_post(&submission, request)) return;
+    if (submission_check_for_guest(request->body, wrapper, &error) != OK) {
+        submission_fail(request, SUBMITTED_REFUSED, error.text);
+        return;
+    }
     if (web->sessions != NULL) add_stamp(&submission, web->sessions, request);
     members_submit(observer_parts(web->observer)->members, request->body.data, request->body.len,
                    &submission);
@@ -165,6 +171,7 @@ void web_post_transaction(void *context, struct http_request *request)
         .fall_back = is_required ? NULL : submit_to_members,
         .context = web};
 
+    http_charge(request, submission_messages(request->body, sequencer->wrapper) - 1);
     if (is_required || is_preferred)
         gateway_forward(web->gateway, request, options);
     else

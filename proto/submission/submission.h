@@ -5,6 +5,7 @@
 
 #include "proto/proto.h"
 
+struct error_line;
 struct http_request;
 
 /* How a submission ended. */
@@ -31,6 +32,16 @@ struct submission {
 
 /* Ends a submission as busy. With `retry_ms` 0 the client is told one second. */
 void submission_end_busy(const struct submission *submission, const char *text, uint32_t retry_ms);
+
+/* ---- transactions for a guest: `wrapper` is a version, or 0 for a kernel that is not wrapped -- */
+
+/* Fails for a transaction that the wrapper would drop, or that has too many messages. */
+enum status submission_check_for_guest(struct bytes transaction,
+                                       uint32_t wrapper,
+                                       struct error_line *error);
+
+/* For limits: the messages of a list that passes that check, and 1 for any other transaction. */
+uint32_t submission_messages(struct bytes transaction, uint32_t wrapper);
 
 /* ---- transactions over HTTP ------------------------------------------------------------------ */
 

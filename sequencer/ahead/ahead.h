@@ -3,6 +3,7 @@
 #ifndef SEQUENCER_AHEAD_AHEAD_H
 #define SEQUENCER_AHEAD_AHEAD_H
 
+#include "sequencer/ahead/guest.h"
 #include "sequencer/ahead/query.h"
 #include "sequencer/calls/calls.h"
 #include "sequencer/chain/chain.h"

@@ -3,7 +3,6 @@
 #include <stdio.h>
 
 #include "common/log.h"
-#include "common/wrapped/wrapped.h"
 
 #define SETTINGS_PATH WRAPPED_PREFIX "/settings"
 
@@ -15,7 +14,7 @@ static struct reader read_value(const struct durable *state, const char *path)
     return reader_make(value.data, value.len);
 }
 
-static struct wrapped_progress read_progress(const struct durable *state)
+struct wrapped_progress guest_progress(const struct durable *state)
 {
     struct wrapped_progress progress;
     struct bytes value;
@@ -66,7 +65,7 @@ void guest_start(struct guest *guest, struct pvm_options *machine, struct durabl
 
 static const char *find_closure(const struct guest *guest, const struct durable *state)
 {
-    if ((read_progress(state).flags & WRAPPED_HAS_COMMITTEE) == 0)
+    if ((guest_progress(state).flags & WRAPPED_HAS_COMMITTEE) == 0)
         return "the guest has installed a kernel that leaves DSN";
     return count_chains(state) != guest->chains ? "the guest has installed another committee" : "";
 }
@@ -91,7 +90,7 @@ bool guest_end_run(struct guest *guest, struct pvm *pvm, enum pvm_result result)
 
 uint64_t guest_steps(const struct durable *state)
 {
-    const struct wrapped_progress progress = read_progress(state);
+    const struct wrapped_progress progress = guest_progress(state);
 
     return progress.runs + progress.done;
 }
@@ -105,7 +104,7 @@ static bool has_levels(const struct durable *state, const struct wrapped_progres
 
 bool guest_has_work(const struct durable *state)
 {
-    const struct wrapped_progress progress = read_progress(state);
+    const struct wrapped_progress progress = guest_progress(state);
 
     return has_levels(state, &progress) || (progress.flags & WRAPPED_MAY_APPLY) != 0;
 }
@@ -113,7 +112,7 @@ bool guest_has_work(const struct durable *state)
 /* With an empty queue, the guest has had all that the cursor has passed, except for the transactions of an open entry. */
 bool guest_is_whole(const struct durable *state)
 {
-    const struct wrapped_progress progress = read_progress(state);
+    const struct wrapped_progress progress = guest_progress(state);
     struct reader cursor = read_value(state, WRAPPED_PREFIX "/state/cursor");
     struct reader results = read_value(state, WRAPPED_PREFIX "/state/results");
 
@@ -122,4 +121,24 @@ bool guest_is_whole(const struct durable *state)
     (void)reader_view(&results, 2 * sizeof(uint64_t));
     const uint64_t marked_items = reader_u64(&results);
     return !has_levels(state, &progress) && transactions == 0 && marked_items == progress.items;
+}
+
+/* The records are in the order of their pre-blocks, so one of an earlier pre-block shows that none of this one is overwritten. */
+enum guest_reading guest_find_reading(const struct durable *state,
+                                      const struct wrapped_unread *place)
+{
+    const struct wrapped_progress progress = guest_progress(state);
+    const struct reader ring = read_value(state, WRAPPED_UNREAD_PATH);
+    const uint64_t kept = u64_min(progress.unread, WRAPPED_UNREAD_MAX);
+    struct wrapped_unread record;
+
+    if (progress.options.version < 2 || ring.left < kept * sizeof record)
+        return GUEST_READING_UNKNOWN;
+    for (uint64_t age = 1; age <= kept; age++) {
+        memcpy(&record, ring.next + (progress.unread - age) % WRAPPED_UNREAD_MAX * sizeof record,
+               sizeof record);
+        if (record.index < place->index) return GUEST_HAS_READ;
+        if (memcmp(&record, place, sizeof record) == 0) return GUEST_HAS_NOT_READ;
+    }
+    return kept == progress.unread ? GUEST_HAS_READ : GUEST_READING_UNKNOWN;
 }

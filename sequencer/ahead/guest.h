@@ -5,6 +5,7 @@
 #ifndef SEQUENCER_AHEAD_GUEST_H
 #define SEQUENCER_AHEAD_GUEST_H
 
+#include "common/wrapped/wrapped.h"
 #include "rollup-kernel/host/host.h"
 
 struct guest {
@@ -21,6 +22,9 @@ void guest_start(struct guest *guest, struct pvm_options *machine, struct durabl
 /* After each job of the stepper. False if there is an obstacle. */
 bool guest_end_run(struct guest *guest, struct pvm *pvm, enum pvm_result result);
 
+/* All zeros unless the state is a wrapper's. */
+struct wrapped_progress guest_progress(const struct durable *state);
+
 /* Rises with each run of the guest, and with each entry that leaves the queue. */
 uint64_t guest_steps(const struct durable *state);
 
@@ -29,5 +33,11 @@ bool guest_has_work(const struct durable *state);
 
 /* The guest has finished all that the mark names, and begun nothing else. */
 bool guest_is_whole(const struct durable *state);
+
+enum guest_reading { GUEST_READING_UNKNOWN, GUEST_HAS_READ, GUEST_HAS_NOT_READ };
+
+/* Whether the guest has read every message of a transaction, in a pre-block that it has finished under version 2 or later. */
+enum guest_reading guest_find_reading(const struct durable *state,
+                                      const struct wrapped_unread *place);
 
 #endif

@@ -73,6 +73,9 @@ static void submit(struct http_api *api,
         http_fail(request, len == 0 ? 400 : 413, "bad_transaction",
                   "data: %zu bytes, expected 1 to %u", len, TRANSACTION_BYTES_MAX);
     } else {
+        const uint32_t wrapper = sequencer_wrapper(api->sequencer);
+
+        http_charge(request, submission_messages((struct bytes){transaction, len}, wrapper) - 1);
         sequencer_submit(api->sequencer, transaction, len, &submission);
     }
     free(transaction);

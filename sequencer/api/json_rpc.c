@@ -48,6 +48,7 @@ struct exchange {
     size_t left;    /* calls without an end */
     uint64_t bytes; /* that its reads have got */
     bool batch;
+    bool has_appended;
 };
 
 struct call {
@@ -164,6 +165,19 @@ const char *json_rpc_digits(size_t *ret_count, const json_t *data)
     return text == NULL ? NULL : text + prefix;
 }
 
+/* The request itself has counted as one message. */
+static void charge_for_guest(const struct json_rpc *rpc,
+                             struct exchange *exchange,
+                             struct bytes transaction)
+{
+    const uint32_t wrapper = sequencer_wrapper(rpc->sequencer);
+
+    if (wrapper == 0) return;
+    http_charge(exchange->request,
+                submission_messages(transaction, wrapper) - !exchange->has_appended);
+    exchange->has_appended = true;
+}
+
 static void append(struct json_rpc *rpc, struct call *call, const json_t *parameters)
 {
     size_t count;
@@ -184,6 +198,7 @@ static void append(struct json_rpc *rpc, struct call *call, const json_t *parame
                sequencer_lag_us(rpc->sequencer) > SEQUENCER_LAG_US_MAX) {
         call_fail(call, RPC_DOWN, SEQUENCER_LAG_TEXT);
     } else {
+        charge_for_guest(rpc, call->exchange, (struct bytes){transaction, len});
         sequencer_submit(rpc->sequencer, transaction, len, &submission);
     }
     free(transaction);

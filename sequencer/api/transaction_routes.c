@@ -12,6 +12,7 @@ struct posted {
     struct sequencer *sequencer;
     struct http_request *request;
     struct receipt receipt;
+    uint32_t wrapper; /* at the submission; it can change before the answer */
 };
 
 /* `outcome` is taken over. */
@@ -48,7 +49,15 @@ static json_t *find_outcome(const struct posted *posted)
     return json_null();
 }
 
-/* A guest has no outcomes, so the answer says only whether the served state has the transaction. */
+static json_t *has_read_json(const struct posted *posted)
+{
+    if (posted->wrapper < 2) return json_null();
+    const enum guest_reading reading = sequencer_guest_reading(posted->sequencer, &posted->receipt);
+
+    return reading == GUEST_READING_UNKNOWN ? json_null() : json_boolean(reading == GUEST_HAS_READ);
+}
+
+/* A guest has no outcomes, so the answer says only whether the served state has the transaction, and the guest has read it. */
 static bool answer_for_guest(void *owner, void *context, bool is_last)
 {
     const struct http_api *api = owner;
@@ -60,6 +69,7 @@ static bool answer_for_guest(void *owner, void *context, bool is_last)
     json_t *answer = receipt_to_answer(posted->request->body, &posted->receipt);
     json_object_set_new(answer, "outcome", json_null());
     json_object_set_new(answer, "has_run", json_boolean(has_run));
+    json_object_set_new(answer, "has_read", has_read_json(posted));
     http_reply_json(posted->request, 200, answer);
     free(posted);
     return true;
@@ -140,6 +150,8 @@ void api_post_transaction(void *context, struct http_request *request)
     struct posted *posted = malloc(sizeof *posted);
     CHECK(posted != NULL);
     *posted = (struct posted){.api = api, .sequencer = api->sequencer, .request = request};
+    posted->wrapper = sequencer_wrapper(api->sequencer);
+    http_charge(request, submission_messages(request->body, posted->wrapper) - 1);
     sequencer_check(api->sequencer, request->body, on_checked, posted);
 }
 

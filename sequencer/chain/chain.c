@@ -64,7 +64,7 @@ void chain_add(struct chain *chain, const struct da_preblock *preblock)
         report_fork(chain, "two certified pre-blocks of one index");
     if (own->index != index)
         *own = (struct own_digest){index, preblock->digest, preblock->header.bytes, clock_now_us()};
-    chain->options.on_preblock(chain->options.context, &preblock->header);
+    chain->options.on_preblock(chain->options.context, preblock);
     if (index <= chain->tip) return;
     chain->tip = index;
     chain->epoch = preblock->header.epoch + preblock_is_handover(&preblock->header);

@@ -16,7 +16,7 @@ struct chain_options {
     const struct committee *committee; /* the network's first */
     namespace_t namespace;
     const struct rollup_view *rollup;
-    void (*on_preblock)(void *context, const struct preblock *header); /* once for each stream */
+    void (*on_preblock)(void *context, const struct da_preblock *preblock); /* once per stream */
     void (*on_fork)(void *context, const char *text);
     void *context;
 };

@@ -105,6 +105,9 @@ static void on_head(void *context, const struct rollup_read *head)
     memcpy(state->cursor, values->cursor, sizeof state->cursor);
     state->is_ours = head->status == OK;
     state->is_wrapped = head->is_wrapped;
+    state->wrapper = head->progress.options.version;
+    state->guest_runs = head->progress.runs;
+    state->guest_work = head->progress.work;
     find_closure(read, head);
     if (head->status == ERR_NOT_FOUND && !head->is_wrapped && !read->was_wrapped) {
         char path[TEZOS_PATH_BYTES];
@@ -128,6 +131,7 @@ static void on_finalized(void *context, const struct rollup_read *finalized)
         return;
     }
     read->state.finalized = finalized->values.applied;
+    read->state.final_wrapper = finalized->progress.options.version;
     read->state.final_items = finalized->values.items;
     read_end(read, finalized->status, &finalized->error);
 }

@@ -30,6 +30,10 @@ struct rollup_state {
 
     /* The kernel runs a guest, and `applied` is what the guest has finished. */
     bool is_wrapped;
+    uint32_t wrapper;       /* its version */
+    uint32_t final_wrapper; /* in the finalized block; 0: none */
+    uint64_t guest_runs;    /* totals of struct wrapped_progress */
+    uint64_t guest_work;
     bool is_final_ours; /* the finalized block has our chain too; else `finalized` is 0 */
     char closed[256]; /* why the rollup takes none of our pre-blocks; "" if it does, or may soon */
 };

@@ -23,6 +23,7 @@ PLACES_MAX = 10_000  # find() asks for no further page once it has this many
 class Receipt:
     hash: str  # BLAKE2b-256 of the transaction
     preblock: int  # the index of the one that it is in
+    has_read: Optional[bool] = None  # whether a wrapped kernel's guest has read all its messages; None: unknown
 
 
 @dataclass(frozen=True)
@@ -137,7 +138,8 @@ class Network:
         server.ready(self.timeout)
         try:
             seconds = max(end - time.monotonic(), 1.0)
-            return server.call("/v1/transactions", lambda said: Receipt(name, int(said["preblock"])), seconds, transaction)
+            return server.call("/v1/transactions", lambda said: Receipt(name, int(said["preblock"]), said.get("has_read")),
+                               seconds, transaction)
         except Unreachable as failure:
             raise Unsure(name, failure) from failure
         except Refused as refusal:

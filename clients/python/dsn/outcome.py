@@ -113,6 +113,7 @@ class Info:
     announcements: list[Announcement] | None = None  # None if the server does not know
     wrapped: bool = False  # such a kernel has neither outcomes, wallets nor DSN's bridge
     call_versions: tuple[int, ...] = (1,)  # the versions of calls that the rollup takes
+    wrapper_version: int | None = None
 
 
 @dataclass(frozen=True)
@@ -177,7 +178,7 @@ def read_info(said: Any) -> Info:
                 optional(str, said.get("rollup_node_url")),
                 surcharges={str(name): int(price) for name, price in dict(said.get("surcharges", {})).items()},
                 announcements=None if announced is None else [read_announcement(each) for each in announced],
-                wrapped=said.get("wrapped") is True,
+                wrapped=said.get("wrapped") is True, wrapper_version=optional(int, said.get("wrapper_version")),
                 call_versions=tuple(int(version) for version in said.get("call_versions", [1])))
 
 

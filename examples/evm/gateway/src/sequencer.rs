@@ -24,6 +24,9 @@ const ANSWER_BYTES: usize = 32 << 20;
 /// DSN's limit.
 const SUBMISSION_BYTES: usize = 256 << 10;
 
+/// A list must fit one level of the kernel.
+const SUBMISSION_MESSAGES: usize = 256;
+
 /// L1 can force a deposit or a transaction without a new pre-block, so a wait for one must end this soon.
 const WAIT_MS: u32 = 500;
 
@@ -139,13 +142,15 @@ type Exchanged = std::result::Result<(StatusCode, hyper::body::Bytes), Box<dyn s
 pub fn pack(transactions: &[Bytes]) -> (Vec<u8>, usize) {
     let mut list = vec![];
     let mut count = 0;
+    let mut message_count = 0;
     for transaction in transactions {
         let size_before = list.len();
         for message in message::split(transaction) {
             list.extend((message.len() as u16).to_le_bytes());
             list.extend(message);
+            message_count += 1;
         }
-        if list.len() > SUBMISSION_BYTES {
+        if list.len() > SUBMISSION_BYTES || message_count > SUBMISSION_MESSAGES {
             list.truncate(size_before);
             break;
         }

@@ -116,4 +116,6 @@ fn a_submission_is_one_message_or_a_list_within_dsns_limit() {
     assert_eq!(sized(&[2000, 2091]), (2000, 1));
     assert_eq!(sized(&[2000, 2092]), (4096, 2));
     assert_eq!(sized(&[128 << 10, 128 << 10]), ((128 << 10) + 33 * 3, 1));
+    assert_eq!(sized(&[100; 300]), (256 * 102, 256));
+    assert_eq!(sized(&[vec![100; 255], vec![5000]].concat()), (255 * 102, 255));
 }

@@ -1,0 +1,88 @@
+/* What a submission to a wrapped rollup costs, whether its guest can take it, and whether the guest has read it. */
+#include "sequencer/internal.h"
+
+/* The work of a message is known only once it has run, and a short one can take the guest seconds. */
+#define GUEST_DELAY_US_MAX 2000000u
+#define GUEST_RETRY_MS     1000u
+
+/* WORK_LEVEL_MAX of rollup-kernel/kernel/work.h: the steps after which an L1 level starts no further run. */
+#define LEVEL_WORK UINT64_C(64000000000)
+
+/* All zeros while no state is served. */
+static struct wrapped_progress served_progress(const struct sequencer *sequencer)
+{
+    const char *reason;
+    const struct durable *state = ahead_state(sequencer->ahead, &reason);
+
+    return state == NULL ? (struct wrapped_progress){0} : guest_progress(state);
+}
+
+uint32_t sequencer_wrapper(const struct sequencer *sequencer)
+{
+    if (!sequencer->rollup.is_wrapped) return 0;
+    return (uint32_t)u64_max(served_progress(sequencer).options.version,
+                             sequencer->rollup.state.wrapper);
+}
+
+/* On L1 a wrapper queues pre-blocks ahead of its guest, so version 1 can get some that follow its replacement. It splits lists over
+ * levels and knows no prefix, so L1's state would differ from the optimistic one. */
+static bool waits_for_upgrade(const struct sequencer *sequencer, struct bytes transaction)
+{
+    const struct rollup_state *state = &sequencer->rollup.state;
+    const uint32_t wrapper = sequencer_wrapper(sequencer);
+
+    return wrapper > 1 && (state->wrapper == 1 || state->final_wrapper == 1) &&
+           wrapped_split(transaction, wrapper).list.len > 0;
+}
+
+bool sequencer_refuse_for_guest(const struct sequencer *sequencer,
+                                struct bytes transaction,
+                                const struct submission *submission)
+{
+    struct error_line error;
+
+    if (waits_for_upgrade(sequencer, transaction))
+        submission_end_busy(
+            submission, "a list of messages must wait until the wrapper's upgrade is final on L1",
+            GUEST_RETRY_MS);
+    else if (submission_check_for_guest(transaction, sequencer_wrapper(sequencer), &error) != OK)
+        submission->done(submission->context, SUBMITTED_REFUSED, NULL, error.text);
+    else if (ahead_guest_delay_us(sequencer->ahead) > GUEST_DELAY_US_MAX)
+        submission_end_busy(submission, "the rollup's kernel is behind the ordered transactions",
+                            GUEST_RETRY_MS);
+    else
+        return false;
+    return true;
+}
+
+struct backpressure_guest sequencer_guest_load(const struct sequencer *sequencer,
+                                               struct bytes transaction)
+{
+    if (!sequencer->rollup.is_wrapped) return (struct backpressure_guest){0};
+    const struct rollup_state *l1 = &sequencer->rollup.state;
+    const struct wrapped_progress progress = served_progress(sequencer);
+    const uint64_t index = ahead_figures(sequencer->ahead).optimistic;
+    struct backpressure_guest load = {
+        .messages = submission_messages(transaction, sequencer_wrapper(sequencer))};
+
+    if (progress.magic == 0) return load;
+    load.ordered_messages = guest_inputs_messages_after(sequencer->guest_inputs, index);
+    /* L1 owes nothing once it has finished the same pre-block, so no difference of the totals can refuse for ever. */
+    if (index > l1->applied)
+        load.runs =
+            u64_max(u64_minus(progress.runs, l1->guest_runs),
+                    u64_minus(progress.work, l1->guest_work) / (LEVEL_WORK / PVM_REBOOTS_MAX));
+    return load;
+}
+
+enum guest_reading sequencer_guest_reading(const struct sequencer *sequencer,
+                                           const struct receipt *receipt)
+{
+    struct wrapped_unread place;
+    const char *reason;
+
+    if (!ahead_has_applied(sequencer->ahead, receipt->index) ||
+        !guest_inputs_find(&place, sequencer->guest_inputs, receipt->index, receipt->position))
+        return GUEST_READING_UNKNOWN;
+    return guest_find_reading(ahead_state(sequencer->ahead, &reason), &place);
+}

@@ -1,0 +1,98 @@
+#include "sequencer/guest_inputs.h"
+
+#include <stdlib.h>
+
+struct counted {
+    uint64_t index; /* 0: none */
+    uint64_t messages;
+    uint32_t batches;
+    uint32_t *transactions; /* of each batch */
+};
+
+struct guest_inputs {
+    uint64_t newest;
+    struct counted kept[GUEST_INPUTS_KEPT];
+    struct inputs reading;
+};
+
+struct guest_inputs *guest_inputs_new(void)
+{
+    struct guest_inputs *inputs = calloc(1, sizeof *inputs);
+
+    CHECK(inputs != NULL);
+    return inputs;
+}
+
+void guest_inputs_free(struct guest_inputs *inputs)
+{
+    for (size_t i = 0; inputs != NULL && i < GUEST_INPUTS_KEPT; i++)
+        free(inputs->kept[i].transactions);
+    free(inputs);
+}
+
+static struct counted count(struct inputs *reading,
+                            const struct da_preblock *preblock,
+                            uint32_t wrapper)
+{
+    const struct preblock *header = &preblock->header;
+    struct counted counted = {.index = header->index};
+    struct bytes transaction;
+
+    if (header->batches == 0) return counted; /* a handover's body would pass for a batch */
+    counted.transactions = calloc(header->batches, sizeof *counted.transactions);
+    CHECK(counted.transactions != NULL);
+    for (uint32_t position = 0, place = 0;
+         inputs_find_at(&transaction, reading, preblock, position); position++) {
+        if (position == 0 || reading->place != place) counted.batches++;
+        CHECK(counted.batches <= header->batches);
+        place = reading->place;
+        counted.transactions[counted.batches - 1]++;
+        counted.messages += submission_messages(transaction, wrapper);
+    }
+    return counted;
+}
+
+uint64_t guest_inputs_add(struct guest_inputs *inputs,
+                          const struct da_preblock *preblock,
+                          uint32_t wrapper)
+{
+    const uint64_t index = preblock->header.index;
+    struct counted *counted = &inputs->kept[index % GUEST_INPUTS_KEPT];
+
+    if (counted->index < index) {
+        free(counted->transactions);
+        *counted = count(&inputs->reading, preblock, wrapper);
+        inputs->newest = u64_max(inputs->newest, index);
+    }
+    return counted->index == index ? counted->messages : preblock->header.transactions;
+}
+
+uint64_t guest_inputs_messages_after(const struct guest_inputs *inputs, uint64_t index)
+{
+    const uint64_t before = u64_max(index, u64_minus(inputs->newest, GUEST_INPUTS_KEPT));
+    uint64_t messages = 0;
+
+    for (uint64_t each = inputs->newest; each > before; each--) {
+        const struct counted *counted = &inputs->kept[each % GUEST_INPUTS_KEPT];
+
+        if (counted->index == each) messages += counted->messages;
+    }
+    return messages;
+}
+
+bool guest_inputs_find(struct wrapped_unread *ret_place,
+                       const struct guest_inputs *inputs,
+                       uint64_t index,
+                       uint32_t position)
+{
+    const struct counted *counted = &inputs->kept[index % GUEST_INPUTS_KEPT];
+
+    for (uint32_t batch = 0; counted->index == index && batch < counted->batches; batch++) {
+        if (position < counted->transactions[batch]) {
+            *ret_place = (struct wrapped_unread){index, batch, position};
+            return true;
+        }
+        position -= counted->transactions[batch];
+    }
+    return false;
+}
