@@ -294,6 +294,13 @@ static enum status orderer_replay_vertices(struct orderer *orderer,
     return OK;
 }
 
+/* The structure has padding, which an assignment need not copy. A run has none. */
+static bool is_same_executed(const struct executed *a, const struct executed *b)
+{
+    return a->runs_count == b->runs_count &&
+           memcmp(a->runs, b->runs, a->runs_count * sizeof a->runs[0]) == 0;
+}
+
 /* What a record says about all numbers is what it led to here, or is learned from it. */
 static enum status orderer_replay_executed(struct orderer *orderer,
                                            const struct ordering_record *record)
@@ -306,8 +313,7 @@ static enum status orderer_replay_executed(struct orderer *orderer,
     for (uint32_t i = 0; i < record->executed_count; i++) {
         struct executed executed;
         executed_decode(&executed, &reader);
-        if (orderer->knows_executed &&
-            memcmp(&executed, &orderer->executed[i], sizeof executed) != 0)
+        if (orderer->knows_executed && !is_same_executed(&executed, &orderer->executed[i]))
             return ERR_CORRUPT;
         orderer->executed[i] = executed;
     }
