@@ -24,6 +24,8 @@ struct old_batch {
     bool is_named_early; /* by an own header up to the oldest pre-block's round */
     bool is_named_late;  /* by one long after it */
     struct old_batch *next_own;
+    const struct old_batch
+        *before_copy; /* the last own batch when this one was last sealed again; or NULL */
 };
 
 struct old_log {

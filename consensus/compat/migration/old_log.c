@@ -19,6 +19,7 @@ static void add_batch(struct old_log *log, const struct old_batch *found)
     /* A later copy replaces a damaged one, or says that this member has sealed the same bytes. */
     batch->segment = found->segment;
     batch->offset = found->offset;
+    if (batch->header.is_own && found->header.is_own) batch->before_copy = log->last_own;
     if (batch->header.is_own) return;
     batch->header = found->header;
     if (!batch->header.is_own) return;

@@ -93,7 +93,7 @@ static bool knows_its_votes(struct store *meta)
 }
 
 /* The row "given_up" is sequence u64 | digest 32: the checkpoint, and the last own batch at the first start from it that
- * found any. The old node wrote it before its next pre-block. */
+ * found any. The old node wrote it before its next pre-block. Of two copies of that batch, it took the later one. */
 const struct old_batch *old_store_find_first_after_restore(const struct old_store *store)
 {
     const uint64_t sequence = store_number(store->meta, META_KEY("restored"));
@@ -112,6 +112,7 @@ const struct old_batch *old_store_find_first_after_restore(const struct old_stor
     free(row);
     if (!reader_done(&reader)) return NULL;
     const struct old_batch *last = digest_index_get(store->log.batches, &digest);
+    if (last != NULL && last->before_copy != NULL) last = last->before_copy;
     return is_current && last != NULL ? last->next_own : store->log.first_own;
 }
 

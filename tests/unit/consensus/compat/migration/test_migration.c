@@ -1,8 +1,10 @@
 /* The choice of the end, votes, and a faulty member that invents the last pre-blocks of release 5b4c319. */
 #include <ftw.h>
 #include <stdlib.h>
+#include <sys/stat.h>
 
 #include "common/crypto/hash_pages.h"
+#include "common/file.h"
 #include "consensus/compat/migration/internal.h"
 #include "tests/unit/unit.h"
 
@@ -409,9 +411,61 @@ static void a_batch_after_a_start_from_a_checkpoint_is_carried(void **state)
     store_close(store.meta);
 }
 
+/* Segment 0 of an old log, with zeros as its salt. Each character is an own batch, and the first byte of its digest. */
+static void write_old_log(const char *batches)
+{
+    static uint8_t log[8 * LEGACY_LOG_PAGE] = "DBATHLOG\1";
+    const size_t salt = sizeof(struct legacy_segment){0}.salt;
+    struct digest checksum;
+    char path[128];
+
+    crypto_hash_one(&checksum, log, 24 + salt);
+    memcpy(log + 24 + salt, &checksum, sizeof checksum);
+    for (uint64_t at = LEGACY_LOG_PAGE; *batches != '\0'; at += LEGACY_LOG_PAGE) {
+        const uint8_t head[72] = {'D', 'B',     'A',      'T',
+                                  1,   [8] = 1, [28] = 1, [40] = (uint8_t)*batches++};
+        const struct bytes parts[] = {
+            {log + 20, salt + 4}, {(const uint8_t *)&at, sizeof at}, {head, sizeof head}};
+
+        crypto_hash(&checksum, parts, 3);
+        memcpy(log + at, head, sizeof head);
+        memcpy(log + at + sizeof head, &checksum, 8);
+    }
+    (void)snprintf(path, sizeof path, "%s/batches", directory);
+    (void)mkdir(path, 0700);
+    (void)snprintf(path, sizeof path, "%s/batches/00000000.log", directory);
+    assert_int_equal(file_write_atomic(path, &(struct bytes){log, sizeof log}, 1, FILE_CACHE), OK);
+}
+
+/* The old node sealed x again because its first copy was damaged, and started from a checkpoint before it sealed c. */
+static void batches_between_two_copies_of_the_last_are_not_repeated(void **state)
+{
+    static struct old_store store = {.is_pruned = true, .oldest = {.index = 9, .timestamp = 100}};
+    const struct store_options options = {
+        .directory = directory, .mode = STORE_INIT, .committee = &committee};
+    size_t count = 0;
+
+    (void)state;
+    assert_int_equal(store_open(&store.meta, error.text, &options), OK);
+    write_old_log("xabxc");
+    assert_int_equal(old_log_open(&store.log, directory, &error), OK);
+    put_meta(store.meta, META_KEY("restored"), 7, NULL);
+    put_meta(store.meta, META_KEY("given_up"), 7, &(struct digest){{'x'}});
+    store.first_after_restore = old_store_find_first_after_restore(&store);
+    carry_exclude_pruned(&store);
+    for (const struct old_batch *batch = store.log.first_own; batch != NULL;
+         batch = batch->next_own, count++)
+        assert_int_equal(batch->executed == 0, batch->header.digest.bytes[0] == 'c');
+    assert_int_equal(count, 4);
+    old_log_close(&store.log);
+    store_close(store.meta);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test_setup_teardown(batches_between_two_copies_of_the_last_are_not_repeated,
+                                        set_up, tear_down),
         cmocka_unit_test(only_pending_batches_of_a_pruned_store_are_carried),
         cmocka_unit_test(a_pruned_batch_with_a_future_date_is_not_carried),
         TEST(a_batch_after_a_start_from_a_checkpoint_is_carried),
