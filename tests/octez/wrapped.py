@@ -1,5 +1,7 @@
 """A wrapped kernel on Octez. tests/lib/wrapped_guest.c lists the guest's commands."""
 
+import json
+
 from tests.lib.harness import check, step
 from tests.lib.sandbox import get
 from tests.lib.web import ask
@@ -16,8 +18,23 @@ def originate(world):
     world.originate(installer=True, kernel=kernel)
 
 
+def submit(world, url, body):
+    """Returns the answer. A sequencer refuses with 429 while its guest is behind, as after a loop."""
+    status, answer = world.l1.wait(lambda: (reply := ask(url + "/v1/transactions", body))[0] != 429 and reply,
+                                   "a submission is admitted", levels=30)
+    check(status == 200, f"a submission got {status} {answer}")
+    return json.loads(answer)
+
+
+def send_direct(world, messages):
+    """In one operation."""
+    frame = f"00{world.node.value('/dsn/wrapper')[96:136]}09"
+    world.l1.client("send", "smart", "rollup", "message",
+                    "hex:" + json.dumps([frame + message.hex() for message in messages]), "from", "user")
+
+
 def wrapped(world):
-    """A wrapped guest gets transactions and a direct message, traps and loops, and has the sequencer's storage."""
+    """A wrapped guest gets transactions and direct messages, traps and loops, and has the sequencer's storage."""
     world.prepare("inbox")
     originate(world)
     world.start(member_flags=("--bridge-node-url", world.url))
@@ -25,13 +42,12 @@ def wrapped(world):
     node = world.node
     check(node.value("/config/fee") == "00ff", "the setup was not written")
 
-    address = node.value("/dsn/wrapper")[96:136]
-    world.l1.client("send", "smart", "rollup", "message", f'hex:["00{address}09{b"direct".hex()}"]', "from", "user")
+    direct = b"t", b"direct"  # the trap must not cost the message behind it
+    send_direct(world, direct)
     messages = b"hello", b"t", b"b", b"o\0\0\0\0\0", b"l", b"end"
     for message in messages:
-        status, answer = ask(url + "/v1/transactions", message)
-        check(status == 200, f"{message}: {status} {answer}")
-    count = (len(messages) + 1).to_bytes(4, "little").hex()
+        submit(world, url, message)
+    count = (len(messages) + len(direct)).to_bytes(4, "little").hex()
     world.l1.wait(lambda: node.value("/count") == count, lambda: f"the guest has all messages: {node.value('/count')}")
     world.l1.wait(lambda: node.value("/dsn/sent/1"), "the outbox message has left")
 

@@ -1,6 +1,5 @@
 """A wrapped guest on Octez that traps, that lists keys, and whose code a staker disputes."""
 
-import json
 import struct
 
 from guest_commands import GUEST, MEMORY_BYTES, call, command, one_level, write
@@ -9,6 +8,7 @@ from tests.lib.harness import check, step
 from tests.lib.sandbox import get, request
 from tests.lib.web import ask
 from tests.lib.wrapped import read_tree
+from wrapped import send_direct, submit
 
 # Added to the guest's memory, this address would wrap around to the start of the wrapper's.
 WRAPS = 2**32 - 28 * 65536
@@ -47,15 +47,13 @@ class Guest:
         world.dsn("kernel", "wrap", world.build / GUEST, "--steps", steps, "-o", kernel)
         world.operator.settings["ROLLUP_TYPE"] = "bytes"
         world.originate(installer=True, kernel=kernel)
-        world.start()
+        world.start(member_flags=("--bridge-node-url", world.url))
         (self.url,) = world.sequencers
 
     def submit(self, messages):
         """Returns the L1 level in which Octez finished them."""
-        url, body = self.url + "/v1/transactions", one_level(messages)
-        status, answer = self.l1.wait(lambda: (reply := ask(url, body))[0] != 429 and reply, "a submission is admitted")
-        check(status == 200, f"a submission got {status} {answer}")
-        self.index = json.loads(answer)["preblock"]
+        self.answer = submit(self.world, self.url, one_level(messages))
+        self.index = self.answer["preblock"]
         self.l1.wait(lambda: self.node.number("/dsn/index") >= self.index, f"Octez runs pre-block {self.index}", 100)
         level = self.level()
         while self.node.number("/dsn/index", level - 1) >= self.index:
@@ -121,6 +119,15 @@ def survive(traps):
     return [each for trap in traps for each in (command("ASK_REBOOT"), trap, command("PROBE"))]
 
 
+def read_past_traps(world, guest, traps):
+    """Direct messages of one block share a level, and each trap must leave the rest of them to a new one."""
+    before = guest.traps()
+    send_direct(world, [*traps, write("/behind")])
+    world.l1.wait(lambda: world.node.value("/behind"), "the guest reads the direct message behind the traps", 100)
+    check(guest.traps() - before == len(traps), f"{len(traps)} messages caused {guest.traps() - before} traps")
+    step(f"the guest has read a direct message behind {len(traps)} that trap")
+
+
 def wrapped_hostile(world):
     """A guest traps, loops and writes to DSN's paths. Only its accesses out of bounds make Octez leave Wasmer."""
     world.prepare("inbox")
@@ -138,6 +145,7 @@ def wrapped_hostile(world):
         added = {name: count - start[name] for name, count in counts().items()}
         expected = {"traps": traps, "fallbacks": fallbacks, "messages": len(messages) + 1 - unread}
         check(added == expected, f"{what}: {added}, expected {expected}")
+        check(not guest.answer["has_run"] or guest.answer["has_read"] == (unread == 0), f"{what}: {guest.answer}")
         step(f"{what}: {added}")
         return level
 
@@ -145,7 +153,8 @@ def wrapped_hostile(world):
     strike(f"{len(TRAPS)} kinds of trap", survive(TRAPS.values()), traps=len(TRAPS))
     strike("a trap without a reboot", [command("TRAP"), write("/lost")], traps=1, unread=2)
     strike("a loop", [command("ASK_REBOOT"), command("LOOP"), write("/lost")], traps=1, unread=2)
-    strike("wild arguments of host calls", wild_calls(WILD))
+    for values in WILD[:4], WILD[4:]:  # a list has at most 256 messages
+        strike("wild arguments of host calls", wild_calls(values))
     strike("writes to DSN's paths", writes_to_dsn())
     strike("a store across the end", [command("STORE", MEMORY_BYTES - 3), write("/lost")], 1, fallbacks=1, unread=2)
     outside = command("STORE", WRAPS + 70000)
@@ -154,6 +163,7 @@ def wrapped_hostile(world):
     check(guest.traps(level - 1) == guest.traps() - len(TRAPS), "the guest ran again in the L1 level of the fallback")
     # The interpreter repeats the whole run, so its answers to these calls must equal the sequencer's too.
     strike("wild arguments, and that store", [*wild_calls(WILD[1:]), outside], 1, fallbacks=1, unread=1)
+    read_past_traps(world, guest, [outside, command("TRAP"), command("LOOP"), command("RECURSE")])
     strike("a later level", [command("PROBE"), write("/later")])
 
     guest.compare()
@@ -214,7 +224,7 @@ def wrapped_refutation(world):
     level = guest.submit([command("DEEP_LOOP", depth)])
     check(guest.traps() == 1, "the guest did not reach its step limit")
     runs = int(get(f"{world.node.url}/global/block/{level}")["num_ticks"]) // TICKS_PER_RUN
-    values = liar.lose_at(level, runs - 1, tick)
+    values = liar.lose_at(level, runs - 2, tick)  # the last run is the empty level that follows a limit
 
     # The wrapper does not recurse, and the guest's loop calls nothing. A few frames lead from the wrapper to the loop.
     frames = [int.from_bytes(value, "big") for path, value in values.items()
