@@ -313,6 +313,9 @@ subdir('tables')
 subdir('wallets')
 subdir('wrap')
 
+test('inbox_recordings', find_program('inbox_rules/test_recordings.py'), args: ['--build', meson.project_build_root()],
+  env: {'PYTHONPATH': meson.project_source_root()}, depends: [inbox_recording_tools, wrap_compare], suite: 'kernel', timeout: 300)
+
 # The money of examples/payments.
 kernel_payments_library = custom_target('kernel_payments.so', output: 'kernel_payments.so', input: wallets_built['payments'],
   command: [dsn_tool, 'kernel-compile', '--output', '@OUTPUT@', '@INPUT@'])

@@ -9,6 +9,7 @@ from deployment import RollupNode
 from evm import evm, evm_transfers
 from tests.lib.harness import check, step
 from tests.lib.quorum import Quorum
+from inbox_rules import inbox_rules
 from ipfs import ipfs
 from large_slots import ignored_slots, large_slots
 from liar import Liar
@@ -305,6 +306,6 @@ def refutation(world):
 SCENARIOS = {each.__name__: each
              for each in (inbox, sustained, reveal, ipfs, dal, bridge, contracts, payments, tokens, transfers, upgrade,
                           bridge_74df9e1, bridge_0c1eeabe, payments_0c1eeabe, namespace, refutation, bonds, planted,
-                          order_book, large_slots, ignored_slots, manual, wrapped, wrapped_pace,
+                          order_book, large_slots, ignored_slots, manual, inbox_rules, wrapped, wrapped_pace,
                           wrapped_hostile, wrapped_key_order, wrapped_refutation,
                           wrapped_life, wrapped_dal, evm, evm_transfers)}
