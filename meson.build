@@ -27,6 +27,7 @@ protobuf_c = dependency('libprotobuf-c')
 dependency('gpr', version: '>= 29')
 grpc = declare_dependency(dependencies: [cc.find_library('grpc'), cc.find_library('gpr')])
 jansson = dependency('jansson')
+libyaml = dependency('yaml-0.1')
 # Before glibc 2.34, dlsym is in a library of its own.
 threads = [dependency('threads'), cc.find_library('dl', required: false)]
 libm = cc.find_library('m')

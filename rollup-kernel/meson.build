@@ -66,9 +66,9 @@ embedded_c = custom_target('embedded.c',
             'installer_wasm=@INPUT1@', 'wrapper_wasm=@INPUT2@'])
 rollup_host = static_library('rollup_host', rollup_host_sources, 'kernel/config.c', 'kernel/module.c',
   embedded_c,
-  include_directories: root, dependencies: sodium)
+  include_directories: root, dependencies: [sodium, jansson, libyaml])
 rollup_host_dep = declare_dependency(link_with: rollup_host, include_directories: root,
-  dependencies: [kernel_wallets_host, common_dep, wasmtime, threads, libm])
+  dependencies: [kernel_wallets_host, common_dep, libyaml, wasmtime, threads, libm])
 
 # The local rollup node of devnet/l1. It is linked here, because users' scripts name build/*/rollup-kernel/dsn-rollup.
 rollup_node = static_library('rollup_node', rollup_node_sources,

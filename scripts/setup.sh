@@ -52,7 +52,8 @@ system_has_tools() {
     for tool in bash gcc meson ninja protoc-c clang wasm-ld wasm-opt wat2wasm patchelf; do
         command -v $tool >/dev/null || return 1
     done
-    pkg-config --exists libsodium openssl gnutls libmicrohttpd libcurl libevent rocksdb libprotobuf-c gpr jansson 2>/dev/null
+    pkg-config --exists libsodium openssl gnutls libmicrohttpd libcurl libevent rocksdb libprotobuf-c gpr jansson \
+        yaml-0.1 2>/dev/null
 }
 
 choose() {

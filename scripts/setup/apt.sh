@@ -14,7 +14,7 @@ build_packages=(
 )
 libraries=(
     libc6-dev libsodium-dev libssl-dev libgnutls28-dev libmicrohttpd-dev libcurl4-openssl-dev libevent-dev
-    librocksdb-dev libjansson-dev libgrpc-dev libprotobuf-c-dev
+    librocksdb-dev libjansson-dev libyaml-dev libgrpc-dev libprotobuf-c-dev
 )
 build_packages+=("${libraries[@]}")
 

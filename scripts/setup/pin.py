@@ -16,7 +16,7 @@ BUILD = f"""
     gcc=16.2.0 sysroot_linux-64={OLDEST_GLIBC} make ninja meson pkg-config ccache python=3.13 pip patchelf
     clang=22.1.0 lld=22.1.0 llvm-tools=22.1.0 wabt=1.0.40 binaryen=121
     libsodium=1.0.22 openssl=3.6 gnutls=3.8 libmicrohttpd=1.0 libcurl=8.23 zlib libevent=2.1 rocksdb=11.8.1=*_default
-    jansson=2.15 libgrpc=1.80 protobuf-c=1.5
+    jansson=2.15 yaml=0.2.5 libgrpc=1.80 protobuf-c=1.5
     bash coreutils curl diffutils findutils gawk git grep gzip sed tar xz
 """.split()
 TEST = """
