@@ -77,6 +77,7 @@ dsn_sources = files(
   'kernel/dsn_upgrade.c',
   'kernel/dsn_upgrade_status.c',
   'kernel/kernel_pages.c',
+  'kernel/kernel_warn.c',
   'kernel/migration_status.c',
   'kernel/proposal.c',
   'kernel/wrap_report.c',

@@ -8,7 +8,7 @@
 #include <unistd.h>
 
 #include "cli/dsn.h"
-#include "cli/kernel/wrap_report.h"
+#include "cli/kernel/kernel_warn.h"
 #include "cli/output.h"
 #include "common/config/config.h"
 #include "common/directory.h"
@@ -385,7 +385,8 @@ static enum status pack(const struct pack_settings *settings,
             output_write(settings->output, OUTPUT_KERNEL, (struct bytes){packed, *ret_len}, error);
     if (status == OK && settings->installer[0] != '\0')
         status = write_installer(settings->installer, (struct bytes){packed, *ret_len}, error);
-    if (status == OK) wrap_report_old_wrapper(pack_program.name, (struct bytes){wasm, len});
+    if (status == OK) kernel_warn_of_wrapper(pack_program.name, (struct bytes){wasm, len});
+    if (status == OK) kernel_warn_if_invalid(pack_program.name, path, (struct bytes){wasm, len});
     free(wasm);
     free(packed);
     return status;

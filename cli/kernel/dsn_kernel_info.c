@@ -9,7 +9,7 @@
 
 #include "cli/dsn.h"
 #include "cli/kernel/kernel_pages.h"
-#include "cli/kernel/wrap_report.h"
+#include "cli/kernel/kernel_warn.h"
 #include "common/file.h"
 
 /* As in rollup-kernel/kernel/apps/installer.c. */
@@ -97,7 +97,7 @@ static enum status print_kernel(struct bytes file,
     if (wrapped_read_options(&options, wasm)) print_options(&options);
     printf("packed: %s\n", yes_no(status == OK));
     if (status == OK) print_config(&config, wasm);
-    wrap_report_old_wrapper(info_program.name, wasm);
+    kernel_warn_of_wrapper(info_program.name, wasm);
     return OK;
 }
 

@@ -5,6 +5,7 @@
 
 #include "cli/ask.h"
 #include "cli/connect.h"
+#include "cli/kernel/kernel_warn.h"
 #include "cli/kernel/proposal.h"
 #include "common/access/access.h"
 #include "common/file.h"
@@ -154,6 +155,7 @@ static enum status read_kernel(struct digest *ret_root,
         status = error_line_set(
             error, ERR_CONFIG,
             "--kernel: %s: expected WebAssembly that exports kernel_run and a memory", path);
+    if (status == OK) kernel_warn_if_invalid("dsn upgrade", path, wasm);
     text_file_free(&file);
     return status;
 }

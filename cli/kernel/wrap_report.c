@@ -167,17 +167,3 @@ void wrap_report_print(const struct wrap_report *report)
                "transaction in a pre-block\n");
     print_next(report);
 }
-
-void wrap_report_old_wrapper(const char *program, struct bytes wasm)
-{
-    struct wrapped_options options;
-
-    if (!wrapped_read_options(&options, wasm) || options.version > 1) return;
-    (void)fflush(stdout);
-    fprintf(stderr,
-            "%s: warning: wrapper version 1 can lose equal deposits of one L1 block, the messages "
-            "behind a trap, and a list that it splits between levels; work that the guest has "
-            "stored can stop it for good. Wrap the bare guest again with dsn kernel wrap, and "
-            "upgrade a running rollup to the result\n",
-            program);
-}

@@ -15,7 +15,4 @@ struct wrap_report {
 /* Prints on stdout. The pace is measured in a child process, whose time and memory are limited. */
 void wrap_report_print(const struct wrap_report *report);
 
-/* Warns on stderr if `wasm` has an earlier wrapper that can lose messages. */
-void wrap_report_old_wrapper(const char *program, struct bytes wasm);
-
 #endif

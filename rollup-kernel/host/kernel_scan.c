@@ -31,6 +31,20 @@ static void scan_signature(struct wasm_reader *scan)
     scan_vector(scan, scan_type);
 }
 
+static void scan_limits(struct wasm_reader *scan)
+{
+    const bool has_max = (reader_u8(&scan->reader) & 1) != 0;
+
+    skip_number(scan);
+    if (has_max) skip_number(scan);
+}
+
+static void scan_table(struct wasm_reader *scan)
+{
+    scan_type(scan);
+    scan_limits(scan);
+}
+
 static void scan_global(struct wasm_reader *scan)
 {
     scan_type(scan);
@@ -94,7 +108,8 @@ const char *kernel_scan(size_t *ret_offset, struct bytes wasm)
     static void (*const scan_item[])(struct wasm_reader *) = {
         [SECTION_TYPES] = scan_signature,   [SECTION_GLOBALS] = scan_global,
         [SECTION_ELEMENTS] = scan_elements, [SECTION_CODE] = scan_function,
-        [SECTION_DATA] = scan_data,
+        [SECTION_DATA] = scan_data,         [SECTION_TABLES] = scan_table,
+        [SECTION_MEMORIES] = scan_limits,
     };
     struct wasm_reader scan = wasm_reader_make(wasm);
 

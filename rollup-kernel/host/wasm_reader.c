@@ -2,6 +2,9 @@
 
 enum { TYPE_NULLABLE = 0x63, TYPE_NOT_NULLABLE = 0x64, TYPE_F64 = 0x7c, TYPE_F32 = 0x7d };
 
+/* Wasmtime's validator reads the limits of memories and tables as 64-bit numbers. Its compiler and Octez do not. */
+#define NUMBER_BYTES_MAX 5u
+
 struct wasm_reader wasm_reader_make(struct bytes bytes)
 {
     return (struct wasm_reader){.reader = reader_make(bytes.data, bytes.len)};
@@ -32,7 +35,12 @@ static uint64_t read_leb128(struct wasm_reader *wasm, bool is_signed)
 
 uint32_t wasm_read_number(struct wasm_reader *wasm)
 {
-    return (uint32_t)read_leb128(wasm, false);
+    const size_t before = wasm->reader.left;
+    const uint64_t number = read_leb128(wasm, false);
+
+    if (before - wasm->reader.left > NUMBER_BYTES_MAX)
+        wasm_refuse(wasm, "a number of more than five bytes");
+    return (uint32_t)number;
 }
 
 struct bytes wasm_read_bytes(struct wasm_reader *wasm)

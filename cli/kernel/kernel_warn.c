@@ -1,0 +1,28 @@
+#include "cli/kernel/kernel_warn.h"
+
+#include <stdio.h>
+
+#include "rollup-kernel/host/host.h"
+
+void kernel_warn_of_wrapper(const char *program, struct bytes wasm)
+{
+    struct wrapped_options options;
+
+    if (!wrapped_read_options(&options, wasm) || options.version > 1) return;
+    (void)fflush(stdout);
+    fprintf(stderr,
+            "%s: warning: wrapper version 1 can lose equal deposits of one L1 block, the messages "
+            "behind a trap, and a list that it splits between levels; work that the guest has "
+            "stored can stop it for good. Wrap the bare guest again with dsn kernel wrap, and "
+            "upgrade a running rollup to the result\n",
+            program);
+}
+
+void kernel_warn_if_invalid(const char *program, const char *path, struct bytes wasm)
+{
+    struct error_line reason;
+
+    if (!kernel_module_check(wasm, reason.text, sizeof reason.text))
+        fprintf(stderr, "%s: warning: %s does not load in a sequencer, and may not on L1: %s\n",
+                program, path, reason.text);
+}
