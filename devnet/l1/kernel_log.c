@@ -1,6 +1,7 @@
 #include "devnet/l1/kernel_log.h"
 
 #include "common/log.h"
+#include "common/wrapped/wrapped.h"
 
 /* DSN's library writes two such lines for each pre-block, which would bury those of the author's own code. */
 static bool is_progress(const char *line)
@@ -26,4 +27,25 @@ void kernel_log_add(struct kernel_log *log, struct bytes text)
             log->line[log->len++] = (char)text.data[i];
         if (text.data[i] == '\n' || log->len == sizeof log->line - 1) kernel_log_flush(log);
     }
+}
+
+/* DSN's own messages have the rollup's frame, and a tag up to that of a direct message. */
+static bool is_plain(const uint8_t *address, struct bytes message)
+{
+    return message.len <= INBOX_FRAME_BYTES || message.data[0] != 0 ||
+           memcmp(message.data + 1, address, INBOX_FRAME_BYTES - 1) != 0 ||
+           message.data[INBOX_FRAME_BYTES] == 0 ||
+           message.data[INBOX_FRAME_BYTES] > WRAPPED_TAG_DIRECT;
+}
+
+void kernel_log_plain_messages(const uint8_t *address, const struct bytes *messages, size_t count)
+{
+    size_t plain = 0;
+
+    for (size_t i = 0; i < count; i++)
+        plain += is_plain(address, messages[i]);
+    if (plain > 0)
+        log_warn("rollup: L1 got %zu plain external message%s, which a wrapped kernel's guest "
+                 "never reads; point the client at the observer's URL, or use dsn bridge force",
+                 plain, plain == 1 ? "" : "s");
 }

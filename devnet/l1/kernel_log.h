@@ -15,4 +15,7 @@ void kernel_log_add(struct kernel_log *log, struct bytes text);
 /* Logs a line that has no newline yet. */
 void kernel_log_flush(struct kernel_log *log);
 
+/* Warns of the external messages of a block that a wrapped kernel at `address` ignores. */
+void kernel_log_plain_messages(const uint8_t *address, const struct bytes *messages, size_t count);
+
 #endif

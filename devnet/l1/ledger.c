@@ -13,8 +13,9 @@
 /* In each kernel that supports version 3 of the contract (rollup-kernel/kernel/withdrawals.c). */
 #define VERSION_3_MARK "bridge_v3 token"
 
-/* Of a block: the last operation that it takes, and each automatic one, can add a message for each call. */
-#define MESSAGES_MAX (LEDGER_BLOCK_MAX + (1 + LEDGER_EXECUTIONS_MAX) * CONTRACT_CALLS_MAX)
+/* Of a block: the last operation that it takes, and each automatic one, can add a message for each call. The direct
+ * messages of one request can follow. */
+#define MESSAGES_MAX (2 * LEDGER_BLOCK_MAX + (1 + LEDGER_EXECUTIONS_MAX) * CONTRACT_CALLS_MAX)
 
 /* The first byte of an inbox message. */
 #define EXTERNAL 1u
@@ -25,7 +26,8 @@ struct operation {
     enum operation_kind kind;
     int32_t included; /* level; 0, or above the head: it waits */
     int32_t level;    /* EXECUTE: of the message */
-    uint32_t index;
+    uint32_t
+        index; /* EXECUTE: of the message. A direct message: how many come before it in its block. */
     uint64_t mutez; /* of a TRANSFER's ticket, if that is for tez */
     size_t len;
     /* TRANSFER: the inbox message, which may be a direct one. EXECUTE: the acknowledgements, each as length u32 | message.
@@ -174,6 +176,17 @@ static bool waits(const struct operation *operation, const struct rollup_block *
     return operation->included == 0 || operation->included > head->level;
 }
 
+static bool is_direct(const struct operation *operation)
+{
+    return operation->kind == TRANSFER && operation->data[0] == EXTERNAL;
+}
+
+/* It shares its block with the operation before it. */
+static bool is_attached(const struct operation *operation)
+{
+    return is_direct(operation) && operation->index > 0;
+}
+
 static const char *enqueue(struct ledger *ledger, const struct operation *operation)
 {
     if (ledger->count == LEDGER_OPERATIONS_MAX) return "too many operations wait";
@@ -262,7 +275,9 @@ const char *ledger_call(struct ledger *ledger,
     return ledger_transfer(ledger, writer_view(&writer));
 }
 
-bool ledger_take_direct(struct ledger *ledger, struct bytes external)
+bool ledger_take_direct(struct ledger *ledger,
+                        struct ledger_request *request,
+                        struct bytes external)
 {
     struct operation operation = {.kind = TRANSFER, .len = 1 + external.len, .data = {EXTERNAL}};
     struct reader reader = reader_make(external.data, external.len);
@@ -274,7 +289,15 @@ bool ledger_take_direct(struct ledger *ledger, struct bytes external)
         operation.len > sizeof operation.data)
         return false;
     memcpy(operation.data + 1, external.data, external.len);
-    return enqueue(ledger, &operation) == NULL;
+    const size_t bytes = sizeof(uint32_t) + external.len;
+
+    if (request->count == LEDGER_BLOCK_MAX || request->bytes + bytes > INBOX_LEVEL_BYTES_MAX)
+        *request = (struct ledger_request){0};
+    operation.index = request->count;
+    if (enqueue(ledger, &operation) != NULL) return false;
+    request->count++;
+    request->bytes += bytes;
+    return true;
 }
 
 const char *ledger_execute(struct ledger *ledger,
@@ -355,7 +378,8 @@ size_t ledger_next_block(const struct bytes **ret_messages,
                          int32_t finalized)
 {
     size_t kept = 0, messages = 0;
-    bool has_direct = false;
+    uint32_t direct = 0; /* messages in the block */
+    bool is_full = false;
 
     notice_wrapper(ledger, head);
     for (uint32_t i = 0; i < head->outbox.count; i++) {
@@ -371,9 +395,12 @@ size_t ledger_next_block(const struct bytes **ret_messages,
         }
         ledger->operations[kept++] = operation;
         if (!waits(operation, head)) continue;
-        operation->included = messages < LEDGER_BLOCK_MAX && !has_direct ? head->level + 1 : 0;
-        if (operation->included == 0) continue;
-        has_direct = operation->kind == TRANSFER && operation->data[0] == EXTERNAL;
+        if (is_attached(operation) ? direct == LEDGER_BLOCK_MAX
+                                   : direct > 0 || messages >= LEDGER_BLOCK_MAX)
+            is_full = true;
+        operation->included = is_full ? 0 : head->level + 1;
+        if (is_full) continue;
+        direct += is_direct(operation);
         if (apply(ledger, state, operation, head->level) == NULL)
             messages = add_messages(ledger, messages, operation);
     }
@@ -400,36 +427,57 @@ static bool rewrite_journal(struct ledger *ledger, size_t count)
     return fflush(ledger->journal) == 0;
 }
 
+/* An operation with those that are attached to it. */
+struct group {
+    struct operation **first;
+    size_t count;
+};
+
+/* False if the group is lost. */
+static bool undo_group(struct group group, struct faults *faults)
+{
+    const bool is_lost = faults_lose(faults);
+
+    faults->counts[is_lost ? FAULTS_UNDONE_LOST : FAULTS_UNDONE_RETURNED]++;
+    for (size_t i = 0; i < group.count; i++) {
+        group.first[i]->included = 0;
+        if (is_lost) free(group.first[i]);
+    }
+    return !is_lost;
+}
+
 enum status ledger_undo(struct ledger *ledger,
                         struct faults *faults,
                         int32_t level,
                         struct error_line *error)
 {
-    struct operation **list = ledger->operations;
+    struct operation **list = malloc(sizeof ledger->operations);
+    struct group *groups = calloc(ledger->count + 1, sizeof *groups);
     size_t kept = 0, staying = 0, transfers = 0;
 
-    for (size_t i = 0; i < ledger->count; i++) {
-        struct operation *operation = list[i];
+    CHECK(list != NULL && groups != NULL);
+    memcpy(list, ledger->operations, sizeof ledger->operations);
+    for (size_t i = 0; i < ledger->count;) {
+        struct group group = {&list[i], 0};
 
-        transfers += operation->kind == TRANSFER;
-        if (operation->included > level) {
-            const bool is_lost = faults_lose(faults);
-
-            faults->counts[is_lost ? FAULTS_UNDONE_LOST : FAULTS_UNDONE_RETURNED]++;
-            operation->included = 0;
-            if (is_lost) {
-                free(operation);
-                continue;
-            }
-        }
+        do {
+            transfers += list[i++]->kind == TRANSFER;
+            group.count++;
+        } while (i < ledger->count && is_attached(list[i]));
+        if (group.first[0]->included > level && !undo_group(group, faults)) continue;
         /* Blocks take operations from the front, so those that stay in a block come first. */
-        staying += operation->included != 0;
-        const size_t at =
-            operation->included != 0 ? kept : staying + faults_place(faults, kept - staying + 1);
-        list[kept++] = list[at];
-        list[at] = operation;
+        const bool stays = group.first[0]->included != 0;
+        staying += stays;
+        const size_t at = stays ? kept : staying + faults_place(faults, kept - staying + 1);
+        groups[kept++] = groups[at];
+        groups[at] = group;
     }
-    ledger->count = kept;
+    ledger->count = 0;
+    for (size_t i = 0; i < kept; i++)
+        for (size_t k = 0; k < groups[i].count; k++)
+            ledger->operations[ledger->count++] = groups[i].first[k];
+    free(groups);
+    free(list);
     if (ledger->journal == NULL || rewrite_journal(ledger, transfers)) return OK;
     return error_line_set(error, ERR_IO, "the journal of transfers: %s", strerror(errno));
 }

@@ -59,10 +59,18 @@ const char *ledger_claim(struct ledger *ledger,
                          const struct rollup_block *head,
                          const uint8_t address[L1_ADDRESS_BYTES]);
 
+/* The direct messages of one request that share the last block so far. It starts as zeros. */
+struct ledger_request {
+    uint32_t count;
+    size_t bytes;
+};
+
 /* With a journal, takes an external message that is a direct message to a wrapped kernel, because a new rollup needs the same
- * items in its log. A block then has at most one, after its transfers, so that each is an item of its own. False if the message is
- * left to the batcher. */
-bool ledger_take_direct(struct ledger *ledger, struct bytes external);
+ * items in its log. For that, a block has the direct messages of only one request, as far as they fit, after its transfers. False
+ * if the message is left to the batcher. */
+bool ledger_take_direct(struct ledger *ledger,
+                        struct ledger_request *request,
+                        struct bytes external);
 
 /* The block after `head`, into its `state`; returns its inbox messages, alive until the next call. */
 size_t ledger_next_block(const struct bytes **ret_messages,

@@ -438,6 +438,8 @@ static void begin_level(struct rollup_node *node)
     }
     dal_next_block(node->dal, level.level);
     size_t count = batcher_next_block(&messages, node->batcher);
+    if (node->logs_debug && durable_has(head->state, durable_path(WRAPPED_PROGRESS_PATH)) != 0)
+        kernel_log_plain_messages(node->identity.address, messages, count);
     level.slots_count = slots_of(&level.slots, node, level.level);
     level.transfers_count = ledger_next_block(&level.transfers, node->ledger,
                                               pvm_durable(node->pvm), head, node->finalized);

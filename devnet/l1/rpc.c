@@ -163,6 +163,7 @@ static void inject(struct rpc *rpc,
                  BATCHER_QUEUE_MAX);
         return;
     }
+    struct ledger_request direct = {0};
     json_t *ids = json_array();
     json_array_foreach(messages, at, item)
     {
@@ -171,7 +172,7 @@ static void inject(struct rpc *rpc,
         size_t len = json_string_length(item) / 2;
         hex_decode(content, len, json_string_value(item), 2 * len);
         submission->content = (struct bytes){content, len};
-        if (ledger_take_direct(rollup_node_ledger(rpc->node), submission->content))
+        if (ledger_take_direct(rollup_node_ledger(rpc->node), &direct, submission->content))
             crypto_hash_one(&id, content, len);
         else
             CHECK(batcher_add(&id, batcher, submission) == OK);

@@ -348,7 +348,8 @@ test('rollup_dal',
   suite: 'kernel')
 
 test('rollup_ledger',
-  executable('test_ledger', 'test_ledger.c', include_directories: root, dependencies: [rollup_node_dep, cmocka]),
+  executable('test_ledger', 'test_ledger.c', include_directories: root, dependencies: [rollup_node_dep, cmocka],
+    c_args: '-DGOLDEN="' + meson.project_source_root() / 'tests/golden' + '"'),
   suite: 'kernel')
 
 test('rollup_faults',

@@ -9,6 +9,7 @@
 
 #include <cmocka.h>
 
+#include "common/file.h"
 #include "common/wrapped/wrapped.h"
 #include "devnet/l1/ledger.h"
 #include "devnet/l1/outbox_message.h"
@@ -136,10 +137,12 @@ static void a_new_rollup_gets_the_same_items(void **state)
     assert_int_equal(close(mkstemp(journal)), 0);
     struct ledger *ledger = open_ledger(&head, journal);
     for (size_t len = 0; len < 22; len++)
-        assert_false(ledger_take_direct(ledger, (struct bytes){direct, len}));
+        assert_false(
+            ledger_take_direct(ledger, &(struct ledger_request){0}, (struct bytes){direct, len}));
     for (int i = 0; i < 2; i++) {
         assert_null(ledger_call(ledger, sender, source, (struct bytes){transfer + 2, 2}));
-        assert_true(ledger_take_direct(ledger, (struct bytes){direct, sizeof direct}));
+        assert_true(ledger_take_direct(ledger, &(struct ledger_request){0},
+                                       (struct bytes){direct, sizeof direct}));
     }
     ledger_close(ledger);
 
@@ -155,6 +158,110 @@ static void a_new_rollup_gets_the_same_items(void **state)
     assert_int_equal(unlink(journal), 0);
 }
 
+/* ---- the direct messages of one request ------------------------------------------------------ */
+
+#define NUMBER_AT (INBOX_FRAME_BYTES + 1)
+
+struct journaled {
+    char path[32];
+    struct rollup_block head;
+    struct ledger *ledger;
+};
+
+static void journaled_open(struct journaled *ret, struct bytes journal)
+{
+    *ret = (struct journaled){.path = "/tmp/dsn-transfers-XXXXXX",
+                              .head = {.level = 1, .state = durable_new()}};
+    const int fd = mkstemp(ret->path);
+
+    assert_int_equal(write(fd, journal.data, journal.len), journal.len);
+    assert_int_equal(close(fd), 0);
+    ret->ledger = open_ledger(&ret->head, ret->path);
+}
+
+static void journaled_close(struct journaled *l1)
+{
+    ledger_close(l1->ledger);
+    durable_close(l1->head.state);
+    assert_int_equal(unlink(l1->path), 0);
+}
+
+static void inject(struct journaled *l1, size_t count, size_t len)
+{
+    uint8_t direct[INBOX_MESSAGE_BYTES_MAX] = {[INBOX_FRAME_BYTES] = WRAPPED_TAG_DIRECT};
+    struct ledger_request request = {0};
+
+    for (size_t i = 0; i < count; i++, direct[NUMBER_AT]++)
+        assert_true(ledger_take_direct(l1->ledger, &request, (struct bytes){direct, len}));
+}
+
+/* Also for a new rollup. `counts` ends with 0. */
+static void expect_blocks(struct journaled *l1, const size_t *counts)
+{
+    const struct bytes *messages;
+
+    for (int rollup = 0; rollup < 2; rollup++) {
+        for (size_t i = 0; i == 0 || counts[i - 1] > 0; i++)
+            assert_int_equal(next_block(&messages, l1->ledger, &l1->head), counts[i]);
+        ledger_close(l1->ledger);
+        l1->ledger = open_ledger(&l1->head, l1->path);
+    }
+}
+
+static void a_request_shares_a_block_as_far_as_it_fits(void **state)
+{
+    const size_t longest = INBOX_LEVEL_BYTES_MAX / (4 + INBOX_MESSAGE_BYTES_MAX);
+    struct journaled l1;
+
+    (void)state;
+    journaled_open(&l1, text_view(""));
+    inject(&l1, 3, NUMBER_AT);
+    assert_null(ledger_transfer(l1.ledger, (struct bytes){(const uint8_t[2]){0}, 2}));
+    inject(&l1, LEDGER_BLOCK_MAX + 2, NUMBER_AT);
+    inject(&l1, longest + 1, INBOX_MESSAGE_BYTES_MAX);
+    expect_blocks(&l1, (size_t[]){3, 1 + LEDGER_BLOCK_MAX, 2, longest, 1, 0});
+    journaled_close(&l1);
+}
+
+static void a_reorg_keeps_a_request_whole(void **state)
+{
+    const struct bytes *messages;
+    struct error_line error;
+    struct journaled l1;
+
+    (void)state;
+    for (uint64_t seed = 0; seed < 8; seed++) {
+        struct faults faults = {.spec.seed = seed};
+
+        journaled_open(&l1, text_view(""));
+        inject(&l1, 5, NUMBER_AT);
+        inject(&l1, 5, NUMBER_AT);
+        assert_int_equal(next_block(&messages, l1.ledger, &l1.head), 5);
+        assert_int_equal(ledger_undo(l1.ledger, &faults, --l1.head.level, &error), OK);
+        expect_blocks(&l1, (size_t[]){5, 5 * faults.counts[FAULTS_UNDONE_RETURNED], 0});
+        journaled_close(&l1);
+    }
+}
+
+/* Each file has one request of two messages. The pre-blocks beside a journal count the items that its blocks made. */
+static void journals_of_both_versions_keep_their_blocks(void **state)
+{
+    static uint8_t golden[32768], written[sizeof golden];
+    struct journaled l1;
+    size_t len, written_len;
+
+    (void)state;
+    assert_true(file_read(golden, &len, sizeof golden, GOLDEN "/transfers_v1.bin"));
+    journaled_open(&l1, (struct bytes){golden, len});
+    inject(&l1, 2, NUMBER_AT + 1);
+    expect_blocks(&l1, (size_t[]){1, 1, 2, 0});
+    assert_true(file_read(golden, &len, sizeof golden, GOLDEN "/transfers_v2.bin"));
+    assert_true(file_read(written, &written_len, sizeof written, l1.path));
+    assert_int_equal(written_len, 2 * len);
+    assert_memory_equal(written + len, golden, len);
+    journaled_close(&l1);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -162,6 +269,9 @@ int main(void)
         cmocka_unit_test(a_cut_or_endless_message_is_no_batch),
         cmocka_unit_test(a_guests_call_is_executed_once),
         cmocka_unit_test(a_new_rollup_gets_the_same_items),
+        cmocka_unit_test(a_request_shares_a_block_as_far_as_it_fits),
+        cmocka_unit_test(a_reorg_keeps_a_request_whole),
+        cmocka_unit_test(journals_of_both_versions_keep_their_blocks),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
