@@ -220,7 +220,10 @@ static enum status pack_mock_kernel(struct program *program, struct error_line *
     const struct config_namespace ns =
         pack_namespace(&program->network.first.committee, (namespace_t)settings->namespace);
     const struct mock_kernel_source source = {program->is_built ? settings->kernel : NULL,
-                                              settings->parameters, settings->setup,
+                                              settings->parameters,
+                                              settings->setup,
+                                              settings->preimages,
+                                              settings->wrapping,
                                               settings->kernel_state.count > 0};
 
     return mock_kernel_pack(&program->is_wrapped, program->kernel, &source, program->start, ns,
@@ -242,8 +245,9 @@ static enum status open_kernel(struct program *program, struct error_line *error
         status = compile_kernel(program, "--next-kernel", settings->next_kernel, error);
     if (status != OK) return status;
     program->is_built = settings->mock_rollup && mock_kernel_is_built(settings->kernel);
-    if (is_set(settings->setup) && !program->is_built)
-        return error_line_set(error, ERR_CONFIG, "%s, with --mock-rollup", MOCK_KERNEL_NO_SETUP);
+    if (!program->is_built &&
+        mock_kernel_refuse_wrapping(settings->setup, &settings->wrapping, error) != OK)
+        return ERR_CONFIG;
     if (is_set(settings->kernel) && !program->is_built) {
         snprintf(program->kernel, sizeof program->kernel, "%s", settings->kernel);
     } else {

@@ -76,6 +76,7 @@ static const struct config_field fields[] = {
     {"setup", CONFIG_STRING, FIELD(setup), "", 0, 0, NULL,
      "with --mock-rollup: file of first values for a --kernel that is not DSN's, which it wraps",
      0},
+    WRAP_FLAGS_FIELDS(offsetof(struct settings, wrapping), "where --setup applies: "),
     {"data_dir", CONFIG_STRING, FIELD(data_dir), "", 0, 0, NULL,
      "directory of the optimistic state, outcomes, compiled kernels and mocks; default: nothing is "
      "kept",

@@ -4,6 +4,7 @@
 
 #include "common/config/config.h"
 #include "common/service/service.h"
+#include "rollup-kernel/host/host.h"
 
 /* Asked if there are --fee-accounts and no --l1-node-url. */
 #define L1_NODE_URL_LOCAL "http://127.0.0.1:8732"
@@ -34,6 +35,7 @@ struct settings {
     char *preimages;
     char *parameters;
     char *setup;
+    struct wrap_flags wrapping;
     char *data_dir;
     uint64_t outcome_bytes;
     uint64_t block_time;

@@ -139,12 +139,12 @@ enum status child_explain(struct child *child, struct error_line *error)
                           last[0] != '\0' ? ": " : "", last, child->log_path);
 }
 
-void child_forward_log(struct child *child, FILE *stream)
+void child_forward_log(struct child *child, FILE *stream, const char *text)
 {
     char line[LOG_LINE_BYTES_MAX + 1];
 
     while (read_line(child, line))
-        if (stream != NULL) (void)fputs(line, stream);
+        if (stream != NULL && strstr(line, text) != NULL) (void)fputs(line, stream);
 }
 
 void child_signal(const struct child *child, int number)

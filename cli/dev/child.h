@@ -10,7 +10,7 @@
 
 #include "common/config/config.h"
 
-#define CHILD_ARGUMENTS_MAX (CONFIG_LIST_MAX + 19u)
+#define CHILD_ARGUMENTS_MAX (CONFIG_LIST_MAX + 22u)
 
 struct child {
     char name[32];
@@ -38,8 +38,8 @@ bool child_is_running(struct child *child);
 /* For a child that has ended: a line with the cause. ERR_CONFIG if it refused its input, else ERR_IO. */
 enum status child_explain(struct child *child, struct error_line *error);
 
-/* Copies the new lines of its log to `stream`; NULL discards them. */
-void child_forward_log(struct child *child, FILE *stream);
+/* Copies the new lines of its log that contain `text` to `stream`; NULL discards them. */
+void child_forward_log(struct child *child, FILE *stream, const char *text);
 
 /* Does nothing to a child that has ended. */
 void child_signal(const struct child *child, int number);

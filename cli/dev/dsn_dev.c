@@ -296,18 +296,18 @@ static enum status serve(struct dev *dev, struct error_line *error)
     if (status == OK && dev->plan.upgrade_to[0] != '\0') status = rehearse(dev, error);
     if (status == OK) status = wait_for_state(dev, observer, error);
     if (status != OK) return status;
-    child_forward_log(&sequencer->child, NULL);
+    child_forward_log(&sequencer->child, stderr, "--setup: ");
     announce(dev, &observer->http);
     /* The sequencer's log tells an author whether a changed kernel was loaded. */
     while ((status = pause_and_check(dev, error)) == OK)
-        child_forward_log(&sequencer->child, dev->plan.kernel[0] != '\0' ? stderr : NULL);
+        child_forward_log(&sequencer->child, dev->plan.kernel[0] != '\0' ? stderr : NULL, "");
     return status;
 }
 
-static enum status run(struct dev *dev, struct error_line *error)
+static enum status run(struct dev *dev, char *const *argv, struct error_line *error)
 {
     take_signals();
-    enum status status = plan_check_flags(&dev->plan, error);
+    enum status status = plan_check_flags(&dev->plan, argv, error);
     if (status == OK && dev->plan.upgrade_to[0] != '\0')
         status = rehearsal_prepare(&dev->plan, error);
     if (status == OK)
@@ -332,7 +332,7 @@ int dsn_dev(int argc, char **argv)
     const int code = config_start(&dev.plan, NULL, &plan_program, argc, argv);
 
     if (code != CONFIG_RUN) return code;
-    const enum status status = run(&dev, &error);
+    const enum status status = run(&dev, argv, &error);
     config_free(&dev.plan, &plan_program);
     return status == OK ? EXIT_SUCCESS : dsn_fail(plan_program.name, &error, status);
 }

@@ -6,7 +6,6 @@
 #include <unistd.h>
 
 #include "common/http/http.h"
-#include "rollup-kernel/host/host.h"
 
 #define LOOPBACK "127.0.0.1"
 
@@ -30,9 +29,11 @@ static const struct config_field fields[] = {
     {"setup", CONFIG_STRING, AT(setup), "", 0, 0, NULL,
      "first values of a --kernel that is not DSN's, in a setup file of smart-rollup-installer", 0},
     {"preimages", CONFIG_STRING, AT(preimages), "", 0, 0, NULL,
-     "directory of the pages that such a kernel reveals, named by their hash in hex; empty: "
+     "directory of the pages that such a kernel or its --setup reveals, named by their hash in "
+     "hex; empty: "
      "preimages in --data-dir",
      0},
+    WRAP_FLAGS_FIELDS(AT(wrapping), "for such a kernel: "),
     {"nodes", CONFIG_U32, AT(nodes), "0", 0, WORKSPACE_NODES_MAX, NULL,
      "number of members; 0: as many as the directory has, or four in a new one", 'n'},
     {"namespace", CONFIG_U32, AT(namespace), "0", 0, NAMESPACES_MAX - 1, NULL,
@@ -63,16 +64,64 @@ const struct config_program plan_program = {
     .fields_count = sizeof fields / sizeof fields[0],
 };
 
-enum status plan_check_flags(const struct plan *plan, struct error_line *error)
+enum kernel_kind { KERNEL_OTHER, KERNEL_BARE, KERNEL_WRAPPED };
+
+static enum kernel_kind find_kind(const struct plan *plan)
+{
+    struct error_line ignored; /* the sequencer reports it */
+    uint8_t *data;
+    size_t len;
+
+    if (plan->kernel_state.count > 0 || kernel_file_read(&data, &len, plan->kernel, &ignored) != OK)
+        return KERNEL_OTHER;
+    const struct bytes wasm = {data, len};
+    const enum kernel_kind kind = pack_is_wrapped(wasm)   ? KERNEL_WRAPPED
+                                  : pack_is_foreign(wasm) ? KERNEL_BARE
+                                                          : KERNEL_OTHER;
+    free(data);
+    return kind;
+}
+
+/* A flag with its default value counts too, because a wrapped kernel may have another. */
+static const char *find_wrapping_flag(const struct plan *plan, char *const *argv)
+{
+    static const char *const flags[] = {"--level", "--steps", "--isolate", "--no-isolate"};
+
+    for (; *argv != NULL; argv++)
+        for (size_t i = 0; i < sizeof flags / sizeof flags[0]; i++)
+            if (strncmp(*argv, flags[i], strlen(flags[i])) == 0) return flags[i];
+    return plan->setup[0] != '\0' ? "--setup" : wrap_flags_changed(&plan->wrapping);
+}
+
+static enum status check_wrapping(const struct plan *plan,
+                                  char *const *argv,
+                                  struct error_line *error)
+{
+    const char *flag = find_wrapping_flag(plan, argv);
+
+    if (flag == NULL) return OK;
+    if (plan->kernel[0] == '\0')
+        return error_line_set(error, ERR_CONFIG, "%s: only with --kernel", flag);
+    const enum kernel_kind kind = find_kind(plan);
+
+    if (kind == KERNEL_BARE) return OK;
+    return error_line_set(error, ERR_CONFIG, "%s: %s", flag,
+                          kind == KERNEL_WRAPPED
+                              ? "--kernel is wrapped already; give the bare kernel, or pass this "
+                                "flag to dsn kernel wrap"
+                              : "only for a --kernel that is not DSN's, which dsn dev wraps");
+}
+
+enum status plan_check_flags(const struct plan *plan, char *const *argv, struct error_line *error)
 {
     if (plan->kernel[0] != '\0' && access(plan->kernel, R_OK) != 0)
         return error_line_set(error, ERR_CONFIG, "--kernel: %s: %s", plan->kernel, strerror(errno));
     if (plan->kernel[0] == '\0' && (plan->parameters[0] != '\0' || plan->kernel_state.count > 0))
         return error_line_set(error, ERR_CONFIG, "%s: only with --kernel",
                               plan->parameters[0] != '\0' ? "--parameters" : "--kernel-state");
-    if (plan->kernel[0] == '\0' && (plan->setup[0] != '\0' || plan->preimages[0] != '\0'))
-        return error_line_set(error, ERR_CONFIG, "%s: only with --kernel",
-                              plan->setup[0] != '\0' ? "--setup" : "--preimages");
+    if (check_wrapping(plan, argv, error) != OK) return ERR_CONFIG;
+    if (plan->kernel[0] == '\0' && plan->preimages[0] != '\0')
+        return error_line_set(error, ERR_CONFIG, "--preimages: only with --kernel");
     if (plan->upgrade_to[0] == '\0') return OK;
     if (access(plan->upgrade_to, R_OK) != 0)
         return error_line_set(error, ERR_CONFIG, "--upgrade-to: %s: %s", plan->upgrade_to,
@@ -86,16 +135,7 @@ enum status plan_check_flags(const struct plan *plan, struct error_line *error)
 
 bool plan_has_guest(const struct plan *plan)
 {
-    struct error_line ignored; /* the sequencer reports it */
-    uint8_t *data;
-    size_t len;
-
-    if (plan->kernel_state.count > 0 || kernel_file_read(&data, &len, plan->kernel, &ignored) != OK)
-        return false;
-    const struct bytes wasm = {data, len};
-    const bool has_guest = pack_is_wrapped(wasm) || pack_is_foreign(wasm);
-    free(data);
-    return has_guest;
+    return find_kind(plan) != KERNEL_OTHER;
 }
 
 static uint32_t node_port(const struct plan *plan, uint32_t node, enum node_port port)
@@ -296,6 +336,9 @@ struct address plan_sequencer(struct child *ret,
     child_add(ret, "--parameters=%s", plan->parameters);
     if (plan->upgrade_to[0] != '\0') child_add(ret, "--next-kernel=%s", plan->upgrade_to);
     if (plan->setup[0] != '\0') child_add(ret, "--setup=%s", plan->setup);
+    child_add(ret, "--level=%s", wrap_levels[plan->wrapping.level]);
+    child_add(ret, "--steps=%" PRIu64, plan->wrapping.steps);
+    if (plan->wrapping.isolate) child_add(ret, "--isolate");
     if (plan->preimages[0] != '\0')
         child_add(ret, "--preimages=%s", plan->preimages);
     else if (plan_has_guest(plan))

@@ -7,6 +7,7 @@
 
 #include "cli/dev/child.h"
 #include "cli/dev/workspace.h"
+#include "rollup-kernel/host/host.h"
 
 struct plan {
     char *data_dir;
@@ -15,6 +16,7 @@ struct plan {
     char *parameters;
     char *setup;
     char *preimages;
+    struct wrap_flags wrapping;
     struct config_list kernel_state;
     uint32_t nodes;
     uint32_t namespace;
@@ -30,7 +32,7 @@ struct plan {
 extern const struct config_program plan_program;
 
 /* ERR_CONFIG with a line. */
-enum status plan_check_flags(const struct plan *plan, struct error_line *error);
+enum status plan_check_flags(const struct plan *plan, char *const *argv, struct error_line *error);
 
 /* True if --kernel is wrapped, or will be. */
 bool plan_has_guest(const struct plan *plan);

@@ -7,34 +7,23 @@
 
 struct settings {
     char *output;
-    uint32_t level;
-    uint64_t steps;
-    bool isolate;
+    struct wrap_flags wrapping;
     char *setup;
+    char *preimages;
     bool leave;
     bool new_committee;
     bool pace;
 };
 
-enum { LEVEL_CLOCK, LEVEL_COUNT };
-static const char *const levels[] = {"clock", "count", NULL};
-
 #define FIELD(member) offsetof(struct settings, member)
-
-_Static_assert(WRAPPED_STEPS == UINT64_C(30000000000), "the default of --steps");
 
 static const struct config_field fields[] = {
     {"output", CONFIG_STRING, FIELD(output), "wrapped.wasm", 0, 0, NULL, "file to write", 'o'},
-    {"level", CONFIG_CHOICE, FIELD(level), "clock", 0, 0, levels,
-     "the guest's level number rises every 6 s, or with each of its levels", 0},
-    {"steps", CONFIG_U64, FIELD(steps), "30000000000", 1, WRAP_STEPS_MAX, NULL,
-     "instructions that a run of the guest may take for each transaction", 0},
-    {"isolate", CONFIG_BOOL, FIELD(isolate), "false", 0, 0, NULL,
-     "give each transaction and direct message its own level, for a guest that collects a level "
-     "before it acts",
-     0},
+    WRAP_FLAGS_FIELDS(FIELD(wrapping), ""),
     {"setup", CONFIG_STRING, FIELD(setup), "", 0, 0, NULL,
-     "the guest's first values, as set instructions in a setup file of smart-rollup-installer", 0},
+     "the guest's first values, in a setup file of smart-rollup-installer", 0},
+    {"preimages", CONFIG_STRING, FIELD(preimages), "", 0, 0, NULL,
+     "directory of the pages that --setup reveals, named by their hash in hex", 0},
     {"leave", CONFIG_BOOL, FIELD(leave), "false", 0, 0, NULL,
      "make the upgrade that ends with the bare guest", 0},
     {"new_committee", CONFIG_BOOL, FIELD(new_committee), "false", 0, 0, NULL,
@@ -67,6 +56,18 @@ static enum status check_output(const char *output, const char *guest, struct er
     return output_check("--output", output, OUTPUT_KERNEL, error);
 }
 
+/* The wrapper deletes DSN's storage when it installs the bare guest, so that guest must load. */
+static enum status check_loads(struct bytes guest, const char *path, struct error_line *error)
+{
+    struct kernel_module *module;
+    struct error_line reason;
+
+    if (kernel_module_new(&module, guest, reason.text, sizeof reason.text) != OK)
+        return error_line_set(error, ERR_CONFIG, "%s: %s", path, reason.text);
+    kernel_module_close(module);
+    return OK;
+}
+
 static enum status wrap(struct wrap_report *report, const char *path, struct error_line *error)
 {
     struct error_line reason;
@@ -77,7 +78,9 @@ static enum status wrap(struct wrap_report *report, const char *path, struct err
     if (status == ERR_CONFIG) return error_line_set(error, status, "%s", reason.text);
     if (status != OK) return error_line_set(error, ERR_CONFIG, "%s: %s", path, reason.text);
     report->wrapped = (struct bytes){wrapped, len};
-    status = output_write(report->output, OUTPUT_KERNEL, report->wrapped, error);
+    if ((report->request.flags & WRAPPED_LEAVE) != 0)
+        status = check_loads(report->guest, path, error);
+    if (status == OK) status = output_write(report->output, OUTPUT_KERNEL, report->wrapped, error);
     if (status == OK) wrap_report_print(report);
     free(wrapped);
     return status;
@@ -87,24 +90,27 @@ static enum status run(const struct settings *settings, const char *path, struct
 {
     struct wrap_report report = {
         .output = settings->output,
-        .request = {.flags = (settings->leave ? WRAPPED_LEAVE : 0u) |
-                             (settings->isolate ? WRAPPED_ISOLATE : 0u) |
-                             (settings->new_committee ? WRAPPED_NEW_COMMITTEE : 0u),
-                    .steps = settings->steps,
-                    .level_seconds = settings->level == LEVEL_CLOCK ? WRAPPED_LEVEL_SECONDS : 0},
+        .request = wrap_flags_request(&settings->wrapping),
         .measures_pace = settings->pace && !settings->leave,
     };
-    uint8_t *guest = NULL, *setup = NULL;
+    struct wrap_setup setup = {0};
+    uint8_t *guest = NULL;
     enum status status = check_output(settings->output, path, error);
 
+    if (settings->leave) report.request.flags |= WRAPPED_LEAVE;
+    if (settings->new_committee) report.request.flags |= WRAPPED_NEW_COMMITTEE;
     if (status == OK && settings->setup[0] != '\0')
-        status = wrap_read_setup(&setup, &report.request.setup.len, settings->setup, error);
+        status = wrap_read_setup(&setup, settings->setup, settings->preimages, error);
     if (status == OK) status = kernel_file_read(&guest, &report.guest.len, path, error);
-    report.request.setup.data = setup;
+    report.request.setup = (struct bytes){setup.data, setup.len};
     report.guest.data = guest;
     status = status == OK ? wrap(&report, path, error) : ERR_CONFIG;
+    (void)fflush(stdout);
+    for (size_t i = 0; status == OK && i < WRAP_SETUP_WARNINGS; i++)
+        if (setup.warnings[i].text[0] != '\0')
+            fprintf(stderr, "%s: warning: %s\n", program.name, setup.warnings[i].text);
     free(guest);
-    free(setup);
+    free(setup.data);
     return status;
 }
 

@@ -4,7 +4,9 @@
  * with a custom section, so that a running wrapper can recognize its successor by a few bytes:
  *
  *   file    WRAPPED_START | length of the section u8 | WRAPPED_NAME | struct wrapped_options | other sections
- *   setup   any number of: length u8 | path | length u32 | value
+ *   setup   any number of instructions, with paths as the guest names them. The first one that fails ends the setup.
+ *   set     length u8 | path | length u32 | value. From version 2 on, the end of a longer value stays.
+ *   move    00 | length u8 | source path | length u8 | target path. From version 2 on.
  *
  * Structures are stored as they are, little-endian and without padding. */
 #ifndef COMMON_WRAPPED_WRAPPED_H

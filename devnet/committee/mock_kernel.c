@@ -8,6 +8,7 @@
 
 #include "common/file.h"
 #include "common/format/format.h"
+#include "common/log.h"
 #include "rollup-kernel/host/host.h"
 
 static const struct timeval look_again = {.tv_usec = 200000};
@@ -52,23 +53,38 @@ static enum status write_packed(const char *packed,
     return written;
 }
 
+enum status mock_kernel_refuse_wrapping(const char *setup,
+                                        const struct wrap_flags *flags,
+                                        struct error_line *error)
+{
+    const char *flag = setup[0] != '\0' ? "--setup" : wrap_flags_changed(flags);
+
+    if (flag == NULL) return OK;
+    return error_line_set(
+        error, ERR_CONFIG,
+        "%s: only for a --kernel that is not DSN's, and not wrapped yet, with --mock-rollup", flag);
+}
+
 /* Replaces `*data`. */
 static enum status wrap(uint8_t **data,
                         size_t *len,
                         const struct mock_kernel_source *source,
                         struct error_line *error)
 {
-    struct wrap_request request = {.steps = WRAPPED_STEPS, .level_seconds = WRAPPED_LEVEL_SECONDS};
+    struct wrap_request request = wrap_flags_request(&source->wrapping);
+    struct wrap_setup setup = {0};
     struct error_line reason;
-    uint8_t *guest = *data, *setup = NULL;
+    uint8_t *guest = *data;
 
     if (source->setup[0] != '\0' &&
-        wrap_read_setup(&setup, &request.setup.len, source->setup, &reason) != OK)
+        wrap_read_setup(&setup, source->setup, source->preimages, &reason) != OK)
         return error_line_set(error, ERR_CONFIG, "--setup: %s", reason.text);
-    request.setup.data = setup;
+    for (size_t i = 0; i < WRAP_SETUP_WARNINGS; i++)
+        if (setup.warnings[i].text[0] != '\0') log_warn("--setup: %s", setup.warnings[i].text);
+    request.setup = (struct bytes){setup.data, setup.len};
     const enum status status =
         wrap_kernel(data, len, (struct bytes){guest, *len}, &request, &reason);
-    free(setup);
+    free(setup.data);
     if (status != OK)
         return error_line_set(error, ERR_CONFIG, "--kernel: %s: %s", source->kernel, reason.text);
     free(guest);
@@ -124,8 +140,8 @@ enum status mock_kernel_pack(bool *ret_is_wrapped,
     if (status != OK) return file_blame(status);
     if (!source->is_custom && pack_is_foreign((struct bytes){data, len}))
         status = wrap(&data, &len, source, error);
-    else if (source->setup[0] != '\0')
-        status = error_line_set(error, ERR_CONFIG, "%s", MOCK_KERNEL_NO_SETUP);
+    else
+        status = mock_kernel_refuse_wrapping(source->setup, &source->wrapping, error);
     const struct bytes wasm = {data, len};
     if (status == OK) status = set_application(&config, wasm, source->parameters, error);
     if (status == OK) status = write_packed(packed, wasm, &config, error);

@@ -15,13 +15,18 @@ struct mock_kernel;
 /* Whether the file is a kernel that is not packed. */
 bool mock_kernel_is_built(const char *kernel);
 
-#define MOCK_KERNEL_NO_SETUP "--setup: only for a --kernel that is not DSN's, and not wrapped yet"
+/* For a kernel that is not wrapped here. ERR_CONFIG with a line if one of these is set. */
+enum status mock_kernel_refuse_wrapping(const char *setup,
+                                        const struct wrap_flags *flags,
+                                        struct error_line *error);
 
 struct mock_kernel_source {
     const char *kernel;     /* as it was built; NULL: that of this build, which is written once */
     const char *parameters; /* of its application, in hex */
     const char *setup;      /* file with the first values of a kernel that is wrapped here, or "" */
-    bool is_custom;         /* it links libdsn_kernel.a */
+    const char *preimages;  /* directory of the pages that it reveals, or "" */
+    struct wrap_flags wrapping;
+    bool is_custom; /* it links libdsn_kernel.a */
 };
 
 /* Writes the file `packed`. ERR_CONFIG or ERR_IO with a line. */

@@ -17,6 +17,7 @@
 #include "rollup-kernel/host/preimages.h"
 #include "rollup-kernel/host/pvm.h"
 #include "rollup-kernel/host/signature.h"
+#include "rollup-kernel/host/wrap/flags.h"
 #include "rollup-kernel/host/wrap/sample.h"
 #include "rollup-kernel/host/wrap/wrap.h"
 

@@ -18,7 +18,9 @@ rollup_host_sources = files(
   'signature.c',
   'wasm_reader.c',
   'wrap/code.c',
+  'wrap/document.c',
   'wrap/emit.c',
+  'wrap/flags.c',
   'wrap/frame.c',
   'wrap/guards.c',
   'wrap/helpers.c',
@@ -27,5 +29,8 @@ rollup_host_sources = files(
   'wrap/sample.c',
   'wrap/sections.c',
   'wrap/setup.c',
+  'wrap/setup_reveal.c',
+  'wrap/setup_words.c',
+  'wrap/setup_yaml.c',
   'wrap/wrap.c',
 )

@@ -37,18 +37,19 @@ static void check_setup(const uint8_t *data, size_t size)
 {
     struct wrap_request request = {.steps = 1};
     struct error_line error = {""};
-    uint8_t *setup, *wrapped;
+    struct wrap_setup setup;
+    uint8_t *wrapped;
     size_t len;
 
-    if (wrap_read_setup(&setup, &request.setup.len, memory_file(0, data, size), &error) != OK) {
+    if (wrap_read_setup(&setup, memory_file(0, data, size), "", &error) != OK) {
         check_refusal(&error);
         return;
     }
     /* The request is checked before the guest. */
-    request.setup.data = setup;
+    request.setup = (struct bytes){setup.data, setup.len};
     CHECK(wrap_kernel(&wrapped, &len, (struct bytes){data, size}, &request, &error) ==
           ERR_MALFORMED);
-    free(setup);
+    free(setup.data);
 }
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)

@@ -1,178 +1,172 @@
-/* Reads the setup file of Tezos' smart-rollup-installer:
- *
- *     instructions:
- *       - set:
- *           value: 00ff
- *           to: /path
- *
- * This is no YAML parser. It takes the keys and scalars in their order, in block or flow style, and refuses any other word. */
+#include "rollup-kernel/host/wrap/setup.h"
+
 #include <stdlib.h>
 
 #include "rollup-kernel/host/durable.h"
 #include "rollup-kernel/host/wrap/module.h"
-#include "rollup-kernel/host/wrap/wrap.h"
 
 #define FILE_BYTES_MAX (2 * WRAP_BYTES_MAX)
 
-struct parser {
-    struct text_lines lines;
-    struct text_line line;
-    size_t next;        /* word of the line */
-    struct bytes token; /* without punctuation and quotes */
-    bool is_key;
-    bool is_at_end;
-    const char *problem;
+/* The wrapper keeps the guest's /dsn and /kernel below /dsn/guest. */
+#define MAPPED_PATH_BYTES_MAX (DURABLE_PATH_BYTES_MAX - (sizeof WRAPPED_PREFIX "/guest" - 1))
+
+struct instruction {
+    bool is_move;
+    struct bytes from;
+    struct bytes to;
 };
 
-const char *wrap_check_setup_path(struct bytes path)
+static bool is_below(struct bytes path, const char *top)
 {
-    static const char *const reserved[] = {WRAPPED_PREFIX, "/kernel", "/readonly"};
+    const size_t len = strlen(top);
 
-    if (durable_check_path(path) != 0)
+    return path.len >= len && memcmp(path.data, top, len) == 0 &&
+           (path.len == len || path.data[len] == '/');
+}
+
+const char *setup_check_path(struct bytes path)
+{
+    if (path.len == 0 || durable_check_path(path) != 0)
         return "expected a path like /a/b, of at most 240 letters, digits, dots, dashes and "
                "underscores";
-    for (size_t i = 0; i < sizeof reserved / sizeof reserved[0]; i++) {
-        const size_t len = strlen(reserved[i]);
-
-        if (path.len >= len && memcmp(path.data, reserved[i], len) == 0 &&
-            (path.len == len || path.data[len] == '/'))
-            return "expected a path outside /dsn, /kernel and /readonly";
-    }
+    if (module_name_is(path, "/kernel") || is_below(path, "/kernel/boot.wasm") ||
+        is_below(path, "/kernel/env") || is_below(path, "/readonly"))
+        return "expected a path outside /kernel/boot.wasm, /kernel/env and /readonly, and not "
+               "/kernel itself";
+    if (path.len > MAPPED_PATH_BYTES_MAX &&
+        (is_below(path, WRAPPED_PREFIX) || is_below(path, "/kernel")))
+        return "expected at most 230 bytes for a path below /dsn or /kernel";
     return NULL;
 }
 
-static void fail(struct parser *parser, const char *problem)
+static void add_path(struct writer *encoded, struct bytes path)
 {
-    if (parser->problem == NULL) parser->problem = problem;
-    parser->is_at_end = true;
+    writer_u8(encoded, (uint8_t)path.len);
+    writer_copy(encoded, path.data, path.len);
 }
 
-/* False for a word that is only punctuation. */
-static bool take_word(struct parser *parser, struct bytes word)
+bool setup_add_set(struct writer *encoded, struct bytes path, struct bytes digits)
 {
-    while (word.len > 0 && strchr("[{,", word.data[0]) != NULL)
-        word = (struct bytes){word.data + 1, word.len - 1};
-    while (word.len > 0 && strchr("]},", word.data[word.len - 1]) != NULL)
-        word.len--;
-    if (word.len == 0 || module_name_is(word, "-") || module_name_is(word, "---")) return false;
-    parser->is_key = word.data[word.len - 1] == ':';
-    word.len -= parser->is_key;
-    if (word.len >= 2 && strchr("\"'", word.data[0]) != NULL &&
-        word.data[word.len - 1] == word.data[0])
-        word = (struct bytes){word.data + 1, word.len - 2};
-    parser->token = word;
+    uint8_t byte;
+
+    if (digits.len % 2 != 0) return false;
+    add_path(encoded, path);
+    writer_u32(encoded, (uint32_t)(digits.len / 2));
+    for (size_t i = 0; i < digits.len; i += 2) {
+        if (!hex_decode(&byte, 1, (const char *)digits.data + i, 2)) return false;
+        writer_u8(encoded, byte);
+    }
     return true;
 }
 
-static void advance(struct parser *parser)
+void setup_add_move(struct writer *encoded, struct bytes from, struct bytes to)
 {
-    while (!parser->is_at_end) {
-        if (parser->next < parser->line.count) {
-            if (take_word(parser, parser->line.words[parser->next++])) return;
-            continue;
+    writer_u8(encoded, 0);
+    add_path(encoded, from);
+    add_path(encoded, to);
+}
+
+static struct instruction decode(struct reader *reader)
+{
+    struct instruction instruction = {.to = reader_view(reader, reader_u8(reader))};
+
+    instruction.is_move = instruction.to.len == 0;
+    if (instruction.is_move) {
+        instruction.from = reader_view(reader, reader_u8(reader));
+        instruction.to = reader_view(reader, reader_u8(reader));
+    } else {
+        reader_view(reader, reader_u32(reader));
+    }
+    return instruction;
+}
+
+static enum status check_encoded_path(struct bytes path, struct error_line *error)
+{
+    const char *problem = setup_check_path(path);
+
+    if (problem == NULL) return OK;
+    return error_line_set(error, ERR_CONFIG, "--setup: %.*s: %s", (int)path.len, path.data,
+                          problem);
+}
+
+enum status setup_check(struct bytes setup, struct error_line *error)
+{
+    struct reader reader = reader_make(setup.data, setup.len);
+    enum status status = OK;
+
+    while (status == OK && reader.left > 0) {
+        const struct instruction instruction = decode(&reader);
+
+        if (reader.failed) return error_line_set(error, ERR_CONFIG, "--setup: it is cut off");
+        status = check_encoded_path(instruction.to, error);
+        if (status == OK && instruction.is_move)
+            status = check_encoded_path(instruction.from, error);
+    }
+    return status;
+}
+
+/* Tries the setup on an empty storage, as far as its last move. */
+static void warn_of_move(struct error_line *warning, struct bytes setup, const char *file)
+{
+    struct reader reader = reader_make(setup.data, setup.len);
+    struct durable *tree = durable_new();
+    size_t end = 0;
+
+    while (reader.left > 0)
+        if (decode(&reader).is_move) end = setup.len - reader.left;
+    for (reader = reader_make(setup.data, end); reader.left > 0;) {
+        const struct instruction next = decode(&reader);
+
+        if (!next.is_move) {
+            durable_set(tree, next.to, SETUP_EMPTY);
+        } else if (durable_move(tree, next.from, next.to) == DURABLE_NOT_A_NODE) {
+            (void)error_line_set(warning, OK,
+                                 "%s: no earlier instruction leaves anything at %.*s; unless the "
+                                 "rollup has that path already, its move fails and ends the setup",
+                                 file, (int)next.from.len, next.from.data);
+            break;
         }
-        const enum status status = text_lines_next(&parser->line, &parser->lines);
-
-        parser->next = 0;
-        parser->is_at_end = status != OK;
-        if (status == ERR_MALFORMED) fail(parser, parser->lines.problem);
     }
+    durable_close(tree);
 }
 
-static bool is_at_key(const struct parser *parser, const char *key)
+static enum status read_text(struct setup_reader *reader, struct bytes text)
 {
-    return !parser->is_at_end && parser->is_key && module_name_is(parser->token, key);
+    const enum status status = setup_read_yaml(reader, text);
+
+    if (status != ERR_MALFORMED) return status;
+    reader->encoded = writer_make(reader->encoded.data, WRAP_BYTES_MAX);
+    if (!setup_read_words(&reader->encoded, text)) return status;
+    return error_line_set(reader->warning, OK,
+                          "%s; the file was read anyway, but smart-rollup-installer refuses it",
+                          reader->error->text);
 }
 
-static struct bytes read_path(struct parser *parser)
-{
-    advance(parser);
-    const char *problem = parser->is_at_end || parser->is_key
-                              ? "expected a path after to:"
-                              : wrap_check_setup_path(parser->token);
-
-    if (problem != NULL) fail(parser, problem);
-    return parser->token;
-}
-
-static struct bytes read_digits(struct parser *parser)
-{
-    static const char problem[] = "value: expected pairs of hex digits on one line, or \"\"";
-    uint8_t byte;
-
-    advance(parser);
-    struct bytes digits = parser->token;
-
-    if (digits.len >= 2 && memcmp(digits.data, "0x", 2) == 0)
-        digits = (struct bytes){digits.data + 2, digits.len - 2};
-    if (parser->is_at_end || parser->is_key || digits.len % 2 != 0) fail(parser, problem);
-    for (size_t i = 0; i < digits.len && !parser->is_at_end; i += 2)
-        if (!hex_decode(&byte, 1, (const char *)digits.data + i, 2)) fail(parser, problem);
-    return digits;
-}
-
-static void read_set(struct writer *writer, struct parser *parser)
-{
-    struct bytes path = {NULL, 0}, digits = {NULL, 0};
-    uint8_t byte;
-
-    for (int fields = 0; fields < 2; fields++) {
-        advance(parser);
-        if (path.data == NULL && is_at_key(parser, "to"))
-            path = read_path(parser);
-        else if (digits.data == NULL && is_at_key(parser, "value"))
-            digits = read_digits(parser);
-        else
-            fail(parser, "set: expected value: and to:, once each");
-    }
-    if (parser->problem != NULL) return;
-    writer_u8(writer, (uint8_t)path.len);
-    writer_copy(writer, path.data, path.len);
-    writer_u32(writer, (uint32_t)(digits.len / 2));
-    for (size_t i = 0; i < digits.len; i += 2) {
-        (void)hex_decode(&byte, 1, (const char *)digits.data + i, 2);
-        writer_u8(writer, byte);
-    }
-}
-
-static void read_instructions(struct writer *writer, struct parser *parser)
-{
-    advance(parser);
-    if (!is_at_key(parser, "instructions"))
-        fail(parser, "expected instructions:, as in a setup file of smart-rollup-installer");
-    for (advance(parser); !parser->is_at_end; advance(parser)) {
-        if (is_at_key(parser, "set"))
-            read_set(writer, parser);
-        else if (is_at_key(parser, "move") || is_at_key(parser, "reveal"))
-            fail(parser, "move and reveal are not supported; give the final value with set");
-        else
-            fail(parser, "expected - set:, or the end of the file; a value must be on one line");
-    }
-}
-
-enum status wrap_read_setup(uint8_t **ret_setup,
-                            size_t *ret_len,
+enum status wrap_read_setup(struct wrap_setup *ret_setup,
                             const char *file,
+                            const char *preimages,
                             struct error_line *error)
 {
     struct text_file text;
     enum status status = text_file_read(&text, file, FILE_BYTES_MAX, false, error);
 
     if (status != OK) return status;
-    uint8_t *setup = malloc(text.len + 1); /* an instruction is longer than its encoding */
-    CHECK(setup != NULL);
-    struct writer writer = writer_make(setup, text.len + 1);
-    struct parser parser = {.lines = {.rest = {(const uint8_t *)text.text, text.len}}};
+    struct wrap_setup setup = {.data = malloc(WRAP_BYTES_MAX)};
+    CHECK(setup.data != NULL);
+    struct setup_reader reader = {.file = file,
+                                  .preimages = preimages,
+                                  .encoded = writer_make(setup.data, WRAP_BYTES_MAX),
+                                  .warning = &setup.warnings[0],
+                                  .error = error};
 
-    read_instructions(&writer, &parser);
-    CHECK(!writer.failed);
-    if (parser.problem == NULL) {
-        *ret_setup = setup;
-        *ret_len = writer.len;
-    } else {
-        status = text_lines_error(error, file, &parser.lines, parser.problem);
-        free(setup);
-    }
+    status = read_text(&reader, (struct bytes){(const uint8_t *)text.text, text.len});
     text_file_free(&text);
-    return status;
+    if (status != OK) {
+        free(setup.data);
+        return status;
+    }
+    setup.len = reader.encoded.len;
+    warn_of_move(&setup.warnings[1], writer_view(&reader.encoded), file);
+    *ret_setup = setup;
+    return OK;
 }

@@ -7,6 +7,7 @@
 #include "rollup-kernel/host/kernel_module.h"
 #include "rollup-kernel/host/pack.h"
 #include "rollup-kernel/host/wrap/merge.h"
+#include "rollup-kernel/host/wrap/setup.h"
 
 _Static_assert(WRAP_BYTES_MAX + CONFIG_BYTES_MAX + 64 <= (size_t)16 << 20, "room for packing");
 
@@ -48,24 +49,6 @@ void wrap_list_imports(struct wrap_imports *ret_imports, struct bytes guest)
 
 /* ---- refusals -------------------------------------------------------------------------------- */
 
-static enum status check_setup(struct bytes setup, struct error_line *error)
-{
-    struct reader reader = reader_make(setup.data, setup.len);
-
-    while (reader.left > 0) {
-        const struct bytes path = reader_view(&reader, reader_u8(&reader));
-
-        reader_view(&reader, reader_u32(&reader));
-        if (reader.failed) return error_line_set(error, ERR_CONFIG, "--setup: it is cut off");
-        const char *problem = wrap_check_setup_path(path);
-
-        if (problem != NULL)
-            return error_line_set(error, ERR_CONFIG, "--setup: %.*s: %s", (int)path.len, path.data,
-                                  problem);
-    }
-    return OK;
-}
-
 static enum status check_request(const struct wrap_request *request, struct error_line *error)
 {
     const bool leaves = (request->flags & WRAPPED_LEAVE) != 0;
@@ -81,7 +64,7 @@ static enum status check_request(const struct wrap_request *request, struct erro
         return error_line_set(error, ERR_CONFIG,
                               "--setup: not with --leave; only a rollup's first wrapped kernel "
                               "writes those values");
-    return check_setup(request->setup, error);
+    return setup_check(request->setup, error);
 }
 
 static enum status check_kind(struct bytes guest, struct error_line *error)

@@ -30,15 +30,20 @@ enum status wrap_kernel(uint8_t **ret_wrapped,
                         const struct wrap_request *request,
                         struct error_line *error);
 
-/* Encodes the `set` instructions of a setup file of Tezos' smart-rollup-installer. The result is from malloc. The line of a
- * failure starts with `file`. */
-enum status wrap_read_setup(uint8_t **ret_setup,
-                            size_t *ret_len,
-                            const char *file,
-                            struct error_line *error);
+#define WRAP_SETUP_WARNINGS 2u
 
-/* NULL if a setup may write `path`, or else why not. */
-const char *wrap_check_setup_path(struct bytes path);
+struct wrap_setup {
+    uint8_t *data; /* encoded, from malloc */
+    size_t len;
+    struct error_line warnings[WRAP_SETUP_WARNINGS]; /* for the user, unless empty */
+};
+
+/* Reads a setup file of Tezos' smart-rollup-installer. `preimages` is the directory with the pages that it reveals, or "". The
+ * line of a failure starts with `file`. */
+enum status wrap_read_setup(struct wrap_setup *ret_setup,
+                            const char *file,
+                            const char *preimages,
+                            struct error_line *error);
 
 #define WRAP_IMPORTS_MAX 32u
 

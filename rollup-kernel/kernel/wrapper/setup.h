@@ -7,7 +7,8 @@
 /* Into `progress.options`. */
 void setup_read_options(void);
 
-/* Carries out the instructions of --setup on the guest's storage. */
+/* Carries out the instructions of --setup on the guest's storage. Like Tezos' installer, it stops at one that fails, and the
+ * guest runs anyway. */
 void setup_apply(void);
 
 /* Replaces the value at the path with a part of the file. Uses the arena. */

@@ -47,7 +47,7 @@ def report_says_what_applies():
 
 
 def wrapping_refuses():
-    (home / "setup.yaml").write_text("instructions:\n- set: {value: 00, to: /dsn/index}\n")
+    (home / "setup.yaml").write_text("instructions:\n- set: {value: 00, to: /kernel/boot.wasm}\n")
     for words, line in ((("wrapped.wasm", "-o", "other.wasm"), "wrapped.wasm: the kernel is wrapped already"),
                         (("plain.wasm", "-o", "./plain.wasm"), "is the guest"),
                         (("plain.wasm", "-o", "setup.yaml"), "exists and is not"),
@@ -98,11 +98,32 @@ def the_first_wrapper_gets_a_warning():
             assert ("can lose equal deposits" in said) == (name == "old.wasm"), said
 
 
+def a_setup_has_pages_and_warnings():
+    wrap = "kernel", "wrap", "plain.wasm", "-o", "other.wasm", "--no-pace", "--setup", "setup.yaml"
+    (home / "setup.yaml").write_text(f"instructions:\n- reveal: '{'00' * 33}'\n  to: /a\n")
+    has(dsn(*wrap, code=2), "setup.yaml:2: reveal: expected --preimages")
+    has(dsn(*wrap, "--preimages", "pages", code=2), "pages/0000", "No such file")
+    (home / "setup.yaml").write_text("instructions:\n- set: {value: 0x00, to: /a}\n")
+    has(dsn(*wrap), "warning: setup.yaml:2: value:", "without 0x")
+
+
+def a_kernel_that_does_not_load_is_named():
+    plain = (home / "plain.wasm").read_bytes()
+    (home / "long.wasm").write_bytes(plain.replace(bytes.fromhex("0503010001"), bytes.fromhex("05080100818080808000")))
+    has(dsn("kernel", "wrap", "long.wasm", "-o", "never.wasm", "--leave", code=2), "more than five bytes")
+    assert not (home / "never.wasm").exists()
+    for words in (("pack-kernel", "--committee", "net/committee.json", "-o", "packed.wasm"),
+                  ("upgrade", "propose", "--rollup", "sr1RYurGZtN8KNSpkMcCt9CgWeUaNkzsAfXf", "--until", "9", "-o", "up.json")):
+        has(dsn(*words, "--kernel", "long.wasm"), "warning: long.wasm does not load", "more than five bytes")
+
+
 with tempfile.TemporaryDirectory() as folder:
     home = pathlib.Path(folder)
     report_says_what_applies()
     wrapping_refuses()
     output_is_reproducible()
     packing_needs_no_flag()
+    a_setup_has_pages_and_warnings()
+    a_kernel_that_does_not_load_is_named()
     isolating_is_shown()
     the_first_wrapper_gets_a_warning()

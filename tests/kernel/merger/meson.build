@@ -2,7 +2,7 @@
 merger_guests = declare_dependency(dependencies: [rollup_host_dep, cmocka],
   link_with: static_library('merger_guests', 'guests.c', dependencies: [rollup_host_dep, cmocka]))
 merger_tests = {}
-foreach name : ['code', 'module', 'random']
+foreach name : ['code', 'module', 'random', 'setup']
   merger_tests += {name: executable('test_merger_' + name, 'test_' + name + '.c', dependencies: merger_guests,
     c_args: '-DGOLDEN="' + meson.project_source_root() / 'tests/golden' + '"')}
   test('merger_' + name, merger_tests[name], env: {'TMPDIR': meson.current_build_dir()}, suite: 'kernel', timeout: 120)

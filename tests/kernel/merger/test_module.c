@@ -1,4 +1,4 @@
-/* What the merger refuses, the file that it writes, its setup files, and how such a file is packed. */
+/* What the merger refuses, the file that it writes, and how such a file is packed. */
 #include <stdlib.h>
 #include <sys/resource.h>
 #include <unistd.h>
@@ -80,6 +80,27 @@ static void what_a_rollup_refuses_is_named(void **state)
     expect_refusal(ERR_MALFORMED, "a memory index of several bytes",
                    BYTES(PADDED_HEAD "\x0a\x0e\1\x0c\0\x41\0\x41\0\x41\0\xfc\x0b\x80\0\x0b"),
                    &default_request);
+}
+
+/* The engine's validator accepts these, but Octez does not. */
+static void encodings_of_other_features_are_refused(void **state)
+{
+    const struct {
+        const char *words;
+        struct bytes guest;
+    } rows[] = {
+        {"five bytes", BYTES("\0asm\1\0\0\0\5\x08\1\0\x81\x80\x80\x80\x80\0")},
+        {"five bytes", BYTES("\0asm\1\0\0\0\5\x09\1\1\1\x81\x80\x80\x80\x80\0")},
+        {"five bytes", BYTES("\0asm\1\0\0\0\4\x09\1\x70\0\x81\x80\x80\x80\x80\0")},
+        {"a typed reference", BYTES("\0asm\1\0\0\0\4\5\1\x63\x70\0\1")},
+    };
+    struct error_line error;
+
+    (void)state;
+    for (size_t i = 0; i < COUNT(rows); i++) {
+        expect_refusal(ERR_MALFORMED, rows[i].words, rows[i].guest, &default_request);
+        assert_false(kernel_module_check(rows[i].guest, error.text, sizeof error.text));
+    }
 }
 
 static void what_exceeds_a_limit_is_named(void **state)
@@ -175,7 +196,8 @@ static void wrong_requests_are_refused(void **state)
          {.flags = WRAPPED_LEAVE | WRAPPED_NEW_COMMITTEE, .steps = 1}},
         {"--setup: not with --leave",
          {.flags = WRAPPED_LEAVE, .steps = 1, .setup = BYTES("\2/a\0\0\0\0")}},
-        {"/dsn/a: expected a path outside", {.steps = 1, .setup = BYTES("\6/dsn/a\0\0\0\0")}},
+        {"/kernel: expected a path outside", {.steps = 1, .setup = BYTES("\7/kernel\0\0\0\0")}},
+        {"/kernel: expected a path outside", {.steps = 1, .setup = BYTES("\0\7/kernel\2/a")}},
         {"cut off", {.steps = 1, .setup = BYTES("\2/a\1\0\0\0")}},
     };
     const struct bytes guest = assemble(KERNEL(""));
@@ -184,74 +206,6 @@ static void wrong_requests_are_refused(void **state)
     for (size_t i = 0; i < COUNT(rows); i++)
         expect_refusal(ERR_CONFIG, rows[i].words, guest, &rows[i].request);
     release(guest);
-}
-
-/* ---- setup files ----------------------------------------------------------------------------- */
-
-static enum status read_setup(struct bytes *ret_setup, const char *text, struct error_line *error)
-{
-    char *path = format("%s/setup-XXXXXX", getenv("TMPDIR") != NULL ? getenv("TMPDIR") : "/tmp");
-    const int fd = mkstemp(path);
-    uint8_t *setup = NULL;
-
-    assert_int_equal(write(fd, text, strlen(text)), strlen(text));
-    close(fd);
-    const enum status status = wrap_read_setup(&setup, &ret_setup->len, path, error);
-
-    ret_setup->data = setup;
-    unlink(path);
-    free(path);
-    return status;
-}
-
-static void a_setup_file_has_any_style(void **state)
-{
-    static const char *const texts[] = {
-        "instructions:\n- set:\n    value: 00fF\n    to: /a/b\n- set:\n    value: ''\n    to: "
-        "/dsnx\n",
-        "\xef\xbb\xbf---\r\n# note\r\ninstructions:\r\n  - set:\r\n      to: '/a/b' # note\r\n"
-        "      value: \"0x00ff\"\r\n\r\n  - set: { value: \"\", to: /dsnx }",
-        "{\"instructions\": [\n{\"set\": {\"value\": \"00ff\", \"to\": \"/a/b\"}},\n"
-        "{\"set\": {\"value\": \"\", \"to\": \"/dsnx\"}}]}",
-    };
-    const struct bytes expected = BYTES("\4/a/b\2\0\0\0\0\xff\5/dsnx\0\0\0\0");
-    struct error_line error;
-    struct bytes setup;
-
-    (void)state;
-    for (size_t i = 0; i < COUNT(texts); i++) {
-        if (read_setup(&setup, texts[i], &error) != OK) fail_msg("%s", error.text);
-        assert_int_equal(setup.len, expected.len);
-        assert_memory_equal(setup.data, expected.data, expected.len);
-        release(setup);
-    }
-}
-
-#define SET(fields) "instructions:\n- set: {" fields "}\n"
-
-static void a_wrong_setup_file_gets_its_line(void **state)
-{
-    static const char *const rows[][2] = {
-        {":1: expected instructions:", "set: {value: 00, to: /a}"},
-        {":2: value: expected pairs", SET("value: 0, to: /a")},
-        {":2: value: expected pairs", SET("value: hi, to: /a")},
-        {":2: value: expected pairs", SET("value: , to: /a")},
-        {":2: set: expected value: and to:", SET("value: 00")},
-        {":2: set: expected value: and to:", SET("to: /a, to: /b")},
-        {":2: expected a path like", SET("value: 00, to: a")},
-        {":2: expected a path outside", SET("value: 00, to: /kernel/boot.wasm")},
-        {":2: expected a path outside", SET("value: 00, to: /readonly")},
-        {":3: expected - set:", SET("to: /a, value: 00") "  11\n"},
-        {":3: move and reveal", SET("value: 00, to: /a") "- reveal: 00\n  to: /b\n"},
-    };
-    struct error_line error;
-    struct bytes setup;
-
-    (void)state;
-    for (size_t i = 0; i < COUNT(rows); i++) {
-        assert_int_equal(read_setup(&setup, rows[i][1], &error), ERR_MALFORMED);
-        if (strstr(error.text, rows[i][0]) == NULL) fail_msg("%s: %s", rows[i][1], error.text);
-    }
 }
 
 /* ---- packing --------------------------------------------------------------------------------- */
@@ -390,8 +344,7 @@ int main(int argc, char **argv)
         cmocka_unit_test(the_header_points_at_the_setup_and_the_guest),
         cmocka_unit_test(the_header_is_golden_and_version_1_is_read),
         cmocka_unit_test(wrong_requests_are_refused),
-        cmocka_unit_test(a_setup_file_has_any_style),
-        cmocka_unit_test(a_wrong_setup_file_gets_its_line),
+        cmocka_unit_test(encodings_of_other_features_are_refused),
         cmocka_unit_test(a_guests_texts_do_not_mislead_packing),
     };
 

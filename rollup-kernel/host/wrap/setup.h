@@ -1,0 +1,43 @@
+/* What the parts of wrap_read_setup share. README.md#the-setup-file has the rules, and common/wrapped/wrapped.h the encoding. */
+#ifndef HOST_WRAP_SETUP_H
+#define HOST_WRAP_SETUP_H
+
+#include "rollup-kernel/host/wrap/wrap.h"
+
+/* Pages that all reveals of a file may read. A small tree can name one page millions of times. */
+#define SETUP_PAGES_MAX 100000u
+
+#define SETUP_EMPTY     ((struct bytes){(const uint8_t *)"", 0})
+
+struct setup_reader {
+    const char *file;
+    const char *preimages;
+    struct writer encoded;
+    uint32_t pages;
+    struct error_line *warning;
+    struct error_line *error;
+};
+
+/* ERR_CONFIG with a line unless the wrapper can carry out the encoded setup. */
+enum status setup_check(struct bytes setup, struct error_line *error);
+
+/* NULL if a setup may change `path`, or else why not. */
+const char *setup_check_path(struct bytes path);
+
+/* The paths must have been checked. setup_add_set returns false unless `digits` is hex. */
+bool setup_add_set(struct writer *encoded, struct bytes path, struct bytes digits);
+void setup_add_move(struct writer *encoded, struct bytes from, struct bytes to);
+
+/* Adds a set of the content below the page `root`. The line of a failure does not name the setup file. */
+enum status setup_add_reveal(struct setup_reader *reader,
+                             struct bytes path,
+                             const uint8_t root[PAGE_HASH_BYTES],
+                             struct error_line *error);
+
+/* As the installer reads it. */
+enum status setup_read_yaml(struct setup_reader *reader, struct bytes text);
+
+/* For a file that the installer refuses. False unless its meaning is clear. */
+bool setup_read_words(struct writer *encoded, struct bytes text);
+
+#endif

@@ -1,0 +1,68 @@
+#!/usr/bin/env python3
+"""`dsn dev` with a kernel that it wraps: the wrapper's options, a setup file, and external messages on L1."""
+
+import argparse
+import functools
+import json
+import pathlib
+import struct
+import sys
+
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[3]))
+from tests.lib.dev_network import Dev, fails, finalize, start_dev
+from tests.lib.harness import check, main, step, until
+from tests.lib.web import answer_of
+from tests.lib.wrapped import GUEST, preimage_name
+
+PAGE = b"\0\0\0\0\2hi"
+SETUP = f"instructions:\n- {{reveal: {preimage_name(PAGE)}, to: /a}}\n- {{move: {{from: /a, to: /b}}, note: x}}\n"
+PLAIN = "plain external message"
+
+
+def on_l1(dev: Dev, path: str) -> bytes:
+    url = f"http://127.0.0.1:{dev.base + 3}/global/block/head/durable/wasm_2_0_0/value?key={path}"
+    return bytes.fromhex(json.loads(answer_of(url)) or "")
+
+
+def expect_messages(dev: Dev) -> None:
+    """A transaction, and three direct messages in two items."""
+    until(lambda: on_l1(dev, "/count") == struct.pack("<I", 4), 60, dev.process.tail)
+    check(on_l1(dev, "/dsn/log").strip(b"\0") == b"\2", f"items: {on_l1(dev, '/dsn/log')!r}")
+
+
+def test(args: argparse.Namespace, directory: pathlib.Path, started: list[Dev]) -> None:
+    start = functools.partial(start_dev, args.build, directory, started, "--nodes", 1)
+    (directory / preimage_name(PAGE)).write_bytes(PAGE)
+    (directory / "setup.yaml").write_text(SETUP)
+    dev = start("--kernel", args.build / GUEST, "--setup", directory / "setup.yaml", "--preimages", directory).ready()
+    finalize(dev.url, b"hello")
+    check(on_l1(dev, "/b") == b"hi" and 'the key "note"' in dev.process.log.read_text(), dev.process.tail())
+    step("the setup is applied, and its warning is shown")
+
+    injection = f"http://127.0.0.1:{dev.base + 3}/local/batcher/injection"
+    frame = "00" + on_l1(dev, "/dsn/wrapper")[48:68].hex()
+    answer_of(injection, [frame + "0941", frame + "0942"])
+    answer_of(injection, [frame + "0943"])
+    expect_messages(dev)
+    answer_of(injection, ["41", frame + "0041"])
+    until(lambda: f"2 {PLAIN}" in dev.process.log.read_text(), 60, dev.process.tail)
+    check(dev.process.log.read_text().count(PLAIN) == 1, dev.process.tail())
+    dev.stop()
+    step("the direct messages of a request share a block, and plain ones get a warning")
+
+    dev = start("--kernel", args.build / GUEST, "--level", "count", "--steps", 123456789, "--isolate").ready()
+    expect_messages(dev)
+    options = struct.unpack_from("<IQI", on_l1(dev, "/dsn/wrapper"), 12)
+    check(options == (4, 123456789, 0), f"flags, steps and seconds: {options}")
+    dev.stop()
+    step("a kernel with other options gets the same items")
+
+    fails(start("--isolate"), 2, "--isolate: only with --kernel")
+    fails(start("--steps", 5, "--kernel", args.build / "rollup-kernel/kernel.wasm"), 2, "--steps", "not DSN's")
+    wrapped = directory / "a b/net/sequencer-own/kernel.wasm"
+    fails(start("--level", "clock", "--kernel", wrapped), 2, "--level", "wrapped already")
+    step("the options are refused where they cannot apply")
+
+
+if __name__ == "__main__":
+    main(__doc__, test)
