@@ -135,6 +135,7 @@ cluster_tests = {
   'cluster_rollup': ['rollup/rollup.py', 'cluster plain', 800],
   'cluster_upgrade': ['rollup/upgrade.py', 'cluster release waits', 800],
 
+  'wrapped_admission': ['wrapped/admission.py', 'cluster plain', 600, wrapped_guest],
   'wrapped_dev': ['wrapped/dev.py', 'cluster plain', 400, wrapped_guest],
   'wrapped_readers': ['wrapped/readers.py tenant retention slow', 'full release', 1800, wrapped_guest],
   'wrapped_sequencer': ['wrapped/sequencer.py', 'cluster', 600, wrapped_guest],

@@ -1,9 +1,11 @@
 """A wrapped kernel with its guest's storage, an outbox message and a transfer that nobody has ordered yet."""
 
+import re
+
 import recorded
 import stored_network
 from tests.lib.harness import check, step, until
-from tests.lib.wrapped import WrappedRollup, external
+from tests.lib.wrapped import WrappedRollup, external, listed
 
 # The guest's own /dsn and /kernel are moved by the wrapper, and the long value takes several pieces of a saved state.
 SENT = [b"hello", b"w/index\0not DSN's", b"w/dsn/own\0moved", b"w/kernel/own\0moved too", b"w/long\0" + b"x" * 3000,
@@ -35,6 +37,37 @@ def write(stage):
     until(lambda: rollup.level() > level + 3, 30, "L1 has finalized the transfer")
 
 
+def check_version_1(cluster, rollup):
+    check(rollup.wait_answer("/v1/rollup", 200)["wrapper_version"] == 1, "the version of the release's wrapper")
+    check(rollup.sequencer.log.read_text().count("can lose deposits") == 1, rollup.sequencer.tail())
+    rollup.wait_answer("/v1/transactions", 400, "87381 messages; expected at most 1200", b"\1\0x" * 87381)
+    home = cluster.home(1)
+    cluster.run_until(lambda done: re.search("^ok +rollup .* of version 1, which can lose", done.stdout, re.M),
+                      cluster.tool("dsn"), "doctor", "--committee", cluster.committee, "--key", home / "key",
+                      "--network-key", home / "network-key", "--data-dir", cluster.data(1), "--bridge-node-url",
+                      rollup.url)
+
+
+def upgrade_ahead_of_l1(rollup, kernel):
+    """L1 gets these pre-blocks together, so its old wrapper queues the later ones. Returns the messages."""
+    sent = [listed(b"one message", b"for version 1"), rollup.upgrade_message(kernel), b"t", b"queued by either"]
+    rollup.start_sequencer("--batcher-url", rollup.feeder_url)
+    rollup.wait_answer("/v1/rollup", 200)
+    for number, message in enumerate(sent):
+        answer = rollup.submit(message)
+        check(answer["has_read"] is (True if number > 1 and answer["has_run"] else None), f"{number}: {answer}")
+        rollup.wait_answer(f"/v1/state?path=/count&after={answer['preblock']}", 200)
+    for differs in listed(b"short"), b"\x40\0".ljust(66, b"x") * 100:
+        status, refusal = rollup.ask("/v1/transactions", differs)
+        check(status == 429 and "upgrade is final" in refusal["message"], f"{status} {refusal}")
+    rollup.wait(lambda: rollup.figure("saved_index") == answer["preblock"], "the state is saved")
+    rollup.start_sequencer()
+    rollup.wait(lambda: rollup.wait_answer("/v1/rollup", 200)["wrapper_version"] == 2, "it names today's wrapper")
+    answer = rollup.submit(listed(b"t", b"never read"))
+    check(answer["has_read"] is (False if answer["has_run"] else None), f"{answer}")
+    return external(*sent, b"t")
+
+
 def check_opens(stage):
     cluster, facts = stage.stored_members(), stage.recall()
     storage = {path: bytes.fromhex(value) for path, value in facts["storage"].items()}
@@ -56,9 +89,11 @@ def check_opens(stage):
 
     cluster.start_all()  # they read no L1, so the transfer goes on waiting
     send(b"under the release's wrapper", b"osecond")
+    check_version_1(cluster, rollup)
     level = int.from_bytes(rollup.value("/level"), "little")
     kernel = rollup.wrap(version=2)
-    send(rollup.upgrade_message(kernel), b"under today's wrapper", b"othird")
+    messages += upgrade_ahead_of_l1(rollup, kernel)
+    send(b"under today's wrapper", b"othird")
     check(rollup.value("/kernel/boot.wasm") == kernel.read_bytes(), "the upgrade did not install today's wrapper")
     check(int.from_bytes(rollup.value("/level"), "little") >= level, "the guest's level number went back")
 

@@ -19,6 +19,11 @@ def external(*messages):
     return [b"\1" + message for message in messages]
 
 
+def listed(*messages):
+    """One transaction, for version 2 of the wrapper."""
+    return b"\0\0dsn.list" + b"".join(len(message).to_bytes(2, "little") + message for message in messages)
+
+
 def read_tree(subkeys, value, path=""):
     tree = {}
     for name in subkeys(path):

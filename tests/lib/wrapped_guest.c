@@ -2,6 +2,7 @@
  * byte, and keeps their number in /count (u32 LE), the last one's level in /level, and its own /version. The first byte of an
  * external message can be a command:
  *
+ *   !              asks for a reboot and writes out of bounds, so the next message waits for the next L1 level
  *   b              reboots before the next message
  *   l              loops for ever
  *   m FROM 00 TO   moves a subtree
@@ -84,7 +85,8 @@ static bool obey(uint8_t command, const uint8_t *body, uint32_t len)
 {
     for (volatile uint8_t loops = command == 'l'; loops;) {
     }
-    if (command == 'b') store_write(TEXT("/kernel/env/reboot"), 0, "", 0);
+    if (command == 'b' || command == '!') store_write(TEXT("/kernel/env/reboot"), 0, "", 0);
+    if (command == '!') ((volatile uint8_t *)page)[len + (1u << 30)] = 0;
     if (command == 'm') move(body, len);
     if (command == 'o') write_output(body, len);
     if (command == 'p') write_debug((const char *)body, len);

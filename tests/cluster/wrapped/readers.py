@@ -92,11 +92,13 @@ def through_the_observer(cluster, rollup):
     until(lambda: observer.ask("/v1/rollup")[0] == 200, 60, observer.process.tail)
     network, client = dsn.Network(url, namespace=1), dsn.Rollup(url)
     receipt = network.submit(write("/python", b"one"))
+    until(lambda: network.submit(b"again").has_read is True, 60, "a receipt says that the guest has read it")
     for final in False, True:
         check(client.state("/python", after=receipt.preblock, final=final).value == b"one", f"final: {final}")
     until(lambda: network.find(receipt.hash, wait=30).places[0].finalized, 60, "the observer says that it is final")
     info = client.info()
     check(info.wrapped and info.bridge is None and not info.outcomes and not info.wallets, f"{info}")
+    check(info.wrapper_version == 2, f"{info}")
     try:
         said = client.deposit_operation(USER, 10**6)
     except dsn.Error as error:
@@ -105,7 +107,8 @@ def through_the_observer(cluster, rollup):
 
     folder = package.javascript(cluster.build / "tests/clients/wrapped")
     script = pathlib.Path(__file__).with_name("client.mjs")
-    said = json.loads(cluster.run("node", script, folder, url, 1, write("/js", b"two").hex(), "/js").stdout)
+    command = "node", script, folder, url, 1, write("/js", b"two").hex(), "/js"
+    said = json.loads(cluster.run_until(lambda done: '"hasRead":true' in done.stdout, *command).stdout)
     check(said["wrapped"] and said["values"] == ["two", "two"] and "its own contracts" in said["deposit"], f"{said}")
 
     status, answer = observer.ask("/v1/transactions", b"after the guest")
@@ -158,13 +161,13 @@ def retention(cluster):
 
 
 def slow(cluster):
-    """An L1 level has 1,000 runs, and each transaction needs 1,400. They stay far below the limit in bytes."""
+    """Each transaction takes the guest an L1 level. They stay far below the limit in bytes."""
     rollup = start_tenant(cluster, node_flags=["--block-time", "1s"], flags=["--batching-keys", 16])
     observer = Observer(cluster, "observer", cluster.base, "--namespace", 1)
     admitted = []
 
     def offer():
-        status, answer = observer.ask("/v1/transactions", b"\1\0b" * 1400)
+        status, answer = observer.ask("/v1/transactions", b"!")
         if status == 200:
             admitted.append(answer["preblock"])
         return status == 429 and answer["message"]

@@ -17,7 +17,7 @@ from tests.lib.harness import Cluster, check, main, step, until
 from tests.lib.living import LivingCluster
 from tests.lib.rollup import FLAGS
 from tests.lib.web import answer_of, send
-from tests.lib.wrapped import GUEST, WrappedRollup, external, preimage_name
+from tests.lib.wrapped import GUEST, WrappedRollup, external, listed, preimage_name
 
 
 def append(rollup, message):
@@ -71,15 +71,15 @@ def in_mode(cluster, mode, namespace):
 
 
 def backlog(cluster):
-    """One pre-block takes the guest many L1 levels, because it reboots for each message. No sequencer may post what
-    waits in the wrapper's queue, or serve a copy from the middle of that pre-block."""
+    """One pre-block takes the guest many L1 levels, one for each message. No sequencer may post what waits
+    in the wrapper's queue, or serve a copy from the middle of that pre-block."""
     rollup = WrappedRollup(cluster)
     rollup.originate(flags=["--block-time", "500ms"])
     rollup.start_sequencer()
     rollup.wait_ready()
     rollup.submit(b"first")
-    count = 10000
-    last = rollup.submit(b"\1\0b" * count)["preblock"]
+    count = 12
+    last = rollup.submit(listed(*[b"!"] * count))["preblock"]
     rollup.wait(lambda: 1 < int.from_bytes(rollup.value("/count", "finalized") or b"", "little"), "L1 is inside it")
     other = WrappedRollup(cluster)
     other.url, other.node = rollup.url, rollup.node
@@ -120,6 +120,7 @@ def preimage(cluster):
         rollup.wait_answer("/readyz", 503, preimage_name(page))
         rollup.wait(lambda: rollup.value("/revealed") == page, "posting goes on")
         check(not answer.result()["has_run"], "the answer denies the wait")
+        check(answer.result()["has_read"] is None, "the answer knows what the guest will read")
     rollup.wait_answer("/v1/transactions", 429, "kernel is behind", b"later")
     check(rollup.sequencer.log.read_text().count(preimage_name(page)) == 1, "the log names the file once")
     shutil.copy(rollup.preimages / preimage_name(page), own)
