@@ -76,7 +76,12 @@ static const struct config_field fields[] = {
     {"setup", CONFIG_STRING, FIELD(setup), "", 0, 0, NULL,
      "with --mock-rollup: file of first values for a --kernel that is not DSN's, which it wraps",
      0},
-    WRAP_FLAGS_FIELDS(offsetof(struct settings, wrapping), "where --setup applies: "),
+    {"mock_level", CONFIG_CHOICE, FIELD(wrapping.level), "clock", 0, 0, wrap_levels,
+     "--level of dsn kernel wrap, for a --kernel that --mock-rollup wraps", 0},
+    {"mock_steps", CONFIG_U64, FIELD(wrapping.steps), "30000000000", 1, WRAP_STEPS_MAX, NULL,
+     "--steps for such a kernel", 0},
+    {"mock_isolate", CONFIG_BOOL, FIELD(wrapping.isolate), "false", 0, 0, NULL,
+     "--isolate for such a kernel", 0},
     {"data_dir", CONFIG_STRING, FIELD(data_dir), "", 0, 0, NULL,
      "directory of the optimistic state, outcomes, compiled kernels and mocks; default: nothing is "
      "kept",

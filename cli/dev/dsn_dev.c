@@ -325,10 +325,22 @@ static enum status run(struct dev *dev, char *const *argv, struct error_line *er
     return status;
 }
 
+/* One environment often serves several commands, and DSN_LEVEL has other values for dsn submit. */
+static void ignore_submit_level(void)
+{
+    const char *level = getenv("DSN_LEVEL");
+
+    for (size_t i = 0; level != NULL && wrap_levels[i] != NULL; i++)
+        if (strcmp(level, wrap_levels[i]) == 0) return;
+    (void)unsetenv("DSN_LEVEL");
+}
+
 int dsn_dev(int argc, char **argv)
 {
     static struct dev dev; /* large */
     struct error_line error = {""};
+
+    ignore_submit_level();
     const int code = config_start(&dev.plan, NULL, &plan_program, argc, argv);
 
     if (code != CONFIG_RUN) return code;

@@ -336,9 +336,9 @@ struct address plan_sequencer(struct child *ret,
     child_add(ret, "--parameters=%s", plan->parameters);
     if (plan->upgrade_to[0] != '\0') child_add(ret, "--next-kernel=%s", plan->upgrade_to);
     if (plan->setup[0] != '\0') child_add(ret, "--setup=%s", plan->setup);
-    child_add(ret, "--level=%s", wrap_levels[plan->wrapping.level]);
-    child_add(ret, "--steps=%" PRIu64, plan->wrapping.steps);
-    if (plan->wrapping.isolate) child_add(ret, "--isolate");
+    child_add(ret, "--mock-level=%s", wrap_levels[plan->wrapping.level]);
+    child_add(ret, "--mock-steps=%" PRIu64, plan->wrapping.steps);
+    if (plan->wrapping.isolate) child_add(ret, "--mock-isolate");
     if (plan->preimages[0] != '\0')
         child_add(ret, "--preimages=%s", plan->preimages);
     else if (plan_has_guest(plan))

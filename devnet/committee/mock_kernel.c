@@ -57,12 +57,12 @@ enum status mock_kernel_refuse_wrapping(const char *setup,
                                         const struct wrap_flags *flags,
                                         struct error_line *error)
 {
-    const char *flag = setup[0] != '\0' ? "--setup" : wrap_flags_changed(flags);
+    static const char rule[] =
+        "only for a --kernel that is not DSN's, and not wrapped yet, with --mock-rollup";
+    const char *flag = wrap_flags_changed(flags);
 
-    if (flag == NULL) return OK;
-    return error_line_set(
-        error, ERR_CONFIG,
-        "%s: only for a --kernel that is not DSN's, and not wrapped yet, with --mock-rollup", flag);
+    if (setup[0] != '\0') return error_line_set(error, ERR_CONFIG, "--setup: %s", rule);
+    return flag == NULL ? OK : error_line_set(error, ERR_CONFIG, "--mock-%s: %s", flag + 2, rule);
 }
 
 /* Replaces `*data`. */

@@ -4,6 +4,7 @@
 import argparse
 import functools
 import json
+import os
 import pathlib
 import struct
 import sys
@@ -31,6 +32,7 @@ def expect_messages(dev: Dev) -> None:
 
 
 def test(args: argparse.Namespace, directory: pathlib.Path, started: list[Dev]) -> None:
+    os.environ["DSN_LEVEL"] = "plain"  # meant for dsn submit
     start = functools.partial(start_dev, args.build, directory, started, "--nodes", 1)
     (directory / preimage_name(PAGE)).write_bytes(PAGE)
     (directory / "setup.yaml").write_text(SETUP)

@@ -113,7 +113,8 @@ def a_kernel_that_does_not_load_is_named():
     has(dsn("kernel", "wrap", "long.wasm", "-o", "never.wasm", "--leave", code=2), "more than five bytes")
     assert not (home / "never.wasm").exists()
     for words in (("pack-kernel", "--committee", "net/committee.json", "-o", "packed.wasm"),
-                  ("upgrade", "propose", "--rollup", "sr1RYurGZtN8KNSpkMcCt9CgWeUaNkzsAfXf", "--until", "9", "-o", "up.json")):
+                  ("upgrade", "propose", "--rollup", "sr1RYurGZtN8KNSpkMcCt9CgWeUaNkzsAfXf", "--until", "9",
+                   "-o", "up.json")):
         has(dsn(*words, "--kernel", "long.wasm"), "warning: long.wasm does not load", "more than five bytes")
 
 
