@@ -42,6 +42,7 @@ struct program {
     char directory[1024]; /* of the mocks, and of compiled kernels */
     char kernel_cache[1024 + 16];
     char state_directory[1024 + 16];
+    char copy_directory[1024 + 16];
     char outcome_directory[1024 + 16];
     char calls_directory[1024 + 16];
     int scratch_lock; /* if `temporary` */
@@ -432,6 +433,8 @@ static enum status open_program(void *context, struct event_base *base, struct e
     if (program->kernel_cache[0] != '\0') options.kernel_cache = program->kernel_cache;
     snprintf(program->state_directory, sizeof program->state_directory, "%s/optimistic",
              program->directory);
+    (void)snprintf(program->copy_directory, sizeof program->copy_directory, "%s/optimistic.part",
+                   program->directory);
     snprintf(program->outcome_directory, sizeof program->outcome_directory, "%s/outcomes",
              program->directory);
     (void)snprintf(program->calls_directory, sizeof program->calls_directory, "%s/calls",
@@ -439,6 +442,7 @@ static enum status open_program(void *context, struct event_base *base, struct e
     /* A kernel under construction gets a new rollup at each start. */
     if (is_set(settings->data_dir) && !program->is_built) {
         options.state_directory = program->state_directory;
+        options.copy_directory = program->copy_directory;
         options.outcome_directory = program->outcome_directory;
         options.calls_directory = program->calls_directory;
     }

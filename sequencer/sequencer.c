@@ -297,6 +297,7 @@ static void open_modules(struct sequencer *sequencer)
         .kernel_is_pinned = options->kernel_is_pinned,
         .preimages = options->preimages,
         .state_directory = options->state_directory,
+        .copy_directory = options->copy_directory,
         .outcome_directory = options->outcome_directory,
         .calls_directory = options->calls_directory,
         .outcome_bytes_max = options->outcome_bytes_max,

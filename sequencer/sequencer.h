@@ -46,6 +46,7 @@ struct sequencer_options {
     bool kernel_is_pinned;       /* only those and the built-in one run, whatever the rollup has */
     struct preimages *preimages; /* for a wrapped kernel's guest, or NULL; outlives the sequencer */
     const char *state_directory; /* of the saved optimistic state; NULL: it is not saved */
+    const char *copy_directory;  /* the same for an unfinished copy of the state */
     const char *outcome_directory; /* NULL: outcomes are kept in memory */
     const char *calls_directory;   /* the same for spent calls */
     uint64_t outcome_bytes_max;

@@ -381,6 +381,8 @@ void rpc_close(struct rpc *rpc)
     }
     http_server_close(rpc->server);
     rpc_drop_held(rpc);
+    for (size_t i = 0; i < RPC_LISTED_MAX; i++)
+        durable_close(rpc->listed[i].state);
     free(rpc);
 }
 

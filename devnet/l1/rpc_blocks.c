@@ -108,16 +108,46 @@ void rpc_get_status(void *context, struct http_request *request)
     if (block != NULL) http_reply_json(request, 200, json_string("Waiting for input message"));
 }
 
-/* Block and key of a storage request; false when the reply is made. */
-static bool storage_request(const struct rollup_block **ret_block,
+/* As rpc_block, for the block's storage. */
+static const struct durable *find_state(struct rpc *rpc,
+                                        struct http_request *request,
+                                        bool keeps_block)
+{
+    struct rpc_listed *oldest = &rpc->listed[0];
+    char id[RPC_PART_BYTES];
+    struct digest hash;
+
+    rpc_part(id, request, 3);
+    const bool is_hash = base58_decode(hash.bytes, BASE58_BLOCK, id) == OK;
+    for (size_t i = 0; is_hash && i < RPC_LISTED_MAX; i++) {
+        struct rpc_listed *listed = &rpc->listed[i];
+
+        if (listed->last_read < oldest->last_read) oldest = listed;
+        if (listed->state == NULL || !digest_equal(&listed->hash, &hash)) continue;
+        listed->last_read = ++rpc->reads;
+        return listed->state;
+    }
+    const struct rollup_block *block = rpc_block(rpc, request);
+
+    if (block == NULL) return NULL;
+    if (is_hash && keeps_block && block->level <= rollup_node_finalized(rpc->node)) {
+        durable_close(oldest->state);
+        *oldest = (struct rpc_listed){hash, durable_snapshot(block->state), ++rpc->reads};
+    }
+    return block->state;
+}
+
+/* State and key of a storage request; false when the reply is made. */
+static bool storage_request(const struct durable **ret_state,
                             struct bytes *ret_path,
                             struct rpc *rpc,
-                            struct http_request *request)
+                            struct http_request *request,
+                            bool keeps_block)
 {
     const char *key = http_query(request, "key");
 
-    *ret_block = rpc_block(rpc, request);
-    if (*ret_block == NULL) return false;
+    *ret_state = find_state(rpc, request, keeps_block);
+    if (*ret_state == NULL) return false;
     *ret_path = durable_path(key == NULL || strcmp(key, "/") == 0 ? "" : key);
     /* The root is the empty key. Octez refuses "/", which clients of release 5b4c319 send. */
     if (ret_path->len == 0 || durable_check_path(*ret_path) == 0) return true;
@@ -127,32 +157,32 @@ static bool storage_request(const struct rollup_block **ret_block,
 
 void rpc_get_value(void *context, struct http_request *request)
 {
-    const struct rollup_block *block;
+    const struct durable *state;
     struct bytes path, value;
 
-    if (!storage_request(&block, &path, context, request)) return;
-    bool found = durable_value(&value, block->state, path);
+    if (!storage_request(&state, &path, context, request, false)) return;
+    bool found = durable_value(&value, state, path);
     http_reply_json(request, 200, found ? json_hex(value.data, value.len) : json_null());
 }
 
 void rpc_get_length(void *context, struct http_request *request)
 {
-    const struct rollup_block *block;
+    const struct durable *state;
     struct bytes path, value;
 
-    if (!storage_request(&block, &path, context, request)) return;
-    bool found = durable_value(&value, block->state, path);
+    if (!storage_request(&state, &path, context, request, false)) return;
+    bool found = durable_value(&value, state, path);
     http_reply_json(request, 200, found ? number_text(value.len) : json_null());
 }
 
 void rpc_get_subkeys(void *context, struct http_request *request)
 {
-    const struct rollup_block *block;
+    const struct durable *state;
     struct bytes path, name;
 
-    if (!storage_request(&block, &path, context, request)) return;
+    if (!storage_request(&state, &path, context, request, false)) return;
     json_t *names = json_array();
-    for (size_t i = 0; durable_nth_key(&name, block->state, path, i); i++) {
+    for (size_t i = 0; durable_nth_key(&name, state, path, i); i++) {
         json_array_append_new(names,
                               json_stringn(name.len == 0 ? "" : (const char *)name.data, name.len));
     }
@@ -161,19 +191,19 @@ void rpc_get_subkeys(void *context, struct http_request *request)
 
 void rpc_get_values(void *context, struct http_request *request)
 {
-    const struct rollup_block *block;
+    const struct durable *state;
     struct bytes path, name, value;
 
-    if (!storage_request(&block, &path, context, request)) return;
+    if (!storage_request(&state, &path, context, request, true)) return;
     json_t *values = json_array();
-    for (size_t i = 0; durable_nth_key(&name, block->state, path, i); i++) {
+    for (size_t i = 0; durable_nth_key(&name, state, path, i); i++) {
         char child[DURABLE_PATH_BYTES_MAX + 2];
         if (name.len == 0 || path.len + 1 + name.len > DURABLE_PATH_BYTES_MAX) continue;
         memcpy(child, path.data, path.len);
         child[path.len] = '/';
         memcpy(child + path.len + 1, name.data, name.len);
         child[path.len + 1 + name.len] = '\0';
-        if (!durable_value(&value, block->state, durable_path(child))) continue;
+        if (!durable_value(&value, state, durable_path(child))) continue;
         json_t *item = json_object();
         json_object_set_new(item, "key", json_stringn((const char *)name.data, name.len));
         json_object_set_new(item, "value", json_hex(value.data, value.len));

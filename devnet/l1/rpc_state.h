@@ -15,6 +15,16 @@ struct rpc_monitor {
     bool finalized;
 };
 
+/* Octez keeps a block until it is cemented, and a copy of a large state needs its block for longer than this node keeps blocks.
+ * So the storage of the last finalized blocks whose `values` were listed by hash stays readable. */
+#define RPC_LISTED_MAX 8u
+
+struct rpc_listed {
+    struct digest hash;
+    struct durable *state; /* NULL: free */
+    uint64_t last_read;    /* in `reads` */
+};
+
 struct rpc_held;
 
 struct rpc {
@@ -22,6 +32,8 @@ struct rpc {
     struct rollup_node *node;
     struct http_server *server;
     struct rpc_monitor monitors[RPC_MONITORS_MAX];
+    struct rpc_listed listed[RPC_LISTED_MAX];
+    uint64_t reads;
     struct rpc_held *held; /* requests whose answer is late on purpose */
     uint32_t held_count;
     bool lose_answer; /* of the injection at hand */

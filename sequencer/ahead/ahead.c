@@ -327,7 +327,8 @@ static const char *lack(const struct ahead *ahead)
     if (obstacle(ahead) != NULL) return obstacle(ahead);
     if (ahead->optimistic != NULL && !optimistic_has_view(ahead->optimistic))
         return "the guest is finishing the pre-block at which its state was copied";
-    return ahead->copy_reason;
+    const char *progress = copier_progress_text(ahead->start.copier);
+    return progress != NULL ? progress : ahead->copy_reason;
 }
 
 const struct durable *ahead_state(const struct ahead *ahead, const char **ret_reason)
@@ -362,6 +363,8 @@ struct ahead_figures ahead_figures(const struct ahead *ahead)
         .divergences = ahead->divergences,
         .rewinds = ahead->rewinds,
         .state_copies = ahead->start.copies,
+        .copy = copier_progress(ahead->start.copier),
+        .copy_keys_saved = copier_saved_keys(ahead->start.copier),
         .saved_index = ahead_saved_index(ahead),
     };
 

@@ -29,6 +29,7 @@ struct ahead_options {
     bool kernel_is_pinned;           /* only those and the built-in kernel may run */
     struct preimages *preimages;     /* that a guest reveals, or NULL */
     const char *state_directory;     /* NULL: the state is not saved */
+    const char *copy_directory;      /* the same for an unfinished copy */
     const char *outcome_directory;   /* NULL: outcomes are kept in memory */
     const char *calls_directory;     /* the same for spent calls */
     uint64_t outcome_bytes_max;
@@ -95,6 +96,8 @@ struct ahead_figures {
     uint64_t divergences;
     uint64_t rewinds;
     uint64_t state_copies;
+    struct rollup_copy_progress copy; /* zeros unless one is unfinished */
+    uint64_t copy_keys_saved;
     const char
         *final_check;    /* what the last final pre-block rests on; NULL: none was compared yet */
     const char *unready; /* why results cannot be trusted or stored; NULL: they can */

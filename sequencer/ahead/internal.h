@@ -7,6 +7,7 @@
 
 #include "common/log.h"
 #include "sequencer/ahead/ahead.h"
+#include "sequencer/ahead/copier.h"
 #include "sequencer/ahead/migration.h"
 #include "sequencer/ahead/reports.h"
 #include "sequencer/ahead/resume.h"
@@ -24,7 +25,9 @@ struct ahead_start {
     struct event *poll;
     struct event *compiler_poll;
     struct rollup_copy *query; /* of a few values, for the running machine */
-    struct rollup_copy *copy;  /* of the state, for the next machine */
+    struct rollup_copy *copy;  /* of the kernel, for the next machine */
+    struct copier *copier;     /* of its state */
+    uint64_t copied_index;
     char block[ROLLUP_HASH_BYTES];
     uint64_t copy_us; /* when it began */
     uint64_t copies;
@@ -179,26 +182,36 @@ double ahead_saved_index(const struct ahead *ahead); /* -1: nothing is saved */
 bool ahead_check_saved(struct ahead *ahead, uint64_t index, const struct digest *digest);
 void ahead_reject_saved(struct ahead *ahead, const char *reason);
 
-/* The paths of `only`, or the whole state. */
-static inline struct rollup_copy *ahead_start_copy(struct ahead *ahead,
-                                                   rollup_copy_done *done,
-                                                   const char *block,
-                                                   const struct durable *only)
+/* For the whole state. */
+static inline struct rollup_copy_options ahead_copy_options(struct ahead *ahead,
+                                                            rollup_copy_done *done,
+                                                            const char *block)
 {
-    return rollup_copy_start(&(struct rollup_copy_options){
+    return (struct rollup_copy_options){
         .base = ahead->options.base,
         .node = ahead->options.rollup_node,
         .tls = ahead->options.rollup_node_tls,
         .block = block,
         .kernel_state = &ahead->options.kernel_state,
         .is_wrapped = ahead->rollup->is_wrapped,
-        .only = only,
         .done = done,
         .context = ahead,
-    });
+    };
 }
 
-/* Copies what ahead_load_kernel and optimistic_is_installed look at. */
+/* Copies the paths of `only`. */
+static inline struct rollup_copy *ahead_start_copy(struct ahead *ahead,
+                                                   rollup_copy_done *done,
+                                                   const char *block,
+                                                   const struct durable *only)
+{
+    struct rollup_copy_options options = ahead_copy_options(ahead, done, block);
+
+    options.only = only;
+    return rollup_copy_start(&options);
+}
+
+/* Copies what ahead_load_kernel, optimistic_is_installed and copier_start look at. */
 struct rollup_copy *ahead_fetch_kernel(struct ahead *ahead,
                                        rollup_copy_done *done,
                                        const char *block);

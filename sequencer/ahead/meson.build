@@ -2,6 +2,7 @@ sequencer_ahead_sources = files(
   'ahead.c',
   'anchor.c',
   'calls.c',
+  'copier.c',
   'finality.c',
   'guest.c',
   'marks.c',

@@ -18,11 +18,14 @@ struct rollup_copy *ahead_fetch_kernel(struct ahead *ahead,
                                        rollup_copy_done *done,
                                        const char *block)
 {
+    static const char *const names[] = {"/accepted", "/log", "/forced"};
     struct durable *only = durable_new();
-    char accepted[ROLLUP_PATH_BYTES];
+    char path[ROLLUP_PATH_BYTES];
 
-    snprintf(accepted, sizeof accepted, "%s/accepted", ahead->rollup->prefix);
-    durable_set(only, durable_path(accepted), durable_path(""));
+    for (size_t i = 0; i < sizeof names / sizeof names[0]; i++) {
+        (void)snprintf(path, sizeof path, "%s%s", ahead->rollup->prefix, names[i]);
+        durable_set(only, durable_path(path), durable_path(""));
+    }
     durable_set(only, durable_path(OPTIMISTIC_KERNEL_PATH), durable_path(""));
     struct rollup_copy *copy = ahead_start_copy(ahead, done, block, only);
     durable_close(only);
@@ -66,6 +69,13 @@ static void end_copy(struct ahead *ahead, const char *reason)
     set_reason(ahead, reason);
 }
 
+static void cancel_copy(struct ahead *ahead)
+{
+    rollup_copy_cancel(ahead->start.copy);
+    copier_discard(ahead->start.copier);
+    end_copy(ahead, "");
+}
+
 static void on_copied(void *context, struct durable *durable, const char *failure)
 {
     struct ahead *ahead = context;
@@ -74,7 +84,7 @@ static void on_copied(void *context, struct durable *durable, const char *failur
     if (failure != NULL) {
         log_warn("optimistic: %s", failure);
         end_copy(ahead, failure);
-        ahead->copy_retry_us = clock_now_us() + took_us; /* a long copy loads the node */
+        ahead->copy_retry_us = clock_now_us() + copier_pause_us(ahead->start.copier);
         return;
     }
     end_copy(ahead, "");
@@ -84,6 +94,9 @@ static void on_copied(void *context, struct durable *durable, const char *failur
     ahead_start_recording(ahead, false);
     if (!ahead->replay.is_wanted) ahead_drop_replay(ahead);
     ahead_note_copy(ahead);
+    ahead->start.copied_index = optimistic_index(ahead->optimistic);
+    const struct durable *news = copier_news(ahead->start.copier);
+    if (news != NULL) (void)optimistic_add_log(ahead->optimistic, news);
     ahead_follow(ahead);
     ahead_announce(ahead);
     ahead->start.copies++;
@@ -100,11 +113,13 @@ static void on_kernel(void *context, struct durable *durable, const char *failur
     enum status status;
 
     if (failure != NULL) {
+        copier_note_refusal(ahead->start.copier, rollup_copy_http_status(ahead->start.copy));
         end_copy(ahead, failure);
     } else if (!optimistic_is_installed(durable, ahead->rollup->prefix)) {
+        copier_discard(ahead->start.copier);
         end_copy(ahead, AHEAD_NOT_FINAL_TEXT);
     } else if ((status = ahead_load_kernel(&cause, ahead, durable)) == ENGINE_COMPILING) {
-        end_copy(ahead, cause); /* the next copy starts from a newer block */
+        end_copy(ahead, cause);
     } else if (status != OK) {
         char reason[sizeof ahead->copy_reason];
 
@@ -112,13 +127,17 @@ static void on_kernel(void *context, struct durable *durable, const char *failur
             snprintf(reason, sizeof reason, "%s: --kernel, --next-kernel", cause);
         else
             snprintf(reason, sizeof reason, "the rollup's kernel cannot run: %s", cause);
+        if (status != ERR_IO) copier_discard(ahead->start.copier); /* a newer block may do */
         end_copy(ahead, reason);
         log_warn("optimistic: %s", ahead->copy_reason);
         ahead->copy_retry_us = clock_now_us() + RETRY_US;
     } else {
-        set_reason(ahead, "copying the state from the rollup node");
+        const struct rollup_copy_options request =
+            ahead_copy_options(ahead, on_copied, ahead->start.block);
+
+        ahead->start.copy = NULL;
         ahead->start.copy_us = clock_now_us();
-        ahead->start.copy = ahead_start_copy(ahead, on_copied, ahead->start.block, NULL);
+        copier_start(ahead->start.copier, &request, durable);
     }
     durable_close(durable);
 }
@@ -128,7 +147,9 @@ static void on_finalized(void *context, const json_t *json, const char *failure)
     struct ahead *ahead = context;
     struct ahead_start *start = &ahead->start;
 
-    if (ahead->rollup->stopped || !ahead->copying || start->copy != NULL) return;
+    if (ahead->rollup->stopped || !ahead->copying || start->copy != NULL ||
+        copier_is_running(start->copier))
+        return;
     if (failure == NULL && rollup_read_hash(start->block, json))
         start->copy = ahead_fetch_kernel(ahead, on_kernel, start->block);
     else
@@ -143,23 +164,42 @@ static void begin_copy(struct ahead *ahead)
     if (ahead->copying || clock_now_us() < ahead->copy_retry_us ||
         engine_is_compiling(ahead->engine))
         return;
+    if (copier_is_loading(start->copier)) {
+        set_reason(ahead, "loading the saved part of a copy");
+        return;
+    }
     if (ahead->rollup->is_wrapped && !ahead->rollup->state.is_final_ours) {
         set_reason(ahead, AHEAD_NOT_FINAL_TEXT);
         return;
     }
+    const struct state_identity identity = ahead_identity(ahead);
+    const char *unfinished = copier_block(start->copier, &identity);
+
     ahead->copying = true;
-    if (ahead->rollup->state.items > 0 || ahead->rollup->is_wrapped) {
+    if (unfinished == NULL && (ahead->rollup->state.items > 0 || ahead->rollup->is_wrapped)) {
         rollup_get(ahead->rollup->client, on_finalized, ahead, "/global/block/finalized/hash");
         return;
     }
-    memcpy(start->block, ahead->rollup->state.hash, sizeof start->block);
+    (void)snprintf(start->block, sizeof start->block, "%s",
+                   unfinished != NULL ? unfinished : ahead->rollup->state.hash);
     start->copy = ahead_fetch_kernel(ahead, on_kernel, start->block);
+}
+
+/* The checkpoint of a finished copy stays until the state is saved, which takes a while for a large one. */
+static void tend_copy(struct ahead *ahead)
+{
+    const struct ahead_start *start = &ahead->start;
+
+    if (ahead->copying)
+        copier_take_head(start->copier);
+    else if (ahead_serves_state(ahead) &&
+             (start->saver == NULL || ahead_saved_index(ahead) >= (double)start->copied_index))
+        copier_discard(start->copier);
 }
 
 void ahead_suspend(struct ahead *ahead)
 {
-    rollup_copy_cancel(ahead->start.copy);
-    end_copy(ahead, "");
+    cancel_copy(ahead);
     ahead_stop_machine(ahead, ahead->rollup->closed);
     ahead_announce(ahead);
 }
@@ -214,8 +254,7 @@ static void on_expected(void *context, struct durable *durable, const char *fail
                  start->resume.index);
         resume_end(&start->resume);
         ahead->recording.is_anchored = true;
-        rollup_copy_cancel(start->copy);
-        end_copy(ahead, "");
+        cancel_copy(ahead);
         ahead_announce(ahead);
     } else if (optimistic_border(ahead->optimistic) == 0) { /* else the upgrade just became final */
         if (resume_is_contradicted(&start->resume, durable))
@@ -334,6 +373,7 @@ void ahead_find_state(struct ahead *ahead)
         if (!begin_resume(ahead, saved)) return;
     }
     start->tried_saved = true;
+    tend_copy(ahead);
     if (resume_is_active(&start->resume)) keep_resuming(ahead);
     if (ahead->optimistic == NULL) begin_copy(ahead);
 }
@@ -344,6 +384,13 @@ static void on_loaded(void *context)
 
     ahead->start.loading = false;
     set_reason(ahead, "the rollup was not reached yet");
+    if (ahead->rollup->has_state && !ahead->rollup->stopped) ahead_take_head(ahead);
+}
+
+static void on_copy_loaded(void *context)
+{
+    struct ahead *ahead = context;
+
     if (ahead->rollup->has_state && !ahead->rollup->stopped) ahead_take_head(ahead);
 }
 
@@ -419,6 +466,8 @@ struct ahead *ahead_open(const struct ahead_options *options)
     start->compiler_poll = event_new(ahead->options.base, -1, EV_PERSIST, on_compiler_poll, ahead);
     ahead->finality.step = event_new(ahead->options.base, -1, 0, on_finality_step, ahead);
     CHECK(start->poll != NULL && start->compiler_poll != NULL && ahead->finality.step != NULL);
+    start->copier = copier_open(&(struct copier_options){
+        options->base, options->rollup, options->copy_directory, on_copy_loaded, ahead});
     if (ahead->options.state_directory == NULL) return ahead;
     start->loading = true;
     set_reason(ahead, "loading the saved state");
@@ -437,6 +486,7 @@ void ahead_close(struct ahead *ahead)
 {
     outcomes_retry(ahead->recording.outcomes);
     state_saver_close(ahead->start.saver);
+    copier_close(ahead->start.copier);
     rollup_copy_cancel(ahead->start.copy);
     ahead_stop_machine(ahead, "");
     ahead_drop_replay(ahead);

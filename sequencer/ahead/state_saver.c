@@ -35,7 +35,8 @@ static void *run_job(void *context)
 {
     struct state_saver *saver = context;
 
-    if (saver->loaded) saver->options.before_save(saver->options.context);
+    if (saver->loaded && saver->options.before_save != NULL)
+        saver->options.before_save(saver->options.context);
     saver->status = saver->loaded
                         ? state_store_save(saver->store, &saver->saved, &saver->next, &saver->error)
                         : state_store_load(saver->store, &saver->next, &saver->error);
@@ -57,13 +58,15 @@ static const char *obstacle_of(enum status load)
 
 static void finish_job(struct state_saver *saver)
 {
+    const char *what = saver->options.is_copy ? "copy" : "state";
+
     if (!saver->busy) return;
     CHECK(pthread_join(saver->thread, NULL) == 0);
     mailbox_drain_fd(saver->mailbox);
     CHECK(mailbox_take(saver->mailbox) == saver);
     saver->busy = false;
     const char *before = saver->obstacle;
-    saver->obstacle = saver->loaded ? NULL : obstacle_of(saver->status);
+    saver->obstacle = saver->loaded || saver->options.is_copy ? NULL : obstacle_of(saver->status);
     if (saver->obstacle != NULL && saver->obstacle != before)
         log_error("optimistic: %s; serving no state until it loads", saver->error.text);
     if (saver->obstacle != NULL) return;
@@ -73,15 +76,15 @@ static void finish_job(struct state_saver *saver)
     if (!is_kept) saver->saved = saver->next;
     saver->next = (struct saved_state){0};
     if (saver->status == ERR_VERSION) {
-        log_error("optimistic: %s; this build saves no state while that directory is there",
-                  saver->error.text);
+        log_error("optimistic: %s; this build saves no %s while that directory is there",
+                  saver->error.text, what);
         saver->disabled = true;
     } else if (saver->status != OK && saver->loaded) {
-        log_error("optimistic: cannot save the state: %s; trying again in %u s", saver->error.text,
-                  RETRY_SECONDS);
+        log_error("optimistic: cannot save the %s: %s; trying again in %u s", what,
+                  saver->error.text, RETRY_SECONDS);
         saver->wait_seconds = RETRY_SECONDS;
     } else if (saver->status != OK) {
-        log_warn("optimistic: the saved state is not used: %s", saver->error.text);
+        log_warn("optimistic: the saved %s is not used: %s", what, saver->error.text);
     }
     saver->loaded = true;
 }

@@ -13,10 +13,11 @@ struct state_saver;
 struct state_saver_options {
     struct event_base *base;
     const char *directory;
+    bool is_copy; /* the state is an unfinished copy, whose load is not repeated */
     void (*on_loaded)(void *context); /* once, also when there was nothing to load */
     /* Asked every second, and at the close, for snapshots to save. False: there are none. */
     bool (*snapshot)(void *context, struct saved_state *ret_state);
-    void (*before_save)(void *context); /* on the thread */
+    void (*before_save)(void *context); /* on the thread; or NULL */
     void *context;
 };
 

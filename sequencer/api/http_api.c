@@ -242,7 +242,7 @@ static void get_readyz(void *context, struct http_request *request)
 /* Every figure once: its metric is dsn_sequencer_NAME, its field in /status is NAME. */
 #define FIGURES_MAX      64u
 #define ROLLUP_FIGURES   15u
-#define PROGRESS_FIGURES 15u
+#define PROGRESS_FIGURES 19u
 
 /* Backpressure, commitments and announced changes. */
 static size_t collect_rollup_figures(struct metric *ret, const struct sequencer_status *status)
@@ -300,6 +300,13 @@ static size_t collect_progress_figures(struct metric *ret, const struct sequence
         {"saved_index", "gauge", status->ahead.saved_index,
          "Newest pre-block on disk; -1: no state."},
         {"state_copies_total", "counter", (double)status->ahead.state_copies, "Full state copies."},
+        {"copy_keys", "gauge", (double)status->ahead.copy.keys,
+         "Keys that an unfinished copy of the state has."},
+        {"copy_keys_found", "gauge", (double)status->ahead.copy.keys_found,
+         "Keys that it has found so far."},
+        {"copy_keys_saved", "gauge", (double)status->ahead.copy_keys_saved,
+         "Keys that it has on disk."},
+        {"copy_bytes", "gauge", (double)status->ahead.copy.bytes, "Bytes that it has copied."},
         {"certified_index", "gauge", (double)status->tip,
          "Newest certified pre-block of the consensus nodes."},
         {"lag_preblocks", "gauge", (double)status->lag, "Pre-blocks certified and not applied."},

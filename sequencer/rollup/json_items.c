@@ -6,13 +6,25 @@ static bool end_item(struct json_items *items, bool is_last)
 {
     if (is_last) items->stage = JSON_ITEMS_AFTER;
     if (items->len == 0) return is_last && !items->any;
-    json_t *item = json_loadb(items->text, items->len, JSON_DECODE_ANY, NULL);
-    const bool taken = item != NULL && items->take(items->context, item);
+    json_t *item =
+        items->is_skipping ? NULL : json_loadb(items->text, items->len, JSON_DECODE_ANY, NULL);
+    const bool taken = items->is_skipping || (item != NULL && items->take(items->context, item));
 
     json_decref(item);
+    items->is_skipping = false;
     items->len = 0;
     items->any = true;
     return taken;
+}
+
+static bool skip_byte(struct json_items *items)
+{
+    const uint64_t cost = items->is_skipping ? 1 : items->len + 1;
+
+    if (cost > items->skip_bytes) return false;
+    items->skip_bytes -= cost;
+    items->is_skipping = true;
+    return true;
 }
 
 static bool add_byte(struct json_items *items, char byte)
@@ -23,7 +35,7 @@ static bool add_byte(struct json_items *items, char byte)
         items->stage = JSON_ITEMS_INSIDE;
         return byte == '[';
     }
-    if (items->stage == JSON_ITEMS_AFTER || items->len == JSON_ITEM_BYTES_MAX) return false;
+    if (items->stage == JSON_ITEMS_AFTER) return false;
     if (items->in_string) {
         items->in_string = items->escaped || byte != '"';
         items->escaped = !items->escaped && byte == '\\';
@@ -34,6 +46,7 @@ static bool add_byte(struct json_items *items, char byte)
         if (byte == '[' || byte == '{') items->depth++;
         if ((byte == ']' || byte == '}') && items->depth > 0) items->depth--;
     }
+    if (items->len == JSON_ITEM_BYTES_MAX) return skip_byte(items);
     if (items->len == items->capacity) {
         items->capacity = 2 * items->capacity + 256;
         char *text = realloc(items->text, items->capacity);

@@ -7,15 +7,17 @@
 
 #include "common/format/format.h"
 
-/* Of one element: a value of 16 MiB in hex, and its key. */
-#define JSON_ITEM_BYTES_MAX ((size_t)33 << 20)
+/* Of one element. Jansson holds it twice more. */
+#define JSON_ITEM_BYTES_MAX ((size_t)8 << 20)
 
-/* Starts as zeros, apart from the first two fields. */
+/* Starts as zeros, apart from the first three fields. */
 struct json_items {
     bool (*take)(void *context, const json_t *item); /* false refuses the array */
     void *context;
+    uint64_t skip_bytes; /* longer elements are left out, until they have used this up */
     enum { JSON_ITEMS_BEFORE, JSON_ITEMS_INSIDE, JSON_ITEMS_AFTER, JSON_ITEMS_FAILED } stage;
     bool any;
+    bool is_skipping;
     bool in_string;
     bool escaped;
     size_t depth;

@@ -3,6 +3,7 @@ sequencer_rollup_sources = files(
   'constants.c',
   'copy.c',
   'heads.c',
+  'hex_stream.c',
   'json_items.c',
   'log.c',
   'monitor.c',

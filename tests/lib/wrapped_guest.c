@@ -3,6 +3,8 @@
  * external message can be a command:
  *
  *   !              asks for a reboot and writes out of bounds, so the next message waits for the next L1 level
+ *   K COUNT        writes /keys/0000000 and so on, each with its number eight times; numbers are u32 LE
+ *   V COUNT        writes /large, of so many slices of 2,048 bytes that each repeat their number
  *   b              reboots before the next message
  *   l              loops for ever
  *   m FROM 00 TO   moves a subtree
@@ -80,6 +82,26 @@ static void move(const uint8_t *body, uint32_t len)
             store_move((const char *)body, end, (const char *)body + end + 1, len - end - 1);
 }
 
+static void fill(uint8_t command, const uint8_t *body)
+{
+    static char path[] = "/keys/0000000";
+    static uint32_t words[HOST_STORE_BYTES_MAX / 4];
+    const uint32_t len = command == 'K' ? 32 : sizeof words;
+    uint32_t count;
+
+    __builtin_memcpy(&count, body, sizeof count);
+    for (uint32_t n = 0; n < count; n++) {
+        for (uint32_t i = 0; i < len / 4; i++)
+            words[i] = n;
+        for (uint32_t rest = n, at = sizeof path - 2; path[at] != '/'; rest /= 10)
+            path[at--] = (char)('0' + rest % 10);
+        if (command == 'K')
+            store_write(TEXT(path), 0, words, len);
+        else
+            store_write(TEXT("/large"), n * len, words, len);
+    }
+}
+
 /* False ends the run. */
 static bool obey(uint8_t command, const uint8_t *body, uint32_t len)
 {
@@ -87,6 +109,7 @@ static bool obey(uint8_t command, const uint8_t *body, uint32_t len)
     }
     if (command == 'b' || command == '!') store_write(TEXT("/kernel/env/reboot"), 0, "", 0);
     if (command == '!') ((volatile uint8_t *)page)[len + (1u << 30)] = 0;
+    if ((command == 'K' || command == 'V') && len == 4) fill(command, body);
     if (command == 'm') move(body, len);
     if (command == 'o') write_output(body, len);
     if (command == 'p') write_debug((const char *)body, len);

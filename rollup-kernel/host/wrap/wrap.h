@@ -5,7 +5,7 @@
 #include "common/config/config.h"
 #include "common/wrapped/wrapped.h"
 
-/* A sequencer copies a value of at most 16 MiB from its rollup node. Packing needs the rest. */
+/* Of the buffer for the result. Packing needs the rest of 16 MiB. */
 #define WRAP_BYTES_MAX (((size_t)16 << 20) - 16384)
 
 /* About an eighth of the ticks that Tezos allows for a run. */

@@ -7,6 +7,7 @@
 
 #include "common/http/http.h"
 #include "sequencer/rollup/copy.h"
+#include "sequencer/rollup/hex_stream.h"
 #include "sequencer/rollup/json_items.h"
 #include "tests/lib/short.h"
 
@@ -40,6 +41,20 @@ void http_call_cancel(struct http_call *call)
     if (call != NULL) call->open = false;
 }
 
+static void write_value(FILE *out, const char *path)
+{
+    struct bytes value;
+
+    if (!durable_value(&value, storage, durable_path(path))) {
+        fputs("null", out);
+        return;
+    }
+    char *hex = malloc(2 * value.len + 1);
+    hex_encode(hex, value.data, value.len);
+    fprintf(out, "\"%s\"", hex);
+    free(hex);
+}
+
 static void write_list(FILE *out, const char *key, bool values)
 {
     const char *comma = "";
@@ -51,13 +66,14 @@ static void write_list(FILE *out, const char *key, bool values)
         assert_false(values && name.len == 0); /* Octez fails here */
         (void)snprintf(path, sizeof path, "%s/%.*s", key, (int)name.len,
                        name.len > 0 ? (const char *)name.data : "");
-        const unsigned long long value = durable_number(storage, durable_path(path));
-        if (values && value == 0) continue;
-        if (values)
-            fprintf(out, "%s{\"key\": \"%s\", \"value\": \"%016llx\"}", comma,
-                    path + strlen(key) + 1, value);
-        else
+        if (values && durable_has(storage, durable_path(path)) % 2 == 0) continue;
+        if (values) {
+            fprintf(out, "%s{\"key\": \"%s\", \"value\": ", comma, path + strlen(key) + 1);
+            write_value(out, path);
+            fputs("}", out);
+        } else {
             fprintf(out, "%s\"%s\"", comma, path + strlen(key) + 1);
+        }
         comma = ",\n";
     }
     fputs("]\n", out);
@@ -74,8 +90,8 @@ static void answer(const struct http_call *call)
     FILE *out = open_memstream(&text, &len);
 
     table_calls += is_table;
-    if (call->options.on_chunk == NULL)
-        fprintf(out, "\"%016llx\"", (unsigned long long)durable_number(storage, durable_path(key)));
+    if (strstr(call->path, "/value?") != NULL)
+        write_value(out, key);
     else if (code == 200)
         write_list(out, key, values);
     (void)fclose(out);
@@ -235,6 +251,168 @@ static void test_a_path_that_is_too_long_gets_a_placeholder(void **unused)
     copied = NULL;
 }
 
+static struct rollup_copy *start_wrapped(const struct durable *checkpoint, bool skips_open_values)
+{
+    calls_count = 0;
+    assert_true(checkpoint == NULL || rollup_copy_can_continue(checkpoint));
+    return rollup_copy_start(&(struct rollup_copy_options){.block = "head",
+                                                           .kernel_state = &own,
+                                                           .is_wrapped = true,
+                                                           .checkpoint = checkpoint,
+                                                           .skips_open_values = skips_open_values,
+                                                           .done = on_done});
+}
+
+static void expect_whole_copy(void)
+{
+    struct digest expected, got;
+
+    for (size_t i = 0; i < calls_count; i++)
+        if (calls[i].open) answer(&calls[i]);
+    assert_non_null(copied);
+    durable_hash(&expected, storage, durable_path(""));
+    durable_hash(&got, copied, durable_path(""));
+    assert_memory_equal(&expected, &got, sizeof got);
+    durable_close(copied);
+    copied = NULL;
+}
+
+static void test_a_long_value_takes_one_more_request(void **unused)
+{
+    const size_t len = JSON_ITEM_BYTES_MAX / 2 + 1;
+    uint8_t *value = malloc(len);
+
+    (void)unused;
+    for (size_t i = 0; i < len; i++)
+        value[i] = (uint8_t)(i % 251);
+    storage = durable_new();
+    durable_set(storage, durable_path("/a"), durable_path(""));
+    durable_set(storage, durable_path("/b"), (struct bytes){value, len});
+    durable_set_number(storage, durable_path("/c"), 1);
+    (void)start_wrapped(NULL, false);
+    expect_whole_copy();
+    assert_int_equal(calls_count, 2 + 3 + 1);
+    durable_close(storage);
+    free(value);
+}
+
+static void test_a_copy_continues_after_any_reply(void **unused)
+{
+    static const char *const parents[] = {"/flat", "/both", "/both/1", "/dsn/log", "/a/b/c"};
+    char path[64];
+
+    (void)unused;
+    storage = durable_new();
+    durable_set_number(storage, durable_path("/both"), 1);
+    for (uint32_t i = 0; i < 30; i++) {
+        (void)snprintf(path, sizeof path, "%s/%u", parents[i % 5], i);
+        durable_set_number(storage, durable_path(path), i);
+    }
+    (void)start_wrapped(NULL, false);
+    expect_whole_copy();
+    for (size_t all = calls_count, answered = 0; answered < all; answered++) {
+        struct rollup_copy *first = start_wrapped(NULL, false);
+
+        for (size_t i = 0; i < answered; i++)
+            answer(&calls[i]);
+        const struct rollup_copy_progress before = rollup_copy_progress(first);
+        const struct http_call *open = &calls[answered];
+        if (strstr(open->path, "/subkeys?") != NULL) /* half a list must not count */
+            open->options.on_chunk(open->options.context, (const uint8_t *)"[\"x\",", 5);
+        struct durable *checkpoint = rollup_copy_checkpoint(first);
+
+        rollup_copy_cancel(first);
+        const struct rollup_copy_progress after =
+            rollup_copy_progress(start_wrapped(checkpoint, false));
+        assert_int_equal(after.keys_found, before.keys_found);
+        assert_int_equal(after.bytes, before.bytes);
+        expect_whole_copy();
+        assert_int_equal(answered + calls_count, all);
+        (void)start_wrapped(checkpoint, true);
+        expect_whole_copy();
+        durable_close(checkpoint);
+    }
+    durable_close(storage);
+}
+
+#define TASK ROLLUP_CHECKPOINT_PATH "/tasks/000000000000002a"
+#define ROW(path, text)                               \
+    {                                                 \
+        path,                                         \
+        {                                             \
+            (const uint8_t *)(text), sizeof(text) - 1 \
+        }                                             \
+    }
+
+static void test_a_checkpoint_of_version_1(void **unused)
+{
+    static const struct row {
+        const char *path;
+        struct bytes value;
+    } golden[] = {
+        ROW("/t/a", "1"),
+        ROW(ROLLUP_CHECKPOINT_PATH "/version", "\0\0\0\0\0\0\0\1"),
+        ROW(TASK, "\3\2\0\0\0/t"),
+        ROW(TASK "/names", "a\0b\0"),
+    };
+    static const struct row bad[] = {
+        ROW(ROLLUP_CHECKPOINT_PATH "/version", "\0\0\0\0\0\0\0\2"),
+        ROW(TASK, "\4\2\0\0\0/t"),
+        ROW(TASK, "\3\5\0\0\0/t"),
+        ROW(TASK, "\1\0\0\0\0t"),
+        ROW(TASK, "\3"),
+        ROW(TASK "/names", "a\0b"),
+        ROW(TASK "/names", "a\0?\0"),
+    };
+    struct durable *checkpoint = durable_new();
+
+    (void)unused;
+    for (size_t i = 0; i < sizeof golden / sizeof golden[0]; i++)
+        durable_set(checkpoint, durable_path(golden[i].path), golden[i].value);
+    storage = durable_new();
+    durable_set(storage, durable_path("/t/a"), durable_path("1"));
+    durable_set(storage, durable_path("/t/b"), durable_path("2"));
+    (void)start_wrapped(checkpoint, false);
+    expect_whole_copy();
+    assert_int_equal(calls_count, 2);
+    for (size_t i = 0; i < sizeof bad / sizeof bad[0]; i++) {
+        struct durable *changed = durable_snapshot(checkpoint);
+
+        durable_set(changed, durable_path(bad[i].path), bad[i].value);
+        assert_false(rollup_copy_can_continue(changed));
+        durable_close(changed);
+    }
+    durable_close(checkpoint);
+    durable_close(storage);
+}
+
+/* -1: null; -2: refused. */
+static int value_length(const char *text)
+{
+    struct hex_stream stream = {.len_max = 2};
+    struct bytes value;
+
+    (void)hex_stream_add(&stream, durable_path(text));
+    const int len = !hex_stream_value(&value, &stream) ? -2
+                    : value.data == NULL               ? -1
+                                                       : (int)value.len;
+    hex_stream_clear(&stream);
+    return len;
+}
+
+static void test_value_syntax(void **unused)
+{
+    static const char *const bad[] = {"",       "nul",          "\"00",     "\"0\"",
+                                      "\"0g\"", "\"00\"\"00\"", "[\"00\"]", "\"000000\""};
+
+    (void)unused;
+    assert_int_equal(value_length("null\n"), -1);
+    assert_int_equal(value_length("\"\""), 0);
+    assert_int_equal(value_length(" \"00ff\"\n"), 2);
+    for (size_t i = 0; i < sizeof bad / sizeof bad[0]; i++)
+        assert_int_equal(value_length(bad[i]), -2);
+}
+
 static bool count_item(void *context, const json_t *item)
 {
     (void)item;
@@ -270,6 +448,10 @@ int main(void)
         cmocka_unit_test(test_a_minute_of_spent_calls_takes_two_requests),
         cmocka_unit_test(test_a_wrapped_kernel_is_copied_whole),
         cmocka_unit_test(test_a_path_that_is_too_long_gets_a_placeholder),
+        cmocka_unit_test(test_a_long_value_takes_one_more_request),
+        cmocka_unit_test(test_a_copy_continues_after_any_reply),
+        cmocka_unit_test(test_a_checkpoint_of_version_1),
+        cmocka_unit_test(test_value_syntax),
         cmocka_unit_test(test_other_kernels_and_faulty_nodes),
         cmocka_unit_test(test_array_syntax),
     };
