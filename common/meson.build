@@ -11,6 +11,7 @@ subdir('access')
 subdir('http')
 subdir('tezos')
 subdir('rollup')
+subdir('served')
 subdir('service')
 
 # Tools that belong to no room.
@@ -48,7 +49,7 @@ commit_source = custom_target('commit.c', input: '../scripts/commit.py', output:
 
 # What every hosted program links: all of the above.
 common_dep = declare_dependency(
-  link_with: [common_service, common_rollup, common_tezos, common_tables, common_wallet, common_http, common_access, common_membership, common_config, common_crypto, common_legacy, common_shelf], include_directories: root,
+  link_with: [common_served, common_service, common_rollup, common_tezos, common_tables, common_wallet, common_http, common_access, common_membership, common_config, common_crypto, common_legacy, common_shelf], include_directories: root,
   dependencies: [common_format_dep, common_sodium_dep, threads, jansson, openssl, gnutls, microhttpd, libevent, libcurl])
 
 subdir('db')

@@ -40,6 +40,7 @@ ROOMS = [
     ("shared", "common/http", "http.h", "agreed common common/config common/access"),
     ("shared", "common/tezos", "tezos.h", "agreed common common/config common/http"),
     ("shared", "common/rollup", "rollup.h", "agreed common common/config common/tezos"),
+    ("shared", "common/served", "served.h", "agreed common common/http"),
     ("shared", "common/service", "service.h", "agreed common common/http"),
     ("shared", "proto", "proto.h", "agreed common common/crypto common/legacy common/membership"),
     ("shared", "proto/json", "json.h", "agreed common common/config proto"),

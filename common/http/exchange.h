@@ -31,6 +31,7 @@ struct exchange {
     enum exchange_stage stage;
     bool is_with_handler; /* on the loop's thread, which has not replied */
     bool is_left;         /* to that handler, because the server has closed */
+    bool has_octez_errors;
     struct http_request request;
     struct http_server *server;
     struct MHD_Connection *connection;
@@ -53,6 +54,11 @@ struct exchange {
 };
 
 void exchange_add_header(struct exchange *exchange, const char *name, const char *value);
+
+/* The body of a refusal. Takes over `message`. */
+json_t *exchange_error(const struct exchange *exchange, const char *name, json_t *message);
+json_t *exchange_busy(const struct exchange *exchange, const char *text, uint32_t retry_ms);
+
 void exchange_free(struct exchange *exchange); /* NULL is fine */
 
 /* Replies if the route refuses a parameter of the query. */

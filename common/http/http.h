@@ -63,6 +63,8 @@ struct http_server_options {
     const char *common_query; /* parameters of every route; NULL: none */
     bool (*may_repeat)(const struct http_request *request,
                        const char *name); /* NULL: no parameter may */
+    /* True where refusals are Octez' [{"kind", "id", "msg"}], for its clients. NULL: nowhere. */
+    bool (*has_octez_errors)(const char *path);
     /* Sees every request before its handler. True: it took it, to reply or for http_handle later. */
     bool (*intercept)(void *context, struct http_request *request);
 };
@@ -95,6 +97,9 @@ void http_server_close(struct http_server *server);
 const char *http_query(const struct http_request *request, const char *name);
 const char *http_header(const struct http_request *request, const char *name);
 void http_handle(struct http_request *request); /* after an intercept */
+
+/* As http_query, but "" for a parameter without `=`. */
+const char *http_query_flag(const struct http_request *request, const char *name);
 
 /* False if so many requests are being served that this one must be answered now, or others would find no place. */
 bool http_may_wait(const struct http_request *request);

@@ -85,6 +85,33 @@ static enum MHD_Result check_parameter(void *context,
     return MHD_NO;
 }
 
+struct flag {
+    const char *name;
+    const char *value;
+};
+
+static enum MHD_Result match_flag(void *context,
+                                  enum MHD_ValueKind kind,
+                                  const char *name,
+                                  const char *value)
+{
+    struct flag *flag = context;
+
+    (void)kind;
+    if (strcasecmp(name, flag->name) != 0) return MHD_YES;
+    flag->value = value != NULL ? value : "";
+    return MHD_NO;
+}
+
+const char *http_query_flag(const struct http_request *request, const char *name)
+{
+    struct flag flag = {name, NULL};
+
+    (void)MHD_get_connection_values(request->exchange->connection, MHD_GET_ARGUMENT_KIND,
+                                    match_flag, &flag);
+    return flag.value;
+}
+
 void exchange_check_query(struct exchange *exchange)
 {
     if (exchange->route->query != HTTP_ANY_QUERY)

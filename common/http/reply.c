@@ -94,6 +94,23 @@ void http_reply_json(struct http_request *request, int code, json_t *json)
     json_decref(json);
 }
 
+json_t *exchange_error(const struct exchange *exchange, const char *name, json_t *message)
+{
+    if (exchange->has_octez_errors)
+        return json_pack("[{s:s, s:s, s:o}]", "kind", "temporary", "id", "failure", "msg", message);
+    return json_pack("{s:s, s:o}", "code", name, "message", message);
+}
+
+json_t *exchange_busy(const struct exchange *exchange, const char *text, uint32_t retry_ms)
+{
+    json_t *message = json_string(text); /* NULL: not UTF-8 */
+    json_t *json =
+        exchange_error(exchange, "busy", message != NULL ? message : json_string("busy"));
+
+    if (json_is_object(json)) json_object_set_new(json, "retry_after_ms", json_integer(retry_ms));
+    return json;
+}
+
 void http_fail(struct http_request *request, int code, const char *name, const char *format, ...)
 {
     va_list arguments;
@@ -102,20 +119,16 @@ void http_fail(struct http_request *request, int code, const char *name, const c
     json_t *text = json_vsprintf(format, arguments);
     va_end(arguments);
     if (text == NULL) text = json_string("refused"); /* not UTF-8: the client's, not repeated */
-    http_reply_json(request, code, json_pack("{s:s, s:o}", "code", name, "message", text));
+    http_reply_json(request, code, exchange_error(request->exchange, name, text));
 }
 
 void http_fail_busy(struct http_request *request, const char *text, uint32_t retry_ms)
 {
     struct exchange *exchange = request->exchange;
-    json_t *message = json_string(text); /* NULL: not UTF-8 */
 
     (void)snprintf(exchange->retry_after, sizeof exchange->retry_after, "%u",
                    retry_ms / 1000 + (retry_ms % 1000 > 0));
-    http_reply_json(request, 429,
-                    json_pack("{s:s, s:o, s:I}", "code", "busy", "message",
-                              message != NULL ? message : json_string("busy"), "retry_after_ms",
-                              (json_int_t)retry_ms));
+    http_reply_json(request, 429, exchange_busy(exchange, text, retry_ms));
 }
 
 /* On the poller's thread the pipe does not block, and the connection is suspended while it is empty. */

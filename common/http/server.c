@@ -161,12 +161,15 @@ static void find_route(struct exchange *exchange, const struct http_server_optio
 /* Replies 429 and closes the connection. Replaces the reply that a handler made, if any. */
 static void refuse_at_limit(struct exchange *exchange, const char *reason)
 {
-    char *text;
+    json_t *json = exchange_busy(exchange, reason, 1000);
+    char *body = json_dumps(json, JSON_COMPACT), *text;
 
+    CHECK(body != NULL);
+    json_decref(json);
     if (exchange->response != NULL) MHD_destroy_response(exchange->response);
     exchange->code = 429;
-    exchange->len =
-        asprintf(&text, "{\"code\":\"busy\",\"message\":\"%s\",\"retry_after_ms\":1000}\n", reason);
+    exchange->len = asprintf(&text, "%s\n", body);
+    free(body);
     CHECK(exchange->len >= 0);
     exchange->response =
         MHD_create_response_from_buffer((size_t)exchange->len, text, MHD_RESPMEM_MUST_FREE);
@@ -282,6 +285,8 @@ static void judge(struct exchange *exchange, const struct http_server_options *o
     struct http_request *request = &exchange->request;
     const char *over_limit = waiting_refusal(exchange->client);
 
+    exchange->has_octez_errors =
+        options->has_octez_errors != NULL && options->has_octez_errors(request->path);
     if (over_limit != NULL) {
         refuse_at_limit(exchange, over_limit);
         return;

@@ -304,6 +304,7 @@ static const struct http_route routes[] = {
     {"GET", BLOCK, rpc_get_block, 0, HTTP_ANY_QUERY},
     {"GET", BLOCK "/hash", rpc_get_hash, 0, HTTP_ANY_QUERY},
     {"GET", BLOCK "/level", rpc_get_level, 0, HTTP_ANY_QUERY},
+    {"GET", BLOCK "/state_current_level", rpc_get_level, 0, HTTP_ANY_QUERY},
     {"GET", BLOCK "/num_messages", rpc_get_num_messages, 0, HTTP_ANY_QUERY},
     {"GET", BLOCK "/state_hash", rpc_get_state_hash, 0, HTTP_ANY_QUERY},
     {"GET", BLOCK "/status", rpc_get_status, 0, HTTP_ANY_QUERY},

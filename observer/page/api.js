@@ -10,7 +10,8 @@ async function examples() {
   const block = (await get('v1/preblocks?limit=50')).find(({transactions}) => transactions);
   if (!block) return {};
   const [transaction] = await get(`v1/preblocks/${block.index}/transactions?limit=1`);
-  return {preblock: block.index, hash: transaction?.hash, id: transaction?.hash, path: '/index', table: 'balance'};
+  return {preblock: block.index, hash: transaction?.hash, id: transaction?.hash, path: '/index', table: 'balance',
+    block: 'head'};
 }
 
 function addressOf(path, fields) {

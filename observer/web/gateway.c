@@ -8,6 +8,7 @@
 
 #include "common/clock.h"
 #include "common/log.h"
+#include "common/served/served.h"
 #include "common/wallet/wallet.h"
 #include "observer/web/session.h"
 
@@ -152,6 +153,20 @@ static void name_preblock(const struct forward *forward, const struct http_respo
                        preblock_of(forward, response));
 }
 
+static bool pass_octez(struct http_request *request, const struct http_response *response)
+{
+    if (response->code != 429) {
+        served_pass_on(request, response->code, response->body);
+        return true;
+    }
+    json_t *errors = json_loadb((const char *)response->body.data, response->body.len, 0, NULL);
+    const char *message = json_string_value(json_object_get(json_array_get(errors, 0), "msg"));
+    http_fail_busy(request, message != NULL ? message : "the sequencer is busy",
+                   (uint32_t)u64_max(response->retry_after_s, 1) * 1000);
+    json_decref(errors);
+    return true;
+}
+
 /* False if the body does not have the route's form. */
 static bool pass_on(const struct forward *forward, const struct http_response *response)
 {
@@ -159,6 +174,7 @@ static bool pass_on(const struct forward *forward, const struct http_response *r
     const struct bytes body = response->body;
 
     name_preblock(forward, response);
+    if (options->is_octez) return pass_octez(forward->request, response);
     if (options->is_value && response->code == 200) return pass_value(forward->request, body);
     if (body.len == 0 || (body.data[0] != '{' && body.data[0] != '[')) return false;
     if (response->code != 429 && (response->code != 200 || options->amend == NULL)) {

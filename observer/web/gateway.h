@@ -18,6 +18,7 @@ struct sessions;
 struct gateway_options {
     bool is_stream;     /* asks for server-sent events */
     bool is_value;      /* the answer is plain hex instead of JSON */
+    bool is_octez;      /* the answer has the form of the rollup node's */
     bool is_list;       /* the answer may have any length */
     bool waits;         /* may take long, so it cannot have the last places */
     bool is_submission; /* has an effect even if its answer is lost */

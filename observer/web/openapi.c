@@ -3,6 +3,7 @@
 #include <ctype.h>
 #include <stdio.h>
 
+#include "common/served/served.h"
 #include "observer/embedded.h"
 
 /* A name with a second meaning has a suffix after a colon, which the description omits. */
@@ -53,6 +54,12 @@ static const struct parameter {
     {"cursor", "`next` of the page before", "^([0-9a-f]{2})+$", 0},
     {"after:state", "waits until the state has this pre-block", NULL, INT64_MAX},
     {"final", "true: the state of the finalized L1 block", "^(true|false)$", 0},
+    {"block", "head (optimistic), finalized, cemented, a level or a hash", "^[A-Za-z0-9]+$", 0},
+    {"key:durable", "a path as the guest names it; empty: the root", "^(/[A-Za-z0-9._-]+)*$", 0},
+    {"message", "an id that an injection returned", "^scmsg[1-9A-HJ-NP-Za-km-z]{50}$", 0},
+    {"drop_duplicate", "true: omits what the guest has read from such a request",
+     "^(true|false|yes|no|)$", 0},
+    {"order:injection", "has no effect", NULL, INT64_MAX},
 };
 
 static const struct parameter *find(const char *name, int len)
@@ -142,10 +149,14 @@ static json_t *success(const struct openapi_route *route, const json_t *schemas)
 static json_t *answers(const struct openapi_route *route, const json_t *schemas)
 {
     json_t *done = success(route, schemas);
+    const bool is_octez = served_is_node_path(route->http.path);
+    json_t *refused = content("application/json", reference(is_octez ? "OctezErrors" : "Error"));
 
+    if (is_octez)
+        json_object_update_new(refused,
+                               content("text/plain", json_pack("{s:s}", "type", "string")));
     return json_pack("{s:{s:s, s:o}, s:{s:s, s:o}}", "200", "description", "done", "content", done,
-                     "default", "description", "refused", "content",
-                     content("application/json", reference("Error")));
+                     "default", "description", "refused", "content", refused);
 }
 
 static json_t *operation(const struct openapi_route *route, json_t *list, const json_t *schemas)
@@ -186,7 +197,7 @@ void openapi_add_to_all(json_t *description, const char *name)
     }
 }
 
-json_t *openapi_make(const struct openapi_route *routes, size_t count)
+json_t *openapi_make(const struct openapi_route *routes, size_t count, bool is_wrapped)
 {
     json_t *paths = json_object(),
            *schemas = json_loads((const char *)embedded_schemas().data, 0, NULL);
@@ -195,7 +206,8 @@ json_t *openapi_make(const struct openapi_route *routes, size_t count)
     for (size_t i = 0; i < count; i++) {
         const struct openapi_route *route = &routes[i];
         char path[256], method[8] = "";
-        if (route->summary == NULL) continue;
+        if (route->summary == NULL || (!is_wrapped && served_is_node_path(route->http.path)))
+            continue;
         CHECK(route->answer == NULL || json_object_get(schemas, route->answer) != NULL);
         for (size_t c = 0; c + 1 < sizeof method && route->http.method[c] != '\0'; c++)
             method[c] = (char)tolower(route->http.method[c]);

@@ -4,7 +4,7 @@
 
 #include "common/http/http.h"
 
-#define OPENAPI_ROUTES_MAX 32u
+#define OPENAPI_ROUTES_MAX 80u
 
 struct openapi_route {
     struct http_route http;
@@ -14,8 +14,8 @@ struct openapi_route {
     const char *answer; /* a schema of schemas.json; NULL: a stream of events */
 };
 
-/* The description; the caller's. */
-json_t *openapi_make(const struct openapi_route *routes, size_t count);
+/* The description; the caller's. Only a wrapped rollup has the rollup node's routes. */
+json_t *openapi_make(const struct openapi_route *routes, size_t count, bool is_wrapped);
 
 /* Gives every operation of a description one more query parameter. */
 void openapi_add_to_all(json_t *description, const char *name);

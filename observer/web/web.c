@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 #include "common/metrics.h"
+#include "common/served/served.h"
 #include "common/service/service.h"
 #include "observer/embedded.h"
 #include "observer/web/json.h"
@@ -20,8 +21,9 @@ static void get_status(void *context, struct http_request *request)
 static void get_openapi(void *context, struct http_request *request)
 {
     const struct web *web = context;
+    const bool is_wrapped = watch_sequencer(observer_watch(web->observer))->is_wrapped;
 
-    http_reply_json(request, 200, json_incref(web->openapi));
+    http_reply_json(request, 200, json_incref(is_wrapped ? web->wrapped_openapi : web->openapi));
 }
 
 static void reply_file(struct http_request *request, const char *name)
@@ -126,6 +128,12 @@ static void get_metrics(void *context, struct http_request *request)
 
 /* ---- life ------------------------------------------------------------------------------------ */
 
+/* Octez describes these. */
+#define FORWARDED(path)                                                       \
+    {                                                                         \
+        {"GET", path, web_forward_octez, 0, HTTP_ANY_QUERY}, NULL, NULL, NULL \
+    }
+
 static const struct openapi_route routes[] = {
     {{"GET", "/v1/status", get_status, 0, HTTP_ANY_QUERY},
      "The network, the archive, the rollup, and two minutes of metrics",
@@ -227,6 +235,38 @@ static const struct openapi_route routes[] = {
     {{"GET", "/", get_page, 0, HTTP_ANY_QUERY}, NULL, NULL, NULL},
     {{"GET", "/api", get_api, 0, HTTP_ANY_QUERY}, NULL, NULL, NULL},
     {{"GET", "/page/*", get_file, 0, HTTP_ANY_QUERY}, NULL, NULL, NULL},
+    {{"POST", SERVED_INJECTION, web_post_injection, SERVED_INJECTION_BYTES_MAX, HTTP_ANY_QUERY},
+     "Submits messages as one transaction; answers when the guest has run it",
+     "drop_duplicate order:injection",
+     "MessageIds"},
+    {{"GET", SERVED_MESSAGE "*", web_forward_octez, 0, HTTP_ANY_QUERY},
+     "The status of an injected message",
+     "message",
+     "MessageStatus"},
+    {{"GET", SERVED_ADDRESS, web_forward_octez, 0, HTTP_ANY_QUERY},
+     "The rollup's address",
+     "",
+     "RollupAddress"},
+    {{"GET", SERVED_DURABLE "value", web_forward_octez, 0, HTTP_ANY_QUERY},
+     "A value of the guest",
+     "block key:durable",
+     "DurableValue"},
+    {{"GET", SERVED_DURABLE "length", web_forward_octez, 0, HTTP_ANY_QUERY},
+     "Its length",
+     "block key:durable",
+     "DurableLength"},
+    {{"GET", SERVED_DURABLE "subkeys", web_forward_octez, 0, HTTP_ANY_QUERY},
+     "The names under a key of the guest",
+     "block key:durable",
+     "Subkeys"},
+    {{"GET", SERVED_DURABLE "values", web_forward_octez, 0, HTTP_ANY_QUERY},
+     "The values directly under it",
+     "block key:durable",
+     "DurableValues"},
+    FORWARDED(SERVED_LEVEL),
+    FORWARDED(SERVED_BLOCK "*/level"),
+    FORWARDED(SERVED_BLOCK "*/state_current_level"),
+    SERVED_FORWARDED(FORWARDED),
 };
 
 static enum token_right right_of(const char *method, const char *path)
@@ -294,6 +334,14 @@ static struct sessions *open_sessions(struct event_base *base, const struct obse
     return sessions_open(base, parts->archive, &chain);
 }
 
+static json_t *describe(const struct web *web, bool is_wrapped)
+{
+    json_t *description = openapi_make(routes, sizeof routes / sizeof routes[0], is_wrapped);
+
+    if (web->sessions != NULL) openapi_add_to_all(description, "seen");
+    return description;
+}
+
 enum status web_open(struct web **ret,
                      struct event_base *base,
                      const struct address *address,
@@ -319,6 +367,7 @@ enum status web_open(struct web **ret,
         .guard = access->guard,
         .right_of = right_of,
         .intercept = begin_request,
+        .has_octez_errors = served_is_node_path,
     };
 
     CHECK(web != NULL && count <= OPENAPI_ROUTES_MAX);
@@ -343,8 +392,8 @@ enum status web_open(struct web **ret,
     observer_tell(observer, &(struct observer_listener){on_preblock, on_second, web});
     for (size_t i = 0; i < count; i++)
         web->routes[i] = routes[i].http;
-    web->openapi = openapi_make(routes, count);
-    if (web->sessions != NULL) openapi_add_to_all(web->openapi, "seen");
+    web->openapi = describe(web, false);
+    web->wrapped_openapi = describe(web, true);
     const enum status status = http_server_open(&web->server, address, &options, error);
     if (status != OK) {
         web_close(web);
@@ -365,6 +414,7 @@ void web_close(struct web *web)
     sessions_close(web->sessions);
     http_server_close(web->server);
     json_decref(web->openapi);
+    json_decref(web->wrapped_openapi);
     free(web);
 }
 

@@ -23,7 +23,8 @@ struct web {
     struct events *events;
     struct graph *graph;
     json_t *openapi;
-    struct waiters *early; /* for events after a pre-block that nobody is known to have */
+    json_t *wrapped_openapi; /* with the rollup node's routes */
+    struct waiters *early;   /* for events after a pre-block that nobody is known to have */
 };
 
 /* ---- web_request.c --------------------------------------------------------------------------- */
@@ -94,6 +95,10 @@ void web_get_outcome(void *context, struct http_request *request);
 void web_get_rows(void *context, struct http_request *request);
 void web_get_outcomes(void *context, struct http_request *request);
 void web_post_transaction(void *context, struct http_request *request);
+
+/* The routes of common/served/served.h. */
+void web_post_injection(void *context, struct http_request *request);
+void web_forward_octez(void *context, struct http_request *request);
 
 /* Any other request that the sequencer answers, with JSON or with a value in hex. */
 void web_forward(void *context, struct http_request *request);

@@ -1,7 +1,9 @@
 /* The routes that the sequencer answers, and the choice of a submission's path. */
 #include <stdlib.h>
 
+#include "common/served/served.h"
 #include "common/tables/tables.h"
+#include "common/wrapped/wrapped.h"
 #include "observer/web/web_internal.h"
 
 #define OUTCOME_ID_BYTES_MAX 80u
@@ -15,7 +17,7 @@ static bool reads_optimistic_state(const struct http_request *request)
     if (strcmp(request->path, "/v1/state") == 0 ||
         strncmp(request->path, TABLES_PATH, strlen(TABLES_PATH)) == 0)
         return final == NULL || strcmp(final, "false") == 0;
-    return strcmp(request->path, "/state/value") == 0 ||
+    return strcmp(request->path, "/state/value") == 0 || served_reads_head(request->path) ||
            strcmp(request->path, "/state/subkeys") == 0 ||
            strcmp(request->path, "/v1/dry-run") == 0;
 }
@@ -24,8 +26,11 @@ static void forward(const struct web *web, struct http_request *request, bool is
 {
     const bool waits = http_query(request, "wait") != NULL || http_query(request, "after") != NULL;
     const uint64_t seen = sessions_seen(web->sessions, request);
-    const bool is_list = strcmp(request->path, "/state/subkeys") == 0;
-    struct gateway_options options = {.is_value = is_value, .is_list = is_list, .waits = waits};
+    const bool is_octez = served_is_node_path(request->path);
+    const bool is_list = strcmp(request->path, "/state/subkeys") == 0 ||
+                         (is_octez && strcmp(strrchr(request->path, '/'), "/subkeys") == 0);
+    struct gateway_options options = {
+        .is_value = is_value, .is_octez = is_octez, .is_list = is_list, .waits = waits};
 
     if (seen > 0 && reads_optimistic_state(request)) {
         if (!web_query_number(&options.after, request, "after", 0, INT64_MAX)) return;
@@ -43,6 +48,24 @@ void web_forward(void *context, struct http_request *request)
 void web_forward_value(void *context, struct http_request *request)
 {
     forward(context, request, true);
+}
+
+void web_forward_octez(void *context, struct http_request *request)
+{
+    if (served_check_path(request)) web_forward(context, request);
+}
+
+/* Only the sequencer knows the messages' ids, so this never goes straight to the members. */
+void web_post_injection(void *context, struct http_request *request)
+{
+    const struct web *web = context;
+    uint32_t commas = 0; /* one for each further message */
+
+    for (size_t i = 0; i < request->body.len; i++)
+        commas += request->body.data[i] == ',';
+    if (commas < WRAPPED_LEVEL_MESSAGES_MAX) http_charge(request, commas);
+    gateway_forward(web->gateway, request,
+                    (struct gateway_options){.is_octez = true, .is_submission = true});
 }
 
 static void add_rollup_node(void *context, json_t *answer)

@@ -1,7 +1,7 @@
 /* What every request passes first: it must be meant for this chain, and its answer must not come from a stale state. */
 #include <stdlib.h>
 
-#include "sequencer/api/internal.h"
+#include "sequencer/api/octez.h"
 
 /* The admission check does not know clients. So only enough checks are open to keep the threads busy, and further submissions
  * wait here, where clients take turns. */
@@ -24,6 +24,7 @@ static bool is_for_other_chain(const struct http_api *api, const struct http_req
 static bool is_submission(const struct http_request *request)
 {
     return strcmp(request->path, "/v1/transactions") == 0 ||
+           strcmp(request->path, SERVED_INJECTION) == 0 ||
            strcmp(request->path, "/broadcast") == 0 || strcmp(request->path, "/operations") == 0;
 }
 
@@ -78,6 +79,7 @@ static bool uses_optimistic_state(const struct http_api *api, const struct http_
 
     if (ahead_state(api->ahead, &reason) == NULL) return false;
     if (is_submission(request)) return ahead_features(api->ahead) != NULL; /* for admission */
+    if (served_reads_head(request->path)) return true;
     if (strcmp(request->path, "/state/final") == 0 || (final != NULL && strcmp(final, "true") == 0))
         return false;
     return strncmp(request->path, "/v1/", 4) == 0 || strncmp(request->path, "/state/", 7) == 0;
@@ -122,6 +124,7 @@ bool api_gate(void *context, struct http_request *request)
         return true;
     }
     name_rollup(api, request);
+    if (served_is_node_path(request->path) && !octez_may_serve(api, request)) return true;
     /* A submission cannot be refused once a member has it. */
     if (!may_submit(request) || request_may_wait(request))
         request_wait_for(api, request, answer_when_current, SEQUENCER_LAG_US_MAX / 1000);

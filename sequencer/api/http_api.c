@@ -13,6 +13,7 @@
 #include "rollup-kernel/host/host.h"
 #include "sequencer/api/internal.h"
 #include "sequencer/api/json_rpc.h"
+#include "sequencer/api/octez.h"
 
 /* {"data": hex} of the largest transaction, with some air. */
 #define BODY_BYTES_MAX (2u * TRANSACTION_BYTES_MAX + 4096u)
@@ -505,6 +506,11 @@ static bool is_added_by_observer(const struct http_request *request, const char 
     return strcasecmp(name, "after") == 0 && http_query(request, "seen") != NULL;
 }
 
+#define FORWARDED(path)                               \
+    {                                                 \
+        "GET", path, octez_forward, 0, HTTP_ANY_QUERY \
+    }
+
 static const struct http_route routes[] = {
     {"POST", "/broadcast", post_broadcast, BODY_BYTES_MAX, HTTP_ANY_QUERY},
     {"POST", "/operations", post_operations, BODY_BYTES_MAX, HTTP_ANY_QUERY},
@@ -532,6 +538,17 @@ static const struct http_route routes[] = {
     {"GET", "/healthz", service_healthz, 0, HTTP_ANY_QUERY},
     {"GET", "/readyz", get_readyz, 0, HTTP_ANY_QUERY},
     {"GET", "/metrics", get_metrics, 0, HTTP_ANY_QUERY},
+    {"POST", SERVED_INJECTION, octez_post_injection, SERVED_INJECTION_BYTES_MAX, HTTP_ANY_QUERY},
+    {"GET", SERVED_MESSAGE "*", octez_get_message, 0, HTTP_ANY_QUERY},
+    {"GET", SERVED_ADDRESS, octez_get_address, 0, HTTP_ANY_QUERY},
+    {"GET", SERVED_DURABLE "value", octez_get_durable, 0, HTTP_ANY_QUERY},
+    {"GET", SERVED_DURABLE "length", octez_get_durable, 0, HTTP_ANY_QUERY},
+    {"GET", SERVED_DURABLE "subkeys", octez_get_durable, 0, HTTP_ANY_QUERY},
+    {"GET", SERVED_DURABLE "values", octez_get_durable, 0, HTTP_ANY_QUERY},
+    {"GET", SERVED_LEVEL, octez_get_level, 0, HTTP_ANY_QUERY},
+    {"GET", SERVED_BLOCK "*/level", octez_get_level, 0, HTTP_ANY_QUERY},
+    {"GET", SERVED_BLOCK "*/state_current_level", octez_get_level, 0, HTTP_ANY_QUERY},
+    SERVED_FORWARDED(FORWARDED),
 };
 
 static void on_progress(void *context)
@@ -539,6 +556,7 @@ static void on_progress(void *context)
     struct http_api *api = context;
 
     (void)sequencer_lag_us(api->sequencer); /* notices when a lag begins and ends */
+    if (sequencer_is_wrapped(api->sequencer)) guest_levels_note(&api->levels, api->ahead);
     waits_note_progress(api->waits);
     outcome_streams_wake(api->streams);
 }
@@ -560,6 +578,7 @@ enum status http_api_open(struct http_api **ret_api,
         .routes_count = sizeof routes / sizeof routes[0],
         .context = api,
         .intercept = api_gate,
+        .has_octez_errors = served_is_node_path,
         .base = base,
         .connections_max =
             (uint32_t)u64_max(descriptors / 4, u64_minus(descriptors, DESCRIPTORS_KEPT)),
@@ -586,6 +605,7 @@ enum status http_api_open(struct http_api **ret_api,
     api->rpc = json_rpc_open(base, sequencer);
     api->ahead = sequencer_ahead(sequencer);
     api->waits = waits_new(base, sequencer, api);
+    api->injections = injections_new(INJECTIONS_BYTES_MAX);
     api_gate_open(api, base);
     api->streams = outcome_streams_new(base, sequencer);
     ahead_watch(api->ahead, on_progress, api);
@@ -601,6 +621,8 @@ void http_api_close(struct http_api *api)
     api_gate_close(api);
     outcome_streams_close(api->streams);
     name_lists_close(api);
+    injections_close(api->injections);
+    guest_levels_clear(&api->levels);
     http_server_close(api->server);
     json_rpc_close(api->rpc);
     free(api);

@@ -3,6 +3,7 @@
  *   POST /broadcast    {"data": hex}          -> "OK"                          once certified
  *   POST /operations   {"data": hex}          -> Operation submitted (text)    likewise
  *   /v1/...            transactions with their outcomes, and consistent reads: docs/reference/http.md
+ *   /global/..., /local/...   the rollup node's routes, for a wrapped rollup (octez.h)
  *   GET  /head                                -> number: the stored head + 1, 0 while it is unset
  *   GET  /blocks/N                            -> ["<hex digest of a transaction>", ...], as the rollup has it
  *   GET  /authorities/E                       -> ["<hex key>", ...] of an epoch, as the rollup has it

@@ -3,7 +3,9 @@
 #define SEQUENCER_API_INTERNAL_H
 
 #include "common/http/http.h"
+#include "sequencer/api/guest_levels.h"
 #include "sequencer/api/http_api.h"
+#include "sequencer/api/injections.h"
 #include "sequencer/api/outcome_streams.h"
 #include "sequencer/api/waits.h"
 #include "sequencer/rows/rows.h"
@@ -18,6 +20,8 @@ struct http_api {
     struct waits *waits;
     struct turns *submissions; /* that wait for a place in the admission check */
     struct outcome_streams *streams;
+    struct injections *injections;
+    struct guest_levels levels;
     LIST_HEAD(, name_list) lists; /* that are being written */
     uint32_t lists_count;
     uint32_t queries; /* of dry runs and statuses */

@@ -34,6 +34,7 @@ struct call {
     struct rollup_client *client;
     struct tezos_call rpc; /* inactive: waits for its turn */
     rollup_done *done;
+    tezos_done *relay; /* instead of `done`, or NULL */
     void *context;
     struct call *next;
     struct call *previous;
@@ -89,6 +90,15 @@ static void call_unlink(struct call *call)
 
 static void start_waiting(struct rollup_client *client);
 
+static void call_end(struct call *call, const struct tezos_reply *reply, const char *failure)
+{
+    if (call->relay != NULL)
+        call->relay(call->context, reply);
+    else
+        call->done(call->context, reply->json, reply->json == NULL ? failure : NULL);
+    free(call);
+}
+
 static void on_call_done(void *context, const struct tezos_reply *reply)
 {
     struct call *call = context;
@@ -106,8 +116,7 @@ static void on_call_done(void *context, const struct tezos_reply *reply)
         snprintf(failure, sizeof failure, "%.100s: status %d: %.*s", call->path, reply->code,
                  (int)u64_min(reply->body.len, 100), (const char *)reply->body.data);
     }
-    call->done(call->context, reply->json, reply->json == NULL ? failure : NULL);
-    free(call);
+    call_end(call, reply, failure);
 }
 
 static struct call *call_new(struct rollup_client *client, rollup_done *done, void *context)
@@ -250,6 +259,19 @@ void rollup_get_for_guest(struct rollup_client *client,
     struct call *call = call_new(client, done, context);
 
     (void)snprintf(call->path, sizeof call->path, "%s", path);
+    call->is_guest = true;
+    call_get(call, NODE);
+}
+
+void rollup_relay_for_guest(struct rollup_client *client,
+                            tezos_done *done,
+                            void *context,
+                            const char *path)
+{
+    struct call *call = call_new(client, NULL, context);
+
+    (void)snprintf(call->path, sizeof call->path, "%s", path);
+    call->relay = done;
     call->is_guest = true;
     call_get(call, NODE);
 }
@@ -473,8 +495,7 @@ void rollup_client_close(struct rollup_client *client)
         call_unlink(call);
         tezos_call_cancel(&call->rpc);
         free(call->body);
-        call->done(call->context, NULL, "closing");
-        free(call);
+        call_end(call, &(struct tezos_reply){.failure = "closing"}, "closing");
     }
     tezos_call_cancel(&client->stream);
     event_free(client->retry);

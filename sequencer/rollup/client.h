@@ -1,7 +1,7 @@
 /* The sequencer's side of octez-smart-rollup-node's RPC, which dsn-rollup serves too. Calls are asynchronous on one
  * event loop and end with exactly one callback, at the latest when the client is closed.
  *
- * Used, and nothing else: global/smart_rollup_address, health, global/block/cemented/level,
+ * Used, beside the reads of common/served/served.h: global/smart_rollup_address, health, global/block/cemented/level,
  * local/last_published_commitment, global/monitor_blocks (a stream; while it is down
  * global/block/head/hash and /level are polled), global/block/{id}/durable/wasm_2_0_0/{value,subkeys}, version,
  * local/batcher/injection, local/batcher/queue/{id}, and for slots global/block/{id}, local/dal/slot/indices and
@@ -81,6 +81,12 @@ void rollup_get_for_guest(struct rollup_client *client,
                           rollup_done *done,
                           void *context,
                           const char *path);
+
+/* Any GET, likewise. `done` gets the reply whatever its status. */
+void rollup_relay_for_guest(struct rollup_client *client,
+                            tezos_done *done,
+                            void *context,
+                            const char *path);
 
 /* The indexes that slots are published on from now on; then their contents, whole slots of `each` bytes one after the
  * other, which take the indexes in ascending order. Each is sent as `sent` bytes: its start, or all of it and zeros. */

@@ -139,6 +139,7 @@ cluster_tests = {
   'wrapped_dev': ['wrapped/dev.py', 'cluster plain', 400, wrapped_guest],
   'wrapped_adoption': ['wrapped/adoption.py faults', 'cluster plain', 600, wrapped_guest],
   'wrapped_adoption_long': ['wrapped/adoption.py long', 'full plain', 1200, wrapped_guest],
+  'wrapped_node_routes': ['wrapped/node_routes.py', 'cluster', 600, wrapped_guest],
   'wrapped_readers': ['wrapped/readers.py tenant retention slow', 'full release', 1800, wrapped_guest],
   'wrapped_sequencer': ['wrapped/sequencer.py', 'cluster', 600, wrapped_guest],
   'wrapped_sequencer_faults': ['wrapped/sequencer_cases.py slow preimage divergence long_paths', 'full plain', 1200, wrapped_guest],

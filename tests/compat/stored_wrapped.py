@@ -13,6 +13,17 @@ SENT = [b"hello", b"w/index\0not DSN's", b"w/dsn/own\0moved", b"w/kernel/own\0mo
 MOVED = {"/dsn/guest/dsn/own": b"moved", "/dsn/guest/kernel/own": b"moved too"}
 
 
+def inject_for_version_1(rollup):
+    """It has no prefix for a short list. Returns the messages."""
+    route, sent = "/local/batcher/injection", [b"A" * 3000, b"B" * 3000]
+    for refused in ["61", "62"], [""], [sent[0].hex(), "", sent[1].hex()]:
+        rollup.wait_answer(route, 500, "version 1 of the wrapper", refused)
+    for messages, status in (sent, "included"), ([b"t"], "unknown"):
+        ids = rollup.wait_answer(route, 200, body=[message.hex() for message in messages])
+        rollup.wait_answer(f"/local/batcher/queue/{ids[0]}", 200, status)
+    return external(*sent, b"t")
+
+
 def write(stage):
     cluster = stage.new_members(*recorded.FEW_ROUNDS)
     rollup = WrappedRollup(cluster)
@@ -51,7 +62,7 @@ def check_version_1(cluster, rollup):
 def upgrade_ahead_of_l1(rollup, kernel):
     """L1 gets these pre-blocks together, so its old wrapper queues the later ones. Returns the messages."""
     sent = [listed(b"one message", b"for version 1"), rollup.upgrade_message(kernel), b"t", b"queued by either"]
-    rollup.start_sequencer("--batcher-url", rollup.feeder_url)
+    rollup.start_sequencer("--batcher-url", rollup.feeder_url, "--backlog-levels", 0)  # or a slow run gets 429
     rollup.wait_answer("/v1/rollup", 200)
     for number, message in enumerate(sent):
         answer = rollup.submit(message)
@@ -88,6 +99,7 @@ def check_opens(stage):
         rollup.settle(last)
 
     cluster.start_all()  # they read no L1, so the transfer goes on waiting
+    messages += inject_for_version_1(rollup)
     send(b"under the release's wrapper", b"osecond")
     check_version_1(cluster, rollup)
     level = int.from_bytes(rollup.value("/level"), "little")

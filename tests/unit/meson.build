@@ -35,7 +35,7 @@ unit_tests = {
   'consensus/node': [['ledger', 'own_batches', 'readiness', 'seen_settings'], consensus_node_dep, 30],
   'cli': [['connect'], [tools_dep, jansson], 30],
   'observer/archive': [['archive'], [observer_archive_dep, verify_world_dep], 120],
-  'sequencer': [['guest_admission', 'scratch', 'sequencer_status'], sequencer_dep, 30],
+  'sequencer': [['guest_admission', 'injections', 'scratch', 'sequencer_status'], sequencer_dep, 30],
   'sequencer/ahead': [['outcome_reports'], sequencer_dep, 30],
   'sequencer/calls': [['in_flight', 'wakeup_plan'], sequencer_dep, 30],
   'sequencer/feeder': [['feeder'], sequencer_dep, 30],

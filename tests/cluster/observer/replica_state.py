@@ -33,6 +33,8 @@ def test(args, directory, clusters):
         code, _, answer = request(port, f"{path}&timeout_ms=50&seen={chain}.1000000")
         check(code == 503 and answer["code"] == "behind", f"{path} does not wait for its token: {code} {answer}")
     answer_to(f"/v1/state?path=/state&final=true&seen={chain}.1000000")
+    code, _, answer = request(port, "/local/batcher/injection", b'["00"]')
+    check(code == 404 and "only for a wrapped rollup" in str(answer), f"an injection got {code} {answer}")
 
 
 if __name__ == "__main__":
