@@ -32,6 +32,7 @@ struct exchange {
     bool is_with_handler; /* on the loop's thread, which has not replied */
     bool is_left;         /* to that handler, because the server has closed */
     bool has_octez_errors;
+    char octez_path[192]; /* the request's, without empty segments */
     struct http_request request;
     struct http_server *server;
     struct MHD_Connection *connection;

@@ -371,6 +371,22 @@ static enum MHD_Result end_request(struct exchange *exchange)
     return exchange->response != NULL ? send_reply(exchange) : MHD_YES;
 }
 
+/* Octez ignores empty segments, so its clients may have a base URL that ends in a slash. */
+static void tidy_octez_path(struct exchange *exchange)
+{
+    const struct http_server *server = exchange->server;
+    const char *path = exchange->request.path;
+    size_t len = 0;
+
+    if (server->options.has_octez_errors == NULL || strlen(path) >= sizeof exchange->octez_path)
+        return;
+    for (; *path != '\0'; path++)
+        if (*path != '/' || (path[1] != '/' && path[1] != '\0'))
+            exchange->octez_path[len++] = *path;
+    if (server->options.has_octez_errors(exchange->octez_path))
+        exchange->request.path = exchange->octez_path;
+}
+
 /* Called with the head, with each piece of the body, and at its end. */
 static enum MHD_Result on_request(void *context,
                                   struct MHD_Connection *connection,
@@ -394,6 +410,7 @@ static enum MHD_Result on_request(void *context,
                                       .pipe = -1};
         exchange->request = (struct http_request){method, path, .exchange = exchange};
         if (strcmp(method, "HEAD") == 0) exchange->request.method = "GET";
+        tidy_octez_path(exchange);
         judge(exchange, &server->options);
         /* Refusals go out at once, before a body. But who sends a little too much hears it only when all is sent. */
         const char *length = http_header(&exchange->request, "Content-Length");

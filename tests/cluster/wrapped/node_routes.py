@@ -65,6 +65,7 @@ def injections(client: Client, rollup: WrappedRollup) -> None:
     sent = [message for messages in requests for message in messages]
     check(len(set(ids)) == len(sent) and rollup.messages() == external(*sent), f"{ids}: {rollup.messages()}")
     check(client.get(INJECTION, []) == [], "an empty request")
+    check(client.get(f"/{INJECTION}/", []) == [], "empty segments")
     status = until(lambda: (got := client.get(QUEUE + ids[1]))["finalized"] and got, 60, "it is final")
     check(status["status"] == "included" and status["content"] == b"same".hex(), f"{status}")
     check(status["operation"] == {"kind": "add_messages", "message": [m.hex() for m in requests[1]]}, f"{status}")
