@@ -274,6 +274,7 @@ static enum status open_mock_rollup(struct program *program,
                  .kernel_cache = program->kernel_cache,
                  .preimages = is_set(settings->preimages) ? settings->preimages : NULL,
                  .logs_debug = program->is_wrapped,
+                 .slow_vm_fallback = program->is_wrapped, /* for a guest's extra stack */
                  .ledger.cement_levels = ROLLUP_FINALITY,
                  .batching_keys = settings->batching_keys},
         .address = {"127.0.0.1", (uint16_t)settings->mock_rollup_port},

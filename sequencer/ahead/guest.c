@@ -70,11 +70,26 @@ static const char *find_closure(const struct guest *guest, const struct durable 
     return count_chains(state) != guest->chains ? "the guest has installed another committee" : "";
 }
 
+/* Deposits then wait, although the log counts them as applied. */
+static void report_held_items(struct guest *guest, const struct durable *state)
+{
+    const struct wrapped_progress progress = guest_progress(state);
+    const bool holds_items = progress.held_done < progress.held_end;
+
+    if (holds_items && !guest->holds_items)
+        log_warn("optimistic: the guest reads no messages; those from L1 wait, and transactions "
+                 "are dropped");
+    if (!holds_items && guest->holds_items)
+        log_info("optimistic: the guest has read the waiting messages from L1");
+    guest->holds_items = holds_items;
+}
+
 bool guest_end_run(struct guest *guest, struct pvm *pvm, enum pvm_result result)
 {
     struct durable *state = pvm_durable(pvm);
     char line[sizeof guest->obstacle] = "", hex[2 * sizeof(struct digest) + 1];
 
+    report_held_items(guest, state);
     (void)snprintf(line, sizeof line, "%s", find_closure(guest, state));
     guest->is_closed = line[0] != '\0';
     if (!guest->is_closed && result == PVM_WAITING) {

@@ -13,6 +13,7 @@ struct guest {
 
     size_t chains;  /* that the rollup had followed at the start */
     bool is_closed; /* it has left DSN or installed another committee; only a rewind undoes that */
+    bool holds_items;   /* that the guest has not read */
     char obstacle[160]; /* that, or a missing preimage; "": nothing hinders it */
 };
 

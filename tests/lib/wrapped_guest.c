@@ -3,6 +3,8 @@
  * external message can be a command:
  *
  *   !              asks for a reboot and writes out of bounds, so the next message waits for the next L1 level
+ *   $              takes a quarter of an L1 level's steps in one failing call, and reboots
+ *   @              recurses without end, in wide frames
  *   K COUNT        writes /keys/0000000 and so on, each with its number eight times; numbers are u32 LE
  *   V COUNT        writes /large, of so many slices of 2,048 bytes that each repeat their number
  *   b              reboots before the next message
@@ -102,10 +104,23 @@ static void fill(uint8_t command, const uint8_t *body)
     }
 }
 
+static uint64_t recurse(void)
+{
+    static volatile uint64_t value = 1;
+    const uint64_t a = value, b = value, c = value, d = value;
+
+    return a == 0 ? 0 : ((recurse() ^ a) * b ^ c) * d;
+}
+
 /* False ends the run. */
 static bool obey(uint8_t command, const uint8_t *body, uint32_t len)
 {
     for (volatile uint8_t loops = command == 'l'; loops;) {
+    }
+    if (command == '@') page[0] = (uint8_t)recurse();
+    if (command == '$') {
+        store_create(TEXT("/count"), INT32_MAX);
+        command = 'b';
     }
     if (command == 'b' || command == '!') store_write(TEXT("/kernel/env/reboot"), 0, "", 0);
     if (command == '!') ((volatile uint8_t *)page)[len + (1u << 30)] = 0;

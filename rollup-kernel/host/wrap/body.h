@@ -1,7 +1,7 @@
 /* A function of the guest while it is rewritten. code.c follows its blocks and calls, and guards.c its instructions that can trap.
  *
  *   block                     the stop label
- *     subtract the frame from `room`, and stop if the rest is negative
+ *     subtract the frame from `room`, and stop if the rest is negative and the extra stack is used up
  *     block (result)          has the index that the function's own label had
  *       the body
  *     end

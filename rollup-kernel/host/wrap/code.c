@@ -23,6 +23,9 @@
 /* A higher debt is paid before the next branch or call. A path is overcharged by at most this much where it joins another. */
 #define DEBT_TICKS_MAX (200 * STEP_TICKS)
 
+/* What check_depth adds to a call in the extra stack. */
+#define EXTRA_STACK_STEPS 16u
+
 /* A frame exists before its function can check the depth. */
 #define ONE_FRAME_BYTES_MAX (STACK_BYTES / 2)
 
@@ -314,13 +317,20 @@ static uint32_t copy_locals(struct emitter *out, struct wasm_reader *wasm, uint3
     return locals;
 }
 
+/* Tezos limits only the number of frames, so in the extra stack all frames of up to 768 bytes count the same. */
 static void check_depth(struct emitter *head, struct body *body)
 {
-    const uint32_t room = body->merge->room;
+    const struct merge *merge = body->merge;
+    const uint32_t bytes = frame_bytes(&body->frame), room = body_scratch(body, SCRATCH_ROOM);
+    const uint32_t returned = bytes - (uint32_t)u64_max(bytes / 8, FRAME_FIXED_BYTES);
 
-    EMIT(head, OP_GLOBAL_GET, room, OP_I32_CONST, frame_bytes(&body->frame), OP_I32_SUB);
-    EMIT(head, OP_LOCAL_TEE, body_scratch(body, SCRATCH_ROOM), OP_I32_CONST, 0, OP_I32_LT_S);
-    EMIT(head, OP_IF, TYPE_NONE, OP_I32_CONST, -1, OP_GLOBAL_SET, room, OP_BR, 1, OP_END);
+    EMIT(head, OP_GLOBAL_GET, merge->room, OP_I32_CONST, bytes, OP_I32_SUB);
+    EMIT(head, OP_LOCAL_TEE, room, OP_I32_CONST, 0, OP_I32_LT_S, OP_IF, TYPE_NONE);
+    EMIT(head, OP_LOCAL_GET, room, OP_I32_CONST, returned, OP_I32_ADD, OP_LOCAL_TEE, room);
+    EMIT(head, OP_GLOBAL_GET, merge->room_min, OP_I32_LT_S, OP_GLOBAL_SET, merge->excess);
+    EMIT(head, OP_GLOBAL_GET, merge->excess, OP_BR_IF, 1);
+    EMIT(head, OP_GLOBAL_GET, merge->steps, OP_I64_CONST, EXTRA_STACK_STEPS, OP_I64_SUB);
+    EMIT(head, OP_GLOBAL_SET, merge->steps, OP_END);
 }
 
 static void insert_head(struct body *body, size_t at, uint8_t result)

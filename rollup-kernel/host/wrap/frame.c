@@ -2,9 +2,6 @@
 
 #include <stdlib.h>
 
-/* The return address and saved registers. */
-#define FIXED_BYTES 96u
-
 /* The first operators get a byte each. Large functions reuse their slots more. */
 #define OPERATORS_FULL     1024u
 #define OPERATORS_PER_BYTE 8u
@@ -92,7 +89,7 @@ void frame_follow(struct frame *frame, const struct wasm_instruction *instructio
 uint32_t frame_bytes(const struct frame *frame)
 {
     const uint64_t values = frame->locals + 2 * (uint64_t)frame->height_max + frame->held_max;
-    const uint64_t bytes = FIXED_BYTES + FRAME_VALUE_BYTES * values +
+    const uint64_t bytes = FRAME_FIXED_BYTES + FRAME_VALUE_BYTES * values +
                            u64_min(frame->operators, OPERATORS_FULL) +
                            u64_minus(frame->operators, OPERATORS_FULL) / OPERATORS_PER_BYTE;
 

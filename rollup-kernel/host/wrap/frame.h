@@ -10,6 +10,9 @@
 
 #define FRAME_VALUE_BYTES 8u
 
+/* The return address and saved registers. */
+#define FRAME_FIXED_BYTES 96u
+
 struct frame {
     uint32_t locals; /* with the parameters */
     uint32_t height; /* of the operand stack */

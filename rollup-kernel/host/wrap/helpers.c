@@ -15,6 +15,7 @@ static const struct {
     [HELPER_STEPS_LEFT] = {"steps_left", {0}, 0, TYPE_I64},
     [HELPER_SPEND] = {"spend", {TYPE_I64}, 1, TYPE_NONE},
     [HELPER_TRAP] = {"trap", {0}, 0, TYPE_NONE},
+    [HELPER_EXCESS] = {"stack_excess", {0}, 0, TYPE_I32},
     [HELPER_COPY] = {"memory.copy", {TYPE_I32, TYPE_I32, TYPE_I32}, 3, TYPE_NONE},
     [HELPER_FILL] = {"memory.fill", {TYPE_I32, TYPE_I32, TYPE_I32}, 3, TYPE_NONE},
     [HELPER_GROW] = {"memory.grow", {TYPE_I32}, 1, TYPE_I32},
@@ -40,28 +41,21 @@ static void leave_if_stopped(struct merge *merge)
     EMIT(&merge->out, OP_GLOBAL_GET, merge->steps, OP_I64_CONST, 0, OP_I64_LT_S, OP_BR_IF, 0);
 }
 
-/* Adds the second parameter of `run`. */
-static void reset_room(struct merge *merge)
-{
-    EMIT(&merge->out, OP_I32_CONST, merge_room(merge), OP_LOCAL_GET, 1, OP_I32_ADD);
-    EMIT(&merge->out, OP_GLOBAL_SET, merge->room);
-}
-
-/* Only the depth limit leaves `room` negative, which tells it from a trap. */
 static void emit_run(struct merge *merge)
 {
     const uint64_t pages = u64_minus(merge->guest.memory.min, PAGES_FREE);
     struct emitter *out = &merge->out;
 
+    EMIT(out, OP_LOCAL_GET, 1, OP_IF, TYPE_NONE, OP_I32_CONST, 0, OP_LOCAL_GET, 1, OP_I32_SUB);
+    EMIT(out, OP_GLOBAL_SET, merge->room_min, OP_END);
     EMIT(out, OP_LOCAL_GET, 0, OP_I64_CONST, (int64_t)(pages * PAGE_STEPS), OP_I64_SUB);
     EMIT(out, OP_GLOBAL_SET, merge->steps, OP_BLOCK, TYPE_NONE);
     leave_if_stopped(merge);
     if (merge->guest.start != MODULE_NONE) {
-        reset_room(merge);
         EMIT(out, OP_CALL, merge->functions[merge->guest.start].index);
         leave_if_stopped(merge);
+        EMIT(out, OP_I32_CONST, merge_room(merge), OP_GLOBAL_SET, merge->room);
     }
-    reset_room(merge);
     EMIT(out, OP_CALL, merge->functions[merge->entry].index);
     leave_if_stopped(merge);
     EMIT(out, OP_I32_CONST, WRAPPED_RETURNED, OP_RETURN, OP_END);
@@ -71,7 +65,7 @@ static void emit_run(struct merge *merge)
     EMIT(out, OP_DROP, OP_GLOBAL_GET, merge->steps, OP_I64_CONST, STOP_BITS, OP_I64_SUB);
     EMIT(out, OP_GLOBAL_SET, merge->steps);
     EMIT(out, OP_I32_CONST, WRAPPED_DEPTH_LIMIT, OP_I32_CONST, WRAPPED_TRAPPED);
-    EMIT(out, OP_GLOBAL_GET, merge->room, OP_I32_CONST, 0, OP_I32_LT_S, OP_SELECT);
+    EMIT(out, OP_I32_CONST, 0, OP_GLOBAL_GET, merge->excess, OP_I32_LT_S, OP_SELECT);
 }
 
 static void emit_spend(struct merge *merge)
@@ -126,6 +120,7 @@ void merge_emit_helper(struct merge *merge, enum helper helper)
     emit_number(&merge->out, 0); /* locals */
     if (helper == HELPER_RUN) emit_run(merge);
     if (helper == HELPER_STEPS_LEFT) EMIT(&merge->out, OP_GLOBAL_GET, merge->steps);
+    if (helper == HELPER_EXCESS) EMIT(&merge->out, OP_GLOBAL_GET, merge->excess);
     if (helper == HELPER_SPEND) emit_spend(merge);
     if (helper == HELPER_TRAP) guard_stop(merge);
     if (helper == HELPER_COPY || helper == HELPER_FILL) emit_bulk(merge, helper == HELPER_COPY);

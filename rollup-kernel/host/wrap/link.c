@@ -63,6 +63,8 @@ static void number_globals(struct merge *merge)
     merge->globals_count = guest->globals_count + merge->wrapper.globals_count;
     merge->steps = merge->globals_count++;
     merge->room = merge->globals_count++;
+    merge->room_min = merge->globals_count++;
+    merge->excess = merge->globals_count++;
     merge->size = merge->globals_count++;
     merge->element_globals = number_lengths(merge, guest->elements, guest->elements_count);
     merge->data_globals = number_lengths(merge, guest->data, guest->data_count);

@@ -3,7 +3,7 @@
  *   types      the guest's | the wrapper's | one for each helper
  *   functions  the host's | the guest's | the wrapper's | helpers | descriptors
  *   tables     the guest's | the table of targets
- *   globals    the guest's | the wrapper's | steps, room, size | lengths of passive segments
+ *   globals    the guest's | the wrapper's | steps, room, room_min, excess, size | lengths of passive segments
  *   segments   the guest's | the others */
 #ifndef HOST_WRAP_MERGE_H
 #define HOST_WRAP_MERGE_H
@@ -31,12 +31,13 @@
 /* Set in `steps` at every stop. They make it negative. Only a count that was not negative is then far below zero. */
 #define STOP_BITS (INT64_MIN / 2)
 
-/* Generated functions. The first four are those of the wrapper's guest.h. */
+/* Generated functions. The first five are those of the wrapper's guest.h. */
 enum helper {
     HELPER_RUN,
     HELPER_STEPS_LEFT,
     HELPER_SPEND,
     HELPER_TRAP,
+    HELPER_EXCESS,
     HELPER_COPY,
     HELPER_FILL,
     HELPER_GROW,
@@ -70,9 +71,12 @@ struct merge {
     uint32_t first_helper;
     uint32_t first_helper_type;
     uint32_t globals_count;
-    uint32_t steps; /* i64: what the run has left; negative once the guest is stopped */
-    uint32_t room;  /* i32: bytes of stack that the next callee has */
-    uint32_t size;  /* i32: bytes of the guest's memory */
+    uint32_t steps;    /* i64: what the run has left; negative once the guest is stopped */
+    uint32_t room;     /* i32: bytes of stack that the next callee has */
+    uint32_t room_min; /* i32: minus the extra stack, or INT32_MAX without any */
+    uint32_t
+        excess; /* i32: -1 until `room` has been negative; then whether that has stopped the guest */
+    uint32_t size; /* i32: bytes of the guest's memory */
 
     /* What the first pass over the guest's code has found. */
     uint32_t frame_max;

@@ -150,7 +150,7 @@ static void emit_globals_of(struct merge *merge, const struct module *module)
     }
 }
 
-static void emit_variable(struct emitter *out, uint8_t type, uint32_t value)
+static void emit_variable(struct emitter *out, uint8_t type, int64_t value)
 {
     emit_byte(out, type);
     emit_byte(out, true);
@@ -170,6 +170,8 @@ static void emit_globals(struct merge *merge)
     emit_globals_of(merge, &merge->wrapper);
     emit_variable(&merge->out, TYPE_I64, 0);
     emit_variable(&merge->out, TYPE_I32, merge_room(merge));
+    emit_variable(&merge->out, TYPE_I32, INT32_MAX);
+    emit_variable(&merge->out, TYPE_I32, -1);
     emit_variable(&merge->out, TYPE_I32, merge->guest.memory.min << PAGE_SHIFT);
     emit_lengths(&merge->out, merge->guest.elements, merge->guest.elements_count);
     emit_lengths(&merge->out, merge->guest.data, merge->guest.data_count);

@@ -91,11 +91,15 @@ static void take_direct(struct bytes payload)
     direct.len += (uint32_t)len;
 }
 
-/* A guest that counts levels can wait long for L1 to catch up, and its users have no committee meanwhile. */
+/* A guest that counts levels can wait long for L1 to catch up, and its users have no committee meanwhile. Each message
+ * that it gets delays that, so those for other rollups are left out. */
 static bool take_plain(struct bytes message)
 {
     if (!progress_is_leaving() || progress.level <= progress.l1_level ||
         message.data[0] != MESSAGE_EXTERNAL)
+        return false;
+    if (message.len >= 2 + HOST_ADDRESS_BYTES && message.data[1] == FRAME_TARGETTED &&
+        !is_own_address(message.data + 2))
         return false;
     take_direct((struct bytes){message.data + 1, message.len - 1});
     return true;

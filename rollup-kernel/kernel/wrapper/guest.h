@@ -21,6 +21,9 @@ GUEST_IMPORT(run) uint32_t guest_run(uint64_t steps, uint32_t extra_stack_bytes)
 /* Negative once the guest has exceeded its limit. */
 GUEST_IMPORT(steps_left) int64_t guest_steps_left(void);
 
+/* Negative unless the guest has exceeded the usual stack. */
+GUEST_IMPORT(stack_excess) int32_t guest_stack_excess(void);
+
 /* Subtracts steps, and stops the guest if the rest is negative. */
 GUEST_IMPORT(spend) void guest_spend(int64_t steps);
 

@@ -74,7 +74,9 @@ static bool begin_level(void)
 {
     for (; level_is_waiting(); finish_entry()) {
         queue_read(&entry, progress.done + 1);
-        if (entry.messages == 0 || (progress_is_retired() && entry.item == 0)) continue;
+        if (entry.messages == 0 ||
+            (progress_is_retired() && entry.item == 0 && !offer_has_held_items()))
+            continue;
         clock_begin_level(&entry);
         progress.outbox_before = outbox_count();
         progress.reboots = 0;
@@ -150,7 +152,7 @@ struct bytes level_next_message(void)
         is_offered = is_in_list || takes_transaction();
         message = is_offered ? offer_take() : (struct bytes){(const uint8_t *)"\0\2", 2};
         progress_set(is_offered ? WRAPPED_LEVEL_READ : WRAPPED_LEVEL_ENDED, true);
-        if (!is_in_list) limits_renew();
+        if (!is_in_list) limits_renew(is_offered);
     }
     progress.next_id++;
     progress_set(WRAPPED_RUN_CHANGED, true);
@@ -181,12 +183,21 @@ static void count_run(enum wrapped_stop stop)
     progress_fold();
 }
 
-/* A run that has changed nothing would repeat until the last reboot, so those runs are left out. Tezos' machine stops for ever at
- * its limit of ticks. Here the step limit ends the level, whether or not the guest has asked for a reboot. */
+/* Tezos' machine stops for ever at its limit of ticks. Here the step limit ends the level. So does a failure inside a list that
+ * takes a whole L1 level, or one list could take 256 of those. */
+static bool may_reboot(enum wrapped_stop stop, bool has_crashed)
+{
+    const bool is_costly =
+        has_crashed || (stop != WRAPPED_RETURNED && limits_has_used_extra_stack());
+
+    return stop != WRAPPED_STEP_LIMIT && !(is_costly && offer_is_in_list());
+}
+
+/* A run that has changed nothing would repeat until the last reboot, so those runs are left out. */
 static void end_run(enum wrapped_stop stop, bool has_crashed)
 {
     count_run(stop);
-    const bool wants_reboot = environment_end_run(has_crashed) && stop != WRAPPED_STEP_LIMIT;
+    const bool wants_reboot = environment_end_run(has_crashed) && may_reboot(stop, has_crashed);
     const bool has_changed = progress_has(WRAPPED_RUN_CHANGED);
 
     progress_set(RUN_FLAGS, false);

@@ -12,8 +12,8 @@
 #define RETRY_DOUBLINGS    2u
 #define TRANSFER_DOUBLINGS 8u
 
-/* From so many on, a guest that has exceeded its stack gets 5,600 KiB instead of 704. A frame counts at least 96 bytes, so that
- * stays below the 60,000 frames of Octez' interpreter. */
+/* From so many on, a transfer or a guest that has exceeded its stack gets 5,600 KiB instead of 704. A frame counts at least 96
+ * bytes, so that stays below the 60,000 frames of Octez' interpreter. */
 #define STACK_DOUBLINGS   4u
 #define EXTRA_STACK_BYTES ((5600u - 704u) << 10)
 
@@ -23,6 +23,7 @@ static bool has_extra_stack;
 /* In this run. */
 static uint64_t granted;
 static uint64_t calls;
+static uint32_t transactions;
 
 /* After N overruns, the factor is the largest power of two that divides N + 1. Every limit is thus reached in the end, while N
  * messages that loop cost only about N log N limits. */
@@ -41,7 +42,8 @@ void limits_open(bool is_transfer)
     limit = progress.options.steps;
     for (uint32_t i = 0; i < doublings; i++)
         limit = u64_min(2 * limit, WRAPPED_RUN_STEPS_MAX);
-    has_extra_stack = progress_has(WRAPPED_NEEDS_STACK) && doublings >= STACK_DOUBLINGS;
+    has_extra_stack =
+        (is_transfer || progress_has(WRAPPED_NEEDS_STACK)) && doublings >= STACK_DOUBLINGS;
 }
 
 static uint64_t count_steps(void)
@@ -49,6 +51,11 @@ static uint64_t count_steps(void)
     const int64_t left = guest_steps_left();
 
     return granted - (left > 0 ? (uint64_t)left : 0);
+}
+
+bool limits_has_used_extra_stack(void)
+{
+    return has_extra_stack && guest_stack_excess() >= 0;
 }
 
 /* If a run does not come back or overflows the native stack, Octez interprets the rest of the L1 level, thousands of times more
@@ -64,7 +71,7 @@ enum wrapped_stop limits_run_guest(void)
     const enum wrapped_stop stop =
         (enum wrapped_stop)guest_run(limit, has_extra_stack ? EXTRA_STACK_BYTES : 0);
     const uint64_t work = u64_max(count_steps() + calls * (WORK_HOST_CALL - CALL_STEPS),
-                                  has_extra_stack ? WORK_LEVEL_MAX : 0);
+                                  limits_has_used_extra_stack() ? WORK_LEVEL_MAX : 0);
 
     progress.l1_work = l1_work + work;
     progress.work = total + work;
@@ -101,10 +108,12 @@ bool limits_charge_call(uint32_t bytes)
     return guest_steps_left() >= 0;
 }
 
-void limits_renew(void)
+void limits_renew(bool is_transaction)
 {
-    const uint64_t renewed = u64_min(count_steps() + limit, WRAPPED_RUN_STEPS_MAX);
+    const uint64_t limits = is_transaction ? 1 : u64_max(transactions, 1);
+    const uint64_t renewed = u64_min(count_steps() + limits * limit, WRAPPED_RUN_STEPS_MAX);
 
+    transactions += is_transaction;
     guest_spend((int64_t)granted - (int64_t)renewed);
     granted = renewed;
 }

@@ -56,8 +56,10 @@ def test(args: argparse.Namespace, directory: pathlib.Path, started: list[Dev]) 
     expect_messages(dev)
     options = struct.unpack_from("<IQI", on_l1(dev, "/dsn/wrapper"), 12)
     check(options == (4, 123456789, 0), f"flags, steps and seconds: {options}")
+    answer_of(injection, [frame + "0940"] * 16 + [frame + "0941"])  # the last recursion overflows the native stack
+    until(lambda: on_l1(dev, "/count") == struct.pack("<I", 4 + 17), 60, dev.process.tail)
     dev.stop()
-    step("a kernel with other options gets the same items")
+    step("a kernel with other options gets the same items, and endless recursion stops nothing")
 
     fails(start("--isolate"), 2, "--isolate: only with --kernel")
     fails(start("--steps", 5, "--kernel", args.build / "rollup-kernel/kernel.wasm"), 2, "--steps", "not DSN's")

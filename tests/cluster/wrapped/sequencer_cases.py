@@ -71,15 +71,15 @@ def in_mode(cluster, mode, namespace):
 
 
 def backlog(cluster):
-    """One pre-block takes the guest many L1 levels, one for each message. No sequencer may post what waits
+    """One pre-block takes the guest many L1 levels, one for four messages. No sequencer may post what waits
     in the wrapper's queue, or serve a copy from the middle of that pre-block."""
     rollup = WrappedRollup(cluster)
     rollup.originate(flags=["--block-time", "500ms"])
     rollup.start_sequencer()
     rollup.wait_ready()
     rollup.submit(b"first")
-    count = 12
-    last = rollup.submit(listed(*[b"!"] * count))["preblock"]
+    count = 48
+    last = rollup.submit(listed(*[b"$"] * count))["preblock"]
     rollup.wait(lambda: 1 < int.from_bytes(rollup.value("/count", "finalized") or b"", "little"), "L1 is inside it")
     other = WrappedRollup(cluster)
     other.url, other.node = rollup.url, rollup.node

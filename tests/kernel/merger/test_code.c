@@ -452,7 +452,7 @@ static void expect_frame(uint32_t expected, const char *code)
     struct module module;
 
     assert_null(module_read(&module, wrapped));
-    const int64_t found = STACK_BYTES - module.globals[module.globals_count - 2].value.constant;
+    const int64_t found = STACK_BYTES - module.globals[module.globals_count - 4].value.constant;
     if (found != expected)
         fail_msg("%.200s: %lld bytes, expected %u", code, (long long)found, expected);
     module_close(&module);

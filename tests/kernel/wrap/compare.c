@@ -207,6 +207,7 @@ int main(int argc, char **argv)
         return 2;
     }
     twin_open();
+    twin.has_fallback = true;
     for (int i = 2; i < argc; i++) {
         script = argv[i];
         read_script();

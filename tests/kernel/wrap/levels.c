@@ -58,6 +58,12 @@ static bool is_direct(const struct levels *model, struct bytes message)
            memcmp(message.data + 2, model->address, 20) == 0 && message.data[22] == 9;
 }
 
+static bool is_plain(const struct levels *model, struct bytes message)
+{
+    return message.data[0] == 1 && (message.len < 22 || message.data[1] != 0 ||
+                                    memcmp(message.data + 2, model->address, 20) == 0);
+}
+
 void levels_read(struct levels *model, const struct level *l1, size_t first)
 {
     const struct level stamp = first <= 1 ? *l1 : (struct level){0};
@@ -81,7 +87,7 @@ void levels_read(struct levels *model, const struct level *l1, size_t first)
             add_item(model, &stamp, &transfer);
             bytes = 0;
         }
-        if (frame == 1 && !(model->takes_plain && message.data[0] == 1)) continue;
+        if (frame == 1 && !(model->takes_plain && is_plain(model, message))) continue;
         if (direct.count == LEVELS_MESSAGES_MAX ||
             bytes + 3 + (message.len - frame) > DIRECT_BYTES_MAX) {
             add_item(model, &stamp, &direct);
@@ -163,13 +169,18 @@ static void give_level(struct levels *model, struct level level, struct levels_e
 {
     const struct levels_ending ending = model->given < model->endings_count
                                             ? model->endings[model->given]
-                                            : (struct levels_ending){SIZE_MAX, false};
+                                            : (struct levels_ending){.messages = SIZE_MAX};
     const bool is_empty = model->is_retry && model->misses == 0;
 
     level.messages.items = entry->level.messages.items + entry->taken;
     level.messages.count = is_empty ? 0 : count_offered(model, entry, ending.messages);
     set_clock(model, &level);
-    const size_t read = u64_min(u64_minus(model->give(&level), 2), level.messages.count);
+    const bool is_in_list =
+        entry->continues_list[entry->taken +
+                              u64_min(u64_minus(ending.trapped_at, 2), level.messages.count)];
+    const size_t read =
+        u64_min(u64_minus(model->give(&level, is_in_list ? ending.trapped_at : SIZE_MAX), 2),
+                level.messages.count);
 
     model->given++;
     model->next_id = level.first_id + (uint32_t)read + 3;
@@ -183,7 +194,8 @@ static void give_level(struct levels *model, struct level level, struct levels_e
 /* Items that the guest has not read come first. */
 static void give(struct levels *model, const struct chain *chain, struct levels_entry *entry)
 {
-    while (entry != &model->open || model->kernel.chain == chain) {
+    while (entry != &model->open || model->kernel.chain == chain ||
+           model->items_read < model->items_given) {
         struct levels_entry *offered =
             model->items_read < model->items_given ? &model->items[model->items_read] : entry;
 

@@ -28,8 +28,9 @@ struct levels_forcing {
 
 /* How the wrapper has ended a level. */
 struct levels_ending {
-    size_t messages; /* before End of level; SIZE_MAX if the guest has not read that */
-    bool is_retried; /* with higher limits */
+    size_t messages;   /* before End of level; SIZE_MAX if the guest has not read that */
+    bool is_retried;   /* with higher limits */
+    size_t trapped_at; /* if its last run has trapped: the messages read, from Start of level on */
 };
 
 /* Messages that can share a level. */
@@ -41,8 +42,9 @@ struct levels_entry {
 
 struct levels {
     const uint8_t *address;
-    /* Returns how many messages the guest has read, from Start of level on. It may call levels_install. */
-    size_t (*give)(const struct level *level);
+    /* Returns how many messages the guest has read, from Start of level on. It may call levels_install.
+     * A trap after `last_trap` messages ends the level, in spite of a reboot. */
+    size_t (*give)(const struct level *level, size_t last_trap);
     bool takes_plain; /* in the next L1 level, because the rollup waits to leave */
 
     struct levels_kernel kernel; /* `chain` is the one that the rollup follows, if any */

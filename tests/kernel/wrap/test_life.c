@@ -384,12 +384,32 @@ static void a_rollup_leaves_when_l1_has_reached_its_level(void **state)
     twin_level();
     const uint32_t level = guest_state().level;
     send_plain(command(COMMAND_SEND, 1, 0, 0));
+    twin.address[0]++;
+    twin_add_direct(durable_path("for another rollup"));
+    twin.address[0]--;
     run_levels(9);
+    assert_int_equal(guest_state().externals, 2);
     assert_false(twin.has_left);
     assert_int_equal(twin.outbox.count, 1);
     run_levels(2);
     assert_true(twin.has_left);
     assert_int_equal(guest_state().level, level + 1);
+    assert_int_equal(twin_compare(), 0);
+}
+
+static void held_items_arrive_before_a_rollup_leaves(void **state)
+{
+    (void)state;
+    begin();
+    send_direct(command(COMMAND_STORE_JOB, (uint32_t)twin.time + 600, 0, JOB_PAUSE));
+    send_direct(install(wrap_guest(1, WRAPPED_LEAVE, NULL)));
+    deposit();
+    run_levels(100);
+    submit_text("brings the time");
+    certify();
+    run_levels(2);
+    assert_true(twin.has_left);
+    assert_int_equal(guest_state().transfers, 1);
     assert_int_equal(twin_compare(), 0);
 }
 
@@ -586,6 +606,7 @@ int run_life_tests(void)
         LIFE(the_wrapper_writes_and_continues_the_golden_storage),
         LIFE(the_wrapper_continues_the_storage_of_version_1),
         LIFE(version_1_cannot_come_back),
+        LIFE(held_items_arrive_before_a_rollup_leaves),
         LIFE(a_rollup_leaves_when_l1_has_reached_its_level),
     };
 

@@ -11,6 +11,7 @@ static void begin_with_flags(uint32_t flags)
     const struct wrap_request request = {
         .flags = flags, .steps = FEW_STEPS, .level_seconds = WRAPPED_LEVEL_SECONDS};
 
+    twin.has_fallback = true;
     begin_with(twin_wrap(guest_file(1), &request, &committee));
 }
 
@@ -71,6 +72,22 @@ static void a_list_is_in_one_level_or_in_none(void **state)
     expect_same();
     assert_int_equal(guest_state().externals, 257 + 2 + 1 + 3);
     expect_unread(1, (struct wrapped_unread){2, 1, 1});
+}
+
+/* Each access out of bounds takes an L1 level. */
+static void a_reboot_continues_a_list_after_a_cheap_trap_only(void **state)
+{
+    (void)state;
+    begin();
+    submit(command(COMMAND_ASK_REBOOT, 0, 0, 0));
+    submit_list(command(COMMAND_TRAP, 0, 0, 0), 3);
+    submit(command(COMMAND_ASK_REBOOT, 0, 0, 0));
+    submit_list(command(COMMAND_STORE, 0x1000000, 0, 0), 3);
+    submit_text("another user's");
+    certify();
+    expect_same();
+    assert_int_equal(guest_state().externals, 1 + 3 + 1 + 1 + 1);
+    expect_unread(1, (struct wrapped_unread){1, 0, 3});
 }
 
 static void direct_messages_behind_a_trap_arrive(void **state)
@@ -177,7 +194,6 @@ static void items_wait_for_a_guest_that_reads_nothing(void **state)
 static void stored_work_beyond_the_limits_costs_no_message(void **state)
 {
     (void)state;
-    twin.has_fallback = true;
     begin_with_flags(0);
     for (uint32_t i = 0; i < 4; i++) {
         const bool is_deep = i % 2 == 1;
@@ -211,12 +227,37 @@ static void a_transfer_has_a_high_limit_at_once(void **state)
 {
     (void)state;
     begin_with_flags(0);
-    submit(command(COMMAND_STORE_JOB, 200 * MOST_ROUNDS, 0, JOB_AT_MESSAGE));
+    submit(command(COMMAND_STORE_JOB, 200 * MOST_ROUNDS, 55000, JOB_AT_MESSAGE));
     certify();
     send_deposit();
     settle_preblock();
     assert_false(rollup_has(JOB_PATH));
     assert_int_equal(twin_progress().traps, 0);
+}
+
+static void work_at_the_end_has_a_limit_for_each_transaction(void **state)
+{
+    (void)state;
+    begin_with_flags(0);
+    submit(command(COMMAND_STORE_JOB, 5 * MOST_ROUNDS, 0, JOB_AT_END));
+    for (int i = 0; i < 5; i++)
+        submit_text("collected");
+    settle_preblock();
+    assert_false(rollup_has(JOB_PATH));
+    assert_int_equal(twin_progress().traps, 0);
+}
+
+static void only_a_run_that_uses_the_extra_stack_takes_an_l1_level(void **state)
+{
+    (void)state;
+    begin_with_flags(0);
+    for (uint64_t used = 0; used <= 1; used++) {
+        for (uint64_t i = 0; i < 15 + used; i++)
+            submit(command(COMMAND_RECURSE, 0, 0, 0));
+        submit(command(COMMAND_STORE_JOB, 10, 0, JOB_REBOOTS));
+        settle_preblock();
+        assert_int_equal(twin_progress().work / UINT64_C(64000000000), used);
+    }
 }
 
 static void a_heavy_message_passes_when_it_is_repeated(void **state)
@@ -264,6 +305,7 @@ int run_unread_tests(void)
 {
     const struct CMUnitTest tests[] = {
         STORY(a_list_is_in_one_level_or_in_none),
+        STORY(a_reboot_continues_a_list_after_a_cheap_trap_only),
         STORY(direct_messages_behind_a_trap_arrive),
         STORY(isolated_transactions_have_a_level_each),
         STORY(no_transaction_takes_the_steps_or_the_outbox_of_another),
@@ -272,6 +314,8 @@ int run_unread_tests(void)
         STORY(stored_work_beyond_the_limits_costs_no_message),
         STORY(stored_work_before_a_message_costs_none),
         STORY(a_transfer_has_a_high_limit_at_once),
+        STORY(work_at_the_end_has_a_limit_for_each_transaction),
+        STORY(only_a_run_that_uses_the_extra_stack_takes_an_l1_level),
         STORY(a_heavy_message_passes_when_it_is_repeated),
         STORY(loops_raise_the_limit_slowly),
         STORY(the_level_follows_shorter_blocks),

@@ -12,7 +12,7 @@
 
 struct twin twin;
 
-static size_t give(const struct level *level);
+static size_t give(const struct level *level, size_t last_trap);
 
 void twin_open(void)
 {
@@ -136,21 +136,29 @@ static const struct twin_kernel *find_kernel(struct pvm *pvm)
     return NULL;
 }
 
-static void run_bare(const struct level *level)
+static void run_bare(const struct level *level, size_t last_trap)
 {
     machine_begin(twin.bare, level);
     while (goes_on(machine_step(twin.bare, &twin.bare_seconds, twin.has_same_hash), twin.bare)) {
+        struct durable *tree = pvm_durable(twin.bare);
+
+        if (twin.bare->next - level->first_id != last_trap ||
+            durable_has(tree, durable_path("/readonly/kernel/env/stuck")) <= 0)
+            continue;
+        durable_delete(tree, durable_path("/readonly/kernel/env/too_many_reboot"));
+        twin.bare->in_level = false;
+        break;
     }
     machine_add_outbox(&twin.bare_outbox, twin.bare);
     twin.bare_levels++;
 }
 
-static size_t give(const struct level *level)
+static size_t give(const struct level *level, size_t last_trap)
 {
     struct digest before, after;
 
     durable_hash(&before, pvm_durable(twin.bare), durable_path(KERNEL_PATH));
-    run_bare(level);
+    run_bare(level, last_trap);
     durable_hash(&after, pvm_durable(twin.bare), durable_path(KERNEL_PATH));
     const struct twin_kernel *kernel =
         digest_equal(&before, &after) ? NULL : find_kernel(twin.bare);
@@ -220,8 +228,10 @@ static void note_ending(void)
     if (progress.levels <= twin.model.endings_count) return;
     levels_add_ending(
         &twin.model,
-        (struct levels_ending){has_read_end ? progress.next_id - progress.first_id - 3 : SIZE_MAX,
-                               progress.retries > 0});
+        (struct levels_ending){
+            has_read_end ? progress.next_id - progress.first_id - 3 : SIZE_MAX,
+            progress.retries > 0,
+            (progress.flags & WRAPPED_STUCK) != 0 ? progress.next_id - progress.first_id : 0});
 }
 
 static void note_mark(void)
@@ -336,7 +346,7 @@ bool twin_level(void)
     twin.model.takes_plain = (twin_progress().options.flags & WRAPPED_LEAVE) != 0 &&
                              twin_progress().level > (uint32_t)twin.next.number;
     if (twin.has_left)
-        run_bare(&twin.next);
+        run_bare(&twin.next, SIZE_MAX);
     else if (twin.bare != NULL)
         levels_read(&twin.model, &twin.next, 0);
     while (step_rollup()) {
