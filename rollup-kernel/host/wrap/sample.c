@@ -75,7 +75,7 @@ enum status wrap_sample(struct wrap_sample *ret_sample,
                         struct bytes wrapped,
                         struct error_line *error)
 {
-    const struct pvm_options options = {.origination_level = 1};
+    const struct pvm_options options = {.origination_level = 1, .slow_vm_fallback = true};
     struct engine *engine = engine_new(NULL);
     struct sampler sampler = {.pvm = pvm_new(&options, engine, pvm_originate(wrapped)),
                               .l1_level = options.origination_level};

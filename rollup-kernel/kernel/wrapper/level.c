@@ -183,12 +183,11 @@ static void count_run(enum wrapped_stop stop)
     progress_fold();
 }
 
-/* Tezos' machine stops for ever at its limit of ticks. Here the step limit ends the level. So does a failure inside a list that
+/* Tezos' machine stops for ever at its limit of ticks. Here the step limit ends the level. So does a run inside a list that
  * takes a whole L1 level, or one list could take 256 of those. */
 static bool may_reboot(enum wrapped_stop stop, bool has_crashed)
 {
-    const bool is_costly =
-        has_crashed || (stop != WRAPPED_RETURNED && limits_has_used_extra_stack());
+    const bool is_costly = has_crashed || limits_has_used_extra_stack();
 
     return stop != WRAPPED_STEP_LIMIT && !(is_costly && offer_is_in_list());
 }

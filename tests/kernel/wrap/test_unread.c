@@ -258,6 +258,14 @@ static void only_a_run_that_uses_the_extra_stack_takes_an_l1_level(void **state)
         settle_preblock();
         assert_int_equal(twin_progress().work / UINT64_C(64000000000), used);
     }
+
+    /* A list ends with such a run, even if that returns and asks for a reboot. */
+    for (int i = 0; i < 15; i++)
+        submit(command(COMMAND_RECURSE, 0, 0, 0));
+    submit(command(COMMAND_WORK, 0, 8000, 0));
+    submit_list(command(COMMAND_STORE_JOB, 0, 0, JOB_REBOOTS), 2);
+    settle_preblock();
+    expect_unread(1, (struct wrapped_unread){3, 0, 16});
 }
 
 static void a_heavy_message_passes_when_it_is_repeated(void **state)
