@@ -27,8 +27,10 @@ static void forward(const struct web *web, struct http_request *request, bool is
     const bool waits = http_query(request, "wait") != NULL || http_query(request, "after") != NULL;
     const uint64_t seen = sessions_seen(web->sessions, request);
     const bool is_octez = served_is_node_path(request->path);
-    const bool is_list = strcmp(request->path, "/state/subkeys") == 0 ||
-                         (is_octez && strcmp(strrchr(request->path, '/'), "/subkeys") == 0);
+    const bool is_final = strstr(request->path, "/finalized/") != NULL; /* never a stream */
+    const bool is_list =
+        strcmp(request->path, "/state/subkeys") == 0 ||
+        (is_octez && !is_final && strcmp(strrchr(request->path, '/'), "/subkeys") == 0);
     struct gateway_options options = {
         .is_value = is_value, .is_octez = is_octez, .is_list = is_list, .waits = waits};
 
