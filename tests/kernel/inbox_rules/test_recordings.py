@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""The checker passes what a guest read under today's wrapper, and fails what it read under version 1."""
+"""The checker passes what a guest read on Octez and under today's wrapper, and fails what it read under version 1."""
 
 import argparse
 import lzma
@@ -7,7 +7,7 @@ import pathlib
 import subprocess
 
 from tests.lib.harness import ROOT, check, main
-from tests.lib.inbox_recording import RECORDER, Operation, make_recording, read_log, unread, violations
+from tests.lib.inbox_recording import FROM_OCTEZ, RECORDER, Operation, make_recording, read_log, unread, violations
 
 FROM_WRAPPER_1 = ROOT / "tests/golden/inbox_wrapper_v1.txt.xz"
 ORIGINATION = 99  # in wrap_compare
@@ -60,6 +60,9 @@ def test(args: argparse.Namespace, directory: pathlib.Path, _: object) -> None:
         found = violations(args.build, profile, recording)
         check(not found, f"--level {profile}: {found}")
         check(unread(recording) == [b"\1" + bytes(4095)], f"--level {profile}: only the rest of a list may be lost")
+
+    found = violations(args.build, "tezos", lzma.decompress(FROM_OCTEZ.read_bytes()))
+    check(not found, f"Octez: {found}")
 
 
 def options(parser: argparse.ArgumentParser) -> None:
