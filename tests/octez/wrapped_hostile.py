@@ -119,13 +119,18 @@ def survive(traps):
     return [each for trap in traps for each in (command("ASK_REBOOT"), trap, command("PROBE"))]
 
 
-def read_past_traps(world, guest, traps):
-    """Direct messages of one block share a level, and each trap must leave the rest of them to a new one."""
-    before = guest.traps()
-    send_direct(world, [*traps, write("/behind")])
-    world.l1.wait(lambda: world.node.value("/behind"), "the guest reads the direct message behind the traps", 100)
-    check(guest.traps() - before == len(traps), f"{len(traps)} messages caused {guest.traps() - before} traps")
-    step(f"the guest has read a direct message behind {len(traps)} that trap")
+def read_past_traps(guest, messages, traps, path):
+    """Sends direct messages of one block, and then one that writes `path`. The first trap is out of bounds."""
+    before, fallbacks = guest.traps(), guest.fallbacks()
+    send_direct(guest.world, [*messages, write(path)])
+    guest.l1.wait(lambda: guest.node.value(path), "the guest reads the direct message behind the traps", 100)
+    added = guest.traps() - before, guest.fallbacks() - fallbacks
+    check(added == (traps, 1), f"{path}: {added} traps and fallbacks, expected {traps} and 1")
+    level = guest.level()
+    while guest.traps(level - 1) > before:
+        level -= 1
+    check(guest.traps(level) == before + 1, "the guest ran again in the L1 level of the fallback")
+    step(f"the guest has read a direct message behind {traps} that trap")
 
 
 def wrapped_hostile(world):
@@ -141,13 +146,12 @@ def wrapped_hostile(world):
             return {"traps": guest.traps(), "fallbacks": guest.fallbacks(), "messages": guest.externals()}
 
         start = counts()
-        level = guest.submit(messages)
+        guest.submit(messages)
         added = {name: count - start[name] for name, count in counts().items()}
         expected = {"traps": traps, "fallbacks": fallbacks, "messages": len(messages) + 1 - unread}
         check(added == expected, f"{what}: {added}, expected {expected}")
         check(not guest.answer["has_run"] or guest.answer["has_read"] == (unread == 0), f"{what}: {guest.answer}")
         step(f"{what}: {added}")
-        return level
 
     strike("accesses at the end of the memory", HARMLESS)
     strike(f"{len(TRAPS)} kinds of trap", survive(TRAPS.values()), traps=len(TRAPS))
@@ -158,12 +162,11 @@ def wrapped_hostile(world):
     strike("writes to DSN's paths", writes_to_dsn())
     strike("a store across the end", [command("STORE", MEMORY_BYTES - 3), write("/lost")], 1, fallbacks=1, unread=2)
     outside = command("STORE", WRAPS + 70000)
-    level = strike("a store that wraps, and the traps", survive([outside, *TRAPS.values()]), 1 + len(TRAPS),
-                   fallbacks=1)
-    check(guest.traps(level - 1) == guest.traps() - len(TRAPS), "the guest ran again in the L1 level of the fallback")
+    strike("a store that wraps, which ends a list despite a reboot", survive([outside]), 1, fallbacks=1, unread=2)
     # The interpreter repeats the whole run, so its answers to these calls must equal the sequencer's too.
     strike("wild arguments, and that store", [*wild_calls(WILD[1:]), outside], 1, fallbacks=1, unread=1)
-    read_past_traps(world, guest, [outside, command("TRAP"), command("LOOP"), command("RECURSE")])
+    read_past_traps(guest, survive([outside, *TRAPS.values()]), 1 + len(TRAPS), "/after_reboots")
+    read_past_traps(guest, [outside, command("TRAP"), command("LOOP"), command("RECURSE")], 4, "/after_levels")
     strike("a later level", [command("PROBE"), write("/later")])
 
     guest.compare()
