@@ -160,6 +160,8 @@ static enum status check_hex(const struct receiver_check *check,
     struct dsn_address address;
 
     if (check->schemes == 0 || check->flags->any_receiver) return OK;
+    if (text[0] == '\0')
+        return error_line_set(error, ERR_CONFIG, "RECEIVER: is empty; expected an address");
     if (hex_decode(address.bytes, sizeof address.bytes, hex, digits))
         return check_account(check, &address, error);
     if (hex != text || digits == 2 * L1_HASH_BYTES)

@@ -47,7 +47,7 @@ async function ask(server, transaction, ms) {
 
 /** @param {import("./endpoints.js").Endpoints} endpoints @param {Uint8Array} transaction @param {number} waitMs */
 export async function askCallStatus(endpoints, transaction, waitMs) {
-  /** @type {Map<string, CallStatus>} */
+  /** @type {Map<import("./server.js").Server, CallStatus>} Each server's last answer. */
   const undecided = new Map();
   /** @param {Error} failure */
   const givesUp = (failure) => (failure instanceof Undecided ? failure.answer.status === "unknown" : isPermanent(failure));
@@ -55,12 +55,13 @@ export async function askCallStatus(endpoints, transaction, waitMs) {
     return await endpoints.retry(async (server, ms) => {
       const answer = await ask(server, transaction, ms);
       if (answer.status !== "pending" && answer.status !== "unknown") return answer;
-      undecided.set(answer.status, answer);
+      undecided.set(server, answer);
       throw new Undecided(answer);
     }, waitMs, givesUp);
   } catch (failure) {
     if (!isFailure(failure)) throw failure;
-    const answer = undecided.get("pending") ?? undecided.get("unknown");
+    const answers = [...undecided.values()];
+    const answer = answers.find(({ status }) => status === "pending") ?? answers[0];
     if (!answer) throw Object.assign(failure, { transaction });
     return answer;
   }

@@ -28,6 +28,17 @@ const char *wallet_address_problem(struct bytes text)
                : "expected an address of 36 characters";
 }
 
+/* 0xdead...42069, the stand-in 0xEeee... for ether, and the highest address. */
+static bool is_spelled_on_ethereum(const uint8_t hash[L1_HASH_BYTES])
+{
+    static const uint8_t dead[L1_HASH_BYTES] = {0xde, 0xad, 0x00, 0x00, 0x00, 0x00, 0x00,
+                                                0x00, 0x00, 0x00, 0x42, 0x06, 0x94, 0x20,
+                                                0x69, 0x42, 0x06, 0x94, 0x20, 0x69};
+
+    if (hash[0] == 0xee || hash[0] == 0xff) return memcmp(hash, hash + 1, L1_HASH_BYTES - 1) == 0;
+    return memcmp(hash, dead, sizeof dead) == 0;
+}
+
 bool wallet_is_burn_address(const struct dsn_address *address)
 {
     static const uint8_t zeros[BURN_ZEROS];
@@ -42,6 +53,8 @@ bool wallet_is_burn_address(const struct dsn_address *address)
 
     for (size_t i = 0; i < sizeof spelled / sizeof spelled[0]; i++)
         if (memcmp(address, &spelled[i], sizeof *address) == 0) return true;
+    if (address->bytes[0] == WALLET_ADDRESS_ETHEREUM && is_spelled_on_ethereum(address->bytes + 2))
+        return true;
     return address->bytes[0] != 1 && memcmp(address->bytes + 2, zeros, sizeof zeros) == 0;
 }
 

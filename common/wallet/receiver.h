@@ -11,8 +11,8 @@
 /* Why wallet_address_parse has refused this text. Never NULL. */
 const char *wallet_address_problem(struct bytes text);
 
-/* True for an account whose hash begins with 16 zero bytes, such as the zero address or 0x...dEaD, and for Tezos' customary
- * tz1burnburn... and tz1ZZZ.... Finding a key for one takes 2^128 attempts or more. */
+/* True for an account whose hash begins with 16 zero bytes, such as the zero address or 0x...dEaD, and for the customary
+ * tz1burnburn..., tz1ZZZ..., 0xdead...42069, 0xEeee... and 0xffff.... Finding a key for one takes 2^128 attempts or more. */
 bool wallet_is_burn_address(const struct dsn_address *address);
 
 /* Why the account can never sign a call. Bit N of `schemes` is set if the rollup accepts enum wallet_scheme N. */

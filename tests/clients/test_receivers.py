@@ -183,7 +183,8 @@ class Command(Base):
         for cause, *words in (("it is a contract", contract), ("40 hex digits", "ab" * 20), ("no address", "ab" * 22),
                               (None, contract, "--any-receiver"), (None, TABLE["bridge"], "--any-receiver"),
                               ("EIP-55", "0x" + "aA" * 20, "--any-receiver"), (None, dsn.address_bytes(USER).hex()),
-                              ("it is a contract", TABLE["bridge"], FA2), (None, "61")):
+                              ("it is a contract", TABLE["bridge"], FA2), (None, "61"), ("is empty", ""),
+                              (None, "", "--any-receiver")):
             self.expect(cause, "bridge", "deposit", "1", *words, "--source", USER)
 
     def test_keys(self):

@@ -49,7 +49,7 @@ def read_call_status(said: Any, name: str) -> CallStatus:
 
 def ask_call_status(endpoints: Endpoints, transaction: bytes, wait: float) -> CallStatus:
     name = transaction_hash(transaction)
-    undecided: dict[str, CallStatus] = {}
+    undecided: dict[Server, CallStatus] = {}  # each server's last answer
 
     def attempt(server: Server, seconds: float) -> CallStatus:
         try:
@@ -60,7 +60,7 @@ def ask_call_status(endpoints: Endpoints, transaction: bytes, wait: float) -> Ca
             answer = CallStatus("unknown", f"{server.url} is of an earlier release, and cannot tell", None)
         if answer.status not in ("pending", "unknown"):
             return answer
-        undecided[answer.status] = answer
+        undecided[server] = answer
         raise Undecided(answer)
 
     def gives_up(failure: Error) -> bool:
@@ -70,6 +70,6 @@ def ask_call_status(endpoints: Endpoints, transaction: bytes, wait: float) -> Ca
         return endpoints.retry(attempt, wait, gives_up)
     except (Refused, Unreachable) as failure:
         if undecided:
-            return undecided.get("pending") or undecided["unknown"]
+            return max(undecided.values(), key=lambda answer: answer.status == "pending")
         failure.transaction = transaction
         raise

@@ -24,9 +24,11 @@ NEAR_ADDRESS = re.compile("(?=0x|tz[1-5]|KT1|sr1).{30,50}")
 # No code, or that of an account with a key that has delegated to a contract (EIP-7702).
 KEY_ACCOUNT_CODE = re.compile("0x(ef0100[0-9a-f]{40})?")
 MISTYPED_EXAMPLE = "0x" + "aA" * 20
-# Customary on Tezos. Their text was chosen, so nobody has a key.
+# Customary ones. Their text was chosen, so nobody has a key.
 SPELLED_BURN_ADDRESSES = [address_bytes("tz1burnburnburnburnburnburnburjAYjjX"),
-                          address_bytes("tz1ZZZZZZZZZZZZZZZZZZZZZZZZZZZZNkiRg")]
+                          address_bytes("tz1ZZZZZZZZZZZZZZZZZZZZZZZZZZZZNkiRg"),
+                          address_bytes("0xdead000000000000000042069420694206942069"),
+                          address_bytes("0x" + "e" * 40), address_bytes("0x" + "f" * 40)]
 
 
 def refuse(receiver: str, problem: str) -> ValueError:
