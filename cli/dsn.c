@@ -79,6 +79,7 @@ static const struct command commands[] = {
     {{"account", NULL}, dsn_account, "print the tz1 address of a key file"},
     {{"call", NULL}, dsn_call, "send a signed call to a rollup's application"},
     {{"outcome", NULL}, dsn_outcome, "show what a call or a deposit did"},
+    {{"verify-rollup", NULL}, dsn_verify_rollup, "check a rollup before you deposit"},
     {{"bridge", NULL}, dsn_bridge, "deposit, force a transaction, list and execute withdrawals"},
     {{NULL, NULL}, NULL, "changing a rollup"},
     {{"settings", "propose"}, dsn_settings_propose, "write a proposal for new rollup settings"},

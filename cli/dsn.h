@@ -29,6 +29,7 @@ int dsn_sign(int argc, char **argv);
 int dsn_verify(int argc, char **argv);
 int dsn_verify_proof(int argc, char **argv);
 int dsn_verify_receipt(int argc, char **argv);
+int dsn_verify_rollup(int argc, char **argv);
 int dsn_pack_kernel(int argc, char **argv);
 int dsn_kernel_info(int argc, char **argv);
 int dsn_kernel_wrap(int argc, char **argv);

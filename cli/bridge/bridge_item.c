@@ -104,7 +104,11 @@ static bool matches(const struct bridge_item_search *search, struct bytes item)
 {
     struct reader reader = reader_make(item.data, item.len);
 
-    (void)reader_view(&reader, sizeof(uint32_t) + L1_ACCOUNT_BYTES);
+    (void)reader_u32(&reader);
+    const struct bytes source = reader_view(&reader, L1_ACCOUNT_BYTES);
+    if (reader.failed ||
+        (search->has_source && memcmp(source.data, search->source, source.len) != 0))
+        return false;
     const bool is_deposit = reader_u16(&reader) == MICHELINE_RIGHT;
     if (is_deposit && bridge_accept(&reader, MICHELINE_LEFT)) { /* version 2: a refund address */
         micheline_expect(&reader, MICHELINE_PAIR);

@@ -13,7 +13,9 @@ struct bridge_item_search {
     const uint8_t *contract; /* its hash */
     struct bytes data;       /* the receiver, or the transaction */
     struct funds funds;      /* an amount of 0: a forced transaction */
-    uint64_t final_items;    /* the lengths of the log before the operation was sent */
+    bool has_source;
+    uint8_t source[L1_ACCOUNT_BYTES]; /* who signs the operation */
+    uint64_t final_items;             /* the lengths of the log before the operation was sent */
     uint64_t head_items;
     struct digest earlier[BRIDGE_EARLIER_MAX]; /* of the last items between the two */
     uint32_t earlier_count;

@@ -17,6 +17,9 @@ struct bridge_settings {
     uint64_t timeout;
     char *prefix;
     uint32_t outbox_levels;
+    bool allow_foreign_bridge;
+    bool allow_whitelist;
+    bool allow_halted;
     struct receiver_flags receivers;
     char *tls_ca;
     char *token_file;
@@ -67,6 +70,9 @@ void session_send_message(struct session *session, struct bytes message);
 
 /* A big-endian number of the kernel; 0 if it has none there. */
 uint64_t session_read_number(struct session *session, const char *key);
+
+/* Before a deposit: fails for a rollup that could keep it, unless a flag allows that (deposit_guard.c). */
+void bridge_guard_deposit(struct session *session);
 
 /* Withdrawals that are listed at once. */
 #define BRIDGE_LISTED_MAX 100u

@@ -9,7 +9,6 @@
 #include "cli/bridge/bridge_session.h"
 #include "cli/bridge/bridge_token.h"
 #include "cli/bridge/octez_client.h"
-#include "cli/bridge/origination.h"
 #include "cli/bridge/tez_text.h"
 #include "cli/call/outcome_text.h"
 #include "cli/call/tz1_key.h"
@@ -47,6 +46,12 @@ static const struct config_field fields[] = {
      "storage prefix of a custom kernel that links libdsn_kernel.a", 0},
     {"outbox_levels", CONFIG_U32, FIELD(outbox_levels), "151200", 1, 0, NULL,
      "levels for which a cemented outbox message stays executable", 0},
+    {"allow_foreign_bridge", CONFIG_BOOL, FIELD(allow_foreign_bridge), "false", 0, 0, NULL,
+     "deposit although the bridge's contract does not have DSN's code", 0},
+    {"allow_whitelist", CONFIG_BOOL, FIELD(allow_whitelist), "false", 0, 0, NULL,
+     "deposit although only listed stakers can defend the rollup", 0},
+    {"allow_halted", CONFIG_BOOL, FIELD(allow_halted), "false", 0, 0, NULL,
+     "deposit although the rollup is halted", 0},
     RECEIVER_FIELDS(struct bridge_settings),
     CLIENT_ACCESS_FIELDS(struct bridge_settings),
 };
@@ -256,6 +261,18 @@ static void warn_of_changes(struct session *session)
             root, when);
 }
 
+/* False if --source is neither an account nor the alias of one. */
+static bool read_source(uint8_t ret_source[L1_ACCOUNT_BYTES], const struct session *session)
+{
+    const struct bridge_settings *settings = &session->settings;
+    char address[WALLET_ADDRESS_TEXT_MAX];
+    struct error_line unused;
+
+    if (session_is_local(session)) return pack_read_publisher(ret_source, settings->source) == OK;
+    return octez_client_address(address, settings->octez_client, settings->source, &unused) == OK &&
+           pack_read_publisher(ret_source, address) == OK;
+}
+
 /* Before the operation is sent. */
 static struct bridge_item_search begin_search(struct session *session,
                                               struct bytes data,
@@ -268,7 +285,9 @@ static struct bridge_item_search begin_search(struct session *session,
                                         .funds = funds,
                                         .timeout_us = session->settings.timeout};
 
-    if (session->status == OK) session->status = bridge_item_begin(&search, &session->error);
+    if (session->status != OK) return search;
+    search.has_source = funds.amount > 0 && read_source(search.source, session);
+    session->status = bridge_item_begin(&search, &session->error);
     return search;
 }
 
@@ -341,9 +360,7 @@ static void deposit(struct session *session, const char *const *arguments)
     if (!read_token(session, &token, &funds, arguments[2])) return;
     funds.amount = read_amount(session, arguments[0], funds.is_token);
     const bool is_address = read_receiver(session, &receiver, arguments[1]);
-    if (session->status == OK && !session_is_local(session))
-        session->status = origination_require(program.name, session->settings.octez_client,
-                                              session->contract, CONTRACT_BRIDGE, &session->error);
+    bridge_guard_deposit(session);
     warn_of_changes(session);
     if (is_address) {
         search = begin_search(session, (struct bytes){receiver.bytes, sizeof receiver}, funds);

@@ -29,11 +29,7 @@ static const struct {
     {"b8d457bc998bf7c3f13e0bf6f7a87e229278217daf85226d02eccf13dcbc54f8", {CONTRACT_BONDS, 2, true}},
 };
 
-static json_t *get(const struct l1_node *l1, const char *format, ...)
-    __attribute__((format(printf, 2, 3)));
-
-/* `format` is a path below /chains/main/blocks. NULL if there is no answer. */
-static json_t *get(const struct l1_node *l1, const char *format, ...)
+json_t *l1_node_get(const struct l1_node *l1, const char *format, ...)
 {
     char path[160] = "/chains/main/blocks/";
     const size_t len = strlen(path);
@@ -47,15 +43,13 @@ static json_t *get(const struct l1_node *l1, const char *format, ...)
                                     : ask(l1->server, path, NULL, &unused);
 }
 
-struct contract_code contract_code_read(const struct l1_node *l1, const char *address)
+struct contract_code contract_code_of(const json_t *script)
 {
-    json_t *script = get(l1, "head/context/contracts/%s/script", address);
     char *text = json_dumps(json_object_get(script, "code"), JSON_COMPACT);
     uint8_t hash[crypto_hash_sha256_BYTES];
     char fingerprint[2 * sizeof hash + 1];
     size_t len = 0;
 
-    json_decref(script);
     if (text == NULL) return (struct contract_code){.kind = CONTRACT_UNREAD};
     for (const char *at = text; *at != '\0'; at++)
         if (*at != ' ') text[len++] = *at;
@@ -67,17 +61,36 @@ struct contract_code contract_code_read(const struct l1_node *l1, const char *ad
     return (struct contract_code){.kind = CONTRACT_OTHER};
 }
 
+struct contract_code contract_code_read(const struct l1_node *l1, const char *address)
+{
+    json_t *script = l1_node_get(l1, "head/context/contracts/%s/script", address);
+    const struct contract_code code = contract_code_of(script);
+
+    json_decref(script);
+    return code;
+}
+
+static bool exists(const struct l1_node *l1, const char *address)
+{
+    json_t *balance = l1_node_get(l1, "head/context/contracts/%s/balance", address);
+    const bool is_shown = json_is_string(balance);
+
+    json_decref(balance);
+    return is_shown;
+}
+
 /* The first level at which the node shows the contract. A pruned level or a failed request gives a level that is too high,
  * whose block then lacks the origination. */
 static int64_t first_level(const struct l1_node *l1, const char *address)
 {
-    json_t *header = get(l1, "head/header");
+    json_t *header = l1_node_get(l1, "head/header");
     int64_t absent = 0, present = json_integer_value(json_object_get(header, "level"));
 
     json_decref(header);
     while (present > absent + 1) {
         const int64_t level = absent + (present - absent) / 2;
-        json_t *balance = get(l1, "%" PRId64 "/context/contracts/%s/balance", level, address);
+        json_t *balance =
+            l1_node_get(l1, "%" PRId64 "/context/contracts/%s/balance", level, address);
 
         *(json_is_string(balance) ? &present : &absent) = level;
         json_decref(balance);
@@ -190,17 +203,22 @@ enum origination_verdict origination_inspect(struct error_line *ret_line,
 {
     const struct contract_code code = contract_code_read(l1, address);
 
-    if (code.kind == CONTRACT_UNREAD)
+    /* An originator can write code that is too deep for a JSON parser. */
+    if (code.kind == CONTRACT_UNREAD && !exists(l1, address))
         return unknown(ret_line, address, "the L1 node does not show its code");
-    if (code.kind != expected)
-        return unknown(ret_line, address, "its code is no known version of the contract");
+    if (code.kind != expected) {
+        (void)error_line_set(ret_line, OK,
+                             "%s has %s code, so its originator may be able to take deposits",
+                             address, code.kind == CONTRACT_UNREAD ? "unreadable" : "foreign");
+        return ORIGINATION_FOREIGN;
+    }
     if (code.discards_storage) {
         (void)error_line_set(ret_line, OK, "%s is version %" PRIu32 ", which always starts empty",
                              address, code.version);
         return ORIGINATION_EMPTY;
     }
     const int64_t level = first_level(l1, address);
-    json_t *operations = get(l1, "%" PRId64 "/operations/3", level);
+    json_t *operations = l1_node_get(l1, "%" PRId64 "/operations/3", level);
     const enum origination_verdict verdict = judge_block(operations, address);
 
     json_decref(operations);
@@ -226,7 +244,8 @@ enum status origination_require(const char *program,
     struct error_line line;
     const enum origination_verdict verdict = origination_inspect(&line, &l1, address, expected);
 
-    if (verdict == ORIGINATION_PLANTED) return error_line_set(error, ERR_CONFIG, "%s", line.text);
+    if (verdict == ORIGINATION_PLANTED || verdict == ORIGINATION_FOREIGN)
+        return error_line_set(error, ERR_CONFIG, "%s", line.text);
     if (verdict == ORIGINATION_UNKNOWN)
         (void)fprintf(stderr, "%s: warning: %s\n", program, line.text);
     return OK;

@@ -6,6 +6,8 @@
 #ifndef CLI_BRIDGE_ORIGINATION_H
 #define CLI_BRIDGE_ORIGINATION_H
 
+#include <jansson.h>
+
 #include "common/config/config.h"
 
 struct server;
@@ -16,6 +18,10 @@ struct l1_node {
     const struct server *server;
 };
 
+/* `format` is a path below /chains/main/blocks. NULL if there is no answer. */
+json_t *l1_node_get(const struct l1_node *l1, const char *format, ...)
+    __attribute__((format(printf, 2, 3)));
+
 enum contract_kind { CONTRACT_UNREAD, CONTRACT_OTHER, CONTRACT_BRIDGE, CONTRACT_BONDS };
 
 struct contract_code {
@@ -24,9 +30,15 @@ struct contract_code {
     bool discards_storage;
 };
 
+struct contract_code contract_code_of(const json_t *script);
 struct contract_code contract_code_read(const struct l1_node *l1, const char *address);
 
-enum origination_verdict { ORIGINATION_EMPTY, ORIGINATION_PLANTED, ORIGINATION_UNKNOWN };
+enum origination_verdict {
+    ORIGINATION_EMPTY,
+    ORIGINATION_PLANTED,
+    ORIGINATION_FOREIGN, /* L1 has the contract, and does not show the expected code */
+    ORIGINATION_UNKNOWN,
+};
 
 /* `ret_line` gives the verdict and its reason. For an earlier version, this takes about log2(level) requests. */
 enum origination_verdict origination_inspect(struct error_line *ret_line,
@@ -34,7 +46,7 @@ enum origination_verdict origination_inspect(struct error_line *ret_line,
                                              const char *address,
                                              enum contract_kind expected);
 
-/* For a command that is about to trust the contract. ERR_CONFIG if it is planted; a warning in `program`'s name if unknown. */
+/* For a command that is about to trust the contract. ERR_CONFIG if it is planted or foreign; a warning in `program`'s name if unknown. */
 enum status origination_require(const char *program,
                                 const char *octez_client,
                                 const char *address,

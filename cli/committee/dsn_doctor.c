@@ -553,17 +553,16 @@ static void report(struct doctor *doctor, const char *what, const struct rollup_
 
 static void check_bridge(struct doctor *doctor, const struct rollup_case *rollup)
 {
-    struct bridge_finding finding;
+    struct bridge_finding found[BRIDGE_FINDINGS_MAX];
+    const size_t count =
+        bridge_check(found, rollup, doctor->settings.l1_node_url, doctor->settings.tls_ca);
 
-    if (!bridge_check(&finding, rollup, doctor->settings.l1_node_url, doctor->settings.tls_ca))
-        return;
-    if (finding.verdict == ORIGINATION_PLANTED)
-        wrong(doctor, "bridge", "tell users to withdraw, and start a rollup with a new bridge",
-              "%s", finding.line.text);
-    else if (finding.verdict == ORIGINATION_EMPTY)
-        good("bridge", "%s", finding.line.text);
-    else
-        note("bridge", "%s", finding.line.text);
+    for (size_t i = 0; i < count; i++) {
+        if (found[i].is_unknown)
+            note(found[i].what, "%s", found[i].finding.line.text);
+        else
+            report(doctor, found[i].what, &found[i].finding);
+    }
 }
 
 static void check_rollup(struct doctor *doctor,

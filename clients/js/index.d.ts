@@ -189,7 +189,7 @@ export class Rollup {
   /** Resolves when the stream is connected, so it misses no later call. */
   events(options?: EventOptions): Promise<Stream>;
 
-  /** Sends the operation to L1 once. Resolves with the outcome of the next deposit of this amount to this receiver. */
+  /** Sends the operation to L1 once. Resolves with the outcome of this payer's next deposit of this amount to this receiver. */
   deposit(receiver: string, mutez: bigint | number, options?: Wait): Promise<Outcome>;
 
   /** The same for a token, in its smallest unit. It costs 0.1 tez. On Tezos, pass an FA2 token as text and a ticket as an object. */
@@ -198,7 +198,7 @@ export class Rollup {
   /** Sends signed bytes through L1 once, for 1 tez. Resolves with the outcome of the copy that ran, this one or another. */
   force(transaction: Uint8Array | string, options?: Wait): Promise<Outcome>;
 
-  /** Asks `tezos` whether the bridge started empty. A deposit throws if its storage was planted, and warns if that is unknown. */
+  /** Asks `tezos` whether the bridge has DSN's code and started empty. A deposit throws if not, and warns if that is unknown. */
   inspectBridge(): Promise<Origination>;
 
   /** How far `withdrawal-N` has come. */
@@ -333,6 +333,14 @@ export interface RollupOptions {
   ethereum?: EthereumProvider;
   /** Allows a receiver that cannot sign or be paid. Checksums are still checked. */
   anyReceiver?: boolean;
+  /** Deposits although the bridge's contract does not have DSN's code. */
+  allowForeignBridge?: boolean;
+  /** Deposits although only listed stakers can defend the rollup. */
+  allowWhitelist?: boolean;
+  /** Deposits although the rollup is halted. */
+  allowHalted?: boolean;
+  /** The tz address that pays on the local L1, without `tezos`. */
+  localSource?: string;
 }
 
 /** Of EIP-1193, such as `window.ethereum` or a viem client. */
@@ -421,7 +429,7 @@ export interface Toolkit {
 
 /** Whether a bridge's contract started with empty storage. `reason` is one line for the user. */
 export interface Origination {
-  verdict: "empty" | "planted" | "unknown";
+  verdict: "empty" | "planted" | "foreign" | "unknown";
   reason: string;
 }
 

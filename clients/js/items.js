@@ -44,7 +44,7 @@ export class ItemSearch {
   }
 
   /** @param {(number: number, waitMs: number) => Promise<Outcome>} readItem @param {(waitMs: number) => Promise<Log>} readLog
-   * @param {(outcome: Outcome) => boolean} matches @param {Set<number>} claimed The items that other searches have returned.
+   * @param {(outcome: Outcome) => Promise<boolean>} matches @param {Set<number>} claimed The items that other searches have returned.
    * @param {number} waitMs */
   async run(readItem, readLog, matches, claimed, waitMs) {
     const end = Date.now() + waitMs;
@@ -57,7 +57,7 @@ export class ItemSearch {
       if (!log || next <= finalItems(log)) {
         const number = next++;
         const outcome = await readItem(number, leftMs);
-        if (!matches(outcome) || (await this.#isEarlier(number))) continue;
+        if (!(await matches(outcome)) || (await this.#isEarlier(number))) continue;
         if (number <= this.#headItems) doubtful.push([number, outcome]);
         else if (claim(number)) return outcome;
       } else if (this.#isSettled(log, next)) {

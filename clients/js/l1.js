@@ -84,20 +84,26 @@ export class RollupNode {
 
 export class LocalL1 {
   #node;
+  #source;
 
-  /** @param {RollupNode} node */
-  constructor(node) {
+  /** @param {RollupNode} node @param {string} source */
+  constructor(node, source = LOCAL_SOURCE) {
     this.#node = node;
+    this.#source = source;
+  }
+
+  async source() {
+    return this.#source;
   }
 
   /** @param {"deposit" | "force"} entrypoint @param {Uint8Array} data @param {number} mutez */
   async enter(entrypoint, data, mutez) {
-    await this.#node.ask(`/l1/${entrypoint}`, Object, { source: LOCAL_SOURCE, data: bytesToHex(data), mutez });
+    await this.#node.ask(`/l1/${entrypoint}`, Object, { source: this.#source, data: bytesToHex(data), mutez });
   }
 
   /** @param {Uint8Array} receiver @param {Tokens} tokens */
   async depositToken(receiver, { token, amount }) {
-    await this.#node.ask("/l1/deposit", Object, { source: LOCAL_SOURCE, data: bytesToHex(receiver), token, amount: String(amount) });
+    await this.#node.ask("/l1/deposit", Object, { source: this.#source, data: bytesToHex(receiver), token, amount: String(amount) });
   }
 
   /** @param {Message} message */
@@ -123,6 +129,11 @@ export class TezosL1 {
     this.#contract = contract;
   }
 
+  /** Undefined for a toolkit that can only transfer. */
+  source() {
+    return this.#tezos.wallet.pkh?.({ forceRefetch: true });
+  }
+
   /** @param {"deposit" | "force"} entrypoint @param {Uint8Array} data @param {number} mutez */
   enter(entrypoint, data, mutez) {
     return this.#transfer(entrypoint, pair({ string: this.#rollup }, { bytes: bytesToHex(data) }), mutez);
@@ -134,7 +145,7 @@ export class TezosL1 {
     if (!ticket && token.includes(":ticket:")) throw badArgument("token", "{ ticketer, tokenId, metadata }, because a ticket's text lacks its contents", token);
     const { entrypoints } = await this.#tezos.rpc.getEntrypoints(this.#contract);
     if (!entrypoints.deposit_fa2) throw new DsnError(`the bridge ${this.#contract} takes only tez: tokens need version 3 of the contract`);
-    const owner = { string: await this.#tezos.wallet.pkh({ forceRefetch: true }) };
+    const owner = { string: await this.source() };
     const into = [{ string: this.#rollup }, { bytes: bytesToHex(receiver) }, owner];
     if (ticket) {
       const announce = transferOf(this.#contract, "announce_ticket", pair(...into), TOKEN_FEE_MUTEZ);

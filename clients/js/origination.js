@@ -2,7 +2,6 @@
 
 import { sha256 } from "@noble/hashes/sha2.js";
 import { bytesToHex, utf8ToBytes } from "@noble/hashes/utils.js";
-import { DsnError } from "./errors.js";
 
 /** @import { Origination, Toolkit } from "./index.js" */
 
@@ -68,10 +67,14 @@ async function lookUp(tezos, contract, firstLevels) {
   /** @param {string} reason @returns {Origination} */
   const unknown = (reason) => ({ verdict: "unknown", reason: `could not check that ${contract} started empty: ${reason}` });
   if (!tezos) return unknown("that needs the option tezos");
-  const code = (await attempt(() => tezos.rpc.getScript?.(contract)))?.code;
+  const code = await attempt(() => tezos.rpc.getScript?.(contract).then((script) => JSON.stringify(script.code)));
+  /** @param {string} what @returns {Origination} */
+  const foreign = (what) => ({ verdict: "foreign", reason: `${contract} has ${what} code, so its originator may be able to take deposits` });
+  // An originator can write code that is too deep to print.
+  if (!code && tezos.rpc?.getScript && (await exists(tezos, contract, "head"))) return foreign("unreadable");
   if (!code) return unknown("the L1 node does not show its code");
-  const version = VERSIONS.get(bytesToHex(sha256(utf8ToBytes(JSON.stringify(code).replaceAll(" ", "")))));
-  if (!version) return unknown("its code is no known version of the contract");
+  const version = VERSIONS.get(bytesToHex(sha256(utf8ToBytes(code.replaceAll(" ", "")))));
+  if (!version) return foreign("foreign");
   if (version >= DISCARDS_STORAGE) return { verdict: "empty", reason: `${contract} is version ${version}, which always starts empty` };
 
   const level = await firstLevel(tezos, contract, firstLevels.get(contract));
@@ -96,14 +99,7 @@ export class Originations {
     // On another branch, a factory can give the same address other code or storage.
     const isFinal = await exists(tezos, contract, "head~2");
     const origination = await lookUp(tezos, contract, this.#firstLevels);
-    if (isFinal && origination.verdict !== "unknown") this.#certain.set(contract, Object.freeze(origination));
+    if (isFinal && ["empty", "planted"].includes(origination.verdict)) this.#certain.set(contract, Object.freeze(origination));
     return origination;
   }
-}
-
-/** Before a deposit. Throws if the storage was planted, and warns if that is unknown.
- * @param {Origination} origination */
-export function requireEmpty({ verdict, reason }) {
-  if (verdict === "planted") throw new DsnError(reason);
-  if (verdict === "unknown") console.warn(`dsn: ${reason}`);
 }

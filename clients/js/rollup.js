@@ -5,12 +5,13 @@ import { addressBytes, addressText } from "./address.js";
 import { badArgument, bytesArgument, durationArgument, integerArgument, textArgument } from "./arguments.js";
 import { NEVER, encodeCall, isCall, normalized } from "./call.js";
 import { askCallStatus } from "./call_status.js";
+import { checkBridge, checkHalt, checkWhitelist } from "./deposit_checks.js";
 import { RollupEndpoints, isFailure, isPermanent, serverWaitMs, withQuery } from "./endpoints.js";
 import { DsnError, Refused, Unreachable, Unsure } from "./errors.js";
 import { pause } from "./follow.js";
 import { ItemSearch } from "./items.js";
 import { LocalL1, RollupNode, TezosL1 } from "./l1.js";
-import { Originations, requireEmpty } from "./origination.js";
+import { Originations } from "./origination.js";
 import { readInfo, readOutcome, readPage, readState } from "./outcome.js";
 import { digestOf } from "./proof.js";
 import { checkAccount, checkAction } from "./receivers.js";
@@ -379,7 +380,21 @@ export class Rollup {
   async #l1() {
     const { info } = await this.#recentInfo();
     const { contract } = bridgeOf(info);
-    return this.#options.tezos ? new TezosL1(this.#options.tezos, info.address, contract) : new LocalL1(await this.#needNode());
+    return this.#options.tezos ? new TezosL1(this.#options.tezos, info.address, contract) : new LocalL1(await this.#needNode(), this.#options.localSource);
+  }
+
+  /** True also if the server does not show the item. The log names the signer of the operation, which is never a contract.
+   * @param {Outcome} outcome @param {Uint8Array} source @param {number} waitMs */
+  async #isFrom({ item }, source, waitMs) {
+    if (source[0] !== 0) return true;
+    const read = async (/** @type {number | undefined} */ after) => (await this.state(`/log/${item}`, { after, waitMs })).value;
+    try {
+      const logged = (await read(0)) ?? (await read(undefined)); // the second waits for a server that has the item
+      return logged === null || bytesToHex(logged.slice(4, 25)) === bytesToHex(source.slice(1));
+    } catch (failure) {
+      if (failure instanceof Refused && [403, 404].includes(failure.status)) return true;
+      throw failure;
+    }
   }
 
   /** Sends the operation, and returns the outcome of its item. Concurrent equal operations each take another item.
@@ -388,7 +403,14 @@ export class Rollup {
   async #enter(name, send, waitMs, matches) {
     durationArgument("waitMs", waitMs);
     const l1 = await this.#l1();
-    if (name === "deposit" && this.#options.tezos) requireEmpty(await this.inspectBridge());
+    if (name === "deposit" && this.#options.tezos) {
+      checkBridge(await this.inspectBridge(), this.#options);
+      await checkWhitelist((await this.#recentInfo()).info.address, this.#options, this.#endpoints.timeoutMs);
+    }
+    if (name === "deposit") await checkHalt((path) => this.state(path, { after: 0, waitMs: 0 }), this.#options);
+    const payer = name === "deposit" && (await l1.source());
+    const source = payer && addressBytes(payer, "source");
+    const isOurs = async (/** @type {Outcome} */ item) => matches(item) && (!source || this.#isFrom(item, source, waitMs));
     const search = new ItemSearch(bridgeOf(await this.info()), this.#seenItem, await this.#findNode()); // this sequencer may be behind
     const { first } = search;
     let isSent = false;
@@ -398,7 +420,7 @@ export class Rollup {
       await send(l1);
       isSent = true;
       return await search.run((number, leftMs) => this.outcome(`item-${number}`, { waitMs: leftMs }),
-        async (leftMs) => bridgeOf(await this.info({ waitMs: leftMs })), matches, this.#matched, waitMs);
+        async (leftMs) => bridgeOf(await this.info({ waitMs: leftMs })), isOurs, this.#matched, waitMs);
     } catch (failure) {
       if (!isFailure(failure) || (!isSent && isUntaken(failure))) throw failure;
       const message = `${name}: sent to L1, and no outcome came; look at item-${first} and later items: ${failure.message}`;

@@ -75,6 +75,9 @@ static const struct help_example {
     {"dsn verify", "--committee committee.json stream"},
     {"dsn verify-proof", "--committee committee.json proof.json"},
     {"dsn verify-receipt", "--committee committee.json receipt.json"},
+    {"dsn verify-rollup",
+     "--l1-node-url http://127.0.0.1:8732 --rollup sr1... --kernel kernel.wasm "
+     "--rollup-node-url http://127.0.0.1:8932"},
     {"dsn snapshot export",
      "--committee committee.json --endpoint 127.0.0.1:64001 --output snapshot"},
     {"dsn snapshot import", "--committee committee.json --data-dir archive snapshot"},

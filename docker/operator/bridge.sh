@@ -136,16 +136,28 @@ l1_json() { client rpc get "/chains/main/blocks/$1" 2>/dev/null | tr -d ' \n'; }
 
 unchecked() { echo "operator: warning: could not check that $bridge started empty: $1" >&2; }
 
-# Exits if the bridge's originator planted storage. cli/bridge/origination.c explains the steps.
+refuse_code() {
+    [ "${ALLOW_FOREIGN_BRIDGE:-}" = 1 ] ||
+        fail "the kernel's bridge $bridge has $1 code: run deploy_bridge, or set ALLOW_FOREIGN_BRIDGE=1" 2
+    echo "operator: warning: $bridge has $1 code, so clients refuse to deposit" >&2
+}
+
+# Exits if the bridge has other code, or its originator planted storage. cli/bridge/origination.c explains the steps.
 inspect_origination() {
     code=$(l1_json "head/context/contracts/$bridge/script" | sed -n 's/^{"code":\(.*\),"storage":.*/\1/p')
-    [ -n "$code" ] || { unchecked "the L1 node does not show its code" && return; }
+    if [ -z "$code" ]; then
+        case $(l1_json "head/context/contracts/$bridge/balance") in
+        '"'*) refuse_code unreadable ;;
+        *) unchecked "the L1 node does not show its code" ;;
+        esac
+        return
+    fi
     case $(printf %s "$code" | sha256sum | cut -d ' ' -f 1) in
     f05224708e23b624ea7eb4c6eb2088f03d8af411390c0192268c51065a003407) return ;; # version 4
     9b7372d9af80417a0326925b7aec9718c41f2e93f123ab55c36da78cdc4ab455) ;;
     36368f7eba657eadd4967404bfbf62edec8fb9e6435f48d3bba912e560d447c8) ;;
     5fc0b3e11ee1569ecd7e6012f9274bde96d575c4256323b249336ae24f3151cf) ;;
-    *) unchecked "its code is no known version of the contract" && return ;;
+    *) refuse_code foreign && return ;;
     esac
     absent=0 present=$(l1_number /chains/main/blocks/head/header level)
     while [ "${present:-0}" -gt $((absent + 1)) ]; do

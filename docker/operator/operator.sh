@@ -28,6 +28,7 @@
 #   RPC_PORT        port of run_node; PUBLISHER_PORT: port of run_publisher
 #   ROLLUP_ADDRESS  sr1... of the rollup; default: the one that deploy_rollup made here
 #   BRIDGE_VERSION  1 to 4: the contract that deploy_bridge originates
+#   ALLOW_FOREIGN_BRIDGE  1: deploy_rollup and bind_bridge take a bridge that does not have DSN's code
 #   ROLLUP_TYPE     Michelson type for deploy_rollup of a kernel without a bridge (default bytes). A wrapped kernel
 #                   has no default: it needs the type that its guest's contracts send to
 #   PREIMAGES       folder of further pages, which the nodes copy at their start: those that a wrapped guest reveals.

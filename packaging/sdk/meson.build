@@ -38,11 +38,13 @@ foreach language, names : {
     'dsn/py.typed', 'dsn/server.py', 'dsn/session.py',
     'dsn/call_status.py', 'dsn/checksum.py', 'dsn/keys.py', 'dsn/receivers.py',
     'dsn/fields.py', 'dsn/node_reader.py', 'dsn/stored_tables.py', 'dsn/table_routes.py', 'dsn/tables.py',
+    'dsn/deposit_checks.py',
     'dsn/address.py', 'dsn/bridge.py', 'dsn/call.py', 'dsn/endpoints.py', 'dsn/items.py', 'dsn/origination.py', 'dsn/outcome.py',
     'dsn/rollup.py', 'dsn/rollup_server.py', 'dsn/signers.py', 'dsn/stream.py', 'dsn/submission.py', 'dsn/tokens.py'],
   'js': ['package.json', 'errors.js', 'follow.js', 'index.d.ts', 'index.js', 'network.js', 'proof.js', 'server.js',
     'call_status.js', 'keys.js', 'receivers.js',
     'fields.js', 'node_reader.js', 'stored_tables.js', 'table_routes.js', 'tables.js',
+    'deposit_checks.js',
     'address.js', 'arguments.js', 'call.js', 'endpoints.js', 'l1.js', 'origination.js', 'outcome.js', 'rollup.js', 'session.js', 'signers.js', 'stream.js',
     'items.js', 'rollup_server.js', 'submission.js', 'tokens.js', 'withdrawals.js'],
 }

@@ -201,7 +201,7 @@ class Positions(Stubbed):
                 self.assertEqual(deposit().item, 2)
 
     def test_the_command_finds_its_item_after_a_reorganisation(self):
-        for amounts, number in *LOGS, ([MUTEZ, MUTEZ], None):  # the last one is lost, after an equal one
+        for amounts, number in *LOGS, ([9, 9, -MUTEZ, MUTEZ], 4), ([MUTEZ, MUTEZ], None):  # the last one is lost
             node, levels = self.stub(), itertools.count(20, 3)
             values = {"/bridge": "00" * 20 + "01000000", "/log": f"{2:016x}", "/log/2": logged(9 if number else MUTEZ)}
             final = {"/log": f"{1:016x}"}
@@ -224,18 +224,19 @@ class Positions(Stubbed):
 
 
 def logged(mutez):
-    """A deposit of version 1 in the kernel's log: Right (Pair RECEIVER TICKET)."""
+    """A deposit of version 1 in the kernel's log: Right (Pair RECEIVER TICKET). A negative one has another payer."""
     def micheline_bytes(data):
         return b"\x0a" + struct.pack(">I", len(data)) + data
 
-    digits, rest = [mutez & 63], mutez >> 6
+    head = bytes(25) if mutez < 0 else bytes(3) + bytes.fromhex(ALICE["sender_bytes"])
+    digits, rest = [abs(mutez) & 63], abs(mutez) >> 6
     while rest:
         digits[-1] |= 128
         digits.append(rest & 127)
         rest >>= 7
     pair = b"\x07\x07"
     ticket = pair + micheline_bytes(b"\x01" + bytes(21)) + pair + pair + b"\x00\x00\x03\x06\x00" + bytes(digits)
-    return (bytes(25) + b"\x05\x08" + pair + micheline_bytes(bytes.fromhex(ALICE["sender_bytes"])) + ticket).hex()
+    return (head + b"\x05\x08" + pair + micheline_bytes(bytes.fromhex(ALICE["sender_bytes"])) + ticket).hex()
 
 
 if __name__ == "__main__":

@@ -313,6 +313,21 @@ class Bridge(Stubbed):
                  for _ in range(2)] + [rollup.deposit(SIGNER.address, 2_000_000, send=list)]
         self.assertEqual(([item.item for item in items], [len(batch) for batch in sent]), ([2, 3, 5], [3, 3]))
 
+    def test_another_payer_has_another_item(self):
+        for token, sending in (None, {"send": list}), (None, {}), (TOKEN, {"send_batch": list}), (TOKEN, {}):
+            server = self.deposits(token, token)
+            server.routes["/l1/deposit"] = [(200, {})]
+            server.routes["/v1/state"] = [(200, {"preblock": 7, "finality": "final", "value": value})
+                                          for value in (None, "00" * 25, "00" * 3 + ALICE["sender_bytes"])]
+            rollup, arguments = dsn.Rollup(server.url, rollup_node_url=server.url), [token] * bool(token)
+            deposit = rollup.deposit_token if token else rollup.deposit
+            self.assertEqual(deposit(SIGNER.address, *arguments, 2_000_000, source=SIGNER.address, **sending).item, 2)
+
+    def test_a_halt_stops_a_local_deposit(self):
+        rollup = dsn.Rollup(self.stub(state=[(200, {"preblock": 1, "finality": "final", "value": "61"})]).url)
+        self.assertRaisesRegex(dsn.Error, "is halted", rollup.deposit, SIGNER.address, 10**6)
+        self.assertRaisesRegex(dsn.Error, "is halted", rollup.deposit_token, SIGNER.address, TOKEN, 1)
+
     def test_no_token_goes_to_an_older_contract_or_kernel(self):
         server, sent = self.stub(), []
         server.routes[f"/chains/main/blocks/head/context/contracts/{CONTRACT}/entrypoints"] = [

@@ -127,6 +127,7 @@ cluster_tests = {
   'cluster_contract': ['rollup/contract.py', 'cluster release', 800],
   'cluster_ipfs': ['rollup/ipfs.py', 'cluster plain waits', 800],
   'cluster_originations': ['rollup/originations.py', 'cluster plain', 400],
+  'cluster_verify_rollup': ['rollup/verify_rollup.py', 'cluster', 400, wrapped_guest],
   'cluster_reveal': ['rollup/payload.py --mode reveal', 'cluster plain', 800],
   'cluster_dal': ['rollup/payload.py --mode dal', 'cluster release waits', 800],
   'cluster_prefix': ['rollup/prefix.py', 'cluster release', 400, kernel_token_library],

@@ -5,6 +5,7 @@ import http.server
 import json
 import logging
 import lzma
+import re
 import shutil
 import threading
 
@@ -34,7 +35,8 @@ esac
 
 def recorded():
     """By name: what Octez answered about the contracts of tests/octez/planted.py, and the right verdict."""
-    return json.loads(lzma.decompress(GOLDEN.read_bytes()))
+    cases = json.loads(lzma.decompress(GOLDEN.read_bytes()))
+    return cases | {"other code": cases["other code"] | {"verdict": "foreign"}}
 
 
 def source_hash(name):
@@ -56,6 +58,10 @@ class JsonServer(http.server.ThreadingHTTPServer):
                 self.end_headers()
                 self.wfile.write(body)
 
+            def do_POST(self):
+                self.rfile.read(int(self.headers["Content-Length"]))
+                self.do_GET()
+
             def log_message(self, *_):
                 pass
 
@@ -66,6 +72,8 @@ class JsonServer(http.server.ThreadingHTTPServer):
 
 def verdict_of(tool, text, is_refused, is_done):
     check(is_refused != is_done, f"{tool} must either refuse or go on: {text}")
+    if is_refused and (refusal := re.search("(foreign|unreadable) code|whitelist|halted", text)):
+        return "foreign" if refusal[1] else refusal[0]
     if is_refused:
         check("planted storage" in text or "from another contract" in text, f"{tool} fails: {text}")
         return "planted"
@@ -77,6 +85,7 @@ class Tools:
 
     def __init__(self, cluster, l1_url, get):
         self.cluster, self.l1_url, self.address = cluster, l1_url, None
+        self.halt = None  # the value of /fault/migration
         self.folder = cluster.directory / "tools"
         self.folder.mkdir()
         cluster.run(shutil.which("busybox"), "--install", "-s", self.folder)
@@ -88,6 +97,8 @@ class Tools:
 
     def answer_as_rollup(self, path):
         """As a rollup node and as a sequencer."""
+        if "/fault/migration" in path:
+            return self.halt if "/durable/" in path else {"value": self.halt, "preblock": 1, "finality": "final"}
         if "/durable/" in path:
             return unbase58(self.address).hex() + "0a000000" if path.endswith("/bridge") else None
         bridge = {"contract": self.address, "items": 0, "applied": 0, "locked": "0", "withdrawals": 0, "tokens": []}
@@ -99,28 +110,30 @@ class Tools:
         said = self.cluster.run(*words, code=None)
         return verdict_of(name, said.stderr, said.returncode == 2, done in said.stdout and said.returncode == 0)
 
-    def deposit(self):
+    def deposit(self, *flags):
         return self.run("dsn bridge", self.cluster.tool("dsn"), "bridge", "--rollup-node-url", self.rollup.url,
-                        "--octez-client", self.client, "--source", USER, "deposit", 1, "aa")
+                        "--octez-client", self.client, "--source", USER, "deposit", 1, "aa", *flags)
 
-    def doctor(self, l1_url=None):
+    def doctor(self, l1_url=None, what="bridge"):
         cluster = self.cluster
         said = cluster.run(cluster.tool("dsn"), "doctor", "--committee", cluster.committee, "--data-dir", self.folder,
                            "--key", "missing", "--network-key", "missing", "--rollup-node-url", self.rollup.url,
                            "--l1-node-url", self.l1_url if l1_url is None else l1_url, "--timeout", "60s", code=None)
-        verdicts = [line.split()[0] for line in said.stdout.splitlines() if line.split()[1] == "bridge"]
+        verdicts = [line for line in said.stdout.splitlines() if line.split()[1] == what]
         check(len(verdicts) == 1, f"dsn doctor: {said.stdout}{said.stderr}")
-        return {"ok": "empty", "WRONG": "planted", "note": "unknown"}[verdicts[0]]
+        if verdicts[0].split()[0] == "WRONG":
+            return verdict_of("dsn doctor", verdicts[0], True, False)
+        return {"ok": "empty", "note": "unknown"}[verdicts[0].split()[0]]
 
-    def operator(self):
+    def operator(self, *settings):
         self.storage.write_text('Pair (Left "tz1abc") 4 5')
         info = f"sha256: {hashlib.sha256(b'').hexdigest()}\nbridge: {self.address}\nnewest bridge version: 4"
         return self.run("operator.sh", "env", f"PATH={self.folder}", f"OPERATOR_HOME={self.folder}", "NETWORK=sandbox",
-                        "NODE_URI=none", "KERNEL=/dev/null", f"KERNEL_INFO={info}", "sh",
+                        "NODE_URI=none", "KERNEL=/dev/null", f"KERNEL_INFO={info}", *settings, "sh",
                         ROOT / "docker/operator/operator.sh", "deploy_rollup", "--force")
 
-    def python(self, make=lambda rollup: rollup.deposit_operation(USER, 10**6), has_l1=True):
-        rollup, lines = dsn.Rollup(self.rollup.url, tezos_url=self.l1_url if has_l1 else None), []
+    def python(self, make=lambda rollup: rollup.deposit_operation(USER, 10**6), has_l1=True, **options):
+        rollup, lines = dsn.Rollup(self.rollup.url, tezos_url=self.l1_url if has_l1 else None, **options), []
         logging.getLogger("dsn").filters = [lambda record: lines.append(record.getMessage())]
         try:
             make(rollup)
@@ -128,7 +141,8 @@ class Tools:
             verdict = verdict_of("Python", str(error), True, False)
         else:
             verdict = verdict_of("Python", "".join(lines), False, True)
-        check(rollup.inspect_bridge().verdict == verdict, f"inspect_bridge does not say {verdict}")
+        if not options and verdict not in ("whitelist", "halted"):
+            check(rollup.inspect_bridge().verdict == verdict, f"inspect_bridge does not say {verdict}")
         return verdict
 
     def on_bridge(self, address):

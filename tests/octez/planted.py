@@ -70,7 +70,7 @@ class Originator:
             level -= 1
         source = name.split()[0] + ".tz"
         self.cases[name] = {"address": address, "level": level, "verdict": verdict,
-                            "source": None if verdict == "unknown" else source_hash(source),
+                            "source": None if verdict == "foreign" else source_hash(source),
                             "script": self.l1.block(f"context/contracts/{address}/script"),
                             "operations": self.l1.block("operations/3", level)}
         return address
@@ -123,7 +123,7 @@ def earlier_bridges(thief, rollup):
                    f'Pair ({left}){" {}" * 5} {{Elt "{me}" (Pair "{rollup}" 0x "{me}")}}')
     thief.by_factory("bridge_v3 from a factory", "empty", f"DROP ; {bridge_maps(me, left, False)} ; PAIR 7")
     thief.by_factory("bridge_v3 with a factory's maps", "planted", f"DROP ; {bridge_maps(me, left, True)} ; PAIR 7")
-    thief.note("other code", "unknown", thief.factory)
+    thief.note("other code", "foreign", thief.factory)
     bridge = thief.directly("bridge_v3 with a credit", "planted", f'Pair (Right "{rollup}") {credit}' + " {}" * 5)
     thief.call(bridge, "deposit", f'Pair "{rollup}" 0x', 1, "user")
     thief.call(bridge, "claim", f'"{me}"')

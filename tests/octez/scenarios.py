@@ -21,6 +21,7 @@ from planted import planted
 from tests.lib.sandbox import get, request
 from tokens import Assets, tokens
 from transfers import transfers
+from verified import dishonest, run_verified
 from wrapped import wrapped
 from wrapped_hostile import wrapped_hostile, wrapped_key_order, wrapped_refutation
 from wrapped_life import wrapped_dal, wrapped_life
@@ -290,6 +291,11 @@ def order_book(world):
     run_order_book(world, upgrade_to)
 
 
+def verified(world):
+    """`dsn verify-rollup` accepts an honest rollup, and after an upgrade only with the new kernel's file."""
+    run_verified(world, upgrade_to)
+
+
 def refutation(world):
     """A second staker disputes a step inside the kernel's code, and loses its bond by a proof of that step."""
     world.prepare("inbox")
@@ -306,6 +312,7 @@ def refutation(world):
 SCENARIOS = {each.__name__: each
              for each in (inbox, sustained, reveal, ipfs, dal, bridge, contracts, payments, tokens, transfers, upgrade,
                           bridge_74df9e1, bridge_0c1eeabe, payments_0c1eeabe, namespace, refutation, bonds, planted,
+                          verified, dishonest,
                           order_book, large_slots, ignored_slots, manual, inbox_rules, wrapped, wrapped_pace,
                           wrapped_hostile, wrapped_key_order, wrapped_refutation,
                           wrapped_life, wrapped_dal, evm, evm_transfers)}

@@ -138,7 +138,7 @@ class RollupNode:
         """Once: a repeated deposit would be a second deposit."""
         self.server.call(f"/l1/{name}", dict, self.timeout, json.dumps(body).encode())
 
-    def send_locally(self, operation: Operation) -> None:
+    def send_locally(self, operation: Operation, source: str = LOCAL_SOURCE) -> None:
         name, value = operation["parameters"]["entrypoint"], operation["parameters"]["value"]
         if name == "claim":
             self.post_to_local_l1(name, {"source": value["string"]})
@@ -146,7 +146,7 @@ class RollupNode:
             owner, token = value["args"][0]["string"], bytes.fromhex(value["args"][1]["bytes"])
             self.post_to_local_l1("claim", {"source": owner, "token": token_text(token)})
         else:
-            self.post_to_local_l1(name, {"source": LOCAL_SOURCE, "data": value["args"][1]["bytes"],
+            self.post_to_local_l1(name, {"source": source, "data": value["args"][1]["bytes"],
                                          "mutez": int(operation["amount"])})
 
     def deposit_token_locally(self, receiver: str, token: str, amount: int, source: str | None) -> None:

@@ -4,11 +4,11 @@ from __future__ import annotations
 
 import hashlib
 import json
-import logging
 from collections.abc import Callable
 from dataclasses import dataclass
 from typing import Any
 
+from dsn.deposit_checks import refuse, warn
 from dsn.errors import Error
 from dsn.server import Server
 
@@ -25,7 +25,7 @@ COPIES_MAX = 16  # of a big map that are followed: one for each contract that pa
 
 @dataclass(frozen=True)
 class Origination:
-    verdict: str  # empty, planted or unknown
+    verdict: str  # empty, planted, foreign or unknown
     reason: str  # one line for the user
 
 
@@ -64,8 +64,8 @@ def judge_block(operations: Any, contract: str) -> str | None:
 class Originations:
     """Keeps a verdict once it is certain, because finding an origination takes about log2(level) requests."""
 
-    def __init__(self, tezos: Server | None, timeout: float) -> None:
-        self._tezos, self._timeout = tezos, timeout
+    def __init__(self, tezos: Server | None, timeout: float, allow_foreign: bool = False) -> None:
+        self._tezos, self._timeout, self._allow_foreign = tezos, timeout, allow_foreign
         self._certain: dict[str, Origination] = {}
         self._first_levels: dict[str, int] = {}
 
@@ -75,17 +75,19 @@ class Originations:
         # On another branch, a factory can give the same address other code or storage.
         is_final = self._exists(contract, "head~2")
         origination = self._look_up(contract)
-        if is_final and origination.verdict != "unknown":
+        if is_final and origination.verdict in ("empty", "planted"):
             self._certain[contract] = origination
         return origination
 
     def require(self, contract: str) -> None:
-        """Before a deposit. Raises Error if the storage was planted, and logs a warning if that is unknown."""
+        """Before a deposit. Raises Error for planted storage or foreign code, and logs a warning if that is unknown."""
         origination = self.inspect(contract)
         if origination.verdict == "planted":
             raise Error(origination.reason)
+        if origination.verdict == "foreign":
+            refuse(origination.reason, self._allow_foreign, "allow_foreign_bridge")
         if origination.verdict == "unknown":
-            logging.getLogger("dsn").warning("%s", origination.reason)
+            warn(origination.reason)
 
     def _get(self, path: str, read: Callable[[Any], Any]) -> Any:
         """None if there is no answer, or one of another form."""
@@ -117,10 +119,12 @@ class Originations:
             return Origination("unknown", f"could not check that {contract} started empty: {reason}")
 
         version = self._get(f"head/context/contracts/{contract}/script", version_of)
-        if version is None:
+        # An originator can write code that is too deep for a JSON parser.
+        if version is None and not self._exists(contract, "head"):
             return unknown("the L1 node does not show its code" if self._tezos else "that needs tezos_url")
-        if version == 0:
-            return unknown("its code is no known version of the contract")
+        if not version:
+            what = "unreadable code" if version is None else "foreign code"
+            return Origination("foreign", f"{contract} has {what}, so its originator may be able to take deposits")
         if version >= DISCARDS_STORAGE:
             return Origination("empty", f"{contract} is version {version}, which always starts empty")
         level = self._first_level(contract)

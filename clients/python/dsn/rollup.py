@@ -17,6 +17,7 @@ from dsn.address import address_bytes, address_text
 from dsn.bridge import Operation, RollupNode, Send, SendBatch, WithdrawalStatus
 from dsn.call import Call, Signer, is_call, scheme_of, transaction_hash
 from dsn.call_status import CallStatus, ask_call_status
+from dsn.deposit_checks import DepositChecks, warn
 from dsn.endpoints import RollupEndpoints, is_permanent, server_wait_ms
 from dsn.errors import Error, Refused, Unreachable, Unsure
 from dsn.items import ItemSearch
@@ -47,11 +48,13 @@ class Rollup:
     """One URL is enough; the others are tried when it fails. `timeout` is for one exchange, and each `wait` for a whole
     method with its retries, both in seconds. Threads can share the object. Its reads reflect every outcome that it has
     returned. It takes answers only from the rollup `address`, or else from the first one that answers. It signs and
-    deposits nothing if the URL names another `bridge`."""
+    deposits nothing if the URL names another `bridge`. Each `allow_` option turns one refusal of a deposit into a
+    warning."""
 
     def __init__(self, *urls: str, token: str | None = None, timeout: float = 15.0,
                  rollup_node_url: str | None = None, tezos_url: str | None = None, address: str | None = None,
-                 bridge: str | None = None, ethereum_url: str | None = None, any_receiver: bool = False) -> None:
+                 bridge: str | None = None, ethereum_url: str | None = None, any_receiver: bool = False,
+                 allow_foreign_bridge: bool = False, allow_whitelist: bool = False, allow_halted: bool = False) -> None:
         if not urls:
             raise ValueError("expected the URL of at least one observer or sequencer")
         for url in urls:
@@ -60,7 +63,8 @@ class Rollup:
         self._endpoints = RollupEndpoints(urls, token, timeout, address)
         self._node = RollupNode(rollup_node_url, timeout, self._known_address) if rollup_node_url else None
         self._tezos = Server(tezos_url) if tezos_url else None
-        self._originations = Originations(self._tezos, timeout)
+        self._originations = Originations(self._tezos, timeout, allow_foreign_bridge)
+        self._checks = DepositChecks(self._tezos, timeout, allow_whitelist, allow_halted)
         self._receivers = Receivers(any_receiver, self._tezos, ethereum_url, timeout, self._endpoints)
         self._tables = TableRoutes(self._read_state)
         self._contract = bridge
@@ -201,8 +205,9 @@ class Rollup:
     # ---- the bridge ----
 
     def deposit_operation(self, receiver: str, mutez: int) -> Operation:
-        operation = self._deposit_operation(receiver, mutez)
-        self._originations.require(operation["destination"])
+        info, _ = self._recent_info()
+        operation = self._deposit_operation(info, receiver, mutez)
+        self._check_on_tezos(info)
         return operation
 
     def deposit_token_operations(self, receiver: str, token: str | Ticket, amount: int, *,
@@ -212,23 +217,30 @@ class Rollup:
         self._receivers.check_deposit(info, receiver)
         contract = bridge_of(info).contract
         operations = bridge.deposit_token_operations(contract, info.address, receiver, token, amount, source)
-        self._originations.require(contract)
+        self._check_on_tezos(info)
         return operations
 
     def inspect_bridge(self) -> Origination:
-        """Whether the bridge's contract started with empty storage. Asks the L1 node `tezos_url`."""
+        """Whether the bridge has DSN's code, and started with empty storage. Asks the L1 node `tezos_url`."""
         return self._originations.inspect(bridge_of(self._recent_info()[0]).contract)
 
     def force_operation(self, transaction: bytes) -> Operation:
         info, _ = self._recent_info()
         return bridge.force_operation(bridge_of(info).contract, info.address, transaction)
 
-    def deposit(self, receiver: str, mutez: int, *, send: Send | None = None, wait: float = 300.0) -> Outcome:
+    def deposit(self, receiver: str, mutez: int, *, source: str | None = None, send: Send | None = None,
+                wait: float = 300.0) -> Outcome:
         """Sends the operation once, by `send` or else to the local L1. Returns the outcome of the next deposit of this
-        amount to this receiver."""
+        amount to this receiver from `source`, which is the account that `send` signs for."""
         wanted = Deposit(mutez, address_text(address_bytes(receiver)))
-        operation = (self.deposit_operation if send else self._deposit_operation)(receiver, mutez)
-        return self._enter(partial(self._sender(send), operation), lambda item: item.deposit == wanted, wait)
+        enter: Callable[[], object]
+        if send:
+            enter = partial(send, self.deposit_operation(receiver, mutez))
+        else:
+            operation = self._deposit_operation(self._recent_info()[0], receiver, mutez)
+            source = source or bridge.LOCAL_SOURCE
+            enter = partial(self._need_node().send_locally, operation, source)
+        return self._enter(enter, self._deposit_matcher(wanted, source, wait), wait)
 
     def deposit_token(self, receiver: str, token: str | Ticket, amount: int, *, source: str | None = None,
                       send_batch: SendBatch | None = None, wait: float = 300.0) -> Outcome:
@@ -241,7 +253,7 @@ class Rollup:
         else:
             self._receivers.check_deposit(self._info_for_tokens(wait), receiver)
             enter = partial(self._need_node().deposit_token_locally, receiver, text, amount, source)
-        return self._enter(enter, lambda item: item.deposit == wanted, wait)
+        return self._enter(enter, self._deposit_matcher(wanted, source or bridge.LOCAL_SOURCE, wait), wait)
 
     def force(self, transaction: bytes, *, send: Send | None = None, wait: float = 300.0) -> Outcome:
         """Sends signed bytes through L1, for 1 tez. Returns the outcome of the copy that ran, this one or another."""
@@ -349,12 +361,40 @@ class Rollup:
             bridge.check_takes_tokens(self._tezos, bridge_of(info).contract, self._endpoints.timeout)
         if bridge_of(info).tokens is None:
             raise Error("this rollup's kernel or sequencer predates tokens, so the deposit could be locked")
+        self._check_halt()
         return info
 
-    def _deposit_operation(self, receiver: str, mutez: int) -> Operation:
-        info, _ = self._recent_info()
+    def _check_halt(self) -> None:
+        self._checks.check_halt(lambda path: self.state(path, after=0, wait=0).value)
+
+    def _check_on_tezos(self, info: Info) -> None:
+        self._originations.require(bridge_of(info).contract)
+        self._checks.check_whitelist(info.address)
+
+    def _deposit_matcher(self, wanted: Deposit, source: str | None, wait: float) -> Callable[[Outcome], bool]:
+        """The log names the account that signed the operation, which is never a contract."""
+        payer = b"" if source is None else address_bytes(bridge.tezos_address("source", source)["string"])
+        if payer[:1] != b"\0":
+            warn("without an account as `source`, another payer's equal deposit can be taken for this one")
+            return lambda item: item.deposit == wanted
+        return lambda item: item.deposit == wanted and self._item_source(item, wait) in (None, payer[1:])
+
+    def _item_source(self, item: Outcome, wait: float) -> bytes | None:
+        """None if the server does not show the item."""
+        try:
+            read = partial(self.state, f"/log/{item.item}", wait=wait)
+            logged = read(after=0).value or read().value  # the second waits for a server that has the item
+        except Refused as refusal:
+            if refusal.status not in (403, 404):
+                raise
+            return None
+        return None if logged is None else logged[4:25]
+
+    def _deposit_operation(self, info: Info, receiver: str, mutez: int) -> Operation:
         self._receivers.check_deposit(info, receiver)
-        return bridge.deposit_operation(bridge_of(info).contract, info.address, receiver, mutez)
+        operation = bridge.deposit_operation(bridge_of(info).contract, info.address, receiver, mutez)
+        self._check_halt()
+        return operation
 
     def _sender(self, send: Send | None) -> Send:
         return send or self._need_node().send_locally

@@ -43,6 +43,18 @@ test("deposit, force and claim call the contract", async (t) => {
   assertTransfer(sent[2], "0", "claim", { string: sender });
 });
 
+test("another payer's equal deposit is not taken for one's own", async (t) => {
+  const { tezos } = await tezosNode(t);
+  const log = { "/log/5": "00".repeat(25), "/log/6": `00000000${sender_bytes.slice(2)}` };
+  const { url, seen } = await serve(t, { "/v1/outcomes/item-5": depositOf("1000000"), "/v1/outcomes/item-6": depositOf("1000000"),
+    "/v1/rollup": () => ({ ...INFO, bridge: { ...INFO.bridge, final_items: 4, applied: 6 } }),
+    "/v1/state": withdrawals(log), "/l1/deposit": () => ({}) });
+  for (const options of [{ tezos }, { localSource: sender, rollupNodeUrl: url }]) {
+    assert.equal((await new Rollup(url, options).deposit(sender, 1_000_000)).id, "item-6");
+  }
+  assert.equal(JSON.parse(seen("/l1/deposit")[0].body).source, sender);
+});
+
 test("an operation that fails in its block is an error", async (t) => {
   const { tezos } = await tezosNode(t, { status: "failed" });
   await assert.rejects(new Rollup((await serve(t)).url, { tezos }).deposit(sender, 1_000_000), /has the status failed on Tezos/);
@@ -101,7 +113,7 @@ test("a forced copy that has expired gives the outcome of the copy that ran", as
 
 test("equal deposits at the same time get different items", async (t) => {
   const node = await serve(t, { "/l1/deposit": () => ({}) });
-  const rollup = new Rollup((await serve(t, { "*": depositOf("1000000") })).url, { rollupNodeUrl: node.url });
+  const rollup = new Rollup((await serve(t, { "/v1/state": refuse(403, "forbidden"), "*": depositOf("1000000") })).url, { rollupNodeUrl: node.url });
   const outcomes = await Promise.all([1, 2, 3].map(() => rollup.deposit(sender, 1_000_000)));
   assert.deepEqual(outcomes.map(({ id }) => id).sort(), ["item-5", "item-6", "item-7"]);
   assert.equal((await rollup.deposit(sender, 1_000_000)).id, "item-8", "the server still counts four items");

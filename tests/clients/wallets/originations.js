@@ -10,32 +10,49 @@ import { ORIGINATIONS } from "./tezos.js";
 const { sender } = VECTORS.calls[0];
 
 /** The node has pruned the levels below `oldest`. A test may change `l1` later. The wallet throws "sent". */
-async function rollupOf(t, l1) {
+async function rollupOf(t, l1, options = {}) {
   const answer = (request) => {
     const { level, script, operations, head = 1000, oldest = 0 } = l1;
     l1.requests++;
     const [block, ...rest] = request.url.pathname.split("/").slice(4);
+    if (rest.at(-1) === "whitelist") return l1.whitelist ?? null;
     const at = block.startsWith("head") ? head - Number(block.slice(5)) : Number(block);
     const answers = { "": { operations: [[], [], [], at === level ? operations : []] }, header: { level: at },
       ...(at >= level && { script, balance: "0" }) };
     return (at >= oldest && answers[rest.at(-1) ?? ""]) || refuse(404, "not_found")(request);
   };
-  const { url } = await serve(t, { "/v1/rollup": () => ({ ...INFO, bridge: { ...INFO.bridge, contract: l1.address } }), "*": answer });
+  const { url } = await serve(t, { "/v1/rollup": () => ({ ...INFO, bridge: { ...INFO.bridge, contract: l1.address } }),
+    "/v1/state": () => ({ preblock: 3, finality: "final", value: l1.fault ?? null }), "*": answer });
   const tezos = new TezosToolkit(url);
   t.mock.method(tezos.wallet, "transfer", () => assert.fail("sent"));
-  return new Rollup(url, { tezos });
+  t.mock.method(tezos.wallet, "pkh", async () => sender);
+  return new Rollup(url, { tezos, ...options });
 }
 
 test("no deposit goes to a bridge with planted storage, and one that cannot be checked gets a warning", async (t) => {
   const { mock } = t.mock.method(console, "warn", () => {});
-  const cases = Object.entries(ORIGINATIONS).map(([name, each]) => [name, each, name.startsWith("bonds") ? "unknown" : each.verdict]);
+  const cases = Object.entries(ORIGINATIONS).map(([name, each]) => [name, each, !name.startsWith("bridge") ? "foreign" : each.verdict]);
   cases.push(["pruned", ORIGINATIONS["bridge_v3 with a credit"], "unknown", 900], ["pruned", ORIGINATIONS["bridge_v4 with everything"], "empty", 900]);
   for (const [name, origination, verdict, oldest] of cases) {
     const [rollup, warnings] = [await rollupOf(t, { ...origination, oldest }), mock.callCount()];
     assert.equal((await rollup.inspectBridge()).verdict, verdict, name);
-    await assert.rejects(rollup.deposit(sender, 1_000_000), verdict === "planted" ? /planted storage/ : /sent/, name);
+    await assert.rejects(rollup.deposit(sender, 1_000_000), { planted: /planted storage/, foreign: /foreign code/ }[verdict] ?? /sent/, name);
     assert.equal(mock.callCount() - warnings, Number(verdict === "unknown"), name);
     if (verdict === "planted") await assert.rejects(rollup.depositToken(sender, `${CONTRACT}:0`, 1), /planted storage/, name);
+  }
+});
+
+test("a foreign bridge, a whitelist and a halt are refused, each unless its own option is set", async (t) => {
+  t.mock.method(console, "warn", () => {});
+  const all = { allowForeignBridge: true, allowWhitelist: true, allowHalted: true };
+  for (const [option, change] of [["allowForeignBridge", ORIGINATIONS["other code"]], ["allowForeignBridge", { script: {} }],
+    ["allowWhitelist", { whitelist: [sender] }], ["allowHalted", { fault: "61" }]]) {
+    const l1 = { ...ORIGINATIONS["bridge_v4 with everything"], ...change };
+    const refusing = await rollupOf(t, l1, { ...all, [option]: false });
+    await assert.rejects(refusing.deposit(sender, 1_000_000), new RegExp(option));
+    await assert.rejects(refusing.depositToken(sender, `${CONTRACT}:0`, 1), new RegExp(option));
+    await assert.rejects(refusing.force("00"), /sent/);
+    await assert.rejects((await rollupOf(t, l1, { [option]: true })).deposit(sender, 1_000_000), /sent/);
   }
 });
 

@@ -35,6 +35,7 @@ export async function tezosNode(t, { status = "applied", contract = "bridge_v3.t
     header,
     entrypoints: () => ({ entrypoints: Object.fromEntries(contractOf(contract).entryPoints().map(([name, type]) => [name.slice(1), type])) }),
     script: () => ORIGINATIONS["bridge_v4 with everything"].script,
+    whitelist: () => null,
     manager_key: () => public_key,
     [sender]: () => ({ counter: "1", balance: "100000000" }),
     simulate_operation: (body) => ({ contents: withResult(JSON.parse(body).operation.contents, "applied") }),

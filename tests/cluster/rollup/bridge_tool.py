@@ -28,6 +28,7 @@ cd "$(dirname "$0")"
 case "$*" in
 "get contract storage for {BRIDGE}") cat storage ;;
 "rpc get /chains/main/blocks/head/context/contracts/{BRIDGE}/script") cat script ;;
+"rpc get "*/whitelist) echo null ;;
 "show address a") echo "Hash: {USER}" ;;
 "get ticket balance for {USER} "*) echo 5 ;;
 "--wait 1 transfer "*) echo "$*" >announcement ;;

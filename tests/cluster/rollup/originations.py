@@ -21,6 +21,7 @@ class RecordedL1(JsonServer):
         self.cases = {case["address"]: case for case in cases.values()}
         self.blocks = {case["level"]: case["operations"] for case in cases.values()}
         self.head, self.oldest, self.requests = max(self.blocks), 0, 0
+        self.whitelist = None
 
     def answer(self, path):
         block, _, rest = path.removeprefix("/chains/main/blocks/").partition("/")
@@ -30,6 +31,8 @@ class RecordedL1(JsonServer):
             raise LookupError(path)
         if rest == "header":
             return {"level": level}
+        if rest.endswith("/whitelist"):
+            return self.whitelist
         if rest == "operations/3":
             return self.blocks.get(level, [])
         case = self.cases[rest.split("/")[2]]
@@ -62,6 +65,35 @@ def kept_verdicts(tools, cases):
     expect("planted", 30, "the node has the old blocks")
 
 
+def refusals(tools, l1, cases):
+    """Each refusal has its own override, and no override allows planted storage."""
+    names = {"foreign": "allow_foreign_bridge", "whitelist": "allow_whitelist", "halted": "allow_halted"}
+
+    def deposits(*allowed):
+        options = {names[name]: True for name in allowed}
+        return {tools.deposit(*("--" + name.replace("_", "-") for name in options)), tools.python(**options),
+                tools.python(lambda rollup: rollup.deposit_token_operations(USER, f"{BRIDGE}:0", 1, source=USER),
+                             **options)}
+
+    def expect(name):
+        found = deposits(*names.keys() - {name}), deposits(name)
+        check(found == ({name}, {"empty"}), f"{name}: with the other overrides and with its own: {found}")
+
+    tools.address = cases["other code"]["address"]
+    expect("foreign")
+    check(tools.operator("ALLOW_FOREIGN_BRIDGE=1") == "empty", "the operator's override")
+    cases["other code"]["script"] = "unreadable"
+    tools.expect("code that cannot be read", cases["other code"], "foreign")
+    tools.address, l1.whitelist = cases["bridge_v4 with everything"]["address"], [USER]
+    expect("whitelist")
+    check(tools.doctor(what="stakers") == "whitelist", "dsn doctor")
+    l1.whitelist, tools.halt = None, b"the rollup is halted".hex()
+    expect("halted")
+    check(tools.doctor(what="stakers") == "empty", "dsn doctor")
+    tools.address, tools.halt = cases["bridge_v3 with a credit"]["address"], None
+    check(deposits(*names) == {"planted"}, "planted storage with every override")
+
+
 def test(args, directory, clusters):
     cases = recorded()
     for path in (ROOT / "rollup-kernel/contracts").glob("*.tz"):
@@ -75,6 +107,7 @@ def test(args, directory, clusters):
         tools.expect(name, case, case["verdict"])
 
     kept_verdicts(tools, cases)
+    refusals(tools, l1, cases)
     tools.address = cases["bridge_v3 with a credit"]["address"]
     for make in (lambda rollup: rollup.deposit(USER, 10**6, send=sys.exit),
                  lambda rollup: rollup.deposit_token(USER, f"{BRIDGE}:0", 1, source=USER, send_batch=sys.exit)):

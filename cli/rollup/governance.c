@@ -1,0 +1,113 @@
+/* Who orders the rollup's transactions, how long users have to leave, and whether they can leave now. */
+#include <inttypes.h>
+#include <stdlib.h>
+
+#include "cli/bridge/halt.h"
+#include "cli/rollup/audit.h"
+
+/* The most that `dsn pack-kernel --bridge-timeout` takes. */
+#define TIMEOUT_LEVELS_MAX 25200u
+
+static void judge_committee(struct audit *audit,
+                            const struct committee *committee,
+                            const char *which,
+                            const char *trusts)
+{
+    const struct lineage *lineage = audit->network.lineage;
+    const struct committee *known =
+        lineage == NULL ? NULL : lineage_committee(lineage, committee->epoch);
+    enum audit_verdict verdict = AUDIT_OK;
+    const char *remark = "as in --committee";
+
+    if (lineage == NULL) {
+        verdict = AUDIT_NOTE;
+        remark = "not compared without --committee";
+    } else if (known == NULL) {
+        verdict = AUDIT_UNCHECKED;
+        remark = "--committee lacks that epoch: dsn committee update";
+    } else if (!digest_equal(&known->digest, &committee->digest)) {
+        verdict = AUDIT_WRONG;
+        remark = "--committee has another";
+    }
+    audit_report(audit, verdict, "committee", trusts,
+                 "%s: epoch %" PRIu64 ", %u members, digest %s; %s", which, committee->epoch,
+                 committee->count, audit_hex(&committee->digest).text, remark);
+}
+
+void audit_committee(struct audit *audit)
+{
+    static struct committee current; /* large */
+    const bool is_wrapped = pack_is_wrapped(audit_bytes(&audit->kernels[0]));
+    char path[TEZOS_PATH_BYTES];
+
+    judge_committee(audit, &audit->config.committee, "at first", "the origination");
+    if (!audit_needs_node(audit, "committee")) return;
+    (void)snprintf(path, sizeof path, "durable/wasm_2_0_0/value?key=%.100s/authorities/%" PRIu64,
+                   is_wrapped ? WRAPPED_PREFIX : audit->settings.prefix, audit->values.epoch);
+    json_t *hex = audit_ask_node(audit, audit->node_level, path);
+    const struct audit_file record = audit_decode(hex);
+    struct reader reader = reader_make(record.data, record.len);
+
+    if (committee_decode(&current, &reader) == OK)
+        judge_committee(audit, &current, "now", TRUSTS_NODE);
+    else
+        audit_report_failure(audit, "committee");
+    free(record.data);
+    json_decref(hex);
+}
+
+/* The notice that no quorum can lower, in a kernel of any release. */
+static uint64_t least_notice(uint32_t timeout)
+{
+    return 14 * u64_max(timeout, timeout < BRIDGE_TIMEOUT_MIN ? 0 : BRIDGE_TIMEOUT);
+}
+
+void audit_notice(struct audit *audit)
+{
+    const uint32_t timeout = audit->config.bridge.timeout;
+    struct tezos_constants constants = tezos_constants_assumed();
+
+    if (timeout == 0 || timeout > TIMEOUT_LEVELS_MAX) {
+        audit_report(audit, AUDIT_WRONG, "notice", "the origination",
+                     "the bridge's timeout is %u levels, so an exit may never be forced; expected "
+                     "1 to %u",
+                     timeout, TIMEOUT_LEVELS_MAX);
+        return;
+    }
+    json_t *json = audit_ask_l1(audit, audit->final_level, "context/constants");
+    (void)tezos_constants_read_l1(&constants, json);
+    json_decref(json);
+    if (constants.origins[TEZOS_BLOCK_TIME] != TEZOS_REPORTED) {
+        audit_report_failure(audit, "notice");
+        return;
+    }
+    /* Settings that wait may lower the notice at any time. */
+    const bool counts_settings = audit->values.settings.notice > least_notice(timeout) &&
+                                 (audit->values.present & ROLLUP_NEXT_SETTINGS) == 0;
+    const uint64_t levels = counts_settings ? audit->values.settings.notice : least_notice(timeout);
+    const double seconds = (double)levels * (double)constants.values[TEZOS_BLOCK_TIME];
+    const bool is_enough = seconds * 1e6 >= (double)audit->settings.min_notice;
+
+    audit_report(audit, is_enough ? AUDIT_OK : AUDIT_WRONG, "notice",
+                 counts_settings ? TRUSTS_NODES : TRUSTS_L1,
+                 "a new kernel waits at least %" PRIu64 " levels (%.1f hours)%s", levels,
+                 seconds / 3600, is_enough ? "" : "; expected --min-notice");
+}
+
+void audit_halt(struct audit *audit)
+{
+    const struct server node = audit_node(audit);
+    struct error_line line;
+    char block[16];
+
+    if (!audit_needs_node(audit, "halt")) return;
+    (void)snprintf(block, sizeof block, "%d", audit->node_level);
+    const enum status status = halt_check(&node, block, audit->settings.prefix, &line);
+
+    if (status == OK)
+        audit_report(audit, AUDIT_OK, "halt", TRUSTS_NODE, "the rollup is not halted");
+    else if (status == ERR_CONFIG)
+        audit_report(audit, AUDIT_WRONG, "halt", TRUSTS_NODE, "%s", line.text);
+    else
+        audit_report(audit, AUDIT_UNCHECKED, "halt", NULL, "%s", line.text);
+}

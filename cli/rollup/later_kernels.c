@@ -1,0 +1,222 @@
+/* Whether only the given kernels have run, and whether another is announced. audit.h has the argument. */
+#include <stdlib.h>
+
+#include "cli/rollup/audit.h"
+#include "common/format/upgrade_records.h"
+
+#define SETTINGS_TAG 5u
+
+/* Half of the shortest notice of any release, in bridge timeouts. */
+#define SAMPLE_TIMEOUTS 7u
+
+/* With the shortest timeout outside tests, enough for 80 years. */
+#define SAMPLES_MAX 100000u
+
+static const struct audit_file *find_kernel(const struct audit *audit, const struct digest *root)
+{
+    for (size_t i = 0; i < audit->kernels_count; i++)
+        if (digest_equal(&audit->kernels[i].root, root)) return &audit->kernels[i];
+    return NULL;
+}
+
+/* A root of zeros cancels an announcement. */
+static bool is_unknown(const struct audit *audit, const struct digest *root)
+{
+    return !digest_is_zero(root) && find_kernel(audit, root) == NULL;
+}
+
+/* ---- by L1's inbox --------------------------------------------------------------------------- */
+
+/* Signatures are not checked, because the committee that signed may be a secret one. */
+struct scan {
+    bool has_change; /* an announcement, or settings */
+    struct digest unknown;
+};
+
+static void scan_message(struct scan *scan, const struct audit *audit, const json_t *hex)
+{
+    uint8_t message[2 * INBOX_MESSAGE_BYTES_MAX];
+    struct digest root;
+    size_t len;
+
+    if (!rollup_read_hex(message, &len, sizeof message, hex)) return;
+    struct reader reader = reader_make(message, len);
+    const uint8_t framing = reader_u8(&reader);
+    const struct bytes address = reader_view(&reader, sizeof audit->address);
+    const uint8_t tag = reader_u8(&reader);
+    if (reader.failed || framing != 0 || memcmp(address.data, audit->address, address.len) != 0)
+        return;
+    if (tag == UPGRADE_TAG || tag == SETTINGS_TAG) scan->has_change = true;
+    (void)reader_view(&reader, sizeof(uint64_t) + sizeof(uint32_t));
+    const struct bytes named = reader_view(&reader, sizeof root);
+    if (tag != UPGRADE_TAG || reader.failed) return;
+    memcpy(root.bytes, named.data, sizeof root);
+    if (is_unknown(audit, &root)) scan->unknown = root;
+}
+
+static bool scan_block(struct scan *scan, struct audit *audit, int32_t level)
+{
+    json_t *operations = audit_ask_l1(audit, level, "operations/3?metadata=never");
+    const bool is_read = json_is_array(operations);
+    const json_t *operation, *content, *message;
+    size_t i, j, k;
+
+    json_array_foreach(operations, i, operation)
+    {
+        json_array_foreach(json_object_get(operation, "contents"), j, content)
+        {
+            json_array_foreach(json_object_get(content, "message"), k, message)
+            {
+                scan_message(scan, audit, message);
+            }
+        }
+    }
+    json_decref(operations);
+    return is_read;
+}
+
+/* True if no message has ever announced an unknown kernel. Otherwise `failure` says why that is not certain. */
+static bool scan_inbox(struct audit *audit)
+{
+    const uint32_t levels = (uint32_t)(audit->final_level - audit->first_level) + 1;
+    struct scan scan = {.has_change = false};
+
+    if (levels > audit->settings.scan_levels) {
+        (void)error_line_set(&audit->failure, OK, "the rollup's %u levels exceed --scan-levels",
+                             levels);
+        return false;
+    }
+    for (int32_t level = audit->first_level; level <= audit->final_level; level++) {
+        if (!scan_block(&scan, audit, level)) return false;
+        if (digest_is_zero(&scan.unknown)) continue;
+        (void)error_line_set(&audit->failure, OK,
+                             "a message of level %d, maybe invalid, announces kernel %s", level,
+                             audit_hex(&scan.unknown).text);
+        return false;
+    }
+    audit->is_unchanged = !scan.has_change;
+    return true;
+}
+
+/* ---- by the rollup node's earlier states ----------------------------------------------------- */
+
+/* Reports only AUDIT_WRONG. After its notice a kernel can come and go within one level, so one that got so far counts as run. */
+static enum audit_verdict sample(struct audit *audit, int32_t level)
+{
+    struct rollup_values values;
+
+    if (!audit_read_values(audit, &values, level)) return AUDIT_UNCHECKED;
+    const struct announcement seen = values.upgrade;
+    if (!is_unknown(audit, &seen.root) || seen.from > (uint64_t)audit->node_level) return AUDIT_OK;
+    if (seen.from > (uint64_t)level) {
+        if (!audit_read_values(audit, &values, (int32_t)seen.from - 1)) return AUDIT_UNCHECKED;
+        if (values.upgrade.number != seen.number) return AUDIT_OK;
+    }
+    audit_report(audit, AUDIT_WRONG, "kernels", TRUSTS_NODE,
+                 "kernel %s, announced by level %d, passed its notice and may have run; expected "
+                 "it among --upgrades",
+                 audit_hex(&seen.root).text, level);
+    return AUDIT_WRONG;
+}
+
+/* The samples are closer than a notice, so they meet every announcement that lasted one. */
+static enum audit_verdict sample_history(struct audit *audit)
+{
+    const int64_t step = (int64_t)SAMPLE_TIMEOUTS * audit->config.bridge.timeout;
+    enum audit_verdict verdict = AUDIT_OK;
+
+    if (audit->node_level - audit->first_level >= step * SAMPLES_MAX) {
+        (void)error_line_set(&audit->failure, OK, "the notice is too short for so many levels");
+        return AUDIT_UNCHECKED;
+    }
+    for (int64_t level = audit->first_level + step;
+         verdict == AUDIT_OK && level <= audit->node_level; level += step)
+        verdict = sample(audit, (int32_t)level);
+    return verdict;
+}
+
+static void check_history(struct audit *audit)
+{
+    if (scan_inbox(audit)) {
+        audit_report(audit, AUDIT_OK, "kernels", TRUSTS_L1,
+                     "no other kernel than those given was ever announced");
+        return;
+    }
+    const struct error_line by_l1 = audit->failure;
+    if (audit->node_level == 0) {
+        audit_report(audit, AUDIT_UNCHECKED, "kernels", NULL, "%s; %s", by_l1.text,
+                     audit->no_node.text);
+        return;
+    }
+    const enum audit_verdict verdict = sample_history(audit);
+    if (verdict == AUDIT_OK)
+        audit_report(audit, AUDIT_OK, "kernels", TRUSTS_NODE,
+                     "no other kernel than those given has passed a notice");
+    if (verdict == AUDIT_UNCHECKED)
+        audit_report(audit, AUDIT_UNCHECKED, "kernels", NULL,
+                     "%s; that needs an archive rollup node: %s", by_l1.text, audit->failure.text);
+}
+
+void audit_kernels(struct audit *audit)
+{
+    if (audit->is_genuine)
+        check_history(audit);
+    else
+        audit_report(audit, AUDIT_UNCHECKED, "kernels", NULL,
+                     "an unknown first kernel can install others without an announcement");
+}
+
+/* ---- now ------------------------------------------------------------------------------------- */
+
+/* Returns the running kernel's root, or zeros. */
+static struct digest check_running(struct audit *audit)
+{
+    json_t *hex = audit_ask_node(audit, audit->node_level,
+                                 "durable/wasm_2_0_0/value?key=" ROLLUP_KERNEL_PATH);
+    const struct audit_file running = audit_decode(hex);
+    const struct audit_file *given = find_kernel(audit, &running.root);
+    struct upgrade_declaration declaration;
+
+    json_decref(hex);
+    free(running.data);
+    if (running.len == 0)
+        audit_report_failure(audit, "running");
+    else if (given != NULL)
+        audit_report(audit, AUDIT_OK, "running", TRUSTS_NODE, "%s", given->path);
+    else
+        audit_report(audit, AUDIT_WRONG, "running", TRUSTS_NODE,
+                     "kernel %s; expected --kernel or one of --upgrades",
+                     audit_hex(&running.root).text);
+    if (given != NULL && !upgrade_read_declaration(&declaration, audit_bytes(given)))
+        audit_report(audit, AUDIT_NOTE, "running", NULL,
+                     "it cannot undo a failed upgrade, so exit at any announcement, even of a "
+                     "kernel that you trust");
+    return running.root;
+}
+
+void audit_pending(struct audit *audit)
+{
+    const struct digest *root = &audit->values.upgrade.root;
+
+    if (audit->node_level == 0 && audit->is_unchanged) {
+        audit_report(audit, AUDIT_OK, "upgrade", TRUSTS_L1, "none is announced");
+        return;
+    }
+    if (!audit_needs_node(audit, "upgrade")) return;
+    const struct digest running = check_running(audit);
+    const struct audit_file *given = find_kernel(audit, root);
+
+    if (digest_is_zero(root) || digest_equal(root, &running))
+        audit_report(audit, AUDIT_OK, "upgrade", TRUSTS_NODE, "none is announced");
+    else if (given != NULL)
+        audit_report(audit, AUDIT_NOTE, "upgrade", TRUSTS_NODE, "%s is announced", given->path);
+    else
+        audit_report(audit, AUDIT_WRONG, "upgrade", TRUSTS_NODE,
+                     "kernel %s is announced, and would control all deposits; expected it among "
+                     "--upgrades",
+                     audit_hex(root).text);
+    if ((audit->values.present & ROLLUP_NEXT_SETTINGS) != 0)
+        audit_report(audit, AUDIT_NOTE, "settings", TRUSTS_NODE,
+                     "new ones can take effect from level %u, and stakers must follow them",
+                     audit->values.settings_from);
+}

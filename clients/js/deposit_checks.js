@@ -1,0 +1,44 @@
+// Refuses a deposit that the rollup could keep, and warns if it cannot tell. docs/build/verify.md#what-every-deposit-checks.
+
+import { DsnError } from "./errors.js";
+import { Server } from "./server.js";
+
+/** @import { Origination, RollupOptions, State } from "./index.js" */
+
+const HALT_PATH = "/fault/migration";
+
+/** @param {string} reason */
+const warn = (reason) => console.warn(`dsn: ${reason}`);
+
+/** @param {string} reason @param {RollupOptions} options @param {"allowForeignBridge" | "allowWhitelist" | "allowHalted"} option */
+function refuse(reason, options, option) {
+  if (!options[option]) throw new DsnError(`${reason}; the option ${option} deposits anyway`);
+  warn(reason);
+}
+
+/** @param {(path: string) => Promise<State>} read @param {RollupOptions} options */
+export async function checkHalt(read, options) {
+  const fault = await read(HALT_PATH).catch((failure) => warn(`could not check whether the rollup is halted: ${failure.message}`));
+  if (fault && fault.value !== null) refuse("the rollup is halted, and pays no exit", options, "allowHalted");
+}
+
+/** @param {Origination} origination @param {RollupOptions} options */
+export function checkBridge({ verdict, reason }, options) {
+  if (verdict === "planted") throw new DsnError(reason);
+  if (verdict === "foreign") refuse(reason, options, "allowForeignBridge");
+  if (verdict === "unknown") warn(reason);
+}
+
+/** Taquito has no method for this RPC.
+ * @param {string} rollup @param {RollupOptions} options @param {number} ms */
+export async function checkWhitelist(rollup, options, ms) {
+  const path = `/chains/main/blocks/head/context/smart_rollups/smart_rollup/${rollup}/whitelist`;
+  let isPublic;
+  try {
+    isPublic = await new Server(options.tezos?.rpc.getRpcUrl?.(), undefined).call(path, (/** @type {unknown} */ said) => said === null, ms);
+  } catch {
+    warn(`could not check who may stake on ${rollup}: the L1 node does not show its whitelist`);
+    return;
+  }
+  if (!isPublic) refuse(`${rollup} has a whitelist of stakers, who can take all deposits`, options, "allowWhitelist");
+}

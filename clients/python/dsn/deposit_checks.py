@@ -1,0 +1,55 @@
+"""Refuses a deposit that the rollup could keep. docs/build/verify.md#what-every-deposit-checks."""
+
+from __future__ import annotations
+
+import logging
+from collections.abc import Callable
+from dataclasses import dataclass
+
+from dsn.errors import Error
+from dsn.server import Server
+
+HALT_PATH = "/fault/migration"
+
+
+def warn(reason: str) -> None:
+    logging.getLogger("dsn").warning("%s", reason)
+
+
+def refuse(reason: str, is_allowed: bool, option: str) -> None:
+    if not is_allowed:
+        raise Error(f"{reason}; {option}=True deposits anyway")
+    warn(reason)
+
+
+@dataclass(frozen=True)
+class DepositChecks:
+    """Its methods raise Error for a refusal, and log a warning if they cannot tell."""
+
+    tezos: Server | None
+    timeout: float
+    allow_whitelist: bool
+    allow_halted: bool
+
+    def check_halt(self, read: Callable[[str], bytes | None]) -> None:
+        try:
+            is_halted = read(HALT_PATH) is not None
+        except Error as failure:
+            warn(f"could not check whether the rollup is halted: {failure}")
+            return
+        if is_halted:
+            refuse("the rollup is halted, and pays no exit", self.allow_halted, "allow_halted")
+
+    def check_whitelist(self, rollup: str) -> None:
+        if self.tezos is None:
+            warn(f"could not check who may stake on {rollup}: that needs tezos_url")
+            return
+        path = f"/chains/main/blocks/head/context/smart_rollups/smart_rollup/{rollup}/whitelist"
+        try:
+            is_public = self.tezos.call(path, lambda said: said is None, self.timeout)
+        except Error:
+            warn(f"could not check who may stake on {rollup}: the L1 node does not show its whitelist")
+            return
+        if not is_public:
+            refuse(f"{rollup} has a whitelist of stakers, who can take all deposits", self.allow_whitelist,
+                   "allow_whitelist")

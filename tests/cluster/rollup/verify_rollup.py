@@ -1,0 +1,259 @@
+#!/usr/bin/env python3
+"""`dsn verify-rollup` against stubs of an L1 node and a rollup node. Each case changes one thing in an honest rollup.
+tests/octez/verified.py has the real programs."""
+
+import copy
+import pathlib
+import struct
+import sys
+
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[3]))
+from tests.lib.bank import BRIDGE, USER, unbase58
+from tests.lib.harness import Cluster, check, main
+from tests.lib.origination_tools import ROLLUP, JsonServer, recorded
+from tests.lib.verify_rollup import expect, with_section
+from tests.lib.wrapped import GUEST
+
+NOTICE = 100_800
+FIRST = 100
+FINAL = FIRST + 3 * NOTICE
+CONTEXT = f"context/smart_rollups/smart_rollup/{ROLLUP}/"
+CONTRACT = f"context/contracts/{BRIDGE}/"
+NEED_NODE = "commitments committee backing halt"
+RECORD_BYTES = 41 + 4 * 68
+
+
+def prim(name, *arguments):
+    return {"prim": name, "args": list(arguments)} if arguments else {"prim": name}
+
+
+BYTES, NAT = prim("bytes"), prim("nat")
+TICKET = prim("ticket", prim("pair", NAT, prim("option", BYTES)))
+
+
+def rollup_type(*deposit):
+    return prim("or", BYTES, prim("or", prim("pair", prim("address"), *deposit), NAT))
+
+
+def commitment(level, predecessor, state="srs1true"):
+    return {"compressed_state": state, "inbox_level": level, "predecessor": predecessor}
+
+
+def config_of(packed):
+    return packed[-4 - int.from_bytes(packed[-4:], "little"):-4]
+
+
+class World:
+    def __init__(self, cluster):
+        self.cluster, self.folder = cluster, cluster.directory
+        self.built = cluster.build / "tests/kernel/kernel_bank.wasm"
+        self.packed = self.pack("packed", "--bridge", BRIDGE, "--installer", self.folder / "pages")
+        self.installer = (self.folder / "pages/installer.wasm").read_bytes()
+        self.next = self.write("next", with_section(self.built.read_bytes(), b"next"))
+        self.root = self.dsn("upgrade", "propose", "--rollup", ROLLUP, "--until", 1, "--kernel", self.next,
+                             "--output", self.folder / "proposal").stdout.split()[-1]
+        self.honest_script = recorded()["bridge_v4 that claims to be bound"]["script"]
+        self.honest_script["storage"][0] = prim("Right", {"bytes": f"03{unbase58(ROLLUP).hex()}00"})
+        self.honest_script["storage"][7]["args"][0]["args"][0] = {"bytes": "01" + "00" * 21}
+        self.l1_url, self.node_url = JsonServer(self.answer_as_l1).url, JsonServer(self.answer_as_node).url
+        self.reset()
+
+    def dsn(self, *words, code=0):
+        return self.cluster.run(self.cluster.tool("dsn"), *words, code=code)
+
+    def write(self, name, data):
+        (self.folder / name).write_bytes(data)
+        return self.folder / name
+
+    def pack(self, name, *flags, kernel=None):
+        self.dsn("pack-kernel", "--kernel", kernel or self.built, "--committee", self.cluster.committee,
+                 "--application", "own", "--output", self.folder / name, *flags)
+        return self.folder / name
+
+    def reset(self):
+        self.kernel, self.final, self.lag, self.oldest = self.packed, FINAL, 0, 0
+        self.announced = range(0)  # the levels in which /upgrade names the next kernel
+        self.script = copy.deepcopy(self.honest_script)
+        self.origination = {"kind": "smart_rollup_originate", "pvm_kind": "wasm_2_0_0", "kernel": self.installer.hex(),
+                            "parameters_ty": rollup_type(BYTES, TICKET),
+                            "metadata": {"operation_result": {"status": "applied", "address": ROLLUP}}}
+        decoy = self.origination | {"metadata": {"operation_result": {"status": "applied", "address": "sr1other"}}}
+        self.blocks = {FIRST: [decoy, self.origination, decoy]}
+        self.context = {"genesis_info": {"level": FIRST}, "whitelist": None, "stakers": [USER], "ticket_balance": "5",
+                        "last_cemented_commitment_hash_with_level": {"hash": "src1a"},
+                        f"staker/{USER}/staked_on_commitment": {"hash": "src1c"},
+                        "commitment/src1a": commitment(FINAL - 30, "src1"),
+                        "commitment/src1b": commitment(FINAL - 20, "src1a"),
+                        "commitment/src1c": commitment(FINAL - 10, "src1b")}
+        self.l1 = {"hash": "B1", "context/constants": {"minimal_block_delay": "6"},
+                   CONTRACT + "script": self.script, CONTRACT + "balance": "5"}
+        self.values = {"/kernel/boot.wasm": self.packed.read_bytes(), "/epoch": bytes(8), "/settings": bytes(54),
+                       "/authorities/0": config_of(self.packed.read_bytes())[1:1 + RECORD_BYTES],
+                       "/state/locked": struct.pack(">Q", 5)}
+
+    def originate(self, kernel):
+        """Without an installer."""
+        self.kernel, self.values["/kernel/boot.wasm"] = kernel, kernel.read_bytes()
+        self.origination["kernel"] = kernel.read_bytes().hex()
+
+    def answer_as_l1(self, path):
+        block, _, rest = path.removeprefix("/chains/main/blocks/").partition("/")
+        if rest.startswith("operations/3"):
+            contents = self.blocks.get(int(block), [])
+            return None if contents is None else [{"contents": contents}]
+        if rest.startswith(CONTEXT):
+            return self.context[rest.removeprefix(CONTEXT)]
+        return {"level": self.final} if rest == "header" else self.l1[rest]
+
+    def answer_as_node(self, path):
+        if path == "/global/smart_rollup_address":
+            return ROLLUP
+        block, _, rest = path.removeprefix("/global/block/").partition("/")
+        level = int(block) if block.isdecimal() else self.final - self.lag
+        if level < self.oldest:
+            raise LookupError(path)
+        key = rest.partition("?key=")[2]
+        if key == "/upgrade" and level in self.announced:
+            return struct.pack("<QQ", 1, self.announced.start + NOTICE).hex() + self.root
+        if key:
+            return self.values[key].hex() if key in self.values else None
+        return {"level": level, "hash": "B1", "state_hash": "srs1true"}[rest]
+
+    def flags(self, has_node=True):
+        return ("--l1-node-url", self.l1_url, "--rollup", ROLLUP, "--kernel", self.kernel, "--committee",
+                self.cluster.committee, "--rollup-node-url", self.node_url if has_node else "")
+
+    def expect(self, why, *flags, has_node=True, **verdicts):
+        """Afterwards the rollup is honest again."""
+        report = expect(self.cluster, why, *self.flags(has_node), *flags, **verdicts)
+        self.reset()
+        return report
+
+
+def originations(world):
+    report = world.expect("an honest rollup")
+    check(all("(trusts " in line for line in report.splitlines() if line.startswith("ok")), report)
+    world.kernel = world.built
+    world.expect("the kernel as built")
+    world.originate(world.packed)
+    world.expect("no installer")
+    refused = {"wrong": "origination", "unchecked": "kernels"}
+    other_code = world.installer.replace(b"/incoming", b"/state/ap")
+    other_root = world.installer[:-32] + bytes(32)
+    for why, installer, is_given, verdicts in (("other code", other_code, False, refused),
+                                               ("other code of the user's", other_code, True, {}),
+                                               ("another root", other_root, True, refused)):
+        world.origination["kernel"] = installer.hex()
+        world.expect(why, "--installer", world.write("own", installer) if is_given else "", **verdicts)
+    world.kernel, world.origination["kernel"] = world.built, "00"
+    world.expect("no kernel at all", wrong="origination", unchecked="others")
+    hidden = world.pack("hidden", "--bridge", BRIDGE, "--bridge-timeout", 1).read_bytes()[world.built.stat().st_size:]
+    world.originate(world.write("twice", world.packed.read_bytes() + hidden))
+    world.expect("a second configuration", **refused)
+    del world.origination["metadata"]
+    world.expect("a pruned receipt", unchecked="origination binding kernels")
+    world.originate(world.pack("bridgeless"))
+    world.expect("no bridge", wrong="bridge")
+    world.dsn("kernel", "wrap", world.cluster.build / GUEST, "--output", world.folder / "wrapped.wasm")
+    world.originate(world.pack("guest", kernel=world.folder / "wrapped.wasm"))
+    world.expect("a wrapped kernel", has_node=False, unchecked="commitments committee guest")
+
+
+def later_kernels(world):
+    for start in FIRST, FIRST + NOTICE // 2 + 1, FINAL - NOTICE:
+        world.announced = range(start, start + NOTICE)
+        world.expect(f"a kernel that left no trace after a notice from {start}", wrong="kernels")
+    world.announced = range(FIRST, FIRST + NOTICE - 1)
+    world.expect("one that was cancelled in time")
+    for flags in (), ("--upgrades", world.next):
+        world.announced, world.values["/kernel/boot.wasm"] = range(FIRST, FINAL + 1), world.next.read_bytes()
+        world.expect("an upgrade", *flags, wrong="" if flags else "kernels running")
+        world.announced = range(FINAL - 5, FINAL + 1)
+        world.expect("a pending upgrade", *flags, wrong="" if flags else "upgrade")
+    world.oldest = FINAL - 50
+    world.expect("a rollup node that prunes", unchecked="kernels")
+
+
+def by_l1_alone(world):
+    def posted(address):
+        return [{"message": ["", "00", f"00{address.hex()}04{'00' * 12}{world.root}"]}]
+
+    world.expect("too many levels", has_node=False, unchecked=NEED_NODE + " kernels upgrade")
+    for why, contents, flags, unchecked in (
+            ("another rollup's announcement", posted(bytes(20)), (), ""),
+            ("a given kernel", posted(unbase58(ROLLUP)), ("--upgrades", world.next), "upgrade"),
+            ("an unknown kernel", posted(unbase58(ROLLUP)), (), "upgrade kernels"),
+            ("a missing block", None, (), "upgrade kernels")):
+        world.final, world.blocks[FIRST + 3] = FIRST + 3, contents
+        world.expect(why, *flags, has_node=False, unchecked=f"{NEED_NODE} {unchecked}")
+    world.final, world.blocks[FIRST + 3] = FIRST + 3, posted(unbase58(ROLLUP))
+    world.expect("a stranger's message, which the kernel ignored")
+
+
+def bridges(world):
+    world.script["code"][-1]["args"][0][0] = prim("DUP")
+    world.expect("one changed instruction", wrong="bridge")
+    for field, value in (0, prim("Right", {"bytes": "03" + "00" * 21})), (7, prim("None")):
+        world.script["storage"][field] = value
+        world.expect(f"storage with {value}", wrong="binding")
+    for wrong, value in (("", rollup_type(prim("pair", BYTES, TICKET))), ("binding", BYTES),
+                         ("binding", rollup_type(BYTES | {"annots": ["%default"]}, TICKET))):
+        world.origination["parameters_ty"] = value
+        world.expect(f"the type {value}", wrong=wrong)
+    old = world.write("old", world.built.read_bytes().replace(b"bridge_v3 token", b"bridge_v3 tokeN"))
+    world.expect("a kernel without tokens", "--upgrades", old, wrong="binding")
+    world.context["ticket_balance"] = "4"
+    world.expect("missing tickets", wrong="backing")
+
+
+def stakers(world):
+    world.context["whitelist"] = [USER]
+    world.expect("a whitelist", wrong="whitelist")
+    for name in "abc":
+        world.context[f"commitment/src1{name}"]["compressed_state"] = "srs1wrong"
+        world.expect(f"the false commitment {name}", wrong="commitments")
+    for path in "whitelist", "commitment/src1b", "ticket_balance":
+        del world.context[path]
+    world.expect("routes that the node refuses", unchecked="whitelist commitments backing")
+    world.lag = 21
+    world.expect("a rollup node that is behind", unchecked=NEED_NODE + " kernels upgrade")
+    world.l1["hash"] = "B2"
+    world.expect("one of another chain", unchecked=NEED_NODE + " kernels upgrade")
+
+
+def governance(world):
+    world.values["/fault/migration"] = b"the rollup is halted"
+    world.expect("a halt", wrong="halt")
+    world.values["/authorities/0"] = bytes(32) + world.values["/authorities/0"][32:]
+    world.expect("another committee", wrong="committee")
+    world.expect("a user who needs more time", "--min-notice", "8d", wrong="notice")
+    world.l1["context/constants"] = {"minimal_block_delay": "2"}
+    world.expect("short blocks", wrong="notice")
+    world.final = FIRST
+    world.originate(world.pack("hasty", "--bridge", BRIDGE, "--bridge-timeout", 599))
+    world.expect("a timeout for tests", wrong="notice")
+    packed = bytearray(world.packed.read_bytes())
+    packed[packed.rindex(bytes(20) + struct.pack("<I", 7200)) + 23] = 1
+    world.originate(world.write("slow", packed))
+    world.expect("a timeout of years", wrong="notice")
+
+
+def bad_input(world):
+    for code, text, *flags in ((2, "is an installer", "--kernel", world.folder / "pages/installer.wasm"),
+                               (2, "expected a DSN kernel", "--kernel", world.write("empty", b"")),
+                               (2, "missing", "--upgrades", world.folder / "missing"),
+                               (2, "expected an address", "--rollup", BRIDGE),
+                               (1, "lacks this rollup", "--rollup", "sr16gW4duQ14BRJ1Yj4HzGxgxUsZXhU8j2S2")):
+        done = world.dsn("verify-rollup", *world.flags(), *flags, code=code)
+        check(text in done.stderr.splitlines()[-1] and not done.stdout, f"{flags}: {done}")
+
+
+def test(args, directory, clusters):
+    clusters.append(cluster := Cluster(directory, args.build, count=4))
+    cluster.make_committee()
+    world = World(cluster)
+    for cases in originations, later_kernels, by_l1_alone, bridges, stakers, governance, bad_input:
+        cases(world)
+
+
+main(__doc__, test)
