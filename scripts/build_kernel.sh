@@ -84,7 +84,7 @@ done
 [ -z "$wrapper" ] || set -- -DWRAPPER "$@"
 [ -z "$application" ] || set -- -DAPPLICATION_SANDBOX ${STEP_LIMIT:+"-DSANDBOX_STEPS_MAX=$STEP_LIMIT"} "$@"
 for name in apply blake2b bridge bundle chain config crypto dsn_kernel handover inbox module pages scalar settings sha512 slots storage \
-    exits results upgrade verify withdrawal_message withdrawals work; do
+    exits pace results upgrade upgrade_failure verify withdrawal_message withdrawals work; do
     compile "$kernel/$name.c" "kernel_$name.o" $warnings "$@"
 done
 
@@ -113,13 +113,13 @@ if [ -z "$kernel_file$wrapper" ]; then
     done
 fi
 [ -z "$application" ] || rm -f "$kept"/runtime_*.o # STEP_LIMIT may have changed
-for name in ${application:+calls entry fault fees heap journal layout migration records report runtime sandbox spent timers}; do
+for name in ${application:+calls entry fault fees heap journal layout migration records report runtime sandbox spent timers trial}; do
     compile "$kernel/runtime/$name.c" "runtime_$name.o" $warnings "$@"
 done
 if [ -n "$application" ]; then
     compile common/tables/page.c common_page.o $warnings -O2 "$@" # every lookup scans hundreds of entries
     for name in common/tables/reader common/tables/schema $kernel/apps/tables $kernel/tables/ids $kernel/tables/moved \
-        $kernel/tables/bulk $kernel/tables/requests $kernel/tables/tables $kernel/tables/tree; do
+        $kernel/tables/bulk $kernel/tables/match $kernel/tables/requests $kernel/tables/tables $kernel/tables/tree; do
         compile "$name.c" "$(echo "$name" | tr / _).o" $warnings "$@"
     done
 fi
@@ -146,7 +146,7 @@ if [ -n "$application" ]; then
         objects="$objects $application"
     fi
     compile "$kernel/runtime/variables.c" variables_end.o -fno-lto -DSIDE='"end"'
-    memory="-z stack-size=98304 --export=__heap_base --export=sandbox.data_begin
+    memory="-z stack-size=98304 --export=__heap_base --export=sandbox.layout --export=sandbox.data_begin
         --export=sandbox.data_end --export=sandbox.zeros_begin --export=sandbox.zeros_end"
 elif [ -n "$wrapper" ]; then
     pages=$(sed -n 's/^#define WRAPPED_MEMORY_PAGES \([0-9]*\)u$/\1/p' common/wrapped/wrapped.h)

@@ -13,8 +13,11 @@ sandbox.entry can reach, except the other exports named sandbox.*, and changes t
 - They have a stack of their own, which is cleared after each callback. Boundary functions run on the kernel's stack.
 - A host call that has changed storage is reported to the export sandbox.wrote.
 
+It also appends the section that declares the layout (common/format/upgrade_records.h).
+
 It works on the output of wasm2wat, which has one instruction on a line."""
 import re
+import struct
 import subprocess
 import sys
 from dataclasses import dataclass, field, replace
@@ -342,12 +345,34 @@ def write(module: Module) -> str:
     return "(module\n" + "\n".join(fields) + ")\n"
 
 
+def read_word(module: Module, address: int) -> int:
+    """Of the memory at the start, which has zeros outside the data segments."""
+    word = bytearray(4)
+    for item in module.rest:
+        if found := re.fullmatch(r'\(data \(;\d+;\) \(i32.const (\d+)\) "(.*)"\)', item):
+            data = re.sub(r"\\(..)", lambda escape: chr(int(escape[1], 16)), found[2])
+            for index in range(len(word)):
+                if 0 <= (offset := address + index - int(found[1])) < len(data):
+                    word[index] = ord(data[offset])
+    return int.from_bytes(word, "little")
+
+
+def upgrade_section(module: Module) -> bytes:
+    name, version = b"dsn-upgrade", 1
+    layout = read_word(module, read_word(module, module.addresses["layout"]))
+    content = bytes([len(name)]) + name + struct.pack("<II", version, layout)
+    return bytes([0, len(content)]) + content
+
+
 def main() -> None:
     if len(sys.argv) != 2:
         sys.exit("usage: kernel_meter.py KERNEL.wasm")
     path = sys.argv[1]
     text = subprocess.run(["wasm2wat", "--no-debug-names", path], check=True, stdout=subprocess.PIPE, text=True).stdout
-    subprocess.run(["wat2wasm", "-", "-o", path], check=True, input=write(parse(text)), text=True)
+    module = parse(text)
+    subprocess.run(["wat2wasm", "-", "-o", path], check=True, input=write(module), text=True)
+    with open(path, "ab") as file:
+        file.write(upgrade_section(module))
 
 
 if __name__ == "__main__":

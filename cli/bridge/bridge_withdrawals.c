@@ -5,6 +5,7 @@
 #include "cli/bridge/bridge_execute.h"
 #include "cli/bridge/bridge_session.h"
 #include "cli/bridge/bridge_token.h"
+#include "common/format/upgrade_records.h"
 #include "common/tezos/tezos.h"
 
 /* Three days before a message expires. */
@@ -193,7 +194,10 @@ void bridge_resend(struct session *session, const char *const *arguments)
     snprintf(text, sizeof text, "/withdrawals/%" PRIu64 "/paid", message.first);
     session_require(session, !session_read_value(session, &paid_at, sizeof paid_at, text), ERR_IO,
                     "its message is paid already");
-    const json_int_t from = message.level + (json_int_t)config_again_levels(&session->bridge);
+    struct l1_time time = {0};
+    (void)session_read_value(session, &time, sizeof time, L1_TIME_PATH);
+    const json_int_t from =
+        message.level + (json_int_t)l1_time_scale(&time, config_again_levels(&session->bridge));
     snprintf(text, sizeof text, "its message can be sent again from level %lld on", from);
     session_require(session, json_integer_value(head) >= from, ERR_IO, text);
     json_decref(head);

@@ -134,7 +134,7 @@ static bool has_rollup_finished(struct session *session)
     json_t *kernel = ask_value(session, block, ROLLUP_KERNEL_PATH);
     const bool is_new = rollup_is_kernel(kernel, &session->root);
     json_decref(kernel);
-    return is_new && now.stage != MIGRATION_RUNNING;
+    return now.stage == MIGRATION_FAILED || (is_new && now.stage != MIGRATION_RUNNING);
 }
 
 static bool has_sequencer_finished(struct session *session)

@@ -2,12 +2,14 @@
 
 #include <inttypes.h>
 #include <stdio.h>
+#include <stdlib.h>
 
 #include "cli/ask.h"
 #include "cli/connect.h"
 #include "cli/kernel/kernel_pages.h"
 #include "cli/kernel/migration_status.h"
 #include "cli/output.h"
+#include "common/format/upgrade_records.h"
 #include "common/tezos/tezos.h"
 #include "rollup-kernel/host/host.h"
 
@@ -99,20 +101,67 @@ static void show_if_running(const struct announced_source *source, const struct 
     json_decref(json);
 }
 
-static void show_migration(const struct announced_source *source)
+/* Zeros if the node does not answer. */
+static struct migration_status show_migration(const struct announced_source *source)
 {
     const struct server node = node_of(source);
     char block[ROLLUP_HASH_BYTES];
-    struct migration_status migration;
+    struct migration_status migration = {0};
     struct error_line unused;
 
     if (source->prefix[0] == '\0' && migration_status_block(block, &node, &unused) == OK &&
         migration_status_read(&migration, &node, block, &unused) == OK && migration.line[0] != '\0')
         printf("%s\n", migration.line);
+    return migration;
+}
+
+static bool runs_declared_kernel(const struct announced_source *source)
+{
+    struct upgrade_declaration declaration;
+    char path[TEZOS_PATH_BYTES];
+    struct error_line unused;
+    size_t len;
+
+    tezos_durable_path(path, TEZOS_VALUE, "finalized", ROLLUP_KERNEL_PATH);
+    json_t *json = ask_node(source, path, &unused);
+    const size_t capacity = json_string_length(json) / 2;
+    uint8_t *wasm = malloc(capacity + 1);
+    CHECK(wasm != NULL);
+    const bool is_declared = rollup_read_hex(wasm, &len, capacity, json) &&
+                             upgrade_read_declaration(&declaration, (struct bytes){wasm, len});
+    free(wasm);
+    json_decref(json);
+    return is_declared;
+}
+
+/* What the files alone show of the kernel's trial. */
+static enum status check_trial(const struct announced_source *source,
+                               const struct migration_status *migration,
+                               struct bytes wasm,
+                               struct error_line *error)
+{
+    const bool has_way_back = !migration->is_halted && runs_declared_kernel(source);
+    struct upgrade_declaration next;
+
+    if (migration->is_halted) printf("users cannot exit during this notice\n");
+    if (!upgrade_read_declaration(&next, wasm))
+        return !has_way_back
+                   ? OK
+                   : error_line_set(error, ERR_CONFIG,
+                                    "that kernel could not undo a failed upgrade, and will "
+                                    "not be activated; build its application with this release");
+    printf("layout %u\n", next.layout);
+    if (!has_way_back)
+        printf("the running kernel cannot return, so a failure would halt the rollup\n");
+    if (next.layout >= migration->summary.layout) return OK;
+    return error_line_set(error, ERR_CONFIG,
+                          "that kernel has layout %u; expected at least the state's, which is %u",
+                          next.layout, migration->summary.layout);
 }
 
 static enum status read_kernel(const struct announced_source *source,
                                const struct rollup_values *values,
+                               const struct migration_status *migration,
                                const char *output,
                                struct error_line *error)
 {
@@ -129,10 +178,12 @@ static enum status read_kernel(const struct announced_source *source,
         return error_line_set(error, ERR_MISSING, "that is no kernel, and will not be activated");
     printf("complete, %zu bytes\n", wasm.len);
     if (output[0] != '\0') status = output_write(output, OUTPUT_KERNEL, writer_view(&wasm), error);
-    return status == OK ? check_namespace(values->namespace, writer_view(&wasm), error) : status;
+    if (status == OK) status = check_namespace(values->namespace, writer_view(&wasm), error);
+    return status == OK ? check_trial(source, migration, writer_view(&wasm), error) : status;
 }
 
-/* A handover that reaches the rollup after its kernel has lapsed stops the rollup. This leaves it a day. */
+/* A handover that reaches the rollup after its kernel has lapsed installs nothing, and stops a kernel of an earlier release.
+ * This leaves it a day. */
 #define LAPSE_MARGIN_LEVELS 14400u
 
 static void show_progress(const struct rollup_values *values)
@@ -177,18 +228,19 @@ enum status announced_show(struct digest *ret_root,
     if (status != OK) return status;
     const struct announcement announced = values.upgrade;
     *ret_root = announced.root;
-    show_migration(source);
+    const struct migration_status migration = show_migration(source);
     printf("announcement %" PRIu64 "\n", announced.number);
     if (digest_is_zero(&announced.root))
-        return error_line_set(error, ERR_MISSING, "no kernel is announced%s",
-                              announced.number > 0
-                                  ? "; the last one lapsed or was cancelled, or is the running one"
-                                  : "");
+        return error_line_set(
+            error, ERR_MISSING, "no kernel is announced%s",
+            announced.number > 0
+                ? "; the last one lapsed, failed or was cancelled, or is the running one"
+                : "");
     hex_encode(root, announced.root.bytes, sizeof announced.root);
     printf("kernel %s\n", root);
     show_progress(&values);
     if (announced.from == 0) show_if_running(source, &announced.root);
-    status = read_kernel(source, &values, output, error);
+    status = read_kernel(source, &values, &migration, output, error);
     if (status != OK) return status;
     if (announced.from == 0) return check_time_left(source, values.upgrade_lapses, error);
     return error_line_set(

@@ -1,5 +1,5 @@
 /* The kernel that is announced, as a finalized block of the rollup has it. A handover that names another one, or comes too
- * early, holds the rollup up for a whole notice (docs/spec/kernel.md#upgrades). */
+ * early, holds the rollup up for a whole notice (docs/spec/upgrades.md). */
 #ifndef CLI_KERNEL_ANNOUNCED_H
 #define CLI_KERNEL_ANNOUNCED_H
 

@@ -11,6 +11,7 @@
 #include "cli/kernel/kernel_pages.h"
 #include "cli/kernel/kernel_warn.h"
 #include "common/file.h"
+#include "common/format/upgrade_records.h"
 
 /* As in rollup-kernel/kernel/apps/installer.c. */
 #define INSTALLER_DEPTH 3u
@@ -80,6 +81,7 @@ static enum status print_kernel(struct bytes file,
                                 struct error_line *error)
 {
     static struct config config; /* large */
+    struct upgrade_declaration declaration;
     struct wrapped_options options;
     uint8_t hash[crypto_hash_sha256_BYTES];
     char hex[2 * sizeof hash + 1];
@@ -95,6 +97,7 @@ static enum status print_kernel(struct bytes file,
     printf("sha256: %s\nkernel bytes: %zu\n", hex, wasm.len);
     printf("installer: %s\n", yes_no(wasm.data != file.data));
     if (wrapped_read_options(&options, wasm)) print_options(&options);
+    if (upgrade_read_declaration(&declaration, wasm)) printf("layout: %u\n", declaration.layout);
     printf("packed: %s\n", yes_no(status == OK));
     if (status == OK) print_config(&config, wasm);
     kernel_warn_of_wrapper(info_program.name, wasm);

@@ -3,11 +3,12 @@
 #include <inttypes.h>
 #include <stdio.h>
 
+#include "common/format/upgrade_records.h"
 #include "common/tezos/tezos.h"
 
 struct value {
     size_t len; /* 0 if there is none, or it is too long to be the kernel's */
-    uint8_t bytes[OUTCOME_REASON_BYTES_MAX];
+    uint8_t bytes[sizeof(struct upgrade_failure)];
 };
 
 static enum status read_value(struct value *ret_value,
@@ -57,19 +58,30 @@ enum status migration_status_read(struct migration_status *ret_status,
                                   const char *block,
                                   struct error_line *error)
 {
-    struct value layout, progress, fault;
+    struct value layout, progress, fault, undone;
+    struct upgrade_failure failure;
     enum status status = read_value(&layout, node, block, LAYOUT_PATH, error);
 
     if (status == OK) status = read_value(&progress, node, block, MIGRATION_PROGRESS_PATH, error);
     if (status == OK) status = read_value(&fault, node, block, MIGRATION_FAULT_PATH, error);
+    if (status == OK) status = read_value(&undone, node, block, UPGRADE_FAILURE_PATH, error);
     if (status != OK) return status;
     const struct value *summary = progress.len > 0 ? &progress : &layout;
     *ret_status = (struct migration_status){
         .stage = progress.len > 0 ? MIGRATION_RUNNING : MIGRATION_IDLE,
+        .is_halted = fault.len > 0,
         .summary = layout_summary_decode((struct bytes){summary->bytes, summary->len}),
     };
     if (fault.len > 0) ret_status->stage = MIGRATION_FAILED;
     describe(ret_status, &fault);
+    if (fault.len == 0 &&
+        upgrade_failure_decode(&failure, (struct bytes){undone.bytes, undone.len})) {
+        ret_status->stage = MIGRATION_FAILED;
+        (void)snprintf(ret_status->line, sizeof ret_status->line,
+                       "the upgrade at pre-block %" PRIu64
+                       " failed, and the previous kernel runs: %s",
+                       failure.id.index, failure.reason);
+    }
     return OK;
 }
 

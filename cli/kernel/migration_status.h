@@ -7,6 +7,7 @@
 
 struct migration_status {
     enum { MIGRATION_IDLE, MIGRATION_RUNNING, MIGRATION_FAILED } stage;
+    bool is_halted;                /* otherwise a failed upgrade was undone */
     struct layout_summary summary; /* while it runs, the progress */
     char line[320];                /* for a person; empty if the state has layout 0 and is idle */
 };

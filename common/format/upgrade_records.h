@@ -74,7 +74,8 @@ static inline bool upgrade_failure_decode(struct upgrade_failure *ret_failure, s
     if (value.len <= sizeof ret_failure->id) return false;
     memset(ret_failure, 0, sizeof *ret_failure);
     memcpy(&ret_failure->id, value.data, sizeof ret_failure->id);
-    for (size_t i = 0; i < UPGRADE_REASON_BYTES_MAX && sizeof ret_failure->id + i < value.len; i++) {
+    for (size_t i = 0; i < UPGRADE_REASON_BYTES_MAX && sizeof ret_failure->id + i < value.len;
+         i++) {
         const uint8_t byte = value.data[sizeof ret_failure->id + i];
 
         ret_failure->reason[i] = (char)(byte < ' ' || byte > '~' ? '?' : byte);

@@ -396,17 +396,21 @@ static bool is_forced(uint32_t ahead)
            bridge_is_forced(cursor->index, cursor->batch, forcing_position(cursor, ahead));
 }
 
-bool apply_timer_follows(void)
+/* The header whose time the next item sees. */
+static const struct preblock *seen_header(void)
 {
-    return HAS_TIMERS && !applier.careful && !applier.ending && timers_are_due(&applier.preblock);
+    return is_forced(0) ? bridge_header() : &applier.preblock;
 }
 
-/* Once a timer has run, a forced item sees the time of that pre-block. So the other due timers come before it. */
+bool apply_timer_follows(void)
+{
+    return HAS_TIMERS && !applier.careful && !applier.ending && timers_are_due(seen_header());
+}
+
+/* Timers are due at the time that a forced item sees if that pre-block's timers have only begun, or if it came during a halt. */
 static enum dsn_event forced_event(void)
 {
-    if (!HAS_TIMERS || !timers_have_begun(applier.cursor.index + 1)) return DSN_FORCED;
-    load_header();
-    return HAS_TIMERS && timers_are_due(&applier.preblock) ? APPLY_TIMER : DSN_FORCED;
+    return HAS_TIMERS && timers_are_due(bridge_header()) ? APPLY_TIMER : DSN_FORCED;
 }
 
 /* Commits what is done of it; it will be read again. */
@@ -530,7 +534,7 @@ static bool begin_event(struct dsn_item *ret_item)
         .batch = applier.cursor.batch,
         .transaction = applier.cursor.transaction,
         .is_last = applier.ending || applier.careful || applier.next.len == 0 || is_forced(1),
-        .preblock = &applier.preblock,
+        .preblock = is_timer(applier.event) ? seen_header() : &applier.preblock,
     };
     if (is_item(applier.event)) {
         const enum dsn_event kind = skip ? DSN_IDLE : bridge_read(ret_item, applier.batch);
@@ -540,7 +544,7 @@ static bool begin_event(struct dsn_item *ret_item)
         return is_item(kind);
     }
     if (skip) apply_count_trap();
-    if (HAS_TIMERS && skip && is_timer(applier.event)) timers_give_up(applier.preblock.index);
+    if (HAS_TIMERS && skip && is_timer(applier.event)) timers_give_up(ret_item->preblock->index);
     return !skip;
 }
 

@@ -2,6 +2,7 @@
 
 #include "common/wrapped/wrapped.h"
 #include "rollup-kernel/kernel/host.h"
+#include "rollup-kernel/kernel/pace.h"
 #include "rollup-kernel/kernel/storage.h"
 #include "rollup-kernel/kernel/withdrawals.h"
 #include "rollup-kernel/kernel/wrapper_hooks.h"
@@ -94,7 +95,7 @@ void bridge_force(struct forcing *here, uint64_t delayed, int32_t level)
     if (bridge.timeout == 0 || forcing.until > 0 || here->until == here->from) return;
     path_set_item(&path, "/log", done.items + 1);
     storage_read_at(&path, 0, &came, sizeof came);
-    if ((uint64_t)(level - came) <= (uint64_t)bridge.timeout << (delayed > done.items)) return;
+    if ((uint64_t)(level - came) <= pace_levels(bridge.timeout) << (delayed > done.items)) return;
 
     /* What trapped at the cursor did so before these items: it is tried anew. */
     path_set(&path, "/run");

@@ -2,7 +2,9 @@
 
 #include "rollup-kernel/kernel/bridge.h"
 #include "rollup-kernel/kernel/host.h"
+#include "rollup-kernel/kernel/pace.h"
 #include "rollup-kernel/kernel/storage.h"
+#include "rollup-kernel/kernel/wrapper_hooks.h"
 
 struct accepted chain_accepted;
 struct config_namespace chain_namespace;
@@ -105,6 +107,7 @@ void chain_advance(void)
             break;
         }
         if (next.delayed > items) break;
+        if (HAS_PACE && !IS_WRAPPER && pace_is_ahead(next.timestamp)) break; /* wrapper_holds */
         header_path(&from, next.index);
         chain_accepted = (struct accepted){next.index, digest};
         header_path(&to, next.index);

@@ -1,6 +1,6 @@
 /* The chain of certified pre-block headers in storage.
  *
- *   /certified/N   a header that a certificate covers, while a header before it is missing
+ *   /certified/N   a header that a certificate covers, while a header before it is missing or it is dated ahead of L1
  *   /pending/N     a header that is connected to the start of the chain and not applied
  *   /accepted      the last connected index, and /accepted/digest its digest
  *

@@ -7,9 +7,11 @@
 #include "rollup-kernel/kernel/config.h"
 #include "rollup-kernel/kernel/host.h"
 #include "rollup-kernel/kernel/inbox.h"
+#include "rollup-kernel/kernel/pace.h"
 #include "rollup-kernel/kernel/results.h"
 #include "rollup-kernel/kernel/runtime/fault.h"
 #include "rollup-kernel/kernel/runtime/layout.h"
+#include "rollup-kernel/kernel/runtime/trial.h"
 #include "rollup-kernel/kernel/storage.h"
 #include "rollup-kernel/kernel/upgrade.h"
 #include "rollup-kernel/kernel/work.h"
@@ -103,6 +105,17 @@ bool kernel_install(struct bytes body)
 }
 #endif
 
+/* Every release deletes /format when it activates a kernel, or never had it. So a kernel knows its first run by that. */
+static void state_format(void)
+{
+    uint8_t stated = 0;
+
+    if (HAS_LAYOUT) storage_read("/format", &stated, sizeof stated);
+    if (stated == POSTING_FORMAT_LARGE_SLOTS) return;
+    if (HAS_LAYOUT && chain_accepted.index > 0) trial_adopt(apply_index());
+    storage_write("/format", &(uint8_t){POSTING_FORMAT_LARGE_SLOTS}, 1);
+}
+
 bool dsn_open(const char *prefix)
 {
     storage_prefix = prefix;
@@ -115,7 +128,8 @@ bool dsn_open(const char *prefix)
     }
     chain_load();
     if (has_application(CONFIG_APPLICATION_OWN)) bridge_open(chain_namespace.number);
-    storage_write("/format", &(uint8_t){POSTING_FORMAT_LARGE_SLOTS}, 1);
+    if (HAS_PACE) pace_open();
+    state_format();
     upgrade_open(false);
     inbox_open(kernel_arena);
     is_applying = false;

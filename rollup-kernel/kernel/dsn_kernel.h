@@ -62,7 +62,7 @@ struct dsn_item {
 bool dsn_open(const char *prefix);
 
 /* Right after it, in each run, by a kernel that wants it: the committee may replace the WHOLE kernel, after notice
- * (docs/spec/kernel.md#upgrades). dsn_next then writes /kernel/boot.wasm and says DSN_AGAIN. The next kernel must
+ * (docs/spec/upgrades.md). dsn_next then writes /kernel/boot.wasm and says DSN_AGAIN. The next kernel must
  * use the same prefix. Without this call the committee only orders transactions, and hands that over to the next one. */
 void dsn_allow_upgrades(void);
 

@@ -3,6 +3,7 @@
 #include "rollup-kernel/kernel/apply.h"
 #include "rollup-kernel/kernel/bridge.h"
 #include "rollup-kernel/kernel/chain.h"
+#include "rollup-kernel/kernel/pace.h"
 #include "rollup-kernel/kernel/storage.h"
 #include "rollup-kernel/kernel/withdrawals.h"
 #include "rollup-kernel/kernel/wrapper_hooks.h"
@@ -19,7 +20,7 @@ struct exits {
     uint64_t messages;    /* the application's own messages */
 
     uint64_t settled;  /* withdrawals that are known to be paid or expired */
-    uint64_t deadline; /* the level at which every message counts as expired */
+    uint64_t deadline; /* the level at which every message counts as expired, with blocks of 6 s */
 };
 
 /* A handover has no transactions, and may itself wait for these exits. */
@@ -49,7 +50,8 @@ static enum exits_progress advance(struct exits *exits, int32_t level)
         exits->deadline = (uint64_t)level + config_again_levels(&bridge);
         exits->phase = PHASE_PAYING;
     }
-    if ((uint64_t)level >= exits->deadline) return EXITS_DONE;
+    const uint64_t expiry = config_again_levels(&bridge);
+    if ((uint64_t)level >= exits->deadline - expiry + pace_levels(expiry)) return EXITS_DONE;
     if (exits->messages > 0) return EXITS_PENDING; /* nobody acknowledges these */
     exits->settled = withdrawals_skip_settled(exits->settled, exits->withdrawals, level);
     return exits->settled >= exits->withdrawals ? EXITS_DONE : EXITS_PENDING;

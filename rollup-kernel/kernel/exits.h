@@ -1,5 +1,5 @@
 /* Holds back a change that could take the deposits, until the exits that were asked for during its notice are complete.
- * docs/spec/kernel.md, "Exits come first", has the argument.
+ * docs/spec/upgrades.md, "Exits come first", has the argument.
  *
  *   notice ends --APPLYING--> the log is applied --SENDING--> all is in the outbox --PAYING--> paid or expired: DONE
  *

@@ -25,6 +25,9 @@
 /* What the machine runs. */
 #define HOST_KERNEL_PATH "/kernel/boot.wasm"
 
+/* The machine could not load a new kernel, and has put the one before back. It exists until a run ends without a trap. */
+#define HOST_UPGRADE_ERROR_PATH "/readonly/kernel/env/upgrade_error"
+
 /* Level and position of a message. The kernel must not let a transaction see either. */
 struct host_message_info {
     int32_t level;

@@ -7,6 +7,7 @@
 #include "rollup-kernel/kernel/config.h"
 #include "rollup-kernel/kernel/handover.h"
 #include "rollup-kernel/kernel/host.h"
+#include "rollup-kernel/kernel/pace.h"
 #include "rollup-kernel/kernel/pages.h"
 #include "rollup-kernel/kernel/settings.h"
 #include "rollup-kernel/kernel/slots.h"
@@ -14,19 +15,23 @@
 #include "rollup-kernel/kernel/upgrade.h"
 #include "rollup-kernel/kernel/verify.h"
 #include "rollup-kernel/kernel/withdrawals.h"
+#include "rollup-kernel/kernel/wrapper_hooks.h"
 
-#define MESSAGE_INTERNAL  0u
-#define MESSAGE_EXTERNAL  1u
-#define INTERNAL_TRANSFER 0u
-#define INTERNAL_SLOTS    5u
-#define FRAME_TARGETTED   0u
-#define TAG_SEGMENT       1u
-#define TAG_PAGE          2u
-#define TAG_BUNDLE        3u
-#define TAG_SETTINGS      5u
-#define TAG_BUNDLE_END    7u
-#define TAG_BUNDLE_START  8u
-#define TAG_LAST          8u
+#define MESSAGE_INTERNAL   0u
+#define MESSAGE_EXTERNAL   1u
+#define INTERNAL_TRANSFER  0u
+#define INTERNAL_START     1u
+#define INTERNAL_INFO      3u
+#define INTERNAL_MIGRATION 4u
+#define INTERNAL_SLOTS     5u
+#define FRAME_TARGETTED    0u
+#define TAG_SEGMENT        1u
+#define TAG_PAGE           2u
+#define TAG_BUNDLE         3u
+#define TAG_SETTINGS       5u
+#define TAG_BUNDLE_END     7u
+#define TAG_BUNDLE_START   8u
+#define TAG_LAST           8u
 
 /* Kind, frame and address: what comes before the tag. */
 #define FRAME_BYTES (2u + HOST_ADDRESS_BYTES)
@@ -274,12 +279,40 @@ static void begin_level(int32_t level)
     storage_delete_at("/runs");
     settings_begin_level(level);
     upgrade_begin_level(level);
+    if (HAS_PACE) pace_save();
     slots_begin_level(level);
     if (HAS_BRIDGE) withdrawals_begin_level(level);
 }
 
+/* Only tests have a period below the least timeout, and their blocks are short on purpose. */
+static bool has_real_periods(void)
+{
+    struct config_settings settings;
+
+    if (HAS_BRIDGE) return bridge.timeout >= BRIDGE_TIMEOUT_MIN;
+    settings_read(&settings);
+    return settings.notice >= BRIDGE_TIMEOUT_MIN;
+}
+
+/* A level begins with the message that has its time. False for those that L1 can put before it. */
+static bool take_time(int32_t level, const uint8_t *message, uint32_t len)
+{
+    struct reader reader = reader_make(message, len);
+
+    if (reader_u8(&reader) != MESSAGE_INTERNAL) return true;
+    const uint8_t kind = reader_u8(&reader);
+    const uint64_t seconds = reader_u64_be(&reader);
+
+    if (kind != INTERNAL_INFO || reader.failed)
+        return kind != INTERNAL_START && kind != INTERNAL_MIGRATION;
+    const bool is_stretching = has_real_periods();
+    if (is_stretching || !IS_WRAPPER) pace_begin_level(level, seconds, is_stretching);
+    return true;
+}
+
 bool inbox_take(int32_t level, const uint8_t *message, uint32_t len)
 {
+    if (HAS_PACE && !inbox.any && !take_time(level, message, len)) return false;
     if (!inbox.any) begin_level(level);
     if (len > 2 && message[0] == MESSAGE_INTERNAL && message[1] == INTERNAL_SLOTS)
         slots_take((struct bytes){message + 2, len - 2});

@@ -3,6 +3,8 @@
 #include "common/format/format.h"
 #include "rollup-kernel/kernel/bridge.h"
 #include "rollup-kernel/kernel/exits.h"
+#include "rollup-kernel/kernel/pace.h"
+#include "rollup-kernel/kernel/runtime/layout.h"
 #include "rollup-kernel/kernel/storage.h"
 #include "rollup-kernel/kernel/verify.h"
 #include "rollup-kernel/kernel/wrapper_hooks.h"
@@ -22,7 +24,7 @@ void settings_read(struct config_settings *ret_settings)
 
 uint64_t settings_notice(const struct config_settings *settings)
 {
-    return u64_max(settings->notice, HAS_BRIDGE ? config_upgrade_levels(&bridge) : 0);
+    return pace_levels(u64_max(settings->notice, HAS_BRIDGE ? config_upgrade_levels(&bridge) : 0));
 }
 
 /* A value in one piece: whoever writes a shorter one would leave the end of the one before. */
@@ -43,13 +45,24 @@ static void install(struct bytes settings)
     debug_number("settings", settings.data[0]);
 }
 
+/* Returns the level at which the notice ends now. */
+static uint32_t postpone(uint32_t stored)
+{
+    if (!HAS_PACE) return stored;
+    const bool is_paused = HAS_LAYOUT && layout_status() != LAYOUT_CURRENT;
+    const uint32_t ends = (uint32_t)u64_min(pace_postpone(stored, is_paused), UINT32_MAX);
+
+    if (ends != stored) storage_write("/settings/next", &ends, sizeof ends);
+    return ends;
+}
+
 void settings_begin_level(int32_t level)
 {
     uint8_t bytes[NEXT_BYTES_MAX];
     const uint32_t len = storage_read("/settings/next", bytes, sizeof bytes);
     struct reader reader = reader_make(bytes, len);
 
-    if (len == 0 || reader_u32(&reader) > (uint32_t)level) return;
+    if (len == 0 || postpone(reader_u32(&reader)) > (uint32_t)level) return;
     /* Not for pre-blocks: their payload may need these settings. */
     if (HAS_BRIDGE && exits_advance("/settings/next/exits", false, level) != EXITS_DONE) return;
     install((struct bytes){reader.next, reader.left});

@@ -2,6 +2,7 @@
 
 #include "rollup-kernel/kernel/bridge.h"
 #include "rollup-kernel/kernel/host.h"
+#include "rollup-kernel/kernel/pace.h"
 #include "rollup-kernel/kernel/storage.h"
 
 /* Where the next one goes. */
@@ -192,7 +193,7 @@ static bool is_paid(uint64_t first)
 
 static bool has_expired(const struct withdrawals_message *message, int32_t level)
 {
-    return (uint32_t)(level - message->level) >= config_again_levels(&bridge);
+    return (uint32_t)(level - message->level) >= pace_levels(config_again_levels(&bridge));
 }
 
 uint64_t withdrawals_skip_settled(uint64_t settled, uint64_t sent, int32_t level)

@@ -6,6 +6,7 @@
 #include "common/clock.h"
 #include "common/format/format.h"
 #include "rollup-kernel/host/host.h"
+#include "sequencer/ahead/border.h"
 #include "sequencer/ahead/internal.h"
 
 /* A place of forced items that the members' pre-blocks do not lead to: they are gone, or withhold. */
@@ -181,19 +182,17 @@ static void on_next_kernel(void *context, struct durable *durable, const char *f
 {
     struct ahead *ahead = context;
     const uint64_t border = optimistic_border(ahead->optimistic);
-    struct bytes wasm;
 
     ahead->start.query = NULL;
-    const bool is_wanted = failure == NULL && border > 0;
+    const bool is_wanted = failure == NULL && border > 0 && !border_is_undecided(durable);
     const enum status status = is_wanted ? ahead_load_kernel(&failure, ahead, durable) : OK;
     if (!is_wanted || status == ENGINE_COMPILING) {
         /* asked again at a later head */
     } else if (status != OK) {
         /* The saved state stays, for a replay or a restart with --next-kernel. */
         drop_optimistic(ahead, "the rollup has another kernel");
-    } else if (durable_value(&wasm, durable, durable_path(OPTIMISTIC_KERNEL_PATH)) &&
-               optimistic_upgrade(ahead->optimistic, wasm)) {
-        log_info("optimistic: changing to the new kernel at pre-block %" PRIu64, border);
+    } else if (optimistic_upgrade(ahead->optimistic, durable)) {
+        log_info("optimistic: following L1 through the upgrade at pre-block %" PRIu64, border);
     } else {
         log_info("optimistic: cannot repeat the upgrade of pre-block %" PRIu64
                  "; reading the rollup's state again",

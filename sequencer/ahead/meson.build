@@ -1,6 +1,7 @@
 sequencer_ahead_sources = files(
   'ahead.c',
   'anchor.c',
+  'border.c',
   'calls.c',
   'copier.c',
   'finality.c',

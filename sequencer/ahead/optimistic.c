@@ -6,6 +6,7 @@
 
 #include "common/format/format.h"
 #include "common/wallet/wallet.h"
+#include "sequencer/ahead/border.h"
 #include "sequencer/ahead/migration.h"
 #include "sequencer/ahead/stepper.h"
 
@@ -14,9 +15,6 @@
 
 /* Cursors remembered for comparing with the rollup, which is some levels behind. */
 #define CURSORS_KEPT 4096u
-
-/* L1 could not load a new kernel, and has put the one before back. */
-#define FALLBACK_PATH "/readonly/kernel/env/upgrade_error"
 
 /* Each try repeats the guest's run up to the missing file. */
 static const struct timeval preimage_poll = {0, 500000};
@@ -232,20 +230,6 @@ static bool names_kernel(const struct optimistic *optimistic, const struct upgra
            memcmp(upgrade->rollup, optimistic->options.address, sizeof upgrade->rollup) == 0;
 }
 
-static struct prefixed upgrade_pages(const char *prefix)
-{
-    char name[32];
-
-    (void)snprintf(name, sizeof name, "/pages/%llu", (unsigned long long)UPGRADE_INDEX);
-    return path_of(prefix, name);
-}
-
-static void forget_upgrade(struct durable *durable, const char *prefix)
-{
-    durable_delete(durable, durable_path(path_of(prefix, "/upgrade").text));
-    durable_delete(durable, durable_path(upgrade_pages(prefix).text));
-}
-
 static void announce(const struct optimistic *optimistic)
 {
     if (optimistic->options.on_view != NULL)
@@ -305,7 +289,7 @@ static void end_level(struct optimistic *optimistic)
         return;
     }
     if (names_kernel(optimistic, &preblock->upgrade))
-        forget_upgrade(machine_state(optimistic), optimistic->options.prefix);
+        border_forget(machine_state(optimistic), optimistic->options.prefix);
     show_view(optimistic);
     drop_first(optimistic);
     optimistic->page = 0;
@@ -396,8 +380,8 @@ static void detach_from_l1(struct durable *durable, const char *prefix)
 {
     static const char *const names[] = {"/certified", "/deferred", "/slots", "/settings/next"};
 
-    forget_upgrade(durable, prefix);
-    durable_delete(durable, durable_path(FALLBACK_PATH));
+    border_forget(durable, prefix);
+    durable_delete(durable, durable_path(OPTIMISTIC_FALLBACK_PATH));
     for (size_t i = 0; i < sizeof names / sizeof names[0]; i++)
         durable_delete(durable, durable_path(path_of(prefix, names[i]).text));
 }
@@ -532,37 +516,12 @@ uint64_t optimistic_border(const struct optimistic *optimistic)
     return optimistic->border;
 }
 
-static void store_kernel_page(void *context,
-                              enum page_kind kind,
-                              const struct digest *digest,
-                              const uint8_t *page,
-                              size_t len)
+bool optimistic_upgrade(struct optimistic *optimistic, const struct durable *later)
 {
-    struct optimistic *optimistic = context;
-    char name[2 + 2 * sizeof *digest] = "/";
-
-    (void)kind;
-    hex_encode(name + 1, digest->bytes, sizeof digest->bytes);
-    const struct prefixed path = path_of(upgrade_pages(optimistic->options.prefix).text, name);
-    durable_set(machine_state(optimistic), durable_path(path.text), (struct bytes){page, len});
-}
-
-/* Stores what L1 had then: a complete announcement whose notice period is over. The kernel does the rest. */
-bool optimistic_upgrade(struct optimistic *optimistic, struct bytes wasm)
-{
-    const struct prefixed path = path_of(optimistic->options.prefix, "/upgrade");
-    struct durable *durable = machine_state(optimistic);
-    struct announcement announced = {0};
-
     CHECK(optimistic->border > 0 && optimistic->stepper.job == NULL);
-    if (wasm.len == 0 || wasm.len > UPGRADE_BYTES_MAX ||
-        durable_has(durable, durable_path(path.text)) > 0)
+    if (!border_open(machine_state(optimistic), optimistic->options.prefix, optimistic->border,
+                     &optimistic->queue[0].preblock->upgrade.kernel, later))
         return false;
-    page_tree(&announced.root, wasm.data, wasm.len, store_kernel_page, optimistic);
-    if (!digest_equal(&announced.root, &optimistic->queue[0].preblock->upgrade.kernel))
-        return false;
-    durable_set(durable, durable_path(path.text),
-                (struct bytes){(const uint8_t *)&announced, sizeof announced});
     optimistic->border = 0;
     wake(optimistic);
     return true;

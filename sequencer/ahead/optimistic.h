@@ -33,6 +33,9 @@ struct optimistic;
 
 #define OPTIMISTIC_KERNEL_PATH "/kernel/boot.wasm"
 
+/* L1 could not load a new kernel, and has put the one before back. */
+#define OPTIMISTIC_FALLBACK_PATH "/readonly/kernel/env/upgrade_error"
+
 struct optimistic_options {
     struct event_base *base;
     struct engine *engine;
@@ -93,8 +96,8 @@ bool optimistic_is_in_kernel(const struct optimistic *optimistic);
 /* The handover that waits for another kernel; 0: none. */
 uint64_t optimistic_border(const struct optimistic *optimistic);
 
-/* Lets that handover install `wasm`. False when it names another kernel, or did not take this one. */
-bool optimistic_upgrade(struct optimistic *optimistic, struct bytes wasm);
+/* Lets that handover do what it did on L1, as the state `later` shows it (border.h). False if that is not possible. */
+bool optimistic_upgrade(struct optimistic *optimistic, const struct durable *later);
 
 /* The state that a rewind starts from; NULL without a bridge. */
 const struct durable *optimistic_base(const struct optimistic *optimistic);

@@ -198,14 +198,11 @@ static void on_step(evutil_socket_t fd, short what, void *context)
     struct ahead_replay *replay = &ahead->replay;
     struct comparison comparison = {optimistic_view(replay->machine), false};
     struct marks_point point;
-    struct bytes wasm;
 
     (void)fd;
     (void)what;
     if (optimistic_border(replay->machine) > 0) {
-        (void)durable_value(&wasm, optimistic_view(ahead->optimistic),
-                            durable_path(OPTIMISTIC_KERNEL_PATH));
-        if (!optimistic_upgrade(replay->machine, wasm))
+        if (!optimistic_upgrade(replay->machine, optimistic_view(ahead->optimistic)))
             end_replay(ahead, "it lacks a kernel that ran within the gap");
         return;
     }

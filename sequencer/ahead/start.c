@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 #include "common/clock.h"
+#include "sequencer/ahead/border.h"
 #include "sequencer/ahead/internal.h"
 
 /* How often a resuming machine is asked whether it has caught up. */
@@ -26,7 +27,7 @@ struct rollup_copy *ahead_fetch_kernel(struct ahead *ahead,
         (void)snprintf(path, sizeof path, "%s%s", ahead->rollup->prefix, names[i]);
         durable_set(only, durable_path(path), durable_path(""));
     }
-    durable_set(only, durable_path(OPTIMISTIC_KERNEL_PATH), durable_path(""));
+    border_add_paths(only, ahead->rollup->prefix);
     struct rollup_copy *copy = ahead_start_copy(ahead, done, block, only);
     durable_close(only);
     return copy;

@@ -41,6 +41,12 @@ void sandbox_open(struct bytes parameters)
     is_running = false; /* the engine may have ended the last run inside a callback */
 }
 
+/* Here `init` runs with each callback. */
+enum outcome_cause sandbox_init_failure(void)
+{
+    return OUTCOME_CAUSE_NONE;
+}
+
 struct sandbox_result sandbox_run(const struct callback *callback, uint32_t steps_max)
 {
     (void)steps_max;

@@ -58,4 +58,6 @@ foreach commit, suites : {'5b4c319': ['compat', 'plain'], '74df9e1': ['compat', 
 endforeach
 test('compat_payments', find_program('test_payments.py'), args: compat_args, suite: ['compat', 'full'], timeout: 400,
   depends: [dsn_node, dsn_tool, dsn_rollup, dsn_sequencer, cluster_submit, wallets_built['payments']])
+test('failed_upgrade', find_program('test_failed_upgrade.py'), args: compat_args, suite: 'full', timeout: 900,
+  depends: [dsn_node, dsn_tool, dsn_rollup, dsn_sequencer, cluster_submit, wallets_built['payments']])
 subdir('migration')

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""test_exits.py BUILD PROGRAM: runs tests/kernel/test_exits.c from the kernels of releases 74df9e1 and 0c1eeabe."""
+"""test_exits.py BUILD PROGRAM: runs tests/kernel/test_exits.c from the kernel of each release that has a bridge."""
 
 import pathlib
 import subprocess
@@ -24,3 +24,4 @@ def upgrade_from(commit):
 
 upgrade_from(release.SECOND)
 upgrade_from(release.THIRD)
+upgrade_from(release.FOURTH)

@@ -21,6 +21,7 @@ void use_kernel(uint32_t len)
     struct blob file = {0};
 
     blob_add(&file, engine_builtin_wasm().data, engine_builtin_wasm().len);
+    blob_add(&file, DECLARATION, sizeof DECLARATION - 1);
     blob_u8(&file, 0);
     blob_length(&file, (uint32_t)u64_min(len, 480000) - (uint32_t)file.len - 3);
     while (file.len < len)
@@ -92,12 +93,17 @@ bool is_upgraded(void)
 
 void change_notice(uint32_t notice)
 {
+    set_notice_by(1, notice);
+}
+
+void set_notice_by(uint64_t number, uint32_t notice)
+{
     struct blob body = {0};
 
     blob_little(&body, (uint64_t)rig.level, 4);
     blob_add(&body, (uint8_t[42]){0}, 42);
     blob_little(&body, notice, 4);
-    blob_little(&body, 1, 8);
+    blob_little(&body, number, 8);
     decide(&body, 5, 15, NONE);
 }
 
@@ -123,7 +129,7 @@ void level_with(void (*attach)(struct pvm *pvm, engine_entry *entry), engine_ent
     rig_begin(&rig);
     do {
         result = pvm_step(rig.pvm);
-        if (!was_upgraded && is_upgraded()) attach(rig.pvm, next);
+        if (was_upgraded != is_upgraded()) attach(rig.pvm, was_upgraded ? rig.entry : next);
         was_upgraded = is_upgraded();
     } while (result == PVM_AGAIN);
     CHECK(result == PVM_LEVEL_DONE);

@@ -523,6 +523,7 @@ static bool is_list_of_slots(struct bytes path)
 
 static bool is_ours(const struct model *model, struct bytes path)
 {
+    if (is_below_path(path, "/time")) return false; /* upgrades/test_time.c */
     /* The digest includes steps, which no model knows. test_calls.c compares two kernels instead. */
     if (is_list_of_slots(path) || is_below_path(path, "/state/results")) return false;
     return !is_below_path(path, "/kernel") && !is_below_path(path, "/readonly") &&

@@ -100,7 +100,8 @@ static void rig_open_with(struct rig *rig,
 
     memset(rig, 0, sizeof *rig);
     rig->chain = chain;
-    rig->level = 100;
+    rig->level = rig->timed = 100;
+    rig->time = RIG_START;
     model_open(&rig->model, chain, application, application_len);
     rig->model.mode = mode;
     if (kernel != NULL) code = (struct bytes){kernel->wasm.data, kernel->wasm.len};
@@ -244,10 +245,24 @@ void rig_shuffle(struct rig *rig, uint64_t *random)
     }
 }
 
+static void advance_time(struct rig *rig)
+{
+    rig->time += (int64_t)(rig->level - rig->timed) * rig->block_seconds;
+    rig->timed = rig->level;
+    for (uint32_t i = 0; rig->block_seconds == 0 && i < rig->chain->count; i++) {
+        struct reader reader = reader_make(rig->chain->preblocks[i].header, PREBLOCK_HEADER_BYTES);
+        struct preblock header = {0};
+
+        preblock_decode(&header, &reader);
+        rig->time = (int64_t)u64_max((uint64_t)rig->time, header.timestamp / 1000);
+    }
+}
+
 void rig_begin(struct rig *rig)
 {
+    advance_time(rig);
     struct pvm_level level = {
-        .level = rig->level++, .predecessor_timestamp = 1700000000, .migration = rig->migration};
+        .level = rig->level++, .predecessor_timestamp = rig->time, .migration = rig->migration};
     static struct bytes messages[RIG_MESSAGES_MAX];
     static struct bytes internals[RIG_MESSAGES_MAX];
 

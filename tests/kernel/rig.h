@@ -9,6 +9,9 @@
 
 #define RIG_MESSAGES_MAX 4096
 
+/* The time of the first level, in seconds. */
+#define RIG_START 1700000000
+
 /* A kernel built for the tests, and its code compiled (dsn kernel-compile): packing does not change the code. */
 struct rig_kernel {
     struct blob wasm;
@@ -24,6 +27,9 @@ struct rig {
     struct pvm *pvm;
     engine_entry *entry; /* what runs */
     int32_t level;
+    uint32_t block_seconds; /* 0: L1's time is that of the latest pre-block */
+    int64_t time;           /* of the level `timed`, which ran last */
+    int32_t timed;
     const char *migration; /* of the next level; NULL */
     /* the level under construction */
     struct blob blobs[RIG_MESSAGES_MAX];

@@ -155,6 +155,7 @@ export class Machine {
     this.next = 0;
     const messages = payloads.map((p) => p.internal ?? Uint8Array.from([1, ...p]));
     this.inbox = [internal(1, 2), internal(3, 42), ...messages, internal(2, 2)];
+    new DataView(this.inbox[1].buffer).setBigUint64(2, 1700000000n); // L1's time, as in rig.c
     for (let reboots = 0; ; reboots++) {
       this.storage.values.delete(REBOOT);
       try {

@@ -636,6 +636,8 @@ static int write_fixture(const char *path)
     levels(20 * T);
     ask_again(1, 8);
     run();
+    rig_begin(&rig); /* the fixture ends with an empty level */
+    CHECK(pvm_finish(rig.pvm) == PVM_LEVEL_DONE);
     CHECK(model.forcings > 0 && model.withdrawn > 0 && model.faults > 0);
     CHECK(durable_value(&kernel, pvm_durable(rig.pvm), durable_path("/kernel/boot.wasm")));
     print_hex("]], \"kernel\": \"", kernel);

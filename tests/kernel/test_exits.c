@@ -353,6 +353,28 @@ static void todays_kernel_sends_what_the_release_has_queued(void **state)
     end();
 }
 
+static void todays_kernel_does_not_go_back_to_the_release(void **state)
+{
+    (void)state;
+    begin_released();
+    for (uint64_t number = 1; number <= 2; number++) {
+        const struct blob *file = number == 1 ? &today.wasm : &released.wasm;
+
+        use_file(file->data, file->len);
+        make_ready(number);
+        levels(NOTICE);
+        hand_over(chain.address);
+        level_with(native_attach, today.entry);
+        change_committee();
+        assert_int_equal(number_at("/index"), number);
+        assert_true(holds("/kernel/boot.wasm", today.wasm.data, today.wasm.len));
+        assert_false(has("/trial"));
+    }
+    assert_int_equal(number_at("/fault/upgrade"), 2);
+    expect_way_out();
+    end();
+}
+
 /* On L1 this takes an announcement between the handover and the activation. */
 static void todays_kernel_continues_the_notice_of_the_release(void **state)
 {
@@ -385,6 +407,7 @@ int main(int argc, char **argv)
     };
     const struct CMUnitTest from_release[] = {
         cmocka_unit_test(todays_kernel_sends_what_the_release_has_queued),
+        cmocka_unit_test(todays_kernel_does_not_go_back_to_the_release),
         cmocka_unit_test(todays_kernel_continues_the_notice_of_the_release),
     };
 

@@ -4,6 +4,7 @@
 #include <event2/event.h>
 #include <stdio.h>
 
+#include "common/format/upgrade_records.h"
 #include "sequencer/ahead/optimistic.h"
 #include "sequencer/ahead/runner.h"
 #include "tests/kernel/bridge_model.h"
@@ -328,6 +329,25 @@ static void expect_halted(const char *reason)
     assert_false(has(MIGRATION_PATH) || has("/tables") || has("/fault/log"));
 }
 
+/* As after a kernel of an earlier release. */
+static void forget_way_back(void)
+{
+    durable_delete(storage(), durable_path(UPGRADE_TRIAL_PATH));
+}
+
+static void expect_return(enum migration_fault fault, const char *reason)
+{
+    begin_at_border(fault);
+    const struct digest old = hash_at("/state");
+    if (fault == FAULT_ENDLESS) skip_calls();
+    level();
+    assert_false(is_upgraded() || has("/tables") || has("/wallets"));
+    expect_text(value_at(UPGRADE_FAILURE_PATH), strstr(reason, "its migration"));
+    expect_hash("/state", old);
+    expect_way_out();
+    end();
+}
+
 static void a_faulty_migration_is_undone_and_another_kernel_can_follow(void **unused)
 {
     static const char *const reasons[FAULTS] = {
@@ -342,7 +362,9 @@ static void a_faulty_migration_is_undone_and_another_kernel_can_follow(void **un
 
     (void)unused;
     for (enum migration_fault fault = FAULT_FAIL; fault < FAULTS; fault++) {
+        expect_return(fault, reasons[fault]);
         begin_at_border(fault);
+        forget_way_back();
         const struct digest old = hash_at("/state");
         if (fault == FAULT_ENDLESS) skip_calls();
         level();
@@ -366,6 +388,7 @@ static void a_newer_layout_halts_the_rollup(void **unused)
 
     (void)unused;
     begin_at_border(FAULT_NONE);
+    forget_way_back();
     durable_delete(storage(), durable_path(MIGRATION_PATH));
     durable_set(storage(), durable_path(LAYOUT_PATH), KEY(newer));
     level();
@@ -387,6 +410,21 @@ static void a_kernel_without_a_layout_does_not_see_a_migrated_state(void **unuse
     apply_preblock();
     assert_false(has(MIGRATION_FAULT_PATH) || has("/state/app/calls"));
     assert_int_equal(number_at("/state/app/apply"), 1);
+    end();
+}
+
+/* bank.c has no callback `timer`. */
+static void pending_timers_need_their_callback(void **unused)
+{
+    const struct table_head head = {.version = 1, .rows = 1};
+
+    (void)unused;
+    begin_with_old_kernel();
+    apply_preblock();
+    durable_set(storage(), durable_path("/state/tables/.timers/head"), KEY(head));
+    durable_delete(storage(), durable_path("/format"));
+    level();
+    expect_halted("timers are pending");
     end();
 }
 
@@ -502,6 +540,7 @@ int main(void)
         cmocka_unit_test(a_faulty_migration_is_undone_and_another_kernel_can_follow),
         cmocka_unit_test(a_newer_layout_halts_the_rollup),
         cmocka_unit_test(a_kernel_without_a_layout_does_not_see_a_migrated_state),
+        cmocka_unit_test(pending_timers_need_their_callback),
         cmocka_unit_test(a_sequencer_follows_from_the_middle),
     };
 

@@ -23,6 +23,7 @@ static void the_handover_waits_for_the_notice(void **state)
     levels(CHAIN_NOTICE + 1);
     make_ready(1);
     expect(0, false);
+    rig.migration = "next_026";
     levels(1);
     expect(1, true);
     change_committee();
@@ -256,13 +257,16 @@ static void an_announcement_lapses_a_week_after_its_notice(void **state)
         rig.level = ripe + 100799 + late;
         hand_over(chain.address);
         levels(1);
-        expect(!late, !late);
+        expect(1, !late);
         if (late) {
             assert_true(holds("/upgrade", (uint8_t[48]){1}, 48));
             assert_false(has(PAGES) || has("/upgrade/lapses"));
+            assert_int_equal(number_at("/fault/upgrade"), 1);
+            change_committee();
             make_ready(2);
+            hand_over(chain.address);
             levels(1);
-            expect(1, true);
+            expect(2, true);
         }
         end();
     }

@@ -239,12 +239,17 @@ static int watched_entry(engine_entry *entry, struct engine_call *call)
     return end;
 }
 
-void trap_attach(struct pvm *pvm, engine_entry *entry)
+void trap_follow(struct pvm *pvm, engine_entry *entry)
 {
     static engine_entry watched = {watched_entry};
 
     inner = entry;
     native_attach(pvm, &watched);
+}
+
+void trap_attach(struct pvm *pvm, engine_entry *entry)
+{
+    trap_follow(pvm, entry);
     trap_arm(0, NULL, 0);
 }
 

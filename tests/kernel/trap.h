@@ -40,6 +40,9 @@ struct trap_log {
 /* From now on `pvm` runs `entry` under watch. One machine at a time. */
 void trap_attach(struct pvm *pvm, engine_entry *entry);
 
+/* The same after an upgrade: the traps stay armed. */
+void trap_follow(struct pvm *pvm, engine_entry *entry);
+
 /* The first `gaps[0]` points pass and the next one traps, then `gaps[1]` points of the next runs pass and the next one
  * traps, and so on. Points of the first `runs` runs are not counted. No gaps: nothing traps. */
 void trap_arm(uint32_t runs, const uint64_t *gaps, size_t count);

@@ -2,7 +2,7 @@
 
 import time
 
-from tests.lib import payments_upgrade, release
+from tests.lib import failed_upgrade, payments_upgrade, release
 from bonds import bonds
 from contracts import contracts
 from deployment import RollupNode
@@ -286,6 +286,23 @@ def payments_0c1eeabe(world):
         check(get(url + "/status")["divergences_total"] == 0, f"{url}: the optimistic state diverged")
 
 
+def failed_migration(world):
+    """A migration fails under traffic, and the old kernel returns with every balance."""
+    failing = failed_upgrade.build_failing_kernel(world.cluster)
+    world.prepare("inbox")
+    contract = world.operator.run("deploy_bridge").split()[-1]
+    world.originate("--application", "own", "--bridge", contract, "--bridge-timeout", 1, installer=True,
+                    kernel=payments_upgrade.KERNEL)
+    world.start(member_flags=("--bridge-node-url", world.url))
+    rollup = dsn.Rollup(*world.sequencers, rollup_node_url=world.url, tezos_url=world.l1.url)
+    users = failed_upgrade.TableUsers(rollup, world.url, Assets(world.l1).fa2, sender(world))
+    users.begin(world.l1.user)
+    failed_upgrade.fail_under_traffic(users, world.cluster, lambda: upgrade_to(world, failing))
+    for url in world.sequencers:
+        status = get(url + "/status")
+        check((status["divergences_total"], status["state_copies_total"]) == (0, 1), f"{url}: {status}")
+
+
 def order_book(world):
     """An order expires on an idle rollup, before and after an upgrade whose migration takes several calls."""
     run_order_book(world, upgrade_to)
@@ -313,6 +330,6 @@ SCENARIOS = {each.__name__: each
              for each in (inbox, sustained, reveal, ipfs, dal, bridge, contracts, payments, tokens, transfers, upgrade,
                           bridge_74df9e1, bridge_0c1eeabe, payments_0c1eeabe, namespace, refutation, bonds, planted,
                           verified, dishonest,
-                          order_book, large_slots, ignored_slots, manual, inbox_rules, wrapped, wrapped_pace,
+                          order_book, failed_migration, large_slots, ignored_slots, manual, inbox_rules, wrapped, wrapped_pace,
                           wrapped_hostile, wrapped_key_order, wrapped_refutation,
                           wrapped_life, wrapped_dal, evm, evm_transfers)}

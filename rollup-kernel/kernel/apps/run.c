@@ -10,6 +10,7 @@
 #include "rollup-kernel/kernel/runtime/layout.h"
 #include "rollup-kernel/kernel/runtime/migration.h"
 #include "rollup-kernel/kernel/runtime/records.h"
+#include "rollup-kernel/kernel/runtime/trial.h"
 #include "rollup-kernel/kernel/storage.h"
 #include "rollup-kernel/kernel/tables/tables.h"
 #include "rollup-kernel/kernel/upgrade.h"
@@ -60,7 +61,8 @@ static void apply(enum dsn_event event, const struct dsn_item *item)
         .funds = bridge_deposited(),
         .context = {item->preblock, item->batch, item->transaction, item->source},
     };
-    const struct records_place place = {apply_next_index(), apply_position(), item->number};
+    const struct records_place place = {event == APPLY_TIMER ? item->index : apply_next_index(),
+                                        apply_position(), item->number};
 
     if (runtime_is_fault(records_apply(&given, place)) && !apply_has_trapped()) apply_count_trap();
     if (event == APPLY_TIMER ? !apply_timer_follows() : item->is_last) runtime_save();
@@ -78,7 +80,10 @@ static bool migrate(void)
     const uint64_t applied = apply_index();
 
     migration_open();
-    if (work_begin()) {
+    const bool has_work = work_begin();
+    if (trial_is_exhausted()) {
+        migration_give_up();
+    } else if (has_work) {
         runtime_open(read_parameters());
         while (migration_advance(applied, bridge_header()) && !work_is_used_up())
             continue;
@@ -111,7 +116,7 @@ static bool run(void)
     else
         runtime_close();
     if (is_first) tables_publish();
-    if (is_first && application.call != NULL)
+    if (is_first && application.call != NULL && layout_status() != LAYOUT_MIGRATING)
         storage_write("/wallets", &(uint8_t){wallets_schemes()}, 1);
     return event == DSN_AGAIN || must_migrate();
 }
@@ -160,9 +165,12 @@ static bool run(void)
 void kernel_run(void)
 {
     storage_write(REBOOT_PATH, NULL, 0);
+    if (HAS_LAYOUT && !trial_begin_run()) return;
     if (dsn_open("")) {
         dsn_allow_upgrades();
-        if (run()) return;
+        const bool has_more = run();
+
+        if ((HAS_LAYOUT && trial_end_run()) || has_more) return;
     }
     storage_delete_at(REBOOT_PATH);
 }

@@ -1,7 +1,13 @@
 #include "rollup-kernel/kernel/runtime/layout.h"
 
 #include "rollup-kernel/application/calls.h"
+#include "rollup-kernel/kernel/runtime/trial.h"
 #include "rollup-kernel/kernel/storage.h"
+
+#ifdef __wasm__
+/* scripts/kernel_meter.py follows this pointer to write the section UPGRADE_SECTION. */
+const uint32_t *const layout_declared __asm__("sandbox.layout") = &application.layout;
+#endif
 
 static enum layout_status status;
 static uint8_t failure[OUTCOME_REASON_BYTES_MAX];
@@ -20,7 +26,7 @@ void layout_open(void)
 
     status = LAYOUT_CURRENT;
     storage_read(LAYOUT_PATH, &stored, sizeof stored);
-    if (stored == application.layout) return;
+    if (stored == application.layout && !trial_is_open()) return;
     failure_len = storage_read(MIGRATION_FAULT_PATH, failure, sizeof failure);
     status = failure_len > 0 ? LAYOUT_FAILED : LAYOUT_MIGRATING;
 }
@@ -40,5 +46,7 @@ struct bytes layout_obstacle(void)
 
 void layout_forget_failure(void)
 {
-    if (status == LAYOUT_FAILED) storage_delete_at(MIGRATION_FAULT_PATH);
+    if (status != LAYOUT_FAILED) return;
+    trial_close();
+    storage_delete_at(MIGRATION_FAULT_PATH);
 }

@@ -4,9 +4,15 @@
 
 #include "common/wallet/wallet.h"
 
+#ifdef APPLICATION_SANDBOX
+#define HAS_LAYOUT true
+#else
+#define HAS_LAYOUT false
+#endif
+
 enum layout_status {
     LAYOUT_CURRENT,
-    LAYOUT_MIGRATING, /* no item may be applied */
+    LAYOUT_MIGRATING, /* or on trial (trial.h): no item may be applied */
     LAYOUT_FAILED,    /* items are applied, but without the application */
 };
 

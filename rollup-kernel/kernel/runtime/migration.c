@@ -5,10 +5,13 @@
 #include "rollup-kernel/kernel/runtime/layout.h"
 #include "rollup-kernel/kernel/runtime/runtime.h"
 #include "rollup-kernel/kernel/runtime/timers.h"
+#include "rollup-kernel/kernel/runtime/trial.h"
 #include "rollup-kernel/kernel/storage.h"
+#include "rollup-kernel/kernel/tables/match.h"
 #include "rollup-kernel/kernel/tables/tables.h"
 
 #define STAGED_PATH "/stage/layout"
+#define HALTED      "the rollup is halted: "
 
 /* Like a transaction, a call in which the engine has trapped is tried once more. */
 #define TRIES_MAX 2u
@@ -34,23 +37,38 @@ void migration_open(void)
     storage_write(MIGRATION_PROGRESS_PATH, &progress, sizeof progress);
 }
 
-/* The copy goes first, here and in `finish`, so that no trap can leave it to a later kernel. */
-static bool fail(struct bytes reason)
+/* The copy goes first, here and in `finish`, so that no trap can leave it to a later kernel. `table` may be NULL. */
+static bool fail(const char *table, struct bytes reason)
 {
     char text[2 * OUTCOME_REASON_BYTES_MAX] = {0};
     struct writer writer = writer_make(text, sizeof text - 1);
     struct path path;
 
-    text_write(&writer, "the rollup is halted: its migration from layout ");
-    text_write_number(&writer, progress.summary.layout, 1);
-    text_write(&writer, " failed: ");
+    text_write(&writer, HALTED);
+    if (progress.summary.layout != application.layout) {
+        text_write(&writer, "its migration from layout ");
+        text_write_number(&writer, progress.summary.layout, 1);
+        text_write(&writer, " failed: ");
+    }
+    if (table != NULL) {
+        text_write(&writer, "table \"");
+        text_write(&writer, table);
+        text_write(&writer, "\": ");
+    }
     writer_copy(&writer, reason.data, reason.len);
+    fault_set(text + sizeof HALTED - 1);
+    if (trial_undo(fault_text())) return false;
     fault_set(text);
     storage_delete_at("/stage");
     storage_delete_at(MIGRATION_PATH);
     path_set(&path, MIGRATION_FAULT_PATH);
     storage_replace(&path, fault_text().data, (uint32_t)fault_text().len);
     return false;
+}
+
+void migration_give_up(void)
+{
+    (void)fail(NULL, text_view(TRIAL_EXHAUSTED_TEXT));
 }
 
 static struct bytes reason_of(const struct outcome *outcome)
@@ -63,13 +81,31 @@ static struct bytes reason_of(const struct outcome *outcome)
     return text_view(outcome_cause_name(outcome->cause));
 }
 
-static bool finish(void)
+/* What else users could no longer reach. */
+static const char *find_loss(bool is_migrated)
 {
+    if (application.timer == NULL && match_has_rows(".timers"))
+        return "timers are pending, but the application has no callback timer";
+    if (!is_migrated && trial_lacks_scheme())
+        return "the kernel accepts fewer kinds of wallet, but has no new layout";
+    return NULL;
+}
+
+/* /stage has the declared layout. The way back ends before /state changes, so the previous kernel never sees that layout. */
+static bool finish(bool is_migrated)
+{
+    const struct mismatch mismatch = match_tables(is_migrated);
+    const char *loss = find_loss(is_migrated);
     struct path state;
 
-    storage_delete_at(STAGED_PATH);
-    storage_write(STAGED_PATH, &progress.summary, sizeof progress.summary);
+    if (mismatch.problem != NULL) return fail(mismatch.name, text_view(mismatch.problem));
+    if (loss != NULL) return fail(NULL, text_view(loss));
+    if (is_migrated) {
+        storage_delete_at(STAGED_PATH);
+        storage_write(STAGED_PATH, &progress.summary, sizeof progress.summary);
+    }
     storage_delete_at(MIGRATION_PATH);
+    trial_close();
     path_set(&state, "/state");
     storage_move("/stage", &state);
     layout_open();
@@ -129,14 +165,20 @@ bool migration_advance(uint64_t applied, const struct preblock *header)
     struct path copy;
 
     CHECK(layout_status() == LAYOUT_MIGRATING);
-    if (problem != NULL) return fail(text_view(problem));
+    if (sandbox_init_failure() != OUTCOME_CAUSE_NONE)
+        return fail(NULL, fault_text().len > 0 ? fault_text() : text_view("init exceeds a limit"));
+    if (progress.summary.layout == application.layout) {
+        storage_copy("/state", "/stage");
+        return finish(false);
+    }
+    if (problem != NULL) return fail(NULL, text_view(problem));
     const struct outcome *outcome = call(header);
-    if (outcome->status != OUTCOME_APPLIED) return fail(reason_of(outcome));
+    if (outcome->status != OUTCOME_APPLIED) return fail(NULL, reason_of(outcome));
     note_call(outcome);
     runtime_save();
     results_end_item();
     results_save(applied);
-    if (progress.summary.layout == application.layout) return finish();
+    if (progress.summary.layout == application.layout) return finish(true);
     storage_write(STAGED_PATH, &progress, sizeof progress);
     path_set(&copy, MIGRATION_PATH);
     storage_move("/stage", &copy);

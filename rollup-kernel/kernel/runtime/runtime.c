@@ -26,7 +26,7 @@ void runtime_open(struct bytes parameters)
 {
     if (application.call != NULL) calls_open();
     report_begin(OUTCOME_END_BLOCK); /* takes what `init` reports, for nobody */
-    sandbox_open(parameters);
+    if (layout_status() != LAYOUT_FAILED) sandbox_open(parameters); /* `init` may be what traps */
     if (report_reason().len > 0) keep_failure_of_init(report_reason());
     journal_open(); /* after `init`, which runs outside a step */
     if (application.timer != NULL) timers_open();

@@ -94,6 +94,11 @@ void sandbox_open(struct bytes parameters)
     heap_save();
 }
 
+enum outcome_cause sandbox_init_failure(void)
+{
+    return init_failure;
+}
+
 struct sandbox_result sandbox_run(const struct callback *callback, uint32_t steps_max)
 {
     if (init_failure != OUTCOME_CAUSE_NONE) return (struct sandbox_result){init_failure, 0};

@@ -61,6 +61,7 @@ struct sandbox_result {
 
 /* First in each run that has callbacks. The parameters must stay valid. If `init` fails, every callback fails with its cause. */
 void sandbox_open(struct bytes parameters);
+enum outcome_cause sandbox_init_failure(void);
 
 struct sandbox_result sandbox_run(const struct callback *callback, uint32_t steps_max);
 

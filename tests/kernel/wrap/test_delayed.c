@@ -50,6 +50,32 @@ static void items_arrive_without_a_committee(void **state)
     assert_int_equal(guest_state().externals, 2 + (TIMEOUT + 3) * FLOOD_MESSAGES);
 }
 
+/* The next level is so many blocks of 3 s after the last. */
+static void run_short_blocks(uint32_t count)
+{
+    twin.rig.level += (int32_t)count - 1;
+    twin.time = twin.time - 6 + UINT64_C(3) * count;
+    twin_level();
+}
+
+static void a_new_protocol_with_shorter_blocks_keeps_the_timeout(void **state)
+{
+    static const char migration[] = "\0\4\0\0\0\10next_026";
+
+    (void)state;
+    committee.chain.timeout = BRIDGE_TIMEOUT;
+    begin();
+    send_deposit();
+    blobs_add(&twin.next.messages, migration, sizeof migration - 1);
+    twin_level();
+    run_short_blocks(1);
+    run_short_blocks(2 * BRIDGE_TIMEOUT - 1);
+    assert_int_equal(guest_state().transfers, 0);
+    run_short_blocks(1);
+    assert_int_equal(guest_state().transfers, 1);
+    expect_same();
+}
+
 /* It must be several times the 79 items of a flooded level. */
 static void an_l1_level_applies_500_forced_items(void **state)
 {
@@ -303,6 +329,7 @@ int run_delayed_tests(void)
 {
     const struct CMUnitTest tests[] = {
         STORY(items_arrive_without_a_committee),
+        STORY(a_new_protocol_with_shorter_blocks_keeps_the_timeout),
         STORY(an_l1_level_applies_500_forced_items),
         STORY(the_guest_gets_no_other_message_of_l1),
         STORY(outbox_messages_leave_once_and_in_order),

@@ -1,0 +1,18 @@
+/* Whether this kernel can reach every row that the state holds. A kernel cannot list a directory, so the tables of the previous
+ * kernel are those in its TABLE_LIST_PATH. */
+#ifndef KERNEL_TABLES_MATCH_H
+#define KERNEL_TABLES_MATCH_H
+
+#include "rollup-kernel/kernel/tables/tables.h"
+
+struct mismatch {
+    char name[TABLE_NAME_BYTES_MAX + 1];
+    const char *problem; /* NULL: there is none */
+};
+
+/* After tables_open, for the tables that are saved in /stage. Only a migration may give the same bytes other fields. */
+struct mismatch match_tables(bool is_migrated);
+
+bool match_has_rows(const char *name);
+
+#endif

@@ -1,0 +1,21 @@
+/* What the tests of upgrades and their application share. They make its other versions by replacing these bytes in its file. */
+#ifndef TESTS_KERNEL_UPGRADES_VAULT_H
+#define TESTS_KERNEL_UPGRADES_VAULT_H
+
+#define VAULT_LAYOUT    0x59414c30u /* "0LAY" */
+#define VAULT_TABLE     "vault_a"
+#define VAULT_FIELDS    "mutez: u64, count: u64"
+#define VAULT_BEHAVIOUR "behaviour:"
+
+/* The letter after VAULT_BEHAVIOUR. */
+enum { VAULT_MIGRATION_FAILS = 'm', VAULT_INIT_FAILS = 'i', VAULT_INIT_TRAPS = 't' };
+
+/* A transaction is one of these letters and a user. A deposit's receiver is the user alone. */
+enum { VAULT_EXIT = 'e', VAULT_SET_TIMER = 't', VAULT_NOTHING = 'n' };
+
+#define VAULT_MIGRATION_CALLS 4u
+
+/* While it exists, a level has the work for one item or one call of `migrate`. */
+#define VAULT_SLOW_PATH "/readonly/slow"
+
+#endif

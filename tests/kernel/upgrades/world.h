@@ -1,0 +1,70 @@
+/* A rollup of vault.c with the default timeout, on an L1 with a clock. Its machine loads each kernel as Tezos does. */
+#ifndef TESTS_KERNEL_UPGRADES_WORLD_H
+#define TESTS_KERNEL_UPGRADES_WORLD_H
+
+#include "common/format/upgrade_records.h"
+#include "rollup-kernel/host/host.h"
+#include "tests/kernel/changes.h"
+#include "tests/kernel/upgrades/vault.h"
+#include "tests/unit/unit.h"
+
+#define HOUR INT64_C(3600)
+#define DAY  (24 * HOUR)
+#define WEEK (7 * DAY)
+
+enum version {
+    FIRST,
+    NEXT_LAYOUT,
+    THIEF, /* the plain kernel, which pays nobody, with a false declaration */
+
+    /* From here on, each upgrade fails. */
+    MIGRATION_FAILS,
+    OTHER_SIZE,
+    OTHER_ORDER,
+    OTHER_TABLE,
+    INIT_FAILS,
+    INIT_TRAPS,
+    DOES_NOT_LOAD,
+    UNDECLARED, /* as a kernel of an earlier release */
+    ONLY_TRAPS,
+    NO_KERNEL,
+    VERSIONS,
+};
+
+extern struct engine *engine;
+
+/* For the whole process. */
+void world_load(const char *vault_path);
+void world_unload(void);
+
+/* border.h's `end` closes it. */
+void world_begin(uint32_t block_seconds);
+
+struct bytes file_of(enum version version);
+struct durable *storage(void);
+struct bytes value_at(const char *path);
+struct digest hash_at(const char *path);
+struct announcement announcement(void);
+
+/* These add to the next level. `ahead` is how many seconds after L1's time the pre-block is dated. */
+void deposit(uint8_t user, uint64_t mutez);
+void force(char letter, uint8_t user);
+void order(char letter, int64_t ahead);
+void propose(enum version version);
+void cancel(void);
+void name_kernel(void);
+
+/* Runs a level. The next committee signs once the rollup has applied its handover. */
+void level(void);
+
+/* The same for the first level that is so much later. The kernel does not see those between. */
+void level_after(int64_t seconds);
+
+/* Announces a kernel, and waits for its timelock. */
+void ripen(enum version version);
+
+int run_failure_tests(void);
+int run_time_tests(void);
+int run_quorum_test(uint64_t first, uint64_t count);
+
+#endif
