@@ -65,6 +65,11 @@ def floods(rollup: WrappedRollup) -> None:
         status, said = rollup.ask("/v1/transactions", transaction)
         check(status == 429 and BEHIND in said["message"], f"{status} {said}")
 
+    def restart_l1(*flags: str) -> None:
+        rollup.node.kill()
+        rollup.start_node(rollup.preimages / "installer.wasm", *flags)
+
+    restart_l1("--block-time", "6s")  # after 13 levels without progress, the sequencer would refuse everything
     rollup.start_sequencer("--backlog-levels", 2, "--batcher-url", rollup.feeder_url)
     rollup.wait_answer("/v1/rollup", 200)
     run(LONGEST)
@@ -72,6 +77,7 @@ def floods(rollup: WrappedRollup) -> None:
     expect_refused(LONGEST)
     run(b"!")
     expect_refused(b"short")
+    restart_l1()
     rollup.start_sequencer("--backlog-levels", 2)
     rollup.wait_ready()
     last = rollup.submit(LONGEST)["preblock"]
