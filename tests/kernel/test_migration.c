@@ -424,7 +424,14 @@ static void pending_timers_need_their_callback(void **unused)
     durable_set(storage(), durable_path("/state/tables/.timers/head"), KEY(head));
     durable_delete(storage(), durable_path("/format"));
     level();
-    expect_halted("timers are pending");
+    assert_false(has(MIGRATION_FAULT_PATH)); /* without a way back, exits matter more */
+
+    const struct upgrade_trial trial = {.id = {.number = 1, .index = chain.count}};
+    durable_set(storage(), durable_path(UPGRADE_TRIAL_PATH), KEY(trial));
+    durable_copy(storage(), durable_path("/kernel/boot.wasm"), durable_path(UPGRADE_PREVIOUS_PATH));
+    durable_delete(storage(), durable_path("/format"));
+    level();
+    expect_text(value_at(UPGRADE_FAILURE_PATH), "timers are pending");
     end();
 }
 

@@ -94,10 +94,15 @@ static const char *find_loss(bool is_migrated)
 /* /stage has the declared layout. The way back ends before /state changes, so the previous kernel never sees that layout. */
 static bool finish(bool is_migrated)
 {
-    const struct mismatch mismatch = match_tables(is_migrated);
-    const char *loss = find_loss(is_migrated);
+    struct mismatch mismatch = match_sizes();
+    const char *loss = NULL;
     struct path state;
 
+    /* These changes can be intended, and without a way back a failure would close every exit. */
+    if (mismatch.problem == NULL && trial_can_undo()) {
+        mismatch = match_listed(is_migrated);
+        loss = find_loss(is_migrated);
+    }
     if (mismatch.problem != NULL) return fail(mismatch.name, text_view(mismatch.problem));
     if (loss != NULL) return fail(NULL, text_view(loss));
     if (is_migrated) {

@@ -47,6 +47,11 @@ bool trial_is_open(void)
     return is_open;
 }
 
+bool trial_can_undo(void)
+{
+    return is_open && storage_has_at(UPGRADE_PREVIOUS_PATH);
+}
+
 bool trial_is_exhausted(void)
 {
     return is_open && trial.starts > STARTS_MAX;
@@ -86,7 +91,7 @@ bool trial_undo(struct bytes reason)
 {
     struct path boot;
 
-    if (!is_open || !storage_has_at(UPGRADE_PREVIOUS_PATH)) return false;
+    if (!trial_can_undo()) return false;
     upgrade_failure_note(&trial.id, reason);
     upgrade_failure_end_announcement(&trial.id);
     storage_delete_at("/stage");

@@ -16,6 +16,7 @@ bool trial_begin_run(void);
 bool trial_end_run(void);
 
 bool trial_is_open(void);
+bool trial_can_undo(void);
 
 /* True if the kernel has trapped too often to be tried again. */
 bool trial_is_exhausted(void);

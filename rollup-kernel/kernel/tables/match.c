@@ -78,7 +78,7 @@ static const char *check_listed(const char *name, const struct table_schema *old
 }
 
 /* Reads each line behind the list's head, so that it parses as a list of its own. */
-static struct mismatch match_listed(bool is_migrated)
+struct mismatch match_listed(bool is_migrated)
 {
     uint8_t list[HEAD_BYTES + LINE_BYTES_MAX];
     struct table_schema old;
@@ -102,7 +102,7 @@ static struct mismatch match_listed(bool is_migrated)
     return (struct mismatch){0};
 }
 
-struct mismatch match_tables(bool is_migrated)
+struct mismatch match_sizes(void)
 {
     const struct known_table *table;
 
@@ -115,5 +115,5 @@ struct mismatch match_tables(bool is_migrated)
         found.problem = tables_read(&reader, tables_find(found.name));
         if (found.problem != NULL) return found;
     }
-    return match_listed(is_migrated);
+    return (struct mismatch){0};
 }

@@ -10,8 +10,11 @@ struct mismatch {
     const char *problem; /* NULL: there is none */
 };
 
-/* After tables_open, for the tables that are saved in /stage. Only a migration may give the same bytes other fields. */
-struct mismatch match_tables(bool is_migrated);
+/* Both after tables_open, for the tables that are saved in /stage. This one checks those that the kernel declares. */
+struct mismatch match_sizes(void);
+
+/* Checks those of the previous kernel. Only a migration may give the same bytes other fields. */
+struct mismatch match_listed(bool is_migrated);
 
 bool match_has_rows(const char *name);
 

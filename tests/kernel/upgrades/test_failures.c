@@ -344,6 +344,7 @@ static void a_halt_ends_with_any_kernel_and_its_timers_come_first(void **unused)
 {
     (void)unused;
     for (enum version version = MIGRATION_FAILS; version <= INIT_TRAPS; version++) {
+        if (version == OTHER_ORDER || version == OTHER_TABLE) continue;
         begin_with_funds();
         order(VAULT_SET_TIMER, 0);
         level();
@@ -362,6 +363,20 @@ static void a_halt_ends_with_any_kernel_and_its_timers_come_first(void **unused)
         assert_int_equal(number_at("/state/app/rang"), handed_over * 1000);
         end();
     }
+}
+
+static void an_obsolete_table_halts_no_rollup(void **unused)
+{
+    (void)unused;
+    begin_with_funds();
+    durable_copy(storage(), durable_path("/state/tables/" VAULT_TABLE),
+                 durable_path("/state/tables/stats"));
+    durable_set(storage(), durable_path("/tables"),
+                text_view("dsn-tables 1\nstats|user: u8|" VAULT_FIELDS "\n"));
+    install_without_way_back(NEXT_LAYOUT);
+    assert_false(has(MIGRATION_FAULT_PATH));
+    expect_exit();
+    end();
 }
 
 /* Later kernels and programs must read these bytes. */
@@ -396,6 +411,7 @@ int run_failure_tests(void)
         cmocka_unit_test(a_lapse_or_a_cancellation_releases_the_handover),
         cmocka_unit_test(no_notice_runs_during_a_migration),
         cmocka_unit_test(a_halt_ends_with_any_kernel_and_its_timers_come_first),
+        cmocka_unit_test(an_obsolete_table_halts_no_rollup),
         cmocka_unit_test(the_records_have_their_formats),
     };
 
