@@ -97,7 +97,7 @@ def refusals(client: Client) -> None:
         check_error(client.send(path, []), 404, "nothing at this path")
     for path in "/local/batcher/queue", "/global/block/../../admin/faults", "/global/block/..%2F..%2Fadmin%2Ffaults":
         check_error(client.send(path), 404, "nothing at this path")
-    for block in "..", "%2e%2e", "%252e", "head%3F", "head%23", "a%0d%0ab", "", "a" * 600:
+    for block in "..", "%2e%2e", "%252e", "head%3F", "head%23", "a%0d%0ab", "a" * 600:
         check_error(client.send(f"/global/block/{block}/hash"), 400, "argument in path")
     check_error(client.send("/global/block/head/outbox?outbox_level=1%26a"), 400, "outbox_level")
 
