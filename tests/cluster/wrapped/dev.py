@@ -56,6 +56,7 @@ def test(args: argparse.Namespace, directory: pathlib.Path, started: list[Dev]) 
     expect_messages(dev)
     options = struct.unpack_from("<IQI", on_l1(dev, "/dsn/wrapper"), 12)
     check(options == (4, 123456789, 0), f"flags, steps and seconds: {options}")
+    injection = f"http://127.0.0.1:{dev.base + 3}/local/batcher/injection"
     answer_of(injection, [frame + "0940"] * 16 + [frame + "0941"])  # the last recursion overflows the native stack
     until(lambda: on_l1(dev, "/count") == struct.pack("<I", 4 + 17), 60, dev.process.tail)
     dev.stop()
