@@ -329,7 +329,7 @@ def refutation(world):
 SCENARIOS = {each.__name__: each
              for each in (inbox, sustained, reveal, ipfs, dal, bridge, contracts, payments, tokens, transfers, upgrade,
                           bridge_74df9e1, bridge_0c1eeabe, payments_0c1eeabe, namespace, refutation, bonds, planted,
-                          verified, dishonest,
-                          order_book, failed_migration, large_slots, ignored_slots, manual, inbox_rules, wrapped, wrapped_pace,
+                          verified, dishonest, failed_migration,
+                          order_book, large_slots, ignored_slots, manual, inbox_rules, wrapped, wrapped_pace,
                           wrapped_hostile, wrapped_key_order, wrapped_refutation,
                           wrapped_life, wrapped_dal, evm, evm_transfers)}

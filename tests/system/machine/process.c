@@ -243,6 +243,13 @@ static int set_variable(const char *name, const char *value, int replaces)
     return 0;
 }
 
+static int unset_variable(const char *name)
+{
+    for (char **variable = find_variable(process_self(), name); *variable != NULL; variable++)
+        variable[0] = variable[1];
+    return 0;
+}
+
 static pid_t get_id(void)
 {
     return process_self()->id;
@@ -381,3 +388,4 @@ SIM_SEAM(setenv, set_variable);
 SIM_SEAM(sigaction, set_action);
 SIM_SEAM(signal, swap_handler);
 SIM_SEAM(umask, swap_umask);
+SIM_SEAM(unsetenv, unset_variable);
