@@ -124,7 +124,7 @@ static bool on_item(void *context, const struct verify_item *item, struct bytes 
 
 /* ---- the stream ------------------------------------------------------------------------------ */
 
-static void on_ended(void *context, const char *reason, uint64_t oldest);
+static void on_ended(void *context, const struct stream_end *end);
 
 static void follow(struct observer *observer)
 {
@@ -156,7 +156,7 @@ static void on_again(evutil_socket_t fd, short what, void *context)
     follow(context);
 }
 
-static void on_ended(void *context, const char *reason, uint64_t oldest)
+static void on_ended(void *context, const struct stream_end *end)
 {
     struct observer *observer = context;
     const uint64_t last = archive_last(observer->options.archive);
@@ -165,15 +165,15 @@ static void on_ended(void *context, const char *reason, uint64_t oldest)
     observer->stream = NULL;
     if (last == 0 && members_lack_namespace(observer->options.members))
         stop_without_namespace(observer);
-    if (last == 0 && oldest > 0) {
-        log_info("observer: the members keep pre-blocks from %" PRIu64 " on", oldest);
-        observer->from = oldest - 1;
+    if (last == 0 && end->oldest > 0) {
+        log_info("observer: the members keep pre-blocks from %" PRIu64 " on", end->oldest);
+        observer->from = end->oldest - 1;
         event_active(observer->again, 0, 0);
         return;
     }
     log_error(
-        "observer: no member has pre-block %" PRIu64 " (%s)%s; trying again", last + 1, reason,
-        oldest > 0 ? ": follow an observer that has it, or begin with an empty directory" : "");
+        "observer: no member has pre-block %" PRIu64 " (%s)%s; trying again", last + 1, end->reason,
+        end->oldest > 0 ? ": follow an observer that has it, or begin with an empty directory" : "");
     event_add(observer->again, &retry);
 }
 

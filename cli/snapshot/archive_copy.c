@@ -48,12 +48,12 @@ static bool on_item(void *context, const struct verify_item *item, struct bytes 
     return true;
 }
 
-static void on_ended(void *context, const char *reason, uint64_t oldest)
+static void on_ended(void *context, const struct stream_end *end)
 {
     struct copy *copy = context;
 
-    log_info("snapshot: %s", reason);
-    copy->oldest = oldest;
+    log_info("snapshot: %s", end->reason);
+    copy->oldest = end->oldest;
     event_base_loopbreak(copy->base);
 }
 

@@ -218,18 +218,18 @@ static bool on_export_item(void *context, const struct verify_item *item, struct
     return export->error.text[0] == '\0';
 }
 
-static void on_export_ended(void *context, const char *reason, uint64_t oldest)
+static void on_export_ended(void *context, const struct stream_end *end)
 {
     struct export *export = context;
 
     if (is_complete(export)) return;
-    (void)error_line_set(&export->error, ERR_MISSING, "%s%s", reason,
-                         oldest == 0 ? "" : ": begin at the oldest that is kept, with --from-id");
-    if (oldest > 0)
+    (void)error_line_set(&export->error, ERR_MISSING, "%s%s", end->reason,
+                         end->oldest == 0 ? "" : ": begin at the oldest that is kept, with --from-id");
+    if (end->oldest > 0)
         (void)error_line_set(&export->error, ERR_MISSING,
                              "pre-blocks before %" PRIu64
                              " are not kept any more: --from-id %" PRIu64,
-                             oldest, oldest - 1);
+                             end->oldest, end->oldest - 1);
     event_base_loopbreak(export->base);
 }
 

@@ -142,7 +142,11 @@ static void finish_connection(struct client_export *export)
         export_make_event(export, final ? CLIENT_EVENT_EXPORT_DONE : CLIENT_EVENT_EXPORT_DOWN);
     event->event.code = result.code;
     event->event.is_foreign = result.is_foreign;
-    if (final) event->event.oldest_id = export->oldest_id;
+    if (final) {
+        event->event.oldest_id = export->oldest_id;
+        event->event.is_pruned_by_all =
+            export->lacking != 0 && (places_of(&export->route) & ~export->lacking) == 0;
+    }
     memcpy(event->event.text, result.text, sizeof result.text);
     if (export->cut_text[0] != '\0') {
         (void)snprintf(event->event.text, sizeof event->event.text, "%s", export->cut_text);

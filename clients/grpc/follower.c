@@ -236,7 +236,8 @@ bool follower_step(struct follower *follower, uint64_t now_us)
            (struct follower_notice){.kind = FOLLOWER_ENDED,
                                     .code = end->code,
                                     .text = end->text,
-                                    .oldest = end->oldest_id});
+                                    .oldest = end->oldest_id,
+                                    .is_pruned_by_all = end->is_pruned_by_all});
     client_event_free(follower->options.client, end);
     return true;
 }

@@ -36,7 +36,8 @@ struct follower_notice {
     const char *text;
     int code;
     uint64_t index;
-    uint64_t oldest; /* ENDED: the first later index that a server keeps; 0: unknown */
+    uint64_t oldest;       /* ENDED: the first later index that a server keeps; 0: unknown */
+    bool is_pruned_by_all; /* ENDED: as in struct client_event */
 };
 
 struct follower_options {

@@ -126,12 +126,12 @@ static void on_follow_preblock(void *context, struct da_preblock *preblock)
     if (optimistic_is_full(ahead->optimistic)) pace_stream(ahead);
 }
 
-static void on_follow_ended(void *context, const char *reason, uint64_t oldest)
+static void on_follow_ended(void *context, const struct stream_end *end)
 {
     struct ahead *ahead = context;
 
-    if (oldest > 0 ? reject_if_resuming(ahead, reason) : drop_if_resuming(ahead, reason)) return;
-    drop_optimistic(ahead, reason);
+    if (drop_if_resuming(ahead, end->reason)) return;
+    drop_optimistic(ahead, end->reason);
     ahead->copy_retry_us = clock_now_us() + RETRY_US;
 }
 

@@ -35,12 +35,11 @@ static void on_preblock(void *context, struct da_preblock *preblock)
     ahead->reports.on_news(ahead);
 }
 
-static void on_ended(void *context, const char *reason, uint64_t oldest)
+static void on_ended(void *context, const struct stream_end *end)
 {
     struct ahead *ahead = context;
 
-    (void)reason;
-    (void)oldest;
+    (void)end;
     ahead_stop_anchor(ahead);
     ahead->reports.on_news(ahead);
 }

@@ -85,6 +85,7 @@ struct ahead_replay {
     struct durable *sample; /* and more of its values; or NULL */
     struct durable *news;   /* what `state` lacks of the bridge's lists */
     bool is_interrupted;    /* and that was logged */
+    uint64_t give_up_us;    /* if the members that answer still lack the next pre-block; or 0 */
     bool is_asked;
     uint64_t index_before;
     struct timers_summary timers_before;

@@ -3,11 +3,15 @@
  * The state of the machine that the copy replaced is kept. When a finalized block at or after the gap's end is verified, a second
  * machine runs from that state up to the block. Its outcomes count only if it arrives at the block's results.
  *
- * Giving the gap up loses its outcomes. So the replay does that only if another attempt must fail too. */
+ * Giving the gap up loses its outcomes. So the replay does that only if another attempt must fail too, or after a long wait. */
 #include <inttypes.h>
 #include <stdio.h>
 
+#include "common/clock.h"
 #include "sequencer/ahead/internal.h"
+
+/* A member that is down may be the only one with the pre-blocks. It may also never return, and no state is saved during a gap. */
+#define HOLDER_WAIT_MINUTES 60u
 
 static uint64_t read_number(const struct durable *durable, const char *path)
 {
@@ -152,13 +156,23 @@ static void on_failed(void *context, const char *reason)
 }
 
 /* Only members that have pruned the range name their oldest pre-block. Others refuse a token, for example. */
-static void on_ended(void *ahead, const char *reason, uint64_t oldest)
+static void on_ended(void *context, const struct stream_end *end)
 {
-    if (oldest > 0) {
-        end_replay(ahead, reason);
+    struct ahead *ahead = context;
+    struct ahead_replay *replay = &ahead->replay;
+
+    if (end->oldest > 0 && replay->give_up_us == 0) {
+        replay->give_up_us = clock_now_us() + HOLDER_WAIT_MINUTES * UINT64_C(60000000);
+        if (!end->is_pruned_by_all)
+            log_warn("outcomes: members have pruned pre-block %" PRIu64
+                     "; waiting %u minutes for those that do not answer",
+                     optimistic_given(replay->machine) + 1, HOLDER_WAIT_MINUTES);
+    }
+    if (end->is_pruned_by_all || (end->oldest > 0 && clock_now_us() >= replay->give_up_us)) {
+        end_replay(ahead, end->reason);
         return;
     }
-    note_interruption(ahead, reason);
+    note_interruption(ahead, end->reason);
     close_stream(ahead);
 }
 
@@ -173,6 +187,7 @@ static void on_preblock(void *context, struct da_preblock *preblock)
     struct ahead *ahead = context;
     struct ahead_replay *replay = &ahead->replay;
 
+    replay->give_up_us = 0;
     optimistic_add(replay->machine, preblock);
     if (optimistic_given(replay->machine) == replay->until) close_stream(ahead);
     pace(ahead);

@@ -282,14 +282,13 @@ static void on_read_preblock(void *context, struct da_preblock *preblock)
     da_preblock_free(preblock);
 }
 
-static void on_read_ended(void *context, const char *reason, uint64_t oldest)
+static void on_read_ended(void *context, const struct stream_end *end)
 {
     struct read *read = context;
 
-    (void)oldest;
     if (read->ended) return;
     read->ended = true;
-    call_fail(read->call, RPC_DOWN, reason);
+    call_fail(read->call, RPC_DOWN, end->reason);
     event_active(read->timer, 0, 0);
 }
 

@@ -180,14 +180,14 @@ static void on_preblock(void *context, struct da_preblock *preblock)
 }
 
 /* What is forgotten everywhere cannot be fed: whoever has to apply it is served by other feeders. */
-static void on_ended(void *context, const char *reason, uint64_t oldest)
+static void on_ended(void *context, const struct stream_end *end)
 {
     struct feeder *feeder = context;
 
     log_error("feeder: pre-blocks after %" PRIu64 " cannot be had: %s; going on %s", feeder->last,
-              reason, oldest > 0 ? "with the oldest" : "in a while");
+              end->reason, end->oldest > 0 ? "with the oldest" : "in a while");
     stop(feeder, &feeder->stream);
-    if (oldest > 0) feeder->last = u64_max(feeder->last, oldest - 1);
+    if (end->oldest > 0) feeder->last = u64_max(feeder->last, end->oldest - 1);
 }
 
 static void follow(struct feeder *feeder)
@@ -297,13 +297,12 @@ static void mark_gone(void *owner, void *context)
     if (page_index_find(feeder->index, &wait->digest) == feeder->again_first) wait->is_gone = true;
 }
 
-static void on_again_ended(void *context, const char *reason, uint64_t oldest)
+static void on_again_ended(void *context, const struct stream_end *end)
 {
     struct feeder *feeder = context;
 
-    (void)oldest;
     log_warn("feeder: pages of pre-block %" PRIu64 " are kept by no consensus node: %s",
-             feeder->again_first, reason);
+             feeder->again_first, end->reason);
     waiters_each(feeder->waits, mark_gone);
     stop(feeder, &feeder->again);
 }
@@ -337,12 +336,11 @@ static void on_ahead(void *context, struct da_preblock *preblock)
         stop(feeder, &feeder->ahead);
 }
 
-static void on_ahead_ended(void *context, const char *reason, uint64_t oldest)
+static void on_ahead_ended(void *context, const struct stream_end *end)
 {
     struct feeder *feeder = context;
 
-    (void)reason;
-    (void)oldest;
+    (void)end;
     stop(feeder, &feeder->ahead);
 }
 

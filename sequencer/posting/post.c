@@ -196,16 +196,16 @@ static void on_post_preblock(void *context, struct da_preblock *preblock)
                                                         : post->rollup->post_at_us - now);
 }
 
-static void on_post_ended(void *context, const char *reason, uint64_t oldest)
+static void on_post_ended(void *context, const struct stream_end *end)
 {
     struct post *post = context;
 
     log_error("consensus: pre-blocks that the rollup needs cannot be had: %s; trying again in %u s",
-              reason, RETRY_US / 1000000u);
+              end->reason, RETRY_US / 1000000u);
     post->retry_us = clock_now_us() + RETRY_US;
-    post->lacking = oldest > 0 ? oldest - 1 : UINT64_MAX;
+    post->lacking = end->oldest > 0 ? end->oldest - 1 : UINT64_MAX;
     snprintf(post->reason, sizeof post->reason,
-             "pre-blocks that the rollup needs cannot be had: %.150s", reason);
+             "pre-blocks that the rollup needs cannot be had: %.150s", end->reason);
     consensus_close_stream(post->options.consensus, post->stream);
     post->stream = NULL;
 }

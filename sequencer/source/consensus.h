@@ -17,9 +17,8 @@ struct consensus_follow {
      * The callee may pause or close the stream after any pre-block. */
     void (*on_preblock)(void *context, struct da_preblock *preblock);
 
-    /* The stream has ended for good: no node has these pre-blocks. `oldest` is the first after them that one has; 0: not
-     * known. */
-    void (*on_ended)(void *context, const char *reason, uint64_t oldest);
+    /* The last call for this stream. */
+    void (*on_ended)(void *context, const struct stream_end *end);
     void *context;
 
     /* No kernel will judge these pre-blocks, so those of retired keys wait for their handover. */

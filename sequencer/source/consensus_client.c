@@ -24,11 +24,11 @@ static bool on_item(void *context, const struct verify_item *item, struct bytes 
     return true;
 }
 
-static void on_ended(void *context, const char *reason, uint64_t oldest)
+static void on_ended(void *context, const struct stream_end *end)
 {
     const struct consensus_stream *stream = context;
 
-    stream->follow.on_ended(stream->follow.context, reason, oldest);
+    stream->follow.on_ended(stream->follow.context, end);
 }
 
 static struct consensus_stream *remote_open_stream(struct consensus *consensus,

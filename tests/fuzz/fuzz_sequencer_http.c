@@ -35,7 +35,7 @@ static struct consensus_stream *open_stream(struct consensus *consensus,
                                             const struct consensus_follow *follow)
 {
     (void)consensus;
-    follow->on_ended(follow->context, "there is no stream", 0);
+    follow->on_ended(follow->context, &(struct stream_end){.reason = "there is no stream"});
     return NULL;
 }
 

@@ -148,6 +148,31 @@ def refusing_members(world, payments):
     return payments
 
 
+def absent_holder(world, payments):
+    step("the only member that keeps the pre-blocks is down")
+    pruners, holder = (1, 2, 3), 4
+    world.kill9(*pruners)
+    for n in pruners:
+        world.start(n, "--retain", 20)
+    world.wait_ready()
+    with forgetting(world, payments) as user:
+        payments = [*payments, pay(user)]
+
+        def is_pruned():
+            for _ in range(10):
+                user.submit(user.payment(ALICE, 0.001, BOB))
+            return min(world.value(n, "oldest_index") for n in pruners) > payments[-1][1]["preblock"]
+        until(is_pruned, 240, "the others prune")
+        payments.append(pay(user))
+    for n in pruners:
+        world.start(n)
+    world.start_sequencer()
+    until(lambda: "for those that do not answer" in world.sequencer.log.read_text(), 120, world.sequencer.tail)
+    world.start(holder)
+    expect_no_gap(user, payments)
+    return payments
+
+
 def locked_stores(world, payments):
     for name, reason in ("outcomes", "cannot open its outcomes"), ("optimistic", "another process"):
         step(f"another process has {name} open")
@@ -233,7 +258,7 @@ def test(args, directory, clusters):
     user.deposit(ALICE, 10)
     user.outcome("item-1", "final")
     payments = full_disk(world, user)
-    for scenario in stalled_replay, refusing_members, locked_stores:
+    for scenario in stalled_replay, refusing_members, locked_stores, absent_holder:
         payments = scenario(world, payments)
     lost_state(world, payments)
     divergence(world, CALLS_KERNEL, "digest")

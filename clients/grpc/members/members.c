@@ -95,7 +95,9 @@ static void on_notice(void *context, const struct follower_notice *notice)
         break;
     case FOLLOWER_ENDED:
         stream->members->lack_namespace = notice->code == CLIENT_NOT_FOUND;
-        stream->follow.on_ended(stream->follow.context, notice->text, notice->oldest);
+        stream->follow.on_ended(
+            stream->follow.context,
+            &(struct stream_end){notice->text, notice->oldest, notice->is_pruned_by_all});
         break;
     }
 }

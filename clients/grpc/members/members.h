@@ -51,6 +51,13 @@ void members_close(struct members *members);
 
 /* ---- pre-blocks ------------------------------------------------------------------------------ */
 
+/* The nodes that answer do not give the next pre-block. */
+struct stream_end {
+    const char *reason;
+    uint64_t oldest;       /* the first later one that a node has; 0: not known */
+    bool is_pruned_by_all; /* otherwise a node that is down, or refuses this reader, may have it */
+};
+
 struct members_follow {
     uint64_t from;                 /* exclusive */
     const struct digest *previous; /* of that pre-block, copied; NULL: not known */
@@ -60,9 +67,8 @@ struct members_follow {
      * distance. The callee may pause or leave after any item. False: it cannot be used, and the node is left for the next. */
     bool (*on_item)(void *context, const struct verify_item *item, struct bytes subdag);
 
-    /* The stream has ended for good: no node has these pre-blocks. `oldest` is the first after them that one has; 0: not
-     * known. */
-    void (*on_ended)(void *context, const char *reason, uint64_t oldest);
+    /* The last call for this stream. */
+    void (*on_ended)(void *context, const struct stream_end *end);
 
     void *context;
 };

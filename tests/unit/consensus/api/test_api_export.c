@@ -211,6 +211,7 @@ static void export_names_the_oldest_of_all_its_nodes(void **unused)
     }
     struct client_event *event = expect(&worlds[0], CLIENT_EVENT_EXPORT_DONE, CLIENT_OUT_OF_RANGE);
     assert_int_equal(event->oldest_id, 8);
+    assert_true(event->is_pruned_by_all);
     client_event_free(worlds[0].client, event);
     client_channel_close(channels[1]);
     close_world(&worlds[0]);

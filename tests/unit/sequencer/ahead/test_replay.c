@@ -151,7 +151,7 @@ static void test_members_that_refuse_are_asked_again(void **unused)
     take_head();
     for (uint64_t given = 0; given < PREBLOCKS; given++) {
         give_up_to(given);
-        world.follow.on_ended(world.follow.context, "a valid token is needed", 0);
+        world.follow.on_ended(world.follow.context, &(struct stream_end){.reason = "a valid token is needed"});
         expect_open_gap();
         take_head();
         assert_int_equal(world.follow.from, given);
@@ -182,12 +182,44 @@ static void test_a_kernel_that_cannot_be_loaded_is_tried_again(void **unused)
     expect_complete_from(1);
 }
 
+static void refuse_as_pruned(bool by_all)
+{
+    world.follow.on_ended(world.follow.context,
+                          &(struct stream_end){"it is not kept any more", PREBLOCKS + 1, by_all});
+    take_head();
+}
+
 static void test_pruned_preblocks_end_the_gap(void **unused)
 {
     (void)unused;
     take_head();
-    world.follow.on_ended(world.follow.context, "pre-block 1 is not kept any more", 2);
+    refuse_as_pruned(true);
+    expect_complete_from(PREBLOCKS + 1);
+}
+
+static void test_a_holder_that_is_down_is_waited_for(void **unused)
+{
+    (void)unused;
     take_head();
+    refuse_as_pruned(false);
+    refuse_as_pruned(false);
+    expect_open_gap();
+    world.ahead.replay.give_up_us = 1;
+    give_up_to(1);
+    refuse_as_pruned(false); /* a pre-block has begun the wait again */
+    expect_open_gap();
+    give_up_to(PREBLOCKS);
+    expect_complete_from(1);
+}
+
+static void test_the_wait_for_a_holder_ends(void **unused)
+{
+    (void)unused;
+    take_head();
+    refuse_as_pruned(false);
+    expect_open_gap();
+    world.ahead.replay.give_up_us = 1;
+    refuse_as_pruned(false);
     expect_complete_from(PREBLOCKS + 1);
 }
 
@@ -209,6 +241,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(test_a_kernel_that_cannot_be_loaded_is_tried_again, set_up,
                                         tear_down),
         cmocka_unit_test_setup_teardown(test_pruned_preblocks_end_the_gap, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(test_a_holder_that_is_down_is_waited_for, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(test_the_wait_for_a_holder_ends, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_another_chain_ends_the_gap, set_up, tear_down),
     };
 
