@@ -209,6 +209,13 @@ groups:
           summary: "The rollup applies nothing, and {{ $value }} pre-blocks wait for it."
           runbook: docs/operate/runbook.md#rollupstands
 
+      - alert: RollupHalted
+        expr: dsn_sequencer_rollup_halted == 1
+        labels: {severity: page}
+        annotations:
+          summary: "The rollup of {{ $labels.instance }} runs no transaction; its /readyz says why."
+          runbook: docs/operate/runbook.md#rolluphalted
+
       - alert: RollupDiverges
         expr: increase(dsn_sequencer_divergences_total[1h]) > 0
         labels: {severity: ticket}

@@ -85,6 +85,8 @@ static void read_member(struct watch_member *member,
 static void read_rollup(struct watch_rollup *rollup, const json_t *json)
 {
     const char *waits_for = json_string_value(json_object_get(json, "waits_for"));
+    const json_t *halt = json_object_get(json, "halt");
+    const char *reason = json_string_value(json_object_get(halt, "reason"));
 
     rollup->is_up = json != NULL && number(json, "rollup_up") != 0;
     rollup->is_ready = rollup->is_up && !json_is_string(json_object_get(json, "unready"));
@@ -94,6 +96,8 @@ static void read_rollup(struct watch_rollup *rollup, const json_t *json)
     rollup->accepted = number(json, "accepted_index");
     rollup->applied = number(json, "applied_index");
     rollup->finalized = number(json, "finalized_index");
+    upgrade_reason_decode(rollup->halt, text_view(reason == NULL ? "" : reason));
+    rollup->exits_work = json_is_true(json_object_get(halt, "exits_work"));
     rollup->waiting_max = number(json, "waiting_requests_limit");
     snprintf(rollup->waits_for, sizeof rollup->waits_for, "%s", waits_for == NULL ? "" : waits_for);
 }

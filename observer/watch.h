@@ -7,6 +7,7 @@
 
 #include "common/access/access.h"
 #include "common/config/config.h"
+#include "common/format/upgrade_records.h"
 #include "common/http/http.h"
 #include "common/membership/membership.h"
 
@@ -37,6 +38,8 @@ struct watch_rollup {
     uint64_t applied;
     uint64_t finalized;
     char waits_for[32];
+    char halt[UPGRADE_REASON_BYTES_MAX + 1]; /* why it runs no ordered transaction; "": it does */
+    bool exits_work;      /* during that halt */
     uint64_t waiting_max; /* requests of one client; 0: not stated */
 };
 

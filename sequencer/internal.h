@@ -31,6 +31,7 @@ struct sequencer {
     uint64_t level_us;
     int32_t timed_level;
     struct log_change read_logged;
+    enum halt_cause halt_logged;
     bool was_behind; /* at the previous head, for the log */
 };
 

@@ -99,6 +99,18 @@ static void take_wrapper(struct sequencer *sequencer)
     end_head(sequencer);
 }
 
+static void log_halt(struct sequencer *sequencer)
+{
+    const struct halt halt = halt_find(&sequencer->rollup, sequencer->chain);
+
+    if (halt.cause == sequencer->halt_logged) return;
+    sequencer->halt_logged = halt.cause;
+    if (halt.cause == HALT_NONE)
+        log_info("rollup: the halt has ended");
+    else
+        log_error("rollup: %s; see docs/operate/runbook.md#rolluphalted", halt.reason);
+}
+
 static void on_state(void *context,
                      enum status status,
                      const struct rollup_state *state,
@@ -128,6 +140,7 @@ static void on_state(void *context,
         log_warn("rollup: its wrapper has version 1, which can lose deposits and acknowledged "
                  "transactions; upgrade it: docs/operate/upgrading.md#a-wrapped-rollup");
     sequencer->rollup.state = *state;
+    log_halt(sequencer);
     if (state->is_ours)
         use_state(sequencer);
     else

@@ -14,6 +14,7 @@
 #include "sequencer/ahead/ahead.h"
 #include "sequencer/backpressure.h"
 #include "sequencer/balance.h"
+#include "sequencer/halt.h"
 #include "sequencer/held.h"
 #include "sequencer/posting/posting.h"
 #include "sequencer/wakeups.h"
@@ -144,6 +145,7 @@ struct sequencer_status {
     double balance_tez;                /* balance_least */
     uint8_t mode;                      /* enum config_mode of the rollup */
     uint64_t checks[CHECK_RESULTS];
+    struct halt halt;
     struct posting_figures posting;
     struct ahead_figures ahead;
     struct backpressure_figures backpressure;

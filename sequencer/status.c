@@ -77,6 +77,7 @@ const char *sequencer_unready(const struct rollup_view *rollup,
 {
     if (!status->rollup_up) return "the rollup node does not answer";
     if (rollup->closed[0] != '\0') return rollup->closed;
+    if (status->halt.reason != NULL) return status->halt.reason;
     if (rollup->health.is_degraded) return "the rollup node is in degraded mode; its log says why";
     /* A rollup node that waits for a page falls behind: the feeder is the cause. */
     if (status->mode == CONFIG_MODE_REVEAL && status->posting.feeder_fails)
@@ -137,6 +138,7 @@ void sequencer_get_status(struct sequencer *sequencer, struct sequencer_status *
         .consensus_bytes_per_second = chain.bytes_per_second,
         .mode = sequencer->rollup.state.settings.mode,
         .bridge_items = sequencer->rollup.state.items,
+        .halt = halt_find(&sequencer->rollup, sequencer->chain),
         .posting = posting_figures(sequencer->posting),
         .ahead = ahead_figures(sequencer->ahead),
         .balance_tez = balance_least(sequencer->options.balance),

@@ -16,12 +16,21 @@ struct forwarded_call {
     struct submission submission;
 };
 
+/* Why a transaction that is ordered now would not run on L1. */
+static const char *find_obstacle(const struct sequencer *sequencer)
+{
+    const char *closed = sequencer_closed(sequencer);
+    const struct halt halt = halt_find(&sequencer->rollup, sequencer->chain);
+
+    if (closed != NULL) return closed;
+    return halt.reason != NULL ? halt.reason : posting_blocked(sequencer->posting);
+}
+
 static void forward(struct sequencer *sequencer,
                     struct bytes transaction,
                     const struct submission *submission)
 {
-    const char *closed = sequencer_closed(sequencer);
-    const char *blocked = closed != NULL ? closed : posting_blocked(sequencer->posting);
+    const char *blocked = find_obstacle(sequencer);
 
     if (blocked != NULL) {
         submission->done(submission->context, SUBMITTED_DOWN, NULL, blocked);

@@ -449,6 +449,16 @@ export interface Announcement {
   lapses: number | null;
 }
 
+/** Why a rollup runs no ordered transaction. */
+export interface Halt {
+  cause: "upgrade" | "clock";
+  reason: string;
+  /** Whether a withdrawal that is forced through L1 runs. */
+  exits_work: boolean;
+  /** When a halt by the clock ends. */
+  until_ms: number | null;
+}
+
 /** The answer of `GET /v1/rollup`: docs/reference/http.md. */
 export interface Info {
   address: string;
@@ -467,6 +477,7 @@ export interface Info {
   surcharges?: Record<Scheme | "refund", string>;
   /** Null or absent if the server does not know. */
   announcements?: Announcement[] | null;
+  halt?: Halt | null;
   bridge: {
     contract: string;
     items: number;

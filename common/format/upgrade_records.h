@@ -69,17 +69,22 @@ struct upgrade_failure {
 };
 
 /* An application has written a part of the reason, so bytes that are not printable become `?`. */
+static inline void upgrade_reason_decode(char ret_reason[UPGRADE_REASON_BYTES_MAX + 1],
+                                         struct bytes text)
+{
+    memset(ret_reason, 0, UPGRADE_REASON_BYTES_MAX + 1);
+    for (size_t i = 0; i < UPGRADE_REASON_BYTES_MAX && i < text.len; i++)
+        ret_reason[i] = (char)(text.data[i] < ' ' || text.data[i] > '~' ? '?' : text.data[i]);
+}
+
 static inline bool upgrade_failure_decode(struct upgrade_failure *ret_failure, struct bytes value)
 {
-    if (value.len <= sizeof ret_failure->id) return false;
-    memset(ret_failure, 0, sizeof *ret_failure);
-    memcpy(&ret_failure->id, value.data, sizeof ret_failure->id);
-    for (size_t i = 0; i < UPGRADE_REASON_BYTES_MAX && sizeof ret_failure->id + i < value.len;
-         i++) {
-        const uint8_t byte = value.data[sizeof ret_failure->id + i];
+    const size_t id_len = sizeof ret_failure->id;
 
-        ret_failure->reason[i] = (char)(byte < ' ' || byte > '~' ? '?' : byte);
-    }
+    if (value.len <= id_len) return false;
+    memcpy(&ret_failure->id, value.data, id_len);
+    upgrade_reason_decode(ret_failure->reason,
+                          (struct bytes){value.data + id_len, value.len - id_len});
     return true;
 }
 
@@ -89,6 +94,9 @@ static inline bool upgrade_failure_decode(struct upgrade_failure *ret_failure, s
 
 /* Notices and timeouts are configured in levels of this length. */
 #define L1_TIME_LEVEL_SECONDS 6u
+
+/* A header waits while it is dated more than this after L1's time. */
+#define L1_TIME_AHEAD_SECONDS_MAX 3600u
 
 struct l1_time {
     uint64_t seconds; /* the timestamp of the block before `level` */

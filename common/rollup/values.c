@@ -3,15 +3,21 @@
 #include <stdlib.h>
 
 #include "common/config/config.h"
+#include "common/wallet/wallet.h"
 
 /* The longest value is that of /settings/next. */
 #define VALUE_BYTES_MAX (sizeof(uint32_t) + SETTINGS_BYTES_MAX)
+_Static_assert(VALUE_BYTES_MAX >= UPGRADE_REASON_BYTES_MAX, "the reason for a halt fits");
+
+/* A kernel that uses the library of an earlier release may have values of its own there. */
+#define LATER_KEYS (ROLLUP_TIME | ROLLUP_HALT)
 
 enum encoding {
     BYTES,    /* as the field has them */
     U64_BE,   /* big-endian */
     U32_BE,   /* big-endian */
     LEADING,  /* the field's bytes, and more that nobody reads */
+    TEXT,     /* a line that an application has written a part of */
     SETTINGS, /* and the next three have decoders of their own */
     MODE,
     CURSOR,
@@ -46,6 +52,8 @@ static const struct row {
     {ROLLUP_UPGRADE_EXITS, LEADING, "/upgrade/exits", 0, 0},
     {ROLLUP_NAMESPACE, NAMESPACE, ROLLUP_NAMESPACE_KEY, 0, 0},
     {ROLLUP_MODE, MODE, "/mode", 0, 0},
+    {ROLLUP_TIME, BYTES, L1_TIME_PATH, FIELD(time)},
+    {ROLLUP_HALT, TEXT, MIGRATION_FAULT_PATH, FIELD(halt)},
 };
 
 static const struct row *row_of(enum rollup_key key)
@@ -91,6 +99,9 @@ static void decode(struct rollup_values *values,
         reader_copy(reader, field, row->size);
         (void)reader_view(reader, u64_minus(len, row->size));
         return;
+    case TEXT:
+        upgrade_reason_decode(field, reader_view(reader, len));
+        return;
     case SETTINGS:
         rollup_settings_decode(&values->settings, reader);
         if (values->settings.mode > CONFIG_MODE_DAL) reader_fail(reader);
@@ -112,13 +123,15 @@ static void decode(struct rollup_values *values,
 bool rollup_values_take(struct rollup_values *values, enum rollup_key key, const json_t *json)
 {
     uint8_t data[VALUE_BYTES_MAX];
+    struct rollup_values taken = *values;
     size_t len = 0;
 
     if (json_is_null(json)) return true;
-    if (!rollup_read_hex(data, &len, sizeof data, json)) return false;
+    if (!rollup_read_hex(data, &len, sizeof data, json)) return (key & LATER_KEYS) != 0;
     struct reader reader = reader_make(data, len);
-    decode(values, row_of(key), &reader, len);
-    if (!reader_done(&reader)) return false;
+    decode(&taken, row_of(key), &reader, len);
+    if (!reader_done(&reader)) return (key & LATER_KEYS) != 0;
+    *values = taken;
     values->present |= key == ROLLUP_MODE ? ROLLUP_SETTINGS : key;
     return true;
 }

@@ -3,6 +3,7 @@
 #define COMMON_ROLLUP_VALUES_H
 
 #include "common/format/format.h"
+#include "common/format/upgrade_records.h"
 #include "common/tezos/tezos.h"
 
 /* Bits, so that one number holds a choice of keys. */
@@ -25,8 +26,10 @@ enum rollup_key {
     ROLLUP_UPGRADE_EXITS = 1 << 15,
     ROLLUP_NAMESPACE = 1 << 16,
     ROLLUP_MODE = 1 << 17, /* the first kernels have it in place of the settings */
+    ROLLUP_TIME = 1 << 18,
+    ROLLUP_HALT = 1 << 19,
 };
-#define ROLLUP_KEYS 18u
+#define ROLLUP_KEYS 20u
 
 /* /state/cursor: index u64 | batch u32 | transaction u32 | count u32 | skipped u32 | faulty u32 | digest. */
 #define ROLLUP_CURSOR_BYTES 60u
@@ -52,6 +55,8 @@ struct rollup_values {
     struct announcement upgrade;
     uint64_t upgrade_lapses;
     namespace_t namespace;
+    struct l1_time time;
+    char halt[UPGRADE_REASON_BYTES_MAX + 1]; /* why a failed upgrade has halted the rollup */
 };
 
 /* Below the kernel's prefix. */

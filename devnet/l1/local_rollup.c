@@ -111,7 +111,7 @@ static void on_tick(evutil_socket_t fd, short what, void *context)
     (void)fd;
     (void)what;
     rollup->next_tick_us = clock_now_us() + rollup->options.block_time_us;
-    rollup_node_tick(rollup->node, (int64_t)time(NULL));
+    rollup_node_tick(rollup->node, (int64_t)(clock_wall_ms() / 1000));
     if (!event_pending(rollup->step, EV_TIMEOUT, NULL)) event_add(rollup->step, &no_time);
 }
 

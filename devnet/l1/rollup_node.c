@@ -461,7 +461,7 @@ void rollup_node_tick(struct rollup_node *node, int64_t now)
     if (!is_idle && node->degraded_for == 0 && !(node->in_level && node->is_waiting)) return;
     rollup_node_inject(node);
     node->due++;
-    node->timestamp = now;
+    if (now > node->timestamp) node->timestamp = now; /* Tezos' time never goes back */
     if (node->degraded_for > 0) node->degraded_for--;
     if (is_idle && faults_decide(&node->faults, FAULT_DEGRADED) != 0)
         node->degraded_for = node->faults.spec.amount[FAULT_DEGRADED];

@@ -39,6 +39,7 @@ import {ask} from './observer.js';
  * @property {?number} complete_from
  * @property {string[]} wallets
  * @property {{call: string, byte: string, million_steps: string}} fees
+ * @property {?{exits_work: boolean}} [halt]
  * @property {?{kind: string, state: string, notice_ends: ?number}[]} [announcements]
  * @property {?{contract: string, items: number, applied: number, locked: string, withdrawals: number,
  *   tokens: ?{token: string, locked: string}[]}} bridge

@@ -54,12 +54,13 @@ export async function outcomesView({query}) {
   const {rollup, trouble} = await askRollup(), kind = query.get('kind');
   if (!rollup) return [heading('Rollup'), note(trouble)];
   const {call, byte, million_steps: steps} = rollup.fees;
+  const notice = rollup.halt?.exits_work === false ? 'no exit works, but the notice runs until level' : 'exits are safe before level';
   const facts = fields([
     ['State', `optimistic to pre-block ${whole(rollup.preblock)}, final to ${whole(rollup.finalized)}`],
     ['Wallets', rollup.wallets.join(', ') || null],
     ['Fees', rollup.wallets.length ? `${call} a call, ${byte} a byte and ${steps} a million steps, in the application’s unit` : null],
     ['Announced', rollup.announcements?.map(({kind, state, notice_ends: level}) =>
-      `new ${kind}: ${state === 'notice' ? `exits are safe before level ${whole(level ?? 0)}` : 'the notice has ended'}`).join('; ') || null],
+      `new ${kind}: ${state === 'notice' ? `${notice} ${whole(level ?? 0)}` : 'the notice has ended'}`).join('; ') || null],
   ]);
   if (trouble) return [heading('Rollup', rollup.address), facts, note(trouble)];
   const filters = choices({'All': 'outcomes', 'Transactions': 'outcomes?kind=transaction', 'Deposits': 'outcomes?kind=deposit',

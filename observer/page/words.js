@@ -18,10 +18,20 @@ function meet() {
   }, make('td', {textContent: a + 1}), make('td', {textContent: name}), make('td'), make('td'))));
 }
 
+/* On every view, because nothing else on them shows that the rollup runs no transaction. */
+function writeHalt(halt) {
+  $('halt').hidden = !halt;
+  if (!halt) return;
+  const advice = halt.exits_work ? 'Only deposits and transactions that are forced through L1 run, so you can still withdraw.' :
+    'Do not deposit. Nobody can withdraw until the rollup has another kernel.';
+  say('halt', `${halt.reason.replace(/^t/, 'T')}. ${advice}`);
+}
+
 export function writeWords() {
   const t = shown(), state = states[lastAt(states, t + LATE)] ?? states[0];
   const isSilent = ours() - net.heard > SILENT;
   $('silence').hidden = !isSilent || !$('live').hidden;
+  writeHalt(net.rollup?.halt);
   if (!state) return say('health', isSilent ? 'No word from the observer yet; trying again.' : '');
   if (met.map(({name}) => name).join() !== net.members.map(({name}) => name).join()) meet();
   const present = presence(t), isBlind = state.up && state.members.every(({up}) => !up);
@@ -84,6 +94,7 @@ function health({members, up}, away, present, isStuck) {
 function rollupText(rollup, t) {
   if (!rollup) return '';
   if (!rollup.up) return 'The rollup does not answer.';
+  if (rollup.halt) return 'The rollup executes none of them.';
   const next = blocks.find(({index, at}) => index > rollup.applied && at <= t);
   return next ? `The rollup that executes them is ${period(t - next.at + 500)} behind.` : 'The rollup has executed all of them.';
 }

@@ -48,10 +48,11 @@ static json_t *rollup(const struct observer *observer)
     const struct watch_rollup *rollup = watch_rollup(observer_watch(observer));
 
     if (rollup->level == 0) return json_null();
-    return json_pack("{s:b, s:i, s:f, s:o, s:o, s:o, s:s}", "up", rollup->is_up, "level",
+    json_t *halt = rollup->halt[0] == '\0' ? json_null() : json_pack("{s:s, s:b}", "reason", rollup->halt, "exits_work", rollup->exits_work);
+    return json_pack("{s:b, s:i, s:f, s:o, s:o, s:o, s:s, s:o}", "up", rollup->is_up, "level",
                      (int)rollup->level, "level_seconds", rollup->level_seconds, "accepted",
                      number(rollup->accepted), "applied", number(rollup->applied), "finalized",
-                     number(rollup->finalized), "waits_for", rollup->waits_for);
+                     number(rollup->finalized), "waits_for", rollup->waits_for, "halt", halt);
 }
 
 json_t *json_status(const struct observer *observer, uint32_t seconds)

@@ -54,5 +54,5 @@ bool pace_is_ahead(uint64_t timestamp_ms)
 {
     const uint64_t seconds = pace_time()->seconds;
 
-    return seconds > 0 && timestamp_ms / 1000 > seconds + PACE_AHEAD_SECONDS_MAX;
+    return seconds > 0 && timestamp_ms / 1000 > seconds + L1_TIME_AHEAD_SECONDS_MAX;
 }

@@ -16,9 +16,6 @@
 #define HAS_PACE false
 #endif
 
-/* How much later than L1's time a header may be dated. */
-#define PACE_AHEAD_SECONDS_MAX 3600u
-
 /* First in each run. */
 void pace_open(void);
 

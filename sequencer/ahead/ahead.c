@@ -116,8 +116,10 @@ static void on_follow_preblock(void *context, struct da_preblock *preblock)
         return;
     }
     chain_add(ahead->options.chain, preblock);
-    committee_clock_note_preblock(&ahead->recording.clock, preblock->header.timestamp,
-                                  local_time_now());
+    /* Clients date their forced calls by this clock. */
+    if (!rollup_view_is_early(ahead->rollup, preblock->header.timestamp))
+        committee_clock_note_preblock(&ahead->recording.clock, preblock->header.timestamp,
+                                      local_time_now());
     if (index <= optimistic_given(ahead->optimistic)) {
         da_preblock_free(preblock);
         return;
@@ -159,6 +161,7 @@ void ahead_start_machine(struct ahead *ahead, struct durable *durable, const str
     struct optimistic_options options = {
         .base = ahead->options.base,
         .engine = ahead->engine,
+        .rollup = ahead->rollup,
         .prefix = ahead->rollup->prefix,
         .saved_base = base,
         .runner = ahead->runner,
@@ -286,6 +289,7 @@ void ahead_take_head(struct ahead *ahead)
     outcomes_retry(ahead->recording.outcomes);
     ahead_tend_anchor(ahead);
     ahead_find_state(ahead);
+    if (ahead->optimistic != NULL) optimistic_take_head(ahead->optimistic);
     if (ahead->optimistic != NULL) check(ahead);
     ahead_read_results(ahead);
     pace_stream(ahead);

@@ -154,12 +154,21 @@ static void take_view(struct optimistic *optimistic)
 
 /* ---- levels ---------------------------------------------------------------------------------- */
 
+/* The machine's own levels have the time of their pre-block, so its kernel would not wait as L1's does. */
+static bool is_early(const struct optimistic *optimistic)
+{
+    const struct rollup_view *rollup = optimistic->options.rollup;
+
+    return rollup != NULL && !optimistic->begun &&
+           rollup_view_is_early(rollup, optimistic->queue[0].preblock->header.timestamp);
+}
+
 /* The kernel would accept the first of the queue. */
 static bool has_preblock(const struct optimistic *optimistic)
 {
     const struct queued *first = &optimistic->queue[0];
 
-    return optimistic->count > 0 && optimistic->border == 0 &&
+    return optimistic->count > 0 && optimistic->border == 0 && !is_early(optimistic) &&
            (first->calls == NULL || verified_list_is_ready(first->calls)) &&
            (optimistic->base == NULL ||
             first->preblock->header.delayed <= optimistic_log(optimistic).items);
@@ -464,6 +473,11 @@ void optimistic_add(struct optimistic *optimistic, struct da_preblock *preblock)
         preblock,
         verified == NULL ? NULL : verified_list_open(verified, preblock, wake, optimistic)};
     wake(optimistic);
+}
+
+void optimistic_take_head(struct optimistic *optimistic)
+{
+    if (optimistic->count > 0 && !optimistic->begun) wake(optimistic);
 }
 
 bool optimistic_is_full(const struct optimistic *optimistic)

@@ -39,6 +39,7 @@ struct optimistic;
 struct optimistic_options {
     struct event_base *base;
     struct engine *engine;
+    const struct rollup_view *rollup; /* for L1's time; NULL: no pre-block waits for its date */
     const char *prefix; /* of what the kernel keeps of the network */
     uint8_t address[DA_ADDRESS_BYTES];
     const struct durable
@@ -73,6 +74,10 @@ void optimistic_close(struct optimistic *optimistic); /* NULL is fine */
 
 /* The pre-block after the last one given (checked); takes it. The caller has verified a certificate that covers it. */
 void optimistic_add(struct optimistic *optimistic, struct da_preblock *preblock);
+
+/* L1's time has advanced, so a pre-block that waits for its date may run. */
+void optimistic_take_head(struct optimistic *optimistic);
+
 bool optimistic_is_full(const struct optimistic *optimistic);
 bool optimistic_is_idle(
     const struct optimistic *optimistic); /* it has done all that it was given */

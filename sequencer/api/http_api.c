@@ -242,7 +242,7 @@ static void get_readyz(void *context, struct http_request *request)
 
 /* Every figure once: its metric is dsn_sequencer_NAME, its field in /status is NAME. */
 #define FIGURES_MAX      64u
-#define ROLLUP_FIGURES   15u
+#define ROLLUP_FIGURES   16u
 #define PROGRESS_FIGURES 19u
 
 /* Backpressure, commitments and announced changes. */
@@ -267,6 +267,8 @@ static size_t collect_rollup_figures(struct metric *ret, const struct sequencer_
          "L1 blocks that the rollup node has not processed."},
         {"rollup_degraded", "gauge", status->health.is_degraded,
          "1 while the rollup node is in degraded mode."},
+        {"rollup_halted", "gauge", status->halt.cause != HALT_NONE,
+         "1 while the rollup runs no ordered transaction."},
         {"disputes", "gauge", status->health.disputes,
          "Refutation games that the rollup node plays."},
         {"published_age_levels", "gauge", status->monitor.published_age,
@@ -493,6 +495,7 @@ static void get_status(void *context, struct http_request *request)
     for (uint32_t i = 0; i < status.constants.unmet_count; i++)
         json_array_append_new(unmet, json_string(status.constants.unmet[i]));
     json_object_set_new(object, "constants", unmet);
+    json_object_set_new(object, "halt", halt_json(&status.halt));
     json_object_set_new(object, "unready",
                         status.unready == NULL ? json_null() : json_string(status.unready));
     http_reply_json(request, 200, object);

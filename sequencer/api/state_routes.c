@@ -243,6 +243,7 @@ void api_get_rollup(void *context, struct http_request *request)
         "million_steps", json_amount(fees.million_steps), "surcharges", surcharges_json(features),
         "announcements", announcements_json(&status), "bridge", bridge_json(api, view, &status));
     json_object_set_new(answer, "call_versions", call_versions_json(features));
+    json_object_set_new(answer, "halt", halt_json(&status.halt));
     if (is_wrapped) {
         json_object_set_new(answer, "wrapped", json_true());
         json_object_set_new(answer, "wrapper_version",

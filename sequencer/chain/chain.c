@@ -12,6 +12,7 @@ struct own_digest {
     struct digest digest;
     uint64_t bytes; /* of its payload */
     uint64_t seen_us;
+    uint64_t timestamp_ms;
 };
 
 struct chain {
@@ -19,6 +20,7 @@ struct chain {
     struct digest id;
     struct own_digest digests[CHAIN_KEPT];
     uint64_t tip;
+    uint64_t latest_time_ms;
     uint64_t epoch;      /* of the pre-block after it */
     uint64_t seen_count; /* of pre-blocks, and their bytes on L1 */
     uint64_t seen_bytes;
@@ -63,7 +65,8 @@ void chain_add(struct chain *chain, const struct da_preblock *preblock)
     if (own->index == index && !digest_equal(&own->digest, &preblock->digest))
         report_fork(chain, "two certified pre-blocks of one index");
     if (own->index != index)
-        *own = (struct own_digest){index, preblock->digest, preblock->header.bytes, clock_now_us()};
+        *own = (struct own_digest){index, preblock->digest, preblock->header.bytes, clock_now_us(), preblock->header.timestamp};
+    chain->latest_time_ms = u64_max(chain->latest_time_ms, preblock->header.timestamp);
     chain->options.on_preblock(chain->options.context, preblock);
     if (index <= chain->tip) return;
     chain->tip = index;
@@ -141,6 +144,19 @@ const struct digest *chain_digest(const struct chain *chain, uint64_t index)
     if (index == 0) return &chain->id;
     if (own->index == index) return &own->digest;
     return state->installed && state->applied == index ? &state->applied_digest : NULL;
+}
+
+uint64_t chain_latest_time_ms(const struct chain *chain)
+{
+    return chain->latest_time_ms;
+}
+
+bool chain_is_held(const struct chain *chain)
+{
+    const uint64_t next = rollup_state_consumed(&chain->options.rollup->state) + 1;
+    const struct own_digest *own = &chain->digests[next % CHAIN_KEPT];
+
+    return own->index == next && rollup_view_is_early(chain->options.rollup, own->timestamp_ms);
 }
 
 uint64_t chain_tip(const struct chain *chain)

@@ -36,6 +36,12 @@ const struct digest *chain_digest(const struct chain *chain, uint64_t index);
 
 uint64_t chain_tip(const struct chain *chain);
 
+/* The highest timestamp of the pre-blocks that were seen. */
+uint64_t chain_latest_time_ms(const struct chain *chain);
+
+/* True while the rollup waits for the date of its next pre-block. It drops the pages that are posted meanwhile. */
+bool chain_is_held(const struct chain *chain);
+
 /* 0 if the pre-block was not seen, or is no longer kept. */
 uint64_t chain_payload_bytes(const struct chain *chain, uint64_t index);
 

@@ -173,7 +173,7 @@ static void on_timer(evutil_socket_t fd, short what, void *context)
     (void)fd;
     (void)what;
     if (publish->publishing || publish->publisher == NULL ||
-        !rollup_view_takes_posts(publish->rollup))
+        !rollup_view_takes_posts(publish->rollup) || chain_is_held(publish->options.chain))
         return;
     /* At a gap the window is read again and again, and its slots would be paid each time. */
     if (da_poster_is_at_gap(post_window(publish->post))) return;

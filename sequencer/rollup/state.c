@@ -8,7 +8,7 @@
 #define HEAD_KEYS                                                                                  \
     (ROLLUP_ACCEPTED | ROLLUP_ACCEPTED_DIGEST | ROLLUP_APPLIED | ROLLUP_APPLIED_DIGEST |           \
      ROLLUP_FORMAT | ROLLUP_HEAD | ROLLUP_SETTINGS | ROLLUP_CURSOR | ROLLUP_EPOCH | ROLLUP_ITEMS | \
-     ROLLUP_FORCINGS)
+     ROLLUP_FORCINGS | ROLLUP_TIME | ROLLUP_HALT)
 
 /* Tezos' machine writes it at the end of any kernel's first run. */
 #define HAS_RUN_PATH "/readonly/kernel/env/reboot_counter"
@@ -103,6 +103,8 @@ static void on_head(void *context, const struct rollup_read *head)
     state->skipped = values->skipped;
     state->faulty = values->faulty;
     memcpy(state->cursor, values->cursor, sizeof state->cursor);
+    memcpy(state->halt, values->halt, sizeof state->halt);
+    state->l1_seconds = head->is_wrapped ? head->progress.l1_time : values->time.seconds;
     state->is_ours = head->status == OK;
     state->is_wrapped = head->is_wrapped;
     state->wrapper = head->progress.options.version;

@@ -27,6 +27,8 @@ struct rollup_state {
     uint64_t skipped; /* transactions that trapped twice, ever */
     uint64_t faulty;
     uint8_t cursor[ROLLUP_CURSOR_BYTES];
+    uint64_t l1_seconds; /* L1's time; 0 for a kernel that takes headers of any date */
+    char halt[UPGRADE_REASON_BYTES_MAX + 1]; /* why a failed upgrade has halted it; or "" */
 
     /* The kernel runs a guest, and `applied` is what the guest has finished. */
     bool is_wrapped;

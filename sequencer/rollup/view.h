@@ -2,6 +2,8 @@
 #ifndef SEQUENCER_ROLLUP_VIEW_H
 #define SEQUENCER_ROLLUP_VIEW_H
 
+#include "common/clock.h"
+#include "common/wrapped/wrapped.h"
 #include "sequencer/rollup/state.h"
 
 struct rollup_view {
@@ -31,6 +33,17 @@ static inline bool rollup_view_is_behind(const struct rollup_view *view)
 static inline bool rollup_view_takes_posts(const struct rollup_view *view)
 {
     return view->closed[0] == '\0' && !rollup_view_is_behind(view);
+}
+
+_Static_assert(WRAPPED_AHEAD_SECONDS_MAX == L1_TIME_AHEAD_SECONDS_MAX, "one rule for both kernels");
+
+/* True while the kernel on L1 would hold back a header of this date. The last head may be old, so this machine's clock counts too. */
+static inline bool rollup_view_is_early(const struct rollup_view *view, uint64_t timestamp_ms)
+{
+    const uint64_t now = u64_max(view->state.l1_seconds, clock_wall_ms() / 1000);
+
+    return view->state.l1_seconds > 0 &&
+           u64_minus(timestamp_ms / 1000, now) > L1_TIME_AHEAD_SECONDS_MAX;
 }
 
 /* The mode to post in: the rollup's, or `inbox` while Tezos' constants leave it no usable slots. */

@@ -283,6 +283,21 @@ def untrusted_text_stays_text(visit: Visit, hostile: Outcome) -> None:
     step("reasons, actions, events, debug lines, rows and values stay text")
 
 
+def a_halt_is_on_every_view(visit: Visit, sequencer: ScriptedSequencer) -> None:
+    halt = {"reason": "the rollup is halted: " + markup("reason"), "exits_work": False}
+    announced = [{"kind": "kernel", "state": "notice", "notice_ends": 9}]
+    sequencer.halt, sequencer.rollup = halt, (200, {**ROLLUP, "halt": halt, "announcements": announced})
+    for path in "", "bridge", "outcomes":
+        visit.open(path, "The rollup is halted: <img", "Do not deposit")
+        visit.keep(f"halt-{path}")
+    check("exits are safe" not in visit.sees("main", "no exit works"), "the notice promises an exit")
+    sequencer.halt = {**halt, "exits_work": True}
+    visit.sees("#halt", "you can still withdraw")
+    sequencer.halt, sequencer.rollup = None, (200, ROLLUP)
+    until(lambda: "halted" not in visit.sees("main"), 60, "the halt ends")
+    step("a halt is on every view, until it ends")
+
+
 def on_a_dark_phone(visit: Visit, outcomes: dict[str, Outcome]) -> None:
     visit.browser.command("Emulation.setEmulatedMedia", features=[{"name": "prefers-color-scheme", "value": "dark"}])
     visit.browser.command("Emulation.setDeviceMetricsOverride", **PHONE)
@@ -316,6 +331,7 @@ def test(args: argparse.Namespace, directory: pathlib.Path, clusters: list[Any])
     tokens_are_not_tez(visit)
     an_account_has_balances_and_events(visit, observer, outcomes["trade"])
     the_state_can_be_browsed(visit, sequencer)
+    a_halt_is_on_every_view(visit, sequencer)
     untrusted_text_stays_text(visit, outcomes["hostile"])
     on_a_dark_phone(visit, outcomes)
     errors = [line for line in browser.log() if line["level"] == "SEVERE"]

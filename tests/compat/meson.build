@@ -60,4 +60,8 @@ test('compat_payments', find_program('test_payments.py'), args: compat_args, sui
   depends: [dsn_node, dsn_tool, dsn_rollup, dsn_sequencer, cluster_submit, wallets_built['payments']])
 test('failed_upgrade', find_program('test_failed_upgrade.py'), args: compat_args, suite: 'full', timeout: 900,
   depends: [dsn_node, dsn_tool, dsn_rollup, dsn_sequencer, cluster_submit, wallets_built['payments']])
+if get_option('b_sanitize') == 'none'
+  test('halts', find_program('test_halts.py'), args: compat_args, suite: 'compat', timeout: 900,
+    depends: [dsn_node, dsn_tool, dsn_rollup, dsn_sequencer, dsn_observer, bad_machine, kernel_vault, wallets_built['payments']])
+endif
 subdir('migration')

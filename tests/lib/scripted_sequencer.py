@@ -39,7 +39,7 @@ class Exchange(http.server.BaseHTTPRequestHandler):
         if self.path == "/":
             self.reply(200, {"result": self.server.info})
         elif self.path == "/status":
-            self.reply(200, {"rollup_up": 1, "level": 1})
+            self.reply(200, {"rollup_up": 1, "level": 1, "halt": self.server.halt})
         elif self.path == "/v1/rollup":
             self.reply(*self.server.rollup)
         else:
@@ -61,6 +61,7 @@ class ScriptedSequencer(http.server.ThreadingHTTPServer):
     def __init__(self, port: int, rollup: tuple[int, object] = (200, ROLLUP)) -> None:
         super().__init__(("127.0.0.1", port), Exchange)
         self.rollup = rollup
+        self.halt: object = None
         self.info: dict[str, str] = {}
         self.asked: list[Asked] = []
         self.script: Callable[[Exchange], None] = lambda exchange: exchange.reply(200, {})

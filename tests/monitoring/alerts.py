@@ -36,7 +36,7 @@ GOOD = {
     "dsn_sequencer_published_age_levels": 160, "dsn_sequencer_cemented_age_levels": 201800, "dsn_sequencer_disputes": 0,
     "dsn_sequencer_settings_pending_levels": -1, "dsn_sequencer_upgrade_pending_levels": -1, "dsn_sequencer_rollup_up": 1,
     "dsn_feeder_ready": 1, "dsn_feeder_requests_waiting": 0, "dsn_observer_members_up": 1, "dsn_observer_last_index": "+60",
-    "dsn_observer_accused_keys": 0, "dsn_quota_refusals_total": 2,
+    "dsn_observer_accused_keys": 0, "dsn_quota_refusals_total": 2, "dsn_sequencer_rollup_halted": 0,
 }
 
 
@@ -77,6 +77,7 @@ FAULTS = {
     "BalanceLow": {"dsn_sequencer_balance_tez": 12},
     "PostsLost": {"dsn_sequencer_messages_posted_again_total": "+3", "dsn_sequencer_accepted_index": "+0"},
     "RollupStands": {"dsn_sequencer_applied_index": "+0"},
+    "RollupHalted": {"dsn_sequencer_rollup_halted": 1},
     "RollupDiverges": {"dsn_sequencer_divergences_total": "+1"},
     "BridgeNotOrdered": both("dsn_bridge_items_ordered", "+0"),
     "BridgeNotSeen": {node("dsn_bridge_items_seen"): "+0"},

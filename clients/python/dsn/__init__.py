@@ -12,7 +12,7 @@ from dsn.follow import PreBlock
 from dsn.network import Level, Network, Place, Receipt, Transaction
 from dsn.node_reader import NodeReader
 from dsn.origination import Origination
-from dsn.outcome import Announcement, Deposit, Event, Fees, Info, Outcome, Page, State, Timer, Withdrawal
+from dsn.outcome import Announcement, Deposit, Event, Fees, Halt, Info, Outcome, Page, State, Timer, Withdrawal
 from dsn.proof import ProofError, Proven, verify_proof
 from dsn.rollup import Rollup
 from dsn.signers import EthereumSigner, TezosSigner
@@ -31,6 +31,7 @@ __all__ = [
     "Event",
     "Fees",
     "Field",
+    "Halt",
     "Info",
     "Level",
     "NEVER",

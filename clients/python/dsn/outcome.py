@@ -99,6 +99,16 @@ class Announcement:
 
 
 @dataclass(frozen=True)
+class Halt:
+    """Why a rollup runs no ordered transaction."""
+
+    cause: str  # upgrade or clock
+    reason: str
+    exits_work: bool  # whether a withdrawal that is forced through L1 runs
+    until_ms: int | None  # when a halt by the clock ends
+
+
+@dataclass(frozen=True)
 class Info:
     address: str
     preblock: int
@@ -114,6 +124,7 @@ class Info:
     wrapped: bool = False  # such a kernel has neither outcomes, wallets nor DSN's bridge
     call_versions: tuple[int, ...] = (1,)  # the versions of calls that the rollup takes
     wrapper_version: int | None = None
+    halt: Halt | None = None
 
 
 @dataclass(frozen=True)
@@ -164,6 +175,12 @@ def read_announcement(said: Any) -> Announcement:
                         optional(int, said["notice_ends"]), int(said["seconds_left"]), optional(int, said["lapses"]))
 
 
+def read_halt(said: Any) -> Halt | None:
+    if said is None:
+        return None
+    return Halt(str(said["cause"]), str(said["reason"]), bool(said["exits_work"]), optional(int, said["until_ms"]))
+
+
 def read_info(said: Any) -> Info:
     fees, bridge, announced = said["fees"], said["bridge"], said.get("announcements")
     if bridge is not None:
@@ -179,7 +196,8 @@ def read_info(said: Any) -> Info:
                 surcharges={str(name): int(price) for name, price in dict(said.get("surcharges", {})).items()},
                 announcements=None if announced is None else [read_announcement(each) for each in announced],
                 wrapped=said.get("wrapped") is True, wrapper_version=optional(int, said.get("wrapper_version")),
-                call_versions=tuple(int(version) for version in said.get("call_versions", [1])))
+                call_versions=tuple(int(version) for version in said.get("call_versions", [1])),
+                halt=read_halt(said.get("halt")))
 
 
 def read_state(said: Any) -> State:

@@ -1,0 +1,119 @@
+#!/usr/bin/env python3
+"""A sequencer reports each halt of its rollup, confirms nothing during it, and goes on when it ends."""
+
+import json
+import os
+import struct
+import time
+
+import mixed  # noqa: F401
+from tests.lib.bank import BRIDGE
+from tests.lib.harness import check, main, step, until
+from tests.lib.living import LivingCluster
+from tests.lib.observer import Observer
+from tests.lib.payments_upgrade import KERNEL
+from tests.lib.sequencer import digest
+from tests.lib.wallet_user import TEZ, User, signer
+from served_rollup import Deployment
+
+ALICE, BOB = signer(1), signer(2)
+HOUR = 3600
+
+
+class ClockCluster(LivingCluster):
+    """The members share one clock, and the rollup's programs another."""
+
+    def set_clock(self, name, ahead):
+        with open(os.open(self.directory / name, os.O_RDWR | os.O_CREAT), "r+b") as file:
+            file.write(struct.pack("<QQQQ", 2**40, ahead, 0, 0))
+
+    def spawn(self, arguments, name, before=None, environment=None):
+        clock = self.directory / ("members.clock" if name.startswith("node-") else "rollup.clock")
+        return super().spawn(arguments, name, before, dict(
+            os.environ, LD_PRELOAD=str(self.build / "tests/cluster/libbad_machine.so"), BAD_MACHINE=str(clock)))
+
+
+def patched(path, output, old, new):
+    check(old in path.read_bytes(), f"{path} lacks {old}")
+    output.write_bytes(path.read_bytes().replace(old, new))
+    return output
+
+
+def expect_halt(user, observer, cause, words):
+    halt = until(lambda: user.ask("/v1/rollup")[1].get("halt"), 120, lambda: f"a halt: {user.ask('/status')}")
+    check((halt["cause"], halt["exits_work"]) == (cause, cause == "clock") and words in halt["reason"], str(halt))
+    code, answer = user.ask("/readyz")
+    check((code, answer["message"]) == (503, halt["reason"]), f"/readyz: {code} {answer}")
+    check(user.get("/status")["halt"] == halt and user.metric("rollup_halted") == 1, str(user.get("/status")))
+    shown = {"reason": halt["reason"], "exits_work": halt["exits_work"]}
+    until(lambda: (observer.ask("/v1/status")[1]["rollup"] or {}).get("halt") == shown, 60, "the observer has it")
+    code, answer = user.ask("/v1/transactions", user.payment(ALICE, 1, BOB))
+    check(code in (422, 503) and "halted" in json.dumps(answer), f"a payment got {code} {answer}")
+    return halt
+
+
+def expect_no_halt(user):
+    until(lambda: user.ask("/readyz")[0] == 200, 120, lambda: f"it is ready: {user.ask('/readyz')}")
+    check(user.get("/v1/rollup")["halt"] is None and user.metric("rollup_halted") == 0, "the halt is still shown")
+    check(user.metric("divergences_total") == 0, "the sequencer has diverged")
+
+
+def failed_upgrade(rollup, user, observer, repaired):
+    rollup.upgrade()
+    expect_halt(user, observer, "upgrade", "on purpose")
+    rollup.packed, rollup.new_kernel = rollup.new_kernel, repaired
+    rollup.upgrade()
+    expect_no_halt(user)
+    paid = until(lambda: user.ask("/v1/transactions", user.payment(ALICE, 1, BOB))[1].get("hash"), 60, "it takes calls")
+    check(user.outcome(paid, "final")["status"] == "applied", "a payment after the halt")
+    step("an upgrade without a way back halts the rollup, until the next one")
+
+
+def wrong_clocks(cluster, rollup, user, observer):
+    cluster.set_clock("members.clock", 3 * HOUR)
+    call = user.call(f"pay 1 tez to {BOB.address}", lifetime=4 * HOUR).signed_by(ALICE)
+    cluster.run(cluster.tool("dsn"), "submit", "--endpoint", cluster.url(1, 2), "--hex", call.hex())
+    halt = expect_halt(user, observer, "clock", "ahead of L1")
+    check(abs(halt["until_ms"] / 1000 - time.time() - 2 * HOUR) < HOUR / 2, f"the end: {halt}")
+    check(user.get("/v1/rollup")["time_ms"] / 1000 < time.time() + HOUR, "clients are told the false time")
+
+    posted = user.metric("messages_posted_total")
+    user.on_l1("force", {"data": user.call(f"withdraw 2 tez to {ALICE.address}").signed_by(ALICE).hex()})
+    left = user.outcome("item-2", "final")
+    check([each["amount"] for each in left["withdrawals"]] == [str(2 * TEZ)], f"the exit: {left}")
+    level = rollup.level()
+    until(lambda: rollup.level() > level + 15, 120, "levels pass")
+    check(user.metric("messages_posted_total") == posted, "it pays for posts that the rollup drops")
+    check(user.ask(f"/v1/outcomes/{digest(call).hex()}")[0] == 404, "the waiting call has an outcome")
+
+    cluster.set_clock("rollup.clock", 3 * HOUR)
+    check(user.outcome(digest(call).hex(), "final")["status"] == "applied", "the call that has waited")
+    expect_no_halt(user)
+    step("a pre-block that is dated ahead waits in the sequencer as on L1, and an exit passes it")
+
+
+def test(args, directory, clusters):
+    clusters.append(cluster := ClockCluster(directory, args.build, count=4))
+    cluster.set_clock("members.clock", 0)
+    cluster.set_clock("rollup.clock", 0)
+    cluster.make_committee()
+    # As a kernel of an earlier release, this one leaves no copy where the next one looks.
+    earlier = patched(args.build / KERNEL, directory / "earlier.wasm", b"/trial", b"/other")
+    failing = patched(args.build / "tests/kernel/upgrades/kernel_vault.wasm", directory / "failing.wasm",
+                      b"behaviour:-", b"behaviour:m")
+    rollup = Deployment(cluster, "payments", (earlier, failing),
+                        ["--application", "own", "--bridge", BRIDGE, "--bridge-timeout", 2])
+    rollup.start_node(args.build)
+    cluster.start_all("--init", "--bridge-node-url", rollup.url)
+    rollup.start_sequencer(args.build, "--next-kernel", failing, "--next-kernel", earlier)
+    observer = Observer(cluster, "observer", cluster.base, "--sequencer-url", rollup.sequencer_url)
+    user = User(rollup.sequencer_port, rollup.rollup_port)
+    user.deposit(ALICE, 10)
+    user.outcome("item-1", "final")
+    expect_no_halt(user)
+    failed_upgrade(rollup, user, observer, earlier)
+    wrong_clocks(cluster, rollup, user, observer)
+
+
+if __name__ == "__main__":
+    main(__doc__, test)
