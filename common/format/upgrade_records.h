@@ -62,6 +62,10 @@ struct upgrade_trial {
 #define UPGRADE_FAILURE_PATH     "/fault/undone"
 #define UPGRADE_REASON_BYTES_MAX 200u
 
+/* Has one byte below it for each such handover, named by its index. These stay, because a sequencer may repeat a handover long
+ * after a later one has activated the same kernel. */
+#define UPGRADE_SKIPPED_PATH "/fault/upgrade"
+
 /* Stored without the unused end of `reason`. */
 struct upgrade_failure {
     struct upgrade_id id;

@@ -10,6 +10,8 @@ void upgrade_failure_note(const struct upgrade_id *id, struct bytes reason)
     struct path path;
 
     storage_write_u64("/fault/upgrade", id->number);
+    path_set_item(&path, UPGRADE_SKIPPED_PATH, id->index);
+    storage_write_at(&path, 0, "\1", 1);
     path_set(&path, UPGRADE_FAILURE_PATH);
     if (storage_read_at(&path, 0, &failure.id, sizeof failure.id) == sizeof failure.id &&
         failure.id.index == id->index)

@@ -23,10 +23,20 @@ static struct bytes pages_path(char ret_text[ROLLUP_PATH_BYTES], const char *pre
     return durable_path(ret_text);
 }
 
-void border_add_paths(struct durable *paths, const char *prefix)
+static struct bytes skipped_path(char ret_text[ROLLUP_PATH_BYTES],
+                                 const char *prefix,
+                                 uint64_t index)
+{
+    (void)snprintf(ret_text, ROLLUP_PATH_BYTES, "%s" UPGRADE_SKIPPED_PATH "/%" PRIu64, prefix,
+                   index);
+    return durable_path(ret_text);
+}
+
+void border_add_paths(struct durable *paths, const char *prefix, uint64_t index)
 {
     char path[ROLLUP_PATH_BYTES];
 
+    if (index > 0) durable_set(paths, skipped_path(path, prefix, index), durable_path(""));
     durable_set(paths, durable_path(OPTIMISTIC_KERNEL_PATH), durable_path(""));
     durable_set(paths, durable_path(OPTIMISTIC_FALLBACK_PATH), durable_path(""));
     durable_set(paths, path_of(path, prefix, UPGRADE_FAILURE_PATH), durable_path(""));
@@ -63,6 +73,8 @@ bool border_open(struct durable *state,
     if (upgrade_failure_decode(&failure, record) && failure.id.index == index) {
         durable_set(state, durable_path(path), record);
         announced.number = u64_max(failure.id.number, 1); /* a cancellation */
+    } else if (durable_has(later, skipped_path(path, prefix, index)) > 0) {
+        announced.number = 1; /* a later upgrade has replaced the record */
     } else {
         (void)durable_value(&wasm, later, durable_path(OPTIMISTIC_KERNEL_PATH));
         if (wasm.len == 0 || wasm.len > UPGRADE_BYTES_MAX) return false;

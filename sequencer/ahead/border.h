@@ -4,8 +4,8 @@
 
 #include "rollup-kernel/host/host.h"
 
-/* Adds the paths that the functions below read in `later`. */
-void border_add_paths(struct durable *paths, const char *prefix);
+/* Adds the paths that the functions below read in `later`. `index` is that of the handover, or 0. */
+void border_add_paths(struct durable *paths, const char *prefix, uint64_t index);
 
 /* `later` is a state of the rollup after the handover `index`, which names the kernel `root`. If the upgrade failed there, it left
  * the state as it was, so the machine skips it. False if `later` shows neither that nor the kernel, and at the second call. */

@@ -27,7 +27,8 @@ struct rollup_copy *ahead_fetch_kernel(struct ahead *ahead,
         (void)snprintf(path, sizeof path, "%s%s", ahead->rollup->prefix, names[i]);
         durable_set(only, durable_path(path), durable_path(""));
     }
-    border_add_paths(only, ahead->rollup->prefix);
+    border_add_paths(only, ahead->rollup->prefix,
+                     ahead->optimistic == NULL ? 0 : optimistic_border(ahead->optimistic));
     struct rollup_copy *copy = ahead_start_copy(ahead, done, block, only);
     durable_close(only);
     return copy;

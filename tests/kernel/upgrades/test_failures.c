@@ -303,6 +303,33 @@ static void a_lapse_or_a_cancellation_releases_the_handover(void **unused)
     }
 }
 
+/* The last state has that kernel, and only the record of the last failure, if any. */
+static void a_sequencer_skips_a_kernel_that_is_activated_later(void **unused)
+{
+    (void)unused;
+    begin_with_funds();
+    struct durable *before = durable_snapshot(storage());
+    ripen(MIGRATION_FAILS);
+    name_kernel();
+    level();
+    propose(NEXT_LAYOUT);
+    cancel();
+    name_kernel();
+    level();
+    order(VAULT_NOTHING, 0);
+    level();
+    ripen(NEXT_LAYOUT);
+    name_kernel();
+    level();
+    assert_true(is_upgraded() && number_at("/index") == 4 && !has(UPGRADE_FAILURE_PATH));
+    assert_true(holds("/fault/upgrade/1", "\1", 1) && has("/fault/upgrade/2"));
+    struct durable *finalized = durable_snapshot(storage());
+    expect_sequencer_follows(before, finalized);
+    durable_close(finalized);
+    durable_close(before);
+    end();
+}
+
 static uint64_t settings_notice_end(void)
 {
     struct reader reader = reader_make(value_at("/settings/next").data, sizeof(uint32_t));
@@ -409,6 +436,7 @@ int run_failure_tests(void)
         cmocka_unit_test(a_kernel_must_keep_wallets_and_old_values),
         cmocka_unit_test(a_trap_anywhere_changes_no_verdict),
         cmocka_unit_test(a_lapse_or_a_cancellation_releases_the_handover),
+        cmocka_unit_test(a_sequencer_skips_a_kernel_that_is_activated_later),
         cmocka_unit_test(no_notice_runs_during_a_migration),
         cmocka_unit_test(a_halt_ends_with_any_kernel_and_its_timers_come_first),
         cmocka_unit_test(an_obsolete_table_halts_no_rollup),
