@@ -171,9 +171,10 @@ static void on_ended(void *context, const struct stream_end *end)
         event_active(observer->again, 0, 0);
         return;
     }
-    log_error(
-        "observer: no member has pre-block %" PRIu64 " (%s)%s; trying again", last + 1, end->reason,
-        end->oldest > 0 ? ": follow an observer that has it, or begin with an empty directory" : "");
+    log_error("observer: no member has pre-block %" PRIu64 " (%s)%s; trying again", last + 1,
+              end->reason,
+              end->oldest > 0 ? ": follow an observer that has it, or begin with an empty directory"
+                              : "");
     event_add(observer->again, &retry);
 }
 

@@ -86,7 +86,7 @@ static void read_rollup(struct watch_rollup *rollup, const json_t *json)
 {
     const char *waits_for = json_string_value(json_object_get(json, "waits_for"));
     const json_t *halt = json_object_get(json, "halt");
-    const char *reason = json_string_value(json_object_get(halt, "reason"));
+    const json_t *reason = json_object_get(halt, "reason");
 
     rollup->is_up = json != NULL && number(json, "rollup_up") != 0;
     rollup->is_ready = rollup->is_up && !json_is_string(json_object_get(json, "unready"));
@@ -96,7 +96,8 @@ static void read_rollup(struct watch_rollup *rollup, const json_t *json)
     rollup->accepted = number(json, "accepted_index");
     rollup->applied = number(json, "applied_index");
     rollup->finalized = number(json, "finalized_index");
-    upgrade_reason_decode(rollup->halt, text_view(reason == NULL ? "" : reason));
+    upgrade_reason_decode(rollup->halt, (struct bytes){(const uint8_t *)json_string_value(reason),
+                                                       json_string_length(reason)});
     rollup->exits_work = json_is_true(json_object_get(halt, "exits_work"));
     rollup->waiting_max = number(json, "waiting_requests_limit");
     snprintf(rollup->waits_for, sizeof rollup->waits_for, "%s", waits_for == NULL ? "" : waits_for);

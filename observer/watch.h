@@ -39,8 +39,8 @@ struct watch_rollup {
     uint64_t finalized;
     char waits_for[32];
     char halt[UPGRADE_REASON_BYTES_MAX + 1]; /* why it runs no ordered transaction; "": it does */
-    bool exits_work;      /* during that halt */
-    uint64_t waiting_max; /* requests of one client; 0: not stated */
+    bool exits_work;                         /* during that halt */
+    uint64_t waiting_max;                    /* requests of one client; 0: not stated */
 };
 
 /* What the sequencer's GET /v1/rollup last said about its kernel. */

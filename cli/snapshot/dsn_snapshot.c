@@ -224,7 +224,8 @@ static void on_export_ended(void *context, const struct stream_end *end)
 
     if (is_complete(export)) return;
     (void)error_line_set(&export->error, ERR_MISSING, "%s%s", end->reason,
-                         end->oldest == 0 ? "" : ": begin at the oldest that is kept, with --from-id");
+                         end->oldest == 0 ? ""
+                                          : ": begin at the oldest that is kept, with --from-id");
     if (end->oldest > 0)
         (void)error_line_set(&export->error, ERR_MISSING,
                              "pre-blocks before %" PRIu64

@@ -24,7 +24,7 @@ function writeHalt(halt) {
   if (!halt) return;
   const advice = halt.exits_work ? 'Only deposits and transactions that are forced through L1 run, so you can still withdraw.' :
     'Do not deposit. Nobody can withdraw until the rollup has another kernel.';
-  say('halt', `${halt.reason.replace(/^t/, 'T')}. ${advice}`);
+  say('halt', `The rollup is halted. ${advice} The cause: ${halt.reason.replace('the rollup is halted: ', '')}.`);
 }
 
 export function writeWords() {

@@ -48,7 +48,9 @@ static json_t *rollup(const struct observer *observer)
     const struct watch_rollup *rollup = watch_rollup(observer_watch(observer));
 
     if (rollup->level == 0) return json_null();
-    json_t *halt = rollup->halt[0] == '\0' ? json_null() : json_pack("{s:s, s:b}", "reason", rollup->halt, "exits_work", rollup->exits_work);
+    json_t *halt = rollup->halt[0] == '\0' ? json_null()
+                                           : json_pack("{s:s, s:b}", "reason", rollup->halt,
+                                                       "exits_work", rollup->exits_work);
     return json_pack("{s:b, s:i, s:f, s:o, s:o, s:o, s:s, s:o}", "up", rollup->is_up, "level",
                      (int)rollup->level, "level_seconds", rollup->level_seconds, "accepted",
                      number(rollup->accepted), "applied", number(rollup->applied), "finalized",

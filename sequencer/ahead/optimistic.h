@@ -40,7 +40,7 @@ struct optimistic_options {
     struct event_base *base;
     struct engine *engine;
     const struct rollup_view *rollup; /* for L1's time; NULL: no pre-block waits for its date */
-    const char *prefix; /* of what the kernel keeps of the network */
+    const char *prefix;               /* of what the kernel keeps of the network */
     uint8_t address[DA_ADDRESS_BYTES];
     const struct durable
         *saved_base; /* with a saved view, its optimistic_base; read by the open only */

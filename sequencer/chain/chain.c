@@ -65,7 +65,8 @@ void chain_add(struct chain *chain, const struct da_preblock *preblock)
     if (own->index == index && !digest_equal(&own->digest, &preblock->digest))
         report_fork(chain, "two certified pre-blocks of one index");
     if (own->index != index)
-        *own = (struct own_digest){index, preblock->digest, preblock->header.bytes, clock_now_us(), preblock->header.timestamp};
+        *own = (struct own_digest){index, preblock->digest, preblock->header.bytes, clock_now_us(),
+                                   preblock->header.timestamp};
     chain->latest_time_ms = u64_max(chain->latest_time_ms, preblock->header.timestamp);
     chain->options.on_preblock(chain->options.context, preblock);
     if (index <= chain->tip) return;

@@ -287,10 +287,10 @@ def a_halt_is_on_every_view(visit: Visit, sequencer: ScriptedSequencer) -> None:
     halt = {"reason": "the rollup is halted: " + markup("reason"), "exits_work": False}
     announced = [{"kind": "kernel", "state": "notice", "notice_ends": 9}]
     sequencer.halt, sequencer.rollup = halt, (200, {**ROLLUP, "halt": halt, "announcements": announced})
-    for path in "", "bridge", "outcomes":
-        visit.open(path, "The rollup is halted: <img", "Do not deposit")
+    for path, text in ("", "Latest outcomes"), ("bridge", "Locked"), ("outcomes", "no exit works"):
+        visit.open(path, text, "Do not deposit", "The cause: <img")
         visit.keep(f"halt-{path}")
-    check("exits are safe" not in visit.sees("main", "no exit works"), "the notice promises an exit")
+    check("exits are safe" not in visit.sees("main"), "the notice promises an exit")
     sequencer.halt = {**halt, "exits_work": True}
     visit.sees("#halt", "you can still withdraw")
     sequencer.halt, sequencer.rollup = None, (200, ROLLUP)

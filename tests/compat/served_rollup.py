@@ -86,10 +86,10 @@ class Deployment(Rollup):
                   f"both states have pre-block {index}")
         check(self.status()["divergences_total"] == 0, f"{self.name}: {self.sequencer.tail()}")
 
-    def announce(self):
+    def announce(self, *proposing):
         """Returns the flags of the handover that activates today's kernel."""
         quorum = Quorum(self.members, self.url)
-        flags = quorum.choose_kernel(self.new_kernel)
+        flags = quorum.choose_kernel(self.new_kernel, *proposing)
         quorum.upgrade("post", "--kernel", self.new_kernel, *quorum.file)
         return flags
 

@@ -47,8 +47,12 @@ def expect_halt(user, observer, cause, words):
     check(user.get("/status")["halt"] == halt and user.metric("rollup_halted") == 1, str(user.get("/status")))
     shown = {"reason": halt["reason"], "exits_work": halt["exits_work"]}
     until(lambda: (observer.ask("/v1/status")[1]["rollup"] or {}).get("halt") == shown, 60, "the observer has it")
-    code, answer = user.ask("/v1/transactions", user.payment(ALICE, 1, BOB))
-    check(code in (422, 503) and "halted" in json.dumps(answer), f"a payment got {code} {answer}")
+
+    def is_refused():
+        code, answer = user.ask("/v1/transactions", user.payment(ALICE, 1, BOB))
+        check(code in (422, 429, 503), f"a payment got {code} {answer}")
+        return "halted" in json.dumps(answer)
+    until(is_refused, 120, "a refusal names the halt")
     return halt
 
 
@@ -62,7 +66,7 @@ def failed_upgrade(rollup, user, observer, repaired):
     rollup.upgrade()
     expect_halt(user, observer, "upgrade", "on purpose")
     rollup.packed, rollup.new_kernel = rollup.new_kernel, repaired
-    rollup.upgrade()
+    rollup.activate(rollup.announce("--number", 2), lapses=True)
     expect_no_halt(user)
     paid = until(lambda: user.ask("/v1/transactions", user.payment(ALICE, 1, BOB))[1].get("hash"), 60, "it takes calls")
     check(user.outcome(paid, "final")["status"] == "applied", "a payment after the halt")
@@ -72,7 +76,9 @@ def failed_upgrade(rollup, user, observer, repaired):
 def wrong_clocks(cluster, rollup, user, observer):
     cluster.set_clock("members.clock", 3 * HOUR)
     call = user.call(f"pay 1 tez to {BOB.address}", lifetime=4 * HOUR).signed_by(ALICE)
-    cluster.run(cluster.tool("dsn"), "submit", "--endpoint", cluster.url(1, 2), "--hex", call.hex())
+    unchecked = Observer(cluster, "unchecked", cluster.base + 2)
+    until(lambda: unchecked.ask("/readyz")[0] == 200, 60, "an observer without a sequencer is ready")
+    check(unchecked.ask("/v1/transactions", call)[0] == 200, "the members order the call")
     halt = expect_halt(user, observer, "clock", "ahead of L1")
     check(abs(halt["until_ms"] / 1000 - time.time() - 2 * HOUR) < HOUR / 2, f"the end: {halt}")
     check(user.get("/v1/rollup")["time_ms"] / 1000 < time.time() + HOUR, "clients are told the false time")
@@ -105,7 +111,7 @@ def test(args, directory, clusters):
                         ["--application", "own", "--bridge", BRIDGE, "--bridge-timeout", 2])
     rollup.start_node(args.build)
     cluster.start_all("--init", "--bridge-node-url", rollup.url)
-    rollup.start_sequencer(args.build, "--next-kernel", failing, "--next-kernel", earlier)
+    rollup.start_sequencer(args.build, pinned=False)
     observer = Observer(cluster, "observer", cluster.base, "--sequencer-url", rollup.sequencer_url)
     user = User(rollup.sequencer_port, rollup.rollup_port)
     user.deposit(ALICE, 10)

@@ -25,10 +25,10 @@ class Quorum:
             self.dsn(what, "sign", "--key", self.cluster.home(n) / "key", *signing, *self.file)
         return said
 
-    def choose_kernel(self, kernel):
+    def choose_kernel(self, kernel, *proposing):
         """Flags of the handover that names it."""
         flags = "--kernel", kernel
-        return "--rollup", self.address, "--kernel", self.decide("upgrade", flags, flags).split()[-1]
+        return "--rollup", self.address, "--kernel", self.decide("upgrade", (*flags, *proposing), flags).split()[-1]
 
     def upgrade(self, word, *flags, code=0):
         return self.dsn("upgrade", word, "--rollup-node-url", self.url, *flags, code=code)

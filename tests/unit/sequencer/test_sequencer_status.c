@@ -102,7 +102,9 @@ static void pre_blocks_that_are_pruned_are_not_called_a_consensus_that_is_down(v
     posting_take_head(sequencer->posting, NULL);
     sequencer_submit(sequencer, (const uint8_t *)"x", 1, &submission);
     assert_int_equal(submitted, SUBMITTED_OK);
-    follow.on_ended(follow.context, &(struct stream_end){"pre-block 2 is not kept any more: the oldest id is 518", 518, true});
+    follow.on_ended(
+        follow.context,
+        &(struct stream_end){"pre-block 2 is not kept any more: the oldest id is 518", 518, true});
     assert_string_equal(unready_with_rollup_up(sequencer),
                         "pre-blocks that the rollup needs cannot be had: pre-block 2 is not kept "
                         "any more: the oldest id is 518");

@@ -151,7 +151,8 @@ static void test_members_that_refuse_are_asked_again(void **unused)
     take_head();
     for (uint64_t given = 0; given < PREBLOCKS; given++) {
         give_up_to(given);
-        world.follow.on_ended(world.follow.context, &(struct stream_end){.reason = "a valid token is needed"});
+        world.follow.on_ended(world.follow.context,
+                              &(struct stream_end){.reason = "a valid token is needed"});
         expect_open_gap();
         take_head();
         assert_int_equal(world.follow.from, given);
@@ -241,7 +242,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(test_a_kernel_that_cannot_be_loaded_is_tried_again, set_up,
                                         tear_down),
         cmocka_unit_test_setup_teardown(test_pruned_preblocks_end_the_gap, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(test_a_holder_that_is_down_is_waited_for, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(test_a_holder_that_is_down_is_waited_for, set_up,
+                                        tear_down),
         cmocka_unit_test_setup_teardown(test_the_wait_for_a_holder_ends, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_another_chain_ends_the_gap, set_up, tear_down),
     };
