@@ -82,7 +82,7 @@ ROOMS = [
     ("programs", "sequencer/ahead", "ahead.h", "agreed shared rollup-kernel/host sequencer/plan sequencer/source sequencer/rollup sequencer/chain sequencer/outcomes sequencer/calls"),
     ("programs", "sequencer/feeder", "feeder.h", "agreed shared rollup-kernel/host sequencer/source sequencer/rollup"),
     ("programs", "devnet/committee", "*.h", "agreed shared rollup-kernel/host sequencer/plan sequencer/source"),
-    ("programs", "sequencer", "-", "agreed shared clients/grpc/members rollup-kernel/host devnet/l1 devnet/committee sequencer/source sequencer/rollup sequencer/posting sequencer/ahead sequencer/rows"),
+    ("programs", "sequencer", "-", "agreed shared clients/grpc/members rollup-kernel/host devnet/l1 devnet/committee sequencer/source sequencer/rollup sequencer/chain sequencer/posting sequencer/ahead sequencer/rows"),
 ]
 FREESTANDING_ROOMS = ("common/format", "common/wallet", "common/wrapped", "consensus/order", "consensus/core", "consensus/succession",
                       "common/tables", "rollup-kernel/application", "rollup-kernel/kernel")

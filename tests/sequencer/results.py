@@ -12,7 +12,7 @@ import sys
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2]))
 from tests.lib.bank import BRIDGE
-from tests.lib.harness import check, main, step, until
+from tests.lib.harness import EXPORT, check, main, step, until
 from tests.lib.sequencer import digest
 from tests.lib.state_world import StateWorld
 from tests.lib.wallet_user import Stream, User, signer
@@ -166,11 +166,10 @@ def absent_holder(world, payments):
         payments.append(pay(user))
     for n in pruners:
         world.start(n)
-    world.start_sequencer()
+    world.start_sequencer("--primary-node-url", ",".join(world.url(n, EXPORT) for n in (*pruners, holder)))
     until(lambda: "for those that do not answer" in world.sequencer.log.read_text(), 120, world.sequencer.tail)
     world.start(holder)
     expect_no_gap(user, payments)
-    return payments
 
 
 def locked_stores(world, payments):
@@ -257,8 +256,11 @@ def test(args, directory, clusters):
     user = world.restart()
     user.deposit(ALICE, 10)
     user.outcome("item-1", "final")
+    if args.absent_holder:
+        absent_holder(world, [pay(user)])
+        return
     payments = full_disk(world, user)
-    for scenario in stalled_replay, refusing_members, locked_stores, absent_holder:
+    for scenario in stalled_replay, refusing_members, locked_stores:
         payments = scenario(world, payments)
     lost_state(world, payments)
     divergence(world, CALLS_KERNEL, "digest")
@@ -266,4 +268,4 @@ def test(args, directory, clusters):
 
 
 if __name__ == "__main__":
-    main(__doc__, test)
+    main(__doc__, test, lambda parser: parser.add_argument("--absent-holder", action="store_true", help="that alone"))

@@ -204,6 +204,12 @@ def the_sequencer_is_cut_off(site):
     site.start_program("sequencer", *site.wrong_addresses(), member_url=f"http://{site.nowhere}")
 
 
+@drill("RollupHalted SequencerNotReady", "RollupStands ClockOff SubmissionsRefused", rollup="bridge")
+def all_members_clocks_jump_ahead(site):
+    for n in site.members:
+        site.machines[f"node-{n}"].set(ahead=2 * FOR_EVER)
+
+
 @drill("RollupDiverges", "SequencerNotReady", rollup="bridge")
 def the_rollup_node_runs_another_kernel(site):
     """Under the same address. Transactions that begin with t trap in the sequencer's kernel, and not in this one."""
