@@ -107,6 +107,62 @@ bool token_text(char ret_text[TOKEN_TEXT_MAX], const struct dsn_token *token)
     return token->kind == TOKEN_FA2 && memcmp(token->id, zeros, sizeof zeros) == 0;
 }
 
+struct wide_amount {
+    dsn_amount high, low;
+};
+
+static void shift_left(struct wide_amount *number)
+{
+    number->high = number->high << 1 | number->low >> 127;
+    number->low <<= 1;
+}
+
+/* Bit by bit, because a kernel has no library for products and quotients of 128 bits. */
+static struct wide_amount multiply(dsn_amount a, dsn_amount b)
+{
+    struct wide_amount product = {0, 0};
+
+    for (int bit = 0; bit < 128; bit++, b <<= 1) {
+        shift_left(&product);
+        if (b >> 127 == 0) continue;
+        product.low += a;
+        product.high += product.low < a;
+    }
+    return product;
+}
+
+/* Leaves the quotient in `low` and the remainder in `high`, which must be below the divisor. */
+static void divide(struct wide_amount *number, dsn_amount divisor)
+{
+    for (int bit = 0; bit < 128; bit++) {
+        const bool has_carry = number->high >> 127 != 0;
+
+        shift_left(number);
+        if (!has_carry && number->high < divisor) continue;
+        number->high -= divisor;
+        number->low |= 1;
+    }
+}
+
+enum amount_result amount_mul_div(dsn_amount *ret_quotient,
+                                  const dsn_amount *a,
+                                  const dsn_amount *b,
+                                  const dsn_amount *divisor,
+                                  enum amount_rounding rounding)
+{
+    const dsn_amount by = *divisor;
+    struct wide_amount number = multiply(*a, *b);
+
+    *ret_quotient = 0;
+    if (by == 0) return AMOUNT_DIVISION_BY_ZERO;
+    if (number.high >= by) return AMOUNT_TOO_LARGE;
+    divide(&number, by);
+    if (rounding == AMOUNT_ROUND_UP && number.high > 0 && ++number.low == 0)
+        return AMOUNT_TOO_LARGE;
+    *ret_quotient = number.low;
+    return AMOUNT_OK;
+}
+
 void amount_write(struct writer *writer, dsn_amount amount)
 {
     writer_u64(writer, (uint64_t)amount);

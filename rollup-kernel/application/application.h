@@ -99,6 +99,10 @@ struct application {
     /* The version of the state's layout: 0, 1, 2 and so on. After an upgrade, `migrate` converts an older one (migration.h). */
     uint32_t layout;
     bool (*migrate)(struct dsn_migration *migration);
+
+    /* `call` takes an exit: an action that begins with "withdraw all" (docs/build/calls.md#exits). An exit leaves nothing for a fee,
+     * so the kernel charges none if it is forced or succeeds. `call` must therefore charge an exit that is not forced, or fail it. */
+    bool has_exit;
 };
 
 /* The one that a kernel is built for (application.mk). */

@@ -259,6 +259,7 @@ pub struct Functions {
     timer: Option<unsafe extern "C" fn(&timer::RawTimer, &Context)>,
     layout: u32,
     migrate: Option<unsafe extern "C" fn(*mut migration::Migration) -> bool>,
+    has_exit: bool,
 }
 
 /// In Rust 1.63, a `const fn` cannot mention a type with `&mut`.
@@ -287,6 +288,7 @@ impl Functions {
             timer: if T::TIMER.is_some() { Some(wake::<T>) } else { None },
             layout: T::LAYOUT,
             migrate: if Migrates::<T>::YES { Some(migrate::<T>) } else { None },
+            has_exit: false,
         }
     }
 

@@ -22,6 +22,7 @@ extern "C" {
     fn test_begin(parameters: Passed);
     fn test_put_earlier(name: *const u8, key: *const u8, key_len: usize, value: *const u8, len: usize);
     fn test_apply(transaction: *const u8, len: usize) -> bool;
+    fn test_force(transaction: *const u8, len: usize) -> bool;
     fn test_end_block() -> bool;
     fn test_pass_time(ms: u64) -> u32;
     fn test_migrate(from: u32) -> u32;
@@ -32,6 +33,7 @@ extern "C" {
     fn test_key(user: u8) -> PublicKey;
     fn test_address(user: u8) -> Address;
     fn test_wallet_call(user: u8, action: *const u8) -> bool;
+    fn test_forced_call(user: u8, action: *const u8) -> bool;
     fn test_reason() -> *const c_char;
     fn test_call(user: u8, data: *const u8, len: usize) -> bool;
     fn test_sign(ret_transaction: *mut u8, user: u8, nonce: u64, data: *const u8, len: usize) -> usize;
@@ -55,6 +57,12 @@ pub fn put_earlier(name: &str, key: &[u8], value: &[u8]) {
 #[doc(alias = "test_apply")]
 pub fn apply(transaction: &[u8]) -> bool {
     unsafe { test_apply(transaction.as_ptr(), transaction.len()) }
+}
+
+/// The same for a transaction that is forced through L1.
+#[doc(alias = "test_force")]
+pub fn force(transaction: &[u8]) -> bool {
+    unsafe { test_force(transaction.as_ptr(), transaction.len()) }
 }
 
 /// The same for the end of the pre-block. The next one is a second later.
@@ -158,6 +166,13 @@ pub fn address(user: u8) -> Address {
 pub fn wallet_call(user: u8, action: &str) -> bool {
     let action = CString::new(action).expect("an action has no zero byte");
     unsafe { test_wallet_call(user, action.as_ptr().cast()) }
+}
+
+/// The same for a call that is forced through L1.
+#[doc(alias = "test_forced_call")]
+pub fn forced_call(user: u8, action: &str) -> bool {
+    let action = CString::new(action).expect("an action has no zero byte");
+    unsafe { test_forced_call(user, action.as_ptr().cast()) }
 }
 
 /// Why the last transaction or deposit was not applied.

@@ -8,7 +8,12 @@ extern "C" {
     fn token_text(ret_text: &mut [u8; 96], token: &Token) -> bool;
     fn dsn_deposited_token(ret_token: &mut Token, ret_amount: &mut [u8; 16]) -> bool;
     fn dsn_withdraw_token(address: &[u8; 22], token: &Token, amount: &[u8; 16]) -> bool;
+    fn amount_mul_div(ret_quotient: &mut Amount, a: &Amount, b: &Amount, divisor: &Amount, rounding: Rounding) -> u32;
 }
+
+/// `dsn_amount`, little-endian.
+#[repr(C, align(16))]
+struct Amount([u8; 16]);
 
 /// The 41 bytes of `common/wallet/token.h`.
 #[repr(C)]
@@ -34,6 +39,33 @@ impl core::fmt::Display for Token {
 /// An amount in digits. Anything else fails the call with the cause.
 pub fn require_amount(text: &str) -> u128 {
     text.parse().ok().filter(|_| !text.starts_with('+')).unwrap_or_else(|| fail_on_number(text, 0))
+}
+
+/// Round against the user: down for what the user gets, and up for what the user pays.
+#[repr(C)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Rounding {
+    Down,
+    Up,
+}
+
+/// Why [`mul_div`] has no result.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum MulDivError {
+    DivisionByZero,
+    /// The rounded quotient is 2^128 or more.
+    TooLarge,
+}
+
+/// `a * b / divisor`, for a price, a share or a swap. The product has 256 bits, so it cannot overflow.
+#[doc(alias("dsn_mul_div", "amount_mul_div"))]
+pub fn mul_div(a: u128, b: u128, divisor: u128, rounding: Rounding) -> Result<u128, MulDivError> {
+    let [mut quotient, a, b, divisor] = [0, a, b, divisor].map(|number| Amount(number.to_le_bytes()));
+    match unsafe { amount_mul_div(&mut quotient, &a, &b, &divisor, rounding) } {
+        0 => Ok(u128::from_le_bytes(quotient.0)),
+        1 => Err(MulDivError::DivisionByZero),
+        _ => Err(MulDivError::TooLarge),
+    }
 }
 
 /// As [`crate::withdraw`] does for tez. A token may be worthless, so charge for its withdrawal in tez.

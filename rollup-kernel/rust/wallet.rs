@@ -145,6 +145,10 @@ pub trait Application {
     /// They count only with `FEES`.
     const SURCHARGES: Option<&'static Surcharges> = None;
 
+    /// `call` takes an exit: an action that begins with `withdraw all`. An exit leaves nothing for a fee, so the kernel charges none
+    /// if it is forced or succeeds. `call` must therefore charge an exit that is not forced, or fail it.
+    const HAS_EXIT: bool = false;
+
     /// Gets the transactions that are no wallet calls, as [`crate::Application::apply`] does. They pay no fee. None: they are refused.
     const APPLY: Option<fn(&[u8], &Context)> = None;
 
@@ -268,6 +272,7 @@ impl Functions {
             charge: Some(charge::<T>),
             fees: T::FEES,
             surcharges: T::SURCHARGES,
+            has_exit: T::HAS_EXIT,
             ..shared
         }
     }

@@ -52,7 +52,7 @@ static struct bytes encode(const struct wallet_call *call)
     return writer_view(&writer);
 }
 
-bool test_wallet_call(uint8_t user, const char *action)
+static struct bytes sign(uint8_t user, const char *action)
 {
     static uint64_t nonce;
     struct wallet_call call = call_of(user);
@@ -62,8 +62,21 @@ bool test_wallet_call(uint8_t user, const char *action)
     call.expires = (uint32_t)(test_preblock.timestamp / 1000 + 600);
     call.action = text_view(action);
     CHECK(fees_compute(&call.max_fee, &fees, (uint32_t)encode(&call).len, 0, UINT64_MAX));
-    const struct bytes transaction = encode(&call);
+    return encode(&call);
+}
+
+bool test_wallet_call(uint8_t user, const char *action)
+{
+    const struct bytes transaction = sign(user, action);
+
     return test_apply(transaction.data, transaction.len);
+}
+
+bool test_forced_call(uint8_t user, const char *action)
+{
+    const struct bytes transaction = sign(user, action);
+
+    return test_force(transaction.data, transaction.len);
 }
 
 bool test_wallet_callf(uint8_t user, const char *format, ...)

@@ -261,26 +261,40 @@ uint32_t test_migrate(uint32_t from)
     return summary.calls;
 }
 
-bool test_apply(const void *transaction, size_t len)
+static const uint8_t l1_source[L1_ACCOUNT_BYTES];
+
+static bool apply_as(enum outcome_kind kind, const void *transaction, size_t len)
 {
     uint8_t *copy = malloc(len); /* of its own, so that reading behind it is seen */
 
     CHECK(len > 0 && len <= TRANSACTION_BYTES_MAX);
     if (copy == NULL) abort();
     memcpy(copy, transaction, len);
-    const bool done = step((struct runtime_item){
-        .kind = OUTCOME_TRANSACTION, .data = {copy, len}, .context = context});
+    struct runtime_item item = {.kind = kind, .data = {copy, len}, .context = context};
+    if (kind == OUTCOME_FORCED) item.context.source = l1_source;
+    const bool done = step(item);
     free(copy);
+    return done;
+}
+
+bool test_apply(const void *transaction, size_t len)
+{
+    const bool done = apply_as(OUTCOME_TRANSACTION, transaction, len);
+
     context.transaction++;
     return done;
 }
 
+bool test_force(const void *transaction, size_t len)
+{
+    return apply_as(OUTCOME_FORCED, transaction, len);
+}
+
 static bool deposit_funds(struct bytes receiver, struct funds funds)
 {
-    static const uint8_t source[L1_ACCOUNT_BYTES];
     struct runtime_item item = {OUTCOME_DEPOSIT, RUNTIME_APPLY, receiver, &funds, context, NULL};
 
-    item.context.source = source;
+    item.context.source = l1_source;
     run_due_timers(); /* which must not find these funds */
     withdrawals_fund(&funds);
     return step(item);

@@ -33,6 +33,9 @@ void test_put_earlier(const char *name,
 /* False when the application trapped or failed, and so did nothing. calls.h has wallet calls and outcomes. */
 bool test_apply(const void *transaction, size_t len);
 
+/* The same for a transaction that is forced through L1. */
+bool test_force(const void *transaction, size_t len);
+
 /* The same for the end of the pre-block. The next one is a second later. */
 bool test_end_block(void);
 

@@ -186,6 +186,20 @@ static bool charge(struct pending *pending, uint64_t fee)
     return false;
 }
 
+static bool is_exit(const struct pending *pending)
+{
+    struct bytes action = pending->call.action;
+
+    return application.has_exit && dsn_take(&action, "withdraw all");
+}
+
+/* The sender of a forced exit has paid the bridge, and may have no funds of the kind that fees are paid in. */
+static struct dsn_fees prices_of(const struct pending *pending)
+{
+    if (pending->item->kind == OUTCOME_FORCED && is_exit(pending)) return (struct dsn_fees){0};
+    return calls_fees_of(pending->signed_call.scheme);
+}
+
 static bool check_fee(struct pending *pending)
 {
     const struct dsn_fees *fees = &pending->fees;
@@ -222,6 +236,8 @@ static enum outcome_cause run(struct pending *pending)
     }
     if (result.cause != OUTCOME_CAUSE_NONE)
         undo();
+    else if (is_exit(pending))
+        fee = 0;
     else if (!charge(pending, fee))
         result.cause = OUTCOME_CAUSE_FEE;
     if (result.cause != OUTCOME_CAUSE_NONE && !charge(pending, fee)) fee = 0;
@@ -253,7 +269,7 @@ void calls_apply(const struct runtime_item *item)
         !spend(&pending))
         return;
 
-    pending.fees = calls_fees_of(pending.signed_call.scheme);
+    pending.fees = prices_of(&pending);
     const enum outcome_cause cause = execute(&pending);
     const struct bytes reason = {pending.reason, pending.reason_len};
     if (cause == OUTCOME_CAUSE_NONE) return;

@@ -1,4 +1,6 @@
 /* Goal: tokens and amounts have one text each, and text that the bridge cannot carry is refused. */
+#include <openssl/bn.h>
+
 #include "common/wallet/wallet.h"
 #include "tests/unit/unit.h"
 
@@ -86,10 +88,86 @@ static void a_withdrawal_of_another_length_is_refused(void **state)
     }
 }
 
+static BIGNUM *big(dsn_amount amount)
+{
+    return BN_lebin2bn((const uint8_t *)&amount, sizeof amount, NULL);
+}
+
+static enum amount_result big_mul_div(dsn_amount *ret, const dsn_amount x[3], bool is_up)
+{
+    BIGNUM *a = big(x[0]), *b = big(x[1]), *divisor = big(x[2]), *rest = BN_new();
+    BN_CTX *context = BN_CTX_new();
+    enum amount_result result = AMOUNT_DIVISION_BY_ZERO;
+
+    *ret = 0;
+    if (x[2] != 0) {
+        assert_true(BN_mul(a, a, b, context) && BN_div(b, rest, a, divisor, context));
+        assert_true(BN_add_word(b, is_up && !BN_is_zero(rest)));
+        result = BN_bn2lebinpad(b, (uint8_t *)ret, sizeof *ret) < 0 ? AMOUNT_TOO_LARGE : AMOUNT_OK;
+    }
+    BN_free(a), BN_free(b), BN_free(divisor), BN_free(rest);
+    BN_CTX_free(context);
+    return result;
+}
+
+static enum amount_result check_mul_div(const dsn_amount x[3], enum amount_rounding rounding)
+{
+    dsn_amount expected, found = x[2];
+    const enum amount_result result = big_mul_div(&expected, x, rounding == AMOUNT_ROUND_UP);
+
+    assert_int_equal(amount_mul_div(&found, &x[0], &x[1], &found, rounding), result);
+    assert_memory_equal(&found, &expected, sizeof found);
+    return result;
+}
+
+/* Of any length, and often next to a power of two. */
+static dsn_amount draw_amount(uint64_t *random)
+{
+    dsn_amount amount = 0;
+
+    if (unit_random_below(random, 2) == 0) {
+        const uint64_t bits = unit_random_below(random, 140);
+
+        return (bits < 128 ? (dsn_amount)1 << bits : 0) + unit_random_below(random, 5) - 2;
+    }
+    for (int i = 0; i < 8; i++)
+        amount = amount << 16 | unit_random_below(random, 1u << 16);
+    return amount >> unit_random_below(random, 128);
+}
+
+static void mul_div_agrees_with_big_integers(void **state)
+{
+    uint64_t random = 1, seen[3] = {0};
+
+    (void)state;
+    for (int i = 0; i < 50000; i++) {
+        dsn_amount x[3];
+
+        for (int k = 0; k < 3; k++)
+            x[k] = draw_amount(&random);
+        seen[check_mul_div(x, AMOUNT_ROUND_DOWN)]++;
+        seen[check_mul_div(x, AMOUNT_ROUND_UP)]++;
+    }
+    assert_true(seen[AMOUNT_OK] > 0 && seen[AMOUNT_DIVISION_BY_ZERO] > 0 &&
+                seen[AMOUNT_TOO_LARGE] > 0);
+}
+
+/* The product is 2^129 - 1. */
+static void rounding_up_can_make_a_quotient_too_large(void **state)
+{
+    const dsn_amount part = (dsn_amount)1 << 43, x[3] = {part - 1, (part << 43) + part + 1, 2};
+
+    (void)state;
+    assert_int_equal(check_mul_div(x, AMOUNT_ROUND_DOWN), AMOUNT_OK);
+    assert_int_equal(check_mul_div(x, AMOUNT_ROUND_UP), AMOUNT_TOO_LARGE);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(amounts_convert_both_ways),
+        cmocka_unit_test(mul_div_agrees_with_big_integers),
+        cmocka_unit_test(rounding_up_can_make_a_quotient_too_large),
         cmocka_unit_test(tokens_convert_both_ways),
         cmocka_unit_test(other_text_is_no_token),
         cmocka_unit_test(a_withdrawal_of_another_length_is_refused),
