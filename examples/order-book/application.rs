@@ -6,21 +6,34 @@
 //! cancel 7
 //! withdraw 2 tez to ADDRESS
 //! withdraw 5 of TOKEN to ADDRESS
+//! withdraw all to ADDRESS
+//! withdraw all tez and TOKEN and TOKEN to ADDRESS
+//! collect fees
 //! ```
 //!
 //! An amount counts the token's smallest units, and a price is for one of them. Users bring tez and tokens with
-//! `dsn bridge deposit`, and every call costs a fee in tez.
+//! `dsn bridge deposit`, and calls cost a fee in tez. Fees go to the operator, whose 22 bytes are the parameters.
 //!
 //! An order trades with the best prices first, and at one price with the oldest order first. The waiting order sets the price.
 //! What is left then waits in the book, with its funds locked, until it is filled, is cancelled or expires.
 //! An order that would need more than 16 trades makes those, and its rest is dropped.
 //!
 //! At most 10,000 orders wait, which bounds the work of their timers. Each also locks 0.1 tez, so filling the book takes 1,000 tez.
-//! An order that would have to wait in a full book fails.
-use dsn::outcome::{emit, fail, require};
+//! An order that would have to wait in a full book fails. So does an account's 65th, because `withdraw all` must cancel them all.
+//!
+//! Apart from an outcome's own fee, these events show each change of a balance:
+//!
+//! | Event | Change |
+//! |---|---|
+//! | `deposit`, `income` | `to` gets `amount`. |
+//! | `withdrawal` | `from` pays `amount` and `fee`. |
+//! | `trade` | The sender is on the `side`, and exchanges `amount` for `cost`. `owner` gets the sender's part, and pays from its order. |
+//! | `opened` | `owner` locks `mutez`, and for a sale also `left`. |
+//! | `filled`, `cancelled`, `expired` | `owner` gets those back. |
+use dsn::outcome::{emit, fail, require, Event};
 use dsn::timer::{self, Timer};
-use dsn::token::Token;
-use dsn::wallet::{Address, Application, Call, Fees, Surcharges, Words};
+use dsn::token::{mul_div, Rounding, Token};
+use dsn::wallet::{fees_total, Address, Application, Call, Fees, Surcharges, Words};
 use dsn::{state, Context};
 
 const DECIMALS: u32 = 6;
@@ -28,7 +41,12 @@ const TRADES_MAX: usize = 16; // of one call, which bounds its work
 const ORDERS_MAX: u64 = 10_000;
 const ORDER_BOND: u64 = 100_000;
 const SECONDS_MAX: u64 = 30 * 24 * 3600;
-const WITHDRAWAL_FEE: u64 = 100_000; // nobody gets it, so nobody can fill the outbox for free
+const WITHDRAWAL_FEE: u64 = 100_000;
+const EXECUTION_COST: u64 = 50_000; // of a withdrawal or a refund, on L1
+
+// The events of an exit with so many orders and tokens fit into an outcome. Anyone can give an account worthless tokens.
+const ACCOUNT_ORDERS_MAX: usize = 64;
+const EXIT_TOKENS_MAX: usize = 64;
 
 dsn::record! {
     /// The type `tez` tells the API and the explorer that the number is mutez.
@@ -41,6 +59,8 @@ dsn::record! {
 
     /// On each side of a token's book, the order that trades next has the lowest place.
     struct Place { token: Token, is_buy: bool, rank: u64, id: u64 }
+
+    struct Owned { owner: Address, id: u64 }
 }
 
 dsn::tables! {
@@ -48,6 +68,8 @@ dsn::tables! {
     static TOKENS: Table<Holding, u128> = "tokens";
     static ORDERS: Table<u64, Order> = "orders";
     static BOOK: Table<Place, ()> = "book";
+    static OWNED: Table<Owned, ()> = "owned";
+    static OWNED_COUNT: Table<Address, u64> = "owned_count";
 }
 
 // ---- balances ----
@@ -58,10 +80,23 @@ enum Funds {
     Tokens(Token, u128),
 }
 
+impl Funds {
+    fn add_to(self, event: Event) -> Event {
+        match self {
+            Funds::Tez(mutez) => event.number("amount", mutez),
+            Funds::Tokens(token, amount) => event.amount("amount", amount).token("token", &token),
+        }
+    }
+}
+
+fn free_tez(owner: Address) -> u64 {
+    TEZ.get(&owner).map_or(0, |balance| balance.free)
+}
+
 /// All balances together are funds that exist, so none overflows.
 fn credit(owner: Address, funds: Funds) {
     match funds {
-        Funds::Tez(mutez) => TEZ.put(&owner, &Balance { free: TEZ.get(&owner).map_or(0, |balance| balance.free) + mutez }),
+        Funds::Tez(mutez) => TEZ.put(&owner, &Balance { free: free_tez(owner) + mutez }),
         Funds::Tokens(token, amount) => {
             let holding = Holding { owner, token };
             TOKENS.put(&holding, &(TOKENS.get(&holding).unwrap_or(0) + amount))
@@ -83,19 +118,53 @@ fn debit(owner: Address, funds: Funds) {
     }
 }
 
+fn receive(event: &str, to: Address, funds: Funds) {
+    credit(to, funds);
+    funds.add_to(emit(event).address("to", &to));
+}
+
+// ---- fees ----
+
+static mut OPERATOR: Option<Address> = None;
+
+/// Fees stay uncollected unless the operator could spend them.
+fn operator() -> Option<Address> {
+    // SAFETY: a kernel has one thread, and only `init` writes it.
+    unsafe { OPERATOR }.filter(Address::can_sign)
+}
+
+fn collect_fees() {
+    let operator = operator().unwrap_or_else(|| fail("this rollup has no operator that can sign calls"));
+    receive("income", operator, Funds::Tez(fees_total().wrapping_sub(state::get_u64("collected", &[]))));
+    state::put_u64("collected", &[], fees_total());
+}
+
 // ---- the book ----
 
 impl Order {
+    /// In mutez.
+    fn cost(&self, amount: u128) -> u64 {
+        let cost = mul_div(amount, self.price.into(), 1, Rounding::Up).ok().and_then(|mutez| mutez.try_into().ok());
+        cost.unwrap_or_else(|| fail("the order is worth more tez than exist"))
+    }
+
+    fn side(&self) -> &'static str {
+        if self.is_buy { "buy" } else { "sell" }
+    }
+
     /// What the owner gives, and what the owner gets, for so many tokens at this order's price.
     fn sides(&self, amount: u128) -> (Funds, Funds) {
-        let cost = amount.checked_mul(self.price.into()).and_then(|mutez| mutez.try_into().ok());
-        let tez = Funds::Tez(cost.unwrap_or_else(|| fail("the order is worth more tez than exist")));
-        let tokens = Funds::Tokens(self.token, amount);
+        let (tez, tokens) = (Funds::Tez(self.cost(amount)), Funds::Tokens(self.token, amount));
         if self.is_buy { (tez, tokens) } else { (tokens, tez) }
     }
 
     fn locked(&self) -> Funds {
         self.sides(self.left).0
+    }
+
+    /// With the bond.
+    fn locked_mutez(&self) -> u64 {
+        ORDER_BOND + if self.is_buy { self.cost(self.left) } else { 0 }
     }
 
     /// A buyer's rank is better the more the buyer pays.
@@ -118,7 +187,8 @@ impl Order {
         credit(self.owner, given); // out of the waiting order's locked funds
         credit(waiting.owner, taken);
         emit("trade").number("order", self.id).number("with", waiting.id).address("owner", &waiting.owner)
-            .token("token", &self.token).amount("amount", amount).number("price", waiting.price);
+            .token("token", &self.token).amount("amount", amount).number("price", waiting.price)
+            .text("side", self.side()).number("cost", waiting.cost(amount));
 
         self.left -= amount;
         waiting.left -= amount;
@@ -127,12 +197,16 @@ impl Order {
 
     fn open(mut self, expiry: u64) {
         require(ORDERS.count() < ORDERS_MAX, "the book is full");
+        let count = OWNED_COUNT.get(&self.owner).unwrap_or(0);
+        require(count < ACCOUNT_ORDERS_MAX as u64, "an account has at most 64 orders");
         debit(self.owner, self.locked());
         debit(self.owner, Funds::Tez(ORDER_BOND));
         self.timer = timer::set(expiry, &self.id.to_be_bytes());
         ORDERS.put(&self.id, &self);
         BOOK.put(&self.place(), &());
-        self.report("opened");
+        OWNED.put(&Owned { owner: self.owner, id: self.id }, &());
+        OWNED_COUNT.put(&self.owner, &(count + 1));
+        self.report("opened", self.locked_mutez());
     }
 
     fn close(self, event: &str) {
@@ -141,11 +215,15 @@ impl Order {
         timer::cancel(self.timer);
         ORDERS.delete(&self.id);
         BOOK.delete(&self.place());
-        self.report(event);
+        if OWNED.delete(&Owned { owner: self.owner, id: self.id }) {
+            OWNED_COUNT.put(&self.owner, &(OWNED_COUNT.get(&self.owner).unwrap_or(0) - 1));
+        }
+        self.report(event, self.locked_mutez());
     }
 
-    fn report(&self, event: &str) {
-        emit(event).number("order", self.id).address("owner", &self.owner).amount("left", self.left);
+    fn report(&self, event: &str, mutez: u64) {
+        emit(event).number("order", self.id).address("owner", &self.owner).amount("left", self.left)
+            .token("token", &self.token).text("side", self.side()).number("mutez", mutez);
     }
 
     /// After TRADES_MAX trades the rest is dropped if it still matches, because orders in the book must not match each other.
@@ -156,10 +234,10 @@ impl Order {
                 None => return self.open(expiry),
             }
             if self.left == 0 {
-                return self.report("filled");
+                return self.report("filled", 0);
             }
         }
-        if self.best_match().is_some() { self.report("dropped") } else { self.open(expiry) }
+        if self.best_match().is_some() { self.report("dropped", 0) } else { self.open(expiry) }
     }
 }
 
@@ -184,22 +262,71 @@ fn cancel(owner: Address, id: u64) {
     order.unwrap_or_else(|| fail("you have no such order")).close("cancelled");
 }
 
-fn withdraw(owner: Address, words: &mut Words) {
-    let amount = words.word();
-    let token = words.take("of").then(|| words.token());
-    let to = words.expect(if token.is_some() { "to" } else { "tez to" }).address();
-    to.require_payable(token.as_ref());
-    debit(owner, Funds::Tez(WITHDRAWAL_FEE));
-    let is_sent = if let Some(token) = token {
-        let amount = Words(amount).amount();
-        debit(owner, Funds::Tokens(token, amount));
-        dsn::token::withdraw(&to.0, &token, amount)
-    } else {
-        let mutez = Words(amount).number(DECIMALS);
-        debit(owner, Funds::Tez(mutez));
-        dsn::withdraw(&to.0, mutez)
+/// The operator gets what the execution costs. Nobody gets the rest of the fee, so that the operator too pays for room in the outbox.
+fn send(owner: Address, to: Address, funds: Funds, fee: u64) {
+    to.require_payable(if let Funds::Tokens(token, _) = &funds { Some(token) } else { None });
+    funds.add_to(emit("withdrawal").address("from", &owner).address("to", &to)).number("fee", fee);
+    if fee > 0 {
+        debit(owner, Funds::Tez(fee));
+    }
+    debit(owner, funds);
+    let is_sent = match funds {
+        Funds::Tez(mutez) => dsn::withdraw(&to.0, mutez),
+        Funds::Tokens(token, amount) => dsn::token::withdraw(&to.0, &token, amount),
     };
     require(is_sent, "the amount is 0, or the bridge cannot pay this receiver");
+    if let Some(operator) = operator().filter(|_| fee > 0) {
+        receive("income", operator, Funds::Tez(EXECUTION_COST));
+    }
+}
+
+fn withdraw(owner: Address, words: &mut Words) {
+    let mut amount = Words(words.word());
+    let token = words.take("of").then(|| words.token());
+    let to = words.expect(if token.is_some() { "to" } else { "tez to" }).address();
+    let funds = match token {
+        Some(token) => Funds::Tokens(token, amount.amount()),
+        None => Funds::Tez(amount.number(DECIMALS)),
+    };
+    send(owner, to, funds, WITHDRAWAL_FEE)
+}
+
+/// Orders from before an upgrade to a kernel with OWNED are not in that table, and have the lowest ids. Reading a full book of them
+/// takes about half of the Makefile's STEP_LIMIT. None is left after 30 days.
+fn orders_of(owner: Address) -> impl Iterator<Item = Order> {
+    let unlisted = ORDERS.iter().take((ORDERS.count() - OWNED.count()) as usize).map(|(_, order)| order);
+    let listed = OWNED.range(Owned { owner, id: 0 }..=Owned { owner, id: u64::MAX }).filter_map(|(key, ())| ORDERS.get(&key.id));
+    unlisted.filter(move |order| order.owner == owner).chain(listed)
+}
+
+/// Cancels the owner's orders, and withdraws its tez and its tokens, or only the named tokens.
+///
+/// A forced exit has paid the bridge. Any other one pays for each withdrawal, and must make one, because it pays no other fee.
+fn withdraw_all(owner: Address, words: &mut Words, is_forced: bool) {
+    let fee = if is_forced { 0 } else { WITHDRAWAL_FEE };
+    let mut orders = orders_of(owner);
+    orders.by_ref().take(ACCOUNT_ORDERS_MAX).for_each(|order| order.close("cancelled"));
+
+    let holding = |token| Holding { owner, token };
+    let to = Address::require(words.0.rsplit(' ').next().unwrap_or_default());
+    let rows: Box<dyn Iterator<Item = (Holding, u128)>> = if words.take("tez") {
+        let named: Vec<Holding> = std::iter::from_fn(|| words.take("and").then(|| holding(words.token()))).collect();
+        Box::new(named.into_iter().filter_map(|key| TOKENS.get(&key).map(|amount| (key, amount))))
+    } else {
+        Box::new(TOKENS.range(holding(Token([0; 41]))..=holding(Token([0xff; 41]))))
+    };
+    words.expect("to").word();
+    let mut tokens = rows.filter(|(_, amount)| *amount > 0).map(|(key, amount)| Funds::Tokens(key.token, amount));
+    let count = tokens.by_ref().take(EXIT_TOKENS_MAX).map(|funds| send(owner, to, funds, fee)).count();
+    if orders.next().is_some() || tokens.next().is_some() {
+        emit("partial_exit");
+    }
+
+    let mutez = free_tez(owner).saturating_sub(fee);
+    require(mutez > 0 || count > 0, "there is nothing to withdraw");
+    if mutez > 0 {
+        send(owner, to, Funds::Tez(mutez), fee);
+    }
 }
 
 fn receiver(bytes: &[u8]) -> Address {
@@ -219,8 +346,14 @@ impl Application for Exchange {
     /// The price of a call also covers the expiry of its order, because a timer pays no fee.
     const FEES: Option<&'static Fees> = Some(&Fees { call: 50, byte: 1, million_steps: 10 });
     const SURCHARGES: Option<&'static Surcharges> =
-        Some(&Surcharges { tz1: 0, tz2: 3, tz3: 82, ethereum: 5, refund: 50_000 });
+        Some(&Surcharges { tz1: 0, tz2: 3, tz3: 82, ethereum: 5, refund: EXECUTION_COST });
     const TIMER: Option<fn(&Timer, &Context)> = Some(expire);
+    const HAS_EXIT: bool = true;
+
+    fn init(parameters: &[u8]) {
+        // SAFETY: a kernel has one thread.
+        unsafe { OPERATOR = parameters.try_into().ok().map(Address) }
+    }
 
     fn call(call: &Call, context: &Context) {
         let mut words = call.words();
@@ -228,7 +361,9 @@ impl Application for Exchange {
             "buy" => order(call.sender, true, &mut words, context.preblock.timestamp),
             "sell" => order(call.sender, false, &mut words, context.preblock.timestamp),
             "cancel" => cancel(call.sender, words.number(0)),
+            "withdraw" if words.take("all") => withdraw_all(call.sender, &mut words, context.source.is_some()),
             "withdraw" => withdraw(call.sender, &mut words),
+            "collect" if words.take("fees") => collect_fees(),
             _ => fail("expected buy, sell, cancel or withdraw"),
         }
         words.end();
@@ -239,15 +374,15 @@ impl Application for Exchange {
     }
 
     fn deposit(to: &[u8], mutez: u64, _context: &Context) {
-        credit(receiver(to), Funds::Tez(mutez))
+        receive("deposit", receiver(to), Funds::Tez(mutez))
     }
 
     fn deposit_token(to: &[u8], token: &Token, amount: u128, _context: &Context) {
-        credit(receiver(to), Funds::Tokens(*token, amount))
+        receive("deposit", receiver(to), Funds::Tokens(*token, amount))
     }
 }
 
-dsn::wallet_application!(Exchange, tables = [TEZ, TOKENS, ORDERS, BOOK], accounts = TEZ);
+dsn::wallet_application!(Exchange, tables = [TEZ, TOKENS, OWNED, OWNED_COUNT, ORDERS, BOOK], accounts = TEZ);
 
 #[cfg(test)]
 mod tests;

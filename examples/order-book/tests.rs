@@ -3,6 +3,7 @@ use dsn::test;
 use std::collections::BTreeSet;
 
 const USERS: u8 = 4;
+const OPERATOR_USER: u8 = 3;
 const START_MUTEZ: u64 = 200_000_000;
 const START_TOKENS: u128 = 100;
 const GOLD: &str = "KT1XnTn74bUtxHfDtBmm2bGZAQfhPbvKWR8o:0";
@@ -13,7 +14,7 @@ fn token(name: &str) -> Token {
 }
 
 fn begin() {
-    test::begin(&[]);
+    test::begin(&test::address(OPERATOR_USER).0);
     for user in (0..USERS).map(test::address) {
         assert!(test::deposit(&user.0, START_MUTEZ));
         assert!(test::deposit_token(&user.0, &token(GOLD), START_TOKENS));
@@ -80,17 +81,38 @@ fn a_call_has_a_limited_number_of_trades() {
 #[test]
 fn a_full_book_still_trades_and_cancels() {
     begin();
-    assert!(test::deposit(&test::address(0).0, ORDERS_MAX * 2 * ORDER_BOND));
     let buy = format!("buy 1 of {GOLD} at 0.001 tez for 60 s");
-    assert!((0..ORDERS_MAX).all(|_| test::wallet_call(0, &buy)));
+    for user in (0..ORDERS_MAX).map(|order| USERS + (order % 200) as u8) {
+        assert!(test::deposit(&test::address(user).0, 2 * ORDER_BOND) && test::wallet_call(user, &buy));
+    }
     assert!(!test::wallet_call(1, &buy));
     assert_eq!(test::reason(), "the book is full");
     assert!(test::wallet_call(1, &format!("sell 1 of {GOLD} at 0.001 tez for 60 s")));
-    assert!(test::wallet_call(0, "cancel 2"));
+    assert!(test::wallet_call(USERS + 1, "cancel 2"));
     assert!(test::wallet_call(1, &buy));
 }
 
-/// Each deposited unit is in a balance or an order, was withdrawn, or was paid as a fee.
+#[test]
+fn a_forced_exit_takes_the_funds_in_orders() {
+    let user = test::address(0);
+    begin();
+    trade(0, "sell", 30, 2);
+    trade(0, "buy", 150, 1);
+    trade(1, "buy", 1, 1);
+    let mutez = free_tez(user) + 150_000_000 + 2 * ORDER_BOND;
+    assert!(test::forced_call(0, &format!("withdraw all to {user}")));
+    assert_eq!((test::withdrawn(&user.0), test::withdrawn_token(&user.0, &token(GOLD))), (mutez, START_TOKENS));
+    assert_eq!((free_tez(user), gold_of(0), ORDERS.count()), (0, 0, 1));
+}
+
+#[test]
+fn an_order_cannot_overflow() {
+    begin();
+    assert!(!test::wallet_call(0, &format!("buy {} of {GOLD} at 4 tez for 60 s", 1u128 << 120)));
+    assert_eq!(test::reason(), "the order is worth more tez than exist");
+}
+
+/// Each deposited unit is in a balance or an order, was withdrawn, or was paid as a fee that the operator has not got.
 fn check_funds(fees: u64) {
     let users = || (0..USERS).map(test::address);
     let orders = || ORDERS.iter().map(|(_, order)| order);
@@ -107,7 +129,7 @@ fn check_funds(fees: u64) {
         assert_eq!(free + locked + withdrawn, u128::from(USERS) * START_TOKENS);
     }
     assert!(orders().all(|order| BOOK.get(&order.place()).is_some() && order.best_match().is_none()));
-    assert_eq!(BOOK.count(), ORDERS.count());
+    assert_eq!([BOOK.count(), OWNED.count(), OWNED_COUNT.iter().map(|(_, count)| count).sum()], [ORDERS.count(); 3]);
 }
 
 #[test]
@@ -126,7 +148,8 @@ fn random_calls_conserve_funds() {
             let action = match random(20) {
                 0 => format!("withdraw 0.{amount} tez to {}", test::address(user)),
                 1 => format!("withdraw {} of {token} to {}", amount / 8, test::address(user)),
-                2..=5 => format!("cancel {}", state::get_u64("last_order", &[]).saturating_sub(random(5))),
+                2 => "collect fees".to_string(),
+                3..=5 => format!("cancel {}", state::get_u64("last_order", &[]).saturating_sub(random(5))),
                 n => format!("{} {amount} of {token} at 1.{} tez for {} s", ["buy", "sell"][n as usize % 2], random(9), random(30)),
             };
             if test::wallet_call(user, &action) && action.starts_with("withdraw") {
@@ -135,6 +158,9 @@ fn random_calls_conserve_funds() {
             let outcome = test::outcome();
             assert_ne!(outcome.cause, "trap", "{action}: {}", outcome.reason);
             fees += outcome.fee;
+            for income in outcome.events.iter().filter(|event| event.name == "income") {
+                fees -= income["amount"].parse::<u64>().unwrap();
+            }
             seen.extend(outcome.events.into_iter().map(|event| event.name).chain([outcome.reason]));
             test::pass_time(random(1500));
             check_funds(fees);
@@ -143,5 +169,5 @@ fn random_calls_conserve_funds() {
         assert_eq!(ORDERS.count(), 0);
         check_funds(fees);
     }
-    assert!(["trade", "cancelled", "too few tez", "too few tokens"].iter().all(|&name| seen.contains(name)), "{seen:?}");
+    assert!(["trade", "cancelled", "income", "too few tez", "too few tokens"].iter().all(|&name| seen.contains(name)), "{seen:?}");
 }

@@ -1,21 +1,32 @@
-//! The payments of examples/payments, without `collect fees`. The actions are
+//! The payments of examples/payments. The actions are
 //!
 //! ```text
 //! pay 1.5 tez to ADDRESS
 //! withdraw 2 tez to ADDRESS
 //! pay 500 of TOKEN to ADDRESS
 //! withdraw 500 of TOKEN to ADDRESS
+//! withdraw all to ADDRESS
+//! withdraw all tez and TOKEN and TOKEN to ADDRESS
+//! collect fees
 //! ```
+//!
+//! Fees go to the owner, whose 22 bytes are the parameters. Each change of a balance is an outcome's fee, or the `amount` or `fee`
+//! of an event.
 #![cfg_attr(target_arch = "wasm32", no_std)]
 
-use dsn::outcome::{emit, fail, require};
+use dsn::outcome::{emit, fail, require, Event};
 use dsn::token::{self, Token};
-use dsn::wallet::{require_decimal, Address, Application, Call, Fees, Surcharges};
-use dsn::Context;
+use dsn::wallet::{fees_total, require_decimal, Address, Application, Call, Fees, Surcharges, Words};
+use dsn::{state, Context};
 
 const DECIMALS: u32 = 6;
 const WITHDRAWAL_MIN: u64 = 1_000_000; // room in the outbox is scarce
-const WITHDRAWAL_FEE: u64 = 100_000; // nobody gets it, so nobody can fill the outbox for free
+const WITHDRAWAL_FEE: u64 = 100_000;
+const EXECUTION_COST: u64 = 50_000; // of a withdrawal or a refund, on L1
+
+/// Anyone can give an account worthless tokens, so an exit needs a limit. The events of this many fit into an outcome.
+const EXIT_TOKENS_MAX: usize = 64;
+
 const NOT_PAYABLE: &str = "the receiver is the bridge, or of a kind that L1 may not accept yet";
 
 dsn::record! {
@@ -56,54 +67,137 @@ fn update(account: &Address, token: &Token, change: impl FnOnce(u128) -> Option<
     HOLDINGS.put(&key, &Amount { amount });
 }
 
-fn send_tez(from: &Address, to: &Address, mutez: u64, is_payment: bool) {
-    debit(from, mutez, "the balance is too low");
-    if is_payment {
-        credit(to, mutez);
-    } else {
-        require(mutez >= WITHDRAWAL_MIN, "a withdrawal is at least 1 tez");
-        to.require_payable(None);
-        debit(from, WITHDRAWAL_FEE, "a withdrawal costs 0.1 tez");
-        require(dsn::withdraw(&to.0, mutez), NOT_PAYABLE);
+// ---- fees ----
+
+static mut OWNER: Option<Address> = None;
+
+/// Fees stay uncollected unless the owner could spend them.
+fn owner() -> Option<Address> {
+    // SAFETY: a kernel has one thread, and only `init` writes it.
+    unsafe { OWNER }.filter(Address::can_sign)
+}
+
+fn pay_owner(owner: &Address, mutez: u64) {
+    credit(owner, mutez);
+    emit("income").address("to", owner).number("amount", mutez);
+}
+
+fn collect_fees() {
+    let owner = owner().unwrap_or_else(|| fail("this rollup has no owner that can sign calls"));
+    pay_owner(&owner, fees_total().wrapping_sub(state::get_u64("collected", &[])));
+    state::put_u64("collected", &[], fees_total());
+}
+
+// ---- payments and withdrawals ----
+
+#[derive(Clone, Copy)]
+enum Funds {
+    Tez(u64),
+    Tokens(Token, u128),
+}
+
+/// Debits the funds, and begins the event.
+fn take(name: &str, from: &Address, to: &Address, funds: Funds) -> Event {
+    let event = emit(name).address("from", from).address("to", to);
+    match funds {
+        Funds::Tez(mutez) => {
+            debit(from, mutez, "the balance is too low");
+            event.number("amount", mutez)
+        }
+        Funds::Tokens(token, amount) => {
+            require(amount > 0, "the amount is at least 1");
+            update(from, &token, |balance| balance.checked_sub(amount));
+            event.amount("amount", amount).token("token", &token)
+        }
     }
 }
 
-fn send_token(from: &Address, to: &Address, token: &Token, amount: u128, is_payment: bool) {
-    require(amount > 0, "the amount is at least 1");
-    update(from, token, |balance| balance.checked_sub(amount));
-    if is_payment {
-        update(to, token, |balance| balance.checked_add(amount));
-    } else {
-        to.require_payable(Some(token));
-        debit(from, WITHDRAWAL_FEE, "a withdrawal costs 0.1 tez");
-        require(token::withdraw(&to.0, token, amount), NOT_PAYABLE);
+fn pay(from: &Address, to: &Address, funds: Funds) {
+    take("payment", from, to, funds);
+    match funds {
+        Funds::Tez(mutez) => credit(to, mutez),
+        Funds::Tokens(token, amount) => update(to, &token, |balance| balance.checked_add(amount)),
     }
+}
+
+/// The owner gets what the execution costs. Nobody gets the rest of the fee, so that the owner too pays for room in the outbox.
+fn withdraw(from: &Address, to: &Address, funds: Funds, fee: u64) {
+    take("withdrawal", from, to, funds).number("fee", fee);
+    let is_sent = match funds {
+        Funds::Tez(mutez) => {
+            to.require_payable(None);
+            dsn::withdraw(&to.0, mutez)
+        }
+        Funds::Tokens(token, amount) => {
+            to.require_payable(Some(&token));
+            token::withdraw(&to.0, &token, amount)
+        }
+    };
+    if fee > 0 {
+        debit(from, fee, "a withdrawal costs 0.1 tez");
+        if let Some(owner) = owner() {
+            pay_owner(&owner, EXECUTION_COST);
+        }
+    }
+    require(is_sent, NOT_PAYABLE);
 }
 
 /// None if the action has other words.
-fn act(from: &Address, action: &str) -> Option<()> {
+fn send(from: &Address, action: &str) -> Option<()> {
     let (verb, rest) = action.split_once(' ')?;
     let (amount, rest) = rest.split_once(' ')?;
     let (asset, to) = rest.split_once(" to ")?;
     let to = Address::require(to);
-    let (is_payment, name) = match verb {
-        "pay" => (true, "payment"),
-        "withdraw" => (false, "withdrawal"),
-        _ => return None,
-    };
-    let event = emit(name).address("from", from).address("to", &to);
-    if let Some(name) = asset.strip_prefix("of ") {
-        let (amount, token) = (token::require_amount(amount), Token::parse(name)?);
-        send_token(from, &to, &token, amount, is_payment);
-        event.amount("amount", amount).token("token", &token);
+    let funds = if let Some(name) = asset.strip_prefix("of ") {
+        Funds::Tokens(Token::parse(name)?, token::require_amount(amount))
     } else {
         let mutez = require_decimal(amount, DECIMALS);
         require(asset == "tez", "expected \"tez\" or \"of\" after the amount");
-        send_tez(from, &to, mutez, is_payment);
-        event.number("amount", mutez);
+        require(verb != "withdraw" || mutez >= WITHDRAWAL_MIN, "a withdrawal is at least 1 tez");
+        Funds::Tez(mutez)
+    };
+    match verb {
+        "pay" => pay(from, &to, funds),
+        "withdraw" => withdraw(from, &to, funds, WITHDRAWAL_FEE),
+        _ => return None,
     }
     Some(())
 }
+
+// ---- exits ----
+
+/// Returns how many tokens it has withdrawn.
+fn exit_tokens(from: &Address, to: &Address, fee: u64, rows: impl Iterator<Item = (Holding, Amount)>) -> usize {
+    let mut funds = rows.filter(|(_, row)| row.amount > 0).map(|(key, row)| Funds::Tokens(key.token, row.amount));
+    let count = funds.by_ref().take(EXIT_TOKENS_MAX).map(|funds| withdraw(from, to, funds, fee)).count();
+    if funds.next().is_some() {
+        emit("partial_exit");
+    }
+    count
+}
+
+/// A forced exit has paid the bridge. Any other one pays for each withdrawal, and must make one, because it pays no other fee.
+fn withdraw_all(from: &Address, mut words: Words, is_forced: bool) {
+    let fee = if is_forced { 0 } else { WITHDRAWAL_FEE };
+    let holding = |token| Holding { account: *from, token };
+    let to = Address::require(words.0.rsplit(' ').next().unwrap_or_default());
+    let tokens = if words.take("tez") {
+        let named = core::iter::from_fn(|| words.take("and").then(|| holding(words.token())));
+        exit_tokens(from, &to, fee, named.filter_map(|key| HOLDINGS.get(&key).map(|row| (key, row))))
+    } else {
+        exit_tokens(from, &to, fee, HOLDINGS.range(holding(Token([0; 41]))..=holding(Token([0xff; 41]))))
+    };
+    words.expect("to").word();
+    words.end();
+
+    let mutez = balance_of(from).saturating_sub(fee);
+    require(mutez > 0 || tokens > 0, "there is nothing to withdraw");
+    if mutez > 0 {
+        withdraw(from, &to, Funds::Tez(mutez), fee);
+    }
+}
+
+// ---- callbacks ----
 
 fn receiver_of(bytes: &[u8]) -> Address {
     Address(bytes.try_into().unwrap_or_else(|_| fail("the receiver is no address")))
@@ -112,7 +206,13 @@ fn receiver_of(bytes: &[u8]) -> Address {
 impl Application for Payments {
     const FEES: Option<&'static Fees> = Some(&Fees { call: 20, byte: 1, million_steps: 10 });
     const SURCHARGES: Option<&'static Surcharges> =
-        Some(&Surcharges { tz1: 0, tz2: 3, tz3: 82, ethereum: 5, refund: 50_000 });
+        Some(&Surcharges { tz1: 0, tz2: 3, tz3: 82, ethereum: 5, refund: EXECUTION_COST });
+    const HAS_EXIT: bool = true;
+
+    fn init(parameters: &[u8]) {
+        // SAFETY: a kernel has one thread.
+        unsafe { OWNER = parameters.try_into().ok().map(Address) }
+    }
 
     fn deposit(receiver: &[u8], mutez: u64, _context: &Context) {
         let to = receiver_of(receiver);
@@ -130,8 +230,15 @@ impl Application for Payments {
         debit(&call.sender, fee, "the balance does not cover the fee");
     }
 
-    fn call(call: &Call, _context: &Context) {
-        require(act(&call.sender, call.action).is_some(), "expected VERB AMOUNT tez to ADDRESS, or of TOKEN to ADDRESS");
+    fn call(call: &Call, context: &Context) {
+        let mut words = call.words();
+        if call.action == "collect fees" {
+            collect_fees()
+        } else if words.take("withdraw all") {
+            withdraw_all(&call.sender, words, context.source.is_some())
+        } else {
+            require(send(&call.sender, call.action).is_some(), "expected VERB AMOUNT tez to ADDRESS, or of TOKEN to ADDRESS")
+        }
     }
 }
 
@@ -167,6 +274,18 @@ mod tests {
         assert!(!test::wallet_call(ALICE, &format!("withdraw 1 of {name} to {alice}")));
         assert!(test::wallet_call(BOB, &format!("withdraw {amount} of {name} to {bob}")));
         assert_eq!(test::withdrawn_token(&bob.0, &token), amount);
+    }
+
+    #[test]
+    fn exits_without_tez() {
+        let alice = test::address(ALICE);
+        let token = Token::parse("KT1XnTn74bUtxHfDtBmm2bGZAQfhPbvKWR8o:0").unwrap();
+
+        test::begin(&[]);
+        assert!(test::deposit_token(&alice.0, &token, 7));
+        assert!(!test::wallet_call(ALICE, &format!("withdraw all to {alice}")));
+        assert!(test::forced_call(ALICE, &format!("withdraw all to {alice}")));
+        assert_eq!(test::withdrawn_token(&alice.0, &token), 7);
     }
 
     #[test]

@@ -2,7 +2,10 @@
  *
  *   pay 1.5 tez to ADDRESS        pay 500 of TOKEN to ADDRESS
  *   withdraw 2 tez to ADDRESS     withdraw 500 of TOKEN to ADDRESS
- *   collect fees                  credits them to the owner, whose 22 bytes are the parameters */
+ *   withdraw all to ADDRESS       withdraw all tez and TOKEN and TOKEN to ADDRESS
+ *   collect fees                  credits them to the owner, whose 22 bytes are the parameters
+ *
+ * Each change of a balance is an outcome's fee, or the `amount` or `fee` of an event. */
 #include "rollup-kernel/application/tables.h"
 
 #define DECIMALS 6
@@ -12,7 +15,10 @@
 #define WITHDRAWAL_FEE 100000
 #define EXECUTION_COST 50000 /* of a withdrawal or a refund, on L1 */
 
-#define NOT_PAYABLE    "the receiver is the bridge, or of a kind that L1 may not accept yet"
+/* Anyone can give an account worthless tokens, so an exit needs a limit. The events of this many fit into an outcome. */
+#define EXIT_TOKENS_MAX 64
+
+#define NOT_PAYABLE     "the receiver is the bridge, or of a kind that L1 may not accept yet"
 
 /* Only a rollup that began with the example of release 0.2.0 needs `moved_from`. */
 static const struct dsn_table balances = {.name = "balance",
@@ -51,47 +57,80 @@ static struct dsn_address begin_deposit(struct bytes receiver)
     return to;
 }
 
-/* Reads the end of the action, and begins the event. */
-static struct dsn_address begin_transfer(const struct dsn_address *from,
-                                         struct bytes rest,
-                                         bool is_payment)
+/* Reads the end of the action. */
+static struct dsn_address read_receiver(struct bytes rest)
 {
     dsn_require(dsn_take(&rest, "to"), "expected \"to\" before the address");
     const struct dsn_address to = dsn_take_address(&rest);
     dsn_require(rest.len == 0, "expected nothing after the address");
-    dsn_emit(is_payment ? "payment" : "withdrawal");
-    dsn_emit_address("from", from);
-    dsn_emit_address("to", &to);
     return to;
+}
+
+static void emit_transfer(const char *name,
+                          const struct dsn_address *from,
+                          const struct dsn_address *to)
+{
+    dsn_emit(name);
+    dsn_emit_address("from", from);
+    dsn_emit_address("to", to);
 }
 
 /* ---- tez ---- */
 
-/* All balances together are tez that exist, so none overflows. */
-static void credit(const struct dsn_address *account, uint64_t mutez)
+static uint64_t tez_of(const struct dsn_address *account)
 {
     uint64_t balance;
 
     table_get(&balances, account, &balance); /* 0 if there is no row */
-    balance += mutez;
+    return balance;
+}
+
+/* All balances together are tez that exist, so none overflows. */
+static void credit(const struct dsn_address *account, uint64_t mutez)
+{
+    const uint64_t balance = tez_of(account) + mutez;
+
     table_put(&balances, account, &balance);
 }
 
 static void debit(const struct dsn_address *account, uint64_t mutez, const char *reason)
 {
-    uint64_t balance;
+    uint64_t balance = tez_of(account);
 
-    table_get(&balances, account, &balance);
     dsn_require(mutez <= balance, reason);
     balance -= mutez;
     table_put(&balances, account, &balance);
 }
 
-/* The owner gets what the execution costs. Nobody gets the rest, so that the owner too pays for room in the outbox. */
-static void pay_for_withdrawal(const struct dsn_address *from)
+static void pay_owner(uint64_t mutez)
 {
-    debit(from, WITHDRAWAL_FEE, "a withdrawal costs 0.1 tez");
-    if (has_owner()) credit(&owner, EXECUTION_COST);
+    credit(&owner, mutez);
+    dsn_emit("income");
+    dsn_emit_address("to", &owner);
+    dsn_emit_number("amount", mutez);
+}
+
+/* Ends the event of a withdrawal. The owner gets what the execution costs. Nobody gets the rest, so that the owner too pays for room
+ * in the outbox. */
+static void pay_for_withdrawal(const struct dsn_address *from, uint64_t fee)
+{
+    dsn_emit_number("fee", fee);
+    if (fee == 0) return;
+    debit(from, fee, "a withdrawal costs 0.1 tez");
+    if (has_owner()) pay_owner(EXECUTION_COST);
+}
+
+/* The caller has debited the amount, here and for tokens. */
+static void withdraw_tez(const struct dsn_address *from,
+                         const struct dsn_address *to,
+                         uint64_t mutez,
+                         uint64_t fee)
+{
+    dsn_require_payable(to, NULL);
+    emit_transfer("withdrawal", from, to);
+    dsn_emit_number("amount", mutez);
+    pay_for_withdrawal(from, fee);
+    dsn_require(withdraw(to->bytes, mutez), NOT_PAYABLE);
 }
 
 static void deposit(struct bytes receiver,
@@ -109,19 +148,18 @@ static void send_tez(const struct dsn_address *from, struct bytes action, bool i
 {
     const uint64_t mutez = dsn_take_number(&action, DECIMALS);
     dsn_require(dsn_take(&action, "tez"), "expected \"tez\" or \"of\" after the amount");
-    const struct dsn_address to = begin_transfer(from, action, is_payment);
+    const struct dsn_address to = read_receiver(action);
 
     debit(from, mutez, "the balance is too low");
     if (is_payment) {
         dsn_require_signer(&to);
         credit(&to, mutez);
+        emit_transfer("payment", from, &to);
+        dsn_emit_number("amount", mutez);
     } else {
         dsn_require(mutez >= WITHDRAWAL_MIN, "a withdrawal is at least 1 tez");
-        dsn_require_payable(&to, NULL);
-        pay_for_withdrawal(from);
-        dsn_require(withdraw(to.bytes, mutez), NOT_PAYABLE);
+        withdraw_tez(from, &to, mutez, WITHDRAWAL_FEE);
     }
-    dsn_emit_number("amount", mutez);
 }
 
 /* ---- tokens ---- */
@@ -151,13 +189,30 @@ static void debit_token(struct holding holding, dsn_amount amount)
     table_put(&holdings, &holding, &balance);
 }
 
+static void emit_tokens(dsn_amount amount, const struct dsn_token *token)
+{
+    dsn_emit_amount("amount", amount);
+    dsn_emit_token("token", token);
+}
+
+static void withdraw_tokens(const struct holding *from,
+                            const struct dsn_address *to,
+                            dsn_amount amount,
+                            uint64_t fee)
+{
+    dsn_require_payable(to, &from->token);
+    emit_transfer("withdrawal", &from->account, to);
+    emit_tokens(amount, &from->token);
+    pay_for_withdrawal(&from->account, fee);
+    dsn_require(withdraw_token(to->bytes, &from->token, amount), NOT_PAYABLE);
+}
+
 static void deposit_token(const struct dsn_deposit *given,
                           const struct application_context *context)
 {
     (void)context;
     credit_token((struct holding){begin_deposit(given->receiver), given->token}, given->amount);
-    dsn_emit_amount("amount", given->amount);
-    dsn_emit_token("token", &given->token);
+    emit_tokens(given->amount, &given->token);
 }
 
 static void send_token(const struct dsn_address *from, struct bytes action, bool is_payment)
@@ -165,19 +220,84 @@ static void send_token(const struct dsn_address *from, struct bytes action, bool
     const dsn_amount amount = dsn_take_amount(&action);
     dsn_take(&action, "of");
     const struct dsn_token token = dsn_take_token(&action);
-    const struct dsn_address to = begin_transfer(from, action, is_payment);
+    const struct dsn_address to = read_receiver(action);
 
     debit_token((struct holding){*from, token}, amount);
     if (is_payment) {
         dsn_require_signer(&to);
         credit_token((struct holding){to, token}, amount);
+        emit_transfer("payment", from, &to);
+        emit_tokens(amount, &token);
     } else {
-        dsn_require_payable(&to, &token);
-        pay_for_withdrawal(from);
-        dsn_require(withdraw_token(to.bytes, &token, amount), NOT_PAYABLE);
+        withdraw_tokens(&(struct holding){*from, token}, &to, amount, WITHDRAWAL_FEE);
     }
-    dsn_emit_amount("amount", amount);
-    dsn_emit_token("token", &token);
+}
+
+/* ---- exits ----------------------------------------------------------------------------------- */
+
+struct exit {
+    struct dsn_address from, to;
+    uint64_t fee;    /* of each withdrawal */
+    uint32_t tokens; /* that were withdrawn */
+};
+
+/* False if the exit has no room for this token. */
+static bool exit_token(struct exit *exit, const struct holding *holding, dsn_amount amount)
+{
+    if (amount == 0) return true;
+    if (exit->tokens == EXIT_TOKENS_MAX) {
+        dsn_emit("partial_exit");
+        return false;
+    }
+    exit->tokens++;
+    debit_token(*holding, amount);
+    withdraw_tokens(holding, &exit->to, amount, exit->fee);
+    return true;
+}
+
+static void exit_each_token(struct exit *exit)
+{
+    struct holding holding = {.account = exit->from};
+    dsn_amount amount;
+
+    while (table_next(&holdings, &holding, &amount) &&
+           memcmp(&holding.account, &exit->from, sizeof exit->from) == 0)
+        if (!exit_token(exit, &holding, amount)) return;
+}
+
+static void exit_named_tokens(struct exit *exit, struct bytes names)
+{
+    dsn_require(dsn_take(&names, "tez"), "expected \"to\" or \"tez\" after \"all\"");
+    while (dsn_take(&names, "and")) {
+        const struct holding holding = {exit->from, dsn_take_token(&names)};
+        dsn_amount amount;
+
+        table_get(&holdings, &holding, &amount);
+        if (!exit_token(exit, &holding, amount)) return;
+    }
+    dsn_require(names.len == 0, "expected \"and\" or \"to\"");
+}
+
+/* A forced exit has paid the bridge. Any other one pays for each withdrawal, and must make one, because it pays no other fee. */
+static void withdraw_all(const struct dsn_address *from, struct bytes action, bool is_forced)
+{
+    struct bytes rest = action;
+
+    for (struct bytes next = rest; next.len > 0 && !dsn_take(&next, "to"); rest = next)
+        dsn_take_word(&next);
+    const struct bytes names = {action.data, action.len - rest.len};
+    struct exit exit = {*from, read_receiver(rest), is_forced ? 0 : WITHDRAWAL_FEE, 0};
+
+    if (names.len == 0)
+        exit_each_token(&exit);
+    else
+        exit_named_tokens(&exit, names);
+
+    const uint64_t mutez = u64_minus(tez_of(from), exit.fee);
+    dsn_require(mutez > 0 || exit.tokens > 0, "there is nothing to withdraw");
+    if (mutez == 0) return;
+    debit(&exit.from, mutez, "the balance is too low");
+    withdraw_tez(from, &exit.to, mutez, exit.fee);
 }
 
 /* ---- calls ---- */
@@ -190,7 +310,7 @@ static void charge(const struct dsn_call *call, uint64_t fee)
 static void collect_fees(void)
 {
     dsn_require(has_owner(), "this rollup has no owner that can sign calls");
-    credit(&owner, dsn_fees_total() - state_get_u64("collected", NO_KEY));
+    pay_owner(dsn_fees_total() - state_get_u64("collected", NO_KEY));
     state_put_u64("collected", NO_KEY, dsn_fees_total());
 }
 
@@ -198,9 +318,12 @@ static void call(const struct dsn_call *call, const struct application_context *
 {
     struct bytes action = call->action;
 
-    (void)context;
     if (dsn_take(&action, "collect fees")) {
         collect_fees();
+        return;
+    }
+    if (dsn_take(&action, "withdraw all")) {
+        withdraw_all(&call->sender, action, context->source != NULL);
         return;
     }
     const bool is_payment = dsn_take(&action, "pay");
@@ -233,4 +356,5 @@ const struct application application = {
     .surcharges = &surcharges,
     .tables = TABLES(&balances, &holdings),
     .accounts = &balances,
+    .has_exit = true,
 };

@@ -1,3 +1,5 @@
+#include <stdio.h>
+
 #include "rollup-kernel/application/tables.h"
 #include "tests/application/calls.h"
 
@@ -47,5 +49,14 @@ int main(void)
     CHECK(test_wallet_callf(BOB, "withdraw 50 of " TOKEN " to %s", test_address_text(ALICE)));
     test_withdrawn_token(&withdrawn, alice.bytes, &deposit.token);
     CHECK(withdrawn == 50);
+
+    /* One forced call takes all that is left, without a fee. */
+    const uint64_t left = balance(ALICE);
+    char action[100];
+
+    snprintf(action, sizeof action, "withdraw all to %s", test_address_text(ALICE));
+    CHECK(test_forced_call(ALICE, action));
+    test_withdrawn_token(&withdrawn, alice.bytes, &deposit.token);
+    CHECK(withdrawn == 70 && test_withdrawn(alice.bytes) == 2000000 + left);
     return 0;
 }

@@ -19,11 +19,12 @@ fn is_key(bytes: &[u8]) -> bool {
     bytes.len() == KEY_BYTES && bytes.iter().any(|byte| *byte != 0)
 }
 
-fn withdraw(to: &[u8], amount: u64) -> bool {
+/// A forced call has paid the bridge, so it can withdraw a balance of any size.
+fn withdraw(to: &[u8], amount: u64, is_forced: bool) -> bool {
     match to.try_into() {
         Ok(address) => {
             Address(address).require_payable(None);
-            amount >= WITHDRAWAL_MIN && dsn::withdraw(&address, amount)
+            (is_forced || amount >= WITHDRAWAL_MIN) && dsn::withdraw(&address, amount)
         }
         Err(_) => false,
     }
@@ -39,7 +40,7 @@ impl Application for Token {
     }
 
     /// A call says: amount u64, big-endian | to: a key here, or an address on Tezos.
-    fn apply(transaction: &[u8], _context: &Context) {
+    fn apply(transaction: &[u8], context: &Context) {
         let call = match dsn::call_open(transaction) {
             Some(call) if call.data.len() >= 8 => call,
             _ => return,
@@ -54,7 +55,7 @@ impl Application for Token {
         state::put_u64("balance", &call.sender, balance - amount);
         if is_key(to) {
             credit(to, amount);
-        } else if !withdraw(to, amount) {
+        } else if !withdraw(to, amount, context.source.is_some()) {
             credit(&call.sender, amount);
         }
     }
@@ -87,5 +88,11 @@ mod tests {
         assert_eq!(state::get_u64("balance", &alice), 3_000_000);
         assert_eq!(state::get_u64("balance", &bob), 500_000);
         assert_eq!(test::withdrawn(&on_tezos), 1_500_000);
+
+        let rest = [&500_000u64.to_be_bytes()[..], &on_tezos].concat();
+        assert!(test::call(BOB, &rest));
+        assert_eq!(test::withdrawn(&on_tezos), 1_500_000);
+        assert!(test::force(&test::sign(BOB, u64::MAX, &rest)));
+        assert_eq!((test::withdrawn(&on_tezos), state::get_u64("balance", &bob)), (2_000_000, 0));
     }
 }

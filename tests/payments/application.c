@@ -21,6 +21,7 @@ struct example {
     const struct dsn_surcharges *surcharges;
     const struct dsn_table *const *tables;
     const struct dsn_table *accounts;
+    bool has_exit;
 };
 
 #define application example
@@ -95,4 +96,5 @@ const struct application application = {
     .fees = &fees,
     .tables = TABLES(&balances, &holdings),
     .accounts = &balances,
+    .has_exit = true,
 };

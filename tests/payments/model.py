@@ -114,8 +114,8 @@ class Model:
             return
         self.balances[payment.sender, None] -= WITHDRAWAL_FEE
         self.withdrawal_fees += WITHDRAWAL_FEE
-        self.expect(outcome, "applied", "none", fee, [event("withdrawal", amount, token, **accounts)],
-                    [self.withdraw(payment.to, amount, token)])
+        withdrawal = event("withdrawal", amount, token, **accounts, fee=str(WITHDRAWAL_FEE))
+        self.expect(outcome, "applied", "none", fee, [withdrawal], [self.withdraw(payment.to, amount, token)])
 
     def withdraw(self, receiver, amount, token):
         self.withdrawals.append(dsn.Withdrawal(f"withdrawal-{len(self.withdrawals) + 1}", amount, receiver, token))

@@ -20,6 +20,7 @@ struct example {
     const struct dsn_surcharges *surcharges;
     const struct dsn_table *const *tables;
     const struct dsn_table *accounts;
+    bool has_exit;
 };
 
 #define application example

@@ -182,7 +182,7 @@ static void book(json_t *balances, const json_t *outcome)
     if (!field_is(outcome, "sender", ""))
         add(balances, field_text(outcome, "sender"), -field_number(outcome, "fee"));
     if (field_is(event, "name", "withdrawal"))
-        add(balances, field_text(fields, "from"), -(mutez + WITHDRAWAL_FEE));
+        add(balances, field_text(fields, "from"), -(mutez + field_number(fields, "fee")));
     if (field_is(event, "name", "payment")) add(balances, field_text(fields, "from"), -mutez);
     if (field_is(event, "name", "payment") || field_is(event, "name", "deposit"))
         add(balances, field_text(fields, "to"), mutez);
