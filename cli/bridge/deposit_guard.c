@@ -27,7 +27,10 @@ static void check_contract(struct session *session, const struct l1_node *l1)
         origination_inspect(&line, l1, session->contract, CONTRACT_BRIDGE);
 
     session_require(session, verdict != ORIGINATION_PLANTED, ERR_CONFIG, line.text);
-    if (verdict == ORIGINATION_UNKNOWN) warn(&line);
+    if (verdict == ORIGINATION_UNANSWERED && !session->settings.allow_foreign_bridge)
+        session_require(session, false, ERR_IO, line.text);
+    else if (verdict == ORIGINATION_UNKNOWN || verdict == ORIGINATION_UNANSWERED)
+        warn(&line);
     if (verdict == ORIGINATION_FOREIGN)
         refuse(session, &line, session->settings.allow_foreign_bridge, "--allow-foreign-bridge");
 }

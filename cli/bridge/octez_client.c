@@ -45,15 +45,17 @@ enum status octez_client_run(char *ret_output, const char *const *words)
     return status;
 }
 
-json_t *octez_client_get(const char *program, const char *path)
+json_t *octez_client_get(bool *ret_has_answer, const char *program, const char *path)
 {
     const int output = memfd_create("client", MFD_CLOEXEC);
     json_t *json = NULL;
 
+    *ret_has_answer = false;
     if (output < 0) return NULL;
     const enum status status = run(output, (const char *[]){program, "rpc", "get", path, NULL});
     const off_t len = lseek(output, 0, SEEK_END);
-    if (status == OK && len > 0 && len <= ANSWER_BYTES_MAX) {
+    *ret_has_answer = status == OK && len > 0;
+    if (*ret_has_answer && len <= ANSWER_BYTES_MAX) {
         char *text = mmap(NULL, (size_t)len, PROT_READ, MAP_PRIVATE, output, 0);
 
         CHECK(text != MAP_FAILED);

@@ -13,8 +13,8 @@
  * and not to the user. ERR_CONFIG: it did not start. ERR_IO: it failed. */
 enum status octez_client_run(char *ret_output, const char *const *words);
 
-/* The answer of the client's node to an RPC, or NULL. */
-json_t *octez_client_get(const char *program, const char *path);
+/* The answer of the client's node to an RPC, or NULL. `ret_has_answer` is also true for an answer that is no JSON. */
+json_t *octez_client_get(bool *ret_has_answer, const char *program, const char *path);
 
 /* The address of an account, which `name` is or has as its alias. ERR_CONFIG with a line. */
 enum status octez_client_address(char ret_address[WALLET_ADDRESS_TEXT_MAX],

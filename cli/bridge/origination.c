@@ -4,12 +4,16 @@
 #include <sodium/crypto_hash_sha256.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <unistd.h>
 
 #include "cli/ask.h"
 #include "cli/bridge/octez_client.h"
 
 /* Copies of a big map that are followed: one for each contract that passed it on. */
-#define COPIES_MAX 16
+#define COPIES_MAX    16
+
+#define CODE_ATTEMPTS 3
+#define CODE_PAUSE_US 200000u
 
 /* A fingerprint is the SHA-256 of the JSON that L1 has as the contract's `code`, without any white space. */
 static const struct {
@@ -17,30 +21,41 @@ static const struct {
     struct contract_code code;
 } known[] = {
     {"5fc0b3e11ee1569ecd7e6012f9274bde96d575c4256323b249336ae24f3151cf",
-     {CONTRACT_BRIDGE, 1, false}},
+     {.kind = CONTRACT_BRIDGE, .version = 1}},
     {"36368f7eba657eadd4967404bfbf62edec8fb9e6435f48d3bba912e560d447c8",
-     {CONTRACT_BRIDGE, 2, false}},
+     {.kind = CONTRACT_BRIDGE, .version = 2}},
     {"9b7372d9af80417a0326925b7aec9718c41f2e93f123ab55c36da78cdc4ab455",
-     {CONTRACT_BRIDGE, 3, false}},
+     {.kind = CONTRACT_BRIDGE, .version = 3}},
     {"f05224708e23b624ea7eb4c6eb2088f03d8af411390c0192268c51065a003407",
-     {CONTRACT_BRIDGE, 4, true}},
+     {.kind = CONTRACT_BRIDGE, .version = 4, .discards_storage = true}},
     {"4369c5b9c3ae1b920a7e396dd22de353c690bee6c95cfc1dea23e26d39e368fa",
-     {CONTRACT_BONDS, 1, false}},
-    {"b8d457bc998bf7c3f13e0bf6f7a87e229278217daf85226d02eccf13dcbc54f8", {CONTRACT_BONDS, 2, true}},
+     {.kind = CONTRACT_BONDS, .version = 1}},
+    {"b8d457bc998bf7c3f13e0bf6f7a87e229278217daf85226d02eccf13dcbc54f8",
+     {.kind = CONTRACT_BONDS, .version = 2, .discards_storage = true}},
 };
+
+static json_t *get(bool *ret_has_answer, const struct l1_node *l1, const char *path)
+{
+    struct error_line unused;
+    int code;
+
+    if (l1->octez_client != NULL) return octez_client_get(ret_has_answer, l1->octez_client, path);
+    json_t *json = ask_with_code(&code, l1->server, path, NULL, &unused);
+    *ret_has_answer = code == 200;
+    return json;
+}
 
 json_t *l1_node_get(const struct l1_node *l1, const char *format, ...)
 {
     char path[160] = "/chains/main/blocks/";
     const size_t len = strlen(path);
-    struct error_line unused;
+    bool has_answer;
     va_list arguments;
 
     va_start(arguments, format);
     (void)vsnprintf(path + len, sizeof path - len, format, arguments);
     va_end(arguments);
-    return l1->octez_client != NULL ? octez_client_get(l1->octez_client, path)
-                                    : ask(l1->server, path, NULL, &unused);
+    return get(&has_answer, l1, path);
 }
 
 struct contract_code contract_code_of(const json_t *script)
@@ -63,10 +78,20 @@ struct contract_code contract_code_of(const json_t *script)
 
 struct contract_code contract_code_read(const struct l1_node *l1, const char *address)
 {
-    json_t *script = l1_node_get(l1, "head/context/contracts/%s/script", address);
-    const struct contract_code code = contract_code_of(script);
+    struct contract_code code = {.kind = CONTRACT_UNREAD};
+    char path[160];
 
-    json_decref(script);
+    (void)snprintf(path, sizeof path, "/chains/main/blocks/head/context/contracts/%s/script",
+                   address);
+    for (int attempt = 0; attempt < CODE_ATTEMPTS && code.kind == CONTRACT_UNREAD; attempt++) {
+        bool has_answer;
+
+        if (attempt > 0) (void)usleep(CODE_PAUSE_US);
+        json_t *script = get(&has_answer, l1, path);
+        code = contract_code_of(script);
+        code.is_unanswered = !has_answer;
+        json_decref(script);
+    }
     return code;
 }
 
@@ -203,9 +228,13 @@ enum origination_verdict origination_inspect(struct error_line *ret_line,
 {
     const struct contract_code code = contract_code_read(l1, address);
 
-    /* An originator can write code that is too deep for a JSON parser. */
     if (code.kind == CONTRACT_UNREAD && !exists(l1, address))
         return unknown(ret_line, address, "the L1 node does not show its code");
+    if (code.is_unanswered) {
+        (void)unknown(ret_line, address, "the request for its code failed; try again");
+        return ORIGINATION_UNANSWERED;
+    }
+    /* An originator can write code that is too deep for a JSON parser. */
     if (code.kind != expected) {
         (void)error_line_set(ret_line, OK,
                              "%s has %s code, so its originator may be able to take deposits",
@@ -244,9 +273,8 @@ enum status origination_require(const char *program,
     struct error_line line;
     const enum origination_verdict verdict = origination_inspect(&line, &l1, address, expected);
 
-    if (verdict == ORIGINATION_PLANTED || verdict == ORIGINATION_FOREIGN)
-        return error_line_set(error, ERR_CONFIG, "%s", line.text);
-    if (verdict == ORIGINATION_UNKNOWN)
+    if (verdict == ORIGINATION_PLANTED) return error_line_set(error, ERR_CONFIG, "%s", line.text);
+    if (verdict != ORIGINATION_EMPTY)
         (void)fprintf(stderr, "%s: warning: %s\n", program, line.text);
     return OK;
 }

@@ -28,16 +28,23 @@ struct contract_code {
     enum contract_kind kind;
     uint32_t version;
     bool discards_storage;
+    bool
+        is_unanswered; /* CONTRACT_UNREAD because the request failed, and not because of the answer */
 };
 
 struct contract_code contract_code_of(const json_t *script);
+
+/* Repeats a request that gives no code. */
 struct contract_code contract_code_read(const struct l1_node *l1, const char *address);
 
 enum origination_verdict {
     ORIGINATION_EMPTY,
     ORIGINATION_PLANTED,
-    ORIGINATION_FOREIGN, /* L1 has the contract, and does not show the expected code */
+    ORIGINATION_FOREIGN, /* L1 shows other code than expected */
     ORIGINATION_UNKNOWN,
+
+    /* L1 has the contract, and each request for its code failed. Hostile code could cause that, so no deposit goes ahead. */
+    ORIGINATION_UNANSWERED,
 };
 
 /* `ret_line` gives the verdict and its reason. For an earlier version, this takes about log2(level) requests. */
@@ -46,7 +53,7 @@ enum origination_verdict origination_inspect(struct error_line *ret_line,
                                              const char *address,
                                              enum contract_kind expected);
 
-/* For a command that is about to trust the contract. ERR_CONFIG if it is planted or foreign; a warning in `program`'s name if unknown. */
+/* For a command that has checked the contract's code. ERR_CONFIG if it is planted; a warning in `program`'s name if that is unknown. */
 enum status origination_require(const char *program,
                                 const char *octez_client,
                                 const char *address,

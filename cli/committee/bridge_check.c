@@ -17,7 +17,7 @@ static struct bridge_finding check_contract(const struct l1_node *l1, const uint
                              address);
     else
         verdict = origination_inspect(&found.finding.line, l1, address, CONTRACT_BRIDGE);
-    found.is_unknown = verdict == ORIGINATION_UNKNOWN;
+    found.is_note = verdict != ORIGINATION_EMPTY && verdict != ORIGINATION_PLANTED;
     if (verdict == ORIGINATION_PLANTED || verdict == ORIGINATION_FOREIGN)
         found.finding.remedy = "tell users to withdraw, and start a rollup with a new bridge";
     return found;
@@ -34,7 +34,7 @@ static struct bridge_finding check_whitelist(const struct l1_node *l1, const str
     if (rollup_read_address(hash, address))
         verdict = whitelist_inspect(&found.finding.line, l1, json_string_value(address));
     json_decref(address);
-    found.is_unknown = verdict == WHITELIST_UNKNOWN;
+    found.is_note = verdict != WHITELIST_NONE;
     if (verdict == WHITELIST_SET)
         found.finding.remedy = "tell users to withdraw, and originate a rollup without a whitelist";
     return found;

@@ -8,7 +8,7 @@
 
 struct bridge_finding {
     const char *what;
-    bool is_unknown;
+    bool is_note; /* it does not change the exit code */
     struct rollup_finding finding;
 };
 

@@ -558,10 +558,14 @@ static void check_bridge(struct doctor *doctor, const struct rollup_case *rollup
         bridge_check(found, rollup, doctor->settings.l1_node_url, doctor->settings.tls_ca);
 
     for (size_t i = 0; i < count; i++) {
-        if (found[i].is_unknown)
-            note(found[i].what, "%s", found[i].finding.line.text);
+        const struct rollup_finding *finding = &found[i].finding;
+
+        if (!found[i].is_note)
+            report(doctor, found[i].what, finding);
+        else if (finding->remedy == NULL)
+            note(found[i].what, "%s", finding->line.text);
         else
-            report(doctor, found[i].what, &found[i].finding);
+            note(found[i].what, "warning: %s; %s", finding->line.text, finding->remedy);
     }
 }
 

@@ -1,6 +1,6 @@
 // Refuses a deposit that the rollup could keep, and warns if it cannot tell. docs/build/verify.md#what-every-deposit-checks.
 
-import { DsnError } from "./errors.js";
+import { DsnError, Unreachable } from "./errors.js";
 import { Server } from "./server.js";
 
 /** @import { Origination, RollupOptions, State } from "./index.js" */
@@ -23,7 +23,8 @@ export async function checkHalt(read, options) {
 }
 
 /** @param {Origination} origination @param {RollupOptions} options */
-export function checkBridge({ verdict, reason }, options) {
+export function checkBridge({ verdict, reason, isUnanswered }, options) {
+  if (isUnanswered && !options.allowForeignBridge) throw new Unreachable(reason);
   if (verdict === "planted") throw new DsnError(reason);
   if (verdict === "foreign") refuse(reason, options, "allowForeignBridge");
   if (verdict === "unknown") warn(reason);

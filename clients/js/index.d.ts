@@ -431,6 +431,8 @@ export interface Toolkit {
 export interface Origination {
   verdict: "empty" | "planted" | "foreign" | "unknown";
   reason: string;
+  /** L1 has the contract, and each request for its code failed. Hostile code could cause that, so a deposit fails. */
+  isUnanswered?: boolean;
 }
 
 export interface WalletOperation {

@@ -14,6 +14,8 @@ const VERSIONS = new Map([
 ]);
 const DISCARDS_STORAGE = 4; // the first version that does
 const COPIES_MAX = 16; // of a big map that are followed: one for each contract that passed it on
+const CODE_ATTEMPTS = 3;
+const CODE_PAUSE_MS = 200;
 
 /** Undefined if there is no answer, or one of another form.
  * @template T @param {() => Promise<T> | undefined} ask @returns {Promise<T | undefined>} */
@@ -48,6 +50,24 @@ function judgeBlock(operations, contract) {
 const exists = async (tezos, contract, block) =>
   (await attempt(() => tezos?.rpc.getBalance?.(contract, { block: String(block) }))) !== undefined;
 
+/** Repeats a request that gives no code. `failure` is that of the last request.
+ * @param {Toolkit} tezos @param {string} contract @returns {Promise<{ code?: string, failure?: unknown }>} */
+async function readCode(tezos, contract) {
+  for (let attempts = 1; ; attempts++) {
+    let failure;
+    try {
+      const script = await tezos.rpc?.getScript?.(contract);
+      // An originator can write code that is too deep to print.
+      const code = await attempt(async () => JSON.stringify(script?.code));
+      if (code || script === undefined) return { code };
+    } catch (error) {
+      failure = error;
+    }
+    if (attempts === CODE_ATTEMPTS) return { failure };
+    await new Promise((resume) => setTimeout(resume, CODE_PAUSE_MS));
+  }
+}
+
 /** A pruned level or a failed request gives a level that is too high, whose block then lacks the origination.
  * @param {Toolkit} tezos @param {string} contract @param {number | undefined} last what the previous search found */
 async function firstLevel(tezos, contract, last) {
@@ -67,11 +87,12 @@ async function lookUp(tezos, contract, firstLevels) {
   /** @param {string} reason @returns {Origination} */
   const unknown = (reason) => ({ verdict: "unknown", reason: `could not check that ${contract} started empty: ${reason}` });
   if (!tezos) return unknown("that needs the option tezos");
-  const code = await attempt(() => tezos.rpc.getScript?.(contract).then((script) => JSON.stringify(script.code)));
+  const { code, failure } = await readCode(tezos, contract);
   /** @param {string} what @returns {Origination} */
   const foreign = (what) => ({ verdict: "foreign", reason: `${contract} has ${what} code, so its originator may be able to take deposits` });
-  // An originator can write code that is too deep to print.
-  if (!code && tezos.rpc?.getScript && (await exists(tezos, contract, "head"))) return foreign("unreadable");
+  if (!code && tezos.rpc?.getScript && (await exists(tezos, contract, "head"))) {
+    return failure ? { ...unknown(`the request for its code failed; try again (${failure})`), isUnanswered: true } : foreign("unreadable");
+  }
   if (!code) return unknown("the L1 node does not show its code");
   const version = VERSIONS.get(bytesToHex(sha256(utf8ToBytes(code.replaceAll(" ", "")))));
   if (!version) return foreign("foreign");

@@ -142,12 +142,24 @@ refuse_code() {
     echo "operator: warning: $bridge has $1 code, so clients refuse to deposit" >&2
 }
 
+# Hostile code could make the request fail, so the script does not go on.
+refuse_unanswered() {
+    [ "${ALLOW_FOREIGN_BRIDGE:-}" = 1 ] ||
+        fail "could not check that $bridge started empty: the request for its code failed; try again" 1
+    unchecked "the request for its code failed"
+}
+
 # Exits if the bridge has other code, or its originator planted storage. cli/bridge/origination.c explains the steps.
 inspect_origination() {
-    code=$(l1_json "head/context/contracts/$bridge/script" | sed -n 's/^{"code":\(.*\),"storage":.*/\1/p')
+    for pause in 0 1 1; do
+        sleep "$pause"
+        script=$(client rpc get "/chains/main/blocks/head/context/contracts/$bridge/script" 2>/dev/null) || script=
+        code=$(printf '%s\n' "$script" | tr -d ' \n' | sed -n 's/^{"code":\(.*\),"storage":.*/\1/p')
+        [ -z "$code" ] || break
+    done
     if [ -z "$code" ]; then
         case $(l1_json "head/context/contracts/$bridge/balance") in
-        '"'*) refuse_code unreadable ;;
+        '"'*) if [ -n "$script" ]; then refuse_code unreadable; else refuse_unanswered; fi ;;
         *) unchecked "the L1 node does not show its code" ;;
         esac
         return

@@ -44,7 +44,7 @@ def source_hash(name):
 
 
 class JsonServer(http.server.ThreadingHTTPServer):
-    """Answers with `answer(path)`, or with 404 if that raises LookupError."""
+    """Answers with `answer(path)`. The status is 404 for a LookupError, and 502 for an OSError. EOFError hangs up."""
 
     def __init__(self, answer):
         class Handler(http.server.BaseHTTPRequestHandler):
@@ -53,6 +53,10 @@ class JsonServer(http.server.ThreadingHTTPServer):
                     status, body = 200, json.dumps(answer(self.path)).encode()
                 except LookupError:
                     status, body = 404, b""
+                except OSError:
+                    status, body = 502, b""
+                except EOFError:
+                    return
                 self.send_response(status)
                 self.send_header("Content-Length", str(len(body)))
                 self.end_headers()
@@ -74,6 +78,8 @@ def verdict_of(tool, text, is_refused, is_done):
     check(is_refused != is_done, f"{tool} must either refuse or go on: {text}")
     if is_refused and (refusal := re.search("(foreign|unreadable) code|whitelist|halted", text)):
         return "foreign" if refusal[1] else refusal[0]
+    if is_refused and "the request for its code failed" in text:
+        return "unanswered"
     if is_refused:
         check("planted storage" in text or "from another contract" in text, f"{tool} fails: {text}")
         return "planted"
@@ -108,7 +114,8 @@ class Tools:
 
     def run(self, name, *words, done="sent"):
         said = self.cluster.run(*words, code=None)
-        return verdict_of(name, said.stderr, said.returncode == 2, done in said.stdout and said.returncode == 0)
+        is_refused = said.returncode == (1 if "its code failed" in said.stderr else 2)
+        return verdict_of(name, said.stderr, is_refused, done in said.stdout and said.returncode == 0)
 
     def deposit(self, *flags):
         return self.run("dsn bridge", self.cluster.tool("dsn"), "bridge", "--rollup-node-url", self.rollup.url,
@@ -121,7 +128,9 @@ class Tools:
                            "--l1-node-url", self.l1_url if l1_url is None else l1_url, "--timeout", "60s", code=None)
         verdicts = [line for line in said.stdout.splitlines() if line.split()[1] == what]
         check(len(verdicts) == 1, f"dsn doctor: {said.stdout}{said.stderr}")
-        if verdicts[0].split()[0] == "WRONG":
+        is_wrong = verdicts[0].split()[0] == "WRONG"
+        check(is_wrong == ("planted" in verdicts[0]), f"only planted storage changes the exit code: {verdicts[0]}")
+        if is_wrong or re.search("warning: |its code failed", verdicts[0]):
             return verdict_of("dsn doctor", verdicts[0], True, False)
         return {"ok": "empty", "note": "unknown"}[verdicts[0].split()[0]]
 
@@ -139,10 +148,12 @@ class Tools:
             make(rollup)
         except dsn.Error as error:
             verdict = verdict_of("Python", str(error), True, False)
+            check(isinstance(error, dsn.Unreachable) == (verdict == "unanswered"), f"the class of {error!r}")
         else:
             verdict = verdict_of("Python", "".join(lines), False, True)
         if not options and verdict not in ("whitelist", "halted"):
-            check(rollup.inspect_bridge().verdict == verdict, f"inspect_bridge does not say {verdict}")
+            expected = verdict.replace("unanswered", "unknown")
+            check(rollup.inspect_bridge().verdict == expected, f"inspect_bridge does not say {verdict}")
         return verdict
 
     def on_bridge(self, address):

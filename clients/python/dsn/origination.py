@@ -4,12 +4,13 @@ from __future__ import annotations
 
 import hashlib
 import json
+import time
 from collections.abc import Callable
 from dataclasses import dataclass
 from typing import Any
 
 from dsn.deposit_checks import refuse, warn
-from dsn.errors import Error
+from dsn.errors import Error, Unreachable
 from dsn.server import Server
 
 # By the SHA-256 of the JSON that L1 has as the contract's `code`, without any white space.
@@ -21,12 +22,19 @@ VERSIONS = {
 }
 DISCARDS_STORAGE = 4  # the first version that does
 COPIES_MAX = 16  # of a big map that are followed: one for each contract that passed it on
+CODE_ATTEMPTS = 3
+CODE_PAUSE_SECONDS = 0.2
+UNREADABLE = -1  # in place of a version
 
 
 @dataclass(frozen=True)
 class Origination:
     verdict: str  # empty, planted, foreign or unknown
     reason: str  # one line for the user
+
+
+class Unanswered(Origination):
+    """L1 has the contract, and each request for its code failed. Hostile code could cause that, so deposits stop."""
 
 
 def version_of(script: Any) -> int:
@@ -82,6 +90,8 @@ class Originations:
     def require(self, contract: str) -> None:
         """Before a deposit. Raises Error for planted storage or foreign code, and logs a warning if that is unknown."""
         origination = self.inspect(contract)
+        if isinstance(origination, Unanswered) and not self._allow_foreign:
+            raise Unreachable(origination.reason)
         if origination.verdict == "planted":
             raise Error(origination.reason)
         if origination.verdict == "foreign":
@@ -95,6 +105,18 @@ class Originations:
             return self._tezos.call(f"/chains/main/blocks/{path}", read, self._timeout) if self._tezos else None
         except (Error, AttributeError):
             return None
+
+    def _version(self, tezos: Server, contract: str) -> int | Error:
+        """Repeats a request that gives no code."""
+        path = f"/chains/main/blocks/head/context/contracts/{contract}/script"
+        for attempt in range(CODE_ATTEMPTS):
+            time.sleep(CODE_PAUSE_SECONDS if attempt else 0)
+            try:
+                return tezos.call(path, version_of, self._timeout)
+            except Error as error:
+                failure = error
+        # An originator can write code that is too deep for a JSON parser.
+        return UNREADABLE if isinstance(failure.__cause__, (RecursionError, LookupError, TypeError)) else failure
 
     def _exists(self, contract: str, block: int | str) -> bool:
         return self._get(f"{block}/context/contracts/{contract}/balance", int) is not None
@@ -118,12 +140,15 @@ class Originations:
         def unknown(reason: str) -> Origination:
             return Origination("unknown", f"could not check that {contract} started empty: {reason}")
 
-        version = self._get(f"head/context/contracts/{contract}/script", version_of)
-        # An originator can write code that is too deep for a JSON parser.
-        if version is None and not self._exists(contract, "head"):
-            return unknown("the L1 node does not show its code" if self._tezos else "that needs tezos_url")
-        if not version:
-            what = "unreadable code" if version is None else "foreign code"
+        if self._tezos is None:
+            return unknown("that needs tezos_url")
+        version = self._version(self._tezos, contract)
+        if (isinstance(version, Error) or version == UNREADABLE) and not self._exists(contract, "head"):
+            return unknown("the L1 node does not show its code")
+        if isinstance(version, Error):
+            return Unanswered("unknown", unknown(f"the request for its code failed; try again ({version})").reason)
+        if version <= 0:
+            what = "unreadable code" if version == UNREADABLE else "foreign code"
             return Origination("foreign", f"{contract} has {what}, so its originator may be able to take deposits")
         if version >= DISCARDS_STORAGE:
             return Origination("empty", f"{contract} is version {version}, which always starts empty")

@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { TezosToolkit } from "@taquito/taquito";
-import { Rollup } from "dsn";
+import { Rollup, Unreachable } from "dsn";
 import { CONTRACT, INFO, VECTORS, refuse, serve } from "./mock.js";
 import { ORIGINATIONS } from "./tezos.js";
 
@@ -16,6 +16,7 @@ async function rollupOf(t, l1, options = {}) {
     l1.requests++;
     const [block, ...rest] = request.url.pathname.split("/").slice(4);
     if (rest.at(-1) === "whitelist") return l1.whitelist ?? null;
+    if (rest.at(-1) === "script" && l1.failures-- > 0) return refuse(502, "bad_gateway")(request);
     const at = block.startsWith("head") ? head - Number(block.slice(5)) : Number(block);
     const answers = { "": { operations: [[], [], [], at === level ? operations : []] }, header: { level: at },
       ...(at >= level && { script, balance: "0" }) };
@@ -54,6 +55,19 @@ test("a foreign bridge, a whitelist and a halt are refused, each unless its own 
     await assert.rejects(refusing.force("00"), /sent/);
     await assert.rejects((await rollupOf(t, l1, { [option]: true })).deposit(sender, 1_000_000), /sent/);
   }
+});
+
+test("a failed request for the code is repeated, and is never taken for foreign code", async (t) => {
+  const { mock } = t.mock.method(console, "warn", () => {});
+  const honest = ORIGINATIONS["bridge_v4 with everything"];
+  const deposit = async (l1, options) => (await rollupOf(t, l1, options)).deposit(sender, 1_000_000);
+  await assert.rejects(deposit({ ...honest, failures: 2 }), /sent/);
+  await assert.rejects(deposit({ ...ORIGINATIONS["other code"], failures: 2 }), /foreign code/);
+  await assert.rejects(deposit({ ...honest, failures: Infinity }),
+    (error) => error instanceof Unreachable && /the request for its code failed/.test(error.message));
+  assert.equal(mock.callCount(), 0);
+  await assert.rejects(deposit({ ...honest, failures: Infinity }, { allowForeignBridge: true }), /sent/);
+  assert.equal(mock.callCount(), 1);
 });
 
 test("only a final origination's verdict is kept, and a rolling node is searched once", async (t) => {

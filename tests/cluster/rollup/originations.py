@@ -2,6 +2,7 @@
 """No tool trusts a contract that started with planted storage, and each says when it cannot tell. L1 repeats what Octez
 answered in tests/octez/planted.py. tests/clients/wallets/originations.js has the same cases for JavaScript."""
 
+import itertools
 import json
 import pathlib
 import sys
@@ -22,6 +23,7 @@ class RecordedL1(JsonServer):
         self.blocks = {case["level"]: case["operations"] for case in cases.values()}
         self.head, self.oldest, self.requests = max(self.blocks), 0, 0
         self.whitelist = None
+        self.script_failures = iter(())  # for each request of a script, an exception or None
 
     def answer(self, path):
         block, _, rest = path.removeprefix("/chains/main/blocks/").partition("/")
@@ -35,6 +37,8 @@ class RecordedL1(JsonServer):
             return self.whitelist
         if rest == "operations/3":
             return self.blocks.get(level, [])
+        if rest.endswith("/script") and (failure := next(self.script_failures, None)):
+            raise failure
         case = self.cases[rest.split("/")[2]]
         answers = {"balance": "0", "script": case["script"], "entrypoints": {"entrypoints": {"deposit_fa2": {}}}}
         return (answers if level >= case["level"] else {})[rest.split("/")[3]]
@@ -94,6 +98,24 @@ def refusals(tools, l1, cases):
     check(deposits(*names) == {"planted"}, "planted storage with every override")
 
 
+def failed_requests(tools, l1, cases):
+    """A request for the code is repeated. If it keeps failing, nothing is sent, and the code is not blamed."""
+    honest = cases["bridge_v4 with everything"]
+    for name in "bridge_v4 with everything", "other code", "bonds_v2 with a bond":
+        l1.script_failures = itertools.cycle([OSError, EOFError, None])
+        tools.expect(name, cases[name], cases[name]["verdict"])
+    for failure in OSError, EOFError:
+        l1.script_failures = itertools.repeat(failure)
+        tools.expect("a node that fails each request", honest, "unanswered")
+    allowed = (tools.deposit("--allow-foreign-bridge"), tools.python(allow_foreign_bridge=True),
+               tools.operator("ALLOW_FOREIGN_BRIDGE=1"))
+    check(set(allowed) == {"unknown"}, f"with the override: {allowed}")
+
+    l1.script_failures = itertools.cycle([None, OSError, OSError, OSError])
+    tools.expect("bonds, whose code was read once", cases["bonds_v2 with a bond"], "unknown")
+    l1.script_failures = iter(())
+
+
 def test(args, directory, clusters):
     cases = recorded()
     for path in (ROOT / "rollup-kernel/contracts").glob("*.tz"):
@@ -107,6 +129,7 @@ def test(args, directory, clusters):
         tools.expect(name, case, case["verdict"])
 
     kept_verdicts(tools, cases)
+    failed_requests(tools, l1, cases)
     refusals(tools, l1, cases)
     tools.address = cases["bridge_v3 with a credit"]["address"]
     for make in (lambda rollup: rollup.deposit(USER, 10**6, send=sys.exit),
