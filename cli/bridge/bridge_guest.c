@@ -29,11 +29,12 @@ void bridge_guest_force(struct session *session, const char *const *arguments)
     writer_copy(&writer, session->address, sizeof session->address);
     writer_u8(&writer, WRAPPED_TAG_DIRECT);
     writer_copy(&writer, data, len);
+    const uint64_t levels = session_forcing_levels(session);
     session_send_message(session, writer_view(&writer));
     if (session->status == OK)
         printf("submitted; usually takes a few L1 blocks, and reaches the guest's queue within "
                "%" PRIu64 " levels if the committee censors it\n",
-               2 * (uint64_t)session->bridge.timeout + 1);
+               levels);
 }
 
 /* What the rollup node says about one level. Octez checks out a state for each answer. */

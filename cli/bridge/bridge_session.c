@@ -2,6 +2,7 @@
 
 #include "cli/bridge/octez_client.h"
 #include "cli/connect.h"
+#include "common/format/upgrade_records.h"
 #include "common/tezos/tezos.h"
 
 bool session_require(struct session *session, bool condition, enum status status, const char *text)
@@ -53,6 +54,20 @@ uint64_t session_read_number(struct session *session, const char *key)
 
     (void)session_read_value(session, &number, sizeof number, key);
     return __builtin_bswap64(number);
+}
+
+uint64_t session_stretch(struct session *session, uint64_t levels)
+{
+    struct l1_time time;
+
+    return session_read_value(session, &time, sizeof time, L1_TIME_PATH)
+               ? l1_time_scale(&time, levels)
+               : levels;
+}
+
+uint64_t session_forcing_levels(struct session *session)
+{
+    return 2 * session_stretch(session, session->bridge.timeout) + 1;
 }
 
 json_int_t member_number(const json_t *object, const char *name)

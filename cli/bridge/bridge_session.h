@@ -71,6 +71,12 @@ void session_send_message(struct session *session, struct bytes message);
 /* A big-endian number of the kernel; 0 if it has none there. */
 uint64_t session_read_number(struct session *session, const char *key);
 
+/* How many of L1's levels a period takes that is configured in levels of 6 s (docs/spec/upgrades.md#shorter-blocks). */
+uint64_t session_stretch(struct session *session, uint64_t levels);
+
+/* Within which the kernel takes an item that the committee censors. */
+uint64_t session_forcing_levels(struct session *session);
+
 /* Before a deposit: fails for a rollup that could keep it, unless a flag allows that (deposit_guard.c). */
 void bridge_guard_deposit(struct session *session);
 

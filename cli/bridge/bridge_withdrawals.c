@@ -5,7 +5,6 @@
 #include "cli/bridge/bridge_execute.h"
 #include "cli/bridge/bridge_session.h"
 #include "cli/bridge/bridge_token.h"
-#include "common/format/upgrade_records.h"
 #include "common/tezos/tezos.h"
 
 /* Three days before a message expires. */
@@ -93,6 +92,7 @@ static const char *ask_fate(struct session *session,
 static void warn_of_expiry(struct session *session, json_int_t oldest)
 {
     const struct server node = session_node(&session->settings);
+    const json_int_t warning_levels = (json_int_t)session_stretch(session, WARNING_LEVELS);
     json_t *pending = bridge_list_executable(&node, 0, &session->error);
     const json_t *outbox;
     size_t i;
@@ -101,7 +101,7 @@ static void warn_of_expiry(struct session *session, json_int_t oldest)
     {
         const json_int_t level = member_number(outbox, "outbox_level");
 
-        if (level - oldest < WARNING_LEVELS)
+        if (level - oldest < warning_levels)
             fprintf(stderr,
                     "dsn bridge: the messages of level %lld expire in about %lld levels: execute "
                     "them\n",
@@ -194,10 +194,8 @@ void bridge_resend(struct session *session, const char *const *arguments)
     snprintf(text, sizeof text, "/withdrawals/%" PRIu64 "/paid", message.first);
     session_require(session, !session_read_value(session, &paid_at, sizeof paid_at, text), ERR_IO,
                     "its message is paid already");
-    struct l1_time time = {0};
-    (void)session_read_value(session, &time, sizeof time, L1_TIME_PATH);
     const json_int_t from =
-        message.level + (json_int_t)l1_time_scale(&time, config_again_levels(&session->bridge));
+        message.level + (json_int_t)session_stretch(session, config_again_levels(&session->bridge));
     snprintf(text, sizeof text, "its message can be sent again from level %lld on", from);
     session_require(session, json_integer_value(head) >= from, ERR_IO, text);
     json_decref(head);

@@ -415,11 +415,12 @@ static void force(struct session *session, const char *const *arguments)
     const bool is_call = call.len <= sizeof memory &&
                          text_hex_decode(memory, call.len, text_view(hex)) && wallet_is_call(call);
     if (is_call) search = begin_search(session, call, (struct funds){0});
+    const uint64_t levels = session_forcing_levels(session);
     send_in(session, "force", BRIDGE_MUTEZ_MIN, hex);
     if (session->status == OK)
         printf("submitted; usually takes a few L1 blocks, and is applied within %" PRIu64
                " levels if the committee censors it\n",
-               2 * (uint64_t)session->bridge.timeout + 1);
+               levels);
     if (is_call) print_id(session, &search);
 }
 

@@ -210,7 +210,10 @@ static enum status check_time_left(const struct announced_source *source,
     if (json == NULL) return ERR_IO;
     const uint64_t level = (uint64_t)json_integer_value(json);
     json_decref(json);
-    if (level + LAPSE_MARGIN_LEVELS <= lapses) return OK;
+    struct l1_time time = {0};
+    struct writer value = writer_make((uint8_t *)&time, sizeof time);
+    if (read_value(&value, source, L1_TIME_PATH, error) == ERR_IO) return ERR_IO;
+    if (level + l1_time_scale(&time, LAPSE_MARGIN_LEVELS) <= lapses) return OK;
     return error_line_set(error, ERR_MISSING,
                           "the announcement lapses within a day, too soon for a handover; "
                           "announce the kernel again");

@@ -4,6 +4,7 @@
 
 #include "cli/bridge/halt.h"
 #include "cli/rollup/audit.h"
+#include "common/format/upgrade_records.h"
 
 /* The most that `dsn pack-kernel --bridge-timeout` takes. */
 #define TIMEOUT_LEVELS_MAX 25200u
@@ -62,6 +63,27 @@ static uint64_t least_notice(uint32_t timeout)
     return 14 * u64_max(timeout, timeout < BRIDGE_TIMEOUT_MIN ? 0 : BRIDGE_TIMEOUT);
 }
 
+/* A kernel that stretches its periods stores L1's time. Without a rollup node, any of the given kernels may be running, and those
+ * of earlier releases have no declaration. False if the node does not answer. */
+static bool find_stretching(struct audit *audit, bool *ret_stretches)
+{
+    struct upgrade_declaration declaration;
+    char path[TEZOS_PATH_BYTES];
+
+    *ret_stretches = true;
+    for (size_t i = 0; i < audit->kernels_count; i++)
+        if (!upgrade_read_declaration(&declaration, audit_bytes(&audit->kernels[i])))
+            *ret_stretches = false;
+    if (audit->node_level == 0) return true;
+    (void)snprintf(path, sizeof path, "durable/wasm_2_0_0/value?key=%.100s" L1_TIME_PATH,
+                   audit->settings.prefix);
+    json_t *hex = audit_ask_node(audit, audit->node_level, path);
+    const bool has_answer = hex != NULL;
+    *ret_stretches = json_string_length(hex) == 2 * sizeof(struct l1_time);
+    json_decref(hex);
+    return has_answer;
+}
+
 void audit_notice(struct audit *audit)
 {
     const uint32_t timeout = audit->config.bridge.timeout;
@@ -77,19 +99,25 @@ void audit_notice(struct audit *audit)
     json_t *json = audit_ask_l1(audit, audit->final_level, "context/constants");
     (void)tezos_constants_read_l1(&constants, json);
     json_decref(json);
-    if (constants.origins[TEZOS_BLOCK_TIME] != TEZOS_REPORTED) {
+    const uint64_t block_seconds = constants.values[TEZOS_BLOCK_TIME];
+    bool stretches = false;
+    if (constants.origins[TEZOS_BLOCK_TIME] != TEZOS_REPORTED ||
+        (block_seconds < L1_TIME_LEVEL_SECONDS && timeout >= BRIDGE_TIMEOUT_MIN &&
+         !find_stretching(audit, &stretches))) {
         audit_report_failure(audit, "notice");
         return;
     }
     /* Settings that wait may lower the notice at any time. */
     const bool counts_settings = audit->values.settings.notice > least_notice(timeout) &&
                                  (audit->values.present & ROLLUP_NEXT_SETTINGS) == 0;
-    const uint64_t levels = counts_settings ? audit->values.settings.notice : least_notice(timeout);
-    const double seconds = (double)levels * (double)constants.values[TEZOS_BLOCK_TIME];
+    const struct l1_time time = {.block_seconds = stretches ? (uint32_t)block_seconds : 0};
+    const uint64_t levels = l1_time_scale(&time, counts_settings ? audit->values.settings.notice
+                                                                 : least_notice(timeout));
+    const double seconds = (double)levels * (double)block_seconds;
     const bool is_enough = seconds * 1e6 >= (double)audit->settings.min_notice;
 
     audit_report(audit, is_enough ? AUDIT_OK : AUDIT_WRONG, "notice",
-                 counts_settings ? TRUSTS_NODES : TRUSTS_L1,
+                 counts_settings || (stretches && audit->node_level > 0) ? TRUSTS_NODES : TRUSTS_L1,
                  "a new kernel waits at least %" PRIu64 " levels (%.1f hours)%s", levels,
                  seconds / 3600, is_enough ? "" : "; expected --min-notice");
 }

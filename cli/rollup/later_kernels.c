@@ -12,6 +12,9 @@
 /* With the shortest timeout outside tests, enough for 80 years. */
 #define SAMPLES_MAX 100000u
 
+/* How often the end of one notice is followed to a later level. After that, the notice counts as passed. */
+#define POSTPONEMENTS_MAX 100u
+
 static const struct audit_file *find_kernel(const struct audit *audit, const struct digest *root)
 {
     for (size_t i = 0; i < audit->kernels_count; i++)
@@ -107,9 +110,14 @@ static enum audit_verdict sample(struct audit *audit, int32_t level)
 
     if (!audit_read_values(audit, &values, level)) return AUDIT_UNCHECKED;
     const struct announcement seen = values.upgrade;
-    if (!is_unknown(audit, &seen.root) || seen.from > (uint64_t)audit->node_level) return AUDIT_OK;
-    if (seen.from > (uint64_t)level) {
-        if (!audit_read_values(audit, &values, (int32_t)seen.from - 1)) return AUDIT_UNCHECKED;
+    if (!is_unknown(audit, &seen.root)) return AUDIT_OK;
+
+    /* Shorter blocks and migrations postpone the end of a notice. */
+    uint64_t ends = (uint64_t)level;
+    for (uint32_t i = 0; values.upgrade.from > ends && i < POSTPONEMENTS_MAX; i++) {
+        ends = values.upgrade.from;
+        if (ends > (uint64_t)audit->node_level) return AUDIT_OK;
+        if (!audit_read_values(audit, &values, (int32_t)ends - 1)) return AUDIT_UNCHECKED;
         if (values.upgrade.number != seen.number) return AUDIT_OK;
     }
     audit_report(audit, AUDIT_WRONG, "kernels", TRUSTS_NODE,

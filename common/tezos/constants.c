@@ -109,8 +109,10 @@ static const struct rule rules[] = {
      "the contracts of bridge and bonds were not tested with less gas",
      "try a withdrawal on a test network"},
     {TEZOS_BLOCK_TIME, ALWAYS, 6, ANY, TEZOS_WARNING,
-     "notice periods and the bridge's timeout count levels, so they end sooner",
-     "raise the rollup's --notice (dsn settings)"},
+     "a kernel of an earlier release, or one without an application, ends its notices and the "
+     "bridge's timeout sooner; other kernels stretch them",
+     "upgrade such a kernel; until then raise --notice (dsn settings), which does not lengthen "
+     "the timeout"},
     {TEZOS_OUTBOX_MESSAGES, ALWAYS, 100, ANY, TEZOS_WARNING,
      "L1 does not execute the further outbox messages of a level",
      "send those again (dsn bridge resend)"},
@@ -120,7 +122,10 @@ static const struct rule rules[] = {
     {TEZOS_COMMITMENT_PERIOD, ALWAYS, 0, 150, TEZOS_WARNING,
      "the alert on the age of the published commitment may fire too early", "raise its threshold"},
     {TEZOS_CHALLENGE_WINDOW, ALWAYS, 0, 201600, TEZOS_WARNING,
-     "the alert on the age of the cemented commitment fires too early", "raise its threshold"},
+     "CommitmentNotCemented fires too early, and a kernel of an earlier release takes withdrawals "
+     "for expired too early",
+     "raise the alert's threshold, and upgrade such a kernel; if the window exceeds two weeks, "
+     "upgrade DSN and any kernel"},
     {TEZOS_LOOKAHEAD, ALWAYS, 0, 432000, TEZOS_WARNING,
      "a refutation game may need pages that a feeder has forgotten after 30 days",
      "keep a copy of the revealed pages"},

@@ -21,6 +21,7 @@ ISSUER, ISSUER_HASH = "KT1BEqzn5Wx8uJrZNvuS9DVHmLvG9td3fDLi", "1d23c1d3d2f8a4ea5
 TICKET_HASH = "e5c5c9b72110c091da61a016c8155d36b897d4aa"  # the contract's id for `Pair 7 (Some 0xabcd)`
 VALUE = "/global/block/head/durable/wasm_2_0_0/value?key="
 EXECUTABLE = "/local/outbox/pending/executable"
+SHORT_BLOCKS = struct.pack("<QII", 1, 1, 3).hex()  # the value of /time
 
 # An execution by a or b returns only when both have begun one. L1 includes d's first one without applying it.
 CLIENT = f"""#!/bin/sh
@@ -99,6 +100,13 @@ def executes(dsn, directory):
 
     routes.update({"/global/block/cemented/level": 151_000, "/global/block/head/level": 152_000})
     check("level 1 expire in about 200 levels" in dsn("a", "withdrawals"), "a node without last_cemented_commitment")
+    routes["/global/block/cemented/level"] = 100_000
+    check("expire in about" not in dsn("a", "withdrawals"), "51,200 levels of 6 s are over three days")
+    routes[VALUE + "/time"] = SHORT_BLOCKS
+    check("level 1 expire in about 51200 levels" in dsn("a", "withdrawals"), "so many of 3 s are not")
+    check("within 5 levels" in dsn("a", "force", "0xabcd"), "the timeout with blocks of 3 s")
+    routes.update({VALUE + "/time": None, "/global/block/cemented/level": 151_000})
+    check("within 3 levels" in dsn("a", "force", "0xabcd"), "the timeout of a kernel that stores no time")
 
     del routes[EXECUTABLE]
     routes["/local/outbox/pending"] = [outbox(1, 1) | {"status": "lost"}, outbox(2, 2) | {"status": "executable"}]
@@ -175,7 +183,7 @@ def shows_an_announcement(cluster, url):
     routes[f"{final}/pages/{2**64 - 5}/{root}"] = page.hex()
     routes[final + "/upgrade/lapses"] = f"{100900:016x}"
     routes[final + "/upgrade/exits"] = "00" * 56
-    routes[final + "/namespace"] = routes[final + "/dsn/wrapper"] = None
+    routes[final + "/namespace"] = routes[final + "/dsn/wrapper"] = routes[final + "/time"] = None
     cases = ((70, 80, root, 2, "notice ended at level 70; waiting for exits"), (0, 86500, root, 0, "at level 100900"),
              (0, 86501, root, 2, "lapses within a day"), (0, 100900, "00" * 32, 2, "the last one lapsed"))
     for notice_ends, level, announced, code, text in cases:
@@ -183,6 +191,10 @@ def shows_an_announcement(cluster, url):
         routes["/global/block/head/level"] = level
         done = cluster.run(cluster.tool("dsn"), "upgrade", "status", "--rollup-node-url", url, code=code)
         check(text in done.stdout + done.stderr, done)
+    routes.update({final + "/time": SHORT_BLOCKS, final + "/upgrade": struct.pack("<QQ", 1, 0).hex() + root})
+    for level, code in (72100, 0), (72101, 2):
+        routes["/global/block/head/level"] = level
+        cluster.run(cluster.tool("dsn"), "upgrade", "status", "--rollup-node-url", url, code=code)
     step("announcements")
 
 
@@ -238,6 +250,9 @@ def serves_a_guest(dsn, directory):
     check((dsn("g", "execute"), dsn("g", "execute")) == ("2 executed", "0 executed"), "each is executed once")
     check((directory / "sent-g").read_text().split() == ["0x22", "0x23"], "each has its own proof")
 
+    routes[VALUE + "/dsn/time"] = SHORT_BLOCKS
+    check("within 29 levels" in dsn("g", "force", "0xabcd"), "the wrapper's timeout with blocks of 3 s")
+    del routes[VALUE + "/dsn/time"]
     check("within 15 levels" in dsn("g", "force", "0xabcd"), "the wrapper's timeout")
     said = (directory / "transfer").read_text()
     check(re.fullmatch(r'send smart rollup message hex:\["00[0-9a-f]{40}09abcd"\] from g\n', said), said)

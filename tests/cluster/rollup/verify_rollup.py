@@ -73,6 +73,7 @@ class World:
     def reset(self):
         self.kernel, self.final, self.lag, self.oldest = self.packed, FINAL, 0, 0
         self.announced = range(0)  # the levels in which /upgrade names the next kernel
+        self.postponed = 0  # levels, by which the notice grows in its last level
         self.script = copy.deepcopy(self.honest_script)
         self.origination = {"kind": "smart_rollup_originate", "pvm_kind": "wasm_2_0_0", "kernel": self.installer.hex(),
                             "parameters_ty": rollup_type(BYTES, TICKET),
@@ -114,7 +115,8 @@ class World:
             raise LookupError(path)
         key = rest.partition("?key=")[2]
         if key == "/upgrade" and level in self.announced:
-            return struct.pack("<QQ", 1, self.announced.start + NOTICE).hex() + self.root
+            ends = self.announced.start + NOTICE
+            return struct.pack("<QQ", 1, ends + self.postponed * (level >= ends - 1)).hex() + self.root
         if key:
             return self.values[key].hex() if key in self.values else None
         return {"level": level, "hash": "B1", "state_hash": "srs1true"}[rest]
@@ -165,6 +167,9 @@ def later_kernels(world):
         world.expect(f"a kernel that left no trace after a notice from {start}", wrong="kernels")
     world.announced = range(FIRST, FIRST + NOTICE - 1)
     world.expect("one that was cancelled in time")
+    for levels, wrong in (NOTICE + 9, ""), (NOTICE + 10, "kernels"):
+        world.announced, world.postponed = range(FIRST, FIRST + levels), 10
+        world.expect(f"a notice that shorter blocks have postponed, after {levels} levels", wrong=wrong)
     for flags in (), ("--upgrades", world.next):
         world.announced, world.values["/kernel/boot.wasm"] = range(FIRST, FINAL + 1), world.next.read_bytes()
         world.expect("an upgrade", *flags, wrong="" if flags else "kernels running")
@@ -227,8 +232,6 @@ def governance(world):
     world.values["/authorities/0"] = bytes(32) + world.values["/authorities/0"][32:]
     world.expect("another committee", wrong="committee")
     world.expect("a user who needs more time", "--min-notice", "8d", wrong="notice")
-    world.l1["context/constants"] = {"minimal_block_delay": "2"}
-    world.expect("short blocks", wrong="notice")
     world.final = FIRST
     world.originate(world.pack("hasty", "--bridge", BRIDGE, "--bridge-timeout", 599))
     world.expect("a timeout for tests", wrong="notice")
@@ -236,6 +239,22 @@ def governance(world):
     packed[packed.rindex(bytes(20) + struct.pack("<I", 7200)) + 23] = 1
     world.originate(world.write("slow", packed))
     world.expect("a timeout of years", wrong="notice")
+
+
+def short_blocks(world):
+    def expect_notice(why, levels, *flags, **verdicts):
+        world.l1["context/constants"] = {"minimal_block_delay": "2"}
+        report = world.expect(why, *flags, **verdicts)
+        check(f"at least {levels} levels ({levels / 1800:.1f} hours)" in report, f"{why}: {report}")
+
+    expect_notice("a kernel that stores no time", NOTICE, wrong="notice")
+    for stored in 2, 6:
+        world.values["/time"] = struct.pack("<QII", 1, FINAL, stored)
+        expect_notice(f"a kernel that has measured {stored} s", 3 * NOTICE)
+    old = world.write("old", world.built.read_bytes().replace(b"dsn-upgrade", b"old-release"))
+    for levels, wrong, flags in (3 * NOTICE, "", ()), (NOTICE, "notice", ("--upgrades", old)):
+        world.final = FIRST + 3
+        expect_notice("without a rollup node", levels, *flags, has_node=False, wrong=wrong, unchecked=NEED_NODE)
 
 
 def bad_input(world):
@@ -252,7 +271,7 @@ def test(args, directory, clusters):
     clusters.append(cluster := Cluster(directory, args.build, count=4))
     cluster.make_committee()
     world = World(cluster)
-    for cases in originations, later_kernels, by_l1_alone, bridges, stakers, governance, bad_input:
+    for cases in originations, later_kernels, by_l1_alone, bridges, stakers, governance, short_blocks, bad_input:
         cases(world)
 
 
