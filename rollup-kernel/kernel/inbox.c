@@ -284,12 +284,13 @@ static void begin_level(int32_t level)
     if (HAS_BRIDGE) withdrawals_begin_level(level);
 }
 
-/* Only tests have a period below the least timeout, and their blocks are short on purpose. */
+/* Only tests have a period below the least timeout, and their blocks are short on purpose. A bridge whose periods are stretched
+ * already keeps them so. */
 static bool has_real_periods(void)
 {
     struct config_settings settings;
 
-    if (HAS_BRIDGE) return bridge.timeout >= BRIDGE_TIMEOUT_MIN;
+    if (HAS_BRIDGE) return bridge.timeout >= BRIDGE_TIMEOUT_MIN || pace_levels(1) > 1;
     settings_read(&settings);
     return settings.notice >= BRIDGE_TIMEOUT_MIN;
 }

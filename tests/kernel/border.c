@@ -128,7 +128,7 @@ void expect_way_out(void)
     blob_little(&item.data, item.mutez, 8);
     bridge_model_transfer(&message, &chain, &item);
     rig_internal(&rig, &message);
-    levels((int)chain.timeout + 3);
+    levels(chain_stretch((int32_t)chain.timeout) + 3);
     assert_int_equal(pvm_outbox(&outbox, rig.pvm), 1);
     blob_free(&item.data);
 }

@@ -82,7 +82,7 @@ static uint64_t delayed_of(const struct bridge_model *model, uint64_t index)
 
 void bridge_model_level(struct bridge_model *model, int32_t level)
 {
-    const int32_t timeout = (int32_t)model->chain->timeout;
+    const int32_t timeout = chain_stretch((int32_t)model->chain->timeout);
     const int32_t age = model->done < model->count ? level - model->items[model->done].level : 0;
 
     if (age > 2 * timeout || (age > timeout && delayed_of(model, model->accepted) <= model->done)) {

@@ -169,6 +169,20 @@ void chain_settings(struct blob *blob, unsigned mode)
     blob_little(blob, 0, 8);
 }
 
+uint32_t chain_block_seconds(void)
+{
+    const char *text = getenv("TEST_BLOCK_SECONDS");
+    const uint32_t seconds = text == NULL ? 6 : (uint32_t)strtoul(text, NULL, 10);
+
+    must(seconds > 0 && 6 % seconds == 0);
+    return seconds;
+}
+
+int32_t chain_stretch(int32_t levels)
+{
+    return levels * (int32_t)(6 / chain_block_seconds());
+}
+
 void chain_config(struct blob *ret_body,
                   const struct chain *chain,
                   unsigned mode,

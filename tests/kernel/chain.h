@@ -90,7 +90,13 @@ void chain_set_namespace(struct chain *chain, uint8_t ns);
 /* In mode 2: who may publish slots, and on which indexes of each eight. */
 #define CHAIN_PUBLISHERS 3u
 #define CHAIN_SLOTS      0x6eu
-#define CHAIN_NOTICE     10u /* levels */
+/* How long L1's blocks take: TEST_BLOCK_SECONDS of the environment, which divides 6, or else 6. */
+uint32_t chain_block_seconds(void);
+
+/* The levels that a configured period then takes. */
+int32_t chain_stretch(int32_t levels);
+
+#define CHAIN_NOTICE 10u /* levels */
 void chain_publisher(uint8_t ret_publisher[21], uint32_t number);
 void chain_settings(struct blob *blob, unsigned mode);
 

@@ -127,6 +127,9 @@ node = find_program('node', required: false)
 test('kernel_node', node.found() ? node : find_program('false'),
   args: [files('run_kernel.mjs'), meson.current_build_dir()], depends: kernel_scenario, suite: 'kernel')
 
+# For the tests named _3s. Every period then takes twice the levels (chain.h).
+short_blocks = {'TEST_BLOCK_SECONDS': '3'}
+
 # A kernel with a bridge: compiled, natively, and in the other engine.
 kernel_bank = custom_target('kernel_bank.wasm',
   output: 'kernel_bank.wasm',
@@ -144,13 +147,15 @@ bridge_native = static_library('bridge_native', kernel_native_sources, runtime_n
   c_args: ['-Dcheck_failed=kernel_check_failed', '-DAPPLICATION_OWN', '-DAPPLICATION_SANDBOX'])
 test_bridge = executable('test_kernel_bridge', link_whole: bridge_tests, dependencies: kernel_rig_dep)
 test('kernel_bridge', test_bridge, depends: kernel_bank_library, suite: 'kernel', timeout: 600)
+test('kernel_bridge_3s', test_bridge, env: short_blocks, depends: kernel_bank_library, suite: 'full', timeout: 600)
 test('kernel_native_bridge',
   executable('test_kernel_native_bridge', 'bank.c', include_directories: root, c_args: '-Dcheck_failed=native_trap',
     link_whole: bridge_tests, link_with: [kernel_rig_base, bridge_native], dependencies: [rollup_host_dep, sodium, cmocka]),
   depends: kernel_bank_library, suite: 'full', timeout: 600)
-test('kernel_refunds',
-  executable('test_kernel_refunds', 'test_refunds.c', 'bridge_model.c', c_args: kernel_bank_args, dependencies: kernel_rig_dep),
-  depends: kernel_bank_library, suite: 'kernel', timeout: 120)
+test_refunds = executable('test_kernel_refunds', 'test_refunds.c', 'bridge_model.c', c_args: kernel_bank_args,
+  dependencies: kernel_rig_dep)
+test('kernel_refunds', test_refunds, depends: kernel_bank_library, suite: 'kernel', timeout: 120)
+test('kernel_refunds_3s', test_refunds, env: short_blocks, depends: kernel_bank_library, suite: 'kernel', timeout: 120)
 bridge_scenario = custom_target('bridge_scenario', output: 'bridge.json', depends: kernel_bank_library, build_by_default: true,
   command: [test_bridge, '@OUTPUT@'])
 test('kernel_node_bridge', node.found() ? node : find_program('false'),
@@ -206,17 +211,23 @@ kernel_other_library = custom_target('kernel_other.so', output: 'kernel_other.so
 border = static_library('border', 'border.c', 'changes.c', 'bridge_model.c', 'trap.c', include_directories: root, c_args: kernel_bank_args)
 foreach name : ['bundle', 'handover', 'namespace', 'upgrade']
   foreach prefix, rig : {'kernel_': kernel_rig_dep, 'kernel_native_': kernel_native_rig_dep}
-    test(prefix + name,
-      executable('test_' + prefix + name, 'test_' + name + '.c', include_directories: root, link_whole: border, dependencies: rig,
-        c_args: ['-DKERNEL_OTHER="' + kernel_other.full_path() + '"', '-DKERNEL_OTHER_LIBRARY="' + kernel_other_library.full_path() + '"',
-          '-DGOLDEN_CONFIG="' + meson.project_source_root() / 'tests/golden/kernel_config_v2.bin' + '"']),
-      depends: [kernel_bank_library, kernel_other_library], suite: prefix == 'kernel_' ? 'kernel' : 'full', timeout: 300)
+    program = executable('test_' + prefix + name, 'test_' + name + '.c', include_directories: root, link_whole: border,
+      dependencies: rig,
+      c_args: ['-DKERNEL_OTHER="' + kernel_other.full_path() + '"', '-DKERNEL_OTHER_LIBRARY="' + kernel_other_library.full_path() + '"',
+        '-DGOLDEN_CONFIG="' + meson.project_source_root() / 'tests/golden/kernel_config_v2.bin' + '"'])
+    test(prefix + name, program, depends: [kernel_bank_library, kernel_other_library],
+      suite: prefix == 'kernel_' ? 'kernel' : 'full', timeout: 300)
+    if prefix + name == 'kernel_upgrade'
+      test('kernel_upgrade_3s', program, env: short_blocks, depends: [kernel_bank_library, kernel_other_library], suite: 'full',
+        timeout: 300)
+    endif
   endforeach
 endforeach
 
 test_exits = executable('test_kernel_exits', 'test_exits.c', link_whole: border, dependencies: kernel_rig_dep,
   c_args: kernel_bank_args)
 test('kernel_exits', test_exits, depends: kernel_bank_library, suite: 'kernel', timeout: 300)
+test('kernel_exits_3s', test_exits, env: short_blocks, depends: kernel_bank_library, suite: 'kernel', timeout: 300)
 
 # An upgrade that changes the layout of the state.
 kernel_migration = custom_target('kernel_migration.wasm',
@@ -313,6 +324,7 @@ subdir('tables')
 subdir('upgrades')
 subdir('wallets')
 subdir('wrap')
+subdir('examples')
 
 test('inbox_recordings', find_program('inbox_rules/test_recordings.py'), args: ['--build', meson.project_build_root()],
   env: {'PYTHONPATH': meson.project_source_root()}, depends: [inbox_recording_tools, wrap_compare], suite: 'kernel', timeout: 300)

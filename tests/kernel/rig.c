@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/format/upgrade_records.h"
 #include "rollup-kernel/host/kernel_compile.h"
 #include "tests/kernel/native.h"
 
@@ -87,6 +88,15 @@ static void pack(struct blob *ret_packed, struct bytes wasm, const struct blob *
     blob_little(ret_packed, body->len, 4);
 }
 
+void rig_store_block_time(struct pvm *pvm, const char *path, int32_t level, uint64_t seconds)
+{
+    const struct l1_time time = {seconds, (uint32_t)level, chain_block_seconds()};
+
+    if (time.block_seconds < L1_TIME_LEVEL_SECONDS)
+        durable_set(pvm_durable(pvm), durable_path(path),
+                    (struct bytes){(const uint8_t *)&time, sizeof time});
+}
+
 static void rig_open_with(struct rig *rig,
                           struct chain *chain,
                           const uint8_t *application,
@@ -117,6 +127,10 @@ static void rig_open_with(struct rig *rig,
     memcpy(options.address, chain->address, sizeof options.address);
     rig->pvm =
         pvm_new(&options, rig->engine, pvm_originate((struct bytes){packed.data, packed.len}));
+    if (chain->timeout > 0 && chain_block_seconds() < L1_TIME_LEVEL_SECONDS) {
+        rig->block_seconds = chain_block_seconds();
+        if (chain->timeout < 600) rig_store_block_time(rig->pvm, L1_TIME_PATH, 100, RIG_START);
+    }
     if (kernel != NULL) {
         rig->entry = kernel->entry;
         native_attach(rig->pvm, rig->entry);

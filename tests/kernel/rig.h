@@ -69,6 +69,10 @@ void rig_open_own(struct rig *rig,
                   size_t len,
                   const struct rig_kernel *kernel);
 
+/* If blocks are shorter than 6 s, stores that the kernel has measured this by that level and time. Only then does it stretch a
+ * timeout as short as the tests'. The rig does this for its own machine. */
+void rig_store_block_time(struct pvm *pvm, const char *path, int32_t level, uint64_t seconds);
+
 /* Work after which a run of a test kernel stops, in units of WORK_ITEM; at least 1. */
 void rig_set_budget(struct rig *rig, uint32_t work);
 void rig_close(struct rig *rig);

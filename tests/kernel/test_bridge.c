@@ -11,7 +11,8 @@
 #include "tests/lib/short.h"
 #include "tests/unit/unit.h"
 
-#define T 3
+#define TIMEOUT 3 /* as it is configured */
+#define T       chain_stretch(TIMEOUT)
 
 /* Sender, source and destination. */
 #define ROUTE_BYTES 61u
@@ -108,7 +109,7 @@ static void begin(uint64_t story)
     seed = story;
     sent = 0;
     chain_open(&chain, story, 1);
-    chain.timeout = T;
+    chain.timeout = TIMEOUT;
     memset(&model, 0, sizeof model);
     model.chain = &chain;
     rig_open_own(&rig, &chain, NULL, &own, 1, rig_entry == NULL ? &compiled : NULL);

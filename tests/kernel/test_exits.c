@@ -11,10 +11,11 @@
 #include "tests/kernel/trap.h"
 #include "tests/unit/unit.h"
 
-#define TIMEOUT 2
-#define NOTICE  (14 * TIMEOUT)
-#define EXPIRY  (20 * TIMEOUT) /* of an outbox message */
-#define WEEK    100800
+#define CONFIGURED 2
+#define TIMEOUT    chain_stretch(CONFIGURED)
+#define NOTICE     (14 * TIMEOUT)
+#define EXPIRY     (20 * TIMEOUT) /* of an outbox message */
+#define WEEK       100800
 
 static struct rig_kernel released;
 
@@ -97,7 +98,7 @@ static void fund(void)
 /* The next level is the last one of the notice. */
 static void begin_late(void)
 {
-    begin_bridge(TIMEOUT);
+    begin_bridge(CONFIGURED);
     fund();
     use_kernel(60000);
     post_pages(0);
@@ -109,7 +110,7 @@ static void begin_late(void)
 static int32_t run_until(bool (*condition)(void))
 {
     for (int i = 0; !condition(); i++) {
-        assert_true(i < 200);
+        assert_true(i < 5 * EXPIRY);
         levels(1);
     }
     return rig.level - 1;
@@ -144,7 +145,7 @@ static void every_message_is_paid_first_and_later_ones_do_not_count(void **state
     assert_false(is_upgraded());
 
     /* Later kernels must read this: docs/spec/kernel.md#durable-storage. */
-    const uint64_t stored[] = {3, 2, 1, 17, 0, 0, (uint64_t)sent_at(17) + 1 + EXPIRY};
+    const uint64_t stored[] = {3, 2, 1, 17, 0, 0, (uint64_t)sent_at(17) + 1 + 20 * CONFIGURED};
     assert_true(holds("/upgrade/exits", stored, sizeof stored));
     acknowledge(1);
     levels(2);
@@ -174,7 +175,7 @@ static void withheld_preblocks_do_not_keep_an_announcement(void **state)
     begin_late();
     rig_segment(&rig, order(withdrawal(), 1), 1);
     levels(2);
-    rig.level += WEEK;
+    rig.level += chain_stretch(WEEK);
     levels(1);
     assert_true(holds("/upgrade", (uint8_t[48]){1}, 48));
     assert_false(has("/upgrade/exits"));
@@ -188,6 +189,7 @@ static void no_traffic_starves_own_messages_or_postpones_the_kernel(void **state
 
     (void)state;
     begin_late();
+    chain_reserve(&chain, (uint32_t)EXPIRY + 20);
     post(order(text("message"), 25)); /* they share the next outbox with 1,700 withdrawals */
     while (!is_ripe()) {
         struct blob again;
@@ -198,11 +200,11 @@ static void no_traffic_starves_own_messages_or_postpones_the_kernel(void **state
         rig_junk(&rig, &again);
         levels(1);
         if (number_at("/out/sent") < 25) sent = rig.level;
-        assert_true(chain.count < 60);
+        assert_true(chain.count < (uint32_t)EXPIRY + 20);
     }
     assert_int_equal(number_at("/out/sent"), 25);
     assert_true(rig.level - 1 >= sent + EXPIRY);
-    assert_int_equal(number_at("/upgrade/lapses"), rig.level - 1 + WEEK);
+    assert_int_equal(number_at("/upgrade/lapses"), rig.level - 1 + chain_stretch(WEEK));
     end();
 }
 
@@ -220,7 +222,7 @@ static void ordered_transactions_wait_while_the_outbox_is_behind(void **state)
     uint64_t longest = 0;
 
     (void)state;
-    begin_bridge(TIMEOUT);
+    begin_bridge(CONFIGURED);
     fund();
     for (int i = 0; i < 4; i++)
         post(order(withdrawal(), 10000));
@@ -249,8 +251,8 @@ static void flood_log(int count)
 static void what_the_log_queues_pauses_no_ordered_transaction(void **state)
 {
     (void)state;
-    begin_bridge(TIMEOUT);
-    flood_log(16);
+    begin_bridge(CONFIGURED);
+    flood_log(14 + TIMEOUT);
     assert_true(number_at("/state/out") - number_at("/out/sent") > 1500);
 
     post(order(text("message"), 1250));
@@ -277,7 +279,7 @@ static bool has_new_settings(void)
 static void new_settings_wait_for_exits_too(void **state)
 {
     (void)state;
-    begin_bridge(TIMEOUT);
+    begin_bridge(CONFIGURED);
     fund();
     change_notice(99);
     levels(NOTICE - 1);
@@ -328,7 +330,7 @@ static void begin_released(void)
 
     if (today.entry == NULL) rig_kernel_load(&today, KERNEL_BANK, KERNEL_BANK_LIBRARY);
     chain_open(&chain, 1, 4);
-    chain.timeout = TIMEOUT;
+    chain.timeout = CONFIGURED;
     rig_open_own(&rig, &chain, NULL, &own, 1, &released);
     levels(1);
     fund();

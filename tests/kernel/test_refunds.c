@@ -6,7 +6,8 @@
 #include "tests/kernel/rig.h"
 #include "tests/unit/unit.h"
 
-#define T 3
+#define TIMEOUT 3 /* as it is configured */
+#define T       chain_stretch(TIMEOUT)
 
 static struct rig rig;
 static struct chain chain;
@@ -53,7 +54,7 @@ static void begin(void)
     static const uint8_t own = MODEL_OWN;
 
     chain_open(&chain, 1, 1);
-    chain.timeout = T;
+    chain.timeout = TIMEOUT;
     rig_open_own(&rig, &chain, NULL, &own, 1, &compiled);
     runs(1);
 }

@@ -215,7 +215,7 @@ static void set_notice(uint32_t notice)
 {
     change_notice(notice);
     levels(1);
-    rig.level += 1400000; /* the change itself waits as long as a kernel */
+    rig.level += chain_stretch(1400000); /* the change itself waits as long as a kernel */
     levels(1);
     assert_false(durable_has(pvm_durable(rig.pvm), durable_path("/settings/next")));
 }
@@ -233,7 +233,8 @@ static void no_quorum_shortens_the_time_to_leave_by_the_bridge(void **state)
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
         begin_bridge(cases[i].timeout);
         set_notice(cases[i].notice);
-        const uint64_t from = (uint64_t)rig.level + cases[i].waits;
+        const uint64_t from =
+            (uint64_t)rig.level + (uint64_t)cases[i].waits * (uint64_t)chain_stretch(1);
         hand_over(chain.address);
         make_ready(1);
         assert_true(durable_value(&value, pvm_durable(rig.pvm), durable_path("/upgrade")));

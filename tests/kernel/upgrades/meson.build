@@ -9,3 +9,5 @@ test_upgrades = executable('test_kernel_upgrades', 'test_failures.c', 'test_quor
   link_whole: border, dependencies: [kernel_rig_dep, sequencer_dep])
 test('kernel_upgrades', test_upgrades, args: kernel_vault, suite: 'kernel', timeout: 600)
 test('kernel_hostile_quorum', test_upgrades, args: [kernel_vault, '1000', '300'], suite: 'full', timeout: 900)
+test('kernel_upgrades_3s', test_upgrades, args: kernel_vault, env: short_blocks, suite: 'full', timeout: 600)
+test('kernel_hostile_quorum_3s', test_upgrades, args: [kernel_vault, '2000', '100'], env: short_blocks, suite: 'full', timeout: 900)

@@ -43,7 +43,7 @@ static void expect_as_in(const struct durable *other, const char *path)
 
 static void begin_with_funds(void)
 {
-    world_begin(6);
+    world_begin(chain_block_seconds());
     deposit(1, 100);
     level();
     level_after(DAY);

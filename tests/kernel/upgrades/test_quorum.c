@@ -196,7 +196,7 @@ static void exits_are_paid_whatever_a_quorum_signs(void **unused)
     for (uint64_t seed = first_seed; seed < first_seed + seeds; seed++) {
         memset(&story, 0, sizeof story);
         story.seed = story.random = seed;
-        world_begin(below(3) == 0 ? 3 : 6);
+        world_begin(below(3) == 0 ? 3 : chain_block_seconds());
         for (uint8_t user = 0; user < USERS; user++)
             deposit(user, balance_of(user));
         propose_any();

@@ -6,7 +6,7 @@ int story_open(void **state)
 {
     (void)state;
     twin_open();
-    poster_open(&committee, 1, twin.address, TIMEOUT, 256);
+    poster_open(&committee, 1, twin.address, STORY_TIMEOUT, 256);
     twin.poster = &committee;
     return 0;
 }

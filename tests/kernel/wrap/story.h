@@ -6,7 +6,8 @@
 #include "tests/kernel/wrap/twin.h"
 #include "tests/unit/unit.h"
 
-#define TIMEOUT 3u /* T */
+#define STORY_TIMEOUT 3                                        /* as it is configured */
+#define TIMEOUT       ((uint32_t)chain_stretch(STORY_TIMEOUT)) /* T */
 
 /* The limit of a run, which is below the default so that a loop ends sooner. */
 #define STORY_STEPS UINT64_C(5000000000)

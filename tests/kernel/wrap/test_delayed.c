@@ -54,7 +54,7 @@ static void items_arrive_without_a_committee(void **state)
 static void run_short_blocks(uint32_t count)
 {
     twin.rig.level += (int32_t)count - 1;
-    twin.time = twin.time - 6 + UINT64_C(3) * count;
+    twin.time = twin.time - chain_block_seconds() + UINT64_C(3) * count;
     twin_level();
 }
 
@@ -248,9 +248,9 @@ static void a_preblock_of_the_future_waits_and_items_do_not(void **state)
     poster_certify(&committee, (twin.time + 3601 + 6 * 20) * 1000, 0);
     twin_level();
     assert_int_equal(twin_number("/dsn/index"), 1);
-    assert_int_equal(guest_state().level, 100 + 601);
+    assert_int_equal(guest_state().level, 100 + (3600 + chain_block_seconds()) / 6);
     expect_way_in_and_out(0);
-    while (twin.time < start + 6 + 6 * 21)
+    while (twin.time < start + 2 * chain_block_seconds() + 6 * 20)
         twin_level();
     assert_int_equal(twin_number("/dsn/index"), 1);
     twin_level();

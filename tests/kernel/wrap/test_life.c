@@ -12,7 +12,7 @@ static int life_open(void **state)
 {
     deposits = 0;
     story_open(state);
-    poster_open(&successor, 2, twin.address, TIMEOUT + 1, 256);
+    poster_open(&successor, 2, twin.address, STORY_TIMEOUT + 1, 256);
     return 0;
 }
 
@@ -241,7 +241,7 @@ static void replace_committee(const struct twin_kernel *kernel, bool reboots)
     submit_text("the first of the next committee");
     expect_nothing_lost();
     assert_int_equal(twin_number("/dsn/index"), successor.chain.count);
-    assert_int_equal(machine_value(twin.rollup, "/dsn/bridge").data[20], TIMEOUT + 1);
+    assert_int_equal(machine_value(twin.rollup, "/dsn/bridge").data[20], STORY_TIMEOUT + 1);
 }
 
 /* The old committee posts its whole chain again. */
@@ -343,7 +343,7 @@ static void a_dead_committee_is_replaced_through_l1(void **state)
     run_levels(TIMEOUT + 1);
     assert_int_equal(durable_list_size(pvm_durable(twin.rollup), durable_path("/dsn/chains")), 2);
     assert_true(guest_state().transfers < deposits);
-    run_levels(TIMEOUT + 2);
+    run_levels((uint32_t)chain_stretch(STORY_TIMEOUT + 1) + 1);
     assert_int_equal(guest_state().transfers, deposits);
     twin.poster = &successor;
     submit_text("the first of the next committee");
@@ -387,13 +387,15 @@ static void a_rollup_leaves_when_l1_has_reached_its_level(void **state)
     twin.address[0]++;
     twin_add_direct(durable_path("for another rollup"));
     twin.address[0]--;
-    run_levels(9);
+    run_levels((uint32_t)chain_stretch(10) - 1);
     assert_int_equal(guest_state().externals, 2);
     assert_false(twin.has_left);
     assert_int_equal(twin.outbox.count, 1);
     run_levels(2);
     assert_true(twin.has_left);
-    assert_int_equal(guest_state().level, level + 1);
+    assert_int_equal(guest_state().level, twin.rig.level - 1);
+    assert_true(chain_block_seconds() < 6 ? guest_state().level > level
+                                          : guest_state().level == level + 1);
     assert_int_equal(twin_compare(), 0);
 }
 
@@ -404,7 +406,7 @@ static void held_items_arrive_before_a_rollup_leaves(void **state)
     send_direct(command(COMMAND_STORE_JOB, (uint32_t)twin.time + 600, 0, JOB_PAUSE));
     send_direct(install(wrap_guest(1, WRAPPED_LEAVE, NULL)));
     deposit();
-    run_levels(100);
+    run_levels((uint32_t)chain_stretch(100));
     submit_text("brings the time");
     certify();
     run_levels(2);
@@ -603,12 +605,16 @@ int run_life_tests(void)
         LIFE(a_dead_committee_is_replaced_through_l1),
         LIFE(a_rollup_that_stops_leaving_has_no_committee),
         LIFE(a_rollup_that_has_left_does_not_follow_its_chain_again),
-        LIFE(the_wrapper_writes_and_continues_the_golden_storage),
-        LIFE(the_wrapper_continues_the_storage_of_version_1),
         LIFE(version_1_cannot_come_back),
         LIFE(held_items_arrive_before_a_rollup_leaves),
         LIFE(a_rollup_leaves_when_l1_has_reached_its_level),
     };
+    /* Their files were recorded with blocks of 6 s. */
+    const struct CMUnitTest golden[] = {
+        LIFE(the_wrapper_writes_and_continues_the_golden_storage),
+        LIFE(the_wrapper_continues_the_storage_of_version_1),
+    };
+    const int failed = cmocka_run_group_tests_name("life", tests, NULL, NULL);
 
-    return cmocka_run_group_tests_name("life", tests, NULL, NULL);
+    return failed + (chain_block_seconds() == 6 ? cmocka_run_group_tests(golden, NULL, NULL) : 0);
 }

@@ -202,7 +202,7 @@ static void a_forced_item_splits_a_level(void **state)
 
     (void)state;
     begin();
-    twin.reboots = 15;
+    twin.reboots = 15 * chain_block_seconds() / 6;
     for (int i = 0; i < 100; i++)
         submit_list(&random, 256, 15, durable_path(""));
     certify();

@@ -314,10 +314,13 @@ static bool complete_level(void)
         blob_free(&rig->blobs[i]);
     }
     rig->count = 0;
+    if (machine_value(twin.rollup, "/dsn/bridge").len > 0 &&
+        machine_value(twin.rollup, "/dsn/time").len == 0)
+        rig_store_block_time(twin.rollup, "/dsn/time", rig->level, twin.time);
     twin.next.number = rig->level++;
     twin.next.time = twin.time;
     memset(twin.next.predecessor, twin.next.number, sizeof twin.next.predecessor);
-    twin.time += 6;
+    twin.time += chain_block_seconds();
     return has_posted;
 }
 
