@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""examples/order-book: its own tests, and on a rollup a trade, a withdrawal, and an expiry while nobody calls."""
+"""examples/order-book: its own tests, and on a rollup a trade, a withdrawal, an idle expiry, and two exits."""
 
 import json
 
@@ -40,6 +40,14 @@ def test(args, directory, worlds):
 
     expired = f"curl -s '{terminal.url}/v1/outcomes?event=expired'"
     until(lambda: '"expired"' in terminal.type(expired), 60, lambda: f"the order expires: {terminal.type(expired)}")
+
+    check(call("bob", f"withdraw all to {bob}") == ["withdrawal"], "the ordered exit fails")
+    terminal.type(f"dsn bridge force --sign-key alice --action 'withdraw all to {alice}' --max-fee 0 --source {alice}")
+    forced = json.loads(terminal.type("dsn outcome item-4 --json --timeout 2m 2>/dev/null"))
+    check([event["name"] for event in forced["events"]] == ["cancelled", "withdrawal", "withdrawal"], forced)
+    for user in alice, bob:
+        row = terminal.type(f"curl -s '{terminal.url}/v1/tables/tez?key={user}'")
+        check('"free":"0"' in row, f"tez are left: {row}")
 
 
 main(__doc__, test)
