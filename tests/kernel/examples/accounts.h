@@ -27,7 +27,7 @@ void accounts_begin(const struct blob *wasm, struct engine *engine, const char *
 
 const char *address_of(uint32_t user);
 const char *token_of(uint32_t asset);
-uint64_t rows_of(const char *table);
+uint64_t rows_of(const char *name);
 
 /* These add to the next level. A deposit to USERS has a receiver that is no address. */
 void deposit(uint32_t user, uint32_t asset, uint64_t amount);
