@@ -147,7 +147,7 @@ bridge_native = static_library('bridge_native', kernel_native_sources, runtime_n
   c_args: ['-Dcheck_failed=kernel_check_failed', '-DAPPLICATION_OWN', '-DAPPLICATION_SANDBOX'])
 test_bridge = executable('test_kernel_bridge', link_whole: bridge_tests, dependencies: kernel_rig_dep)
 test('kernel_bridge', test_bridge, depends: kernel_bank_library, suite: 'kernel', timeout: 600)
-test('kernel_bridge_3s', test_bridge, env: short_blocks, depends: kernel_bank_library, suite: 'full', timeout: 600)
+test('kernel_bridge_3s', test_bridge, env: short_blocks, depends: kernel_bank_library, suite: 'kernel', timeout: 600)
 test('kernel_native_bridge',
   executable('test_kernel_native_bridge', 'bank.c', include_directories: root, c_args: '-Dcheck_failed=native_trap',
     link_whole: bridge_tests, link_with: [kernel_rig_base, bridge_native], dependencies: [rollup_host_dep, sodium, cmocka]),
