@@ -89,10 +89,17 @@ static const char *ask_fate(struct session *session,
     return fate;
 }
 
+/* With very short blocks, three days are all the time that a message has, and a new one needs no warning. */
+static uint64_t warning_period(struct session *session)
+{
+    return u64_min(session_stretch(session, WARNING_LEVELS),
+                   u64_max(WARNING_LEVELS, session->settings.outbox_levels / 2));
+}
+
 static void warn_of_expiry(struct session *session, json_int_t oldest)
 {
     const struct server node = session_node(&session->settings);
-    const json_int_t warning_levels = (json_int_t)session_stretch(session, WARNING_LEVELS);
+    const json_int_t warning_levels = (json_int_t)warning_period(session);
     json_t *pending = bridge_list_executable(&node, 0, &session->error);
     const json_t *outbox;
     size_t i;

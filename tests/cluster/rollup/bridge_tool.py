@@ -105,6 +105,8 @@ def executes(dsn, directory):
     routes[VALUE + "/time"] = SHORT_BLOCKS
     check("level 1 expire in about 51200 levels" in dsn("a", "withdrawals"), "so many of 3 s are not")
     check("within 5 levels" in dsn("a", "force", "0xabcd"), "the timeout with blocks of 3 s")
+    routes.update({VALUE + "/time": struct.pack("<QII", 1, 1, 1).hex(), "/global/block/cemented/level": 10})
+    check("expire in about" not in dsn("a", "withdrawals"), "a new message, with the blocks of dsn dev")
     routes.update({VALUE + "/time": None, "/global/block/cemented/level": 151_000})
     check("within 3 levels" in dsn("a", "force", "0xabcd"), "the timeout of a kernel that stores no time")
 
