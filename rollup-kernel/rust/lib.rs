@@ -36,6 +36,7 @@ pub mod test;
 mod test_outcome;
 pub mod timer;
 pub mod token;
+mod walk;
 pub mod wallet;
 mod words;
 
@@ -342,7 +343,12 @@ unsafe extern "C" fn wake<T: Application>(timer: &timer::RawTimer, context: &Con
 unsafe extern "C" fn migrate<T: Application>(migration: *mut migration::Migration) -> bool {
     let mut is_done = false;
     if let Some(callback) = T::MIGRATE {
-        saving(T::save, || is_done = callback(&mut *migration))
+        saving(T::save, || {
+            is_done = callback(&mut *migration);
+            if is_done {
+                walk::end()
+            }
+        })
     }
     is_done
 }

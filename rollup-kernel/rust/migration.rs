@@ -4,7 +4,8 @@
 //! a few hundred rows in a call, and return true when the state has the layout `from + 1`. If a call fails or panics, the whole
 //! migration is undone, and the previous kernel returns. `rollup-kernel/application/MIGRATION.md` has a guide.
 use crate::table::{Declaration, Record, Table};
-use core::ops::Bound;
+use crate::walk;
+use core::panic::Location;
 
 extern "C" {
     fn dsn_table_move(from: &Declaration, to: &Declaration);
@@ -25,17 +26,17 @@ pub struct Migration {
 impl Migration {
     /// Gives `convert` the next `rows` rows of the table, and returns true once it has had all of them.
     ///
-    /// It keeps the last key in `cursor`. So use it for one table in each conversion, and in every call from the first on.
+    /// Each line that calls it has its own position in each table. So join several with `&&`, also for the same table. One gets
+    /// no rows until those before it have returned true. Code between them runs again in every call of `MIGRATE`.
+    ///
+    /// `convert` may put and delete rows of the table. It later gets a new row whose key is above the current one.
+    ///
+    /// The last key is at the start of `cursor`. If you write another there, it continues after that one, and zeros restart it.
+    #[track_caller]
+    #[must_use = "the table has more rows until this is true"]
     pub fn for_rows<K: Record, V: Record>(&mut self, table: &Table<K, V>, rows: usize, mut convert: impl FnMut(K, V)) -> bool {
         assert!(rows > 0);
-        let first = if self.call == 0 { Bound::Unbounded } else { Bound::Excluded(K::read(&self.cursor)) };
-        let mut count = 0;
-        for (key, value) in table.range((first, Bound::Unbounded)).take(rows) {
-            key.write(&mut self.cursor);
-            convert(key, value);
-            count += 1;
-        }
-        count < rows
+        walk::for_rows(self, Location::caller(), table, rows, &mut convert)
     }
 }
 
@@ -45,11 +46,13 @@ impl Migration {
 /// a table that is declared with the old types, and then put each of them back in the new form.
 #[doc(alias = "dsn_table_move")]
 pub fn move_table<K: Record, V: Record, L: Record, W: Record>(from: &Table<K, V>, to: &Table<L, W>) {
+    walk::note_removal(from.name());
     unsafe { dsn_table_move(from.declaration(), to.declaration()) }
 }
 
 /// Deletes all rows at once. Only `MIGRATE` and tests may call it.
 #[doc(alias = "dsn_table_drop")]
 pub fn drop_table<K: Record, V: Record>(table: &Table<K, V>) {
+    walk::note_removal(table.name());
     unsafe { dsn_table_drop(table.declaration()) }
 }

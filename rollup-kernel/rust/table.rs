@@ -18,6 +18,7 @@ use core::ops::{Bound, RangeBounds};
 
 pub use crate::record::{Field, Record};
 
+pub(crate) const NAME_BYTES_MAX: usize = 24;
 const KEY_BYTES_MAX: usize = 64;
 const VALUE_BYTES_MAX: usize = 160;
 
@@ -114,6 +115,15 @@ impl<K: Record, V: Record> Table<K, V> {
     #[doc(hidden)]
     pub const fn declaration(&self) -> &Declaration {
         &self.declaration
+    }
+
+    /// Padded with zeros.
+    pub(crate) fn name(&self) -> [u8; NAME_BYTES_MAX] {
+        let mut name = [0; NAME_BYTES_MAX];
+        // `new` has checked that the text ends with a zero.
+        let text = (0..).map(|i| unsafe { *self.declaration.name.add(i) }).take_while(|byte| *byte != 0);
+        name.iter_mut().zip(text).for_each(|(to, from)| *to = from);
+        name
     }
 
     /// None if there is no such row.

@@ -1,0 +1,227 @@
+//! The bookkeeping of `Migration::for_rows`. A *walk* is one line of source that goes through one table.
+//!
+//! A small test finishes every walk in its first call, one after the other. A large state must get the same result. So each walk
+//! has its own position, a finished one gives no more rows, and a walk waits while an earlier one of the same call is unfinished.
+//!
+//! The records are values of the migration's copy of the state, because the cursor has room for only one key. The cursor still has
+//! the last key, and an application that changes it there moves the walk, as in release 0.3.0.
+use crate::migration::Migration;
+use crate::outcome::fail;
+use crate::state;
+use crate::table::{Record, Table, NAME_BYTES_MAX};
+use core::ops::Bound::{Excluded, Unbounded};
+use core::panic::Location;
+
+const STATE_NAME: &str = ".for_rows";
+
+/// The other keys are a walk's `Id`, and a table's name for the number of walks that wait for their turn in it.
+const CONVERSION_KEY: &[u8] = &[0];
+const RECORD_BYTES_MAX: usize = Conversion::BYTES;
+
+const EARLY: &str = "migrate returned true before for_rows did";
+const REMOVED: &str = "it was dropped or moved before for_rows returned true";
+
+/// The table's name, and then the layout and the place in the source.
+type Id = [u8; NAME_BYTES_MAX + 16];
+
+crate::record! {
+    /// Calls count from 1 here, so that 0 means never.
+    struct Walk {
+        key: [u8; 64],
+        has_key: bool,
+        has_begun: bool,
+        is_waiting: bool,
+        is_replaced: bool,
+        /// The last call in which it returned true.
+        done_in: u32,
+    }
+
+    struct Conversion {
+        from: u32,
+        /// The walk that ran last. The next four fields are about it.
+        id: Id,
+        ran_in: u32,
+        is_done: bool,
+        has_rows_left: bool,
+        has_lost_rows: bool,
+        has_several_walks: bool,
+        waiting_walks: u32,
+        /// The last walk that had to wait.
+        waiting_id: Id,
+        /// The bytes of the cursor that walks have written, and zeros.
+        cursor: [u8; 64],
+    }
+}
+
+fn load<T: Record>(key: &[u8]) -> T {
+    let mut bytes = [0; RECORD_BYTES_MAX];
+    state::get(STATE_NAME, key, &mut bytes);
+    T::read(&bytes)
+}
+
+fn store<T: Record>(key: &[u8], record: &T) {
+    let mut bytes = [0; RECORD_BYTES_MAX];
+    record.write(&mut bytes);
+    state::put(STATE_NAME, key, &bytes[..T::BYTES])
+}
+
+fn identify(table: [u8; NAME_BYTES_MAX], from: u32, place: &Location) -> Id {
+    let file = place.file().bytes().fold(0u32, |hash, byte| hash.wrapping_mul(31).wrapping_add(byte.into()));
+    let mut id = [0; NAME_BYTES_MAX + 16];
+    id[..NAME_BYTES_MAX].copy_from_slice(&table);
+    for (number, bytes) in [from, file, place.line(), place.column()].iter().zip(id[NAME_BYTES_MAX..].chunks_mut(4)) {
+        number.write(bytes);
+    }
+    id
+}
+
+/// `id` begins with the table's name.
+fn require(condition: bool, id: &[u8], problem: &str) {
+    if condition {
+        return;
+    }
+    let name = id[..NAME_BYTES_MAX].iter().take_while(|byte| **byte != 0);
+    let text = b"table \"".iter().chain(name).chain(b"\": ").chain(problem.as_bytes());
+    let mut reason = [0; 128];
+    let len = reason.iter_mut().zip(text).map(|(to, from)| *to = *from).count();
+    fail(core::str::from_utf8(&reason[..len]).unwrap_or(problem))
+}
+
+/// One use of `for_rows`.
+struct Step {
+    id: Id,
+    call: u32,
+    walk: Walk,
+    conversion: Conversion,
+}
+
+impl Step {
+    fn open(id: Id, migration: &Migration) -> Step {
+        let mut step = Step { id, call: migration.call + 1, walk: load(&id), conversion: load(CONVERSION_KEY) };
+
+        if step.conversion.from != migration.from {
+            step.conversion = Conversion { from: migration.from, ..Conversion::read(&[0; RECORD_BYTES_MAX]) };
+        }
+        require(step.walk.done_in != step.call, &id, "one line walks it twice; call for_rows from a line for each pass");
+        require(!step.walk.is_replaced, &id, "two lines take turns in one walk; call for_rows in the same order each time");
+        step
+    }
+
+    fn close(&self) -> bool {
+        store(&self.id, &self.walk);
+        store(CONVERSION_KEY, &self.conversion);
+        self.walk.done_in == self.call
+    }
+
+    fn set_waiting(&mut self, is_waiting: bool) {
+        if is_waiting == self.walk.is_waiting {
+            return;
+        }
+        let count = |before: u32| if is_waiting { before + 1 } else { before - 1 };
+        let table = &self.id[..NAME_BYTES_MAX];
+
+        store(table, &count(load(table)));
+        self.conversion.waiting_walks = count(self.conversion.waiting_walks);
+        self.walk.is_waiting = is_waiting;
+        if is_waiting {
+            self.conversion.waiting_id = self.id;
+        }
+    }
+
+    /// For a walk that did not run last. False if it gives no rows in this call.
+    fn take_turn(&mut self, has_rows: bool) -> bool {
+        let last = self.conversion;
+        let is_last_open = last.ran_in > 0 && !last.is_done;
+
+        if self.walk.done_in > 0 {
+            self.walk.done_in = self.call;
+            return false;
+        }
+        if is_last_open && last.ran_in == self.call {
+            require(!last.has_lost_rows, &last.id, REMOVED);
+            self.conversion.has_several_walks = true;
+            self.set_waiting(has_rows);
+            return false;
+        }
+        if is_last_open && !self.walk.has_begun && !self.walk.is_waiting && last.id[..NAME_BYTES_MAX] == self.id[..NAME_BYTES_MAX] {
+            // Call 0 often has a branch of its own, whose walk another line continues.
+            self.walk = load(&last.id);
+            store(&last.id, &Walk { is_replaced: true, ..self.walk });
+        } else {
+            self.conversion.has_several_walks = last.ran_in > 0;
+            self.conversion.has_lost_rows = false;
+        }
+        self.set_waiting(false);
+        true
+    }
+
+    /// If the application has put a key into the cursor, the walk continues after it. Zeros restart the walk.
+    fn follow_cursor(&mut self, cursor: &[u8; 64], key_bytes: usize) {
+        let key = &cursor[..key_bytes];
+
+        if *key != self.conversion.cursor[..key_bytes] {
+            self.walk.has_key = key.iter().any(|byte| *byte != 0);
+            let is_left_over = self.walk.has_key && !self.walk.has_begun && self.call == 1;
+            require(!is_left_over, &self.id, "for_rows needs the start of cursor for its key; clear it, or use its end");
+            self.walk.key = *cursor;
+            self.conversion.cursor[..key_bytes].copy_from_slice(key);
+        }
+        for (written, _) in self.conversion.cursor.iter_mut().zip(cursor).filter(|(_, byte)| **byte == 0) {
+            *written = 0;
+        }
+    }
+}
+
+pub(crate) fn for_rows<K: Record, V: Record>(
+    migration: &mut Migration,
+    place: &Location,
+    table: &Table<K, V>,
+    rows: usize,
+    convert: &mut dyn FnMut(K, V),
+) -> bool {
+    let mut step = Step::open(identify(table.name(), migration.from, place), migration);
+
+    if step.conversion.id != step.id && !step.take_turn(table.count() > 0) {
+        return step.close();
+    }
+    step.follow_cursor(&migration.cursor, K::BYTES);
+
+    let first = if step.walk.has_key { Excluded(K::read(&step.walk.key)) } else { Unbounded };
+    let mut remaining = table.range((first, Unbounded));
+    let mut count = 0;
+    for (key, value) in remaining.by_ref().take(rows) {
+        for bytes in [&mut migration.cursor, &mut step.conversion.cursor, &mut step.walk.key] {
+            key.write(bytes);
+        }
+        convert(key, value);
+        count += 1;
+    }
+    let is_done = count < rows;
+    let has_rows_left = !is_done && remaining.next().is_some();
+    let (has_key, done_in) = (step.walk.has_key || count > 0, if is_done { step.call } else { 0 });
+    step.walk = Walk { has_key, has_begun: true, done_in, ..step.walk };
+    step.conversion = Conversion { id: step.id, ran_in: step.call, is_done, has_rows_left, ..step.conversion };
+    step.close()
+}
+
+/// Before the rows of a table are moved or dropped. A single walk may stop early, here and in `end`, as in release 0.3.0.
+pub(crate) fn note_removal(table: [u8; NAME_BYTES_MAX]) {
+    let conversion: Conversion = load(CONVERSION_KEY);
+
+    require(conversion.waiting_walks == 0 || load::<u32>(&table) == 0, &table, REMOVED);
+    if conversion.has_rows_left && conversion.id[..NAME_BYTES_MAX] == table {
+        require(!conversion.has_several_walks, &table, REMOVED);
+        store(CONVERSION_KEY, &Conversion { has_lost_rows: true, ..conversion });
+    }
+}
+
+/// After the last call of a conversion.
+pub(crate) fn end() {
+    let conversion: Conversion = load(CONVERSION_KEY);
+
+    require(!(conversion.has_several_walks && conversion.has_rows_left), &conversion.id, EARLY);
+    require(conversion.waiting_walks == 0, &conversion.waiting_id, EARLY);
+    if conversion.ran_in > 0 {
+        state::delete(STATE_NAME, &[]);
+    }
+}
