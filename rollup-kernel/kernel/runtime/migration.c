@@ -22,6 +22,7 @@ static struct progress {
     uint32_t call;  /* from this layout to the next */
     uint32_t tries; /* of that call. It is written ahead, so it counts the engine's traps */
     uint8_t cursor[DSN_MIGRATION_CURSOR_BYTES];
+    uint64_t written; /* the tables that calls have written to (match.h) */
 } progress;
 
 /* The application can read its address, which must not depend on the run. */
@@ -100,7 +101,7 @@ static bool finish(bool is_migrated)
 
     /* These changes can be intended, and without a way back a failure would close every exit. */
     if (mismatch.problem == NULL && trial_can_undo()) {
-        mismatch = match_listed(is_migrated);
+        mismatch = match_listed(is_migrated, progress.written);
         loss = find_loss(is_migrated);
     }
     if (mismatch.problem != NULL) return fail(mismatch.name, text_view(mismatch.problem));
@@ -155,6 +156,7 @@ static void note_call(const struct outcome *outcome)
     summary->calls++;
     summary->steps += outcome->steps;
     summary->longest_call_steps = u64_max(summary->longest_call_steps, outcome->steps);
+    progress.written |= match_written();
     progress.tries = 0;
     progress.call++;
     memcpy(progress.cursor, given.request.cursor, sizeof progress.cursor);

@@ -92,6 +92,7 @@ const char *dsn_tables_move(const struct dsn_table *from, const struct dsn_table
         return "a table cannot be moved or dropped while values remain under its moved_from";
     if (source == target || (target != NULL && has_rows(target)))
         return "a table can only be moved to another one that has no rows";
+    if (target != NULL) target->is_written = true;
     move(source->tree.table.name, target == NULL ? NULL : target->tree.table.name);
     return NULL;
 }

@@ -49,6 +49,47 @@ static bool are_same_fields(const struct table_fields *old, const struct table_f
     return true;
 }
 
+/* A field may give some of its bytes to new ones. It may also grow into unused ones: a number at its start, the others at the end. */
+static bool keeps_place(const struct table_field *was,
+                        uint32_t was_at,
+                        const struct table_field *is,
+                        uint32_t is_at)
+{
+    const uint32_t was_end = was_at + was->bytes, is_end = is_at + is->bytes;
+
+    if (stored_form(was) == TABLE_TYPE_SIGNED || stored_form(is) == TABLE_TYPE_SIGNED)
+        return stored_form(was) == stored_form(is) && was_at == is_at && was_end == is_end;
+    if (was_at <= is_at && is_end <= was_end) return true;
+    return table_type_is_number(is->type) ? was_end == is_end : was_at == is_at;
+}
+
+/* True if each field that keeps its name finds its value in a row that no migration has converted. */
+static bool keep_places(const struct table_fields *old, const struct table_fields *now)
+{
+    for (uint32_t i = 0, was_at = 0; i < old->count; was_at += old->items[i++].bytes)
+        for (uint32_t j = 0, is_at = 0; j < now->count; is_at += now->items[j++].bytes)
+            if (is_equal(old->items[i].name, now->items[j].name) &&
+                !keeps_place(&old->items[i], was_at, &now->items[j], is_at))
+                return false;
+    return true;
+}
+
+static uint64_t bit_of(const struct known_table *table)
+{
+    _Static_assert(CACHE_TABLES_MAX <= 64, "each table has a bit");
+    return UINT64_C(1) << table->tree.table.index;
+}
+
+uint64_t match_written(void)
+{
+    const struct known_table *table;
+    uint64_t written = 0;
+
+    for (uint32_t i = 0; (table = tables_at(i)) != NULL; i++)
+        if (table->is_written) written |= bit_of(table);
+    return written;
+}
+
 static bool has_old_values(struct bytes directory)
 {
     char name[TABLE_NAME_BYTES_MAX + 1] = {0};
@@ -61,7 +102,10 @@ static bool has_old_values(struct bytes directory)
     return storage_has(&path);
 }
 
-static const char *check_listed(const char *name, const struct table_schema *old, bool is_migrated)
+static const char *check_listed(const char *name,
+                                const struct table_schema *old,
+                                bool is_migrated,
+                                uint64_t written)
 {
     const struct known_table *table = tables_find(name);
     const bool has_values = has_old_values(old->moved_from);
@@ -71,14 +115,18 @@ static const char *check_listed(const char *name, const struct table_schema *old
     if (table->problem != NULL) return table->problem;
     if (has_values && !is_equal(old->moved_from, text_view(table->moved_from)))
         return "values remain under a moved_from that the kernel does not declare";
-    if ((is_migrated && !has_values) || (are_same_fields(&old->key, &table->schema.key) &&
-                                         are_same_fields(&old->value, &table->schema.value)))
+    const struct table_schema *now = &table->schema;
+    if (are_same_fields(&old->key, &now->key) && are_same_fields(&old->value, &now->value))
+        return NULL;
+    if (is_migrated && !has_values &&
+        ((written & bit_of(table)) != 0 ||
+         (keep_places(&old->key, &now->key) && keep_places(&old->value, &now->value))))
         return NULL;
     return "it is stored with other fields, which no migration has converted";
 }
 
 /* Reads each line behind the list's head, so that it parses as a list of its own. */
-struct mismatch match_listed(bool is_migrated)
+struct mismatch match_listed(bool is_migrated, uint64_t written)
 {
     uint8_t list[HEAD_BYTES + LINE_BYTES_MAX];
     struct table_schema old;
@@ -96,7 +144,7 @@ struct mismatch match_listed(bool is_migrated)
         at += end;
         if (table_list_at(&old, (struct bytes){list, HEAD_BYTES + end}, 0) != OK) continue;
         memcpy(found.name, old.name.data, old.name.len);
-        found.problem = check_listed(found.name, &old, is_migrated);
+        found.problem = check_listed(found.name, &old, is_migrated, written);
         if (found.problem != NULL) return found;
     }
     return (struct mismatch){0};

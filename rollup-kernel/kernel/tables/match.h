@@ -13,8 +13,12 @@ struct mismatch {
 /* Both after tables_open, for the tables that are saved in /stage. This one checks those that the kernel declares. */
 struct mismatch match_sizes(void);
 
-/* Checks those of the previous kernel. Only a migration may give the same bytes other fields. */
-struct mismatch match_listed(bool is_migrated);
+/* Checks those of the previous kernel. Only a migration may give the same bytes other fields, and to move a field it must write to
+ * the table. `written` is the union of match_written over its runs. */
+struct mismatch match_listed(bool is_migrated, uint64_t written);
+
+/* The tables that this run has written to, as a bit for each position. */
+uint64_t match_written(void);
 
 bool match_has_rows(const char *name);
 

@@ -162,6 +162,7 @@ static const char *put(struct work *work)
     if (tree_is_full(&work->reader.head) && !find(&old, work)) return "it is full";
     pack(value, work->request->value, work->table, &work->table->schema.value);
     const bool existed = tables_put_row(&work->reader, work->key, value);
+    work->table->is_written = true;
     sandbox_spend(existed ? STEPS_OF_WRITE : STEPS_OF_RESIZE);
     if (!existed) (void)moved_delete(work->table, work->key);
     return NULL;

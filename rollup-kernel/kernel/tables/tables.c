@@ -58,7 +58,7 @@ static struct known_table *add(const struct dsn_table *declared)
         table_schema_parse(&table->schema, name, view_of(declared->key), view_of(declared->value));
     table->declared = *declared;
     memset(table->moved_from, 0, sizeof table->moved_from);
-    table->had_old_values = false;
+    table->had_old_values = table->is_written = false;
     table->tree = (struct tree){.table.index = known_count++,
                                 .key_bytes = (uint8_t)table->schema.key.bytes,
                                 .value_bytes = (uint8_t)table->schema.value.bytes};

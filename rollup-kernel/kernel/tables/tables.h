@@ -24,6 +24,7 @@ struct known_table {
 
     char moved_from[TABLE_NAME_BYTES_MAX + 1]; /* empty: none */
     bool had_old_values;                       /* when the run began */
+    bool is_written;                           /* since then, by a put or a move to it */
 };
 
 /* In the first run of a level: writes the application's declarations to TABLE_LIST_PATH. */

@@ -1,6 +1,7 @@
 /* Goal: a failed upgrade leaves the rollup as a handover without a kernel does, on L1 and in a sequencer. Method: each kind of
  * faulty kernel, also with a trap at each host call, and after a kernel that leaves no way back. */
 #include <event2/event.h>
+#include <stdio.h>
 
 #include "sequencer/ahead/border.h"
 #include "sequencer/ahead/optimistic.h"
@@ -228,6 +229,42 @@ static void a_kernel_must_keep_wallets_and_old_values(void **unused)
     }
 }
 
+/* The new fields are VAULT_FIELDS. Each call of `migrate` has a level of its own, and only the first can write. */
+static void a_new_layout_moves_no_field_of_an_untouched_table(void **unused)
+{
+    static const struct {
+        const char *old_fields;
+        bool is_rewritten, passes;
+    } cases[] = {
+        {"count: u64, mutez: u64", false, false},
+        {"count: u64, mutez: u64", true, true},
+        {"mutez: i64, count: u64", false, false},
+        {"mutez: u32, count: u32, spare: u64", false, false},
+        {"spare: u32, mutez: u32, count: u64", false, true},
+        {"mutez: u64, spare: bytes8", false, true},
+        {"mutez: u128", false, true},
+    };
+    char list[100];
+
+    (void)unused;
+    for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+        begin_with_funds();
+        ripen(NEXT_LAYOUT);
+        durable_set_number(storage(), durable_path("/state/app/rewrite"), cases[i].is_rewritten);
+        start_trial();
+        (void)snprintf(list, sizeof list, "dsn-tables 1\n" VAULT_TABLE "|user: u8|%s\n",
+                       cases[i].old_fields);
+        durable_set(storage(), durable_path("/tables"), text_view(list));
+        set_slow(true);
+        for (uint32_t call = 0; call <= VAULT_MIGRATION_CALLS; call++)
+            level();
+        assert_false(has(UPGRADE_TRIAL_PATH));
+        if (is_upgraded() != cases[i].passes) fail_msg("case %zu", i);
+        if (!cases[i].passes) expect_text(UPGRADE_FAILURE_PATH, reasons[OTHER_ORDER]);
+        end();
+    }
+}
+
 /* The handover stays in the rig, as a poster would repeat it. */
 static void run_watched_level(void)
 {
@@ -434,6 +471,7 @@ int run_failure_tests(void)
         cmocka_unit_test(a_sequencer_that_sees_the_trial_undoes_it_too),
         cmocka_unit_test(going_back_to_an_older_layout_closes_no_exit),
         cmocka_unit_test(a_kernel_must_keep_wallets_and_old_values),
+        cmocka_unit_test(a_new_layout_moves_no_field_of_an_untouched_table),
         cmocka_unit_test(a_trap_anywhere_changes_no_verdict),
         cmocka_unit_test(a_lapse_or_a_cancellation_releases_the_handover),
         cmocka_unit_test(a_sequencer_skips_a_kernel_that_is_activated_later),

@@ -70,6 +70,8 @@ static bool migrate(struct dsn_migration *migration)
 {
     const bool is_last = migration->call + 1 == VAULT_MIGRATION_CALLS;
 
+    if (migration->call == 0 && state_get_u64("rewrite", NO_KEY) > 0)
+        table_put(&accounts, &(uint8_t){1}, (&(struct account){100, 1}));
     if (!behaves(VAULT_MIGRATION_FAILS)) return is_last;
     dsn_table_drop(&accounts);
     (void)withdraw((const uint8_t[L1_ADDRESS_BYTES]){0}, 1);
