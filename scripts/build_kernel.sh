@@ -254,4 +254,9 @@ fi
 is_mvp "$work/kernel.wasm"
 mv "$work/kernel.wasm" "$output"
 keep_built
-echo "kernel.wasm: $(wc -c <"$output") bytes"
+size=$(wc -c <"$output")
+echo "kernel.wasm: $size bytes"
+# Only a warning, because an installer can originate a kernel of any size.
+limit=$(sed -n 's/^#define BATCH_BYTES_MAX \([0-9]*\)u$/\1/p' common/format/limits.h)
+[ "$size" -le "$limit" ] ||
+    echo "kernel.wasm: warning: an upgrade has at most $limit bytes, so this kernel can only start a new rollup" >&2

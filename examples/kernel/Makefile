@@ -10,6 +10,8 @@ library := $(BUILD)/rollup-kernel/libdsn_kernel.a
 build/kernel.wasm: build/kernel-$(LANGUAGE).wasm
 	@cp $< $@
 	@echo "$@: $$(wc -c <$@) bytes"
+	@[ $$(wc -c <$@) -le 480000 ] || \
+		echo "$@: warning: an upgrade has at most 480000 bytes, so this kernel can only start a new rollup" >&2
 
 build/kernel-c.wasm: kernel.c $(library)
 	@mkdir -p build
