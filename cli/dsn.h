@@ -46,6 +46,7 @@ int dsn_snapshot_info(int argc, char **argv);
 int dsn_settings_propose(int argc, char **argv);
 int dsn_settings_sign(int argc, char **argv);
 int dsn_settings_message(int argc, char **argv);
+int dsn_upgrade_rehearse(int argc, char **argv);
 int dsn_upgrade_propose(int argc, char **argv);
 int dsn_upgrade_sign(int argc, char **argv);
 int dsn_upgrade_post(int argc, char **argv);

@@ -21,6 +21,7 @@ struct child {
     FILE *log; /* positioned at the first line that was not read yet */
     pid_t pid; /* 0: not running */
     int wait_status;
+    bool shows_output; /* of a command: the user gets its log when it has succeeded */
 };
 
 /* The log is DIRECTORY/NAME.log. */

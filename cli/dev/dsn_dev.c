@@ -77,12 +77,13 @@ static struct answer probe(const struct service *service,
     return answer;
 }
 
-static bool answers(const struct service *service, const char *path, struct error_line *reason)
+/* 0 without an answer. */
+static int ask_code(const struct service *service, const char *path, struct error_line *reason)
 {
     const struct answer answer = probe(service, path, reason);
 
     json_decref(answer.json);
-    return answer.code == 200;
+    return answer.code;
 }
 
 /* Until it answers a GET of `path` with 200. */
@@ -94,7 +95,7 @@ static enum status wait_for(struct dev *dev,
     uint64_t notice_us = clock_now_us() + NOTICE_AFTER_US;
     struct error_line reason = {""};
 
-    while (!answers(service, path, &reason)) {
+    for (int code; (code = ask_code(service, path, &reason)) != 200;) {
         const enum status status = pause_and_check(dev, error);
 
         if (status != OK) return status;
@@ -102,7 +103,11 @@ static enum status wait_for(struct dev *dev,
             return error_line_set(error, ERR_IO, "not ready within --timeout: %s (log: %s)",
                                   reason.text, service->child.log_path);
         if (clock_now_us() < notice_us) continue;
-        log_info("dev: waiting for %s (log: %s)", reason.text, service->child.log_path);
+        if (code == 0) /* it does not listen yet */
+            log_info("dev: %s is still starting (log: %s)", service->child.name,
+                     service->child.log_path);
+        else
+            log_info("dev: waiting for %s (log: %s)", reason.text, service->child.log_path);
         notice_us = UINT64_MAX;
     }
     return OK;
@@ -143,6 +148,7 @@ static enum status run_command(struct dev *dev, struct child *child, struct erro
     while (status == OK && child_is_running(child))
         status = pause_and_check(dev, error);
     if (status == OK && child->wait_status != 0) status = child_explain(child, error);
+    if (status == OK && child->shows_output) child_forward_log(child, stderr, "");
     child_close(child);
     return status;
 }
@@ -238,14 +244,6 @@ static enum status pause_for_rehearsal(void *dev, struct error_line *error)
     return pause_and_check(dev, error);
 }
 
-static enum status rehearse(struct dev *dev, struct error_line *error)
-{
-    const struct rehearsal rehearsal = {&dev->plan, &dev->workspace, run_for_rehearsal,
-                                        pause_for_rehearsal, dev};
-
-    return rehearsal_run(&rehearsal, error);
-}
-
 /* 0 without an answer. */
 static uint64_t last_preblock(const struct service *observer)
 {
@@ -256,6 +254,17 @@ static uint64_t last_preblock(const struct service *observer)
 
     json_decref(status);
     return (uint64_t)last;
+}
+
+static enum status rehearse(struct dev *dev,
+                            const struct service *observer,
+                            struct error_line *error)
+{
+    const struct rehearsal rehearsal = {
+        &dev->plan,        &dev->workspace,     last_preblock(observer),
+        run_for_rehearsal, pause_for_rehearsal, dev};
+
+    return rehearsal_run(&rehearsal, error);
 }
 
 /* A sequencer is ready when it takes submissions, which is before it serves the state. The state of a resumed network then
@@ -272,7 +281,7 @@ static enum status wait_for_state(struct dev *dev,
     if (status != OK) return status;
     (void)snprintf(path, sizeof path, STATE_PROBE "&timeout_ms=500&after=%" PRIu64,
                    last_preblock(observer));
-    while (status == OK && !answers(observer, path, &reason)) {
+    while (status == OK && ask_code(observer, path, &reason) != 200) {
         if (strcmp(reason.text, before.text) != 0) stall_us = clock_now_us() + STALL_US;
         before = reason;
         if (clock_now_us() >= u64_min(stall_us, dev->deadline_us)) {
@@ -293,7 +302,7 @@ static enum status serve(struct dev *dev, struct error_line *error)
     sequencer->http = plan_sequencer(&sequencer->child, &dev->plan, &dev->workspace);
     observer->http = plan_observer(&observer->child, &dev->plan, &dev->workspace);
     enum status status = start_services(dev, dev->workspace.nodes, error);
-    if (status == OK && dev->plan.upgrade_to[0] != '\0') status = rehearse(dev, error);
+    if (status == OK && dev->plan.upgrade_to[0] != '\0') status = rehearse(dev, observer, error);
     if (status == OK) status = wait_for_state(dev, observer, error);
     if (status != OK) return status;
     child_forward_log(&sequencer->child, stderr, "--setup: ");

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <unistd.h>
 
+#include "cli/kernel/table_changes.h"
 #include "common/http/http.h"
 
 #define LOOPBACK "127.0.0.1"
@@ -258,6 +259,17 @@ void plan_announcement(struct child *ret,
     if (step > 0) child_add(ret, "--committee=%s", workspace->committee_path);
     child_add(ret, "--kernel=%s", plan->upgrade_to);
     child_add(ret, "%s%s/upgrade.json", step == 0 ? "--output=" : "", workspace->path);
+}
+
+void plan_trial(struct child *ret, const struct plan *plan, const struct workspace *workspace)
+{
+    child_init(ret, "trial", "consensus/tools/dsn", workspace->path);
+    ret->shows_output = true;
+    child_add(ret, "upgrade");
+    child_add(ret, "rehearse");
+    child_add(ret, "--kernel=%s", plan->upgrade_to);
+    child_add(ret, "--rollup-node-url=http://" LOOPBACK ":%u", plan->rollup_port);
+    child_add(ret, "--allow-fewer-rows=" TABLE_CHANGES_ANY);
 }
 
 void plan_urls(char ret_rollup_node[ADDRESS_TEXT_BYTES_MAX],

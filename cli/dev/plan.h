@@ -64,6 +64,9 @@ void plan_announcement(struct child *ret,
                        uint32_t step,
                        const char *rollup);
 
+/* Tries --upgrade-to on the state of the local rollup node. Rows that vanish get only a warning. */
+void plan_trial(struct child *ret, const struct plan *plan, const struct workspace *workspace);
+
 void plan_urls(char ret_rollup_node[ADDRESS_TEXT_BYTES_MAX],
                char ret_sequencer[ADDRESS_TEXT_BYTES_MAX],
                const struct plan *plan);

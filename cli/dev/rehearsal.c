@@ -97,10 +97,12 @@ static json_t *ask_sequencer(const struct session *session, const char *key)
     return value;
 }
 
-/* The kernel takes an announcement only from the committee of its own epoch. */
-static bool is_in_last_epoch(struct session *session)
+/* The kernel takes an announcement only from the committee of its own epoch, and the tables must have all their rows. */
+static bool has_caught_up(struct session *session)
 {
-    return is_at_least(ask_value(session, "finalized", "/epoch"), session->epoch);
+    return is_at_least(ask_value(session, "finalized", "/epoch"), session->epoch) &&
+           is_at_least(ask_value(session, "finalized", "/index"),
+                       session->rehearsal->last_preblock);
 }
 
 static bool is_ripe(struct session *session)
@@ -183,6 +185,14 @@ static enum status read_rollup(struct session *session, struct error_line *error
     return OK;
 }
 
+static enum status compare_tables(const struct rehearsal *rehearsal, struct error_line *error)
+{
+    struct child child;
+
+    plan_trial(&child, rehearsal->plan, rehearsal->workspace);
+    return rehearsal->run(rehearsal->context, &child, error);
+}
+
 static enum status announce(struct session *session, struct error_line *error)
 {
     const struct rehearsal *rehearsal = session->rehearsal;
@@ -224,11 +234,11 @@ enum status rehearsal_run(const struct rehearsal *rehearsal, struct error_line *
     session.node = (struct server){"--rollup-port", session.node_url, "", "", ASK_TIMEOUT_US};
     session.sequencer =
         (struct server){"--sequencer-port", session.sequencer_url, "", "", ASK_TIMEOUT_US};
-    log_info("dev: rehearsing on a copy in %s: announcing the new kernel",
-             rehearsal->workspace->path);
+    log_info("dev: rehearsing on a copy in %s", rehearsal->workspace->path);
     enum status status = read_rollup(&session, error);
     if (status == OK)
-        status = wait_until(&session, is_in_last_epoch, "the rollup did not catch up", error);
+        status = wait_until(&session, has_caught_up, "the rollup did not catch up", error);
+    if (status == OK) status = compare_tables(rehearsal, error);
     if (status == OK) status = announce(&session, error);
     if (status != OK) return status;
 

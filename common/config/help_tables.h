@@ -90,6 +90,7 @@ static const struct help_example {
      "--rollup sr1... --number 1 --until 9000000 --mode inbox --output change.json"},
     {"dsn settings sign", "--committee committee.json --key acme/key change.json"},
     {"dsn settings message", "--committee committee.json change.json"},
+    {"dsn upgrade rehearse", "--kernel next.wasm --rollup-node-url http://127.0.0.1:8932"},
     {"dsn upgrade propose",
      "--rollup sr1... --number 1 --until 9000000 --kernel next.wasm --output upgrade.json"},
     {"dsn upgrade sign",

@@ -15,7 +15,7 @@ if get_option('b_sanitize') == 'none'
       suite: 'full', timeout: 600)
   endforeach
   foreach name, rust : {'rust_faults': '', 'rust_faults_current_rust': '1.96.0', 'rust_tables': '', 'order_book': '',
-      'rehearsal': ''}
+      'rehearsal': '', 'migration': ''}
     test('application_' + name, find_program(name.replace('_current_rust', '') + '.py'),
       args: ['--build', meson.project_build_root()], env: {'RUST_VERSION': rust}, suite: 'full', timeout: 600,
       depends: [application_testing, dsn_tool, dsn_node, dsn_observer, dsn_sequencer, libsodium_source])

@@ -57,6 +57,7 @@ def test(args: argparse.Namespace, directory: pathlib.Path, worlds: list[Termina
     terminal.run("make run UPGRADE_FROM=old.wasm")
     said = terminal.log.read_text()
     check("the state has layout 1, after a migration of 3 calls" in said, said)
+    check(["orders", "5", "5"] in [line.split() for line in said.splitlines()], f"the rows are not shown: {said}")
     check("the state has layout 1" in terminal.type("dsn upgrade status"), "dsn upgrade status lacks the layout")
     note = json.loads(terminal.type(f"curl -s '{terminal.url}/v1/state?path=/state/app/note'"))["value"]
     check(bytes.fromhex(note) == b"[1, 2, 3, 4, 5]", f"the migration saw the orders {bytes.fromhex(note)!r}")

@@ -3,7 +3,7 @@
 
 import mixed  # noqa: F401
 from tests.lib.bank import BRIDGE
-from tests.lib.failed_upgrade import TableUsers, build_failing_kernel, fail_under_traffic
+from tests.lib.failed_upgrade import TableUsers, build_failing_kernel, fail_under_traffic, rehearse_failure
 from tests.lib.harness import check, main
 from tests.lib.living import LivingCluster
 from tests.lib.payments_upgrade import KERNEL, dsn
@@ -24,7 +24,8 @@ def test(args, directory, clusters):
     clusters.append(cluster := LivingCluster(directory, args.build, count=4))
     cluster.make_committee()
     packing = ["--application", "own", "--bridge", BRIDGE, "--bridge-timeout", 2]
-    rollup = Deployment(cluster, "payments", (args.build / KERNEL, build_failing_kernel(cluster)), packing)
+    failing = build_failing_kernel(cluster)
+    rollup = Deployment(cluster, "payments", (args.build / KERNEL, failing), packing)
     rollup.start_node(args.build, "--bridge-version", 3)
     cluster.start_all("--init", "--bridge-node-url", rollup.url)
     rollup.start_sequencer(args.build)
@@ -36,6 +37,7 @@ def test(args, directory, clusters):
     users = TableUsers(dsn.Rollup(rollup.sequencer_url, rollup_node_url=rollup.url), rollup.url, TOKEN)
     users.begin()
     fail_under_traffic(users, cluster, upgrade)
+    rehearse_failure(users, cluster, failing)
     status = rollup.status()
     check((status["divergences_total"], status["state_copies_total"]) == (0, 1), f"{status} {rollup.sequencer.tail()}")
     refuse_plain_kernel(cluster, rollup)

@@ -41,6 +41,13 @@ class TableUsers(Users):
         super().check_balances(set())
 
 
+def rehearse_failure(users: TableUsers, cluster: Any, kernel: pathlib.Path) -> None:
+    said = cluster.run(cluster.tool("dsn"), "upgrade", "rehearse", "--kernel", kernel, "--rollup-node-url",
+                       users.node_url, code=2, seconds=600).stderr
+    check("the upgrade would fail: its migration from layout 0 failed: on purpose" in said, said)
+    step("a rehearsal on the rollup node's state finds the same failure")
+
+
 def fail_under_traffic(users: TableUsers, cluster: Any, upgrade: Callable[[], None]) -> None:
     def stored(path: str) -> Any:
         return dsn.NodeReader(users.node_url).state(path).value

@@ -51,6 +51,14 @@ def expire_and_compare(world: Deployment, rollup: dsn.Rollup, signer: dsn.TezosS
     step(f"an order expired on the idle rollup; {len(real)} values equal the sequencer's")
 
 
+def rehearse(world: Deployment, kernel: pathlib.Path) -> None:
+    said = world.cluster.run(world.cluster.tool("dsn"), "upgrade", "rehearse", "--kernel", kernel, "--rollup-node-url",
+                             world.url, seconds=600).stdout
+    rows = ["orders", str(LASTING_ORDERS), str(LASTING_ORDERS)]
+    check(rows in [line.split() for line in said.splitlines()] and "layout 0 becomes 1; calls: 3," in said, said)
+    step(f"a rehearsal on the state of Octez' rollup node:\n{said}")
+
+
 def run_order_book(world: Deployment, upgrade_to: Callable[[Deployment, pathlib.Path], None]) -> None:
     old, new = build_kernels(world)
     world.prepare("inbox")
@@ -64,6 +72,7 @@ def run_order_book(world: Deployment, upgrade_to: Callable[[Deployment, pathlib.
         check(rollup.call(signer, f"buy 1 of {TOKEN} at 0.1 tez for 3600 s", wait=WAIT).ok, "the order failed")
     expire_and_compare(world, rollup, signer)
 
+    rehearse(world, new)
     upgrade_to(world, new)
     layout = bytes.fromhex(world.node.value("/state/layout"))
     check(layout[:8] == bytes([1, 0, 0, 0, 3, 0, 0, 0]), f"expected layout 1 after three calls: {layout.hex()}")

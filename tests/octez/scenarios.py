@@ -298,6 +298,7 @@ def failed_migration(world):
     users = failed_upgrade.TableUsers(rollup, world.url, Assets(world.l1).fa2, sender(world))
     users.begin(world.l1.user)
     failed_upgrade.fail_under_traffic(users, world.cluster, lambda: upgrade_to(world, failing))
+    failed_upgrade.rehearse_failure(users, world.cluster, failing)
     for url in world.sequencers:
         status = get(url + "/status")
         check((status["divergences_total"], status["state_copies_total"]) == (0, 1), f"{url}: {status}")

@@ -1,0 +1,17 @@
+/* Compares an application's tables before and after an upgrade. */
+#ifndef CLI_KERNEL_TABLE_CHANGES_H
+#define CLI_KERNEL_TABLE_CHANGES_H
+
+#include "rollup-kernel/host/host.h"
+
+/* In `may_shrink`, it stands for every table. */
+#define TABLE_CHANGES_ANY "*"
+
+/* Prints the rows of each table, and a warning for each number whose sum over its table has changed. ERR_CONFLICT with a line that
+ * names a table which the new kernel cannot reach, or which has lost rows although `may_shrink` does not list it. */
+enum status table_changes_show(const struct durable *before,
+                               const struct durable *after,
+                               const struct config_list *may_shrink,
+                               struct error_line *error);
+
+#endif
