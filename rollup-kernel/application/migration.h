@@ -8,8 +8,8 @@
  * and nothing else sees the state. Each call has the usual step limit, so convert a few hundred rows in it, and return true when the
  * state has the layout `from` + 1. The state of a new rollup has `application.layout` from the start.
  *
- * If a call fails or traps, the whole migration is undone. The rollup then refuses transactions and refunds deposits until the
- * committee installs another kernel, and nobody can withdraw. So rehearse every upgrade with `make run UPGRADE_FROM=old.wasm`. */
+ * If a call fails or traps, the whole migration is undone, and the previous kernel returns. Nothing undoes wrong values, so rehearse
+ * every upgrade with `make run UPGRADE_FROM=old.wasm` and `dsn upgrade rehearse`. */
 #ifndef ROLLUP_KERNEL_APPLICATION_MIGRATION_H
 #define ROLLUP_KERNEL_APPLICATION_MIGRATION_H
 
