@@ -24,6 +24,7 @@ RENAMED = {b"pool_table": b"pool_tabl2"}
 RESIZED = {b"mutez:u64,share:u64": b"mutez:u64,share:u32"}
 REORDERED = {b"mutez:u64,share:u64": b"share:u64,mutez:u64"}
 EARLIER_RELEASE = {b"dsn-upgrade": b"old-release"}
+ENDS_EARLY = NEXT | {b"mistake:-": b"mistake:2"}
 LOSES_ROWS = NEXT | {b"mistake:-": b"mistake:4"}
 UNDECLARED = 'table "pool_table": it has rows, but the kernel does not declare it'
 OTHER_SIZE = 'table "pool_table": it is stored with another size'
@@ -87,7 +88,7 @@ def rehearse_all(rollup, wasm):
     rollup.rehearse(patched(wasm, NEXT | REORDERED), 2, OTHER_FIELDS)
 
     step("a migration that fails, and one that loses rows")
-    rollup.rehearse(patched(wasm, NEXT | {b"mistake:-": b"mistake:2"}), 2, 'failed: table "first": migrate returned true')
+    rollup.rehearse(patched(wasm, ENDS_EARLY), 2, 'failed: table "first": migrate returned true')
     said = rollup.rehearse(patched(wasm, LOSES_ROWS), 2, 'table "first": it loses 552 of its 602 rows',
                            "--allow-fewer-rows", "second")
     check(rows_in(said)["first"] == (602, 50), "the loss is not shown")
@@ -102,7 +103,8 @@ def rehearse_all(rollup, wasm):
 
 def build_large_kernel(terminal):
     (terminal.folder / "large").mkdir()
-    (terminal.folder / "large/Makefile").write_text(f"DSN := {ROOT}\ninclude $(DSN)/rollup-kernel/application/application.mk\n")
+    makefile = f"DSN := {ROOT}\ninclude $(DSN)/rollup-kernel/application/application.mk\n"
+    (terminal.folder / "large/Makefile").write_text(makefile)
     (terminal.folder / "large/application.c").write_text(
         '#include "rollup-kernel/application/application.h"\n'
         f'static const char text[] = "{"x" * LIMIT}";\n'
