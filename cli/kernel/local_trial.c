@@ -69,7 +69,8 @@ static enum status read_failure(const struct durable *state, struct error_line *
         (void)durable_value(&value, state, durable_path(UPGRADE_FAILURE_PATH));
     }
     if (!upgrade_failure_decode(&failure, value)) return OK;
-    return error_line_set(error, ERR_CONFLICT, "the upgrade would fail: %s", failure.reason);
+    return error_line_set(error, ERR_CONFLICT, "the new kernel fails its trial: %s",
+                          failure.reason);
 }
 
 /* It stops after the run that ends the trial, before any item can change a row. A kernel without a trial gets whole levels. */

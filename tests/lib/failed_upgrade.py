@@ -44,7 +44,7 @@ class TableUsers(Users):
 def rehearse_failure(users: TableUsers, cluster: Any, kernel: pathlib.Path) -> None:
     said = cluster.run(cluster.tool("dsn"), "upgrade", "rehearse", "--kernel", kernel, "--rollup-node-url",
                        users.node_url, code=2, seconds=600).stderr
-    check("the upgrade would fail: its migration from layout 0 failed: on purpose" in said, said)
+    check("the new kernel fails its trial: its migration from layout 0 failed: on purpose" in said, said)
     step("a rehearsal on the rollup node's state finds the same failure")
 
 
