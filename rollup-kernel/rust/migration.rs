@@ -27,7 +27,8 @@ impl Migration {
     /// Gives `convert` the next `rows` rows of the table, and returns true once it has had all of them.
     ///
     /// Each line that calls it has its own position in each table. So join several with `&&`, also for the same table. One gets
-    /// no rows until those before it have returned true. Code between them runs again in every call of `MIGRATE`.
+    /// no rows until those before it have returned true. Code between them runs again in every call of `MIGRATE`, and
+    /// perhaps not in call 0. So move all tables before the first one.
     ///
     /// `convert` may put and delete rows of the table. It later gets a new row whose key is above the current one.
     ///
@@ -47,6 +48,7 @@ impl Migration {
 #[doc(alias = "dsn_table_move")]
 pub fn move_table<K: Record, V: Record, L: Record, W: Record>(from: &Table<K, V>, to: &Table<L, W>) {
     walk::note_removal(from.name());
+    walk::note_move_to(to.name());
     unsafe { dsn_table_move(from.declaration(), to.declaration()) }
 }
 

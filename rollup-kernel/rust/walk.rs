@@ -14,7 +14,7 @@ use core::panic::Location;
 
 const STATE_NAME: &str = ".for_rows";
 
-/// The other keys are a walk's `Id`, and a table's name for the number of walks that wait for their turn in it.
+/// A `Walk` has its `Id` as the key, and a `TableUse` the table's name.
 const CONVERSION_KEY: &[u8] = &[0];
 const RECORD_BYTES_MAX: usize = Conversion::BYTES;
 
@@ -34,6 +34,12 @@ crate::record! {
         is_replaced: bool,
         /// The last call in which it returned true.
         done_in: u32,
+    }
+
+    struct TableUse {
+        waiting_walks: u32,
+        /// It got its rows from a move that came after a walk.
+        is_moved_late: bool,
     }
 
     struct Conversion {
@@ -119,12 +125,24 @@ impl Step {
         }
         let count = |before: u32| if is_waiting { before + 1 } else { before - 1 };
         let table = &self.id[..NAME_BYTES_MAX];
+        let used: TableUse = load(table);
 
-        store(table, &count(load(table)));
+        store(table, &TableUse { waiting_walks: count(used.waiting_walks), ..used });
         self.conversion.waiting_walks = count(self.conversion.waiting_walks);
         self.walk.is_waiting = is_waiting;
         if is_waiting {
             self.conversion.waiting_id = self.id;
+        }
+    }
+
+    /// Behind `&&`, a move under `if call == 0` never happens once the walk before it takes two calls. An application that has
+    /// changed the cursor keeps track of its own phases.
+    fn refuse_late_move(&self, cursor: &[u8; 64]) {
+        let last = &self.conversion;
+
+        if self.call == 1 && last.ran_in == 1 && *cursor == last.cursor && load::<Walk>(&last.id).has_key {
+            let is_late = load::<TableUse>(&self.id[..NAME_BYTES_MAX]).is_moved_late;
+            require(!is_late, &self.id, "move the rows to it before the first for_rows of any table");
         }
     }
 
@@ -181,8 +199,11 @@ pub(crate) fn for_rows<K: Record, V: Record>(
 ) -> bool {
     let mut step = Step::open(identify(table.name(), migration.from, place), migration);
 
-    if step.conversion.id != step.id && !step.take_turn(table.count() > 0) {
-        return step.close();
+    if step.conversion.id != step.id {
+        step.refuse_late_move(&migration.cursor);
+        if !step.take_turn(table.count() > 0) {
+            return step.close();
+        }
     }
     step.follow_cursor(&migration.cursor, K::BYTES);
 
@@ -208,10 +229,16 @@ pub(crate) fn for_rows<K: Record, V: Record>(
 pub(crate) fn note_removal(table: [u8; NAME_BYTES_MAX]) {
     let conversion: Conversion = load(CONVERSION_KEY);
 
-    require(conversion.waiting_walks == 0 || load::<u32>(&table) == 0, &table, REMOVED);
+    require(conversion.waiting_walks == 0 || load::<TableUse>(&table).waiting_walks == 0, &table, REMOVED);
     if conversion.has_rows_left && conversion.id[..NAME_BYTES_MAX] == table {
         require(!conversion.has_several_walks, &table, REMOVED);
         store(CONVERSION_KEY, &Conversion { has_lost_rows: true, ..conversion });
+    }
+}
+
+pub(crate) fn note_move_to(table: [u8; NAME_BYTES_MAX]) {
+    if load::<Conversion>(CONVERSION_KEY).ran_in > 0 {
+        store(&table, &TableUse { is_moved_late: true, ..load(&table) });
     }
 }
 

@@ -13,7 +13,7 @@ from toolchain import find_rust
 from tests.lib.harness import ROOT, check, main, step, until
 from tests.lib.web import answer_of
 
-WAYS = 12
+WAYS = 13
 ROWS = {"first": 602, "second": 102, "third": 50, "old_first": 0, "old_second": 0, "pool_table": 1}
 LIMIT = 480_000
 
