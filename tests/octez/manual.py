@@ -142,7 +142,8 @@ def pay(team, world):
 
 
 def upgrade(team):
-    (propose, sign, post), (status,), (motion, vote, submit) = blocks("7.")
+    (rehearse,), (propose, sign, post), (status,), (motion, vote, submit) = blocks("7.")
+    team.type(rehearse)
     team.type(propose)
     team.each(sign, QUORUM)
     team.type(post)
