@@ -90,6 +90,9 @@ class Sandbox:
                                       environment=self.environment | settings))
         return self.processes[-1]
 
+    def process(self, name):
+        return next(each for each in self.processes if each.log == self.directory / f"{name}.log")
+
     def stop(self, process):
         self.processes.remove(process)
         process.kill()

@@ -19,8 +19,8 @@ WAIT = 300
 FAULTS = {"trap": "trap", "divide": "trap", "loop": "step_limit", "recurse": "stack_limit"}
 
 
-def sender(world):
-    """A function that sends the client's operations as one batch with octez-client."""
+def sender(world, *flags):
+    """A function that sends the client's operations as one batch with octez-client, which gets the flags."""
     def michelson(value, kind="data"):
         return world.l1.client("convert", kind, json.dumps(value), "from", "json", "to", "michelson")
 
@@ -30,7 +30,7 @@ def sender(world):
 
     def send(*operations):
         batch = json.dumps([transfer(each) for each in operations if each["kind"] == "transaction"])
-        said = world.l1.client("multiple", "transfers", "from", "user", "using", batch, "--burn-cap", 2)
+        said = world.l1.client(*flags, "multiple", "transfers", "from", "user", "using", batch, "--burn-cap", 2)
         if (last := operations[-1])["kind"] == "transfer_ticket":  # octez-client cannot batch it
             level = world.l1.level()
             world.l1.wait(lambda: world.l1.level() > level, "the next block")
@@ -42,15 +42,15 @@ def sender(world):
     return send
 
 
-def start(world):
+def start(world, kernel=KERNEL, node_flags=()):
     """Returns the client, and its function for L1 operations."""
     world.prepare("inbox")
     said = world.operator.run("deploy_bridge")
     cost("origination of the bridge", said)
     contract = said.split()[-1]
     world.originate("--application", "own", "--bridge", contract, "--bridge-timeout", 10, installer=True,
-                    kernel=KERNEL)
-    world.start(member_flags=("--bridge-node-url", world.url))
+                    kernel=kernel)
+    world.start(member_flags=("--bridge-node-url", world.url), node_flags=node_flags)
     return dsn.Rollup(*world.sequencers, rollup_node_url=world.url, any_receiver=True), sender(world)  # for refunds
 
 

@@ -11,6 +11,7 @@ from tests.lib.harness import check, step
 from tests.lib.quorum import Quorum
 from inbox_rules import inbox_rules
 from ipfs import ipfs
+from l1_faults import l1_faults
 from large_slots import ignored_slots, large_slots
 from liar import Liar
 from manual import manual
@@ -330,7 +331,7 @@ def refutation(world):
 SCENARIOS = {each.__name__: each
              for each in (inbox, sustained, reveal, ipfs, dal, bridge, contracts, payments, tokens, transfers, upgrade,
                           bridge_74df9e1, bridge_0c1eeabe, payments_0c1eeabe, namespace, refutation, bonds, planted,
-                          verified, dishonest, failed_migration,
+                          verified, dishonest, failed_migration, l1_faults,
                           order_book, large_slots, ignored_slots, manual, inbox_rules, wrapped, wrapped_pace,
                           wrapped_hostile, wrapped_key_order, wrapped_refutation,
                           wrapped_life, wrapped_dal, evm, evm_transfers)}

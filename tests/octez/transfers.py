@@ -62,7 +62,7 @@ def transfers(world):
     world.prepare("reveal")
     world.originate("--application", "own", installer=True, kernel=KERNEL)
     world.start(member_flags=("--backlog-levels", 0, "--retain-for", world.url))
-    node = next(process for process in world.l1.processes if process.log.stem == "operator-run_node")
+    node = world.l1.process("operator-run_node")
     accounts = [dsn.TezosSigner(hashlib.sha256(b"%d" % number).digest()) for number in range(ACCOUNTS)]
 
     groups = (accounts[first:first + ACCOUNTS_PER_CALL] for first in range(0, ACCOUNTS, ACCOUNTS_PER_CALL))
