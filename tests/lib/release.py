@@ -97,9 +97,9 @@ exec {real} "$@"
     return dict(os.environ, PATH=f"{wrapper.parent}:{os.environ['PATH']}")
 
 
-def kernel(current, commit=SECOND, application=None):
+def kernel(current, commit=SECOND, application=None, **settings):
     """Builds only the release's kernel.wasm, or the kernel of an application, and returns its path. `application` is a
-    folder in the release, or an absolute one."""
+    folder in the release, or an absolute one. `settings` are variables of build_kernel.sh, such as WALLETS."""
     tree = source(current, commit)
     code = tree / (application or "") / "application.c"
     wasm = tree / (f"{code.parent.parent.name}-{code.parent.name}.wasm" if application else "kernel.wasm")
@@ -107,7 +107,7 @@ def kernel(current, commit=SECOND, application=None):
     with locked(tree):
         if not wasm.exists() or (application and wasm.stat().st_mtime < code.stat().st_mtime):
             command = [tree / "scripts/build_kernel.sh", wasm, current / "rollup-kernel/libsodium", "-Wno-error"]
-            done = subprocess.run(command, env=kernel_environment(tree) | chosen, check=False)
+            done = subprocess.run(command, env=kernel_environment(tree) | chosen | settings, check=False)
             check(done.returncode == 0, f"the kernel of {commit} does not build in {tree}")
     return wasm
 

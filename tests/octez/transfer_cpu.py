@@ -4,6 +4,7 @@ Each rollup has its own committee and rollup node, in mode reveal on one L1. The
 
 import argparse
 import contextlib
+import itertools
 import pathlib
 import random
 import signal
@@ -23,6 +24,8 @@ MINTED, PAID = 10**9, 1_500_000  # mutez
 # random, so the leaves are as full as after any other history.
 GROUP_ACCOUNTS = 3000
 SAMPLES = 20
+RELEASES = release.THIRD, release.FOURTH
+SETTINGS = {"WALLETS": "tz1 tz2 tz3 ethereum", "STEP_LIMIT": "20000000"}  # as in tests/payments/meson.build
 
 
 class SharedL1(Sandbox):
@@ -52,7 +55,7 @@ class Subject:
         self.signers = {sender: dsn.TezosSigner(chance.randbytes(32)) for pairs in self.pairs for sender, _ in pairs}
         self.accounts = [dsn.address_bytes(self.signers[n].address) if n in self.signers
                          else bytes(2) + chance.randbytes(20) for n in numbers]
-        self.kernel = (release.kernel(args.build, kernel, "tests/payments") if kernel == release.THIRD
+        self.kernel = (release.kernel(args.build, kernel, "tests/payments", **SETTINGS) if kernel in RELEASES
                        else args.build / KERNEL if kernel == "today" else pathlib.Path(kernel).resolve())
         (directory := l1.directory / f"rollup-{len(l1.processes)}").mkdir()
         self.world: Any = Deployment(directory, args, sandbox=lambda *_: SharedL1(l1, directory))
@@ -64,7 +67,7 @@ class Subject:
         # The sandbox cements after 20 levels, so a node would collect garbage far more often than on Tezos.
         world.start(member_flags=("--backlog-levels", 0, "--retain-for", world.url),
                     node_flags=("--history-mode", "archive"))
-        self.node = next(each for each in world.l1.processes if each.log == world.directory / "operator-run_node.log")
+        self.node = world.l1.process("operator-run_node")
         texts = [dsn.address_text(account) for account in in_groups(self.accounts)]
         texts += [dsn.address_text(bytes(2) + random.randbytes(20)) for _ in range(-len(texts) % ACCOUNTS_PER_CALL)]
         minter = next(iter(self.signers.values()))
@@ -103,8 +106,9 @@ class Subject:
 
 def options(parser: argparse.ArgumentParser) -> None:
     parser.add_argument("rollups", nargs="*", metavar="KERNEL:ACCOUNTS",
-                        default=[f"{release.THIRD}:100000", "today:100000", "today:1000000"],
-                        help=f"KERNEL is {release.THIRD}, today, or a file built from tests/payments/application.c")
+                        default=[f"{release.FOURTH}:100000", "today:100000", "today:1000000"],
+                        help=f"KERNEL is {', '.join(RELEASES)}, today, or a file built from "
+                             "tests/payments/application.c")
     parser.add_argument("--rounds", type=int, default=5)
     parser.add_argument("--transfers", type=int, default=20_000, help="in each round")
     parser.add_argument("--block-time", type=int, choices=range(2, 31), default=6, metavar="SECONDS")
@@ -121,11 +125,14 @@ def compare(args: argparse.Namespace, directory: pathlib.Path, clusters: list[An
         for _ in range(args.rounds):
             for subject in subjects:
                 subject.measure()
-        for before, subject in zip([subjects[0], *subjects], subjects, strict=False):
+        for subject in subjects:
             subject.check_balances()
+            step(f"{subject.name}: median {statistics.median(subject.costs):.0f} us, "
+                 f"spread {min(subject.costs):.0f} to {max(subject.costs):.0f} us")
+        for before, subject in itertools.pairwise(subjects):
             median = statistics.median(subject.costs)
-            ratio = median / statistics.median(before.costs)
-            step(f"{subject.name}: median {median:.0f} us, {ratio:.2f} of {before.name}")
+            place = "above" if median > max(before.costs) else "below" if median < min(before.costs) else "within"
+            step(f"{subject.name}: {median / statistics.median(before.costs):.2f} of {before.name}, {place} its spread")
 
 
 if __name__ == "__main__":
