@@ -107,8 +107,10 @@ void audit_notice(struct audit *audit)
         audit_report_failure(audit, "notice");
         return;
     }
-    /* Settings that wait may lower the notice at any time. */
-    const bool counts_settings = audit->values.settings.notice > least_notice(timeout) &&
+    /* Settings that wait may lower the notice at any time. With a test's timeout, the kernel hardly waits for exits, so a raised
+     * notice protects nobody. */
+    const bool counts_settings = timeout >= BRIDGE_TIMEOUT_MIN &&
+                                 audit->values.settings.notice > least_notice(timeout) &&
                                  (audit->values.present & ROLLUP_NEXT_SETTINGS) == 0;
     const struct l1_time time = {.block_seconds = stretches ? (uint32_t)block_seconds : 0};
     const uint64_t levels = l1_time_scale(&time, counts_settings ? audit->values.settings.notice

@@ -196,9 +196,10 @@ static struct digest check_running(struct audit *audit)
                      "kernel %s; expected --kernel or one of --upgrades",
                      audit_hex(&running.root).text);
     if (given != NULL && !upgrade_read_declaration(&declaration, audit_bytes(given)))
-        audit_report(audit, AUDIT_NOTE, "running", NULL,
-                     "it cannot undo a failed upgrade, so exit at any announcement, even of a "
-                     "kernel that you trust");
+        audit_report(audit, audit->settings.min_notice > 0 ? AUDIT_WRONG : AUDIT_NOTE, "running",
+                     NULL,
+                     "it cannot undo a failed upgrade, so a quorum can close the exit during a "
+                     "notice; with --min-notice 0s, exit at any announcement");
     return running.root;
 }
 

@@ -235,6 +235,13 @@ def governance(world):
     world.final = FIRST
     world.originate(world.pack("hasty", "--bridge", BRIDGE, "--bridge-timeout", 599))
     world.expect("a timeout for tests", wrong="notice")
+    world.values["/settings"] = world.values["/settings"][:-4] + struct.pack("<I", NOTICE)
+    world.originate(world.pack("raised", "--bridge", BRIDGE, "--bridge-timeout", 1, "--notice", NOTICE))
+    world.expect("a timeout for tests behind a long notice", wrong="notice")
+    old = world.packed.read_bytes().replace(b"dsn-upgrade", b"old-release")
+    for flags, wrong in ((), "running"), (("--min-notice", "0s"), ""):
+        world.originate(world.write("earlier", old))
+        world.expect("a kernel of an earlier release", *flags, wrong=wrong)
     packed = bytearray(world.packed.read_bytes())
     packed[packed.rindex(bytes(20) + struct.pack("<I", 7200)) + 23] = 1
     world.originate(world.write("slow", packed))
