@@ -3,7 +3,7 @@
 import { DsnError, Unreachable } from "./errors.js";
 import { Server } from "./server.js";
 
-/** @import { Origination, RollupOptions, State } from "./index.js" */
+/** @import { Info, Origination, RollupOptions, State } from "./index.js" */
 
 const HALT_PATH = "/fault/migration";
 
@@ -16,8 +16,10 @@ function refuse(reason, options, option) {
   warn(reason);
 }
 
-/** @param {(path: string) => Promise<State>} read @param {RollupOptions} options */
-export async function checkHalt(read, options) {
+/** A sequencer of an earlier release reports no halt, but its state shows a failed upgrade.
+ * @param {Info} info @param {(path: string) => Promise<State>} read @param {RollupOptions} options */
+export async function checkHalt({ halt }, read, options) {
+  if (halt) return refuse(halt.reason, options, "allowHalted");
   const fault = await read(HALT_PATH).catch((failure) => warn(`could not check whether the rollup is halted: ${failure.message}`));
   if (fault && fault.value !== null) refuse("the rollup is halted, and pays no exit", options, "allowHalted");
 }

@@ -407,11 +407,12 @@ export class Rollup {
       checkBridge(await this.inspectBridge(), this.#options);
       await checkWhitelist((await this.#recentInfo()).info.address, this.#options, this.#endpoints.timeoutMs);
     }
-    if (name === "deposit") await checkHalt((path) => this.state(path, { after: 0, waitMs: 0 }), this.#options);
     const payer = name === "deposit" && (await l1.source());
     const source = payer && addressBytes(payer, "source");
+    const info = await this.info();
+    if (name === "deposit") await checkHalt(info, (path) => this.state(path, { after: 0, waitMs: 0 }), this.#options);
     const isOurs = async (/** @type {Outcome} */ item) => matches(item) && (!source || this.#isFrom(item, source, waitMs));
-    const search = new ItemSearch(bridgeOf(await this.info()), this.#seenItem, await this.#findNode()); // this sequencer may be behind
+    const search = new ItemSearch(bridgeOf(info), this.#seenItem, await this.#findNode()); // this sequencer may be behind
     const { first } = search;
     let isSent = false;
     this.#searches++;

@@ -328,6 +328,12 @@ class Bridge(Stubbed):
         self.assertRaisesRegex(dsn.Error, "is halted", rollup.deposit, SIGNER.address, 10**6)
         self.assertRaisesRegex(dsn.Error, "is halted", rollup.deposit_token, SIGNER.address, TOKEN, 1)
 
+    def test_a_halt_that_the_state_lacks_stops_a_deposit(self):
+        halt = {"cause": "clock", "reason": "it is halted", "exits_work": True, "until_ms": 1}
+        rollup = dsn.Rollup(self.stub(rollup=[(200, INFO | {"halt": halt})]).url)
+        self.assertRaisesRegex(dsn.Error, "is halted; allow_halted", rollup.deposit, SIGNER.address, 10**6)
+        self.assertRaisesRegex(dsn.Error, "is halted; allow_halted", rollup.deposit_token, SIGNER.address, TOKEN, 1)
+
     def test_no_token_goes_to_an_older_contract_or_kernel(self):
         server, sent = self.stub(), []
         server.routes[f"/chains/main/blocks/head/context/contracts/{CONTRACT}/entrypoints"] = [

@@ -7,6 +7,7 @@ from collections.abc import Callable
 from dataclasses import dataclass
 
 from dsn.errors import Error
+from dsn.outcome import Halt
 from dsn.server import Server
 
 HALT_PATH = "/fault/migration"
@@ -31,7 +32,11 @@ class DepositChecks:
     allow_whitelist: bool
     allow_halted: bool
 
-    def check_halt(self, read: Callable[[str], bytes | None]) -> None:
+    def check_halt(self, reported: Halt | None, read: Callable[[str], bytes | None]) -> None:
+        """A sequencer of an earlier release reports no halt, but its state shows a failed upgrade."""
+        if reported is not None:
+            refuse(reported.reason, self.allow_halted, "allow_halted")
+            return
         try:
             is_halted = read(HALT_PATH) is not None
         except Error as failure:

@@ -361,11 +361,11 @@ class Rollup:
             bridge.check_takes_tokens(self._tezos, bridge_of(info).contract, self._endpoints.timeout)
         if bridge_of(info).tokens is None:
             raise Error("this rollup's kernel or sequencer predates tokens, so the deposit could be locked")
-        self._check_halt()
+        self._check_halt(info)
         return info
 
-    def _check_halt(self) -> None:
-        self._checks.check_halt(lambda path: self.state(path, after=0, wait=0).value)
+    def _check_halt(self, info: Info) -> None:
+        self._checks.check_halt(info.halt, lambda path: self.state(path, after=0, wait=0).value)
 
     def _check_on_tezos(self, info: Info) -> None:
         self._originations.require(bridge_of(info).contract)
@@ -393,7 +393,7 @@ class Rollup:
     def _deposit_operation(self, info: Info, receiver: str, mutez: int) -> Operation:
         self._receivers.check_deposit(info, receiver)
         operation = bridge.deposit_operation(bridge_of(info).contract, info.address, receiver, mutez)
-        self._check_halt()
+        self._check_halt(info)
         return operation
 
     def _sender(self, send: Send | None) -> Send:

@@ -22,7 +22,7 @@ async function rollupOf(t, l1, options = {}) {
       ...(at >= level && { script, balance: "0" }) };
     return (at >= oldest && answers[rest.at(-1) ?? ""]) || refuse(404, "not_found")(request);
   };
-  const { url } = await serve(t, { "/v1/rollup": () => ({ ...INFO, bridge: { ...INFO.bridge, contract: l1.address } }),
+  const { url } = await serve(t, { "/v1/rollup": () => ({ ...INFO, halt: l1.halt, bridge: { ...INFO.bridge, contract: l1.address } }),
     "/v1/state": () => ({ preblock: 3, finality: "final", value: l1.fault ?? null }), "*": answer });
   const tezos = new TezosToolkit(url);
   t.mock.method(tezos.wallet, "transfer", () => assert.fail("sent"));
@@ -47,7 +47,7 @@ test("a foreign bridge, a whitelist and a halt are refused, each unless its own 
   t.mock.method(console, "warn", () => {});
   const all = { allowForeignBridge: true, allowWhitelist: true, allowHalted: true };
   for (const [option, change] of [["allowForeignBridge", ORIGINATIONS["other code"]], ["allowForeignBridge", { script: {} }],
-    ["allowWhitelist", { whitelist: [sender] }], ["allowHalted", { fault: "61" }]]) {
+    ["allowWhitelist", { whitelist: [sender] }], ["allowHalted", { fault: "61" }], ["allowHalted", { halt: { reason: "it is halted" } }]]) {
     const l1 = { ...ORIGINATIONS["bridge_v4 with everything"], ...change };
     const refusing = await rollupOf(t, l1, { ...all, [option]: false });
     await assert.rejects(refusing.deposit(sender, 1_000_000), new RegExp(option));
