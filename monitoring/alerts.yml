@@ -211,6 +211,7 @@ groups:
 
       - alert: RollupHalted
         expr: dsn_sequencer_rollup_halted == 1
+        for: 1m
         labels: {severity: page}
         annotations:
           summary: "The rollup of {{ $labels.instance }} runs no transaction; its /readyz says why."

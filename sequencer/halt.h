@@ -8,8 +8,9 @@
 
 enum halt_cause {
     HALT_NONE,
-    HALT_UPGRADE, /* it has failed, and there was no kernel to go back to */
-    HALT_CLOCK,   /* a certified pre-block is dated too far ahead of L1 */
+    HALT_UPGRADE,  /* it has failed, and there was no kernel to go back to */
+    HALT_CLOCK,    /* a certified pre-block is dated too far ahead of L1 */
+    HALT_HANDOVER, /* it names a kernel that the rollup may not activate yet */
 };
 
 struct halt {

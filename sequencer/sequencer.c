@@ -99,6 +99,15 @@ static void take_wrapper(struct sequencer *sequencer)
     end_head(sequencer);
 }
 
+static void take_state(struct rollup_view *rollup, const struct rollup_state *state)
+{
+    if (state->l1_seconds != rollup->state.l1_seconds) rollup->l1_time_read_us = clock_now_us();
+    if (!rollup->has_state || state->applied != rollup->state.applied ||
+        state->applied == state->accepted)
+        rollup->progress_level = state->level;
+    rollup->state = *state;
+}
+
 static void log_halt(struct sequencer *sequencer)
 {
     const struct halt halt = halt_find(&sequencer->rollup, sequencer->chain);
@@ -139,7 +148,7 @@ static void on_state(void *context,
     if (state->wrapper == 1 && sequencer->rollup.state.wrapper == 0)
         log_warn("rollup: its wrapper has version 1, which can lose deposits and acknowledged "
                  "transactions; upgrade it: docs/operate/upgrading.md#a-wrapped-rollup");
-    sequencer->rollup.state = *state;
+    take_state(&sequencer->rollup, state);
     log_halt(sequencer);
     if (state->is_ours)
         use_state(sequencer);

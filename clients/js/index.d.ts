@@ -453,7 +453,7 @@ export interface Announcement {
 
 /** Why a rollup runs no ordered transaction. */
 export interface Halt {
-  cause: "upgrade" | "clock";
+  cause: "upgrade" | "clock" | "handover";
   reason: string;
   /** Whether a withdrawal that is forced through L1 runs. */
   exits_work: boolean;

@@ -233,12 +233,6 @@ static void fail(struct optimistic *optimistic, const char *reason)
     optimistic->options.on_failed(optimistic->options.context, reason);
 }
 
-static bool names_kernel(const struct optimistic *optimistic, const struct upgrade *upgrade)
-{
-    return !digest_is_zero(&upgrade->kernel) &&
-           memcmp(upgrade->rollup, optimistic->options.address, sizeof upgrade->rollup) == 0;
-}
-
 static void announce(const struct optimistic *optimistic)
 {
     if (optimistic->options.on_view != NULL)
@@ -287,7 +281,7 @@ static void end_level(struct optimistic *optimistic)
     /* The copied state may have had all pages of the next ones already, and they are applied with it. */
     if (machine_index(optimistic) < index) {
         if (moved) return; /* more than the work of one level */
-        if (names_kernel(optimistic, &preblock->upgrade)) {
+        if (da_preblock_names_kernel(preblock, optimistic->options.address)) {
             optimistic->border = index;
             show_view(optimistic);
             return;
@@ -297,7 +291,7 @@ static void end_level(struct optimistic *optimistic)
         fail(optimistic, reason);
         return;
     }
-    if (names_kernel(optimistic, &preblock->upgrade))
+    if (da_preblock_names_kernel(preblock, optimistic->options.address))
         border_forget(machine_state(optimistic), optimistic->options.prefix);
     show_view(optimistic);
     drop_first(optimistic);

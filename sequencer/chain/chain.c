@@ -13,6 +13,7 @@ struct own_digest {
     uint64_t bytes; /* of its payload */
     uint64_t seen_us;
     uint64_t timestamp_ms;
+    bool names_kernel; /* of this rollup */
 };
 
 struct chain {
@@ -65,8 +66,13 @@ void chain_add(struct chain *chain, const struct da_preblock *preblock)
     if (own->index == index && !digest_equal(&own->digest, &preblock->digest))
         report_fork(chain, "two certified pre-blocks of one index");
     if (own->index != index)
-        *own = (struct own_digest){index, preblock->digest, preblock->header.bytes, clock_now_us(),
-                                   preblock->header.timestamp};
+        *own =
+            (struct own_digest){index,
+                                preblock->digest,
+                                preblock->header.bytes,
+                                clock_now_us(),
+                                preblock->header.timestamp,
+                                da_preblock_names_kernel(preblock, chain->options.rollup->address)};
     chain->latest_time_ms = u64_max(chain->latest_time_ms, preblock->header.timestamp);
     chain->options.on_preblock(chain->options.context, preblock);
     if (index <= chain->tip) return;
@@ -158,6 +164,14 @@ bool chain_is_held(const struct chain *chain)
     const struct own_digest *own = &chain->digests[next % CHAIN_KEPT];
 
     return own->index == next && rollup_view_is_early(chain->options.rollup, own->timestamp_ms);
+}
+
+bool chain_next_names_kernel(const struct chain *chain)
+{
+    const struct rollup_state *state = &chain->options.rollup->state;
+    const struct own_digest *own = &chain->digests[(state->applied + 1) % CHAIN_KEPT];
+
+    return !state->is_wrapped && own->index == state->applied + 1 && own->names_kernel;
 }
 
 uint64_t chain_tip(const struct chain *chain)

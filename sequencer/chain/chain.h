@@ -42,6 +42,9 @@ uint64_t chain_latest_time_ms(const struct chain *chain);
 /* True while the rollup waits for the date of its next pre-block. It drops the pages that are posted meanwhile. */
 bool chain_is_held(const struct chain *chain);
 
+/* True if the pre-block that the rollup applies next is a handover that would change its kernel. */
+bool chain_next_names_kernel(const struct chain *chain);
+
 /* 0 if the pre-block was not seen, or is no longer kept. */
 uint64_t chain_payload_bytes(const struct chain *chain, uint64_t index);
 

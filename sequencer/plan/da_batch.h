@@ -60,6 +60,14 @@ struct da_preblock {
     uint64_t period_offset; /* set by da_poster_add */
 };
 
+/* True for a handover that names a kernel for this rollup. */
+static inline bool da_preblock_names_kernel(const struct da_preblock *preblock,
+                                            const uint8_t rollup[DA_ADDRESS_BYTES])
+{
+    return !digest_is_zero(&preblock->upgrade.kernel) &&
+           memcmp(preblock->upgrade.rollup, rollup, sizeof preblock->upgrade.rollup) == 0;
+}
+
 /* Builds the pages of a pre-block from its batches, in execution order. Pages that occur twice (batches may
  * share pages) are kept once. The manifest must have the header's payload root: ERR_CONFLICT otherwise, or when
  * a batch's root is not `digests[i]`. Order of pages: manifest (root first), then for each batch its hash page

@@ -19,6 +19,8 @@ struct rollup_view {
     struct tezos_slots slots; /* constants.c writes it */
     bool has_state;
     struct rollup_state state; /* at the last head that was read */
+    uint64_t l1_time_read_us;  /* when its `l1_seconds` was first read */
+    int32_t progress_level;    /* of the last head that applied a pre-block, or had none to apply */
     char closed[256];          /* `closed` of a later head; there is no state meanwhile */
     bool stopped;              /* after an alarm, or while closing: start no request */
 };
@@ -37,10 +39,13 @@ static inline bool rollup_view_takes_posts(const struct rollup_view *view)
 
 _Static_assert(WRAPPED_AHEAD_SECONDS_MAX == L1_TIME_AHEAD_SECONDS_MAX, "one rule for both kernels");
 
-/* True while the kernel on L1 would hold back a header of this date. The last head may be old, so this machine's clock counts too. */
+/* True while the kernel on L1 would hold back a header of this date. This machine's date may be as wrong as the members',
+ * so it counts only while the rollup node's head is known to be old. */
 static inline bool rollup_view_is_early(const struct rollup_view *view, uint64_t timestamp_ms)
 {
-    const uint64_t now = u64_max(view->state.l1_seconds, clock_wall_ms() / 1000);
+    const uint64_t since_us = clock_now_us() - view->l1_time_read_us;
+    const uint64_t now = u64_max(view->state.l1_seconds + since_us / 1000000,
+                                 rollup_view_is_behind(view) ? clock_wall_ms() / 1000 : 0);
 
     return view->state.l1_seconds > 0 &&
            u64_minus(timestamp_ms / 1000, now) > L1_TIME_AHEAD_SECONDS_MAX;

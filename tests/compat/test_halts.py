@@ -21,14 +21,14 @@ HOUR = 3600
 
 
 class ClockCluster(LivingCluster):
-    """The members share one clock, and the rollup's programs another."""
+    """L1 has one clock, and all other programs share another."""
 
     def set_clock(self, name, ahead):
         with open(os.open(self.directory / name, os.O_RDWR | os.O_CREAT), "r+b") as file:
             file.write(struct.pack("<QQQQ", 2**40, ahead, 0, 0))
 
     def spawn(self, arguments, name, before=None, environment=None):
-        clock = self.directory / ("members.clock" if name.startswith("node-") else "rollup.clock")
+        clock = self.directory / ("l1.clock" if name.endswith("/rollup") else "members.clock")
         return super().spawn(arguments, name, before, dict(
             os.environ, LD_PRELOAD=str(self.build / "tests/cluster/libbad_machine.so"), BAD_MACHINE=str(clock)))
 
@@ -37,6 +37,10 @@ def patched(path, output, old, new):
     check(old in path.read_bytes(), f"{path} lacks {old}")
     output.write_bytes(path.read_bytes().replace(old, new))
     return output
+
+
+def lasting_payment(user):
+    return user.call(f"pay 1 tez to {BOB.address}", lifetime=4 * HOUR).signed_by(ALICE)
 
 
 def expect_halt(user, observer, cause, words):
@@ -49,7 +53,7 @@ def expect_halt(user, observer, cause, words):
     until(lambda: (observer.ask("/v1/status")[1]["rollup"] or {}).get("halt") == shown, 60, "the observer has it")
 
     def is_refused():
-        code, answer = user.ask("/v1/transactions", user.payment(ALICE, 1, BOB))
+        code, answer = user.ask("/v1/transactions", lasting_payment(user))
         check(code in (422, 429, 503), f"a payment got {code} {answer}")
         return "halted" in json.dumps(answer)
     until(is_refused, 120, "a refusal names the halt")
@@ -75,12 +79,13 @@ def failed_upgrade(rollup, user, observer, repaired):
 
 def wrong_clocks(cluster, rollup, user, observer):
     cluster.set_clock("members.clock", 3 * HOUR)
-    call = user.call(f"pay 1 tez to {BOB.address}", lifetime=4 * HOUR).signed_by(ALICE)
+    call = lasting_payment(user)
     unchecked = Observer(cluster, "unchecked", cluster.base + 2)
     until(lambda: unchecked.ask("/readyz")[0] == 200, 60, "an observer without a sequencer is ready")
     check(unchecked.ask("/v1/transactions", call)[0] == 200, "the members order the call")
     halt = expect_halt(user, observer, "clock", "ahead of L1")
     check(abs(halt["until_ms"] / 1000 - time.time() - 2 * HOUR) < HOUR / 2, f"the end: {halt}")
+    cluster.set_clock("members.clock", 0)
     check(user.get("/v1/rollup")["time_ms"] / 1000 < time.time() + HOUR, "clients are told the false time")
 
     posted = user.metric("messages_posted_total")
@@ -92,7 +97,8 @@ def wrong_clocks(cluster, rollup, user, observer):
     check(user.metric("messages_posted_total") == posted, "it pays for posts that the rollup drops")
     check(user.ask(f"/v1/outcomes/{digest(call).hex()}")[0] == 404, "the waiting call has an outcome")
 
-    cluster.set_clock("rollup.clock", 3 * HOUR)
+    for name in "members.clock", "l1.clock":
+        cluster.set_clock(name, 3 * HOUR)
     check(user.outcome(digest(call).hex(), "final")["status"] == "applied", "the call that has waited")
     expect_no_halt(user)
     step("a pre-block that is dated ahead waits in the sequencer as on L1, and an exit passes it")
@@ -101,7 +107,7 @@ def wrong_clocks(cluster, rollup, user, observer):
 def test(args, directory, clusters):
     clusters.append(cluster := ClockCluster(directory, args.build, count=4))
     cluster.set_clock("members.clock", 0)
-    cluster.set_clock("rollup.clock", 0)
+    cluster.set_clock("l1.clock", 0)
     cluster.make_committee()
     # As a kernel of an earlier release, this one leaves no copy where the next one looks.
     earlier = patched(args.build / KERNEL, directory / "earlier.wasm", b"/trial", b"/other")

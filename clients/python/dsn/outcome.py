@@ -102,7 +102,7 @@ class Announcement:
 class Halt:
     """Why a rollup runs no ordered transaction."""
 
-    cause: str  # upgrade or clock
+    cause: str  # upgrade, clock or handover
     reason: str
     exits_work: bool  # whether a withdrawal that is forced through L1 runs
     until_ms: int | None  # when a halt by the clock ends

@@ -141,9 +141,12 @@ def named_too_early(cluster, args):
     rollup.dsn("deposit", "1", rollup.withdrawal(1_000_000))
     world.agree("a user leaves while the handover waits", 1)
     check(rollup.number("/epoch") == cluster.epoch - 1, "it did not wait")
+    halt = until(lambda: world.status()["halt"], 90, "the sequencer reports the wait")
+    check((halt["cause"], halt["exits_work"]) == ("handover", True), halt)
     quorum.upgrade("post", "--kernel", rollup.kernel, "--epoch", cluster.epoch - 1, *quorum.file)
     until(lambda: rollup.number("/index") == last, 90, lambda: f"it goes on after the notice: {world.status()}")
     world.agree("announced at last", 1)
+    until(lambda: world.status()["halt"] is None, 60, "the halt ends")
 
     for number in 1, 2:  # the second settings wait for the notice of the first
         until(lambda: not rollup.value("/settings/next", "head"), 60, "no settings wait")
