@@ -6,8 +6,7 @@
 //! cancel 7
 //! withdraw 2 tez to ADDRESS
 //! withdraw 5 of TOKEN to ADDRESS
-//! withdraw all to ADDRESS
-//! withdraw all tez and TOKEN and TOKEN to ADDRESS
+//! withdraw all tez [and TOKEN]... to ADDRESS
 //! collect fees
 //! ```
 //!
@@ -43,10 +42,11 @@ const ORDER_BOND: u64 = 100_000;
 const SECONDS_MAX: u64 = 30 * 24 * 3600;
 const WITHDRAWAL_FEE: u64 = 100_000;
 const EXECUTION_COST: u64 = 50_000; // of a withdrawal or a refund, on L1
+const ACCOUNT_ORDERS_MAX: usize = 64; // the events of an exit must fit into an outcome
 
-// The events of an exit with so many orders and tokens fit into an outcome. Anyone can give an account worthless tokens.
-const ACCOUNT_ORDERS_MAX: usize = 64;
-const EXIT_TOKENS_MAX: usize = 64;
+/// The bridge's fee for a forced call is worth 10 withdrawals. One is kept for the tez, even if there are none, because anyone can
+/// give an account a mutez.
+const EXIT_FREE_TOKENS: usize = 9;
 
 dsn::record! {
     /// The type `tez` tells the API and the explorer that the number is mutez.
@@ -299,29 +299,38 @@ fn orders_of(owner: Address) -> impl Iterator<Item = Order> {
     unlisted.filter(move |order| order.owner == owner).chain(listed)
 }
 
-/// Cancels the owner's orders, and withdraws its tez and its tokens, or only the named tokens.
+/// Cancels the owner's orders, and withdraws its tez and the named tokens.
 ///
-/// A forced exit has paid the bridge. Any other one pays for each withdrawal, and must make one, because it pays no other fee.
+/// The sender names the tokens, because anyone can give an account worthless ones. An ordered exit pays for each withdrawal, and must
+/// make one, because it pays no other fee. A forced one leaves the tokens that it cannot pay for.
 fn withdraw_all(owner: Address, words: &mut Words, is_forced: bool) {
-    let fee = if is_forced { 0 } else { WITHDRAWAL_FEE };
+    require(words.take("tez"), "expected \"withdraw all tez [and TOKEN]... to ADDRESS\"");
+    let named: Vec<Token> = std::iter::from_fn(|| words.take("and").then(|| words.token())).collect();
+    let to = words.expect("to").address();
+
     let mut orders = orders_of(owner);
     orders.by_ref().take(ACCOUNT_ORDERS_MAX).for_each(|order| order.close("cancelled"));
+    let mut is_partial = orders.next().is_some();
 
-    let holding = |token| Holding { owner, token };
-    let to = Address::require(words.0.rsplit(' ').next().unwrap_or_default());
-    let rows: Box<dyn Iterator<Item = (Holding, u128)>> = if words.take("tez") {
-        let named: Vec<Holding> = std::iter::from_fn(|| words.take("and").then(|| holding(words.token()))).collect();
-        Box::new(named.into_iter().filter_map(|key| TOKENS.get(&key).map(|amount| (key, amount))))
-    } else {
-        Box::new(TOKENS.range(holding(Token([0; 41]))..=holding(Token([0xff; 41]))))
-    };
-    words.expect("to").word();
-    let mut tokens = rows.filter(|(_, amount)| *amount > 0).map(|(key, amount)| Funds::Tokens(key.token, amount));
-    let count = tokens.by_ref().take(EXIT_TOKENS_MAX).map(|funds| send(owner, to, funds, fee)).count();
-    if orders.next().is_some() || tokens.next().is_some() {
+    let mut count = 0;
+    for token in named {
+        let amount = TOKENS.get(&Holding { owner, token }).unwrap_or(0);
+        let fee = if is_forced && count < EXIT_FREE_TOKENS { 0 } else { WITHDRAWAL_FEE };
+        if amount == 0 {
+            continue;
+        }
+        if is_forced && free_tez(owner) < fee {
+            is_partial = true;
+            break;
+        }
+        send(owner, to, Funds::Tokens(token, amount), fee);
+        count += 1;
+    }
+    if is_partial {
         emit("partial_exit");
     }
 
+    let fee = if is_forced { 0 } else { WITHDRAWAL_FEE };
     let mutez = free_tez(owner).saturating_sub(fee);
     require(mutez > 0 || count > 0, "there is nothing to withdraw");
     if mutez > 0 {

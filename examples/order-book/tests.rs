@@ -100,7 +100,7 @@ fn a_forced_exit_takes_the_funds_in_orders() {
     trade(0, "buy", 150, 1);
     trade(1, "buy", 1, 1);
     let mutez = free_tez(user) + 150_000_000 + 2 * ORDER_BOND;
-    assert!(test::forced_call(0, &format!("withdraw all to {user}")));
+    assert!(test::forced_call(0, &format!("withdraw all tez and {GOLD} to {user}")));
     assert_eq!((test::withdrawn(&user.0), test::withdrawn_token(&user.0, &token(GOLD))), (mutez, START_TOKENS));
     assert_eq!((free_tez(user), gold_of(0), ORDERS.count()), (0, 0, 1));
 }

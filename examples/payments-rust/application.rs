@@ -5,8 +5,7 @@
 //! withdraw 2 tez to ADDRESS
 //! pay 500 of TOKEN to ADDRESS
 //! withdraw 500 of TOKEN to ADDRESS
-//! withdraw all to ADDRESS
-//! withdraw all tez and TOKEN and TOKEN to ADDRESS
+//! withdraw all tez [and TOKEN]... to ADDRESS
 //! collect fees
 //! ```
 //!
@@ -24,8 +23,9 @@ const WITHDRAWAL_MIN: u64 = 1_000_000; // room in the outbox is scarce
 const WITHDRAWAL_FEE: u64 = 100_000;
 const EXECUTION_COST: u64 = 50_000; // of a withdrawal or a refund, on L1
 
-/// Anyone can give an account worthless tokens, so an exit needs a limit. The events of this many fit into an outcome.
-const EXIT_TOKENS_MAX: usize = 64;
+/// The bridge's fee for a forced call is worth 10 withdrawals. One is kept for the tez, even if there are none, because anyone can
+/// give an account a mutez.
+const EXIT_FREE_TOKENS: usize = 9;
 
 const NOT_PAYABLE: &str = "the receiver is the bridge, or of a kind that L1 may not accept yet";
 
@@ -166,30 +166,34 @@ fn send(from: &Address, action: &str) -> Option<()> {
 
 // ---- exits ----
 
-/// Returns how many tokens it has withdrawn.
-fn exit_tokens(from: &Address, to: &Address, fee: u64, rows: impl Iterator<Item = (Holding, Amount)>) -> usize {
-    let mut funds = rows.filter(|(_, row)| row.amount > 0).map(|(key, row)| Funds::Tokens(key.token, row.amount));
-    let count = funds.by_ref().take(EXIT_TOKENS_MAX).map(|funds| withdraw(from, to, funds, fee)).count();
-    if funds.next().is_some() {
-        emit("partial_exit");
-    }
-    count
-}
-
-/// A forced exit has paid the bridge. Any other one pays for each withdrawal, and must make one, because it pays no other fee.
+/// The sender names the tokens, because anyone can give an account worthless ones. An ordered exit pays for each withdrawal, and must
+/// make one, because it pays no other fee. A forced one leaves the tokens that it cannot pay for.
 fn withdraw_all(from: &Address, mut words: Words, is_forced: bool) {
-    let fee = if is_forced { 0 } else { WITHDRAWAL_FEE };
-    let holding = |token| Holding { account: *from, token };
-    let to = Address::require(words.0.rsplit(' ').next().unwrap_or_default());
-    let tokens = if words.take("tez") {
-        let named = core::iter::from_fn(|| words.take("and").then(|| holding(words.token())));
-        exit_tokens(from, &to, fee, named.filter_map(|key| HOLDINGS.get(&key).map(|row| (key, row))))
-    } else {
-        exit_tokens(from, &to, fee, HOLDINGS.range(holding(Token([0; 41]))..=holding(Token([0xff; 41]))))
-    };
-    words.expect("to").word();
+    require(words.take("tez"), "expected \"withdraw all tez [and TOKEN]... to ADDRESS\"");
+    let mut names = Words(words.0);
+    while words.take("and") {
+        words.token();
+    }
+    let to = words.expect("to").address();
     words.end();
 
+    let mut tokens = 0;
+    while names.take("and") {
+        let token = names.token();
+        let amount = HOLDINGS.get(&Holding { account: *from, token }).map_or(0, |row| row.amount);
+        let fee = if is_forced && tokens < EXIT_FREE_TOKENS { 0 } else { WITHDRAWAL_FEE };
+        if amount == 0 {
+            continue;
+        }
+        if is_forced && balance_of(from) < fee {
+            emit("partial_exit");
+            break;
+        }
+        withdraw(from, &to, Funds::Tokens(token, amount), fee);
+        tokens += 1;
+    }
+
+    let fee = if is_forced { 0 } else { WITHDRAWAL_FEE };
     let mutez = balance_of(from).saturating_sub(fee);
     require(mutez > 0 || tokens > 0, "there is nothing to withdraw");
     if mutez > 0 {
@@ -279,12 +283,13 @@ mod tests {
     #[test]
     fn exits_without_tez() {
         let alice = test::address(ALICE);
-        let token = Token::parse("KT1XnTn74bUtxHfDtBmm2bGZAQfhPbvKWR8o:0").unwrap();
+        let name = "KT1XnTn74bUtxHfDtBmm2bGZAQfhPbvKWR8o:0";
+        let (token, exit) = (Token::parse(name).unwrap(), format!("withdraw all tez and {name} to {alice}"));
 
         test::begin(&[]);
         assert!(test::deposit_token(&alice.0, &token, 7));
-        assert!(!test::wallet_call(ALICE, &format!("withdraw all to {alice}")));
-        assert!(test::forced_call(ALICE, &format!("withdraw all to {alice}")));
+        assert!(!test::wallet_call(ALICE, &exit));
+        assert!(test::forced_call(ALICE, &exit));
         assert_eq!(test::withdrawn_token(&alice.0, &token), 7);
     }
 

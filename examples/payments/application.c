@@ -2,7 +2,7 @@
  *
  *   pay 1.5 tez to ADDRESS        pay 500 of TOKEN to ADDRESS
  *   withdraw 2 tez to ADDRESS     withdraw 500 of TOKEN to ADDRESS
- *   withdraw all to ADDRESS       withdraw all tez and TOKEN and TOKEN to ADDRESS
+ *   withdraw all tez [and TOKEN]... to ADDRESS
  *   collect fees                  credits them to the owner, whose 22 bytes are the parameters
  *
  * Each change of a balance is an outcome's fee, or the `amount` or `fee` of an event. */
@@ -15,10 +15,12 @@
 #define WITHDRAWAL_FEE 100000
 #define EXECUTION_COST 50000 /* of a withdrawal or a refund, on L1 */
 
-/* Anyone can give an account worthless tokens, so an exit needs a limit. The events of this many fit into an outcome. */
-#define EXIT_TOKENS_MAX 64
+/* The bridge's fee for a forced call is worth 10 withdrawals. One is kept for the tez, even if there are none, because anyone can
+ * give an account a mutez. */
+#define EXIT_FREE_TOKENS 9
 
-#define NOT_PAYABLE     "the receiver is the bridge, or of a kind that L1 may not accept yet"
+#define NOT_AN_EXIT      "expected \"withdraw all tez [and TOKEN]... to ADDRESS\""
+#define NOT_PAYABLE      "the receiver is the bridge, or of a kind that L1 may not accept yet"
 
 /* Only a rollup that began with the example of release 0.2.0 needs `moved_from`. */
 static const struct dsn_table balances = {.name = "balance",
@@ -235,69 +237,39 @@ static void send_token(const struct dsn_address *from, struct bytes action, bool
 
 /* ---- exits ----------------------------------------------------------------------------------- */
 
-struct exit {
-    struct dsn_address from, to;
-    uint64_t fee;    /* of each withdrawal */
-    uint32_t tokens; /* that were withdrawn */
-};
-
-/* False if the exit has no room for this token. */
-static bool exit_token(struct exit *exit, const struct holding *holding, dsn_amount amount)
+/* The sender names the tokens, because anyone can give an account worthless ones. An ordered exit pays for each withdrawal, and must
+ * make one, because it pays no other fee. A forced one leaves the tokens that it cannot pay for. */
+static void withdraw_all(const struct dsn_address *from, struct bytes action, bool is_forced)
 {
-    if (amount == 0) return true;
-    if (exit->tokens == EXIT_TOKENS_MAX) {
-        dsn_emit("partial_exit");
-        return false;
-    }
-    exit->tokens++;
-    debit_token(*holding, amount);
-    withdraw_tokens(holding, &exit->to, amount, exit->fee);
-    return true;
-}
+    dsn_require(dsn_take(&action, "tez"), NOT_AN_EXIT);
+    struct bytes rest = action;
+    while (dsn_take(&rest, "and"))
+        dsn_take_token(&rest);
+    const struct dsn_address to = read_receiver(rest);
+    uint32_t tokens = 0;
 
-static void exit_each_token(struct exit *exit)
-{
-    struct holding holding = {.account = exit->from};
-    dsn_amount amount;
-
-    while (table_next(&holdings, &holding, &amount) &&
-           memcmp(&holding.account, &exit->from, sizeof exit->from) == 0)
-        if (!exit_token(exit, &holding, amount)) return;
-}
-
-static void exit_named_tokens(struct exit *exit, struct bytes names)
-{
-    dsn_require(dsn_take(&names, "tez"), "expected \"to\" or \"tez\" after \"all\"");
-    while (dsn_take(&names, "and")) {
-        const struct holding holding = {exit->from, dsn_take_token(&names)};
+    while (dsn_take(&action, "and")) {
+        const struct holding holding = {*from, dsn_take_token(&action)};
+        const uint64_t fee = is_forced && tokens < EXIT_FREE_TOKENS ? 0 : WITHDRAWAL_FEE;
         dsn_amount amount;
 
         table_get(&holdings, &holding, &amount);
-        if (!exit_token(exit, &holding, amount)) return;
+        if (amount == 0) continue;
+        if (is_forced && tez_of(from) < fee) {
+            dsn_emit("partial_exit");
+            break;
+        }
+        debit_token(holding, amount);
+        withdraw_tokens(&holding, &to, amount, fee);
+        tokens++;
     }
-    dsn_require(names.len == 0, "expected \"and\" or \"to\"");
-}
 
-/* A forced exit has paid the bridge. Any other one pays for each withdrawal, and must make one, because it pays no other fee. */
-static void withdraw_all(const struct dsn_address *from, struct bytes action, bool is_forced)
-{
-    struct bytes rest = action;
-
-    for (struct bytes next = rest; next.len > 0 && !dsn_take(&next, "to"); rest = next)
-        dsn_take_word(&next);
-    const struct bytes names = {action.data, action.len - rest.len};
-    struct exit exit = {*from, read_receiver(rest), is_forced ? 0 : WITHDRAWAL_FEE, 0};
-
-    if (names.len == 0)
-        exit_each_token(&exit);
-    else
-        exit_named_tokens(&exit, names);
-
-    const uint64_t mutez = u64_minus(tez_of(from), exit.fee);
-    dsn_require(mutez > 0 || exit.tokens > 0, "there is nothing to withdraw");
-    if (mutez == 0) return;
-    debit(&exit.from, mutez, "the balance is too low");
-    withdraw_tez(from, &exit.to, mutez, exit.fee);
+    const uint64_t fee = is_forced ? 0 : WITHDRAWAL_FEE;
+    const uint64_t left = u64_minus(tez_of(from), fee);
+    dsn_require(left > 0 || tokens > 0, "there is nothing to withdraw");
+    if (left == 0) return;
+    debit(from, left, "the balance is too low");
+    withdraw_tez(from, &to, left, fee);
 }
 
 /* ---- calls ---- */

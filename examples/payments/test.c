@@ -52,9 +52,10 @@ int main(void)
 
     /* One forced call takes all that is left, without a fee. */
     const uint64_t left = balance(ALICE);
-    char action[100];
+    char action[128];
 
-    snprintf(action, sizeof action, "withdraw all to %s", test_address_text(ALICE));
+    snprintf(action, sizeof action, "withdraw all tez and " TOKEN " to %s",
+             test_address_text(ALICE));
     CHECK(test_forced_call(ALICE, action));
     test_withdrawn_token(&withdrawn, alice.bytes, &deposit.token);
     CHECK(withdrawn == 70 && test_withdrawn(alice.bytes) == 2000000 + left);

@@ -41,8 +41,9 @@ def test(args, directory, worlds):
     expired = f"curl -s '{terminal.url}/v1/outcomes?event=expired'"
     until(lambda: '"expired"' in terminal.type(expired), 60, lambda: f"the order expires: {terminal.type(expired)}")
 
-    check(call("bob", f"withdraw all to {bob}") == ["withdrawal"], "the ordered exit fails")
-    terminal.type(f"dsn bridge force --sign-key alice --action 'withdraw all to {alice}' --max-fee 0 --source {alice}")
+    check(call("bob", f"withdraw all tez to {bob}") == ["withdrawal"], "the ordered exit fails")
+    leave = f"withdraw all tez and {TOKEN} to {alice}"
+    terminal.type(f"dsn bridge force --sign-key alice --action '{leave}' --max-fee 0 --source {alice}")
     forced = json.loads(terminal.type("dsn outcome item-4 --json --timeout 2m 2>/dev/null"))
     check([event["name"] for event in forced["events"]] == ["cancelled", "withdrawal", "withdrawal"], forced)
     for user in alice, bob:
