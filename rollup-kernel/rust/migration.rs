@@ -28,9 +28,10 @@ impl Migration {
     ///
     /// Each line that calls it has its own position in each table. So join several with `&&`, also for the same table. One gets
     /// no rows until those before it have returned true. Code between them runs again in every call of `MIGRATE`, and
-    /// perhaps not in call 0. So move all tables before the first one.
+    /// perhaps not in call 0. So move all tables before the first one, and drop or replace them after the last.
     ///
-    /// `convert` may put and delete rows of the table. It later gets a new row whose key is above the current one.
+    /// `convert` may put and delete rows of the table. It later gets a new row whose key is above the current one. Once
+    /// `for_rows` has returned true, such a row can fail the migration if the same line runs again.
     ///
     /// The last key is at the start of `cursor`. If you write another there, it continues after that one, and zeros restart it.
     #[track_caller]

@@ -20,6 +20,10 @@ const RECORD_BYTES_MAX: usize = Conversion::BYTES;
 
 const EARLY: &str = "migrate returned true before for_rows did";
 const REMOVED: &str = "it was dropped or moved before for_rows returned true";
+const GROWN: &str = "it got more rows after for_rows returned true; do not call that line again";
+const REPLACED: &str = "replace it only once, after the last for_rows";
+
+type Name = [u8; NAME_BYTES_MAX];
 
 /// The table's name, and then the layout and the place in the source.
 type Id = [u8; NAME_BYTES_MAX + 16];
@@ -30,30 +34,34 @@ crate::record! {
         key: [u8; 64],
         has_key: bool,
         has_begun: bool,
-        is_waiting: bool,
+        /// It has stopped or is waiting, and its table has rows for it.
+        has_rows_left: bool,
         is_replaced: bool,
         /// The last call in which it returned true.
         done_in: u32,
+        /// The next in the list of all walks, or zeros.
+        older: Id,
     }
 
+    /// What has happened to a table since the first walk of any table.
     struct TableUse {
-        waiting_walks: u32,
-        /// It got its rows from a move that came after a walk.
+        is_removed: bool,
         is_moved_late: bool,
     }
 
     struct Conversion {
         from: u32,
-        /// The walk that ran last. The next four fields are about it.
+        /// The start of the list of all walks.
+        newest: Id,
+        /// The walk that ran last. The next two fields are about it.
         id: Id,
         ran_in: u32,
-        is_done: bool,
-        has_rows_left: bool,
         has_lost_rows: bool,
         has_several_walks: bool,
-        waiting_walks: u32,
-        /// The last walk that had to wait.
-        waiting_id: Id,
+        /// A finished walk was called again, so the code after it may run again too.
+        has_repeated: bool,
+        /// The last table that was removed and then got the rows of another, or zeros.
+        refilled: Name,
         /// The bytes of the cursor that walks have written, and zeros.
         cursor: [u8; 64],
     }
@@ -71,7 +79,7 @@ fn store<T: Record>(key: &[u8], record: &T) {
     state::put(STATE_NAME, key, &bytes[..T::BYTES])
 }
 
-fn identify(table: [u8; NAME_BYTES_MAX], from: u32, place: &Location) -> Id {
+fn identify(table: Name, from: u32, place: &Location) -> Id {
     let file = place.file().bytes().fold(0u32, |hash, byte| hash.wrapping_mul(31).wrapping_add(byte.into()));
     let mut id = [0; NAME_BYTES_MAX + 16];
     id[..NAME_BYTES_MAX].copy_from_slice(&table);
@@ -93,6 +101,13 @@ fn require(condition: bool, id: &[u8], problem: &str) {
     fail(core::str::from_utf8(&reason[..len]).unwrap_or(problem))
 }
 
+/// The walks that have rows left, newest first.
+fn unfinished(conversion: &Conversion) -> impl Iterator<Item = Id> {
+    let open = |id: Id| (id[0] != 0).then(|| (id, load::<Walk>(&id)));
+    core::iter::successors(open(conversion.newest), move |(_, walk)| open(walk.older))
+        .filter_map(|(id, walk)| walk.has_rows_left.then_some(id))
+}
+
 /// One use of `for_rows`.
 struct Step {
     id: Id,
@@ -108,6 +123,9 @@ impl Step {
         if step.conversion.from != migration.from {
             step.conversion = Conversion { from: migration.from, ..Conversion::read(&[0; RECORD_BYTES_MAX]) };
         }
+        if state::size(STATE_NAME, &id) == 0 {
+            step.walk.older = core::mem::replace(&mut step.conversion.newest, id);
+        }
         require(step.walk.done_in != step.call, &id, "one line walks it twice; call for_rows from a line for each pass");
         require(!step.walk.is_replaced, &id, "two lines take turns in one walk; call for_rows in the same order each time");
         step
@@ -119,58 +137,48 @@ impl Step {
         self.walk.done_in == self.call
     }
 
-    fn set_waiting(&mut self, is_waiting: bool) {
-        if is_waiting == self.walk.is_waiting {
-            return;
-        }
-        let count = |before: u32| if is_waiting { before + 1 } else { before - 1 };
-        let table = &self.id[..NAME_BYTES_MAX];
-        let used: TableUse = load(table);
-
-        store(table, &TableUse { waiting_walks: count(used.waiting_walks), ..used });
-        self.conversion.waiting_walks = count(self.conversion.waiting_walks);
-        self.walk.is_waiting = is_waiting;
-        if is_waiting {
-            self.conversion.waiting_id = self.id;
-        }
-    }
-
-    /// Behind `&&`, a move under `if call == 0` never happens once the walk before it takes two calls. An application that has
-    /// changed the cursor keeps track of its own phases.
+    /// Behind `&&`, a move under `if call == 0` never happens once the walk before it takes two calls. Any other move happens
+    /// again once this walk takes two. An application that has changed the cursor keeps track of its own phases.
     fn refuse_late_move(&self, cursor: &[u8; 64]) {
         let last = &self.conversion;
 
         if self.call == 1 && last.ran_in == 1 && *cursor == last.cursor && load::<Walk>(&last.id).has_key {
-            let is_late = load::<TableUse>(&self.id[..NAME_BYTES_MAX]).is_moved_late;
-            require(!is_late, &self.id, "move the rows to it before the first for_rows of any table");
+            require(!self.is_moved_late(), &self.id, "move the rows to it before the first for_rows of any table");
+            require(last.refilled[0] == 0, &last.refilled, REPLACED);
         }
     }
 
+    fn is_moved_late(&self) -> bool {
+        load::<TableUse>(&self.id[..NAME_BYTES_MAX]).is_moved_late
+    }
+
     /// For a walk that did not run last. False if it gives no rows in this call.
-    fn take_turn(&mut self, has_rows: bool) -> bool {
-        let last = self.conversion;
-        let is_last_open = last.ran_in > 0 && !last.is_done;
+    fn take_turn(&mut self, cursor: &[u8; 64], has_rows: bool) -> bool {
+        let (last, last_walk) = (self.conversion, load::<Walk>(&self.conversion.id));
+        let is_last_open = last.ran_in > 0 && last_walk.done_in == 0;
+        let is_new = !self.walk.has_begun && !self.walk.has_rows_left;
 
         if self.walk.done_in > 0 {
             self.walk.done_in = self.call;
+            self.conversion.has_repeated = true;
             return false;
         }
-        if is_last_open && last.ran_in == self.call {
-            require(!last.has_lost_rows, &last.id, REMOVED);
-            self.conversion.has_several_walks = true;
-            self.set_waiting(has_rows);
-            return false;
-        }
-        if is_last_open && !self.walk.has_begun && !self.walk.is_waiting && last.id[..NAME_BYTES_MAX] == self.id[..NAME_BYTES_MAX] {
+        let must_wait = is_last_open && last.ran_in == self.call;
+        if must_wait {
+            self.walk.has_rows_left = has_rows;
+        } else if is_last_open && is_new && last.id[..NAME_BYTES_MAX] == self.id[..NAME_BYTES_MAX] {
             // Call 0 often has a branch of its own, whose walk another line continues.
-            self.walk = load(&last.id);
-            store(&last.id, &Walk { is_replaced: true, ..self.walk });
-        } else {
-            self.conversion.has_several_walks = last.ran_in > 0;
+            self.walk = Walk { older: self.walk.older, ..last_walk };
+            store(&last.id, &Walk { is_replaced: true, has_rows_left: false, ..last_walk });
+            return true;
+        } else if last.cursor.iter().zip(cursor).any(|(written, byte)| *written != 0 && written != byte) {
+            // The application has overwritten the last walk's key, and so has ended that walk itself.
+            store(&last.id, &Walk { has_rows_left: false, ..last_walk });
             self.conversion.has_lost_rows = false;
         }
-        self.set_waiting(false);
-        true
+        require(!self.conversion.has_lost_rows, &last.id, REMOVED);
+        self.conversion.has_several_walks = last.ran_in > 0;
+        !must_wait
     }
 
     /// If the application has put a key into the cursor, the walk continues after it. Zeros restart the walk.
@@ -181,8 +189,11 @@ impl Step {
             self.walk.has_key = key.iter().any(|byte| *byte != 0);
             let is_left_over = self.walk.has_key && !self.walk.has_begun && self.call == 1;
             require(!is_left_over, &self.id, "for_rows needs the start of cursor for its key; clear it, or use its end");
-            self.walk.key = *cursor;
+            self.walk = Walk { key: *cursor, done_in: 0, ..self.walk };
             self.conversion.cursor[..key_bytes].copy_from_slice(key);
+        } else if !self.walk.has_key && self.is_moved_late() {
+            // The table was empty before the move, so the cursor had no key to clear.
+            self.walk.done_in = 0;
         }
         for (written, _) in self.conversion.cursor.iter_mut().zip(cursor).filter(|(_, byte)| **byte == 0) {
             *written = 0;
@@ -201,7 +212,7 @@ pub(crate) fn for_rows<K: Record, V: Record>(
 
     if step.conversion.id != step.id {
         step.refuse_late_move(&migration.cursor);
-        if !step.take_turn(table.count() > 0) {
+        if !step.take_turn(&migration.cursor, table.count() > 0) {
             return step.close();
         }
     }
@@ -209,6 +220,13 @@ pub(crate) fn for_rows<K: Record, V: Record>(
 
     let first = if step.walk.has_key { Excluded(K::read(&step.walk.key)) } else { Unbounded };
     let mut remaining = table.range((first, Unbounded));
+    if step.walk.done_in > 0 {
+        // Only the application knows whether rows that it has added since are converted already.
+        require(remaining.next().is_none(), &step.id, GROWN);
+        step.walk.done_in = step.call;
+        step.conversion = Conversion { ran_in: step.call, has_repeated: true, ..step.conversion };
+        return step.close();
+    }
     let mut count = 0;
     for (key, value) in remaining.by_ref().take(rows) {
         for bytes in [&mut migration.cursor, &mut step.conversion.cursor, &mut step.walk.key] {
@@ -220,25 +238,33 @@ pub(crate) fn for_rows<K: Record, V: Record>(
     let is_done = count < rows;
     let has_rows_left = !is_done && remaining.next().is_some();
     let (has_key, done_in) = (step.walk.has_key || count > 0, if is_done { step.call } else { 0 });
-    step.walk = Walk { has_key, has_begun: true, done_in, ..step.walk };
-    step.conversion = Conversion { id: step.id, ran_in: step.call, is_done, has_rows_left, ..step.conversion };
+    step.walk = Walk { has_key, has_begun: true, has_rows_left, done_in, ..step.walk };
+    step.conversion = Conversion { id: step.id, ran_in: step.call, ..step.conversion };
     step.close()
 }
 
 /// Before the rows of a table are moved or dropped. A single walk may stop early, here and in `end`, as in release 0.3.0.
-pub(crate) fn note_removal(table: [u8; NAME_BYTES_MAX]) {
+pub(crate) fn note_removal(table: Name) {
     let conversion: Conversion = load(CONVERSION_KEY);
 
-    require(conversion.waiting_walks == 0 || load::<TableUse>(&table).waiting_walks == 0, &table, REMOVED);
-    if conversion.has_rows_left && conversion.id[..NAME_BYTES_MAX] == table {
+    require(!(conversion.has_repeated && conversion.refilled == table), &table, REPLACED);
+    if unfinished(&conversion).any(|id| id[..NAME_BYTES_MAX] == table) {
         require(!conversion.has_several_walks, &table, REMOVED);
         store(CONVERSION_KEY, &Conversion { has_lost_rows: true, ..conversion });
     }
+    if conversion.ran_in > 0 {
+        store(&table, &TableUse { is_removed: true, ..load(&table) });
+    }
 }
 
-pub(crate) fn note_move_to(table: [u8; NAME_BYTES_MAX]) {
-    if load::<Conversion>(CONVERSION_KEY).ran_in > 0 {
-        store(&table, &TableUse { is_moved_late: true, ..load(&table) });
+pub(crate) fn note_move_to(table: Name) {
+    let (conversion, used): (Conversion, TableUse) = (load(CONVERSION_KEY), load(&table));
+
+    if conversion.ran_in > 0 {
+        store(&table, &TableUse { is_moved_late: true, ..used });
+    }
+    if used.is_removed {
+        store(CONVERSION_KEY, &Conversion { refilled: table, ..conversion });
     }
 }
 
@@ -246,8 +272,9 @@ pub(crate) fn note_move_to(table: [u8; NAME_BYTES_MAX]) {
 pub(crate) fn end() {
     let conversion: Conversion = load(CONVERSION_KEY);
 
-    require(!(conversion.has_several_walks && conversion.has_rows_left), &conversion.id, EARLY);
-    require(conversion.waiting_walks == 0, &conversion.waiting_id, EARLY);
+    if let Some(id) = unfinished(&conversion).last() {
+        require(!conversion.has_several_walks, &id, EARLY);
+    }
     if conversion.ran_in > 0 {
         state::delete(STATE_NAME, &[]);
     }

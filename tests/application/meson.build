@@ -20,6 +20,8 @@ if get_option('b_sanitize') == 'none'
       args: ['--build', meson.project_build_root()], env: {'RUST_VERSION': rust}, suite: 'full', timeout: 600,
       depends: [application_testing, dsn_tool, dsn_node, dsn_observer, dsn_sequencer, libsodium_source])
   endforeach
+  test('application_migration_native', find_program('migration.py'), args: ['--build', meson.project_build_root(), '--native'],
+    depends: [application_testing, dsn_tool], suite: 'cluster', timeout: 600)
 endif
 
 test('application_rust_parity', find_program('rust_parity.py'), suite: 'lint')

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Migrations of several tables, natively and in a kernel, and what `dsn upgrade rehearse` says about faulty kernels."""
+"""Migrations of several tables, natively or in a kernel, and what `dsn upgrade rehearse` says about faulty kernels."""
 
 import json
 import pathlib
@@ -13,7 +13,7 @@ from toolchain import find_rust
 from tests.lib.harness import ROOT, check, main, step, until
 from tests.lib.web import answer_of
 
-WAYS = 13
+WAYS = 16
 ROWS = {"first": 602, "second": 102, "third": 50, "old_first": 0, "old_second": 0, "pool_table": 1}
 LIMIT = 480_000
 
@@ -120,7 +120,9 @@ def test(args, directory, worlds):
     terminal.type(f"export PATH={args.build}/consensus/tools:{find_rust(args.build)}:$PATH")
     terminal.type(f"dsn new-app --language rust --source {ROOT} tables && cd tables")
     (directory / "tables/application.rs").write_text(pathlib.Path(__file__).with_suffix(".rs.in").read_text())
-    check(terminal.type("make test").endswith("passed"), "the native tests fail")
+    if args.native:
+        check(terminal.type("make test").endswith("passed"), "the native tests fail")
+        return
     output = terminal.type("make")
     check("warning" not in output, output)
     wasm = (directory / "tables/build/kernel.wasm").read_bytes()
@@ -139,4 +141,8 @@ def test(args, directory, worlds):
     build_large_kernel(terminal)
 
 
-main(__doc__, test)
+def options(parser):
+    parser.add_argument("--native", action="store_true", help="run the native tests instead of the kernel")
+
+
+main(__doc__, test, options)
