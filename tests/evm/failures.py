@@ -6,7 +6,7 @@ import json
 from tests.lib import evm
 from tests.lib.evm import ADDRESSES, KEYS
 from tests.lib.harness import Cluster, check, free_port_base, step, until
-from tests.lib.web import answer_of
+from tests.lib.web import answer_of, ask
 
 TEZOS_ACCOUNT = "tz1KqTpEZ7Yob7QbPE4Hy4Wo8fHG8LhKxZSx"
 HISTORY_PRUNED = 4444
@@ -122,11 +122,14 @@ def restart(story):
     story.rollup.sequencer.kill()
     check(rpc("eth_getTransactionReceipt", early["transactionHash"]) == early, "history needs the sequencer")
     check("error" in rpc.ask("eth_getBalance", "0x" + "77" * 20, "latest"), "the gateway invents a balance")
+    until(lambda: ask(rpc.url + "/readyz")[0] == 503, 60, "the gateway is not ready without its sequencer")
+    check(ask(rpc.url + "/healthz")[0] == 200, "the gateway is not healthy without its sequencer")
     waiting = story.payment(receiver, 4)
     accepted = rpc.ask("eth_sendRawTransaction", waiting).get("result")
     story.restart_sequencer()
     rpc.receipt(accepted or rpc("eth_sendRawTransaction", waiting))
     check(rpc.tokens(story.token, receiver) == 7, "a payment is lost")
+    until(lambda: ask(rpc.url + "/readyz")[0] == 200, 60, "the gateway is ready again")
     step("the gateway outlasts its sequencer")
 
     story.cluster.kill9(3, 4)

@@ -8,6 +8,7 @@ import subprocess
 import sys
 
 from failures import failures
+from limits import limits
 from start import start
 from tools import foundry, hardhat
 
@@ -95,8 +96,8 @@ def upgraded(world):
     earlier_release(world, "upgraded")
 
 
-PARTS = {each.__name__: each for each in (unit, foundry, libraries, hardhat, differential, rpc, start, guide, failures,
-                                          stored, upgraded)}
+PARTS = {each.__name__: each for each in (unit, foundry, libraries, hardhat, differential, rpc, limits, start, guide,
+                                          failures, stored, upgraded)}
 
 
 def part(name):

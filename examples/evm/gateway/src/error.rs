@@ -3,7 +3,7 @@
 use alloy_primitives::Bytes;
 use evm_chain::storage::StorageError;
 use evm_chain::transaction::Refusal;
-use jsonrpsee::types::ErrorObjectOwned;
+use serde::{Serialize, Serializer};
 
 pub type Result<T> = std::result::Result<T, Error>;
 
@@ -14,6 +14,13 @@ pub enum Code {
     /// The sequencer cannot answer now. This code and the next are from EIP-1474.
     Unavailable = -32002,
     LimitExceeded = -32005,
+    TooManySubscriptions = -32006,
+    RequestTooLarge = -32007,
+    ResponseTooLarge = -32008,
+    BatchTooLarge = -32010,
+    Parse = -32700,
+    InvalidRequest = -32600,
+    MethodNotFound = -32601,
     InvalidParams = -32602,
     Internal = -32603,
     Reverted = 3,
@@ -23,10 +30,11 @@ pub enum Code {
     Pruned = 4444,
 }
 
-#[derive(Debug)]
+#[derive(Debug, Serialize)]
 pub struct Error {
     pub code: Code,
     pub message: String,
+    #[serde(skip_serializing_if = "Option::is_none")]
     pub data: Option<Bytes>,
 }
 
@@ -46,9 +54,9 @@ impl Error {
     }
 }
 
-impl From<Error> for ErrorObjectOwned {
-    fn from(error: Error) -> Self {
-        Self::owned(error.code as i32, error.message, error.data)
+impl Serialize for Code {
+    fn serialize<S: Serializer>(&self, serializer: S) -> std::result::Result<S::Ok, S::Error> {
+        serializer.serialize_i32(*self as i32)
     }
 }
 

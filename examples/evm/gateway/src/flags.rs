@@ -1,5 +1,6 @@
 //! The command line.
 
+use crate::server::Proxies;
 use hyper::header::HeaderValue;
 use std::net::SocketAddr;
 use std::num::NonZeroU64;
@@ -14,6 +15,8 @@ Serves Ethereum's JSON-RPC, over HTTP and WebSocket, for the EVM example's rollu
   --sequencer URL       a DSN sequencer or observer [default http://127.0.0.1:8080]
   --token-file FILE     has the bearer token to send to it [default none]
   --listen ADDRESS      where to serve; port 0 picks a free one [default 127.0.0.1:8545]
+  --trusted-proxy LIST  addresses or subnets, such as 127.0.0.1,10.0.0.0/8, whose X-Forwarded-For
+                        names the client [default none]
   --data DIRECTORY      for the history of blocks; created if missing [default evm-gateway]
   --history-blocks N    how many blocks to keep [default 1000000]
   --history-mib N       how many MiB of blocks to keep; their indexes take further room [default 16384]
@@ -26,6 +29,7 @@ pub struct Flags {
     /// The value of the header `Authorization`.
     pub authorization: Option<HeaderValue>,
     pub listen: SocketAddr,
+    pub proxies: Proxies,
     pub data: PathBuf,
     pub history_blocks: u64,
     pub history_bytes: u64,
@@ -39,6 +43,7 @@ impl Flags {
             sequencer: "http://127.0.0.1:8080".into(),
             authorization: None,
             listen: ([127, 0, 0, 1], 8545).into(),
+            proxies: Proxies::default(),
             data: "evm-gateway".into(),
             history_blocks: 1_000_000,
             history_bytes: 16 << 30,
@@ -51,6 +56,7 @@ impl Flags {
                 "--sequencer" => flags.sequencer = value(&flag, word, "a URL")?,
                 "--token-file" => flags.authorization = Some(bearer(value(&flag, word, "a file")?)?),
                 "--listen" => flags.listen = value(&flag, word, "an address such as 127.0.0.1:8545")?,
+                "--trusted-proxy" => flags.proxies = value(&flag, word, "a list such as 127.0.0.1,10.0.0.0/8")?,
                 "--data" => flags.data = value(&flag, word, "a directory")?,
                 "--history-blocks" => flags.history_blocks = value::<NonZeroU64>(&flag, word, "1 or more")?.get(),
                 "--history-mib" => flags.history_bytes = value::<u64>(&flag, word, "a number")?.saturating_mul(1 << 20),

@@ -54,6 +54,7 @@ pub async fn catch_up(gateway: &Gateway, mut known: Option<(Head, u64)>) -> Resu
         };
         if move_to(gateway, &head).await? {
             gateway.preblock.send_replace(preblock);
+            gateway.caught_up.send_replace(std::time::Instant::now());
             return Ok(());
         }
     }
@@ -126,7 +127,10 @@ fn without_changes(block: Block) -> Arc<Block> {
 
 fn announce(gateway: &Gateway, event: Event) {
     let padding = match &event {
-        Event::Added(block) | Event::Removed(block) => block.length() / BLOCK_UNIT_BYTES,
+        Event::Added(block) | Event::Removed(block) => {
+            let logs: usize = block.transactions.iter().map(|each| each.logs.len()).sum();
+            (block.length() + logs * size_of::<alloy_primitives::Log>()) / BLOCK_UNIT_BYTES
+        }
         _ => 0,
     };
     for event in [event].into_iter().chain(vec![Event::Padding; padding]) {

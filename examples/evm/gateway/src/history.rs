@@ -171,16 +171,19 @@ impl Snapshot {
         self.decode(number, Block::decode_header)
     }
 
+    /// The header, and the size of the whole block.
+    pub fn header_and_size(&self, number: u64) -> Result<(Header, usize)> {
+        self.decode(number, |encoded| Ok((Block::decode_header(encoded)?, encoded.len())))
+    }
+
     pub fn number_of(&self, block_hash: B256) -> Result<Option<u64>> {
         Ok(self.reader.open_table(NUMBERS)?.get(block_hash.0)?.map(|number| number.value()))
     }
 
-    /// The transaction's block, and its index there.
-    pub fn transaction(&self, hash: B256) -> Result<Option<(Block, usize)>> {
-        let places = self.reader.open_table(PLACES)?;
-        let Some(place) = places.get(hash.0)? else { return Ok(None) };
-        let (number, index) = place.value();
-        Ok(Some((self.block(number)?, index as usize)))
+    /// The number of the transaction's block, and its index there.
+    pub fn place(&self, hash: B256) -> Result<Option<(u64, usize)>> {
+        let place = self.reader.open_table(PLACES)?.get(hash.0)?.map(|place| place.value());
+        Ok(place.map(|(number, index)| (number, index as usize)))
     }
 
     /// The key's value after that block, or None if no block of the history changes it.

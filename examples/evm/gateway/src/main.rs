@@ -2,6 +2,7 @@
 //!
 //! **This is an unaudited example.**
 
+mod clients;
 mod error;
 mod flags;
 mod follower;
@@ -10,6 +11,7 @@ mod nonce_reads;
 mod pool;
 mod rpc;
 mod sequencer;
+mod server;
 mod state;
 mod submit;
 #[cfg(test)]
@@ -17,6 +19,7 @@ mod tests;
 mod ticks;
 
 use alloy_primitives::B256;
+use clients::Clients;
 use error::Result;
 use evm_chain::block::Block;
 use evm_chain::config::Config;
@@ -26,7 +29,9 @@ use nonce_reads::NonceReads;
 use pool::Pool;
 use sequencer::Sequencer;
 use std::process::ExitCode;
+use std::sync::atomic::AtomicU64;
 use std::sync::{Arc, Mutex, MutexGuard};
+use std::time::Instant;
 use tokio::sync::{broadcast, watch};
 
 /// A filter or subscription ends when it falls this far behind.
@@ -44,8 +49,14 @@ pub struct Gateway {
     nonce_reads: NonceReads,
     /// The pre-block whose blocks `history` has.
     preblock: watch::Sender<u64>,
+    /// When the history last had the sequencer's newest block.
+    caught_up: watch::Sender<Instant>,
     chain_events: broadcast::Sender<Event>,
     pool_events: broadcast::Sender<Event>,
+    clients: Arc<Clients>,
+    filters: rpc::Filters,
+    calls: AtomicU64,
+    failed_calls: AtomicU64,
 }
 
 #[derive(Clone)]
@@ -72,6 +83,11 @@ impl Gateway {
             preblock: watch::Sender::new(0),
             chain_events: broadcast::Sender::new(BLOCKS_KEPT),
             pool_events: broadcast::Sender::new(HASHES_KEPT),
+            caught_up: watch::Sender::new(Instant::now()),
+            clients: Clients::new(),
+            filters: rpc::Filters::default(),
+            calls: AtomicU64::new(0),
+            failed_calls: AtomicU64::new(0),
         })
     }
 
@@ -87,7 +103,7 @@ async fn serve(flags: Flags) -> Result<()> {
     let gateway = Gateway::new(config, sequencer, history);
 
     follower::retry(|| follower::catch_up(&gateway, None)).await?;
-    let (address, _server) = rpc::start(gateway.clone(), flags.listen).await?;
+    let address = server::start(gateway.clone(), flags.listen, flags.proxies).await?;
     println!("listening on http://{address}");
 
     tokio::spawn(ticks::run(gateway.clone(), flags.empty_blocks));

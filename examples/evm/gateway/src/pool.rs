@@ -6,18 +6,25 @@ use alloy_primitives::{Address, B256, Bytes, U256};
 use evm_chain::storage::Account;
 use evm_chain::transaction::Transaction;
 use std::collections::{BTreeMap, HashMap};
+use std::ops::RangeBounds;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 use tokio::sync::{Notify, oneshot};
 
-/// Each transaction counts with its bytes and `ENTRY_BYTES`. Those behind a missing nonce cost their senders nothing,
-/// so they get in only while the pool is less than half full.
+/// Each transaction counts with its bytes and `ENTRY_BYTES`.
 pub const POOL_BYTES: usize = 32 << 20;
 const ENTRY_BYTES: usize = 1024;
+
+/// Of one sender's transactions behind a missing nonce, which cost it nothing.
+pub const SENDER_WAITING_BYTES: usize = 2 << 20;
+
+/// The pool's second half is for senders that have no more than this in it.
+pub const SENDER_SHARE_BYTES: usize = 256 << 10;
 
 /// How far a nonce may be ahead of its account's.
 pub const NONCES_AHEAD: u64 = 1024;
 
+/// Of a transaction behind a missing nonce. The others wait for as long as the network needs.
 pub const LIFETIME: Duration = Duration::from_secs(600);
 
 /// By how much a replacement must raise both prices, as in geth.
@@ -35,7 +42,27 @@ struct Entry {
 #[derive(Default)]
 struct Queue {
     entries: BTreeMap<u64, Entry>,
+    /// The account's nonce, when it was last read.
+    account_nonce: u64,
+    /// The first nonce that is missing, and the size of the entries above it.
+    missing: u64,
+    waiting_bytes: usize,
     wake: Arc<Notify>,
+}
+
+fn size(transaction: &Transaction) -> usize {
+    transaction.raw.len() + ENTRY_BYTES
+}
+
+impl Queue {
+    fn bytes(&self, nonces: impl RangeBounds<u64>) -> usize {
+        self.entries.range(nonces).map(|(_, entry)| size(&entry.transaction)).sum()
+    }
+
+    fn recount(&mut self) {
+        self.missing = next_nonce(&self.entries.keys().copied().collect::<Vec<_>>(), self.account_nonce);
+        self.waiting_bytes = self.bytes(self.missing..);
+    }
 }
 
 #[derive(Default)]
@@ -56,17 +83,20 @@ impl Pool {
     /// Takes the sender's account in the newest block.
     pub fn add(&mut self, transaction: Transaction, account: &Account) -> Result<Added> {
         self.check(&transaction, account)?;
+        self.make_room(&transaction, account.nonce)?;
         let (sender, nonce) = (transaction.sender, transaction.nonce());
         self.remove(sender, nonce);
 
         let transaction = Arc::new(transaction);
-        self.bytes += transaction.raw.len() + ENTRY_BYTES;
+        self.bytes += size(&transaction);
         self.by_hash.insert(*transaction.envelope.tx_hash(), transaction.clone());
 
         let is_new = !self.queues.contains_key(&sender);
         let queue = self.queues.entry(sender).or_default();
         let (_on_drop, left) = oneshot::channel();
         queue.entries.insert(nonce, Entry { transaction, added: Instant::now(), is_sent: false, _on_drop });
+        queue.account_nonce = account.nonce;
+        queue.recount();
         queue.wake.notify_one();
         Ok(Added { left, new_queue: is_new.then(|| queue.wake.clone()) })
     }
@@ -101,16 +131,47 @@ impl Pool {
                  tx cost {cost}, overshot {overshot}"
             ));
         }
+        Ok(())
+    }
 
-        let has_gap = nonce > next_nonce(&self.nonces(sender), account.nonce);
-        if self.bytes + transaction.raw.len() + ENTRY_BYTES > if has_gap { POOL_BYTES / 2 } else { POOL_BYTES } {
-            return refuse("txpool is full".into());
+    /// Only transactions behind a missing nonce are evicted, and only from a sender that has more of them.
+    fn make_room(&mut self, transaction: &Transaction, account_nonce: u64) -> Result<()> {
+        let (sender, nonce) = (transaction.sender, transaction.nonce());
+        let missing = next_nonce(&self.nonces(sender), account_nonce);
+        let is_waiting = nonce > missing;
+        let (alike, replaced) = self.queues.get(&sender).map_or((0, 0), |queue| {
+            let alike = if is_waiting { queue.bytes(missing..) } else { queue.bytes(account_nonce..missing) };
+            (alike, queue.bytes(nonce..=nonce))
+        });
+        let own = alike - replaced + size(transaction);
+        if is_waiting && own > SENDER_WAITING_BYTES {
+            let limit = format!("{SENDER_WAITING_BYTES} bytes may wait for the missing nonce {missing}");
+            return Err(Code::Default.error(format!("account limit exceeded: at most {limit}")));
+        }
+
+        let bound = match own > SENDER_SHARE_BYTES {
+            true => POOL_BYTES / 2,
+            false if is_waiting => POOL_BYTES / 4 * 3,
+            false => POOL_BYTES,
+        };
+        let least = if is_waiting || own > SENDER_SHARE_BYTES { own } else { 0 };
+        while self.bytes - replaced + size(transaction) > bound {
+            let others = self.queues.iter().filter(|(other, queue)| **other != sender && queue.waiting_bytes > least);
+            let largest = others.max_by_key(|(_, queue)| queue.waiting_bytes);
+            let last = largest.and_then(|(other, queue)| Some((*other, *queue.entries.last_key_value()?.0)));
+            let (other, last) = last.ok_or_else(|| Code::Default.error("txpool is full"))?;
+            self.remove(other, last);
         }
         Ok(())
     }
 
     fn entries(&self, sender: Address, from_nonce: u64) -> impl Iterator<Item = (&u64, &Entry)> {
         self.queues.get(&sender).into_iter().flat_map(move |queue| queue.entries.range(from_nonce..))
+    }
+
+    /// The number of transactions, and their bytes.
+    pub fn size(&self) -> (usize, usize) {
+        (self.by_hash.len(), self.bytes)
     }
 
     pub fn get(&self, hash: B256) -> Option<Arc<Transaction>> {
@@ -139,19 +200,28 @@ impl Pool {
     }
 
     pub fn remove(&mut self, sender: Address, nonce: u64) {
-        if let Some(entry) = self.queues.get_mut(&sender).and_then(|queue| queue.entries.remove(&nonce)) {
-            self.bytes -= entry.transaction.raw.len() + ENTRY_BYTES;
+        self.remove_all(sender, [nonce]);
+    }
+
+    fn remove_all(&mut self, sender: Address, nonces: impl IntoIterator<Item = u64>) {
+        let Some(queue) = self.queues.get_mut(&sender) else { return };
+        for entry in nonces.into_iter().filter_map(|nonce| queue.entries.remove(&nonce)) {
+            self.bytes -= size(&entry.transaction);
             self.by_hash.remove(entry.transaction.envelope.tx_hash());
         }
+        queue.recount();
     }
 
     /// Removes the sender's used nonces and expired transactions. False if that ends the queue, and with it its task.
-    pub fn prune(&mut self, sender: Address, account_nonce: u64, now: Instant) -> bool {
-        let is_over = |(nonce, entry): &(&u64, &Entry)| **nonce < account_nonce || now - entry.added > LIFETIME;
-        let nonces: Vec<u64> = self.entries(sender, 0).filter(is_over).map(|(nonce, _)| *nonce).collect();
-        for nonce in nonces {
-            self.remove(sender, nonce);
-        }
+    pub fn prune(&mut self, sender: Address, account_nonce: Option<u64>, now: Instant) -> bool {
+        let Some(queue) = self.queues.get_mut(&sender) else { return false };
+        queue.account_nonce = account_nonce.unwrap_or(queue.account_nonce);
+        queue.recount();
+        let is_over = |(nonce, entry): &(&u64, &Entry)| {
+            **nonce < queue.account_nonce || (**nonce > queue.missing && now - entry.added > LIFETIME)
+        };
+        let nonces: Vec<u64> = queue.entries.iter().filter(is_over).map(|(nonce, _)| *nonce).collect();
+        self.remove_all(sender, nonces);
         let has_entries = self.entries(sender, 0).next().is_some();
         if !has_entries {
             self.queues.remove(&sender);

@@ -15,6 +15,7 @@ use hyper_util::client::legacy::connect::HttpConnector;
 use hyper_util::rt::TokioExecutor;
 use serde::Deserialize;
 use std::time::Duration;
+use tokio::sync::Semaphore;
 
 const TIMEOUT: Duration = Duration::from_secs(30);
 
@@ -30,10 +31,16 @@ const SUBMISSION_MESSAGES: usize = 256;
 /// L1 can force a deposit or a transaction without a new pre-block, so a wait for one must end this soon.
 const WAIT_MS: u32 = 500;
 
+/// Each request takes a connection, and the pool can have thousands of senders. The follower waits for neither limit.
+const READS_AT_ONCE: usize = 128;
+const SUBMISSIONS_AT_ONCE: usize = 512;
+
 pub struct Sequencer {
     url: String,
     authorization: Option<HeaderValue>,
     client: Client<HttpConnector, Full<hyper::body::Bytes>>,
+    reads: Semaphore,
+    submissions: Semaphore,
 }
 
 /// The fields that the gateway needs, of all answers and errors.
@@ -59,7 +66,8 @@ impl Sequencer {
         let mut connector = HttpConnector::new();
         connector.set_nodelay(true);
         let client = Client::builder(TokioExecutor::new()).build(connector);
-        Self { url: url.trim_end_matches('/').into(), authorization, client }
+        let (reads, submissions) = (Semaphore::new(READS_AT_ONCE), Semaphore::new(SUBMISSIONS_AT_ONCE));
+        Self { url: url.trim_end_matches('/').into(), authorization, client, reads, submissions }
     }
 
     async fn exchange(&self, method: Method, route: &str, body: Vec<u8>) -> Exchanged {
@@ -124,11 +132,13 @@ impl Sequencer {
     }
 
     pub async fn stored(&self, key: Key) -> Result<Stored> {
+        let _place = self.reads.acquire().await;
         Ok(key.unpack(self.read(&key.path(), At::Optimistic).await?.0))
     }
 
     /// Returns the pre-block in which the committee has ordered it.
     pub async fn submit(&self, submission: Vec<u8>) -> Result<u64> {
+        let _place = self.submissions.acquire().await;
         Ok(self.request(Method::POST, "/v1/transactions", submission).await?.preblock)
     }
 }

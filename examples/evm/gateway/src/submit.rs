@@ -22,6 +22,9 @@ const FOLLOWER_TIMEOUT: Duration = Duration::from_secs(30);
 /// A missing nonce can also come through L1 or another gateway, so a queue that waits for one looks this often.
 const GAP_INTERVAL: Duration = Duration::from_secs(2);
 
+/// One tez. geth has that cap for the whole fee, but here only the tip is the sender's choice.
+const TIP_CAP_WEI: u128 = 10u128.pow(18);
+
 pub struct Accepted {
     pub hash: B256,
     pub sender: Address,
@@ -33,6 +36,13 @@ pub async fn accept(gateway: &Arc<Gateway>, raw: Bytes) -> Result<Accepted> {
     let transaction = Transaction::decode(raw, &gateway.config)?;
     if transaction.envelope.chain_id().is_none() {
         return Err(Code::Default.error("only replay-protected (EIP-155) transactions allowed over RPC"));
+    }
+    let tip = transaction.envelope.effective_tip_per_gas(gateway.config.base_fee).unwrap_or(0);
+    let tip = tip.saturating_mul(transaction.envelope.gas_limit().into());
+    if tip > TIP_CAP_WEI {
+        let tez = tip as f64 / 1e18;
+        let message = format!("tx fee ({tez:.2} tez of tip) exceeds the configured cap (1.00 tez); a tip buys nothing");
+        return Err(Code::Default.error(message));
     }
     let (hash, sender) = (*transaction.envelope.tx_hash(), transaction.sender);
     let account = StateAt::latest(gateway)?.account(sender).await?;
@@ -64,7 +74,7 @@ async fn serve_queue(gateway: Arc<Gateway>, sender: Address, wake: Arc<Notify>) 
                 pool.remove(sender, nonce);
                 pool.mark_sent(sender, 0..0);
             }
-            if !pool.prune(sender, *nonce.as_ref().unwrap_or(&0), Instant::now()) {
+            if !pool.prune(sender, nonce.as_ref().ok().copied(), Instant::now()) {
                 return;
             }
             nonce.ok().and_then(|nonce| take_submission(&mut pool, sender, nonce))

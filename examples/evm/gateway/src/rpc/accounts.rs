@@ -1,40 +1,41 @@
 //! The methods that read one value of the state.
 
-use super::{Args, blocks};
+use super::{Answer, Args, Caller, blocks};
+use crate::clients::Use;
 use crate::error::Result;
-use crate::{Gateway, pool};
+use crate::pool;
 use alloy_eips::BlockId;
 use alloy_primitives::{Bytes, U64, U256};
 use evm_chain::storage::Key;
-use serde_json::{Value, json};
-use std::sync::Arc;
 
-pub async fn balance(gateway: Arc<Gateway>, args: Args) -> Result<Value> {
-    let state = blocks::state(&gateway, args.optional(1)?).await?;
-    Ok(json!(state.account(args.required(0)?).await?.balance))
+pub async fn balance(caller: &Caller, args: Args<'_>) -> Result<Answer> {
+    let state = blocks::state(caller, args.optional(1)?).await?;
+    caller.answer(caller.read(state.account(args.required(0)?)).await?.balance)
 }
 
-pub async fn nonce(gateway: Arc<Gateway>, args: Args) -> Result<Value> {
+pub async fn nonce(caller: &Caller, args: Args<'_>) -> Result<Answer> {
     let (address, block) = (args.required(0)?, args.optional(1)?);
     let mut pooled = vec![];
     if block == Some(BlockId::pending()) {
-        gateway.nonce_reads.note(address);
+        caller.gateway.nonce_reads.note(address);
         // A transaction enters the history before it leaves the pool, so this order of reads cannot miss it.
-        pooled = gateway.pool().nonces(address);
+        pooled = caller.gateway.pool().nonces(address);
     }
-    let account = blocks::state(&gateway, block).await?.account(address).await?;
-    Ok(json!(U64::from(pool::next_nonce(&pooled, account.nonce))))
+    let _pooled = caller.connection.hold(Use::Request, size_of_val(&pooled[..]));
+    let state = blocks::state(caller, block).await?;
+    caller.answer(U64::from(pool::next_nonce(&pooled, caller.read(state.account(address)).await?.nonce)))
 }
 
-pub async fn code(gateway: Arc<Gateway>, args: Args) -> Result<Value> {
-    let state = blocks::state(&gateway, args.optional(1)?).await?;
-    match state.account(args.required(0)?).await?.code_hash {
-        Some(hash) => Ok(json!(state.read(Key::Code(hash)).await?)),
-        None => Ok(json!(Bytes::new())),
+pub async fn code(caller: &Caller, args: Args<'_>) -> Result<Answer> {
+    let state = blocks::state(caller, args.optional(1)?).await?;
+    match caller.read(state.account(args.required(0)?)).await?.code_hash {
+        Some(hash) => caller.answer(caller.read(state.read(Key::Code(hash))).await?),
+        None => caller.answer(Bytes::new()),
     }
 }
 
-pub async fn slot(gateway: Arc<Gateway>, args: Args) -> Result<Value> {
+pub async fn slot(caller: &Caller, args: Args<'_>) -> Result<Answer> {
     let key = Key::Slot(args.required(0)?, args.required::<U256>(1)?.into());
-    Ok(json!(blocks::state(&gateway, args.optional(2)?).await?.read(key).await?))
+    let state = blocks::state(caller, args.optional(2)?).await?;
+    caller.answer(caller.read(state.read(key)).await?)
 }

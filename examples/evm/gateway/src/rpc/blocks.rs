@@ -1,78 +1,128 @@
 //! Finds the block that a request names, and answers the methods about one block.
 
-use super::Args;
-use super::json::View;
-use crate::Gateway;
+use super::json::{List, View};
+use super::{Answer, Args, Caller};
+use crate::clients::Work;
 use crate::error::{Code, Result};
 use crate::history::Snapshot;
 use crate::sequencer::At;
 use crate::state::StateAt;
 use alloy_eips::{BlockId, BlockNumberOrTag as Tag};
 use alloy_primitives::U64;
-use evm_chain::block::Block;
-use serde_json::{Value, json};
 use std::sync::Arc;
 
-/// The number can be above the newest block's. `pending` is the newest block, because the next one is unknown until
-/// the committee has ordered it.
-pub async fn resolve(gateway: &Gateway, snapshot: &Snapshot, tag: Tag) -> Result<u64> {
+/// An answer from a larger block takes too long for the threads that serve all connections.
+const SMALL_BLOCK_BYTES: usize = 32 << 10;
+
+/// Replaces the tags for which the sequencer must be asked by their block's number.
+pub async fn pin(caller: &Caller, tag: Tag) -> Result<Tag> {
+    if !matches!(tag, Tag::Finalized | Tag::Safe) {
+        return Ok(tag);
+    }
+    let gateway = &caller.gateway;
+    let header = caller.read(gateway.sequencer.head(&gateway.config, At::Final)).await?.0.header;
+    let snapshot = gateway.history.snapshot()?;
+    // Until the follower has seen a reorganization, the history has another block at that number.
+    if header.number > snapshot.newest || snapshot.header(header.number)? != header {
+        return Err(Code::Unavailable.error(format!("{tag} block not found")));
+    }
+    Ok(Tag::Number(header.number))
+}
+
+async fn pin_id(caller: &Caller, id: BlockId) -> Result<BlockId> {
+    match id {
+        BlockId::Number(tag) => Ok(pin(caller, tag).await?.into()),
+        BlockId::Hash(_) => Ok(id),
+    }
+}
+
+/// Takes a result of `pin`. The number can be above the newest block's. `pending` is the newest block, because the next
+/// one is unknown until the committee has ordered it.
+pub fn resolve(snapshot: &Snapshot, tag: Tag) -> u64 {
     match tag {
-        Tag::Number(number) => Ok(number),
-        Tag::Latest | Tag::Pending => Ok(snapshot.newest),
-        Tag::Earliest => Ok(snapshot.oldest),
-        Tag::Finalized | Tag::Safe => {
-            let header = gateway.sequencer.head(&gateway.config, At::Final).await?.0.header;
-            // Until the follower has seen a reorganization, the history has another block at that number.
-            if header.number > snapshot.newest || snapshot.header(header.number)? != header {
-                return Err(Code::Unavailable.error(format!("{tag} block not found")));
-            }
-            Ok(header.number)
-        }
+        Tag::Number(number) => number,
+        Tag::Earliest => snapshot.oldest,
+        _ => snapshot.newest,
     }
 }
 
 /// None if the chain has no such block yet.
-async fn find(gateway: &Gateway, snapshot: &Snapshot, id: BlockId) -> Result<Option<u64>> {
+fn find(snapshot: &Snapshot, id: BlockId) -> Result<Option<u64>> {
     match id {
         BlockId::Hash(hash) => snapshot.number_of(hash.block_hash),
-        BlockId::Number(tag) => Ok(Some(resolve(gateway, snapshot, tag).await?).filter(|n| *n <= snapshot.newest)),
+        BlockId::Number(tag) => Ok(Some(resolve(snapshot, tag)).filter(|number| *number <= snapshot.newest)),
     }
 }
 
-pub async fn state(gateway: &Arc<Gateway>, id: Option<BlockId>) -> Result<StateAt> {
-    let snapshot = gateway.history.snapshot()?;
-    let number = find(gateway, &snapshot, id.unwrap_or_default()).await?;
-    let number = number.ok_or_else(|| Code::Default.error("header not found"))?;
-    Ok(StateAt::new(gateway, snapshot.header(number)?))
+pub async fn state(caller: &Caller, id: Option<BlockId>) -> Result<StateAt> {
+    let id = pin_id(caller, id.unwrap_or_default()).await?;
+    let snapshot = caller.gateway.history.snapshot()?;
+    let number = find(&snapshot, id)?.ok_or_else(|| Code::Default.error("header not found"))?;
+    Ok(StateAt::new(&caller.gateway, snapshot.header(number)?))
 }
 
-/// The block that the first argument names.
-async fn named(gateway: &Gateway, args: &Args) -> Result<Option<Block>> {
-    let snapshot = gateway.history.snapshot()?;
-    find(gateway, &snapshot, args.required(0)?).await?.map(|number| snapshot.block(number)).transpose()
+/// Answers from the block whose number `locate` returns, together with whatever else it has found.
+pub async fn answer_from<T>(
+    caller: &Arc<Caller>,
+    locate: impl Fn(&Snapshot) -> Result<Option<(u64, T)>> + Send + 'static,
+    answer: impl FnOnce(&Caller, Option<(View, T)>) -> Result<Answer> + Send + 'static,
+) -> Result<Answer> {
+    {
+        let _room = caller.connection.room().await;
+        let snapshot = caller.gateway.history.snapshot()?;
+        let Some((number, found)) = locate(&snapshot)? else { return answer(caller, None) };
+        if snapshot.header_and_size(number)?.1 <= SMALL_BLOCK_BYTES {
+            return answer(caller, Some((View::new(&snapshot.block(number)?), found)));
+        }
+    }
+    let answered = caller.spawn(Work::Block, move |caller| {
+        let snapshot = caller.gateway.history.snapshot()?;
+        let Some((number, found)) = locate(&snapshot)? else { return answer(caller, None) };
+        answer(caller, Some((View::new(&snapshot.block(number)?), found)))
+    });
+    answered.await
 }
 
-pub async fn number(gateway: Arc<Gateway>, _: Args) -> Result<Value> {
-    Ok(json!(U64::from(gateway.history.snapshot()?.newest)))
+/// The answer is null if the chain has no such block.
+pub async fn answer_about(
+    caller: &Arc<Caller>,
+    id: BlockId,
+    answer: impl FnOnce(&Caller, View) -> Result<Answer> + Send + 'static,
+) -> Result<Answer> {
+    let id = pin_id(caller, id).await?;
+    let locate = move |snapshot: &Snapshot| Ok(find(snapshot, id)?.map(|number| (number, ())));
+    answer_from(caller, locate, |caller, found| match found {
+        Some((view, ())) => answer(caller, view),
+        None => caller.answer(()),
+    })
+    .await
 }
 
-pub async fn block(gateway: Arc<Gateway>, args: Args) -> Result<Value> {
+pub async fn block(caller: &Arc<Caller>, args: Args<'_>) -> Result<Answer> {
     let with_bodies = args.optional(1)?.unwrap_or(false);
-    Ok(json!(named(&gateway, &args).await?.map(|block| View::new(&block).block(with_bodies))))
+    answer_about(caller, args.required(0)?, move |caller, view| caller.answer(view.block(with_bodies))).await
 }
 
-pub async fn transaction_count(gateway: Arc<Gateway>, args: Args) -> Result<Value> {
-    Ok(json!(named(&gateway, &args).await?.map(|block| U64::from(block.transactions.len()))))
+pub async fn transaction_count(caller: &Arc<Caller>, args: Args<'_>) -> Result<Answer> {
+    answer_about(caller, args.required(0)?, |caller, view| caller.answer(U64::from(view.block.transactions.len())))
+        .await
 }
 
-pub async fn transaction(gateway: Arc<Gateway>, args: Args) -> Result<Value> {
+pub async fn uncle_count(caller: &Arc<Caller>, args: Args<'_>) -> Result<Answer> {
+    answer_about(caller, args.required(0)?, |caller, _| caller.answer(U64::ZERO)).await
+}
+
+pub async fn transaction(caller: &Arc<Caller>, args: Args<'_>) -> Result<Answer> {
     let index: usize = args.required::<U64>(1)?.saturating_to();
-    let block = named(&gateway, &args).await?.filter(|block| index < block.transactions.len());
-    Ok(json!(block.map(|block| View::new(&block).transaction(index))))
+    answer_about(caller, args.required(0)?, move |caller, view| {
+        caller.answer((index < view.block.transactions.len()).then(|| view.transaction(index)))
+    })
+    .await
 }
 
-pub async fn receipts(gateway: Arc<Gateway>, args: Args) -> Result<Value> {
-    let Some(block) = named(&gateway, &args).await? else { return Ok(Value::Null) };
-    let view = View::new(&block);
-    Ok((0..block.transactions.len()).map(|index| view.receipt(index)).collect())
+pub async fn receipts(caller: &Arc<Caller>, args: Args<'_>) -> Result<Answer> {
+    answer_about(caller, args.required(0)?, |caller, view| {
+        caller.answer(List(|| (0..view.block.transactions.len()).map(move |index| view.receipt(index))))
+    })
+    .await
 }

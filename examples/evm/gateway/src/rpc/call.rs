@@ -1,14 +1,15 @@
 //! `eth_call` and `eth_estimateGas`. They run the kernel's code for a transaction, and keep none of its changes.
 
-use super::{Args, blocks, heavy};
-use crate::Gateway;
+use super::caller::Budget;
+use super::{Answer, Args, Caller, blocks};
+use crate::clients::Work;
 use crate::error::{Code, Error, Result};
 use crate::state::StateAt;
 use alloy_consensus::Header;
 use alloy_eips::BlockId;
 use alloy_primitives::{B256, Bytes, TxKind, U64, U256, keccak256};
-use alloy_rpc_types_eth::TransactionRequest;
 use alloy_rpc_types_eth::state::StateOverride;
+use alloy_rpc_types_eth::{BlockOverrides, TransactionRequest};
 use alloy_sol_types::{Panic, Revert, SolError};
 use evm_chain::config::Config;
 use evm_chain::state::State;
@@ -16,66 +17,90 @@ use evm_chain::storage::{Account, Key, Storage, StorageError};
 use evm_chain::{builder, evm, limits, transaction};
 use revm::context::TxEnv;
 use revm::context::result::{ExecutionResult, HaltReason};
-use serde_json::{Value, json};
 use std::cell::Cell;
 use std::sync::Arc;
-use std::time::{Duration, Instant, SystemTime};
+use std::time::{Duration, SystemTime};
 use tokio::runtime::Handle;
 
 /// A simulation can read thousands of keys from a slow sequencer. The limit is geth's.
 const TIMEOUT: Duration = Duration::from_secs(5);
 
+/// Of the state. Each key counts with `KEY_BYTES` more, and code twice, because revm keeps a copy.
+const READ_BYTES: usize = 64 << 20;
+const KEY_BYTES: usize = 256;
+
+/// A call may use a whole block's gas. An estimate is for a transaction, and has that limit.
+const CALL_GAS: u64 = limits::BLOCK_GAS;
+
 /// An estimate may exceed the least gas by this fraction, which saves most rounds of the search.
 const ESTIMATE_TOLERANCE: u64 = 64;
 
-pub async fn call(gateway: Arc<Gateway>, args: Args) -> Result<Value> {
+pub async fn call(caller: &Arc<Caller>, args: Args<'_>) -> Result<Answer> {
     let in_next_block = args.optional(1)? == Some(BlockId::pending());
-    simulate(gateway, args, in_next_block, |simulation| match simulation.run(simulation.transaction.gas_limit)? {
-        ExecutionResult::Success { output, .. } => Ok(json!(output.into_data())),
-        failure => Err(to_error(failure)),
+    simulate(caller, Request::parse(&args, in_next_block)?, |caller, simulation| {
+        match simulation.run(simulation.transaction.gas_limit)? {
+            ExecutionResult::Success { output, .. } => caller.answer(output.into_data()),
+            failure => Err(to_error(failure)),
+        }
     })
     .await
 }
 
-pub async fn estimate_gas(gateway: Arc<Gateway>, args: Args) -> Result<Value> {
+pub async fn estimate_gas(caller: &Arc<Caller>, args: Args<'_>) -> Result<Answer> {
     // The newest block of an idle chain can be old, and the transaction will see the present time.
     let in_next_block = args.optional::<BlockId>(1)?.is_none_or(|block| block.is_latest() || block.is_pending());
-    simulate(gateway, args, in_next_block, |simulation| Ok(json!(U64::from(simulation.least_gas()?)))).await
+    let mut request = Request::parse(&args, in_next_block)?;
+    // As in geth, a limit that no transaction can have stands for none.
+    request.transaction.gas = request.transaction.gas.filter(|gas| *gas >= 21_000);
+    simulate(caller, request, |caller, simulation| caller.answer(U64::from(simulation.least_gas()?))).await
+}
+
+struct Request {
+    transaction: TransactionRequest,
+    block: Option<BlockId>,
+    in_next_block: bool,
+    overrides: StateOverride,
+}
+
+impl Request {
+    fn parse(args: &Args, in_next_block: bool) -> Result<Box<Self>> {
+        if args.optional(3)?.is_some_and(|changed: BlockOverrides| changed != BlockOverrides::default()) {
+            return Err(Code::InvalidParams.error("invalid argument 3: block overrides are not supported"));
+        }
+        let (transaction, block, overrides) = (args.required(0)?, args.optional(1)?, args.optional(2)?);
+        Ok(Box::new(Self { transaction, block, in_next_block, overrides: overrides.unwrap_or_default() }))
+    }
 }
 
 async fn simulate(
-    gateway: Arc<Gateway>,
-    args: Args,
-    in_next_block: bool,
-    job: fn(&mut Simulation) -> Result<Value>,
-) -> Result<Value> {
-    let (request, overrides) = (args.required(0)?, args.optional(2)?.unwrap_or_default());
-    if args.optional::<Value>(3)?.is_some() {
-        return Err(Code::InvalidParams.error("invalid argument 3: block overrides are not supported"));
-    }
-    let state = blocks::state(&gateway, args.optional(1)?).await?;
-    heavy(move || {
-        let storage = Overridden { state, overrides, deadline: Instant::now() + TIMEOUT, failure: Cell::new(None) };
-        let result = Simulation::new(&gateway.config, &storage, request, in_next_block).and_then(|mut it| job(&mut it));
+    caller: &Arc<Caller>,
+    request: Box<Request>,
+    job: impl FnOnce(&Caller, &mut Simulation) -> Result<Answer> + Send + 'static,
+) -> Result<Answer> {
+    let state = blocks::state(caller, request.block).await?;
+    let simulated = caller.spawn(Work::Job, move |caller| {
+        let Request { transaction, in_next_block, overrides, .. } = *request;
+        let budget = Budget::new(caller, TIMEOUT, READ_BYTES);
+        let storage = Overridden { state, overrides, budget, failure: Cell::new(None) };
+        let simulation = Simulation::new(&caller.gateway.config, &storage, transaction, in_next_block);
+        let result = simulation.and_then(|mut simulation| job(caller, &mut simulation));
         storage.failure.take().map_or(result, Err)
-    })
-    .await
+    });
+    simulated.await
 }
 
 /// A block's state with a request's overrides. revm cannot wait asynchronously, so a read blocks the thread.
 struct Overridden {
     state: StateAt,
     overrides: StateOverride,
-    deadline: Instant,
+    budget: Budget,
     /// Why a read failed. revm would return only the message, without the code.
     failure: Cell<Option<Error>>,
 }
 
 impl Overridden {
     fn value(&self, key: Key) -> Result<Bytes> {
-        if Instant::now() > self.deadline {
-            return Err(Code::Default.error(format!("execution aborted (timeout = {TIMEOUT:?})")));
-        }
+        self.budget.spend(KEY_BYTES)?;
         if let Key::Slot(address, slot) = key
             && let Some(changed) = self.overrides.get(&address)
         {
@@ -87,11 +112,16 @@ impl Overridden {
                 return Ok((*value).into());
             }
         }
-        Handle::current().block_on(self.state.read(key))
+        let value = Handle::current().block_on(self.state.read(key))?;
+        self.budget.spend(2 * value.len())?;
+        Ok(value)
     }
 
     fn apply_to_accounts(&self, state: &mut State) -> Result<()> {
         for (&address, changed) in &self.overrides {
+            if changed.state.is_some() && changed.state_diff.is_some() {
+                return Err(Code::Default.error(format!("account {address} has both 'state' and 'stateDiff'")));
+            }
             let old = state.account(address)?;
             let mut code_hash = old.code_hash.unwrap_or_default();
             if let Some(code) = &changed.code {
@@ -117,6 +147,7 @@ impl Storage for Overridden {
 
 struct Simulation<'a> {
     config: &'a Config,
+    budget: &'a Budget,
     state: State<'a>,
     header: Header,
     /// With the most gas that the request and the sender's balance allow.
@@ -145,13 +176,16 @@ impl<'a> Simulation<'a> {
             // With less than the cheapest transaction's gas, the error should be about the balance.
             transaction.gas_limit = affordable.clamp(21_000, transaction.gas_limit);
         }
-        Ok(Self { config, state, header, transaction })
+        Ok(Self { config, budget: &storage.budget, state, header, transaction })
     }
 
     fn run(&mut self, gas_limit: u64) -> Result<ExecutionResult> {
-        let transaction = TxEnv { gas_limit, ..self.transaction.clone() };
-        transaction::check_gas(&transaction, self.header.base_fee_per_gas.unwrap_or(0))?;
+        self.budget.spend(0)?;
+        let capped = TxEnv { gas_limit: gas_limit.min(limits::TRANSACTION_GAS), ..self.transaction.clone() };
+        transaction::check_gas(&capped, self.header.base_fee_per_gas.unwrap_or(0))?;
+        let transaction = TxEnv { gas_limit, ..capped };
         let mut rules = evm::rules(self.config);
+        rules.tx_gas_limit_cap = Some(CALL_GAS);
         rules.disable_nonce_check = true;
         // The sender may be a contract.
         rules.disable_eip3607 = true;
@@ -159,7 +193,7 @@ impl<'a> Simulation<'a> {
     }
 
     fn least_gas(&mut self) -> Result<u64> {
-        let mut enough = self.transaction.gas_limit;
+        let mut enough = self.transaction.gas_limit.min(limits::TRANSACTION_GAS);
         let spent = match self.run(enough)? {
             ExecutionResult::Success { gas, .. } => gas.total_gas_spent().max(gas.tx_gas_used()),
             ExecutionResult::Halt { reason: HaltReason::OutOfGas(_), .. } => {
@@ -203,7 +237,7 @@ fn to_env(request: TransactionRequest, config: &Config) -> Result<TxEnv> {
     Ok(TxEnv {
         tx_type: 2,
         caller: request.from.unwrap_or_default(),
-        gas_limit: request.gas.unwrap_or(u64::MAX).min(limits::TRANSACTION_GAS),
+        gas_limit: request.gas.unwrap_or(u64::MAX).min(CALL_GAS),
         gas_price,
         gas_priority_fee: Some(tip.min(gas_price)),
         kind: request.to.unwrap_or(TxKind::Create),

@@ -1,20 +1,22 @@
 //! `eth_feeHistory`.
 
-use super::{Args, blocks, heavy};
-use crate::Gateway;
+use super::{Answer, Args, Caller, blocks};
+use crate::clients::Work;
 use crate::error::{Code, Result};
 use alloy_consensus::Transaction as _;
 use alloy_primitives::U64;
 use alloy_rpc_types_eth::FeeHistory;
 use evm_chain::block::Block;
-use serde_json::{Value, json};
 use std::sync::Arc;
 
 // As in geth.
 const BLOCKS_MAX: u64 = 1024;
 const PERCENTILES_MAX: usize = 100;
 
-pub async fn history(gateway: Arc<Gateway>, args: Args) -> Result<Value> {
+/// The answer leaves out older blocks once it has read this much.
+const READ_BYTES: usize = 64 << 20;
+
+pub async fn history(caller: &Arc<Caller>, args: Args<'_>) -> Result<Answer> {
     let count = args.required::<U64>(0)?.to::<u64>().min(BLOCKS_MAX);
     let percentiles: Vec<f64> = args.optional(2)?.unwrap_or_default();
     let are_in_range = percentiles.iter().all(|percentile| (0.0..=100.0).contains(percentile));
@@ -23,28 +25,35 @@ pub async fn history(gateway: Arc<Gateway>, args: Args) -> Result<Value> {
         return Err(Code::Default.error(format!("invalid reward percentile: expected {expected}")));
     }
 
-    let snapshot = gateway.history.snapshot()?;
-    let (last, head) = (blocks::resolve(&gateway, &snapshot, args.required(1)?).await?, snapshot.newest);
-    if last > head {
-        return Err(Code::Default.error(format!("request beyond head block: requested {last}, head {head}")));
-    }
-    let first = (last + 1).saturating_sub(count).max(snapshot.oldest.min(last));
+    let last = blocks::pin(caller, args.required(1)?).await?;
+    let answer = caller.spawn(Work::Job, move |caller| {
+        let snapshot = caller.gateway.history.snapshot()?;
+        let (last, head) = (blocks::resolve(&snapshot, last), snapshot.newest);
+        if last > head {
+            return Err(Code::Default.error(format!("request beyond head block: requested {last}, head {head}")));
+        }
+        let first = (last + 1).saturating_sub(count).max(snapshot.oldest.min(last));
 
-    heavy(move || {
-        let base_fee = gateway.config.base_fee;
-        let mut history = FeeHistory { oldest_block: first, ..FeeHistory::default() };
-        for number in first..=last {
-            let header = snapshot.header(number)?;
-            history.gas_used_ratio.push(header.gas_used as f64 / header.gas_limit as f64);
+        let base_fee = caller.gateway.config.base_fee;
+        let (mut history, mut bytes) = (FeeHistory { oldest_block: first, ..FeeHistory::default() }, 0);
+        for number in (first..=last).rev() {
+            let (header, size) = snapshot.header_and_size(number)?;
+            history.oldest_block = number;
+            history.gas_used_ratio.insert(0, header.gas_used as f64 / header.gas_limit as f64);
             if !percentiles.is_empty() {
-                history.reward.get_or_insert_default().push(tips(&snapshot.block(number)?, base_fee, &percentiles));
+                let tips = tips(&snapshot.block(number)?, base_fee, &percentiles);
+                history.reward.get_or_insert_default().insert(0, tips);
+            }
+            bytes += size;
+            if bytes > READ_BYTES {
+                break;
             }
         }
         // The list includes the next block.
         history.base_fee_per_gas = vec![base_fee.into(); history.gas_used_ratio.len() + 1];
-        Ok(json!(history))
-    })
-    .await
+        caller.answer(history)
+    });
+    answer.await
 }
 
 /// The tip at each percentile of the block's gas.

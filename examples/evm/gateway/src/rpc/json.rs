@@ -2,15 +2,33 @@
 
 use alloy_consensus::transaction::Recovered;
 use alloy_consensus::{BlockBody, Transaction as _, TxEnvelope};
-use alloy_primitives::{Address, B256, U256};
+use alloy_primitives::{Address, B256, Log, U256};
 use alloy_rlp::Encodable;
 use alloy_rpc_types_eth as rpc;
 use evm_chain::block::Block;
-use serde_json::{Value, json};
+use serde::{Serialize, Serializer};
+
+/// A list whose items are built while it is serialized, so that the limit of an answer also ends that work.
+pub struct List<F>(pub F);
+
+impl<F: Fn() -> I, I: Iterator<Item: Serialize>> Serialize for List<F> {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        serializer.collect_seq(self.0())
+    }
+}
+
+#[derive(Serialize)]
+#[serde(rename_all = "camelCase")]
+pub struct Receipt {
+    #[serde(flatten)]
+    ethereum: rpc::TransactionReceipt,
+    l1_fee: U256,
+}
 
 /// A block with its hash, which every part of it repeats.
+#[derive(Clone, Copy)]
 pub struct View<'a> {
-    block: &'a Block,
+    pub block: &'a Block,
     hash: B256,
 }
 
@@ -55,13 +73,17 @@ impl<'a> View<'a> {
         }
     }
 
-    pub fn receipt(&self, index: usize) -> Value {
+    pub fn receipt(&self, index: usize) -> Receipt {
         let (header, executed) = (&self.block.header, &self.block.transactions[index]);
         let envelope = executed.envelope();
-        let mut logs = self.logs_of(index).into_iter();
-        let mut receipt = json!(rpc::TransactionReceipt {
-            inner: executed.receipt(envelope.tx_type()).map_logs(|_| logs.next()),
-            transaction_hash: executed.hash(),
+        let mut log_index: u64 = self.block.transactions[..index].iter().map(|each| each.logs.len() as u64).sum();
+        let hash = executed.hash();
+        let ethereum = rpc::TransactionReceipt {
+            inner: executed.receipt(envelope.tx_type()).map_logs(|log| {
+                log_index += 1;
+                self.log(log, index, hash, log_index - 1)
+            }),
+            transaction_hash: hash,
             transaction_index: Some(index as u64),
             block_hash: Some(self.hash),
             block_number: Some(header.number),
@@ -72,32 +94,33 @@ impl<'a> View<'a> {
             from: executed.sender,
             to: envelope.to(),
             contract_address: envelope.is_create().then(|| executed.sender.create(envelope.nonce())),
-        });
-        receipt["l1Fee"] = json!(executed.l1_fee);
-        receipt
+        };
+        Receipt { ethereum, l1_fee: executed.l1_fee }
     }
 
-    pub fn logs(&self) -> impl Iterator<Item = rpc::Log> {
-        (0..self.block.transactions.len()).flat_map(|index| self.logs_of(index))
-    }
-
-    fn logs_of(&self, index: usize) -> Vec<rpc::Log> {
-        let Block { header, transactions, .. } = self.block;
-        let first_index: usize = transactions[..index].iter().map(|each| each.logs.len()).sum();
-        let transaction_hash = transactions[index].hash();
-        let numbered = transactions[index].logs.iter().zip(first_index as u64..);
-        numbered
-            .map(|(log, log_index)| rpc::Log {
-                inner: log.clone(),
-                block_hash: Some(self.hash),
-                block_number: Some(header.number),
-                block_timestamp: Some(header.timestamp),
-                transaction_hash: Some(transaction_hash),
-                transaction_index: Some(index as u64),
-                log_index: Some(log_index),
-                removed: false,
+    pub fn logs(self, filter: &'a rpc::Filter) -> impl Iterator<Item = rpc::Log> + Send {
+        let mut next_index = 0;
+        self.block.transactions.iter().enumerate().flat_map(move |(index, executed)| {
+            let numbered = executed.logs.iter().zip(next_index..);
+            next_index += executed.logs.len() as u64;
+            let mut hash = None;
+            numbered.filter(|(log, _)| filter.matches(log)).map(move |(log, log_index)| {
+                self.log(log.clone(), index, *hash.get_or_insert_with(|| executed.hash()), log_index)
             })
-            .collect()
+        })
+    }
+
+    fn log(&self, inner: Log, transaction_index: usize, transaction_hash: B256, log_index: u64) -> rpc::Log {
+        rpc::Log {
+            inner,
+            block_hash: Some(self.hash),
+            block_number: Some(self.block.header.number),
+            block_timestamp: Some(self.block.header.timestamp),
+            transaction_hash: Some(transaction_hash),
+            transaction_index: Some(transaction_index as u64),
+            log_index: Some(log_index),
+            removed: false,
+        }
     }
 }
 

@@ -1,17 +1,19 @@
 //! Searches the history for logs.
 
+use super::caller::Budget;
 use super::json::View;
-use super::{Args, blocks, heavy};
-use crate::Gateway;
-use crate::error::{Code, Result};
-use alloy_rpc_types_eth::{Filter, FilterBlockOption, Log};
-use evm_chain::block::Block;
-use serde_json::{Value, json};
+use super::{Answer, Caller, blocks};
+use crate::clients::{Use, Work};
+use crate::error::{Code, Error, Result};
+use alloy_rpc_types_eth::{Filter, FilterBlockOption};
 use std::sync::Arc;
+use std::time::Duration;
 
 const BLOCKS_MAX: u64 = 100_000;
-pub const RESULTS_MAX: usize = 10_000;
+const RESULTS_MAX: usize = 10_000;
 const RESULT_BYTES_MAX: usize = 10 << 20;
+const READ_BYTES: usize = 512 << 20;
+const TIMEOUT: Duration = Duration::from_secs(10);
 
 /// As in geth.
 const ALTERNATIVES_MAX: usize = 1000;
@@ -23,29 +25,32 @@ pub fn check(filter: Filter) -> Result<Filter> {
     Ok(filter)
 }
 
-/// Ignores the filter's range of blocks.
-pub fn matching(block: &Block, filter: &Filter) -> Vec<Log> {
-    if !filter.matches_bloom(block.header.logs_bloom) {
-        return vec![];
+pub async fn search(caller: &Arc<Caller>, mut filter: Filter) -> Result<Answer> {
+    if let FilterBlockOption::Range { from_block, to_block } = &mut filter.block_option {
+        for tag in [from_block, to_block] {
+            *tag = Some(blocks::pin(caller, tag.unwrap_or_default()).await?);
+        }
     }
-    View::new(block).logs().filter(|log| filter.matches(&log.inner)).collect()
+    // `eth_getFilterLogs` has a short request, and a filter of any size.
+    let _filter = caller.connection.hold(Use::Request, filter_bytes(&filter));
+    caller.spawn(Work::Job, move |caller| run(caller, &filter)).await
 }
 
-pub async fn get(gateway: Arc<Gateway>, args: Args) -> Result<Value> {
-    search(&gateway, check(args.required(0)?)?).await
+/// About what a filter takes in memory.
+pub fn filter_bytes(filter: &Filter) -> usize {
+    100 * (filter.address.len() + filter.topics.iter().map(|topic| topic.len()).sum::<usize>())
 }
 
-pub async fn search(gateway: &Gateway, filter: Filter) -> Result<Value> {
-    let snapshot = gateway.history.snapshot()?;
+fn run(caller: &Caller, filter: &Filter) -> Result<Answer> {
+    let snapshot = caller.gateway.history.snapshot()?;
     let (first, last) = match filter.block_option {
         FilterBlockOption::AtBlockHash(hash) => {
             let number = snapshot.number_of(hash)?.ok_or_else(|| Code::Default.error("unknown block"))?;
             (number, number)
         }
-        FilterBlockOption::Range { from_block, to_block } => (
-            blocks::resolve(gateway, &snapshot, from_block.unwrap_or_default()).await?,
-            blocks::resolve(gateway, &snapshot, to_block.unwrap_or_default()).await?,
-        ),
+        FilterBlockOption::Range { from_block, to_block } => {
+            [from_block, to_block].map(|tag| blocks::resolve(&snapshot, tag.unwrap_or_default())).into()
+        }
     };
     if first > last {
         return Err(Code::InvalidParams.error("invalid block range params"));
@@ -57,23 +62,25 @@ pub async fn search(gateway: &Gateway, filter: Filter) -> Result<Value> {
         return Err(Code::LimitExceeded.error(format!("exceed maximum block range {BLOCKS_MAX}")));
     }
 
-    heavy(move || {
-        let (mut found, mut bytes) = (vec![], 0);
-        for number in first..=last {
-            let header = snapshot.header(number)?;
-            if header.logs_bloom.is_zero() || !filter.matches_bloom(header.logs_bloom) {
-                continue;
-            }
-            let logs = matching(&snapshot.block(number)?, &filter);
-            bytes += logs.iter().map(|log| log.data().data.len()).sum::<usize>();
-            found.extend(logs);
+    let budget = Budget::new(caller, TIMEOUT, READ_BYTES);
+    let (mut found, mut bytes) = (vec![], 0);
+    for number in first..=last {
+        let (header, size) = snapshot.header_and_size(number)?;
+        budget.spend(size).map_err(|Error { message, .. }| {
+            Code::LimitExceeded.error(format!("block range too large: {message} at block {number}"))
+        })?;
+        if header.logs_bloom.is_zero() || !filter.matches_bloom(header.logs_bloom) {
+            continue;
+        }
+        for log in View::new(&snapshot.block(number)?).logs(filter) {
+            bytes += log.data().data.len();
+            found.push(log);
             // A client cannot ask for less than one block.
             if first < last && (found.len() > RESULTS_MAX || bytes > RESULT_BYTES_MAX) {
                 let limits = format!("{RESULTS_MAX} results or {RESULT_BYTES_MAX} bytes");
                 return Err(Code::LimitExceeded.error(format!("query returned more than {limits} at block {number}")));
             }
         }
-        Ok(json!(found))
-    })
-    .await
+    }
+    caller.answer(found)
 }

@@ -1,6 +1,7 @@
 //! Tests of the whole gateway, through its table of methods. The follower moves only when a test says so.
 
 mod fake_sequencer;
+mod limits;
 mod reading;
 mod sending;
 
@@ -11,7 +12,6 @@ use alloy_primitives::{Address, B128, Bytes};
 use evm_chain::block::Block;
 use evm_chain::testing::{Chain, Made};
 use fake_sequencer::Fake;
-use jsonrpsee::RpcModule;
 use serde_json::{Value, json};
 use std::path::PathBuf;
 use std::sync::{Arc, Mutex, MutexGuard};
@@ -22,7 +22,7 @@ const HISTORY_BYTES: u64 = 400_000;
 struct World {
     fake: Arc<Mutex<Fake>>,
     gateway: Arc<Gateway>,
-    methods: RpcModule<Gateway>,
+    session: rpc::Session,
     directory: PathBuf,
 }
 
@@ -32,7 +32,10 @@ impl World {
         let directory = std::env::temp_dir().join(format!("evm-gateway-{}", B128::random()));
         let history = History::open(&directory, history_blocks, HISTORY_BYTES, &Block::genesis(&config)).unwrap();
         let gateway = Gateway::new(config, Sequencer::new(&fake_sequencer::start(fake.clone()), None), history);
-        Self { fake, methods: rpc::methods(gateway.clone()), gateway, directory }
+        let client = [127, 0, 0, 1].into();
+        let connection = gateway.clients.connect(client);
+        let session = rpc::Session { gateway: gateway.clone(), connection, client, socket: None };
+        Self { fake, session, gateway, directory }
     }
 
     fn fake(&self) -> MutexGuard<'_, Fake> {
@@ -60,10 +63,13 @@ impl World {
         tokio::select! { answer = request => answer, () = follow => unreachable!() }
     }
 
+    async fn send(&self, message: &Value) -> Value {
+        let answer = rpc::handle(&self.session, message.to_string().as_bytes(), &Default::default()).await;
+        serde_json::from_slice(answer.unwrap().as_ref()).unwrap()
+    }
+
     async fn request(&self, method: &str, params: Value) -> Value {
-        let request = json!({"jsonrpc": "2.0", "id": 1, "method": method, "params": params});
-        let (response, _) = self.methods.raw_json_request(&request.to_string(), 1).await.unwrap();
-        serde_json::from_str(response.get()).unwrap()
+        self.send(&json!({"jsonrpc": "2.0", "id": 1, "method": method, "params": params})).await
     }
 
     async fn result(&self, method: &str, params: Value) -> Value {
@@ -75,6 +81,11 @@ impl World {
         let response = self.request(method, params).await;
         response.get("error").unwrap_or_else(|| panic!("{method}: {response}")).clone()
     }
+}
+
+/// None if the future has to wait.
+async fn poll_once<T>(future: impl Future<Output = T>) -> Option<T> {
+    tokio::select! { biased; result = future => Some(result), () = async {} => None }
 }
 
 impl Drop for World {

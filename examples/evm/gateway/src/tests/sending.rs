@@ -1,9 +1,10 @@
 use super::{CAROL, World};
 use crate::nonce_reads::CLIENT_CACHE_TIME;
-use crate::pool::{LIFETIME, NONCES_AHEAD, POOL_BYTES, Pool};
+use crate::pool::{LIFETIME, NONCES_AHEAD, POOL_BYTES, Pool, SENDER_WAITING_BYTES};
 use crate::sequencer::pack;
-use alloy_consensus::TxEip1559;
-use alloy_primitives::{Bytes, U256, keccak256};
+use alloy_consensus::{SignableTransaction, TxEip1559};
+use alloy_primitives::{Address, Bytes, Signature, U256, keccak256};
+use evm_chain::storage::Account;
 use evm_chain::testing::*;
 use evm_chain::transaction::Transaction;
 use serde_json::json;
@@ -90,21 +91,53 @@ fn the_pool_refuses_as_geth_does() {
     assert!(add(pool, payment(NONCES_AHEAD)).unwrap_err().starts_with("nonce too high"));
 }
 
-#[test]
-fn transactions_behind_a_gap_get_half_of_the_pool_and_expire() {
-    let pool = &mut Pool::default();
-    let chain = Chain::default();
-    let takes_large = |pool: &mut Pool, nonce| {
-        let small = Transaction::decode(ALICE.sign(payment(nonce)), &chain.config).unwrap();
-        pool.add(Transaction { raw: vec![0; 127 << 10].into(), ..small }, &chain.account(ALICE.address())).is_ok()
-    };
-    let held = (1..NONCES_AHEAD).take_while(|nonce| takes_large(pool, *nonce)).count();
-    assert_eq!(held, POOL_BYTES / 2 / (128 << 10));
-    assert!(takes_large(pool, 0));
+/// Adds a transaction that counts 128 KiB.
+fn add_large(pool: &mut Pool, sender: u8, nonce: u64) -> Result<(), String> {
+    let envelope = call(nonce, CAROL, 0, &[sender]).into_signed(Signature::test_signature()).into();
+    let (raw, sender) = (vec![0; 127 << 10].into(), Address::repeat_byte(sender));
+    let account = Account { balance: FUNDS, ..Account::default() };
+    pool.add(Transaction { raw, envelope, sender, l1_fee: U256::ZERO }, &account).map(drop).map_err(|it| it.message)
+}
 
-    assert!(pool.prune(ALICE.address(), 0, Instant::now()));
-    assert!(!pool.prune(ALICE.address(), 0, Instant::now() + 2 * LIFETIME));
-    assert!(takes_large(pool, 500));
+#[test]
+fn senders_with_a_missing_nonce_cannot_keep_others_out() {
+    let pool = &mut Pool::default();
+    let held = (1..).take_while(|nonce| add_large(pool, 1, *nonce).is_ok()).count();
+    assert_eq!(held, SENDER_WAITING_BYTES / (128 << 10));
+    assert!(add_large(pool, 1, 99).unwrap_err().starts_with("account limit exceeded"));
+
+    for sender in 2..=200 {
+        let _ = (1..).try_for_each(|nonce| add_large(pool, sender, nonce));
+    }
+    assert_eq!(pool.size().1, POOL_BYTES / 4 * 3);
+    add(pool, payment(1)).unwrap();
+    for sender in 201..=255 {
+        (0..2).for_each(|nonce| add_large(pool, sender, nonce).unwrap());
+    }
+    assert_eq!(pool.nonces(ALICE.address()), [1]);
+}
+
+#[test]
+fn one_sender_gets_half_of_the_pool_and_evicts_no_smaller_one() {
+    let pool = &mut Pool::default();
+    add_large(pool, 2, 1).unwrap();
+    let held = (0..).take_while(|nonce| add_large(pool, 1, *nonce).is_ok()).count();
+    assert_eq!(held, POOL_BYTES / 2 / (128 << 10) - 1);
+    assert_eq!(pool.nonces(Address::repeat_byte(2)), [1]);
+    add_large(pool, 2, 0).unwrap();
+    add(pool, payment(5)).unwrap();
+}
+
+#[test]
+fn only_a_transaction_behind_a_missing_nonce_expires() {
+    let pool = &mut Pool::default();
+    [0, 1, 3].into_iter().for_each(|nonce| add(pool, payment(nonce)).unwrap());
+    assert!(pool.prune(ALICE.address(), Some(1), Instant::now()));
+    assert_eq!(pool.nonces(ALICE.address()), [1, 3]);
+    assert!(pool.prune(ALICE.address(), None, Instant::now() + 2 * LIFETIME));
+    assert_eq!(pool.nonces(ALICE.address()), [1]);
+    assert!(!pool.prune(ALICE.address(), Some(2), Instant::now()));
+    assert_eq!(pool.size(), (0, 0));
 }
 
 #[test]
