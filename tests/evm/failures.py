@@ -3,6 +3,8 @@
 import contextlib
 import json
 
+from crashes import crashes
+
 from tests.lib import evm
 from tests.lib.evm import ADDRESSES, KEYS
 from tests.lib.harness import Cluster, check, free_port_base, step, until
@@ -13,8 +15,8 @@ HISTORY_PRUNED = 4444
 
 
 class Story:
-    def __init__(self, project, cluster):
-        self.project, self.cluster, self.nonce = project, cluster, 0
+    def __init__(self, project, cluster, is_long):
+        self.project, self.cluster, self.is_long, self.nonce = project, cluster, is_long, 0
         cluster.make_committee()
         cluster.start_all("--init")
         self.rollup = evm.EvmRollup(cluster)
@@ -157,9 +159,9 @@ def prune(story):
 
 
 def failures(world):
-    """Finality, a forced call, deposits and withdrawals, restarts, and pruning."""
+    """Finality, a forced call, deposits and withdrawals, restarts, pruning, and crashes under traffic."""
     (folder := world.directory / "failures").mkdir()
     with contextlib.closing(Cluster(folder, world.build, count=4)) as cluster:
-        story = Story(world.project, cluster)
-        for chapter in reorganize, bridge, restart, prune:
+        story = Story(world.project, cluster, world.args.long)
+        for chapter in reorganize, bridge, restart, prune, crashes:
             chapter(story)

@@ -8,6 +8,7 @@ import subprocess
 import sys
 
 from failures import failures
+from history import history
 from limits import limits
 from start import start
 from tools import foundry, hardhat
@@ -97,7 +98,7 @@ def upgraded(world):
 
 
 PARTS = {each.__name__: each for each in (unit, foundry, libraries, hardhat, differential, rpc, limits, start, guide,
-                                          failures, stored, upgraded)}
+                                          failures, history, stored, upgraded)}
 
 
 def part(name):
@@ -108,6 +109,7 @@ def part(name):
 
 def options(parser):
     parser.add_argument("parts", nargs="*", type=part, help=f"default: {' '.join(PARTS)}")
+    parser.add_argument("--long", action="store_true", help="adds the slow cases of history and failures")
     parser.add_argument("--seeds", nargs="+", type=int, default=[1], help="of the differential test")
     parser.add_argument("--rounds", type=int, default=25, help="of 20 transactions, for each seed; at least 5")
 

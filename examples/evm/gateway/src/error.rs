@@ -84,10 +84,10 @@ macro_rules! internal_errors {
 
 internal_errors! {
     alloy_rlp::Error => "a block does not have this gateway's format",
-    redb::CommitError => "history",
-    redb::SetDurabilityError => "history",
-    redb::StorageError => "history",
-    redb::TableError => "history",
-    redb::TransactionError => "history",
+    redb::CommitError => "the data directory",
+    redb::SetDurabilityError => "the data directory",
+    redb::StorageError => "the data directory",
+    redb::TableError => "the data directory",
+    redb::TransactionError => "the data directory",
     tokio::task::JoinError => "a task failed",
 }

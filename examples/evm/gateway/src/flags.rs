@@ -18,6 +18,8 @@ Serves Ethereum's JSON-RPC, over HTTP and WebSocket, for the EVM example's rollu
   --trusted-proxy LIST  addresses or subnets, such as 127.0.0.1,10.0.0.0/8, whose X-Forwarded-For
                         names the client [default none]
   --data DIRECTORY      for the history of blocks; created if missing [default evm-gateway]
+  --peer URL            another gateway, from which to copy blocks that this one lacks; may be
+                        repeated [default none]
   --history-blocks N    how many blocks to keep [default 1000000]
   --history-mib N       how many MiB of blocks to keep; their indexes take further room [default 16384]
   --empty-blocks N      how many blocks to ask for after the last transaction, for tools that wait
@@ -31,6 +33,7 @@ pub struct Flags {
     pub listen: SocketAddr,
     pub proxies: Proxies,
     pub data: PathBuf,
+    pub peers: Vec<String>,
     pub history_blocks: u64,
     pub history_bytes: u64,
     pub empty_blocks: u8,
@@ -45,6 +48,7 @@ impl Flags {
             listen: ([127, 0, 0, 1], 8545).into(),
             proxies: Proxies::default(),
             data: "evm-gateway".into(),
+            peers: vec![],
             history_blocks: 1_000_000,
             history_bytes: 16 << 30,
             empty_blocks: 5,
@@ -53,7 +57,8 @@ impl Flags {
             let word = words.next();
             match flag.as_str() {
                 "--help" => return Ok(None),
-                "--sequencer" => flags.sequencer = value(&flag, word, "a URL")?,
+                "--sequencer" => flags.sequencer = url(&flag, word)?,
+                "--peer" => flags.peers.push(url(&flag, word)?),
                 "--token-file" => flags.authorization = Some(bearer(value(&flag, word, "a file")?)?),
                 "--listen" => flags.listen = value(&flag, word, "an address such as 127.0.0.1:8545")?,
                 "--trusted-proxy" => flags.proxies = value(&flag, word, "a list such as 127.0.0.1,10.0.0.0/8")?,
@@ -64,11 +69,16 @@ impl Flags {
                 _ => return Err(format!("{flag}: unknown flag, expected one that --help lists")),
             }
         }
-        if !flags.sequencer.parse::<hyper::Uri>().is_ok_and(|url| url.scheme_str() == Some("http")) {
-            return Err(format!("--sequencer: got {:?}, expected http://HOST:PORT", flags.sequencer));
-        }
         Ok(Some(flags))
     }
+}
+
+fn url(flag: &str, word: Option<String>) -> Result<String, String> {
+    let url: String = value(flag, word, "a URL")?;
+    if !url.parse::<hyper::Uri>().is_ok_and(|url| url.scheme_str() == Some("http")) {
+        return Err(format!("{flag}: got {url:?}, expected http://HOST:PORT"));
+    }
+    Ok(url)
 }
 
 fn bearer(file: String) -> Result<HeaderValue, String> {

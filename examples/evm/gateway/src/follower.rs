@@ -1,10 +1,12 @@
-//! Keeps the history equal to the sequencer's chain. Nothing else writes to the history.
+//! Keeps the history equal to the sequencer's chain. Nothing else changes the history's newest end.
 
 use crate::error::{Code, Result};
 use crate::sequencer::At;
 use crate::{BLOCK_UNIT_BYTES, Event, Gateway};
+use alloy_primitives::B256;
 use alloy_rlp::Encodable;
 use evm_chain::block::{Block, Head};
+use evm_chain::storage::Key;
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::task::block_in_place;
@@ -42,6 +44,7 @@ pub async fn run(gateway: &Gateway) -> Result<()> {
         if catch_up(gateway, awaited).await.is_err() {
             retry(|| catch_up(gateway, None)).await?;
         }
+        block_in_place(|| gateway.history.sync_if_due())?;
     }
 }
 
@@ -52,7 +55,7 @@ pub async fn catch_up(gateway: &Gateway, mut known: Option<(Head, u64)>) -> Resu
             Some(known) => known,
             None => gateway.sequencer.head(&gateway.config, At::Optimistic).await?,
         };
-        if move_to(gateway, &head).await? {
+        if move_to(gateway, &head, preblock).await? {
             gateway.preblock.send_replace(preblock);
             gateway.caught_up.send_replace(std::time::Instant::now());
             return Ok(());
@@ -61,25 +64,42 @@ pub async fn catch_up(gateway: &Gateway, mut known: Option<(Head, u64)>) -> Resu
 }
 
 /// Adds and removes blocks until `head` is the newest. False if the sequencer's chain may no longer have it.
-async fn move_to(gateway: &Gateway, head: &Head) -> Result<bool> {
+async fn move_to(gateway: &Gateway, head: &Head, preblock: u64) -> Result<bool> {
     let head_hash = head.header.hash_slow();
     loop {
         let snapshot = gateway.history.snapshot()?;
         let (oldest, newest) = (snapshot.oldest, snapshot.newest);
         let newest_hash = snapshot.header(newest)?.hash_slow();
+        let noted = snapshot.last_preblock(newest)?;
+        let has_head = snapshot.number_of(head_hash)?.is_some();
         drop(snapshot);
         if newest_hash == head_hash {
+            // A new committee counts its pre-blocks from 1 again.
+            if noted.is_none_or(|(number, noted)| number < newest || noted > preblock) {
+                block_in_place(|| gateway.history.note_preblock(newest, preblock))?;
+            }
             return Ok(true);
         }
+        // Block 0 is also the head of a new chain.
+        if has_head && head.header.number > 0 && noted.is_some_and(|(_, noted)| preblock < noted) {
+            return Err(Code::Unavailable.error("the sequencer is behind the gateway's history"));
+        }
         if newest + 1 < head.oldest_stored {
-            restart(gateway, head).await?;
+            if remembered_hash(gateway, head, newest).await?.is_none_or(|hash| hash == newest_hash) {
+                skip_gap(gateway, head, newest).await?;
+            } else if newest == oldest {
+                restart(gateway, head).await?;
+            } else {
+                remove_newest(gateway, newest, newest_hash)?;
+            }
             return Ok(false);
         }
 
         if newest < head.header.number {
             let Some(block) = gateway.sequencer.block(newest + 1).await? else { return Ok(false) };
             if block.header.parent_hash == newest_hash {
-                block_in_place(|| gateway.history.append(&block))?;
+                let preblock = (block.header == head.header).then_some(preblock);
+                block_in_place(|| gateway.history.append(&block, preblock))?;
                 announce(gateway, Event::Added(without_changes(block)));
                 continue;
             }
@@ -93,17 +113,51 @@ async fn move_to(gateway: &Gateway, head: &Head) -> Result<bool> {
             restart(gateway, head).await?;
             return Ok(false);
         }
-        let block = block_in_place(|| gateway.history.remove_newest(newest))?;
-        eprintln!("reorganization: removed block {newest}, {newest_hash}");
-        announce(gateway, Event::Removed(without_changes(block)));
+        remove_newest(gateway, newest, newest_hash)?;
     }
 }
 
-/// Begins again with the oldest block that the kernel has.
-async fn restart(gateway: &Gateway, head: &Head) -> Result<()> {
+fn remove_newest(gateway: &Gateway, number: u64, hash: B256) -> Result<()> {
+    let block = block_in_place(|| gateway.history.remove_newest(number))?;
+    eprintln!("reorganization: removed block {number}, {hash}");
+    announce(gateway, Event::Removed(without_changes(block)));
+    Ok(())
+}
+
+/// The hash of a block that the kernel has deleted. The state has it for `BLOCKHASH` during the next 256 blocks, and
+/// the block that overwrites it has it as an old value.
+async fn remembered_hash(gateway: &Gateway, head: &Head, number: u64) -> Result<Option<B256>> {
+    let (key, overwritten_in) = (Key::block_hash(number), number + 257);
+    let value = if overwritten_in > head.header.number {
+        Some(gateway.sequencer.stored(key).await?).filter(|it| it.written_in == number + 1).map(|it| it.value)
+    } else {
+        let changes = gateway.sequencer.block(overwritten_in).await?.map(|block| block.changes);
+        changes.into_iter().flatten().find(|change| change.key == key).map(|change| change.old)
+    };
+    Ok(value.and_then(|value| B256::try_from(&value[..]).ok()))
+}
+
+async fn check_config(gateway: &Gateway) -> Result<()> {
     if gateway.sequencer.config().await? != gateway.config {
         return Err(Code::Internal.error("the sequencer now has a chain with another /evm/config; start again"));
     }
+    Ok(())
+}
+
+/// Goes on with the oldest block that the kernel has, and leaves those before it to the backfill.
+async fn skip_gap(gateway: &Gateway, head: &Head, newest: u64) -> Result<()> {
+    check_config(gateway).await?;
+    let Some(block) = gateway.sequencer.block(head.oldest_stored).await? else { return Ok(()) };
+    block_in_place(|| gateway.history.append(&block, None))?;
+    eprintln!("the kernel has deleted blocks {} to {}, which the history lacks", newest + 1, head.oldest_stored - 1);
+    announce(gateway, Event::Gap);
+    gateway.new_gap.notify_one();
+    Ok(())
+}
+
+/// The history's only block is of another chain. Begins again with the oldest block that the kernel has.
+async fn restart(gateway: &Gateway, head: &Head) -> Result<()> {
+    check_config(gateway).await?;
     let mut block = gateway.sequencer.block(head.oldest_stored).await?;
     if head.oldest_stored == 1 {
         let genesis = Block::genesis(&gateway.config);

@@ -2,7 +2,9 @@
 //!
 //! **This is an unaudited example.**
 
+mod backfill;
 mod clients;
+mod endpoint;
 mod error;
 mod flags;
 mod follower;
@@ -10,6 +12,7 @@ mod history;
 mod nonce_reads;
 mod pool;
 mod rpc;
+mod saved_pool;
 mod sequencer;
 mod server;
 mod state;
@@ -19,20 +22,22 @@ mod tests;
 mod ticks;
 
 use alloy_primitives::B256;
+use backfill::Backfill;
 use clients::Clients;
 use error::Result;
 use evm_chain::block::Block;
 use evm_chain::config::Config;
 use flags::Flags;
-use history::History;
+use history::{History, Limits};
 use nonce_reads::NonceReads;
 use pool::Pool;
+use saved_pool::SavedPool;
 use sequencer::Sequencer;
 use std::process::ExitCode;
 use std::sync::atomic::AtomicU64;
 use std::sync::{Arc, Mutex, MutexGuard};
-use std::time::Instant;
-use tokio::sync::{broadcast, watch};
+use std::time::{Duration, Instant};
+use tokio::sync::{Notify, broadcast, oneshot, watch};
 
 /// A filter or subscription ends when it falls this far behind.
 const BLOCKS_KEPT: usize = 1024;
@@ -40,12 +45,17 @@ const BLOCKS_KEPT: usize = 1024;
 const BLOCK_UNIT_BYTES: usize = 128 << 10;
 const HASHES_KEPT: usize = 16_384;
 
+/// How long a gateway that begins with a new gap tries to close it before it listens.
+const BACKFILL_WAIT: Duration = Duration::from_secs(60);
+
 /// What all tasks share.
 pub struct Gateway {
     config: Config,
     sequencer: Sequencer,
     history: History,
     pool: Mutex<Pool>,
+    saved_pool: SavedPool,
+    new_gap: Notify,
     nonce_reads: NonceReads,
     /// The pre-block whose blocks `history` has.
     preblock: watch::Sender<u64>,
@@ -73,12 +83,14 @@ pub enum Event {
 }
 
 impl Gateway {
-    fn new(config: Config, sequencer: Sequencer, history: History) -> Arc<Self> {
+    fn new(config: Config, sequencer: Sequencer, history: History, saved_pool: SavedPool) -> Arc<Self> {
         Arc::new(Self {
             config,
             sequencer,
             history,
             pool: Mutex::default(),
+            saved_pool,
+            new_gap: Notify::new(),
             nonce_reads: NonceReads::new(),
             preblock: watch::Sender::new(0),
             chain_events: broadcast::Sender::new(BLOCKS_KEPT),
@@ -99,15 +111,39 @@ impl Gateway {
 async fn serve(flags: Flags) -> Result<()> {
     let sequencer = Sequencer::new(&flags.sequencer, flags.authorization);
     let config = follower::retry(|| sequencer.config()).await?;
-    let history = History::open(&flags.data, flags.history_blocks, flags.history_bytes, &Block::genesis(&config))?;
-    let gateway = Gateway::new(config, sequencer, history);
+    let limits = Limits { blocks: flags.history_blocks, bytes: flags.history_bytes };
+    let history = History::open(&flags.data, limits, &Block::genesis(&config))?;
+    let gateway = Gateway::new(config, sequencer, history, SavedPool::open(&flags.data)?);
 
+    let before = gateway.history.snapshot()?.newest;
     follower::retry(|| follower::catch_up(&gateway, None)).await?;
-    let address = server::start(gateway.clone(), flags.listen, flags.proxies).await?;
-    println!("listening on http://{address}");
+    let has_new_gap = gateway.history.snapshot()?.gaps()?.iter().any(|gap| *gap.end() > before);
+    let (first_round, backfill_tried) = oneshot::channel();
+    let backfill = Backfill::new(gateway.clone(), &flags.peers, flags.data.join("rebuild"));
+    let runtime = tokio::runtime::Handle::current();
+    std::thread::spawn(move || {
+        let _runtime = runtime.enter();
+        backfill.run(first_round);
+    });
 
-    tokio::spawn(ticks::run(gateway.clone(), flags.empty_blocks));
-    follower::run(&gateway).await
+    let listen = async {
+        submit::restore(&gateway).await?;
+        if has_new_gap {
+            let _ = tokio::time::timeout(BACKFILL_WAIT, backfill_tried).await;
+        }
+        let address = server::start(gateway.clone(), flags.listen, flags.proxies).await?;
+        println!("listening on http://{address}");
+        tokio::spawn(ticks::run(gateway.clone(), flags.empty_blocks));
+        saved_pool::run(&gateway).await
+    };
+    let follow = tokio::spawn({
+        let gateway = gateway.clone();
+        async move { follower::run(&gateway).await }
+    });
+    tokio::select! {
+        failure = listen => failure,
+        failure = follow => failure?,
+    }
 }
 
 #[tokio::main]
@@ -127,7 +163,8 @@ async fn main() -> ExitCode {
         Ok(()) => ExitCode::SUCCESS,
         Err(error) => {
             eprintln!("evm-gateway: {}", error.message);
-            ExitCode::FAILURE
+            // The backfill's thread would panic if the runtime ended before it.
+            std::process::exit(1)
         }
     }
 }

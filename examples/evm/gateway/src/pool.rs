@@ -5,7 +5,7 @@ use alloy_consensus::Transaction as _;
 use alloy_primitives::{Address, B256, Bytes, U256};
 use evm_chain::storage::Account;
 use evm_chain::transaction::Transaction;
-use std::collections::{BTreeMap, HashMap};
+use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::ops::RangeBounds;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
@@ -70,6 +70,8 @@ pub struct Pool {
     queues: HashMap<Address, Queue>,
     by_hash: HashMap<B256, Arc<Transaction>>,
     bytes: usize,
+    /// The senders and nonces whose transaction has come or gone since the last save.
+    pub unsaved: BTreeSet<(Address, u64)>,
 }
 
 pub struct Added {
@@ -84,8 +86,19 @@ impl Pool {
     pub fn add(&mut self, transaction: Transaction, account: &Account) -> Result<Added> {
         self.check(&transaction, account)?;
         self.make_room(&transaction, account.nonce)?;
+        Ok(self.insert(transaction, account))
+    }
+
+    /// For a transaction that had its room before a restart.
+    pub fn restore(&mut self, transaction: Transaction, account: &Account) -> Result<Added> {
+        self.check(&transaction, account)?;
+        Ok(self.insert(transaction, account))
+    }
+
+    fn insert(&mut self, transaction: Transaction, account: &Account) -> Added {
         let (sender, nonce) = (transaction.sender, transaction.nonce());
         self.remove(sender, nonce);
+        self.unsaved.insert((sender, nonce));
 
         let transaction = Arc::new(transaction);
         self.bytes += size(&transaction);
@@ -98,7 +111,7 @@ impl Pool {
         queue.account_nonce = account.nonce;
         queue.recount();
         queue.wake.notify_one();
-        Ok(Added { left, new_queue: is_new.then(|| queue.wake.clone()) })
+        Added { left, new_queue: is_new.then(|| queue.wake.clone()) }
     }
 
     fn check(&self, transaction: &Transaction, account: &Account) -> Result<()> {
@@ -169,6 +182,13 @@ impl Pool {
         self.queues.get(&sender).into_iter().flat_map(move |queue| queue.entries.range(from_nonce..))
     }
 
+    /// Each with its transaction, if the pool has one.
+    pub fn take_unsaved(&mut self) -> Vec<((Address, u64), Option<Bytes>)> {
+        let unsaved = std::mem::take(&mut self.unsaved).into_iter();
+        let raw = |(sender, nonce)| Some(self.queues.get(&sender)?.entries.get(&nonce)?.transaction.raw.clone());
+        unsaved.map(|key| (key, raw(key))).collect()
+    }
+
     /// The number of transactions, and their bytes.
     pub fn size(&self) -> (usize, usize) {
         (self.by_hash.len(), self.bytes)
@@ -206,6 +226,7 @@ impl Pool {
     fn remove_all(&mut self, sender: Address, nonces: impl IntoIterator<Item = u64>) {
         let Some(queue) = self.queues.get_mut(&sender) else { return };
         for entry in nonces.into_iter().filter_map(|nonce| queue.entries.remove(&nonce)) {
+            self.unsaved.insert((sender, entry.transaction.nonce()));
             self.bytes -= size(&entry.transaction);
             self.by_hash.remove(entry.transaction.envelope.tx_hash());
         }

@@ -1,5 +1,6 @@
-//! The client of the sequencer: `GET /v1/state` and `POST /v1/transactions`. The gateway uses no other part of DSN.
+//! The client of the sequencer: `GET /v1/state` and `POST /v1/transactions`, and for a rebuild the ordered pre-blocks.
 
+use crate::endpoint::Endpoint;
 use crate::error::{Code, Result};
 use alloy_primitives::Bytes;
 use alloy_rlp::Decodable;
@@ -7,20 +8,12 @@ use evm_chain::block::{Block, Head};
 use evm_chain::config::Config;
 use evm_chain::message::{self, MESSAGE_BYTES};
 use evm_chain::storage::{HEAD_PATH, Key, Stored, block_path};
-use http_body_util::{BodyExt, Full, Limited};
-use hyper::header::{AUTHORIZATION, HeaderValue};
-use hyper::{Method, Request, StatusCode};
-use hyper_util::client::legacy::Client;
-use hyper_util::client::legacy::connect::HttpConnector;
-use hyper_util::rt::TokioExecutor;
+use hyper::Method;
+use hyper::header::HeaderValue;
 use serde::Deserialize;
-use std::time::Duration;
+use serde::de::DeserializeOwned;
+use serde_json::json;
 use tokio::sync::Semaphore;
-
-const TIMEOUT: Duration = Duration::from_secs(30);
-
-/// Above the largest block in hex.
-const ANSWER_BYTES: usize = 32 << 20;
 
 /// DSN's limit.
 const SUBMISSION_BYTES: usize = 256 << 10;
@@ -36,20 +29,41 @@ const READS_AT_ONCE: usize = 128;
 const SUBMISSIONS_AT_ONCE: usize = 512;
 
 pub struct Sequencer {
-    url: String,
-    authorization: Option<HeaderValue>,
-    client: Client<HttpConnector, Full<hyper::body::Bytes>>,
+    endpoint: Endpoint,
     reads: Semaphore,
     submissions: Semaphore,
 }
 
-/// The fields that the gateway needs, of all answers and errors.
+/// The fields that the gateway needs, of a read and of a submission.
 #[derive(Default, Deserialize)]
 #[serde(default)]
 struct Answer {
     preblock: u64,
     value: Option<Bytes>,
-    message: String,
+}
+
+#[derive(Deserialize)]
+pub struct Preblock {
+    /// In milliseconds.
+    pub timestamp: u64,
+    pub transactions: Vec<Bytes>,
+}
+
+/// A page of an observer's list.
+#[derive(Deserialize)]
+struct Page<T> {
+    items: Vec<T>,
+    next: Option<u64>,
+}
+
+#[derive(Deserialize)]
+struct ListedPreblock {
+    timestamp: u64,
+}
+
+#[derive(Deserialize)]
+struct ListedTransaction {
+    data: Bytes,
 }
 
 /// Which state to read.
@@ -63,39 +77,12 @@ pub enum At {
 
 impl Sequencer {
     pub fn new(url: &str, authorization: Option<HeaderValue>) -> Self {
-        let mut connector = HttpConnector::new();
-        connector.set_nodelay(true);
-        let client = Client::builder(TokioExecutor::new()).build(connector);
         let (reads, submissions) = (Semaphore::new(READS_AT_ONCE), Semaphore::new(SUBMISSIONS_AT_ONCE));
-        Self { url: url.trim_end_matches('/').into(), authorization, client, reads, submissions }
+        Self { endpoint: Endpoint::new("sequencer", url, authorization), reads, submissions }
     }
 
-    async fn exchange(&self, method: Method, route: &str, body: Vec<u8>) -> Exchanged {
-        let mut request = Request::builder().method(method).uri(format!("{}{route}", self.url));
-        if let Some(authorization) = &self.authorization {
-            request = request.header(AUTHORIZATION, authorization);
-        }
-        let (head, body) = self.client.request(request.body(body.into())?).await?.into_parts();
-        Ok((head.status, Limited::new(body, ANSWER_BYTES).collect().await?.to_bytes()))
-    }
-
-    /// An error has the code `Unavailable` if the same request may succeed later.
-    async fn request(&self, method: Method, route: &str, body: Vec<u8>) -> Result<Answer> {
-        let unavailable = |reason: String| Code::Unavailable.error(format!("sequencer: {reason}"));
-        let (status, body) = tokio::time::timeout(TIMEOUT, self.exchange(method, route, body))
-            .await
-            .map_err(|_| unavailable(format!("no answer in {TIMEOUT:?}")))?
-            .map_err(|error| unavailable(error.to_string()))?;
-
-        let answer = serde_json::from_slice::<Answer>(&body);
-        if status.is_success() {
-            return answer.map_err(|error| unavailable(format!("the answer is not DSN's: {error}")));
-        }
-        let reason = format!("{status}: {}", answer.unwrap_or_default().message);
-        if status.is_server_error() || status == StatusCode::TOO_MANY_REQUESTS {
-            return Err(unavailable(reason));
-        }
-        Err(Code::Internal.error(format!("sequencer: {reason}")))
+    async fn get<T: DeserializeOwned>(&self, route: String) -> Result<T> {
+        self.endpoint.request(Method::GET, &route, vec![]).await
     }
 
     /// Returns the value, and the last pre-block in that state.
@@ -105,7 +92,7 @@ impl Sequencer {
             At::Preblock(index) => format!("&after={index}&timeout_ms={WAIT_MS}"),
             At::Final => "&final=true".into(),
         };
-        let answer = self.request(Method::GET, &format!("/v1/state?path={path}{query}"), vec![]).await?;
+        let answer: Answer = self.get(format!("/v1/state?path={path}{query}")).await?;
         Ok((answer.value.map(Vec::from), answer.preblock))
     }
 
@@ -139,11 +126,31 @@ impl Sequencer {
     /// Returns the pre-block in which the committee has ordered it.
     pub async fn submit(&self, submission: Vec<u8>) -> Result<u64> {
         let _place = self.submissions.acquire().await;
-        Ok(self.request(Method::POST, "/v1/transactions", submission).await?.preblock)
+        Ok(self.endpoint.request::<Answer>(Method::POST, "/v1/transactions", submission).await?.preblock)
+    }
+
+    /// Some of the pre-blocks that follow that index. Empty if there is none.
+    pub async fn preblocks(&self, after: u64) -> Result<Vec<Preblock>> {
+        match self.endpoint.call("sequencer_read", json!([after + 1, after + 100])).await {
+            // An observer has no JSON-RPC.
+            Err(error) if error.code != Code::Unavailable => self.observed_preblock(after + 1).await,
+            result => result,
+        }
+    }
+
+    async fn observed_preblock(&self, index: u64) -> Result<Vec<Preblock>> {
+        let listed: Page<ListedPreblock> = self.get(format!("/v1/preblocks?after={}&limit=1", index - 1)).await?;
+        let Some(&ListedPreblock { timestamp }) = listed.items.first() else { return Ok(vec![]) };
+        let (mut transactions, mut next) = (vec![], Some(0));
+        while let Some(position) = next {
+            let route = format!("/v1/preblocks/{index}/transactions?data=1&position={position}");
+            let page: Page<ListedTransaction> = self.get(route).await?;
+            transactions.extend(page.items.into_iter().map(|item| item.data));
+            next = page.next.filter(|next| *next > position);
+        }
+        Ok(vec![Preblock { timestamp, transactions }])
     }
 }
-
-type Exchanged = std::result::Result<(StatusCode, hyper::body::Bytes), Box<dyn std::error::Error + Send + Sync>>;
 
 /// Puts the first of these signed transactions into one submission, and returns it with their number.
 ///

@@ -1,7 +1,7 @@
 //! Reads the state after one block, although the sequencer serves only its newest state.
 //!
 //! The history has the old and the new value of each key that its blocks change. Any other key has had one value
-//! during the whole history. The sequencer still has that value if the block that wrote it is older than the history.
+//! during the block's whole segment. The sequencer still has that value if the block that wrote it is older.
 
 use crate::Gateway;
 use crate::error::{Code, Result};
@@ -54,12 +54,16 @@ impl StateAt {
         if snapshot.number_of(self.hash)?.is_none() {
             return Err(Code::Unavailable.error("hash is not currently canonical"));
         }
-        if let Some(value) = snapshot.value(key, self.header.number)? {
+        let segment = snapshot.segment(self.header.number)?;
+        if let Some(value) = snapshot.value(key, self.header.number, &segment)? {
             return Ok(Some(value));
         }
         let stored = self.gateway.sequencer.stored(key).await?;
         // Block 0 stands for the setup file, and for a key that was never written.
-        let is_older = stored.written_in < snapshot.oldest || stored.written_in == 0;
+        let is_older = stored.written_in < *segment.start() || stored.written_in == 0;
+        if !is_older && *segment.end() < snapshot.newest {
+            return Err(snapshot.lacks_blocks_after(self.header.number));
+        }
         Ok(is_older.then_some(stored.value))
     }
 }

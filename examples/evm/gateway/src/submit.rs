@@ -6,7 +6,7 @@
 use crate::error::{Code, Result};
 use crate::pool::Pool;
 use crate::state::StateAt;
-use crate::{Event, Gateway, sequencer};
+use crate::{Event, Gateway, follower, sequencer};
 use alloy_consensus::Transaction as _;
 use alloy_primitives::{Address, B256, Bytes};
 use evm_chain::transaction::Transaction;
@@ -53,6 +53,25 @@ pub async fn accept(gateway: &Arc<Gateway>, raw: Bytes) -> Result<Accepted> {
     }
     let _ = gateway.pool_events.send(Event::Pending(hash));
     Ok(Accepted { hash, sender, left_pool: added.left })
+}
+
+/// Takes the saved transactions into the pool again, except those that have run or can no longer run.
+pub async fn restore(gateway: &Arc<Gateway>) -> Result<()> {
+    for saved in gateway.saved_pool.load().await?.chunk_by(|one, next| one.0 == next.0) {
+        let sender = saved[0].0;
+        let account = follower::retry(|| async { StateAt::latest(gateway)?.account(sender).await }).await?;
+        let mut pool = gateway.pool();
+        for (_, nonce, raw) in saved {
+            pool.unsaved.insert((sender, *nonce));
+            let transaction = Transaction::decode(raw.clone(), &gateway.config).map_err(Into::into);
+            match transaction.and_then(|transaction| pool.restore(transaction, &account)) {
+                Ok(added) => drop(added.new_queue.map(|wake| tokio::spawn(serve_queue(gateway.clone(), sender, wake)))),
+                Err(_) if *nonce < account.nonce => {}
+                Err(error) => eprintln!("dropped nonce {nonce} of {sender}: {}", error.message),
+            }
+        }
+    }
+    Ok(())
 }
 
 async fn account_nonce(gateway: &Arc<Gateway>, sender: Address) -> Result<u64> {

@@ -32,7 +32,7 @@ fn lacks_confirmations(gateway: &Gateway, empty_blocks: u64) -> Result<bool> {
     if snapshot.newest == 0 {
         return Ok(empty_blocks > 0);
     }
-    for number in (snapshot.oldest..=snapshot.newest).rev().take(empty_blocks as usize) {
+    for number in snapshot.segment(snapshot.newest)?.rev().take(empty_blocks as usize) {
         if snapshot.header(number)?.gas_used > 0 {
             return Ok(true);
         }

@@ -2,6 +2,7 @@
 
 use super::json::{List, View};
 use super::{Answer, Args, Caller};
+use crate::backfill::peers;
 use crate::clients::Work;
 use crate::error::{Code, Result};
 use crate::history::Snapshot;
@@ -38,11 +39,11 @@ async fn pin_id(caller: &Caller, id: BlockId) -> Result<BlockId> {
 
 /// Takes a result of `pin`. The number can be above the newest block's. `pending` is the newest block, because the next
 /// one is unknown until the committee has ordered it.
-pub fn resolve(snapshot: &Snapshot, tag: Tag) -> u64 {
+pub fn resolve(snapshot: &Snapshot, tag: Tag) -> Result<u64> {
     match tag {
-        Tag::Number(number) => number,
-        Tag::Earliest => snapshot.oldest,
-        _ => snapshot.newest,
+        Tag::Number(number) => Ok(number),
+        Tag::Earliest => snapshot.earliest(),
+        _ => Ok(snapshot.newest),
     }
 }
 
@@ -50,7 +51,7 @@ pub fn resolve(snapshot: &Snapshot, tag: Tag) -> u64 {
 fn find(snapshot: &Snapshot, id: BlockId) -> Result<Option<u64>> {
     match id {
         BlockId::Hash(hash) => snapshot.number_of(hash.block_hash),
-        BlockId::Number(tag) => Ok(Some(resolve(snapshot, tag)).filter(|number| *number <= snapshot.newest)),
+        BlockId::Number(tag) => Ok(Some(resolve(snapshot, tag)?).filter(|number| *number <= snapshot.newest)),
     }
 }
 
@@ -105,6 +106,13 @@ pub async fn block(caller: &Arc<Caller>, args: Args<'_>) -> Result<Answer> {
 
 pub async fn transaction_count(caller: &Arc<Caller>, args: Args<'_>) -> Result<Answer> {
     answer_about(caller, args.required(0)?, |caller, view| caller.answer(U64::from(view.block.transactions.len())))
+        .await
+}
+
+pub async fn raw_blocks(caller: &Arc<Caller>, args: Args<'_>) -> Result<Answer> {
+    let last = args.required::<U64>(0)?.to();
+    caller
+        .spawn(Work::Block, move |caller| caller.answer(peers::page(&caller.gateway.history.snapshot()?, last)?))
         .await
 }
 

@@ -9,6 +9,7 @@ use serde_json::value::RawValue;
 use std::io::Write;
 use std::net::IpAddr;
 use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
 use std::time::{Duration, Instant};
 use tokio_util::sync::CancellationToken;
 
@@ -90,6 +91,8 @@ pub struct Caller {
     pub room: usize,
     /// Cancelled when a WebSocket has the answer in its queue.
     pub answered: CancellationToken,
+    /// The answer has the hash of a transaction that the pool must first have on disk.
+    pub needs_save: AtomicBool,
 }
 
 impl std::ops::Deref for Caller {
@@ -143,7 +146,7 @@ impl Caller {
     }
 
     pub fn fail(&self, error: &Error) -> Answer {
-        self.gateway.failed_calls.fetch_add(1, std::sync::atomic::Ordering::Relaxed);
+        self.gateway.failed_calls.fetch_add(1, Relaxed);
         let fits = 2 * error.data.as_ref().map_or(0, |data| data.len()) + error.message.len() <= self.room;
         if fits { self.failure(&self.id, error) } else { self.failure(&self.id, &answer_too_large()) }
     }

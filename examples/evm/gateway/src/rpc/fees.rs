@@ -28,11 +28,11 @@ pub async fn history(caller: &Arc<Caller>, args: Args<'_>) -> Result<Answer> {
     let last = blocks::pin(caller, args.required(1)?).await?;
     let answer = caller.spawn(Work::Job, move |caller| {
         let snapshot = caller.gateway.history.snapshot()?;
-        let (last, head) = (blocks::resolve(&snapshot, last), snapshot.newest);
+        let (last, head) = (blocks::resolve(&snapshot, last)?, snapshot.newest);
         if last > head {
             return Err(Code::Default.error(format!("request beyond head block: requested {last}, head {head}")));
         }
-        let first = (last + 1).saturating_sub(count).max(snapshot.oldest.min(last));
+        let first = (last + 1).saturating_sub(count).max(*snapshot.segment(last)?.start());
 
         let base_fee = caller.gateway.config.base_fee;
         let (mut history, mut bytes) = (FeeHistory { oldest_block: first, ..FeeHistory::default() }, 0);

@@ -49,7 +49,8 @@ fn run(caller: &Caller, filter: &Filter) -> Result<Answer> {
             (number, number)
         }
         FilterBlockOption::Range { from_block, to_block } => {
-            [from_block, to_block].map(|tag| blocks::resolve(&snapshot, tag.unwrap_or_default())).into()
+            let resolve = |tag: Option<_>| blocks::resolve(&snapshot, tag.unwrap_or_default());
+            (resolve(from_block)?, resolve(to_block)?)
         }
     };
     if first > last {

@@ -14,6 +14,7 @@ mod message;
 mod subscriptions;
 mod transactions;
 
+use crate::backfill::peers;
 use crate::error::{Code, Result};
 use alloy_primitives::{Address, Bytes, U64, keccak256};
 use args::Args;
@@ -53,6 +54,7 @@ async fn dispatch(caller: &Arc<Caller>, method: &str, args: Args<'_>) -> Result<
         "eth_getBlockReceipts" => blocks::receipts(caller, args).await,
         "eth_getUncleCountByBlockNumber" | "eth_getUncleCountByBlockHash" => blocks::uncle_count(caller, args).await,
         "eth_getUncleByBlockNumberAndIndex" | "eth_getUncleByBlockHashAndIndex" => caller.answer(()),
+        peers::METHOD => blocks::raw_blocks(caller, args).await,
 
         "eth_getBalance" => accounts::balance(caller, args).await,
         "eth_getTransactionCount" => accounts::nonce(caller, args).await,

@@ -5,6 +5,7 @@ use crate::error::{Code, Error, Result};
 use crate::submit::{self, Accepted};
 use alloy_primitives::{B256, U64};
 use std::sync::Arc;
+use std::sync::atomic::Ordering::Relaxed;
 use std::time::Duration;
 
 // As in geth.
@@ -13,6 +14,7 @@ const SYNC_TIMEOUT_MAX: Duration = Duration::from_secs(60);
 
 pub async fn send(caller: &Caller, args: Args<'_>) -> Result<Answer> {
     let Accepted { hash, sender, .. } = caller.read(submit::accept(&caller.gateway, args.required(0)?)).await?;
+    caller.needs_save.store(true, Relaxed);
     let cached_until = caller.gateway.nonce_reads.cached_until(sender);
     tokio::time::sleep_until(cached_until).await;
     caller.answer(hash)
@@ -24,17 +26,29 @@ pub async fn send_sync(caller: &Arc<Caller>, args: Args<'_>) -> Result<Answer> {
         0 => SYNC_TIMEOUT_DEFAULT,
         milliseconds => Duration::from_millis(milliseconds).min(SYNC_TIMEOUT_MAX),
     };
+    let newest = caller.gateway.history.snapshot()?.newest;
     let Accepted { hash, left_pool, .. } = caller.read(submit::accept(&caller.gateway, args.required(0)?)).await?;
-    let has_left = tokio::time::timeout(timeout, left_pool).await.is_ok();
-
-    let error = if has_left {
+    let settled = async {
+        let _ = left_pool.await;
+        while may_be_in_gap(caller, hash, newest).unwrap_or(false) {
+            tokio::time::sleep(Duration::from_millis(200)).await;
+        }
+    };
+    let error = if tokio::time::timeout(timeout, settled).await.is_ok() {
         Code::SyncNotExecuted
             .error("The transaction left the transaction pool and is in no block. Check the nonce and the balance")
     } else {
+        caller.needs_save.store(true, Relaxed);
         Code::SyncTimeout
             .error(format!("The transaction was added to the transaction pool but wasn't processed in {timeout:?}"))
     };
     receipt_or(caller, hash, Some(error.with_data(hash))).await
+}
+
+/// Whether the history lacks the transaction, and also some block after that one.
+fn may_be_in_gap(caller: &Caller, hash: B256, after: u64) -> Result<bool> {
+    let snapshot = caller.gateway.history.snapshot()?;
+    Ok(snapshot.place(hash)?.is_none() && snapshot.gaps()?.iter().any(|gap| *gap.start() > 0 && *gap.end() > after))
 }
 
 pub async fn by_hash(caller: &Arc<Caller>, args: Args<'_>) -> Result<Answer> {

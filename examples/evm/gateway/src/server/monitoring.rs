@@ -18,11 +18,13 @@ pub fn metrics(gateway: &Gateway) -> Result<String> {
     let Gateway { clients, calls, failed_calls, .. } = gateway;
     let history = gateway.history.snapshot()?;
     let (pool_transactions, pool_bytes) = gateway.pool().size();
+    let missing = history.gaps()?.into_iter().filter(|gap| *gap.start() > 0).map(|gap| gap.end() + 1 - gap.start());
     let metrics = [
         ("ready", "1 if /readyz answers 200.", why_unready(gateway).is_none().into()),
         ("preblock", "The last pre-block that the gateway has followed.", *gateway.preblock.borrow()),
         ("newest_block", "The history's newest block.", history.newest),
         ("oldest_block", "The history's oldest block.", history.oldest),
+        ("missing_blocks", "Blocks between those two that the history lacks.", missing.sum()),
         ("pool_transactions", "Transactions that are in no block yet.", pool_transactions as u64),
         ("pool_bytes", "What they count towards the pool's limit.", pool_bytes as u64),
         ("connections", "Open connections.", clients.connections() as u64),

@@ -1,4 +1,4 @@
-//! A sequencer's two routes on a chain in memory. A test changes the chain as it likes.
+//! A sequencer's routes on a chain in memory. A test changes the chain as it likes.
 
 use alloy_primitives::{Bytes, hex};
 use evm_chain::testing::Chain;
@@ -12,6 +12,8 @@ pub struct Fake {
     pub chain: Chain,
     pub finalized: Chain,
     pub preblock: u64,
+    /// The one submission of each pre-block.
+    pub ordered: Vec<Bytes>,
     /// The number of transactions in each submission.
     pub submissions: Vec<usize>,
     /// It orders this many submissions without executing them.
@@ -41,11 +43,29 @@ fn serve(fake: &Mutex<Fake>, mut stream: &TcpStream) -> std::io::Result<()> {
 }
 
 impl Fake {
+    /// One message, which gets a block if it is valid.
+    pub fn order(&mut self, message: &Bytes) {
+        self.preblock += 1;
+        self.ordered.push(message.clone());
+        if message[..] == [evm_chain::message::TICK] {
+            self.chain.make_block(&[]);
+        } else if self.chain.clone().make_block(std::slice::from_ref(message)).refusals.is_empty() {
+            self.chain.make_block(std::slice::from_ref(message));
+        }
+    }
+
     fn answer(&mut self, route: &str, body: &[u8]) -> (u16, Value) {
         if let Some(query) = route.strip_prefix("/v1/state?path=") {
             let chain = if query.ends_with("final=true") { &self.finalized } else { &self.chain };
             let value = chain.values.get(query.split('&').next().unwrap()).map(hex::encode);
             return (200, json!({"preblock": self.preblock, "value": value}));
+        }
+        if route == "/" {
+            let first = serde_json::from_slice::<Value>(body).unwrap()["params"][0].as_u64().unwrap() as usize;
+            let later = self.ordered.iter().skip(first - 1).take(2);
+            let preblocks: Vec<_> =
+                later.map(|it| json!({"timestamp": 0, "transactions": [hex::encode(it)]})).collect();
+            return (200, json!({"result": preblocks}));
         }
         if self.to_refuse > 0 {
             self.to_refuse -= 1;

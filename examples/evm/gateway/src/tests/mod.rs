@@ -1,11 +1,13 @@
 //! Tests of the whole gateway, through its table of methods. The follower moves only when a test says so.
 
 mod fake_sequencer;
+mod gaps;
 mod limits;
 mod reading;
 mod sending;
 
-use crate::history::History;
+use crate::history::{History, Limits};
+use crate::saved_pool::SavedPool;
 use crate::sequencer::Sequencer;
 use crate::{Gateway, follower, rpc};
 use alloy_primitives::{Address, B128, Bytes};
@@ -26,12 +28,25 @@ struct World {
     directory: PathBuf,
 }
 
+fn new_directory() -> PathBuf {
+    std::env::temp_dir().join(format!("evm-gateway-{}", B128::random()))
+}
+
 impl World {
     fn new(history_blocks: u64) -> Self {
-        let (fake, config) = (Arc::<Mutex<Fake>>::default(), Chain::default().config);
-        let directory = std::env::temp_dir().join(format!("evm-gateway-{}", B128::random()));
-        let history = History::open(&directory, history_blocks, HISTORY_BYTES, &Block::genesis(&config)).unwrap();
-        let gateway = Gateway::new(config, Sequencer::new(&fake_sequencer::start(fake.clone()), None), history);
+        Self::open(Arc::default(), new_directory(), Limits { blocks: history_blocks, bytes: HISTORY_BYTES })
+    }
+
+    /// A new gateway of the same chain.
+    fn another(&self, history_blocks: u64) -> Self {
+        Self::open(self.fake.clone(), new_directory(), Limits { blocks: history_blocks, bytes: HISTORY_BYTES })
+    }
+
+    fn open(fake: Arc<Mutex<Fake>>, directory: PathBuf, limits: Limits) -> Self {
+        let config = Chain::default().config;
+        let history = History::open(&directory, limits, &Block::genesis(&config)).unwrap();
+        let sequencer = Sequencer::new(&fake_sequencer::start(fake.clone()), None);
+        let gateway = Gateway::new(config, sequencer, history, SavedPool::open(&directory).unwrap());
         let client = [127, 0, 0, 1].into();
         let connection = gateway.clients.connect(client);
         let session = rpc::Session { gateway: gateway.clone(), connection, client, socket: None };

@@ -2,7 +2,6 @@ use super::{CAROL, World};
 use alloy_consensus::TxEip1559;
 use alloy_primitives::{Bytes, U256, hex, keccak256};
 use alloy_sol_types::{Revert, SolError};
-use evm_chain::storage::{HEAD_PATH, block_path};
 use evm_chain::testing::*;
 use evm_chain::withdrawal;
 use serde_json::json;
@@ -88,28 +87,6 @@ async fn a_reorganization_replaces_receipts_and_removes_logs() {
     assert_eq!(world.result("eth_getBlockByHash", json!([old, false])).await, json!(null));
     assert_eq!(world.result("eth_getBalance", json!([CAROL])).await, "0x0");
     assert_eq!(world.result("eth_getBlockByNumber", json!(["finalized", false])).await["number"], "0x1");
-}
-
-#[tokio::test(flavor = "multi_thread")]
-async fn it_begins_again_after_a_gap_or_on_a_new_chain() {
-    let world = World::new(100);
-    let filter = world.result("eth_newBlockFilter", json!([])).await;
-    for nonce in 0..4 {
-        world.make_block(&[pay_carol(nonce, 1)]);
-    }
-    {
-        let chain = &mut world.fake().chain;
-        chain.head.oldest_stored = 3;
-        chain.values.retain(|path, _| ![block_path(1), block_path(2)].contains(path));
-        chain.values.insert(HEAD_PATH.into(), alloy_rlp::encode(&chain.head));
-    }
-    world.follow().await;
-    assert_eq!(world.result("eth_getBalance", json!([CAROL, "earliest"])).await, "0x3");
-    assert_eq!(world.error("eth_getFilterChanges", json!([filter])).await["message"], "filter not found");
-
-    world.fake().chain = Chain::default();
-    world.follow().await;
-    assert_eq!(world.result("eth_blockNumber", json!([])).await, "0x0");
 }
 
 #[tokio::test(flavor = "multi_thread")]

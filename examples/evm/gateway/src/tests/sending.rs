@@ -68,6 +68,35 @@ async fn a_synchronous_call_survives_backpressure_and_reports_a_loss_or_a_timeou
     }
 }
 
+#[tokio::test(flavor = "multi_thread")]
+async fn a_transaction_whose_hash_was_returned_survives_a_crash() {
+    let world = World::new(100);
+    world.fake().to_refuse = usize::MAX;
+    let replacement = ALICE.sign(TxEip1559 { max_fee_per_gas: 2000, ..payment(2) });
+    for raw in [ALICE.sign(payment(2)), replacement.clone(), ALICE.sign(payment(0)), BOB.sign(payment(0))] {
+        world.result(SEND, json!([raw])).await;
+    }
+    assert_eq!(world.error(SEND_SYNC, json!([ALICE.sign(payment(1)), 1])).await["code"], 4);
+
+    // The copy has what a crash would leave.
+    let directory = super::new_directory();
+    std::fs::create_dir(&directory).unwrap();
+    std::fs::copy(world.directory.join("pool-1.redb"), directory.join("pool-1.redb")).unwrap();
+    let restarted = World::open(Default::default(), directory, world.gateway.history.limits);
+    restarted.make_block(&[BOB.sign(payment(0))]);
+    restarted.follow().await;
+    crate::submit::restore(&restarted.gateway).await.unwrap();
+    let emptied = async {
+        while restarted.gateway.pool().size().0 > 0 {
+            tokio::time::sleep(std::time::Duration::from_millis(5)).await;
+        }
+    };
+    restarted.following(emptied).await;
+    assert_eq!(restarted.result("eth_getTransactionReceipt", json!([keccak256(replacement)])).await["status"], "0x1");
+    crate::saved_pool::save(&restarted.gateway).await.unwrap();
+    assert_eq!(restarted.gateway.saved_pool.load().await.unwrap(), []);
+}
+
 fn add(pool: &mut Pool, transaction: TxEip1559) -> Result<(), String> {
     let chain = Chain::default();
     let transaction = Transaction::decode(ALICE.sign(transaction), &chain.config).unwrap();

@@ -1,0 +1,101 @@
+//! Closes the history's gaps, with the blocks of other gateways or by executing the ordered pre-blocks again.
+//!
+//! Neither source is trusted. A block enters the history only as the parent of one that is there, so a chain of hashes
+//! leads from it to a block that the sequencer has served.
+
+mod levels;
+pub mod peers;
+mod rebuild;
+
+use crate::Gateway;
+use crate::endpoint::Endpoint;
+use crate::error::{Code, Result};
+use evm_chain::block::Block;
+use std::collections::HashMap;
+use std::ops::RangeInclusive;
+use std::path::PathBuf;
+use std::sync::Arc;
+use std::time::Duration;
+use tokio::runtime::Handle;
+use tokio::sync::oneshot;
+
+const RETRY_DELAY: Duration = Duration::from_secs(10);
+
+type Gap = RangeInclusive<u64>;
+
+/// Its functions block, so it needs a thread of its own.
+pub struct Backfill {
+    gateway: Arc<Gateway>,
+    peers: Vec<Endpoint>,
+    /// For the blocks of a rebuild, until their hashes are checked.
+    scratch: PathBuf,
+    /// The last failure for each gap's last block and each source, and whether it would only repeat.
+    failures: HashMap<(u64, String), (String, bool)>,
+}
+
+impl Backfill {
+    pub fn new(gateway: Arc<Gateway>, peers: &[String], scratch: PathBuf) -> Self {
+        let peers = peers.iter().map(|url| Endpoint::new(url, url, None)).collect();
+        Self { gateway, peers, scratch, failures: HashMap::new() }
+    }
+
+    /// Drops `first_round` when it has tried every gap once.
+    pub fn run(mut self, first_round: oneshot::Sender<()>) {
+        let mut first_round = Some(first_round);
+        loop {
+            if let Err(error) = self.round() {
+                eprintln!("backfill: {}", error.message);
+            }
+            first_round.take();
+            let _ = Handle::current()
+                .block_on(async { tokio::time::timeout(RETRY_DELAY, self.gateway.new_gap.notified()).await });
+        }
+    }
+
+    fn gaps(&self) -> Result<Vec<Gap>> {
+        let snapshot = self.gateway.history.snapshot()?;
+        let has_room = self.gateway.history.has_room(&snapshot)?;
+        Ok(snapshot.gaps()?.into_iter().filter(|gap| *gap.start() > 0 || has_room).collect())
+    }
+
+    pub fn round(&mut self) -> Result<()> {
+        let gateway = self.gateway.clone();
+        for peer in 0..self.peers.len() {
+            for gap in self.gaps()?.into_iter().rev() {
+                let outcome = peers::copy(&gateway, &self.peers[peer], *gap.end());
+                self.report(&gap, self.peers[peer].name.clone(), outcome, false);
+            }
+        }
+        // A rebuild needs the state before its gap, so the lowest comes first.
+        for gap in self.gaps()? {
+            let source = String::from("the pre-blocks");
+            if *gap.end() == 0 {
+                gateway.history.fill(&Block::genesis(&gateway.config))?;
+            } else if !self.failures.get(&(*gap.end(), source.clone())).is_some_and(|(_, is_final)| *is_final) {
+                let outcome = rebuild::rebuild(&gateway, &gap, &self.scratch);
+                let is_final = outcome.as_ref().is_err_and(|error| error.code != Code::Unavailable);
+                self.report(&gap, source, outcome, is_final);
+            }
+        }
+        let gaps = self.gaps()?;
+        self.failures.retain(|(last, _), _| gaps.iter().any(|gap| gap.end() == last));
+        Ok(())
+    }
+
+    fn report(&mut self, gap: &Gap, source: String, outcome: Result<()>, is_final: bool) {
+        let blocks = format!("blocks {} to {}", gap.start(), gap.end());
+        match outcome {
+            Ok(()) => {
+                eprintln!("restored {blocks} from {source}");
+                // The later gaps now have more of their state.
+                self.failures.retain(|(last, _), _| last < gap.end());
+            }
+            Err(error) => {
+                let earlier = self.failures.insert((*gap.end(), source.clone()), (error.message.clone(), is_final));
+                if earlier.is_none_or(|(message, _)| message != error.message) {
+                    eprintln!("cannot restore {blocks} from {source}: {}", error.message);
+                }
+            }
+        }
+    }
+}

@@ -1,0 +1,278 @@
+//! The newest blocks and their indexes, on disk. There is at least one block.
+//!
+//! Blocks with consecutive numbers form a *segment*, in which each is the parent of the next. Between two segments is a
+//! *gap* of blocks that the kernel deleted before the gateway had read them. The follower changes the history's newest
+//! end, and the backfill closes each gap from above.
+
+mod snapshot;
+
+use crate::error::{Code, Error, Result};
+use alloy_consensus::Header;
+use alloy_rlp::Encodable;
+use evm_chain::block::Block;
+use redb::{Database, Durability, ReadableDatabase, ReadableTable, TableDefinition, WriteTransaction};
+pub use snapshot::Snapshot;
+use std::path::Path;
+use std::sync::{Mutex, MutexGuard};
+use std::time::{Duration, Instant};
+
+/// A key of the state and a block's number; the old and the new value.
+type ChangeKey = (&'static [u8], u64);
+type ChangeValues = (&'static [u8], &'static [u8]);
+
+const BLOCKS: TableDefinition<u64, &[u8]> = TableDefinition::new("blocks");
+const NUMBERS: TableDefinition<[u8; 32], u64> = TableDefinition::new("block numbers by hash");
+const PLACES: TableDefinition<[u8; 32], (u64, u32)> = TableDefinition::new("places of transactions by hash");
+/// Of the pruned blocks it keeps each key's last change, because a rebuild needs the whole state.
+const CHANGES: TableDefinition<ChangeKey, ChangeValues> = TableDefinition::new("changes");
+const BYTES: TableDefinition<(), u64> = TableDefinition::new("size of all blocks");
+const ORPHANS: TableDefinition<u64, ()> = TableDefinition::new("blocks whose parent is missing");
+/// Blocks that were the sequencer's newest, each with a pre-block after which it was. A rebuild begins at one.
+const PREBLOCKS: TableDefinition<u64, u64> = TableDefinition::new("pre-blocks by block number");
+
+/// The number is the version of the format. Version 1 has no gaps, and lacks the last two tables.
+pub const FILE: &str = "history-2.redb";
+const FILE_1: &str = "history-1.redb";
+const CACHE_BYTES: usize = 64 << 20;
+
+/// A crash loses the blocks since the last sync, and the gateway reads them from the sequencer again.
+const SYNC_INTERVAL: Duration = Duration::from_secs(10);
+const SYNC_BYTES: usize = 16 << 20;
+
+/// The chain's limits keep a block below this.
+const BLOCK_BYTES: u64 = 5_000_000;
+
+#[derive(Clone, Copy)]
+pub struct Limits {
+    pub blocks: u64,
+    pub bytes: u64,
+}
+
+pub struct History {
+    database: Database,
+    pub limits: Limits,
+    unsynced: Mutex<Unsynced>,
+}
+
+#[derive(Default)]
+struct Unsynced {
+    since: Option<Instant>,
+    bytes: usize,
+}
+
+impl Unsynced {
+    fn is_due(&self) -> bool {
+        self.bytes > SYNC_BYTES || self.since.is_some_and(|since| since.elapsed() > SYNC_INTERVAL)
+    }
+}
+
+impl History {
+    /// A new history begins with the block `first`.
+    pub fn open(directory: &Path, limits: Limits, first: &Block) -> Result<Self> {
+        let failure = |reason: String| Code::Internal.error(format!("{}: {reason}", directory.display()));
+        std::fs::create_dir_all(directory).map_err(|error| failure(error.to_string()))?;
+        let (file, file_1) = (directory.join(FILE), directory.join(FILE_1));
+        let is_version_1 = !file.exists() && file_1.exists();
+        let database = Database::builder()
+            .set_cache_size(CACHE_BYTES)
+            .create(if is_version_1 { &file_1 } else { &file })
+            .map_err(|error| failure(error.to_string()))?;
+        // An earlier gateway would misread a gap. The rename follows the lock, so none is still using the file.
+        if is_version_1 {
+            std::fs::rename(file_1, file).map_err(|error| failure(error.to_string()))?;
+        }
+
+        let history = Self { database, limits, unsynced: Mutex::default() };
+        history.write(0, |writer| {
+            writer.open_table(PREBLOCKS)?;
+            match ends(writer)? {
+                Some((oldest, _)) => note_parent(writer, oldest),
+                None => insert(writer, first),
+            }
+        })?;
+        Ok(history)
+    }
+
+    fn unsynced(&self) -> MutexGuard<'_, Unsynced> {
+        self.unsynced.lock().expect("no task panics while it writes")
+    }
+
+    fn write<T>(&self, bytes: usize, change: impl FnOnce(&WriteTransaction) -> Result<T>) -> Result<T> {
+        let mut writer = self.database.begin_write()?;
+        let mut unsynced = self.unsynced();
+        unsynced.bytes += bytes;
+        if unsynced.is_due() {
+            writer.set_quick_repair(true);
+            *unsynced = Unsynced::default();
+        } else {
+            writer.set_durability(Durability::None)?;
+            unsynced.since.get_or_insert_with(Instant::now);
+        }
+        let result = change(&writer)?;
+        writer.commit()?;
+        Ok(result)
+    }
+
+    /// For an idle chain, on which no further write would sync the last blocks.
+    pub fn sync_if_due(&self) -> Result<()> {
+        let is_due = self.unsynced().is_due();
+        if is_due { self.write(0, |_| Ok(())) } else { Ok(()) }
+    }
+
+    /// The block must be a child of the newest one, or follow a gap. `preblock` is as for `note_preblock`.
+    pub fn append(&self, block: &Block, preblock: Option<u64>) -> Result<()> {
+        self.write(block.length(), |writer| {
+            insert(writer, block)?;
+            if let Some(preblock) = preblock {
+                writer.open_table(PREBLOCKS)?.insert(block.header.number, preblock)?;
+            }
+            self.prune(writer)
+        })
+    }
+
+    /// That block was the sequencer's newest after that pre-block.
+    pub fn note_preblock(&self, number: u64, preblock: u64) -> Result<()> {
+        self.write(0, |writer| {
+            if has(writer, number)? {
+                writer.open_table(PREBLOCKS)?.insert(number, preblock)?;
+            }
+            Ok(())
+        })
+    }
+
+    /// Adds the missing parent of one of its blocks. False if this block is none, or if the limits leave no room.
+    pub fn fill(&self, block: &Block) -> Result<bool> {
+        self.write(block.length(), |writer| {
+            let Header { number, parent_hash, .. } = block.header;
+            let child = header(writer, number.saturating_add(1))?;
+            if child.is_none_or(|child| child.parent_hash != block.header.hash_slow()) || has(writer, number)? {
+                return Ok(false);
+            }
+            // A reorganization that the gateway did not see has replaced the block below.
+            if number > 0 && header(writer, number - 1)?.is_some_and(|below| below.hash_slow() != parent_hash) {
+                remove(writer, number - 1, Removal::Replaced)?;
+            }
+            insert(writer, block)?;
+            self.prune(writer)?;
+            has(writer, number)
+        })
+    }
+
+    /// Whether the limits allow the block before the oldest one, whatever its size.
+    pub fn has_room(&self, snapshot: &Snapshot) -> Result<bool> {
+        let Limits { blocks, bytes } = self.limits;
+        Ok(snapshot.newest - snapshot.oldest + 1 < blocks && snapshot.bytes()? + BLOCK_BYTES <= bytes)
+    }
+
+    fn prune(&self, writer: &WriteTransaction) -> Result<()> {
+        while let Some((oldest, newest)) = ends(writer)?
+            && oldest < newest
+            && (newest - oldest >= self.limits.blocks || bytes(writer)? > self.limits.bytes)
+        {
+            remove(writer, oldest, Removal::Pruned)?;
+        }
+        Ok(())
+    }
+
+    /// The number must be that of the newest block, and not of the only one.
+    pub fn remove_newest(&self, number: u64) -> Result<Block> {
+        self.write(0, |writer| remove(writer, number, Removal::Replaced))
+    }
+
+    /// Replaces the only block by one of another chain.
+    pub fn restart(&self, block: &Block) -> Result<()> {
+        self.write(block.length(), |writer| {
+            let tables: Vec<_> = writer.list_tables()?.collect();
+            for table in tables {
+                writer.delete_table(table)?;
+            }
+            writer.open_table(PREBLOCKS)?;
+            insert(writer, block)
+        })
+    }
+
+    pub fn snapshot(&self) -> Result<Snapshot> {
+        Snapshot::new(self.database.begin_read()?)
+    }
+}
+
+/// The numbers of the oldest and the newest block.
+fn ends(writer: &WriteTransaction) -> Result<Option<(u64, u64)>> {
+    let blocks = writer.open_table(BLOCKS)?;
+    Ok(blocks.first()?.zip(blocks.last()?).map(|((oldest, _), (newest, _))| (oldest.value(), newest.value())))
+}
+
+fn has(writer: &WriteTransaction, number: u64) -> Result<bool> {
+    Ok(writer.open_table(BLOCKS)?.get(number)?.is_some())
+}
+
+fn header(writer: &WriteTransaction, number: u64) -> Result<Option<Header>> {
+    Ok(writer.open_table(BLOCKS)?.get(number)?.map(|block| Block::decode_header(block.value())).transpose()?)
+}
+
+fn bytes(writer: &WriteTransaction) -> Result<u64> {
+    Ok(writer.open_table(BYTES)?.get(())?.map_or(0, |bytes| bytes.value()))
+}
+
+fn add_bytes(writer: &WriteTransaction, difference: i64) -> Result<()> {
+    let sum = bytes(writer)?.saturating_add_signed(difference);
+    writer.open_table(BYTES)?.insert((), sum)?;
+    Ok(())
+}
+
+/// Corrects the entry of that number in `ORPHANS`.
+fn note_parent(writer: &WriteTransaction, number: u64) -> Result<()> {
+    let mut orphans = writer.open_table(ORPHANS)?;
+    if number > 0 && has(writer, number)? && !has(writer, number - 1)? {
+        orphans.insert(number, ())?;
+    } else {
+        orphans.remove(number)?;
+    }
+    Ok(())
+}
+
+fn insert(writer: &WriteTransaction, block: &Block) -> Result<()> {
+    add_bytes(writer, block.length() as i64)?;
+    let number = block.header.number;
+    writer.open_table(BLOCKS)?.insert(number, &alloy_rlp::encode(block)[..])?;
+    writer.open_table(NUMBERS)?.insert(block.header.hash_slow().0, number)?;
+    let (mut places, mut changes) = (writer.open_table(PLACES)?, writer.open_table(CHANGES)?);
+    for (index, transaction) in block.transactions.iter().enumerate() {
+        places.insert(transaction.hash().0, (number, index as u32))?;
+    }
+    for change in &block.changes {
+        changes.insert((&change.key.to_bytes()[..], number), (&change.old[..], &change.new[..]))?;
+    }
+    note_parent(writer, number)?;
+    note_parent(writer, number + 1)
+}
+
+enum Removal {
+    Pruned,
+    Replaced,
+}
+
+fn remove(writer: &WriteTransaction, number: u64, removal: Removal) -> Result<Block> {
+    let block: Block =
+        alloy_rlp::decode_exact(writer.open_table(BLOCKS)?.remove(number)?.ok_or_else(Error::pruned)?.value())?;
+    add_bytes(writer, -(block.length() as i64))?;
+    writer.open_table(NUMBERS)?.remove(block.header.hash_slow().0)?;
+    writer.open_table(PREBLOCKS)?.remove(number)?;
+    let (mut places, mut changes) = (writer.open_table(PLACES)?, writer.open_table(CHANGES)?);
+    for hash in block.transactions.iter().map(|transaction| transaction.hash().0) {
+        // After a reorganization in a gap, a later block can have the same transaction.
+        if places.get(hash)?.is_some_and(|place| place.value().0 == number) {
+            places.remove(hash)?;
+        }
+    }
+    for change in &block.changes {
+        let key = &change.key.to_bytes()[..];
+        match removal {
+            Removal::Pruned => changes.retain_in((key, 0)..(key, number), |_, _| false)?,
+            Removal::Replaced => drop(changes.remove((key, number))?),
+        }
+    }
+    note_parent(writer, number)?;
+    note_parent(writer, number + 1)?;
+    Ok(block)
+}

@@ -1,0 +1,99 @@
+"""Gateways whose kernel deletes blocks before they have read them."""
+
+import contextlib
+import json
+
+from probes import WebSocket, creation, metric
+
+from tests.lib import evm
+from tests.lib.evm import ADDRESSES, KEYS
+from tests.lib.evm_network import Network
+from tests.lib.harness import Process, check, step, until
+from tests.lib.web import answer_of
+
+# Each call logs 2,000,000 bytes, and the kernel keeps 64 MiB of blocks.
+SHOUT, SHOUTS, GAS = creation("620186a05fa0" * 20), 36, 1 << 24
+
+
+def hashes(gateway, last):
+    return [gateway("eth_getBlockByNumber", hex(number), False)["hash"] for number in range(last + 1)]
+
+
+def wait_whole(gateway, last):
+    until(lambda: gateway.height() >= last and metric(gateway, "missing_blocks") == 0, 600,
+          lambda: f"the gateway has every block up to {last}: {gateway.process.tail()}")
+
+
+def overrun(world, network, new_gateway):
+    """One pre-block makes more blocks than the kernel keeps, so no gateway ever sees the first ones."""
+    sign, first, second = world.project.sign, network.rpc, new_gateway()
+    paid = first.transact(sign(KEYS[1], 0, ADDRESSES[2], value=10**18))
+    first.transact(sign(KEYS[1], 1, ADDRESSES[2], "0x" + "01" * 5000))  # in two parts
+    shout = first.transact(sign(KEYS[0], 0, data=SHOUT))["contractAddress"]
+    with contextlib.closing(WebSocket(second)) as subscriber:
+        subscriber.ask("eth_subscribe", "newHeads")
+        # The setup file alone has the balance of the third key, which pays in one of the deleted blocks.
+        raws = [sign(KEYS[2], 0, ADDRESSES[3], value=5), *(sign(KEYS[0], n + 1, shout, gas=GAS) for n in range(SHOUTS))]
+        listed = b"".join(len(raw).to_bytes(2, "little") + raw for raw in (bytes.fromhex(raw[2:]) for raw in raws))
+        answer_of(f"http://127.0.0.1:{network.base + 2}/v1/transactions", listed)
+        while subscriber.receive():
+            pass
+    check("the kernel has deleted blocks" in second.process.log.read_text(), second.process.tail())
+    step("the kernel has deleted unread blocks, and the gateway has closed a subscriber's socket")
+
+    sent = [world.project.run("cast", "keccak", raw) for raw in (raws[0], raws[1], raws[-1])]
+    for gateway in first, second:
+        check(gateway("eth_getTransactionReceipt", paid["transactionHash"]) == paid, "an earlier receipt is gone")
+        receipts = [until(lambda name=name, gateway=gateway: gateway("eth_getTransactionReceipt", name), 600,
+                          second.process.tail) for name in sent]
+        check([len(receipt["logs"]) for receipt in receipts] == [0, 20, 20], "a rebuilt block has other logs")
+    last = int(receipts[-1]["blockNumber"], 16)
+    step("both gateways have the earlier receipt, and have rebuilt the deleted blocks")
+
+    observed = new_gateway(port=network.base)
+    for gateway in second, observed:
+        wait_whole(gateway, last)
+        check(hashes(gateway, last) == hashes(first, last), "two gateways have different blocks")
+    check(observed.balance(ADDRESSES[2], "0x0") == 10**22, "the new gateway lacks the first state")
+    observed.process.kill()
+    step("a new gateway has rebuilt the whole history from an observer's pre-blocks")
+    return last
+
+
+def overrun_with_deposit(world, network, new_gateway, last):
+    """The deposit is in no pre-block."""
+    first = network.rpc
+    answer_of(f"http://127.0.0.1:{network.base + 3}/l1/transfer", json.loads((evm.EXAMPLE / "deposit.json").read_text()))
+    until(lambda: first.balance("0x" + "11" * 20), 120, "the deposit arrives")
+    shout = first("eth_getBlockByNumber", hex(last), True)["transactions"][-1]["to"]
+    for number in range(SHOUTS):
+        receipt = first.transact(world.project.sign(KEYS[0], SHOUTS + 1 + number, shout, gas=GAS))
+    last, late = int(receipt["blockNumber"], 16), new_gateway()
+    until(lambda: "name a gateway that has them in --peer" in late.process.log.read_text(), 600, late.process.tail)
+    check(late.ask("eth_getBlockByNumber", "0x1", False)["error"]["code"] == 4444, "the gateway invents a block")
+    wait_whole(late.start("--peer", first.url), last)
+    check(hashes(late, last) == hashes(first, last), "the copy has other blocks")
+    step("a gap with a deposit stays until the gateway has a peer")
+
+
+def history(world):
+    """No gateway loses a block when one submission overruns the kernel's blocks, and a new one gets them all."""
+    with contextlib.ExitStack() as stack:
+        network = stack.enter_context(contextlib.closing(Network(world.build, world.directory / "history")))
+        network.start()
+
+        def spawn(words, name):
+            stack.callback((process := Process(words, world.directory / f"{name}.log")).kill)
+            return process
+
+        def new_gateway(*flags, port=network.base + 2):
+            return evm.Gateway(spawn, world.directory, f"http://127.0.0.1:{port}").start("--empty-blocks", 0, *flags)
+
+        last = overrun(world, network, new_gateway)
+        copy = new_gateway("--peer", network.rpc.url)
+        wait_whole(copy, last)
+        check(f"from {network.rpc.url}" in copy.process.log.read_text(), copy.process.tail())
+        check(hashes(copy, last) == hashes(network.rpc, last), "the copy has other blocks")
+        step("another new gateway has copied it from the first")
+        if world.args.long:
+            overrun_with_deposit(world, network, new_gateway, last)
