@@ -28,7 +28,9 @@ mkdir -p "$data"
 start "$dsn" dev --kernel build/kernel.wasm --setup setup.yaml --data-dir "$data/network" --port-base "$port_base" \
     --sequencer-port "$sequencer_port" --rollup-port "$rollup_port"
 explorer=$url
-start build/evm-gateway --sequencer "http://127.0.0.1:$sequencer_port" --listen "127.0.0.1:$rpc_port" --data "$data/gateway"
+read -ra gateway_flags <<<"${GATEWAY_FLAGS:-}"
+start build/evm-gateway --sequencer "http://127.0.0.1:$sequencer_port" --listen "127.0.0.1:$rpc_port" --data "$data/gateway" \
+    "${gateway_flags[@]}"
 
 request='{"jsonrpc": "2.0", "id": 1, "method": "eth_chainId"}'
 chain_id=$(curl -sS --noproxy '*' -H 'Content-Type: application/json' -d "$request" "$url" | grep -o '0x[0-9a-f]*')

@@ -1,5 +1,5 @@
 // Sends seeded transactions to the rollup, and has anvil make blocks of the same transactions in the same order.
-// Receipts, roots, calls, code, storage and balances must be equal.
+// Receipts, roots, traces, calls, code, storage and balances must be equal.
 import assert from 'node:assert/strict';
 import {decodeEventLog, getContractAddress, keccak256, numberToHex, slice} from 'viem';
 import {Chain, Sender, URL, artifact} from './common.mjs';
@@ -45,6 +45,25 @@ function record(fields, receipt) {
   if (!fields.to && receipt.status === '0x1') count('creations');
 }
 
+let tracesLeft = 120;
+
+/** Balances differ by the fees, and anvil does not use geth's words for every error. */
+async function compareTraces(hash, gasUsed) {
+  // For a SELFDESTRUCT to the contract itself, anvil repeats an earlier transfer.
+  const frame = (call) => call.type === 'SELFDESTRUCT' ? call.type : ({
+    ...only(call, 'type', 'from', 'to', 'gas', 'gasUsed', 'input', 'output'), failed: 'error' in call, value: BigInt(call.value ?? 0),
+    logs: call.logs?.map((log) => only(log, 'address', 'topics', 'data')), calls: call.calls?.map(frame)});
+  const slots = (accounts) => Object.entries(accounts).filter(([, {storage}]) => storage).map(([name, {storage}]) => [name, storage]);
+  await same(`traces of ${hash}`, async (chain) => {
+    const trace = (tracer, tracerConfig) => chain.call('debug_traceTransaction', hash, {tracer, tracerConfig});
+    const {pre, post} = await trace('prestateTracer', {diffMode: true});
+    const calls = await trace('callTracer', {withLog: true});
+    // In geth the first call has the transaction's gas and its receipt's gasUsed. anvil reports other numbers there.
+    if (chain === rollup) assert.equal(calls.gasUsed, gasUsed);
+    return {calls: frame({...calls, gas: 0, gasUsed}), pre: slots(pre), post: slots(post)};
+  });
+}
+
 /** Sends them all at once, and returns their receipts. */
 async function run(transactions) {
   const raws = await Promise.all(transactions.map(([sender, fields]) => sender.sign(fields)));
@@ -59,6 +78,7 @@ async function run(transactions) {
       const at = hashes.indexOf(hash);
       receipts[at] = await same(`receipt of ${raws[at]}`, (chain) => receiptOf(chain, hash));
       record(transactions[at][1], receipts[at]);
+      if (tracesLeft-- > 0) await compareTraces(hash, receipts[at].gasUsed);
     }
     await same(`block ${number}`, async (chain) => only(
       chain === rollup ? block : await anvil.call('eth_getBlockByNumber', 'latest', false),

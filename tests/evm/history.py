@@ -63,7 +63,8 @@ def overrun(world, network, new_gateway):
 def overrun_with_deposit(world, network, new_gateway, last):
     """The deposit is in no pre-block."""
     first = network.rpc
-    answer_of(f"http://127.0.0.1:{network.base + 3}/l1/transfer", json.loads((evm.EXAMPLE / "deposit.json").read_text()))
+    deposit = json.loads((evm.EXAMPLE / "deposit.json").read_text())
+    answer_of(f"http://127.0.0.1:{network.base + 3}/l1/transfer", deposit)
     until(lambda: first.balance("0x" + "11" * 20), 120, "the deposit arrives")
     shout = first("eth_getBlockByNumber", hex(last), True)["transactions"][-1]["to"]
     for number in range(SHOUTS):

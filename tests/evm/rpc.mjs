@@ -244,6 +244,31 @@ test('an invalid transaction gets the error of geth, and costs nothing', async (
   assert.equal((await chain.send(valid)).status, '0x1');
 });
 
+test('Otterscan gets a block, the trace of a reverted call, and the creator of a contract', async () => {
+  assert.equal(await chain.call('ots_getApiLevel'), 8);
+  const inner = call('note', 40).data;
+  const failed = await chain.send(creator.sign({...call('relay', 0, workload, 100_000, inner, true), value: 3n}));
+  const [hash, number] = [failed.transactionHash, Number(failed.blockNumber)];
+  assert.equal((await chain.call('erigon_getHeaderByNumber', number)).hash, failed.blockHash);
+  const details = await chain.call('ots_getBlockDetails', number);
+  assert.deepEqual([details.block.transactionCount, BigInt(details.totalFees)], [1, BigInt(failed.gasUsed) * BASE_FEE]);
+  assert.deepEqual(await chain.call('ots_getBlockDetailsByHash', failed.blockHash), details);
+
+  const trace = await chain.call('ots_traceTransaction', hash);
+  assert.deepEqual(trace[1], {type: 'CALL', depth: 1, from: workload, to: workload, value: '0x3', input: inner, output: '0x'});
+  assert.equal(await chain.call('ots_getTransactionError', hash), trace[0].output);
+  assert.equal((await chain.call('debug_traceTransaction', hash, {tracer: 'callTracer'})).revertReason, 'undone');
+  assert.deepEqual(await chain.call('ots_getInternalOperations', hash), [{type: 0, from: workload, to: workload, value: '0x3'}]);
+  assert.equal((await chain.call('ots_searchTransactionsBefore', workload, 0, 25)).txs[0].hash, hash);
+
+  const made = await transact('create', 7, '0x60015ff3', false);
+  const child = `0x${made.logs[0].topics[1].slice(26)}`;
+  assert.deepEqual(await chain.call('ots_getContractCreator', child), {hash: made.transactionHash, creator: workload});
+  assert.equal((await chain.call('ots_getContractCreator', workload)).creator, creator.address);
+  assert.equal(await chain.call('ots_getContractCreator', NOBODY), null);
+  assert.deepEqual([await chain.call('ots_hasCode', child, 'latest'), await chain.call('ots_hasCode', child, number)], [true, false]);
+});
+
 test('JSON-RPC has batches, its own errors, and CORS', async () => {
   const request = (id, method) => ({jsonrpc: '2.0', id, method});
   const answers = await post(URL, JSON.stringify([request(1, 'eth_chainId'), request('b', 'eth_mine'), request(3, 'net_version')]));

@@ -1,6 +1,7 @@
 """`make run` of the example."""
 
 import contextlib
+import json
 import os
 import re
 import signal
@@ -9,6 +10,15 @@ import socket
 from tests.lib import evm
 from tests.lib.evm_network import Network
 from tests.lib.harness import check, step, until
+
+
+def deploy_without_key(project, rpc):
+    """As the standard contracts are deployed: with no chain id, and a signature that somebody made up."""
+    fields = ["0x", f"0x{100 * 10**9:010x}", "0x0186a0", "0x", "0x", "0x60015ff3", "0x1b", *["0x" + "22" * 32] * 2]
+    raw = project.run("cast", "to-rlp", json.dumps(fields))
+    sender = re.search(r'signer\W+(0x\w{40})', project.run("cast", "decode-transaction", raw))[1]
+    rpc.transact(project.sign(evm.KEYS[0], 2, sender, value=10**18))
+    check(rpc("eth_getCode", rpc.transact(raw)["contractAddress"], "latest") == "0x00", "the contract is missing")
 
 
 def start(world):
@@ -27,13 +37,18 @@ def start(world):
         network.interrupt()
         step("Ctrl-C has stopped every program")
 
+        network.environment["GATEWAY_FLAGS"] = "--idle-blocks 1 --empty-blocks 0 --rpc.allow-unprotected-txs"
         network.start()
         token, payment = created["contractAddress"], evm.transfer_call(evm.ADDRESSES[1], 5)
         rpc.transact(world.project.sign(evm.KEYS[0], 1, token, payment))
         check(rpc.tokens(token, evm.ADDRESSES[1]) == 5, "the token is gone")
+        paid = rpc("eth_getBlockByNumber", "latest", False)
+        until(lambda: rpc.number("eth_call", {"data": "0x425f5260205ff3"}, "latest") > int(paid["timestamp"], 16) + 1,
+              120, "block.timestamp goes on without transactions")
+        deploy_without_key(world.project, rpc)
         os.kill(network.programs()["evm-gateway"], signal.SIGKILL)
         network.expect_end()
-        step("a second start has the token, and ends when a program exits")
+        step("a second start has the token, idle blocks and a keyless deployment, and ends when a program exits")
 
         with socket.create_server(("127.0.0.1", network.base + 4)):
             network.spawn()

@@ -63,6 +63,11 @@ impl<'a> Builder<'a> {
         self.header.timestamp = self.header.timestamp.max(seconds);
     }
 
+    /// What the next transaction would see.
+    pub fn state_and_header(&mut self) -> (&mut State<'a>, &Header) {
+        (&mut self.state, &self.header)
+    }
+
     pub fn is_empty(&self) -> bool {
         self.transactions.is_empty() && self.deposits.is_empty()
     }

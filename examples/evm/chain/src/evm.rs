@@ -3,16 +3,19 @@
 use crate::config::Config;
 use crate::precompiles::Precompiles;
 use crate::state::State;
+use crate::storage::StorageError;
 use crate::transaction::Refusal;
 use alloy_consensus::Header;
-use alloy_primitives::U256;
+use alloy_primitives::{Address, U256};
 use revm::context::result::{EVMError, ExecutionResult, InvalidTransaction};
 use revm::context::{BlockEnv, CfgEnv, TxEnv};
 use revm::primitives::hardfork::SpecId;
 use revm::state::EvmState;
-use revm::{Context, ExecuteEvm, MainBuilder, MainContext};
+use revm::{Context, ExecuteEvm, InspectEvm, Inspector, MainBuilder, MainContext};
 
 pub const SPEC: SpecId = SpecId::OSAKA;
+
+pub type EvmContext<'a, 's> = Context<BlockEnv, TxEnv, CfgEnv, &'a mut State<'s>>;
 
 pub struct Outcome {
     pub result: ExecutionResult,
@@ -34,6 +37,29 @@ pub fn run(
     header: &Header,
     transaction: TxEnv,
 ) -> Result<Outcome, Refusal> {
+    let (sender, nonce) = (transaction.caller, transaction.nonce);
+    let mut evm = context(state, rules, header).build_mainnet().with_precompiles(Precompiles::new(config));
+    let done = evm.transact(transaction).map_err(|error| refusal(error, sender, nonce))?;
+    Ok(Outcome { result: done.result, accounts: done.state, precompile_gas: evm.precompiles.gas_used })
+}
+
+/// The same as `run`, for the gateway's traces.
+pub fn inspect<'a, 's>(
+    state: &'a mut State<'s>,
+    config: &Config,
+    rules: CfgEnv,
+    header: &Header,
+    transaction: TxEnv,
+    inspector: impl Inspector<EvmContext<'a, 's>>,
+) -> Result<Outcome, Refusal> {
+    let (sender, nonce) = (transaction.caller, transaction.nonce);
+    let evm = context(state, rules, header).build_mainnet_with_inspector(inspector);
+    let mut evm = evm.with_precompiles(Precompiles::new(config));
+    let done = evm.inspect_tx(transaction).map_err(|error| refusal(error, sender, nonce))?;
+    Ok(Outcome { result: done.result, accounts: done.state, precompile_gas: evm.precompiles.gas_used })
+}
+
+fn context<'a, 's>(state: &'a mut State<'s>, rules: CfgEnv, header: &Header) -> EvmContext<'a, 's> {
     let block = BlockEnv {
         number: U256::from(header.number),
         beneficiary: header.beneficiary,
@@ -43,18 +69,17 @@ pub fn run(
         prevrandao: Some(header.mix_hash),
         ..BlockEnv::default()
     };
-    let (sender, nonce) = (transaction.caller, transaction.nonce);
-    let context = Context::mainnet().with_db(state).with_cfg(rules).with_block(block);
-    let mut evm = context.build_mainnet().with_precompiles(Precompiles::new(config));
+    Context::mainnet().with_db(state).with_cfg(rules).with_block(block)
+}
 
-    match evm.transact(transaction) {
-        Ok(done) => Ok(Outcome { result: done.result, accounts: done.state, precompile_gas: evm.precompiles.gas_used }),
-        Err(EVMError::Transaction(InvalidTransaction::NonceTooHigh { state, .. })) => {
-            Err(Refusal(format!("nonce too high: address {sender}, tx: {nonce} state: {state}")))
+fn refusal(error: EVMError<StorageError>, sender: Address, nonce: u64) -> Refusal {
+    Refusal(match error {
+        EVMError::Transaction(InvalidTransaction::NonceTooHigh { state, .. }) => {
+            format!("nonce too high: address {sender}, tx: {nonce} state: {state}")
         }
-        Err(EVMError::Transaction(InvalidTransaction::LackOfFundForMaxFee { fee, balance })) => Err(Refusal(format!(
-            "insufficient funds for gas * price + value: address {sender} have {balance} want {fee}"
-        ))),
-        Err(error) => Err(Refusal(error.to_string())),
-    }
+        EVMError::Transaction(InvalidTransaction::LackOfFundForMaxFee { fee, balance }) => {
+            format!("insufficient funds for gas * price + value: address {sender} have {balance} want {fee}")
+        }
+        error => error.to_string(),
+    })
 }

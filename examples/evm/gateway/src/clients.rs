@@ -251,7 +251,7 @@ impl Connection {
         first
     }
 
-    /// Each queue serves in order of arrival, and a connection or client has only its slots' worth of places in the next.
+    /// Each queue serves in order of arrival. A connection or client has only as many places in the next as slots.
     pub async fn turn(&self, client: IpAddr, work: Work) -> Turn {
         let own = self.slots.take(work).await;
         drop(self.room().await);

@@ -24,6 +24,11 @@ Serves Ethereum's JSON-RPC, over HTTP and WebSocket, for the EVM example's rollu
   --history-mib N       how many MiB of blocks to keep; their indexes take further room [default 16384]
   --empty-blocks N      how many blocks to ask for after the last transaction, for tools that wait
                         for confirmations [0 to 255; default 5]
+  --idle-blocks SECONDS asks for a block when there was none for so long, so that the chain's time
+                        goes on; each costs a message on L1 [0 for never; default 0]
+  --rpc.allow-unprotected-txs
+                        takes transactions without a chain id, which anybody can copy from another
+                        chain; keyless deployments need it [default off]
 ";
 
 pub struct Flags {
@@ -37,6 +42,8 @@ pub struct Flags {
     pub history_blocks: u64,
     pub history_bytes: u64,
     pub empty_blocks: u8,
+    pub idle_seconds: u32,
+    pub allows_unprotected: bool,
 }
 
 impl Flags {
@@ -52,8 +59,14 @@ impl Flags {
             history_blocks: 1_000_000,
             history_bytes: 16 << 30,
             empty_blocks: 5,
+            idle_seconds: 0,
+            allows_unprotected: false,
         };
         while let Some(flag) = words.next() {
+            if flag == "--rpc.allow-unprotected-txs" {
+                flags.allows_unprotected = true;
+                continue;
+            }
             let word = words.next();
             match flag.as_str() {
                 "--help" => return Ok(None),
@@ -66,6 +79,7 @@ impl Flags {
                 "--history-blocks" => flags.history_blocks = value::<NonZeroU64>(&flag, word, "1 or more")?.get(),
                 "--history-mib" => flags.history_bytes = value::<u64>(&flag, word, "a number")?.saturating_mul(1 << 20),
                 "--empty-blocks" => flags.empty_blocks = value(&flag, word, "0 to 255")?,
+                "--idle-blocks" => flags.idle_seconds = value(&flag, word, "a whole number of seconds")?,
                 _ => return Err(format!("{flag}: unknown flag, expected one that --help lists")),
             }
         }

@@ -34,7 +34,7 @@ use pool::Pool;
 use saved_pool::SavedPool;
 use sequencer::Sequencer;
 use std::process::ExitCode;
-use std::sync::atomic::AtomicU64;
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::{Duration, Instant};
 use tokio::sync::{Notify, broadcast, oneshot, watch};
@@ -55,6 +55,7 @@ pub struct Gateway {
     history: History,
     pool: Mutex<Pool>,
     saved_pool: SavedPool,
+    allows_unprotected: AtomicBool,
     new_gap: Notify,
     nonce_reads: NonceReads,
     /// The pre-block whose blocks `history` has.
@@ -90,6 +91,7 @@ impl Gateway {
             history,
             pool: Mutex::default(),
             saved_pool,
+            allows_unprotected: AtomicBool::new(false),
             new_gap: Notify::new(),
             nonce_reads: NonceReads::new(),
             preblock: watch::Sender::new(0),
@@ -114,6 +116,7 @@ async fn serve(flags: Flags) -> Result<()> {
     let limits = Limits { blocks: flags.history_blocks, bytes: flags.history_bytes };
     let history = History::open(&flags.data, limits, &Block::genesis(&config))?;
     let gateway = Gateway::new(config, sequencer, history, SavedPool::open(&flags.data)?);
+    gateway.allows_unprotected.store(flags.allows_unprotected, Ordering::Relaxed);
 
     let before = gateway.history.snapshot()?.newest;
     follower::retry(|| follower::catch_up(&gateway, None)).await?;
@@ -133,7 +136,7 @@ async fn serve(flags: Flags) -> Result<()> {
         }
         let address = server::start(gateway.clone(), flags.listen, flags.proxies).await?;
         println!("listening on http://{address}");
-        tokio::spawn(ticks::run(gateway.clone(), flags.empty_blocks));
+        tokio::spawn(ticks::run(gateway.clone(), flags.empty_blocks, flags.idle_seconds));
         saved_pool::run(&gateway).await
     };
     let follow = tokio::spawn({

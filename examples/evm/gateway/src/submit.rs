@@ -12,6 +12,7 @@ use alloy_primitives::{Address, B256, Bytes};
 use evm_chain::transaction::Transaction;
 use std::ops::Range;
 use std::sync::Arc;
+use std::sync::atomic::Ordering::Relaxed;
 use std::time::{Duration, Instant};
 use tokio::sync::{Notify, oneshot};
 use tokio::time::{sleep, timeout};
@@ -34,7 +35,7 @@ pub struct Accepted {
 
 pub async fn accept(gateway: &Arc<Gateway>, raw: Bytes) -> Result<Accepted> {
     let transaction = Transaction::decode(raw, &gateway.config)?;
-    if transaction.envelope.chain_id().is_none() {
+    if transaction.envelope.chain_id().is_none() && !gateway.allows_unprotected.load(Relaxed) {
         return Err(Code::Default.error("only replay-protected (EIP-155) transactions allowed over RPC"));
     }
     let tip = transaction.envelope.effective_tip_per_gas(gateway.config.base_fee).unwrap_or(0);

@@ -1,27 +1,38 @@
-//! Asks for empty blocks. An idle network makes no blocks, but tools wait for confirmations of a transaction.
+//! Asks for empty blocks. An idle network makes no blocks, but tools wait for confirmations of a transaction, and
+//! contracts see the time of the newest block.
 
 use crate::error::Result;
 use crate::{Gateway, submit};
 use evm_chain::message::TICK;
 use std::sync::Arc;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 const INTERVAL: Duration = Duration::from_millis(200);
 
-pub async fn run(gateway: Arc<Gateway>, empty_blocks: u8) {
-    let mut last_seen = None;
+/// With `idle_seconds` of 0 it asks only for confirmations.
+pub async fn run(gateway: Arc<Gateway>, empty_blocks: u8, idle_seconds: u32) {
+    let idle_time = if idle_seconds == 0 { Duration::MAX } else { Duration::from_secs(idle_seconds.into()) };
+    let mut seen = (u64::MAX, Instant::now());
     loop {
         tokio::time::sleep(INTERVAL).await;
         // The follower reports a failing sequencer, and the next round tries again.
-        let _ = tick_if_idle(&gateway, empty_blocks.into(), &mut last_seen).await;
+        let _ = tick_if_idle(&gateway, empty_blocks.into(), idle_time, &mut seen).await;
     }
 }
 
-async fn tick_if_idle(gateway: &Gateway, empty_blocks: u64, last_seen: &mut Option<u64>) -> Result<()> {
+/// `seen` is the newest block of the last round, and since when it is. Another gateway's tick thus delays this one's.
+async fn tick_if_idle(
+    gateway: &Gateway,
+    empty_blocks: u64,
+    idle_time: Duration,
+    seen: &mut (u64, Instant),
+) -> Result<()> {
     let newest = gateway.history.snapshot()?.newest;
-    if last_seen.replace(newest) == Some(newest) && lacks_confirmations(gateway, empty_blocks)? {
+    if seen.0 != newest {
+        *seen = (newest, Instant::now());
+    } else if seen.1.elapsed() >= idle_time || lacks_confirmations(gateway, empty_blocks)? {
         submit::order(gateway, vec![TICK]).await?;
-        *last_seen = Some(newest + 1);
+        *seen = (newest + 1, Instant::now());
     }
     Ok(())
 }

@@ -18,6 +18,7 @@ use std::sync::Arc;
 use std::time::Duration;
 use tokio::runtime::Handle;
 use tokio::sync::oneshot;
+use tokio::time::{Instant, timeout_at};
 
 const RETRY_DELAY: Duration = Duration::from_secs(10);
 
@@ -39,7 +40,7 @@ impl Backfill {
         Self { gateway, peers, scratch, failures: HashMap::new() }
     }
 
-    /// Drops `first_round` when it has tried every gap once.
+    /// Drops `first_round` when it has tried every gap once. Between rounds it completes the index of addresses.
     pub fn run(mut self, first_round: oneshot::Sender<()>) {
         let mut first_round = Some(first_round);
         loop {
@@ -47,8 +48,9 @@ impl Backfill {
                 eprintln!("backfill: {}", error.message);
             }
             first_round.take();
-            let _ = Handle::current()
-                .block_on(async { tokio::time::timeout(RETRY_DELAY, self.gateway.new_gap.notified()).await });
+            let next_round = Instant::now() + RETRY_DELAY;
+            while Instant::now() < next_round && self.gateway.history.index_addresses().unwrap_or(false) {}
+            let _ = Handle::current().block_on(timeout_at(next_round, self.gateway.new_gap.notified()));
         }
     }
 

@@ -7,11 +7,13 @@
 mod snapshot;
 
 use crate::error::{Code, Error, Result};
-use alloy_consensus::Header;
+use alloy_consensus::{Header, Transaction as _};
+use alloy_primitives::Address;
 use alloy_rlp::Encodable;
-use evm_chain::block::Block;
-use redb::{Database, Durability, ReadableDatabase, ReadableTable, TableDefinition, WriteTransaction};
+use evm_chain::block::{Block, Executed};
+use redb::{Database, Durability, ReadableDatabase, ReadableTable, TableDefinition, TableHandle, WriteTransaction};
 pub use snapshot::Snapshot;
+use std::collections::BTreeSet;
 use std::path::Path;
 use std::sync::{Mutex, MutexGuard};
 use std::time::{Duration, Instant};
@@ -29,8 +31,11 @@ const BYTES: TableDefinition<(), u64> = TableDefinition::new("size of all blocks
 const ORPHANS: TableDefinition<u64, ()> = TableDefinition::new("blocks whose parent is missing");
 /// Blocks that were the sequencer's newest, each with a pre-block after which it was. A rebuild begins at one.
 const PREBLOCKS: TableDefinition<u64, u64> = TableDefinition::new("pre-blocks by block number");
+const ADDRESSES: TableDefinition<([u8; 20], u64), ()> = TableDefinition::new("blocks by address");
+/// The blocks up to this number may be missing from `ADDRESSES`.
+const UNINDEXED: TableDefinition<(), u64> = TableDefinition::new("newest block without addresses");
 
-/// The number is the version of the format. Version 1 has no gaps, and lacks the last two tables.
+/// The number is the version of the format. Version 1 has no gaps, and lacks the last four tables.
 pub const FILE: &str = "history-2.redb";
 const FILE_1: &str = "history-1.redb";
 const CACHE_BYTES: usize = 64 << 20;
@@ -38,6 +43,9 @@ const CACHE_BYTES: usize = 64 << 20;
 /// A crash loses the blocks since the last sync, and the gateway reads them from the sequencer again.
 const SYNC_INTERVAL: Duration = Duration::from_secs(10);
 const SYNC_BYTES: usize = 16 << 20;
+
+/// The follower waits while this much is indexed.
+const INDEX_STEP_BYTES: usize = 256 << 10;
 
 /// The chain's limits keep a block below this.
 const BLOCK_BYTES: u64 = 5_000_000;
@@ -84,11 +92,13 @@ impl History {
 
         let history = Self { database, limits, unsynced: Mutex::default() };
         history.write(0, |writer| {
-            writer.open_table(PREBLOCKS)?;
-            match ends(writer)? {
-                Some((oldest, _)) => note_parent(writer, oldest),
-                None => insert(writer, first),
+            let has_addresses = writer.list_tables()?.any(|table| table.name() == ADDRESSES.name());
+            create_tables(writer)?;
+            let Some((oldest, newest)) = ends(writer)? else { return insert(writer, first) };
+            if !has_addresses {
+                writer.open_table(UNINDEXED)?.insert((), newest)?;
             }
+            note_parent(writer, oldest)
         })?;
         Ok(history)
     }
@@ -186,14 +196,55 @@ impl History {
             for table in tables {
                 writer.delete_table(table)?;
             }
-            writer.open_table(PREBLOCKS)?;
+            create_tables(writer)?;
             insert(writer, block)
+        })
+    }
+
+    /// Adds the addresses of some blocks that version 1 has stored. False if none is left.
+    pub fn index_addresses(&self) -> Result<bool> {
+        let Some(last) = self.snapshot()?.unindexed()? else { return Ok(false) };
+        self.write(INDEX_STEP_BYTES, |writer| {
+            let (blocks, mut addresses) = (writer.open_table(BLOCKS)?, writer.open_table(ADDRESSES)?);
+            let (mut unindexed, mut bytes) = (writer.open_table(UNINDEXED)?, 0);
+            for entry in blocks.range(..=last)?.rev() {
+                let (number, encoded) = entry?;
+                if bytes > INDEX_STEP_BYTES {
+                    unindexed.insert((), number.value())?;
+                    return Ok(true);
+                }
+                bytes += encoded.value().len();
+                for key in address_keys(&alloy_rlp::decode_exact(encoded.value())?) {
+                    addresses.insert(key, ())?;
+                }
+            }
+            unindexed.remove(())?;
+            Ok(false)
         })
     }
 
     pub fn snapshot(&self) -> Result<Snapshot> {
         Snapshot::new(self.database.begin_read()?)
     }
+}
+
+/// Those that `insert` may not open. A snapshot cannot create a table.
+fn create_tables(writer: &WriteTransaction) -> Result<()> {
+    writer.open_table(PREBLOCKS)?;
+    writer.open_table(ADDRESSES)?;
+    writer.open_table(UNINDEXED)?;
+    Ok(())
+}
+
+/// Under which a search finds the transaction: its sender, its receiver or new contract, and each log's contract.
+pub fn addresses(executed: &Executed) -> impl Iterator<Item = Address> {
+    let envelope = executed.envelope();
+    let receiver = envelope.to().unwrap_or_else(|| executed.sender.create(envelope.nonce()));
+    [executed.sender, receiver].into_iter().chain(executed.logs.iter().map(|log| log.address))
+}
+
+fn address_keys(block: &Block) -> BTreeSet<([u8; 20], u64)> {
+    block.transactions.iter().flat_map(addresses).map(|address| (address.into_array(), block.header.number)).collect()
 }
 
 /// The numbers of the oldest and the newest block.
@@ -243,6 +294,10 @@ fn insert(writer: &WriteTransaction, block: &Block) -> Result<()> {
     for change in &block.changes {
         changes.insert((&change.key.to_bytes()[..], number), (&change.old[..], &change.new[..]))?;
     }
+    let mut addresses = writer.open_table(ADDRESSES)?;
+    for key in address_keys(block) {
+        addresses.insert(key, ())?;
+    }
     note_parent(writer, number)?;
     note_parent(writer, number + 1)
 }
@@ -271,6 +326,10 @@ fn remove(writer: &WriteTransaction, number: u64, removal: Removal) -> Result<Bl
             Removal::Pruned => changes.retain_in((key, 0)..(key, number), |_, _| false)?,
             Removal::Replaced => drop(changes.remove((key, number))?),
         }
+    }
+    let mut addresses = writer.open_table(ADDRESSES)?;
+    for key in address_keys(&block) {
+        addresses.remove(key)?;
     }
     note_parent(writer, number)?;
     note_parent(writer, number + 1)?;

@@ -1,9 +1,9 @@
 //! Reads the history.
 
-use super::{BLOCKS, BYTES, CHANGES, NUMBERS, ORPHANS, PLACES, PREBLOCKS};
+use super::{ADDRESSES, BLOCKS, BYTES, CHANGES, NUMBERS, ORPHANS, PLACES, PREBLOCKS, UNINDEXED};
 use crate::error::{Code, Error, Result};
 use alloy_consensus::Header;
-use alloy_primitives::{B256, Bytes};
+use alloy_primitives::{Address, B256, Bytes};
 use evm_chain::block::Block;
 use evm_chain::storage::Key;
 use redb::{ReadTransaction, ReadableTable};
@@ -105,6 +105,24 @@ impl Snapshot {
     pub fn place(&self, hash: B256) -> Result<Option<(u64, usize)>> {
         let place = self.reader.open_table(PLACES)?.get(hash.0)?.map(|place| place.value());
         Ok(place.map(|(number, index)| (number, index as usize)))
+    }
+
+    pub(super) fn unindexed(&self) -> Result<Option<u64>> {
+        Ok(self.reader.open_table(UNINDEXED)?.get(())?.map(|number| number.value()))
+    }
+
+    /// The nearest block before or after that one in which a transaction has the address among its `addresses`.
+    pub fn next_block_of(&self, address: Address, from: u64, is_backwards: bool) -> Result<Option<u64>> {
+        if let Some(number) = self.unindexed()? {
+            return Err(Code::Unavailable.error(format!("the gateway is still indexing the blocks up to {number}")));
+        }
+        let (addresses, key) = (self.reader.open_table(ADDRESSES)?, |number| (address.into_array(), number));
+        let entry = if is_backwards {
+            addresses.range(key(0)..key(from))?.next_back()
+        } else {
+            addresses.range(key(from.saturating_add(1))..=key(u64::MAX))?.next()
+        };
+        Ok(entry.transpose()?.map(|(key, _)| key.value().1))
     }
 
     /// The last block up to that number whose pre-block is known, and that pre-block.

@@ -1,6 +1,7 @@
 //! `eth_call` and `eth_estimateGas`. They run the kernel's code for a transaction, and keep none of its changes.
 
 use super::caller::Budget;
+use super::trace::Subject;
 use super::{Answer, Args, Caller, blocks};
 use crate::clients::Work;
 use crate::error::{Code, Error, Result};
@@ -36,26 +37,24 @@ const CALL_GAS: u64 = limits::BLOCK_GAS;
 const ESTIMATE_TOLERANCE: u64 = 64;
 
 pub async fn call(caller: &Arc<Caller>, args: Args<'_>) -> Result<Answer> {
-    let in_next_block = args.optional(1)? == Some(BlockId::pending());
-    simulate(caller, Request::parse(&args, in_next_block)?, |caller, simulation| {
-        match simulation.run(simulation.transaction.gas_limit)? {
-            ExecutionResult::Success { output, .. } => caller.answer(output.into_data()),
-            failure => Err(to_error(failure)),
-        }
+    let request = Request::new(&args, args.optional(2)?, args.optional(3)?)?;
+    simulate(caller, request, |caller, simulation| match simulation.run(u64::MAX)? {
+        ExecutionResult::Success { output, .. } => caller.answer(output.into_data()),
+        failure => Err(to_error(failure)),
     })
     .await
 }
 
 pub async fn estimate_gas(caller: &Arc<Caller>, args: Args<'_>) -> Result<Answer> {
+    let mut request = Request::new(&args, args.optional(2)?, args.optional(3)?)?;
     // The newest block of an idle chain can be old, and the transaction will see the present time.
-    let in_next_block = args.optional::<BlockId>(1)?.is_none_or(|block| block.is_latest() || block.is_pending());
-    let mut request = Request::parse(&args, in_next_block)?;
+    request.in_next_block |= request.block.is_none_or(|block| block.is_latest());
     // As in geth, a limit that no transaction can have stands for none.
     request.transaction.gas = request.transaction.gas.filter(|gas| *gas >= 21_000);
     simulate(caller, request, |caller, simulation| caller.answer(U64::from(simulation.least_gas()?))).await
 }
 
-struct Request {
+pub struct Request {
     transaction: TransactionRequest,
     block: Option<BlockId>,
     in_next_block: bool,
@@ -63,16 +62,18 @@ struct Request {
 }
 
 impl Request {
-    fn parse(args: &Args, in_next_block: bool) -> Result<Box<Self>> {
-        if args.optional(3)?.is_some_and(|changed: BlockOverrides| changed != BlockOverrides::default()) {
-            return Err(Code::InvalidParams.error("invalid argument 3: block overrides are not supported"));
+    /// The first two arguments are the transaction and the block.
+    pub fn new(args: &Args, state: Option<StateOverride>, block: Option<BlockOverrides>) -> Result<Box<Self>> {
+        if block.is_some_and(|changed| changed != BlockOverrides::default()) {
+            return Err(Code::InvalidParams.error("block overrides are not supported"));
         }
-        let (transaction, block, overrides) = (args.required(0)?, args.optional(1)?, args.optional(2)?);
-        Ok(Box::new(Self { transaction, block, in_next_block, overrides: overrides.unwrap_or_default() }))
+        let (transaction, block) = (args.required(0)?, args.optional(1)?);
+        let in_next_block = block == Some(BlockId::pending());
+        Ok(Box::new(Self { transaction, block, in_next_block, overrides: state.unwrap_or_default() }))
     }
 }
 
-async fn simulate(
+pub async fn simulate(
     caller: &Arc<Caller>,
     request: Box<Request>,
     job: impl FnOnce(&Caller, &mut Simulation) -> Result<Answer> + Send + 'static,
@@ -80,17 +81,15 @@ async fn simulate(
     let state = blocks::state(caller, request.block).await?;
     let simulated = caller.spawn(Work::Job, move |caller| {
         let Request { transaction, in_next_block, overrides, .. } = *request;
-        let budget = Budget::new(caller, TIMEOUT, READ_BYTES);
-        let storage = Overridden { state, overrides, budget, failure: Cell::new(None) };
-        let simulation = Simulation::new(&caller.gateway.config, &storage, transaction, in_next_block);
-        let result = simulation.and_then(|mut simulation| job(caller, &mut simulation));
-        storage.failure.take().map_or(result, Err)
+        Overridden::serve(caller, state, overrides, |storage| {
+            job(caller, &mut Simulation::new(&caller.gateway.config, storage, transaction, in_next_block)?)
+        })
     });
     simulated.await
 }
 
 /// A block's state with a request's overrides. revm cannot wait asynchronously, so a read blocks the thread.
-struct Overridden {
+pub struct Overridden {
     state: StateAt,
     overrides: StateOverride,
     budget: Budget,
@@ -99,6 +98,18 @@ struct Overridden {
 }
 
 impl Overridden {
+    pub fn serve<T>(
+        caller: &Caller,
+        state: StateAt,
+        overrides: StateOverride,
+        job: impl FnOnce(&Self) -> Result<T>,
+    ) -> Result<T> {
+        let budget = Budget::new(caller, TIMEOUT, READ_BYTES);
+        let storage = Self { state, overrides, budget, failure: Cell::new(None) };
+        let result = job(&storage);
+        storage.failure.take().map_or(result, Err)
+    }
+
     fn value(&self, key: Key) -> Result<Bytes> {
         self.budget.spend(KEY_BYTES)?;
         if let Key::Slot(address, slot) = key
@@ -145,7 +156,7 @@ impl Storage for Overridden {
     }
 }
 
-struct Simulation<'a> {
+pub struct Simulation<'a> {
     config: &'a Config,
     budget: &'a Budget,
     state: State<'a>,
@@ -180,6 +191,12 @@ impl<'a> Simulation<'a> {
     }
 
     fn run(&mut self, gas_limit: u64) -> Result<ExecutionResult> {
+        Ok(self.subject(gas_limit)?.run()?.result)
+    }
+
+    /// With that gas, or with the request's if that is less.
+    pub fn subject(&mut self, gas_limit: u64) -> Result<Subject<'_, 'a>> {
+        let gas_limit = gas_limit.min(self.transaction.gas_limit);
         self.budget.spend(0)?;
         let capped = TxEnv { gas_limit: gas_limit.min(limits::TRANSACTION_GAS), ..self.transaction.clone() };
         transaction::check_gas(&capped, self.header.base_fee_per_gas.unwrap_or(0))?;
@@ -189,7 +206,7 @@ impl<'a> Simulation<'a> {
         rules.disable_nonce_check = true;
         // The sender may be a contract.
         rules.disable_eip3607 = true;
-        Ok(evm::run(&mut self.state, self.config, rules, &self.header, transaction)?.result)
+        Ok(Subject { config: self.config, state: &mut self.state, rules, header: &self.header, transaction })
     }
 
     fn least_gas(&mut self) -> Result<u64> {

@@ -1,7 +1,7 @@
 //! Turns the kernel's blocks into the objects of Ethereum's API.
 
 use alloy_consensus::transaction::Recovered;
-use alloy_consensus::{BlockBody, Transaction as _, TxEnvelope};
+use alloy_consensus::{BlockBody, ReceiptEnvelope, Transaction as _, TxEnvelope};
 use alloy_primitives::{Address, B256, Log, U256};
 use alloy_rlp::Encodable;
 use alloy_rpc_types_eth as rpc;
@@ -74,16 +74,24 @@ impl<'a> View<'a> {
     }
 
     pub fn receipt(&self, index: usize) -> Receipt {
+        let executed = &self.block.transactions[index];
+        let first_index: u64 = self.block.transactions[..index].iter().map(|each| each.logs.len() as u64).sum();
+        let (numbered, hash) = (executed.logs.iter().zip(first_index..), executed.hash());
+        self.receipt_with(index, numbered.map(|(log, number)| self.log(log.clone(), index, hash, number)).collect())
+    }
+
+    pub fn receipt_without_logs(&self, index: usize) -> Receipt {
+        self.receipt_with(index, vec![])
+    }
+
+    fn receipt_with(&self, index: usize, logs: Vec<rpc::Log>) -> Receipt {
         let (header, executed) = (&self.block.header, &self.block.transactions[index]);
         let envelope = executed.envelope();
-        let mut log_index: u64 = self.block.transactions[..index].iter().map(|each| each.logs.len() as u64).sum();
-        let hash = executed.hash();
+        let (status, cumulative_gas_used) = (executed.is_success.into(), executed.cumulative_gas_used);
+        let receipt = alloy_consensus::Receipt { status, cumulative_gas_used, logs };
         let ethereum = rpc::TransactionReceipt {
-            inner: executed.receipt(envelope.tx_type()).map_logs(|log| {
-                log_index += 1;
-                self.log(log, index, hash, log_index - 1)
-            }),
-            transaction_hash: hash,
+            inner: ReceiptEnvelope::from_typed(envelope.tx_type(), receipt.with_bloom()),
+            transaction_hash: executed.hash(),
             transaction_index: Some(index as u64),
             block_hash: Some(self.hash),
             block_number: Some(header.number),

@@ -11,7 +11,9 @@ mod filters;
 mod json;
 mod logs;
 mod message;
+mod otterscan;
 mod subscriptions;
+mod trace;
 mod transactions;
 
 use crate::backfill::peers;
@@ -77,6 +79,22 @@ async fn dispatch(caller: &Arc<Caller>, method: &str, args: Args<'_>) -> Result<
         "eth_uninstallFilter" => filters::uninstall(caller, args),
         "eth_subscribe" => subscriptions::subscribe(caller, args),
         "eth_unsubscribe" => subscriptions::unsubscribe(caller, args),
+
+        "debug_traceTransaction" => trace::transaction(caller, args).await,
+        "debug_traceCall" => trace::call(caller, args).await,
+
+        "erigon_getHeaderByNumber" => otterscan::header(caller, args).await,
+        "ots_getApiLevel" => caller.answer(otterscan::API_LEVEL),
+        "ots_hasCode" => otterscan::has_code(caller, args).await,
+        "ots_getBlockDetails" | "ots_getBlockDetailsByHash" => otterscan::block_details(caller, args).await,
+        "ots_getBlockTransactions" => otterscan::block_transactions(caller, args).await,
+        "ots_searchTransactionsBefore" => otterscan::search(caller, args, true).await,
+        "ots_searchTransactionsAfter" => otterscan::search(caller, args, false).await,
+        "ots_getTransactionBySenderAndNonce" => otterscan::by_sender_and_nonce(caller, args).await,
+        "ots_getContractCreator" => otterscan::contract_creator(caller, args).await,
+        "ots_getInternalOperations" => otterscan::internal_operations(caller, args).await,
+        "ots_getTransactionError" => otterscan::transaction_error(caller, args).await,
+        "ots_traceTransaction" => otterscan::trace(caller, args).await,
 
         _ => Err(Code::MethodNotFound.error(format!("Method not found: {method:.100}"))),
     }

@@ -263,6 +263,35 @@ async fn a_history_of_version_1_opens_and_gets_its_earlier_blocks_back() {
     let world = World::open(first.fake.clone(), directory, history::Limits { blocks: 100, bytes: u64::MAX });
     assert!(!world.directory.join("history-1.redb").exists());
     assert_eq!(world.result("eth_getBalance", json!([CAROL, "earliest"])).await, "0x3");
+    assert_eq!(world.error("ots_searchTransactionsBefore", json!([CAROL, 0, 9])).await["code"], -32002);
+    while world.gateway.history.index_addresses().unwrap() {}
+    assert_eq!(world.result("ots_searchTransactionsBefore", json!([CAROL, 0, 9])).await["txs"][0]["nonce"], "0x2");
     assert_eq!(world.backfill(&[]).await, []);
     assert_eq!(world.blocks(), first.blocks());
+}
+
+/// The files have blocks 0, 1 and 3 of this chain, and Alice's nonce 4 in the pool. Never write them again.
+#[tokio::test(flavor = "multi_thread")]
+async fn a_stored_directory_of_version_2_opens() {
+    let first = World::new(100);
+    first.order(&[pay_carol(0, 1)]);
+    first.follow().await;
+    first.order(&[pay_carol(1, 1), pay_carol(2, 1)]);
+    first.keep_only_the_newest_block();
+
+    let directory = super::new_directory();
+    std::fs::create_dir(&directory).unwrap();
+    for file in ["history-2.redb", "pool-1.redb"] {
+        let packed = format!("{}/src/tests/golden/{file}.gz", env!("CARGO_MANIFEST_DIR"));
+        let unpacked = std::process::Command::new("gzip").args(["-dc", &packed]).output().unwrap();
+        std::fs::write(directory.join(file), unpacked.stdout).unwrap();
+    }
+    let world = World::open(first.fake.clone(), directory, first.gateway.history.limits);
+    let snapshot = world.gateway.history.snapshot().unwrap();
+    assert_eq!((snapshot.gaps().unwrap(), snapshot.last_preblock(2).unwrap()), (vec![2..=2], Some((1, 1))));
+    assert_eq!(world.receipt(&pay_carol(0, 1)).await["blockNumber"], "0x1");
+    assert_eq!(world.result("ots_searchTransactionsBefore", json!([CAROL, 0, 9])).await["txs"][1]["nonce"], "0x0");
+    assert_eq!(world.gateway.saved_pool.load().await.unwrap(), [(ALICE.address(), 4, pay_carol(4, 1))]);
+    assert_eq!(world.backfill(&[]).await, []);
+    assert_eq!(world.result("eth_getBalance", json!([CAROL, "0x2"])).await, "0x2");
 }

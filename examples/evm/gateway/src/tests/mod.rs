@@ -5,6 +5,7 @@ mod gaps;
 mod limits;
 mod reading;
 mod sending;
+mod tracing;
 
 use crate::history::{History, Limits};
 use crate::saved_pool::SavedPool;

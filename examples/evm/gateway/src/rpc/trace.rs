@@ -1,0 +1,292 @@
+//! `debug_traceTransaction` and `debug_traceCall`, by revm's inspectors.
+
+use super::call::{self, Overridden, Request};
+use super::{Answer, Args, Caller};
+use crate::clients::Work;
+use crate::error::{Code, Result};
+use crate::state::StateAt;
+use alloy_consensus::Header;
+use alloy_primitives::{Address, B256, Log, U256};
+use alloy_rpc_types_trace::geth::{
+    CallConfig, GethDebugTracingCallOptions, GethDebugTracingOptions, PreStateConfig, PreStateFrame,
+};
+use evm_chain::block::{Block, Executed};
+use evm_chain::builder::Builder;
+use evm_chain::config::Config;
+use evm_chain::evm::{self, EvmContext, Outcome};
+use evm_chain::state::State;
+use evm_chain::transaction::Transaction;
+use revm::context::result::{ExecutionResult, ResultAndState};
+use revm::context::{CfgEnv, TxEnv};
+use revm::database::InMemoryDB;
+use revm::interpreter::{CallInputs, CallOutcome, CreateInputs, CreateOutcome, InstructionResult, Interpreter};
+use revm::{Database, Inspector};
+use revm_inspectors::tracing::types::CallTraceNode;
+use revm_inspectors::tracing::{TracingInspector, TracingInspectorConfig};
+use std::sync::Arc;
+
+/// Of the inputs, outputs and logs of a trace. Twice as much hex fits an answer.
+const TRACE_BYTES: usize = 12_000_000;
+
+/// What a call or a log counts besides its data.
+const ENTRY_BYTES: usize = 200;
+
+/// A transaction, and all that it runs on. Running it does not change the state.
+pub struct Subject<'a, 's> {
+    pub config: &'a Config,
+    pub state: &'a mut State<'s>,
+    pub rules: CfgEnv,
+    pub header: &'a Header,
+    pub transaction: TxEnv,
+}
+
+impl<'a, 's> Subject<'a, 's> {
+    pub fn inspect(self, inspector: impl Inspector<EvmContext<'a, 's>>) -> Result<Outcome> {
+        let mut limit = Limit(0);
+        let inspectors = (&mut limit, inspector);
+        let outcome = evm::inspect(self.state, self.config, self.rules, self.header, self.transaction, inspectors)?;
+        if limit.0 > TRACE_BYTES {
+            return Err(Code::LimitExceeded.error(format!("the trace has more than {TRACE_BYTES} bytes")));
+        }
+        Ok(outcome)
+    }
+
+    pub fn calls(self, config: &CallConfig) -> Result<(TracingInspector, ExecutionResult)> {
+        let (gas_limit, sender) = (self.transaction.gas_limit, self.transaction.caller);
+        let mut inspector = TracingInspector::new(TracingInspectorConfig::from_geth_call_config(config));
+        let mut self_destructs = SelfDestructs::default();
+        let result = self.inspect((&mut inspector, &mut self_destructs))?.result;
+        for (index, contract, balance) in self_destructs.found {
+            if let Some(CallTraceNode { trace, .. }) = inspector.traces_mut().nodes_mut().get_mut(index)
+                && trace.selfdestruct_address.is_none()
+            {
+                (trace.selfdestruct_address, trace.selfdestruct_refund_target) = (Some(contract), Some(contract));
+                trace.selfdestruct_transferred_value = Some(balance);
+            }
+        }
+        inspector.set_transaction_gas_limit(gas_limit);
+        inspector.set_transaction_caller(sender);
+        Ok((inspector, result))
+    }
+
+    pub fn run(self) -> Result<Outcome> {
+        Ok(evm::run(self.state, self.config, self.rules, self.header, self.transaction)?)
+    }
+
+    /// Also returns the accounts that it loaded, as they were before.
+    fn touch(self) -> Result<(Outcome, InMemoryDB)> {
+        let outcome = evm::run(self.state, self.config, self.rules, self.header, self.transaction)?;
+        let mut before = InMemoryDB::default();
+        for &address in outcome.accounts.keys() {
+            let Some(mut info) = self.state.basic(address)? else { continue };
+            if !info.is_empty_code_hash() {
+                info.code = Some(self.state.code_by_hash(info.code_hash)?);
+            }
+            before.insert_account_info(address, info);
+        }
+        Ok((outcome, before))
+    }
+}
+
+/// Counts what a trace records, and ends every frame once that is too much. A call can pass a megabyte for 100 gas.
+struct Limit(usize);
+
+impl<C> Inspector<C> for Limit {
+    fn step(&mut self, interpreter: &mut Interpreter, _: &mut C) {
+        if self.0 > TRACE_BYTES {
+            interpreter.halt_oog();
+        }
+    }
+
+    fn log(&mut self, _: &mut C, log: Log) {
+        self.0 += ENTRY_BYTES + log.data.data.len();
+    }
+
+    fn call(&mut self, _: &mut C, inputs: &mut CallInputs) -> Option<CallOutcome> {
+        self.0 += ENTRY_BYTES + inputs.input.len();
+        None
+    }
+
+    fn call_end(&mut self, _: &mut C, _: &CallInputs, outcome: &mut CallOutcome) {
+        self.0 += outcome.result.output.len();
+    }
+
+    fn create(&mut self, _: &mut C, inputs: &mut CreateInputs) -> Option<CreateOutcome> {
+        self.0 += ENTRY_BYTES + inputs.init_code().len();
+        None
+    }
+
+    fn create_end(&mut self, _: &mut C, _: &CreateInputs, outcome: &mut CreateOutcome) {
+        self.0 += outcome.result.output.len();
+    }
+}
+
+/// revm reports no `SELFDESTRUCT` of an existing contract to itself, because that changes nothing.
+#[derive(Default)]
+struct SelfDestructs {
+    /// Frames count from 0 in the order in which they begin, like the nodes of a trace.
+    begun: usize,
+    open_calls: Vec<usize>,
+    /// Each call that ended with one, its contract, and that contract's balance then.
+    found: Vec<(usize, Address, U256)>,
+}
+
+impl<'a, 's> Inspector<EvmContext<'a, 's>> for SelfDestructs {
+    fn call(&mut self, _: &mut EvmContext<'a, 's>, _: &mut CallInputs) -> Option<CallOutcome> {
+        self.open_calls.push(self.begun);
+        self.begun += 1;
+        None
+    }
+
+    fn call_end(&mut self, context: &mut EvmContext<'a, 's>, inputs: &CallInputs, outcome: &mut CallOutcome) {
+        if let Some(index) = self.open_calls.pop()
+            && outcome.result.result == InstructionResult::SelfDestruct
+            && let Some(account) = context.journaled_state.state.get(&inputs.target_address)
+        {
+            self.found.push((index, inputs.target_address, account.info.balance));
+        }
+    }
+
+    fn create(&mut self, _: &mut EvmContext<'a, 's>, _: &mut CreateInputs) -> Option<CreateOutcome> {
+        self.begun += 1;
+        None
+    }
+}
+
+/// Executes a block's transactions again, one after the other.
+pub struct Replay<'a> {
+    config: &'a Config,
+    builder: Builder<'a>,
+    remaining: &'a [Executed],
+}
+
+impl Replay<'_> {
+    pub fn of<T>(caller: &Caller, block: &Block, job: impl FnOnce(&mut Replay) -> Result<T>) -> Result<T> {
+        let gateway = &caller.gateway;
+        let parent = gateway.history.snapshot()?.header(block.header.number.saturating_sub(1))?;
+        if parent.hash_slow() != block.header.parent_hash {
+            return Err(Code::Unavailable.error("hash is not currently canonical"));
+        }
+        Overridden::serve(caller, StateAt::new(gateway, parent.clone()), Default::default(), |storage| {
+            let mut builder = Builder::new(storage, &gateway.config, &parent)?;
+            builder.advance_time(block.header.timestamp);
+            // Under DSN a block with transactions has no deposit.
+            job(&mut Replay { config: &gateway.config, builder, remaining: &block.transactions })
+        })
+    }
+
+    fn transaction(&self) -> Result<Transaction> {
+        Ok(Transaction::decode(self.remaining[0].raw.clone(), self.config)?)
+    }
+
+    /// Gives the next transaction to the job, and stays before it.
+    pub fn peek<T>(&mut self, job: impl FnOnce(Subject) -> Result<T>) -> Result<T> {
+        let (transaction, config) = (self.transaction()?, self.config);
+        let (state, header) = self.builder.state_and_header();
+        // As in the kernel, the L1 fee is gone before the transaction runs.
+        state.debit(transaction.sender, transaction.l1_fee)?;
+        let result =
+            job(Subject { config, state, rules: evm::rules(config), header, transaction: transaction.to_env() });
+        state.credit(transaction.sender, transaction.l1_fee)?;
+        result
+    }
+
+    pub fn advance(&mut self) -> Result<()> {
+        self.builder.execute(self.transaction()?)?;
+        if self.builder.state_and_header().1.gas_used != self.remaining[0].cumulative_gas_used {
+            return Err(Code::Internal.error("the block was made by a kernel with other rules than this gateway's"));
+        }
+        self.remaining = &self.remaining[1..];
+        Ok(())
+    }
+
+    /// `peek` and `advance`, which checks that the job has seen the real execution.
+    pub fn next<T>(&mut self, job: impl FnOnce(Subject) -> Result<T>) -> Result<T> {
+        let result = self.peek(job)?;
+        self.advance().map(|()| result)
+    }
+}
+
+/// The job gets a replay whose next transaction has that hash.
+pub async fn replay(
+    caller: &Arc<Caller>,
+    hash: B256,
+    job: impl FnOnce(&Caller, &mut Replay) -> Result<Answer> + Send + 'static,
+) -> Result<Answer> {
+    let answered = caller.spawn(Work::Job, move |caller| {
+        let snapshot = caller.gateway.history.snapshot()?;
+        let (number, index) = snapshot.place(hash)?.ok_or_else(|| Code::Default.error("transaction not found"))?;
+        Replay::of(caller, &snapshot.block(number)?, |replay| {
+            (0..index).try_for_each(|_| replay.advance())?;
+            job(caller, replay)
+        })
+    });
+    answered.await
+}
+
+enum Tracer {
+    Calls(CallConfig),
+    Prestate(PreStateConfig),
+}
+
+impl Tracer {
+    fn parse(options: GethDebugTracingOptions) -> Result<Self> {
+        let tracer = match options.tracer.as_ref().map(|tracer| tracer.as_str()) {
+            Some("callTracer") => options.tracer_config.into_call_config().map(Self::Calls),
+            Some("prestateTracer") => options.tracer_config.into_pre_state_config().map(Self::Prestate),
+            _ => return Err(Code::InvalidParams.error(r#"tracer: expected "callTracer" or "prestateTracer""#)),
+        };
+        tracer.map_err(|error| Code::InvalidParams.error(format!("tracerConfig: {:.300}", error.to_string())))
+    }
+}
+
+fn call_trace(caller: &Caller, subject: Subject, config: CallConfig) -> Result<Answer> {
+    let (inspector, result) = subject.calls(&config)?;
+    caller.answer(inspector.geth_builder().geth_call_traces_with_result_gas(config, *result.gas()))
+}
+
+fn prestate(outcome: Outcome, before: &InMemoryDB, config: &PreStateConfig) -> PreStateFrame {
+    let result = ResultAndState { result: outcome.result, state: outcome.accounts };
+    let Ok(frame) = TracingInspector::default().geth_builder().geth_prestate_traces(&result, config, before);
+    frame
+}
+
+pub async fn transaction(caller: &Arc<Caller>, args: Args<'_>) -> Result<Answer> {
+    let tracer = Tracer::parse(args.optional(1)?.unwrap_or_default())?;
+    replay(caller, args.required(0)?, move |caller, replay| match tracer {
+        Tracer::Calls(config) => replay.next(|subject| call_trace(caller, subject, config)),
+        Tracer::Prestate(config) => {
+            let (mut outcome, mut before) = replay.peek(|subject| subject.touch())?;
+            // The kernel also moves tez outside the EVM: the L1 fee, the base fee and withdrawals.
+            let Executed { sender, l1_fee, .. } = replay.remaining[0];
+            let Ok(account) = before.load_account(sender);
+            account.info.balance += l1_fee;
+            replay.advance()?;
+            for (&address, account) in &mut outcome.accounts {
+                account.info.balance = replay.builder.state_and_header().0.account(address)?.balance;
+            }
+            caller.answer(prestate(outcome, &before, &config))
+        }
+    })
+    .await
+}
+
+pub async fn call(caller: &Arc<Caller>, args: Args<'_>) -> Result<Answer> {
+    let options: GethDebugTracingCallOptions = args.optional(2)?.unwrap_or_default();
+    if options.tx_index.is_some() {
+        return Err(Code::InvalidParams.error("txIndex is not supported"));
+    }
+    let tracer = Tracer::parse(options.tracing_options)?;
+    let request = Request::new(&args, options.state_overrides, options.block_overrides)?;
+    call::simulate(caller, request, move |caller, simulation| {
+        let subject = simulation.subject(u64::MAX)?;
+        match tracer {
+            Tracer::Calls(config) => call_trace(caller, subject, config),
+            Tracer::Prestate(config) => {
+                let (outcome, before) = subject.touch()?;
+                caller.answer(prestate(outcome, &before, &config))
+            }
+        }
+    })
+    .await
+}
