@@ -143,9 +143,10 @@ static void finish_connection(struct client_export *export)
     event->event.code = result.code;
     event->event.is_foreign = result.is_foreign;
     if (final) {
+        const uint64_t needed = places_of(&export->route) & ~export->route.optional;
+
         event->event.oldest_id = export->oldest_id;
-        event->event.is_pruned_by_all =
-            export->lacking != 0 && (places_of(&export->route) & ~export->lacking) == 0;
+        event->event.is_pruned_by_all = export->lacking != 0 && (needed & ~export->lacking) == 0;
     }
     memcpy(event->event.text, result.text, sizeof result.text);
     if (export->cut_text[0] != '\0') {

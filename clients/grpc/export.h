@@ -21,8 +21,9 @@
 /* The channels that an export goes round. Sets have a bit for each place. */
 struct route {
     struct client_channel *channels[EXPORT_PLACES]; /* NULL: passed over */
-    uint64_t given;   /* by the user: most of them can end it by any refusal */
-    uint64_t present; /* members: most of them can end it by not having what comes next */
+    uint64_t given;    /* by the user: most of them can end it by any refusal */
+    uint64_t present;  /* members: most of them can end it by not having what comes next */
+    uint64_t optional; /* may never answer: past members, and a default URL that is no member's */
 };
 
 /* Longest text of our own, bytes. */

@@ -185,6 +185,9 @@ static struct route make_route(struct roster *roster, const struct committee *or
         route.channels[i] = roster->servers[i].channel;
         route.given |= (uint64_t)!roster_is_extra(roster, i) << i;
         route.present |= (uint64_t)(roster->servers[i].used == roster->turn) << i;
+        if (roster->servers[i].used != roster->turn &&
+            (roster_is_extra(roster, i) || roster->options.adds_first))
+            route.optional |= (uint64_t)1 << i;
     }
     return route;
 }
