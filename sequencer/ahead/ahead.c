@@ -104,6 +104,13 @@ static void on_optimistic_failed(void *context, const char *reason)
     ahead->copy_retry_us = clock_now_us() + RETRY_US;
 }
 
+/* Clients date their forced calls by this clock, so a date counts only once L1 would take it. */
+static void note_time(struct ahead *ahead, uint64_t timestamp_ms)
+{
+    if (!rollup_view_is_early(ahead->rollup, timestamp_ms))
+        committee_clock_note_preblock(&ahead->recording.clock, timestamp_ms, local_time_now());
+}
+
 static void on_follow_preblock(void *context, struct da_preblock *preblock)
 {
     struct ahead *ahead = context;
@@ -116,10 +123,7 @@ static void on_follow_preblock(void *context, struct da_preblock *preblock)
         return;
     }
     chain_add(ahead->options.chain, preblock);
-    /* Clients date their forced calls by this clock. */
-    if (!rollup_view_is_early(ahead->rollup, preblock->header.timestamp))
-        committee_clock_note_preblock(&ahead->recording.clock, preblock->header.timestamp,
-                                      local_time_now());
+    note_time(ahead, preblock->header.timestamp);
     if (index <= optimistic_given(ahead->optimistic)) {
         da_preblock_free(preblock);
         return;
@@ -289,6 +293,7 @@ void ahead_take_head(struct ahead *ahead)
     outcomes_retry(ahead->recording.outcomes);
     ahead_tend_anchor(ahead);
     ahead_find_state(ahead);
+    note_time(ahead, chain_latest_time_ms(ahead->options.chain));
     if (ahead->optimistic != NULL) optimistic_take_head(ahead->optimistic);
     if (ahead->optimistic != NULL) check(ahead);
     ahead_read_results(ahead);
