@@ -236,7 +236,7 @@ def governance(world):
     world.originate(world.pack("hasty", "--bridge", BRIDGE, "--bridge-timeout", 599))
     world.expect("a timeout for tests", wrong="notice")
     world.final = FIRST
-    world.values["/settings"] = world.values["/settings"][:-4] + struct.pack("<I", NOTICE)
+    world.values["/settings"] = bytes(42) + struct.pack("<IQ", NOTICE, 0)
     world.originate(world.pack("raised", "--bridge", BRIDGE, "--bridge-timeout", 1, "--notice", NOTICE))
     world.expect("a timeout for tests behind a long notice", wrong="notice")
     old = world.packed.read_bytes().replace(b"dsn-upgrade", b"old-release")
