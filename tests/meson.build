@@ -13,7 +13,6 @@ subdir('browser')
 subdir('clients')
 subdir('payments')
 subdir('sequencer')
-subdir('evm')
 subdir('octez')
 subdir('compat')
 subdir('packaging')
@@ -46,3 +45,8 @@ test('core_symbols', find_program('../scripts/check_core_symbols.sh'),
 subdir('docs')
 subdir('docker')
 subdir('monitoring')
+
+# `make test` runs this only if TESTS names it. `make test-evm` runs it with the rest.
+if get_option('b_sanitize') == 'none'
+  test('evm_unit', find_program('../examples/evm/scripts/unit.sh'), suite: 'evm', timeout: 3600)
+endif

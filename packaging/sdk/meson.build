@@ -8,7 +8,8 @@ foreach folder : ['common/format', 'common/tables', 'common/wallet', 'common/wra
     exclude_directories: ['build', 'target', 'page/node_modules'])
 endforeach
 install_subdir('../../examples/evm', install_dir: sdk_directory / 'examples',
-  exclude_directories: ['build', 'target', 'contracts/node_modules', 'contracts/out', 'contracts/cache', 'contracts/broadcast'])
+  exclude_files: ['scripts/bench.py', 'scripts/rust.sh', 'scripts/tools.sh', 'scripts/unit.sh'],
+  exclude_directories: ['build', 'target', 'tests', 'contracts/node_modules', 'contracts/out', 'contracts/cache', 'contracts/broadcast'])
 install_data('../../scripts/build_kernel.sh', '../../scripts/kernel_curves.sh', '../../scripts/kernel_meter.py',
   '../../scripts/kernel_multiples.py', '../../scripts/kernel_refusal.py', '../../scripts/kernel_rustc.sh',
   install_dir: sdk_directory / 'scripts')

@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 """A test imports only from tests/lib and its own folder, and a script only from tests/lib.
 
+The tests of the EVM example are in its own folder, and may import and be imported by full name anywhere.
 What they import exists.
 """
 
@@ -11,6 +12,7 @@ from collections.abc import Iterator
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 SHARED = pathlib.Path("tests/lib")
+EVM = pathlib.Path("examples/evm/tests")
 # Modules from outside tests/.
 OUTSIDE = {"check", "cryptography", "docs", "dsn", "lint", "openapi_schema_validator", "openapi_spec_validator",
            "pysodium", "pytezos", "scripts", "yaml"}
@@ -38,7 +40,7 @@ def imports_of(path: pathlib.Path, trees: Trees) -> Iterator[tuple[int, pathlib.
         for alias in node.names:
             module, name = (node.module or "", alias.name) if isinstance(node, ast.ImportFrom) else (alias.name, "")
             file = pathlib.Path(module.replace(".", "/") + ".py")
-            if module.partition(".")[0] == "tests":
+            if module.partition(".")[0] in ("tests", "examples"):
                 inner = file.with_suffix("") / f"{name}.py"
                 yield (node.lineno, inner, "") if inner in trees else (node.lineno, file, name)
             elif path.parent / file in trees:
@@ -49,7 +51,8 @@ def imports_of(path: pathlib.Path, trees: Trees) -> Iterator[tuple[int, pathlib.
 
 
 def findings(root: pathlib.Path) -> list[str]:
-    trees = {path.relative_to(root): ast.parse(path.read_bytes(), path) for folder in ("tests", "scripts")
+    trees = {path.relative_to(root): ast.parse(path.read_bytes(), path)
+             for folder in ("tests", "scripts", EVM.parent / "scripts", EVM)
              for path in sorted((root / folder).rglob("*.py")) if "node_modules" not in path.parts}
     names = {path: names_in(tree) for path, tree in trees.items()}
     found = set()
@@ -57,7 +60,7 @@ def findings(root: pathlib.Path) -> list[str]:
         for line, file, name in imports_of(path, trees):
             if file not in trees or (name and name not in names[file]):
                 found.add(f"{path}:{line}: {file} " + (f"has no {name}" if file in trees else "does not exist"))
-            elif file.parent not in (SHARED, path.parent):
+            elif file.parent not in (SHARED, EVM, path.parent) and path.parent != EVM:
                 found.add(f"{path}:{line}: imports {file}; move what it needs to {SHARED}")
     return sorted(found)
 

@@ -70,7 +70,7 @@ def new_files() -> list[str]:
 
 
 def outside_tests(files: list[str]) -> list[str]:
-    return [path for path in files if not path.startswith("tests/")]
+    return [path for path in files if not path.startswith(("tests/", "examples/evm/tests/"))]
 
 
 def check_python(files: list[str]) -> bool:
@@ -124,7 +124,7 @@ def check_rust(files: list[str]) -> bool:
 
 
 def check_evm(_: list[str]) -> bool:
-    return passes("scripts/evm/unit.sh", "--no-run")
+    return passes("examples/evm/scripts/unit.sh", "--no-run")
 
 
 def check_c(files: list[str]) -> bool:

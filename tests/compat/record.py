@@ -9,12 +9,12 @@ import time
 import mixed
 from tests.lib import release
 import recorded
-import stored_evm
 import stored_network
 import stored_rollup
 import surface_served
 import surface_static
 from test_stored import STORED
+from examples.evm.tests import recording as stored_evm
 from tests.lib.harness import Cluster, main, step
 from tests.lib.wrapped import GUEST
 

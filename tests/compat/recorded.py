@@ -3,10 +3,12 @@
 
 import contextlib
 import json
+import pathlib
 import re
 import subprocess
+import sys
 
-import mixed  # noqa: F401
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2]))
 from tests.lib.harness import check, until
 from tests.lib.living import LivingCluster
 from tests.lib.web import ask

@@ -6,7 +6,7 @@ from tests.lib import failed_upgrade, payments_upgrade, release
 from bonds import bonds
 from contracts import contracts
 from deployment import RollupNode
-from evm import evm, evm_transfers
+from examples.evm.tests.octez import evm, evm_transfers
 from tests.lib.harness import check, step
 from tests.lib.quorum import Quorum
 from inbox_rules import inbox_rules

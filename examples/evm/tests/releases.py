@@ -1,21 +1,18 @@
-#!/usr/bin/env python3
-"""EVM chains of earlier releases, with today's programs, gateway and kernel. `make test-evm` runs this."""
+"""EVM chains of earlier releases, with today's programs, gateway and kernel."""
 
 import contextlib
 import http.server
 import re
 import shutil
 import threading
-import types
 
-import mixed
-import stored_evm
-from recorded import Stage
-from stored_evm import Chain
-
-from tests.lib import evm, release
-from tests.lib.evm_network import Network
-from tests.lib.harness import ROOT, check, main, step, until
+from examples.evm.tests import evm, recording
+from examples.evm.tests.network import Network
+from examples.evm.tests.recording import Chain
+from tests.compat import mixed
+from tests.compat.recorded import Stage
+from tests.lib import release
+from tests.lib.harness import check, step, until
 from tests.lib.web import answer_of, send
 
 ADMIN = "KT1RhQpaVtZFWFyYrEEX5cMDCWEKqWXx7694"  # of the release's setup.yaml
@@ -46,7 +43,7 @@ def stored(world):
                              if request[0] != "eth_getBlockByHash"])
         check((chain.add(1), chain.withdraw()) == (8, 2), "the contract or the withdrawals began anew")
     usage = world.project.run(evm.GATEWAY, "--help")
-    missing = [flag for flag in facts["flags"] if flag not in stored_evm.flags(usage)]
+    missing = [flag for flag in facts["flags"] if flag not in recording.flags(usage)]
     check(not missing, f"these flags or defaults of the gateway have disappeared: {missing}")
 
 
@@ -74,7 +71,7 @@ def install(rollup, kernel):
     packed = rollup.pack(kernel, "--installer", pages)
     root = b"\0" + (pages / "installer.wasm").read_bytes()[-32:]
     shutil.copytree(pages, rollup.preimages, dirs_exist_ok=True)
-    answer_of(rollup.url + "/l1/transfer", {"sender": ADMIN, "source": stored_evm.TEZOS_ACCOUNT,
+    answer_of(rollup.url + "/l1/transfer", {"sender": ADMIN, "source": recording.TEZOS_ACCOUNT,
                                             "data": "05080a00000021" + root.hex()})
     rollup.wait(lambda: rollup.durable("length", "/kernel/boot.wasm") == str(packed.stat().st_size)
                 and rollup.value("/kernel/boot.wasm") == packed.read_bytes(), "today's kernel is installed")
@@ -83,7 +80,7 @@ def install(rollup, kernel):
 def upgraded(world):
     """Today's programs and gateway take over a rollup of release 0.3.0, which then upgrades to today's kernel."""
     old = release.build(world.build, *PROGRAMS, commit=release.FOURTH)
-    example = stored_evm.build_example(world.build, release.FOURTH)
+    example = recording.build_example(world.build, release.FOURTH)
     with Stage(world.directory / "upgraded", old, world.build, release.FOURTH) as stage:
         cluster = stage.new_members()
         rollup = evm.EvmRollup(cluster)
@@ -123,15 +120,3 @@ def upgraded(world):
         chain.check_answers(answers)
         check(rollup.figure("divergences_total") == 0, rollup.sequencer.tail())
         step("today's kernel continues the chain")
-
-
-def test(args, directory, _):
-    with contextlib.closing(evm.Project(directory / "project", ROOT / "tests/evm/Workload.sol")) as project:
-        for part in stored, upgraded:
-            if args.part in (None, part.__name__):
-                step(f"{part.__name__}: {part.__doc__}")
-                part(types.SimpleNamespace(build=args.build, directory=directory, project=project))
-
-
-if __name__ == "__main__":
-    main(__doc__, test, lambda parser: parser.add_argument("part", nargs="?", choices=["stored", "upgraded"]))

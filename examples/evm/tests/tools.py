@@ -4,8 +4,9 @@ import json
 import re
 import shutil
 
-from tests.lib.evm import ADDRESSES, KEYS
-from tests.lib.harness import ROOT, check, step
+from examples.evm.tests import evm
+from examples.evm.tests.evm import ADDRESSES, KEYS
+from tests.lib.harness import check, step
 
 
 def foundry(world):
@@ -46,8 +47,8 @@ def foundry(world):
 def hardhat(world):
     """Ignition deploys a token and an NFT, and a Hardhat script uses them."""
     project = world.connect()
-    folder = shutil.copytree(ROOT / "tests/evm/hardhat", project.folder / "hardhat")
-    shutil.copytree(ROOT / "examples/evm/contracts/src", folder / "contracts")
+    folder = shutil.copytree(evm.HERE / "hardhat", project.folder / "hardhat")
+    shutil.copytree(evm.EXAMPLE / "contracts/src", folder / "contracts")
     shutil.copy(project.folder / "package.json", folder)
     (folder / "node_modules").symlink_to(project.folder / "node_modules")
     # The variable answers Ignition's question whether to deploy.

@@ -3,7 +3,7 @@
 # folder first on PATH. If the cargo on PATH will not do, the first call installs conda-forge's into build/evm-rust.
 # With the argument `host`, it needs clippy instead of that target.
 set -euo pipefail
-cd "$(dirname "$0")/../.."
+cd "$(dirname "$0")/../../.."
 
 oldest=$(sed -n 's/^rust-version = "\(.*\)"/\1/p' examples/evm/Cargo.toml)
 purpose=${1:-}

@@ -2,9 +2,9 @@
 # Runs the unit tests of examples/evm, and fails on any warning of clippy. Arguments go to `cargo test`.
 # One unoptimized build serves both, because clippy-driver is also a compiler.
 set -euo pipefail
-cd "$(dirname "$0")/../.."
+cd "$(dirname "$0")/../../.."
 
-if ! rust=$(scripts/evm/rust.sh host); then
+if ! rust=$(examples/evm/scripts/rust.sh host); then
     command -v micromamba >/dev/null && exit 1
     echo "SKIPPED: neither a recent Rust nor micromamba"
     exit 77

@@ -10,14 +10,13 @@ import sys
 from failures import failures
 from history import history
 from limits import limits
+from releases import stored, upgraded
 from start import start
 from tools import foundry, hardhat
 
-from tests.lib import evm
-from tests.lib.evm_network import Network
+from examples.evm.tests import evm
+from examples.evm.tests.network import Network
 from tests.lib.harness import ROOT, Failure, Process, check, free_port_base, main, step, until
-
-HERE = ROOT / "tests/evm"
 
 
 class World:
@@ -25,8 +24,8 @@ class World:
 
     def __init__(self, args, directory):
         self.args, self.build, self.directory = args, args.build, directory
-        self.project = evm.Project(directory / "project", HERE / "Workload.sol")
-        for script in HERE.glob("*.mjs"):
+        self.project = evm.Project(directory / "project", evm.HERE / "Workload.sol")
+        for script in evm.HERE.glob("*.mjs"):
             shutil.copy(script, self.project.folder)
         self.network = None
 
@@ -46,7 +45,7 @@ class World:
 
 def unit(_):
     """The example's unit tests, and clippy."""
-    code = subprocess.run([ROOT / "scripts/evm/unit.sh"], check=False).returncode
+    code = subprocess.run([evm.EXAMPLE / "scripts/unit.sh"], check=False).returncode
     check(code == 0, "cargo test failed")
 
 
@@ -78,23 +77,8 @@ def differential(world):
 
 def guide(world):
     """The commands of docs/build/evm.md."""
-    print(world.project.run(sys.executable, ROOT / "tests/application/evm_guide.py", "--build", world.build,
-                            HOME=str(pathlib.Path.home())))
-
-
-def earlier_release(world, name):
-    code = subprocess.run([ROOT / "tests/compat/test_evm.py", "--build", world.build, name], check=False).returncode
-    check(code == 0, f"tests/compat/test_evm.py {name} failed")
-
-
-def stored(world):
-    """`make run` continues the recorded directory of release 0.3.0."""
-    earlier_release(world, "stored")
-
-
-def upgraded(world):
-    """Today's programs, gateway and kernel take over a rollup of release 0.3.0."""
-    earlier_release(world, "upgraded")
+    print(world.project.run(sys.executable, evm.HERE / "guide.py", "--build", world.build,
+                            HOME=str(pathlib.Path.home()), PYTHONPATH=str(ROOT)))
 
 
 PARTS = {each.__name__: each for each in (unit, foundry, libraries, hardhat, differential, rpc, limits, start, guide,

@@ -5,7 +5,7 @@ import os
 import pathlib
 import signal
 
-from tests.lib import evm
+from examples.evm.tests import evm
 from tests.lib.harness import Process, check, free_port_base, is_over, until
 
 

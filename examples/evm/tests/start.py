@@ -7,8 +7,8 @@ import re
 import signal
 import socket
 
-from tests.lib import evm
-from tests.lib.evm_network import Network
+from examples.evm.tests import evm
+from examples.evm.tests.network import Network
 from tests.lib.harness import check, step, until
 
 

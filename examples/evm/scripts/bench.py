@@ -17,8 +17,8 @@ import threading
 import time
 from collections.abc import Iterator
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2]))
-from tests.lib import evm
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[3]))
+from examples.evm.tests import evm
 from tests.lib.harness import Cluster, Process, check, free_port_base, main, until
 from tests.lib.web import request
 

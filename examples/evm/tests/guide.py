@@ -1,9 +1,8 @@
 #!/usr/bin/env python3
 """docs/build/evm.md, word by word. `make test-evm` runs it, with Foundry on PATH."""
 
-from terminal import Terminal
-from tutorial import follow
-
+from tests.application.terminal import Terminal
+from tests.application.tutorial import follow
 from tests.lib.harness import ROOT, check, main, until
 
 

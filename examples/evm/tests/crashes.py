@@ -6,7 +6,7 @@ import threading
 
 from probes import metric
 
-from tests.lib.evm import ADDRESSES, KEYS
+from examples.evm.tests.evm import ADDRESSES, KEYS
 from tests.lib.harness import check, step, until
 from tests.lib.web import ask
 

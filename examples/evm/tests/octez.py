@@ -5,13 +5,12 @@ import os
 import re
 import time
 
-from bonds import fails
-from transfers import cpu_seconds, peak_mib
-
-from tests.lib import evm as example
-from tests.lib.evm import ADDRESSES, KEYS, MUTEZ
+from examples.evm.tests import evm as example
+from examples.evm.tests.evm import ADDRESSES, KEYS, MUTEZ
 from tests.lib.harness import check, free_port_base, step
 from tests.lib.sandbox import COMMITMENT_LEVELS, get, local, request
+from tests.octez.bonds import fails
+from tests.octez.transfers import cpu_seconds, peak_mib
 
 TIMEOUT = 8  # T
 TEZ = 10**6 * MUTEZ

@@ -6,7 +6,7 @@ import socket
 
 from probes import WebSocket, frame_header, metric, peak_mib, request
 
-from tests.lib import evm
+from examples.evm.tests import evm
 from tests.lib.harness import Process, check, step, until
 from tests.lib.web import answer_of, ask
 

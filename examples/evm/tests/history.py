@@ -5,9 +5,9 @@ import json
 
 from probes import WebSocket, creation, metric
 
-from tests.lib import evm
-from tests.lib.evm import ADDRESSES, KEYS
-from tests.lib.evm_network import Network
+from examples.evm.tests import evm
+from examples.evm.tests.evm import ADDRESSES, KEYS
+from examples.evm.tests.network import Network
 from tests.lib.harness import Process, check, step, until
 from tests.lib.web import answer_of
 

@@ -5,8 +5,8 @@ import json
 
 from crashes import crashes
 
-from tests.lib import evm
-from tests.lib.evm import ADDRESSES, KEYS
+from examples.evm.tests import evm
+from examples.evm.tests.evm import ADDRESSES, KEYS
 from tests.lib.harness import Cluster, check, free_port_base, step, until
 from tests.lib.web import answer_of, ask
 

@@ -1,5 +1,5 @@
 """A chain of examples/evm: the transactions that make it, what the gateway must answer about it, and the directory of
-`make run-evm`. test_evm.py checks them."""
+`make run-evm`. releases.py checks them."""
 
 import contextlib
 import json
@@ -8,11 +8,12 @@ import shutil
 import subprocess
 import time
 
-import recorded
-from tests.lib import evm, release
-from tests.lib.evm import ADDRESSES, KEYS
-from tests.lib.evm_network import Network
-from tests.lib.harness import ROOT, check, until
+from examples.evm.tests import evm
+from examples.evm.tests.evm import ADDRESSES, KEYS
+from examples.evm.tests.network import Network
+from tests.compat import recorded
+from tests.lib import release
+from tests.lib.harness import check, until
 from tests.lib.web import answer_of
 
 # `dsn dev` makes the rollup anew at each start, and those files contain the kernel with its libraries.
@@ -50,7 +51,7 @@ def build_example(current, commit):
                         ignore=shutil.ignore_patterns("debug"))
         for path in (path for crate in changed for path in (example / crate).rglob("*")):
             path.touch()
-        rust = subprocess.check_output([ROOT / "scripts/evm/rust.sh"], text=True).strip()
+        rust = subprocess.check_output([evm.EXAMPLE / "scripts/rust.sh"], text=True).strip()
         variables = evm.environment(CARGO_TARGET_DIR=str(built / "cargo"))
         done = subprocess.run(["make", "--silent", "-C", example], check=False,
                               env=variables | {"PATH": f"{rust}:{variables['PATH']}"})

@@ -12,6 +12,7 @@ from tests.lib.web import send
 from tests.lib.wrapped import WrappedRollup
 
 EXAMPLE = ROOT / "examples/evm"
+HERE = EXAMPLE / "tests"
 KERNEL, GATEWAY, SETUP = EXAMPLE / "build/kernel.wasm", EXAMPLE / "build/evm-gateway", EXAMPLE / "setup.yaml"
 TOOLS = ROOT / "build/evm-tools"
 FUNDED = re.findall(r"# key (0x\w+)\n.*\n.*/evm/accounts/(\w+)", SETUP.read_text())
@@ -32,7 +33,7 @@ def environment(**variables):
 
 def build():
     """The example and the tools."""
-    for command in [ROOT / "scripts/evm/tools.sh"], ["make", "--silent", "-C", EXAMPLE]:
+    for command in [EXAMPLE / "scripts/tools.sh"], ["make", "--silent", "-C", EXAMPLE]:
         check(subprocess.run(command, env=environment(), check=False).returncode == 0, f"{command[0]} failed")
 
 
@@ -54,10 +55,10 @@ class Project:
         (folder / "node_modules").symlink_to(TOOLS / "node_modules")
         for source in sources:
             shutil.copy(source, folder / "src")
-        shutil.copy(ROOT / "tests/lib/evm_signer.mjs", folder)
+        shutil.copy(HERE / "signer.mjs", folder)
         self.variables = {"HOME": str(folder), "KEYS": " ".join(KEYS)}
         self.run("forge", "build")
-        self.signer = subprocess.Popen(["node", "evm_signer.mjs"], cwd=folder, stdin=subprocess.PIPE,
+        self.signer = subprocess.Popen(["node", "signer.mjs"], cwd=folder, stdin=subprocess.PIPE,
                                        stdout=subprocess.PIPE, text=True)
 
     def run(self, *words, fails=False, within=".", **variables):

@@ -1,10 +1,10 @@
 #!/usr/bin/env bash
-# Installs the Ethereum tools of tests/evm/package.json into build/evm-tools, with their programs in its folder bin.
+# Installs the Ethereum tools of ../tests/package.json into build/evm-tools, with their programs in its folder bin.
 set -euo pipefail
-cd "$(dirname "$0")/../.."
+cd "$(dirname "$0")/../../.."
 
 tools=build/evm-tools
-files=(tests/evm/{package.json,package-lock.json,.npmrc,solc.cjs})
+files=(examples/evm/tests/{package.json,package-lock.json,.npmrc,solc.cjs})
 mkdir -p "$tools/bin"
 exec 9>"$tools/lock"
 flock 9
