@@ -15,6 +15,7 @@ import struct
 import sys
 from typing import Any
 
+import rlp
 import wasmtime
 from eth_account import Account
 from eth_utils import keccak
@@ -27,7 +28,7 @@ CONTRACT = b"\xcc" * 20
 ONES = b"\xff" * 32
 PART_BYTES = 4000
 NO_VALUE = -3
-LOAD_GAS = 2400 + 100  # with an access list
+HEADER_GAS_USED = 10
 
 
 class Machine:
@@ -37,18 +38,18 @@ class Machine:
         self.engine = wasmtime.Engine()
         self.module = wasmtime.Module.from_file(self.engine, path)
         self.values = {"/kernel/boot.wasm": pathlib.Path(path).read_bytes()}
-        self.values |= {"/evm/config/chain_id": b"\1", "/evm/config/base_fee": b"\1"}
+        self.values |= {"/evm/config/chain_id": b"\1", "/evm/config/base_fee": b"\0"}
         self.values[SENDER_PATH] = ONES
         self.level = 1
         self.run_level([])
         self.first_values = self.values
 
-    def steps(self, code: bytes, data: bytes, gas: int) -> int:
-        """Of a transaction that calls a contract with that code."""
+    def steps(self, code: bytes, data: bytes, gas: int) -> tuple[int, int]:
+        """Of a transaction that calls a contract with that code. Also returns the gas that it has used."""
         steps = self.run(messages(gas=gas, data=data), {CONTRACT: code})
         if "/evm/blocks/1" not in self.values:
             sys.exit("the kernel made no block")
-        return steps
+        return steps, int.from_bytes(rlp.decode(self.values["/evm/blocks/1"])[0][HEADER_GAS_USED], "big")
 
     def run(self, externals: list[bytes], contracts: dict[bytes, bytes]) -> int:
         self.values = dict(self.first_values)
@@ -153,6 +154,11 @@ OPCODES = {
     "MULMOD by 23 bytes": (push(keccak(b"")[:23]) + "444409" * 12 + "50") * 20,
     "SDIV": (push(keccak(b"")[:17]) + "4405" * 20 + "50") * 20,
     "SMOD": (push(keccak(b"")[:23]) + "4407" * 20 + "50") * 20,
+    "ADDMOD": (push(keccak(b"")[:17]) + "444408" * 12 + "50") * 20,
+    "DIV": (push(keccak(b"")[:9]) + "440450") * 200,
+    "MOD": (push(keccak(b"")[:9]) + "440650") * 200,
+    "MUL": "44" + "4402" * 200 + "50",
+    "MLOAD": "5f" + "51" * 200 + "50",
     "SELFBALANCE": "4750" * 200,
     "EXP": f"{BIG}800a50",
     "KECCAK256 of 32 bytes": "60205f2050" * 20,
@@ -166,7 +172,7 @@ OPCODES = {
     "LOG0 of 1 KiB": "6104005fa0",
     "LOG4": "5a5a5a5a5f5fa4",
     "CALL of itself": "5f5f5f5f5f305af150",
-    "CREATE of 48 KiB": "61c0005f5ff050",
+    "CREATE2 of 48 KiB": "5a61c0005f5ff550",
 }
 
 
@@ -225,41 +231,30 @@ def load(first: int, count: int) -> bytes:
     return bytes.fromhex("".join(f"{push(words(2**16 + index, size=3))}3b50" for index in range(first, first + count)))
 
 
-def heaviest_run(machine: Machine) -> int:
-    """One transaction leaves just room for the largest. Both spend all they can on point evaluations and on loading."""
-    address, price, data = precompiles()["point evaluation"]
-    evaluate = bytes.fromhex(f"5f5f365f{push(words(address, size=2))}{push(words(price, size=4))}fa50")
-    contracts, externals = large_contracts(7000), []
-    for nonce, (gas, precompile_gas, first) in enumerate([(1_521_000, 250_000, 0), (2**24, 1_500_000, 1000)]):
-        to = bytes([0xC0 + nonce]) * 20
-        contracts[to] = bytes.fromhex("365f5f37") + evaluate * (precompile_gas // price) + load(first, 6000)
-        externals += messages(nonce=nonce, gas=gas, to=to, data=data)
-    steps = machine.run(externals, contracts)
-    if machine.values[SENDER_PATH][32:] != words(2, size=8) + bytes(32) + words(1, size=8):
-        sys.exit("block 1 does not have both transactions; compare `heaviest_run` with chain/src/limits.rs")
-    return steps
+def loop(body: str) -> bytes:
+    """It ends while gas is left, because a transaction that fails writes nothing."""
+    return bytes.fromhex(f"5b{body}{push(words(70_000, size=3))}5a115f57")
 
 
 def main() -> None:
     machine = Machine(sys.argv[1])
-    plain = machine.steps(b"\0", b"", 21_000)
+    plain, _ = machine.steps(b"\0", b"", 21_000)
     print(f"a run with one transaction that does nothing: {plain:,} steps")
 
-    # A loop ends while gas is left, because a transaction that fails writes nothing.
-    gas, reserve = 1_000_000, 70_000
-    repeat = push(words(reserve, size=3)) + "5a115f57"
+    print("steps for each gas of the largest transaction:")
     for name, body in OPCODES.items():
-        steps = machine.steps(bytes.fromhex(f"5b{body}{repeat}"), b"", 21_000 + gas + reserve) - plain
-        print(f"{name:32}{steps // gas:6}")
+        steps, gas = machine.steps(loop(body), b"", 2**24)
+        print(f"{name:32}{(steps - plain) // gas:6}")
 
-    steps = machine.run(messages(gas=gas), large_contracts(20) | {CONTRACT: load(0, 20)}) - plain
-    print(f"{'loading a contract of 24 KiB':32}{steps // (20 * LOAD_GAS):6}")
+    steps = machine.run(messages(gas=2**24), large_contracts(1200) | {CONTRACT: load(0, 1200)}) - plain
+    print(f"{'loading contracts of 24 KiB':32}{steps // 2**24:6}")
 
     for name, (address, price, data) in precompiles().items():
         calls = min(100, 1 + 50_000 // price)
-        call = f"5f5f365f{push(words(address, size=2))}{push(words(price, size=4))}fa50"
-        steps, idle = (machine.steps(bytes.fromhex("365f5f37" + call * n), data, 4_000_000) for n in (calls, 0))
-        print(f"{name:32}{(steps - idle) // (calls * price):6}")
+        call = f"5f5f365f{push(words(address, size=2))}{push(words(20 * price, size=4))}fa50"
+        # Other work takes the gas beyond the floor for calldata.
+        idle, busy = (machine.steps(bytes.fromhex("5f620a000052365f5f37" + call * n), data, 2**24) for n in (0, calls))
+        print(f"{name:32}{(busy[0] - idle[0]) // (busy[1] - idle[1]):6}")
 
     print("steps for each message of a transaction whose nonce is too high:")
     addresses = [{"address": "0x" + keccak(words(index))[:20].hex(), "storageKeys": []} for index in range(5600)]
@@ -273,8 +268,6 @@ def main() -> None:
     for name, fields in refused.items():
         externals = messages(nonce=1, gas=2**24, **fields)
         print(f"{name:32}{machine.run(externals, {}) // len(externals):,}")
-
-    print(f"the heaviest run: {heaviest_run(machine):,} steps")
 
 
 if __name__ == "__main__":

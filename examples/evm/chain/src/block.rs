@@ -27,6 +27,7 @@ pub struct Executed {
     pub is_success: bool,
     pub gas_used: u64,
     pub cumulative_gas_used: u64,
+    /// What the sender has paid besides its gas.
     pub l1_fee: U256,
     pub logs: Vec<Log>,
 }
@@ -62,7 +63,7 @@ impl Block {
             beneficiary: config.fee_account,
             state_root: keccak256(config.chain_id.to_be_bytes()),
             gas_limit: limits::BLOCK_GAS,
-            base_fee_per_gas: Some(config.base_fee),
+            base_fee_per_gas: Some(config.settings.base_fee),
             withdrawals_root: Some(EMPTY_ROOT_HASH),
             blob_gas_used: Some(0),
             excess_blob_gas: Some(0),

@@ -1,26 +1,51 @@
 //! Runs one transaction on revm.
 
 use crate::config::Config;
+use crate::fees::Version;
 use crate::precompiles::Precompiles;
 use crate::state::State;
 use crate::storage::StorageError;
 use crate::transaction::Refusal;
+use crate::{limits, slow_opcodes, withdrawal};
 use alloy_consensus::Header;
-use alloy_primitives::{Address, U256};
-use revm::context::result::{EVMError, ExecutionResult, InvalidTransaction};
-use revm::context::{BlockEnv, CfgEnv, TxEnv};
+use alloy_primitives::{Address, Bytes, U256};
+use alloy_sol_types::{Revert, SolError};
+use revm::context::result::{EVMError, ExecutionResult, InvalidTransaction, ResultAndState};
+use revm::context::{BlockEnv, CfgEnv, Evm, Journal, TxEnv};
+use revm::handler::EthFrame;
+use revm::handler::instructions::EthInstructions;
+use revm::interpreter::interpreter::EthInterpreter;
 use revm::primitives::hardfork::SpecId;
 use revm::state::EvmState;
 use revm::{Context, ExecuteEvm, InspectEvm, Inspector, MainBuilder, MainContext};
 
 pub const SPEC: SpecId = SpecId::OSAKA;
 
-pub type EvmContext<'a, 's> = Context<BlockEnv, TxEnv, CfgEnv, &'a mut State<'s>>;
+/// The last parameter is the counter of `slow_opcodes`.
+pub type EvmContext<'a, 's> = Context<BlockEnv, TxEnv, CfgEnv, &'a mut State<'s>, Journal<&'a mut State<'s>>, u64>;
+
+type Machine<'a, 's, I> =
+    Evm<EvmContext<'a, 's>, I, EthInstructions<EthInterpreter, EvmContext<'a, 's>>, Precompiles, EthFrame>;
+
+/// A transaction, and all that it runs on. Running it does not change the state.
+pub struct Job<'a, 's> {
+    pub config: &'a Config,
+    pub state: &'a mut State<'s>,
+    pub rules: CfgEnv,
+    pub header: &'a Header,
+    pub transaction: TxEnv,
+    /// How many withdrawals its gas limit pays for. With more, it fails as a whole.
+    pub withdrawals_max: usize,
+}
 
 pub struct Outcome {
     pub result: ExecutionResult,
     /// For `State::commit`.
     pub accounts: EvmState,
+    /// The gas for which the sender has paid in `accounts`.
+    pub paid_gas: u64,
+    /// Gas before refunds, with the free gas of slow opcodes.
+    pub computation: u64,
     pub precompile_gas: u64,
 }
 
@@ -29,38 +54,52 @@ pub fn rules(config: &Config) -> CfgEnv {
     CfgEnv::new_with_spec(SPEC).with_chain_id(config.chain_id)
 }
 
-/// Runs the transaction as part of the block with that header. It does not change `state`.
-pub fn run(
-    state: &mut State,
-    config: &Config,
-    rules: CfgEnv,
-    header: &Header,
-    transaction: TxEnv,
-) -> Result<Outcome, Refusal> {
-    let (sender, nonce) = (transaction.caller, transaction.nonce);
-    let mut evm = context(state, rules, header).build_mainnet().with_precompiles(Precompiles::new(config));
-    let done = evm.transact(transaction).map_err(|error| refusal(error, sender, nonce))?;
-    Ok(Outcome { result: done.result, accounts: done.state, precompile_gas: evm.precompiles.gas_used })
+impl<'a, 's> Job<'a, 's> {
+    pub fn run(self) -> Result<Outcome, Refusal> {
+        self.execute((), |machine, transaction| machine.transact(transaction))
+    }
+
+    /// The same as `run`, for the gateway's traces.
+    pub fn inspect(self, inspector: impl Inspector<EvmContext<'a, 's>>) -> Result<Outcome, Refusal> {
+        self.execute(inspector, |machine, transaction| machine.inspect_tx(transaction))
+    }
+
+    fn execute<I>(
+        self,
+        inspector: I,
+        transact: impl FnOnce(&mut Machine<'a, 's, I>, TxEnv) -> Result<ResultAndState, EVMError<StorageError>>,
+    ) -> Result<Outcome, Refusal> {
+        let Self { config, state, rules, header, transaction, withdrawals_max } = self;
+        let version = Version::of(header);
+        let context = Context::mainnet().with_db(state).with_cfg(rules).with_block(block(header)).with_chain(0);
+        let machine = context.build_mainnet_with_inspector(inspector);
+        let mut machine = machine.with_precompiles(Precompiles::new(config, version));
+        if version != Version::One {
+            slow_opcodes::install(machine.instruction.instruction_table_mut());
+        }
+
+        let sender = transaction.caller;
+        let done = transact(&mut machine, transaction).map_err(|error| refusal(error, sender))?;
+        let (gas, paid_gas) = (*done.result.gas(), done.result.tx_gas_used());
+        let computation = paid_gas.max(gas.total_gas_spent()) + machine.ctx.chain.min(limits::FREE_EXTRA_GAS);
+        let precompile_gas = machine.precompiles.gas_used;
+        let outcome = Outcome { result: done.result, accounts: done.state, paid_gas, computation, precompile_gas };
+        if withdrawal::count(outcome.result.logs()) <= withdrawals_max {
+            return Ok(outcome);
+        }
+
+        // A call that is sure to fail leaves what any failed transaction leaves: its nonce and its delegations.
+        let (kind, data, value) = (withdrawal::ADDRESS.into(), Bytes::new(), U256::ZERO);
+        let failing = TxEnv { kind, data, value, ..machine.ctx.tx.clone() };
+        let done = machine.transact(failing).map_err(|error| refusal(error, sender))?;
+        let output = Revert::from("the gas limit does not cover the fees of the withdrawals").abi_encode().into();
+        let result = ExecutionResult::Revert { gas, logs: vec![], output };
+        Ok(Outcome { result, accounts: done.state, paid_gas: done.result.tx_gas_used(), ..outcome })
+    }
 }
 
-/// The same as `run`, for the gateway's traces.
-pub fn inspect<'a, 's>(
-    state: &'a mut State<'s>,
-    config: &Config,
-    rules: CfgEnv,
-    header: &Header,
-    transaction: TxEnv,
-    inspector: impl Inspector<EvmContext<'a, 's>>,
-) -> Result<Outcome, Refusal> {
-    let (sender, nonce) = (transaction.caller, transaction.nonce);
-    let evm = context(state, rules, header).build_mainnet_with_inspector(inspector);
-    let mut evm = evm.with_precompiles(Precompiles::new(config));
-    let done = evm.inspect_tx(transaction).map_err(|error| refusal(error, sender, nonce))?;
-    Ok(Outcome { result: done.result, accounts: done.state, precompile_gas: evm.precompiles.gas_used })
-}
-
-fn context<'a, 's>(state: &'a mut State<'s>, rules: CfgEnv, header: &Header) -> EvmContext<'a, 's> {
-    let block = BlockEnv {
+fn block(header: &Header) -> BlockEnv {
+    BlockEnv {
         number: U256::from(header.number),
         beneficiary: header.beneficiary,
         timestamp: U256::from(header.timestamp),
@@ -68,15 +107,11 @@ fn context<'a, 's>(state: &'a mut State<'s>, rules: CfgEnv, header: &Header) -> 
         basefee: header.base_fee_per_gas.unwrap_or(0),
         prevrandao: Some(header.mix_hash),
         ..BlockEnv::default()
-    };
-    Context::mainnet().with_db(state).with_cfg(rules).with_block(block)
+    }
 }
 
-fn refusal(error: EVMError<StorageError>, sender: Address, nonce: u64) -> Refusal {
+fn refusal(error: EVMError<StorageError>, sender: Address) -> Refusal {
     Refusal(match error {
-        EVMError::Transaction(InvalidTransaction::NonceTooHigh { state, .. }) => {
-            format!("nonce too high: address {sender}, tx: {nonce} state: {state}")
-        }
         EVMError::Transaction(InvalidTransaction::LackOfFundForMaxFee { fee, balance }) => {
             format!("insufficient funds for gas * price + value: address {sender} have {balance} want {fee}")
         }

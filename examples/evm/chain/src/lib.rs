@@ -7,10 +7,14 @@ pub mod block;
 pub mod builder;
 pub mod config;
 pub mod evm;
+pub mod fees;
 pub mod limits;
+pub mod load;
 pub mod message;
 mod precompiles;
+pub mod settings;
 mod signature;
+mod slow_opcodes;
 pub mod state;
 pub mod storage;
 #[cfg(any(test, feature = "testing"))]

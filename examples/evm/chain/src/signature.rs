@@ -1,5 +1,6 @@
 //! Recovers signers with libsecp256k1.
 
+use alloy_eips::eip7702::{RecoveredAuthority, RecoveredAuthorization, SignedAuthorization};
 use alloy_primitives::{Address, B256, Signature};
 use revm::precompile::{Crypto, PrecompileHalt};
 use secp256k1::ecdsa::{RecoverableSignature, RecoveryId};
@@ -17,6 +18,13 @@ pub fn signer(signature: &Signature, hash: B256) -> Option<Address> {
         return None;
     }
     recover(&signature.as_bytes()[..64], signature.v().into(), hash).ok()
+}
+
+/// An authorization with an invalid signature is skipped (EIP-7702).
+pub fn authority(signed: &SignedAuthorization) -> RecoveredAuthorization {
+    let address = signed.signature().ok().and_then(|signature| signer(&signature, signed.signature_hash()));
+    let authority = address.map_or(RecoveredAuthority::Invalid, RecoveredAuthority::Valid);
+    RecoveredAuthorization::new_unchecked(signed.inner().clone(), authority)
 }
 
 /// For the precompile `ecrecover`. revm's own binding of the library needs random numbers, which a kernel lacks.

@@ -15,11 +15,13 @@ pub struct State<'a> {
     values: BTreeMap<Key, Change>,
     /// Code whose jump destinations are known.
     analyzed: BTreeMap<B256, Bytecode>,
+    /// It also counts code that was known, so that a transaction's gas does not depend on earlier ones.
+    pub(crate) loaded_code_bytes: usize,
 }
 
 impl<'a> State<'a> {
     pub fn new(storage: &'a dyn Storage) -> Self {
-        Self { storage, values: BTreeMap::new(), analyzed: BTreeMap::new() }
+        Self { storage, values: BTreeMap::new(), analyzed: BTreeMap::new(), loaded_code_bytes: 0 }
     }
 
     fn value(&mut self, key: Key) -> Result<&mut Bytes> {
@@ -67,7 +69,8 @@ impl<'a> State<'a> {
                 continue;
             }
             let info = &account.info;
-            if let Some(code) = info.code.as_ref().filter(|code| account.is_created() && !code.is_empty()) {
+            let may_be_new = |code: &&Bytecode| (account.is_created() || code.is_eip7702()) && !code.is_empty();
+            if let Some(code) = info.code.as_ref().filter(may_be_new) {
                 self.set(Key::Code(info.code_hash), code.original_bytes())?;
             }
             for (slot, value) in account.changed_storage_slots() {
@@ -99,12 +102,13 @@ impl revm::Database for State<'_> {
     }
 
     fn code_by_hash(&mut self, hash: B256) -> Result<Bytecode> {
-        if let Some(code) = self.analyzed.get(&hash) {
-            return Ok(code.clone());
+        if !self.analyzed.contains_key(&hash) {
+            let code = self.value(Key::Code(hash))?.clone();
+            let code = Bytecode::new_eip7702_raw(code.clone()).unwrap_or_else(|_| Bytecode::new_legacy(code));
+            self.analyzed.insert(hash, code);
         }
-        let code = Bytecode::new_legacy(self.value(Key::Code(hash))?.clone());
-        self.analyzed.insert(hash, code.clone());
-        Ok(code)
+        self.loaded_code_bytes = self.loaded_code_bytes.saturating_add(self.analyzed[&hash].len());
+        Ok(self.analyzed[&hash].clone())
     }
 
     fn storage(&mut self, address: Address, slot: U256) -> Result<U256> {

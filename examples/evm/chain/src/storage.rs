@@ -6,6 +6,12 @@ use std::fmt;
 
 pub const HEAD_PATH: &str = "/evm/head";
 
+/// The number of the first block that has version 2 of the rules, as 8 bytes.
+pub const VERSION_2_PATH: &str = "/evm/version_2_from";
+
+/// The upgrade that the admin has announced: the hash of its root page, and its time in seconds as 8 bytes.
+pub const UPGRADE_PATH: &str = "/evm/upgrade";
+
 pub fn block_path(number: u64) -> String {
     format!("/evm/blocks/{number}")
 }

@@ -3,12 +3,14 @@
 use crate::block::{Block, Head};
 use crate::builder::Builder;
 use crate::config::Config;
-use crate::storage::{Account, HEAD_PATH, Key, Storage, StorageError, block_path};
+use crate::fees::{Fees, Version};
+use crate::storage::{Account, HEAD_PATH, Key, Storage, StorageError, VERSION_2_PATH, block_path};
 use crate::transaction::Transaction;
 use crate::withdrawal::{self, WEI_PER_MUTEZ, Withdrawal};
-use alloy_consensus::{SignableTransaction, TxEip1559, TxEnvelope};
+use alloy_consensus::{SignableTransaction, TxEip1559, TxEip7702, TxEnvelope};
 use alloy_eips::eip2718::Encodable2718;
-use alloy_primitives::{Address, Bytes, Signature, TxKind, U256};
+use alloy_eips::eip7702::Authorization;
+use alloy_primitives::{Address, B256, Bytes, Signature, TxKind, U256};
 use alloy_sol_types::SolCall;
 use secp256k1::{Message, Secp256k1, SecretKey};
 use std::collections::BTreeMap;
@@ -34,7 +36,11 @@ impl Signer {
     }
 
     pub fn signature(self, transaction: &impl SignableTransaction<Signature>) -> Signature {
-        let message = Message::from_digest(transaction.signature_hash().0);
+        self.sign_hash(transaction.signature_hash())
+    }
+
+    fn sign_hash(self, hash: B256) -> Signature {
+        let message = Message::from_digest(hash.0);
         let (id, compact) = Secp256k1::new().sign_ecdsa_recoverable(message, &self.key()).serialize_compact();
         Signature::from_bytes_and_parity(&compact, i32::from(id) == 1)
     }
@@ -65,6 +71,34 @@ pub fn deploy(nonce: u64, code: &[u8]) -> TxEip1559 {
     TxEip1559 { to: TxKind::Create, ..call(nonce, Address::ZERO, 0, &[&constructor, code].concat()) }
 }
 
+/// The same transaction with type 4. Each authorization has its signer, that one's nonce, and the contract.
+pub fn delegating(sender: Signer, plain: TxEip1559, authorizations: &[(Signer, u64, Address)]) -> Bytes {
+    let sign = |&(signer, nonce, address): &(Signer, u64, Address)| {
+        let authorization = Authorization { chain_id: U256::from(plain.chain_id), address, nonce };
+        authorization.clone().into_signed(signer.sign_hash(authorization.signature_hash()))
+    };
+    let authorization_list = authorizations.iter().map(sign).collect();
+    let TxEip1559 { chain_id, nonce, gas_limit, max_fee_per_gas, value, input, .. } = plain;
+    let to = *plain.to.to().unwrap();
+    let unsigned = TxEip7702 {
+        chain_id,
+        nonce,
+        gas_limit,
+        max_fee_per_gas,
+        to,
+        value,
+        input,
+        authorization_list,
+        ..Default::default()
+    };
+    TxEnvelope::from(unsigned.clone().into_signed(sender.signature(&unsigned))).encoded_2718().into()
+}
+
+/// It halts at once, which takes all of its gas.
+pub fn burn(nonce: u64, gas_limit: u64) -> TxEip1559 {
+    TxEip1559 { gas_limit, input: [0xfe].into(), ..deploy(nonce, b"") }
+}
+
 pub fn withdraw(nonce: u64, mutez: u64, receiver: &str) -> TxEip1559 {
     let input = withdrawal::withdrawCall { receiver: receiver.into() }.abi_encode();
     TxEip1559 { value: U256::from(mutez) * WEI_PER_MUTEZ, ..call(nonce, withdrawal::ADDRESS, 0, &input) }
@@ -75,7 +109,7 @@ pub fn resend(nonce: u64, number: u64) -> TxEip1559 {
     TxEip1559 { value: withdrawal::RESEND_FEE, ..call(nonce, withdrawal::ADDRESS, 0, &input) }
 }
 
-/// The durable storage after the setup file.
+/// The durable storage after the setup file. Withdrawals have no fee.
 pub fn setup() -> BTreeMap<String, Vec<u8>> {
     let config = [
         vec![42],
@@ -84,6 +118,7 @@ pub fn setup() -> BTreeMap<String, Vec<u8>> {
         vec![0xfe; 20],
         vec![0xaa; 20],
         vec![0xbb; 20],
+        vec![0],
     ];
     let funds = [ALICE, BOB].map(|signer| (Key::Account(signer.address()).path(), FUNDS.to_be_bytes_vec()));
     Config::PATHS.map(String::from).into_iter().zip(config).chain(funds).collect()
@@ -93,6 +128,9 @@ pub fn setup() -> BTreeMap<String, Vec<u8>> {
 pub struct Chain {
     pub config: Config,
     pub head: Head,
+    /// Of the next block.
+    pub version: Version,
+    pub seconds: u64,
     /// By their paths.
     pub values: BTreeMap<String, Vec<u8>>,
 }
@@ -108,7 +146,7 @@ impl Default for Chain {
     fn default() -> Self {
         let values = setup();
         let config = Config::parse(Config::PATHS.map(|path| values.get(path).cloned())).unwrap();
-        Self { head: Head::genesis(&config), config, values }
+        Self { head: Head::genesis(&config), config, version: Version::NEWEST, seconds: 0, values }
     }
 }
 
@@ -117,8 +155,19 @@ impl Chain {
         Account::from_value(&self.read(Key::Account(address)).unwrap())
     }
 
+    /// Of the next block.
+    pub fn fees(&self) -> Fees {
+        Fees::after(&self.head.header, &self.config, self.version, self.seconds)
+    }
+
+    pub fn builder(&self) -> Builder<'_> {
+        let mut builder = Builder::new(self, &self.config, &self.head.header, self.version).unwrap();
+        builder.advance_time(self.seconds);
+        builder
+    }
+
     pub fn make_block(&mut self, transactions: &[Bytes]) -> Made {
-        let mut builder = Builder::new(self, &self.config, &self.head.header).unwrap();
+        let mut builder = self.builder();
         let mut execute = |raw: &Bytes| builder.execute(Transaction::decode(raw.clone(), &self.config)?);
         let refusals = transactions.iter().filter_map(|raw| execute(raw).err()).map(|refusal| refusal.0).collect();
         let block = builder.finish();
@@ -128,6 +177,9 @@ impl Chain {
         self.values
             .extend(block.changes.iter().map(|change| (change.key.path(), change.key.pack(&change.new, number))));
         self.values.insert(block_path(number), alloy_rlp::encode(&block));
+        if self.version == Version::Two {
+            self.values.entry(VERSION_2_PATH.into()).or_insert(number.to_be_bytes().to_vec());
+        }
         self.head.header = block.header.clone();
         self.values.insert(HEAD_PATH.into(), alloy_rlp::encode(&self.head));
         Made { block, withdrawals, refusals }

@@ -1,9 +1,13 @@
+mod delegation;
+mod fees;
+
 use crate::block::Block;
+use crate::fees::Version;
 use crate::message::{self, Message};
 use crate::storage::{Account, Key, Storage};
 use crate::testing::*;
 use crate::withdrawal::{self, RESEND_FEE, WEI_PER_MUTEZ, Withdrawal};
-use crate::{builder::Builder, limits, transaction::Transaction};
+use crate::{limits, transaction::Transaction};
 use alloy_consensus::crypto::SECP256K1N_HALF;
 use alloy_consensus::proofs::calculate_transaction_root;
 use alloy_consensus::{SignableTransaction, TxEip1559, TxEip2930, TxEnvelope, TxLegacy};
@@ -31,8 +35,8 @@ fn supply(chain: &Chain) -> U256 {
 }
 
 #[test]
-fn the_fee_account_gets_the_base_fee_the_tip_and_the_l1_fee() {
-    let mut chain = Chain::default();
+fn in_version_1_the_fee_account_gets_the_base_fee_the_tip_and_the_l1_fee() {
+    let mut chain = Chain { version: Version::One, ..Chain::default() };
     let raw = ALICE.sign(TxEip1559 { max_fee_per_gas: 5000, max_priority_fee_per_gas: 3, ..call(0, CAROL, 500, b"") });
     let fee = U256::from(21_000 * (BASE_FEE + 3) + raw.len() as u64 * BYTE_FEE);
     let block = chain.make_block(&[raw]).block;
@@ -75,15 +79,15 @@ fn a_refused_transaction_changes_nothing() {
 
     let mut chain = Chain::default();
     chain.make_block(&[ALICE.sign(call(0, CAROL, 1, b""))]);
-    let all_but_l1_fee = chain.account(ALICE.address()).balance - U256::from(1_000_000 * BASE_FEE);
+    let too_much = chain.account(ALICE.address()).balance - U256::from(1_000_000 * BASE_FEE - 1);
     let cases = [
         (ALICE.sign(TxEip1559 { nonce: 0, ..plain() }), "nonce too low"),
         (ALICE.sign(TxEip1559 { nonce: 2, ..plain() }), "nonce too high"),
         (ALICE.sign(TxEip1559 { chain_id: 1, ..plain() }), "invalid sender: invalid chain id"),
-        (ALICE.sign(TxEip1559 { value: all_but_l1_fee, ..plain() }), "insufficient funds"),
+        (ALICE.sign(TxEip1559 { value: too_much, ..plain() }), "insufficient funds"),
         (ALICE.sign(TxEip1559 { value: U256::MAX, ..plain() }), "insufficient funds"),
         (ALICE.sign(TxEip1559 { gas_limit: 20_999, ..plain() }), "intrinsic gas too low"),
-        (ALICE.sign(TxEip1559 { gas_limit: (1 << 24) + 1, ..plain() }), "transaction gas limit too high"),
+        (ALICE.sign(TxEip1559 { gas_limit: limits::CHARGED_GAS + 1, ..plain() }), "transaction gas limit too high"),
         (ALICE.sign(TxEip1559 { max_fee_per_gas: 999, ..plain() }), "max fee per gas less than block base fee"),
         (ALICE.sign(TxEip1559 { max_priority_fee_per_gas: 1001, ..plain() }), "max priority fee per gas higher"),
         (ALICE.sign(call(1, CAROL, 0, &[1; 30_000])), "insufficient gas for floor data gas cost"),
@@ -91,7 +95,7 @@ fn a_refused_transaction_changes_nothing() {
         (encode(plain().into_signed(mirrored)), "invalid sender"),
         ([&ALICE.sign(plain())[..], &[0]].concat().into(), "rlp"),
         (hex!("03c0").into(), "transaction type not supported"),
-        (hex!("04c0").into(), "transaction type not supported"),
+        (hex!("05c0").into(), "transaction type not supported"),
         (Bytes::new(), "rlp"),
     ];
     let empty = chain.clone().make_block(&[]).block;
@@ -191,7 +195,8 @@ fn a_contract_withdraws_only_with_a_plain_call_that_stays() {
 }
 
 #[test]
-fn precompiles_have_a_budget_and_fill_a_block() {
+fn in_version_1_precompiles_have_a_budget_and_fill_a_block() {
+    let chain = Chain { version: Version::One, ..Chain::default() };
     // With a modulus of 1 KiB, `modexp` costs 32,768 gas for each bit of the exponent. A zero modulus saves the work.
     let modexp = |bits: u64| {
         let input = [U256::ZERO, U256::from(32), U256::from(1024), U256::ONE << bits];
@@ -199,11 +204,10 @@ fn precompiles_have_a_budget_and_fill_a_block() {
         ALICE.sign(TxEip1559 { gas_limit: limits::TRANSACTION_GAS, ..call(0, Address::with_last_byte(5), 0, &input) })
     };
     let budget = limits::TRANSACTION_PRECOMPILE_GAS / 32_768;
-    assert!(Chain::default().make_block(&[modexp(budget)]).block.transactions[0].is_success);
-    assert!(!Chain::default().make_block(&[modexp(budget + 1)]).block.transactions[0].is_success);
+    assert!(chain.clone().make_block(&[modexp(budget)]).block.transactions[0].is_success);
+    assert!(!chain.clone().make_block(&[modexp(budget + 1)]).block.transactions[0].is_success);
 
-    let chain = Chain::default();
-    let mut builder = Builder::new(&chain, &chain.config, &chain.head.header).unwrap();
+    let mut builder = chain.builder();
     builder.execute(Transaction::decode(modexp(budget), &chain.config).unwrap()).unwrap();
     assert!(builder.is_full());
 }
@@ -212,15 +216,14 @@ fn precompiles_have_a_budget_and_fill_a_block() {
 fn only_gas_for_execution_fills_a_block_early() {
     let chain = Chain::default();
     let is_full_after = |transactions: Vec<TxEip1559>| {
-        let mut builder = Builder::new(&chain, &chain.config, &chain.head.header).unwrap();
+        let mut builder = chain.builder();
         for transaction in transactions {
             builder.execute(Transaction::decode(ALICE.sign(transaction), &chain.config).unwrap()).unwrap();
         }
         builder.is_full()
     };
-    let burn = |gas_limit| vec![TxEip1559 { gas_limit, input: [0xfe].into(), ..deploy(0, b"") }];
     let room = 21_000 + limits::BLOCK_EXECUTION_GAS - limits::TRANSACTION_GAS;
-    assert!(!is_full_after(burn(room)) && is_full_after(burn(room + 1)));
+    assert!(!is_full_after(vec![burn(0, room)]) && is_full_after(vec![burn(0, room + 1)]));
     assert!(!is_full_after((0..=room / 21_000).map(|nonce| call(nonce, CAROL, 1, b"")).collect()));
 }
 
@@ -228,7 +231,7 @@ fn only_gas_for_execution_fills_a_block_early() {
 fn each_input_changes_the_hashes_of_revms_maps() {
     let hashes_after = |mutez: u64, wei: [u64; 2]| {
         let chain = Chain::default();
-        let mut builder = Builder::new(&chain, &chain.config, &chain.head.header).unwrap();
+        let mut builder = chain.builder();
         builder.deposit(0, CAROL, mutez).unwrap();
         for (nonce, wei) in (0..).zip(wei) {
             let raw = ALICE.sign(call(nonce, CAROL, wei, b""));

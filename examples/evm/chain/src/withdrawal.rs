@@ -4,6 +4,7 @@
 //! `ADDRESS`, and anyone can have it sent again. The bridge contract pays each number once.
 
 use alloy_primitives::{Address, B256, Log, LogData, U256, address};
+use alloy_rlp::{RlpDecodable, RlpEncodable};
 use alloy_sol_types::{SolCall, SolEvent, sol};
 use revm::context::JournalTr;
 
@@ -14,6 +15,17 @@ pub const WEI_PER_MUTEZ: U256 = U256::from_limbs([1_000_000_000_000, 0, 0, 0]);
 /// 1 tez, for the fee account. A needless copy for more tickets than the rollup has cannot be executed, and the
 /// operator's node tries it in every block until it expires. So cheap copies could delay other withdrawals.
 pub const RESEND_FEE: U256 = U256::from_limbs([1_000_000_000_000_000_000, 0, 0, 0]);
+
+pub const QUEUE_PATH: &str = "/evm/outbox/queue";
+
+/// The outbox messages with the numbers `first..end` wait in the kernel.
+#[derive(Default, RlpEncodable, RlpDecodable)]
+pub struct Queue {
+    pub first: u64,
+    pub end: u64,
+    /// The last block that added some.
+    pub block: u64,
+}
 
 sol! {
     /// Both return a value, because Solidity otherwise refuses to call an address that has no code.
@@ -88,6 +100,11 @@ fn resend(journal: &mut impl JournalTr, sender: Address, number: U256) -> Result
     let (receiver, mutez) = stored.split_at(RECEIVER_BYTES);
     let (receiver, mutez) = (bs58::encode(receiver).with_check().into_string(), U256::from_be_slice(mutez));
     Ok(Withdrawal { sender, number, receiver, mutez, isResent: true }.encode_log_data())
+}
+
+/// How many outbox messages these logs ask for.
+pub fn count(logs: &[Log]) -> usize {
+    logs.iter().filter(|log| log.address == ADDRESS).count()
 }
 
 /// No contract can have `ADDRESS`, so only `call` makes logs with it.

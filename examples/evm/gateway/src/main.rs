@@ -11,6 +11,7 @@ mod follower;
 mod history;
 mod nonce_reads;
 mod pool;
+mod prices;
 mod rpc;
 mod saved_pool;
 mod sequencer;

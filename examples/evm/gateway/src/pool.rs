@@ -3,6 +3,7 @@
 use crate::error::{Code, Result};
 use alloy_consensus::Transaction as _;
 use alloy_primitives::{Address, B256, Bytes, U256};
+use evm_chain::fees::Fees;
 use evm_chain::storage::Account;
 use evm_chain::transaction::Transaction;
 use std::collections::{BTreeMap, BTreeSet, HashMap};
@@ -15,7 +16,7 @@ use tokio::sync::{Notify, oneshot};
 pub const POOL_BYTES: usize = 32 << 20;
 const ENTRY_BYTES: usize = 1024;
 
-/// Of one sender's transactions behind a missing nonce, which cost it nothing.
+/// Of one sender's transactions that wait for a missing nonce or for lower fees, which costs it nothing.
 pub const SENDER_WAITING_BYTES: usize = 2 << 20;
 
 /// The pool's second half is for senders that have no more than this in it.
@@ -44,8 +45,11 @@ struct Queue {
     entries: BTreeMap<u64, Entry>,
     /// The account's nonce, when it was last read.
     account_nonce: u64,
-    /// The first nonce that is missing, and the size of the entries above it.
+    /// The first nonce that is missing.
     missing: u64,
+    /// The first nonce whose transaction waits for lower fees, if any.
+    underpriced: Option<u64>,
+    /// Of the entries from the lower of those two on.
     waiting_bytes: usize,
     wake: Arc<Notify>,
 }
@@ -61,7 +65,11 @@ impl Queue {
 
     fn recount(&mut self) {
         self.missing = next_nonce(&self.entries.keys().copied().collect::<Vec<_>>(), self.account_nonce);
-        self.waiting_bytes = self.bytes(self.missing..);
+        self.waiting_bytes = self.bytes(self.first_waiting()..);
+    }
+
+    fn first_waiting(&self) -> u64 {
+        self.underpriced.unwrap_or(u64::MAX).clamp(self.account_nonce, self.missing)
     }
 }
 
@@ -82,16 +90,16 @@ pub struct Added {
 }
 
 impl Pool {
-    /// Takes the sender's account in the newest block.
-    pub fn add(&mut self, transaction: Transaction, account: &Account) -> Result<Added> {
-        self.check(&transaction, account)?;
-        self.make_room(&transaction, account.nonce)?;
+    /// Takes the sender's account in the newest block, and the next block's fees.
+    pub fn add(&mut self, transaction: Transaction, account: &Account, fees: &Fees) -> Result<Added> {
+        self.check(&transaction, account, fees)?;
+        self.make_room(&transaction, account.nonce, fees)?;
         Ok(self.insert(transaction, account))
     }
 
     /// For a transaction that had its room before a restart.
-    pub fn restore(&mut self, transaction: Transaction, account: &Account) -> Result<Added> {
-        self.check(&transaction, account)?;
+    pub fn restore(&mut self, transaction: Transaction, account: &Account, fees: &Fees) -> Result<Added> {
+        self.check(&transaction, account, fees)?;
         Ok(self.insert(transaction, account))
     }
 
@@ -114,13 +122,15 @@ impl Pool {
         Added { left, new_queue: is_new.then(|| queue.wake.clone()) }
     }
 
-    fn check(&self, transaction: &Transaction, account: &Account) -> Result<()> {
+    fn check(&self, transaction: &Transaction, account: &Account, fees: &Fees) -> Result<()> {
         let refuse = |message: String| Err(Code::Default.error(message));
         let (sender, nonce) = (transaction.sender, transaction.nonce());
         if self.by_hash.contains_key(transaction.envelope.tx_hash()) {
             return refuse("already known".into());
         }
-        transaction.check_sender(account)?;
+        // It may wait for the end of a load, but not for fees that the chain never has.
+        transaction.check_fees(&fees.without_load())?;
+        transaction.check_sender(account, fees)?;
         if nonce - account.nonce >= NONCES_AHEAD {
             let next = account.nonce;
             return refuse(format!("nonce too high: tx nonce {nonce}, next nonce {next}, limit {NONCES_AHEAD} ahead"));
@@ -129,14 +139,14 @@ impl Pool {
         let mut queued = U256::ZERO;
         for (&other_nonce, other) in self.entries(sender, account.nonce) {
             if other_nonce != nonce {
-                queued = queued.saturating_add(other.transaction.cost());
+                queued = queued.saturating_add(other.transaction.cost(fees));
             } else if other.is_sent {
                 return refuse(format!("replacement transaction underpriced: nonce {nonce} is already being ordered"));
             } else if !outbids(transaction, &other.transaction) {
                 return refuse("replacement transaction underpriced".into());
             }
         }
-        let (balance, cost) = (account.balance, transaction.cost());
+        let (balance, cost) = (account.balance, transaction.cost(fees));
         if queued > balance - cost {
             let overshot = queued - (balance - cost);
             return refuse(format!(
@@ -147,18 +157,20 @@ impl Pool {
         Ok(())
     }
 
-    /// Only transactions behind a missing nonce are evicted, and only from a sender that has more of them.
-    fn make_room(&mut self, transaction: &Transaction, account_nonce: u64) -> Result<()> {
+    /// Only waiting transactions are evicted, and only from a sender that has more of them.
+    fn make_room(&mut self, transaction: &Transaction, account_nonce: u64, fees: &Fees) -> Result<()> {
         let (sender, nonce) = (transaction.sender, transaction.nonce());
-        let missing = next_nonce(&self.nonces(sender), account_nonce);
-        let is_waiting = nonce > missing;
+        let underpriced = self.queues.get(&sender).and_then(|queue| queue.underpriced).unwrap_or(u64::MAX);
+        let missing = underpriced.clamp(account_nonce, next_nonce(&self.nonces(sender), account_nonce));
+        let is_waiting = nonce > missing || transaction.check_fees(fees).is_err();
         let (alike, replaced) = self.queues.get(&sender).map_or((0, 0), |queue| {
-            let alike = if is_waiting { queue.bytes(missing..) } else { queue.bytes(account_nonce..missing) };
+            let alike =
+                if is_waiting { queue.bytes(missing.min(nonce)..) } else { queue.bytes(account_nonce..missing) };
             (alike, queue.bytes(nonce..=nonce))
         });
-        let own = alike - replaced + size(transaction);
+        let own = alike.saturating_sub(replaced) + size(transaction);
         if is_waiting && own > SENDER_WAITING_BYTES {
-            let limit = format!("{SENDER_WAITING_BYTES} bytes may wait for the missing nonce {missing}");
+            let limit = format!("{SENDER_WAITING_BYTES} bytes may wait for nonce {missing}, or for lower fees");
             return Err(Code::Default.error(format!("account limit exceeded: at most {limit}")));
         }
 
@@ -185,7 +197,7 @@ impl Pool {
     /// Each with its transaction, if the pool has one.
     pub fn take_unsaved(&mut self) -> Vec<((Address, u64), Option<Bytes>)> {
         let unsaved = std::mem::take(&mut self.unsaved).into_iter();
-        let raw = |(sender, nonce)| Some(self.queues.get(&sender)?.entries.get(&nonce)?.transaction.raw.clone());
+        let raw = |(sender, nonce)| Some(self.transaction(sender, nonce)?.raw.clone());
         unsaved.map(|key| (key, raw(key))).collect()
     }
 
@@ -203,13 +215,18 @@ impl Pool {
         self.entries(sender, 0).map(|(nonce, _)| *nonce).collect()
     }
 
-    /// The sender's transactions that can run next, in order.
-    pub fn ready(&self, sender: Address, account_nonce: u64) -> Vec<Bytes> {
-        let without_gap = self.entries(sender, account_nonce).zip(account_nonce..);
-        without_gap
-            .take_while(|((nonce, _), expected)| *nonce == expected)
-            .map(|((_, entry), _)| entry.transaction.raw.clone())
-            .collect()
+    /// The sender's transactions that can run next at these fees, in order. The others count as waiting from now on.
+    pub fn ready(&mut self, sender: Address, fees: &Fees) -> Vec<Arc<Transaction>> {
+        let Some(queue) = self.queues.get_mut(&sender) else { return vec![] };
+        let is_underpriced = |(_, entry): &(&u64, &Entry)| entry.transaction.check_fees(fees).is_err();
+        queue.underpriced = queue.entries.iter().find(is_underpriced).map(|(nonce, _)| *nonce);
+        queue.recount();
+        let ready = queue.entries.range(queue.account_nonce..queue.first_waiting());
+        ready.map(|(_, entry)| entry.transaction.clone()).collect()
+    }
+
+    pub fn transaction(&self, sender: Address, nonce: u64) -> Option<Arc<Transaction>> {
+        Some(self.queues.get(&sender)?.entries.get(&nonce)?.transaction.clone())
     }
 
     /// Marks these nonces as sent, and the sender's other ones as not sent.

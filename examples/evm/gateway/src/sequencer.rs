@@ -2,16 +2,17 @@
 
 use crate::endpoint::Endpoint;
 use crate::error::{Code, Result};
-use alloy_primitives::Bytes;
+use alloy_primitives::{Bytes, U64};
 use alloy_rlp::Decodable;
 use evm_chain::block::{Block, Head};
 use evm_chain::config::Config;
 use evm_chain::message::{self, MESSAGE_BYTES};
-use evm_chain::storage::{HEAD_PATH, Key, Stored, block_path};
+use evm_chain::storage::{HEAD_PATH, Key, Stored, UPGRADE_PATH, VERSION_2_PATH, block_path};
+use evm_chain::withdrawal::{QUEUE_PATH, Queue};
 use hyper::Method;
 use hyper::header::HeaderValue;
-use serde::Deserialize;
 use serde::de::DeserializeOwned;
+use serde::{Deserialize, Serialize};
 use serde_json::json;
 use tokio::sync::Semaphore;
 
@@ -66,6 +67,13 @@ struct ListedTransaction {
     data: Bytes,
 }
 
+/// The kernel that the admin has announced, and the time from which it runs.
+#[derive(Serialize)]
+pub struct Upgrade {
+    root: Bytes,
+    timestamp: U64,
+}
+
 /// Which state to read.
 #[derive(Clone, Copy)]
 pub enum At {
@@ -116,6 +124,26 @@ impl Sequencer {
     pub async fn block(&self, number: u64) -> Result<Option<Block>> {
         let (bytes, _) = self.read(&block_path(number), At::Optimistic).await?;
         Ok(bytes.map(alloy_rlp::decode_exact).transpose()?)
+    }
+
+    /// The first block with version 2 of the rules, if there is one.
+    pub async fn version_2_from(&self) -> Result<Option<u64>> {
+        let (bytes, _) = self.read(VERSION_2_PATH, At::Optimistic).await?;
+        Ok(bytes.and_then(|bytes| bytes.try_into().ok()).map(u64::from_be_bytes))
+    }
+
+    pub async fn upgrade(&self) -> Result<Option<Upgrade>> {
+        let _place = self.reads.acquire().await;
+        let (bytes, _) = self.read(UPGRADE_PATH, At::Optimistic).await?;
+        let parts = bytes.as_deref().and_then(<[u8]>::split_last_chunk::<8>);
+        Ok(parts.map(|(root, time)| Upgrade { root: root.to_vec().into(), timestamp: U64::from_be_bytes(*time) }))
+    }
+
+    /// How many wait in the kernel for their place in L1's outbox.
+    pub async fn waiting_withdrawals(&self) -> Result<u64> {
+        let (bytes, _) = self.read(QUEUE_PATH, At::Optimistic).await?;
+        let queue = bytes.map(|bytes| Queue::decode(&mut &bytes[..])).transpose()?.unwrap_or_default();
+        Ok(queue.end.saturating_sub(queue.first))
     }
 
     pub async fn stored(&self, key: Key) -> Result<Stored> {

@@ -6,9 +6,12 @@
 use crate::error::{Code, Result};
 use crate::pool::Pool;
 use crate::state::StateAt;
-use crate::{Event, Gateway, follower, sequencer};
+use crate::{Event, Gateway, follower, prices, sequencer};
 use alloy_consensus::Transaction as _;
 use alloy_primitives::{Address, B256, Bytes};
+use evm_chain::fees::Fees;
+use evm_chain::limits;
+use evm_chain::storage::Account;
 use evm_chain::transaction::Transaction;
 use std::ops::Range;
 use std::sync::Arc;
@@ -19,9 +22,14 @@ use tokio::time::{sleep, timeout};
 
 const RETRY_DELAY: Duration = Duration::from_millis(500);
 const FOLLOWER_TIMEOUT: Duration = Duration::from_secs(30);
+const REFUSAL_DELAY_MAX: Duration = Duration::from_secs(60);
 
-/// A missing nonce can also come through L1 or another gateway, so a queue that waits for one looks this often.
-const GAP_INTERVAL: Duration = Duration::from_secs(2);
+/// Fees fall with time, and a missing nonce can also come through L1 or another gateway. So a waiting queue looks this
+/// often.
+const WAIT_INTERVAL: Duration = Duration::from_secs(2);
+
+/// All other senders wait while a submission runs, so it has no more gas than one transaction may use.
+const SUBMISSION_GAS: u64 = limits::TRANSACTION_GAS;
 
 /// One tez. geth has that cap for the whole fee, but here only the tip is the sender's choice.
 const TIP_CAP_WEI: u128 = 10u128.pow(18);
@@ -38,8 +46,11 @@ pub async fn accept(gateway: &Arc<Gateway>, raw: Bytes) -> Result<Accepted> {
     if transaction.envelope.chain_id().is_none() && !gateway.allows_unprotected.load(Relaxed) {
         return Err(Code::Default.error("only replay-protected (EIP-155) transactions allowed over RPC"));
     }
-    let tip = transaction.envelope.effective_tip_per_gas(gateway.config.base_fee).unwrap_or(0);
-    let tip = tip.saturating_mul(transaction.envelope.gas_limit().into());
+    let fees = prices::next(gateway)?;
+    // A price that was suggested shortly before the base fee fell must still pass.
+    let usual = u128::from(fees.base_fee()) + 7 * u128::from(prices::suggested_tip(&fees));
+    let gas = transaction.envelope.gas_limit().min(limits::TRANSACTION_GAS);
+    let tip = transaction.price(&fees).saturating_sub(usual).saturating_mul(gas.into());
     if tip > TIP_CAP_WEI {
         let tez = tip as f64 / 1e18;
         let message = format!("tx fee ({tez:.2} tez of tip) exceeds the configured cap (1.00 tez); a tip buys nothing");
@@ -48,7 +59,7 @@ pub async fn accept(gateway: &Arc<Gateway>, raw: Bytes) -> Result<Accepted> {
     let (hash, sender) = (*transaction.envelope.tx_hash(), transaction.sender);
     let account = StateAt::latest(gateway)?.account(sender).await?;
 
-    let added = gateway.pool().add(transaction, &account)?;
+    let added = gateway.pool().add(transaction, &account, &fees)?;
     if let Some(wake) = added.new_queue {
         tokio::spawn(serve_queue(gateway.clone(), sender, wake));
     }
@@ -58,6 +69,7 @@ pub async fn accept(gateway: &Arc<Gateway>, raw: Bytes) -> Result<Accepted> {
 
 /// Takes the saved transactions into the pool again, except those that have run or can no longer run.
 pub async fn restore(gateway: &Arc<Gateway>) -> Result<()> {
+    let fees = prices::next(gateway)?;
     for saved in gateway.saved_pool.load().await?.chunk_by(|one, next| one.0 == next.0) {
         let sender = saved[0].0;
         let account = follower::retry(|| async { StateAt::latest(gateway)?.account(sender).await }).await?;
@@ -65,7 +77,7 @@ pub async fn restore(gateway: &Arc<Gateway>) -> Result<()> {
         for (_, nonce, raw) in saved {
             pool.unsaved.insert((sender, *nonce));
             let transaction = Transaction::decode(raw.clone(), &gateway.config).map_err(Into::into);
-            match transaction.and_then(|transaction| pool.restore(transaction, &account)) {
+            match transaction.and_then(|transaction| pool.restore(transaction, &account, &fees)) {
                 Ok(added) => drop(added.new_queue.map(|wake| tokio::spawn(serve_queue(gateway.clone(), sender, wake)))),
                 Err(_) if *nonce < account.nonce => {}
                 Err(error) => eprintln!("dropped nonce {nonce} of {sender}: {}", error.message),
@@ -75,55 +87,110 @@ pub async fn restore(gateway: &Arc<Gateway>) -> Result<()> {
     Ok(())
 }
 
-async fn account_nonce(gateway: &Arc<Gateway>, sender: Address) -> Result<u64> {
-    Ok(StateAt::latest(gateway)?.account(sender).await?.nonce)
+/// A submission that will have no further effect.
+struct Settled {
+    nonces: Range<u64>,
+    /// The newest block before it was sent.
+    after: u64,
+}
+
+/// What a queue's next step depends on.
+struct Situation {
+    newest: u64,
+    account: Account,
+    fees: Fees,
+}
+
+impl Situation {
+    async fn read(gateway: &Arc<Gateway>, sender: Address) -> Result<Self> {
+        let state = StateAt::latest(gateway)?;
+        let fees = prices::after(&state.header, &gateway.config);
+        Ok(Self { newest: state.header.number, account: state.account(sender).await?, fees })
+    }
 }
 
 /// Runs until the sender has no transaction in the pool.
 async fn serve_queue(gateway: Arc<Gateway>, sender: Address, wake: Arc<Notify>) {
-    // The nonces of the last submission, if it will have no further effect.
-    let mut settled = 0..0;
+    let mut settled = None;
+    let mut refusal_delay = RETRY_DELAY;
     loop {
-        let nonce = account_nonce(&gateway, sender).await;
+        let situation = Situation::read(&gateway, sender).await.ok();
+        if let Some(Situation { account, .. }) = &situation
+            && let Some(Settled { nonces, after }) = settled.take()
+        {
+            gateway.pool().mark_sent(sender, 0..0);
+            let skipped = gateway.pool().transaction(sender, account.nonce).filter(|it| nonces.contains(&it.nonce()));
+            match skipped {
+                None => refusal_delay = RETRY_DELAY,
+                Some(skipped) if has_met_higher_fees(&gateway, &skipped, after) => {
+                    // The operator pays L1 for each attempt.
+                    sleep(refusal_delay).await;
+                    refusal_delay = REFUSAL_DELAY_MAX.min(2 * refusal_delay);
+                    continue;
+                }
+                Some(_) => {
+                    eprintln!("dropped nonce {} of {sender}: it was submitted, but not executed", account.nonce);
+                    gateway.pool().remove(sender, account.nonce);
+                }
+            }
+        }
         let next = {
             let mut pool = gateway.pool();
-            if let Ok(nonce) = nonce
-                && std::mem::take(&mut settled).contains(&nonce)
-            {
-                eprintln!("dropped nonce {nonce} of {sender}: it was submitted, but not executed");
-                pool.remove(sender, nonce);
-                pool.mark_sent(sender, 0..0);
-            }
-            if !pool.prune(sender, nonce.as_ref().ok().copied(), Instant::now()) {
+            if !pool.prune(sender, situation.as_ref().map(|it| it.account.nonce), Instant::now()) {
                 return;
             }
-            nonce.ok().and_then(|nonce| take_submission(&mut pool, sender, nonce))
+            situation.and_then(|situation| take_submission(&mut pool, sender, &situation))
         };
 
-        let Some((submission, nonces)) = next else {
-            let _ = timeout(GAP_INTERVAL, wake.notified()).await;
+        let Some((submission, sent)) = next else {
+            let _ = timeout(WAIT_INTERVAL, wake.notified()).await;
             continue;
         };
         match order(&gateway, submission).await {
-            Ok(()) => settled = nonces,
+            Ok(()) => settled = Some(sent),
             Err(error) if error.code == Code::Unavailable => sleep(RETRY_DELAY).await,
             Err(error) => {
                 eprintln!("{}", error.message);
-                settled = nonces;
+                settled = Some(sent);
             }
         }
     }
 }
 
-fn take_submission(pool: &mut Pool, sender: Address, nonce: u64) -> Option<(Vec<u8>, Range<u64>)> {
-    let ready = pool.ready(sender, nonce);
-    if ready.is_empty() {
+/// Whether the kernel may have refused it for its price, at some time after that block.
+fn has_met_higher_fees(gateway: &Gateway, transaction: &Transaction, after: u64) -> bool {
+    let Ok(snapshot) = gateway.history.snapshot() else { return true };
+    let is_too_high = |header| transaction.check_fees(&Fees::recorded(&header, &gateway.config)).is_err();
+    (after..=snapshot.newest).any(|number| snapshot.header(number).map_or(true, is_too_high))
+}
+
+fn take_submission(pool: &mut Pool, sender: Address, situation: &Situation) -> Option<(Vec<u8>, Settled)> {
+    let Situation { newest, account, fees } = situation;
+    let mut ready = pool.ready(sender, fees);
+    if let Err(refusal) = ready.first()?.check_sender(account, fees) {
+        eprintln!("dropped nonce {} of {sender}: {}", account.nonce, refusal.0);
+        pool.remove(sender, account.nonce);
         return None;
     }
-    let (submission, count) = sequencer::pack(&ready);
-    let nonces = nonce..nonce + count as u64;
+    // Code can spend the balance of its account (EIP-7702). The later transactions would then be posted for free.
+    if account.code_hash.is_some() {
+        ready.truncate(1);
+    }
+    let (mut raws, mut gas) = (vec![], 0);
+    for transaction in ready {
+        gas += transaction.envelope.gas_limit().min(limits::TRANSACTION_GAS);
+        if gas > SUBMISSION_GAS {
+            break;
+        }
+        raws.push(transaction.raw.clone());
+        if transaction.envelope.is_eip7702() {
+            break;
+        }
+    }
+    let (submission, count) = sequencer::pack(&raws);
+    let nonces = account.nonce..account.nonce + count as u64;
     pool.mark_sent(sender, nonces.clone());
-    Some((submission, nonces))
+    Some((submission, Settled { nonces, after: *newest }))
 }
 
 /// Returns when the history has the submission's effects.

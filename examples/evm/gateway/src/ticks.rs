@@ -1,18 +1,29 @@
-//! Asks for empty blocks. An idle network makes no blocks, but tools wait for confirmations of a transaction, and
-//! contracts see the time of the newest block.
+//! Asks for empty blocks. An idle network makes no blocks, but tools wait for confirmations of a transaction, contracts
+//! see the time of the newest block, and waiting withdrawals leave only as that time advances.
 
 use crate::error::Result;
-use crate::{Gateway, submit};
+use crate::{Gateway, prices, submit};
 use evm_chain::message::TICK;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 const INTERVAL: Duration = Duration::from_millis(200);
 
-/// With `idle_seconds` of 0 it asks only for confirmations.
+/// The chain's time counts in seconds.
+const DRAIN_INTERVAL: Duration = Duration::from_secs(1);
+
+/// The newest block of the last round. Another gateway's tick thus delays this one's.
+struct Seen {
+    number: u64,
+    since: Instant,
+    /// The kernel's queue was found empty after that block.
+    has_no_withdrawals: bool,
+}
+
+/// With `idle_seconds` of 0 it asks only for confirmations, and while a load drains.
 pub async fn run(gateway: Arc<Gateway>, empty_blocks: u8, idle_seconds: u32) {
     let idle_time = if idle_seconds == 0 { Duration::MAX } else { Duration::from_secs(idle_seconds.into()) };
-    let mut seen = (u64::MAX, Instant::now());
+    let mut seen = Seen { number: u64::MAX, since: Instant::now(), has_no_withdrawals: false };
     loop {
         tokio::time::sleep(INTERVAL).await;
         // The follower reports a failing sequencer, and the next round tries again.
@@ -20,21 +31,29 @@ pub async fn run(gateway: Arc<Gateway>, empty_blocks: u8, idle_seconds: u32) {
     }
 }
 
-/// `seen` is the newest block of the last round, and since when it is. Another gateway's tick thus delays this one's.
-async fn tick_if_idle(
-    gateway: &Gateway,
-    empty_blocks: u64,
-    idle_time: Duration,
-    seen: &mut (u64, Instant),
-) -> Result<()> {
+async fn tick_if_idle(gateway: &Gateway, empty_blocks: u64, idle_time: Duration, seen: &mut Seen) -> Result<()> {
     let newest = gateway.history.snapshot()?.newest;
-    if seen.0 != newest {
-        *seen = (newest, Instant::now());
-    } else if seen.1.elapsed() >= idle_time || lacks_confirmations(gateway, empty_blocks)? {
+    let fresh = |number| Seen { number, since: Instant::now(), has_no_withdrawals: false };
+    if seen.number != newest {
+        *seen = fresh(newest);
+    } else if seen.since.elapsed() >= idle_time
+        || lacks_confirmations(gateway, empty_blocks)?
+        || (seen.since.elapsed() >= DRAIN_INTERVAL && is_draining(gateway, seen).await?)
+    {
         submit::order(gateway, vec![TICK]).await?;
-        *seen = (newest + 1, Instant::now());
+        *seen = fresh(newest + 1);
     }
     Ok(())
+}
+
+/// Whether withdrawals wait, or the newest block has a base fee that wallets should no longer use.
+async fn is_draining(gateway: &Gateway, seen: &mut Seen) -> Result<bool> {
+    let header = gateway.history.snapshot()?.header(seen.number)?;
+    if header.base_fee_per_gas > Some(prices::after(&header, &gateway.config).base_fee()) {
+        return Ok(true);
+    }
+    seen.has_no_withdrawals = seen.has_no_withdrawals || gateway.sequencer.waiting_withdrawals().await? == 0;
+    Ok(!seen.has_no_withdrawals)
 }
 
 fn lacks_confirmations(gateway: &Gateway, empty_blocks: u64) -> Result<bool> {

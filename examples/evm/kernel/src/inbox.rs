@@ -2,9 +2,10 @@
 
 use crate::host::Host;
 use crate::micheline::{self, Reader};
-use alloy_primitives::Address;
+use alloy_primitives::{Address, B256};
 use evm_chain::config::Config;
 use evm_chain::message::Message;
+use evm_chain::settings::Settings;
 
 const INTERNAL: u8 = 0;
 const EXTERNAL: u8 = 1;
@@ -23,6 +24,8 @@ pub enum Input<'a> {
     },
     /// The hash of the new kernel's root page.
     Upgrade(&'a [u8; 33]),
+    CancelUpgrade,
+    Settings(Settings),
     External(Message<'a>),
     Other,
 }
@@ -46,9 +49,15 @@ pub fn parse<'a>(host: &impl Host, config: &Config, message: &'a [u8]) -> Result
 fn parse_transfer<'a>(config: &Config, sender: &[u8], mut parameter: Reader<'a>) -> Result<Input<'a>, &'static str> {
     if parameter.accept(micheline::RIGHT) {
         if config.admin.is_none_or(|admin| admin.as_slice() != sender) {
-            return Err("only the admin may upgrade");
+            return Err("only the admin may upgrade, or change the settings");
         }
-        return Ok(Input::Upgrade(parameter.bytes()?.try_into().map_err(|_| "a root hash has 33 bytes")?));
+        return match parameter.bytes()? {
+            [] => Ok(Input::CancelUpgrade),
+            word if word.len() == 32 => Ok(Input::Settings(Settings::from_word(B256::from_slice(word)))),
+            root => {
+                root.try_into().map(Input::Upgrade).map_err(|_| "expected a root of 33 bytes, settings of 32, or none")
+            }
+        };
     }
     parameter.expect(micheline::LEFT)?;
     parameter.expect(micheline::PAIR)?;

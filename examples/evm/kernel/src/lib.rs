@@ -13,10 +13,11 @@ mod outbox;
 mod parts;
 #[cfg(test)]
 mod tests;
+mod upgrade;
 
 use evm_chain::builder::Builder;
 use evm_chain::config::Config;
-use evm_chain::limits::STORED_BLOCK_BYTES;
+use evm_chain::fees::{Fees, Version};
 use evm_chain::message::Message;
 use evm_chain::transaction::{Refusal, Transaction};
 use host::{Host, HostStorage};
@@ -58,12 +59,20 @@ impl<H: Host> Run<'_, H> {
 
     fn take(&mut self, message: &[u8]) -> Result<(), Refusal> {
         match inbox::parse(self.host, self.config, message).map_err(|reason| Refusal(reason.into()))? {
-            Input::Time(seconds) => self.builder.advance_time(seconds),
+            Input::Time(seconds) => {
+                self.builder.advance_time(seconds);
+                let now = self.builder.header().timestamp;
+                upgrade::install_if_due(self.host, now).map_err(|reason| Refusal(reason.into()))?;
+            }
             Input::Deposit { receiver, mutez } => {
                 self.builder.deposit(self.deposit_count, receiver, mutez)?;
                 self.deposit_count += 1;
             }
-            Input::Upgrade(root) => self.host.install_kernel(root).map_err(|reason| Refusal(reason.into()))?,
+            Input::Upgrade(root) => {
+                upgrade::announce(self.host, root, self.builder.header().timestamp).map_err(Refusal)?
+            }
+            Input::CancelUpgrade => upgrade::cancel(self.host),
+            Input::Settings(settings) => self.builder.change_settings(settings)?,
             Input::External(message) if self.takes_transactions => self.take_external(message)?,
             Input::External(_) | Input::Other => {}
         }
@@ -88,11 +97,12 @@ impl<H: Host> Run<'_, H> {
 
 fn run(host: &impl Host) -> Result<(), String> {
     let config = &Config::parse(Config::PATHS.map(|path| host.read(path)))?;
-    let head = blocks::recover(host, config, STORED_BLOCK_BYTES)?;
-    outbox::send(host);
+    let head = blocks::recover(host, config)?;
+    let held = Fees::recorded(&head.header, config).held_withdrawals();
+    outbox::send(host, held);
 
     let storage = HostStorage(host);
-    let builder = Builder::new(&storage, config, &head.header).map_err(|error| error.0)?;
+    let builder = Builder::new(&storage, config, &head.header, Version::NEWEST).map_err(|error| error.0)?;
 
     let deposit_count = head.deposit_count;
     let mut run = Run { host, config, deposit_count, builder, wants_block: false, takes_transactions: true };
@@ -100,9 +110,9 @@ fn run(host: &impl Host) -> Result<(), String> {
 
     if run.wants_block || !run.builder.is_empty() {
         let block = run.builder.finish();
-        blocks::write(host, config, head, &block, STORED_BLOCK_BYTES);
-        if block.withdrawals().next().is_some() {
-            // The next run sends them.
+        blocks::write(host, config, head, &block);
+        if held > 0 || block.withdrawals().next().is_some() {
+            // The next run sends those that are due.
             host.ask_for_reboot();
         }
     }

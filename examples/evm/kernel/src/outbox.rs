@@ -1,22 +1,11 @@
-//! Sends withdrawals to L1 in order. A level's outbox takes 100 messages, so the others wait in a queue.
+//! Sends withdrawals to L1 in order. Those beyond the rate that L1 can take wait in a queue.
 
 use crate::host::Host;
 use crate::micheline;
-use alloy_rlp::{Decodable, RlpDecodable, RlpEncodable};
+use alloy_rlp::Decodable;
 use evm_chain::block::Block;
 use evm_chain::config::Contract;
-use evm_chain::withdrawal::Withdrawal;
-
-const QUEUE_PATH: &str = "/evm/outbox/queue";
-
-/// The messages with the numbers `first..end` wait.
-#[derive(Default, RlpEncodable, RlpDecodable)]
-struct Queue {
-    first: u64,
-    end: u64,
-    /// The last block that added some.
-    block: u64,
-}
+use evm_chain::withdrawal::{QUEUE_PATH, Queue, Withdrawal};
 
 fn message_path(number: u64) -> String {
     format!("/evm/outbox/{number}")
@@ -45,12 +34,12 @@ pub fn add(host: &impl Host, ticketer: &Contract, block: &Block) {
     host.write(QUEUE_PATH, 0, &alloy_rlp::encode(Queue { block: block.header.number, ..queue }));
 }
 
-/// Sends as many messages as the outbox takes. Nothing can undo or safely repeat that, so call it before any
-/// transaction, while the run has steps to spare.
-pub fn send(host: &impl Host) {
+/// Sends all but the last `held` messages, as far as the outbox takes them. Nothing can undo or safely repeat that, so
+/// call it before any transaction, while the run has steps to spare.
+pub fn send(host: &impl Host, held: u64) {
     let mut queue = read_queue(host);
     let first = queue.first;
-    while queue.first < queue.end {
+    while queue.first + held < queue.end {
         let path = message_path(queue.first);
         if !host.send_to_l1(&host.read(&path).expect("the queue has no gaps")) {
             break;

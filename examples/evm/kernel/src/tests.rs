@@ -1,10 +1,12 @@
 use crate::host::{Host, HostStorage};
-use crate::{MESSAGES_PER_RUN, blocks, micheline, run};
+use crate::{MESSAGES_PER_RUN, micheline, run};
 use alloy_primitives::{Address, U256, hex};
 use alloy_rlp::Decodable;
 use evm_chain::block::{Block, Head};
+use evm_chain::fees::Version;
 use evm_chain::message::{self, TICK};
-use evm_chain::storage::{Account, HEAD_PATH, Key, Storage, block_path};
+use evm_chain::settings::Settings;
+use evm_chain::storage::{Account, HEAD_PATH, Key, Storage, VERSION_2_PATH, block_path};
 use evm_chain::testing::*;
 use evm_chain::withdrawal::WEI_PER_MUTEZ;
 use std::cell::{Cell, RefCell};
@@ -12,6 +14,7 @@ use std::collections::{BTreeMap, VecDeque};
 use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
 
 const ROLLUP: [u8; 20] = [0x55; 20];
+const ADMIN: u8 = 0xbb;
 const CAROL: Address = Address::repeat_byte(3);
 
 /// Tezos' machine, in memory.
@@ -129,11 +132,8 @@ fn deposit(ticketer: &str, rollup: [u8; 20]) -> Vec<u8> {
     transfer(&format!("050507070a00000014{receiver}07070a0000001601{ticketer}000707030b00a401"), 0xaa, rollup)
 }
 
-/// It halts at once, which takes all of its gas.
 fn heaviest(nonce: u64) -> Vec<u8> {
-    let mut transaction = deploy(nonce, b"");
-    (transaction.gas_limit, transaction.input) = (1 << 24, [0xfe].into());
-    external(ALICE.sign(transaction))
+    external(ALICE.sign(burn(nonce, 1 << 24)))
 }
 
 #[test]
@@ -166,14 +166,64 @@ fn a_returned_ticket_credits_nobody() {
     assert_eq!(*machine.values.borrow(), setup());
 }
 
+fn order(sender: u8, bytes: &[u8]) -> Vec<u8> {
+    transfer(&format!("05080a{:08x}{}", bytes.len(), hex::encode(bytes)), sender, ROLLUP)
+}
+
 #[test]
-fn only_the_admin_upgrades() {
+fn only_the_admin_upgrades_and_only_after_the_notice() {
+    const NOTICE: i64 = 21 * 24 * 3600;
+    let installed_after = |levels: &[(i64, Vec<u8>)]| {
+        let machine = Machine::new();
+        for (seconds, message) in levels {
+            machine.level(*seconds, [message.clone()]);
+        }
+        machine.installed.get().map(|root| root[0])
+    };
+    let (tick, first, second) = (|seconds| (seconds, external([TICK])), order(ADMIN, &[7; 33]), order(ADMIN, &[8; 33]));
+
+    assert_eq!(installed_after(&[(5, first.clone()), tick(5 + NOTICE)]), Some(7));
+    assert_eq!(installed_after(&[(5, first.clone()), tick(4 + NOTICE)]), None);
+    assert_eq!(installed_after(&[(5, order(0xaa, &[7; 33])), tick(5 + NOTICE)]), None);
+    assert_eq!(installed_after(&[(5, first.clone()), (6, order(ADMIN, b"")), tick(9 + NOTICE)]), None);
+    assert_eq!(installed_after(&[(5, first.clone()), (6, order(0xaa, b"")), tick(9 + NOTICE)]), Some(7));
+    assert_eq!(installed_after(&[(5, first.clone()), (6, second.clone()), tick(5 + NOTICE)]), None);
+    assert_eq!(installed_after(&[(5, first.clone()), (6, second), tick(6 + NOTICE)]), Some(8));
+    // A message that has waited on L1 has an old time.
+    assert_eq!(installed_after(&[tick(100), (5, first), tick(99 + NOTICE)]), None);
+}
+
+#[test]
+fn only_the_admin_changes_the_settings_and_only_within_their_bounds() {
     let machine = Machine::new();
-    let parameter = format!("05080a00000021{}", "07".repeat(33));
-    machine.level(1, [transfer(&parameter, 0xaa, ROLLUP)]);
-    assert_eq!(machine.installed.get(), None);
-    machine.level(1, [transfer(&parameter, 0xbb, ROLLUP)]);
-    assert_eq!(machine.installed.get(), Some([7; 33]));
+    let wanted = Settings { base_fee: 2_000_000_000, ..Chain::default().config.settings };
+    let beyond = [
+        Settings { base_fee: 100_000_000_001, ..wanted },
+        Settings { base_fee: 0, ..wanted },
+        Settings { byte_fee: 10_000_000_000_001, ..wanted },
+        Settings { withdrawal_fee: 1_000_001, ..wanted },
+        Settings { gas_per_second: 999_999, ..wanted },
+        Settings { bytes_per_second: 0, ..wanted },
+        Settings { state_bytes_per_second: 9999, ..wanted },
+    ];
+    machine.level(1, beyond.map(|settings| order(ADMIN, &settings.to_word()[..])));
+    machine.level(2, [order(0xaa, &wanted.to_word()[..])]);
+    assert_eq!(*machine.values.borrow(), setup());
+
+    machine.level(3, [order(ADMIN, &wanted.to_word()[..])]);
+    machine.level(4, [external([TICK])]);
+    assert_eq!(machine.block(2).header.base_fee_per_gas, Some(wanted.base_fee));
+}
+
+#[test]
+fn it_continues_a_chain_of_version_1() {
+    let mut old = Chain { version: Version::One, ..Chain::default() };
+    old.make_block(&[ALICE.sign(call(0, CAROL, 1, b""))]);
+    let machine = Machine { values: old.values.into(), ..Machine::new() };
+    machine.level(1, [external(ALICE.sign(call(1, CAROL, 1, b"")))]);
+    machine.level(2, [external([TICK])]);
+    assert_eq!((machine.account(CAROL).balance, Version::of(&machine.block(2).header)), (U256::from(2), Version::Two));
+    assert_eq!(machine.read(VERSION_2_PATH), Some(2u64.to_be_bytes().into()));
 }
 
 #[test]
@@ -207,15 +257,20 @@ fn the_parts_of_a_transaction_can_span_levels() {
 }
 
 #[test]
-fn a_full_outbox_loses_no_withdrawal() {
+fn withdrawals_leave_in_order_and_no_faster_than_l1_takes_them() {
     let machine = Machine::new();
     let request = |nonce| external(ALICE.sign(withdraw(nonce, nonce + 1, RECEIVER)));
-    let outboxes = [machine.level(1, (0..230).map(request)), machine.level(2, [request(230)]), machine.level(3, [])];
-
-    assert_eq!(outboxes.each_ref().map(Vec::len), [100, 100, 31]);
+    let outboxes = [
+        machine.level(1, (0..230).map(request)),
+        machine.level(1, [external([TICK])]),
+        machine.level(3, [request(230)]),
+        machine.level(99, [external([TICK])]),
+        machine.level(99, []),
+    ];
+    assert_eq!(outboxes.each_ref().map(Vec::len), [100, 0, 20, 100, 11]);
     let expected: Vec<_> = (1..=231).map(|n| micheline::withdrawal(&[0xaa; 20].into(), n, RECEIVER, n)).collect();
     assert_eq!(outboxes.concat(), expected);
-    assert!(machine.level(4, []).is_empty());
+    assert!(machine.level(100, []).is_empty());
 }
 
 #[test]
@@ -254,12 +309,14 @@ fn a_stopped_run_leaves_its_whole_block_or_nothing() {
 }
 
 #[test]
-fn the_oldest_blocks_make_room() {
-    let (machine, mut chain) = (Machine::new(), Chain::default());
-    for _ in 0..10 {
-        let block = chain.make_block(&[]).block;
-        blocks::write(&machine, &chain.config, machine.head(), &block, 2500);
+fn the_oldest_blocks_make_room_once_a_gateway_has_had_the_time_to_read_them() {
+    let machine = Machine::new();
+    machine.write("/evm/config/stored_bytes", 0, &1600u16.to_be_bytes());
+    for _ in 0..9 {
+        machine.level(1, [external([TICK])]);
     }
+    assert_eq!(machine.head().oldest_stored, 1);
+    machine.level(2, [external([TICK])]);
     let stored: Vec<_> = (0..=10).filter_map(|number| machine.size(&block_path(number))).collect();
     assert_eq!((stored.len(), machine.head().oldest_stored), (3, 8));
     assert_eq!(machine.head().stored_bytes, stored.iter().sum::<usize>() as u64);

@@ -7,6 +7,7 @@ use alloy_primitives::Bytes;
 use evm_chain::block::Block;
 use evm_chain::builder::Builder;
 use evm_chain::config::Config;
+use evm_chain::fees::Version;
 use evm_chain::limits::TRANSACTION_BYTES;
 use evm_chain::message::{MESSAGE_BYTES, Message};
 use evm_chain::storage::Storage;
@@ -58,6 +59,7 @@ pub fn levels(submissions: &[Bytes]) -> Vec<Vec<&[u8]>> {
 pub struct Kernel<'a> {
     pub config: &'a Config,
     pub head: Header,
+    pub version_2_from: Option<u64>,
     /// Of an unfinished long transaction.
     pub parts: Option<Vec<u8>>,
 }
@@ -70,7 +72,9 @@ impl Kernel<'_> {
         seconds: u64,
         messages: &mut impl Iterator<Item = &'m [u8]>,
     ) -> Result<Option<Block>> {
-        let mut builder = Builder::new(storage, self.config, &self.head)?;
+        let is_second = self.version_2_from.is_some_and(|first| self.head.number + 1 >= first);
+        let version = if is_second { Version::Two } else { Version::One };
+        let mut builder = Builder::new(storage, self.config, &self.head, version)?;
         builder.advance_time(seconds);
         let mut has_tick = false;
         while !builder.is_full()

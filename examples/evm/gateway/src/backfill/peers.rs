@@ -4,12 +4,14 @@ use crate::Gateway;
 use crate::endpoint::Endpoint;
 use crate::error::{Code, Result};
 use crate::history::Snapshot;
-use alloy_consensus::Header;
 use alloy_consensus::proofs::{calculate_receipt_root, calculate_withdrawals_root, ordered_trie_root_with_encoder};
+use alloy_consensus::{Header, Transaction as _};
 use alloy_primitives::{Bytes, U64, keccak256};
 use evm_chain::block::Block;
 use evm_chain::config::Config;
+use evm_chain::fees::{Fees, Usage, Version};
 use evm_chain::transaction::Transaction;
+use evm_chain::withdrawal::count;
 use serde_json::json;
 use tokio::runtime::Handle;
 
@@ -69,10 +71,13 @@ pub fn copy(gateway: &Gateway, peer: &Endpoint, mut next: u64) -> Result<()> {
 /// Whether the header determines everything else that the block says.
 fn has_its_body(block: &Block, parent: &Header, config: &Config) -> bool {
     let Block { header, transactions, deposits, changes } = block;
+    let fees = Fees::after(parent, config, Version::of(header), header.timestamp);
     let (mut receipts, mut gas) = (vec![], 0);
     for executed in transactions {
         let Ok(transaction) = Transaction::decode(executed.raw.clone(), config) else { return false };
-        if (transaction.sender, transaction.l1_fee) != (executed.sender, executed.l1_fee)
+        let usage = Usage { gas: executed.gas_used, bytes: executed.raw.len(), withdrawals: count(&executed.logs) };
+        let bill = fees.bill(usage, transaction.envelope.gas_limit(), transaction.price(&fees));
+        if (transaction.sender, bill.l1_fee) != (executed.sender, executed.l1_fee)
             || executed.cumulative_gas_used.checked_sub(gas) != Some(executed.gas_used)
         {
             return false;

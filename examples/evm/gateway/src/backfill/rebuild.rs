@@ -5,7 +5,7 @@
 //! earlier blocks. Further passes therefore derive such values from the state after the gap. A wrong assumption is
 //! safe, because the last block then has another hash.
 //!
-//! Deposits and direct messages come from L1, and are in no pre-block. A gap that has one needs another gateway.
+//! Deposits, new settings and direct messages come from L1, and are in no pre-block. A gap that has one needs another gateway.
 
 use super::Gap;
 use super::levels::{Kernel, levels};
@@ -17,6 +17,7 @@ use crate::state::StateAt;
 use alloy_primitives::{B256, Bytes, U256};
 use evm_chain::block::Block;
 use evm_chain::storage::{Account, Key, Storage, StorageError};
+use revm::bytecode::eip7702::EIP7702_MAGIC_BYTES;
 use std::cell::{Cell, RefCell};
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
@@ -127,7 +128,8 @@ impl<'a> Pass<'a> {
     /// False if the pre-blocks up to the time of the gap's end make too few blocks.
     fn execute(&self) -> Result<bool> {
         let Task { gateway, start, child, .. } = self.task;
-        let mut kernel = Kernel { config: &gateway.config, head: start.header.clone(), parts: None };
+        let version_2_from = Handle::current().block_on(retry(|| gateway.sequencer.version_2_from()))?;
+        let mut kernel = Kernel { config: &gateway.config, head: start.header.clone(), version_2_from, parts: None };
         loop {
             let read = || Handle::current().block_on(gateway.sequencer.preblocks(self.progress.get().1));
             let preblocks = (1..READ_ATTEMPTS).fold(read(), |result, _| {
@@ -180,7 +182,8 @@ impl<'a> Pass<'a> {
         let mut values = self.assumed.take();
         for (key, value) in values.iter_mut().filter(|(key, _)| matches!(key, Key::Account(_))) {
             let (start, end) = (Account::from_value(value), Account::from_value(&self.task.end_value(*key)?));
-            if end.nonce > start.nonce && end.code_hash.is_none() {
+            let code = end.code_hash.map(|hash| self.task.end_value(Key::Code(hash))).transpose()?;
+            if end.nonce > start.nonce && code.is_none_or(|code| code.starts_with(EIP7702_MAGIC_BYTES)) {
                 *value = Account { balance: RICH, ..start }.to_value();
             }
         }

@@ -5,22 +5,30 @@ use super::trace::Subject;
 use super::{Answer, Args, Caller, blocks};
 use crate::clients::Work;
 use crate::error::{Code, Error, Result};
+use crate::prices;
 use crate::state::StateAt;
 use alloy_consensus::Header;
 use alloy_eips::BlockId;
 use alloy_primitives::{B256, Bytes, TxKind, U64, U256, keccak256};
+use alloy_rlp::Encodable;
 use alloy_rpc_types_eth::state::StateOverride;
 use alloy_rpc_types_eth::{BlockOverrides, TransactionRequest};
 use alloy_sol_types::{Panic, Revert, SolError};
+use evm_chain::builder::Builder;
 use evm_chain::config::Config;
+use evm_chain::evm::Job;
+use evm_chain::fees::{Fees, Version};
+use evm_chain::load::{PERIOD_SECONDS, Resource, WITHDRAWALS_PER_SECOND};
 use evm_chain::state::State;
 use evm_chain::storage::{Account, Key, Storage, StorageError};
-use evm_chain::{builder, evm, limits, transaction};
+use evm_chain::withdrawal::count;
+use evm_chain::{evm, limits, transaction};
 use revm::context::TxEnv;
 use revm::context::result::{ExecutionResult, HaltReason};
+use revm::context_interface::either::Either;
 use std::cell::Cell;
 use std::sync::Arc;
-use std::time::{Duration, SystemTime};
+use std::time::Duration;
 use tokio::runtime::Handle;
 
 /// A simulation can read thousands of keys from a slow sequencer. The limit is geth's.
@@ -51,7 +59,7 @@ pub async fn estimate_gas(caller: &Arc<Caller>, args: Args<'_>) -> Result<Answer
     request.in_next_block |= request.block.is_none_or(|block| block.is_latest());
     // As in geth, a limit that no transaction can have stands for none.
     request.transaction.gas = request.transaction.gas.filter(|gas| *gas >= 21_000);
-    simulate(caller, request, |caller, simulation| caller.answer(U64::from(simulation.least_gas()?))).await
+    simulate(caller, request, |caller, simulation| caller.answer(U64::from(simulation.estimate()?))).await
 }
 
 pub struct Request {
@@ -161,23 +169,26 @@ pub struct Simulation<'a> {
     budget: &'a Budget,
     state: State<'a>,
     header: Header,
+    fees: Fees,
     /// With the most gas that the request and the sender's balance allow.
     transaction: TxEnv,
 }
 
 impl<'a> Simulation<'a> {
     fn new(config: &'a Config, storage: &'a Overridden, request: TransactionRequest, is_next: bool) -> Result<Self> {
-        let mut state = State::new(storage);
+        let chosen = &storage.state.header;
+        let (mut state, mut header, fees) = if is_next {
+            let mut builder = Builder::new(storage, config, chosen, Version::of(chosen))?;
+            builder.advance_time(prices::seconds_now());
+            builder.into_parts()
+        } else {
+            (State::new(storage), chosen.clone(), Fees::recorded(chosen, config))
+        };
         storage.apply_to_accounts(&mut state)?;
-
-        let mut header = storage.state.header.clone();
-        if is_next {
-            header = builder::begin_block(&mut state, config, &header)?;
-            header.timestamp = header.timestamp.max(SystemTime::UNIX_EPOCH.elapsed().unwrap_or_default().as_secs());
-        }
 
         let has_gas = request.gas.is_some();
         let mut transaction = to_env(request, config)?;
+        transaction::check_type(transaction.tx_type, fees.version)?;
         if transaction.gas_price == 0 {
             // As in geth, a call without a price pays no fee.
             header.base_fee_per_gas = Some(0);
@@ -187,7 +198,11 @@ impl<'a> Simulation<'a> {
             // With less than the cheapest transaction's gas, the error should be about the balance.
             transaction.gas_limit = affordable.clamp(21_000, transaction.gas_limit);
         }
-        Ok(Self { config, budget: &storage.budget, state, header, transaction })
+        let mut simulation = Self { config, budget: &storage.budget, state, header, fees, transaction };
+        // The check of the gas bounds the number of authorizations.
+        simulation.subject(u64::MAX)?;
+        transaction::recover_authorities(&mut simulation.transaction);
+        Ok(simulation)
     }
 
     fn run(&mut self, gas_limit: u64) -> Result<ExecutionResult> {
@@ -199,27 +214,44 @@ impl<'a> Simulation<'a> {
         let gas_limit = gas_limit.min(self.transaction.gas_limit);
         self.budget.spend(0)?;
         let capped = TxEnv { gas_limit: gas_limit.min(limits::TRANSACTION_GAS), ..self.transaction.clone() };
-        transaction::check_gas(&capped, self.header.base_fee_per_gas.unwrap_or(0))?;
+        transaction::check_price(capped.gas_price, self.header.base_fee_per_gas.unwrap_or(0))?;
+        transaction::check_gas(&capped)?;
         let transaction = TxEnv { gas_limit, ..capped };
         let mut rules = evm::rules(self.config);
         rules.tx_gas_limit_cap = Some(CALL_GAS);
         rules.disable_nonce_check = true;
         // The sender may be a contract.
         rules.disable_eip3607 = true;
-        Ok(Subject { config: self.config, state: &mut self.state, rules, header: &self.header, transaction })
+        let (config, state, header) = (self.config, &mut self.state, &self.header);
+        Ok(Subject(Job { config, state, rules, header, transaction, withdrawals_max: usize::MAX }))
     }
 
-    fn least_gas(&mut self) -> Result<u64> {
+    /// The gas limit that pays for the execution, and for the costs on L1.
+    fn estimate(&mut self) -> Result<u64> {
+        let (gas, withdrawals) = self.least_gas()?;
+        if self.fees.version == Version::One {
+            return Ok(gas);
+        }
+        // Until the transaction runs, the withdrawal fee may double, and the base fee fall by half.
+        let mut fees = self.fees;
+        fees.load.add(Resource::Withdrawals, PERIOD_SECONDS * WITHDRAWALS_PER_SECOND);
+        let price = fees.settings.base_fee.max(fees.base_fee() / 2);
+        let l1_gas = fees.l1_cost(signed_size(&self.transaction), withdrawals).div_ceil(U256::from(price.max(1)));
+        Ok(gas.max(l1_gas.saturating_to()).min(limits::CHARGED_GAS))
+    }
+
+    /// Of the execution. Also returns the number of its withdrawals.
+    fn least_gas(&mut self) -> Result<(u64, usize)> {
         let mut enough = self.transaction.gas_limit.min(limits::TRANSACTION_GAS);
-        let spent = match self.run(enough)? {
-            ExecutionResult::Success { gas, .. } => gas.total_gas_spent().max(gas.tx_gas_used()),
+        let (spent, withdrawals) = match self.run(enough)? {
+            ExecutionResult::Success { gas, logs, .. } => (gas.total_gas_spent().max(gas.tx_gas_used()), count(&logs)),
             ExecutionResult::Halt { reason: HaltReason::OutOfGas(_), .. } => {
                 return Err(Code::Default.error(format!("gas required exceeds allowance ({enough})")));
             }
             failure => return Err(to_error(failure)),
         };
         if self.run(spent)?.is_success() {
-            return Ok(spent);
+            return Ok((spent, withdrawals));
         }
         // A call passes on only 63/64 of its gas (EIP-150), so a transaction can need more than it spends.
         let mut too_little = spent;
@@ -231,14 +263,26 @@ impl<'a> Simulation<'a> {
                 too_little = gas;
             }
         }
-        Ok(enough)
+        Ok((enough, withdrawals))
     }
+}
+
+/// The most bytes that the transaction can have once it is signed. A wallet that sends a whole balance estimates with
+/// another value, and chooses the nonce and the prices later.
+fn signed_size(transaction: &TxEnv) -> usize {
+    /// The type, the length, the nonce, two prices, the gas, the receiver, the value and the signature.
+    const FIELD_BYTES: usize = 1 + 4 + 5 + 2 * 9 + 8 + 21 + 13 + 67;
+    /// With the length of their list.
+    const AUTHORIZATION_BYTES: usize = 4 + 2 + 9 + 21 + 9 + 67;
+    let TxEnv { chain_id, data, access_list, authorization_list, .. } = transaction;
+    let lists = access_list.length() + authorization_list.len() * AUTHORIZATION_BYTES;
+    FIELD_BYTES + chain_id.unwrap_or(0).length() + data.length() + lists
 }
 
 fn to_env(request: TransactionRequest, config: &Config) -> Result<TxEnv> {
     let refuse = |message: String| Err(Code::Default.error(message));
-    if request.blob_versioned_hashes.is_some() || request.authorization_list.is_some() {
-        return refuse("transaction type not supported: expected type 0, 1 or 2".into());
+    if request.blob_versioned_hashes.is_some() {
+        return refuse("transaction type not supported: expected type 0, 1, 2 or 4".into());
     }
     if request.gas_price.is_some() && request.max_fee_per_gas.or(request.max_priority_fee_per_gas).is_some() {
         return refuse("both gasPrice and (maxFeePerGas or maxPriorityFeePerGas) specified".into());
@@ -248,11 +292,12 @@ fn to_env(request: TransactionRequest, config: &Config) -> Result<TxEnv> {
     }
     let data = request.input.try_into_unique_input().map_err(|error| Code::Default.error(error.to_string()))?;
 
-    // Type 2 can express the other two.
+    // Type 2 can express types 0 and 1.
+    let tx_type = if request.authorization_list.is_some() { 4 } else { 2 };
     let gas_price = request.gas_price.or(request.max_fee_per_gas).unwrap_or(0);
     let tip = request.gas_price.or(request.max_priority_fee_per_gas).unwrap_or(0);
     Ok(TxEnv {
-        tx_type: 2,
+        tx_type,
         caller: request.from.unwrap_or_default(),
         gas_limit: request.gas.unwrap_or(u64::MAX).min(CALL_GAS),
         gas_price,
@@ -262,6 +307,7 @@ fn to_env(request: TransactionRequest, config: &Config) -> Result<TxEnv> {
         data: data.unwrap_or_default(),
         chain_id: Some(config.chain_id),
         access_list: request.access_list.unwrap_or_default(),
+        authorization_list: request.authorization_list.into_iter().flatten().map(Either::Left).collect(),
         ..TxEnv::default()
     })
 }

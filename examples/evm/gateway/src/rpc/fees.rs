@@ -1,12 +1,15 @@
-//! `eth_feeHistory`.
+//! `eth_feeHistory` and `gateway_getFees`.
 
 use super::{Answer, Args, Caller, blocks};
 use crate::clients::Work;
 use crate::error::{Code, Result};
+use crate::prices;
 use alloy_consensus::Transaction as _;
 use alloy_primitives::U64;
 use alloy_rpc_types_eth::FeeHistory;
 use evm_chain::block::Block;
+use evm_chain::load::Resource;
+use serde_json::json;
 use std::sync::Arc;
 
 // As in geth.
@@ -34,11 +37,12 @@ pub async fn history(caller: &Arc<Caller>, args: Args<'_>) -> Result<Answer> {
         }
         let first = (last + 1).saturating_sub(count).max(*snapshot.segment(last)?.start());
 
-        let base_fee = caller.gateway.config.base_fee;
         let (mut history, mut bytes) = (FeeHistory { oldest_block: first, ..FeeHistory::default() }, 0);
         for number in (first..=last).rev() {
             let (header, size) = snapshot.header_and_size(number)?;
+            let base_fee = header.base_fee_per_gas.unwrap_or(0);
             history.oldest_block = number;
+            history.base_fee_per_gas.insert(0, base_fee.into());
             history.gas_used_ratio.insert(0, header.gas_used as f64 / header.gas_limit as f64);
             if !percentiles.is_empty() {
                 let tips = tips(&snapshot.block(number)?, base_fee, &percentiles);
@@ -50,10 +54,33 @@ pub async fn history(caller: &Arc<Caller>, args: Args<'_>) -> Result<Answer> {
             }
         }
         // The list includes the next block.
-        history.base_fee_per_gas = vec![base_fee.into(); history.gas_used_ratio.len() + 1];
+        let next = match snapshot.header(last + 1) {
+            Ok(header) => header.base_fee_per_gas.unwrap_or(0),
+            Err(_) => prices::after(&snapshot.header(last)?, &caller.gateway.config).base_fee(),
+        };
+        history.base_fee_per_gas.push(next.into());
         caller.answer(history)
     });
     answer.await
+}
+
+pub fn report(caller: &Caller) -> Result<Answer> {
+    let fees = prices::next(&caller.gateway)?;
+    let backlog = |resource| U64::from(fees.load.milliseconds(resource));
+    caller.answer(json!({
+        "version": U64::from(fees.version as u8),
+        "settings": fees.settings.to_word(),
+        "baseFee": U64::from(fees.base_fee()),
+        "byteFee": fees.l1_cost(1, 0),
+        "withdrawalFee": fees.l1_cost(0, 1),
+        "backlogMilliseconds": {
+            "computation": backlog(Resource::Computation),
+            "l1Bytes": backlog(Resource::L1Bytes),
+            "newStateBytes": backlog(Resource::NewStateBytes),
+            "blockBytes": backlog(Resource::BlockBytes),
+            "withdrawals": backlog(Resource::Withdrawals),
+        },
+    }))
 }
 
 /// The tip at each percentile of the block's gas.

@@ -18,7 +18,8 @@ mod transactions;
 
 use crate::backfill::peers;
 use crate::error::{Code, Result};
-use alloy_primitives::{Address, Bytes, U64, keccak256};
+use crate::prices;
+use alloy_primitives::{Address, Bytes, U64, U128, keccak256};
 use args::Args;
 use caller::Caller;
 pub use caller::{Answer, Session};
@@ -40,9 +41,11 @@ async fn dispatch(caller: &Arc<Caller>, method: &str, args: Args<'_>) -> Result<
         "eth_syncing" => caller.answer(false),
         "eth_accounts" => caller.answer([Address::ZERO; 0]),
 
-        // The base fee is fixed, and a tip buys no earlier place.
-        "eth_gasPrice" => caller.answer(U64::from(config.base_fee)),
-        "eth_maxPriorityFeePerGas" => caller.answer(U64::ZERO),
+        "eth_gasPrice" => caller.answer(U128::from(prices::suggested_price(&prices::next(&caller.gateway)?))),
+        "eth_maxPriorityFeePerGas" => caller.answer(U64::from(prices::suggested_tip(&prices::next(&caller.gateway)?))),
+        "eth_baseFee" => caller.answer(U64::from(prices::next(&caller.gateway)?.base_fee())),
+        "gateway_getFees" => fees::report(caller),
+        "gateway_getUpgrade" => caller.answer(caller.gateway.sequencer.upgrade().await?),
         "eth_feeHistory" => fees::history(caller, args).await,
 
         "eth_blockNumber" => caller.answer(U64::from(caller.gateway.history.snapshot()?.newest)),

@@ -5,7 +5,6 @@ use super::{Answer, Args, Caller};
 use crate::clients::Work;
 use crate::error::{Code, Result};
 use crate::state::StateAt;
-use alloy_consensus::Header;
 use alloy_primitives::{Address, B256, Log, U256};
 use alloy_rpc_types_trace::geth::{
     CallConfig, GethDebugTracingCallOptions, GethDebugTracingOptions, PreStateConfig, PreStateFrame,
@@ -13,11 +12,10 @@ use alloy_rpc_types_trace::geth::{
 use evm_chain::block::{Block, Executed};
 use evm_chain::builder::Builder;
 use evm_chain::config::Config;
-use evm_chain::evm::{self, EvmContext, Outcome};
-use evm_chain::state::State;
+use evm_chain::evm::{EvmContext, Job, Outcome};
+use evm_chain::fees::Version;
 use evm_chain::transaction::Transaction;
 use revm::context::result::{ExecutionResult, ResultAndState};
-use revm::context::{CfgEnv, TxEnv};
 use revm::database::InMemoryDB;
 use revm::interpreter::{CallInputs, CallOutcome, CreateInputs, CreateOutcome, InstructionResult, Interpreter};
 use revm::{Database, Inspector};
@@ -31,20 +29,14 @@ const TRACE_BYTES: usize = 12_000_000;
 /// What a call or a log counts besides its data.
 const ENTRY_BYTES: usize = 200;
 
-/// A transaction, and all that it runs on. Running it does not change the state.
-pub struct Subject<'a, 's> {
-    pub config: &'a Config,
-    pub state: &'a mut State<'s>,
-    pub rules: CfgEnv,
-    pub header: &'a Header,
-    pub transaction: TxEnv,
-}
+/// A transaction that is about to run.
+pub struct Subject<'a, 's>(pub Job<'a, 's>);
 
 impl<'a, 's> Subject<'a, 's> {
     pub fn inspect(self, inspector: impl Inspector<EvmContext<'a, 's>>) -> Result<Outcome> {
         let mut limit = Limit(0);
         let inspectors = (&mut limit, inspector);
-        let outcome = evm::inspect(self.state, self.config, self.rules, self.header, self.transaction, inspectors)?;
+        let outcome = self.0.inspect(inspectors)?;
         if limit.0 > TRACE_BYTES {
             return Err(Code::LimitExceeded.error(format!("the trace has more than {TRACE_BYTES} bytes")));
         }
@@ -52,7 +44,7 @@ impl<'a, 's> Subject<'a, 's> {
     }
 
     pub fn calls(self, config: &CallConfig) -> Result<(TracingInspector, ExecutionResult)> {
-        let (gas_limit, sender) = (self.transaction.gas_limit, self.transaction.caller);
+        let (gas_limit, sender) = (self.0.transaction.gas_limit, self.0.transaction.caller);
         let mut inspector = TracingInspector::new(TracingInspectorConfig::from_geth_call_config(config));
         let mut self_destructs = SelfDestructs::default();
         let result = self.inspect((&mut inspector, &mut self_destructs))?.result;
@@ -64,23 +56,30 @@ impl<'a, 's> Subject<'a, 's> {
                 trace.selfdestruct_transferred_value = Some(balance);
             }
         }
+        // A transaction can also fail after its last call, for the fees of its withdrawals.
+        if let (ExecutionResult::Revert { output, .. }, [CallTraceNode { trace, .. }, ..]) =
+            (&result, &mut inspector.traces_mut().nodes_mut()[..])
+        {
+            (trace.success, trace.status, trace.output) = (false, Some(InstructionResult::Revert), output.clone());
+        }
         inspector.set_transaction_gas_limit(gas_limit);
         inspector.set_transaction_caller(sender);
         Ok((inspector, result))
     }
 
     pub fn run(self) -> Result<Outcome> {
-        Ok(evm::run(self.state, self.config, self.rules, self.header, self.transaction)?)
+        Ok(self.0.run()?)
     }
 
     /// Also returns the accounts that it loaded, as they were before.
     fn touch(self) -> Result<(Outcome, InMemoryDB)> {
-        let outcome = evm::run(self.state, self.config, self.rules, self.header, self.transaction)?;
+        let state = self.0.state;
+        let outcome = Job { state: &mut *state, ..self.0 }.run()?;
         let mut before = InMemoryDB::default();
         for &address in outcome.accounts.keys() {
-            let Some(mut info) = self.state.basic(address)? else { continue };
+            let Some(mut info) = state.basic(address)? else { continue };
             if !info.is_empty_code_hash() {
-                info.code = Some(self.state.code_by_hash(info.code_hash)?);
+                info.code = Some(state.code_by_hash(info.code_hash)?);
             }
             before.insert_account_info(address, info);
         }
@@ -168,7 +167,7 @@ impl Replay<'_> {
             return Err(Code::Unavailable.error("hash is not currently canonical"));
         }
         Overridden::serve(caller, StateAt::new(gateway, parent.clone()), Default::default(), |storage| {
-            let mut builder = Builder::new(storage, &gateway.config, &parent)?;
+            let mut builder = Builder::new(storage, &gateway.config, &parent, Version::of(&block.header))?;
             builder.advance_time(block.header.timestamp);
             // Under DSN a block with transactions has no deposit.
             job(&mut Replay { config: &gateway.config, builder, remaining: &block.transactions })
@@ -181,19 +180,12 @@ impl Replay<'_> {
 
     /// Gives the next transaction to the job, and stays before it.
     pub fn peek<T>(&mut self, job: impl FnOnce(Subject) -> Result<T>) -> Result<T> {
-        let (transaction, config) = (self.transaction()?, self.config);
-        let (state, header) = self.builder.state_and_header();
-        // As in the kernel, the L1 fee is gone before the transaction runs.
-        state.debit(transaction.sender, transaction.l1_fee)?;
-        let result =
-            job(Subject { config, state, rules: evm::rules(config), header, transaction: transaction.to_env() });
-        state.credit(transaction.sender, transaction.l1_fee)?;
-        result
+        self.builder.try_out(&self.transaction()?, |next| job(Subject(next)))?
     }
 
     pub fn advance(&mut self) -> Result<()> {
         self.builder.execute(self.transaction()?)?;
-        if self.builder.state_and_header().1.gas_used != self.remaining[0].cumulative_gas_used {
+        if self.builder.header().gas_used != self.remaining[0].cumulative_gas_used {
             return Err(Code::Internal.error("the block was made by a kernel with other rules than this gateway's"));
         }
         self.remaining = &self.remaining[1..];
@@ -257,13 +249,13 @@ pub async fn transaction(caller: &Arc<Caller>, args: Args<'_>) -> Result<Answer>
         Tracer::Calls(config) => replay.next(|subject| call_trace(caller, subject, config)),
         Tracer::Prestate(config) => {
             let (mut outcome, mut before) = replay.peek(|subject| subject.touch())?;
-            // The kernel also moves tez outside the EVM: the L1 fee, the base fee and withdrawals.
-            let Executed { sender, l1_fee, .. } = replay.remaining[0];
+            // The kernel also moves tez outside the EVM: the costs on L1, the base fee and withdrawals.
+            let sender = replay.remaining[0].sender;
             let Ok(account) = before.load_account(sender);
-            account.info.balance += l1_fee;
+            account.info.balance = replay.builder.state().account(sender)?.balance;
             replay.advance()?;
             for (&address, account) in &mut outcome.accounts {
-                account.info.balance = replay.builder.state_and_header().0.account(address)?.balance;
+                account.info.balance = replay.builder.state().account(address)?.balance;
             }
             caller.answer(prestate(outcome, &before, &config))
         }

@@ -6,6 +6,7 @@ use crate::{follower, server};
 use alloy_consensus::TxEip1559;
 use alloy_primitives::{Address, Bytes, U256, hex, keccak256};
 use evm_chain::block::Block;
+use evm_chain::fees::Version;
 use evm_chain::storage::{HEAD_PATH, block_path};
 use evm_chain::testing::*;
 use serde_json::{Value, json};
@@ -19,14 +20,14 @@ fn pay_carol(nonce: u64, wei: u64) -> Bytes {
 
 impl World {
     /// Each transaction gets a pre-block and a block of its own.
-    fn order(&self, transactions: &[Bytes]) {
+    pub fn order(&self, transactions: &[Bytes]) {
         for transaction in transactions {
             self.fake().order(transaction);
         }
     }
 
     /// As the kernel does when its blocks take too much room.
-    fn keep_only_the_newest_block(&self) {
+    pub fn keep_only_the_newest_block(&self) {
         let chain = &mut self.fake().chain;
         chain.head.oldest_stored = chain.head.header.number;
         (1..chain.head.oldest_stored).for_each(|number| drop(chain.values.remove(&block_path(number))));
@@ -34,7 +35,7 @@ impl World {
     }
 
     /// Returns the first and last block of each gap that remains.
-    async fn backfill(&self, peers: &[String]) -> Vec<(u64, u64)> {
+    pub async fn backfill(&self, peers: &[String]) -> Vec<(u64, u64)> {
         let mut backfill = Backfill::new(self.gateway.clone(), peers, self.directory.join("rebuild"));
         tokio::task::spawn_blocking(move || backfill.round()).await.unwrap().unwrap();
         self.gateway.history.snapshot().unwrap().gaps().unwrap().into_iter().map(|gap| gap.into_inner()).collect()
@@ -44,12 +45,12 @@ impl World {
         self.result("eth_getTransactionReceipt", json!([keccak256(transaction)])).await
     }
 
-    async fn listen(&self) -> String {
+    pub async fn listen(&self) -> String {
         let address = server::start(self.gateway.clone(), ([127, 0, 0, 1], 0).into(), Default::default()).await;
         format!("http://{}", address.unwrap())
     }
 
-    fn blocks(&self) -> Vec<Block> {
+    pub fn blocks(&self) -> Vec<Block> {
         let snapshot = self.gateway.history.snapshot().unwrap();
         (snapshot.oldest..=snapshot.newest).map(|number| snapshot.block(number).unwrap()).collect()
     }
@@ -156,7 +157,7 @@ async fn a_peer_cannot_change_any_part_of_a_block() {
         |block| block.transactions[0].sender = CAROL,
         |block| block.transactions[0].is_success = false,
         |block| block.transactions[0].gas_used += 1,
-        |block| block.transactions[0].l1_fee = U256::ZERO,
+        |block| block.transactions[0].l1_fee += U256::ONE,
         |block| block.transactions[0].logs.push(Default::default()),
         |block| block.deposits.push(Default::default()),
         |block| drop(block.changes.pop()),
@@ -274,6 +275,7 @@ async fn a_history_of_version_1_opens_and_gets_its_earlier_blocks_back() {
 #[tokio::test(flavor = "multi_thread")]
 async fn a_stored_directory_of_version_2_opens() {
     let first = World::new(100);
+    first.fake().chain.version = Version::One;
     first.order(&[pay_carol(0, 1)]);
     first.follow().await;
     first.order(&[pay_carol(1, 1), pay_carol(2, 1)]);

@@ -14,7 +14,7 @@ const SEND: &str = "eth_sendRawTransaction";
 const SEND_SYNC: &str = "eth_sendRawTransactionSync";
 
 fn payment(nonce: u64) -> TxEip1559 {
-    call(nonce, CAROL, 1, b"")
+    TxEip1559 { gas_limit: 100_000, ..call(nonce, CAROL, 1, b"") }
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -100,7 +100,7 @@ async fn a_transaction_whose_hash_was_returned_survives_a_crash() {
 fn add(pool: &mut Pool, transaction: TxEip1559) -> Result<(), String> {
     let chain = Chain::default();
     let transaction = Transaction::decode(ALICE.sign(transaction), &chain.config).unwrap();
-    pool.add(transaction, &chain.account(ALICE.address())).map(drop).map_err(|error| error.message)
+    pool.add(transaction, &chain.account(ALICE.address()), &chain.fees()).map(drop).map_err(|error| error.message)
 }
 
 #[test]
@@ -125,7 +125,9 @@ fn add_large(pool: &mut Pool, sender: u8, nonce: u64) -> Result<(), String> {
     let envelope = call(nonce, CAROL, 0, &[sender]).into_signed(Signature::test_signature()).into();
     let (raw, sender) = (vec![0; 127 << 10].into(), Address::repeat_byte(sender));
     let account = Account { balance: FUNDS, ..Account::default() };
-    pool.add(Transaction { raw, envelope, sender, l1_fee: U256::ZERO }, &account).map(drop).map_err(|it| it.message)
+    pool.add(Transaction { raw, envelope, sender }, &account, &Chain::default().fees())
+        .map(drop)
+        .map_err(|it| it.message)
 }
 
 #[test]

@@ -1,0 +1,136 @@
+//! The prices of a block, and what a transaction pays at them.
+//!
+//! A transaction pays the larger of two amounts: its execution's gas, and what it costs on L1. Its `gasUsed` rises to
+//! cover the second, as with the floor of EIP-7623. So execution has the gas that it has on Ethereum.
+//!
+//! A header records the backlogs and the settings after its block. The next block's prices need no state.
+
+use crate::config::Config;
+use crate::limits;
+use crate::load::{self, Load, PERIOD_SECONDS, Resource, WITHDRAWALS_PER_SECOND};
+use crate::settings::Settings;
+use crate::withdrawal::WEI_PER_MUTEZ;
+use alloy_consensus::Header;
+use alloy_primitives::U256;
+
+/// Of the chain's rules. The kernel makes blocks of the newest, but a gateway also executes old blocks again, and can
+/// serve an old kernel.
+#[derive(Clone, Copy, Debug, PartialEq)]
+pub enum Version {
+    /// Fixed prices, a byte fee on top of the gas, a budget for precompiles, and no EIP-7702.
+    One = 1,
+    Two = 2,
+}
+
+impl Version {
+    pub const NEWEST: Self = Self::Two;
+
+    /// Block 0 is the same for all versions.
+    pub fn of(header: &Header) -> Self {
+        if header.extra_data.is_empty() && header.number > 0 { Self::One } else { Self::Two }
+    }
+}
+
+#[derive(Clone, Copy, Debug, PartialEq)]
+pub struct Fees {
+    pub version: Version,
+    pub settings: Settings,
+    pub load: Load,
+}
+
+/// What a transaction has used.
+#[derive(Clone, Copy)]
+pub struct Usage {
+    /// As Ethereum counts it.
+    pub gas: u64,
+    pub bytes: usize,
+    pub withdrawals: usize,
+}
+
+/// The sender pays `gas_used` times its price, and `l1_fee`.
+pub struct Bill {
+    pub gas_used: u64,
+    /// What the gas limit had no room for.
+    pub l1_fee: U256,
+    /// The part that is due to load. If the fee account got it, its owner could raise all prices for free.
+    pub burnt: U256,
+}
+
+impl Fees {
+    /// For a block of that version and time.
+    pub fn after(parent: &Header, config: &Config, version: Version, seconds: u64) -> Self {
+        let (settings, backlogs) = match (parent.extra_data.split_first(), parent.parent_beacon_block_root) {
+            (Some((_, backlogs)), Some(word)) => (Settings::from_word(word), backlogs),
+            _ => (config.settings, &[][..]),
+        };
+        let mut load = Load::new(settings.rates(), backlogs);
+        load.drain(seconds.saturating_sub(parent.timestamp));
+        Self { version, settings, load }
+    }
+
+    /// For a further block with the same time and version.
+    pub fn recorded(header: &Header, config: &Config) -> Self {
+        Self::after(header, config, Version::of(header), 0)
+    }
+
+    pub fn record(&self, header: &mut Header) {
+        if self.version != Version::One {
+            header.extra_data = [&[self.version as u8], &self.load.to_bytes()[..]].concat().into();
+            header.parent_beacon_block_root = Some(self.settings.to_word());
+            header.gas_limit = 2 * limits::CHARGED_GAS;
+        }
+    }
+
+    /// The longest backlog among those that the base fee follows.
+    pub fn backlog_milliseconds(&self) -> u64 {
+        let resources = [Resource::Computation, Resource::L1Bytes, Resource::NewStateBytes, Resource::BlockBytes];
+        resources.map(|resource| self.load.milliseconds(resource)).into_iter().fold(0, u64::max)
+    }
+
+    pub fn base_fee(&self) -> u64 {
+        load::price(self.settings.base_fee, self.backlog_milliseconds()).try_into().unwrap_or(u64::MAX)
+    }
+
+    /// In wei.
+    pub fn withdrawal_fee(&self) -> U256 {
+        let milliseconds = self.load.milliseconds(Resource::Withdrawals);
+        U256::from(load::price(self.settings.withdrawal_fee.into(), milliseconds)) * WEI_PER_MUTEZ
+    }
+
+    /// How many withdrawals must stay in the kernel's queue for now.
+    pub fn held_withdrawals(&self) -> u64 {
+        self.load.backlog(Resource::Withdrawals).saturating_sub(PERIOD_SECONDS * WITHDRAWALS_PER_SECOND)
+    }
+
+    pub fn without_load(&self) -> Self {
+        Self { load: Load::new(self.settings.rates(), &[]), ..*self }
+    }
+
+    /// What a transaction of that size pays at least.
+    pub fn l1_cost(&self, bytes: usize, withdrawals: usize) -> U256 {
+        let for_bytes = U256::from(self.settings.byte_fee) * U256::from(bytes);
+        match self.version {
+            Version::One => for_bytes,
+            Version::Two => for_bytes + self.withdrawal_fee() * U256::from(withdrawals),
+        }
+    }
+
+    /// `price` is the transaction's effective one, and so at least the base fee.
+    pub fn bill(&self, usage: Usage, gas_limit: u64, price: u128) -> Bill {
+        let l1_cost = self.l1_cost(usage.bytes, usage.withdrawals);
+        if self.version == Version::One {
+            return Bill { gas_used: usage.gas, l1_fee: l1_cost, burnt: U256::ZERO };
+        }
+        let (gas, price) = (U256::from(usage.gas), U256::from(price));
+        let l1_gas = l1_cost.div_ceil(price.max(U256::ONE)).min(U256::from(gas_limit));
+        let gas_used = gas.max(l1_gas);
+
+        let quiet_price = price.saturating_sub(U256::from(self.base_fee().saturating_sub(self.settings.base_fee)));
+        let quiet_l1_cost = self.without_load().l1_cost(usage.bytes, usage.withdrawals);
+        Bill {
+            gas_used: gas_used.to(),
+            l1_fee: l1_cost.saturating_sub(gas_used * price),
+            burnt: l1_cost.max(gas * price) - quiet_l1_cost.max(gas * quiet_price),
+        }
+    }
+}

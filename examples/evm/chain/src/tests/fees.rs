@@ -1,0 +1,242 @@
+use super::{CAROL, chain_with, supply};
+use crate::block::Block;
+use crate::fees::Version;
+use crate::limits::TRANSACTION_GAS;
+use crate::load::{self, Resource};
+use crate::settings::Settings;
+use crate::storage::{Account, Key};
+use crate::testing::*;
+use crate::withdrawal::{self, WEI_PER_MUTEZ};
+use alloy_consensus::TxEip1559;
+use alloy_primitives::{Address, B256, Bytes, U256, hex};
+
+const GWEI: u64 = 1_000_000_000;
+const WITHDRAWAL_GAS: u64 = 85_000_000;
+
+/// With the example's fees. Bob's first transaction has deployed the code, and its load has drained.
+fn priced_chain(code: &[u8]) -> (Chain, Address) {
+    let mut chain = Chain::default();
+    chain.config.settings =
+        Settings { base_fee: GWEI, byte_fee: 1000 * GWEI, withdrawal_fee: 85_000, ..chain.config.settings };
+    assert!(chain.make_block(&[BOB.sign(paying(1_000_000, 1, deploy(0, code)))]).block.transactions[0].is_success);
+    chain.seconds = 100;
+    (chain, BOB.address().create(0))
+}
+
+fn paying(gas_limit: u64, gwei: u64, transaction: TxEip1559) -> TxEip1559 {
+    TxEip1559 { gas_limit, max_fee_per_gas: (gwei * GWEI).into(), ..transaction }
+}
+
+fn gwei(amount: u64) -> U256 {
+    U256::from(amount) * U256::from(GWEI)
+}
+
+/// Repeats its calldata to the bridge three times, each with one mutez.
+fn three_withdrawals() -> Vec<u8> {
+    let call = format!("5f5f365f64e8d4a5100073{}5af150", hex::encode(withdrawal::ADDRESS));
+    hex::decode(format!("365f5f37{}", call.repeat(3))).unwrap()
+}
+
+#[test]
+fn the_gas_pays_for_bytes_and_the_balance_only_for_what_the_limit_lacks() {
+    for (gas_limit, tip) in [(500_000, 0), (21_000, 0), (21_000, 99)] {
+        let (mut chain, _) = priced_chain(b"");
+        let earned = chain.account(chain.config.fee_account).balance;
+        let max_priority_fee_per_gas = (tip * GWEI).into();
+        let raw = ALICE.sign(TxEip1559 { max_priority_fee_per_gas, ..paying(gas_limit, 100, call(0, CAROL, 0, b"")) });
+        let for_bytes = 1000 * raw.len() as u64;
+        let expected = match (gas_limit, tip) {
+            (500_000, _) => (for_bytes, U256::ZERO),
+            (_, 0) => (21_000, gwei(for_bytes - 21_000)),
+            _ => (21_000, U256::ZERO),
+        };
+        let executed = &chain.make_block(&[raw]).block.transactions[0];
+        assert_eq!((executed.gas_used, executed.l1_fee), expected);
+        let paid = gwei(executed.gas_used * (1 + tip)) + executed.l1_fee;
+        assert_eq!(chain.account(ALICE.address()).balance, FUNDS - paid);
+        assert_eq!(chain.account(chain.config.fee_account).balance, earned + paid);
+    }
+}
+
+#[test]
+fn a_whole_balance_can_be_sent() {
+    let (chain, _) = priced_chain(b"");
+    let send = |value| ALICE.sign(TxEip1559 { value, ..paying(130_000, 1, call(0, CAROL, 0, b"")) });
+    assert_eq!(chain.clone().make_block(&[send(FUNDS - gwei(130_000))]).refusals, [""; 0]);
+    assert_eq!(chain.clone().make_block(&[send(FUNDS - gwei(129_999))]).refusals.len(), 1);
+}
+
+#[test]
+fn the_price_doubles_with_each_period_after_the_first() {
+    let prices = [0, 10_000, 15_000, 20_000, 30_000, 110_000].map(|milliseconds| load::price(100, milliseconds));
+    assert_eq!(prices, [100, 100, 150, 200, 400, 102_400]);
+    assert!(load::price(u64::MAX, u64::MAX) > u64::MAX.into());
+}
+
+#[test]
+fn each_resource_raises_the_base_fee_until_its_backlog_drains() {
+    let floods = [
+        (Resource::Computation, &hex!("fe")[..], 0, 1_000_000 - 21_000),
+        (Resource::L1Bytes, &[], 5000, 5000),
+        // 30 new slots
+        (Resource::NewStateBytes, &hex!("601e 5b 808055 60019003 80600257"), 0, 30 * 128),
+        // A log of 20,000 bytes
+        (Resource::BlockBytes, &hex!("614e205fa0"), 0, 20_000),
+    ];
+    for (resource, code, padding, amount) in floods {
+        let (mut chain, contract) = priced_chain(code);
+        chain.make_block(&[]);
+        let mut fees = chain.fees();
+        fees.load.add(resource, 10 * fees.settings.rates()[resource as usize] - fees.load.backlog(resource));
+        fees.record(&mut chain.head.header);
+        let made = chain.make_block(&[ALICE.sign(paying(1_000_000, 1, call(0, contract, 0, &vec![0; padding])))]);
+        assert_eq!(made.refusals, [""; 0]);
+        let added = chain.fees().load.backlog(resource) - fees.load.backlog(resource);
+        assert!((amount..amount + 2000).contains(&added), "{resource:?}: {added}");
+
+        let payment = BOB.sign(paying(200_000, 1, call(1, CAROL, 1, b"")));
+        assert!(chain.clone().make_block(std::slice::from_ref(&payment)).refusals[0].starts_with("max fee per gas"));
+        chain.seconds += 1;
+        assert_eq!(chain.make_block(&[payment]).block.transactions.len(), 1, "{resource:?}");
+    }
+}
+
+#[test]
+fn what_load_adds_to_a_price_is_burnt() {
+    let (mut chain, _) = priced_chain(b"");
+    let mut nonce = 0;
+    while chain.fees().base_fee() == GWEI {
+        chain.make_block(&[ALICE.sign(paying(TRANSACTION_GAS, 1, burn(nonce, 0)))]);
+        nonce += 1;
+    }
+    let (base_fee, before, earned) = (chain.fees().base_fee(), supply(&chain), chain.account(chain.config.fee_account));
+    chain.make_block(&[ALICE.sign(paying(1_000_000, 2, burn(nonce, 0)))]);
+    assert_eq!(chain.account(chain.config.fee_account).balance, earned.balance + gwei(1_000_000));
+    assert_eq!(supply(&chain), before - U256::from(1_000_000 * (base_fee - GWEI)));
+}
+
+#[test]
+fn a_withdrawal_pays_its_cost_on_l1_also_with_ethereums_gas_limit() {
+    for gas_limit in [100_000, 2 * WITHDRAWAL_GAS] {
+        let (mut chain, _) = priced_chain(b"");
+        let raw = ALICE.sign(paying(gas_limit, 1, withdraw(0, 1, RECEIVER)));
+        let cost = gwei(WITHDRAWAL_GAS + 1000 * raw.len() as u64);
+        let made = chain.make_block(&[raw]);
+        assert_eq!((made.withdrawals.len(), made.block.transactions[0].l1_fee.is_zero()), (1, gas_limit > 100_000));
+        assert_eq!(chain.account(ALICE.address()).balance, FUNDS - WEI_PER_MUTEZ - cost);
+    }
+}
+
+#[test]
+fn a_contracts_withdrawals_must_fit_the_gas_limit() {
+    let (chain, contract) = priced_chain(&three_withdrawals());
+    let request = |gas_limit| TxEip1559 { to: contract.into(), ..paying(gas_limit, 1, withdraw(0, 3, RECEIVER)) };
+    let enough = 3 * WITHDRAWAL_GAS + 1000 * ALICE.sign(request(3 * WITHDRAWAL_GAS)).len() as u64;
+    let made = chain.clone().make_block(&[ALICE.sign(request(enough))]);
+    assert_eq!((made.withdrawals.len(), made.block.header.gas_used), (3, enough));
+
+    let (mut chain, before) = (chain.clone(), supply(&chain));
+    let made = chain.make_block(&[delegating(ALICE, request(enough - 1), &[(BOB, 1, CAROL)])]);
+    let executed = &made.block.transactions[0];
+    assert!(!executed.is_success && made.withdrawals.is_empty() && executed.gas_used < 1_000_000);
+    assert_eq!(chain.account(ALICE.address()).balance, FUNDS - gwei(executed.gas_used));
+    assert_eq!((chain.account(ALICE.address()).nonce, chain.account(BOB.address()).nonce), (1, 2));
+    assert_eq!((supply(&chain), chain.account(contract).balance), (before, U256::ZERO));
+}
+
+#[test]
+fn many_withdrawals_raise_only_their_own_fee() {
+    let (mut chain, contract) = priced_chain(&three_withdrawals());
+    chain.values.insert(Key::Account(ALICE.address()).path(), vec![1; 32]);
+    let flood = |nonce| TxEip1559 { to: contract.into(), ..paying(1 << 30, 1, withdraw(nonce, 3, RECEIVER)) };
+    chain.make_block(&(0..100).map(|nonce| ALICE.sign(flood(nonce))).collect::<Vec<_>>());
+    let fees = chain.fees();
+    assert_eq!((fees.base_fee(), fees.withdrawal_fee()), (GWEI, gwei(4 * WITHDRAWAL_GAS)));
+
+    let exit = |gas_limit| BOB.sign(paying(gas_limit, 1, withdraw(1, 1, RECEIVER)));
+    let refusals = chain.clone().make_block(&[exit(4 * WITHDRAWAL_GAS)]).refusals;
+    assert!(refusals[0].starts_with("insufficient gas for the withdrawal fee"));
+    let before = supply(&chain);
+    assert_eq!(chain.make_block(&[exit(5 * WITHDRAWAL_GAS)]).withdrawals.len(), 1);
+    assert_eq!(supply(&chain), before - WEI_PER_MUTEZ - gwei(3 * WITHDRAWAL_GAS));
+}
+
+#[test]
+fn lower_rates_do_not_lengthen_a_backlog() {
+    let (mut chain, _) = priced_chain(b"");
+    chain.make_block(&[ALICE.sign(paying(15_021_000, 1, burn(0, 0)))]);
+    let mut builder = chain.builder();
+    builder.change_settings(Settings { gas_per_second: 1_000_000, ..chain.config.settings }).unwrap();
+    chain.head.header = builder.finish().header;
+    assert_eq!(chain.fees().settings.gas_per_second, 1_000_000);
+    assert_eq!(chain.fees().load.milliseconds(Resource::Computation), 1000);
+}
+
+/// The file for version 1 is from release 0.3.0.
+#[test]
+fn both_versions_make_their_golden_block() {
+    let golden: [&[u8]; 2] = [include_bytes!("golden/block-1.rlp"), include_bytes!("golden/block-2.rlp")];
+    for (version, golden) in [Version::One, Version::Two].into_iter().zip(golden) {
+        let golden: Block = alloy_rlp::decode_exact(golden).unwrap();
+        let transactions: Vec<Bytes> = golden.transactions.iter().map(|each| each.raw.clone()).collect();
+        let made = Chain { version, ..Chain::default() }.make_block(&transactions);
+        assert_eq!((Version::of(&golden.header), &made.block), (version, &golden));
+    }
+}
+
+#[test]
+fn a_failed_precompile_takes_nothing_from_the_next_call() {
+    // Calls ecAdd with a bad point and 1,500,000 gas, and then requires that the identity succeeds.
+    let code = hex!("60015f52 5f5f60805f60066216e360fa50 5f5f60205f6004611000fa 602057fe 5b00");
+    for (version, is_success) in [(Version::One, false), (Version::Two, true)] {
+        let (mut chain, contract) = chain_with(&code);
+        chain.version = version;
+        chain.head.header.extra_data = Bytes::new();
+        let made = chain.make_block(&[ALICE.sign(TxEip1559 { gas_limit: 2_000_000, ..call(0, contract, 0, b"") })]);
+        assert_eq!(made.block.transactions[0].is_success, is_success);
+    }
+}
+
+#[test]
+fn a_slow_precompile_costs_a_multiple_of_ethereums_gas() {
+    let pairing = |gas_limit| ALICE.sign(TxEip1559 { gas_limit, ..call(0, Address::with_last_byte(8), 0, b"") });
+    let gas = 21_000 + 4 * 45_000;
+    let executed = &Chain::default().make_block(&[pairing(gas + 9)]).block.transactions[0];
+    assert_eq!((executed.is_success, executed.gas_used), (true, gas));
+    assert!(!Chain::default().make_block(&[pairing(gas - 1)]).block.transactions[0].is_success);
+}
+
+#[test]
+fn slow_opcodes_cost_more_only_beyond_their_free_gas() {
+    // Repeats MULMOD as often as the calldata says, with 42 gas a round.
+    let (chain, contract) = chain_with(&hex!("5f35 5b 5f5f5f0950 60019003 80600257"));
+    let gas_of = |rounds: u64| {
+        let input = U256::from(rounds).to_be_bytes_vec();
+        let raw = ALICE.sign(TxEip1559 { gas_limit: TRANSACTION_GAS, ..call(0, contract, 0, &input) });
+        chain.clone().make_block(&[raw]).block.header.gas_used
+    };
+    assert_eq!(gas_of(40_001) - gas_of(30_001), 10_000 * 42);
+    assert_eq!(gas_of(60_001) - gas_of(50_001), 10_000 * (42 + 52));
+}
+
+#[test]
+fn loading_code_costs_more_only_beyond_the_free_gas() {
+    // Calls as many addresses as the calldata says, from 0x1001 on. Each has 24 KiB of code, which stops at once.
+    let (mut chain, contract) = chain_with(&hex!("5f35 5b 5f5f5f5f84611000015afa50 60019003 80600257"));
+    let code_hash = B256::repeat_byte(1);
+    chain.values.insert(Key::Code(code_hash).path(), vec![0; 24 << 10]);
+    for number in 0x1001..0x1100u16 {
+        let account = Account { code_hash: Some(code_hash), ..Account::default() };
+        chain
+            .values
+            .insert(Key::Account(Address::left_padding_from(&number.to_be_bytes())).path(), account.to_value().into());
+    }
+    let gas_of = |calls: u64| {
+        let input = U256::from(calls).to_be_bytes_vec();
+        let raw = ALICE.sign(TxEip1559 { gas_limit: TRANSACTION_GAS, ..call(0, contract, 0, &input) });
+        chain.clone().make_block(&[raw]).block.header.gas_used
+    };
+    let as_on_ethereum = gas_of(180) - gas_of(179);
+    assert!((2600..2700).contains(&as_on_ethereum));
+    assert_eq!(gas_of(200) - gas_of(199), as_on_ethereum + 18 * 768);
+}

@@ -1,0 +1,32 @@
+//! The fees that the chain's next block will have, and the price to suggest for it.
+
+use crate::Gateway;
+use crate::error::Result;
+use alloy_consensus::Header;
+use evm_chain::config::Config;
+use evm_chain::fees::{Fees, Version};
+use evm_chain::load::PERIOD_SECONDS;
+use std::time::SystemTime;
+
+pub fn seconds_now() -> u64 {
+    SystemTime::UNIX_EPOCH.elapsed().unwrap_or_default().as_secs()
+}
+
+/// Of a block that follows this one now.
+pub fn after(header: &Header, config: &Config) -> Fees {
+    Fees::after(header, config, Version::of(header), seconds_now())
+}
+
+pub fn next(gateway: &Gateway) -> Result<Fees> {
+    let snapshot = gateway.history.snapshot()?;
+    Ok(after(&snapshot.header(snapshot.newest)?, &gateway.config))
+}
+
+/// A tip buys no earlier place. But while the base fee can rise, a tip keeps a transaction above it.
+pub fn suggested_tip(fees: &Fees) -> u64 {
+    if fees.backlog_milliseconds() > 1000 * PERIOD_SECONDS / 2 { fees.base_fee() } else { 0 }
+}
+
+pub fn suggested_price(fees: &Fees) -> u128 {
+    u128::from(fees.base_fee()) + u128::from(suggested_tip(fees))
+}

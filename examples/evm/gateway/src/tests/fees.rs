@@ -1,0 +1,197 @@
+use super::{CAROL, World};
+use crate::pool::{POOL_BYTES, Pool};
+use crate::prices::seconds_now;
+use alloy_consensus::{SignableTransaction, TxEip1559};
+use alloy_primitives::{Address, Bytes, Signature, U64, U256, hex, keccak256};
+use evm_chain::fees::Version;
+use evm_chain::load::Resource;
+use evm_chain::settings::Settings;
+use evm_chain::storage::{Account, HEAD_PATH, block_path};
+use evm_chain::testing::*;
+use evm_chain::transaction::Transaction;
+use evm_chain::withdrawal;
+use serde_json::{Value, json};
+use std::time::Duration;
+
+impl World {
+    /// Bytes cost 1,000 gas and a withdrawal 1e9. The chain's time is ahead, so no backlog drains by itself.
+    async fn with_l1_costs() -> Self {
+        let world = Self::new(100);
+        {
+            let chain = &mut world.fake().chain;
+            chain.config.settings = Settings { byte_fee: 1000 * BASE_FEE, withdrawal_fee: 1, ..chain.config.settings };
+            chain.seconds = seconds_now() + 100_000;
+        }
+        world.make_block(&[]);
+        world.follow().await;
+        world
+    }
+
+    /// Makes a block after which the backlog lasts that long.
+    fn load(&self, resource: Resource, seconds: u64) {
+        let mut block = self.make_block(&[]).block;
+        let chain = &mut self.fake().chain;
+        let mut fees = chain.fees();
+        fees.load.add(resource, seconds * fees.settings.rates()[resource as usize]);
+        fees.record(&mut block.header);
+        chain.head.header = block.header.clone();
+        chain.values.insert(block_path(block.header.number), alloy_rlp::encode(&block));
+        chain.values.insert(HEAD_PATH.into(), alloy_rlp::encode(&chain.head));
+    }
+
+    fn pass(&self, seconds: u64) {
+        self.fake().chain.seconds += seconds;
+        self.make_block(&[]);
+    }
+
+    async fn number(&self, method: &str, params: Value) -> u64 {
+        serde_json::from_value::<U64>(self.result(method, params).await).unwrap().to()
+    }
+
+    async fn estimate(&self, transaction: &TxEip1559) -> u64 {
+        let TxEip1559 { to, value, input, .. } = transaction;
+        self.number("eth_estimateGas", json!([{"from": ALICE.address(), "to": to, "value": value, "data": input}]))
+            .await
+    }
+
+    async fn until(&self, condition: impl Fn(&Self) -> bool) {
+        let wait = async {
+            while !condition(self) {
+                tokio::time::sleep(Duration::from_millis(5)).await;
+            }
+        };
+        self.following(wait).await;
+    }
+}
+
+/// Passes its calldata and value to the bridge.
+fn forwarder() -> Vec<u8> {
+    hex::decode(format!("365f5f375f5f365f3473{}5af1", hex::encode(withdrawal::ADDRESS))).unwrap()
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn the_estimate_times_the_price_bounds_the_cost() {
+    let world = World::with_l1_costs().await;
+    world.make_block(&[BOB.sign(deploy(0, &forwarder()))]);
+    let forwarded = TxEip1559 { to: BOB.address().create(0).into(), ..withdraw(2, 1, RECEIVER) };
+    for transaction in [call(0, CAROL, 1, &[7; 3000]), withdraw(1, 1, RECEIVER), forwarded] {
+        world.follow().await;
+        let (gas_limit, value) = (world.estimate(&transaction).await, transaction.value);
+        let before = world.fake().chain.account(ALICE.address()).balance;
+        let executed = &world.make_block(&[ALICE.sign(TxEip1559 { gas_limit, ..transaction })]).block.transactions[0];
+        assert!(executed.is_success && executed.gas_used > gas_limit / 10 * 9);
+        let paid = before - value - world.fake().chain.account(ALICE.address()).balance;
+        assert_eq!(paid, U256::from(executed.gas_used * BASE_FEE));
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_trace_shows_that_the_gas_did_not_cover_a_withdrawal() {
+    let world = World::with_l1_costs().await;
+    let raw = ALICE.sign(TxEip1559 { to: BOB.address().create(0).into(), ..withdraw(0, 1, RECEIVER) });
+    world.make_block(&[BOB.sign(deploy(0, &forwarder())), raw.clone()]);
+    world.follow().await;
+    let trace = world.result("debug_traceTransaction", json!([keccak256(raw), {"tracer": "callTracer"}])).await;
+    assert_eq!(trace["revertReason"], "the gas limit does not cover the fees of the withdrawals");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn the_suggested_price_follows_the_load() {
+    let world = World::with_l1_costs().await;
+    assert_eq!(world.number("eth_gasPrice", json!([])).await, BASE_FEE);
+    world.load(Resource::Computation, 30);
+    world.follow().await;
+    assert_eq!(world.number("eth_gasPrice", json!([])).await, 8 * BASE_FEE);
+    assert_eq!(world.number("eth_maxPriorityFeePerGas", json!([])).await, 4 * BASE_FEE);
+    world.pass(10);
+    world.follow().await;
+    let history = world.result("eth_feeHistory", json!([2, "latest"])).await;
+    assert_eq!(history["baseFeePerGas"], json!([1000, 2000, 2000].map(U64::from)));
+    assert_eq!(world.result("gateway_getFees", json!([])).await["backlogMilliseconds"]["computation"], "0x4e20");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_transaction_that_meets_a_higher_fee_waits_until_that_falls() {
+    for (resource, transaction) in
+        [(Resource::Computation, call(0, CAROL, 1, b"")), (Resource::Withdrawals, withdraw(0, 1, RECEIVER))]
+    {
+        let world = World::with_l1_costs().await;
+        // The gateway has not seen this block when it submits.
+        world.load(resource, 30);
+        let raw = ALICE.sign(transaction);
+        world.result("eth_sendRawTransaction", json!([raw])).await;
+        while world.fake().submissions.is_empty() {
+            tokio::time::sleep(Duration::from_millis(5)).await;
+        }
+        let other = world.following(world.result("eth_sendRawTransactionSync", json!([bob_pays(), 60_000]))).await;
+        assert_eq!((&other["status"], world.gateway.pool().nonces(ALICE.address())), (&json!("0x1"), vec![0]));
+
+        world.pass(30);
+        world.until(|world| world.gateway.pool().size().0 == 0).await;
+        assert_eq!(world.result("eth_getTransactionReceipt", json!([keccak256(raw)])).await["status"], "0x1");
+        assert_eq!(world.fake().submissions, [1, 1, 1]);
+    }
+}
+
+fn bob_pays() -> Bytes {
+    BOB.sign(TxEip1559 { max_fee_per_gas: (8 * BASE_FEE).into(), ..call(0, CAROL, 1, b"") })
+}
+
+#[test]
+fn transactions_that_wait_for_lower_fees_cannot_keep_others_out() {
+    let (pool, quiet) = (&mut Pool::default(), Chain::default().fees());
+    let mut busy = quiet;
+    busy.load.add(Resource::Computation, 1 << 29);
+    let add = |pool: &mut Pool, sender: u16, price: u64, fees| {
+        let unsigned = TxEip1559 { max_fee_per_gas: price.into(), ..call(0, CAROL, sender.into(), b"") };
+        let envelope = unsigned.into_signed(Signature::test_signature()).into();
+        let (raw, sender) = (vec![0; 127 << 10].into(), Address::left_padding_from(&sender.to_be_bytes()));
+        let account = Account { balance: FUNDS, ..Account::default() };
+        pool.add(Transaction { raw, envelope, sender }, &account, fees).map(|_| sender)
+    };
+    let senders: Vec<_> = (0..).map_while(|sender| add(pool, sender, BASE_FEE, &quiet).ok()).collect();
+    assert_eq!(pool.size().1, POOL_BYTES);
+    assert!(senders.iter().all(|sender| pool.ready(*sender, &busy).is_empty()));
+    assert!(add(pool, 1000, BASE_FEE, &busy).is_err());
+    add(pool, 1001, 100 * BASE_FEE, &busy).unwrap();
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_submission_has_the_gas_of_one_transaction_and_ends_with_a_delegation() {
+    let world = World::new(100);
+    let large = |nonce| TxEip1559 { gas_limit: 5_000_000, ..call(nonce, CAROL, 1, &[0; 3000]) };
+    for nonce in (0..8).rev() {
+        let raw = if nonce == 4 { delegating(ALICE, large(4), &[(ALICE, 5, CAROL)]) } else { ALICE.sign(large(nonce)) };
+        world.result("eth_sendRawTransaction", json!([raw])).await;
+    }
+    world.until(|world| world.gateway.pool().size().0 == 0).await;
+    // The delegation has used nonce 5.
+    assert_eq!(world.fake().submissions, [3, 2, 1, 1]);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_gateway_serves_rebuilds_and_traces_both_versions() {
+    let first = World::new(100);
+    let payments = [0, 1, 2, 3].map(|nonce| ALICE.sign(call(nonce, CAROL, 1, b"")));
+    first.fake().chain.version = Version::One;
+    first.order(&payments[..2]);
+    first.follow().await;
+    let authorizing = delegating(BOB, call(0, CAROL, 0, b""), &[(BOB, 1, CAROL)]);
+    let refusal = first.error("eth_sendRawTransaction", json!([authorizing])).await;
+    assert!(refusal["message"].as_str().unwrap().starts_with("transaction type not supported"));
+
+    first.fake().chain.version = Version::Two;
+    first.order(&[payments[2].clone(), authorizing, payments[3].clone()]);
+    first.follow().await;
+    first.keep_only_the_newest_block();
+    for peers in [vec![], vec![first.listen().await]] {
+        let world = first.another(100);
+        world.follow().await;
+        assert_eq!(world.backfill(&peers).await, []);
+        assert_eq!(world.blocks(), first.blocks());
+        for payment in &payments {
+            let trace = world.result("debug_traceTransaction", json!([keccak256(payment), {"tracer": "callTracer"}]));
+            assert_eq!(trace.await["gasUsed"], "0x5208");
+        }
+    }
+}
