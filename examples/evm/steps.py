@@ -28,7 +28,7 @@ CONTRACT = b"\xcc" * 20
 ONES = b"\xff" * 32
 PART_BYTES = 4000
 NO_VALUE = -3
-HEADER_GAS_USED = 10
+HEADER_EXTRA_DATA = 12
 
 
 class Machine:
@@ -45,11 +45,15 @@ class Machine:
         self.first_values = self.values
 
     def steps(self, code: bytes, data: bytes, gas: int) -> tuple[int, int]:
-        """Of a transaction that calls a contract with that code. Also returns the gas that it has used."""
+        """Of a transaction that calls a contract with that code. Also returns its gas and extra gas."""
         steps = self.run(messages(gas=gas, data=data), {CONTRACT: code})
         if "/evm/blocks/1" not in self.values:
             sys.exit("the kernel made no block")
-        return steps, int.from_bytes(rlp.decode(self.values["/evm/blocks/1"])[0][HEADER_GAS_USED], "big")
+        return steps, self.computation()
+
+    def computation(self) -> int:
+        """The first backlog of block 1."""
+        return int.from_bytes(rlp.decode(self.values["/evm/blocks/1"])[0][HEADER_EXTRA_DATA][1:7], "big")
 
     def run(self, externals: list[bytes], contracts: dict[bytes, bytes]) -> int:
         self.values = dict(self.first_values)
@@ -241,13 +245,13 @@ def main() -> None:
     plain, _ = machine.steps(b"\0", b"", 21_000)
     print(f"a run with one transaction that does nothing: {plain:,} steps")
 
-    print("steps for each gas of the largest transaction:")
+    print("steps for each unit of gas and extra gas:")
     for name, body in OPCODES.items():
-        steps, gas = machine.steps(loop(body), b"", 2**24)
+        steps, gas = machine.steps(loop(body), b"", 2_000_000)
         print(f"{name:32}{(steps - plain) // gas:6}")
 
-    steps = machine.run(messages(gas=2**24), large_contracts(1200) | {CONTRACT: load(0, 1200)}) - plain
-    print(f"{'loading contracts of 24 KiB':32}{steps // 2**24:6}")
+    steps = machine.run(messages(gas=2**24), large_contracts(200) | {CONTRACT: load(0, 200)}) - plain
+    print(f"{'loading contracts of 24 KiB':32}{steps // machine.computation():6}")
 
     for name, (address, price, data) in precompiles().items():
         calls = min(100, 1 + 50_000 // price)

@@ -143,9 +143,11 @@ impl<'a> Builder<'a> {
         }
         let mut env = transaction.to_env();
         recover_authorities(&mut env);
+        // `check_sender` has checked the balance for the highest price. revm must not do that again after the debit below.
+        env.gas_price = transaction.price(fees);
+        env.gas_priority_fee = env.gas_priority_fee.map(|tip| tip.min(env.gas_price));
 
-        let for_withdrawals =
-            transaction.budget(fees, transaction.price(fees)) - fees.l1_cost(transaction.raw.len(), 0);
+        let for_withdrawals = transaction.budget(fees, env.gas_price) - fees.l1_cost(transaction.raw.len(), 0);
         let withdrawals_max = for_withdrawals.checked_div(fees.l1_cost(0, 1)).unwrap_or(U256::MAX).saturating_to();
         // revm takes only the fee for the execution's gas in advance, and the transaction must not spend the rest.
         self.state.debit(sender, self.reserve(transaction))?;

@@ -44,7 +44,7 @@ pub struct Outcome {
     pub accounts: EvmState,
     /// The gas for which the sender has paid in `accounts`.
     pub paid_gas: u64,
-    /// Gas before refunds, with the free gas of slow opcodes.
+    /// Gas before refunds, with the extra gas of slow opcodes.
     pub computation: u64,
     pub precompile_gas: u64,
 }
@@ -81,19 +81,22 @@ impl<'a, 's> Job<'a, 's> {
         let sender = transaction.caller;
         let done = transact(&mut machine, transaction).map_err(|error| refusal(error, sender))?;
         let (gas, paid_gas) = (*done.result.gas(), done.result.tx_gas_used());
-        let computation = paid_gas.max(gas.total_gas_spent()) + machine.ctx.chain.min(limits::FREE_EXTRA_GAS);
+        let computation = paid_gas.max(gas.total_gas_spent()) + machine.ctx.chain;
         let precompile_gas = machine.precompiles.gas_used;
         let outcome = Outcome { result: done.result, accounts: done.state, paid_gas, computation, precompile_gas };
-        if withdrawal::count(outcome.result.logs()) <= withdrawals_max {
+        let reason = if machine.ctx.chain > limits::EXTRA_GAS {
+            "the transaction has too many slow opcodes"
+        } else if outcome.result.is_success() && withdrawal::count(outcome.result.logs()) > withdrawals_max {
+            "the gas limit does not cover the fees of the withdrawals"
+        } else {
             return Ok(outcome);
-        }
+        };
 
         // A call that is sure to fail leaves what any failed transaction leaves: its nonce and its delegations.
         let (kind, data, value) = (withdrawal::ADDRESS.into(), Bytes::new(), U256::ZERO);
         let failing = TxEnv { kind, data, value, ..machine.ctx.tx.clone() };
         let done = machine.transact(failing).map_err(|error| refusal(error, sender))?;
-        let output = Revert::from("the gas limit does not cover the fees of the withdrawals").abi_encode().into();
-        let result = ExecutionResult::Revert { gas, logs: vec![], output };
+        let result = ExecutionResult::Revert { gas, logs: vec![], output: Revert::from(reason).abi_encode().into() };
         Ok(Outcome { result, accounts: done.state, paid_gas: done.result.tx_gas_used(), ..outcome })
     }
 }

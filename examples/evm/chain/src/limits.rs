@@ -15,8 +15,8 @@ pub const BLOCK_GAS: u64 = 30_000_000;
 /// Of the gas beyond each transaction's first 21,000, before refunds. Only that gas can buy slow operations.
 pub const BLOCK_EXECUTION_GAS: u64 = TRANSACTION_GAS + 1_500_000;
 
-/// See `slow_opcodes`.
-pub const FREE_EXTRA_GAS: u64 = 2_500_000;
+/// Of a transaction's `slow_opcodes`.
+pub const EXTRA_GAS: u64 = 12_000_000;
 
 /// Version 1 of the rules has Ethereum's prices for precompiles, and so limits their gas.
 pub const TRANSACTION_PRECOMPILE_GAS: u64 = 1_500_000;

@@ -1,70 +1,52 @@
 //! Ethereum prices its opcodes for native code, and a few take far more steps in WebAssembly than their gas pays for.
 //!
-//! Those have extra gas here. A transaction gets the first `limits::FREE_EXTRA_GAS` of it for free, so that ordinary
-//! contracts use exactly Ethereum's gas. Beyond that, the call that runs such an opcode pays.
+//! Those have extra gas here, which counts as load. Nobody pays it, so that contracts use exactly Ethereum's gas. A
+//! transaction with more than `limits::EXTRA_GAS` fails as a whole, so no call can make only another one fail.
 
 use crate::evm::EvmContext;
-use crate::limits::FREE_EXTRA_GAS;
+use crate::limits::EXTRA_GAS;
 use revm::bytecode::opcode::*;
 use revm::interpreter::instructions::InstructionTable;
 use revm::interpreter::interpreter::EthInterpreter;
 use revm::interpreter::{Instruction, InstructionContext, InstructionExecResult, InstructionResult, instruction_table};
-use revm::primitives::eip170::MAX_CODE_SIZE;
 
 /// For each 32 bytes.
 const HASHED_WORD_GAS: u64 = 7;
 const LOADED_WORD_GAS: u64 = 18;
 
-type Step<'i, 'a, 's> = InstructionContext<'i, EvmContext<'a, 's>, EthInterpreter>;
-
 /// The context's `chain` counts the transaction's extra gas.
 pub fn install(table: &mut InstructionTable<EthInterpreter, EvmContext>) {
     let mut replace = |opcode: u8, function| table[opcode as usize] = Instruction::new(function);
-    replace(MULMOD, computing::<MULMOD, 52>);
-    replace(ADDMOD, computing::<ADDMOD, 15>);
-    replace(DIV, computing::<DIV, 15>);
-    replace(SDIV, computing::<SDIV, 15>);
-    replace(MOD, computing::<MOD, 15>);
-    replace(SMOD, computing::<SMOD, 15>);
-    replace(SELFBALANCE, computing::<SELFBALANCE, 20>);
-    replace(KECCAK256, computing::<KECCAK256, 40>);
-    replace(CALL, loading::<CALL>);
-    replace(CALLCODE, loading::<CALLCODE>);
-    replace(DELEGATECALL, loading::<DELEGATECALL>);
-    replace(STATICCALL, loading::<STATICCALL>);
-    replace(EXTCODESIZE, loading::<EXTCODESIZE>);
-    replace(EXTCODECOPY, loading::<EXTCODECOPY>);
+    replace(MULMOD, counted::<MULMOD, 52>);
+    replace(ADDMOD, counted::<ADDMOD, 15>);
+    replace(DIV, counted::<DIV, 15>);
+    replace(SDIV, counted::<SDIV, 15>);
+    replace(MOD, counted::<MOD, 15>);
+    replace(SMOD, counted::<SMOD, 15>);
+    replace(SELFBALANCE, counted::<SELFBALANCE, 20>);
+    replace(KECCAK256, counted::<KECCAK256, 40>);
+    // These are slow only when they load code.
+    replace(CALL, counted::<CALL, 0>);
+    replace(CALLCODE, counted::<CALLCODE, 0>);
+    replace(DELEGATECALL, counted::<DELEGATECALL, 0>);
+    replace(STATICCALL, counted::<STATICCALL, 0>);
+    replace(EXTCODESIZE, counted::<EXTCODESIZE, 0>);
+    replace(EXTCODECOPY, counted::<EXTCODECOPY, 0>);
 }
 
-fn as_on_ethereum<const OPCODE: u8>(step: Step) -> InstructionExecResult {
-    const { instruction_table()[OPCODE as usize] }.execute(step)
-}
-
-/// The part of further extra gas that is not free.
-fn due(context: &EvmContext, gas: u64) -> u64 {
-    gas.min((context.chain + gas).saturating_sub(FREE_EXTRA_GAS))
-}
-
-fn computing<const OPCODE: u8, const GAS: u64>(Step { interpreter, host }: Step) -> InstructionExecResult {
-    let hashed_bytes = if OPCODE == KECCAK256 { interpreter.stack.peek(1)?.saturating_to::<u64>() } else { 0 };
-    as_on_ethereum::<OPCODE>(Step { interpreter, host })?;
-    let gas = GAS + HASHED_WORD_GAS * hashed_bytes.div_ceil(32);
-    let is_paid = interpreter.gas.record_regular_cost(due(host, gas));
-    host.chain += gas;
-    if is_paid { Ok(()) } else { Err(InstructionResult::OutOfGas) }
-}
-
-/// A call passes its gas on before the code's size is known. So it pays for the largest code, and gets the rest back.
-fn loading<const OPCODE: u8>(Step { interpreter, host }: Step) -> InstructionExecResult {
-    let gas_for = |bytes: usize| LOADED_WORD_GAS * bytes.div_ceil(32) as u64;
-    let advance = due(host, gas_for(MAX_CODE_SIZE));
-    if !interpreter.gas.record_regular_cost(advance) {
+fn counted<const OPCODE: u8, const GAS: u64>(
+    InstructionContext { interpreter, host }: InstructionContext<EvmContext, EthInterpreter>,
+) -> InstructionExecResult {
+    if host.chain > EXTRA_GAS {
         return Err(InstructionResult::OutOfGas);
     }
+    let hashed_bytes = if OPCODE == KECCAK256 { interpreter.stack.peek(1)?.saturating_to::<u64>() } else { 0 };
     host.journaled_state.database.loaded_code_bytes = 0;
-    let result = as_on_ethereum::<OPCODE>(Step { interpreter, host });
-    let gas = gas_for(host.journaled_state.database.loaded_code_bytes);
-    interpreter.gas.erase_cost(advance.saturating_sub(due(host, gas)));
-    host.chain += gas;
+    let result = const { instruction_table()[OPCODE as usize] }.execute(InstructionContext { interpreter, host });
+
+    host.chain += LOADED_WORD_GAS * host.journaled_state.database.loaded_code_bytes.div_ceil(32) as u64;
+    if result.is_ok() {
+        host.chain += GAS + HASHED_WORD_GAS * hashed_bytes.div_ceil(32);
+    }
     result
 }

@@ -15,7 +15,7 @@ pub struct State<'a> {
     values: BTreeMap<Key, Change>,
     /// Code whose jump destinations are known.
     analyzed: BTreeMap<B256, Bytecode>,
-    /// It also counts code that was known, so that a transaction's gas does not depend on earlier ones.
+    /// It also counts code that was known, so that a transaction's result does not depend on earlier ones.
     pub(crate) loaded_code_bytes: usize,
 }
 

@@ -10,7 +10,7 @@ use std::time::{Duration, Instant};
 const INTERVAL: Duration = Duration::from_millis(200);
 
 /// The chain's time counts in seconds.
-const DRAIN_INTERVAL: Duration = Duration::from_secs(1);
+const UPDATE_INTERVAL: Duration = Duration::from_secs(1);
 
 /// The newest block of the last round. Another gateway's tick thus delays this one's.
 struct Seen {
@@ -20,7 +20,7 @@ struct Seen {
     has_no_withdrawals: bool,
 }
 
-/// With `idle_seconds` of 0 it asks only for confirmations, and while a load drains.
+/// With `idle_seconds` of 0 it asks only for confirmations, for waiting withdrawals, and for a changed base fee.
 pub async fn run(gateway: Arc<Gateway>, empty_blocks: u8, idle_seconds: u32) {
     let idle_time = if idle_seconds == 0 { Duration::MAX } else { Duration::from_secs(idle_seconds.into()) };
     let mut seen = Seen { number: u64::MAX, since: Instant::now(), has_no_withdrawals: false };
@@ -38,7 +38,7 @@ async fn tick_if_idle(gateway: &Gateway, empty_blocks: u64, idle_time: Duration,
         *seen = fresh(newest);
     } else if seen.since.elapsed() >= idle_time
         || lacks_confirmations(gateway, empty_blocks)?
-        || (seen.since.elapsed() >= DRAIN_INTERVAL && is_draining(gateway, seen).await?)
+        || (seen.since.elapsed() >= UPDATE_INTERVAL && is_outdated(gateway, seen).await?)
     {
         submit::order(gateway, vec![TICK]).await?;
         *seen = fresh(newest + 1);
@@ -46,10 +46,10 @@ async fn tick_if_idle(gateway: &Gateway, empty_blocks: u64, idle_time: Duration,
     Ok(())
 }
 
-/// Whether withdrawals wait, or the newest block has a base fee that wallets should no longer use.
-async fn is_draining(gateway: &Gateway, seen: &mut Seen) -> Result<bool> {
+/// Whether withdrawals wait, or the base fee has changed. Libraries take that fee from the newest block.
+async fn is_outdated(gateway: &Gateway, seen: &mut Seen) -> Result<bool> {
     let header = gateway.history.snapshot()?.header(seen.number)?;
-    if header.base_fee_per_gas > Some(prices::after(&header, &gateway.config).base_fee()) {
+    if header.base_fee_per_gas != Some(prices::after(&header, &gateway.config).base_fee()) {
         return Ok(true);
     }
     seen.has_no_withdrawals = seen.has_no_withdrawals || gateway.sequencer.waiting_withdrawals().await? == 0;

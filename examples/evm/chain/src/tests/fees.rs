@@ -1,11 +1,12 @@
 use super::{CAROL, chain_with, supply};
 use crate::block::Block;
 use crate::fees::Version;
-use crate::limits::TRANSACTION_GAS;
+use crate::limits::{EXTRA_GAS, TRANSACTION_GAS};
 use crate::load::{self, Resource};
 use crate::settings::Settings;
 use crate::storage::{Account, Key};
 use crate::testing::*;
+use crate::transaction::Transaction;
 use crate::withdrawal::{self, WEI_PER_MUTEZ};
 use alloy_consensus::TxEip1559;
 use alloy_primitives::{Address, B256, Bytes, U256, hex};
@@ -207,36 +208,58 @@ fn a_slow_precompile_costs_a_multiple_of_ethereums_gas() {
 }
 
 #[test]
-fn slow_opcodes_cost_more_only_beyond_their_free_gas() {
+fn slow_opcodes_have_ethereums_gas_until_they_fail_the_whole_transaction() {
     // Repeats MULMOD as often as the calldata says, with 42 gas a round.
-    let (chain, contract) = chain_with(&hex!("5f35 5b 5f5f5f0950 60019003 80600257"));
-    let gas_of = |rounds: u64| {
-        let input = U256::from(rounds).to_be_bytes_vec();
-        let raw = ALICE.sign(TxEip1559 { gas_limit: TRANSACTION_GAS, ..call(0, contract, 0, &input) });
-        chain.clone().make_block(&[raw]).block.header.gas_used
+    let (mut chain, inner) = chain_with(&hex!("5f35 5b 5f5f5f0950 60019003 80600257"));
+    // Passes its calldata on, and succeeds whatever that call does.
+    let outer = hex::decode(format!("365f5f375f5f365f5f73{}5af1", hex::encode(inner))).unwrap();
+    chain.make_block(&[BOB.sign(deploy(1, &outer))]);
+    let run = |rounds: u64| {
+        let (mut chain, input) = (chain.clone(), U256::from(rounds).to_be_bytes_vec());
+        let transaction = TxEip1559 { gas_limit: TRANSACTION_GAS, ..call(0, BOB.address().create(1), 0, &input) };
+        let executed = chain.make_block(&[ALICE.sign(transaction)]).block.transactions.remove(0);
+        (executed.is_success, executed.gas_used, chain.fees().load.backlog(Resource::Computation))
     };
-    assert_eq!(gas_of(40_001) - gas_of(30_001), 10_000 * 42);
-    assert_eq!(gas_of(60_001) - gas_of(50_001), 10_000 * (42 + 52));
+    let [few, many, too_many] = [70_001, 230_001, 231_001].map(run);
+    assert_eq!((many.1 - few.1, many.2 - few.2), (160_000 * 42, 160_000 * (42 + 52)));
+    assert!(many.0 && !too_many.0);
 }
 
 #[test]
-fn loading_code_costs_more_only_beyond_the_free_gas() {
+fn loaded_code_counts_as_computation() {
     // Calls as many addresses as the calldata says, from 0x1001 on. Each has 24 KiB of code, which stops at once.
     let (mut chain, contract) = chain_with(&hex!("5f35 5b 5f5f5f5f84611000015afa50 60019003 80600257"));
     let code_hash = B256::repeat_byte(1);
     chain.values.insert(Key::Code(code_hash).path(), vec![0; 24 << 10]);
-    for number in 0x1001..0x1100u16 {
+    for number in 0x1001..0x1400u16 {
+        let address = Address::left_padding_from(&number.to_be_bytes());
         let account = Account { code_hash: Some(code_hash), ..Account::default() };
-        chain
-            .values
-            .insert(Key::Account(Address::left_padding_from(&number.to_be_bytes())).path(), account.to_value().into());
+        chain.values.insert(Key::Account(address).path(), account.to_value().into());
     }
-    let gas_of = |calls: u64| {
+    let succeeds = |calls: u64| {
         let input = U256::from(calls).to_be_bytes_vec();
         let raw = ALICE.sign(TxEip1559 { gas_limit: TRANSACTION_GAS, ..call(0, contract, 0, &input) });
-        chain.clone().make_block(&[raw]).block.header.gas_used
+        chain.clone().make_block(&[raw]).block.transactions[0].is_success
     };
-    let as_on_ethereum = gas_of(180) - gas_of(179);
-    assert!((2600..2700).contains(&as_on_ethereum));
-    assert_eq!(gas_of(200) - gas_of(199), as_on_ethereum + 18 * 768);
+    let most = EXTRA_GAS / (18 * 768);
+    assert!(succeeds(most) && !succeeds(most + 1));
+}
+
+/// The gateway makes only these two checks, and the operator pays L1 for a transaction that the kernel refuses.
+#[test]
+fn a_transaction_that_passes_the_checks_runs() {
+    let (chain, _) = priced_chain(b"");
+    let (fees, account) = (chain.fees(), chain.account(ALICE.address()));
+    let requests = [call(0, CAROL, 0, b""), withdraw(0, 1, RECEIVER)];
+    for (gas_limit, price, tip) in [(30_000, 2, 0), (30_000, 9, 1), (100_000, 2, 0), (1 << 25, 5, 0), (1 << 28, 3, 3)] {
+        for request in requests.clone() {
+            let max_priority_fee_per_gas = (tip * GWEI).into();
+            let unsigned = TxEip1559 { max_priority_fee_per_gas, value: FUNDS, ..paying(gas_limit, price, request) };
+            let decode = |unsigned| Transaction::decode(ALICE.sign(unsigned), &chain.config).unwrap();
+            let value = FUNDS - (decode(unsigned.clone()).cost(&fees) - FUNDS);
+            let transaction = decode(TxEip1559 { value, ..unsigned });
+            assert_eq!(transaction.check_fees(&fees).and(transaction.check_sender(&account, &fees)), Ok(()));
+            assert_eq!(chain.builder().execute(transaction), Ok(()), "{gas_limit} gas at {price} gwei");
+        }
+    }
 }

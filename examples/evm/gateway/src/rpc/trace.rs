@@ -56,7 +56,7 @@ impl<'a, 's> Subject<'a, 's> {
                 trace.selfdestruct_transferred_value = Some(balance);
             }
         }
-        // A transaction can also fail after its last call, for the fees of its withdrawals.
+        // A transaction can also fail after its last call, for its withdrawals or its slow opcodes.
         if let (ExecutionResult::Revert { output, .. }, [CallTraceNode { trace, .. }, ..]) =
             (&result, &mut inspector.traces_mut().nodes_mut()[..])
         {

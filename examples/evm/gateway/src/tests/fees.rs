@@ -195,3 +195,16 @@ async fn a_gateway_serves_rebuilds_and_traces_both_versions() {
         }
     }
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_changed_base_fee_and_waiting_withdrawals_get_a_block() {
+    let world = World::with_l1_costs().await;
+    tokio::spawn(crate::ticks::run(world.gateway.clone(), 0, 0));
+    world.load(Resource::Computation, 30);
+    world.until(|world| world.fake().chain.head.header.base_fee_per_gas == Some(4 * BASE_FEE)).await;
+
+    let queue = withdrawal::Queue { first: 0, end: 1, block: 1 };
+    world.fake().chain.values.insert(withdrawal::QUEUE_PATH.into(), alloy_rlp::encode(queue));
+    let number = world.make_block(&[]).block.header.number;
+    world.until(|world| world.fake().chain.head.header.number == number + 2).await;
+}
