@@ -24,6 +24,9 @@ enum wrapped_option {
     WRAPPED_LEAVE = 1 << 0,
     WRAPPED_NEW_COMMITTEE = 1 << 1,
     WRAPPED_ISOLATE = 1 << 2, /* a level has one transaction or direct message */
+    /* Only for the simulated L1, which begins anew at each start and then gives the guest all earlier pre-blocks again. The guest's
+     * time comes from those alone, so it is the same at each start. */
+    WRAPPED_REPLAYS = 1 << 3,
 };
 
 /* The default limit of a run. Etherlink takes up to 1.4e10 steps for a transaction near its gas limit. */

@@ -81,6 +81,7 @@ static enum status wrap(uint8_t **data,
         return error_line_set(error, ERR_CONFIG, "--setup: %s", reason.text);
     for (size_t i = 0; i < WRAP_SETUP_WARNINGS; i++)
         if (setup.warnings[i].text[0] != '\0') log_warn("--setup: %s", setup.warnings[i].text);
+    request.flags |= WRAPPED_REPLAYS;
     request.setup = (struct bytes){setup.data, setup.len};
     const enum status status =
         wrap_kernel(data, len, (struct bytes){guest, *len}, &request, &reason);

@@ -53,8 +53,8 @@ static enum status check_request(const struct wrap_request *request, struct erro
 {
     const bool leaves = (request->flags & WRAPPED_LEAVE) != 0;
 
-    CHECK((request->flags & ~(uint32_t)(WRAPPED_LEAVE | WRAPPED_NEW_COMMITTEE | WRAPPED_ISOLATE)) ==
-          0);
+    CHECK((request->flags & ~(uint32_t)(WRAPPED_LEAVE | WRAPPED_NEW_COMMITTEE | WRAPPED_ISOLATE |
+                                        WRAPPED_REPLAYS)) == 0);
     if (request->steps == 0 || request->steps > WRAP_STEPS_MAX)
         return error_line_set(error, ERR_CONFIG, "--steps: expected 1 to %" PRIu64, WRAP_STEPS_MAX);
     if (leaves && (request->flags & WRAPPED_NEW_COMMITTEE) != 0)

@@ -11,6 +11,7 @@
 void clock_start(uint32_t first_id)
 {
     progress.time = progress.anchor_time = progress.l1_time;
+    if ((progress.options.flags & WRAPPED_REPLAYS) != 0) progress.time = 0;
     progress.anchor_level = progress.l1_level;
     progress.level = (uint32_t)u64_minus(progress.l1_level, first_id == 0);
     progress.next_id = first_id;
@@ -37,7 +38,7 @@ static uint64_t find_level(void)
 
     if (seconds == 0) return (uint64_t)progress.level + 1;
     if (progress.block_seconds > 0) seconds = u64_min(seconds, progress.block_seconds);
-    return progress.anchor_level + (progress.time - progress.anchor_time) / seconds;
+    return progress.anchor_level + u64_minus(progress.time, progress.anchor_time) / seconds;
 }
 
 /* Start, Info and End count as read, because an access out of bounds loses the record of those reads. */
@@ -47,7 +48,8 @@ static uint32_t find_unused_id(void)
     return (uint32_t)u64_max(progress.next_id, progress.first_id + PLACE_FIRST) + 1;
 }
 
-/* An item tells the true level at its time, so the guest's level does not drift far from L1's. */
+/* An item tells the true level at its time, so the guest's level does not drift far from L1's. Only in a replay is a time before the
+ * anchor. It then counts no levels, or the guest's would stand still until L1 had caught up. */
 void clock_begin_level(const struct queue_entry *entry)
 {
     const uint32_t id = find_unused_id();
@@ -56,7 +58,7 @@ void clock_begin_level(const struct queue_entry *entry)
     progress.time = u64_max(progress.time, entry->time);
     if (entry->item > 0 && entry->time > 0) {
         progress.anchor_level = entry->l1_level;
-        progress.anchor_time = entry->time;
+        progress.anchor_time = u64_max(progress.anchor_time, entry->time);
         measure_blocks(entry);
     }
     progress.level =

@@ -5,6 +5,7 @@
 #include "rollup-kernel/kernel/bridge.h"
 #include "rollup-kernel/kernel/host.h"
 #include "rollup-kernel/kernel/storage.h"
+#include "rollup-kernel/kernel/wrapper/progress.h"
 #include "rollup-kernel/kernel/wrapper_hooks.h"
 
 #define HEAD_BYTES          2u
@@ -160,6 +161,8 @@ static void add_item(const struct dsn_item *item)
     complete_entry();
     tail.open.item = item->number;
     tail.open.time = reader_u64(&reader);
+    if ((progress.options.flags & WRAPPED_REPLAYS) != 0 && item->number <= item->preblock->delayed)
+        tail.open.time = item->preblock->timestamp / 1000; /* that pre-block has ordered the item */
     tail.open.l1_level = reader_u32(&reader);
     reader_copy(&reader, &tail.open.predecessor, sizeof tail.open.predecessor);
     while (reader.left > 0) {

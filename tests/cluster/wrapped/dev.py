@@ -8,6 +8,7 @@ import os
 import pathlib
 import struct
 import sys
+import time
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[3]))
 from tests.lib.dev_network import Dev, fails, finalize, start_dev
@@ -25,6 +26,12 @@ def on_l1(dev: Dev, path: str) -> bytes:
     return bytes.fromhex(json.loads(answer_of(url)) or "")
 
 
+def clock(dev: Dev) -> tuple[int, int]:
+    """The time and the number of the guest's last level."""
+    seconds, _, _, number = struct.unpack_from("<QQII", on_l1(dev, "/dsn/wrapper"), 152)
+    return seconds, number
+
+
 def expect_messages(dev: Dev) -> None:
     """A transaction, and three direct messages in two items."""
     until(lambda: on_l1(dev, "/count") == struct.pack("<I", 4), 60, dev.process.tail)
@@ -32,6 +39,7 @@ def expect_messages(dev: Dev) -> None:
 
 
 def test(args: argparse.Namespace, directory: pathlib.Path, started: list[Dev]) -> None:
+    begun = int(time.time())
     os.environ["DSN_LEVEL"] = "plain"  # meant for dsn submit
     start = functools.partial(start_dev, args.build, directory, started, "--nodes", 1)
     (directory / preimage_name(PAGE)).write_bytes(PAGE)
@@ -49,13 +57,23 @@ def test(args: argparse.Namespace, directory: pathlib.Path, started: list[Dev]) 
     answer_of(injection, ["41", frame + "0041"])
     until(lambda: f"2 {PLAIN}" in dev.process.log.read_text(), 60, dev.process.tail)
     check(dev.process.log.read_text().count(PLAIN) == 1, dev.process.tail())
+    seconds, _ = clock(dev)
+    check(begun <= seconds <= time.time(), f"the guest's time is {seconds}, and the test began at {begun}")
     dev.stop()
     step("the direct messages of a request share a block, and plain ones get a warning")
+
+    until(lambda: time.time() > seconds + 2, 10, "the time goes on")
+    dev = start("--kernel", args.build / GUEST).ready()
+    expect_messages(dev)
+    head = json.loads(answer_of(f"http://127.0.0.1:{dev.base + 3}/global/tezos_level"))
+    check(clock(dev)[0] == seconds and clock(dev)[1] <= head, f"{clock(dev)}: expected {seconds}, and at most {head}")
+    dev.stop()
+    step("a second start gives the guest the same time, and no level number beyond L1's")
 
     dev = start("--kernel", args.build / GUEST, "--level", "count", "--steps", 123456789, "--isolate").ready()
     expect_messages(dev)
     options = struct.unpack_from("<IQI", on_l1(dev, "/dsn/wrapper"), 12)
-    check(options == (4, 123456789, 0), f"flags, steps and seconds: {options}")
+    check(options == (4 | 8, 123456789, 0), f"flags, steps and seconds: {options}")
     injection = f"http://127.0.0.1:{dev.base + 3}/local/batcher/injection"
     answer_of(injection, [frame + "0940"] * 16 + [frame + "0941"])  # the last recursion overflows the native stack
     until(lambda: on_l1(dev, "/count") == struct.pack("<I", 4 + 17), 60, dev.process.tail)
