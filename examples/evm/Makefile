@@ -1,6 +1,7 @@
 # make:     build/kernel.wasm and build/evm-gateway
 # make run: both on `dsn dev`, until Ctrl-C. A `make` beside it puts a changed kernel in, and `make clean` forgets the chain.
-#           GATEWAY_FLAGS="--idle-blocks 5" gives the gateway further flags.
+#           GATEWAY_FLAGS="--idle-blocks 5" gives the gateway further flags, and SETUP_FILE replaces setup.yaml.
+#           The first start needs npm for the standard contracts.
 #
 # DSN is a clone, built in BUILD, or the installed SDK, PREFIX/lib/dsn/sdk. With the SDK, the Rust on PATH must be recent
 # and have the target wasm32-unknown-unknown.

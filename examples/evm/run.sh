@@ -3,7 +3,7 @@
 # What `make run` does after the build: runs `dsn dev` and the gateway, until Ctrl-C or until one of them exits.
 set -euo pipefail
 [ $# -eq 6 ] || { sed -n '2s/^# /usage: /p' "$0" >&2; exit 2; }
-dsn=$1 data=$2 rpc_port=$3 port_base=$4 sequencer_port=$5 rollup_port=$6
+dsn=$1 data=$2 rpc_port=$3 port_base=$4 sequencer_port=$5 rollup_port=$6 setup=${SETUP_FILE:-setup.yaml}
 [ -x "$dsn" ] || { echo "run: $dsn does not exist; run \`make programs\` in DSN's folder" >&2; exit 2; }
 
 started=()
@@ -25,17 +25,18 @@ start() {
 }
 
 mkdir -p "$data"
-start "$dsn" dev --kernel build/kernel.wasm --setup setup.yaml --data-dir "$data/network" --port-base "$port_base" \
+start "$dsn" dev --kernel build/kernel.wasm --setup "$setup" --data-dir "$data/network" --port-base "$port_base" \
     --sequencer-port "$sequencer_port" --rollup-port "$rollup_port"
 explorer=$url
 read -ra gateway_flags <<<"${GATEWAY_FLAGS:-}"
 start build/evm-gateway --sequencer "http://127.0.0.1:$sequencer_port" --listen "127.0.0.1:$rpc_port" --data "$data/gateway" \
-    "${gateway_flags[@]}"
+    --rpc.allow-unprotected-txs "${gateway_flags[@]}"
+scripts/standard-contracts.sh "$url" || true # it has said why, and the chain is of use without them
 
 request='{"jsonrpc": "2.0", "id": 1, "method": "eth_chainId"}'
 chain_id=$(curl -sS --noproxy '*' -H 'Content-Type: application/json' -d "$request" "$url" | grep -o '0x[0-9a-f]*')
 printf '\nFunded accounts and their private keys, which everybody knows:\n\n'
-awk '$4 == "key" { key = $5 } sub(".*/evm/accounts/", "0x") && key { print "  " $1, key; key = "" }' setup.yaml
+awk '$4 == "key" { key = $5 } sub(".*/evm/accounts/", "0x") && key { print "  " $1, key; key = "" }' "$setup"
 printf '\nRPC URL   %s\nChain id  %u\nDSN       %s\n\nCtrl-C stops everything.\n' "$url" "$chain_id" "$explorer"
 
 while kill -0 "${started[0]}" 2>/dev/null && kill -0 "${started[1]}" 2>/dev/null; do
