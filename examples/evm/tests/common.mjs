@@ -73,6 +73,7 @@ export class Chain {
 
 export class Sender {
   constructor(key) {
+    this.key = key;
     this.account = privateKeyToAccount(key);
     this.address = this.account.address.toLowerCase();
     this.nonce = 0;

@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import {decodeEventLog, getContractAddress, keccak256, numberToHex, slice} from 'viem';
 import {Chain, Sender, URL, artifact} from './common.mjs';
-import {Generator, SLOTS} from './transactions.mjs';
+import {Generator, PRICE, SLOTS} from './transactions.mjs';
 
 const [seed, rounds] = process.argv.slice(2).map(Number);
 const rollup = new Chain(URL);
@@ -64,8 +64,34 @@ async function compareTraces(hash, gasUsed) {
   });
 }
 
+/** With anvil's newest. Returns the receipts. */
+async function compareBlock(block) {
+  const receipts = [];
+  for (const hash of block.transactions) {
+    receipts.push(await same(`receipt of ${hash}`, (chain) => receiptOf(chain, hash)));
+    if (tracesLeft-- > 0) await compareTraces(hash, receipts.at(-1).gasUsed);
+  }
+  await same(`block ${block.number}`, async (chain) => only(
+    chain === rollup ? block : await anvil.call('eth_getBlockByNumber', 'latest', false),
+    'transactions', 'transactionsRoot', 'receiptsRoot', 'logsBloom', 'gasUsed'));
+  return receipts;
+}
+
+/** The results are equal, and the rollup may take more gas. */
+async function comparePrecompiles(block) {
+  const receipts = [];
+  for (const hash of block.transactions) {
+    const [ours, theirs] = await Promise.all([rollup, anvil].map((chain) => receiptOf(chain, hash)));
+    const [result, expected] = [ours, theirs].map(({logs}) => only(decodeEventLog({abi, ...logs[0]}).args, 'success', 'output'));
+    assert.deepEqual({[hash]: result}, {[hash]: expected});
+    assert.ok(BigInt(ours.gasUsed) >= BigInt(theirs.gasUsed), `${hash} is cheaper than on anvil`);
+    receipts.push({...ours, ...result});
+  }
+  return receipts;
+}
+
 /** Sends them all at once, and returns their receipts. */
-async function run(transactions) {
+async function run(transactions, compare = compareBlock) {
   const raws = await Promise.all(transactions.map(([sender, fields]) => sender.sign(fields)));
   const hashes = raws.map((raw) => keccak256(raw));
   const numbers = await Promise.all(raws.map(async (raw) => Number((await rollup.send(raw)).blockNumber)));
@@ -74,15 +100,10 @@ async function run(transactions) {
     const block = await rollup.call('eth_getBlockByNumber', numberToHex(number), false);
     for (const hash of block.transactions) await anvil.call('eth_sendRawTransaction', raws[hashes.indexOf(hash)]);
     await anvil.call('evm_mine');
-    for (const hash of block.transactions) {
-      const at = hashes.indexOf(hash);
-      receipts[at] = await same(`receipt of ${raws[at]}`, (chain) => receiptOf(chain, hash));
-      record(transactions[at][1], receipts[at]);
-      if (tracesLeft-- > 0) await compareTraces(hash, receipts[at].gasUsed);
-    }
-    await same(`block ${number}`, async (chain) => only(
-      chain === rollup ? block : await anvil.call('eth_getBlockByNumber', 'latest', false),
-      'transactions', 'transactionsRoot', 'receiptsRoot', 'logsBloom', 'gasUsed'));
+    (await compare(block)).forEach((receipt, n) => {
+      const at = hashes.indexOf(block.transactions[n]);
+      record(transactions[at][1], receipts[at] = receipt);
+    });
   }
   return receipts;
 }
@@ -106,7 +127,7 @@ async function compareCall({to, data, value, gas}) {
 }
 
 async function compareState() {
-  for (const address of [...senders.map((sender) => sender.address), ...generator.strangers, ...contracts]) {
+  for (const address of [...senders.map((sender) => sender.address), ...generator.strangers, ...generator.delegators(), ...contracts]) {
     await same(`account ${address}`, async (chain) => ({
       balance: BigInt(await chain.call('eth_getBalance', address, 'latest')) + (fees.get(chain)[address] ?? 0n),
       nonce: await chain.call('eth_getTransactionCount', address, 'latest'),
@@ -124,25 +145,33 @@ for (const {address} of senders) {
   await rollup.receipt(await rollup.fund(address));
   await anvil.call('anvil_setBalance', address, await rollup.call('eth_getBalance', address, 'latest'));
 }
-await run(['Workload', 'Token'].map((name) => [senders[0], {data: artifact(name).bytecode, gas: 3_000_000n}]));
+await run(['Workload', 'Token'].map((name) => [senders[0], {data: artifact(name).bytecode, gas: 3_000_000n, gasPrice: PRICE}]));
 
-const precompiles = await run(generator.precompileCalls().map((call, n) => [senders[n % senders.length], generator.envelope(call)]));
-for (const [n, {logs}] of precompiles.entries()) {
-  const {success, output} = decodeEventLog({abi, ...logs[0]}).args;
-  assert.ok(success && output !== '0x', `precompile call ${n} returned nothing`);
+// This sender has code from now on.
+const own = senders.at(-1);
+await run([[own, {to: own.address, data: generator.encode('store', 1, 1), maxFeePerGas: PRICE, maxPriorityFeePerGas: PRICE,
+  authorizationList: [await own.account.signAuthorization({address: workload, chainId: 0, nonce: 1})]}]]);
+own.nonce++;
+
+for (const areValid of [true, false, false]) {
+  const calls = await Promise.all(generator.precompileCalls(areValid).map((call) => generator.envelope(call)));
+  const results = await run(calls.map((fields, n) => [senders[n % senders.length], fields]), comparePrecompiles);
+  results.forEach(({success, output}, n) => assert.ok(!areValid || (success && output !== '0x'), `precompile call ${n} returned nothing`));
 }
 
 for (let round = 0; round < rounds; round++) {
-  const actions = Array.from({length: 20}, () => generator.envelope(generator.action(), true));
-  if (round === 1) actions.push(generator.envelope(generator.longCreation()));
+  for (const each of generator.authorities) each.nonce = await rollup.number('eth_getTransactionCount', each.address, 'latest');
+  const actions = await Promise.all(Array.from({length: 20}, () => generator.envelope(generator.action(), true)));
+  if (round === 1) actions.push(await generator.envelope(generator.longCreation()));
   for (const fields of actions.slice(0, 5)) await compareCall(fields);
   const receipts = await run(actions.map((fields) => [generator.random.pick(senders), fields]));
   actions.forEach((fields, n) => remember(fields, receipts[n]));
 }
 await compareState();
 
-for (const name of ['type 0', 'type 1', 'type 2', 'successes', 'reverts', 'out of gas', 'creations']) {
+for (const name of ['type 0', 'type 1', 'type 2', 'type 4', 'successes', 'reverts', 'out of gas', 'creations']) {
   assert.ok(counts[name] > 0, `no ${name} in ${rounds} rounds`);
 }
+assert.ok(generator.authorities.some(({nonce}) => nonce > 0), `no delegation in ${rounds} rounds`);
 assert.ok(answeredCalls > 0, `no eth_call had a result in ${rounds} rounds`);
 console.log(`seed ${seed}: ${contracts.length} contracts are equal, after ${JSON.stringify(counts)}`);

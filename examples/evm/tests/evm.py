@@ -6,9 +6,10 @@ import random
 import re
 import shutil
 import subprocess
+import threading
 
 from tests.lib.harness import ROOT, check, die_with_parent, free_port_base, until
-from tests.lib.web import send
+from tests.lib.web import answer_of, send
 from tests.lib.wrapped import WrappedRollup
 
 EXAMPLE = ROOT / "examples/evm"
@@ -18,9 +19,14 @@ TOOLS = ROOT / "build/evm-tools"
 FUNDED = re.findall(r"# key (0x\w+)\n.*\n.*/evm/accounts/(\w+)", SETUP.read_text())
 KEYS, ADDRESSES = [key for key, _ in FUNDED], ["0x" + address for _, address in FUNDED]
 WITHDRAWALS = "0xff00000000000000000000000000000000000001"
-MUTEZ = 10**12
+GWEI, MUTEZ, TEZ = 10**9, 10**12, 10**18
+ADMIN = "KT1RhQpaVtZFWFyYrEEX5cMDCWEKqWXx7694"
+# For a benchmark of speed, in which the load must not raise the base fee.
+HIGHEST_TARGETS = {"gas_per_second": 10**9, "bytes_per_second": 10**8, "state_bytes_per_second": 10**8}
+DEPOSIT = json.loads((EXAMPLE / "deposit.json").read_text())
 # Offline, Foundry downloads no compiler and looks up no selector. Hardhat reaches out only from a terminal.
 VARIABLES = {"FOUNDRY_OFFLINE": "true", "FOUNDRY_SOLC": str(TOOLS / "bin/solc"), "NO_COLOR": "1",
+             "npm_config_userconfig": os.environ.get("npm_config_userconfig", os.path.expanduser("~/.npmrc")),
              "CARGO_TARGET_DIR": os.environ.get("CARGO_TARGET_DIR", str(ROOT / "build/evm-target"))}
 
 
@@ -37,6 +43,12 @@ def build():
         check(subprocess.run(command, env=environment(), check=False).returncode == 0, f"{command[0]} failed")
 
 
+def setup_text(text=None, **config):
+    """setup.yaml, or that text, with further numbers below /evm/config."""
+    return (text or SETUP.read_text()) + "".join(
+        f'  - set:\n      value: "{value:016x}"\n      to: /evm/config/{name}\n' for name, value in config.items())
+
+
 def word(value):
     """A number or an address, as an argument of a call."""
     return f"{int(str(value), 0):064x}"
@@ -46,17 +58,34 @@ def transfer_call(receiver, amount):
     return "0xa9059cbb" + word(receiver) + word(amount)
 
 
+def paid(receipt):
+    return int(receipt["gasUsed"], 16) * int(receipt["effectiveGasPrice"], 16) + int(receipt["l1Fee"], 16)
+
+
+def outbox(l1_url):
+    """The number and the mutez of each withdrawal that the simulated L1 has."""
+    calls = [message["message"]["transactions"][0]["parameters"]["args"]
+             for level in json.loads(answer_of(l1_url + "/local/outbox/pending")) for message in level["messages"]]
+    return [(int(number["int"]), int(rest["args"][1]["args"][-1]["int"])) for number, rest in calls]
+
+
+def send_as_admin(l1_url, payload, sender=ADMIN):
+    """`Right payload`, through the simulated L1."""
+    data = f"05080a{len(payload):08x}{payload.hex()}"
+    answer_of(l1_url + "/l1/transfer", {"sender": sender, "source": DEPOSIT["source"], "data": data})
+
+
 class Project:
     """A built copy of examples/evm/contracts, in which the tools run. `sources` are further contracts."""
 
     def __init__(self, folder, *sources):
-        self.folder = folder
+        self.folder, self.signing = folder, threading.Lock()
         shutil.copytree(EXAMPLE / "contracts", folder, ignore=shutil.ignore_patterns("node_modules", "out", "cache"))
         (folder / "node_modules").symlink_to(TOOLS / "node_modules")
         for source in sources:
             shutil.copy(source, folder / "src")
         shutil.copy(HERE / "signer.mjs", folder)
-        self.variables = {"HOME": str(folder), "KEYS": " ".join(KEYS)}
+        self.variables = {"HOME": str(folder), "KEYS": " ".join(KEYS), "ENTRY_POINT": str(TOOLS / "entry-point-0.7.0")}
         self.run("forge", "build")
         self.signer = subprocess.Popen(["node", "signer.mjs"], cwd=folder, stdin=subprocess.PIPE,
                                        stdout=subprocess.PIPE, text=True)
@@ -70,13 +99,18 @@ class Project:
               f"{' '.join(map(str, words))[:300]}: exit code {done.returncode}: {done.stdout}{done.stderr}")
         return (done.stdout + (done.stderr if fails else "")).strip()
 
+    def digest(self, raw):
+        return self.run("cast", "keccak", raw)
+
     def bytecode(self, name):
         return json.loads((self.folder / f"out/{name}.sol/{name}.json").read_text())["bytecode"]["object"]
 
-    def sign(self, key, nonce, to=None, data="0x", value=0, gas=2_000_000):
-        fields = {"key": key, "nonce": nonce, "to": to, "data": data, "value": str(value), "gas": gas}
-        print(json.dumps(fields), file=self.signer.stdin, flush=True)
-        raw = self.signer.stdout.readline().strip()
+    def sign(self, key, nonce, to=None, data="0x", value=0, gas=2_000_000, price=2 * GWEI, tip=0):
+        fields = {"key": key, "nonce": nonce, "to": to, "data": data, "value": str(value), "gas": gas,
+                  "price": str(price), "tip": str(tip)}
+        with self.signing:
+            print(json.dumps(fields), file=self.signer.stdin, flush=True)
+            raw = self.signer.stdout.readline().strip()
         check(raw, f"the signer refused {fields}")
         return raw
 
@@ -120,6 +154,30 @@ class Rpc:
         return receipt
 
 
+class Wallet:
+    """The funded account of that number, or another key's. It must not have sent anything."""
+
+    def __init__(self, project, rpc, number=None, key=None):
+        self.project, self.rpc, self.key, self.nonce = project, rpc, key or KEYS[number], 0
+        self.address = project.run("cast", "wallet", "address", key) if key else ADDRESSES[number]
+
+    def sign(self, *fields, **more):
+        self.nonce += 1
+        return self.project.sign(self.key, self.nonce - 1, *fields, **more)
+
+    def estimate(self, to=None, data="0x", value=0):
+        return self.rpc.number("eth_estimateGas", {"from": self.address, "to": to, "data": data, "value": hex(value)})
+
+    def prepare(self, *fields, **more):
+        """As ethers does: it offers twice the newest base fee, and the suggested tip."""
+        tip = self.rpc.number("eth_maxPriorityFeePerGas")
+        price = tip + 2 * int(self.rpc("eth_getBlockByNumber", "latest", False)["baseFeePerGas"], 16)
+        return self.sign(*fields, **more, gas=self.estimate(*fields, **more), price=price, tip=tip)
+
+    def transact(self, *fields, **more):
+        return self.rpc.transact(self.prepare(*fields, **more))
+
+
 class Crowd:
     """New accounts that have tez and tokens. The first funded account must not have sent anything."""
 
@@ -137,7 +195,8 @@ class Crowd:
         numbers, size = range(self.sent, self.sent + count), len(self.keys)
         self.sent += count
         receivers = (self.addresses[(n + random.Random(n).randrange(1, size)) % size] for n in numbers)
-        return [self.project.sign(self.keys[n % size], n // size, self.token, transfer_call(receiver, 1), gas=60_000)
+        return [self.project.sign(self.keys[n % size], n // size, self.token, transfer_call(receiver, 1), gas=60_000,
+                                  price=100 * GWEI)
                 for n, receiver in zip(numbers, receivers, strict=True)]
 
 
@@ -162,13 +221,28 @@ class Gateway(Rpc):
 
 
 class EvmRollup(WrappedRollup):
-    example = EXAMPLE
+    """`setup` is the text of a setup file, in the place of the example's."""
+
+    example, setup = EXAMPLE, None
 
     def wrap(self, *flags, version=1):
         wrapped = self.cluster.new_file("wrapped", ".wasm")
+        (setup := wrapped.with_suffix(".yaml")).write_text(self.setup or (self.example / SETUP.name).read_text())
         self.cluster.run(self.cluster.tool("dsn"), "kernel", "wrap", self.example / "build" / KERNEL.name, "--setup",
-                         self.example / SETUP.name, "--no-pace", "-o", wrapped, *flags)
+                         setup, "--no-pace", "-o", wrapped, *flags)
         return wrapped
+
+    def announce(self, wrapped):
+        """As the admin, with the root of the pages that `pack-kernel` writes. Returns the packed kernel."""
+        pages = self.cluster.new_file("pages", "")
+        packed = self.pack(wrapped, "--installer", pages)
+        shutil.copytree(pages, self.preimages, dirs_exist_ok=True, ignore=shutil.ignore_patterns("installer.wasm"))
+        send_as_admin(self.url, b"\0" + (pages / "installer.wasm").read_bytes()[-32:])
+        return packed
+
+    def has_kernel(self, packed):
+        path = "/kernel/boot.wasm"
+        return self.durable("length", path) == str(packed.stat().st_size) and self.value(path) == packed.read_bytes()
 
     def gateway(self, *flags):
         return Gateway(self.cluster.spawn, self.home, self.api, self.example / "build" / GATEWAY.name).start(*flags)

@@ -1,9 +1,9 @@
 """The gateway while L1 acts and programs fail, with four members that order none of L1's items."""
 
 import contextlib
-import json
 
 from crashes import crashes
+from standard import standard
 
 from examples.evm.tests import evm
 from examples.evm.tests.evm import ADDRESSES, KEYS
@@ -12,6 +12,7 @@ from tests.lib.web import answer_of, ask
 
 TEZOS_ACCOUNT = "tz1KqTpEZ7Yob7QbPE4Hy4Wo8fHG8LhKxZSx"
 HISTORY_PRUNED = 4444
+NOTICE_SECONDS = 4
 
 
 class Story:
@@ -20,6 +21,8 @@ class Story:
         cluster.make_committee()
         cluster.start_all("--init")
         self.rollup = evm.EvmRollup(cluster)
+        self.rollup.setup = evm.setup_text(evm.SETUP.read_text().partition("  # The senders of")[0],
+                                           upgrade_notice=NOTICE_SECONDS)
         self.rollup.originate("--bridge-timeout", 1)
         self.rollup.start_sequencer()
         self.rpc = self.rollup.gateway("--empty-blocks", 0)
@@ -78,7 +81,7 @@ def reorganize(story):
 
 def bridge(story):
     rpc, receiver = story.rpc, "0x" + "11" * 20
-    answer_of(story.rollup.url + "/l1/transfer", json.loads((evm.EXAMPLE / "deposit.json").read_text()))
+    answer_of(story.rollup.url + "/l1/transfer", evm.DEPOSIT)
     until(lambda: rpc.balance(receiver) == 10**6 * evm.MUTEZ, 60, "the deposit arrives")
     (listed,) = rpc("eth_getBlockByNumber", "latest", False)["withdrawals"]
     check((listed["address"], int(listed["amount"], 16)) == (receiver, 10**9), f"the block lists {listed}")
@@ -94,18 +97,13 @@ def bridge(story):
     for undo, mutez in ("true", 11), ("false", 12):
         relay = story.project.run("cast", "calldata", "relay(uint256,address,uint256,bytes,bool)", 0, evm.WITHDRAWALS,
                                   10**6, order(TEZOS_ACCOUNT), undo)
-        rpc.receipt(rpc("eth_sendRawTransaction", story.sign(workload, relay, mutez * evm.MUTEZ)))
+        rpc.receipt(rpc("eth_sendRawTransaction", story.sign(workload, relay, mutez * evm.MUTEZ, gas=10**8)))
     rpc.transact(story.sign(evm.WITHDRAWALS, order(TEZOS_ACCOUNT), 13 * evm.MUTEZ))
     resend = story.project.run("cast", "calldata", "resend(uint256)", 1)
     rpc.transact(story.sign(evm.WITHDRAWALS, resend, 10**6 * evm.MUTEZ))
 
-    def outbox():
-        calls = [message["message"]["transactions"][0]["parameters"]["args"]
-                 for level in json.loads(answer_of(story.rollup.url + "/local/outbox/pending"))
-                 for message in level["messages"]]
-        return [(int(number["int"]), int(rest["args"][1]["args"][-1]["int"])) for number, rest in calls]
-
-    until(lambda: outbox() == [(1, 12), (2, 13), (1, 12)], 60, lambda: f"the outbox has {outbox()}")
+    until(lambda: evm.outbox(story.rollup.url) == [(1, 12), (2, 13), (1, 12)], 60,
+          lambda: f"the outbox has {evm.outbox(story.rollup.url)}")
     check(rpc.balance(evm.WITHDRAWALS) == rpc.balance(workload) == 0, "withdrawn tez stays in the rollup")
     step("a deposit arrives, and the outbox has the two withdrawals that did not revert, and a resent one")
 
@@ -156,12 +154,37 @@ def prune(story):
               == HISTORY_PRUNED, 30, f"{method} says that history is pruned")
     check(short.tokens(story.token, ADDRESSES[4]) == 6, "the second gateway has another state")
     step("a second gateway with a short history answers error 4444 for older blocks")
+    short.process.kill()
+
+
+def upgrade(story):
+    rpc, rollup = story.rpc, story.rollup
+    story.nonce = rpc.number("eth_getTransactionCount", ADDRESSES[0], "latest")
+
+    def chain_time():
+        """Of a new block."""
+        receipt = rpc.transact(story.payment(ADDRESSES[4], 0))
+        return int(rpc("eth_getBlockByHash", receipt["blockHash"], False)["timestamp"], 16)
+
+    def is_installed():
+        has_kernel, now = rollup.has_kernel(packed), chain_time()
+        check(not has_kernel or now >= began + NOTICE_SECONDS, f"announced after {began}, and installed by {now}")
+        return has_kernel
+
+    wrapped, began = rollup.wrap("--steps", 30_000_000_001), chain_time()  # so the file differs
+    packed = rollup.announce(wrapped)
+    due = int.from_bytes(rollup.wait(lambda: rollup.value("/evm/upgrade"), "the upgrade is announced")[33:], "big")
+    check(due >= began + NOTICE_SECONDS, f"announced after {began}, and due at {due}")
+    rollup.wait(is_installed, "the kernel is installed")
+    story.wait_final()
+    check(rollup.figure("divergences_total") == 0, rollup.sequencer.tail())
+    step("an upgrade waits for its notice, and the chain goes on")
 
 
 def failures(world):
-    """Finality, a forced call, deposits and withdrawals, restarts, pruning, and crashes under traffic."""
+    """Finality, a forced call, the bridge, restarts, pruning, standard contracts, crashes, an upgrade."""
     (folder := world.directory / "failures").mkdir()
     with contextlib.closing(Cluster(folder, world.build, count=4)) as cluster:
         story = Story(world.project, cluster, world.args.long)
-        for chapter in reorganize, bridge, restart, prune, crashes:
+        for chapter in reorganize, bridge, restart, prune, standard, crashes, upgrade:
             chapter(story)

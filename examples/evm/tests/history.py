@@ -2,17 +2,19 @@
 
 import contextlib
 import json
+import signal
+import time
 
-from probes import WebSocket, creation, metric
-
-from examples.evm.tests import evm
+from examples.evm.tests import evm, loads
 from examples.evm.tests.evm import ADDRESSES, KEYS
 from examples.evm.tests.network import Network
+from examples.evm.tests.probes import WebSocket, metric
 from tests.lib.harness import Process, check, step, until
 from tests.lib.web import answer_of
 
-# Each call logs 2,000,000 bytes, and the kernel keeps 64 MiB of blocks.
-SHOUT, SHOUTS, GAS = creation("620186a05fa0" * 20), 36, 1 << 24
+SHOUTS, STORED_BYTES = 4, 1 << 20  # each of them logs 2,000,000 bytes
+TICK = "0x7f"
+DELETED = "the kernel has deleted blocks"
 
 
 def hashes(gateway, last):
@@ -24,31 +26,48 @@ def wait_whole(gateway, last):
           lambda: f"the gateway has every block up to {last}: {gateway.process.tail()}")
 
 
+def wait_deleted(network, number):
+    """The kernel keeps a block while the backlog of block bytes lasts, and deletes it with a later one."""
+    def is_deleted():
+        network.submit(TICK)
+        time.sleep(0.5)
+        return json.loads(answer_of(f"{network.sequencer}/v1/state?path=/evm/blocks/{number}"))["value"] is None
+
+    until(is_deleted, 120, f"the kernel deletes block {number}")
+
+
 def overrun(world, network, new_gateway):
-    """One pre-block makes more blocks than the kernel keeps, so no gateway ever sees the first ones."""
+    """One pre-block makes more blocks than the kernel usually keeps, while the second gateway is stopped."""
     sign, first, second = world.project.sign, network.rpc, new_gateway()
     paid = first.transact(sign(KEYS[1], 0, ADDRESSES[2], value=10**18))
     first.transact(sign(KEYS[1], 1, ADDRESSES[2], "0x" + "01" * 5000))  # in two parts
-    shout = first.transact(sign(KEYS[0], 0, data=SHOUT))["contractAddress"]
+    created = first.transact(sign(KEYS[0], 0, data=loads.LOGS))
+    second.receipt(created["transactionHash"])
     with contextlib.closing(WebSocket(second)) as subscriber:
         subscriber.ask("eth_subscribe", "newHeads")
+        second.process.signal(signal.SIGSTOP)
         # The setup file alone has the balance of the third key, which pays in one of the deleted blocks.
-        raws = [sign(KEYS[2], 0, ADDRESSES[3], value=5), *(sign(KEYS[0], n + 1, shout, gas=GAS) for n in range(SHOUTS))]
-        listed = b"".join(len(raw).to_bytes(2, "little") + raw for raw in (bytes.fromhex(raw[2:]) for raw in raws))
-        answer_of(f"http://127.0.0.1:{network.base + 2}/v1/transactions", listed)
+        raws = [sign(KEYS[2], 0, ADDRESSES[3], value=5),
+                *(sign(KEYS[0], n + 1, created["contractAddress"], gas=loads.GAS) for n in range(SHOUTS))]
+        network.submit(*raws)
+        sent = [world.project.digest(raw) for raw in (raws[0], raws[1], raws[-1])]
+        last = int(first.receipt(sent[-1])["blockNumber"], 16)
+        check(DELETED not in network.shown(), network.shown())
+        step("one pre-block does not outrun a running gateway")
+
+        wait_deleted(network, last - 1)
+        second.process.signal(signal.SIGCONT)
         while subscriber.receive():
             pass
-    check("the kernel has deleted blocks" in second.process.log.read_text(), second.process.tail())
-    step("the kernel has deleted unread blocks, and the gateway has closed a subscriber's socket")
+    check(DELETED in second.process.log.read_text(), second.process.tail())
+    step("the kernel has deleted blocks that a stopped gateway has not read, which has closed a subscriber's socket")
 
-    sent = [world.project.run("cast", "keccak", raw) for raw in (raws[0], raws[1], raws[-1])]
     for gateway in first, second:
         check(gateway("eth_getTransactionReceipt", paid["transactionHash"]) == paid, "an earlier receipt is gone")
         receipts = [until(lambda name=name, gateway=gateway: gateway("eth_getTransactionReceipt", name), 600,
                           second.process.tail) for name in sent]
         check([len(receipt["logs"]) for receipt in receipts] == [0, 20, 20], "a rebuilt block has other logs")
-    last = int(receipts[-1]["blockNumber"], 16)
-    step("both gateways have the earlier receipt, and have rebuilt the deleted blocks")
+    step("both gateways have the earlier receipt, and the second has rebuilt the deleted blocks")
 
     observed = new_gateway(port=network.base)
     for gateway in second, observed:
@@ -63,13 +82,13 @@ def overrun(world, network, new_gateway):
 def overrun_with_deposit(world, network, new_gateway, last):
     """The deposit is in no pre-block."""
     first = network.rpc
-    deposit = json.loads((evm.EXAMPLE / "deposit.json").read_text())
-    answer_of(f"http://127.0.0.1:{network.base + 3}/l1/transfer", deposit)
+    answer_of(network.l1 + "/l1/transfer", evm.DEPOSIT)
     until(lambda: first.balance("0x" + "11" * 20), 120, "the deposit arrives")
     shout = first("eth_getBlockByNumber", hex(last), True)["transactions"][-1]["to"]
-    for number in range(SHOUTS):
-        receipt = first.transact(world.project.sign(KEYS[0], SHOUTS + 1 + number, shout, gas=GAS))
-    last, late = int(receipt["blockNumber"], 16), new_gateway()
+    for number in range(2):
+        receipt = first.transact(world.project.sign(KEYS[0], SHOUTS + 1 + number, shout, gas=loads.GAS))
+    wait_deleted(network, (last := int(receipt["blockNumber"], 16)) - 1)
+    late = new_gateway()
     until(lambda: "name a gateway that has them in --peer" in late.process.log.read_text(), 600, late.process.tail)
     check(late.ask("eth_getBlockByNumber", "0x1", False)["error"]["code"] == 4444, "the gateway invents a block")
     wait_whole(late.start("--peer", first.url), last)
@@ -80,8 +99,9 @@ def overrun_with_deposit(world, network, new_gateway, last):
 def history(world):
     """No gateway loses a block when one submission overruns the kernel's blocks, and a new one gets them all."""
     with contextlib.ExitStack() as stack:
-        network = stack.enter_context(contextlib.closing(Network(world.build, world.directory / "history")))
-        network.start()
+        network = Network(world.build, world.directory / "history", stored_bytes=STORED_BYTES)
+        stack.callback(network.close)
+        network.start(GATEWAY_FLAGS="--empty-blocks 0")
 
         def spawn(words, name):
             stack.callback((process := Process(words, world.directory / f"{name}.log")).kill)

@@ -6,14 +6,13 @@ import re
 import time
 
 from examples.evm.tests import evm as example
-from examples.evm.tests.evm import ADDRESSES, KEYS, MUTEZ
+from examples.evm.tests.evm import ADDRESSES, KEYS, TEZ
 from tests.lib.harness import check, free_port_base, step
 from tests.lib.sandbox import COMMITMENT_LEVELS, get, local, request
 from tests.octez.bonds import fails
 from tests.octez.transfers import cpu_seconds, peak_mib
 
 TIMEOUT = 8  # T
-TEZ = 10**6 * MUTEZ
 TRANSFERS = int(os.environ.get("EVM_TRANSFERS", "60000"))
 BLOCK_TRANSFERS = 100
 OTHER_ROLLUP = "sr163Lv22CdE8QagCwf48PWDTquk6isQwv57"  # the hash of 20 zero bytes
@@ -190,7 +189,7 @@ def evm_transfers(world):
     check(TRANSFERS > 0 and TRANSFERS % BLOCK_TRANSFERS == 0, "EVM_TRANSFERS: expected a multiple of 100")
     example.build()
     world.prepare("reveal")
-    originate(world, example.SETUP.read_text())
+    originate(world, example.setup_text(**example.HIGHEST_TARGETS))
     world.start(member_flags=("--backlog-levels", 0, "--retain-for", world.url))
     node = next(process for process in world.l1.processes if process.log.stem == "operator-run_node")
     rpc = start_gateway(world)

@@ -18,11 +18,6 @@ def request(method, *params, number=1):
     return {"jsonrpc": "2.0", "id": number, "method": method, "params": params}
 
 
-def creation(code):
-    """The data of a transaction that deploys that code, which is hex."""
-    return f"0x61{len(code) // 2:04x}80600a5f395ff3{code}"
-
-
 def metric(gateway, name):
     text = answer_of(gateway.url + "/metrics").decode()
     return int(re.search(rf"^evm_gateway_{name} (\d+)$", text, re.MULTILINE)[1])

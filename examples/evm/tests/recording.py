@@ -2,7 +2,6 @@
 `make run-evm`. releases.py checks them."""
 
 import contextlib
-import json
 import re
 import shutil
 import subprocess
@@ -88,7 +87,7 @@ class Chain:
         self.adder = self.transact(data=ADDER)["contractAddress"]
         self.transact(ADDRESSES[1], value=10**18)
         self.add(3)
-        answer_of(node_url + "/l1/transfer", json.loads((evm.EXAMPLE / "deposit.json").read_text()))
+        answer_of(node_url + "/l1/transfer", evm.DEPOSIT)
         until(lambda: self.rpc.balance(DEPOSITED), 60, "the deposit arrives")
         self.withdraw()
         time.sleep(SYNC_SECONDS)  # the gateway writes the next block, and all before it, to the disk

@@ -3,44 +3,63 @@
 import contextlib
 import http.server
 import re
-import shutil
+import signal
 import threading
 
-from examples.evm.tests import evm, recording
+from examples.evm.tests import evm, recording, standard
+from examples.evm.tests.history import DELETED, hashes, wait_whole
 from examples.evm.tests.network import Network
 from examples.evm.tests.recording import Chain
 from tests.compat import mixed
 from tests.compat.recorded import Stage
 from tests.lib import release
 from tests.lib.harness import check, step, until
-from tests.lib.web import answer_of, send
+from tests.lib.web import send
 
-ADMIN = "KT1RhQpaVtZFWFyYrEEX5cMDCWEKqWXx7694"  # of the release's setup.yaml
+TRACERS = "callTracer", "prestateTracer"
 PROGRAMS = release.NODE, release.DSN, release.ROLLUP, release.SEQUENCER
 
+# Today's kernel replays the transactions of `dsn dev` with today's fees, which a header also records.
+BY_FEES = ("gasUsed", "cumulativeGasUsed", "l1Fee", "blockHash")
+BY_FEES_IN_HEADER = ("hash", "parentHash", "mixHash", "stateRoot", "receiptsRoot", "extraData", "gasLimit", "size",
+                     "parentBeaconBlockRoot")
 
-def timeless(value):
-    """`dsn dev` replays the transactions at a new time, so every release gives the blocks new hashes at each start."""
+
+def without_fees(value):
+    """A deposit's block has the time of the pre-block that ordered it, and no longer L1's."""
     if isinstance(value, list):
-        return [timeless(each) for each in value]
+        return [without_fees(each) for each in value]
     if not isinstance(value, dict):
         return value
-    left_out = ("hash", "parentHash", "mixHash", "stateRoot", "timestamp") if "parentHash" in value else ()
-    return {key: timeless(each) for key, each in value.items() if key not in (*left_out, "blockHash", "blockTimestamp")}
+    left_out = BY_FEES + (BY_FEES_IN_HEADER if "parentHash" in value else ())
+    left_out += ("timestamp",) if value.get("withdrawals") else ()
+    return {key: without_fees(each) for key, each in value.items() if key not in left_out}
+
+
+def check_replay(chain, answers):
+    """The sender's balances differ by exactly what the receipts' fees do."""
+    saved, expected = 0, []
+    for method, *params, old in answers:
+        if method == "eth_getBlockReceipts":
+            saved += sum(map(evm.paid, old)) - sum(map(evm.paid, chain.rpc(method, *params)))
+        if method == "eth_getBalance" and params[0] == evm.ADDRESSES[0]:
+            old = hex(int(old, 16) + saved)
+        if method != "eth_getBlockByHash":
+            expected.append([method, *params, without_fees(old)])
+    chain.check_answers(expected)
 
 
 def stored(world):
-    """`make run` continues the recorded directory of release 0.3.0, with the same transactions, results and states."""
+    """`make run` continues the recorded directory of release 0.3.0, with the same transactions, times and results."""
     stage = Stage(mixed.unpack(release.FOURTH, "evm", world.directory / "stored"), world.build, world.build,
                   release.FOURTH)
     facts = stage.recall()
     with contextlib.closing(Network(world.build, stage.directory / "run")) as network:
         network.start()
         chain = Chain(world.project, network.rpc, facts["adder"])
-        last = max(int(each[1], 16) for each in facts["answers"] if each[0] == "eth_getBlockByNumber")
-        until(lambda: network.rpc.height() >= last, 60, f"today's kernel makes block {last} again")
-        chain.check_answers([[*request, timeless(old)] for *request, old in facts["answers"]
-                             if request[0] != "eth_getBlockByHash"])
+        until(lambda: network.rpc("eth_getCode", standard.SAFE_FACTORY, "latest") != "0x", 60,
+              "the standard contracts follow the recorded blocks")
+        check_replay(chain, facts["answers"])
         check((chain.add(1), chain.withdraw()) == (8, 2), "the contract or the withdrawals began anew")
     usage = world.project.run(evm.GATEWAY, "--help")
     missing = [flag for flag in facts["flags"] if flag not in recording.flags(usage)]
@@ -65,16 +84,30 @@ class Proxy(http.server.BaseHTTPRequestHandler):
         pass
 
 
-def install(rollup, kernel):
-    """As the guide does: the admin sends the root of the pages that `pack-kernel` writes."""
-    pages = rollup.cluster.new_file("pages", "")
-    packed = rollup.pack(kernel, "--installer", pages)
-    root = b"\0" + (pages / "installer.wasm").read_bytes()[-32:]
-    shutil.copytree(pages, rollup.preimages, dirs_exist_ok=True)
-    answer_of(rollup.url + "/l1/transfer", {"sender": ADMIN, "source": recording.TEZOS_ACCOUNT,
-                                            "data": "05080a00000021" + root.hex()})
-    rollup.wait(lambda: rollup.durable("length", "/kernel/boot.wasm") == str(packed.stat().st_size)
-                and rollup.value("/kernel/boot.wasm") == packed.read_bytes(), "today's kernel is installed")
+def traces(rpc, last):
+    blocks = (rpc("eth_getBlockByNumber", hex(number), False) for number in range(last + 1))
+    return {name: [rpc("debug_traceTransaction", name, {"tracer": tracer}) for tracer in TRACERS]
+            for block in blocks for name in block["transactions"]}
+
+
+def recovery_gas(chain):
+    """What the trace of a new transaction shows for its call of ecrecover."""
+    name = chain.transact(data="0x5f5f60805f60015afa00")["transactionHash"]
+    return int(chain.rpc("debug_traceTransaction", name, {"tracer": "callTracer"})["calls"][0]["gasUsed"], 16)
+
+
+def check_rebuild(chain, rollup, stopped, upgraded_at):
+    """The stopped gateway has missed blocks of both kernels, which today's has deleted."""
+    rpc = chain.rpc
+    until(lambda: chain.add(0, padding=5000) and rollup.optimistic(f"/evm/blocks/{upgraded_at + 2}") is None, 120,
+          "the kernel deletes its first blocks")
+    last = rpc.height()
+    stopped.process.signal(signal.SIGCONT)
+    wait_whole(stopped, last)
+    check(DELETED in stopped.process.log.read_text(), stopped.process.tail())
+    check(hashes(stopped, last) == hashes(rpc, last), "the rebuilt blocks differ")
+    check(traces(stopped, last) == traces(rpc, last), "the rebuilt blocks have other traces")
+    step("a gateway that was stopped has rebuilt the blocks of both kernels")
 
 
 def upgraded(world):
@@ -85,6 +118,7 @@ def upgraded(world):
         cluster = stage.new_members()
         rollup = evm.EvmRollup(cluster)
         rollup.example = example
+        rollup.setup = evm.setup_text((example / evm.SETUP.name).read_text(), stored_bytes=8000)  # for today's kernel
         rollup.originate()
         cluster.start_all("--init", "--bridge-node-url", rollup.url)
         rollup.start_sequencer()
@@ -113,10 +147,21 @@ def upgraded(world):
               f"the gateway did not use its stored history; it read the blocks {sorted(proxy.blocks)}")
         step("today's gateway has the release's history, and today's programs serve its kernel")
 
-        answers = chain.answers()
-        install(rollup, rollup.wrap("--steps", 30_000_000_001))  # so the file differs, even if no source does
-        check((chain.add(2, padding=5000), chain.withdraw()) == (10, 2), "the contract or the withdrawals began anew")
+        stopped = rollup.gateway("--empty-blocks", 0)
+        stopped.process.signal(signal.SIGSTOP)
+        check(recovery_gas(chain) == 3000, "the release's kernel has another price for ecrecover")
+        chain.withdraw()
+        until(lambda: gateway.height("finalized") == gateway.height(), 60, "every block is final")
+        answers, upgraded_at = chain.answers(), gateway.height()
+        traced = traces(gateway, upgraded_at)
+        rollup.setup = None
+        packed = rollup.announce(rollup.wrap())  # the release's kernel has no notice
+        rollup.wait(lambda: rollup.has_kernel(packed), "today's kernel is installed")
+        check((chain.add(2, padding=5000), chain.withdraw()) == (10, 3), "the contract or the withdrawals began anew")
+        check(recovery_gas(chain) > 3000, "today's kernel has the release's price for ecrecover")
         until(lambda: gateway.height("finalized") == gateway.height(), 60, "every block is final")
         chain.check_answers(answers)
+        check(traces(gateway, upgraded_at) == traced, "the release's blocks have other traces")
         check(rollup.figure("divergences_total") == 0, rollup.sequencer.tail())
         step("today's kernel continues the chain")
+        check_rebuild(chain, rollup, stopped, upgraded_at)

@@ -1,13 +1,14 @@
 // The gateway's methods, as geth answers them.
 import assert from 'node:assert/strict';
 import test from 'node:test';
-import {concat, encodeErrorResult, encodeFunctionData, keccak256, numberToHex, pad, parseEther, parseGwei, size, toRlp} from 'viem';
+import {concat, encodeErrorResult, encodeFunctionData, keccak256, numberToHex, pad, parseAbi, parseEther, parseGwei, size, toRlp} from 'viem';
 import WebSocket from 'ws';
 import {Chain, URL, artifact, post, until} from './common.mjs';
 
 const BASE_FEE = parseGwei('1');
 const BYTE_FEE = 10n ** 12n;
 const FEE_ACCOUNT = pad('0x0fee', {size: 20});
+const WITHDRAWALS = '0xff00000000000000000000000000000000000001';
 const NOBODY = pad('0xdead', {size: 20});
 const UNKNOWN_HASH = keccak256('0x01');
 
@@ -19,6 +20,7 @@ const creator = await chain.sender('rpc');
 const {contractAddress: workload} = await chain.send(creator.sign({data: bytecode}));
 const call = (functionName, ...args) => ({to: workload, data: encodeFunctionData({abi, functionName, args})});
 const transact = (...words) => chain.send(creator.sign(call(...words)));
+const withdraw = encodeFunctionData({abi: parseAbi(['function withdraw(string)']), args: ['tz1KqTpEZ7Yob7QbPE4Hy4Wo8fHG8LhKxZSx']});
 const noted = (logs) => logs.map((log) => Number(log.topics[1]));
 
 async function refused(code, message, method, ...params) {
@@ -66,32 +68,65 @@ test('an earlier block has its own state', async () => {
   await refused(-32000, /header not found/, 'eth_getBalance', NOBODY, '0xffffff');
 });
 
-test('a sender pays for gas and for L1 bytes, and the fee account gets both', async () => {
-  const raw = await creator.sign({to: NOBODY, value: 7n, maxPriorityFeePerGas: 5n});
-  const receipt = await chain.send(raw);
-  const change = async (address) => BigInt(await chain.call('eth_getBalance', address, receipt.blockNumber)) -
-    BigInt(await chain.call('eth_getBalance', address, hex(receipt.blockNumber - 1)));
-  const l1Fee = BYTE_FEE * BigInt(size(raw));
-  assert.deepEqual([receipt.gasUsed, receipt.effectiveGasPrice, receipt.l1Fee].map(BigInt), [21_000n, BASE_FEE + 5n, l1Fee]);
-  const fee = 21_000n * (BASE_FEE + 5n) + l1Fee;
-  assert.deepEqual(await Promise.all([creator.address, NOBODY, FEE_ACCOUNT].map(change)), [-fee - 7n, 7n, fee]);
+test('a sender pays the larger of its gas and its L1 bytes, and the fee account gets that', async () => {
+  /** `expected` gives gasUsed and l1Fee for the cost of the bytes. */
+  async function pay(gas, price, expected) {
+    const raw = await creator.sign({to: NOBODY, value: 7n, gas, maxFeePerGas: price, maxPriorityFeePerGas: price});
+    const receipt = await chain.send(raw);
+    const change = async (address) => BigInt(await chain.call('eth_getBalance', address, receipt.blockNumber)) -
+      BigInt(await chain.call('eth_getBalance', address, hex(receipt.blockNumber - 1)));
+    const [gasUsed, l1Fee] = expected(BYTE_FEE * BigInt(size(raw)));
+    assert.deepEqual([receipt.gasUsed, receipt.effectiveGasPrice, receipt.l1Fee].map(BigInt), [gasUsed, price, l1Fee]);
+    const fee = gasUsed * price + l1Fee;
+    assert.deepEqual(await Promise.all([creator.address, NOBODY, FEE_ACCOUNT].map(change)), [-fee - 7n, 7n, fee]);
+    return receipt;
+  }
+
+  await pay(2n ** 24n + 1n, BASE_FEE, (bytes) => [bytes / BASE_FEE, 0n]);
+  await pay(21_000n, BASE_FEE, (bytes) => [21_000n, bytes - 21_000n * BASE_FEE]);
+  const generous = await pay(2_000_000n, 100n * BASE_FEE, () => [21_000n, 0n]);
+  const {reward: [[copied]]} = await chain.call('eth_feeHistory', '0x1', generous.blockNumber, [20]);
+  assert.ok(BigInt(copied) <= BASE_FEE, `Foundry would copy a tip of ${BigInt(copied)} wei, which buys nothing`);
+  const price = BASE_FEE + 5n;
+  const receipt = await pay(2_000_000n, price, (bytes) => [(bytes + price - 1n) / price, 0n]);
 
   const history = await chain.call('eth_feeHistory', '0x2', receipt.blockNumber, [10, 90]);
   assert.equal(history.oldestBlock, hex(receipt.blockNumber - 1));
   assert.deepEqual(history.baseFeePerGas.map(BigInt), [BASE_FEE, BASE_FEE, BASE_FEE]);
-  assert.equal(history.gasUsedRatio[1], 21_000 / 30_000_000);
+  const {gasLimit} = await chain.call('eth_getBlockByHash', receipt.blockHash, false);
+  assert.equal(history.gasUsedRatio[1], Number(receipt.gasUsed) / Number(gasLimit));
   assert.deepEqual(history.reward[1], ['0x5', '0x5']);
   assert.ok(BigInt(await chain.call('eth_gasPrice')) >= BASE_FEE);
 });
 
 test('an estimate is enough gas, and not much more', async () => {
-  const fields = call('relay', 0, workload, 1_000_000, call('store', 4, 1).data, false);
-  const gas = BigInt(await chain.call('eth_estimateGas', {from: creator.address, ...call('store', 5, 1)}));
-  assert.equal((await chain.send(creator.sign({...call('store', 5, 1), gas: gas * 97n / 100n}))).status, '0x0');
-  assert.equal((await chain.send(creator.sign({...call('store', 5, 1), gas}))).status, '0x1');
-  const nested = BigInt(await chain.call('eth_estimateGas', {from: creator.address, ...fields}));
+  const fields = call('relay', 0, workload, 1_000_000, call('create', 0, '0x6110005ff3', false).data, false);
+  const large = {data: '0x6110005ff3'}; // its gas costs more than its bytes
+  const estimate = async (more) => BigInt(await chain.call('eth_estimateGas', {from: creator.address, ...more}));
+  const gas = await estimate(large);
+  assert.equal((await chain.send(creator.sign({...large, gas: gas * 97n / 100n}))).status, '0x0');
+  assert.equal((await chain.send(creator.sign({...large, gas}))).status, '0x1');
+  const nested = await estimate(fields);
   assert.equal((await chain.send(creator.sign({...fields, gas: nested}))).status, '0x1');
-  assert.equal(await chain.number('eth_estimateGas', {from: creator.address, to: NOBODY, value: '0x1'}), 21_000);
+});
+
+test('an estimate covers the bytes on L1 and a withdrawal, and not much more', async () => {
+  const accessList = [{address: workload, storageKeys: [UNKNOWN_HASH, word(1)]}];
+  for (const fields of [{to: NOBODY}, {to: NOBODY, data: pad('0x', {size: 100_000})}, {to: NOBODY, accessList}, {data: bytecode},
+    {to: WITHDRAWALS, data: withdraw, value: BYTE_FEE}, {...call('relay', 0, WITHDRAWALS, 1_000_000, withdraw, false), value: BYTE_FEE}]) {
+    const gas = BigInt(await chain.call('eth_estimateGas', {from: creator.address, ...fields, value: hex(fields.value ?? 0)}));
+    const {status, l1Fee, gasUsed, logs} = await chain.send(creator.sign({...fields, gas}));
+    assert.deepEqual([status, l1Fee, logs.some(({address}) => address === WITHDRAWALS)], ['0x1', '0x0', 'value' in fields]);
+    assert.ok(gas < BigInt(gasUsed) * 5n / 4n + 50_000n, `${gas} were estimated, and ${BigInt(gasUsed)} used`);
+  }
+});
+
+test('the cap on tips leaves out the gas that pays a withdrawal', async () => {
+  const fields = {to: WITHDRAWALS, data: withdraw, value: BYTE_FEE};
+  const gas = BigInt(await chain.call('eth_estimateGas', {from: creator.address, ...fields, value: hex(BYTE_FEE)}));
+  const receipt = await chain.send(creator.sign({...fields, gas, maxFeePerGas: parseGwei('32'), maxPriorityFeePerGas: parseGwei('30')}));
+  assert.equal(receipt.status, '0x1');
+  assert.ok(BigInt(receipt.gasUsed) * BigInt(receipt.effectiveGasPrice) < parseEther('0.1'));
 });
 
 test('a revert has code 3 and its data', async () => {
@@ -220,19 +255,18 @@ test('a nonce can be at most 1,023 ahead, and transactions run in order however 
 test('an invalid transaction gets the error of geth, and costs nothing', async () => {
   const sender = await chain.sender('invalid');
   const balance = BigInt(await chain.call('eth_getBalance', sender.address, 'latest'));
-  const authorization = await sender.account.signAuthorization({chainId: 1337, nonce: 1, address: workload});
   for (const [message, fields] of [
     [/insufficient funds for gas \* price \+ value/, {value: balance}],
-    [/insufficient funds/, {value: balance - 21_000n * parseGwei('3'), gas: 21_000n}], // all but the L1 fee
+    [/insufficient funds/, {value: balance - 21_000n * parseGwei('3'), gas: 21_000n}], // the bytes cost more than that gas
     [/intrinsic gas too low/, {gas: 20_999n}],
     [/floor data gas/, {gas: 40_000n, data: `0x${'11'.repeat(1000)}`}],
-    [/gas limit too high/, {gas: 2n ** 24n + 1n}],
+    [/gas limit too high/, {gas: 2n ** 63n}],
     [/max fee per gas less than block base fee/, {maxFeePerGas: BASE_FEE - 1n}],
     [/invalid chain id/, {chainId: 1}],
-    [/only replay-protected/, {chainId: undefined, gasPrice: BASE_FEE}],
     [/max initcode size exceeded/, {to: undefined, data: pad('0x', {size: 49_153})}],
     [/oversized data/, {data: pad('0x', {size: 131_073})}],
-    [/transaction type not supported/, {authorizationList: [authorization]}],
+    [/empty auth list/, {type: 'eip7702', authorizationList: []}],
+    [/transaction type not supported/, {blobVersionedHashes: [concat(['0x01', pad('0x', {size: 31})])], maxFeePerBlobGas: 1n}],
   ]) {
     await refused(-32000, message, 'eth_sendRawTransaction', sender.sign({to: NOBODY, nonce: 0, ...fields}));
   }

@@ -8,6 +8,7 @@ import subprocess
 import sys
 
 from failures import failures
+from fees import fees
 from history import history
 from limits import limits
 from releases import stored, upgraded
@@ -59,6 +60,11 @@ def rpc(world):
     print(world.connect().run("node", "--test-reporter=spec", "rpc.mjs"))
 
 
+def wallets(world):
+    """A wallet's "Max", EIP-7702, precompiles after a failed one, and an ERC-4337 bundler."""
+    print(world.connect().run("node", "--test-reporter=spec", "wallets.mjs"))
+
+
 def differential(world):
     """Seeded transactions have the same results on the rollup and on anvil."""
     project = world.connect()
@@ -81,8 +87,8 @@ def guide(world):
                             HOME=str(pathlib.Path.home()), PYTHONPATH=str(ROOT)))
 
 
-PARTS = {each.__name__: each for each in (unit, foundry, libraries, hardhat, differential, rpc, limits, start, guide,
-                                          failures, history, stored, upgraded)}
+PARTS = {each.__name__: each for each in (unit, foundry, libraries, hardhat, differential, rpc, wallets, limits, start,
+                                          guide, fees, failures, history, stored, upgraded)}
 
 
 def part(name):

@@ -1,30 +1,34 @@
 """`make run` of the example."""
 
 import contextlib
-import json
 import os
 import re
 import signal
 import socket
 
+from standard import check_contracts
+
 from examples.evm.tests import evm
 from examples.evm.tests.network import Network
 from tests.lib.harness import check, step, until
+from tests.lib.web import answer_of
 
 
-def deploy_without_key(project, rpc):
-    """As the standard contracts are deployed: with no chain id, and a signature that somebody made up."""
-    fields = ["0x", f"0x{100 * 10**9:010x}", "0x0186a0", "0x", "0x", "0x60015ff3", "0x1b", *["0x" + "22" * 32] * 2]
-    raw = project.run("cast", "to-rlp", json.dumps(fields))
-    sender = re.search(r'signer\W+(0x\w{40})', project.run("cast", "decode-transaction", raw))[1]
-    rpc.transact(project.sign(evm.KEYS[0], 2, sender, value=10**18))
-    check(rpc("eth_getCode", rpc.transact(raw)["contractAddress"], "latest") == "0x00", "the contract is missing")
+def blocks(rpc, last):
+    return [rpc("eth_getBlockByNumber", hex(number), False) for number in range(last + 1)]
+
+
+def without_registry(network):
+    return {"PACKAGE_CACHE": str(network.folder / "packages"), "npm_config_cache": str(network.folder / "npm"),
+            "npm_config_offline": "true"}
 
 
 def start(world):
     """One command prints the URL, the chain id and keys. Ctrl-C stops everything, and the next start has the chain."""
     with contextlib.closing(Network(world.build, world.directory / "start")) as network:
-        rpc, shown = network.rpc, network.start()
+        rpc, shown = network.rpc, network.start(**without_registry(network))
+        problems = re.findall(r"^standard contracts: (.*)", shown, re.MULTILINE)
+        check(len(problems) == 1 and "not deployed, because `npm pack" in problems[0], shown)
         check(f"RPC URL   {rpc.url}\nChain id  1337\n" in shown, shown)
         accounts = re.findall(r"^  (0x\w{40}) (0x\w{64})$", shown, re.MULTILINE)
         check(len(accounts) == 5, shown)
@@ -35,20 +39,31 @@ def start(world):
         created = rpc.transact(world.project.sign(evm.KEYS[0], 0, data=world.project.bytecode("Token")))
         check({"dsn-node", "dsn-sequencer", "evm-gateway"} <= set(network.programs()), str(network.programs()))
         network.interrupt()
-        step("Ctrl-C has stopped every program")
+        step("it starts without npm's registry, and Ctrl-C has stopped every program")
 
-        network.environment["GATEWAY_FLAGS"] = "--idle-blocks 1 --empty-blocks 0 --rpc.allow-unprotected-txs"
-        network.start()
+        check("standard contracts:" not in (shown := network.start()), shown)
+        check_contracts(world.project, rpc)
+        check([rpc.balance(address) for address in evm.ADDRESSES[1:]] == [10**22] * 4, "a funded account has paid")
+        answer_of(network.l1 + "/l1/transfer", evm.DEPOSIT)
+        until(lambda: rpc.balance("0x" + "11" * 20), 120, "the deposit arrives")
+        earlier = blocks(rpc, rpc.height())
+        network.interrupt()
+        step("a second start has deployed the standard contracts")
+
+        network.forget_gateway()
+        shown = network.start(GATEWAY_FLAGS="--idle-blocks 1 --empty-blocks 0")
+        check("standard contracts:" not in shown, shown)
+        until(lambda: rpc.height() >= len(earlier), 120, "the chain is replayed")
+        check(blocks(rpc, len(earlier) - 1) == earlier, "the replay has made other blocks")
         token, payment = created["contractAddress"], evm.transfer_call(evm.ADDRESSES[1], 5)
         rpc.transact(world.project.sign(evm.KEYS[0], 1, token, payment))
         check(rpc.tokens(token, evm.ADDRESSES[1]) == 5, "the token is gone")
         paid = rpc("eth_getBlockByNumber", "latest", False)
         until(lambda: rpc.number("eth_call", {"data": "0x425f5260205ff3"}, "latest") > int(paid["timestamp"], 16) + 1,
               120, "block.timestamp goes on without transactions")
-        deploy_without_key(world.project, rpc)
         os.kill(network.programs()["evm-gateway"], signal.SIGKILL)
         network.expect_end()
-        step("a second start has the token, idle blocks and a keyless deployment, and ends when a program exits")
+        step("a third start has the same blocks and then idle ones, and ends when a program exits")
 
         with socket.create_server(("127.0.0.1", network.base + 4)):
             network.spawn()

@@ -1,8 +1,14 @@
 // Seeded transactions for differential.mjs. Their results depend on no block's number, time or fee.
 import {concat, encodeFunctionData, keccak256, numberToHex, pad, parseGwei, sha256, size, slice, toHex} from 'viem';
-import {artifact} from './common.mjs';
+import {CHAIN_ID, Sender, artifact} from './common.mjs';
 
 export const SLOTS = 6;
+
+/** At this price a transaction's gas always covers its bytes on L1, so its gasUsed is Ethereum's. */
+export const PRICE = parseGwei('101');
+
+/** SHA-256, RIPEMD-160 and the identity. The other precompiles cost more gas than on Ethereum. */
+const AT_ETHEREUMS_PRICE = [2, 3, 4];
 
 const word = (value) => numberToHex(value, {size: 32});
 const zeros = (count) => pad('0x', {size: count});
@@ -80,14 +86,28 @@ export class Generator {
     Object.assign(this, {workload, token, contracts, random: new Random(seed)});
     this.abi = [...artifact('Workload').abi, ...artifact('Token').abi];
     this.strangers = Array.from({length: 8}, () => this.random.bytes(20));
+    this.authorities = Array.from({length: 3}, (_, n) => Sender.named(`authority ${n} of seed ${seed}`));
   }
 
   encode(functionName, ...args) {
     return encodeFunctionData({abi: this.abi, functionName, args});
   }
 
+  delegators() {
+    return this.authorities.map(({address}) => address);
+  }
+
+  /** Some have a used nonce or another chain's id, and some end a delegation. */
+  authorization() {
+    const r = this.random;
+    const authority = r.pick(this.authorities);
+    const address = r.pick([this.workload, this.workload, this.account(), zeros(20)]);
+    const chainId = r.pick([CHAIN_ID, CHAIN_ID, 0, 1]);
+    return authority.account.signAuthorization({address, chainId, nonce: Math.max(0, authority.nonce - r.pick([0, 0, 0, 1]))});
+  }
+
   account() {
-    return this.random.pick(this.random.pick([this.strangers, this.contracts]));
+    return this.random.pick(this.random.pick([this.strangers, this.contracts, this.contracts, this.delegators()]));
   }
 
   /** Stores the results of random instructions, and then stops, logs, reverts or destroys itself. */
@@ -110,12 +130,18 @@ export class Generator {
     ])();
   }
 
-  precompileCall(number, data) {
-    return {to: this.workload, data: this.encode('relay', 2, numberToHex(number, {size: 20}), 400_000, data, false)};
+  precompileCall(number, data, gas = 400_000) {
+    return {to: this.workload, data: this.encode('relay', 2, numberToHex(number, {size: 20}), gas, data, false)};
   }
 
-  precompileCalls() {
-    return Object.entries(PRECOMPILES).map(([number, input]) => this.precompileCall(Number(number), input(this.random)));
+  noise() {
+    return this.random.bytes(this.random.pick([0, 64, 128, 160, 192, 213]));
+  }
+
+  /** One for each precompile, with an input that it accepts, or with random bytes. */
+  precompileCalls(areValid) {
+    return Object.entries(PRECOMPILES).map(([number, input]) => (
+      {...this.precompileCall(Number(number), areValid ? input(this.random) : this.noise(), 2_000_000), gas: 2_300_000n}));
   }
 
   /** A transaction of several messages, whose contract has nearly the largest size. */
@@ -137,22 +163,30 @@ export class Generator {
       () => ({to: this.workload, value, data: this.encode('relay', r.below(2), this.account(), 200_000, '0x', !r.below(4))}),
       () => ({to: this.workload, value, data: this.encode('create', r.below(3), r.pick([code(), creation('0x30ff')]), !r.below(2))}),
       () => ({value, data: code()}),
-      () => this.precompileCall(Number(r.pick(Object.keys(PRECOMPILES))), r.bytes(r.pick([0, 64, 128, 160, 192, 213]))),
+      () => this.precompileCall(r.pick(AT_ETHEREUMS_PRICE), this.noise()),
+      () => ({to: r.pick(this.delegators()), data: this.innerCall()}),
     ])();
   }
 
   /** Adds a type and its prices. With `mayStarve`, one in six gets little more gas than it needs to be valid. */
-  envelope(action, mayStarve) {
+  async envelope(action, mayStarve) {
     const r = this.random;
     const accessList = Array.from({length: r.below(3)}, () => (
       {address: r.pick([this.workload, this.account()]), storageKeys: [word(r.below(SLOTS))]}));
-    const least = 21_000 + (action.to ? 0 : 33_000) + 40 * size(action.data ?? '0x') + 4300 * accessList.length;
+    const delegations = action.to && !r.below(6) ? 1 + r.below(2) : 0;
+    const least = 21_000 + (action.to ? 0 : 33_000) + 40 * size(action.data ?? '0x') + 4300 * accessList.length +
+      25_000 * delegations;
     const gas = BigInt(least + (mayStarve && !r.below(6) ? r.below(8000) : 600_000));
-    const gasPrice = parseGwei('2') + BigInt(r.below(1000));
+    const gasPrice = PRICE + BigInt(r.below(1000));
+    const prices = {maxFeePerGas: gasPrice + BigInt(r.below(2e9)), maxPriorityFeePerGas: gasPrice - BigInt(r.below(1e9))};
+    if (delegations) {
+      const authorizationList = await Promise.all(Array.from({length: delegations}, () => this.authorization()));
+      return {gas, ...action, type: 'eip7702', ...prices, accessList, authorizationList};
+    }
     return {gas, ...action, ...r.pick([
       {type: 'legacy', gasPrice},
       {type: 'eip2930', gasPrice, accessList},
-      {type: 'eip1559', maxFeePerGas: gasPrice, maxPriorityFeePerGas: BigInt(r.below(2e9)), accessList},
+      {type: 'eip1559', ...prices, accessList},
     ])};
   }
 }

@@ -1,0 +1,27 @@
+"""Contracts that each use as much as they can of one resource, as the data of the transactions that create them."""
+
+from examples.evm.tests.evm import WITHDRAWALS, word
+
+TEZOS_ACCOUNT = "tz1KqTpEZ7Yob7QbPE4Hy4Wo8fHG8LhKxZSx"
+GAS = 1 << 24  # the most that an execution gets
+
+
+def creation(code):
+    """The data of a transaction that deploys that code, which is hex."""
+    return f"0x61{len(code) // 2:04x}80600a5f395ff3{code}"
+
+
+# MULMOD with a modulus of 23 bytes, which is its slowest case, until the gas runs out.
+COMPUTATION = creation("5b" + ("76" + "c5" * 23 + "444409" * 12 + "50") * 20 + "5f56")
+
+# 20 logs of 100,000 bytes.
+LOGS = creation("620186a05fa0" * 20)
+
+# While it has 50,000 gas, it writes the slot (block number << 64) + gas.
+STORAGE = creation("5b60014360401b5a01555a61c350105f5700")
+
+# Passes its data to the bridge, with 1 mutez each time, until it has no tez.
+WITHDRAWING = creation(f"365f5f375b5f5f365f64e8d4a5100073{WITHDRAWALS[2:]}5af1504760045700")
+
+# withdraw(TEZOS_ACCOUNT)
+WITHDRAW = "0x31fb67c2" + word(32) + word(36) + TEZOS_ACCOUNT.encode().hex() + "00" * 28
