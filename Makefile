@@ -87,7 +87,7 @@ run-evm: programs ## the EVM example on `dsn dev`, with funded accounts; Ctrl-C 
 test-evm: setup programs ## the EVM example with Foundry, viem, ethers and Hardhat, and against anvil (ARGS="differential --seeds 2 3")
 	@PYTHONPATH=. python3 examples/evm/tests/run.py --build $(BUILD) $(ARGS)
 
-bench-evm: setup programs ## eth_sendRawTransactionSync against a plain receipt, at 100 tx/s (ARGS="--down 1")
+bench-evm: setup programs ## eth_sendRawTransactionSync against a plain receipt, at 100 tx/s (ARGS="--down 1"), or under floods (ARGS=flood)
 	@python3 examples/evm/scripts/bench.py --build $(BUILD) $(ARGS)
 
 run-dsn: programs ## a fresh local committee of 7 nodes in the foreground; Ctrl-C stops them

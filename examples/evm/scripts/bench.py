@@ -2,7 +2,9 @@
 """eth_sendRawTransactionSync of examples/evm against a plain DSN receipt, on four members with default flags.
 
 Runs alternate. One sends token transfers to the gateway. The next sends as many bytes to a sequencer that has no state,
-while the rollup's programs are paused, and so gets receipts from a committee that has the machine to itself."""
+while the rollup's programs are paused, and so gets receipts from a committee that has the machine to itself.
+
+With `flood`, an account floods each resource in turn instead, at the example's settings and with L1 blocks of 6 s."""
 
 import argparse
 import concurrent.futures
@@ -18,6 +20,8 @@ import time
 from collections.abc import Iterator
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[3]))
+import flood
+
 from examples.evm.tests import evm
 from tests.lib.harness import Cluster, Process, check, free_port_base, main, until
 from tests.lib.web import request
@@ -78,15 +82,21 @@ def settle(rollup: evm.EvmRollup) -> None:
 
 
 def bench(args: argparse.Namespace, directory: pathlib.Path, closing: list[object]) -> None:
-    check(args.rate > 1 and args.seconds > 1 and args.pairs > 0,
-          "--rate, --seconds, --pairs: expected 2, 2, 1 or more")
+    if args.seconds is None:
+        args.seconds = 300 if args.what == "flood" else 15
+    check(args.rate > 1 and args.seconds > 1 and args.pairs > 0 and args.depth > 0,
+          "--rate, --seconds, --pairs, --depth: expected 2, 2, 1, 1 or more")
     evm.build()
     closing += [project := evm.Project(directory / "project"), cluster := Cluster(directory, args.build, count=4)]
     cluster.make_committee()
     cluster.start_all("--init")
     rollup = evm.EvmRollup(cluster)
-    rollup.originate(flags=["--block-time", "1s", "--batching-keys", 4])
+    if args.what == "latency":
+        rollup.setup = evm.setup_text(**evm.HIGHEST_TARGETS)
+    rollup.originate(flags=["--block-time", "6s" if args.what == "flood" else "1s", "--batching-keys", 4])
     rollup.start_sequencer("--batching-keys", 4)
+    if args.what == "flood":
+        return flood.run(args, project, rollup)
     gateway = rollup.gateway()
     crowd = evm.Crowd(project, gateway, SENDERS)
     runs = [crowd.transfers(args.rate * args.seconds) for _ in range(args.pairs)]
@@ -103,8 +113,11 @@ def bench(args: argparse.Namespace, directory: pathlib.Path, closing: list[objec
 
 
 def options(parser: argparse.ArgumentParser) -> None:
+    parser.add_argument("what", nargs="?", choices=("latency", "flood"), default="latency")
+    parser.add_argument("--floods", nargs="+", choices=flood.FLOODS, default=list(flood.FLOODS))
+    parser.add_argument("--depth", type=int, default=8, help="transactions in each submission of a flood")
     parser.add_argument("--rate", type=int, default=100, help="transactions a second")
-    parser.add_argument("--seconds", type=int, default=15, help="duration of each run")
+    parser.add_argument("--seconds", type=int, help="duration of each run; default 15, or 300 for a flood")
     parser.add_argument("--pairs", type=int, default=3, help="pairs of runs")
     parser.add_argument("--down", type=int, choices=(0, 1), default=0, help="members that are down")
 
