@@ -227,7 +227,7 @@ impl<'a> Builder<'a> {
         add_sizes(&mut fees.load, &block);
         if let Some(settings) = self.new_settings {
             fees.settings = settings;
-            fees.load.set_rates(settings.rates());
+            fees.load.restart(settings.rates());
         }
         fees.record(&mut block.header);
         block

@@ -8,7 +8,7 @@ pub type Contract = FixedBytes<20>;
 
 /// Of executing a withdrawal on L1, in mutez: an entry of the bridge's map `paid`, a new account for the receiver, and
 /// the operation's fee.
-const WITHDRAWAL_FEE: u32 = 85_000;
+pub const WITHDRAWAL_FEE: u32 = 85_000;
 
 /// About a thousand token transfers.
 const GAS_PER_SECOND: u32 = 15_000_000;

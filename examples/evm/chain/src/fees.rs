@@ -5,7 +5,7 @@
 //!
 //! A header records the backlogs and the settings after its block. The next block's prices need no state.
 
-use crate::config::Config;
+use crate::config::{Config, WITHDRAWAL_FEE};
 use crate::limits;
 use crate::load::{self, Load, PERIOD_SECONDS, Resource, WITHDRAWALS_PER_SECOND};
 use crate::settings::Settings;
@@ -52,7 +52,7 @@ pub struct Bill {
     pub gas_used: u64,
     /// What the gas limit had no room for.
     pub l1_fee: U256,
-    /// The part that is due to load. If the fee account got it, its owner could raise all prices for free.
+    /// The part that is due to load. If the fee account got it, its owner could raise prices without limit.
     pub burnt: U256,
 }
 
@@ -83,18 +83,17 @@ impl Fees {
 
     /// The longest backlog among those that the base fee follows.
     pub fn backlog_milliseconds(&self) -> u64 {
-        let resources = [Resource::Computation, Resource::L1Bytes, Resource::NewStateBytes, Resource::BlockBytes];
-        resources.map(|resource| self.load.milliseconds(resource)).into_iter().fold(0, u64::max)
+        Resource::OF_BASE_FEE.map(|resource| self.load.milliseconds(resource)).into_iter().fold(0, u64::max)
     }
 
     pub fn base_fee(&self) -> u64 {
         load::price(self.settings.base_fee, self.backlog_milliseconds()).try_into().unwrap_or(u64::MAX)
     }
 
-    /// In wei.
+    /// In wei. What the load adds does not depend on the settings, so none of them makes a long queue cheap.
     pub fn withdrawal_fee(&self) -> U256 {
-        let milliseconds = self.load.milliseconds(Resource::Withdrawals);
-        U256::from(load::price(self.settings.withdrawal_fee.into(), milliseconds)) * WEI_PER_MUTEZ
+        let raised = load::price(WITHDRAWAL_FEE.into(), self.load.milliseconds(Resource::Withdrawals));
+        U256::from(raised - u128::from(WITHDRAWAL_FEE) + u128::from(self.settings.withdrawal_fee)) * WEI_PER_MUTEZ
     }
 
     /// How many withdrawals must stay in the kernel's queue for now.

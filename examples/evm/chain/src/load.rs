@@ -24,6 +24,11 @@ pub enum Resource {
     Withdrawals,
 }
 
+impl Resource {
+    /// Those that the base fee follows.
+    pub const OF_BASE_FEE: [Self; 4] = [Self::Computation, Self::L1Bytes, Self::NewStateBytes, Self::BlockBytes];
+}
+
 const COUNT: usize = 5;
 
 /// An amount of each resource, in the order of `Resource`.
@@ -70,13 +75,14 @@ impl Load {
         }
     }
 
-    /// Each backlog keeps its duration. Otherwise an admin could fill one cheaply at a high rate, and then block all
-    /// exits by lowering the rate.
-    pub fn set_rates(&mut self, rates: Amounts) {
-        for ((backlog, old), new) in self.backlogs.iter_mut().zip(self.rates).zip(rates) {
-            *backlog = (u128::from(*backlog) * u128::from(new) / u128::from(old)).min(BACKLOG_MAX.into()) as u64;
-        }
+    /// Keeps no more of a backlog than costs nothing. An admin could otherwise fill it at a low price or a high rate,
+    /// and then block all exits by changing those. The withdrawals' backlog is a real queue, and stays.
+    pub fn restart(&mut self, rates: Amounts) {
         self.rates = rates;
+        for resource in Resource::OF_BASE_FEE {
+            let index = resource as usize;
+            self.backlogs[index] = self.backlogs[index].min(PERIOD_SECONDS * rates[index]);
+        }
     }
 }
 

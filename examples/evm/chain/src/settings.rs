@@ -50,7 +50,7 @@ impl Settings {
             ("byte_fee", self.byte_fee, 0, 10_000 * GWEI),
             ("withdrawal_fee", self.withdrawal_fee.into(), 0, 1_000_000),
             ("gas_per_second", self.gas_per_second.into(), 1_000_000, 1_000_000_000),
-            ("bytes_per_second", self.bytes_per_second.into(), 10_000, 100_000_000),
+            ("bytes_per_second", self.bytes_per_second.into(), 4000, 100_000_000),
             ("state_bytes_per_second", self.state_bytes_per_second.into(), 10_000, 100_000_000),
         ];
         match bounds.iter().find(|(_, value, least, most)| value < least || value > most) {

@@ -259,7 +259,12 @@ fn the_parts_of_a_transaction_can_span_levels() {
 #[test]
 fn withdrawals_leave_in_order_and_no_faster_than_l1_takes_them() {
     let machine = Machine::new();
-    let request = |nonce| external(ALICE.sign(withdraw(nonce, nonce + 1, RECEIVER)));
+    machine.write(&Key::Account(ALICE.address()).path(), 0, &[1]);
+    let request = |nonce| {
+        let mut transaction = withdraw(nonce, nonce + 1, RECEIVER);
+        transaction.gas_limit = 1 << 49;
+        external(ALICE.sign(transaction))
+    };
     let outboxes = [
         machine.level(1, (0..230).map(request)),
         machine.level(1, [external([TICK])]),

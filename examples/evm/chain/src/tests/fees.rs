@@ -163,14 +163,21 @@ fn many_withdrawals_raise_only_their_own_fee() {
 }
 
 #[test]
-fn lower_rates_do_not_lengthen_a_backlog() {
+fn no_change_of_the_settings_turns_a_cheap_backlog_into_high_fees() {
     let (mut chain, _) = priced_chain(b"");
-    chain.make_block(&[ALICE.sign(paying(15_021_000, 1, burn(0, 0)))]);
+    let mut fees = chain.fees();
+    fees.settings = Settings { base_fee: GWEI / 1000, withdrawal_fee: 0, gas_per_second: 1 << 29, ..fees.settings };
+    fees.load.add(Resource::Computation, 1 << 34);
+    fees.load.add(Resource::Withdrawals, 400);
+    fees.record(&mut chain.head.header);
+    chain.seconds = 0;
+    assert_eq!(chain.fees().withdrawal_fee(), gwei(7 * WITHDRAWAL_GAS));
+
+    let dear = Settings { base_fee: 100 * GWEI, withdrawal_fee: 1_000_000, gas_per_second: 1_000_000, ..fees.settings };
     let mut builder = chain.builder();
-    builder.change_settings(Settings { gas_per_second: 1_000_000, ..chain.config.settings }).unwrap();
+    builder.change_settings(dear).unwrap();
     chain.head.header = builder.finish().header;
-    assert_eq!(chain.fees().settings.gas_per_second, 1_000_000);
-    assert_eq!(chain.fees().load.milliseconds(Resource::Computation), 1000);
+    assert_eq!((chain.fees().base_fee(), chain.fees().withdrawal_fee()), (100 * GWEI, gwei(GWEI + 7 * WITHDRAWAL_GAS)));
 }
 
 /// The file for version 1 is from release 0.3.0.

@@ -21,10 +21,9 @@ use evm_chain::fees::{Fees, Version};
 use evm_chain::load::{PERIOD_SECONDS, Resource, WITHDRAWALS_PER_SECOND};
 use evm_chain::state::State;
 use evm_chain::storage::{Account, Key, Storage, StorageError};
-use evm_chain::withdrawal::count;
-use evm_chain::{evm, limits, transaction};
-use revm::context::TxEnv;
+use evm_chain::{evm, limits, transaction, withdrawal};
 use revm::context::result::{ExecutionResult, HaltReason};
+use revm::context::{Transaction as _, TxEnv};
 use revm::context_interface::either::Either;
 use std::cell::Cell;
 use std::sync::Arc;
@@ -232,10 +231,13 @@ impl<'a> Simulation<'a> {
         if self.fees.version == Version::One {
             return Ok(gas);
         }
-        // Until the transaction runs, the withdrawal fee may double, and the base fee fall by half.
+        // Until the transaction runs, more withdrawals may come. A direct one then waits, but a contract's would fail.
         let mut fees = self.fees;
-        fees.load.add(Resource::Withdrawals, PERIOD_SECONDS * WITHDRAWALS_PER_SECOND);
-        let price = fees.settings.base_fee.max(fees.base_fee() / 2);
+        let periods = if self.transaction.kind == withdrawal::ADDRESS.into() { 1 } else { 2 };
+        fees.load.add(Resource::Withdrawals, periods * PERIOD_SECONDS * WITHDRAWALS_PER_SECOND);
+        // The base fee may fall by half.
+        let base_fee = u128::from(fees.settings.base_fee.max(fees.base_fee() / 2));
+        let price = base_fee.max(self.transaction.effective_gas_price(base_fee));
         let l1_gas = fees.l1_cost(signed_size(&self.transaction), withdrawals).div_ceil(U256::from(price.max(1)));
         Ok(gas.max(l1_gas.saturating_to()).min(limits::CHARGED_GAS))
     }
@@ -244,7 +246,9 @@ impl<'a> Simulation<'a> {
     fn least_gas(&mut self) -> Result<(u64, usize)> {
         let mut enough = self.transaction.gas_limit.min(limits::TRANSACTION_GAS);
         let (spent, withdrawals) = match self.run(enough)? {
-            ExecutionResult::Success { gas, logs, .. } => (gas.total_gas_spent().max(gas.tx_gas_used()), count(&logs)),
+            ExecutionResult::Success { gas, logs, .. } => {
+                (gas.total_gas_spent().max(gas.tx_gas_used()), withdrawal::count(&logs))
+            }
             ExecutionResult::Halt { reason: HaltReason::OutOfGas(_), .. } => {
                 return Err(Code::Default.error(format!("gas required exceeds allowance ({enough})")));
             }

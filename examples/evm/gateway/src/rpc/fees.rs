@@ -83,11 +83,12 @@ pub fn report(caller: &Caller) -> Result<Answer> {
     }))
 }
 
-/// The tip at each percentile of the block's gas.
+/// The tip at each percentile of the block's gas. Tools copy these tips, which buy nothing. So none counts as more than
+/// a hundredth of the base fee, or one sender could raise what all others pay.
 fn tips(block: &Block, base_fee: u64, percentiles: &[f64]) -> Vec<u128> {
-    let transactions = block.transactions.iter();
+    let (transactions, most) = (block.transactions.iter(), u128::from(base_fee / 100));
     let mut paid: Vec<(u128, u64)> = transactions
-        .map(|each| (each.envelope().effective_tip_per_gas(base_fee).unwrap_or(0), each.gas_used))
+        .map(|each| (each.envelope().effective_tip_per_gas(base_fee).unwrap_or(0).min(most), each.gas_used))
         .collect();
     paid.sort_unstable();
 

@@ -79,10 +79,25 @@ async fn the_estimate_times_the_price_bounds_the_cost() {
         let (gas_limit, value) = (world.estimate(&transaction).await, transaction.value);
         let before = world.fake().chain.account(ALICE.address()).balance;
         let executed = &world.make_block(&[ALICE.sign(TxEip1559 { gas_limit, ..transaction })]).block.transactions[0];
-        assert!(executed.is_success && executed.gas_used > gas_limit / 10 * 9);
+        assert!(executed.is_success && executed.gas_used > 200_000);
         let paid = before - value - world.fake().chain.account(ALICE.address()).balance;
         assert_eq!(paid, U256::from(executed.gas_used * BASE_FEE));
     }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn an_estimate_uses_the_requests_price_and_has_room_for_a_higher_withdrawal_fee() {
+    let world = World::with_l1_costs().await;
+    let at = |price: u64| json!([{"from": ALICE.address(), "data": Bytes::from([0; 3000]), "to": CAROL, "gasPrice": U64::from(price)}]);
+    let gas = world.number("eth_estimateGas", at(BASE_FEE)).await;
+    assert_eq!(world.number("eth_estimateGas", at(10 * BASE_FEE)).await, gas / 10);
+
+    world.make_block(&[BOB.sign(deploy(0, &forwarder()))]);
+    world.follow().await;
+    let forwarded = TxEip1559 { to: BOB.address().create(0).into(), ..withdraw(0, 1, RECEIVER) };
+    let gas_limit = world.estimate(&forwarded).await;
+    world.load(Resource::Withdrawals, 20);
+    assert_eq!(world.make_block(&[ALICE.sign(TxEip1559 { gas_limit, ..forwarded })]).withdrawals.len(), 1);
 }
 
 #[tokio::test(flavor = "multi_thread")]
