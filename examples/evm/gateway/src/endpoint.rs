@@ -62,6 +62,17 @@ impl Endpoint {
 
     /// An error has the code `Unavailable` if the same request may succeed later.
     pub async fn request<T: DeserializeOwned>(&self, method: Method, route: &str, body: Vec<u8>) -> Result<T> {
+        self.request_despite(&[], method, route, body).await
+    }
+
+    /// Like `request`, and these statuses also count as `Unavailable`.
+    pub async fn request_despite<T: DeserializeOwned>(
+        &self,
+        passing: &[StatusCode],
+        method: Method,
+        route: &str,
+        body: Vec<u8>,
+    ) -> Result<T> {
         let (status, body) = tokio::time::timeout(TIMEOUT, self.exchange(method, route, body))
             .await
             .map_err(|_| self.unavailable(format!("no answer in {TIMEOUT:?}")))?
@@ -72,7 +83,8 @@ impl Endpoint {
             return serde_json::from_slice(&body).map_err(unexpected);
         }
         let reason = format!("{status}: {}", serde_json::from_slice::<Failure>(&body).unwrap_or_default().message);
-        let is_passing = status.is_server_error() || status == StatusCode::TOO_MANY_REQUESTS;
+        let is_passing =
+            status.is_server_error() || status == StatusCode::TOO_MANY_REQUESTS || passing.contains(&status);
         Err(Error { code: if is_passing { Code::Unavailable } else { Code::Internal }, ..self.unavailable(reason) })
     }
 

@@ -71,7 +71,7 @@ async fn move_to(gateway: &Gateway, head: &Head, preblock: u64) -> Result<bool> 
         let (oldest, newest) = (snapshot.oldest, snapshot.newest);
         let newest_hash = snapshot.header(newest)?.hash_slow();
         let noted = snapshot.last_preblock(newest)?;
-        let has_head = snapshot.number_of(head_hash)?.is_some();
+        let is_on_another_chain = snapshot.header(head.header.number).is_ok_and(|ours| ours != head.header);
         drop(snapshot);
         if newest_hash == head_hash {
             // A new committee counts its pre-blocks from 1 again.
@@ -80,8 +80,12 @@ async fn move_to(gateway: &Gateway, head: &Head, preblock: u64) -> Result<bool> 
             }
             return Ok(true);
         }
-        // Block 0 is also the head of a new chain.
-        if has_head && head.header.number > 0 && noted.is_some_and(|(_, noted)| preblock < noted) {
+        if let Some((_, noted)) = noted
+            && preblock < noted
+            && head.header.number < newest
+            && !is_on_another_chain
+            && (head.header.number > 0 || !is_new_network(gateway, noted).await)
+        {
             return Err(Code::Unavailable.error("the sequencer is behind the gateway's history"));
         }
         if newest + 1 < head.oldest_stored {
@@ -115,6 +119,11 @@ async fn move_to(gateway: &Gateway, head: &Head, preblock: u64) -> Result<bool> 
         }
         remove_newest(gateway, newest, newest_hash)?;
     }
+}
+
+/// Block 0 is the head of a sequencer that begins to catch up, but also of a new network, which lacks that pre-block.
+async fn is_new_network(gateway: &Gateway, preblock: u64) -> bool {
+    gateway.sequencer.preblocks(preblock - 1).await.is_ok_and(|found| found.is_empty())
 }
 
 fn remove_newest(gateway: &Gateway, number: u64, hash: B256) -> Result<()> {

@@ -69,6 +69,9 @@ pub struct Gateway {
     filters: rpc::Filters,
     calls: AtomicU64,
     failed_calls: AtomicU64,
+    failed_submissions: AtomicU64,
+    /// Why the last submission failed. Empty if it succeeded.
+    submission_failure: Mutex<String>,
 }
 
 #[derive(Clone)]
@@ -103,6 +106,8 @@ impl Gateway {
             filters: rpc::Filters::default(),
             calls: AtomicU64::new(0),
             failed_calls: AtomicU64::new(0),
+            failed_submissions: AtomicU64::new(0),
+            submission_failure: Mutex::default(),
         })
     }
 
@@ -115,7 +120,7 @@ async fn serve(flags: Flags) -> Result<()> {
     let sequencer = Sequencer::new(&flags.sequencer, flags.authorization);
     let config = follower::retry(|| sequencer.config()).await?;
     let limits = Limits { blocks: flags.history_blocks, bytes: flags.history_bytes };
-    let history = History::open(&flags.data, limits, &Block::genesis(&config))?;
+    let history = History::of_chain(&flags.data, limits, &config)?;
     let gateway = Gateway::new(config, sequencer, history, SavedPool::open(&flags.data)?);
     gateway.allows_unprotected.store(flags.allows_unprotected, Ordering::Relaxed);
 

@@ -9,8 +9,8 @@ use evm_chain::config::Config;
 use evm_chain::message::{self, MESSAGE_BYTES};
 use evm_chain::storage::{HEAD_PATH, Key, Stored, UPGRADE_PATH, VERSION_2_PATH, block_path};
 use evm_chain::withdrawal::{QUEUE_PATH, Queue};
-use hyper::Method;
 use hyper::header::HeaderValue;
+use hyper::{Method, StatusCode};
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
@@ -154,7 +154,10 @@ impl Sequencer {
     /// Returns the pre-block in which the committee has ordered it.
     pub async fn submit(&self, submission: Vec<u8>) -> Result<u64> {
         let _place = self.submissions.acquire().await;
-        Ok(self.endpoint.request::<Answer>(Method::POST, "/v1/transactions", submission).await?.preblock)
+        // These say nothing about the transactions, which must wait until the operator has corrected the token.
+        let passing = [StatusCode::UNAUTHORIZED, StatusCode::FORBIDDEN];
+        let answer = self.endpoint.request_despite::<Answer>(&passing, Method::POST, "/v1/transactions", submission);
+        Ok(answer.await?.preblock)
     }
 
     /// Some of the pre-blocks that follow that index. Empty if there is none.

@@ -3,7 +3,7 @@
 //! DSN's members order submissions independently, so a later one can overtake an earlier one. Each sender therefore has
 //! one submission in flight. Repeating one is safe, because the kernel refuses a nonce that was used.
 
-use crate::error::{Code, Result};
+use crate::error::{Code, Error, Result};
 use crate::pool::Pool;
 use crate::state::StateAt;
 use crate::{Event, Gateway, follower, prices, sequencer};
@@ -149,10 +149,7 @@ async fn serve_queue(gateway: Arc<Gateway>, sender: Address, wake: Arc<Notify>) 
         match order(&gateway, submission).await {
             Ok(()) => settled = Some(sent),
             Err(error) if error.code == Code::Unavailable => sleep(RETRY_DELAY).await,
-            Err(error) => {
-                eprintln!("{}", error.message);
-                settled = Some(sent);
-            }
+            Err(_) => settled = Some(sent),
         }
     }
 }
@@ -193,9 +190,22 @@ fn take_submission(pool: &mut Pool, sender: Address, situation: &Situation) -> O
     Some((submission, Settled { nonces, after: *newest }))
 }
 
+/// Counts it, and logs each new reason.
+fn note_failure(gateway: &Gateway, error: Option<&Error>) {
+    let mut last = gateway.submission_failure.lock().expect("no task panics while it has the reason");
+    let Some(Error { message, .. }) = error else { return last.clear() };
+    gateway.failed_submissions.fetch_add(1, Relaxed);
+    if *last != *message {
+        eprintln!("cannot submit: {message}");
+        last.clone_from(message);
+    }
+}
+
 /// Returns when the history has the submission's effects.
 pub async fn order(gateway: &Gateway, submission: Vec<u8>) -> Result<()> {
-    let preblock = gateway.sequencer.submit(submission).await?;
+    let submitted = gateway.sequencer.submit(submission).await;
+    note_failure(gateway, submitted.as_ref().err());
+    let preblock = submitted?;
     let mut progress = gateway.preblock.subscribe();
     match timeout(FOLLOWER_TIMEOUT, progress.wait_for(|reached| *reached >= preblock)).await {
         Ok(_) => Ok(()),

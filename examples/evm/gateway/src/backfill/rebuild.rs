@@ -5,7 +5,8 @@
 //! earlier blocks. Further passes therefore derive such values from the state after the gap. A wrong assumption is
 //! safe, because the last block then has another hash.
 //!
-//! Deposits, new settings and direct messages come from L1, and are in no pre-block. A gap that has one needs another gateway.
+//! Deposits, new settings and direct messages come from L1, and are in no pre-block. A gap that has one needs another
+//! gateway.
 
 use super::Gap;
 use super::levels::{Kernel, levels};
@@ -194,10 +195,10 @@ impl<'a> Pass<'a> {
     fn corrected(&self) -> Result<Values> {
         let (mut values, rebuilt) = (self.assumed.take(), self.rebuilt.snapshot()?);
         for (&key, value) in &mut values {
-            let end = self.task.end_value(key)?;
             match rebuilt.last_change(key, 0..=u64::MAX)? {
-                None => *value = end,
+                None => *value = self.task.end_value(key)?,
                 Some(reached) if matches!(key, Key::Account(_)) => {
+                    let end = self.task.end_value(key)?;
                     let [start, reached, end] = [&*value, &reached, &end].map(|value| Account::from_value(value));
                     let balance = start.balance.wrapping_add(end.balance).wrapping_sub(reached.balance);
                     *value = Account { balance, ..start }.to_value();
@@ -238,6 +239,13 @@ impl<'a> Pass<'a> {
             && !self.code_hashes.borrow().contains(&hash)
         {
             return Ok(last_known.unwrap_or_default());
+        }
+        // Most slots are of contracts that the gap has created, and each would cost a request.
+        if let Key::Slot(address, _) = key
+            && let Some(account) = self.assumed.borrow().get(&Key::Account(address))
+            && let Account { nonce: 0, code_hash: None, .. } = Account::from_value(account)
+        {
+            return Ok(last_known.unwrap_or_else(|| key.unpack(None).value));
         }
         let stored = Handle::current().block_on(retry(|| gateway.sequencer.stored(key)))?;
         if stored.written_in <= start {

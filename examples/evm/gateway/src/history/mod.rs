@@ -11,6 +11,7 @@ use alloy_consensus::{Header, Transaction as _};
 use alloy_primitives::Address;
 use alloy_rlp::Encodable;
 use evm_chain::block::{Block, Executed};
+use evm_chain::config::Config;
 use redb::{Database, Durability, ReadableDatabase, ReadableTable, TableDefinition, TableHandle, WriteTransaction};
 pub use snapshot::Snapshot;
 use std::collections::BTreeSet;
@@ -34,18 +35,21 @@ const PREBLOCKS: TableDefinition<u64, u64> = TableDefinition::new("pre-blocks by
 const ADDRESSES: TableDefinition<([u8; 20], u64), ()> = TableDefinition::new("blocks by address");
 /// The blocks up to this number may be missing from `ADDRESSES`.
 const UNINDEXED: TableDefinition<(), u64> = TableDefinition::new("newest block without addresses");
+const CHAIN_ID: TableDefinition<(), u64> = TableDefinition::new("chain id");
 
-/// The number is the version of the format. Version 1 has no gaps, and lacks the last four tables.
+/// The number is the version of the format. Version 1 has no gaps, and lacks the last five tables.
 pub const FILE: &str = "history-2.redb";
 const FILE_1: &str = "history-1.redb";
-const CACHE_BYTES: usize = 64 << 20;
+
+/// The operating system caches the file too, and can take that memory back.
+const CACHE_BYTES: usize = 8 << 20;
 
 /// A crash loses the blocks since the last sync, and the gateway reads them from the sequencer again.
 const SYNC_INTERVAL: Duration = Duration::from_secs(10);
 const SYNC_BYTES: usize = 16 << 20;
 
-/// The follower waits while this much is indexed.
-const INDEX_STEP_BYTES: usize = 256 << 10;
+/// The follower waits while this much is indexed or pruned.
+pub const STEP_BYTES: usize = 256 << 10;
 
 /// The chain's limits keep a block below this.
 const BLOCK_BYTES: u64 = 5_000_000;
@@ -103,6 +107,32 @@ impl History {
         Ok(history)
     }
 
+    /// Like `open`. The history of a chain with another id moves to a file of its own, and returns with that chain. The
+    /// follower would take all its blocks for replaced ones.
+    pub fn of_chain(directory: &Path, limits: Limits, config: &Config) -> Result<Self> {
+        let (file, aside) = (directory.join(FILE), |id: u64| directory.join(format!("chain-{id}-{FILE}")));
+        let rename = |from: &Path, to: &Path| {
+            std::fs::rename(from, to).map_err(|error| Code::Internal.error(format!("{}: {error}", from.display())))
+        };
+        if !file.exists() && aside(config.chain_id).exists() {
+            rename(&aside(config.chain_id), &file)?;
+        }
+        let history = Self::open(directory, limits, &Block::genesis(config))?;
+        let stored = history.write(0, |writer| {
+            let mut table = writer.open_table(CHAIN_ID)?;
+            let stored = table.get(())?.map_or(config.chain_id, |id| id.value());
+            table.insert((), stored)?;
+            Ok(stored)
+        })?;
+        if stored == config.chain_id {
+            return Ok(history);
+        }
+        drop(history);
+        rename(&file, &aside(stored))?;
+        eprintln!("the sequencer has chain {}; chain {stored} is now in {}", config.chain_id, aside(stored).display());
+        Self::of_chain(directory, limits, config)
+    }
+
     fn unsynced(&self) -> MutexGuard<'_, Unsynced> {
         self.unsynced.lock().expect("no task panics while it writes")
     }
@@ -136,7 +166,7 @@ impl History {
             if let Some(preblock) = preblock {
                 writer.open_table(PREBLOCKS)?.insert(block.header.number, preblock)?;
             }
-            self.prune(writer)
+            self.prune(writer, block)
         })
     }
 
@@ -163,7 +193,7 @@ impl History {
                 remove(writer, number - 1, Removal::Replaced)?;
             }
             insert(writer, block)?;
-            self.prune(writer)?;
+            self.prune(writer, block)?;
             has(writer, number)
         })
     }
@@ -174,12 +204,15 @@ impl History {
         Ok(snapshot.newest - snapshot.oldest + 1 < blocks && snapshot.bytes()? + BLOCK_BYTES <= bytes)
     }
 
-    fn prune(&self, writer: &WriteTransaction) -> Result<()> {
+    /// Removes little more than that block has added, so a limit that the operator lowers does not stop the follower.
+    fn prune(&self, writer: &WriteTransaction, added: &Block) -> Result<()> {
+        let mut removed = 0;
         while let Some((oldest, newest)) = ends(writer)?
             && oldest < newest
+            && removed < added.length() + STEP_BYTES
             && (newest - oldest >= self.limits.blocks || bytes(writer)? > self.limits.bytes)
         {
-            remove(writer, oldest, Removal::Pruned)?;
+            removed += remove(writer, oldest, Removal::Pruned)?.length();
         }
         Ok(())
     }
@@ -192,7 +225,7 @@ impl History {
     /// Replaces the only block by one of another chain.
     pub fn restart(&self, block: &Block) -> Result<()> {
         self.write(block.length(), |writer| {
-            let tables: Vec<_> = writer.list_tables()?.collect();
+            let tables: Vec<_> = writer.list_tables()?.filter(|table| table.name() != CHAIN_ID.name()).collect();
             for table in tables {
                 writer.delete_table(table)?;
             }
@@ -204,12 +237,12 @@ impl History {
     /// Adds the addresses of some blocks that version 1 has stored. False if none is left.
     pub fn index_addresses(&self) -> Result<bool> {
         let Some(last) = self.snapshot()?.unindexed()? else { return Ok(false) };
-        self.write(INDEX_STEP_BYTES, |writer| {
+        self.write(STEP_BYTES, |writer| {
             let (blocks, mut addresses) = (writer.open_table(BLOCKS)?, writer.open_table(ADDRESSES)?);
             let (mut unindexed, mut bytes) = (writer.open_table(UNINDEXED)?, 0);
             for entry in blocks.range(..=last)?.rev() {
                 let (number, encoded) = entry?;
-                if bytes > INDEX_STEP_BYTES {
+                if bytes > STEP_BYTES {
                     unindexed.insert((), number.value())?;
                     return Ok(true);
                 }

@@ -15,7 +15,7 @@ pub fn why_unready(gateway: &Gateway) -> Option<String> {
 
 /// In Prometheus' text format.
 pub fn metrics(gateway: &Gateway) -> Result<String> {
-    let Gateway { clients, calls, failed_calls, .. } = gateway;
+    let Gateway { clients, calls, failed_calls, failed_submissions, .. } = gateway;
     let history = gateway.history.snapshot()?;
     let (pool_transactions, pool_bytes) = gateway.pool().size();
     let missing = history.gaps()?.into_iter().filter(|gap| *gap.start() > 0).map(|gap| gap.end() + 1 - gap.start());
@@ -33,6 +33,7 @@ pub fn metrics(gateway: &Gateway) -> Result<String> {
         ("filters", "Installed filters.", gateway.filters.count() as u64),
         ("calls_total", "JSON-RPC calls.", calls.load(Relaxed)),
         ("failed_calls_total", "JSON-RPC calls that got an error.", failed_calls.load(Relaxed)),
+        ("failed_submissions_total", "Submissions that the sequencer did not take.", failed_submissions.load(Relaxed)),
         ("evictions_total", "Connections closed for lack of memory or places.", clients.evictions.load(Relaxed)),
     ];
     let lines = metrics.map(|(name, help, value): (&str, &str, u64)| {

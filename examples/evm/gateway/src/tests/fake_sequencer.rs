@@ -20,6 +20,10 @@ pub struct Fake {
     pub to_lose: usize,
     /// It answers this many submissions with 429.
     pub to_refuse: usize,
+    /// It answers this many submissions with 403.
+    pub to_forbid: usize,
+    /// The number of requests for a slot.
+    pub slot_reads: usize,
 }
 
 /// Returns the URL.
@@ -56,6 +60,7 @@ impl Fake {
 
     fn answer(&mut self, route: &str, body: &[u8]) -> (u16, Value) {
         if let Some(query) = route.strip_prefix("/v1/state?path=") {
+            self.slot_reads += usize::from(query.starts_with("/evm/slots/"));
             let chain = if query.ends_with("final=true") { &self.finalized } else { &self.chain };
             let value = chain.values.get(query.split('&').next().unwrap()).map(hex::encode);
             return (200, json!({"preblock": self.preblock, "value": value}));
@@ -70,6 +75,10 @@ impl Fake {
         if self.to_refuse > 0 {
             self.to_refuse -= 1;
             return (429, json!({"message": "busy"}));
+        }
+        if self.to_forbid > 0 {
+            self.to_forbid -= 1;
+            return (403, json!({"message": "the token lacks the right submit"}));
         }
         let messages = messages(body);
         self.submissions.push(messages.len());

@@ -110,6 +110,7 @@ async fn a_new_gateway_rebuilds_every_block_and_derives_the_first_balances() {
     second.follow().await;
     assert_eq!(second.result("eth_getBlockByNumber", json!(["earliest", false])).await["number"], "0x6");
     assert_eq!(second.backfill(&[]).await, []);
+    assert_eq!(second.fake().slot_reads, 0, "it asks for the slots of a contract that did not exist");
     assert_eq!(second.blocks(), first.blocks());
     assert_eq!(second.result("eth_getBalance", json!([BOB.address(), "earliest"])).await, json!(FUNDS));
 }
@@ -205,19 +206,25 @@ async fn blocks_that_were_replaced_during_a_gap_do_not_stay() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_sequencer_that_is_behind_removes_no_block() {
-    let world = World::new(100);
-    world.order(&[pay_carol(0, 1)]);
-    let earlier = world.fake().chain.clone();
-    world.order(&[pay_carol(1, 1)]);
-    world.follow().await;
-    world.fake().chain = earlier;
-    world.fake().preblock = 1;
-    assert!(follower::catch_up(&world.gateway, None).await.unwrap_err().message.contains("behind"));
-    assert_eq!(world.result("eth_blockNumber", json!([])).await, "0x2");
-
-    world.fake().chain = Chain::default();
-    world.follow().await;
-    assert_eq!(world.result("eth_blockNumber", json!([])).await, "0x0");
+    // The shorter history has pruned the sequencer's head.
+    for world in [World::new(100), World::new(2)] {
+        let mut earlier = vec![];
+        for nonce in 0..3 {
+            earlier.push(world.fake().chain.clone());
+            world.order(&[pay_carol(nonce, 1)]);
+        }
+        world.follow().await;
+        for (preblock, chain) in earlier.into_iter().enumerate().rev() {
+            world.fake().chain = chain;
+            world.fake().preblock = preblock as u64;
+            assert!(follower::catch_up(&world.gateway, None).await.unwrap_err().message.contains("behind"));
+            assert_eq!(world.result("eth_blockNumber", json!([])).await, "0x3");
+        }
+        // Now it is a new network.
+        world.fake().ordered.clear();
+        world.follow().await;
+        assert_eq!(world.result("eth_blockNumber", json!([])).await, "0x0");
+    }
 }
 
 #[tokio::test(flavor = "multi_thread")]

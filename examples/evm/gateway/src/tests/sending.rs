@@ -69,6 +69,14 @@ async fn a_synchronous_call_survives_backpressure_and_reports_a_loss_or_a_timeou
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn a_refused_token_drops_no_transaction() {
+    let world = World::new(100);
+    world.fake().to_forbid = 2;
+    assert_eq!(world.following(world.result(SEND_SYNC, json!([ALICE.sign(payment(0))]))).await["status"], "0x1");
+    assert_eq!(world.gateway.failed_submissions.load(std::sync::atomic::Ordering::Relaxed), 2);
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn a_transaction_whose_hash_was_returned_survives_a_crash() {
     let world = World::new(100);
     world.fake().to_refuse = usize::MAX;
