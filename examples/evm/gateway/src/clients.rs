@@ -19,6 +19,9 @@ pub const HELD_BYTES: usize = 192 << 20;
 /// Of open requests, and of unsent answers. Beyond either, a connection waits.
 pub const BACKLOG_BYTES: usize = 4 << 20;
 
+/// What an open request takes besides its text.
+pub const TASK_BYTES: usize = 4 << 10;
+
 /// Work of which only so much runs at once.
 #[derive(Clone, Copy)]
 pub enum Work {
@@ -45,6 +48,14 @@ impl Slots {
     async fn take(&self, work: Work) -> OwnedSemaphorePermit {
         self.0[work as usize].clone().acquire_owned().await.expect("nobody closes the semaphore")
     }
+}
+
+/// How many of a client's calls and notifications begin in one round of the threads that serve all connections.
+pub const CALLS_PER_ROUND: usize = 4;
+
+struct Client {
+    slots: Slots,
+    round: Semaphore,
 }
 
 /// What a connection holds memory for.
@@ -82,7 +93,7 @@ impl Usage {
 struct Table {
     last_number: u64,
     connections: HashMap<u64, Arc<Usage>>,
-    clients: HashMap<IpAddr, Weak<Slots>>,
+    clients: HashMap<IpAddr, Weak<Client>>,
 }
 
 impl Table {
@@ -182,17 +193,17 @@ impl Clients {
         }
     }
 
-    fn slots_of(&self, client: IpAddr) -> Arc<Slots> {
+    fn client(&self, address: IpAddr) -> Arc<Client> {
         let clients = &mut self.table().clients;
-        if let Some(slots) = clients.get(&client).and_then(Weak::upgrade) {
-            return slots;
+        if let Some(client) = clients.get(&address).and_then(Weak::upgrade) {
+            return client;
         }
         if clients.len() == clients.capacity() {
-            clients.retain(|_, slots| slots.strong_count() > 0);
+            clients.retain(|_, client| client.strong_count() > 0);
         }
-        let slots = Arc::new(Slots::new(CLIENT_SLOTS));
-        clients.insert(client, Arc::downgrade(&slots));
-        slots
+        let client = Arc::new(Client { slots: Slots::new(CLIENT_SLOTS), round: Semaphore::new(CALLS_PER_ROUND) });
+        clients.insert(address, Arc::downgrade(&client));
+        client
     }
 }
 
@@ -210,7 +221,7 @@ pub struct Connection {
 /// The right to do some `Work`.
 pub struct Turn {
     _permits: [OwnedSemaphorePermit; 3],
-    _client: Arc<Slots>,
+    _client: Arc<Client>,
 }
 
 impl Connection {
@@ -245,18 +256,28 @@ impl Connection {
     }
 
     /// Waits until the client has read enough. The connection's other tasks wait until the result is dropped.
-    pub async fn room(&self) -> impl Send {
+    pub async fn room(&self) -> tokio::sync::MutexGuard<'_, ()> {
         let first = self.next_to_answer.lock().await;
         self.backlog_shrinks(Use::Unsent).await;
         first
+    }
+
+    /// Like `room`, and also lets the tasks that are ready run first. The runtime gives each task the same share, so
+    /// without this a client's share would grow with its connections.
+    pub async fn next_round(&self, client: IpAddr) -> tokio::sync::MutexGuard<'_, ()> {
+        let room = self.room().await;
+        let client = self.clients.client(client);
+        let _place = client.round.acquire().await;
+        tokio::task::yield_now().await;
+        room
     }
 
     /// Each queue serves in order of arrival. A connection or client has only as many places in the next as slots.
     pub async fn turn(&self, client: IpAddr, work: Work) -> Turn {
         let own = self.slots.take(work).await;
         drop(self.room().await);
-        let client = self.clients.slots_of(client);
-        Turn { _permits: [own, client.take(work).await, self.clients.slots.take(work).await], _client: client }
+        let client = self.clients.client(client);
+        Turn { _permits: [own, client.slots.take(work).await, self.clients.slots.take(work).await], _client: client }
     }
 }
 

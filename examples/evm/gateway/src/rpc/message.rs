@@ -94,7 +94,6 @@ impl Message<'_> {
             text.push(if text.is_empty() { b'[' } else { b',' });
             text.extend_from_slice(answer.as_ref());
             hold.resize(text.len());
-            tokio::task::yield_now().await;
         }
         drop(hold);
         (!text.is_empty()).then(|| {
@@ -105,6 +104,7 @@ impl Message<'_> {
 
     async fn call(&mut self, message: &RawValue, room: usize) -> Option<Answer> {
         let session = self.session;
+        drop(session.connection.next_round(session.client).await);
         let is_id = |id: &RawValue| !id.get().starts_with(['{', '[', 't', 'f']);
         let call = serde_json::from_str::<Call>(message.get()).ok().filter(|call| call.id.is_none_or(is_id));
         let id = call.as_ref().and_then(|call| call.id);
@@ -118,7 +118,6 @@ impl Message<'_> {
             }
         };
 
-        drop(session.connection.room().await);
         session.gateway.calls.fetch_add(1, Relaxed);
         let (session, answered, needs_save) = (session.clone(), self.answered.clone(), false.into());
         let caller =

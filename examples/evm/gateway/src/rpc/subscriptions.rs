@@ -86,7 +86,7 @@ async fn notify(session: &Session, socket: &Socket, id: U128, feed: &Feed, mut e
         && !matches!(event, Event::Gap)
     {
         // The connection's subscriptions search a block one at a time, so each connection gets the same share.
-        let mut room = session.connection.room().await;
+        let mut room = session.connection.next_round(session.client).await;
         for item in feed.items(&event) {
             let params = format!(r#"{{"subscription":"{id:#x}","result":{item}}}"#);
             let text = format!(r#"{{"jsonrpc":"2.0","method":"eth_subscription","params":{params}}}"#);
@@ -98,7 +98,6 @@ async fn notify(session: &Session, socket: &Socket, id: U128, feed: &Feed, mut e
                 return;
             }
         }
-        tokio::task::yield_now().await;
         drop(room);
     }
 }

@@ -5,7 +5,7 @@ mod proxies;
 mod socket;
 
 use crate::Gateway;
-use crate::clients::{Connection, Use};
+use crate::clients::{Connection, Hold, TASK_BYTES, Use};
 use crate::error::{Code, Result};
 use crate::rpc::{self, REQUEST_BYTES, Session};
 use http_body_util::{BodyExt, Full};
@@ -21,7 +21,19 @@ use std::sync::Arc;
 use std::time::Duration;
 use tokio::net::{TcpListener, TcpStream};
 
-type Response = hyper::Response<Full<Bytes>>;
+type Response = hyper::Response<Bytes>;
+
+/// A response's body, which keeps its request counted until it is sent.
+struct Counted {
+    body: Bytes,
+    _hold: Hold,
+}
+
+impl AsRef<[u8]> for Counted {
+    fn as_ref(&self) -> &[u8] {
+        &self.body
+    }
+}
 
 /// Bounds a request's headers, which no connection counts.
 const BUFFER_BYTES: usize = 32 << 10;
@@ -67,7 +79,12 @@ async fn serve(
         let client = proxies.client(peer, request.headers());
         connection.note_request(client);
         let session = Session { gateway: gateway.clone(), connection: connection.clone(), client, socket: None };
-        async move { Ok::<_, Infallible>(allow_any_origin(route(session, request).await)) }
+        // HTTP/2 has many requests open on one connection.
+        let _hold = connection.hold(Use::Other, TASK_BYTES);
+        async move {
+            let response = allow_any_origin(route(session, request).await);
+            Ok::<_, Infallible>(response.map(|body| Full::new(Bytes::from_owner(Counted { body, _hold }))))
+        }
     });
     let mut builder = auto::Builder::new(TokioExecutor::new());
     // With `writev`, hyper keeps an answer until it is written, so the connection counts it for so long.
@@ -118,7 +135,7 @@ async fn post(session: Session, mut body: Incoming) -> Response {
 }
 
 fn respond(status: StatusCode, content_type: &'static str, body: impl Into<Bytes>) -> Response {
-    let mut response = Response::new(Full::new(body.into()));
+    let mut response = Response::new(body.into());
     *response.status_mut() = status;
     response.headers_mut().insert(header::CONTENT_TYPE, HeaderValue::from_static(content_type));
     response

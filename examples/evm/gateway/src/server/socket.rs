@@ -1,7 +1,7 @@
 //! Serves a WebSocket. It reads no further request while too many are open or too many answers wait.
 
 use super::{Response, TEXT, respond};
-use crate::clients::{Connection, Hold, Use};
+use crate::clients::{Connection, Hold, TASK_BYTES, Use};
 use crate::rpc::{self, Answer, REQUEST_BYTES, Session, Socket};
 use hyper::body::Incoming;
 use hyper::upgrade::Upgraded;
@@ -21,9 +21,6 @@ use tokio::task::JoinSet;
 use tokio::time::timeout;
 use tokio_util::compat::{Compat, TokioAsyncReadCompatExt};
 use tokio_util::sync::CancellationToken;
-
-/// What an open request takes besides its text.
-const TASK_BYTES: usize = 4 << 10;
 
 const PING_INTERVAL: Duration = Duration::from_secs(30);
 
