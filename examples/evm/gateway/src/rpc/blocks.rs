@@ -30,7 +30,7 @@ pub async fn pin(caller: &Caller, tag: Tag) -> Result<Tag> {
     Ok(Tag::Number(header.number))
 }
 
-async fn pin_id(caller: &Caller, id: BlockId) -> Result<BlockId> {
+pub async fn pin_id(caller: &Caller, id: BlockId) -> Result<BlockId> {
     match id {
         BlockId::Number(tag) => Ok(pin(caller, tag).await?.into()),
         BlockId::Hash(_) => Ok(id),
@@ -48,7 +48,7 @@ pub fn resolve(snapshot: &Snapshot, tag: Tag) -> Result<u64> {
 }
 
 /// None if the chain has no such block yet.
-fn find(snapshot: &Snapshot, id: BlockId) -> Result<Option<u64>> {
+pub fn find(snapshot: &Snapshot, id: BlockId) -> Result<Option<u64>> {
     match id {
         BlockId::Hash(hash) => snapshot.number_of(hash.block_hash),
         BlockId::Number(tag) => Ok(Some(resolve(snapshot, tag)?).filter(|number| *number <= snapshot.newest)),

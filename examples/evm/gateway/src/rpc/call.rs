@@ -1,4 +1,5 @@
-//! `eth_call` and `eth_estimateGas`. They run the kernel's code for a transaction, and keep none of its changes.
+//! `eth_call`, `eth_estimateGas` and `eth_createAccessList`. They run the kernel's code for a transaction, and keep none
+//! of its changes.
 
 use super::caller::Budget;
 use super::trace::Subject;
@@ -12,7 +13,7 @@ use alloy_eips::BlockId;
 use alloy_primitives::{B256, Bytes, TxKind, U64, U256, keccak256};
 use alloy_rlp::Encodable;
 use alloy_rpc_types_eth::state::StateOverride;
-use alloy_rpc_types_eth::{BlockOverrides, TransactionRequest};
+use alloy_rpc_types_eth::{AccessListResult, BlockOverrides, TransactionRequest};
 use alloy_sol_types::{Panic, Revert, SolError};
 use evm_chain::builder::Builder;
 use evm_chain::config::Config;
@@ -25,6 +26,7 @@ use evm_chain::{evm, limits, transaction, withdrawal};
 use revm::context::result::{ExecutionResult, HaltReason};
 use revm::context::{Transaction as _, TxEnv};
 use revm::context_interface::either::Either;
+use revm_inspectors::access_list::AccessListInspector;
 use std::cell::Cell;
 use std::sync::Arc;
 use std::time::Duration;
@@ -59,6 +61,20 @@ pub async fn estimate_gas(caller: &Arc<Caller>, args: Args<'_>) -> Result<Answer
     // As in geth, a limit that no transaction can have stands for none.
     request.transaction.gas = request.transaction.gas.filter(|gas| *gas >= 21_000);
     simulate(caller, request, |caller, simulation| caller.answer(U64::from(simulation.estimate()?))).await
+}
+
+pub async fn access_list(caller: &Arc<Caller>, args: Args<'_>) -> Result<Answer> {
+    simulate(caller, Request::new(&args, args.optional(2)?, None)?, |caller, simulation| {
+        let mut inspector = AccessListInspector::new(simulation.transaction.access_list.clone());
+        simulation.subject(u64::MAX)?.inspect(&mut inspector)?;
+        let access_list = inspector.into_access_list();
+        simulation.transaction.access_list = access_list.clone();
+        let result = simulation.run(u64::MAX)?;
+        let gas_used = U256::from(result.tx_gas_used());
+        let error = (!result.is_success()).then(|| to_error(result).message);
+        caller.answer(AccessListResult { access_list, gas_used, error })
+    })
+    .await
 }
 
 pub struct Request {
@@ -139,6 +155,9 @@ impl Overridden {
         for (&address, changed) in &self.overrides {
             if changed.state.is_some() && changed.state_diff.is_some() {
                 return Err(Code::Default.error(format!("account {address} has both 'state' and 'stateDiff'")));
+            }
+            if changed.move_precompile_to.is_some() {
+                return Err(Code::InvalidParams.error("movePrecompileToAddress is not supported"));
             }
             let old = state.account(address)?;
             let mut code_hash = old.code_hash.unwrap_or_default();
@@ -285,7 +304,7 @@ fn signed_size(transaction: &TxEnv) -> usize {
 
 fn to_env(request: TransactionRequest, config: &Config) -> Result<TxEnv> {
     let refuse = |message: String| Err(Code::Default.error(message));
-    if request.blob_versioned_hashes.is_some() {
+    if request.blob_versioned_hashes.is_some_and(|hashes| !hashes.is_empty()) {
         return refuse("transaction type not supported: expected type 0, 1, 2 or 4".into());
     }
     if request.gas_price.is_some() && request.max_fee_per_gas.or(request.max_priority_fee_per_gas).is_some() {

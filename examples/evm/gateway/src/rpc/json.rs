@@ -41,16 +41,17 @@ impl<'a> View<'a> {
         rpc::Header { hash: self.hash, inner: self.block.header.clone(), total_difficulty: None, size: None }
     }
 
-    pub fn block(&self, with_bodies: bool) -> rpc::Block {
+    /// As Ethereum's nodes exchange it.
+    pub fn ethereum_block(&self) -> alloy_consensus::Block<TxEnvelope> {
         let Block { header, transactions, deposits, .. } = self.block;
-        let withdrawals = Some(deposits.clone().into());
-        let body = BlockBody {
-            transactions: transactions.iter().map(|each| each.envelope()).collect(),
-            ommers: vec![],
-            withdrawals: withdrawals.clone(),
-        };
-        let size = body.into_block(header.clone()).length();
+        let transactions = transactions.iter().map(|each| each.envelope()).collect();
+        BlockBody { transactions, ommers: vec![], withdrawals: Some(deposits.clone().into()) }
+            .into_block(header.clone())
+    }
 
+    pub fn block(&self, with_bodies: bool) -> rpc::Block {
+        let Block { transactions, deposits, .. } = self.block;
+        let (size, withdrawals) = (self.ethereum_block().length(), Some(deposits.clone().into()));
         let transactions = if with_bodies {
             rpc::BlockTransactions::Full((0..transactions.len()).map(|index| self.transaction(index)).collect())
         } else {

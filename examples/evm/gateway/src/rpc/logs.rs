@@ -22,6 +22,9 @@ pub fn check(filter: Filter) -> Result<Filter> {
     if filter.address.len() > ALTERNATIVES_MAX || filter.topics.iter().any(|topic| topic.len() > ALTERNATIVES_MAX) {
         return Err(Code::Default.error("exceed max addresses or topics per search position"));
     }
+    if filter.get_from_block().zip(filter.get_to_block()).is_some_and(|(first, last)| first > last) {
+        return Err(Code::InvalidParams.error("invalid block range params"));
+    }
     Ok(filter)
 }
 

@@ -12,6 +12,7 @@ mod json;
 mod logs;
 mod message;
 mod otterscan;
+mod raw;
 mod subscriptions;
 mod trace;
 mod transactions;
@@ -40,12 +41,15 @@ async fn dispatch(caller: &Arc<Caller>, method: &str, args: Args<'_>) -> Result<
         "eth_chainId" => caller.answer(U64::from(config.chain_id)),
         "eth_syncing" => caller.answer(false),
         "eth_accounts" => caller.answer([Address::ZERO; 0]),
+        "eth_coinbase" => caller.answer(config.fee_account),
+        // There are no blobs, and `BLOBBASEFEE` gives the least fee.
+        "eth_blobBaseFee" => caller.answer(U64::ONE),
 
         "eth_gasPrice" => caller.answer(U128::from(prices::suggested_price(&prices::next(&caller.gateway)?))),
         "eth_maxPriorityFeePerGas" => caller.answer(U64::from(prices::suggested_tip(&prices::next(&caller.gateway)?))),
         "eth_baseFee" => caller.answer(U64::from(prices::next(&caller.gateway)?.base_fee())),
         "gateway_getFees" => fees::report(caller),
-        "gateway_getUpgrade" => caller.answer(caller.gateway.sequencer.upgrade().await?),
+        "gateway_getUpgrade" => caller.answer(caller.read(caller.gateway.sequencer.upgrade()).await?),
         "eth_feeHistory" => fees::history(caller, args).await,
 
         "eth_blockNumber" => caller.answer(U64::from(caller.gateway.history.snapshot()?.newest)),
@@ -59,14 +63,20 @@ async fn dispatch(caller: &Arc<Caller>, method: &str, args: Args<'_>) -> Result<
         "eth_getBlockReceipts" => blocks::receipts(caller, args).await,
         "eth_getUncleCountByBlockNumber" | "eth_getUncleCountByBlockHash" => blocks::uncle_count(caller, args).await,
         "eth_getUncleByBlockNumberAndIndex" | "eth_getUncleByBlockHashAndIndex" => caller.answer(()),
+        "debug_getRawHeader" => raw::header(caller, args).await,
+        "debug_getRawBlock" => raw::block(caller, args).await,
+        "debug_getRawReceipts" => raw::receipts(caller, args).await,
+        "debug_getRawTransaction" => raw::transaction(caller, args).await,
         peers::METHOD => blocks::raw_blocks(caller, args).await,
 
         "eth_getBalance" => accounts::balance(caller, args).await,
         "eth_getTransactionCount" => accounts::nonce(caller, args).await,
         "eth_getCode" => accounts::code(caller, args).await,
         "eth_getStorageAt" => accounts::slot(caller, args).await,
+        "eth_getStorageValues" => accounts::slots(caller, args).await,
         "eth_call" => call::call(caller, args).await,
         "eth_estimateGas" => call::estimate_gas(caller, args).await,
+        "eth_createAccessList" => call::access_list(caller, args).await,
 
         "eth_sendRawTransaction" => transactions::send(caller, args).await,
         "eth_sendRawTransactionSync" => transactions::send_sync(caller, args).await,
@@ -84,6 +94,7 @@ async fn dispatch(caller: &Arc<Caller>, method: &str, args: Args<'_>) -> Result<
         "eth_unsubscribe" => subscriptions::unsubscribe(caller, args),
 
         "debug_traceTransaction" => trace::transaction(caller, args).await,
+        "debug_traceBlockByNumber" | "debug_traceBlockByHash" => trace::block(caller, args).await,
         "debug_traceCall" => trace::call(caller, args).await,
 
         "erigon_getHeaderByNumber" => otterscan::header(caller, args).await,

@@ -1,13 +1,15 @@
-//! `debug_traceTransaction` and `debug_traceCall`, by revm's inspectors.
+//! The traces of a transaction, a block or a call, by revm's inspectors.
 
 use super::call::{self, Overridden, Request};
-use super::{Answer, Args, Caller};
+use super::json::List;
+use super::{Answer, Args, Caller, blocks};
 use crate::clients::Work;
 use crate::error::{Code, Result};
 use crate::state::StateAt;
 use alloy_primitives::{Address, B256, Log, U256};
 use alloy_rpc_types_trace::geth::{
-    CallConfig, GethDebugTracingCallOptions, GethDebugTracingOptions, PreStateConfig, PreStateFrame,
+    CallConfig, GethDebugTracingCallOptions, GethDebugTracingOptions, GethTrace, PreStateConfig, PreStateFrame,
+    TraceResult,
 };
 use evm_chain::block::{Block, Executed};
 use evm_chain::builder::Builder;
@@ -21,6 +23,7 @@ use revm::interpreter::{CallInputs, CallOutcome, CreateInputs, CreateOutcome, In
 use revm::{Database, Inspector};
 use revm_inspectors::tracing::types::CallTraceNode;
 use revm_inspectors::tracing::{TracingInspector, TracingInspectorConfig};
+use std::cell::{Cell, RefCell};
 use std::sync::Arc;
 
 /// Of the inputs, outputs and logs of a trace. Twice as much hex fits an answer.
@@ -230,11 +233,29 @@ impl Tracer {
         };
         tracer.map_err(|error| Code::InvalidParams.error(format!("tracerConfig: {:.300}", error.to_string())))
     }
+
+    /// Traces the replay's next transaction, and goes on to the one after it.
+    fn next(&self, replay: &mut Replay) -> Result<GethTrace> {
+        let config = match self {
+            Self::Calls(config) => return replay.next(|subject| call_trace(subject, *config)),
+            Self::Prestate(config) => config,
+        };
+        let (mut outcome, mut before) = replay.peek(|subject| subject.touch())?;
+        // The kernel also moves tez outside the EVM: the costs on L1, the base fee and withdrawals.
+        let sender = replay.remaining[0].sender;
+        let Ok(account) = before.load_account(sender);
+        account.info.balance = replay.builder.state().account(sender)?.balance;
+        replay.advance()?;
+        for (&address, account) in &mut outcome.accounts {
+            account.info.balance = replay.builder.state().account(address)?.balance;
+        }
+        Ok(prestate(outcome, &before, config).into())
+    }
 }
 
-fn call_trace(caller: &Caller, subject: Subject, config: CallConfig) -> Result<Answer> {
+fn call_trace(subject: Subject, config: CallConfig) -> Result<GethTrace> {
     let (inspector, result) = subject.calls(&config)?;
-    caller.answer(inspector.geth_builder().geth_call_traces_with_result_gas(config, *result.gas()))
+    Ok(inspector.geth_builder().geth_call_traces_with_result_gas(config, *result.gas()).into())
 }
 
 fn prestate(outcome: Outcome, before: &InMemoryDB, config: &PreStateConfig) -> PreStateFrame {
@@ -245,22 +266,31 @@ fn prestate(outcome: Outcome, before: &InMemoryDB, config: &PreStateConfig) -> P
 
 pub async fn transaction(caller: &Arc<Caller>, args: Args<'_>) -> Result<Answer> {
     let tracer = Tracer::parse(args.optional(1)?.unwrap_or_default())?;
-    replay(caller, args.required(0)?, move |caller, replay| match tracer {
-        Tracer::Calls(config) => replay.next(|subject| call_trace(caller, subject, config)),
-        Tracer::Prestate(config) => {
-            let (mut outcome, mut before) = replay.peek(|subject| subject.touch())?;
-            // The kernel also moves tez outside the EVM: the costs on L1, the base fee and withdrawals.
-            let sender = replay.remaining[0].sender;
-            let Ok(account) = before.load_account(sender);
-            account.info.balance = replay.builder.state().account(sender)?.balance;
-            replay.advance()?;
-            for (&address, account) in &mut outcome.accounts {
-                account.info.balance = replay.builder.state().account(address)?.balance;
-            }
-            caller.answer(prestate(outcome, &before, &config))
-        }
-    })
-    .await
+    replay(caller, args.required(0)?, move |caller, replay| caller.answer(tracer.next(replay)?)).await
+}
+
+pub async fn block(caller: &Arc<Caller>, args: Args<'_>) -> Result<Answer> {
+    let id = blocks::pin_id(caller, args.required(0)?).await?;
+    let tracer = Tracer::parse(args.optional(1)?.unwrap_or_default())?;
+    let answered = caller.spawn(Work::Job, move |caller| {
+        let snapshot = caller.gateway.history.snapshot()?;
+        let block = match blocks::find(&snapshot, id)? {
+            None => return Err(Code::Default.error("block not found")),
+            Some(0) => return Err(Code::Default.error("genesis is not traceable")),
+            Some(number) => snapshot.block(number)?,
+        };
+        Replay::of(caller, &block, |replay| {
+            // Each trace is made when the answer takes it, so the answer's limit also bounds their memory.
+            let (replay, failure) = (RefCell::new(replay), Cell::new(None));
+            let trace = |executed: &Executed| {
+                let result = tracer.next(&mut replay.borrow_mut()).map_err(|error| failure.set(Some(error))).ok()?;
+                Some(TraceResult::Success { result, tx_hash: Some(executed.hash()) })
+            };
+            let answer = caller.answer(List(|| block.transactions.iter().map_while(&trace)));
+            failure.take().map_or(answer, Err)
+        })
+    });
+    answered.await
 }
 
 pub async fn call(caller: &Arc<Caller>, args: Args<'_>) -> Result<Answer> {
@@ -273,7 +303,7 @@ pub async fn call(caller: &Arc<Caller>, args: Args<'_>) -> Result<Answer> {
     call::simulate(caller, request, move |caller, simulation| {
         let subject = simulation.subject(u64::MAX)?;
         match tracer {
-            Tracer::Calls(config) => call_trace(caller, subject, config),
+            Tracer::Calls(config) => caller.answer(call_trace(subject, config)?),
             Tracer::Prestate(config) => {
                 let (outcome, before) = subject.touch()?;
                 caller.answer(prestate(outcome, &before, &config))

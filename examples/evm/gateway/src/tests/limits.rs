@@ -1,7 +1,7 @@
 use super::{CAROL, World, poll_once};
-use crate::clients::{BACKLOG_BYTES, CONNECTIONS, Clients, HELD_BYTES, Use, Work};
+use crate::clients::{BACKLOG_BYTES, CALLS_PER_ROUND, CONNECTIONS, Clients, HELD_BYTES, TASK_BYTES, Use, Work};
 use crate::rpc::{self, Session, Socket};
-use crate::server::Proxies;
+use crate::server::{self, Proxies};
 use crate::{BLOCKS_KEPT, Event};
 use alloy_consensus::TxEip1559;
 use alloy_primitives::{Address, U256, hex, keccak256};
@@ -9,6 +9,8 @@ use evm_chain::testing::*;
 use serde_json::{Value, json};
 use std::net::IpAddr;
 use std::sync::Arc;
+use std::sync::atomic::Ordering::Relaxed;
+use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::sync::mpsc::{UnboundedReceiver, unbounded_channel};
 
 fn ip(last: u8) -> IpAddr {
@@ -47,9 +49,14 @@ async fn small_methods_and_arguments_are_as_in_geth() {
     assert_eq!(world.result("web3_sha3", json!(["0x01"])).await, json!(keccak256([1])));
     assert_eq!(world.result("eth_getUncleCountByBlockNumber", json!(["0x0"])).await, "0x0");
     assert_eq!(world.result("eth_getUncleCountByBlockNumber", json!(["0x1"])).await, json!(null));
+    assert_eq!(world.error("eth_newFilter", json!([{"fromBlock": "0x2", "toBlock": "0x1"}])).await["code"], -32602);
     assert_eq!(world.result("eth_estimateGas", json!([{"to": CAROL, "gas": "0x0"}])).await, "0x5208");
     assert_eq!(world.result("eth_call", json!([{"to": CAROL}, "latest", {}, {}])).await, "0x");
     assert_eq!(world.error("eth_call", json!([{"to": CAROL}, "latest", {}, {"time": "0x1"}])).await["code"], -32602);
+    assert_eq!(world.result("eth_call", json!([{"to": CAROL, "blobVersionedHashes": []}])).await, "0x");
+    let moved =
+        json!([{"to": CAROL}, "latest", {Address::with_last_byte(4).to_string(): {"movePrecompileToAddress": CAROL}}]);
+    assert_eq!(world.error("eth_call", moved).await["code"], -32602);
     let both = json!([{"to": CAROL}, "latest", {CAROL.to_string(): {"state": {}, "stateDiff": {}}}]);
     assert!(world.error("eth_call", both).await["message"].as_str().unwrap().contains("both"));
 
@@ -87,6 +94,58 @@ async fn one_connection_or_client_gets_only_its_share_of_jobs() {
         assert_eq!(turns.len() - before, share, "connection {connection}");
     }
     assert!(poll_once(connections[0].turn(ip(1), Work::Block)).await.is_some());
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn each_method_that_asks_the_sequencer_waits_for_its_turn() {
+    let world = World::new(100);
+    let mut turns = vec![];
+    while let Some(turn) = poll_once(world.session.connection.turn(world.session.client, Work::Read)).await {
+        turns.push(turn);
+    }
+    for (method, params) in
+        [("gateway_getUpgrade", json!([])), ("eth_getStorageValues", json!([{CAROL.to_string(): ["0x0"]}]))]
+    {
+        let answer = tokio::time::timeout(std::time::Duration::from_millis(200), world.request(method, params));
+        assert!(answer.await.is_err(), "{method}");
+    }
+}
+
+#[tokio::test]
+async fn more_connections_give_a_client_no_more_calls() {
+    let world = World::new(100);
+    let batch = json!(vec![request(json!(1), "eth_chainId", json!([])); 50]);
+    for _ in 0..200 {
+        let connection = world.gateway.clients.connect(ip(1));
+        let (session, text) = (Session { connection, client: ip(1), ..world.session.clone() }, batch.to_string());
+        tokio::spawn(async move { rpc::handle(&session, text.as_bytes(), &Default::default()).await });
+    }
+    let (session, text) = (world.session.clone(), batch.to_string());
+    let modest = tokio::spawn(async move {
+        rpc::handle(&session, text.as_bytes(), &Default::default()).await;
+        session.gateway.calls.load(Relaxed)
+    });
+    let calls = modest.await.unwrap() as usize;
+    assert!(calls <= 50 * 2 * CALLS_PER_ROUND, "{calls} calls ran during 50 of another client");
+}
+
+#[tokio::test]
+async fn each_open_request_of_http_2_counts() {
+    let world = World::new(100);
+    let address = server::start(world.gateway.clone(), ([127, 0, 0, 1], 0).into(), Default::default()).await.unwrap();
+    let mut link = tokio::net::TcpStream::connect(address).await.unwrap();
+    // After the preface and the settings come 50 POSTs without an end, and a GET of /.
+    let mut frames = [&b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"[..], &hex!("000000 04 00 00000000")].concat();
+    for stream in 0..50 {
+        frames.extend([0, 0, 3, 1, 4, 0, 0, 0, 2 * stream + 1, 0x83, 0x86, 0x84]);
+    }
+    frames.extend([0, 0, 3, 1, 5, 0, 0, 0, 101, 0x82, 0x86, 0x84]);
+    link.write_all(&frames).await.unwrap();
+    let mut answered = vec![];
+    while !answered.ends_with(b"/metrics\n") {
+        answered.push(link.read_u8().await.unwrap());
+    }
+    assert!(world.gateway.clients.held.load(Relaxed) >= 50 * TASK_BYTES);
 }
 
 #[tokio::test]

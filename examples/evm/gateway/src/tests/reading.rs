@@ -1,7 +1,11 @@
 use super::{CAROL, World};
-use alloy_consensus::TxEip1559;
+use crate::history::{History, Limits};
+use alloy_consensus::proofs::{calculate_transaction_root, ordered_trie_root_with_encoder};
+use alloy_consensus::{TxEip1559, TxEnvelope};
 use alloy_primitives::{Bytes, U256, hex, keccak256};
 use alloy_sol_types::{Revert, SolError};
+use evm_chain::block::Block;
+use evm_chain::config::Config;
 use evm_chain::testing::*;
 use evm_chain::withdrawal;
 use serde_json::json;
@@ -45,6 +49,80 @@ async fn large_blocks_take_more_of_the_history_and_of_the_events() {
     assert_eq!(world.result("eth_getBlockByNumber", json!(["earliest", false])).await["number"], "0x2");
     assert_eq!(world.gateway.chain_events.len(), 3 * 2 + 1);
     assert_eq!(world.result("eth_getFilterChanges", json!([filter])).await.as_array().unwrap().len(), 4);
+}
+
+#[test]
+fn a_lower_limit_prunes_a_little_with_each_block() {
+    let (mut chain, directory) = (Chain::default(), super::new_directory());
+    let limits = Limits { blocks: 100, bytes: u64::MAX };
+    let mut history = History::open(&directory, limits, &Block::genesis(&chain.config)).unwrap();
+    for nonce in 0..6 {
+        // Logs 150,000 bytes.
+        let input = hex!("620249f05fa0").into();
+        let made = chain.make_block(&[ALICE.sign(TxEip1559 { input, gas_limit: 2_000_000, ..deploy(nonce, b"") })]);
+        history.append(&made.block, None).unwrap();
+    }
+    history.limits.blocks = 2;
+    for oldest in [3, 5, 7, 9, 10] {
+        history.append(&chain.make_block(&[]).block, None).unwrap();
+        assert_eq!(history.snapshot().unwrap().oldest, oldest);
+    }
+    std::fs::remove_dir_all(directory).unwrap();
+}
+
+#[test]
+fn a_sequencer_of_another_chain_discards_no_history() {
+    let (mut chain, directory) = (Chain::default(), super::new_directory());
+    let (ours, other) = (chain.config.clone(), Config { chain_id: 7, ..chain.config.clone() });
+    let open = |config| History::of_chain(&directory, Limits { blocks: 100, bytes: u64::MAX }, config).unwrap();
+    let newest = |history: History| history.snapshot().and_then(|it| it.block(it.newest)).unwrap();
+    let block = chain.make_block(&[pay_carol(0, 1)]).block;
+    open(&ours).append(&block, None).unwrap();
+    for _ in 0..2 {
+        assert_eq!(newest(open(&other)), Block::genesis(&other));
+        assert_eq!(newest(open(&ours)), block);
+    }
+    std::fs::remove_dir_all(directory).unwrap();
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn raw_answers_have_the_hashes_of_the_block() {
+    let world = World::new(100);
+    let raws = [pay_carol(0, 1), BOB.sign(deploy(0, b""))];
+    let header = world.make_block(&raws).block.header;
+    world.follow().await;
+    let raw = async |method, id| serde_json::from_value::<Bytes>(world.result(method, json!([id])).await).unwrap();
+    assert_eq!(keccak256(raw("debug_getRawHeader", json!("0x1")).await), header.hash_slow());
+    assert_eq!(raw("debug_getRawTransaction", json!(keccak256(&raws[1]))).await, raws[1]);
+    let block: alloy_consensus::Block<TxEnvelope> =
+        alloy_rlp::decode_exact(raw("debug_getRawBlock", json!("latest")).await).unwrap();
+    assert_eq!(
+        (calculate_transaction_root(&block.body.transactions), &block.header),
+        (header.transactions_root, &header)
+    );
+    let receipts: Vec<Bytes> =
+        serde_json::from_value(world.result("debug_getRawReceipts", json!(["0x1"])).await).unwrap();
+    assert_eq!(ordered_trie_root_with_encoder(&receipts, |each, out| out.extend(&each[..])), header.receipts_root);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_storage_key_is_hex_of_up_to_32_bytes() {
+    let world = World::new(100);
+    // Stores 7 in slot 16.
+    world.make_block(&[ALICE.sign(TxEip1559 { input: hex!("6007601055").into(), ..deploy(0, b"") })]);
+    world.follow().await;
+    let (contract, word) = (ALICE.address().create(0), |number: u8| format!("0x{number:064x}"));
+    for key in ["0x10", "10", "0x010", &word(16)] {
+        assert_eq!(world.result("eth_getStorageAt", json!([contract, key])).await, word(7), "{key}");
+    }
+    for key in ["0xg", "0x1_0", &(word(0) + "0")] {
+        assert_eq!(world.error("eth_getStorageAt", json!([contract, key])).await["code"], -32602, "{key}");
+    }
+    let address = format!("{contract:#x}");
+    let values = world.result("eth_getStorageValues", json!([{&address: ["0x0", "0x10"]}])).await;
+    assert_eq!(values, json!({&address: [word(0), word(7)]}));
+    assert_eq!(world.error("eth_getStorageValues", json!([{}])).await["code"], -32602);
+    assert_eq!(world.error("eth_getStorageValues", json!([{address: vec!["0x0"; 1025]}])).await["code"], -32005);
 }
 
 #[tokio::test(flavor = "multi_thread")]

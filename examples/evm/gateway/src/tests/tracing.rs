@@ -1,5 +1,5 @@
 use super::{CAROL, World};
-use alloy_consensus::{SignableTransaction, TxEnvelope, TxLegacy};
+use alloy_consensus::{SignableTransaction, TxEip1559, TxEnvelope, TxLegacy};
 use alloy_eips::eip2718::Encodable2718;
 use alloy_primitives::{Address, Bytes, hex, keccak256};
 use evm_chain::testing::*;
@@ -39,11 +39,42 @@ async fn a_trace_sees_the_earlier_transactions_of_its_block() {
     assert_eq!(before[lowercase(counter)]["storage"], expected);
     assert_eq!(before[lowercase(counter)]["code"], json!(Bytes::from(COUNTER)));
 
+    for (method, id) in
+        [("debug_traceBlockByNumber", json!("0x1")), ("debug_traceBlockByHash", json!(made.block.header.hash_slow()))]
+    {
+        for (options, third) in [(calls(), &trace), (json!({"tracer": "prestateTracer"}), &before)] {
+            let traces = world.result(method, json!([id, options])).await;
+            assert_eq!(traces.as_array().unwrap().len(), 4);
+            assert_eq!(traces[2], json!({"txHash": keccak256(count(2)), "result": third}));
+        }
+    }
+    let list = world.result("eth_createAccessList", json!([{"to": counter}])).await;
+    assert_eq!(list["accessList"], json!([{"address": counter, "storageKeys": [format!("0x{:064x}", 0)]}]));
+    // The list costs 2,400 + 1,900, and makes the slot's first read cheaper by 2,000.
+    assert_eq!(list["gasUsed"], format!("{:#x}", made.block.transactions[2].gas_used + 2300));
+
     let next = world.result("debug_traceCall", json!([{"to": counter}, "latest", calls()])).await;
     assert_eq!(next["output"], format!("0x{:064x}", 4));
     assert_eq!(world.error("debug_traceTransaction", json!([keccak256(count(2))])).await["code"], -32602);
     let unknown = world.error("debug_traceTransaction", json!([keccak256(count(9)), calls()])).await;
     assert_eq!(unknown["message"], "transaction not found");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn the_traces_of_a_block_are_whole_or_an_error() {
+    let world = World::new(100);
+    // Passes 65,536 bytes to Carol, that many times.
+    let spam = |nonce, times: u8| {
+        let code =
+            [&[0x60, times][..], &hex!("5b 5f5f620100005f 73"), CAROL.as_slice(), &hex!("5afa50 60019003 80600257")];
+        ALICE.sign(TxEip1559 { input: code.concat().into(), ..deploy(nonce, b"") })
+    };
+    world.make_block(&[spam(0, 1), spam(1, 200)]);
+    world.make_block(&[spam(2, 100), spam(3, 100)]);
+    world.follow().await;
+    for (block, code) in [("0x1", -32005), ("0x2", -32008), ("0x0", -32000), ("0x3", -32000)] {
+        assert_eq!(world.error("debug_traceBlockByNumber", json!([block, calls()])).await["code"], code, "{block}");
+    }
 }
 
 #[tokio::test(flavor = "multi_thread")]
