@@ -209,12 +209,16 @@ class Gateway(Rpc):
         self.spawn, self.data, self.sequencer_url = spawn, directory / f"gateway-{self.port}", sequencer_url
         self.program, self.process = program, None
 
-    def start(self, *flags):
+    def launch(self, *flags):
         """In the place of the one before."""
         if self.process:
             self.process.kill()
         self.process = self.spawn([self.program, "--sequencer", self.sequencer_url, "--listen",
                                    f"127.0.0.1:{self.port}", "--data", self.data, *flags], self.data.name)
+
+    def start(self, *flags):
+        """Also waits until it answers."""
+        self.launch(*flags)
         until(lambda: check(self.process.is_alive(), self.process.tail()) or "result" in self.ask("eth_blockNumber"),
               120, lambda: f"the gateway answers: {self.process.tail()}")
         return self
