@@ -39,7 +39,7 @@ def withdrawals(project, network):
     cheap = rpc.receipt(rpc("eth_sendRawTransaction", flooder.sign(*fields, gas=loads.GAS)))
     check((cheap["status"], cheap["logs"], rpc.balance(contract)) == ("0x0", [], 0), f"for gas alone: {cheap}")
     estimated = flooder.estimate(*fields) * GWEI
-    check(0 <= estimated - count * WITHDRAWAL_FEE < TEZ // 2, f"{count} withdrawals are estimated at {estimated} wei")
+    check(0 <= estimated - 2 * count * WITHDRAWAL_FEE < TEZ // 2, f"an estimate for twice the fee is {estimated} wei")
 
     payment = project.sign(KEYS[1], 0, ADDRESSES[2], value=1, price=GWEI)
     network.submit(*(raws := [flooder.sign(*fields, gas=10**12), flooder.sign(*fields, gas=10**12), payment]))

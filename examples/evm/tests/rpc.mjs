@@ -117,7 +117,8 @@ test('an estimate covers the bytes on L1 and a withdrawal, and not much more', a
     const gas = BigInt(await chain.call('eth_estimateGas', {from: creator.address, ...fields, value: hex(fields.value ?? 0)}));
     const {status, l1Fee, gasUsed, logs} = await chain.send(creator.sign({...fields, gas}));
     assert.deepEqual([status, l1Fee, logs.some(({address}) => address === WITHDRAWALS)], ['0x1', '0x0', 'value' in fields]);
-    assert.ok(gas < BigInt(gasUsed) * 5n / 4n + 50_000n, `${gas} were estimated, and ${BigInt(gasUsed)} used`);
+    const reserve = fields.to === workload ? 2n : 1n; // a contract's withdrawal would fail if the fee rose above the limit
+    assert.ok(gas < reserve * BigInt(gasUsed) * 5n / 4n + 50_000n, `${gas} were estimated, and ${BigInt(gasUsed)} used`);
   }
 });
 
