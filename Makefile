@@ -163,6 +163,10 @@ bench-adoption: build ## time, CPU and memory of a sequencer that copies 100,000
 bench-outcomes: build ## submit to outcome against submit to receipt, at 200 payments a second (ARGS)
 	@python3 scripts/bench/outcomes.py $(ARGS)
 
+.PHONY: bench-regions
+bench-regions: build ## submission to commit and to outcome, over real TCP with the delays between regions (ARGS="--loss 0.1")
+	@./scripts/bench/regions.py --build $(BUILD) $(ARGS)
+
 .PHONY: bench-namespaces
 bench-namespaces: build ## throughput of 16 namespaces against one, and a light namespace beside a saturating one (ARGS)
 	@./scripts/bench/namespaces.py --build $(BUILD) $(ARGS)

@@ -15,8 +15,8 @@ def account(number):
 
 
 class StateWorld(Cluster):
-    def __init__(self, directory, build):
-        super().__init__(directory, build, count=4)
+    def __init__(self, directory, build, count=4):
+        super().__init__(directory, build, count)
         self.api = free_port_base(2)
         self.api_url, self.rollup_url = (f"http://127.0.0.1:{self.api + more}" for more in (0, 1))
         self.kernel = self.directory / "packed.wasm"

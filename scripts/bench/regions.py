@@ -1,0 +1,156 @@
+#!/usr/bin/env python3
+"""Latency of real members over real TCP, with the delays between regions of the world.
+
+Each member has a private network namespace. A client has no delay to the member that it uses. The measure `commit` runs
+from a transaction's submission until a subscriber has it. The measure `outcome` runs from a signed payment's submission
+to a sequencer beside the first member until its outcome."""
+
+import argparse
+import contextlib
+import json
+import pathlib
+import statistics
+import sys
+import tempfile
+import time
+from typing import Any
+
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2]))
+from scripts.bench.load import Load
+from scripts.bench.ordering import cpu_seconds
+from scripts.bench.outcomes import start_payments
+from scripts.bench.wide_area import ADDRESS, REGIONS, WideArea, delays_ms, enter_private_network, lower_bound_ms
+from tests.lib.harness import EXPORT, HTTP, ROOT, TRANSACTIONS, check, main, step
+from tests.lib.state_world import StateWorld
+
+# With twice as much, medians were up to 90 ms too high.
+LATE_MS_MAX = 8
+
+Figures = dict[str, float]
+
+
+class World(StateWorld):
+    def __init__(self, directory: pathlib.Path, build: pathlib.Path, network: WideArea, members: int) -> None:
+        self.network = network
+        super().__init__(directory, build, members)
+
+    def host(self, n: int) -> str:
+        return ADDRESS.format(n=n)
+
+    def committee_arguments(self) -> list[object]:
+        return [*super().committee_arguments(), "--host", ADDRESS]
+
+    def node_arguments(self, n: int, *flags: object) -> list[object]:
+        http = f"{self.host(n)}:{self.port(n, HTTP)}"
+        return [*self.network.inside(n), *super().node_arguments(n, "--http-listen", http, *flags)]
+
+
+def last_object(process: Any) -> Figures:
+    check(process.wait(120) == 0, process.tail())
+    return dict(json.loads([line for line in process.log.read_text().splitlines() if line.startswith("{")][-1]))
+
+
+def commit(args: argparse.Namespace, world: World, live: range) -> Figures:
+    tools, seconds = args.build / "consensus/tools", args.warm_up + args.duration
+    listeners = [world.spawn([*world.network.inside(n), tools / "dsn-listener", "--endpoint", world.url(n, EXPORT),
+                              "--summary-json", "--warm-up", f"{args.warm_up}s", "--duration", f"{args.duration}s"],
+                             f"listener-{n}") for n in live]
+    world.spawn([tools / "dsn-spammer", "--endpoint", world.endpoints(TRANSACTIONS, *live), "--rate", args.rate,
+                 "--size", 512, "--connections", len(live), "--duration", f"{seconds + 5}s"], "spammer")
+    time.sleep(args.warm_up)
+    world.network.lateness()
+    members = [world.nodes[n].child.pid for n in live]
+    before = cpu_seconds(members)
+    time.sleep(args.duration)
+    cores = (cpu_seconds(members) - before) / args.duration
+    heard = [last_object(listener) for listener in listeners]
+    names = {"tps": "tps", "mean_ms": "latency_ms", "p50_ms": "p50_ms", "p99_ms": "p99_ms"}
+    return {name: statistics.fmean(each[field] for each in heard) for name, field in names.items()} | {"cores": cores}
+
+
+def outcome(args: argparse.Namespace, world: World, _live: range) -> Figures:
+    seconds = args.warm_up + args.duration
+    port, payments = start_payments(world, args.payments * seconds)
+    world.network.lateness()
+    answers = Load(payments, port, args.payments, 1000).run(seconds)
+    check(set(answers.statuses) == {"applied"}, f"outcomes: {answers.statuses}")
+    times = [1000 * took for number, took in answers.seconds.items() if number >= args.payments * args.warm_up]
+    return {"tps": len(times) / args.duration, "mean_ms": statistics.fmean(times), "p50_ms": statistics.median(times),
+            "p99_ms": statistics.quantiles(times, n=100)[98]}
+
+
+MEASURES = {"commit": commit, "outcome": outcome}
+
+
+def run(args: argparse.Namespace, directory: pathlib.Path, build: pathlib.Path, measure: str) -> Figures:
+    live = range(1, args.nodes - args.down + 1)
+    with contextlib.ExitStack() as stack:
+        network = WideArea(args.build / "tests/bench/relay", args.delays, args.mbit, args.loss)
+        stack.callback(network.close)
+        folder = pathlib.Path(tempfile.mkdtemp(dir=directory))
+        world = stack.enter_context(contextlib.closing(World(folder, build, network, args.nodes)))
+        world.start_all("--init", "--congestion", args.congestion, *args.node_args.split())
+        world.kill9(*range(live.stop, args.nodes + 1))
+        figures = MEASURES[measure](args, world, live)
+        late = network.lateness()["p99_ms"]
+    check(late <= LATE_MS_MAX, f"the relay was late by {late} ms at p99, expected at most {LATE_MS_MAX}; "
+                               "stop other programs, or lower the rate")
+    return figures | {"relay_p99_ms": late}
+
+
+def line(figures: Figures) -> str:
+    return ", ".join(f"{name} {value:,.{0 if value >= 100 else 2}f}" for name, value in figures.items())
+
+
+def medians(runs: list[Figures]) -> Figures:
+    return {name: statistics.median(each[name] for each in runs) for name in runs[0]}
+
+
+def bench(args: argparse.Namespace, directory: pathlib.Path, _clusters: list[World]) -> None:
+    check(min(args.rate, args.payments, args.duration, args.runs, args.mbit) > 0 and args.warm_up >= 0,
+          "expected --rate, --payments, --duration, --runs and --mbit of at least 1, and --warm-up of at least 0")
+    check(0 <= args.down <= (args.nodes - 1) // 3, f"--down: expected 0 to {(args.nodes - 1) // 3}")
+    args.delays = delays_ms([args.regions[n % len(args.regions)] for n in range(args.nodes)])
+    builds = {"this build": args.build} | ({"the other": ROOT / args.against} if args.against else {})
+    summary = [f"lower bound, from a proposal: mean_ms {lower_bound_ms(args.delays, args.nodes - args.down):.0f}"]
+    for measure in [args.measure] if args.measure else MEASURES:
+        runs: dict[str, list[Figures]] = {name: [] for name in builds}
+        for name in list(builds) * args.runs:
+            runs[name].append(run(args, directory, builds[name], measure))
+            step(f"{measure}, {name}: {line(runs[name][-1])}")
+        summary += [f"{measure}, {name}: {line(medians(runs[name]))}" for name in builds]
+        if args.against:
+            ratios = [{name: ours[name] / theirs[name] for name in ours if name != "relay_p99_ms"}
+                      for ours, theirs in zip(*runs.values(), strict=True)]
+            summary.append(f"{measure}, ratio: {line(medians(ratios))}")
+    print(f"\nMedians of {args.runs} runs" if args.runs > 1 else "", *summary, sep="\n")
+
+
+def regions(text: str) -> list[str]:
+    names = [name.strip() for name in text.split(",")]
+    for name in set(names) - set(REGIONS):
+        raise argparse.ArgumentTypeError(f"{name}: expected one of {', '.join(REGIONS)}")
+    return names
+
+
+def options(parser: argparse.ArgumentParser) -> None:
+    parser.add_argument("measure", nargs="?", choices=MEASURES, help="default: both")
+    parser.add_argument("--nodes", type=int, default=7, choices=range(4, 51), metavar="4..50")
+    parser.add_argument("--regions", type=regions, default=REGIONS, metavar="NAME,...",
+                        help=f"the members take them in turn; default: {', '.join(REGIONS)}")
+    parser.add_argument("--down", type=int, default=0, help="kills so many of the last members before the load")
+    parser.add_argument("--loss", type=float, default=0, metavar="PERCENT", help="of the packets between members")
+    parser.add_argument("--mbit", type=int, default=1000, help="of each member's link")
+    parser.add_argument("--congestion", default="cubic", help="of TCP between members, such as cubic or bbr")
+    parser.add_argument("--rate", type=int, default=2000, help="transactions of 512 bytes a second, for commit")
+    parser.add_argument("--payments", type=int, default=200, help="a second, for outcome")
+    parser.add_argument("--warm-up", type=int, default=12, help="seconds before the measurement")
+    parser.add_argument("--duration", type=int, default=15, help="seconds measured")
+    parser.add_argument("--runs", type=int, default=1, help="of each measure and build")
+    parser.add_argument("--against", metavar="BUILD", help="another build directory, which runs in alternation")
+    parser.add_argument("--node-args", default="", help="more flags for every dsn-node")
+
+
+if __name__ == "__main__":
+    enter_private_network()
+    main(__doc__, bench, options)
