@@ -224,6 +224,12 @@ model: ## check the protocol's model, its wrong variants, and simulator traces a
 	@TARGETS="$(MODEL_TARGETS)" ./scripts/build.sh $(BUILD)
 	@./tests/model/run.mjs --build $(BUILD) $(ARGS)
 
+.PHONY: docs
+docs: ## the manual as a site with search, in build/site; fails on a broken link
+	@./scripts/setup.sh docs
+	@./scripts/docs/build.sh build/site
+	@echo "docs: open file://$(CURDIR)/build/site/index.html"
+
 .PHONY: install
 PREFIX ?= /usr/local
 

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # deb.sh [BUILD [DIR]]: Debian packages of what was built in BUILD (build/release), into DIR (BUILD/deb): dsn with the
 # programs, dsn-sdk for `dsn new-app`, libdsn0 with the library, libdsn-dev with its header.
-# Nothing is installed here, and nobody has to be root.
+# Nothing is installed outside build/, and nobody has to be root.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 build=$(realpath "${1:-build/release}")
@@ -28,6 +28,7 @@ move() {
 }
 
 DESTDIR=$PWD/dsn "$source/scripts/install.sh" "$build" /usr
+"$source/scripts/docs/build.sh" dsn/usr/share/doc/dsn/html
 mkdir -p dsn/etc/dsn
 libraries=$(cd dsn && dirname usr/lib/*/libdsn.so)
 move libdsn0 "$libraries/libdsn.so.0"

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Builds DSN with the pinned tools, and packs what `make install` installs into build/dist, with its checksum.
+# Builds DSN with the pinned tools, and packs what `make install` installs and the manual's site into build/dist.
 # The archive runs wherever it is unpacked, on Linux for x86-64 with glibc 2.28 or later.
 set -euo pipefail
 cd "$(dirname "$0")/.."
@@ -8,6 +8,7 @@ out=build/dist
 
 environment=$(scripts/setup/conda.sh build)
 export PATH=$environment/bin:$PATH
+command -v npm >/dev/null || scripts/setup/conda.sh test >/dev/null # the manual's site needs npm
 unset CC CFLAGS CPPFLAGS LDFLAGS PKG_CONFIG_PATH
 CONDA_TOOLS=$environment TARGETS=installable scripts/build.sh $build -Dtests=false
 
@@ -16,11 +17,12 @@ mkdir -p $out
 stage=$(mktemp -d "$PWD/$out/stage.XXXXXX")
 trap 'rm -rf "$stage"' EXIT
 DESTDIR=$stage scripts/install.sh $build "/$name" --licences
+date=${SOURCE_DATE_EPOCH:-$(git log -1 --format=%ct 2>/dev/null || stat -c %Y meson.build)}
+SOURCE_DATE_EPOCH=$date scripts/docs/build.sh "$stage/$name/share/doc/dsn/html"
 # shellcheck disable=SC2016 # pkg-config's own variable
 sed -i 's|^prefix=.*|prefix=${pcfiledir}/../..|; s|^Libs: .*|& -Wl,-rpath,${libdir}|' "$stage/$name/lib/pkgconfig/dsn.pc"
 
 echo "dist: packing $name" >&2
-date=${SOURCE_DATE_EPOCH:-$(git log -1 --format=%ct 2>/dev/null || stat -c %Y meson.build)}
 cd "$stage"
 tar --create --sort=name --owner=0 --group=0 --numeric-owner --mode=go-w,a+rX --mtime="@$date" "$name" |
     gzip --no-name >"$name.tar.gz"

@@ -1,7 +1,7 @@
 # `make help`: lists the targets that have a "## description", in groups and wrapped at 100 columns.
 
 function group_of(target) {
-    if (target ~ /^(help|setup|programs|build|install|dist|deb|clean)$/) return 1
+    if (target ~ /^(help|setup|programs|build|docs|install|dist|deb|clean)$/) return 1
     if (target ~ /^(demo|run-|kill-)/) return 2
     if (target ~ /^(test|lint|format)/) return 3
     if (target ~ /^(bench|kernel-cost)/) return 4

@@ -2,9 +2,10 @@
 # Installs the tools and libraries that are missing.
 #
 #   setup.sh build   what is needed to build the programs and run the demo
-#   setup.sh deb     also what `make deb` needs
+#   setup.sh docs    what `make docs` needs
+#   setup.sh deb     also what `make docs` and `make deb` need
 #   setup.sh         also the test tools
-#   setup.sh lint    also the pinned linters, into build/lint-tools
+#   setup.sh lint    also the pinned linters and MkDocs, into build/lint-tools and build/docs-tools
 #   setup.sh model   the test tools and the model checker ABC
 #   setup.sh podman  the test tools and podman
 #   setup.sh arm64   the test tools, a cross compiler and qemu-user
@@ -18,14 +19,16 @@ set -eu
 cd "$(dirname "$0")/.."
 
 case "$*" in
-"" | build | deb | model | podman | arm64) purpose=${1:-test} ;;
+"" | build | docs | deb | model | podman | arm64) purpose=${1:-test} ;;
 list-libraries) exec scripts/setup/apt.sh list-libraries ;;
 lint)
     scripts/setup.sh
-    PATH=$PWD/build/tools/bin:$PATH exec scripts/linters/install.sh
+    export PATH="$PWD/build/tools/bin:$PATH"
+    scripts/linters/install.sh
+    exec scripts/docs/install.sh
     ;;
 *)
-    echo "setup: unknown argument '$*': expected build, deb, lint, model, podman, arm64, list-libraries or none" >&2
+    echo "setup: unknown argument '$*': expected build, docs, deb, lint, model, podman, arm64, list-libraries or none" >&2
     exit 2
     ;;
 esac
@@ -79,7 +82,8 @@ system-*)
     mkdir -p build
     touch build/system-tools # the test runner then expects no optional tool
     ;;
-conda-build | conda-test)
+conda-build | conda-docs | conda-test)
+    [ "$purpose" != docs ] || purpose="test" # npm is among the test tools
     prefix=$(scripts/setup/conda.sh "$purpose")
     mkdir -p build
     [ "$(readlink build/tools)" = "$prefix" ] || ln -sfn "$prefix" build/tools

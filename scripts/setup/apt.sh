@@ -22,24 +22,27 @@ test_packages=(
     libcmocka-dev libclang-rt-dev
     clang-format clang-tidy shellcheck rust-clippy
     rustc cargo libstd-rust-dev-wasm32
-    git dpkg-dev openssl iproute2 procps python3-yaml python3-venv python3-cryptography
+    git dpkg-dev openssl iproute2 procps python3-yaml python3-cryptography
     busybox docker-compose debootstrap man-db
     haproxy prometheus chromium chromium-driver
 )
-# The interop and kernel tests run JavaScript; any Node.js from 18 on will do.
-command -v node >/dev/null 2>&1 || test_packages+=(nodejs)
-command -v npm >/dev/null 2>&1 || test_packages+=(npm)
+# The manual's site takes its scripts from npm, and the interop and kernel tests run JavaScript. Node.js 18 is enough.
+docs_packages=(python3-venv)
+command -v node >/dev/null 2>&1 || docs_packages+=(nodejs)
+command -v npm >/dev/null 2>&1 || docs_packages+=(npm)
+test_packages+=("${docs_packages[@]}")
 
 case "$*" in
 build) packages=("${build_packages[@]}") ;;
-deb) packages=("${build_packages[@]}" dpkg-dev) ;;
+docs) packages=(python3 ca-certificates "${docs_packages[@]}") ;;
+deb) packages=("${build_packages[@]}" "${docs_packages[@]}" dpkg-dev) ;;
 test) packages=("${build_packages[@]}" "${test_packages[@]}") ;;
 arm64) packages=("${build_packages[@]}" "${test_packages[@]}" gcc-aarch64-linux-gnu qemu-user mmdebstrap) ;;
 model) packages=("${build_packages[@]}" "${test_packages[@]}" berkeley-abc) ;;
 podman) packages=("${build_packages[@]}" "${test_packages[@]}" podman runc catatonit iptables netavark) ;;
 list-libraries) exec echo "${libraries[@]}" libcmocka-dev ;;
 *)
-    echo "apt.sh: unknown argument '$*': expected build, deb, test, model, podman, arm64 or list-libraries" >&2
+    echo "apt.sh: unknown argument '$*': expected build, docs, deb, test, model, podman, arm64 or list-libraries" >&2
     exit 2
     ;;
 esac

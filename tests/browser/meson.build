@@ -2,6 +2,7 @@
 if get_option('b_sanitize') == 'none'
   test('browser_page', find_program('page.py'), args: ['--build', meson.project_build_root()],
     depends: [dsn_node, dsn_tool, cluster_submit, dsn_rollup, dsn_sequencer, dsn_observer], suite: 'cluster', timeout: 900)
+  test('browser_manual', find_program('manual.py'), args: ['--build', meson.project_build_root()], suite: 'cluster', timeout: 400)
   test('browser_namespace', find_program('namespace.py'), args: ['--build', meson.project_build_root()],
     depends: [dsn_node, dsn_tool, cluster_submit, dsn_observer], suite: 'full', timeout: 400)
   test('browser_handover', find_program('handover.py'), args: ['--build', meson.project_build_root()],

@@ -35,6 +35,9 @@ test('docs_help', find_program('check_help.py'), suite: 'golden', timeout: 120,
 # Names that the manual lists: metrics, make targets, files that pages point to.
 test('docs_names', find_program('check_names.py'), suite: 'lint')
 
+# The site of `make docs` builds, and refuses a broken link.
+test('docs_site', find_program('check_site.py'), suite: 'lint', timeout: 300)
+
 # ninja docs-update: writes the blocks anew.
 run_target('docs-update', depends: docs_programs,
   command: [docs_blocks, '--write', docs_protocol, '--', docs_operations, '--', docs_build])

@@ -19,7 +19,7 @@ from tests.lib.harness import ROOT, Cluster, check, check_delivered, check_same,
 ARCHIVE_BYTES_MAX = 80_000_000
 CONTENTS = ["bin/dsn-node", "bin/dsn-sequencer", "include/dsn.h", "lib/libdsn.so", "share/dsn/kernel.wasm",
             "share/dsn/client-js.tar.gz", "share/dsn/client-python.tar.gz", "share/doc/dsn/docs/start.md",
-            "share/doc/dsn/LICENSE", "share/doc/dsn/LICENSE.wasmtime",
+            "share/doc/dsn/html/index.html", "share/doc/dsn/LICENSE", "share/doc/dsn/LICENSE.wasmtime",
             "share/doc/dsn/licenses/rocksdb", "share/doc/dsn/licenses/gnutls"]
 
 

@@ -63,6 +63,7 @@ def check_packages(cluster, packages):
                  "share/doc/dsn/docs/spec/formats.md", "share/doc/dsn/docs/reference/grpc.md",
                  "share/doc/dsn/docs/build/rollup.md", "share/doc/dsn/docs/operate/install.md",
                  "share/doc/dsn/docs/operate/runbook.md", "share/doc/dsn/docs/operate/upgrading.md",
+                 "share/doc/dsn/html/index.html", "share/doc/dsn/html/search/search_index.js",
                  "share/dsn/grpc-proxy.cfg", "share/man/man1/dsn-node.1.gz", "lib/systemd/system/dsn-node@.service"):
         check((cluster.usr / path).is_file(), f"{path} is missing")
     for page in (cluster.usr / "share/doc/dsn").rglob("*.md"):

@@ -1,0 +1,99 @@
+# The manual's site, which `make docs` builds. Paths start at the repository's root: see scripts/docs/hooks.py.
+site_name: DSN
+use_directory_urls: false
+hooks: [scripts/docs/hooks.py]
+
+theme:
+  name: material
+  font: false  # the default fonts come from the network
+  features: [content.code.copy, navigation.footer, navigation.sections, search.highlight]
+  palette:
+    - {media: "(prefers-color-scheme: light)", scheme: default, toggle: {icon: material/weather-night, name: Dark mode}}
+    - {media: "(prefers-color-scheme: dark)", scheme: slate, toggle: {icon: material/weather-sunny, name: Light mode}}
+extra_css: [assets/site.css]
+extra:
+  polyfills: [assets/iframe-worker.js]
+
+plugins:
+  - search:
+      separator: '[\s,;:!=\[\]()"`/-]+|\.(?!\d)'
+  - offline
+
+markdown_extensions:
+  - toc:
+      permalink: true
+      slugify: !!python/object/apply:pymdownx.slugs.slugify {kwds: {case: lower}}  # GitHub's anchors
+  - sane_lists
+  - pymdownx.highlight
+  - pymdownx.superfences:
+      custom_fences:
+        - {name: mermaid, class: mermaid, format: !!python/name:pymdownx.superfences.fence_code_format }
+
+validation:
+  omitted_files: warn
+  absolute_links: warn
+  unrecognized_links: warn
+  anchors: warn
+
+nav:
+  - Home: README.md
+  - Evaluate:
+      - docs/start.md
+      - docs/concepts.md
+      - docs/security.md
+      - docs/performance.md
+      - docs/glossary.md
+  - Bring an existing kernel:
+      - docs/build/wrap.md
+      - docs/build/wrap-clients.md
+  - Use the EVM:
+      - docs/build/evm.md
+      - docs/build/evm-fees.md
+  - Write an application:
+      - docs/build/rollup.md
+      - docs/build/calls.md
+      - docs/build/kernel.md
+  - Write a client:
+      - docs/build/clients.md
+      - docs/build/dapp.md
+      - docs/build/bridge.md
+      - docs/build/verify.md
+  - Run a committee:
+      - docs/operate/install.md
+      - docs/operate/committee.md
+      - docs/operate/node.md
+      - docs/operate/access.md
+      - docs/operate/namespaces.md
+      - docs/operate/bonds.md
+  - Run a rollup:
+      - docs/operate/tezos.md
+      - docs/operate/sequencer.md
+      - docs/operate/state-copy.md
+      - docs/operate/observer.md
+  - Keep it running:
+      - docs/operate/upgrading.md
+      - docs/operate/runbook.md
+  - Reference:
+      - docs/reference/http.md
+      - docs/reference/grpc.md
+      - docs/reference/metrics.md
+      - docs/reference/flags.md
+      - docs/reference/configuration.md
+      - docs/reference/versions.md
+      - CHANGELOG.md
+  - Specification:
+      - docs/spec/formats.md
+      - docs/spec/network.md
+      - docs/spec/batches.md
+      - docs/spec/certification.md
+      - docs/spec/ordering.md
+      - docs/spec/recovery.md
+      - docs/spec/epochs.md
+      - docs/spec/verification.md
+      - docs/spec/kernel.md
+      - docs/spec/upgrades.md
+      - docs/spec/guest-inbox.md
+      - docs/spec/posting.md
+  - Change DSN:
+      - docs/develop/architecture.md
+      - docs/develop/testing.md

@@ -1,0 +1,66 @@
+"""Hooks that let MkDocs build the site from pages that are written to be read in the repository.
+
+The site has the repository's layout, with README.md as its first page, so no link needs rewriting."""
+
+import pathlib
+import re
+
+from mkdocs.config.defaults import MkDocsConfig
+from mkdocs.structure.files import File, Files, InclusionLevel
+from mkdocs.structure.pages import Page
+from mkdocs.utils import get_relative_url
+
+ROOT = pathlib.Path(__file__).resolve().parents[2]
+TOOLS = ROOT / "build/docs-tools"
+MERMAID = "assets/mermaid.js"
+# The theme would load these two scripts from the network. iframe-worker lets the search run from a file:// URL.
+THIRD_PARTY = {
+    MERMAID: "node_modules/@mermaid-js/tiny/dist/mermaid.tiny.js",
+    "assets/iframe-worker.js": "node_modules/iframe-worker/shim/index.js",
+    "licenses/mermaid.txt": "node_modules/@mermaid-js/tiny/LICENSE",
+    "licenses/iframe-worker.txt": "node_modules/iframe-worker/LICENSE",
+    "licenses/mkdocs-material.txt": "lib/python3.*/site-packages/mkdocs_material-*/licenses/LICENSE",
+}
+LINK = re.compile(r"\]\(([^)#:]+)(?:#[\w-]+)?\)")
+
+
+def is_manual(path: pathlib.Path) -> bool:
+    return path.parent == ROOT or path.is_relative_to(ROOT / "docs")
+
+
+def linked_files() -> list[pathlib.Path]:
+    """The manual, and every file that its links reach. MkDocs reports a link whose target is not among them."""
+    found = [ROOT / "README.md", *sorted(path for path in (ROOT / "docs").rglob("*") if path.suffix in (".md", ".py"))]
+    for path in found:
+        for link in LINK.findall(path.read_text(encoding="utf-8")) if path.suffix == ".md" else []:
+            target = (path.parent / link).resolve()
+            if target.is_file() and target.is_relative_to(ROOT) and target not in found:
+                found.append(target)
+    return found
+
+
+def on_files(files: Files, config: MkDocsConfig) -> Files:
+    """Replaces the files of docs_dir, and keeps those of the theme, without source maps and other languages."""
+    result = [file for file in files if file.src_dir != config.docs_dir and not re.search(r"\.map$|/lunr/", file.src_uri)]
+    for path in linked_files():
+        inclusion = InclusionLevel.INCLUDED if is_manual(path) else InclusionLevel.NOT_IN_NAV
+        result.append(File(str(path.relative_to(ROOT)), str(ROOT), config.site_dir, False, inclusion=inclusion))
+    for name, pattern in THIRD_PARTY.items():
+        result.append(File.generated(config, name, abs_src_path=str(next(TOOLS.glob(pattern)))))
+    result.append(File.generated(config, "assets/site.css", abs_src_path=str(ROOT / "scripts/docs/site.css")))
+    return Files(result)
+
+
+def on_page_markdown(markdown: str, page: Page, **_: object) -> str:
+    """Keeps contributors' pages out of the search, and separates a generated table from the comments around it."""
+    if not is_manual(ROOT / page.file.src_uri):
+        page.meta["search"] = {"exclude": True}
+    return re.sub(r"(?m)^<!-- (begin .*|end) -->$", "", markdown)
+
+
+def on_page_content(html: str, page: Page, **_: object) -> str:
+    """Unescapes the pipes in a table's code, as GitHub does, and loads Mermaid only where there is a diagram."""
+    html = re.sub(r"(?s)<table>.*?</table>", lambda table: table[0].replace("\\|", "|"), html)
+    if 'class="mermaid"' in html:
+        html += f'<script src="{get_relative_url(MERMAID, page.url)}"></script>'
+    return html

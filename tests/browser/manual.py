@@ -1,0 +1,78 @@
+#!/usr/bin/env python3
+"""The manual's site in Chromium, from file:// URLs: every diagram is drawn, the search finds a page, a phone needs no
+sideways scrolling, and nothing is requested from the network."""
+
+import pathlib
+import sys
+
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2]))
+from tests.lib.harness import ROOT, Cluster, check, free_port_base, main, step, until
+from webdriver import Browser, find_programs
+
+# The theme draws each diagram into a closed shadow root, which a test could not read.
+OPEN_SHADOWS = """{
+    const attach = Element.prototype.attachShadow;
+    Element.prototype.attachShadow = function () { return attach.call(this, {mode: "open"}); };
+}"""
+DRAWN = """return [...document.querySelectorAll("div.mermaid")]
+    .filter(diagram => diagram.shadowRoot?.querySelector("svg")?.getBoundingClientRect().height > 50).length"""
+
+
+def stayed_offline(browser):
+    """A blocked request is an error in the console."""
+    errors = [line for line in browser.log() if line["level"] == "SEVERE"]
+    check(not errors, f"the console: {errors}")
+
+
+def diagrams(browser, site):
+    counts = {page: page.read_text().count('<pre class="mermaid">') for page in sorted(site.rglob("*.html"))}
+    check(sum(counts.values()) >= 6, "the manual has lost a diagram")
+    for page, count in counts.items():
+        if count:
+            browser.open(page.as_uri())
+            until(lambda count=count: browser.run(DRAWN) == count, 60, f"the diagrams of {page} are drawn")
+            stayed_offline(browser)
+    step("every diagram is drawn")
+
+
+def search(browser, site):
+    browser.open((site / "docs/build/rollup.html").as_uri())
+    browser.click(".md-search__input")
+    browser.press(*"dead disk")
+    link = ".md-search-result__link[href$='#replacing-a-dead-disk']"
+    until(lambda: browser.run("return !!document.querySelector(arguments[0])", link), 60, "the search has a result")
+    browser.click(link)
+    until(lambda: browser.text("h1").startswith("Running a member's node"), 60, "the result opens its page")
+    stayed_offline(browser)
+    step("the search finds a section")
+
+
+def phone(browser, site):
+    browser.command("Emulation.setDeviceMetricsOverride", width=390, height=800, deviceScaleFactor=1, mobile=False)
+    for page in ("index.html", "docs/reference/flags.html"):
+        browser.open((site / page).as_uri())
+        width = browser.run("return document.documentElement.scrollWidth")
+        check(width <= 390, f"{page} is wider than a phone")
+    step("pages fit a phone")
+
+
+def test(args, directory, clusters):
+    site = directory / "site"
+    Cluster(directory, args.build, count=1).run(ROOT / "scripts/docs/build.sh", site, seconds=300)
+    browser = Browser(directory, free_port_base(1))
+    try:
+        browser.command("Network.enable")
+        browser.command("Network.emulateNetworkConditions", offline=True, latency=0, downloadThroughput=0,
+                        uploadThroughput=0)
+        browser.command("Page.addScriptToEvaluateOnNewDocument", source=OPEN_SHADOWS)
+        diagrams(browser, site)
+        search(browser, site)
+        phone(browser, site)
+    finally:
+        browser.close()
+
+
+if __name__ == "__main__":
+    if not all(find_programs()):
+        sys.exit("FAILED  chromium and chromium-driver are not installed (scripts/setup.sh)")
+    main(__doc__, test)

@@ -1,0 +1,51 @@
+#!/usr/bin/env python3
+"""The site of `make docs` builds, has every page of the manual, and names no file on the network. A copy of the pages
+with a broken link, a missing heading or a page outside the navigation does not build."""
+
+import pathlib
+import re
+import shutil
+import subprocess
+import sys
+import tempfile
+
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2]))
+from tests.lib.harness import ROOT, check, step
+
+
+def builds(site):
+    subprocess.run([ROOT / "scripts/docs/build.sh", site], check=True)
+    for page in (ROOT / "docs").rglob("*.md"):
+        check((site / page.relative_to(ROOT).with_suffix(".html")).is_file(), f"the site lacks {page}")
+    for page in site.rglob("*.html"):
+        text = page.read_text()
+        for source in re.findall(r'<(?:script|link|img|iframe)\b[^>]*\b(?:src|href)="([^"]*)"', text):
+            check((page.parent / source).is_file(), f"{page} loads {source}, which is not in the site")
+        prose = re.sub(r"(?s)<(pre|code|script)\b.*?</\1>", "", text)
+        check(not re.search(r"\|---|```|\]\(", prose), f"{page} shows Markdown that was not rendered")
+    step("the site has every page, and loads only its own files")
+
+
+def refuses(site, copy):
+    """The site lists the files that it was built from."""
+    for path in [*ROOT.glob("*.md"), ROOT / "mkdocs.yml", *(ROOT / "scripts/docs").glob("*.*")]:
+        (copy / path.relative_to(ROOT)).parent.mkdir(parents=True, exist_ok=True)
+        shutil.copy(path, copy / path.relative_to(ROOT))
+    for path in site.rglob("*"):
+        name = re.sub(r"\.html$", ".md", str(path.relative_to(site)).replace("index.html", "README.html"))
+        if (ROOT / name).is_file():
+            (copy / name).parent.mkdir(parents=True, exist_ok=True)
+            shutil.copy(ROOT / name, copy / name)
+    (copy / "build").symlink_to(ROOT / "build")
+    (copy / "scripts/docs/install.sh").write_text("#!/bin/sh\n")
+    (copy / "docs/unlisted.md").write_text("# Unlisted\n\n[A page](absent.md) and [a heading](start.md#absent-title)\n")
+    done = subprocess.run([copy / "scripts/docs/build.sh", copy / "site"], capture_output=True, text=True, check=False)
+    check(done.returncode != 0 and "3 warnings" in done.stderr, done.stderr)
+    for cause in ("absent.md", "#absent-title", "- docs/unlisted.md"):
+        check(cause in done.stderr, done.stderr)
+    step("a broken link, a missing heading and an unlisted page fail the build")
+
+
+with tempfile.TemporaryDirectory() as directory:
+    builds(pathlib.Path(directory, "site"))
+    refuses(pathlib.Path(directory, "site"), pathlib.Path(directory, "copy"))
