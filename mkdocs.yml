@@ -51,8 +51,10 @@ nav:
       - docs/build/evm-fees.md
   - Write an application:
       - docs/build/rollup.md
+      - docs/build/rust.md
       - docs/build/calls.md
       - docs/build/kernel.md
+      - docs/build/migration.md
   - Write a client:
       - docs/build/clients.md
       - docs/build/dapp.md

@@ -8,13 +8,11 @@ install_data('../clients/python/dsn/proof.py', rename: 'verify_proof.py', instal
 # The manual links to these files beside the code.
 foreach folder : ['clients/grpc', 'common/format', 'consensus', 'consensus/compat', 'consensus/core', 'consensus/store', 'devnet',
     'packaging/helm/dsn-node', 'rollup-kernel', 'rollup-kernel/host/wrap', 'rollup-kernel/kernel', 'rollup-kernel/kernel/wrapper',
-    'rollup-kernel/rust',
     'scripts', 'sequencer/ahead', 'sequencer/plan', 'tests', 'tests/bench', 'tests/cluster', 'tests/compat', 'tests/fuzz',
     'tests/kernel/wrap', 'tests/octez', 'tests/sim', 'tests/system', 'tests/system/rollups', 'tests/system/world', 'model',
     'tests/system/mutations', 'clients', 'common/tables', 'examples/evm']
   install_data('..' / folder / 'README.md', install_dir: get_option('datadir') / 'doc/dsn' / folder)
 endforeach
-install_data('../rollup-kernel/application/MIGRATION.md', install_dir: get_option('datadir') / 'doc/dsn/rollup-kernel/application')
 install_data('../observer/screenshot.png', install_dir: get_option('datadir') / 'doc/dsn/observer')
 install_data(proto_files, install_dir: get_option('datadir') / 'doc/dsn/proto')
 install_data('../docker/grpc-proxy.cfg', install_dir: get_option('datadir') / 'dsn')

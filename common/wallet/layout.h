@@ -1,5 +1,5 @@
 /* What a kernel stores about the layout of an application's state, and about a migration to the next one.
- * rollup-kernel/application/MIGRATION.md has the rules. */
+ * docs/build/migration.md has the rules. */
 #ifndef COMMON_WALLET_LAYOUT_H
 #define COMMON_WALLET_LAYOUT_H
 

@@ -1,4 +1,4 @@
-/* Migrations: a new kernel converts the state that an earlier kernel has left. MIGRATION.md has a guide and the rules.
+/* Migrations: a new kernel converts the state that an earlier kernel has left. docs/build/migration.md has a guide and the rules.
  *
  *     static bool migrate(struct dsn_migration *migration) { ... }
  *

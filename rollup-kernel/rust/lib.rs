@@ -16,7 +16,7 @@
 //!
 //! [`table`] and [`state`] keep data, [`migration`] converts it at an upgrade, [`timer`] wakes the application,
 //! [`outcome`] tells users what happened, [`token`] handles FA2 tokens and tickets, and [`test`](mod@test) runs an
-//! application natively. A search for the name of a C function finds its counterpart. The crate's README explains the heap and panics.
+//! application natively. A search for the name of a C function finds its counterpart. docs/build/rust.md explains the heap and panics.
 #![no_std]
 
 #[cfg(any(feature = "std", not(target_arch = "wasm32")))]

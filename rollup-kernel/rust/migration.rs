@@ -2,7 +2,7 @@
 //!
 //! While the state's layout is below `LAYOUT`, the kernel calls `MIGRATE` again and again, and nothing else sees the state. Convert
 //! a few hundred rows in a call, and return true when the state has the layout `from + 1`. If a call fails or panics, the whole
-//! migration is undone, and the previous kernel returns. `rollup-kernel/application/MIGRATION.md` has a guide.
+//! migration is undone, and the previous kernel returns. `docs/build/migration.md` has a guide.
 use crate::table::{Declaration, Record, Table};
 use crate::walk;
 use core::panic::Location;

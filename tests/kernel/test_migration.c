@@ -1,4 +1,4 @@
-/* Goal: the rules of rollup-kernel/application/MIGRATION.md. Method: a rollup with bank.c, which has no layout, upgrades to the
+/* Goal: the rules of docs/build/migration.md. Method: a rollup with bank.c, which has no layout, upgrades to the
  * compiled kernel of migration_application.c, in short runs and levels, with traps and with faulty callbacks. A sequencer's machine
  * must follow. */
 #include <event2/event.h>

@@ -1,4 +1,4 @@
-"""examples/order-book in a folder of its own, before and after the change that MIGRATION.md describes."""
+"""examples/order-book in a folder of its own, before and after the change that docs/build/migration.md describes."""
 
 import pathlib
 import re
@@ -6,7 +6,7 @@ import re
 from tests.lib.harness import ROOT, check
 
 TOKEN = "KT1XnTn74bUtxHfDtBmm2bGZAQfhPbvKWR8o:0"
-GUIDE = ROOT / "rollup-kernel/application/MIGRATION.md"
+GUIDE = ROOT / "docs/build/migration.md"
 
 # Makes the migration use the heap.
 NOTE = """

@@ -1,4 +1,4 @@
-/* Converts the state to the application's layout. application/MIGRATION.md has the rules, and why they hold.
+/* Converts the state to the application's layout. docs/build/migration.md has the rules, and why they hold.
  *
  *   /state --copy--> /migration --copy--> /stage --one call of `migrate`--+--move--> /migration     not done
  *                                                                         +--move--> /state         done
