@@ -57,6 +57,7 @@ nav:
       - docs/build/migration.md
   - Write a client:
       - docs/build/clients.md
+      - docs/build/tables.md
       - docs/build/dapp.md
       - docs/build/bridge.md
       - docs/build/verify.md
@@ -78,6 +79,7 @@ nav:
   - Reference:
       - docs/reference/http.md
       - docs/reference/grpc.md
+      - docs/reference/failover.md
       - docs/reference/metrics.md
       - docs/reference/flags.md
       - docs/reference/configuration.md
@@ -85,6 +87,7 @@ nav:
       - CHANGELOG.md
   - Specification:
       - docs/spec/formats.md
+      - docs/spec/wallets.md
       - docs/spec/network.md
       - docs/spec/batches.md
       - docs/spec/certification.md
@@ -94,8 +97,10 @@ nav:
       - docs/spec/verification.md
       - docs/spec/kernel.md
       - docs/spec/upgrades.md
+      - docs/spec/tables.md
       - docs/spec/guest-inbox.md
       - docs/spec/posting.md
+      - docs/spec/vectors.md
   - Change DSN:
       - docs/develop/architecture.md
       - docs/develop/testing.md

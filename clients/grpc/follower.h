@@ -1,5 +1,5 @@
 /* Follows the verified stream of pre-blocks across servers that fail, lie or fall silent. The rules are listed in
- * clients/grpc/README.md.
+ * docs/reference/failover.md.
  *
  * The roster names the servers, the export reconnects with backoff, and proto/certified.h verifies. The follower decides
  * when to leave a server and where to resume. It has no event loop and never waits. Its owner must:

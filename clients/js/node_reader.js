@@ -1,4 +1,4 @@
-// A rollup's state through rollup nodes alone, for when no sequencer answers or is trusted. clients/README.md.
+// A rollup's state through rollup nodes alone, for when no sequencer answers or is trusted. docs/build/tables.md.
 
 import { blake2b } from "@noble/hashes/blake2.js";
 import { bytesToHex, hexToBytes, utf8ToBytes } from "@noble/hashes/utils.js";

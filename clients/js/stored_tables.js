@@ -1,4 +1,4 @@
-// Reads tables from the values of one block. common/tables/README.md has the format. Keys and values are hex.
+// Reads tables from the values of one block. docs/spec/tables.md has the format. Keys and values are hex.
 //
 // The work is bounded for any bytes. A tree has at most 10 levels of branches, a page's keys must lie between those that its parent
 // gives it, and a page that is marked as having rows must have one. So each leaf that a range reads, except for its first and last,

@@ -1,4 +1,4 @@
-// An application's tables, as Rollup and NodeReader give them. index.d.ts describes each method, and clients/README.md the rules.
+// An application's tables, as Rollup and NodeReader give them. index.d.ts describes each method, and docs/build/tables.md the rules.
 
 import { bytesToHex } from "@noble/hashes/utils.js";
 import { addressBytes } from "./address.js";

@@ -1,5 +1,5 @@
 /* What a kernel stores about wallet calls: a summary, and the ids that it keeps among the rows of the application's accounts.
- * README.md has the rules, and why they hold.
+ * docs/spec/tables.md has the rules, and why they hold.
  *
  *   key     sender 22 | id 20. It is longer than a row's key, and sorts right behind the sender's row
  *   value   minute of the expiry u32 LE | for a call that failed: cause u8, reason */

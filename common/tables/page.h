@@ -1,4 +1,4 @@
-/* The head of a table and the pages of its B+ tree: where they are stored, and their bytes (README.md).
+/* The head of a table and the pages of its B+ tree: where they are stored, and their bytes (docs/spec/tables.md).
  *
  * A page is a sorted list of entries, each of which stores only the part of its key that differs from the key before. The functions
  * that read take any bytes, and never look beyond them. */

@@ -11,7 +11,7 @@
 /* Ends the line of a table whose `moved_from` has no values, for readers that cannot list a directory. */
 #define TABLE_LIST_MOVED "moved"
 
-/* Rows that have not moved yet are the values OLD/HEX below this directory (README.md#rows-that-move). */
+/* Rows that have not moved yet are the values OLD/HEX below this directory (docs/spec/tables.md#rows-that-move). */
 #define TABLE_OLD_ROOT_PATH  "/state/app"
 
 #define TABLE_LIST_MAX       32u

@@ -1,4 +1,4 @@
-/* An application's ordered tables as they are stored, for the kernel and for whoever reads its state. README.md has the format.
+/* An application's ordered tables as they are stored, for the kernel and for whoever reads its state. docs/spec/tables.md has the format.
  *
  *   schema.h   the declarations of tables, and the types of their fields
  *   page.h     a table's head and the pages of its B+ tree

@@ -8,7 +8,7 @@
  *   3 Ethereum    address 20            r 32 | s 32 | v u8, which is 27 or 28
  *
  * The wallet signs a message that is made from these fields and the rollup's address, not these bytes. The versions differ only
- * in that message, and README.md has the argument for it. */
+ * in that message, and docs/spec/wallets.md has the argument for it. */
 #ifndef COMMON_WALLET_CALL_H
 #define COMMON_WALLET_CALL_H
 

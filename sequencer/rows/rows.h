@@ -1,4 +1,4 @@
-/* Reads the rows of an application's tables for the API, without I/O. common/tables/README.md has their format.
+/* Reads the rows of an application's tables for the API, without I/O. docs/spec/tables.md has their format.
  *
  *   fields.h      keys and values as JSON, and keys from text
  *   storage.h     the state that a read sees, which can arrive value by value

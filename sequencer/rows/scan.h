@@ -1,5 +1,5 @@
 /* Finds tables and their rows. A table that has `moved_from` consists of its pages and of the values that are still under that name
- * (common/tables/README.md).
+ * (docs/spec/tables.md).
  *
  * Functions with a status give ERR_VERSION or ERR_CORRUPT for a state that they cannot read. Their work is bounded whatever it holds. */
 #ifndef SEQUENCER_ROWS_SCAN_H

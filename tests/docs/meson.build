@@ -4,7 +4,7 @@ protocol_examples = executable('protocol_examples', 'protocol_examples.c', inclu
   dependencies: [consensus_core_dep, consensus_order_dep, consensus_mesh_dep, consensus_api_dep, common_dep])
 docs_example = 'example=' + protocol_examples.full_path()
 docs_protocol = [meson.project_source_root() / 'docs/reference/grpc.md', docs_example]
-foreach page : ['common/format/README.md', 'docs/spec/certification.md', 'docs/spec/ordering.md',
+foreach page : ['docs/spec/vectors.md', 'docs/spec/certification.md', 'docs/spec/ordering.md',
     'docs/reference/configuration.md']
   docs_protocol += ['--', meson.project_source_root() / page, docs_example]
 endforeach
@@ -26,7 +26,7 @@ test('docs_build', docs_blocks, suite: 'golden', timeout: 120, args: docs_build)
 
 # The formats once more, from the specification alone.
 test('docs_second_reading', find_program('second_reading.py'), suite: 'golden', timeout: 120,
-  args: [meson.project_source_root() / 'docs', meson.project_source_root() / 'common/format'])
+  args: meson.project_source_root() / 'docs')
 
 # The --help of every program and command.
 test('docs_help', find_program('check_help.py'), suite: 'golden', timeout: 120,

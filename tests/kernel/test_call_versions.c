@@ -1,4 +1,4 @@
-/* Goal: a signature runs once, whichever version of the call carries it (common/wallet/README.md). Method: the compiled kernel of
+/* Goal: a signature runs once, whichever version of the call carries it (docs/spec/wallets.md). Method: the compiled kernel of
  * calls_application.c gets each call under both version bytes, from the committee and through L1. */
 #include "tests/kernel/calls_rig.h"
 #include "tests/unit/unit.h"

@@ -1,4 +1,4 @@
-"""Writes a table's pages as common/tables/README.md describes them, without the kernel's code."""
+"""Writes a table's pages as docs/spec/tables.md describes them, without the kernel's code."""
 
 import os
 import random

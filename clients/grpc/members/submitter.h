@@ -1,6 +1,6 @@
 /* Sends transactions to the members, several in one call when they come close together.
  *
- * Each submission ends as it would alone (clients/grpc/README.md#submitting). A member takes or refuses a call as a whole, so:
+ * Each submission ends as it would alone (docs/reference/failover.md#submitting). A member takes or refuses a call as a whole, so:
  *
  * - A refusal that one transaction can cause, or of a member without the method, says that none was taken. Each is then sent
  *   alone to the same member, and gets its own answer.

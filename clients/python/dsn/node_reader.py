@@ -1,4 +1,4 @@
-"""A rollup's state through rollup nodes alone, for when no sequencer answers or is trusted. clients/README.md."""
+"""A rollup's state through rollup nodes alone, for when no sequencer answers or is trusted. docs/build/tables.md."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""An application's tables, as Rollup and NodeReader give them. clients/README.md."""
+"""An application's tables, as Rollup and NodeReader give them. docs/build/tables.md."""
 
 from __future__ import annotations
 

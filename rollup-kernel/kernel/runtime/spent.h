@@ -4,7 +4,7 @@
  *   /state/calls             struct calls_summary
  *   /state/forgotten         u64: the last minute that was deleted under /state/spent
  *
- * With application.accounts, most ids are in their senders' pages instead (common/tables/README.md#ids-of-calls). */
+ * With application.accounts, most ids are in their senders' pages instead (docs/spec/tables.md#ids-of-calls). */
 #ifndef KERNEL_RUNTIME_SPENT_H
 #define KERNEL_RUNTIME_SPENT_H
 

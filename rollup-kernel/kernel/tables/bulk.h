@@ -5,7 +5,7 @@
 
 #include <stdbool.h>
 
-/* Takes the place of a table that had the ids of calls when it was moved or dropped (common/tables/README.md#ids-of-calls). */
+/* Takes the place of a table that had the ids of calls when it was moved or dropped (docs/spec/tables.md#ids-of-calls). */
 #define BULK_IDS_TABLE ".ids"
 
 /* Before each item. */

@@ -1,4 +1,4 @@
-/* The old values of a table with `moved_from` (common/tables/README.md#rows-that-move).
+/* The old values of a table with `moved_from` (docs/spec/tables.md#rows-that-move).
  *
  * An application can delete old values but not write any. So a table that has none when a run begins has none in that run, and needs no
  * further host call. Steps do not depend on that knowledge. Keys and values have the stored form. */

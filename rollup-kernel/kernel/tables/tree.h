@@ -1,4 +1,4 @@
-/* Changes the B+ tree of a table (common/tables/README.md), in the cache.
+/* Changes the B+ tree of a table (docs/spec/tables.md), in the cache.
  *
  * A page that overflows is split, and one that shrinks below a quarter is joined with a neighbour. So whatever the keys are, the height
  * is logarithmic, and a change touches at most three pages on each level. The tree depends only on the sequence of changes.

@@ -32,7 +32,7 @@ struct table_shape {
     uint32_t ids;
 };
 
-/* Checks every invariant of common/tables/README.md. */
+/* Checks every invariant of docs/spec/tables.md. */
 struct table_shape model_check_table(const struct durable *durable, const char *name);
 
 /* The same for the script's tables, whose rows must be the model's for the reader too. Returns the shape of SCRIPT_WIDE. */
