@@ -63,6 +63,7 @@ nav:
       - docs/build/verify.md
   - Run a committee:
       - docs/operate/install.md
+      - docs/operate/kubernetes.md
       - docs/operate/committee.md
       - docs/operate/node.md
       - docs/operate/access.md

@@ -7,12 +7,12 @@ from tests.lib.harness import ROOT, check
 
 
 def manual(words):
-    """The one block of the chart's README, indented or fenced, that contains these words."""
-    text = (ROOT / "packaging/helm/dsn-node/README.md").read_text()
+    """The one block of docs/operate/kubernetes.md, indented or fenced, that contains these words."""
+    text = (ROOT / "docs/operate/kubernetes.md").read_text()
     fenced = r"(?s)```\w*\n(.*?)```"
     blocks = re.findall(fenced, text) + re.findall(r"(?m)(?:^    .*\n)+", re.sub(fenced, "", text))
     found = [textwrap.dedent(block) for block in blocks if words in block]
-    check(len(found) == 1, f"the chart's README has {len(found)} blocks with {words!r}")
+    check(len(found) == 1, f"docs/operate/kubernetes.md has {len(found)} blocks with {words!r}")
     return found[0]
 
 

@@ -1,4 +1,4 @@
-# One release is one member (README.md, "A member"), the services of one rollup (the section after it), or both.
+# One release is one member, the services of one rollup, or both. docs/operate/kubernetes.md has the commands.
 
 # Required: what docker/Dockerfile builds, with its tag or digest.
 image: ""

@@ -10,7 +10,7 @@
 {{- end }}
 {{- end }}
 {{- if regexMatch "^--(init|rejoin|config)(=|$)" (toString .) }}
-{{- fail (printf "extraArgs: %s could make a store at any start; see the chart's README.md" .) }}
+{{- fail (printf "extraArgs: %s could make a store at any start; see docs/operate/kubernetes.md" .) }}
 {{- end }}
 {{- end }}
 apiVersion: apps/v1
