@@ -81,6 +81,7 @@ nav:
       - docs/reference/http.md
       - docs/reference/grpc.md
       - docs/reference/failover.md
+      - docs/reference/wrapping.md
       - docs/reference/metrics.md
       - docs/reference/flags.md
       - docs/reference/configuration.md
@@ -100,6 +101,7 @@ nav:
       - docs/spec/upgrades.md
       - docs/spec/tables.md
       - docs/spec/guest-inbox.md
+      - docs/spec/wrapper.md
       - docs/spec/posting.md
       - docs/spec/vectors.md
   - Change DSN:

@@ -1,4 +1,4 @@
-/* `dsn bridge force` and `dsn bridge withdrawals` for a wrapped kernel (rollup-kernel/kernel/wrapper/README.md). */
+/* `dsn bridge force` and `dsn bridge withdrawals` for a wrapped kernel (docs/spec/wrapper.md). */
 #include <inttypes.h>
 
 #include "cli/bridge/bridge_execute.h"

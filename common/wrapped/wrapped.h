@@ -1,4 +1,4 @@
-/* The formats of a wrapped kernel, which the wrapper and the tools share. rollup-kernel/kernel/wrapper/README.md has the rules.
+/* The formats of a wrapped kernel, which the wrapper and the tools share. docs/spec/wrapper.md has the rules.
  *
  * `dsn kernel wrap` merges a kernel that knows nothing of DSN, the guest, with rollup-kernel/kernel/wrapper. The file begins
  * with a custom section, so that a running wrapper can recognize its successor by a few bytes:

@@ -1,4 +1,4 @@
-/* What the optimistic machine must know of a wrapped kernel (rollup-kernel/kernel/wrapper/README.md).
+/* What the optimistic machine must know of a wrapped kernel (docs/spec/wrapper.md).
  *
  * The wrapper applies pre-blocks to a queue, and the guest empties that queue later. A state from L1 can therefore be in the
  * middle of a guest level, and a level of the machine can end before the guest has. Readers get only states that are whole. */

@@ -1,4 +1,4 @@
-/* What the parts of wrap_read_setup share. README.md#the-setup-file has the rules, and common/wrapped/wrapped.h the encoding. */
+/* What the parts of wrap_read_setup share. docs/reference/wrapping.md has the rules, and common/wrapped/wrapped.h the encoding. */
 #ifndef HOST_WRAP_SETUP_H
 #define HOST_WRAP_SETUP_H
 

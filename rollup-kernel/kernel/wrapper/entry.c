@@ -1,4 +1,4 @@
-/* The wrapper: DSN's kernel with another kernel, the guest, in the place of an application. README.md has the rules.
+/* The wrapper: DSN's kernel with another kernel, the guest, in the place of an application. docs/spec/wrapper.md has the rules.
  *
  *   L1's inbox --+--> certified pre-blocks ---------------+--> queue.h --> level.h --> the guest --> outbox.h --> L1
  *                +--> delayed.h: transfers, direct ones --+                    |

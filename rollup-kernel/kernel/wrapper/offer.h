@@ -1,4 +1,4 @@
-/* The messages that the guest is offered, and what becomes of those that it does not read: README.md#unread-messages.
+/* The messages that the guest is offered, and what becomes of those that it does not read: docs/spec/wrapper.md#unread-messages.
  *
  * They are those of the first held item, or without one those of the queue's next entry. `progress.next_at` is the place in them. */
 #ifndef KERNEL_WRAPPER_OFFER_H

@@ -1,4 +1,4 @@
-/* The limits on steps and stack, which Tezos lacks, and how they rise so that they stop no guest for good: README.md#limits. */
+/* The limits on steps and stack, which Tezos lacks, and how they rise so that they stop no guest for good: docs/spec/wrapper.md#limits. */
 #ifndef KERNEL_WRAPPER_RUN_LIMITS_H
 #define KERNEL_WRAPPER_RUN_LIMITS_H
 

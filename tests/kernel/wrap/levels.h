@@ -1,4 +1,4 @@
-/* The model: which levels a guest must get. It follows rollup-kernel/kernel/wrapper/README.md, and shares no code and no constant
+/* The model: which levels a guest must get. It follows docs/spec/wrapper.md, and shares no code and no constant
  * with the wrapper. Of what the wrapper does, it is told the places at which L1 forced items, and the effects of its limits, which
  * the bare guest lacks. */
 #ifndef TESTS_KERNEL_WRAP_LEVELS_H
