@@ -82,6 +82,7 @@ nav:
       - docs/reference/grpc.md
       - docs/reference/failover.md
       - docs/reference/wrapping.md
+      - docs/reference/local-rollup.md
       - docs/reference/metrics.md
       - docs/reference/flags.md
       - docs/reference/configuration.md

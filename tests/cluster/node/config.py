@@ -281,7 +281,7 @@ def unknown_variables(cluster: Cluster) -> None:
     check("DSN_TOKENS_FILE: unknown variable" in text and "DSN_TOKEN_FILE?" in text and "secret" not in text, text)
     done = cluster.run("env", "DSN_NOTHING=1", cluster.tool("dsn"), "keygen", "--output", cluster.directory / "spare-key")
     check("DSN_NOTHING: unknown variable" in done.stderr, f"a command that succeeds: {done.stderr}")
-    tables = "".join((ROOT / page).read_text(encoding="utf-8") for page in ("docs/reference/flags.md", "devnet/README.md"))
+    tables = "".join((ROOT / page).read_text(encoding="utf-8") for page in ("docs/reference/flags.md", "docs/reference/local-rollup.md"))
     overview = cluster.run(cluster.tool("dsn"), "--help").stdout
     for command in re.findall(r"^  ([a-z][a-z -]*[a-z]) {2,}", overview, re.MULTILINE):
         tables += cluster.run(cluster.tool("dsn"), *command.split(), "--help-markdown").stdout

@@ -192,7 +192,7 @@ void fault_cut_off_l1(const struct step *step)
     set_cut_from_members(rollup->l1.host, step_value(step, "side"), false);
 }
 
-/* dsn-rollup's own faults (devnet/README.md). `without` has a bit for each one that is left out. */
+/* dsn-rollup's own faults (docs/reference/local-rollup.md). `without` has a bit for each one that is left out. */
 void fault_l1(const struct step *step)
 {
     static const struct {
