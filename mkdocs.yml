@@ -76,6 +76,7 @@ nav:
       - docs/operate/observer.md
   - Keep it running:
       - docs/operate/upgrading.md
+      - docs/operate/first-release.md
       - docs/operate/runbook.md
   - Reference:
       - docs/reference/http.md
@@ -105,6 +106,7 @@ nav:
       - docs/spec/wrapper.md
       - docs/spec/posting.md
       - docs/spec/vectors.md
+      - docs/spec/old-formats.md
   - Change DSN:
       - docs/develop/architecture.md
       - docs/develop/testing.md

@@ -1,4 +1,4 @@
-/* Whether a bridge or bond contract started with empty big maps (consensus/compat/README.md#old-formats).
+/* Whether a bridge or bond contract started with empty big maps (docs/spec/old-formats.md).
  *
  * An originator chooses the initial storage, and can take everything in a contract whose maps it has filled. Version 4 of the
  * bridge and version 2 of the bonds discard that storage themselves. For earlier versions only the origination's receipt tells.

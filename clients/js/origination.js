@@ -1,4 +1,4 @@
-// Whether a bridge's contract started with empty big maps. consensus/compat/README.md#old-formats.
+// Whether a bridge's contract started with empty big maps. docs/spec/old-formats.md.
 
 import { sha256 } from "@noble/hashes/sha2.js";
 import { bytesToHex, utf8ToBytes } from "@noble/hashes/utils.js";

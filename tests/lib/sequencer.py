@@ -81,7 +81,7 @@ def digest(data):
 
 
 def root_of(preblocks):
-    """What /state/app/root of the application `log` is after these: rollup-kernel/kernel/README.md."""
+    """What /state/app/root of the application `log` is after these: docs/build/kernel.md."""
     root = bytes(32)
     for _, _, transactions in preblocks:
         count, length = len(transactions), bytearray()

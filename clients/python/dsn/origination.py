@@ -1,4 +1,4 @@
-"""Whether a bridge's contract started with empty big maps. consensus/compat/README.md#old-formats."""
+"""Whether a bridge's contract started with empty big maps. docs/spec/old-formats.md."""
 
 from __future__ import annotations
 

@@ -17,7 +17,7 @@ from tests.lib.harness import EXPORT, TRANSACTIONS, Cluster, check, main, step, 
 from tests.lib.rollup import Rollup
 
 TEXT = "hello"
-PLUS_FIVE = "010500000000000000"  # rollup-kernel/kernel/README.md: counter
+PLUS_FIVE = "010500000000000000"  # docs/build/kernel.md: counter
 
 
 class Repeats:
