@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Checks the manual and the README.md files beside the code: every metric is listed and every metric listed exists, also in
 alerts and dashboard; every alert has its section in the runbook; make targets, links, paths, functions and cited tests exist;
-the map of folders is the lint's; the manual keeps to its size and names no past release; lines are at most 120 columns."""
+the map of folders is the lint's; a page keeps to its size and names no past release; lines are at most 120 columns."""
 
 import os
 import pathlib
@@ -29,7 +29,7 @@ ABOUT_RELEASES = ("CHANGELOG.md", "docs/operate/upgrading.md", "docs/reference/v
 OLD_FORMAT_HEADING = re.compile(r"\b(old|older|earlier|legacy)\b", re.IGNORECASE)
 METRIC = re.compile(r"\b((?:narwhal|dsn|process)_[a-z][a-z0-9_]*[a-z0-9])")
 # Words of that shape that are no metrics.
-NOT_METRICS = {"dsn_open_namespace", "dsn_retry_after_ms", "dsn_some_name", "dsn_trust_retired_keys"}
+NOT_METRICS = {"dsn_next", "dsn_open_namespace", "dsn_retry_after_ms", "dsn_some_name", "dsn_trust_retired_keys"}
 PATH = re.compile(rf"`((?:{'|'.join(FOLDERS)}|docs)/[\w./-]*)`")
 findings = []
 
@@ -83,6 +83,7 @@ def monitoring():
 def targets():
     """Every target that a page names is one that `make help` lists."""
     exist = set(re.findall(r"^([a-z0-9-]+):.*## ", read(ROOT / "Makefile"), re.MULTILINE))
+    exist.add("run")  # of an application's Makefile
     for page in PAGES:
         for name in sorted(set(re.findall(r"(?:`|^    |&& |; )make ([a-z0-9-]+)", read(page), re.MULTILINE)) - exist):
             findings.append(f"{page.relative_to(ROOT)}: there is no target make {name}")
