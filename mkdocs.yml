@@ -49,6 +49,8 @@ nav:
   - Use the EVM:
       - docs/build/evm.md
       - docs/build/evm-fees.md
+      - docs/reference/evm-chain.md
+      - docs/reference/evm-gateway.md
   - Write an application:
       - docs/build/rollup.md
       - docs/build/rust.md
