@@ -58,6 +58,8 @@ def metrics():
         findings.append(f"only {len(made)} metrics found in the sources: this check is out of date")
     for name in sorted(made - set(listed)):
         findings.append(f"docs/reference/metrics.md: the metric {name} is not listed")
+    for row in re.findall(r"^\| (`[^|]*`, `[^|]*) \|", read(ROOT / "docs/reference/metrics.md"), re.MULTILINE):
+        findings.append(f"docs/reference/metrics.md: give each of {row} its own row")
     for name in sorted(set(listed) - made):
         findings.append(f"{listed[name].relative_to(ROOT)}: there is no metric {name}")
 
