@@ -520,43 +520,57 @@ static void show_constants(const struct world *world)
     tezos_print_rules(stdout);
 }
 
+static void print_limit(const char *what, unsigned long long value, const char *unit)
+{
+    printf("| %s | %llu%s |\n", what, value, unit);
+}
+
 static void show_limits(const struct world *world)
 {
     struct core_parameters core = core_parameters_default();
 
     (void)world;
-    printf("| what | limit |\n|---|---|\n");
-    printf("| members; signers of the smallest quorum | %u; %u |\n", AUTHORITIES_MAX,
-           QUORUM_SIGNERS_MAX);
-    printf("| transaction; batch, bytes | %u; %u |\n", TRANSACTION_BYTES_MAX, BATCH_BYTES_MAX);
-    printf("| header: batches; bytes of them | %u; %u |\n", HEADER_BATCHES_MAX,
-           HEADER_PAYLOAD_BYTES_MAX);
-    printf("| bytes of a header with the largest header_bytes | %u |\n", HEADER_RAISED_BYTES_MAX);
-    printf("| pre-block: batches; bytes of them | %u; %u |\n", PREBLOCK_BATCHES_MAX,
-           PREBLOCK_BYTES_MAX);
-    printf("| gc_depth, rounds; batch numbers remembered below the highest | %u; %u |\n", GC_DEPTH,
-           EXECUTED_WINDOW);
-    printf("| schedule window, ordering records | %u |\n", SCHEDULE_WINDOW);
-    printf("| rounds from one checkpoint to the next; kept | %u; 2 |\n", CHECKPOINT_INTERVAL);
-    printf("| rounds of the DAG above gc_round | %u |\n", DAG_ROUNDS);
-    printf("| rounds whose headers and votes are kept | %u |\n", CERTIFIER_ROUNDS);
-    printf("| suspended certificates | %u |\n", SUSPENDED_MAX);
-    printf("| attestations above the last certified index | %u |\n", ATTESTOR_RING);
-    printf("| own certified, unordered payload before headers are empty, bytes | %u |\n",
-           OWN_UNORDERED_BYTES_MAX);
-    printf("| unreferenced batches of one author, bytes | %u |\n", UNNAMED_BATCH_BYTES_MAX);
-    printf("| clock tolerance for created_at, ms | %llu |\n",
-           (unsigned long long)core.clock_tolerance_ms);
-    printf("| frame; CERTIFICATES answer, bytes | %u; %u |\n", FRAME_BYTES_MAX,
-           WIRE_ANSWER_BYTES_MAX);
-    printf("| send queue of a link: control; bulk, bytes; frames | %u; %u; %u |\n",
-           MESH_CONTROL_QUEUE_BYTES_MAX, MESH_BULK_QUEUE_BYTES_MAX, MESH_QUEUE_FRAMES_MAX);
-    printf("| submissions not ordered: batches; bytes, in full headers | %u; %u |\n",
-           API_BATCHES_IN_FLIGHT_MAX, ALLOWANCE_HEADERS);
-    printf("| calls per port; waiting submissions; export streams | %u; %u; %u |\n", API_CALLS_MAX,
-           API_WAITING_CALLS_MAX, API_EXPORTS_MAX);
-    printf("| inbox: message; operation; level, bytes | %u; %u; %u |\n", INBOX_MESSAGE_BYTES_MAX,
-           INBOX_OPERATION_BYTES_MAX, INBOX_LEVEL_BYTES_MAX);
+    printf("| What | Limit |\n|---|---|\n");
+    print_limit("Members of a committee", AUTHORITIES_MAX, "");
+    print_limit("Signers of the smallest quorum", QUORUM_SIGNERS_MAX, "");
+    print_limit("A transaction", TRANSACTION_BYTES_MAX, " bytes");
+    print_limit("A batch", BATCH_BYTES_MAX, " bytes");
+    print_limit("Batches of a DAG header", HEADER_BATCHES_MAX, "");
+    print_limit("Payload of a DAG header, by default", HEADER_PAYLOAD_BYTES_MAX, " bytes");
+    print_limit("Payload of a DAG header, with the largest `header_bytes`", HEADER_RAISED_BYTES_MAX,
+                " bytes");
+    print_limit("Batches of a pre-block", PREBLOCK_BATCHES_MAX, "");
+    print_limit("Payload of a pre-block", PREBLOCK_BYTES_MAX, " bytes");
+    print_limit("Depth of garbage collection, `gc_depth`", GC_DEPTH, " rounds");
+    print_limit("Batch numbers remembered below an author's highest", EXECUTED_WINDOW, "");
+    print_limit("Window of the leader schedule", SCHEDULE_WINDOW, " ordering records");
+    print_limit("Distance between checkpoints", CHECKPOINT_INTERVAL, " rounds");
+    print_limit("Checkpoints that a node keeps", 2, "");
+    print_limit("Height of the DAG above the GC round", DAG_ROUNDS, " rounds");
+    print_limit("Rounds whose DAG headers and votes a node keeps", CERTIFIER_ROUNDS, "");
+    print_limit("Certificates that wait for their parents", SUSPENDED_MAX, "");
+    print_limit("Pre-blocks attested above the last certified one", ATTESTOR_RING, "");
+    print_limit("Own certified, unordered payload before DAG headers are empty",
+                OWN_UNORDERED_BYTES_MAX, " bytes");
+    print_limit("One author's batches that no DAG header references", UNNAMED_BATCH_BYTES_MAX,
+                " bytes");
+    print_limit("Time by which a DAG header may be ahead of a voter's clock",
+                core.clock_tolerance_ms, " ms");
+    print_limit("A frame between members", FRAME_BYTES_MAX, " bytes");
+    print_limit("A CERTIFICATES answer", WIRE_ANSWER_BYTES_MAX, " bytes");
+    print_limit("Send queue of a control link", MESH_CONTROL_QUEUE_BYTES_MAX, " bytes");
+    print_limit("Send queue of a bulk link", MESH_BULK_QUEUE_BYTES_MAX, " bytes");
+    print_limit("Frames in a link's send queue", MESH_QUEUE_FRAMES_MAX, "");
+    print_limit("A node's submitted batches that are not yet ordered", API_BATCHES_IN_FLIGHT_MAX,
+                "");
+    print_limit("A node's submitted payload that is not yet ordered", ALLOWANCE_HEADERS,
+                " full DAG headers");
+    print_limit("Open gRPC calls on one port", API_CALLS_MAX, "");
+    print_limit("Submissions that wait for their answer", API_WAITING_CALLS_MAX, "");
+    print_limit("Open export streams", API_EXPORTS_MAX, "");
+    print_limit("An inbox message", INBOX_MESSAGE_BYTES_MAX, " bytes");
+    print_limit("Inbox messages of one L1 operation", INBOX_OPERATION_BYTES_MAX, " bytes");
+    print_limit("Inbox messages of one L1 level", INBOX_LEVEL_BYTES_MAX, " bytes");
 }
 
 static void show_timing(const struct world *world)
