@@ -566,7 +566,7 @@ static void show_limits(const struct world *world)
     print_limit("A node's submitted payload that is not yet ordered", ALLOWANCE_HEADERS,
                 " full DAG headers");
     print_limit("Open gRPC calls on one port", API_CALLS_MAX, "");
-    print_limit("Submissions that wait for their answer", API_WAITING_CALLS_MAX, "");
+    print_limit("Submissions that wait for room", API_WAITING_CALLS_MAX, "");
     print_limit("Open export streams", API_EXPORTS_MAX, "");
     print_limit("An inbox message", INBOX_MESSAGE_BYTES_MAX, " bytes");
     print_limit("Inbox messages of one L1 operation", INBOX_OPERATION_BYTES_MAX, " bytes");
