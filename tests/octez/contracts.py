@@ -1,4 +1,4 @@
-"""Both bridge contracts on Octez, without a committee: refunds, `dsn bridge execute`, resending, and their gas."""
+"""Bridge versions 1 and 2 on Octez, without a committee: refunds, `dsn bridge execute`, resending, and their gas."""
 
 import re
 
@@ -79,7 +79,7 @@ class Bridge:
 
 
 def contracts(world):
-    """Both bridge contracts: a contract's refund, refused deposits, manual execution, a resent paid message."""
+    """Bridge versions 1 and 2: a contract's refund, refused deposits, manual execution, a resent paid message."""
     world.prepare("inbox", fund=False)
     l1 = world.l1
     said = l1.client("--wait", 1, "originate", "contract", "wallet", "transferring", 0, "from", "baker",

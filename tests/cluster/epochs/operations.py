@@ -2,7 +2,7 @@
 """Random operations from the manual, on real processes under load, lose no transaction.
 
 Four or five members, an observer, a sequencer and dsn-rollup run on loopback. Each operation uses the commands of
-docs/operating/ and waits only for what those pages say to wait for. The sequencer is stopped for random stretches,
+docs/operate/ and waits only for what those pages say to wait for. The sequencer is stopped for random stretches,
 during which only the members' retention keeps what the rollup needs. At the end the rollup must have applied every
 transaction with a receipt exactly once, and no program may have logged an equivocation or an alarm.
 
