@@ -130,6 +130,15 @@ def citations() -> None:
                 findings.append(f"{name}: cites {page}#{fragment}, which is no heading")
 
 
+def readmes() -> None:
+    """Only the specification and the contributors' pages link to a README beside the code."""
+    for page in MANUAL:
+        if page.parent.name not in ("spec", "develop"):
+            for target in re.findall(r"\]\(([^)#:]*README\.md)", read(page)):
+                if (page.parent / target).resolve() in BESIDE_CODE:
+                    findings.append(f"{page.relative_to(ROOT)}: links to {target}; move what users need into docs/")
+
+
 def generated_blocks() -> None:
     """Each page of the specification with a generated block is registered for docs_blocks.py."""
     registered = read(ROOT / "tests/docs/meson.build")
@@ -235,6 +244,7 @@ targets()
 links()
 headings()
 citations()
+readmes()
 generated_blocks()
 files()
 picture()
