@@ -4,7 +4,9 @@ The site has the repository's layout, with README.md as its first page, so no li
 
 import pathlib
 import re
+import textwrap
 
+from markdown import Extension, Markdown
 from mkdocs.config.defaults import MkDocsConfig
 from mkdocs.structure.files import File, Files, InclusionLevel
 from mkdocs.structure.pages import Page
@@ -24,6 +26,18 @@ THIRD_PARTY = {
 LINK = re.compile(r"\]\(([^)#:]+)(?:#[\w-]+)?\)")
 
 
+class NoInlineHtml(Extension):
+    """The specification writes formats as vec<u8>, which a browser would take for a tag and hide."""
+
+    def extendMarkdown(self, md: Markdown) -> None:
+        md.inlinePatterns.deregister("html")
+
+
+def on_config(config: MkDocsConfig) -> None:
+    config.markdown_extensions.append(NoInlineHtml())
+    config.theme.static_templates.clear()  # 404.html and the sitemap need a server
+
+
 def is_manual(path: pathlib.Path) -> bool:
     return path.parent == ROOT or path.is_relative_to(ROOT / "docs")
 
@@ -41,7 +55,8 @@ def linked_files() -> list[pathlib.Path]:
 
 def on_files(files: Files, config: MkDocsConfig) -> Files:
     """Replaces the files of docs_dir, and keeps those of the theme, without source maps and other languages."""
-    result = [file for file in files if file.src_dir != config.docs_dir and not re.search(r"\.map$|/lunr/", file.src_uri)]
+    theme = [file for file in files if file.src_dir != config.docs_dir]
+    result = [file for file in theme if not re.search(r"\.map$|/lunr/", file.src_uri)]
     for path in linked_files():
         inclusion = InclusionLevel.INCLUDED if is_manual(path) else InclusionLevel.NOT_IN_NAV
         result.append(File(str(path.relative_to(ROOT)), str(ROOT), config.site_dir, False, inclusion=inclusion))
@@ -52,9 +67,11 @@ def on_files(files: Files, config: MkDocsConfig) -> Files:
 
 
 def on_page_markdown(markdown: str, page: Page, **_: object) -> str:
-    """Keeps contributors' pages out of the search, and separates a generated table from the comments around it."""
+    """Keeps contributors' pages out of the search, and adapts what Python-Markdown reads otherwise than GitHub."""
     if not is_manual(ROOT / page.file.src_uri):
         page.meta["search"] = {"exclude": True}
+    # Code in a numbered list needs eight spaces, and a comment must not touch a table.
+    markdown = re.sub(r"(?<=\n\n) {7}\S.*\n( {7}.*\n)*", lambda code: textwrap.indent(code[0], " "), markdown)
     return re.sub(r"(?m)^<!-- (begin .*|end) -->$", "", markdown)
 
 
