@@ -14,8 +14,8 @@ ROOT = pathlib.Path(__file__).resolve().parents[2]
 SHARED = pathlib.Path("tests/lib")
 EVM = pathlib.Path("examples/evm/tests")
 # Modules from outside tests/.
-OUTSIDE = {"check", "cryptography", "docs", "dsn", "lint", "openapi_schema_validator", "openapi_spec_validator",
-           "pysodium", "pytezos", "scripts", "yaml"}
+OUTSIDE = {"check", "cryptography", "docs", "dsn", "lint", "markdown", "mkdocs", "openapi_schema_validator",
+           "openapi_spec_validator", "pysodium", "pytezos", "scripts", "yaml"}
 
 Trees = dict[pathlib.Path, ast.Module]
 

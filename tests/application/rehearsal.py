@@ -1,5 +1,6 @@
 #!/usr/bin/env python3
-"""docs/build/migration.md with examples/order-book: a rehearsal that fails, one that succeeds, and an original that stays."""
+"""docs/build/migration.md with examples/order-book: a rehearsal that fails, one that succeeds, and an original
+that stays."""
 
 import argparse
 import json

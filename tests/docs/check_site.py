@@ -41,7 +41,7 @@ def refuses(site, copy):
             shutil.copy(ROOT / name, copy / name)
     (copy / "build").symlink_to(ROOT / "build")
     (copy / "scripts/docs/install.sh").write_text("#!/bin/sh\n")
-    (copy / "docs" / "unlisted.md").write_text("# Unlisted\n\n[A page](absent.md) and [a heading](start.md#absent-title)\n")
+    (copy / "docs" / "unlisted.md").write_text("# New\n\n[A page](absent.md), [a heading](start.md#absent-title)\n")
     done = subprocess.run([copy / "scripts/docs/build.sh", copy / "site"], capture_output=True, text=True, check=False)
     check(done.returncode != 0 and "3 warnings" in done.stderr, done.stderr)
     for cause in ("absent.md", "#absent-title", "unlisted.md"):
