@@ -147,6 +147,7 @@ uint64_t proposer_company_us(const struct proposer *proposer, bool has_quorum)
 
 uint64_t proposer_wait_us(const struct proposer *proposer, const struct authority_set *excluded)
 {
+    const uint64_t delay_us = proposer_delay_us(proposer);
     uint32_t samples[AUTHORITIES_MAX * PROPOSER_SAMPLES];
     size_t count = 0;
     uint64_t wait;
@@ -159,8 +160,8 @@ uint64_t proposer_wait_us(const struct proposer *proposer, const struct authorit
             samples[count++] = lag->samples_us[i];
         }
     }
-    wait = u64_max(take_largest(samples, count, count / 20), proposer->patience_us);
-    wait = u64_min(wait, proposer_delay_us(proposer));
+    wait = take_largest(samples, count, count / 20) + delay_us / PROPOSER_MARGIN_PARTS;
+    wait = u64_min(u64_max(wait, proposer->patience_us), delay_us);
     return u64_max(wait, proposer->parameters->anchor_wait_us_min);
 }
 

@@ -40,6 +40,10 @@
 #define PROPOSER_SAMPLES 16u
 #define PROPOSER_ROUNDS  16u
 
+/* The round timeout exceeds the lags by this part of a message delay. Between regions the lags hardly vary, so the timeout
+ * would otherwise often expire just before the last certificate. A larger margin keeps a slow member from being excluded. */
+#define PROPOSER_MARGIN_PARTS 64u
+
 /* A header may always reference so many bytes that no quorum has acknowledged. */
 #define PROPOSER_TRANSIT_BYTES_MIN (256u * 1024u)
 
@@ -157,7 +161,7 @@ uint64_t proposer_retry_us(const struct proposer *proposer);
  * do not leave at once: it is another one at each voter, so few headers would have enough. */
 uint64_t proposer_company_us(const struct proposer *proposer, bool has_quorum);
 
-/* p95 of the lags of the authors not in `excluded`, `patience_us` at least, clamped as the wait is. */
+/* p95 of the lags of the authors not in `excluded` and the margin, `patience_us` at least, clamped as the wait is. */
 uint64_t proposer_wait_us(const struct proposer *proposer, const struct authority_set *excluded);
 
 /* True when a header of R+1 should be made now; else `ret_deadline_us` says when to ask again at

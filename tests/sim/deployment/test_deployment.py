@@ -48,6 +48,11 @@ class Deployment(unittest.TestCase):
     def test_a_commit_takes_three_to_five_link_delays(self) -> None:
         self.assertTrue(150 < predict("--link-delay 50")["p50_ms"] < 250)
 
+    def test_the_timeout_does_not_expire_just_before_the_most_distant_certificate(self) -> None:
+        result = predict("--regions 10 --bandwidth 1000 --rate 2000 --warm-up 20 --duration 10")
+        self.assertLess(result["p50_ms"], 470)
+        self.assertLess(result["p99_ms"], 630)
+
     def test_bandwidth_limits_throughput(self) -> None:
         limit = 7 * 100e6 / 8 / 6 / 512
         result = predict("--bandwidth 100 --link-delay 10 --rate 50000 --duration 4")

@@ -37,9 +37,13 @@ static void fixture_close(struct fixture *fixture)
     free(fixture->memory);
 }
 
-/* Every author's certificates came so long after the quorum, all the time, and messages take a second. */
-static void set_lags(struct fixture *fixture, uint32_t lag_us)
+#define MARGIN_US (core_parameters_default().header_delay_us_max / PROPOSER_MARGIN_PARTS)
+
+/* Every author's certificates came so long after the quorum, less the margin, all the time, and messages take a second. */
+static void set_lags(struct fixture *fixture, uint32_t wait_us)
 {
+    const uint32_t lag_us = wait_us - (uint32_t)MARGIN_US;
+
     fixture->proposer.delay_us = 1000000;
     for (size_t a = 0; a < COUNT; a++) {
         fixture->proposer.lags[a].count = PROPOSER_SAMPLES;
@@ -138,10 +142,11 @@ static void who_is_short_of_processors_waits_a_whole_delay(void **state)
 
     (void)state;
     fixture_open(&fixture);
-    set_lags(&fixture, 2000);
+    set_lags(&fixture, 2000 + (uint32_t)MARGIN_US);
     fixture.proposer.delay_us = 3000;
     proposer_set_slower(&fixture.proposer, 0);
-    assert_int_equal(proposer_wait_us(&fixture.proposer, &nobody), 2000);
+    assert_int_equal(proposer_wait_us(&fixture.proposer, &nobody),
+                     2000 + 6000 / PROPOSER_MARGIN_PARTS);
     assert_int_equal(proposer_company_us(&fixture.proposer, true), 3000);
     proposer_set_slower(&fixture.proposer, 2);
     assert_int_equal(proposer_wait_us(&fixture.proposer, &nobody), 24000);
@@ -224,7 +229,7 @@ static void the_wait_is_the_95th_percentile(void **state)
         fixture.proposer.lags[1].samples_us[i] = 90000;
     assert_int_equal(proposer_wait_us(&fixture.proposer, &nobody), 10000);
     fixture.proposer.lags[2].samples_us[0] = 70000; /* the fifth */
-    assert_int_equal(proposer_wait_us(&fixture.proposer, &nobody), 70000);
+    assert_int_equal(proposer_wait_us(&fixture.proposer, &nobody), 70000 + MARGIN_US);
     authority_set_add(&excluded, 1);
     authority_set_add(&excluded, 2);
     assert_int_equal(proposer_wait_us(&fixture.proposer, &excluded), 10000);
