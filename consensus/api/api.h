@@ -270,8 +270,8 @@ void api_set_access(struct api *api, const struct api_access *access);
 /* The open batch, if there is one, is sealed now: a header is about to leave. */
 void api_post_seal(struct api *api);
 
-/* For so long beats seal no batch, unless a single call waits for its acceptance; a full one and api_post_seal still do.
- * Replaces the hold before. */
+/* For so long beats seal only the few batches of batch_maker_hold, and one for whose acceptance a single call waits. A full
+ * one and api_post_seal still seal. Replaces the hold before. */
 void api_post_hold(struct api *api, uint64_t span_us);
 
 /* The rollup's backlog and fees, and this member's place among those that admit. Until the first call there is no such limit. */

@@ -362,10 +362,12 @@ void intake_seal_for_header(struct intake *intake, uint64_t now_us)
     seal_in_turn(all);
 }
 
-void intake_hold(struct intake *intake, uint64_t until_us)
+void intake_hold(struct intake *intake, uint64_t now_us, uint64_t until_us)
 {
-    for (namespace_t ns = 0; ns < intake->all->order.count; ns++)
-        intake->all->order.sources[ns].maker.held_us = until_us;
+    struct seal_order *order = &intake->all->order;
+
+    for (namespace_t ns = 0; ns < order->count; ns++)
+        batch_maker_hold(&order->sources[ns].maker, now_us, until_us, order->count);
 }
 
 void intake_hurry(struct intake *intake, uint64_t ticket)

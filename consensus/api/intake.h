@@ -100,8 +100,8 @@ void intake_flush(struct intake *intake, uint64_t now_us);
 /* The same, but several namespaces still wait for their turns. */
 void intake_seal_for_header(struct intake *intake, uint64_t now_us);
 
-/* Batches that are not full stay open until then, unless they are flushed or hurried. */
-void intake_hold(struct intake *intake, uint64_t until_us);
+/* batch_maker_hold for every namespace. */
+void intake_hold(struct intake *intake, uint64_t now_us, uint64_t until_us);
 
 /* The batch of this ticket is not held, if it is still open. */
 void intake_hurry(struct intake *intake, uint64_t ticket);

@@ -169,7 +169,7 @@ static void run_command(struct command *command)
         intake_seal_for_header(api->intake, api->now_us);
         break;
     case COMMAND_HOLD:
-        intake_hold(api->intake, api->now_us + command->span_us);
+        intake_hold(api->intake, api->now_us, api->now_us + command->span_us);
         break;
     case COMMAND_PRESSURE:
         api->chains[command->ns].pressure = command->pressure;

@@ -56,10 +56,35 @@ void batch_maker_add(struct batch_maker *maker, uint64_t now_us, size_t bytes)
     batch_maker_check(maker);
 }
 
+void batch_maker_hold(struct batch_maker *maker,
+                      uint64_t now_us,
+                      uint64_t until_us,
+                      uint32_t makers)
+{
+    const uint64_t batches =
+        u64_min(BATCH_MAKER_HELD_BATCHES, BATCH_MAKER_HELD_BATCHES_SHARED / makers);
+    const uint64_t least_us =
+        u64_max(BATCH_MAKER_HELD_AGE_US_MIN, maker->delay_us_max << maker->doublings);
+
+    maker->held_us = until_us;
+    maker->held_age_us = u64_max(u64_minus(until_us, now_us) / batches, least_us);
+}
+
+/* Until when the open batch is held. */
+static uint64_t release_us(const struct batch_maker *maker)
+{
+    const uint64_t aged_us = maker->opened_us + maker->held_age_us;
+    const bool is_header_near = aged_us + maker->held_age_us > maker->held_us;
+
+    if (maker->hurried) return 0;
+    return maker->open_bytes < BATCH_MAKER_HELD_BYTES_MIN || is_header_near ? maker->held_us
+                                                                            : aged_us;
+}
+
 uint64_t batch_maker_deadline_us(const struct batch_maker *maker)
 {
     if (maker->open_bytes == 0) return UINT64_MAX;
-    return maker->hurried ? maker->deadline_us : u64_max(maker->deadline_us, maker->held_us);
+    return u64_max(maker->deadline_us, release_us(maker));
 }
 
 bool batch_maker_is_due(const struct batch_maker *maker, uint64_t now_us)

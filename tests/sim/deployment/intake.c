@@ -208,7 +208,7 @@ void intake_run(struct deployment *deployment, authority_t node, enum job job, u
     } else {
         if (job == JOB_RECEIVE) intake->received++;
         if (job == JOB_SEAL) seal(deployment, node);
-        if (job == JOB_HOLD) intake->maker.held_us = value;
+        if (job == JOB_HOLD) batch_maker_hold(&intake->maker, deployment->world.now_us, value, 1);
         if (job == JOB_COMMITTED) note_committed(deployment, node, value);
         admit(deployment, node);
     }

@@ -158,7 +158,7 @@ static void batch_maker_holds_what_is_neither_full_nor_hurried(void **unused)
 {
     (void)unused;
     struct batch_maker maker = make();
-    maker.held_us = 1100000;
+    batch_maker_hold(&maker, 1000000, 1100000, 1);
     batch_maker_add(&maker, 1000000, 515);
     assert_int_equal(batch_maker_deadline_us(&maker), 1100000);
     maker.hurried = true;
@@ -168,6 +168,38 @@ static void batch_maker_holds_what_is_neither_full_nor_hurried(void **unused)
     assert_int_equal(batch_maker_deadline_us(&maker), 1100000);
     batch_maker_add(&maker, 1020000, 200 * KB);
     assert_true(batch_maker_is_due(&maker, 1020000));
+}
+
+/* How many batches leave during a hold, with one transaction in each interval. */
+static unsigned sealed_during(uint64_t hold_us,
+                              uint64_t interval_us,
+                              uint32_t makers,
+                              uint32_t doublings)
+{
+    struct batch_maker maker = make();
+    unsigned count = 0;
+
+    maker.doublings = doublings;
+    batch_maker_hold(&maker, 0, hold_us, makers);
+    for (uint64_t now_us = 0; now_us < hold_us; now_us += interval_us) {
+        batch_maker_add(&maker, now_us, 515);
+        if (!batch_maker_is_due(&maker, now_us)) continue;
+        batch_maker_seal(&maker);
+        count++;
+    }
+    return count;
+}
+
+static void batch_maker_lets_a_few_batches_leave_during_a_long_hold(void **unused)
+{
+    (void)unused;
+    assert_in_range(sealed_during(800000, 1000, 1, 0), 6, BATCH_MAKER_HELD_BATCHES - 1);
+    assert_in_range(sealed_during(240000, 1000, 1, 0), 5, BATCH_MAKER_HELD_BATCHES - 1);
+    assert_int_equal(sealed_during(240000, 40000, 1, 0), 0); /* they would be small */
+    assert_int_equal(sealed_during(45000, 1000, 1, 0), 0);
+    assert_int_equal(sealed_during(240000, 1000, 1, 3), 0); /* CPU time is short */
+    assert_int_equal(sealed_during(240000, 1000, 8, 0), 2);
+    assert_int_equal(sealed_during(240000, 1000, NAMESPACES_MAX, 0), 0);
 }
 
 int main(void)
@@ -181,6 +213,7 @@ int main(void)
         cmocka_unit_test(batch_maker_is_due_when_its_last_message_would_not_fit_again),
         cmocka_unit_test(batch_maker_grows_batches_with_the_beat),
         cmocka_unit_test(batch_maker_holds_what_is_neither_full_nor_hurried),
+        cmocka_unit_test(batch_maker_lets_a_few_batches_leave_during_a_long_hold),
         cmocka_unit_test(batch_maker_refuses_bad_options),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
