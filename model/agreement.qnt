@@ -40,8 +40,8 @@ module agreement {
     pure val verified = received.certificates.intersect(w.certified)
     // A certificate is suspended until its parents are in the DAG, or garbage-collected.
     pure val dag = range(1, ROUNDS + 1).foldl(Set(), (entered, q) => entered.union(verified.ofRound(q).filter(v =>
-      q > gcRound and (q == gcRound + 1 or w.parents.get(v).subseteq(entered)))))
-    pure def children(v, among, references) = among.ofRound(v._1 + 1).filter(references).authorsIn(v._1 + 1)
+      q > gcRound and (q <= gcRound + LANES or w.parents.get(v).subseteq(entered)))))
+    pure def children(v, among, references) = among.ofRound(v._1 + LANES).filter(references).authorsIn(v._1 + LANES)
 
     {
       dag: dag,
@@ -71,8 +71,8 @@ module agreement {
   action begin(faulty: Member, authors: Round -> Set[Member], named: Vertex -> Set[Member], draws: Round -> int): bool = {
     pure val certified = VERTICES.filter(v => authors.get(v._1).contains(v._2))
     pure val parents = VERTICES.mapBy(v => {
-      pure val wanted = named.get(v).map(a => (v._1 - 1, a))
-      if (wanted.subseteq(certified)) wanted else certified.ofRound(v._1 - 1)
+      pure val wanted = named.get(v).map(a => (v._1 - LANES, a))
+      if (wanted.subseteq(certified)) wanted else certified.ofRound(v._1 - LANES)
     })
     pure val node = { memory: [], store: [], decision: { isDecided: true, direct: Set(), indirect: Set(), skipped: Set() } }
     all {
@@ -103,15 +103,15 @@ module agreement {
     def received(i) = {
       certificates: certificates.get(i), headers: headers.get(i), forged: forged.get(i), hasRestarted: restarted.contains(i)
     }
-    all { round + 1 < ROUNDS, order(received(0), received(1)) }
+    all { round + LANES < ROUNDS, order(received(0), received(1)) }
   }
 
   // ---- Properties ----
 
-  // Every vertex two or more rounds above a direct one reaches it.
+  // Every vertex that is two or more rounds above a direct one in its lane reaches it.
   val directIsReached = {
     val whole = viewOf(world, { certificates: VERTICES, headers: Set(), forged: Set(), hasRestarted: false }, 0)
-    whole.dag.filter(v => v._1 >= round + 2).forall(v =>
+    whole.dag.filter(v => v._1 >= round + 2 * LANES and (v._1 - round) % LANES == 0).forall(v =>
       nodes[0].decision.direct.subseteq(reached(whole, v, max(1, round)).authorsIn(round)))
   }
 
@@ -128,7 +128,7 @@ module agreement {
         world.certified.contains(v),
         not(before.contains(v)),
         v._1 > cutoff(round),
-        v._1 == cutoff(round) + 1 or world.parents.get(v).subseteq(before.union(groups[i])),
+        v._1 <= cutoff(round) + LANES or world.parents.get(v).subseteq(before.union(groups[i])),
       })
     })
   }
@@ -137,7 +137,7 @@ module agreement {
 
   val directHereIndirectThere = nodes[0].decision.direct.intersect(nodes[1].decision.indirect) != Set()
   val slotSkipped = nodes[0].decision.skipped != Set()
-  val lastRoundOrdered = nodes[0].decision.direct != Set() and round == ROUNDS - 1
+  val lastRoundOrdered = nodes[0].decision.direct != Set() and round == ROUNDS - LANES
   val weakExcluded = round > 0 and {
     val last = nodes[0].memory[min(round, WINDOW) - 1]
     last.weak.intersect(last.excluded) != Set()

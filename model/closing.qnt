@@ -13,7 +13,7 @@ module closing {
   // What a record of round r has ordered.
   type Ordered = {
     hasVertices: bool,
-    wishes: Member -> Change, // in the ordered vertices of round r - 1
+    wishes: Member -> Change, // in the ordered vertices of round r - LANES
     drained: Set[Member],     // authors of this record's vertices with `drained`
   }
 

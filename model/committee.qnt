@@ -3,6 +3,9 @@ module committee {
   type Member = int
   type Round = int
 
+  // The parents of round r are of round r - LANES (docs/spec/lanes.md).
+  pure val LANES = 1
+
   pure val STAKES = [1, 1, 1, 1]
   pure val FAULTY = Set(3)
 

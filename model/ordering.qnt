@@ -41,7 +41,7 @@ module ordering {
 
   // The vertices of rounds from `low` on that `start` reaches.
   pure def reached(view: View, start: Vertex, low: Round): Set[Vertex] =
-    descending(view.top, low + 1).foldl(view.dag.filter(v => v == start), (found, q) =>
+    descending(view.top, low + LANES).foldl(view.dag.filter(v => v == start), (found, q) =>
       found.union(parentsOf(view, found.ofRound(q))))
 
   // ---- The ordering state C(r): a function of the last WINDOW records ----
@@ -93,6 +93,9 @@ module ordering {
 
   // ---- Commit rule ----
 
+  // Rounds between deciders.
+  pure val STEP = 2 * LANES
+
   pure def isDirect(view: View, v: Vertex): bool =
     exceedsF(view.certifiedChildren.get(v)) or isQuorum(view.firstChildren.get(v))
 
@@ -100,7 +103,7 @@ module ordering {
     pure val slots = MEMBERS.exclude(excluded)
     pure val directVertices = view.dag.filter(v => v._1 >= r and isDirect(view, v))
     pure val direct = slots.intersect(directVertices.authorsIn(r))
-    pure val deciders = descending(view.top, r + 2).select(q => (q - r) % 2 == 0).foldl([], (found, q) =>
+    pure val deciders = descending(view.top, r + STEP).select(q => (q - r) % STEP == 0).foldl([], (found, q) =>
       found.append((q, leaders.get(q))))
 
     pure val NONE = (0, 0)
@@ -116,20 +119,21 @@ module ordering {
 
   // After a start from a checkpoint, a node can lack vertices that it has in its records. They determine who is weak.
   pure def hasOrdered(view: View, records: List[Record], r: Round): bool =
-    orderedBy(records).ofRound(r - 1).subseteq(view.dag)
+    orderedBy(records).ofRound(r - LANES).subseteq(view.dag)
 
   // ---- Ordering record ----
 
   // An anchor of round r with its unordered ancestors. The walk ends at ordered vertices.
   pure def groupOf(view: View, anchor: Set[Vertex], ordered: Set[Vertex], r: Round): Set[Vertex] =
-    descending(r, cutoff(r) + 2).foldl(anchor, (found, q) =>
+    descending(r, cutoff(r) + 1 + LANES).foldl(anchor, (found, q) =>
       found.union(parentsOf(view, found.ofRound(q)).exclude(ordered)))
 
   // `ordered` includes the output of round r.
   pure def weakSlots(view: View, records: List[Record], ordered: Set[Vertex], r: Round): Set[Member] = {
-    pure val anchors = orderedBy(records.select(record => record.round == r - 2)).authorsIn(r - 2)
-    pure val children = view.dag.intersect(ordered).ofRound(r - 1)
-    anchors.filter(a => not(exceedsF(children.filter(v => view.parents.get(v).contains((r - 2, a))).authorsIn(r - 1))))
+    pure val anchors = orderedBy(records.select(record => record.round == r - STEP)).authorsIn(r - STEP)
+    pure val children = view.dag.intersect(ordered).ofRound(r - LANES)
+    anchors.filter(a =>
+      not(exceedsF(children.filter(v => view.parents.get(v).contains((r - STEP, a))).authorsIn(r - LANES))))
   }
 
   // `records` are the last WINDOW records before round r, and `first` is leader(r).

@@ -43,7 +43,7 @@ module ordering_trace {
     val wishing = orderedBy(before).union(vertices).intersect(messages.wishes.keys())
     val after = closingAfter(closings.get(r - 1), {
       hasVertices: vertices != Set(),
-      wishes: MEMBERS.mapBy(a => if (wishing.contains((r - 1, a))) messages.wishes.get((r - 1, a)) else 0),
+      wishes: MEMBERS.mapBy(a => if (wishing.contains((r - LANES, a))) messages.wishes.get((r - LANES, a)) else 0),
       drained: vertices.intersect(messages.drained).map(v => v._2),
     }, r)
     all {

@@ -66,14 +66,14 @@ module signing {
 
   // A header or a vote leaves only when the certificates of the parents are durable.
   def maySign(m: Member, e: Epoch, r: Round): bool =
-    takesPart(m, e) and r > forgotten(storeOf(m, e)) and hasQuorum(e, r - 1) and storeOf(m, e).highest >= r - 1
+    takesPart(m, e) and r > forgotten(storeOf(m, e)) and hasQuorum(e, r - LANES) and storeOf(m, e).highest >= r - LANES
 
   def mayAnswer(m: Member, e: Epoch): bool = takesPart(m, e) and storeOf(m, e).highest >= forgotten(storeOf(m, e))
 
   // ---- Signing ----
 
   action fetch(m: Member, e: Epoch, r: Round): bool = all {
-    storeOf(m, e).isMade and r > max(storeOf(m, e).highest, storeOf(m, e).collected) and hasQuorum(e, r - 1),
+    storeOf(m, e).isMade and r > max(storeOf(m, e).highest, storeOf(m, e).collected) and hasQuorum(e, r - LANES),
     s' = { ...s, nodes: withStore(m, e, { ...storeOf(m, e), highest: r }) },
   }
 
@@ -138,9 +138,10 @@ module signing {
     all {
       store.isRejoining and peer != m and not(store.answered.contains(peer)),
       HONEST.forall(h => h == peer implies mayAnswer(h, e) and r >= storeOf(h, e).highest),
-      r == 0 or hasQuorum(e, r - 1),
+      r == 0 or hasQuorum(e, r - LANES),
       s' = { ...s, nodes: withStore(m, e,
-        if (isQuorum(answered)) { ...store, isRejoining: false, answered: Set(), highestAnswer: 0, watermark: highestAnswer + 2 }
+        if (isQuorum(answered))
+          { ...store, isRejoining: false, answered: Set(), highestAnswer: 0, watermark: highestAnswer + 2 * LANES }
         else { ...store, answered: answered, highestAnswer: highestAnswer }) },
     }
   }
@@ -200,8 +201,8 @@ module signing {
       storeOf(m, 0).isMade or storeOf(m, 1).isMade,
       (storeOf(m, 1).isMade or signedIn(m, 1) > 0) implies newest == 1,
       hasLostLater(m) implies node.marks.forgot and (storeOf(m, 0).isRejoining or storeOf(m, 0).watermark >= s.ended),
-      node.vote != 0 implies takesPart(m, s.slot._1) and hasQuorum(s.slot._1, s.slot._2 - 1) and
-        s.slot._2 > forgotten(atSlot) and s.slot._2 <= max(atSlot.highest, atSlot.collected) + 1,
+      node.vote != 0 implies takesPart(m, s.slot._1) and hasQuorum(s.slot._1, s.slot._2 - LANES) and
+        s.slot._2 > forgotten(atSlot) and s.slot._2 <= max(atSlot.highest, atSlot.collected) + LANES,
       HEADERS.forall(header => (s.votes.contains((m, header)) and takesPart(m, s.slot._1)) implies
         s.slot._2 <= forgotten(atSlot) or (node.vote == header and node.isSynced)),
       EPOCHS.forall(e => {
@@ -209,12 +210,12 @@ module signing {
         and {
           store.isMade or store == NO_STORE,
           store.isRejoining implies store.watermark == 0 and not(store.answered.contains(m)),
-          hasQuorum(e, store.highest - 1) and hasQuorum(e, toCover(m, e) - 1),
-          takesPart(m, e) implies toCover(m, e) <= max(store.watermark, max(store.highest, store.collected) + 1),
+          hasQuorum(e, store.highest - LANES) and hasQuorum(e, toCover(m, e) - LANES),
+          takesPart(m, e) implies toCover(m, e) <= max(store.watermark, max(store.highest, store.collected) + LANES),
           // An honest peer has proposed in the round before, so its answer is at most two rounds lower.
           (store.isRejoining or (e == 1 and hasLostLater(m))) implies HONEST.exclude(Set(m)).exists(peer => and {
-            s.proposed.get((e, peer)) + 1 >= toCover(m, e),
-            store.answered.contains(peer) implies store.highestAnswer + 2 >= toCover(m, e),
+            s.proposed.get((e, peer)) + LANES >= toCover(m, e),
+            store.answered.contains(peer) implies store.highestAnswer + 2 * LANES >= toCover(m, e),
           }),
         }
       }),
