@@ -32,6 +32,8 @@ _Static_assert(AUTHORITIES_MAX <= 1u << VOTE_DEPTH_MAX, "each member has a leaf"
 #define PREBLOCK_BYTES_MAX   (3u * 1024u * 1024u)
 
 /* Rounds kept below the last ordered one. A slower peer can still fetch them. Narwhal, garbage collection; every peer system uses 50. */
+#define LANES_MAX 4u /* docs/spec/lanes.md */
+
 #ifndef GC_DEPTH /* the simulator plays the edge of it, and of the next, with less */
 #define GC_DEPTH 50u
 #endif

@@ -6,6 +6,7 @@
 struct core_parameters core_parameters_default(void)
 {
     return (struct core_parameters){.rule = {.stride = 1, .fast = true, .every = true},
+                                    .lanes = 1,
                                     .header_bytes = HEADER_PAYLOAD_BYTES_MAX,
                                     .header_delay_us_min = 6000,
                                     .beat_us = 16000,
@@ -78,6 +79,8 @@ static void place_modules(struct core *core,
     if (region->base == NULL) return;
     dag_init(&core->dag, dag, committee, DAG_ROUNDS);
     dag_set_genesis_round(core->dag, options->genesis_round);
+    dag_set_lanes(core->dag, options->parameters.lanes);
+    core->synchronizer.ahead_rounds *= options->parameters.lanes;
     orderer_init(&core->orderer, orderer, &order);
 }
 
@@ -136,6 +139,7 @@ enum status core_init(struct core **ret_core, void *memory, const struct core_op
 
     if (!key_belongs(options)) return ERR_CONFIG;
     CHECK(options->parameters.header_bytes <= HEADER_RAISED_BYTES_MAX);
+    CHECK(options->parameters.lanes == 1 || options->parameters.rule.stride == 1);
     CHECK((uintptr_t)memory % REGION_ALIGN == 0);
     region = region_make(memory, core_bytes(options));
     check_zeroed(memory, region.capacity);
@@ -238,7 +242,8 @@ static void note_ready(struct core *core)
         if (core->synchronizer.peers[a].heard) authority_set_add(&heard, a);
     }
     if (committee_stake(core->committee, &heard) < core->committee->quorum) return;
-    if (synchronizer_target(&core->synchronizer) > core_quorum_round(core) + SYNC_AHEAD_ROUNDS)
+    if (synchronizer_target(&core->synchronizer) >
+        core_quorum_round(core) + core->synchronizer.ahead_rounds)
         return;
     core->ready = true;
     (void)core_act(core, CORE_ACTION_READY);
@@ -256,7 +261,7 @@ static uint64_t clock_deadline(const struct core *core)
         uint64_t ahead_ms;
 
         if (slot != NULL && candidate->verdict == VOTE_WAIT_QUOTA &&
-            candidate->round >= core_quorum_round(core))
+            core_is_current(core, candidate->round))
             deadline = u64_min(deadline, core->now_us + CORE_QUOTA_RECHECK_US);
         if (slot == NULL || candidate->verdict != VOTE_WAIT_CLOCK) continue;
         ahead_ms = u64_minus(slot->headers[0].header->created_at,
@@ -412,9 +417,11 @@ void core_get_status(const struct core *core, struct core_status *ret_status)
     status->clock_ahead_ms = core->counts.clock_ahead_ms;
     status->clock_author = core->counts.clock_author;
     status->clock_fast_ms = core->clock_fast_ms;
+    status->lanes = core->options.parameters.lanes;
+    status->trip_us = core->proposer.shortest_us;
     status->beat_ms = core->beat.length_ms;
     status->ready = core->ready;
-    status->syncing = status->peer_round > status->quorum_round + SYNC_AHEAD_ROUNDS;
+    status->syncing = status->peer_round > status->quorum_round + core->synchronizer.ahead_rounds;
 }
 
 bool core_is_open(const struct core *core, const struct batch_id *id)

@@ -44,6 +44,7 @@ struct core_quota {
 /* All times in microseconds. Defaults: core_parameters_default(). */
 struct core_parameters {
     struct commit_parameters rule;
+    uint32_t lanes;        /* equal at all members of an epoch; more than 1 only with all anchors */
     uint32_t header_bytes; /* limit on the payload of a header; equal at all members of an epoch */
     uint64_t header_delay_us_min; /* least mean time between two own headers */
     uint64_t beat_us;             /* payload is named once in so long (beat.h) */
@@ -265,7 +266,10 @@ struct core_status {
     uint64_t missing_batches;    /* batches that a pre-block waits for now */
     uint64_t unnamed_bytes;      /* own batches not yet named, bytes */
     uint64_t unordered_bytes;    /* own payload certified but not ordered, bytes */
-    uint64_t beat_ms;            /* as long as it is now */
+    uint32_t lanes;
+    uint64_t
+        trip_us; /* from an own header to the quorum of its round: the shortest of the last 16 */
+    uint64_t beat_ms; /* as long as it is now */
     uint64_t refusals[CORE_REFUSALS];
     uint64_t quota_waits;     /* headers that waited for an author's quota, since start */
     uint64_t clock_waits;     /* headers of the future that waited for our clock, since start */

@@ -70,6 +70,20 @@ uint64_t proposer_retry_us(const struct proposer *proposer)
                    u64_min(PROPOSER_RETRY_DELAYS * proposer_delay_us(proposer), CORE_RETRY_US_MAX));
 }
 
+static struct proposer_lane *lane_of(struct proposer *proposer, round_t round)
+{
+    return &proposer->lanes[round % proposer->parameters->lanes];
+}
+
+/* The least time between two own headers that spreads the lanes over a round trip. */
+static uint64_t spacing_us(const struct proposer *proposer)
+{
+    const uint32_t lanes = proposer->parameters->lanes;
+
+    if (lanes == 1) return 0;
+    return 2 * proposer_delay_us(proposer) * PROPOSER_SPACING_PERCENT / 100 / lanes;
+}
+
 void proposer_note_round(struct proposer *proposer, round_t round, uint64_t now_us)
 {
     CHECK(round >= proposer->round);
@@ -77,10 +91,10 @@ void proposer_note_round(struct proposer *proposer, round_t round, uint64_t now_
          r++) {
         proposer->quorum_us[r % PROPOSER_ROUNDS] = now_us;
     }
-    if (round > proposer->round && round == proposer->highest)
-        note_trip(proposer, now_us - proposer->proposed_us);
+    if (round > proposer->round && round == lane_of(proposer, round)->round)
+        note_trip(proposer, now_us - lane_of(proposer, round)->proposed_us);
     proposer->round = round;
-    if (!proposer->waiting && proposer->highest <= round) {
+    if (!proposer->waiting && proposer_has_free_lane(proposer)) {
         proposer->waiting = true;
         proposer->wait_since_us = now_us;
     }
@@ -127,7 +141,16 @@ void proposer_note_proposed(struct proposer *proposer,
         u64_min(u64_max(proposer->paced_us, now_us), now_us + PROPOSER_BURST * pace_us) + pace_us;
     proposer->highest = round;
     proposer->proposed_us = now_us;
-    proposer->waiting = false;
+    *lane_of(proposer, round) = (struct proposer_lane){round, now_us};
+    proposer->expected_us =
+        u64_max(now_us + spacing_us(proposer),
+                lane_of(proposer, round + 1)->proposed_us + 2 * proposer->delay_us);
+    /* In another lane, the parents of the next header may have their quorum already. */
+    proposer->waiting = round > proposer->round && proposer_has_free_lane(proposer);
+    if (proposer->waiting)
+        proposer->wait_since_us =
+            proposer
+                ->quorum_us[u64_minus(round + 1, proposer->parameters->lanes) % PROPOSER_ROUNDS];
 }
 
 /* `value` << `shift`, at most PROPOSER_DELAY_US_MAX. */
@@ -198,7 +221,7 @@ static uint64_t stuck_wait_us(uint64_t wait, uint64_t stuck)
 static uint64_t idle_us(const struct proposer *proposer)
 {
     return proposer->parameters->idle_delay_us
-           << u64_min(proposer->quiet / PROPOSER_QUIET_ROUNDS, 24);
+           << u64_min(proposer->quiet / PROPOSER_QUIET_ROUNDS / proposer->parameters->lanes, 24);
 }
 
 bool proposer_is_due(const struct proposer *proposer,
@@ -212,8 +235,9 @@ bool proposer_is_due(const struct proposer *proposer,
         facts->joined ? 0 : u64_minus(proposer->paced_us, PROPOSER_BURST * proposer->pace_us);
 
     *ret_deadline_us = UINT64_MAX;
-    if (proposer->highest > proposer->round) return false;
+    if (!proposer_has_free_lane(proposer)) return false;
     CHECK(proposer->waiting);
+    if (!facts->joined) ready_us = u64_max(ready_us, proposer->proposed_us + spacing_us(proposer));
     if (!facts->all_in) {
         uint64_t wait = proposer_wait_us(proposer, excluded);
 
@@ -371,6 +395,6 @@ uint64_t proposer_unordered_bytes(const struct proposer *proposer,
 
 void proposer_check(const struct proposer *proposer)
 {
-    CHECK(proposer->waiting || proposer->highest > proposer->round);
+    CHECK(proposer->waiting || !proposer_has_free_lane(proposer));
     CHECK(proposer->doublings <= 24);
 }

@@ -15,6 +15,9 @@
  *   pace     each own header uses up header_delay_us_min, of which PROPOSER_BURST are there in advance: the rounds of
  *            a beat follow each other at once, and nobody can drive them on like that. Headers of stake V end it.
  *
+ * With K lanes (docs/spec/lanes.md) it proposes for R+1 to R+K in order. The wait is then for the parents of the next header, and
+ * own headers are PROPOSER_SPACING_PERCENT of a round trip, divided by K, apart.
+ *
  * A jump to a higher round does not restart a running wait: else a node that is being overtaken
  * would never propose. All times are monotonic, microseconds.
  *
@@ -43,6 +46,9 @@
 /* The round timeout exceeds the lags by this part of a message delay. Between regions the lags hardly vary, so the timeout
  * would otherwise often expire just before the last certificate. A larger margin keeps a slow member from being excluded. */
 #define PROPOSER_MARGIN_PARTS 64u
+
+/* Below 100, so that the parents' certificates set the pace of each lane. */
+#define PROPOSER_SPACING_PERCENT 90u
 
 /* A header may always reference so many bytes that no quorum has acknowledged. */
 #define PROPOSER_TRANSIT_BYTES_MIN (256u * 1024u)
@@ -80,13 +86,21 @@ struct proposer_lag {
     uint32_t count; /* samples taken, in all */
 };
 
+/* The newest own header of a lane. */
+struct proposer_lane {
+    round_t round;
+    uint64_t proposed_us;
+};
+
 struct proposer {
     const struct core_parameters *parameters;
     const struct committee *committee;
     authority_t self;
-    round_t highest;        /* of all stored own headers */
-    round_t round;          /* R */
-    uint64_t proposed_us;   /* when the newest own header was made, or the core started */
+    round_t highest;      /* of all stored own headers */
+    round_t round;        /* R */
+    uint64_t proposed_us; /* when the newest own header was made, or the core started */
+    uint64_t expected_us; /* when the next one is likely to be made */
+    struct proposer_lane lanes[LANES_MAX];
     uint64_t wait_since_us; /* when the running wait began */
     bool waiting;
     uint32_t quiet;                      /* own headers since there was work */
@@ -125,6 +139,17 @@ void proposer_place(struct proposer *proposer,
  * else every header would wait for the pace, and all payload with it. Processors are short then, and who is missing most
  * likely waits for one: to go on without it would only make more lists to check, and more rounds. Before anything else. */
 void proposer_set_slower(struct proposer *proposer, uint32_t doublings);
+
+/* The round of the next own header. It may be made when that is at most R + lanes. */
+static inline round_t proposer_next_round(const struct proposer *proposer)
+{
+    return u64_max(proposer->highest, proposer->round) + 1;
+}
+
+static inline bool proposer_has_free_lane(const struct proposer *proposer)
+{
+    return proposer->highest < proposer->round + proposer->parameters->lanes;
+}
 
 /* R is `round` now: remembers when it got there and starts the wait if none is running. */
 void proposer_note_round(struct proposer *proposer, round_t round, uint64_t now_us);

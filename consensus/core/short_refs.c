@@ -104,13 +104,17 @@ static void note_header(struct short_refs *refs,
     if (round > known->round) *known = (struct short_refs_header){round, *digest};
 }
 
-void short_refs_init(struct short_refs *ret_refs, uint32_t members, authority_t self)
+void short_refs_init(struct short_refs *ret_refs,
+                     uint32_t members,
+                     authority_t self,
+                     uint32_t lanes)
 {
     CHECK(members <= AUTHORITIES_MAX);
     CHECK(self < members);
     memset(ret_refs, 0, sizeof *ret_refs);
     ret_refs->members = members;
     ret_refs->self = self;
+    ret_refs->lanes = lanes;
 }
 
 void short_refs_reset(struct short_refs *refs, authority_t peer)
@@ -163,7 +167,8 @@ static void remember(struct short_refs *refs,
     }
     note_header(refs, message->round, refs->self, &sent->digest);
     for (uint32_t i = 0; i < message->header.parents_count; i++) {
-        sent->parents[i] = author_of(refs, message->round - 1, &message->header.parents[i]);
+        sent->parents[i] =
+            author_of(refs, message->round - refs->lanes, &message->header.parents[i]);
         if (sent->parents[i] != NOBODY) authority_set_add(&sent->known, sent->parents[i]);
     }
 }
@@ -286,7 +291,8 @@ static struct bytes expand(struct short_refs *refs,
                            const struct authority_set *authors,
                            const struct digest *expected)
 {
-    const round_t round = message->kind == WIRE_VOTES ? message->round : message->round - 1;
+    const round_t round =
+        message->kind == WIRE_VOTES ? message->round : message->round - refs->lanes;
     struct writer writer = writer_make(refs->expanded, sizeof refs->expanded);
 
     for (authority_t author = 0; author < refs->members; author++) {

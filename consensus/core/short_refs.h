@@ -62,6 +62,7 @@ struct short_refs_header {
 struct short_refs {
     uint32_t members;
     authority_t self;
+    uint32_t lanes;
     struct short_refs_header headers[SHORT_REFS_ROUNDS][AUTHORITIES_MAX];
     struct short_refs_sent sent[2][SHORT_REFS_ROUNDS]; /* headers, vote lists */
     struct short_refs_link links[AUTHORITIES_MAX];
@@ -70,7 +71,10 @@ struct short_refs {
     uint8_t reply[1u + sizeof(struct authority_set) + 1u + 8u];
 };
 
-void short_refs_init(struct short_refs *ret_refs, uint32_t members, authority_t self);
+void short_refs_init(struct short_refs *ret_refs,
+                     uint32_t members,
+                     authority_t self,
+                     uint32_t lanes);
 
 /* The link has a new connection, which begins with full messages. */
 void short_refs_reset(struct short_refs *refs, authority_t peer);

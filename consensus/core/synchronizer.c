@@ -15,6 +15,7 @@ void synchronizer_place(struct synchronizer *synchronizer,
     memset(synchronizer, 0, sizeof *synchronizer);
     synchronizer->committee = committee;
     synchronizer->self = self;
+    synchronizer->ahead_rounds = SYNC_AHEAD_ROUNDS;
     synchronizer->free_first = SUSPENDED_NONE;
     synchronizer->want_at_us = UINT64_MAX;
     synchronizer->pool = region_take(region, sizeof *synchronizer->pool * SUSPENDED_MAX);
@@ -484,7 +485,7 @@ static bool peer_choose(struct synchronizer *synchronizer,
         const struct sync_peer *peer = &synchronizer->peers[a];
 
         if (!peer->up || peer->marked_until_us > now_us || a == synchronizer->self) continue;
-        if (peer->claimed <= quorum_round + SYNC_AHEAD_ROUNDS) continue;
+        if (peer->claimed <= quorum_round + synchronizer->ahead_rounds) continue;
         if (synchronizer_is_asked(synchronizer, a)) continue;
         synchronizer->range_turn = a + 1u;
         *ret_peer = a;

@@ -115,6 +115,7 @@ struct sync_peer {
 struct synchronizer {
     const struct committee *committee;
     authority_t self;
+    round_t ahead_rounds;   /* SYNC_AHEAD_ROUNDS for each lane */
     struct suspended *pool; /* SUSPENDED_MAX */
     uint32_t pool_used;     /* entries ever used */
     uint32_t free_first;

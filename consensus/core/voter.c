@@ -41,20 +41,20 @@ static enum vote_verdict judge_parents(const struct voter *voter,
                                        const struct header *header,
                                        uint64_t *ret_created_at_max)
 {
+    const round_t round = dag_parents_round(context->dag, header->round);
     struct authority_set authors = {{0, 0}};
     bool missing = false;
     uint64_t latest = 0;
 
     for (uint32_t i = 0; i < header->parents_count; i++) {
-        const struct dag_vertex *parent =
-            dag_find(context->dag, header->round - 1, &header->parents[i]);
-        const struct authority_set *implied = &context->implied[(header->round - 1) % DAG_ROUNDS];
+        const struct dag_vertex *parent = dag_find(context->dag, round, &header->parents[i]);
+        const struct authority_set *implied = &context->implied[round % DAG_ROUNDS];
 
         if (parent == NULL || authority_set_has(implied, parent->author)) {
             missing = true;
             continue;
         }
-        CHECK(parent->round == header->round - 1);
+        CHECK(parent->round == round);
         if (parent->created_at > header->created_at) return VOTE_NEVER_TIME;
         latest = u64_max(latest, parent->created_at);
         authority_set_add(&authors, parent->author);
@@ -128,7 +128,8 @@ enum vote_verdict voter_judge(const struct voter *voter,
 {
     const struct vote_record *record = voter_find(voter, header->round, header->author);
     round_t gc_round = dag_gc_round(context->dag);
-    const round_t first = dag_genesis_round(context->dag) + 1;
+    const round_t parents_round = dag_parents_round(context->dag, header->round);
+    const bool is_first = parents_round == dag_genesis_round(context->dag);
     enum vote_verdict verdict;
     uint64_t latest = 0;
 
@@ -140,8 +141,8 @@ enum vote_verdict voter_judge(const struct voter *voter,
         return digest_equal(&record->header, digest) ? VOTE_REPEAT : VOTE_NEVER_OTHER;
     }
     if (round_is_forgotten(voter, header->round)) return VOTE_NEVER_STALE;
-    if (header->round > first && header->round < gc_round + 2) return VOTE_NEVER_STALE;
-    if (header->round == first) {
+    if (!is_first && parents_round <= gc_round) return VOTE_NEVER_STALE;
+    if (is_first) {
         verdict = judge_genesis(voter, header);
     } else {
         verdict = judge_parents(voter, context, header, &latest);

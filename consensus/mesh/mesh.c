@@ -179,7 +179,8 @@ enum status mesh_open(struct mesh **ret_mesh,
     if (options->committee->count >= SHORT_REFS_MEMBERS_MIN) {
         mesh->refs = malloc(sizeof *mesh->refs);
         CHECK(mesh->refs != NULL);
-        short_refs_init(mesh->refs, options->committee->count, options->self);
+        short_refs_init(mesh->refs, options->committee->count, options->self,
+                        (uint32_t)u64_max(options->lanes, 1));
     }
     make_slots(mesh);
     mesh->options.peers = NULL; /* copied */

@@ -90,6 +90,7 @@ struct mesh_options {
     struct event_base *base;
     const struct committee *committee; /* stays alive, and unchanged but for mesh_change_key */
     authority_t self;
+    uint32_t lanes;           /* of the epoch, for short references; 0: one */
     uint8_t network_seed[32]; /* Ed25519 seed of this member's network key */
     bool knocks;         /* says which committee it dials for: all but a network's first one do */
     bool is_behind_gate; /* of its owner; else it listens by itself, on the next line */

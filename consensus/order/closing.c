@@ -14,13 +14,15 @@ void closing_count_wishes(struct closing *closing,
                           const struct dag *dag,
                           round_t round)
 {
+    const round_t before = dag_parents_round(dag, round);
+
     CHECK(round > 0);
     for (authority_t first = 0; first < committee->count && closing->decided == 0; first++) {
-        const struct digest *wish = wish_of(dag, round - 1, first);
+        const struct digest *wish = wish_of(dag, before, first);
         stake_t stake = 0;
 
         for (authority_t a = first; wish != NULL && a < committee->count; a++) {
-            const struct digest *other = wish_of(dag, round - 1, a);
+            const struct digest *other = wish_of(dag, before, a);
 
             if (other != NULL && digest_equal(other, wish)) stake += committee->members[a].stake;
         }

@@ -1,7 +1,9 @@
 #include "consensus/order/commit_rule.h"
 
-/* Rounds between deciders. The children of round r + 1 that make a vertex of r direct are never deciders about it. */
-#define DECIDER_STEP 2u
+round_t commit_rule_decider_step(const struct dag *dag)
+{
+    return 2 * (round_t)dag_lanes(dag);
+}
 
 bool commit_rule_is_direct(enum commit_how *ret_how,
                            const struct commit_parameters *parameters,
@@ -38,10 +40,11 @@ static const struct dag_vertex *commit_rule_first_decider(
     const struct schedule *schedule,
     round_t round)
 {
+    const round_t step = commit_rule_decider_step(dag);
     enum commit_how how;
 
     /* A vertex of the highest round has no children in the DAG, but may have evidence. */
-    for (round_t at = round + DECIDER_STEP; at <= dag_highest_round(dag); at += DECIDER_STEP) {
+    for (round_t at = round + step; at <= dag_highest_round(dag); at += step) {
         const struct dag_vertex *decider = commit_rule_leader(dag, schedule, at);
         if (decider != NULL && commit_rule_is_direct(&how, parameters, dag, decider))
             return decider;
@@ -55,9 +58,11 @@ static const struct dag_vertex *commit_rule_walk_back(const struct dag *dag,
                                                       const struct dag_vertex *current,
                                                       round_t round)
 {
-    CHECK((current->round - round) % DECIDER_STEP == 0);
-    for (round_t at = current->round; at > round + DECIDER_STEP;) {
-        at -= DECIDER_STEP;
+    const round_t step = commit_rule_decider_step(dag);
+
+    CHECK((current->round - round) % step == 0);
+    for (round_t at = current->round; at > round + step;) {
+        at -= step;
         const struct dag_vertex *decider = commit_rule_leader(dag, schedule, at);
         if (decider != NULL && dag_reaches(dag, current, decider)) current = decider;
     }
@@ -119,7 +124,8 @@ static void commit_rule_check_direct(const struct dag *dag, round_t round, autho
 
     CHECK(vertex != NULL);
     for (uint32_t a = 0; a < dag_committee(dag)->count; a++) {
-        const struct dag_vertex *later = dag_get(dag, round + 2, (authority_t)a);
+        const struct dag_vertex *later =
+            dag_get(dag, round + commit_rule_decider_step(dag), (authority_t)a);
         if (later != NULL) CHECK(dag_reaches(dag, later, vertex));
     }
 }

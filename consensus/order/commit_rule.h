@@ -59,6 +59,9 @@ struct commit_decision {
         slots[AUTHORITIES_MAX]; /* in the order in which their vertices are ordered */
 };
 
+/* Rounds between deciders: two of the same lane. The children that make a vertex direct are never deciders about it. */
+round_t commit_rule_decider_step(const struct dag *dag);
+
 /* direct(v) by certified children, or else by first headers. */
 bool commit_rule_is_direct(enum commit_how *ret_how,
                            const struct commit_parameters *parameters,

@@ -78,7 +78,8 @@ void dag_init(struct dag **ret_dag,
     CHECK(dag_bytes(committee->count, rounds) > 0);
 
     struct dag_arena arena = {memory, 0};
-    struct dag parts = {.committee = committee, .n = committee->count, .rounds = rounds};
+    struct dag parts = {
+        .committee = committee, .n = committee->count, .rounds = rounds, .lanes = 1};
     struct dag *dag = dag_lay_out(&arena, &parts, committee->count, rounds);
 
     CHECK(arena.used == dag_bytes(committee->count, rounds));
@@ -96,6 +97,23 @@ void dag_set_genesis_round(struct dag *dag, round_t round)
 round_t dag_genesis_round(const struct dag *dag)
 {
     return dag->genesis_round;
+}
+
+void dag_set_lanes(struct dag *dag, uint32_t lanes)
+{
+    CHECK(lanes >= 1 && lanes <= LANES_MAX);
+    CHECK(dag->highest_round == dag->genesis_round);
+    dag->lanes = lanes;
+}
+
+uint32_t dag_lanes(const struct dag *dag)
+{
+    return dag->lanes;
+}
+
+round_t dag_parents_round(const struct dag *dag, round_t round)
+{
+    return u64_max(u64_minus(round, dag->lanes), dag->genesis_round);
 }
 
 const struct dag_vertex *dag_get(const struct dag *dag, round_t round, authority_t author)
@@ -132,11 +150,12 @@ static enum status dag_match_parents(const struct dag *dag,
 {
     struct authority_set parents = {{0}};
 
-    if (header->round == dag->genesis_round + 1 && !dag_names_genesis(dag, header))
+    if (header->round <= dag->genesis_round + dag->lanes && !dag_names_genesis(dag, header))
         return ERR_MALFORMED;
-    if (header->round - 1 > dag->gc_round) {
+    if (dag_keeps_parents(dag, header->round)) {
         for (uint32_t i = 0; i < header->parents_count; i++) {
-            const struct dag_vertex *parent = dag_find(dag, header->round - 1, &header->parents[i]);
+            const struct dag_vertex *parent =
+                dag_find(dag, header->round - dag->lanes, &header->parents[i]);
             if (parent == NULL) return ERR_MISSING;
             authority_set_add(&parents, parent->author);
         }
@@ -163,6 +182,22 @@ static void dag_fill_vertex(struct dag *dag, struct dag_vertex *vertex, const st
     if (dag_has_payload(vertex) && !vertex->ordered) dag->unordered_payload++;
 }
 
+bool dag_is_complete(const struct dag *dag, round_t round)
+{
+    const round_t below = u64_max(u64_minus(round, dag->lanes), dag->gc_round);
+
+    for (round_t at = below + 1; at <= round; at++)
+        if (dag_round_stake(dag, at) < dag->committee->quorum) return false;
+    return round > below;
+}
+
+/* A change in `round` can complete that round, and the next one of each other lane. */
+static void dag_raise_quorum_round(struct dag *dag, round_t round)
+{
+    for (round_t at = u64_max(round, dag->quorum_round + 1); at < round + dag->lanes; at++)
+        if (dag_is_complete(dag, at)) dag->quorum_round = at;
+}
+
 enum status dag_insert(struct dag *dag, const struct header *header, const struct digest *digest)
 {
     CHECK(header->author < dag->n);
@@ -187,17 +222,14 @@ enum status dag_insert(struct dag *dag, const struct header *header, const struc
 
     for (uint32_t a = 0; a < dag->n; a++) {
         if (!authority_set_has(&parents, (authority_t)a)) continue;
-        struct dag_slot *parent = dag_slot_at(dag, header->round - 1, (authority_t)a);
+        struct dag_slot *parent = dag_slot_at(dag, header->round - dag->lanes, (authority_t)a);
         CHECK(parent->state == DAG_SLOT_PRESENT);
         dag_add_child(dag, &parent->vertex, DAG_EVIDENCE_CERTIFIED, header->author);
     }
     dag_resolve_evidence(dag, &slot->vertex);
 
     dag->highest_round = u64_max(dag->highest_round, header->round);
-    if (header->round > dag->quorum_round &&
-        dag_round_stake(dag, header->round) >= dag->committee->quorum) {
-        dag->quorum_round = header->round;
-    }
+    dag_raise_quorum_round(dag, header->round);
     CHECK(dag_get(dag, header->round, header->author) == &slot->vertex);
     return OK;
 }
@@ -207,9 +239,9 @@ uint32_t dag_missing(const struct dag *dag, struct digest *ret_missing, const st
     uint32_t count = 0;
 
     CHECK(header->parents_count <= AUTHORITIES_MAX);
-    if (header->round <= dag->gc_round + 1) return 0;
+    if (!dag_keeps_parents(dag, header->round)) return 0;
     for (uint32_t i = 0; i < header->parents_count; i++) {
-        if (dag_find(dag, header->round - 1, &header->parents[i]) == NULL)
+        if (dag_find(dag, header->round - dag->lanes, &header->parents[i]) == NULL)
             ret_missing[count++] = header->parents[i];
     }
     return count;
@@ -253,6 +285,7 @@ void dag_collect(struct dag *dag, round_t gc_round)
     }
     dag->gc_round = gc_round;
     dag->highest_round = u64_max(dag->highest_round, gc_round);
+    dag_raise_quorum_round(dag, gc_round);
 }
 
 const struct digest *dag_certified(const struct dag *dag, round_t round, authority_t author)

@@ -25,6 +25,8 @@
  * evicts. Losing evidence only delays a decision, never changes it. An edge to a vertex that is not
  * here yet is kept by digest and counted when that vertex enters.
  *
+ * With K lanes (docs/spec/lanes.md), parents are K rounds below their children, wherever this folder says one round.
+ *
  * gc_round moves up only through dag_collect; rounds at or below it are forgotten. The ring holds
  * the `rounds` rounds above it. "Ordered" is one bit per vertex, never a watermark per author: a
  * late vertex must be ordered by everybody or by nobody. Sources: docs/spec/certification.md; Narwhal,
@@ -96,6 +98,13 @@ void dag_init(struct dag **ret_dag,
 void dag_set_genesis_round(struct dag *dag, round_t round);
 round_t dag_genesis_round(const struct dag *dag);
 
+/* Right after dag_init, which sets one lane. */
+void dag_set_lanes(struct dag *dag, uint32_t lanes);
+uint32_t dag_lanes(const struct dag *dag);
+
+/* The round of the parents of a header of `round`. For the first round of a lane it is the genesis round. */
+round_t dag_parents_round(const struct dag *dag, round_t round);
+
 /* ---- growing --------------------------------------------------------------------------------- */
 
 /* Puts a certified header in; the caller has verified its certificate. Errors, none of which
@@ -159,7 +168,7 @@ struct authority_set dag_round_authors(const struct dag *dag, round_t round);
 stake_t dag_round_stake(const struct dag *dag, round_t round);
 
 /* Highest round whose vertices in the DAG have ever reached stake Q; 0 at start (genesis is a
- * quorum). */
+ * quorum). With lanes, so must the round before it in each other lane. Every lower round then has a quorum too. */
 round_t dag_quorum_round(const struct dag *dag);
 
 /* Highest round with a vertex; at least gc_round. */

@@ -26,10 +26,11 @@ static void dag_take_edges(struct dag *dag,
 {
     CHECK(header->parents_count <= AUTHORITIES_MAX);
     evidence->waiting_count = 0;
-    if (header->round <= dag->gc_round + 1) return;
+    if (!dag_keeps_parents(dag, header->round)) return;
 
     for (uint32_t i = 0; i < header->parents_count && i < dag->n; i++) {
-        const struct dag_vertex *parent = dag_find(dag, header->round - 1, &header->parents[i]);
+        const struct dag_vertex *parent =
+            dag_find(dag, header->round - dag->lanes, &header->parents[i]);
         if (parent == NULL) {
             evidence->waiting[evidence->waiting_count++] = header->parents[i];
         } else {
@@ -103,7 +104,7 @@ static bool dag_evidence_take(struct dag_evidence *evidence, const struct digest
 
 void dag_resolve_evidence(struct dag *dag, struct dag_vertex *vertex)
 {
-    round_t round = vertex->round + 1;
+    round_t round = vertex->round + dag->lanes;
 
     CHECK(vertex->round > dag->gc_round);
     for (int kind = 0; kind < DAG_EVIDENCE_KINDS; kind++) {

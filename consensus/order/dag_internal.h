@@ -32,6 +32,7 @@ struct dag {
     const struct committee *committee;
     uint32_t n;
     uint32_t rounds; /* of the ring; a power of two */
+    uint32_t lanes;
     uint32_t unordered_payload;
     round_t genesis_round;
     round_t gc_round;
@@ -59,6 +60,15 @@ static inline enum status dag_admit(const struct dag *dag, round_t round)
     if (round <= dag->gc_round) return ERR_STALE;
     return round - dag->gc_round > dag->rounds ? ERR_AHEAD : OK;
 }
+
+/* False when the parents of `round` are genesis digests, or garbage-collected. */
+static inline bool dag_keeps_parents(const struct dag *dag, round_t round)
+{
+    return round > dag->gc_round + dag->lanes;
+}
+
+/* True when `round` has a quorum, and each other lane has one in its round before or has collected that round. */
+bool dag_is_complete(const struct dag *dag, round_t round);
 
 static inline struct dag_evidence *dag_evidence_at(const struct dag *dag,
                                                    enum dag_evidence_kind kind,

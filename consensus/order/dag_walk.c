@@ -30,9 +30,10 @@ bool dag_reaches(const struct dag *dag, const struct dag_vertex *from, const str
     CHECK(from != NULL);
     CHECK(to != NULL);
 
+    if (from->round % dag->lanes != to->round % dag->lanes) return false;
     struct authority_set members = {{0}};
     authority_set_add(&members, from->author);
-    for (round_t round = from->round; round > to->round; round--) {
+    for (round_t round = from->round; round > to->round; round -= dag->lanes) {
         members = dag_parents_of(dag, round, &members);
         if (authority_set_is_empty(&members)) return false;
     }
@@ -76,12 +77,12 @@ void dag_walk_begin(struct dag_walk *walk,
     walk->next = 0;
     walk->count = 1;
     walk->members[0] = members;
-    for (round_t round = anchor->round; round > floor + 1; round--) {
+    for (round_t round = anchor->round; round > floor + dag->lanes; round -= dag->lanes) {
         members = dag_parents_of(dag, round, &members);
-        dag_drop_ordered(dag, round - 1, &members);
+        dag_drop_ordered(dag, round - dag->lanes, &members);
         if (authority_set_is_empty(&members)) break;
-        walk->members[walk->top - (round - 1)] = members;
-        walk->round = round - 1;
+        walk->round = round - dag->lanes;
+        walk->members[walk->top - walk->round] = members;
         walk->count += dag_set_count(&members);
     }
     CHECK(walk->top - walk->round < DAG_ROUNDS);
@@ -98,7 +99,7 @@ const struct dag_vertex *dag_walk_next(struct dag_walk *walk, const struct dag *
             CHECK(vertex != NULL);
             return vertex;
         }
-        walk->round++;
+        walk->round += dag->lanes;
         walk->next = 0;
     }
     return NULL;
@@ -107,10 +108,10 @@ const struct dag_vertex *dag_walk_next(struct dag_walk *walk, const struct dag *
 /* Both ends of every edge agree, above gc_round. */
 static void dag_check_edges(const struct dag *dag, const struct dag_vertex *vertex)
 {
-    if (vertex->round - 1 <= dag->gc_round) return;
+    if (!dag_keeps_parents(dag, vertex->round)) return;
     for (uint32_t a = 0; a < dag->n; a++) {
         if (!authority_set_has(&vertex->parents, (authority_t)a)) continue;
-        const struct dag_vertex *parent = dag_get(dag, vertex->round - 1, (authority_t)a);
+        const struct dag_vertex *parent = dag_get(dag, vertex->round - dag->lanes, (authority_t)a);
         CHECK(parent != NULL);
         CHECK(authority_set_has(&parent->certified_children, vertex->author));
         CHECK(!vertex->ordered || parent->ordered);
@@ -127,7 +128,7 @@ static void dag_check_vertex(const struct dag *dag, const struct dag_vertex *ver
     CHECK(committee_stake(dag->committee, &vertex->first_children) == vertex->first_stake);
     dag_check_edges(dag, vertex);
     for (uint32_t a = 0; a < dag->n; a++) {
-        const struct dag_vertex *child = dag_get(dag, vertex->round + 1, (authority_t)a);
+        const struct dag_vertex *child = dag_get(dag, vertex->round + dag->lanes, (authority_t)a);
         if (child == NULL) continue;
         CHECK(authority_set_has(&child->parents, vertex->author) ==
               authority_set_has(&vertex->certified_children, child->author));
@@ -141,9 +142,9 @@ static void dag_check_evidence(const struct dag *dag)
             const struct dag_evidence *evidence = &dag->evidence[kind][i];
             CHECK(evidence->waiting_count <= dag->n);
             CHECK(evidence->round == 0 || evidence->round % DAG_EVIDENCE_ROUNDS == i / dag->n);
-            if (evidence->round <= dag->gc_round + 1) continue;
+            if (!dag_keeps_parents(dag, evidence->round)) continue;
             for (uint32_t w = 0; w < evidence->waiting_count; w++)
-                CHECK(dag_find(dag, evidence->round - 1, &evidence->waiting[w]) == NULL);
+                CHECK(dag_find(dag, evidence->round - dag->lanes, &evidence->waiting[w]) == NULL);
         }
     }
 }
@@ -164,7 +165,7 @@ void dag_check(const struct dag *dag)
             unordered_payload += dag_has_payload(&slot->vertex) && !slot->vertex.ordered;
             dag_check_vertex(dag, &slot->vertex);
         }
-        if (round > dag->quorum_round) CHECK(dag_round_stake(dag, round) < dag->committee->quorum);
+        if (round > dag->quorum_round) CHECK(!dag_is_complete(dag, round));
     }
     CHECK(highest == dag->highest_round);
     CHECK(unordered_payload == dag->unordered_payload);

@@ -4,12 +4,15 @@
 
 #define ORDERER_ALIGN 64u
 
+/* Two rounds of each lane. */
+#define SLOTS_ROUNDS (2u * LANES_MAX)
+
 /* Invariants (orderer_check): the records up to `round` make up the schedule. */
 struct orderer {
     struct orderer_options options;
     round_t round;                            /* of the last record */
     struct digest digest;                     /* of the last record */
-    struct authority_set slots[2];            /* ordered in the last two rounds, by round mod 2 */
+    struct authority_set slots[SLOTS_ROUNDS]; /* ordered in the last rounds, by round */
     struct authority_set recorded_exclusions; /* what the last replayed record says */
     struct executed *executed;                /* one for each member */
     bool knows_executed; /* false while records are replayed before the first that tells */
@@ -86,7 +89,8 @@ bool orderer_decide(const struct orderer *orderer,
                     struct commit_decision *ret_decision,
                     const struct dag *dag)
 {
-    return dag_has_ordered(dag, orderer->round) &&
+    CHECK(commit_rule_decider_step(dag) <= orderer->options.gc_depth);
+    return dag_has_ordered(dag, dag_parents_round(dag, orderer->round + 1)) &&
            commit_rule_decide(ret_decision, &orderer->options.rule, dag, &orderer->schedule,
                               orderer->round + 1);
 }
@@ -97,7 +101,7 @@ static void orderer_advance(struct orderer *orderer, const struct ordering_recor
     CHECK(record->round == orderer->round + 1);
 
     orderer->round = record->round;
-    orderer->slots[record->round % 2] = record->slots;
+    orderer->slots[record->round % SLOTS_ROUNDS] = record->slots;
     ordering_record_digest(&orderer->digest, record);
 }
 
@@ -119,11 +123,13 @@ static struct authority_set orderer_find_weak(const struct orderer *orderer,
                                               round_t round)
 {
     const struct committee *committee = orderer->options.committee;
-    struct authority_set weak = orderer->slots[round % 2];
+    struct authority_set weak =
+        orderer->slots[(round + SLOTS_ROUNDS - commit_rule_decider_step(dag)) % SLOTS_ROUNDS];
     stake_t named[AUTHORITIES_MAX] = {0};
 
     for (uint32_t child = 0; child < committee->count; child++) {
-        const struct dag_vertex *vertex = dag_get(dag, round - 1, (authority_t)child);
+        const struct dag_vertex *vertex =
+            dag_get(dag, dag_parents_round(dag, round), (authority_t)child);
         if (vertex == NULL || !vertex->ordered) continue;
         for (uint32_t a = 0; a < committee->count; a++) {
             if (authority_set_has(&vertex->parents, (authority_t)a))

@@ -11,7 +11,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     static struct short_refs_header headers[SHORT_REFS_ROUNDS][AUTHORITIES_MAX];
     struct reader reader = reader_make(data, size);
 
-    short_refs_init(&refs, MEMBERS, 1);
+    short_refs_init(&refs, MEMBERS, 1, 1);
     short_refs_support(&refs, 0);
     while (now.list.round < SHORT_REFS_ALLOW_LISTS + 2) {
         next_round(&now);

@@ -159,12 +159,13 @@ static void fill_parents(struct world *world,
                          struct known_header *const *parents,
                          uint32_t count)
 {
+    const bool is_first = world_parents_round(world, header->round) == 0;
     struct digest digests[AUTHORITIES_MAX];
 
-    if (header->round == 1) count = world->committee.count;
+    if (is_first) count = world->committee.count;
     for (uint32_t i = 0; i < count; i++) {
         struct digest digest;
-        if (header->round == 1)
+        if (is_first)
             committee_genesis(&digest, &world->committee, (authority_t)i);
         else
             digest = parents[i]->digest;
@@ -175,7 +176,7 @@ static void fill_parents(struct world *world,
     }
     header->parents_count = count;
     memcpy(header->parents, digests, count * sizeof digests[0]);
-    for (uint32_t i = 0; header->round > 1 && i < count; i++)
+    for (uint32_t i = 0; !is_first && i < count; i++)
         header->created_at = u64_max(header->created_at, parents[i]->created_at);
 }
 
@@ -295,7 +296,7 @@ static uint32_t thin_out(struct world *world, struct known_header **parents, uin
 static void propose_one(struct world *world, authority_t member, round_t round, uint32_t nodes)
 {
     struct known_header *parents[SIM_NODES_MAX], *header = NULL;
-    uint32_t count = registry_certified(world, parents, round - 1);
+    uint32_t count = registry_certified(world, parents, world_parents_round(world, round));
 
     count = thin_out(world, parents, count);
     struct packet *packet = adversary_header(world, member, round, parents, count,
@@ -305,17 +306,33 @@ static void propose_one(struct world *world, authority_t member, round_t round, 
     packet_unref(packet);
 }
 
+/* The round above the highest quorum of a lane. */
+static round_t next_round(struct world *world, uint64_t lane)
+{
+    const round_t lanes = sim_options_lanes(&world->options);
+    round_t round = world->registry.top_round + lanes - lane;
+
+    while (round > lanes &&
+           registry_certified_stake(world, round - lanes) < world->committee.quorum)
+        round -= lanes;
+    return round;
+}
+
+/* It proposes in any lane, in no order. A withholding member leaves out a lane for long, so that the others get ahead of it. */
 static void propose(struct world *world, authority_t member)
 {
     struct adversary *adversary = &world->adversary;
-    round_t round = world->registry.top_round;
+    const round_t lanes = sim_options_lanes(&world->options);
+    const round_t round =
+        next_round(world, lanes > 1 ? random_below(&adversary->random, lanes) : 0);
+    round_t *proposed = &adversary->proposed[member][round % lanes];
 
-    while (round > 0 && registry_certified_stake(world, round) < world->committee.quorum)
-        round--;
-    round++;
-    if (round <= adversary->proposed[member]) return;
+    if (round <= *proposed) return;
+    if (lanes > 1 && has(world, FAULT_WITHHOLD) &&
+        round % lanes == adversary->victims[member] % lanes)
+        return;
     if (random_chance(&adversary->random, 300000)) return; /* later, perhaps with more parents */
-    adversary->proposed[member] = round;
+    *proposed = round;
     if (!has(world, FAULT_EQUIVOCATE)) {
         propose_one(world, member, round, UINT32_MAX);
         return;

@@ -25,8 +25,8 @@ struct adversary {
     struct random random;
     uint32_t count;
     authority_t members[SIM_NODES_MAX];
-    round_t proposed[SIM_NODES_MAX]; /* highest round a member proposed */
-    uint32_t victims[SIM_NODES_MAX]; /* nodes a member withholds from, bit per node */
+    round_t proposed[SIM_NODES_MAX][LANES_MAX]; /* highest round a member proposed in a lane */
+    uint32_t victims[SIM_NODES_MAX];            /* nodes a member withholds from, bit per node */
     uint64_t silent_until_us[SIM_NODES_MAX];
     struct packet *replays[ADVERSARY_REPLAYS]; /* old messages of others */
     uint64_t replays_count;

@@ -19,7 +19,7 @@ static void check_parents(struct sim_node *node,
                           const struct known_header *header,
                           round_t floor)
 {
-    if (header->round <= 1 || header->round - 1 <= floor) return;
+    if (world_parents_round(node->world, header->round) <= floor) return;
     for (uint32_t i = 0; i < header->parents_count; i++) {
         const struct known_header *parent =
             registry_find(&node->world->registry, &header->parents[i]);

@@ -25,7 +25,7 @@ static uint64_t check_parents(const struct sim_node *node, const struct known_he
         const struct known_header *parent =
             registry_find(&node->world->registry, &header->parents[i]);
         if (parent == NULL) fail(node, header, "with a parent that nobody sent");
-        if (parent->round + 1 != header->round)
+        if (parent->round != world_parents_round(node->world, header->round))
             fail(node, header, "with a parent of another round");
         if (!registry_is_certified(node->world, parent))
             fail(node, header, "with a parent without a quorum");
@@ -92,7 +92,7 @@ void check_votes_message(const struct sim_node *node, const struct digest *diges
     if (header == NULL)
         world_fail(node->world, FAILURE_SAFETY, "node %u votes for a header that nobody sent",
                    node->index);
-    if (header->round > 1) latest = check_parents(node, header);
+    if (world_parents_round(node->world, header->round) > 0) latest = check_parents(node, header);
     check_batches(node, header);
     if (sim_options_has(&node->world->options, FAULT_CLOCK)) return;
     if (header->created_at >

@@ -81,7 +81,8 @@ static size_t absurd_header(struct world *world, authority_t member)
     if (reason == 2) header.created_at += random_between(random, 2000, 100000000);
     if (reason == 3) header.epoch++;
     uint32_t parents = (uint32_t)random_below(random, world->committee.count + 1);
-    const struct known_header *real = registry_round(&world->registry, u64_minus(header.round, 1));
+    const struct known_header *real =
+        registry_round(&world->registry, world_parents_round(world, header.round));
     for (uint32_t i = 0; i < parents; i++) {
         struct digest *parent = &header.parents[header.parents_count++];
         if (reason == 4 || real == NULL) {

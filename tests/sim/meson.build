@@ -58,7 +58,7 @@ sim_link = declare_dependency(link_with: [sim_parts, sim_crypto_fast], include_d
 sim_mains = {
   'sim': ['main.c', []],
   'scenario_regressions': [files('regressions/main.c', 'regressions/core.c', 'regressions/false_alarms.c',
-    'regressions/rejoin.c'), []],
+    'regressions/lanes.c', 'regressions/rejoin.c'), []],
   'scenario_sparse': [['scenario_sparse.c', crypto_fast_source], consensus_history_dep],
 }
 foreach name : ['blows', 'closing', 'cost', 'fast_commit', 'handover', 'heal', 'hole', 'idle', 'latency', 'orphan', 'phantom',
@@ -204,6 +204,10 @@ sim_searches = {
   'sim_namespaces_handover': ['sim_shallow', 4, 60, '--namespaces 3 --handover 1 --bridge 1'],
   'sim_quotas': ['sim', 3, 40, '--quotas 1 --namespaces 2 --nodes 4 --rate 1200 --bytes 400000'],
   'sim_quotas_handover': ['sim', 1, 20, '--quotas 1 --namespaces 3 --handover 1 --bytes 400000'],
+  'sim_lanes': ['sim', 6, 200, '--lanes 4'],
+  'sim_lanes_handover': ['sim', 3, 60, '--lanes 4 --nodes 4 --handover 1 --namespaces 2 --bridge 1 --signer 1'],
+  'sim_lanes_quotas': ['sim', 1, 20, '--lanes 2 --quotas 1 --namespaces 2 --nodes 4 --rate 1200 --bytes 400000'],
+  'sim_lanes_shallow': ['sim_shallow', 4, 100, '--lanes 3'],
   'sim_bridge': ['sim', 3, 20, '--bridge 1'],
   'sim_short_links': ['sim', 4, 60, '--short-links 1 --delay-min 1000 --delay-mean 5000 --seconds 10'],
 }
@@ -274,12 +278,27 @@ foreach name, scenario : sim_is_plain ? sim_scenarios : {}
   endif
 endforeach
 
+# name: [scenario, arguments, whether `make test` runs it]
+sim_lane_scenarios = {
+  'stall': ['withheld', '', true],
+  'idle': ['idle', '', true],
+  'closing': ['closing', '', false],
+  'orphan': ['orphan', 'short', false],
+  'power': ['blows', 'power --every 64', false],
+  'quota': ['quota', '', false],
+}
+foreach name, scenario : sim_is_plain ? sim_lane_scenarios : {}
+  test('sim_lanes_' + name, sim_programs['scenario_' + scenario[0]], args: scenario[1].split(), env: {'SIM_LANES': '4'},
+    suite: scenario[2] ? 'sim' : ['sim', 'full'], timeout: 600)
+endforeach
+
 # ---- Under ASan and UBSan ----
 
 test('sim_regressions', sim_programs['scenario_regressions'], suite: ['sim', 'sanitize'], timeout: 300)
 foreach name, options : {
   'all_faults': '--seeds 1..2 --faults all',
   'handover': '--seeds 1..3 --nodes 4 --handover 1 --bridge 1 --signer 1',
+  'lanes': '--seeds 1..2 --nodes 4 --lanes 4 --seconds 10 --faults all',
   'checkpoints': '--seeds 1..2 --nodes 4 ' + forgetful + 'crash,wipe,rot',
 }
   test('sim_sanitized_' + name, sim_programs['sim'], args: options.split(), env: {'SIM_SEEDS': ''},

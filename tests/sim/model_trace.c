@@ -13,8 +13,9 @@ ITF_TRACED(core_speak_of_end);
 ITF_TRACED(preblock_cutter_next);
 
 /* The first line has the values of the model's parameters. */
-static void begin_trace(const struct committee *committee)
+static void begin_trace(const struct dag *dag)
 {
+    const struct committee *committee = dag_committee(dag);
     static bool has_begun;
 
     if (has_begun) return;
@@ -26,6 +27,8 @@ static void begin_trace(const struct committee *committee)
     itf_number(GC_DEPTH);
     itf_field("WINDOW");
     itf_number(SCHEDULE_WINDOW);
+    itf_field("LANES");
+    itf_number(dag_lanes(dag));
     itf_field("STAKES");
     itf_open(ITF_LIST);
     for (uint32_t a = 0; a < committee->count; a++)
@@ -54,22 +57,22 @@ static void print_change(const struct digest *change)
 
 enum column { IN_DAG, DRAINED, PARENTS, CERTIFIED_CHILDREN, FIRST_CHILDREN, WISH };
 
-static void print_parents(const struct dag_vertex *vertex)
+static void print_parents(const struct dag *dag, const struct dag_vertex *vertex)
 {
     itf_open(ITF_SET);
     for (uint32_t a = 0; a < AUTHORITIES_MAX; a++)
         if (authority_set_has(&vertex->parents, (authority_t)a))
-            print_vertex(vertex->round - 1, (authority_t)a);
+            print_vertex(dag_parents_round(dag, vertex->round), (authority_t)a);
     itf_close();
 }
 
-static void print_cell(const struct dag_vertex *vertex, enum column column)
+static void print_cell(const struct dag *dag, const struct dag_vertex *vertex, enum column column)
 {
     if (column == DRAINED && !vertex->drained) return;
     if (column == WISH && digest_is_zero(&vertex->wish)) return;
     if (column >= PARENTS) itf_open(ITF_LIST);
     print_vertex(vertex->round, vertex->author);
-    if (column == PARENTS) print_parents(vertex);
+    if (column == PARENTS) print_parents(dag, vertex);
     if (column == CERTIFIED_CHILDREN) itf_members(&vertex->certified_children);
     if (column == FIRST_CHILDREN) itf_members(&vertex->first_children);
     if (column == WISH) print_change(&vertex->wish);
@@ -83,7 +86,7 @@ static void print_column(const char *name, const struct dag *dag, enum column co
     itf_open(column >= PARENTS ? ITF_MAP : ITF_SET);
     for (round_t round = low; round <= dag_highest_round(dag); round++) {
         for (authority_t a = 0; a < dag_committee(dag)->count; a++)
-            if (dag_get(dag, round, a) != NULL) print_cell(dag_get(dag, round, a), column);
+            if (dag_get(dag, round, a) != NULL) print_cell(dag, dag_get(dag, round, a), column);
     }
     itf_close();
 }
@@ -193,7 +196,7 @@ bool traced_orderer_decide(const struct orderer *orderer,
     static uint64_t looks;
     const bool is_decided = real_orderer_decide(orderer, ret_decision, dag);
 
-    begin_trace(dag_committee(dag));
+    begin_trace(dag);
     if (is_decided || ++looks % UNDECIDED_SAMPLE != 0) return is_decided;
     itf_call("isDecided");
     print_view(dag, orderer_round(orderer) + 1);
@@ -210,7 +213,7 @@ void traced_orderer_order(struct orderer *orderer,
     itf_call("order");
     print_view(dag, decision->round);
     itf_open(ITF_RECORD);
-    print_column("wishes", dag, WISH, u64_max(decision->round - 1, 1));
+    print_column("wishes", dag, WISH, u64_max(dag_parents_round(dag, decision->round), 1));
     print_column("drained", dag, DRAINED, dag_gc_round(dag) + 1);
     itf_close();
     itf_result();
@@ -231,7 +234,7 @@ bool traced_core_may_promise(const struct core *core, round_t round)
 {
     const bool may = real_core_may_promise(core, round);
 
-    begin_trace(core->committee);
+    begin_trace(core->dag);
     itf_call("promises");
     itf_number(orderer_round(core->orderer));
     itf_number(round);
@@ -242,7 +245,7 @@ bool traced_core_may_promise(const struct core *core, round_t round)
 void traced_core_speak_of_end(struct core *core, struct header *header)
 {
     real_core_speak_of_end(core, header);
-    begin_trace(core->committee);
+    begin_trace(core->dag);
     itf_call("saysDrained");
     itf_number(orderer_round(core->orderer));
     itf_bool(batch_table_has_debts(&core->batches, core->orderer));

@@ -31,6 +31,8 @@ class NotDetected(Exception):
 def command_of(args, entry, seed):
     program = entry.get("program", "sim")
     command = [str(args.programs / f"{program}_mutated"), *entry.get("run", "").split()]
+    if "lanes" in entry:
+        command = ["env", f"SIM_LANES={entry['lanes']}", *command]
     if program.startswith("sim"):
         if "--seconds" not in command:
             command += ["--seconds", str(args.seconds)]

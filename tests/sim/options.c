@@ -38,6 +38,13 @@ struct sim_options sim_options_default(void)
                                 .check_every = 512};
 }
 
+static uint32_t lanes_of_environment(void)
+{
+    const char *text = getenv("SIM_LANES");
+
+    return text == NULL ? 0 : (uint32_t)strtoul(text, NULL, 10);
+}
+
 struct sim_options sim_options_steady(uint64_t delay_us)
 {
     return (struct sim_options){.seed = 1,
@@ -48,6 +55,7 @@ struct sim_options sim_options_steady(uint64_t delay_us)
                                 .fast = 1,
                                 .every = 1,
                                 .steady = true,
+                                .lanes = lanes_of_environment(),
                                 .delay_us_min = delay_us,
                                 .delay_us_mean = delay_us,
                                 .sync_us_mean = 300,
@@ -92,6 +100,8 @@ void sim_options_draw(struct sim_options *options)
         options->faults = (uint32_t)drawn_faults & ALL_FAULTS & ~LATE_FAULTS;
         options->faults |= draw_late_faults(options->seed);
     }
+    if (options->lanes > 1)
+        sim_options_set_rule(options, &(struct commit_parameters){1, true, true});
     if (options->fast < 0) options->fast = rule % 2 == 1;
     if (options->every < 0) options->every = rule >= 3;
     if (options->stride == 0) options->stride = rule == 0 ? 2 : 1;
@@ -204,6 +214,7 @@ static const struct number_option numbers[] = {
     NUMBER("--sync", sync_us_mean, 1, 10000000),
     NUMBER("--rate", batches_per_minute, 1, 60000),
     NUMBER("--bytes", batch_bytes, 1, 480000),
+    NUMBER("--lanes", lanes, 1, LANES_MAX),
     NUMBER("--header-bytes", header_bytes, 0, HEADER_RAISED_BYTES_MAX),
 };
 
@@ -258,14 +269,14 @@ void sim_options_text(char *ret, size_t len, const struct sim_options *options)
         "--delay-min %llu "
         "--delay-mean %llu "
         "--sync %llu "
-        "--rate %u --bytes %u --header-bytes %u%s%s%s%s",
+        "--rate %u --bytes %u --header-bytes %u --lanes %u%s%s%s%s",
         (unsigned long long)options->seed, options->nodes, options->seconds, options->heal_seconds,
         options->stride, options->fast, options->every, options->unequal, options->prune,
         options->namespaces, options->bridge, options->handover,
         faults[0] != '\0' ? faults : "none", bug_names[options->bug], options->check_every,
         (unsigned long long)options->delay_us_min, (unsigned long long)options->delay_us_mean,
         (unsigned long long)options->sync_us_mean, options->batches_per_minute,
-        options->batch_bytes, options->header_bytes, options->signer ? " --signer 1" : "",
-        options->short_links ? " --short-links 1" : "", options->quotas ? " --quotas 1" : "",
-        options->skip ? " --skip 1" : "");
+        options->batch_bytes, options->header_bytes, (unsigned)sim_options_lanes(options),
+        options->signer ? " --signer 1" : "", options->short_links ? " --short-links 1" : "",
+        options->quotas ? " --quotas 1" : "", options->skip ? " --skip 1" : "");
 }

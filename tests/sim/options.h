@@ -95,6 +95,7 @@ struct sim_options {
     uint64_t sync_us_mean;
     uint32_t batches_per_minute; /* per node */
     uint32_t batch_bytes;
+    uint32_t lanes;        /* 0: one. More make the rule all-anchors */
     uint32_t header_bytes; /* 0: the default */
     bool steady;           /* fixed delays, instant disk, no draws: latency measurements */
 };
@@ -104,7 +105,7 @@ struct sim_options sim_options_default(void);
 void sim_options_set_rule(struct sim_options *options, const struct commit_parameters *rule);
 
 /* For scenarios: seven honest members without faults, rounds that order fast, every message `delay_us` on its way, and
- * a batch of 1000 bytes of each member ten times a second. Nothing is drawn. */
+ * a batch of 1000 bytes of each member ten times a second. Nothing is drawn. SIM_LANES in the environment sets the lanes. */
 struct sim_options sim_options_steady(uint64_t delay_us);
 
 /* Draws everything that is left open from the seed. */
@@ -116,6 +117,11 @@ int sim_options_parse(struct sim_options *options, int count, char **arguments);
 
 /* "--seed 5 --nodes 7 ...": everything needed to run it again. */
 void sim_options_text(char *ret, size_t len, const struct sim_options *options);
+
+static inline round_t sim_options_lanes(const struct sim_options *options)
+{
+    return u64_max(options->lanes, 1);
+}
 
 static inline bool sim_options_has(const struct sim_options *options, enum sim_fault fault)
 {

@@ -125,7 +125,7 @@ static inline uint64_t stream(uint32_t nodes)
 static inline void name(round_t round, uint64_t batch, uint32_t nodes)
 {
     struct known_header *parents[SIM_NODES_MAX], *header;
-    const uint32_t count = registry_certified(&world, parents, round - 1);
+    const uint32_t count = registry_certified(&world, parents, world_parents_round(&world, round));
 
     send(adversary_header(&world, BAD, round, parents, count, batch, &header), nodes, false);
     adversary_vote(&world, BAD, header, nodes);
@@ -235,7 +235,7 @@ static inline void run(uint64_t seconds)
 
         world_run(&world, world.now_us + TURN_US);
         if (world.nodes[0].up) core_get_status(world.nodes[0].core, &status);
-        if (play.attack != NULL && status.round > u64_max(play.round, 1)) play.attack(status.round);
+        if (play.attack != NULL && status.round > u64_max(play.round, sim_options_lanes(&world.options))) play.attack(status.round);
         play.round = u64_max(play.round, status.round);
         watch_votes();
         if (world.now_us % CLIENT_US != 0 || play.is_idle) continue;

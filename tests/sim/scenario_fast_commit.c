@@ -124,7 +124,8 @@ static bool names(const struct known_header *header, const struct digest *digest
 static void send_header(authority_t member, round_t round, bool with_anchor, uint32_t nodes)
 {
     struct known_header *all[SIM_NODES_MAX], *parents[SIM_NODES_MAX], *header = NULL;
-    uint32_t count = 0, certified = registry_certified(&world, all, round - 1);
+    uint32_t count = 0,
+             certified = registry_certified(&world, all, world_parents_round(&world, round));
     /* The twins for X carry a batch: that tells them from the others, and nobody votes for them. */
     uint64_t batch = with_anchor ? clients_seal(&world, member) : UINT64_MAX;
 

@@ -52,6 +52,11 @@ static uint64_t commit_us(authority_t node)
 }
 
 /* The longest of some that come every half second: the network is never idle between them. */
+static uint64_t lanes(void)
+{
+    return sim_options_lanes(&world.options);
+}
+
 static uint64_t usual_commit_us(void)
 {
     uint64_t longest = 0;
@@ -77,7 +82,7 @@ static void stay_idle(uint64_t duration_us, uint64_t usual_us)
            "%.0f ms (usual: %.0f ms)\n",
            (unsigned long long)(duration_us / HOUR_US), (unsigned long long)rounds,
            (unsigned long long)writes, (double)first_us / 1000, (double)usual_us / 1000);
-    if (rounds > ROUNDS_MAX || writes > WRITES_MAX)
+    if (rounds > ROUNDS_MAX * lanes() || writes > WRITES_MAX * lanes())
         world_fail(&world, FAILURE_LIVENESS, "an idle network fills the disks");
     if (first_us > usual_us + DELAY_US / 2)
         world_fail(&world, FAILURE_LIVENESS, "the first batch after an idle time is slow");
@@ -116,7 +121,8 @@ static void live_with_a_clock_that_is_ahead(void)
            "hour\n",
            (double)first_us / 1000, (double)next_us / 1000,
            (unsigned long long)(status.quorum_round - round));
-    if (first_us > 2 * SECOND_US || next_us > SECOND_US || status.quorum_round - round > ROUNDS_MAX)
+    if (first_us > 2 * SECOND_US || next_us > SECOND_US ||
+        status.quorum_round - round > ROUNDS_MAX * lanes())
         world_fail(&world, FAILURE_LIVENESS, "a clock that is ahead is in the way");
     if (status.clock_fast_ms < 9000 || status.clock_fast_ms > 11000)
         world_fail(&world, FAILURE_LIVENESS, "it says that it is ahead by %llu ms",

@@ -42,7 +42,7 @@ static void send_phantom(round_t round)
 static void send_gift(round_t round)
 {
     struct known_header *parents[SIM_NODES_MAX], *header;
-    const uint32_t count = registry_certified(&world, parents, round - 1);
+    const uint32_t count = registry_certified(&world, parents, world_parents_round(&world, round));
     const uint64_t batch = clients_seal(&world, BAD);
     uint8_t body[34] = {WIRE_BATCH};
 

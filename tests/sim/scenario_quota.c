@@ -273,7 +273,8 @@ static void play_stalled_flood(const char *title, bool lies)
     accounts->stored_us[BAD] = accounts->steady_us + 86400 * SECOND_US;
     node_crash(&world.nodes[2]);
     run(8);
-    const uint32_t count = registry_certified(&world, parents, play.round - 1);
+    const uint32_t count =
+        registry_certified(&world, parents, world_parents_round(&world, play.round));
     struct packet *empty =
         adversary_header(&world, BAD, play.round, parents, count, UINT64_MAX, &known);
     struct reader reader = reader_make(empty->data + 1, empty->len - 1);

@@ -41,7 +41,7 @@ static void propose(enum attack attack, round_t round)
                                          : attack != DETOURS && round >= FIRST_ROUND;
     struct known_header *parents[SIM_NODES_MAX];
     struct known_header *header;
-    const uint32_t count = registry_certified(&world, parents, round - 1);
+    const uint32_t count = registry_certified(&world, parents, world_parents_round(&world, round));
 
     if (count < world.committee.quorum) return;
     for (unsigned half = 0; half < (attacks && attack == WITHHELD ? 1 : 2); half++) {

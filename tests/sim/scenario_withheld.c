@@ -27,7 +27,10 @@ static uint64_t route(struct world *of,
     if (is_good || reader_u8(&reader) != WIRE_HEADER) return ROUTE_USUAL;
     authority_t author = reader_u16(&reader);
     round_t round = reader_u64(&reader);
-    return round % 2 == 1 && author == adversary_leader(&world, round) ? ROUTE_DROP : ROUTE_USUAL;
+    return round % (2 * sim_options_lanes(&world.options)) == 1 &&
+                   author == adversary_leader(&world, round)
+               ? ROUTE_DROP
+               : ROUTE_USUAL;
 }
 
 static struct core_status status_of(authority_t node)

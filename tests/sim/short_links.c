@@ -23,7 +23,8 @@ static struct short_refs *refs_of(struct world *world, authority_t self, authori
     CHECK(links->members != NULL);
     struct short_member *member = &links->members[self];
     if (member->life != life) {
-        short_refs_init(&member->refs, world->options.nodes, self);
+        short_refs_init(&member->refs, world->options.nodes, self,
+                        (uint32_t)sim_options_lanes(&world->options));
         memset(member->connections, 0, sizeof member->connections);
         member->life = life;
     }

@@ -15,6 +15,7 @@ import time
 FAILURES = {3: "crash", 4: "safety", 5: "liveness"}
 CHUNK = 40  # seeds of one process
 SIZES = [7, 7, 7, 4, 10, 7, 7, 13]  # chunk after chunk
+LANES = [1] * 9 + [4] * 5 + [2, 2, 3]  # 17, so that each meets all other settings
 TRACE_LINES = 25
 ENDLESS = "does not end"
 DONE = re.compile(r"(\d+) runs, (\d+) simulated s")
@@ -134,7 +135,8 @@ def soak(args, totals):
                                   "--namespaces", (1, 1, 1, 3, 8)[chunk[0] // CHUNK % 5],
                                   "--seconds", args.seconds, "--bridge", int(chunk[0] // CHUNK % 3 == 0),
                                   "--handover", int(chunk[0] // CHUNK % 7 < 2), "--signer", int(chunk[0] // CHUNK % 11 == 0),
-                                  "--quotas", int(chunk[0] // CHUNK % 13 < 3))
+                                  "--quotas", int(chunk[0] // CHUNK % 13 < 3),
+                                  "--lanes", args.lanes or LANES[chunk[0] // CHUNK % len(LANES)])
                 jobs[job] = chunk
             if not jobs:
                 return True
@@ -159,6 +161,7 @@ def main():
     parser.add_argument("--program", type=pathlib.Path, default=pathlib.Path("build/release/tests/sim/sim"))
     parser.add_argument("--state", type=pathlib.Path, default=pathlib.Path("build/soak/totals.json"))
     parser.add_argument("--seeds", type=int, default=10000, help="seeds of this run")
+    parser.add_argument("--lanes", type=int, choices=range(1, 5), help="default: all in turn")
     parser.add_argument("--seconds", type=int, default=30, help="simulated seconds of faults of each")
     parser.add_argument("--jobs", type=int, default=os.cpu_count())
     parser.add_argument("--timeout", type=int, default=120, help="seconds of one run while making a failure smaller")

@@ -163,6 +163,7 @@ static void prepare_nodes(struct world *world, void (*adjust)(struct core_parame
     parameters.rule = (struct commit_parameters){.stride = world->options.stride,
                                                  .fast = world->options.fast > 0,
                                                  .every = world->options.every > 0};
+    parameters.lanes = (uint32_t)sim_options_lanes(&world->options);
     if (world->options.header_bytes > 0) parameters.header_bytes = world->options.header_bytes;
     if (world->options.quotas) quotas_set(&parameters, world);
     if (adjust != NULL) adjust(&parameters);

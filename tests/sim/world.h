@@ -159,6 +159,12 @@ static inline uint64_t world_log_items(const struct world *world, uint64_t ago_u
     return world->options.bridge ? at_us / 333333 : 0;
 }
 
+/* The round of the parents of a header of `round`; 0: genesis. */
+static inline round_t world_parents_round(const struct world *world, round_t round)
+{
+    return u64_minus(round, sim_options_lanes(&world->options));
+}
+
 static inline namespace_t world_last_namespace(const struct world *world)
 {
     return (namespace_t)u64_minus(world->options.namespaces, 1);

@@ -135,7 +135,8 @@ static round_t reached_round(const struct core *core)
     const struct commit_parameters *rule = &core->options.parameters.rule;
 
     return u64_minus(orderer_round(core->orderer),
-                     rule->every && rule->stride == 1 ? 1 : PROPOSER_LOST_ROUNDS);
+                     (rule->every && rule->stride == 1 ? 1 : PROPOSER_LOST_ROUNDS) *
+                         core_lanes(core));
 }
 
 void core_adopt_passed_by(struct core *core)

@@ -19,7 +19,7 @@ static bool would_know_own(const struct core *core, round_t round)
 {
     if (round > core->proposer.highest) return true;
     return voter_would_know(&core->voter, round, dag_gc_round(core->dag)) &&
-           round + CERTIFIER_ROUNDS > core_quorum_round(core) + 2;
+           round + CERTIFIER_ROUNDS > core_highest_useful(core);
 }
 
 static bool is_own_header(const struct core *core, round_t round, const struct digest *digest)
@@ -100,7 +100,7 @@ static void release_suspended(struct core *core, round_t round)
 {
     bool entered = true;
 
-    for (; entered; round++) {
+    for (; entered; round += core_lanes(core)) {
         entered = false;
         for (authority_t a = 0; a < core->committee->count; a++) {
             const struct suspended *waiting = synchronizer_suspended(&core->synchronizer, round, a);
@@ -127,7 +127,7 @@ void core_resume_release(struct core *core)
 
     if (round == UINT64_MAX) return;
     core->release_round = UINT64_MAX;
-    for (; round <= dag_highest_round(core->dag) + 1; round++)
+    for (; round <= dag_highest_round(core->dag) + core_lanes(core); round++)
         release_suspended(core, round);
     after_growth(core);
 }
@@ -210,7 +210,7 @@ bool core_accept_certificate(struct core *core,
     status = dag_insert(core->dag, header, digest);
     if (status == OK) {
         on_inserted(core, certificate, digest, verified);
-        release_suspended(core, header->round + 1);
+        release_suspended(core, header->round + core_lanes(core));
         after_growth(core);
         return true;
     }
@@ -231,6 +231,6 @@ void core_collect(struct core *core, round_t old_gc_round)
     core_erase_below(core, TABLE_VOTES, gc_round + 1);
     core_erase_below(core, TABLE_OWN_HEADERS, gc_round + 1);
     core_persist_meta(core, META_GC, gc_round);
-    release_suspended(core, gc_round + 1);
+    release_suspended(core, gc_round + core_lanes(core));
     after_growth(core);
 }

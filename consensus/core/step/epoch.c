@@ -7,13 +7,13 @@
 
 #define PROMISE_ROUNDS GC_DEPTH
 
-/* Rounds ordered behind the handover: who comes late decides it from their certificates alone. */
+/* Rounds of each lane ordered behind the handover: who comes late decides it from their certificates alone. */
 #define ROUNDS_BEHIND_END 20u
 
 /* Rounds after the decision by which the members that keep up have usually reported `drained`. */
 #define OVERDUE_ROUNDS (2u * GC_DEPTH + 16u)
 
-/* From then on, the first two of so many rounds wait for the other members, at most so many doublings long. */
+/* From then on, the first two of so many rounds in one lane wait for the other members, at most so many doublings long. */
 #define STRAGGLER_PERIOD    16u
 #define STRAGGLER_DOUBLINGS 6u
 
@@ -85,7 +85,7 @@ static round_t overdue_rounds(const struct core *core)
     const struct closing *closing = core_closing(core);
 
     if (closing->decided == 0 || closing_is_drained(closing, core->committee)) return 0;
-    return u64_minus(core_quorum_round(core), closing->decided + OVERDUE_ROUNDS);
+    return u64_minus(core_parents_round(core), closing->decided + OVERDUE_ROUNDS);
 }
 
 uint64_t core_ending_due_us(const struct core *core)
@@ -102,14 +102,14 @@ uint64_t core_straggler_wait_us(const struct core *core)
 {
     const struct authority_set *drained = &core_closing(core)->drained;
     const round_t overdue = overdue_rounds(core);
-    const uint64_t period = overdue / STRAGGLER_PERIOD;
+    const uint64_t period = overdue / STRAGGLER_PERIOD, place = overdue % STRAGGLER_PERIOD;
 
-    if (period == 0 || overdue % STRAGGLER_PERIOD > 1 || !authority_set_has(drained, core->self))
-        return 0;
+    if (period == 0 || !authority_set_has(drained, core->self)) return 0;
+    if (place != 0 && place != core_lanes(core)) return 0;
     const int doublings = __builtin_ctzll(period | 1u << STRAGGLER_DOUBLINGS);
     for (authority_t a = 0; a < core->committee->count; a++) {
         if (core->synchronizer.peers[a].up && !authority_set_has(drained, a) &&
-            dag_get(core->dag, core_quorum_round(core), a) == NULL)
+            dag_get(core->dag, core_parents_round(core), a) == NULL)
             return u64_min(core->options.parameters.header_delay_us_max << doublings,
                            PROPOSER_DELAY_US_MAX);
     }
@@ -120,7 +120,8 @@ bool core_is_over(const struct core *core)
 {
     const round_t ended = core_closing(core)->ended;
 
-    return ended > 0 && orderer_round(core->orderer) >= ended + ROUNDS_BEHIND_END;
+    return ended > 0 &&
+           orderer_round(core->orderer) >= ended + ROUNDS_BEHIND_END * core_lanes(core);
 }
 
 bool core_get_handover(const struct core *core,

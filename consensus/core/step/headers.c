@@ -119,7 +119,9 @@ void core_recv_header(struct core *core, authority_t peer, struct reader *reader
         core_refuse(core, refusal_of_header(status), peer);
         return;
     }
-    if (header.author == peer) synchronizer_note_claim(&core->synchronizer, peer, header.round - 1);
+    if (header.author == peer)
+        synchronizer_note_claim(&core->synchronizer, peer,
+                                u64_minus(header.round, core_lanes(core)));
     if (!core_round_is_useful(core, peer, header.round)) return;
     header_digest(&digest, &header);
     slot = certifier_slot(&core->certifier, header.round, header.author);

@@ -233,7 +233,7 @@ static bool list_is_useful(struct core *core, authority_t peer, const struct vot
         core_refuse(core, REFUSED_UNSOLICITED, peer);
         return false;
     }
-    synchronizer_note_claim(&core->synchronizer, peer, u64_minus(list->round, 1));
+    synchronizer_note_claim(&core->synchronizer, peer, u64_minus(list->round, core_lanes(core)));
     return core_round_is_useful(core, peer, list->round);
 }
 

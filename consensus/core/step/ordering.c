@@ -40,7 +40,8 @@ static void note_decision(struct core *core, const struct commit_decision *decis
         core_note(core, kinds[slot->how], slot->author, decision->round, 0, NULL);
         core->counts.slots[slot->how]++;
     }
-    proposer_note_ordered(&core->proposer, decision->decider > decision->round + 2);
+    proposer_note_ordered(
+        &core->proposer, decision->decider > decision->round + commit_rule_decider_step(core->dag));
 }
 
 /* Orders one round: everything that changes with it is in this step's persists. */

@@ -7,7 +7,7 @@ bool core_round_is_useful(struct core *core, authority_t peer, round_t round)
         core_refuse(core, REFUSED_STALE, peer);
         return false;
     }
-    if (round > core_quorum_round(core) + 2) {
+    if (round > core_highest_useful(core)) {
         core_refuse(core, REFUSED_AHEAD, peer);
         return false;
     }

@@ -214,7 +214,7 @@ void core_recv_proof(struct core *core, authority_t peer, struct reader *reader)
     }
     core->proofs_due[peer]--;
     /* Its row would stay until that round is collected. */
-    if (!proof->is_certificate && header->round > core_quorum_round(core) + 2) {
+    if (!proof->is_certificate && header->round > core_highest_useful(core)) {
         core_refuse(core, REFUSED_AHEAD, peer);
         return;
     }

@@ -28,7 +28,7 @@ static void insert_parent(struct header *header, const struct digest *digest)
 
 static void fill_parents(const struct core *core, struct header *header)
 {
-    round_t round = header->round - 1;
+    round_t round = dag_parents_round(core->dag, header->round);
     struct authority_set authors = parent_authors(core, round);
 
     header->parents_count = 0;
@@ -84,7 +84,7 @@ void core_header_signed(struct core *core, const struct signature *signature)
 
     CHECK(round > 0);
     if (signature != NULL && core_may_sign(core, round) &&
-        round + CERTIFIER_ROUNDS > core_quorum_round(core) + 2)
+        round + CERTIFIER_ROUNDS > core_highest_useful(core))
         publish(core, &core->proposal, signature);
     core->proposal.round = 0;
 }
@@ -125,10 +125,12 @@ static void find_begun(const struct core *core, round_t round, struct proposer_f
  * were made when it was. What was learned too much shows in the same way. */
 static void learn_time(struct core *core, round_t round)
 {
-    const uint64_t own = core->own_header.created_at;
+    const struct certifier_header *known = core_own_header(core, round);
     uint64_t others = 0;
 
-    if (round == 0 || core->own_header.round != round) return;
+    if (known == NULL || round <= core->clock_round) return;
+    const uint64_t own = known->header->created_at;
+    core->clock_round = core->proposer.highest;
     for (authority_t a = 0; a < core->committee->count; a++) {
         const struct dag_vertex *vertex = dag_get(core->dag, round, a);
         if (vertex != NULL && a != core->self) others = u64_max(others, vertex->created_at);
@@ -196,7 +198,8 @@ static uint64_t next_report(const struct core *core)
     const uint32_t count = core->options.last_namespace + 1u;
 
     for (uint32_t i = 0; i < count; i++) {
-        const namespace_t ns = (namespace_t)((core_quorum_round(core) + i) % count);
+        const namespace_t ns =
+            (namespace_t)((proposer_next_round(&core->proposer) - 1 + i) % count);
         const uint64_t report = core->chains[ns].report;
 
         if (reports_is_news(&ordered[ns], core->self, report)) return tagged(ns, report);
@@ -211,6 +214,14 @@ static bool waits_for_rounds(const struct core *core)
            accounts_is_at_own_limit(&core->accounts, &core->batches) && may_name_payload(core);
 }
 
+/* A header with payload in another lane is not certified yet. The rounds up to its children must not wait for that. */
+static bool open_rounds_have_payload(const struct core *core)
+{
+    for (round_t round = core_quorum_round(core) + 1; round <= core->proposer.highest; round++)
+        if (round_has_payload(core, round)) return true;
+    return false;
+}
+
 /* Something here that only further rounds can finish. */
 static bool has_work(const struct core *core)
 {
@@ -218,13 +229,13 @@ static bool has_work(const struct core *core)
     if (core_ending_due_us(core) <= core->now_us) return true;
     if (batch_table_passed_by(&core->batches, core_quorum_round(core), 0) != BATCH_NONE)
         return true;
-    if (waits_for_rounds(core)) return true;
+    if (waits_for_rounds(core) || open_rounds_have_payload(core)) return true;
     return beat_payload_wait_us(&core->beat, core->wall_ms) == 0 && has_payload(core);
 }
 
 static void gather_facts(const struct core *core, struct proposer_facts *ret_facts)
 {
-    round_t round = core_quorum_round(core);
+    round_t round = core_parents_round(core);
     const struct schedule *schedule = orderer_schedule(core->orderer);
     const struct authority_set awaited = core_awaited(core);
     bool decides = core->options.parameters.rule.stride == 1 || round % 2 == 0;
@@ -232,10 +243,11 @@ static void gather_facts(const struct core *core, struct proposer_facts *ret_fac
     ret_facts->now_us = core->now_us;
     ret_facts->anchor_round = orderer_round(core->orderer);
     ret_facts->work = has_work(core);
-    find_begun(core, round + 1, ret_facts);
+    find_begun(core, proposer_next_round(&core->proposer), ret_facts);
     ret_facts->leader_in = round == core->options.genesis_round || !decides ||
                            dag_get(core->dag, round, schedule_leader(schedule, round)) != NULL;
-    ret_facts->slot = decides && (round - ret_facts->anchor_round) % 2 == 1;
+    ret_facts->slot = decides && round > ret_facts->anchor_round &&
+                      (round - ret_facts->anchor_round) % commit_rule_decider_step(core->dag) == 1;
     ret_facts->all_in = ret_facts->leader_in;
     for (authority_t a = 0; a < core->committee->count && round > core->options.genesis_round;
          a++) {
@@ -249,8 +261,9 @@ static void gather_facts(const struct core *core, struct proposer_facts *ret_fac
  * wait until it falls to gc_round would cost gc_depth rounds; a batch named twice is executed once. */
 static void recover_lost(struct core *core)
 {
-    round_t round = u64_minus(core_quorum_round(core), PROPOSER_LOST_ROUNDS);
-    round_t ordered = u64_minus(orderer_round(core->orderer), PROPOSER_LOST_ROUNDS);
+    const round_t lost = PROPOSER_LOST_ROUNDS * core_lanes(core);
+    round_t round = u64_minus(core_quorum_round(core), lost);
+    round_t ordered = u64_minus(orderer_round(core->orderer), lost);
 
     for (;;) {
         uint32_t number = batch_table_passed_by(&core->batches, round, ordered);
@@ -266,7 +279,7 @@ static void recover_lost(struct core *core)
 /* Then each header has payload, and there is no round for it to meet in. */
 static bool rounds_outlast_beats(const struct core *core)
 {
-    return core->proposer.shortest_us > 1000 * core->beat.length_ms;
+    return core->proposer.shortest_us > 1000 * core->beat.length_ms * core_lanes(core);
 }
 
 uint64_t core_header_expected_us(const struct core *core)
@@ -274,20 +287,20 @@ uint64_t core_header_expected_us(const struct core *core)
     const struct proposer *proposer = &core->proposer;
 
     if (proposer->highest <= proposer->round || !rounds_outlast_beats(core)) return UINT64_MAX;
-    return proposer->proposed_us + 2 * proposer->delay_us;
+    return proposer->expected_us;
 }
 
 uint64_t core_propose(struct core *core)
 {
-    round_t round = core_quorum_round(core);
+    const round_t next = proposer_next_round(&core->proposer), round = core_parents_round(core);
     struct authority_set parents = parent_authors(core, round);
     struct proposer_facts facts;
     struct header header;
     uint64_t deadline;
 
-    if (core->halted || !core_may_sign(core, round + 1)) return UINT64_MAX;
+    if (core->halted || !core_may_sign(core, next)) return UINT64_MAX;
     if (core->proposal.round > 0) return UINT64_MAX;
-    if (core->proposer.highest > round || core_is_over(core)) return UINT64_MAX;
+    if (!proposer_has_free_lane(&core->proposer) || core_is_over(core)) return UINT64_MAX;
     if (round > core->options.genesis_round &&
         committee_stake(core->committee, &parents) < core->committee->quorum) {
         return UINT64_MAX;
@@ -314,7 +327,7 @@ uint64_t core_propose(struct core *core)
     recover_lost(core);
     learn_time(core, round);
     header.author = core->self;
-    header.round = round + 1;
+    header.round = next;
     header.epoch = core->committee->epoch;
     header.created_at = u64_minus(core->wall_ms, core->clock_fast_ms);
     header.report = next_report(core);
@@ -322,6 +335,6 @@ uint64_t core_propose(struct core *core)
     fill_parents(core, &header);
     fill_payload(core, &header);
     propose(core, &header, facts.work);
-    core->more_work = core->more_work || core->committee->count == 1;
+    core->more_work = core->more_work || core->committee->count == 1 || core->proposer.waiting;
     return UINT64_MAX;
 }

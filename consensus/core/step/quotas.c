@@ -117,11 +117,17 @@ uint64_t core_round_limit_bytes(const struct core *core)
 
 /* ---- accounts -------------------------------------------------------------------------------- */
 
+/* The lowest round in which an own header may be waiting for the round's quorum. */
+static round_t open_round(const struct core *core)
+{
+    return u64_max(core_quorum_round(core) + 1, core_lowest_current(core, core->proposer.highest));
+}
+
 static bool lacks_quorum(const struct core *core, round_t round, uint64_t for_us)
 {
     const struct proposer *proposer = &core->proposer;
 
-    return round == proposer->highest && round > core_quorum_round(core) &&
+    return round == open_round(core) && round <= proposer->highest &&
            core->now_us - proposer->proposed_us >= for_us + proposer_retry_us(proposer);
 }
 
@@ -136,7 +142,7 @@ void core_refund_overdue(struct core *core)
 {
     const uint64_t header_bytes =
         PROPOSER_ADOPTED_BYTES_MAX + HEADER_ADOPTED_MAX * ACCOUNT_PAGE_BYTES;
-    const round_t round = core->proposer.highest;
+    const round_t round = open_round(core);
 
     if (round <= core->refunded_round || !lacks_quorum(core, round, CORE_QUOTA_OVERDUE_US)) return;
     core->refunded_round = round;

@@ -449,7 +449,7 @@ static void name_recovered(struct core *core)
         if (slot->headers_count == 0) continue;
         header = slot->headers[0].header;
         /* Lists are not stored, and others may still wait for ours. */
-        if (slot->round >= core_quorum_round(core)) core_list_vote(core, slot->round);
+        if (core_is_current(core, slot->round)) core_list_vote(core, slot->round);
         if (dag_certified(core->dag, slot->round, slot->author) != NULL) {
             slot->certified = true;
             continue;

@@ -7,7 +7,7 @@
  *
  * Why it is enough: whoever signed at round r had Q parents of r - 1, and any Q other answers
  * include an honest author of one of them. That author proves round r - 2 at least (may_answer),
- * so r <= R* + 2. */
+ * so r <= R* + 2. With K lanes each of these steps is K rounds. */
 
 void core_rejoin_start(struct core *core)
 {
@@ -71,7 +71,7 @@ void core_recv_rejoin_query(struct core *core, authority_t peer, struct reader *
 static void finish(struct core *core)
 {
     core->rejoin.active = false;
-    core->floor = u64_max(core->floor, core->rejoin.highest + 2);
+    core->floor = u64_max(core->floor, core->rejoin.highest + 2 * core_lanes(core));
     CHECK(core->floor >= 2);
     core_persist_meta(core, META_FLOOR, core->floor);
     core_persist_meta(core, META_REJOINING, 0);

@@ -6,6 +6,30 @@ round_t core_quorum_round(const struct core *core)
     return dag_quorum_round(core->dag);
 }
 
+round_t core_parents_round(const struct core *core)
+{
+    const round_t next = proposer_next_round(&core->proposer);
+
+    return u64_min(dag_parents_round(core->dag, next), core_quorum_round(core));
+}
+
+round_t core_lowest_current(const struct core *core, round_t quorum_round)
+{
+    return u64_minus(quorum_round, core_lanes(core) - 1);
+}
+
+round_t core_highest_useful(const struct core *core)
+{
+    return core_quorum_round(core) + 2 * core_lanes(core);
+}
+
+const struct certifier_header *core_own_header(const struct core *core, round_t round)
+{
+    const struct certifier_slot *slot = certifier_slot(&core->certifier, round, core->self);
+
+    return slot == NULL || slot->headers_count == 0 ? NULL : &slot->headers[0];
+}
+
 bool core_may_sign(const struct core *core, round_t round)
 {
     if (!core->started || core->halted || core->rejoin.active) return false;
@@ -29,9 +53,9 @@ struct authority_set core_awaited(const struct core *core)
 static round_t range_begin(const struct core *core)
 {
     const struct suspended *lowest = synchronizer_lowest(&core->synchronizer);
-    round_t round = core_quorum_round(core);
+    round_t round = core_lowest_current(core, core_quorum_round(core));
 
-    return lowest == NULL ? round : u64_min(round, u64_minus(lowest->round, 1));
+    return lowest == NULL ? round : u64_min(round, u64_minus(lowest->round, core_lanes(core)));
 }
 
 round_t core_range_after(const struct core *core)

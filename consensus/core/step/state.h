@@ -225,6 +225,7 @@ struct core {
     uint64_t cut; /* round of the last record whose pre-blocks are made */
     round_t owed; /* rows of headers and certificates below prove nothing that we owe; stored */
     uint64_t clock_fast_ms; /* how far our wall clock is ahead of the others' (propose.c) */
+    round_t clock_round;    /* own headers up to it were made before that was last corrected */
     uint64_t own_number;    /* highest number that a stored header of ours gave to a batch */
     uint32_t *proofs_due;   /* per peer: answers to WANT_PROOF that may still come */
 
@@ -338,6 +339,28 @@ void core_note(struct core *core,
                const struct digest *digest);
 
 /* ---- rounds.c -------------------------------------------------------------------------------- */
+
+static inline round_t core_lanes(const struct core *core)
+{
+    return core->options.parameters.lanes;
+}
+
+/* The round of the parents of the next own header. With one lane it is the quorum round. */
+round_t core_parents_round(const struct core *core);
+
+/* The lowest round of which a vertex can still become a parent of an own header. */
+round_t core_lowest_current(const struct core *core, round_t quorum_round);
+
+static inline bool core_is_current(const struct core *core, round_t round)
+{
+    return round >= core_lowest_current(core, core_quorum_round(core));
+}
+
+/* The highest round of which headers and votes are taken. */
+round_t core_highest_useful(const struct core *core);
+
+/* The own header of a round, or NULL when there is none or the certifier has forgotten it. */
+const struct certifier_header *core_own_header(const struct core *core, round_t round);
 
 /* True when a header or vote of this round may be signed. */
 bool core_may_sign(const struct core *core, round_t round);

@@ -14,27 +14,48 @@ static void send_position(struct core *core, authority_t peer)
                                      .rejoining = core->rejoin.active};
     struct writer writer = core_writer(core, 32);
 
-    core->synchronizer.asked_max = u64_max(core->synchronizer.asked_max, round);
+    core->synchronizer.asked_max =
+        u64_max(core->synchronizer.asked_max, core_lowest_current(core, round));
     wire_write_position(&writer, &position);
     core_send_or_broadcast(core, peer, core_written(core, &writer));
     synchronizer_note_question(&core->synchronizer, peer);
 }
 
-/* Position, newest header, votes of the current and the previous round, attestations. */
+static void send_header(struct core *core,
+                        authority_t peer,
+                        const struct header *header,
+                        const struct signature *signature)
+{
+    if (header->round <= dag_gc_round(core->dag)) return;
+    struct writer writer = core_writer(core, HEADER_ROW_BYTES_MAX + 1);
+
+    wire_write_header(&writer, header, signature);
+    core_send_or_broadcast(core, peer, core_written(core, &writer));
+}
+
+/* The newest own header of each lane. Any of them may be what its round lacks for a quorum. */
+static void send_headers(struct core *core, authority_t peer)
+{
+    const round_t newest = core->own_header.round;
+
+    for (round_t round = core_lowest_current(core, newest); round < newest; round++) {
+        const struct certifier_header *own = core_own_header(core, round);
+
+        if (own != NULL) send_header(core, peer, own->header, &own->signature);
+    }
+    send_header(core, peer, &core->own_header, &core->own_signature);
+}
+
+/* Position, and in each lane the newest header and the votes of the current and the previous round; attestations. */
 static void send_state(struct core *core, authority_t peer)
 {
     round_t round = core_quorum_round(core);
-    struct writer writer;
 
     send_position(core, peer);
     if (core->rejoin.active) return;
-    if (core->own_header.round > dag_gc_round(core->dag)) {
-        writer = core_writer(core, HEADER_ROW_BYTES_MAX + 1);
-        wire_write_header(&writer, &core->own_header, &core->own_signature);
-        core_send_or_broadcast(core, peer, core_written(core, &writer));
-    }
-    core_send_list(core, peer, round);
-    core_send_list(core, peer, round + 1);
+    send_headers(core, peer);
+    for (round_t at = core_lowest_current(core, round); at <= round + core_lanes(core); at++)
+        core_send_list(core, peer, at);
     for (const struct chain *chain = core->chains; chain < core->chains_end; chain++)
         core_send_attestations(core, chain, peer);
     core_send_checkpoint_signature(core, peer);
@@ -43,10 +64,16 @@ static void send_state(struct core *core, authority_t peer)
 /* The round went on without our header: others may wait for it, and it may be lost. */
 static bool is_passed_by(const struct core *core)
 {
-    round_t round = core->own_header.round;
+    const round_t newest = core->own_header.round;
 
-    return round > dag_gc_round(core->dag) && round == core->proposer.highest &&
-           dag_certified(core->dag, round, core->self) == NULL;
+    if (newest != core->proposer.highest) return false;
+    for (round_t round = core_lowest_current(core, newest); round <= newest; round++) {
+        if (round > dag_gc_round(core->dag) &&
+            (round == newest || core_own_header(core, round) != NULL) &&
+            dag_certified(core->dag, round, core->self) == NULL)
+            return true;
+    }
+    return false;
 }
 
 /* True while the node waits for others: only then it sends again. */
@@ -241,7 +268,7 @@ void core_recv_position(struct core *core, authority_t peer, struct reader *read
     }
     attestor_note_claim(&chain->attestor, peer, position.certified_index);
     if (position.quorum_round < core_quorum_round(core)) {
-        serve_range(core, peer, u64_minus(position.quorum_round, 1));
+        serve_range(core, peer, u64_minus(position.quorum_round, core_lanes(core)));
     }
     if (position.certified_index < chain->attestor.certified) {
         send_preblock_certificate(core, chain, peer);
@@ -338,7 +365,7 @@ static void want_parents(struct core *core,
                          bool is_certified)
 {
     struct vertex_ref refs[AUTHORITIES_MAX];
-    round_t round = header->round - 1;
+    round_t round = dag_parents_round(core->dag, header->round);
     size_t count = 0;
 
     if (round <= dag_gc_round(core->dag) || peer == core->self) return;
@@ -483,7 +510,7 @@ static void want_for_candidate(struct core *core,
 /* Batches only for the rounds that are being made: older headers hold nobody up, and would be many to ask for. */
 static bool is_worth_asking(const struct core *core, const struct core_candidate *candidate)
 {
-    if (candidate->verdict == VOTE_WAIT_BATCHES) return candidate->round >= core_quorum_round(core);
+    if (candidate->verdict == VOTE_WAIT_BATCHES) return core_is_current(core, candidate->round);
     return candidate->verdict == VOTE_WAIT_PARENTS || candidate->verdict == VOTE_WAIT_PROOF;
 }
 

@@ -26,6 +26,7 @@ struct settings {
     uint64_t bandwidth;   /* Mbit/s that a member sends; 0: no limit */
     uint64_t disk;        /* MB/s that a machine writes */
     uint64_t header_bytes;
+    uint64_t lanes;
     /* The yardstick of scripts/bench.py, in microseconds. */
     uint64_t check_us;
     uint64_t hash_mb_us;

@@ -28,6 +28,7 @@ static const struct flag flags[] = {
     {"--link-delay", FIELD(link_delay), 0, 0, 1000, "ms, one way, unless the regions differ"},
     {"--bandwidth", FIELD(bandwidth), 0, 0, 1000000, "Mbit/s that a member sends; 0: no limit"},
     {"--disk", FIELD(disk), 500, 1, 1000000, "MB/s that a machine writes"},
+    {"--lanes", FIELD(lanes), 1, 1, LANES_MAX, "lanes of the DAG"},
     {"--header-bytes", FIELD(header_bytes), HEADER_PAYLOAD_BYTES_MAX, HEADER_PAYLOAD_BYTES_MAX,
      HEADER_RAISED_BYTES_MAX, "limit on the payload of a DAG header"},
     {"--check-us", FIELD(check_us), 84, 0, 100000, "yardstick: an Ed25519 check"},

@@ -53,6 +53,12 @@ class Deployment(unittest.TestCase):
         self.assertLess(result["p50_ms"], 470)
         self.assertLess(result["p99_ms"], 630)
 
+    def test_four_lanes_commit_sooner_between_regions(self) -> None:
+        flags = "--regions 10 --bandwidth 1000 --warm-up 10 --duration 10"
+        one, four = predict(flags), predict(f"{flags} --lanes 4")
+        self.assertLess(four["p50_ms"], 0.83 * one["p50_ms"])
+        self.assertLess(four["p99_ms"], 0.83 * one["p99_ms"])
+
     def test_bandwidth_limits_throughput(self) -> None:
         limit = 7 * 100e6 / 8 / 6 / 512
         result = predict("--bandwidth 100 --link-delay 10 --rate 50000 --duration 4")

@@ -71,7 +71,8 @@ int main(int count, char **words)
     const struct {
         const struct regression *tests;
         uint32_t nodes;
-    } tables[] = {{core_regressions, 4}, {false_alarms, 4}, {rejoin_regressions, 7}};
+    } tables[] = {
+        {core_regressions, 4}, {false_alarms, 4}, {rejoin_regressions, 7}, {lane_regressions, 7}};
     const bool lists = count > 1 && strcmp(words[1], "--list") == 0;
     bool found = false;
 

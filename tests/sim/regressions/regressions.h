@@ -19,6 +19,7 @@ struct regression {
 extern const struct regression core_regressions[];
 extern const struct regression false_alarms[];
 extern const struct regression rejoin_regressions[]; /* with seven members */
+extern const struct regression lane_regressions[];   /* likewise */
 
 /* Ends the process unless `holds`. */
 void expect(const struct world *world, bool holds, const char *what);

@@ -78,8 +78,8 @@ static int begin(void **state)
     (void)state;
     now = (struct round_messages){0};
     link_log = writer_make(log_memory, sizeof log_memory);
-    short_refs_init(&sender, MEMBERS, SENDER);
-    short_refs_init(&receiver, MEMBERS, RECEIVER);
+    short_refs_init(&sender, MEMBERS, SENDER, 1);
+    short_refs_init(&receiver, MEMBERS, RECEIVER, 1);
     short_refs_support(&receiver, SENDER);
     run_rounds(SHORT_REFS_ALLOW_LISTS, NONE, FULL);
     return 0;
