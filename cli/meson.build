@@ -61,6 +61,7 @@ dsn_sources = files(
   'committee/dsn_keys.c',
   'committee/dsn_propose.c',
   'committee/dsn_status.c',
+  'committee/lane_advice.c',
   'committee/machine.c',
   'committee/petition.c',
   'committee/quota_check.c',

@@ -25,6 +25,7 @@ struct flags {
     struct config_list remove;
     char *commit_rule;
     uint64_t header_bytes;
+    uint64_t lanes;
     uint64_t namespaces;
     struct config_list quotas;
     char *rollup;
@@ -88,6 +89,11 @@ PROGRAM(
          "0",
          "limit on the payload of a DAG header in the next epoch, from 2MiB to 8MiB; upgrade all "
          "members and readers first; 0: unchanged"),
+    FLAG(lanes,
+         CONFIG_U64,
+         "0",
+         "lanes of the DAG in the next epoch, from 1 to 4; more lanes commit sooner between "
+         "continents; upgrade all members and readers first; 0: unchanged"),
     FLAG(namespaces,
          CONFIG_U64,
          "0",
@@ -249,6 +255,23 @@ static enum status use_key(authority_t *ret_member,
                                 "--offline-key: %s: is that of no present member", path);
 }
 
+static enum status set_lanes(struct committee_file *next, uint64_t lanes, struct error_line *error)
+{
+    const char *rule = commit_rule_named(LANES_COMMIT_RULE);
+
+    if (lanes > LANES_MAX)
+        return error_line_set(error, ERR_CONFIG, "--lanes: expected 1 to %u", LANES_MAX);
+    if (lanes > 0) next->lanes = lanes > 1 ? (uint32_t)lanes : 0;
+    if (next->lanes == 0) return OK;
+    if (next->commit_rule != NULL && next->commit_rule != rule)
+        return error_line_set(
+            error, ERR_CONFIG,
+            "%u lanes need the commit rule %s, not %s; give --commit-rule %s or --lanes 1",
+            next->lanes, rule, next->commit_rule, rule);
+    next->commit_rule = rule;
+    return OK;
+}
+
 static enum status next(const struct flags *flags, struct error_line *error)
 {
     struct upgrade upgrade = {0};
@@ -271,6 +294,7 @@ static enum status next(const struct flags *flags, struct error_line *error)
     petition.next = petition.network.newest;
     if (rule != NULL) petition.next.commit_rule = rule;
     if (flags->header_bytes > 0) petition.next.header_bytes = (uint32_t)flags->header_bytes;
+    if (status == OK) status = set_lanes(&petition.next, flags->lanes, error);
     if (status == OK && flags->namespaces > 0)
         status = set_namespaces(&petition.next, flags->namespaces, error);
     if (status == OK) status = quota_flag_apply(&petition.next, &flags->quotas, error);

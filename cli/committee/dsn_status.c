@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "cli/committee/lane_advice.h"
 #include "cli/committee/quota_check.h"
 #include "cli/committee/roll_call.h"
 #include "cli/connect.h"
@@ -137,6 +138,8 @@ static void print_table(const struct answer *answers, const struct committee_fil
         if (reason != NULL) printf("%-10s not ready: %.100s\n", "", reason);
         print_cut_links(answers, file, json);
     }
+    const struct error_line advice = lane_advice(answers, file);
+    if (advice.text[0] != '\0') printf("\n%s\n", advice.text);
 }
 
 static void print_json(const struct answer *answers, const struct committee_file *file)

@@ -129,6 +129,9 @@ void petition_print(const struct petition *petition)
     if (committee_file_header_bytes(next) != committee_file_header_bytes(now))
         printf("header bytes: %u (programs of release 74df9e1 cannot follow this change)\n",
                committee_file_header_bytes(next));
+    if (next->lanes != now->lanes)
+        printf("lanes: %u (programs before release 0.4.0 cannot follow a committee with lanes)\n",
+               committee_file_lanes(next));
     if (next->last_namespace != now->last_namespace)
         printf("namespaces: 0 to %u (programs of release 74df9e1 cannot follow this change)\n",
                next->last_namespace);
@@ -202,7 +205,7 @@ static enum status ask_for_keys(const struct authority_entry **ret_entry,
 
 /* ERR_CONFLICT when the node at `running` could not sign or listen as that member of the next committee. A node that does
  * not know KNOCK_TRIAL gives no answer, so for it only the names are checked. Such a node cannot run an epoch with `header_bytes`,
- * `namespaces` or `quotas`. */
+ * `namespaces`, `quotas` or `lanes`. */
 static enum status try_change(const struct petition *petition,
                               authority_t member,
                               const struct authority_entry *running,
@@ -233,6 +236,9 @@ static enum status try_change(const struct petition *petition,
         return error_line_set(error, ERR_CONFLICT,
                               "%s: no node that supports %s answers at its address, so upgrade it",
                               entry->name, committee_file_later_field(next));
+    if (status == ERR_CONFLICT && strstr(error->text, "lanes: unknown field") != NULL)
+        return error_line_set(error, ERR_CONFLICT,
+                              "%s: its node does not support lanes, so upgrade it", entry->name);
     if (status == ERR_CONFLICT && strstr(error->text, "quotas: unknown field") != NULL)
         return error_line_set(error, ERR_CONFLICT,
                               "%s: its node does not support quotas, so upgrade it", entry->name);

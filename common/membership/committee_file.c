@@ -275,10 +275,24 @@ static enum status read_quotas(struct place *place, json_t *quotas, struct commi
     return status;
 }
 
+static enum status read_lanes(struct place *place, const json_t *lanes, struct committee_file *file)
+{
+    file->lanes = 0;
+    if (lanes == NULL) return OK;
+    if (json_integer_value(lanes) < 2 || json_integer_value(lanes) > LANES_MAX)
+        return fail_integer(place, "lanes", lanes, "expected 2..4");
+    if (file->commit_rule != commit_rule_named(LANES_COMMIT_RULE))
+        return fail(place, "commit_rule",
+                    "expected " LANES_COMMIT_RULE ", because the file has lanes");
+    file->lanes = (uint32_t)json_integer_value(lanes);
+    return OK;
+}
+
 static enum status read_root(struct place *place, json_t *root, struct committee_file *file)
 {
-    static const char *const fields[] = {"commit_rule", "header_bytes", "namespaces",  "quotas",
-                                         "network",     "epoch",        "authorities", NULL};
+    static const char *const fields[] = {"commit_rule", "header_bytes", "lanes",
+                                         "namespaces",  "quotas",       "network",
+                                         "epoch",       "authorities",  NULL};
     enum status status;
 
     if (!json_is_object(root)) return fail(place, "top level", "expected an object");
@@ -287,7 +301,7 @@ static enum status read_root(struct place *place, json_t *root, struct committee
         return fail(place, "network",
                     "missing; this is a file of the Narwhal-based DSN, which cannot be converted: "
                     "make new keys and a new file with dsn committee new, or join and propose");
-    if ((status = check_fields(place, root, fields, 4)) != OK) return status;
+    if ((status = check_fields(place, root, fields, 5)) != OK) return status;
     if ((status = read_hex(place, root, "network", file->committee.network)) != OK) return status;
 
     const json_t *epoch = json_object_get(root, "epoch");
@@ -306,6 +320,8 @@ static enum status read_root(struct place *place, json_t *root, struct committee
                            json_integer_value(header) > HEADER_RAISED_BYTES_MAX))
         return fail_integer(place, "header_bytes", header, "expected 2097153..8388608");
     file->header_bytes = (uint32_t)json_integer_value(header);
+
+    if ((status = read_lanes(place, json_object_get(root, "lanes"), file)) != OK) return status;
 
     const json_t *namespaces = json_object_get(root, "namespaces");
     const json_int_t last_namespace =
@@ -469,6 +485,7 @@ static bool has_quotas(const struct committee_file *file)
 
 const char *committee_file_later_field(const struct committee_file *file)
 {
+    if (file->lanes > 1) return "lanes";
     if (has_quotas(file)) return "quotas";
     if (file->last_namespace > 0) return "namespaces";
     return file->header_bytes > HEADER_PAYLOAD_BYTES_MAX ? "header_bytes" : NULL;
@@ -485,6 +502,7 @@ char *committee_file_text(const struct committee_file *file)
         json_object_set_new(root, "commit_rule", json_string(file->commit_rule));
     if (file->header_bytes > HEADER_PAYLOAD_BYTES_MAX)
         json_object_set_new(root, "header_bytes", json_integer(file->header_bytes));
+    if (file->lanes > 1) json_object_set_new(root, "lanes", json_integer(file->lanes));
     if (file->last_namespace > 0)
         json_object_set_new(root, "namespaces", json_integer(file->last_namespace + 1));
     if (has_quotas(file)) json_object_set_new(root, "quotas", quotas_json(file));

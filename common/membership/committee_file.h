@@ -10,7 +10,7 @@
  *         "http_address": "127.0.0.1:64014" }, ... ] }
  *
  * Each of these is required. A member may have an "offline_key" (motion.h), the file a "commit_rule" for all its nodes.
- * The file of a later epoch may have "header_bytes", "namespaces", their count, and "quotas":
+ * The file of a later epoch may have "header_bytes", "lanes", "namespaces", their count, and "quotas":
  *   [ { "namespace": 1, "held_bytes": N, "daily_bytes": N, "burst_bytes": N }, ... ]
  * The order of the list is the order of the indexes. */
 #ifndef COMMON_MEMBERSHIP_COMMITTEE_FILE_H
@@ -46,6 +46,7 @@ struct committee_file {
     struct committee committee;
     const char *commit_rule; /* one of commit_rule_names; NULL: each node is told */
     uint32_t header_bytes;   /* raised limit on the payload of a DAG header; 0: not raised */
+    uint32_t lanes;          /* 0: one */
     namespace_t last_namespace;
     struct quota quotas[NAMESPACES_MAX];
     struct authority_entry entries[AUTHORITIES_MAX];
@@ -55,6 +56,14 @@ static inline uint32_t committee_file_header_bytes(const struct committee_file *
 {
     return file->header_bytes > 0 ? file->header_bytes : HEADER_PAYLOAD_BYTES_MAX;
 }
+
+static inline uint32_t committee_file_lanes(const struct committee_file *file)
+{
+    return file->lanes > 1 ? file->lanes : 1;
+}
+
+/* The only commit rule under which every lane has anchors in each round. */
+#define LANES_COMMIT_RULE "all-anchors"
 
 /* The newest optional field that the file has, of those that only a handover can set; NULL: none. */
 const char *committee_file_later_field(const struct committee_file *file);

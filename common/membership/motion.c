@@ -45,7 +45,8 @@ static bool is_own(const struct committee_file *now,
                    uint32_t member)
 {
     if (now->committee.count != next->committee.count || now->commit_rule != next->commit_rule ||
-        now->header_bytes != next->header_bytes || now->last_namespace != next->last_namespace ||
+        now->header_bytes != next->header_bytes || now->lanes != next->lanes ||
+        now->last_namespace != next->last_namespace ||
         memcmp(now->quotas, next->quotas, sizeof now->quotas) != 0)
         return false;
     for (authority_t i = 0; i < now->committee.count; i++)

@@ -203,6 +203,9 @@ executable('race', 'common/race.c', include_directories: root, dependencies: [co
 test('resolve', executable('test_resolve', 'common/config/test_resolve.c', '../../cli/committee/machine.c',
   dependencies: [common_dep, cmocka]), suite: 'unit', timeout: 60)
 
+test('lane_advice', executable('test_lane_advice', 'cli/test_lane_advice.c', '../../cli/committee/lane_advice.c',
+  dependencies: [common_dep, cmocka]), suite: 'unit', timeout: 60)
+
 test('marks',
   executable('test_marks', 'sequencer/ahead/test_marks.c', include_directories: root, dependencies: [sequencer_dep, cmocka]),
   args: files('../golden/results_v4.bin'), suite: 'unit', timeout: 120)

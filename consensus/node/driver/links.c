@@ -87,6 +87,7 @@ enum status links_open(struct epoch *epoch, char *ret_error)
     options.base = epoch->runtime->base;
     options.committee = old_keys_open(epoch);
     options.self = epoch->seat.self;
+    options.lanes = committee_file_lanes(&epoch->file);
     memcpy(options.network_seed, epoch->seat.network_seed, sizeof options.network_seed);
     options.knocks = epoch->begin != NULL;
     options.is_behind_gate = true;

@@ -6,7 +6,7 @@
 uint64_t readiness_lag_rounds(const struct core_status *status)
 {
     uint64_t behind = u64_minus(status->peer_round, status->quorum_round);
-    return behind <= LAG_ROUNDS_READY ? 0 : behind;
+    return behind <= LAG_ROUNDS_READY * u64_max(status->lanes, 1) ? 0 : behind;
 }
 
 uint64_t readiness_lag_preblocks(const struct core_status *status)

@@ -46,7 +46,7 @@ struct readiness {
     uint64_t behind; /* rounds or pre-blocks */
 };
 
-/* Rounds behind the network; 0 up to LAG_ROUNDS_READY. */
+/* Rounds behind the network; 0 up to LAG_ROUNDS_READY for each lane. */
 uint64_t readiness_lag_rounds(const struct core_status *status);
 
 /* Pre-blocks that the network has made and this node has not. */

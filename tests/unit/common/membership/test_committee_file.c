@@ -233,6 +233,36 @@ static void files_of_editors_and_of_the_predecessor_are_recognized(void **state)
     assert_non_null(strstr(problem.text, "Narwhal-based"));
 }
 
+static void lanes_need_all_anchors(void **state)
+{
+    struct error_line problem;
+    struct text_file golden;
+
+    (void)state;
+    assert_int_equal(text_file_read(&golden, GOLDEN "/committee_v6.json", 4096, false, &problem),
+                     OK);
+    assert_int_equal(committee_file_parse(&file, "golden", golden.text, golden.len, &problem), OK);
+    assert_int_equal(committee_file_lanes(&file), 4);
+    char *text = committee_file_text(&file);
+    assert_int_equal(strlen(text), golden.len);
+    assert_memory_equal(text, golden.text, golden.len);
+    for (const char *digit = "015"; *digit != '\0'; digit++) {
+        strstr(text, "\"lanes\": ")[strlen("\"lanes\": ")] = *digit;
+        assert_int_equal(committee_file_parse(&file, "edited", text, golden.len, &problem),
+                         ERR_CONFIG);
+        assert_non_null(strstr(problem.text, "expected 2..4"));
+    }
+    free(text);
+    assert_int_equal(committee_file_parse(&file, "golden", golden.text, golden.len, &problem), OK);
+    file.commit_rule = NULL;
+    text = committee_file_text(&file);
+    assert_int_equal(committee_file_parse(&file, "edited", text, strlen(text), &problem),
+                     ERR_CONFIG);
+    assert_non_null(strstr(problem.text, "commit_rule: expected all-anchors"));
+    free(text);
+    text_file_free(&golden);
+}
+
 static void header_bytes_are_written_only_when_raised(void **state)
 {
     struct error_line problem;
@@ -316,6 +346,7 @@ int main(void)
         cmocka_unit_test(each_mistake_is_named),
         cmocka_unit_test(text_that_is_not_json_is_malformed),
         cmocka_unit_test(a_stake_above_f_is_warned_of),
+        cmocka_unit_test(lanes_need_all_anchors),
         cmocka_unit_test(header_bytes_are_written_only_when_raised),
         cmocka_unit_test(namespaces_are_written_as_their_count),
         cmocka_unit_test(quotas_are_written_as_they_were_read),

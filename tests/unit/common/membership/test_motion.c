@@ -32,7 +32,8 @@ static void begin(void)
     const struct address address = {"host", 1};
 
     network_close(&network);
-    next = (struct committee_file){.committee.count = MEMBERS};
+    next = (struct committee_file){.committee.count = MEMBERS,
+                                   .commit_rule = commit_rule_named(LANES_COMMIT_RULE)};
     for (uint32_t i = 0; i < MEMBERS; i++) {
         next.committee.members[i] = (struct member){make_key(&keys[i]), make_key(&unused), 1};
         next.entries[i] = (struct authority_entry){
@@ -99,7 +100,8 @@ static bool overreach(unsigned way)
     if (way == 7) upgrade.kernel.bytes[0] = 1;
     if (way == 8) next.header_bytes = HEADER_RAISED_BYTES_MAX;
     if (way == 9) next.quotas[0].daily_bytes = QUOTA_BYTES_MIN;
-    return way <= 9;
+    if (way == 10) next.lanes = 2;
+    return way <= 10;
 }
 
 static void motion_beyond_a_members_own_needs_a_quorum(void **state)
