@@ -105,6 +105,11 @@ static uint64_t parents_of(const json_t *vertex, const json_t *authors)
     return bits;
 }
 
+static uint64_t lanes_of(const struct graph *graph)
+{
+    return committee_file_lanes(graph->options.committee);
+}
+
 /* Of the round that was asked for the parents are in another answer: it is here for the next round's. */
 static json_t *new_vertices(struct graph *graph, const json_t *vertices)
 {
@@ -114,7 +119,9 @@ static json_t *new_vertices(struct graph *graph, const json_t *vertices)
     json_array_foreach(vertices, i, vertex)
     {
         const uint64_t round = number(vertex, "round"), author = author_of(vertex);
-        if ((round <= graph->from && round > 1) || !take_vertex(graph, round, author)) continue;
+        if ((round < graph->from + lanes_of(graph) && round > lanes_of(graph)) ||
+            !take_vertex(graph, round, author))
+            continue;
         json_array_append_new(news,
                               json_pack("[I, I, I, I, I]", (json_int_t)round, (json_int_t)author,
                                         (json_int_t)number(vertex, "created_at"),
@@ -160,13 +167,14 @@ static bool tell(struct graph *graph, const json_t *answer)
     json_t *vertices = new_vertices(graph, all);
     json_t *anchors = new_anchors(graph, json_object_get(answer, "anchors"));
     const bool is_news = json_array_size(vertices) + json_array_size(anchors) > 0;
+    const uint64_t late = LATE_ROUNDS + 2 * (lanes_of(graph) - 1);
     const bool is_full = top + 1 >= graph->from + ANSWER_ROUNDS;
 
     json_t *news = json_pack("{s:I, s:I, s:o, s:o}", "epoch", (json_int_t)graph->epoch, "learnt",
                              (json_int_t)clock_wall_ms(), "vertices", vertices, "anchors", anchors);
     /* Up to the last anchor all is decided; a member whose anchors stand still does not hold us. */
-    graph->from = u64_max(graph->from, u64_max(u64_minus(graph->anchor, LATE_ROUNDS),
-                                               u64_minus(top, ANSWER_ROUNDS - LATE_ROUNDS)));
+    graph->from = u64_max(
+        graph->from, u64_max(u64_minus(graph->anchor, late), u64_minus(top, ANSWER_ROUNDS - late)));
     if (is_news)
         graph->options.on_news(graph->options.context, news, graph->epoch, top);
     else

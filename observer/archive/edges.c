@@ -22,12 +22,12 @@ void edges_free(struct edges *edges)
     free(edges);
 }
 
-static uint64_t parents_of(const struct edges *edges, const struct header *header)
+static uint64_t parents_of(const struct edges *edges, const struct header *header, round_t round)
 {
-    const uint32_t at = (uint32_t)((header->round - 1) % ROUNDS_KNOWN);
+    const uint32_t at = (uint32_t)(round % ROUNDS_KNOWN);
     uint64_t bits = 0;
 
-    if (edges->rounds[at] != header->round - 1) return 0;
+    if (edges->rounds[at] != round) return 0;
     for (uint32_t i = 0; i < header->parents_count; i++)
         for (uint32_t author = 0; author < 64 && author < AUTHORITIES_MAX; author++)
             if (digest_equal(&edges->digests[at][author], &header->parents[i]))
@@ -43,5 +43,9 @@ uint64_t edges_add(struct edges *edges, const struct header *header)
         memset(edges->digests[at], 0, sizeof edges->digests[at]);
     edges->rounds[at] = header->round;
     header_digest(&edges->digests[at][header->author], header);
-    return parents_of(edges, header);
+    /* The parents are as many rounds below as the header's epoch has lanes. */
+    uint64_t bits = 0;
+    for (round_t lanes = 1; bits == 0 && lanes <= LANES_MAX && lanes < header->round; lanes++)
+        bits = parents_of(edges, header, header->round - lanes);
+    return bits;
 }

@@ -29,6 +29,7 @@ export function roundOf(r) {
 const openRound = r => roundOf(r) ?? (rounds[r % KEEP] =
   {r, vertices: [], contents: [], skipped: [], skippedAt: Infinity});
 export const vertexOf = (r, a) => roundOf(r)?.vertices[a];
+export const lanes = () => net.network.lanes ?? 1;                      // rounds from a header to its parents
 export const headAt = t => heads[lastAt(heads, t)]?.r ?? 0;
 export const orderAt = t => orders[lastAt(orders, t)];
 export const isPresent = ({epoch}) => epoch === net.network.epoch;      // rounds and members are those of one epoch
@@ -97,7 +98,7 @@ function order({r, a}, at) {
     Object.assign(vertex, isFirst ? {ordered: vertex.at} : {ordered: at, order: entry});
     entry.vertices.push(vertex);
     entry.low = Math.min(entry.low, vertex.r);
-    waiting.push(...vertex.parents.map(a => vertexOf(vertex.r - 1, a)).filter(Boolean));
+    waiting.push(...vertex.parents.map(a => vertexOf(vertex.r - lanes(), a)).filter(Boolean));
   }
   entry.vertices.sort((v, w) => v.r - w.r || v.a - w.a);
   orders.push(entry);

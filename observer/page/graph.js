@@ -4,7 +4,7 @@
  *   line 1   120 121 122 123|
  *   line 2    60  61  62  63  ...  119 */
 
-import {headAt, heads, net, orderAt, orders, roundOf, takeTouched} from './facts.js';
+import {headAt, heads, lanes, net, orderAt, orders, roundOf, takeTouched} from './facts.js';
 import {SMALL, WET, fit, ink, settled} from './ink.js';
 import {lastAt} from './time.js';
 import {$, clamp, whole} from './text.js';
@@ -49,10 +49,10 @@ export function light(a) {
 
 /* ---- where a round is ------------------------------------------------------------------------ */
 
-const lineOf = r => Math.floor(r / columns);
+export const lineOf = r => Math.floor(r / columns);
 export const oldestShown = t => (lineOf(headAt(t)) - lines + 1) * columns;
 export const isShown = (r, t) => r >= Math.max(1, oldestShown(t)) && r <= headAt(t);
-export const beginsLine = r => r % columns === 0;
+const beginsLine = r => r % columns === 0;
 
 export function place(r, a) {
   return [LEFT + (r % columns + .5) * step, (newest - lineOf(r)) * line + TOP + a * lane];
@@ -76,7 +76,7 @@ export function draw(t) {
   if (isNext) {
     let i = lastAt(orders, t), low = Math.min(drawn, touched, orders[i]?.r ?? 0);
     for (; orders[i]?.at > drawnAt - WET - 100; i--) low = Math.min(low, orders[i].low);
-    from = Math.max(from, low - 2);
+    from = Math.max(from, low - 1 - lanes());
   }
   newest = lineOf(head);
   if (!isNext) clear();
@@ -102,7 +102,7 @@ function drawRounds(from, head, t) {
     graph.clip();
     graph.clearRect(left, y - 13, (end - from + 1) * step, line - TOP + 13);
     for (const drawPart of [drawThreads, drawBeads]) {
-      for (let r = from - 1; r <= Math.min(head, end + 1); r++) {
+      for (let r = from - 1; r <= Math.min(head, end + lanes()); r++) {
         graph.globalAlpha = 1;
         if (roundOf(r)) drawPart(roundOf(r), x + (r - from) * step, y, t);
       }
@@ -130,7 +130,7 @@ function drawThreads({vertices}, x, y, t) {
     if (at > t || lit >= 0 && a !== lit) continue;
     ordered = Math.min(ordered, since);
     for (const parent of parents) {
-      graph.moveTo(x - step, y + parent * lane);
+      graph.moveTo(x - lanes() * step, y + parent * lane);
       graph.lineTo(x, y + a * lane);
     }
   }
@@ -140,7 +140,7 @@ function drawThreads({vertices}, x, y, t) {
 }
 function drawBeads(round, x, y, t) {
   const {r, vertices} = round, size = clamp(lane / 13, .5, 1.7), opaque = graph.globalAlpha;
-  const isDecided = vertices.length && r < (orderAt(t)?.r ?? 0) - 1;         // who is not there is missing
+  const isDecided = vertices.length && r < (orderAt(t)?.r ?? 0) - lanes();   // who is not there is missing
   net.members.forEach((_, a) => {
     const vertex = vertices[a], height = y + a * lane;
     graph.globalAlpha = lit < 0 || lit === a ? opaque : opaque * .2;

@@ -1,7 +1,7 @@
 /* What is pointed at in the graph: a header, what was ordered with it, and words about it. One's own transaction, too. */
 
-import {isPresent, nameOf, orderAt, roundOf, vertexOf} from './facts.js';
-import {beginsLine, isShown, metrics, place, roundAt} from './graph.js';
+import {isPresent, lanes, nameOf, orderAt, roundOf, vertexOf} from './facts.js';
+import {isShown, lineOf, metrics, place, roundAt} from './graph.js';
 import {fit, ink} from './ink.js';
 import {$, clamp, make, plural, volume, wait, whole} from './text.js';
 import {shown} from './time.js';
@@ -52,9 +52,9 @@ export function drawMarks(t, own) {
 function drawParents(vertices, thickness) {
   marks.beginPath();
   for (const {r, a, parents} of vertices) {
-    for (const parent of beginsLine(r) ? [] : parents) {
+    for (const parent of lineOf(r - lanes()) === lineOf(r) ? parents : []) {
       marks.moveTo(...place(r, a));
-      marks.lineTo(...place(r - 1, parent));
+      marks.lineTo(...place(r - lanes(), parent));
     }
   }
   marks.lineWidth = thickness;
@@ -87,7 +87,7 @@ function contentOf({r, a, batches}) {
 function fateOf(vertex) {
   const {ordered, order, made} = vertex;
   if (ordered > shown()) {
-    return [orderAt(shown())?.r > vertex.r + LATE_ROUNDS ? 'Came too late: nobody built on it' : 'Certified, not ordered yet'];
+    return [orderAt(shown())?.r > vertex.r + LATE_ROUNDS * lanes() ? 'Came too late: nobody built on it' : 'Certified, not ordered yet'];
   }
   if (!order) return ['Ordered'];
   const {r, a, vertices} = order, block = roundOf(r)?.contents[a]?.block;

@@ -74,11 +74,12 @@ json_t *json_status(const struct observer *observer, uint32_t seconds)
                             "preblocks", (int)second->preblocks, "bytes", number(second->bytes),
                             "p50_ms", (int)second->p50_ms, "p99_ms", (int)second->p99_ms));
     }
-    return json_pack(
-        "{s:{s:o, s:i, s:o, s:i, s:i}, s:{s:b, s:o, s:o, s:o}, s:o, s:o, s:o}", "network",
-        "committee", json_digest(&network->first.committee.digest), "epoch", (int)committee->epoch,
-        "handover", begin != NULL ? number(begin->last.index) : json_null(), "quorum",
-        (int)committee->quorum, "namespace", ns, "archive", "up", status.is_up, "first",
-        number(status.first), "last", number(status.last), "bytes", number(status.bytes), "members",
-        members(observer), "rollup", rollup(observer), "seconds", list);
+    return json_pack("{s:{s:o, s:i, s:o, s:i, s:i, s:i}, s:{s:b, s:o, s:o, s:o}, s:o, s:o, s:o}",
+                     "network", "committee", json_digest(&network->first.committee.digest), "epoch",
+                     (int)committee->epoch, "handover",
+                     begin != NULL ? number(begin->last.index) : json_null(), "quorum",
+                     (int)committee->quorum, "lanes", (int)committee_file_lanes(&network->newest),
+                     "namespace", ns, "archive", "up", status.is_up, "first", number(status.first),
+                     "last", number(status.last), "bytes", number(status.bytes), "members",
+                     members(observer), "rollup", rollup(observer), "seconds", list);
 }
