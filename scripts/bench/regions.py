@@ -82,7 +82,7 @@ def outcome(args: argparse.Namespace, world: World, _live: range) -> Figures:
 MEASURES = {"commit": commit, "outcome": outcome}
 
 
-def run(args: argparse.Namespace, directory: pathlib.Path, build: pathlib.Path, measure: str) -> Figures:
+def run(args: argparse.Namespace, directory: pathlib.Path, build: pathlib.Path, measure: str, lanes: int) -> Figures:
     live = range(1, args.nodes - args.down + 1)
     with contextlib.ExitStack() as stack:
         network = WideArea(args.build / "tests/bench/relay", args.delays, args.mbit, args.loss)
@@ -90,6 +90,7 @@ def run(args: argparse.Namespace, directory: pathlib.Path, build: pathlib.Path, 
         folder = pathlib.Path(tempfile.mkdtemp(dir=directory))
         world = stack.enter_context(contextlib.closing(World(folder, build, network, args.nodes)))
         world.start_all("--init", "--congestion", args.congestion, *args.node_args.split())
+        world.set_lanes(lanes)
         world.kill9(*range(live.stop, args.nodes + 1))
         figures = MEASURES[measure](args, world, live)
         late = network.lateness()["p99_ms"]
@@ -116,7 +117,7 @@ def bench(args: argparse.Namespace, directory: pathlib.Path, _clusters: list[Wor
     for measure in [args.measure] if args.measure else MEASURES:
         runs: dict[str, list[Figures]] = {name: [] for name in builds}
         for name in list(builds) * args.runs:
-            runs[name].append(run(args, directory, builds[name], measure))
+            runs[name].append(run(args, directory, builds[name], measure, args.lanes if name == "this build" else 1))
             step(f"{measure}, {name}: {line(runs[name][-1])}")
         summary += [f"{measure}, {name}: {line(medians(runs[name]))}" for name in builds]
         if args.against:
@@ -138,6 +139,7 @@ def options(parser: argparse.ArgumentParser) -> None:
     parser.add_argument("--nodes", type=int, default=7, choices=range(4, 51), metavar="4..50")
     parser.add_argument("--regions", type=regions, default=REGIONS, metavar="NAME,...",
                         help=f"the members take them in turn; default: {', '.join(REGIONS)}")
+    parser.add_argument("--lanes", type=int, default=1, choices=range(1, 5), help="of this build; the other has one")
     parser.add_argument("--down", type=int, default=0, help="kills so many of the last members before the load")
     parser.add_argument("--loss", type=float, default=0, metavar="PERCENT", help="of the packets between members")
     parser.add_argument("--mbit", type=int, default=1000, help="of each member's link")

@@ -58,6 +58,7 @@ cluster_tests = {
   'cluster_gaps': ['epochs/gaps.py', 'cluster release waits', 1200, libdsn_probe],
   'cluster_handovers': ['epochs/handovers.py', 'cluster plain', 800],
   'cluster_history': ['epochs/history.py', 'full plain', 800],
+  'cluster_lanes': ['epochs/lanes.py', 'cluster plain', 800],
   'cluster_large_headers': ['epochs/large_headers.py', 'full release', 800],
   'cluster_moves': ['epochs/moves.py', 'cluster', 400],
   'cluster_operations': ['epochs/operations.py', 'full release', 800],

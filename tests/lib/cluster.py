@@ -4,6 +4,7 @@ import json
 import os
 import pathlib
 import signal
+import shutil
 import subprocess
 import time
 
@@ -82,6 +83,24 @@ class Cluster(Nodes):
     def start_all(self, *flags):
         for n in range(1, self.count + 1):
             self.start(n, *flags)
+        self.wait_ready()
+
+    def set_lanes(self, lanes):
+        """Ends the first epoch, unless one lane is wanted."""
+        if lanes == 1:
+            return
+        members, motion = range(1, self.count + 1), self.new_file("motion", "")
+        committee = shutil.copy(self.committee, self.new_file("operator", ".json"))
+
+        def operate(word, *flags):
+            self.run_until(lambda done: done.returncode == 0,
+                           self.tool("dsn"), "committee", word, "--committee", committee, *flags)
+
+        operate("next", "--lanes", lanes, "--output", motion)
+        for n in members:
+            operate("sign", motion, "--offline-key", self.home(n) / "offline-key")
+        operate("submit", motion)
+        until(lambda: all(self.status(n).get("lanes") == lanes for n in members), 60, f"all have {lanes} lanes")
         self.wait_ready()
 
     def get(self, n, path):

@@ -46,6 +46,7 @@ class Fire:
         clusters.append(self.cluster)
         self.cluster.make_committee()
         self.cluster.start_all("--init")
+        self.cluster.set_lanes(args.lanes)
         self.audit = Audit(self.cluster)
         self.load = Load(self.cluster, "60ms" if self.short else "20ms")
         for n in ALL:

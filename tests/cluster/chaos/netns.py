@@ -56,6 +56,7 @@ def full(fire, args):
 
 def extend(parser):
     parser.add_argument("--short", action="store_true", help="what the test command has, within a minute")
+    parser.add_argument("--lanes", type=int, default=1, choices=range(1, 5), help="of the DAG")
     parser.add_argument("--seed", type=int, help="of what is drawn; default: any")
     parser.add_argument("--kills", type=int, default=200, help="times kill -9")
     parser.add_argument("--stop", type=int, default=60, help="seconds of SIGSTOP")

@@ -46,6 +46,7 @@ def test(args, directory, clusters):
     clusters.append(cluster)
     cluster.make_committee()
     cluster.start_all("--init")
+    cluster.set_lanes(args.lanes)
     listener = cluster.verify(1, 2, 3)
     load = Loaded(cluster)
     for number in range(args.rounds):
@@ -66,6 +67,7 @@ def test(args, directory, clusters):
 
 def flags(parser):
     parser.add_argument("--rounds", type=int, default=4, help="power losses")
+    parser.add_argument("--lanes", type=int, default=1, choices=range(1, 5), help="of the DAG")
     parser.add_argument("--seed", type=int, help="of what is lost (drawn)")
 
 

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 #include "common/membership/membership.h"
+#include "tests/system/programs/limits.h"
 #include "tests/system/world/checkers/checkers.h"
 #include "tests/system/world/steps.h"
 
@@ -145,10 +146,16 @@ static void change_own_entry(struct machine *machine, const char *words)
 void operator_hand_over(const struct step *step)
 {
     const uint64_t rule = step_value(step, "commit_rule"), mib = step_value(step, "header_mib");
+    /* The DAG must keep two rounds of each lane. */
+    const uint64_t lanes =
+        u64_min(u64_min(step_value(step, "lanes"), LANES_MAX), limits_gc_depth / 2);
+    const char *flags = text(" --lanes %" PRIu64, lanes);
 
-    change_by_quorum(text(" --header-bytes %" PRIu64 "%s%s", u64_min(mib, 8) * MIB,
-                          rule > 0 ? " --commit-rule " : "",
-                          rule > 0 ? commit_rule_names[(rule - 1) % COMMIT_RULES] : ""));
+    if (lanes > 1)
+        flags = text("%s --commit-rule " LANES_COMMIT_RULE, flags);
+    else if (rule > 0)
+        flags = text(" --lanes 1 --commit-rule %s", commit_rule_names[(rule - 1) % COMMIT_RULES]);
+    change_by_quorum(text(" --header-bytes %" PRIu64 "%s", u64_min(mib, 8) * MIB, flags));
 }
 
 /* The quota `held` applies to the new namespaces, and `daily` to all. */

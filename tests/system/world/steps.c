@@ -6,6 +6,7 @@
 #define NAMESPACE MAYBE("namespace", 0, 31, 30)
 #define LIMITS    MAYBE("count", 1, 200, 40), MAYBE("kib", 64, 16384, 60)
 #define BUSY      NAMESPACE, MAYBE("percent", 0, 100, 50), MAYBE("busy_bytes", 16, 60000, 80)
+#define HANDOVER  MAYBE("commit_rule", 1, 4, 60), MAYBE("header_mib", 2, 8, 80)
 #define QUOTAS    MAYBE("held_kib", 64, 4096, 60), MAYBE("daily_mib", 1024, 65536, 80)
 
 /* clang-format off */
@@ -25,6 +26,7 @@ const struct step_kind step_kinds[] = {
     {"first_rollup", STEP_SETTING, 50, setting_first_rollup,
      {MAYBE("lag_ms", 100, 10000, 20), MAYBE("unaware", 1, 15, 60), MAYBE("backlog_levels", 2, 30, 60)}},
 
+    {"handover", STEP_OPENING, 35, operator_hand_over, {HANDOVER, MAYBE("lanes", 2, 4, 0)}},
     {"namespaces", STEP_OPENING, 60, operator_add_namespaces, {AT_LEAST("more", 1, 33), QUOTAS}},
     {"traffic", STEP_OPENING, 90, clients_set_traffic,
      {MAYBE("every_ms", 15, 500, 0), AT_LEAST("bytes", 16, 20000), BUSY}},
@@ -54,7 +56,7 @@ const struct step_kind step_kinds[] = {
      {AFTER, MEMBER, AT_LEAST("ms", 10, 20000), MAYBE("behind", 1, 1, 50), LASTS}},
 
     {"namespaces", STEP_BLOCKING, 4, operator_add_namespaces, {AT_LEAST("more", 1, 33), QUOTAS}},
-    {"handover", STEP_BLOCKING, 5, operator_hand_over, {MAYBE("commit_rule", 1, 4, 60), MAYBE("header_mib", 2, 8, 80)}},
+    {"handover", STEP_BLOCKING, 8, operator_hand_over, {HANDOVER, MAYBE("lanes", 1, 4, 40)}},
     {"rekey", STEP_BLOCKING, 5, operator_rekey, {MEMBER}},
     {"move_ports", STEP_BLOCKING, 3, operator_move_ports, {MEMBER}},
     {"move_machine", STEP_BLOCKING, 3, operator_move_machine, {MEMBER}},

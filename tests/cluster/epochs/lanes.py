@@ -1,0 +1,87 @@
+#!/usr/bin/env python3
+"""Handovers change the number of lanes under load. Members restart and rejoin, and readers verify the stream."""
+
+import json
+import pathlib
+import shutil
+import sys
+
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[3]))
+from tests.lib.harness import check, check_delivered, check_dense, check_same, main, step, until
+from tests.lib.living import LivingCluster
+from tests.lib.observer import Observer
+
+ALL = (1, 2, 3, 4)
+
+
+def refuse(cluster, expected, *flags):
+    said = cluster.operate("next", *flags, "--output", cluster.new_file("motion", ""), code=2)
+    check(expected in said, said)
+
+
+def refuse_first_file(cluster):
+    edited = cluster.new_file("committee", ".json")
+    edited.write_text(json.dumps(json.loads(cluster.committee.read_text()) | {"commit_rule": "all-anchors", "lanes": 2}))
+    said = cluster.run(*cluster.node_arguments(1, "--init", "--committee", edited), code=2).stderr
+    check("lanes" in said and "dsn committee next" in said, said)
+
+
+def check_parents(cluster, lanes):
+    until(lambda: cluster.value(1, "anchor_round") > 3 * lanes, 60, "some rounds of each lane")
+    vertices = json.loads(cluster.fetch(1, "/dag?from=1"))["vertices"]
+    rounds = {vertex["digest"]: vertex["round"] for vertex in vertices}
+    distances = {vertex["round"] - rounds[parent] for vertex in vertices for parent in vertex["parents"]
+                 if parent in rounds}
+    check(distances == {lanes} and cluster.value(1, "lanes") == lanes, f"parents are {distances} rounds below")
+
+
+def check_observer(cluster, observer, lanes):
+    def shows_parents():
+        preblock = observer.get(f"/v1/preblocks/{observer.last()}")
+        return preblock["epoch"] == cluster.epoch and any(vertex["parents"] for vertex in preblock["vertices"])
+
+    until(lambda: observer.get("/v1/status")["network"]["lanes"] == lanes, 60, "the observer knows the lanes")
+    until(shows_parents, 60, "the observer finds a parent")
+
+
+def test(args, directory, clusters):
+    cluster = LivingCluster(directory, args.build, count=4)
+    clusters.append(cluster)
+    cluster.make_committee()
+    refuse_first_file(cluster)
+    cluster.start_all("--init")
+    refuse(cluster, "--lanes: expected 1 to 4", "--lanes", 5)
+    refuse(cluster, "need the commit rule all-anchors", "--lanes", 2, "--commit-rule", "bullshark")
+    listener = cluster.verify(2)
+    observer = Observer(cluster, "observer").start()
+    load = cluster.submit([1, 2], "load", "--interval", "20ms")
+
+    cluster.change("--lanes", 4)
+    check_parents(cluster, 4)
+    check_observer(cluster, observer, 4)
+    refuse(cluster, "need the commit rule all-anchors", "--commit-rule", "shoal")
+    cluster.kill9(3)
+    cluster.start(3)
+    cluster.wait_ready([3])
+    cluster.kill9(4)
+    shutil.rmtree(cluster.data(4))
+    cluster.start(4, "--rejoin")
+    cluster.wait_complete(4)
+    step("four lanes, with a restart and a rejoin")
+
+    for lanes in 3, 1:
+        cluster.change("--lanes", lanes)
+        check_parents(cluster, lanes)
+    promises = load.stop() + cluster.submit([4], "last", "--count", 1).finish()
+    rejoined = cluster.verify(4, flags=("--certified",))
+    for reader in listener, rejoined:
+        reader.reach(promises[-1].index, 120)
+    check_same(rejoined.digests, listener.digests, "after a rejoin")
+    items = listener.stop()
+    check_dense(items)
+    check_delivered(items, promises)
+    step(f"{len(promises)} promises kept in {len(items)} pre-blocks")
+
+
+if __name__ == "__main__":
+    main(__doc__, test)
