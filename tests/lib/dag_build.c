@@ -36,8 +36,9 @@ void test_header_make(struct header *ret_header,
     }
     for (uint32_t a = 0; a < committee->count; a++) {
         struct digest *parent = &header->parents[header->parents_count];
-        const struct dag_vertex *vertex = dag_get(dag, round - 1, (authority_t)a);
-        if (round == 1) {
+        const struct dag_vertex *vertex =
+            dag_get(dag, dag_parents_round(dag, round), (authority_t)a);
+        if (dag_parents_round(dag, round) == 0) {
             committee_genesis(parent, committee, (authority_t)a);
             header->parents_count++;
         } else if (vertex != NULL && authority_set_has(parents, (authority_t)a)) {
@@ -53,7 +54,7 @@ const struct dag_vertex *test_insert(struct dag *dag,
                                      authority_t author,
                                      uint32_t payload)
 {
-    struct authority_set all = dag_round_authors(dag, round - 1);
+    struct authority_set all = dag_round_authors(dag, dag_parents_round(dag, round));
     struct header header;
     struct digest digest;
 

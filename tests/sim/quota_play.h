@@ -235,7 +235,9 @@ static inline void run(uint64_t seconds)
 
         world_run(&world, world.now_us + TURN_US);
         if (world.nodes[0].up) core_get_status(world.nodes[0].core, &status);
-        if (play.attack != NULL && status.round > u64_max(play.round, sim_options_lanes(&world.options))) play.attack(status.round);
+        if (play.attack != NULL &&
+            status.round > u64_max(play.round, sim_options_lanes(&world.options)))
+            play.attack(status.round);
         play.round = u64_max(play.round, status.round);
         watch_votes();
         if (world.now_us % CLIENT_US != 0 || play.is_idle) continue;

@@ -234,6 +234,30 @@ static void a_round_waits_for_what_was_ordered_below_it(void **state)
     close_node(&node);
 }
 
+/* With two lanes, vertex 1.3 is two rounds below the round that needs it. */
+static void a_round_waits_for_what_was_ordered_in_its_lane(void **state)
+{
+    const struct run *run = *state;
+    struct commit_decision decision;
+    struct ordering_record record;
+    struct run node;
+
+    assert_int_equal(replay(&node, run, 0, 0), OK);
+    dag_set_lanes(node.dag, 2);
+    assert_int_equal(orderer_replay(node.orderer, node.dag, run->records[0]), OK);
+    for (authority_t a = 0; a < 3; a++)
+        (void)test_insert(node.dag, 1, a, 1);
+    test_insert_rounds(node.dag, 2, 6, 1);
+    assert_true(orderer_decide(node.orderer, &decision, node.dag));
+    orderer_order(node.orderer, &record, node.dag, &decision);
+    assert_false(orderer_decide(node.orderer, &decision, node.dag));
+    (void)test_insert(node.dag, 1, 3, 1);
+    assert_true(orderer_decide(node.orderer, &decision, node.dag));
+    assert_int_equal(decision.round, 3);
+    dag_check(node.dag);
+    close_node(&node);
+}
+
 /* Only member 3 references its own vertices, until `finder` does in the last round of the chain. That slot orders the
  * chain down to the floor of its round, wherever in the round it stands. */
 static void order_a_late_chain(const struct run *run, authority_t finder)
@@ -296,6 +320,7 @@ int main(void)
         cmocka_unit_test(another_committees_records_are_refused),
         cmocka_unit_test(other_exclusions_are_noticed_at_the_end),
         cmocka_unit_test(a_round_waits_for_what_was_ordered_below_it),
+        cmocka_unit_test(a_round_waits_for_what_was_ordered_in_its_lane),
         cmocka_unit_test(all_slots_of_a_round_have_one_floor),
         cmocka_unit_test(sizes_are_known),
     };
