@@ -98,6 +98,7 @@ nav:
       - docs/spec/batches.md
       - docs/spec/certification.md
       - docs/spec/ordering.md
+      - docs/spec/lanes.md
       - docs/spec/recovery.md
       - docs/spec/epochs.md
       - docs/spec/verification.md
