@@ -7,6 +7,8 @@
 #ifndef COMMON_CONGESTION_H
 #define COMMON_CONGESTION_H
 
+#include <stdbool.h>
+
 /* A link is near when its shortest round trip is below this. */
 #define CONGESTION_NEAR_RTT_US 1000u
 
@@ -15,5 +17,12 @@ void congestion_begin(int fd);
 
 /* Once it is connected: the system's, unless the link is known to be near. */
 void congestion_settle(int fd);
+
+/* Every 10 s, BBR sends only four packets in a round trip for a while, to measure an empty path. Between continents that
+ * holds batches up for half a second. A link that sends less than the path carries builds no queue, so it needs no such
+ * measurement, and restarting BBR postpones the next. Call this every CONGESTION_REFRESH_US. It leaves a link alone that is
+ * saturated, is recovering from a loss, or has another algorithm. Returns whether it restarted BBR. */
+#define CONGESTION_REFRESH_US 3000000u
+bool congestion_refresh(int fd);
 
 #endif

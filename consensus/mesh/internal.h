@@ -88,6 +88,7 @@ struct mesh_connection {
     struct event *rest_event;  /* reads again when there is a budget */
     bool write_armed;
     uint64_t deadline_us;  /* to be up */
+    uint64_t refresh_us;   /* when congestion_refresh is next called */
     uint32_t silent_ticks; /* since its last byte */
 
     uint64_t nonce;

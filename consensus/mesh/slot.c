@@ -252,8 +252,15 @@ static void tick_current(struct mesh_slot *slot, uint64_t now_us)
     }
 }
 
+static void refresh_congestion(struct mesh_connection *connection, uint64_t now_us)
+{
+    if (now_us >= connection->refresh_us && congestion_refresh(connection->stream.fd))
+        connection->refresh_us = now_us + CONGESTION_REFRESH_US;
+}
+
 void mesh_slot_tick(struct mesh_slot *slot, uint64_t now_us)
 {
+    if (slot->current != NULL) refresh_congestion(slot->current, now_us);
     if (slot->current != NULL) tick_current(slot, now_us);
     if (slot->rival != NULL) tick_rival(slot, now_us);
     if (slot->dialling != NULL && now_us > slot->dialling->deadline_us) {

@@ -39,23 +39,65 @@ static int begun_socket(void)
     return fd;
 }
 
-static void both_ends_begin_without_timers(void **state)
+static void connect_pair(int *ret_dialling, int *ret_accepted)
 {
     struct sockaddr_in address = {.sin_family = AF_INET, .sin_addr = {htonl(INADDR_LOOPBACK)}};
     socklen_t len = sizeof address;
     const int listener = begun_socket(), dialling = begun_socket();
 
-    (void)state;
     assert_int_equal(bind(listener, (struct sockaddr *)&address, len), 0);
     assert_int_equal(listen(listener, 1), 0);
     assert_int_equal(getsockname(listener, (struct sockaddr *)&address, &len), 0);
     assert_int_equal(connect(dialling, (struct sockaddr *)&address, len), 0);
-    const int accepted = accept(listener, NULL, NULL);
+    *ret_dialling = dialling;
+    *ret_accepted = accept(listener, NULL, NULL);
+    close(listener);
+}
+
+static void both_ends_begin_without_timers(void **state)
+{
+    int dialling, accepted;
+
+    (void)state;
+    connect_pair(&dialling, &accepted);
     assert_true(has_if_default_is_bbr(dialling, "reno"));
     assert_true(has_if_default_is_bbr(accepted, "reno"));
     close(accepted);
     close(dialling);
-    close(listener);
+}
+
+static void exchange_bytes(int one, int other)
+{
+    char byte = 0;
+
+    for (int i = 0; i < 20; i++) {
+        assert_int_equal(send(i % 2 == 0 ? one : other, &byte, 1, 0), 1);
+        assert_int_equal(recv(i % 2 == 0 ? other : one, &byte, 1, 0), 1);
+    }
+}
+
+/* On a system without BBR, nothing is ever restarted. */
+static void only_bbr_on_a_link_with_room_is_restarted(void **state)
+{
+    static const char block[65536];
+    int dialling, accepted;
+
+    (void)state;
+    connect_pair(&dialling, &accepted);
+    assert_int_equal(setsockopt(dialling, IPPROTO_TCP, TCP_CONGESTION, "reno", 5), 0);
+    exchange_bytes(dialling, accepted);
+    assert_false(congestion_refresh(dialling));
+    assert_true(has(dialling, "reno"));
+
+    const bool is_bbr = setsockopt(dialling, IPPROTO_TCP, TCP_CONGESTION, "bbr", 4) == 0;
+    exchange_bytes(dialling, accepted);
+    assert_int_equal(congestion_refresh(dialling), is_bbr);
+    assert_int_equal(has(dialling, "bbr"), is_bbr);
+    while (send(dialling, block, sizeof block, MSG_DONTWAIT) > 0) {
+    }
+    assert_false(congestion_refresh(dialling));
+    close(accepted);
+    close(dialling);
 }
 
 static void a_link_that_is_not_known_to_be_near_gets_bbr(void **state)
@@ -72,6 +114,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(both_ends_begin_without_timers),
+        cmocka_unit_test(only_bbr_on_a_link_with_room_is_restarted),
         cmocka_unit_test(a_link_that_is_not_known_to_be_near_gets_bbr),
     };
 
