@@ -71,7 +71,7 @@ void sequencer_check(struct sequencer *sequencer,
                      held_done *done,
                      void *context);
 
-uint32_t sequencer_open_checks(const struct sequencer *sequencer);
+struct overload_view sequencer_load(const struct sequencer *sequencer);
 
 /* A transaction that its check neither refused nor found, to consensus. SUBMITTED_DOWN when what is ordered now cannot reach this
  * rollup any more, SUBMITTED_BUSY under backpressure and after CHECK_BUSY. */

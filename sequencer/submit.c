@@ -101,9 +101,20 @@ void sequencer_check(struct sequencer *sequencer,
     held_check(sequencer->held, transaction, done, context);
 }
 
-uint32_t sequencer_open_checks(const struct sequencer *sequencer)
+/* A wrapped kernel has no outcomes, and sequencer_refuse_for_guest limits its backlog. */
+struct overload_view sequencer_load(const struct sequencer *sequencer)
 {
-    return held_open_checks(sequencer->held);
+    struct overload_view view = {.now_us = clock_now_us(),
+                                 .open_checks = held_open_checks(sequencer->held),
+                                 .admitted = sequencer->checks[CHECK_ADMITTED]};
+
+    if (ahead_features(sequencer->ahead) == NULL) return view;
+    view.in_flight = in_flight_count(ahead_in_flight(sequencer->ahead));
+    view.executed = ahead_executed(sequencer->ahead);
+    view.executed_age_us = chain_age_us(sequencer->chain, view.executed);
+    if (!ahead_waits_for_l1(sequencer->ahead))
+        view.next_wait_us = chain_age_us(sequencer->chain, view.executed + 1);
+    return view;
 }
 
 struct checked_submission {

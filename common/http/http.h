@@ -24,6 +24,7 @@ struct http_request {
     const char *method; /* "GET" also for HEAD */
     const char *path;   /* decoded, without the query */
     struct bytes body;
+    uint64_t arrived_us;       /* clock_now_us when it was read; only with `base` */
     bool is_local;             /* from this machine, in this machine's name */
     char tag[20];              /* of the reply, for a handler to set: its ETag, with the quotes */
     struct exchange *exchange; /* the server's */

@@ -10,6 +10,7 @@
 #include <stdlib.h>
 #include <sys/resource.h>
 
+#include "common/clock.h"
 #include "common/http/exchange.h"
 #include "common/http/forwarded.h"
 #include "common/mailbox.h"
@@ -361,6 +362,7 @@ static enum MHD_Result end_request(struct exchange *exchange)
     if (exchange->response != NULL) return send_reply(exchange);
     if (exchange->stage == EXCHANGE_READ) {
         exchange->stage = EXCHANGE_HANDED_OVER;
+        exchange->request.arrived_us = clock_now_us();
         poller_suspend(server->poller, &exchange->suspension, exchange->connection);
         CHECK(mailbox_post(server->requests, exchange));
         return MHD_YES;

@@ -26,6 +26,11 @@ void turns_remove(struct turns *turns, struct turn *turn)
     turns->count--;
 }
 
+struct turn *turns_first(const struct turns *turns, uint32_t client)
+{
+    return TAILQ_FIRST(&turns->lanes[client % TURNS_LANES]);
+}
+
 struct turn *turns_take(struct turns *turns)
 {
     struct turn *turn = NULL;

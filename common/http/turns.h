@@ -28,6 +28,9 @@ void turns_free(struct turns *turns); /* drops the jobs without touching them; N
 /* No job runs while this returns false. It is asked again each millisecond. */
 void turns_run_only_if(struct turns *turns, bool (*may_run)(void *context));
 
+/* The oldest job in the lane of this client; NULL if there is none. */
+struct turn *turns_first(const struct turns *turns, uint32_t client);
+
 /* Takes out the job whose turn it is; NULL if there is none. */
 struct turn *turns_take(struct turns *turns);
 

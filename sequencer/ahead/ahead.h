@@ -58,6 +58,10 @@ const struct durable *ahead_state(const struct ahead *ahead, const char **ret_re
 /* True if a state is served that has this pre-block, and every forced item that is known. */
 bool ahead_has_applied(const struct ahead *ahead, uint64_t index);
 
+/* These need a served state: its last pre-block, and optimistic_waits_for_l1. */
+uint64_t ahead_executed(const struct ahead *ahead);
+bool ahead_waits_for_l1(const struct ahead *ahead);
+
 /* NULL while no state is served, or if its kernel reports no outcomes. Otherwise the view has a store. */
 const struct outcome_features *ahead_features(const struct ahead *ahead);
 struct outcomes_view ahead_outcomes(const struct ahead *ahead);

@@ -514,6 +514,21 @@ const struct guest *optimistic_guest(const struct optimistic *optimistic)
     return &optimistic->guest;
 }
 
+bool optimistic_waits_for_l1(const struct optimistic *optimistic)
+{
+    const struct rollup_view *rollup = optimistic->options.rollup;
+
+    if (optimistic->border > 0) return true;
+    for (uint32_t i = 0; i < optimistic->count; i++) {
+        const struct preblock *header = &optimistic->queue[i].preblock->header;
+
+        if (header->index <= optimistic->applied) continue;
+        return (rollup != NULL && rollup_view_is_early(rollup, header->timestamp)) ||
+               (optimistic->base != NULL && header->delayed > optimistic_log(optimistic).items);
+    }
+    return false;
+}
+
 bool optimistic_is_in_kernel(const struct optimistic *optimistic)
 {
     return is_wrapped(optimistic) ? optimistic->in_level : optimistic->stepper.job != NULL;

@@ -95,6 +95,9 @@ bool optimistic_has_view(const struct optimistic *optimistic);
 /* All zeros unless the kernel is wrapped. */
 const struct guest *optimistic_guest(const struct optimistic *optimistic);
 
+/* The pre-block after the view needs a kernel, bridge items or a time that L1 has not shown yet. */
+bool optimistic_waits_for_l1(const struct optimistic *optimistic);
+
 /* The kernel runs, or a guest waits for its code or for a preimage. */
 bool optimistic_is_in_kernel(const struct optimistic *optimistic);
 

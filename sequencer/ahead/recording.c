@@ -206,6 +206,16 @@ bool ahead_has_applied(const struct ahead *ahead, uint64_t index)
            !optimistic_is_redoing(ahead->optimistic);
 }
 
+uint64_t ahead_executed(const struct ahead *ahead)
+{
+    return optimistic_index(ahead->optimistic);
+}
+
+bool ahead_waits_for_l1(const struct ahead *ahead)
+{
+    return optimistic_waits_for_l1(ahead->optimistic);
+}
+
 void ahead_announce(struct ahead *ahead)
 {
     const struct marks_point *verified = &ahead->finality.verified;

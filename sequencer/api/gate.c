@@ -1,16 +1,6 @@
 /* What every request passes first: it must be meant for this chain, and its answer must not come from a stale state. */
-#include <stdlib.h>
-
+#include "sequencer/api/json_rpc.h"
 #include "sequencer/api/octez.h"
-
-/* The admission check does not know clients. So only enough checks are open to keep the threads busy, and further submissions
- * wait here, where clients take turns. */
-#define OPEN_CHECKS_MAX 512u
-
-struct queued {
-    struct turn turn; /* first */
-    struct http_request *request;
-};
 
 static bool is_for_other_chain(const struct http_api *api, const struct http_request *request)
 {
@@ -34,42 +24,45 @@ static bool may_submit(const struct http_request *request)
     return is_submission(request) || strcmp(request->path, "/") == 0;
 }
 
-static bool has_place_for_check(void *context)
+static struct overload_view view_load(void *context)
 {
-    return sequencer_open_checks(((const struct http_api *)context)->sequencer) < OPEN_CHECKS_MAX;
+    const struct http_api *api = context;
+    struct overload_view view = sequencer_load(api->sequencer);
+
+    view.queries = api->queries;
+    return view;
 }
 
-static void on_turn(void *context, struct turn *turn)
+static void on_verdict(void *context,
+                       struct http_request *request,
+                       enum submissions_verdict verdict)
 {
-    (void)context;
-    http_handle(((struct queued *)turn)->request);
-    free(turn);
+    struct http_api *api = context;
+
+    if (verdict == SUBMISSIONS_TAKEN) {
+        http_handle(request);
+    } else if (verdict == SUBMISSIONS_STOPPING) {
+        submission_fail(request, SUBMITTED_DOWN, "the sequencer is stopping");
+    } else if (is_submission(request)) {
+        api->overload_refusals++;
+        http_fail_busy(request, SUBMISSIONS_OVERLOAD_TEXT, SUBMISSIONS_RETRY_MS);
+    } else {
+        json_rpc_handle(api->rpc, request, &api->overload_refusals);
+    }
 }
 
 static void pass(struct http_api *api, struct http_request *request)
 {
-    if (!may_submit(request)) {
+    if (may_submit(request))
+        submissions_add(api->submissions, request, http_client_number(request));
+    else
         http_handle(request);
-        return;
-    }
-    struct queued *queued = malloc(sizeof *queued);
-    CHECK(queued != NULL);
-    queued->request = request;
-    turns_add(api->submissions, &queued->turn, http_client_number(request));
 }
 
 void api_gate_open(struct http_api *api, struct event_base *base)
 {
-    api->submissions = turns_new(base, on_turn, api);
-    turns_run_only_if(api->submissions, has_place_for_check);
-}
-
-void api_gate_close(struct http_api *api)
-{
-    for (struct turn *turn; (turn = turns_take(api->submissions)) != NULL; free(turn))
-        submission_fail(((struct queued *)turn)->request, SUBMITTED_DOWN,
-                        "the sequencer is stopping");
-    turns_free(api->submissions);
+    api->submissions = submissions_open(&(struct submissions_options){
+        .base = base, .view = view_load, .end = on_verdict, .context = api});
 }
 
 /* Without a state, each route has its own answer. */

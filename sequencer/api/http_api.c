@@ -97,7 +97,7 @@ static void post_rpc(void *context, struct http_request *request)
 {
     struct http_api *api = context;
 
-    json_rpc_handle(api->rpc, request);
+    json_rpc_handle(api->rpc, request, NULL);
 }
 
 /* ---- what the rollup has --------------------------------------------------------------------- */
@@ -432,6 +432,10 @@ static void write_outcomes(FILE *stream,
          "Requests that wait for an outcome or a pre-block."},
         {"waiting_wakeups_total", "counter", (double)waits_asked(api->waits),
          "Times that progress woke one."},
+        {"queued_submissions", "gauge", submissions_count(api->submissions),
+         "Submissions that wait for the admission check."},
+        {"overload_refusals_total", "counter", (double)api->overload_refusals,
+         "Submissions refused because the sequencer was overloaded."},
     };
 
     metrics_write(stream, "dsn_sequencer_", figures, sizeof figures / sizeof figures[0]);
@@ -560,6 +564,7 @@ static void on_progress(void *context)
 
     (void)sequencer_lag_us(api->sequencer); /* notices when a lag begins and ends */
     if (sequencer_is_wrapped(api->sequencer)) guest_levels_note(&api->levels, api->ahead);
+    submissions_note_execution(api->submissions);
     waits_note_progress(api->waits);
     outcome_streams_wake(api->streams);
 }
@@ -621,7 +626,7 @@ void http_api_close(struct http_api *api)
     if (api == NULL) return;
     ahead_watch(api->ahead, NULL, NULL);
     waits_close(api->waits);
-    api_gate_close(api);
+    submissions_close(api->submissions); /* after the waits, which add to it */
     outcome_streams_close(api->streams);
     name_lists_close(api);
     injections_close(api->injections);

@@ -7,6 +7,7 @@
 #include "sequencer/api/http_api.h"
 #include "sequencer/api/injections.h"
 #include "sequencer/api/outcome_streams.h"
+#include "sequencer/api/submissions.h"
 #include "sequencer/api/waits.h"
 #include "sequencer/rows/rows.h"
 
@@ -18,7 +19,8 @@ struct http_api {
     struct json_rpc *rpc;
     struct access_guard *guard;
     struct waits *waits;
-    struct turns *submissions; /* that wait for a place in the admission check */
+    struct submissions *submissions;
+    uint64_t overload_refusals;
     struct outcome_streams *streams;
     struct injections *injections;
     struct guest_levels levels;
@@ -130,7 +132,6 @@ void name_lists_close(struct http_api *api);
 /* gate.c: the server's intercept. */
 bool api_gate(void *context, struct http_request *request);
 void api_gate_open(struct http_api *api, struct event_base *base);
-void api_gate_close(struct http_api *api); /* after the waits */
 
 /* state_routes.c */
 void api_get_state(void *context, struct http_request *request);

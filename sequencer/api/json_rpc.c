@@ -8,6 +8,7 @@
 #include "common/http/http.h"
 #include "common/json_hex.h"
 #include "rollup-kernel/host/host.h"
+#include "sequencer/api/submissions.h"
 
 /* Reads under way at once; each holds a stream of pre-blocks. */
 #define READS_MAX 8u
@@ -49,6 +50,7 @@ struct exchange {
     uint64_t bytes; /* that its reads have got */
     bool batch;
     bool has_appended;
+    uint64_t *refusals; /* of json_rpc_handle */
 };
 
 struct call {
@@ -197,6 +199,9 @@ static void append(struct json_rpc *rpc, struct call *call, const json_t *parame
     } else if (ahead_features(sequencer_ahead(rpc->sequencer)) != NULL &&
                sequencer_lag_us(rpc->sequencer) > SEQUENCER_LAG_US_MAX) {
         call_fail(call, RPC_DOWN, SEQUENCER_LAG_TEXT);
+    } else if (call->exchange->refusals != NULL) {
+        ++*call->exchange->refusals;
+        on_append_busy(call, SUBMISSIONS_OVERLOAD_TEXT, SUBMISSIONS_RETRY_MS);
     } else {
         charge_for_guest(rpc, call->exchange, (struct bytes){transaction, len});
         sequencer_submit(rpc->sequencer, transaction, len, &submission);
@@ -419,7 +424,7 @@ static void dispatch(struct json_rpc *rpc, struct exchange *exchange, const json
     }
 }
 
-void json_rpc_handle(struct json_rpc *rpc, struct http_request *request)
+void json_rpc_handle(struct json_rpc *rpc, struct http_request *request, uint64_t *refusals)
 {
     struct error_line syntax;
     json_t *json = text_json_parse(request->body, JSON_DECODE_ANY, "not JSON: body", &syntax);
@@ -427,7 +432,8 @@ void json_rpc_handle(struct json_rpc *rpc, struct http_request *request)
     size_t count = json_is_array(json) ? json_array_size(json) : 1;
 
     CHECK(exchange != NULL);
-    *exchange = (struct exchange){.request = request, .answers = json_array(), .left = 1};
+    *exchange = (struct exchange){
+        .request = request, .answers = json_array(), .left = 1, .refusals = refusals};
     if (json == NULL || count == 0 || count > JSON_RPC_BATCH_MAX) {
         struct call *call = calloc(1, sizeof *call);
         CHECK(call != NULL);

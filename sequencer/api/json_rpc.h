@@ -36,6 +36,7 @@ struct json_rpc *json_rpc_open(struct event_base *base,
 /* Reads under way end with an error. Before the consensus is closed. NULL is fine. */
 void json_rpc_close(struct json_rpc *rpc);
 
-void json_rpc_handle(struct json_rpc *rpc, struct http_request *request);
+/* Unless `refusals` is NULL, the request's submissions are refused for overload, and counted there. */
+void json_rpc_handle(struct json_rpc *rpc, struct http_request *request, uint64_t *refusals);
 
 #endif

@@ -6,6 +6,7 @@
  *   tracker.h          follows the kernel's runs, and tells whether a call can still run
  *   in_flight.h        the calls that were admitted and have not run, with their fees
  *   trial.h            whether a sender can pay for one more of them
+ *   overload.h         when to refuse submissions, because they would wait too long
  *   committee_clock.h  the time by which the committee will order a call
  *   wakeup_plan.h      when to order a transaction, so that a timer runs */
 #ifndef SEQUENCER_CALLS_CALLS_H
@@ -14,6 +15,7 @@
 #include "sequencer/calls/committee_clock.h"
 #include "sequencer/calls/in_flight.h"
 #include "sequencer/calls/inputs.h"
+#include "sequencer/calls/overload.h"
 #include "sequencer/calls/tracker.h"
 #include "sequencer/calls/wakeup_plan.h"
 

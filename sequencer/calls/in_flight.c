@@ -136,6 +136,11 @@ void in_flight_release(struct in_flight *in_flight)
 
 /* ---- admitting ------------------------------------------------------------------------------- */
 
+uint32_t in_flight_count(const struct in_flight *in_flight)
+{
+    return in_flight->count;
+}
+
 const char *in_flight_obstacle(struct in_flight *in_flight,
                                const struct wallet_call *call,
                                struct local_time now)

@@ -38,6 +38,8 @@ struct in_flight *in_flight_new(void); /* never NULL */
 struct in_flight *in_flight_retain(struct in_flight *in_flight);
 void in_flight_release(struct in_flight *in_flight);
 
+uint32_t in_flight_count(const struct in_flight *in_flight);
+
 /* Why the call must wait; NULL if it need not. Runs no kernel. */
 const char *in_flight_obstacle(struct in_flight *in_flight,
                                const struct wallet_call *call,

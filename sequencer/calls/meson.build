@@ -3,6 +3,7 @@ sequencer_calls_sources = files(
   'in_flight.c',
   'inputs.c',
   'key.c',
+  'overload.c',
   'spent_log.c',
   'tracker.c',
   'trial.c',

@@ -41,6 +41,8 @@ test('sequencer_endpoints', find_program('endpoints.py'),
 test('sequencer_results', find_program('results.py'),
   args: ['--build', meson.project_build_root(), '--slow', sequencer_slow],
   depends: [dsn_sequencer, dsn_rollup, dsn_node, dsn_tool, kernel_outcomes, kernel_calls], suite: 'full', timeout: 900)
+test('sequencer_overload', find_program('overload.py'), args: ['--build', meson.project_build_root()],
+  depends: [dsn_sequencer, dsn_rollup, dsn_node, dsn_tool, kernel_calls], suite: 'full', timeout: 900)
 test('sequencer_absent_holder', find_program('results.py'),
   args: ['--build', meson.project_build_root(), '--slow', sequencer_slow, '--absent-holder'],
   depends: [dsn_sequencer, dsn_rollup, dsn_node, dsn_tool, kernel_outcomes], suite: ['cluster', 'plain', 'waits'], timeout: 600)

@@ -204,6 +204,28 @@ static void test_a_rewind_starts_between_two_preblocks(void **state)
     has_bridge = false;
 }
 
+static void test_a_preblock_without_its_bridge_items_waits_for_l1(void **state)
+{
+    struct preblock header;
+
+    (void)state;
+    has_bridge = true;
+    open_world(CONFIG_MODE_INBOX);
+    struct reader reader = reader_make(chain.preblocks[1].header, PREBLOCK_HEADER_BYTES);
+    struct writer writer = writer_make(chain.preblocks[1].header, PREBLOCK_HEADER_BYTES);
+    preblock_decode(&header, &reader);
+    header.delayed = 1;
+    preblock_encode(&writer, &header);
+    give(1);
+    give(2);
+    assert_false(optimistic_waits_for_l1(optimistic));
+    event_base_dispatch(base);
+    assert_int_equal(optimistic_index(optimistic), 1);
+    assert_true(optimistic_waits_for_l1(optimistic));
+    close_world();
+    has_bridge = false;
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -212,6 +234,7 @@ int main(void)
         cmocka_unit_test(test_a_fallback_to_the_kernel_before_stops_the_machine),
         cmocka_unit_test(test_a_deleted_item_does_not_show_another_rollup),
         cmocka_unit_test(test_a_rewind_starts_between_two_preblocks),
+        cmocka_unit_test(test_a_preblock_without_its_bridge_items_waits_for_l1),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

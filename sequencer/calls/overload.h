@@ -1,0 +1,86 @@
+/* Decides when a sequencer has more submissions than it can check or execute, and which it then refuses
+ * (docs/operate/sequencer.md#overload). Reads no clock.
+ *
+ *   queue, with a lane for each client --> admission check --> committee --> execution
+ *
+ * A submission cannot be refused once a member has it. So the later stages get only as much as they finish soon, and the excess waits
+ * in the queue. The wait for the committee or L1 counts nowhere, because refusals would not shorten it.
+ *
+ * As in CoDel (RFC 8289), only a standing backlog is overload: its oldest item is late whenever the stage makes progress, for a whole
+ * interval, and is not less late at the end of it. A burst ends sooner, and the backlog behind one slow kernel run shrinks. */
+#ifndef SEQUENCER_CALLS_OVERLOAD_H
+#define SEQUENCER_CALLS_OVERLOAD_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+/* These divide the second in which a call should have its outcome. A submission waits for at most their sum before overload is
+ * noticed, and then for at most the first. The other half of the second is the committee's. */
+#define OVERLOAD_LATE_US     100000u
+#define OVERLOAD_INTERVAL_US 400000u
+
+/* For so long after overload, one late item continues it. This exceeds the time in which a committee across continents commits,
+ * because execution shows only then what was taken. */
+#define OVERLOAD_MEMORY_US 2000000u
+
+/* So many submissions at once are never overload. It is also the number of open checks, which keeps 16 threads busy. */
+#define OVERLOAD_BURST 64u
+
+/* What a stage or a lane remembers. Zeros at first. */
+struct backlog {
+    bool is_late;
+    uint64_t since_us;      /* start of the present interval, */
+    uint64_t first_wait_us; /* and the wait at that time */
+    uint64_t until_us;      /* it is overloaded before this time */
+};
+
+/* An item has left. `wait_us` is that of the oldest one that remains; 0: there is none. */
+void backlog_note(struct backlog *backlog, uint64_t wait_us, uint64_t now_us);
+
+/* The sequencer's work at one moment. */
+struct overload_view {
+    uint64_t now_us;
+    uint32_t open_checks;
+    uint32_t queries;   /* dry runs and statuses, which share the threads of the checks */
+    uint32_t in_flight; /* calls that are admitted and not executed */
+    uint64_t admitted;  /* since the start */
+    uint64_t executed;  /* index of the last executed pre-block */
+    uint64_t executed_age_us;
+    uint64_t next_wait_us; /* of the pre-block after it; 0: it has not come, or waits for L1 */
+};
+
+/* Zeros at first. While execution is overloaded, calls are admitted at the pace at which it has recently finished them. */
+struct overload {
+    struct backlog execution;
+    uint64_t executed;
+    uint64_t executed_us;
+
+    /* The present measurement. */
+    uint64_t measured_since_us;
+    uint64_t finished_before;
+    uint64_t busy_us;
+    bool has_delayed; /* a submission, because of execution */
+
+    uint64_t call_us; /* execution's time for one call, in the last measurement */
+    uint64_t admitted;
+    uint64_t booked_until_us; /* by the calls admitted so far, at that pace */
+};
+
+/* Call it whenever a pre-block was executed, and at each L1 head. */
+void overload_note_execution(struct overload *overload, const struct overload_view *view);
+
+/* Whether the next submission may leave the queue. */
+bool overload_may_check(struct overload *overload, const struct overload_view *view);
+
+struct overload_submission {
+    const struct backlog *lane;
+    uint64_t wait_us;
+    uint32_t queued; /* in all lanes, with this one */
+};
+
+/* For the oldest submission of a lane. One that is not late is never refused, so refusals end as soon as the load falls. */
+bool overload_refuses(const struct overload *overload,
+                      const struct overload_view *view,
+                      struct overload_submission submission);
+
+#endif
