@@ -44,7 +44,7 @@ static void end(struct submissions *submissions,
     const struct turn *oldest =
         verdict == SUBMISSIONS_REFUSED ? turn : turns_first(submissions->turns, turn->lane);
 
-    backlog_note(&submissions->lanes[turn->lane], wait_us_of(oldest, now_us), now_us);
+    overload_note_lane(&submissions->lanes[turn->lane], wait_us_of(oldest, now_us), now_us);
     submissions->count--;
     submissions->options.end(submissions->options.context, ((struct queued *)turn)->request,
                              verdict);

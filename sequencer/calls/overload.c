@@ -7,19 +7,33 @@ static bool is_overloaded(const struct backlog *backlog, uint64_t now_us)
     return now_us < backlog->until_us;
 }
 
-void backlog_note(struct backlog *backlog, uint64_t wait_us, uint64_t now_us)
+struct limits {
+    uint64_t late_us;
+    uint64_t memory_us;
+};
+
+static const struct limits lane_limits = {OVERLOAD_LATE_US, OVERLOAD_INTERVAL_US};
+static const struct limits execution_limits = {OVERLOAD_EXECUTION_LATE_US,
+                                               OVERLOAD_EXECUTION_MEMORY_US};
+
+static void note(struct backlog *backlog, struct limits limits, uint64_t wait_us, uint64_t now_us)
 {
     const bool was_late = backlog->is_late;
 
-    backlog->is_late = wait_us > OVERLOAD_LATE_US;
+    backlog->is_late = wait_us > limits.late_us;
     if (!backlog->is_late) return;
     const bool is_interval_over = was_late && now_us - backlog->since_us >= OVERLOAD_INTERVAL_US;
     if (is_overloaded(backlog, now_us) || (is_interval_over && wait_us >= backlog->first_wait_us))
-        backlog->until_us = now_us + OVERLOAD_MEMORY_US;
+        backlog->until_us = now_us + limits.memory_us;
     if (!was_late || is_interval_over) {
         backlog->since_us = now_us;
         backlog->first_wait_us = wait_us;
     }
+}
+
+void overload_note_lane(struct backlog *lane, uint64_t wait_us, uint64_t now_us)
+{
+    note(lane, lane_limits, wait_us, now_us);
 }
 
 /* Pacing removes the backlog, so it has to continue for as long as it delays submissions. */
@@ -30,7 +44,7 @@ static void end_measurement(struct overload *overload, const struct overload_vie
     if (finished > overload->finished_before)
         overload->call_us = overload->busy_us / (finished - overload->finished_before);
     if (overload->has_delayed && is_overloaded(&overload->execution, view->now_us))
-        overload->execution.until_us = view->now_us + OVERLOAD_MEMORY_US;
+        overload->execution.until_us = view->now_us + OVERLOAD_EXECUTION_MEMORY_US;
     overload->measured_since_us = view->now_us;
     overload->finished_before = finished;
     overload->busy_us = 0;
@@ -42,7 +56,7 @@ void overload_note_execution(struct overload *overload, const struct overload_vi
     const bool has_progressed = view->executed != overload->executed;
 
     if (has_progressed || view->next_wait_us == 0)
-        backlog_note(&overload->execution, view->next_wait_us, view->now_us);
+        note(&overload->execution, execution_limits, view->next_wait_us, view->now_us);
     if (!has_progressed) return;
     overload->busy_us += u64_min(view->executed_age_us, view->now_us - overload->executed_us);
     overload->executed = view->executed;
@@ -51,10 +65,19 @@ void overload_note_execution(struct overload *overload, const struct overload_vi
         end_measurement(overload, view);
 }
 
+/* The time between two calls. Much of execution's time is for each pre-block, so it can be always busy and still take more calls. The
+ * pace is therefore an eighth above the measured one if no pre-block waits, and falls with the wait. */
+static uint64_t spacing_us(const struct overload *overload, const struct overload_view *view)
+{
+    const uint64_t wait_us = u64_min(view->next_wait_us, OVERLOAD_INTERVAL_US);
+
+    return overload->call_us * (7 + 3 * wait_us / OVERLOAD_EXECUTION_LATE_US) / 8;
+}
+
 /* Only admitted calls are booked, so invalid ones take nothing of the pace. A longer booking would outlast its measurement. */
 static void book(struct overload *overload, const struct overload_view *view)
 {
-    const uint64_t work_us = (view->admitted - overload->admitted) * overload->call_us;
+    const uint64_t work_us = (view->admitted - overload->admitted) * spacing_us(overload, view);
 
     overload->admitted = view->admitted;
     overload->booked_until_us = u64_min(u64_max(overload->booked_until_us, view->now_us) + work_us,
@@ -71,8 +94,9 @@ bool overload_may_check(struct overload *overload, const struct overload_view *v
         view->open_checks + view->in_flight < OVERLOAD_BURST)
         return true;
     const uint64_t booked_us =
-        overload->booked_until_us - view->now_us + view->open_checks * overload->call_us;
-    const bool may_check = view->next_wait_us <= OVERLOAD_LATE_US && booked_us <= OVERLOAD_LATE_US;
+        overload->booked_until_us - view->now_us + view->open_checks * spacing_us(overload, view);
+    const bool may_check =
+        view->next_wait_us <= OVERLOAD_INTERVAL_US && booked_us <= OVERLOAD_LATE_US;
     overload->has_delayed |= !may_check;
     return may_check;
 }
@@ -81,8 +105,9 @@ bool overload_refuses(const struct overload *overload,
                       const struct overload_view *view,
                       struct overload_submission submission)
 {
-    return submission.wait_us > OVERLOAD_LATE_US &&
-           submission.queued + view->open_checks + view->in_flight > OVERLOAD_BURST &&
-           (is_overloaded(submission.lane, view->now_us) ||
-            is_overloaded(&overload->execution, view->now_us));
+    if (submission.queued + view->open_checks + view->in_flight <= OVERLOAD_BURST) return false;
+    if (is_overloaded(submission.lane, view->now_us)) return submission.wait_us > OVERLOAD_LATE_US;
+    /* A lane that execution holds makes no progress, and so would not notice. */
+    return is_overloaded(&overload->execution, view->now_us) &&
+           submission.wait_us > OVERLOAD_INTERVAL_US;
 }

@@ -14,14 +14,15 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-/* These divide the second in which a call should have its outcome. A submission waits for at most their sum before overload is
- * noticed, and then for at most the first. The other half of the second is the committee's. */
-#define OVERLOAD_LATE_US     100000u
-#define OVERLOAD_INTERVAL_US 400000u
+/* These divide the second in which a call should have its outcome. A submission is late after the first time, and a pre-block after
+ * the second. Lateness is overload after the interval. About half of the second is left for the committee. */
+#define OVERLOAD_LATE_US           100000u
+#define OVERLOAD_EXECUTION_LATE_US 200000u
+#define OVERLOAD_INTERVAL_US       400000u
 
-/* For so long after overload, one late item continues it. This exceeds the time in which a committee across continents commits,
- * because execution shows only then what was taken. */
-#define OVERLOAD_MEMORY_US 2000000u
+/* For a while after overload, one late item continues it. That is an interval for a lane. Execution shows what was taken only after
+ * the commit, so its time exceeds what a committee across continents needs. */
+#define OVERLOAD_EXECUTION_MEMORY_US 2000000u
 
 /* So many submissions at once are never overload. It is also the number of open checks, which keeps 16 threads busy. */
 #define OVERLOAD_BURST 64u
@@ -34,8 +35,8 @@ struct backlog {
     uint64_t until_us;      /* it is overloaded before this time */
 };
 
-/* An item has left. `wait_us` is that of the oldest one that remains; 0: there is none. */
-void backlog_note(struct backlog *backlog, uint64_t wait_us, uint64_t now_us);
+/* A submission has left the lane. `wait_us` is its own if it was refused, else that of the oldest one that remains, or 0. */
+void overload_note_lane(struct backlog *lane, uint64_t wait_us, uint64_t now_us);
 
 /* The sequencer's work at one moment. */
 struct overload_view {
@@ -63,7 +64,7 @@ struct overload {
 
     uint64_t call_us; /* execution's time for one call, in the last measurement */
     uint64_t admitted;
-    uint64_t booked_until_us; /* by the calls admitted so far, at that pace */
+    uint64_t booked_until_us; /* by the calls admitted so far */
 };
 
 /* Call it whenever a pre-block was executed, and at each L1 head. */

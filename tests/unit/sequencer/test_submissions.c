@@ -105,7 +105,7 @@ static void late_execution_holds_the_queue_and_refuses(void **state)
     add(submissions, 1, 1);
     assert_int_equal(event_base_loop(base, EVLOOP_ONCE), 0);
     assert_int_equal(submissions_count(submissions), 1);
-    view.now_us += OVERLOAD_LATE_US + 1;
+    view.now_us += OVERLOAD_INTERVAL_US + 1;
     add(submissions, 1, 1);
     assert_int_equal(verdicts[SUBMISSIONS_REFUSED], 1);
     view.next_wait_us = 0;

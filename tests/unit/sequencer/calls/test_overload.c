@@ -108,7 +108,7 @@ static bool refuse_first(uint32_t lane)
                                                    count(&model.lanes[STRANGER])};
 
     if (!overload_refuses(&model.overload, &now, oldest)) return false;
-    backlog_note(&model.backlogs[lane], oldest.wait_us, model.now_us);
+    overload_note_lane(&model.backlogs[lane], oldest.wait_us, model.now_us);
     model.result.refused[lane] += take(&model.lanes[lane]).arrived_us >= model.world.counts_from;
     return true;
 }
@@ -132,7 +132,7 @@ static void start_checks(void)
         const uint32_t lane = model.turn++ % LANES;
         if (count(&model.lanes[lane]) == 0 || refuse_first(lane)) continue;
         add(&model.checks, take(&model.lanes[lane]).arrived_us, lane);
-        backlog_note(&model.backlogs[lane], wait_us(&model.lanes[lane]), model.now_us);
+        overload_note_lane(&model.backlogs[lane], wait_us(&model.lanes[lane]), model.now_us);
     }
 }
 
@@ -257,6 +257,7 @@ static void test_refusals_end_when_the_load_falls(void **state)
     assert_int_equal(simulate(checks).refused[USER], 0);
     assert_int_equal(simulate(execution).refused[USER], 0);
     execution.commit_us = 1200000;
+    execution.later_rate = 150;
     assert_int_equal(simulate(execution).refused[USER], 0);
 }
 
@@ -315,6 +316,19 @@ static void test_a_light_load_passes_while_others_overload_execution(void **stat
     assert_int_equal(simulate((struct world){.rate = 10, .foreign_us = 22000}).refused[USER], 0);
 }
 
+/* Execution that is always busy with the fixed work of pre-blocks measures only the rate that it is given. */
+static void test_the_pace_rises_while_execution_is_on_time(void **state)
+{
+    struct overload overload = {.execution.until_us = 2 * SECOND, .call_us = 1000};
+    struct overload_view busy = {.now_us = SECOND, .in_flight = OVERLOAD_BURST};
+
+    (void)state;
+    for (; busy.now_us < 2 * SECOND; busy.now_us += STEP_US)
+        while (overload_may_check(&overload, &busy))
+            busy.admitted++;
+    assert_in_range(busy.admitted, 1200, 1300);
+}
+
 static void test_queries_do_not_displace_checks(void **state)
 {
     struct overload overload = {0};
@@ -338,6 +352,7 @@ int main(void)
         cmocka_unit_test(test_a_burst_is_no_overload),
         cmocka_unit_test(test_a_flood_of_invalid_calls_is_refused_alone),
         cmocka_unit_test(test_a_light_load_passes_while_others_overload_execution),
+        cmocka_unit_test(test_the_pace_rises_while_execution_is_on_time),
         cmocka_unit_test(test_queries_do_not_displace_checks),
     };
 
