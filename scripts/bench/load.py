@@ -1,5 +1,7 @@
 """Posts transactions at a fixed rate to /v1/transactions, and times their outcomes.
 
+A transaction that the sequencer refuses for now is counted and not sent again, so the offered rate stays the given one.
+
 The load shares the machine with the programs, so it uses epoll directly, and reads an answer without a JSON parser."""
 
 import collections
@@ -30,7 +32,9 @@ class Answers:
     begun: float  # wall time
     sent_by_preblock: dict[int, list[float]] = field(default_factory=lambda: collections.defaultdict(list))
     seconds: dict[int, float] = field(default_factory=dict)  # to the outcome, by the transaction's number
+    late: dict[int, float] = field(default_factory=dict)  # the part of that before it was first sent
     statuses: collections.Counter[str] = field(default_factory=collections.Counter)
+    refused: int = 0
     retries: int = 0
     connections: int = 0  # the most that were open at once
 
@@ -54,6 +58,7 @@ class Load:
         self.connections: dict[int, Connection] = {}
         self.idle: list[Connection] = []
         self.retries: list[tuple[float, int]] = []  # a heap of (time, number)
+        self.may_run: set[int] = set()  # the numbers of those that were sent without a clear answer
         self.next = 0
         self.answers = Answers(time.time())
 
@@ -78,6 +83,7 @@ class Load:
     def retry(self, number: int) -> None:
         """Safe for wallet calls, which run at most once."""
         self.answers.retries += 1
+        self.may_run.add(number)
         heapq.heappush(self.retries, (time.time() + RETRY_SECONDS, number))
 
     def send_due(self, now: float) -> float:
@@ -93,6 +99,7 @@ class Load:
                 return 1
             connection.number = heapq.heappop(self.retries)[1] if is_retry else self.next
             self.next += not is_retry
+            self.answers.late.setdefault(connection.number, time.time() - due)
             try:
                 connection.sock.sendall(self.requests[connection.number])
             except OSError:
@@ -101,7 +108,9 @@ class Load:
         return 0
 
     def note(self, number: int, code: int, answer: bytes) -> None:
-        if code in (429, 503, 504):
+        if code in (429, 503) and number not in self.may_run:
+            self.answers.refused += 1
+        elif code in (429, 503, 504):
             self.retry(number)
         elif code != 200:
             self.answers.statuses[f"http {code}"] += 1

@@ -26,8 +26,8 @@ from tests.lib.wrapped import WrappedRollup
 CONNECTIONS = threading.local()
 
 
-def post(port: int, path: str, body: bytes, success: bytes) -> float:
-    """Milliseconds, on this thread's connection to the port."""
+def post(port: int, path: str, body: bytes, success: bytes) -> float | None:
+    """Milliseconds, on this thread's connection to the port. None: the sequencer refused it as busy."""
     connection = vars(CONNECTIONS).setdefault(str(port), http.client.HTTPConnection("127.0.0.1", port))
     if time.monotonic() - vars(connection).get("used", 0) > 10:
         connection.close()  # the server may have closed it
@@ -35,6 +35,8 @@ def post(port: int, path: str, body: bytes, success: bytes) -> float:
     connection.request("POST", path, body)
     answer = connection.getresponse().read()
     took = 1000 * (time.monotonic() - begun)
+    if b'"retry_after_ms"' in answer:
+        return None
     check(success in answer, f"{path}: {answer!r}")
     return took
 
@@ -74,7 +76,7 @@ def bench(args: argparse.Namespace, directory: pathlib.Path, clusters: list[Stat
     forwarder = start_forwarder(world)
     result, success = ("optimistic state", b'"has_run":true') if args.wrapped else ("outcome", b'"status":"applied"')
 
-    def send(number: int) -> float:
+    def send(number: int) -> float | None:
         if number % 2 == 0:
             return post(port, "/v1/transactions", payments[number], success)
         call = {"jsonrpc": "2.0", "id": 1, "method": "sequencer_append", "params": [payments[number].hex()]}
@@ -89,9 +91,11 @@ def bench(args: argparse.Namespace, directory: pathlib.Path, clusters: list[Stat
                 intervals.append(pool.submit(world.metric, 1, "dsn_beat_seconds"))
     medians = []
     for what, futures in (result, sent[0::2]), ("receipt", sent[1::2]):
-        times = [future.result() for future in futures]
+        times = [took for future in futures if (took := future.result()) is not None]
+        check(len(times) > 1, f"submit to {what}: {len(times)} of {len(futures)} were taken")
         medians.append(statistics.median(times))
-        print(f"submit to {what}: p50 {medians[-1]:.1f} ms, p99 {statistics.quantiles(times, n=100)[98]:.1f} ms")
+        print(f"submit to {what}: p50 {medians[-1]:.1f} ms, p99 {statistics.quantiles(times, n=100)[98]:.1f} ms; "
+              f"{len(futures) - len(times)} of {len(futures)} refused")
     print(f"ratio at p50: {medians[0] / medians[1]:.2f}, at {len(sent) / (time.monotonic() - begun):.0f} tx/s")
     print("member 1's batch interval in each second, ms:", *(round(1000 * future.result()) for future in intervals))
     if not args.wrapped:

@@ -3,7 +3,8 @@
 
 The load is signed tz1 transfers of examples/payments. With --size, and in mode reveal, which can have no bridge, it is
 random bytes for the application `log`. Prints what arrived, and how long after its submission, and writes the same as
-JSON with a plot over time beside it. Never part of the tests."""
+JSON with a plot over time beside it. For transfers it ends with what this machine took and refused, and what one
+sequencer can do. Never part of the tests."""
 
 import argparse
 import asyncio
@@ -28,7 +29,7 @@ import urllib.request
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2]))
 from scripts.bench import transfers
-from scripts.bench.cpu import CpuMeter, by_program
+from scripts.bench.cpu import TICKS, CpuMeter, by_program
 from scripts.bench.load import Load
 from scripts.bench.plot import plot
 from scripts.localnet.layout import EXPORT, HTTP, ROOT, TRANSACTIONS, LaunchError
@@ -60,6 +61,8 @@ def arguments():
     parser.add_argument("--duration", type=int, default=120, help="seconds of load")
     parser.add_argument("--block-time", type=float, default=6, help="seconds between levels")
     parser.add_argument("--publishers", type=int, default=7, help="of slots, in mode dal: as many sequencers")
+    parser.add_argument("--sequencer-cores", type=int, default=0, metavar="N",
+                        help="give the sequencer that takes the load N cores, and all other programs the rest; 0: share all")
     parser.add_argument("--port-base", type=int, default=61000)
     parser.add_argument("--build", default="build/release")
     parser.add_argument("--output", default="", help="default: build/bench/rollup-MODE.json")
@@ -80,6 +83,12 @@ def arguments():
         parser.error("--step and --against: expected a load of transfers")
     if args.runs < 1:
         parser.error("--runs: expected at least 1")
+    cores = sorted(os.sched_getaffinity(0))
+    if not 0 <= args.sequencer_cores < len(cores):
+        parser.error(f"--sequencer-cores {args.sequencer_cores}: expected 0 to {len(cores) - 1}, because the other programs "
+                     f"need one of the {len(cores)} cores")
+    args.shared_cores = cores[:len(cores) - args.sequencer_cores]
+    args.own_cores = cores[-args.sequencer_cores:] if args.sequencer_cores else cores
     for build in filter(None, (args.build, args.against)):
         if args.transfers and not (ROOT / build / PAYMENTS).is_file():
             parser.error(f"{build} has no {PAYMENTS}: expected a build directory, as `make build` makes it")
@@ -171,7 +180,9 @@ class World(Network):
         self.wait_ready("rollup")
         if self.mode == "reveal":
             self.start_service("feeder")
+        os.sched_setaffinity(0, self.args.own_cores)  # a program inherits its cores
         self.start_service("sequencer", "--log-level", "debug", *self.sequencer_flags(1))
+        os.sched_setaffinity(0, self.args.shared_cores)
         for n in self.sequencers[1:]:
             self.processes.spawn(f"sequencer-{n}", self.sequencer_arguments(n) + self.sequencer_flags(n))
         self.wait_ready("sequencer")
@@ -259,13 +270,19 @@ def load_transfers(world, calls):
     world.args.size = len(calls[0])
     answers = Load(calls, world.ports["sequencer"], world.args.rate, world.connections()).run(world.args.duration)
     if set(answers.statuses) != {"applied"}:
-        raise LaunchError(f"expected only applied transfers, got {dict(answers.statuses)}")
+        raise LaunchError(f"expected only applied transfers, got {dict(answers.statuses)} and {answers.refused} refusals")
     rows = sorted(answers.sent_by_preblock.items())
     preblocks = [{"id": index, "txs": len(sent), "timestamp": 1000 * max(sent)} for index, sent in rows]
     seconds = [taken for _, taken in sorted(answers.seconds.items())]
+    since_sent = [taken - answers.late[number] for number, taken in answers.seconds.items()]
     summary = {"acknowledged": len(answers.seconds), "transfers": {
         "accounts": world.args.accounts,
-        "unsent": len(calls) - len(answers.seconds),
+        "unsent": len(calls) - len(answers.seconds) - answers.refused, "refused": answers.refused,
+        "taken_tps": round(len(seconds) / world.args.duration, 1),
+        "taken_p50_ms": round(1000 * percentile(since_sent, 0.5), 1),
+        "taken_p99_ms": round(1000 * percentile(since_sent, 0.99), 1),
+        "taken_over_1_s": sum(taken > 1 for taken in since_sent),
+        "load_late_p99_ms": round(1000 * percentile(answers.late.values(), 0.99), 1),
         "connections": answers.connections, "retries": answers.retries,
         "outcome_p50_ms": round(1000 * percentile(seconds, 0.5), 1),
         "outcome_p99_ms": round(1000 * percentile(seconds, 0.99), 1),
@@ -331,6 +348,28 @@ def curves(begun, found, heads, preblocks):
 # ---- all of it -------------------------------------------------------------------------------------
 
 
+def sequencer_limits(count, seconds, threads):
+    """The rates at which the sequencer would fill one core, and its event loop, which is one thread on any machine."""
+    loop_seconds = dict(threads).get("main", 0)
+    return {"sequencer_tps_per_core": round(count / max(seconds, 1 / TICKS)),
+            "sequencer_loop_tps": round(count / max(loop_seconds, 1 / TICKS))}
+
+
+def conclusions(result):
+    """What the machine sustained, apart from what the sequencer can do."""
+    cores = result["sequencer_cores"]
+    place = f"on {cores} core{'s' * (cores > 1)} of its own" if cores else "on shared cores"
+    cost = "; its CPU time includes the refusals" if result["refused"] else ""
+    return [f"this machine:  {'' if result['sustained'] else 'not '}sustained: of {result['offered_tps']:,} tx/s, the sequencer "
+            f"{place} took {result['taken_tps']:,.0f}; {result['refused']:,} calls refused, {result['unsent']:,} not sent",
+            f"taken calls:   sent to outcome p50 {result['taken_p50_ms']:,.0f} ms, p99 {result['taken_p99_ms']:,.0f} ms, "
+            f"{result['taken_over_1_s']:,} of {result['acknowledged']:,} over 1 s; the load sent {result['load_late_p99_ms']:,.0f} ms "
+            "late at p99",
+            f"one sequencer: {result['cpu_us_per_tx']['sequencer']:,.0f} us of CPU time for a transfer, so "
+            f"{result['sequencer_tps_per_core']:,} tx/s for each core, and at most {result['sequencer_loop_tps']:,} in its "
+            f"event loop{cost}"]
+
+
 def measure(world, heads):
     args = world.args
     calls = transfers.sign(args.accounts, world.address, args.rate * args.duration) if args.transfers else None
@@ -373,13 +412,16 @@ def measure(world, heads):
         "cpu_us_per_tx": {name: round(1e6 * value / len(stamps), 1) for name, value in by_program(cpu).items()},
         "sequencer_threads_us_per_tx": {name: round(1e6 * value / len(stamps), 1) for name, value in threads},
     }
+    if args.transfers:
+        result |= {"sequencer_cores": args.sequencer_cores,
+                   **sequencer_limits(len(stamps), cpu["sequencer"], threads)}
     return result, curves(begun, found, rows, preblocks)
 
 
 def is_sustained(result):
-    """The clients kept up within 1 %, outcomes did not queue up, and the delay to the rollup grew by less than a level."""
+    """The sequencer took 99 % of the calls, outcomes did not queue up, and the delay to the rollup grew by less than a level."""
     first, _, last = result["p50_s_by_third"]
-    return (result["unsent"] * 100 <= result["acknowledged"] and result["applied"] == result["ordered"]
+    return ((result["unsent"] + result["refused"]) * 100 <= result["acknowledged"] and result["applied"] == result["ordered"]
             and result["outcome_p50_ms_last_third"] < SUSTAINED_OUTCOME_MS and last - first < result["block_time_s"])
 
 
@@ -392,7 +434,7 @@ def measure_steps(world):
         result, series = measure(world, heads)
         if world.args.transfers:
             result["sustained"] = is_sustained(result)
-            print(f"bench: {world.args.build}: {world.args.rate:,} tx/s offered, {result['acknowledged'] / world.args.duration:,.0f} sent, "
+            print(f"bench: {world.args.build}: {world.args.rate:,} tx/s offered, {result['taken_tps']:,.0f} taken, "
                   f"outcome p50 {result['outcome_p50_ms']:,} ms: {'' if result['sustained'] else 'not '}sustained",
                   file=sys.stderr)
         if not world.args.step or not result["sustained"]:
@@ -466,6 +508,7 @@ def main():
     args = arguments()
     os.chdir(ROOT)
     (ROOT / "build/bench").mkdir(parents=True, exist_ok=True)
+    os.sched_setaffinity(0, args.shared_cores)
     signal.signal(signal.SIGTERM, lambda *_: sys.exit(1))
     resource.setrlimit(resource.RLIMIT_NOFILE, (resource.getrlimit(resource.RLIMIT_NOFILE)[1],) * 2)
     if args.against:
@@ -477,6 +520,8 @@ def main():
     plot(output.with_suffix(".svg"), title, series, max(second for _, points in series for second, _ in points))
     for name, value in result.items():
         print(f"{name:28} {value}")
+    if args.transfers:
+        print(*conclusions(result), sep="\n")
     print(f"written: {args.output} and {pathlib.Path(args.output).with_suffix('.svg')}")
     return 0 if result["applied"] == result["ordered"] else 1
 
