@@ -4,7 +4,7 @@
 #define SEQUENCER_API_SUBMISSIONS_H
 
 #include "common/http/http.h"
-#include "sequencer/calls/overload.h"
+#include "sequencer/ahead/ahead.h"
 
 #define SUBMISSIONS_OVERLOAD_TEXT "the sequencer is overloaded"
 #define SUBMISSIONS_RETRY_MS      1000u

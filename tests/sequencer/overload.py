@@ -38,7 +38,7 @@ def test(args: argparse.Namespace, directory: pathlib.Path, clusters: list[Clust
 
     def send(number: int) -> str:
         call = dataclasses.replace(user.call("loop 0"), max_fee=100_000)
-        outcome = rollup.send(call.signed_by(signer(number)), wait=600)
+        outcome = rollup.send(call.signed_by(signer(number)), wait=120)
         check(outcome.cause == "step_limit", f"expected a call that ran: {outcome}")
         return outcome.id
 
