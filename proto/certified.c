@@ -117,6 +117,7 @@ bool certified_awaits_handover(const struct certified *certified)
 
 static bool covers(const struct certified *certified, const struct verify_item *item)
 {
+    if (certified->options.trusts_node) return true;
     if (item->is_forgeable && certified->distrusts_retired) return false;
     if (item->certified) return true;
     if (item->preblock.namespace > 0 && item->handover == NULL)

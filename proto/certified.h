@@ -28,6 +28,7 @@ struct certified_options {
     const struct digest *previous;     /* of that one, copied; NULL: not known */
     bool contents_only;                /* verify_contents_only */
     bool takes_uncertified;            /* items wait only because of certified_distrust_retired */
+    bool trusts_node;                  /* no item waits, whoever has signed it */
     bool is_stepped; /* certified_take delivers one item at most, certified_step each further one */
     size_t memory_bytes; /* 0: CERTIFIED_MEMORY_BYTES */
 

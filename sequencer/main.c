@@ -157,6 +157,7 @@ static enum status open_consensus(struct program *program, struct error_line *er
     const struct members_options options = {
         .primaries = &settings->primary_node_url,
         .workers = &settings->worker_node_url,
+        .own = &settings->own_node_url,
         .trusts_retired = settings->trust_retired_keys,
         .network = &program->network,
         .contents_only = true,
@@ -168,6 +169,8 @@ static enum status open_consensus(struct program *program, struct error_line *er
             error, ERR_CONFIG,
             "--namespace: unknown namespace %u; --mock-consensus has only namespace 0",
             settings->namespace);
+    if (settings->mock_consensus && settings->own_node_url.count > 0)
+        return error_line_set(error, ERR_CONFIG, "--own-node-url: --mock-consensus has no members");
     if (settings->mock_consensus) {
         program->start = &program->network.first.committee;
         return mock_consensus_open(&program->consensus, &program->network.first, program->base,
@@ -353,6 +356,7 @@ static bool uses_tls(const struct settings *settings)
 {
     return client_access_any_tls(&settings->primary_node_url) ||
            client_access_any_tls(&settings->worker_node_url) ||
+           client_access_any_tls(&settings->own_node_url) ||
            strncmp(settings->rollup_node_url, "https://", 8) == 0 ||
            strncmp(settings->batcher_url, "https://", 8) == 0 ||
            strncmp(settings->l1_node_url, "https://", 8) == 0 ||
@@ -399,6 +403,7 @@ static enum status open_program(void *context, struct event_base *base, struct e
     struct sequencer_options options = {
         .committee = &program->network.first.committee,
         .namespace = (namespace_t)settings->namespace,
+        .own_urls = settings->own_node_url,
         .batching_keys = settings->batching_keys,
         .pressure = {settings->backlog_levels, settings->budget_tez, settings->batching_keys},
         .kernel_state = settings->kernel_state,

@@ -261,15 +261,30 @@ static void on_head(void *context, int32_t level, const char *hash)
 
 /* ---- life ------------------------------------------------------------------------------------ */
 
+static uint64_t count_messages(const struct sequencer *sequencer,
+                               const struct da_preblock *preblock)
+{
+    const uint32_t wrapper = sequencer_wrapper(sequencer);
+
+    return wrapper == 0 ? 0 : guest_inputs_add(sequencer->guest_inputs, preblock, wrapper);
+}
+
 static void on_preblock(void *context, const struct da_preblock *preblock)
 {
-    const struct sequencer *sequencer = context;
-    const uint32_t wrapper = sequencer_wrapper(sequencer);
-    const uint64_t messages =
-        wrapper == 0 ? 0 : guest_inputs_add(sequencer->guest_inputs, preblock, wrapper);
+    struct sequencer *sequencer = context;
+    const uint64_t messages = count_messages(sequencer, preblock);
+    struct error_line line;
 
     backpressure_note_preblock(sequencer->backpressure, &preblock->header, messages);
     wakeups_note_preblock(sequencer->wakeups, &preblock->header);
+    if (!ahead_note_certified(sequencer->ahead, preblock, &line))
+        sequencer_alarm(sequencer, line.text);
+}
+
+/* An answer needs the places of its transactions for `has_read`. */
+static void on_early_preblock(void *sequencer, const struct da_preblock *preblock)
+{
+    (void)count_messages(sequencer, preblock);
 }
 
 static bool publishes_through_batcher(const struct sequencer_options *options)
@@ -323,6 +338,9 @@ static void open_modules(struct sequencer *sequencer)
         .outcome_directory = options->outcome_directory,
         .calls_directory = options->calls_directory,
         .outcome_bytes_max = options->outcome_bytes_max,
+        .own_urls = options->own_urls,
+        .on_early = on_early_preblock,
+        .context = sequencer,
     });
     sequencer->held = held_open(sequencer->base, sequencer->ahead, sequencer->checks);
     sequencer->wakeups = wakeups_open(&(struct wakeups_options){

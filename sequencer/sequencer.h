@@ -26,6 +26,7 @@ struct sequencer;
 struct sequencer_options {
     const struct committee *committee; /* the first one; outlives the sequencer */
     struct consensus *consensus;       /* likewise */
+    struct config_list own_urls;       /* of its own members */
     namespace_t namespace;
     struct address rollup_node;
     struct address batcher;
@@ -115,6 +116,7 @@ const char *sequencer_closed(const struct sequencer *sequencer);
 /* The rollup's address, of DA_ADDRESS_BYTES; NULL: not known yet. */
 const uint8_t *sequencer_address(const struct sequencer *sequencer);
 const struct chain *sequencer_chain(const struct sequencer *sequencer);
+const struct digest *sequencer_early_digest(const struct sequencer *sequencer, uint64_t index);
 
 /* For how long the finalized block has had a pre-block that this sequencer has not applied; 0: it has none. The time counts from
  * the first call that noticed it. A short lag is normal on a busy machine. */

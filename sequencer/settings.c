@@ -22,6 +22,10 @@ static const struct config_field fields[] = {
     {"worker_node_url", CONFIG_LIST, FIELD(worker_node_url), MEMBERS_DEFAULT_WORKER, 0, 0, NULL,
      "transaction ports of members, in failover order; with the default, also those in --committee",
      0},
+    {"own_node_url", CONFIG_LIST, FIELD(own_node_url), "", 0, 0, NULL,
+     "export ports of up to 4 members that you run; their pre-blocks are executed before the "
+     "certificate, and transactions go to the nearest member that is ready; empty: none",
+     0},
     {"rpc_addr", CONFIG_STRING, FIELD(rpc_addr), "127.0.0.1", 0, 0, NULL,
      "address that the HTTP API listens on", 0},
     {"rpc_port", CONFIG_U32, FIELD(rpc_port), "8080", 0, 65535, NULL,

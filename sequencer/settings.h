@@ -15,6 +15,7 @@ struct settings {
     char *publisher_url;
     struct config_list primary_node_url;
     struct config_list worker_node_url;
+    struct config_list own_node_url;
     char *rpc_addr;
     uint32_t rpc_port;
     uint32_t node_id;

@@ -59,6 +59,11 @@ const struct chain *sequencer_chain(const struct sequencer *sequencer)
     return sequencer->chain;
 }
 
+const struct digest *sequencer_early_digest(const struct sequencer *sequencer, uint64_t index)
+{
+    return ahead_early_digest(sequencer->ahead, index);
+}
+
 uint64_t sequencer_lag_us(struct sequencer *sequencer)
 {
     const char *reason;

@@ -95,8 +95,8 @@ static void on_poll(evutil_socket_t fd, short what, void *context)
 
     (void)fd;
     (void)what;
-    /* A pre-block that the state lacks may run the timer, or cancel it. */
-    if (timer != 0 && ahead_has_applied(ahead, wakeups->plan.index))
+    /* A pre-block that the state lacks may run the timer, or cancel it. An uncertified one is not in the plan yet. */
+    if (timer != 0 && !ahead_is_uncertified(ahead) && ahead_has_applied(ahead, wakeups->plan.index))
         wait_ms = u64_min(wait_ms, wakeup_plan_wait_ms(&wakeups->plan, timer, local_time_now()));
     schedule(wakeups, wait_ms > 0 ? wait_ms : POLL_MS);
     if (wait_ms == 0) send_wakeup(wakeups);

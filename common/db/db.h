@@ -26,6 +26,13 @@ enum db_log {
     DB_LOG_NONE, /* a commit is in memory until a flush */
 };
 
+/* Keeps commits out of the files until their owner knows that they are right. Both numbers only rise. A commit waits in memory,
+ * where reads find it, until `reached` is what `needed` was at the commit. So the files always have a prefix of the commits. */
+struct db_gate {
+    uint64_t needed;
+    uint64_t reached;
+};
+
 struct db_options {
     const char *directory; /* made when missing; NULL: in memory */
     enum db_log log;
@@ -34,6 +41,9 @@ struct db_options {
 
     /* After a failure, commits are held in memory, where reads find them, until a retry writes them. Otherwise they are dropped. */
     bool holds_commits;
+
+    /* Outlives the database; or NULL. Implies `holds_commits`. */
+    const struct db_gate *gate;
 
     /* Failures are logged under this name, and a failed read stops no write. NULL: the caller reports them, and it does. */
     const char *name;
@@ -144,7 +154,11 @@ size_t db_batch_bytes(const struct db *db);
 
 /* Writes the batch atomically, and empties it. False after a failure. */
 bool db_commit(struct db *db);
-size_t db_held_bytes(const struct db *db);
+size_t db_held_bytes(const struct db *db); /* 0 without a failure */
+
+/* With a gate: writes the commits that it lets pass now; and forgets the others, and the batch. */
+void db_release(struct db *db);
+void db_discard(struct db *db);
 
 /* Any thread may call these two. A failure shows at the next commit. */
 void db_sync(struct db *db);

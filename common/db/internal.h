@@ -1,4 +1,4 @@
-/* Shared by open.c, rows.c and failure.c. */
+/* Shared by open.c, rows.c, gate.c and failure.c. */
 #ifndef COMMON_DB_INTERNAL_H
 #define COMMON_DB_INTERNAL_H
 
@@ -26,6 +26,8 @@ struct db {
     rocksdb_writebatch_wi_t *held;  /* rows that the files lack; or NULL */
     rocksdb_pinnableslice_t *value; /* of the last get, */
     char *held_value;               /* or this */
+    struct db_waiting *waiting;     /* with a gate: the commits of `held`, oldest first */
+    struct db_waiting **waiting_end;
 
     struct db_reason failure;
     struct db_reason read_failure;
@@ -42,6 +44,16 @@ void db_note_read(struct db *db, char *reason);
 enum status db_status_of(const char *directory, const char *reason, struct error_line *error);
 
 void db_release_value(struct db *db);
+
+/* False after a failure, also an earlier one. */
+bool db_write(struct db *db, rocksdb_writebatch_t *batch);
+
+/* Copies the batch into `held`. */
+void db_hold(struct db *db, rocksdb_writebatch_t *batch);
+
+/* Makes the batch the last commit that waits. */
+void db_enqueue(struct db *db);
+void db_free_waiting(struct db *db);
 
 /* Copies the rows that are only in memory into `held`. */
 void db_hold_unflushed(struct db *db);

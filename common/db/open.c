@@ -28,10 +28,12 @@ struct db *db_new(const struct db_options *options)
     CHECK(db != NULL);
     db->options = *options;
     db->options.families[DB_DEFAULT] = "default";
+    db->options.holds_commits |= options->gate != NULL;
+    db->waiting_end = &db->waiting;
     while (db->families_count < DB_FAMILIES_MAX && db->options.families[db->families_count] != NULL)
         db->families_count++;
     CHECK(db->families_count == 1 ? options->log != DB_LOG_NONE
-                                  : options->ttl_seconds == 0 && !options->holds_commits);
+                                  : options->ttl_seconds == 0 && !db->options.holds_commits);
     db->directory = options->directory == NULL ? NULL : strdup(options->directory);
     CHECK((options->directory == NULL) == (db->directory == NULL));
     db->reads = rocksdb_readoptions_create();
@@ -60,6 +62,7 @@ void db_free(struct db *db)
 {
     if (db == NULL) return;
     db_close(db);
+    db_free_waiting(db);
     if (db->held != NULL) rocksdb_writebatch_wi_destroy(db->held);
     rocksdb_writebatch_destroy(db->batch);
     rocksdb_writeoptions_destroy(db->writes);
@@ -288,10 +291,21 @@ void db_fall_back(struct db *db)
     CHECK(open_as(db, IN_MEMORY));
 }
 
+static void write_held(struct db *db)
+{
+    char *reason = NULL;
+
+    if (db->held == NULL) return;
+    rocksdb_write_writebatch_wi(db->handle, db->writes, db->held, &reason);
+    db_note(db, reason);
+    if (db_failure(db) != NULL) return;
+    rocksdb_writebatch_wi_destroy(db->held);
+    db->held = NULL;
+}
+
 bool db_retry(struct db *db)
 {
     const bool has_log = db->options.log != DB_LOG_NONE;
-    char *reason = NULL;
 
     if (db_failure(db) == NULL || db->directory == NULL ||
         check_room(db->directory, has_log ? 0 : unflushed_bytes(db) + db_held_bytes(db)) != 0)
@@ -301,11 +315,11 @@ bool db_retry(struct db *db)
         db_fall_back(db);
         return true;
     }
-    if (db->held != NULL) rocksdb_write_writebatch_wi(db->handle, db->writes, db->held, &reason);
-    db_note(db, reason);
+    if (db->options.gate != NULL)
+        db_release(db);
+    else
+        write_held(db);
     if (db_failure(db) != NULL) return true;
-    if (db->held != NULL) rocksdb_writebatch_wi_destroy(db->held);
-    db->held = NULL;
     if (db->is_failure_logged) log_info("%s: the disk takes writes again", db->options.name);
     db->is_failure_logged = false;
     return true;

@@ -174,7 +174,8 @@ size_t db_held_bytes(const struct db *db)
 {
     size_t len = 0;
 
-    if (db->held != NULL) (void)rocksdb_writebatch_wi_data(db->held, &len);
+    if (db->held != NULL && db_failure(db) != NULL)
+        (void)rocksdb_writebatch_wi_data(db->held, &len);
     return len;
 }
 
@@ -194,14 +195,30 @@ static void hold_delete(void *held, const char *key, size_t key_len)
     rocksdb_writebatch_wi_delete(held, key, key_len);
 }
 
-bool db_commit(struct db *db)
+void db_hold(struct db *db, rocksdb_writebatch_t *batch)
+{
+    rocksdb_writebatch_iterate(batch, held_of(db), hold_put, hold_delete);
+}
+
+bool db_write(struct db *db, rocksdb_writebatch_t *batch)
 {
     char *reason = NULL;
 
-    if (db_failure(db) == NULL) rocksdb_write(db->handle, db->writes, db->batch, &reason);
+    if (db_failure(db) == NULL) rocksdb_write(db->handle, db->writes, batch, &reason);
     db_note(db, reason);
-    if (db_failure(db) != NULL && db->options.holds_commits)
-        rocksdb_writebatch_iterate(db->batch, held_of(db), hold_put, hold_delete);
+    return db_failure(db) == NULL;
+}
+
+bool db_commit(struct db *db)
+{
+    const struct db_gate *gate = db->options.gate;
+    const bool waits = gate != NULL && (gate->reached < gate->needed || db->waiting != NULL);
+    const bool is_written = !waits && db_write(db, db->batch);
+
+    if (!is_written && gate != NULL)
+        db_enqueue(db);
+    else if (!is_written && db->options.holds_commits)
+        db_hold(db, db->batch);
     rocksdb_writebatch_clear(db->batch);
     return db_failure(db) == NULL;
 }

@@ -48,12 +48,12 @@ def start_forwarder(world: StateWorld) -> int:
     return int(port)
 
 
-def start_payments(world: StateWorld, count: int) -> tuple[int, list[bytes]]:
+def start_payments(world: StateWorld, count: int, *flags: object) -> tuple[int, list[bytes]]:
     """The sequencer's port, and the transactions to send."""
     world.pack("--application", "own", "--bridge", BRIDGE, "--bridge-timeout", 1, "--installer",
                world.directory / "pages", kernel="tests/sequencer/kernel_outcomes.wasm")
     world.new_rollup("--block-time", "1s", "--batching-keys", 4)
-    world.start_sequencer("--batching-keys", 4)
+    world.start_sequencer("--batching-keys", 4, *flags)
     user, sender = User(world.api, world.api + 1), signer(1)
     user.deposit(sender, 1000)
     user.outcome("item-1")

@@ -3,7 +3,7 @@
 
 Each member has a private network namespace. A client has no delay to the member that it uses. The measure `commit` runs
 from a transaction's submission until a subscriber has it. The measure `outcome` runs from a signed payment's submission
-to a sequencer beside the first member until its outcome."""
+to a sequencer beside the first member until its outcome. The sequencer gets --own-node-url if its build has that flag."""
 
 import argparse
 import contextlib
@@ -70,10 +70,13 @@ def commit(args: argparse.Namespace, world: World, live: range) -> Figures:
 
 def outcome(args: argparse.Namespace, world: World, _live: range) -> Figures:
     seconds = args.warm_up + args.duration
-    port, payments = start_payments(world, args.payments * seconds)
+    has_flag = "--own-node-url" in world.run(world.build / "sequencer/dsn-sequencer", "--help").stdout
+    own = ["--own-node-url", world.url(1, EXPORT)] if has_flag else []
+    port, payments = start_payments(world, args.payments * seconds, *own)
     world.network.lateness()
     answers = Load(payments, port, args.payments, 1000).run(seconds)
     check(set(answers.statuses) == {"applied"}, f"outcomes: {answers.statuses}")
+    check(not has_flag or world.figure("early_preblocks_total") > 0, "no pre-block ran before its certificate")
     times = [1000 * took for number, took in answers.seconds.items() if number >= args.payments * args.warm_up]
     return {"tps": len(times) / args.duration, "mean_ms": statistics.fmean(times), "p50_ms": statistics.median(times),
             "p99_ms": statistics.quantiles(times, n=100)[98]}

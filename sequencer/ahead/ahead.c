@@ -22,6 +22,7 @@ void ahead_stop_machine(struct ahead *ahead, const char *reason)
     snprintf(ahead->copy_reason, sizeof ahead->copy_reason, "%s", reason);
     consensus_close_stream(ahead->options.consensus, ahead->follow_stream);
     ahead->follow_stream = NULL;
+    ahead_stop_early(ahead);
     optimistic_close(ahead->optimistic);
     ahead->optimistic = NULL;
     resume_end(&ahead->start.resume);
@@ -58,19 +59,24 @@ void ahead_diverge(struct ahead *ahead, const char *reason)
     if (ahead->replay.state == NULL) state_saver_discard(ahead->start.saver);
 }
 
-/* The members keep what the machine has no room for, or what the outcomes have none for. */
+/* The members keep what the machine has no room for, or what the outcomes have none for. The certificates of pre-blocks that it
+ * has already need no room, and a false pre-block could keep it full for ever. */
 static void pace_stream(struct ahead *ahead)
 {
-    if (ahead->follow_stream != NULL)
-        consensus_pause(ahead->options.consensus, ahead->follow_stream,
-                        optimistic_is_full(ahead->optimistic) ||
-                            outcomes_is_full(ahead->recording.outcomes));
+    if (ahead->follow_stream == NULL) return;
+    const bool needs_certificate =
+        ahead_is_uncertified(ahead) && ahead->followed < optimistic_given(ahead->optimistic);
+
+    consensus_pause(ahead->options.consensus, ahead->follow_stream,
+                    !needs_certificate && (optimistic_is_full(ahead->optimistic) ||
+                                           outcomes_is_full(ahead->recording.outcomes)));
 }
 
 static void on_applied(void *ahead, uint64_t index)
 {
     (void)index;
     pace_stream(ahead);
+    ahead_wake_early(ahead);
 }
 
 static void on_view(void *context)
@@ -124,6 +130,7 @@ static void on_follow_preblock(void *context, struct da_preblock *preblock)
     }
     chain_add(ahead->options.chain, preblock);
     note_time(ahead, preblock->header.timestamp);
+    ahead->followed = index;
     if (index <= optimistic_given(ahead->optimistic)) {
         da_preblock_free(preblock);
         return;
@@ -149,7 +156,7 @@ void ahead_follow(struct ahead *ahead)
     const bool confirm =
         resume_is_active(resume) && given == resume->index && given > ahead->rollup->state.applied;
     const struct consensus_follow follow = {
-        .from = given - confirm,
+        .from = u64_min(given - confirm, ahead_certified_limit(ahead)),
         .on_preblock = on_follow_preblock,
         .on_ended = on_follow_ended,
         .context = ahead,
@@ -157,6 +164,7 @@ void ahead_follow(struct ahead *ahead)
 
     consensus_close_stream(ahead->options.consensus, ahead->follow_stream);
     ahead->follow_stream = consensus_open_stream(ahead->options.consensus, &follow);
+    ahead->followed = follow.from;
     ahead->stuck_heads = 0;
 }
 
@@ -270,6 +278,8 @@ static void check(struct ahead *ahead)
         log_warn("optimistic: the members do not give pre-blocks again; reading the rollup's state "
                  "again");
         drop_optimistic(ahead, "L1 has forced items");
+    } else if (ahead->rollup->state.applied > ahead_certified_limit(ahead)) {
+        /* the certificate decides whether a difference is an alarm */
     } else if (optimistic_guest(optimistic)->is_closed &&
                ahead->rollup->state.finalized > optimistic_given(optimistic)) {
         ahead_diverge(ahead, "the guest has ended the chain here, but not on L1");
@@ -299,6 +309,7 @@ void ahead_take_head(struct ahead *ahead)
     ahead_read_results(ahead);
     pace_stream(ahead);
     ahead_tend_replay(ahead);
+    ahead_tend_early(ahead);
     if (ahead->optimistic != NULL)
         read_log(ahead);
     else
@@ -331,6 +342,7 @@ uint64_t ahead_guest_delay_us(const struct ahead *ahead)
 static const char *lack(const struct ahead *ahead)
 {
     if (ahead->rollup->closed[0] != '\0') return ahead->rollup->closed;
+    if (ahead->early.is_contradicted) return "the sequencer is stopping with an alarm";
     if (outcomes_is_closed(ahead->recording.outcomes)) return CLOSED_TEXT;
     if (obstacle(ahead) != NULL) return obstacle(ahead);
     if (ahead->optimistic != NULL && !optimistic_has_view(ahead->optimistic))
@@ -353,6 +365,8 @@ static const char *unready(const struct ahead *ahead)
     const char *unloaded = state_saver_obstacle(ahead->start.saver);
     if (unloaded != NULL) return unloaded;
     if (obstacle(ahead) != NULL) return obstacle(ahead);
+    if (ahead_certificate_is_overdue(ahead))
+        return "no certificate has come for a pre-block of --own-node-url that it has executed";
     /* Without a state, an answer to a submission could not wait for the guest. */
     if (ahead->rollup->is_wrapped && !ahead_serves_state(ahead)) return lack(ahead);
     return outcomes_failure(ahead->recording.outcomes) != NULL
@@ -370,6 +384,7 @@ struct ahead_figures ahead_figures(const struct ahead *ahead)
         .unready = unready(ahead),
         .divergences = ahead->divergences,
         .rewinds = ahead->rewinds,
+        .early_preblocks = ahead->early.gate.needed,
         .state_copies = ahead->start.copies,
         .copy = copier_progress(ahead->start.copier),
         .copy_keys_saved = copier_saved_keys(ahead->start.copier),

@@ -33,6 +33,11 @@ struct ahead_options {
     const char *outcome_directory;   /* NULL: outcomes are kept in memory */
     const char *calls_directory;     /* the same for spent calls */
     uint64_t outcome_bytes_max;
+
+    /* The consensus' own members, whose pre-blocks are executed before their certificates. `on_early` sees each of those. */
+    struct config_list own_urls;
+    void (*on_early)(void *context, const struct da_preblock *preblock);
+    void *context;
 };
 
 struct ahead *ahead_open(const struct ahead_options *options); /* never NULL */
@@ -45,6 +50,16 @@ void ahead_take_head(struct ahead *ahead);
 
 /* The view has no state any more. Stops the machine until the next ahead_take_head. */
 void ahead_suspend(struct ahead *ahead);
+
+/* For each certified pre-block of any stream. False with a line if another one was executed in its place. No state is served
+ * after that, and the program must stop. */
+bool ahead_note_certified(struct ahead *ahead,
+                          const struct da_preblock *preblock,
+                          struct error_line *error);
+
+/* True while the machine has a pre-block whose certificate has not come. The digest is NULL for any other pre-block. */
+bool ahead_is_uncertified(const struct ahead *ahead);
+const struct digest *ahead_early_digest(const struct ahead *ahead, uint64_t index);
 
 /* Not NULL if a guest has ended our chain in the optimistic state. L1 will do the same once it has those pre-blocks. */
 const char *ahead_closed(const struct ahead *ahead);
@@ -99,6 +114,7 @@ struct ahead_figures {
     uint64_t bridge_waiting; /* items of the bridge's log that it has not applied */
     uint64_t divergences;
     uint64_t rewinds;
+    uint64_t early_preblocks; /* executed before their certificates */
     uint64_t state_copies;
     struct rollup_copy_progress copy; /* zeros unless one is unfinished */
     uint64_t copy_keys_saved;

@@ -96,6 +96,8 @@ static bool compare_block(struct ahead *ahead)
     const enum marks_verdict verdict =
         marks_compare(&point, optimistic_marks(ahead->optimistic), finality->block);
 
+    /* Equal marks do not always prove equal outcomes, and different ones are the certificate's to explain. */
+    if (point.index > ahead_certified_limit(ahead)) return true;
     /* A later forcing lies after the block's position, and changes no mark before it. */
     if (verdict == MARKS_NOT_YET || optimistic_log(ahead->optimistic).forcings < point.forcings ||
         optimistic_is_redoing(ahead->optimistic))

@@ -1,10 +1,12 @@
 /* Shared by ahead.c, which runs the machine, start.c, which finds its first state, recording.c, which takes its outcomes,
- * finality.c, which compares them with L1's, replay.c, which fills their gaps, and anchor.c, which recognizes foreign ones. */
+ * finality.c, which compares them with L1's, replay.c, which fills their gaps, anchor.c, which recognizes foreign ones, and
+ * early.c, which executes before the certificate. */
 #ifndef SEQUENCER_AHEAD_INTERNAL_H
 #define SEQUENCER_AHEAD_INTERNAL_H
 
 #include <event2/event.h>
 
+#include "common/db/db.h"
 #include "common/log.h"
 #include "sequencer/ahead/ahead.h"
 #include "sequencer/ahead/copier.h"
@@ -91,6 +93,39 @@ struct ahead_replay {
     struct timers_summary timers_before;
 };
 
+/* Pre-blocks that the machine may be ahead of the certificates. */
+#define EARLY_PREBLOCKS_MAX 16u
+
+struct early_source {
+    struct ahead *ahead;
+    const char *url;
+    struct consensus_stream *stream; /* or NULL */
+    struct da_preblock *next;        /* for which the stream is paused; or NULL */
+    struct log_change failure_logged;
+};
+
+struct early_record {
+    uint64_t index;
+    struct digest digest;
+    uint64_t given_us;
+    const char *url;
+};
+
+struct ahead_early {
+    struct early_source sources[MEMBERS_OWN_MAX];
+    struct event *step; /* NULL without sources */
+
+    /* Counts the pre-blocks that were given early, and those of them that are certified or discarded. The rest are consecutive. */
+    struct db_gate gate;
+    struct early_record records[EARLY_PREBLOCKS_MAX]; /* of the newest */
+    bool is_contradicted;
+
+    /* While ahead_is_uncertified: the newest kept state that has only certified pre-blocks; and a later one, or none. */
+    struct saved_state certified;
+    struct saved_state candidate;
+    uint64_t candidate_needs; /* of the gate */
+};
+
 /* How finality.c, replay.c and anchor.c report to the files that call them. */
 struct ahead_reports {
     void (*on_news)(struct ahead *ahead);
@@ -107,6 +142,8 @@ struct ahead {
     struct runner *workers; /* for queries and signatures */
     struct optimistic *optimistic;
     struct consensus_stream *follow_stream;
+    uint64_t followed; /* the last pre-block of that stream */
+    struct ahead_early early;
     struct ahead_start start;
     struct ahead_recording recording;
     struct ahead_finality finality;
@@ -164,6 +201,17 @@ bool ahead_check_anchor(struct ahead *ahead);
 void ahead_stop_anchor(struct ahead *ahead);
 void ahead_tend_anchor(struct ahead *ahead); /* at each head */
 
+void ahead_open_early(struct ahead *ahead);
+void ahead_tend_early(struct ahead *ahead); /* at each head */
+void ahead_wake_early(struct ahead *ahead); /* the machine may have room */
+
+/* When the machine stops. The stores forget what they got since its first uncertified pre-block. */
+void ahead_stop_early(struct ahead *ahead);
+
+/* The machine has no uncertified pre-block up to this one. UINT64_MAX if it has none at all. */
+uint64_t ahead_certified_limit(const struct ahead *ahead);
+bool ahead_certificate_is_overdue(const struct ahead *ahead);
+
 /* For a new machine, and around each of its runs. */
 void ahead_start_recording(struct ahead *ahead, bool is_resumed);
 void ahead_before_run(void *context, struct durable *durable);
@@ -173,6 +221,14 @@ void ahead_after_run(void *context, struct durable *durable);
 void ahead_announce(struct ahead *ahead);
 
 struct state_identity ahead_identity(const struct ahead *ahead);
+
+/* `base` may be NULL. */
+struct saved_state ahead_snapshot(const struct ahead *ahead,
+                                  const struct durable *view,
+                                  const struct durable *base);
+
+/* Of the running machine: its newest state that has no uncertified pre-block. The caller clears it. */
+struct saved_state ahead_certified_snapshot(const struct ahead *ahead);
 
 /* Resumes or copies, unless a state is served. */
 void ahead_find_state(struct ahead *ahead);

@@ -72,7 +72,7 @@ struct optimistic *optimistic_open(const struct optimistic_options *options,
                                    struct durable *durable);
 void optimistic_close(struct optimistic *optimistic); /* NULL is fine */
 
-/* The pre-block after the last one given (checked); takes it. The caller has verified a certificate that covers it. */
+/* The pre-block after the last one given (checked); takes it. The caller answers for its certificate. */
 void optimistic_add(struct optimistic *optimistic, struct da_preblock *preblock);
 
 /* L1's time has advanced, so a pre-block that waits for its date may run. */

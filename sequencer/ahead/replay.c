@@ -22,9 +22,10 @@ void ahead_keep_for_replay(struct ahead *ahead)
 {
     if (ahead->replay.state != NULL || ahead->optimistic == NULL || !ahead->recording.is_started)
         return;
-    const struct durable *base = optimistic_base(ahead->optimistic);
-    ahead->replay.state =
-        durable_snapshot(base != NULL ? base : optimistic_view(ahead->optimistic));
+    struct saved_state state = ahead_certified_snapshot(ahead);
+
+    ahead_keep_saved_for_replay(ahead, &state);
+    saved_state_clear(&state);
 }
 
 void ahead_keep_saved_for_replay(struct ahead *ahead, const struct saved_state *saved)

@@ -396,18 +396,31 @@ static void on_copy_loaded(void *context)
     if (ahead->rollup->has_state && !ahead->rollup->stopped) ahead_take_head(ahead);
 }
 
+struct saved_state ahead_snapshot(const struct ahead *ahead,
+                                  const struct durable *view,
+                                  const struct durable *base)
+{
+    return (struct saved_state){.identity = ahead_identity(ahead),
+                                .view = durable_snapshot(view),
+                                .base = base == NULL ? NULL : durable_snapshot(base)};
+}
+
+struct saved_state ahead_certified_snapshot(const struct ahead *ahead)
+{
+    const struct saved_state *kept = &ahead->early.certified;
+
+    if (ahead_is_uncertified(ahead)) return ahead_snapshot(ahead, kept->view, kept->base);
+    return ahead_snapshot(ahead, optimistic_view(ahead->optimistic),
+                          optimistic_base(ahead->optimistic));
+}
+
 static bool take_snapshot(void *context, struct saved_state *ret_state)
 {
     const struct ahead *ahead = context;
 
     if (!ahead_serves_state(ahead) || optimistic_is_redoing(ahead->optimistic)) return false;
     if (!outcomes_flush(ahead->recording.outcomes)) return false;
-    const struct durable *base = optimistic_base(ahead->optimistic);
-    *ret_state = (struct saved_state){
-        .identity = ahead_identity(ahead),
-        .view = durable_snapshot(optimistic_view(ahead->optimistic)),
-        .base = base == NULL ? NULL : durable_snapshot(base),
-    };
+    *ret_state = ahead_certified_snapshot(ahead);
     return true;
 }
 
@@ -420,7 +433,7 @@ bool ahead_serves_state(const struct ahead *ahead)
 {
     return ahead->optimistic != NULL && optimistic_has_view(ahead->optimistic) &&
            !resume_is_active(&ahead->start.resume) && ahead->recording.anchor_us == 0 &&
-           !outcomes_is_closed(ahead->recording.outcomes);
+           !outcomes_is_closed(ahead->recording.outcomes) && !ahead->early.is_contradicted;
 }
 
 double ahead_saved_index(const struct ahead *ahead)
@@ -453,6 +466,7 @@ struct ahead *ahead_open(const struct ahead_options *options)
     ahead->recording.tracker =
         call_tracker_new(options->calls_directory, options->outcome_bytes_max);
     ahead->recording.in_flight = in_flight_new();
+    ahead_open_early(ahead);
     ahead->runner = runner_open(options->base, "machine", 1);
     ahead->workers = runner_open(options->base, "worker", 0);
     ahead->recording.verified = verified_new(ahead->workers);
@@ -495,6 +509,7 @@ void ahead_close(struct ahead *ahead)
     ahead_stop_anchor(ahead);
     runner_close(ahead->runner);
     runner_close(ahead->workers);
+    if (ahead->early.step != NULL) event_free(ahead->early.step);
     event_free(ahead->finality.step);
     event_free(ahead->start.poll);
     event_free(ahead->start.compiler_poll);

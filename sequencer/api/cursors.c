@@ -2,15 +2,18 @@
 
 #include <stdio.h>
 
+/* A cursor that has passed a false pre-block names that one, so it is refused once the true one is known. */
 static struct cursor_history history_of(const struct sequencer *sequencer,
                                         const struct outcome_cursor *cursor)
 {
     const struct chain *chain = sequencer_chain(sequencer);
+    const uint64_t index = cursor->seen.preblock;
+    const struct digest *early = sequencer_early_digest(sequencer, index);
 
     CHECK(sequencer_address(sequencer) != NULL);
     return (struct cursor_history){.chain = chain_digest(chain, 0),
                                    .rollup = {sequencer_address(sequencer), DA_ADDRESS_BYTES},
-                                   .last = chain_digest(chain, cursor->seen.preblock)};
+                                   .last = early != NULL ? early : chain_digest(chain, index)};
 }
 
 void cursor_text(char ret_text[CURSOR_TEXT_MAX],

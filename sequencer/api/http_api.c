@@ -243,7 +243,7 @@ static void get_readyz(void *context, struct http_request *request)
 /* Every figure once: its metric is dsn_sequencer_NAME, its field in /status is NAME. */
 #define FIGURES_MAX      64u
 #define ROLLUP_FIGURES   16u
-#define PROGRESS_FIGURES 19u
+#define PROGRESS_FIGURES 20u
 
 /* Backpressure, commitments and announced changes. */
 static size_t collect_rollup_figures(struct metric *ret, const struct sequencer_status *status)
@@ -300,6 +300,8 @@ static size_t collect_progress_figures(struct metric *ret, const struct sequence
          "Newest pre-block applied at the finalized block."},
         {"optimistic_index", "gauge", (double)status->ahead.optimistic,
          "Last pre-block in the optimistic state."},
+        {"early_preblocks_total", "counter", (double)status->ahead.early_preblocks,
+         "Pre-blocks of --own-node-url that were executed before their certificates."},
         {"saved_index", "gauge", status->ahead.saved_index,
          "Newest pre-block on disk; -1: no state."},
         {"state_copies_total", "counter", (double)status->ahead.state_copies, "Full state copies."},

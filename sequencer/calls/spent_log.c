@@ -230,23 +230,41 @@ static enum status decode_header(struct spent_header *ret_header,
     return error_line_set(error, ERR_CORRUPT, "%s: the header does not decode", name);
 }
 
+static enum status read_header(struct spent_log *log, const char *name, struct error_line *error)
+{
+    const struct bytes header = db_get(log->db, DB_DEFAULT, text_view("H"));
+
+    return header.data == NULL ? db_status(log->db, error)
+                               : decode_header(&log->header, header, name, error);
+}
+
+void spent_log_release(struct spent_log *log)
+{
+    db_release(log->db);
+}
+
+void spent_log_discard(struct spent_log *log)
+{
+    struct error_line error;
+
+    db_discard(log->db);
+    *log = (struct spent_log){.db = log->db, .pruned = {{'C'}}};
+    if (read_header(log, "calls", &error) != OK) db_fail(log->db, error.text);
+}
+
 enum status spent_log_open(struct spent_log **ret_log,
                            const char *directory,
+                           const struct db_gate *gate,
                            struct error_line *error)
 {
     struct spent_log *log = calloc(1, sizeof *log);
     const char *name = directory != NULL ? directory : "memory";
 
     CHECK(log != NULL);
-    log->db = db_new(&(struct db_options){.directory = directory, .tune = tune});
+    log->db = db_new(&(struct db_options){.directory = directory, .gate = gate, .tune = tune});
     log->pruned.bytes[0] = 'C';
     enum status status = db_open(log->db, error);
-    if (status == OK) {
-        const struct bytes header = db_get(log->db, DB_DEFAULT, text_view("H"));
-
-        status = header.data == NULL ? db_status(log->db, error)
-                                     : decode_header(&log->header, header, name, error);
-    }
+    if (status == OK) status = read_header(log, name, error);
     if (status == OK)
         *ret_log = log;
     else

@@ -30,11 +30,13 @@ struct spent_header {
     uint64_t entries;
 };
 
+struct db_gate;
 struct spent_log;
 
-/* `directory` NULL: in memory. A new log has a header of zeros. ERR_VERSION, ERR_CORRUPT or ERR_IO with a line. */
+/* `directory` NULL: in memory. `gate` may be NULL. A new log has a header of zeros. ERR_VERSION, ERR_CORRUPT or ERR_IO with a line. */
 enum status spent_log_open(struct spent_log **ret_log,
                            const char *directory,
+                           const struct db_gate *gate,
                            struct error_line *error);
 void spent_log_close(struct spent_log *log); /* NULL is fine */
 
@@ -49,6 +51,10 @@ void spent_log_add(struct spent_log *log,
 
 /* Writes the entries and the header. Beyond `entries_max` it deletes the calls that expire first, and raises `from_minute`. */
 void spent_log_commit(struct spent_log *log, uint64_t entries_max);
+
+/* db_release and db_discard. The second also puts the header back. */
+void spent_log_release(struct spent_log *log);
+void spent_log_discard(struct spent_log *log);
 
 /* The first failure of a read or write, after which nothing is written; NULL: none. */
 const char *spent_log_failure(const struct spent_log *log);

@@ -33,7 +33,8 @@ struct reading {
 struct call_tracker {
     char *directory;
     uint64_t calls_max;
-    struct spent_log *log; /* NULL: not opened yet, or it failed */
+    const struct db_gate *gate; /* or NULL */
+    struct spent_log *log;      /* NULL: not opened yet, or it failed */
     uint64_t reopen_us;
     struct log_change failure_logged;
     struct digest identity;
@@ -61,6 +62,22 @@ void call_tracker_close(struct call_tracker *tracker)
     spent_log_close(tracker->log);
     free(tracker->directory);
     free(tracker);
+}
+
+void call_tracker_set_gate(struct call_tracker *tracker, const struct db_gate *gate)
+{
+    CHECK(tracker->log == NULL);
+    tracker->gate = gate;
+}
+
+void call_tracker_release(struct call_tracker *tracker)
+{
+    if (tracker->log != NULL) spent_log_release(tracker->log);
+}
+
+void call_tracker_discard(struct call_tracker *tracker)
+{
+    if (tracker->log != NULL) spent_log_discard(tracker->log);
 }
 
 /* ---- the kernel's state ---------------------------------------------------------------------- */
@@ -138,11 +155,11 @@ static bool is_open(struct call_tracker *tracker)
     if (tracker->log != NULL && spent_log_failure(tracker->log) != NULL)
         give_up(tracker, spent_log_failure(tracker->log));
     if (tracker->log != NULL || clock_now_us() < tracker->reopen_us) return tracker->log != NULL;
-    enum status status = spent_log_open(&tracker->log, tracker->directory, &error);
+    enum status status = spent_log_open(&tracker->log, tracker->directory, tracker->gate, &error);
     if (status == ERR_CORRUPT) {
         log_warn("calls: the saved spent calls are not used: %s", error.text);
         (void)db_destroy(tracker->directory, &error); /* the open reports it */
-        status = spent_log_open(&tracker->log, tracker->directory, &error);
+        status = spent_log_open(&tracker->log, tracker->directory, tracker->gate, &error);
     }
     if (status != OK) give_up(tracker, error.text);
     return status == OK;

@@ -16,6 +16,11 @@ struct call_tracker;
 struct call_tracker *call_tracker_new(const char *directory, uint64_t outcome_bytes_max);
 void call_tracker_close(struct call_tracker *tracker);
 
+/* As outcomes_set_gate, outcomes_release and outcomes_discard. */
+void call_tracker_set_gate(struct call_tracker *tracker, const struct db_gate *gate);
+void call_tracker_release(struct call_tracker *tracker);
+void call_tracker_discard(struct call_tracker *tracker);
+
 /* A machine begins with `state`, which is a saved one or a copy. NULL: its kernel takes no calls. */
 void call_tracker_start(struct call_tracker *tracker,
                         const struct digest *identity,

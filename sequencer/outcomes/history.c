@@ -13,7 +13,8 @@
 struct outcomes {
     char *directory; /* NULL: in memory */
     uint64_t bytes_max;
-    pthread_mutex_t lock; /* of the pointer `store`, against outcomes_sync */
+    const struct db_gate *gate; /* or NULL */
+    pthread_mutex_t lock;       /* of the pointer `store`, against outcomes_sync */
     struct outcome_store *store;
     struct outcome_header header;
     struct digest identity; /* of the last start */
@@ -86,7 +87,7 @@ static enum status open_store(struct outcomes *outcomes, struct error_line *erro
 {
     struct outcome_store *store;
     const enum status status =
-        outcome_store_open(&store, &outcomes->header, outcomes->directory, error);
+        outcome_store_open(&store, &outcomes->header, outcomes->directory, outcomes->gate, error);
 
     if (status != OK) return status;
     set_store(outcomes, store);
@@ -185,6 +186,29 @@ bool outcomes_is_full(const struct outcomes *outcomes)
 {
     return outcomes->store != NULL &&
            outcome_store_held_bytes(outcomes->store) > OUTCOMES_MEMORY_BYTES_MAX;
+}
+
+void outcomes_set_gate(struct outcomes *outcomes, const struct db_gate *gate)
+{
+    CHECK(outcomes->store == NULL);
+    outcomes->gate = gate;
+}
+
+void outcomes_release(struct outcomes *outcomes)
+{
+    if (outcomes->store == NULL) return;
+    outcome_store_release(outcomes->store);
+    log_failure(outcomes);
+}
+
+void outcomes_discard(struct outcomes *outcomes)
+{
+    outcomes->is_settled = false;
+    if (outcomes->store == NULL) return;
+    if (!outcome_store_discard(outcomes->store, &outcomes->header))
+        close_store(outcomes);
+    else if (outcomes->header.final_items == PLACE_NO_ITEM)
+        count_final_items(outcomes);
 }
 
 /* ---- removing -------------------------------------------------------------------------------- */

@@ -22,6 +22,13 @@ struct outcomes;
 struct outcomes *outcomes_new(const char *directory, uint64_t bytes_max);
 void outcomes_close(struct outcomes *outcomes);
 
+/* Before the first start. The gate outlives the history, and its owner calls outcomes_release when it has opened further. */
+void outcomes_set_gate(struct outcomes *outcomes, const struct db_gate *gate);
+void outcomes_release(struct outcomes *outcomes);
+
+/* Forgets what waits at the gate, as a restart would. The next run needs a start. */
+void outcomes_discard(struct outcomes *outcomes);
+
 struct outcomes_start {
     struct digest identity;
     uint64_t index;  /* runs will report everything after this pre-block, */

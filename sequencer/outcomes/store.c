@@ -252,17 +252,31 @@ static enum status read_header(struct outcome_header *ret_header,
     return error_line_set(error, status, "%s: the header does not decode", directory);
 }
 
+void outcome_store_release(struct outcome_store *store)
+{
+    db_release(store->db);
+}
+
+bool outcome_store_discard(struct outcome_store *store, struct outcome_header *ret_header)
+{
+    db_discard(store->db);
+    memset(store->header, 0, sizeof store->header);
+    *ret_header = (struct outcome_header){0};
+    return read_header(ret_header, store->db, "", &(struct error_line){0}) == OK;
+}
+
 enum status outcome_store_open(struct outcome_store **ret_store,
                                struct outcome_header *ret_header,
                                const char *directory,
+                               const struct db_gate *gate,
                                struct error_line *error)
 {
     struct outcome_store *store = calloc(1, sizeof *store);
 
     CHECK(store != NULL);
     *ret_header = (struct outcome_header){0};
-    store->db =
-        db_new(&(struct db_options){.directory = directory, .holds_commits = true, .tune = tune});
+    store->db = db_new(&(struct db_options){
+        .directory = directory, .holds_commits = true, .gate = gate, .tune = tune});
     enum status status = db_open(store->db, error);
     if (status == ERR_IO) db_fall_back(store->db);
     if (status == ERR_IO || status == OK)

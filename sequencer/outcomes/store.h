@@ -15,6 +15,7 @@
 #include "sequencer/outcomes/header.h"
 #include "sequencer/outcomes/tags.h"
 
+struct db_gate;
 struct outcome_store;
 
 /* The bytes are views. */
@@ -27,10 +28,11 @@ struct outcome_row {
 };
 
 /* `directory` NULL: in memory. A new store has a header of zeros. ERR_VERSION, ERR_CORRUPT, ERR_CONFLICT or ERR_IO with a
- * line. On a full disk it opens, and has a failure. */
+ * line. On a full disk it opens, and has a failure. `gate` may be NULL. */
 enum status outcome_store_open(struct outcome_store **ret_store,
                                struct outcome_header *ret_header,
                                const char *directory,
+                               const struct db_gate *gate,
                                struct error_line *error);
 void outcome_store_close(struct outcome_store *store); /* NULL is fine */
 
@@ -50,6 +52,10 @@ void outcome_store_remove(struct outcome_store *store,
 /* Writes those changes and the header atomically, if there is anything new. */
 bool outcome_store_has_changes(const struct outcome_store *store);
 void outcome_store_commit(struct outcome_store *store, const struct outcome_header *header);
+
+/* db_release and db_discard. The second reads the header of the last commit that is left; false if it cannot. */
+void outcome_store_release(struct outcome_store *store);
+bool outcome_store_discard(struct outcome_store *store, struct outcome_header *ret_header);
 
 /* The one function that another thread may call. */
 void outcome_store_sync(struct outcome_store *store);

@@ -41,6 +41,9 @@ struct consensus_ops {
     void (*report)(struct consensus *consensus,
                    uint64_t items);              /* NULL: members look for themselves */
     void (*rotate)(struct consensus *consensus); /* NULL: there is one source */
+    struct consensus_stream *(*open_own)(struct consensus *consensus,
+                                         uint32_t number,
+                                         const struct consensus_follow *follow);
 };
 
 /* Each implementation begins with this. */
@@ -59,6 +62,14 @@ static inline struct consensus_stream *consensus_open_stream(struct consensus *c
                                                              const struct consensus_follow *follow)
 {
     return consensus->ops->open(consensus, follow);
+}
+
+/* As members_follow_own: no certificate covers these pre-blocks. Only for a consensus that has own members. */
+static inline struct consensus_stream *consensus_open_own(struct consensus *consensus,
+                                                          uint32_t number,
+                                                          const struct consensus_follow *follow)
+{
+    return consensus->ops->open_own(consensus, number, follow);
 }
 
 /* Streams that are opened from now on begin at the next node, which may have other certificates. */

@@ -31,19 +31,39 @@ static void on_ended(void *context, const struct stream_end *end)
     stream->follow.on_ended(stream->follow.context, end);
 }
 
-static struct consensus_stream *remote_open_stream(struct consensus *consensus,
-                                                   const struct consensus_follow *follow)
+static struct consensus_stream *new_stream(struct members_follow *ret_members,
+                                           const struct consensus_follow *follow)
 {
     struct consensus_stream *stream = calloc(1, sizeof *stream);
-    const struct members_follow members = {.from = follow->from,
+
+    CHECK(stream != NULL);
+    stream->follow = *follow;
+    *ret_members = (struct members_follow){.from = follow->from,
                                            .trusts_retired = !follow->is_for_client,
                                            .on_item = on_item,
                                            .on_ended = on_ended,
                                            .context = stream};
+    return stream;
+}
 
-    CHECK(stream != NULL);
-    stream->follow = *follow;
+static struct consensus_stream *remote_open_stream(struct consensus *consensus,
+                                                   const struct consensus_follow *follow)
+{
+    struct members_follow members;
+    struct consensus_stream *stream = new_stream(&members, follow);
+
     stream->stream = members_follow(((struct remote *)consensus)->members, &members);
+    return stream;
+}
+
+static struct consensus_stream *remote_open_own(struct consensus *consensus,
+                                                uint32_t number,
+                                                const struct consensus_follow *follow)
+{
+    struct members_follow members;
+    struct consensus_stream *stream = new_stream(&members, follow);
+
+    stream->stream = members_follow_own(((struct remote *)consensus)->members, number, &members);
     return stream;
 }
 
@@ -90,6 +110,7 @@ static const struct consensus_ops remote_ops = {
     .submit = remote_submit,
     .is_up = remote_is_up,
     .rotate = remote_rotate,
+    .open_own = remote_open_own,
 };
 
 enum status consensus_client_open(struct consensus **ret_consensus,

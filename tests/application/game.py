@@ -8,6 +8,7 @@ import shutil
 from terminal import Terminal
 
 from tests.lib.harness import EXPORT, ROOT, TRANSACTIONS, Cluster, check, free_port_base, main, step, until
+from tests.lib.replica_set import Link
 from tests.lib.web import answer_of, fetch
 
 NATIVE_TEST = r"""
@@ -74,10 +75,11 @@ class Closed(Cluster):
         self.make_committee()
         self.start_all("--init", "--allow-file", allowed)
 
-    def start_sequencer(self, *flags):
+    def start_sequencer(self, *flags, primary=None):
         return self.spawn([self.build / "sequencer/dsn-sequencer", "--committee", self.committee, "--mock-rollup",
                            "--kernel", self.directory / "game/build/kernel.wasm", "--rpc-port", self.port_of_api,
-                           "--primary-node-url", self.url(1, EXPORT), "--worker-node-url", self.url(1, TRANSACTIONS),
+                           "--primary-node-url", primary or self.url(1, EXPORT),
+                           "--worker-node-url", self.url(1, TRANSACTIONS),
                            "--data-dir", self.directory / "sequencer", *flags], f"sequencer-{len(flags)}")
 
     def score(self, action):
@@ -103,9 +105,19 @@ def needs_a_key(closed):
     step("without wake-ups, the timer runs just before the late score")
 
     sequencer.kill()
-    closed.start_sequencer("--wakeup-key", closed.key)
+    certified = Link(closed.port(1, EXPORT))
+    closed.start_sequencer("--wakeup-key", closed.key, "--own-node-url", closed.url(1, EXPORT), primary=certified.url)
     closed.expect(*outcomes, "timer applied")
     step("after a restart with a key, the next round ends by itself")
+
+    certified.flows.clear()
+    sent = metric(closed.port_of_api, "wakeups_total")
+    closed.score("3 7")
+    until(lambda: metric(closed.port_of_api, "timer_overdue_seconds") > 2, 60, "the third round's timer is overdue")
+    check(metric(closed.port_of_api, "wakeups_total") == sent, "a wake-up for an uncertified pre-block's timer")
+    certified.flows.set()
+    closed.expect(*outcomes, "timer applied", "transaction applied", "timer applied")
+    step("a timer of an uncertified pre-block gets its wake-up only after the certificate")
 
 
 def test(args, directory, worlds):

@@ -6,7 +6,7 @@ cluster_submit = executable('cluster_submit', 'programs/submit.c',
 newer_schema = executable('newer_schema', 'programs/newer_schema.c',
   include_directories: root, dependencies: [common_dep, rocksdb])
 
-liar = executable('liar', 'programs/liar.c', include_directories: root, dependencies: [consensus_api_dep, proto_client])
+liar = executable('liar', 'programs/liar.c', 'programs/forge.c', include_directories: root, dependencies: [consensus_api_dep, proto_client])
 withhold = executable('withhold', 'programs/withhold.c', include_directories: root, dependencies: [sequencer_dep])
 greedy_node = executable('greedy_node', commit_source, '../../consensus/node/main.c', 'programs/greedy_node.c', include_directories: root,
   dependencies: consensus_node_dep, link_args: '-Wl,--wrap=quota_judge,--wrap=accounts_may_propose,--wrap=tickets_accepted')

@@ -29,6 +29,10 @@ kernel_outcomes = custom_target(output: 'kernel_outcomes.wasm', input: wallets_b
 test('sequencer_outcomes', find_program('outcomes.py'),
   args: ['--build', meson.project_build_root(), '--slow', sequencer_slow],
   depends: [dsn_sequencer, dsn_rollup, dsn_node, dsn_tool, kernel_outcomes], suite: 'cluster', timeout: 600)
+test('sequencer_own_member', find_program('own_member.py'),
+  args: ['--build', meson.project_build_root(), '--slow', sequencer_slow],
+  depends: [dsn_sequencer, dsn_rollup, dsn_node, dsn_tool, cluster_submit, liar, kernel_outcomes, wrapped_guest],
+  suite: 'cluster', timeout: 600)
 test('sequencer_crowd', find_program('crowd.py'), args: ['--build', meson.project_build_root()],
   depends: [dsn_sequencer, dsn_observer, dsn_rollup, dsn_node, dsn_tool, kernel_outcomes], suite: ['full', 'plain'], timeout: 900)
 if get_option('b_sanitize') == 'none'

@@ -138,6 +138,11 @@ test('db_format',
     include_directories: root, dependencies: [storage_world_dep, observer_archive_dep, sequencer_dep, cmocka]),
   suite: 'unit', timeout: 120)
 
+test('db_gate',
+  executable('test_db_gate', 'common/db/test_db_gate.c', include_directories: root,
+    dependencies: [storage_world_dep, common_db_dep, cmocka]),
+  suite: 'unit')
+
 test('short_refs',
   executable('test_short_refs', 'consensus/core/test_short_refs.c', dependencies: [consensus_core_dep, common_dep, cmocka]),
   args: files('../golden/short_refs_v1.bin'), suite: 'unit')

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 #include "clients/grpc/client.h"
+#include "clients/grpc/members/nearest.h"
 #include "clients/grpc/members/submitter.h"
 #include "clients/grpc/members/tips.h"
 #include "common/clock.h"
@@ -16,12 +17,18 @@
 /* Deliveries of one stream before the event loop runs again. */
 #define TURN_ITEMS_MAX 32u
 
+struct own_member {
+    struct config_list url;
+    struct roster *roster;
+};
+
 struct members {
     struct client *client;
     struct event *readable;
     struct event *more; /* events may be left */
     struct roster *primaries;
     struct roster *workers;
+    struct own_member own_members[MEMBERS_OWN_MAX];
     struct submitter *submitter;
     uint32_t rotations;
     struct lineage *lineage;
@@ -37,6 +44,7 @@ struct members_stream {
     struct members *members;
     struct members_stream *next;
     struct members_follow follow;
+    struct roster *roster;
     struct follower *follower;
     uint64_t received;
     struct event *resume;
@@ -102,6 +110,26 @@ static void on_notice(void *context, const struct follower_notice *notice)
     }
 }
 
+static void on_own_notice(void *context, const struct follower_notice *notice)
+{
+    struct members_stream *stream = context;
+
+    if (notice->kind == FOLLOWER_WRONG || notice->kind == FOLLOWER_ENDED) {
+        stream->follow.on_ended(stream->follow.context,
+                                &(struct stream_end){.reason = notice->text});
+    } else if (notice->kind == FOLLOWER_LOST) {
+        stream->has_failed = true;
+        if (log_changed(&stream->up_logged, 0))
+            log_warn("consensus: own member %s: %s: %s; trying again", notice->url,
+                     client_code_text(notice->code), notice->text);
+    }
+}
+
+static bool is_own(const struct members_stream *stream)
+{
+    return stream->roster != stream->members->primaries;
+}
+
 static void deliver(struct members_stream *stream)
 {
     for (uint32_t i = 0; i < TURN_ITEMS_MAX; i++)
@@ -140,11 +168,13 @@ static void stream_take(struct members_stream *stream, struct client_event *even
 {
     const bool is_item = event->kind == CLIENT_EVENT_SUBDAG;
 
-    if ((is_item || (event->kind == CLIENT_EVENT_EXPORT_UP && !stream->has_failed)) &&
+    if ((is_item ||
+         (event->kind == CLIENT_EVENT_EXPORT_UP && !stream->has_failed && !is_own(stream))) &&
         log_changed(&stream->up_logged, 1))
-        log_info("consensus: following pre-blocks after %llu from %s",
+        log_info("consensus: following %spre-blocks after %llu from %s",
+                 is_own(stream) ? "uncertified " : "",
                  (unsigned long long)follower_last(stream->follower),
-                 roster_url(stream->members->primaries, event->channel));
+                 roster_url(stream->roster, event->channel));
     if (is_item) stream->received = u64_max(stream->received, event->id);
     follower_take(stream->follower, event, clock_now_us());
     deliver(stream);
@@ -182,26 +212,31 @@ bool members_awaits_handover(const struct members_stream *stream)
     return follower_awaits_handover(stream->follower);
 }
 
-struct members_stream *members_follow(struct members *members, const struct members_follow *follow)
+static struct members_stream *open_stream(struct members *members,
+                                          struct roster *roster,
+                                          const struct members_follow *follow)
 {
     struct members_stream *stream = calloc(1, sizeof *stream);
+    const bool trusts_node = roster != members->primaries;
     const struct follower_options options = {
         .client = members->client,
-        .roster = members->primaries,
+        .roster = roster,
         .stream = {.committee = lineage_first(members->lineage),
                    .lineage = members->lineage,
                    .from = follow->from,
                    .previous = follow->previous,
                    .contents_only = members->contents_only,
+                   .trusts_node = trusts_node,
                    .on_item = on_item,
                    .context = stream},
-        .on_notice = on_notice,
+        .on_notice = trusts_node ? on_own_notice : on_notice,
         .first_server = members->rotations,
         .trusts_retired = members->trusts_retired || follow->trusts_retired,
     };
 
     CHECK(stream != NULL);
     stream->members = members;
+    stream->roster = roster;
     stream->follow = *follow;
     stream->follower = follower_open(&options, clock_now_us());
     stream->resume = event_new(event_get_base(members->readable), -1, 0, on_resume, stream);
@@ -211,6 +246,19 @@ struct members_stream *members_follow(struct members *members, const struct memb
     stream->next = members->streams;
     members->streams = stream;
     return stream;
+}
+
+struct members_stream *members_follow(struct members *members, const struct members_follow *follow)
+{
+    return open_stream(members, members->primaries, follow);
+}
+
+struct members_stream *members_follow_own(struct members *members,
+                                          uint32_t number,
+                                          const struct members_follow *follow)
+{
+    CHECK(number < MEMBERS_OWN_MAX && members->own_members[number].roster != NULL);
+    return open_stream(members, members->own_members[number].roster, follow);
 }
 
 void members_leave(struct members_stream *stream)
@@ -263,8 +311,11 @@ static void on_readable(evutil_socket_t fd, short what, void *context)
     client_drain_fd(members->client);
     struct client_event *event;
     while ((event = client_take(members->client)) != NULL &&
-           event->kind == CLIENT_EVENT_SUBMITTED) {
-        submitter_take(members->submitter, event);
+           (event->kind == CLIENT_EVENT_SUBMITTED || event->kind == CLIENT_EVENT_STREAM_DONE)) {
+        if (event->kind == CLIENT_EVENT_SUBMITTED)
+            submitter_take(members->submitter, event);
+        else
+            nearest_take(event);
         client_event_free(members->client, event);
     }
     if (event == NULL) return;
@@ -285,7 +336,7 @@ bool members_is_up(const struct members *members)
 
     for (const struct members_stream *stream = members->streams; stream != NULL;
          stream = stream->next) {
-        if (follower_is_up(stream->follower)) return true;
+        if (!is_own(stream) && follower_is_up(stream->follower)) return true;
     }
     return false;
 }
@@ -297,6 +348,8 @@ void members_close(struct members *members)
         stream_free(members->streams);
     roster_close(members->primaries);
     roster_close(members->workers);
+    for (uint32_t i = 0; i < MEMBERS_OWN_MAX; i++)
+        roster_close(members->own_members[i].roster);
     if (members->readable != NULL) event_free(members->readable);
     if (members->more != NULL) event_free(members->more);
     client_close(members->client);
@@ -337,6 +390,31 @@ static enum status open_rosters(struct members *members,
     return OK;
 }
 
+/* Each has a roster to itself, so that its stream never fails over to another node. */
+static enum status open_own_members(struct members *members,
+                                    const struct config_list *urls,
+                                    struct error_line *error)
+{
+    struct error_line line;
+
+    if (urls->count > MEMBERS_OWN_MAX)
+        return error_line_set(error, ERR_CONFIG, "--own-node-url: %zu URLs; expected at most %u",
+                              urls->count, MEMBERS_OWN_MAX);
+    for (size_t i = 0; i < urls->count; i++) {
+        struct own_member *own = &members->own_members[i];
+        const struct roster_options roster = {.client = members->client,
+                                              .port = ROSTER_PREBLOCKS,
+                                              .urls = &own->url,
+                                              .named_only = true,
+                                              .is_uncertified = true};
+
+        own->url = (struct config_list){{urls->items[i]}, 1};
+        if (roster_open(&own->roster, &roster, &line) != OK)
+            return error_line_set(error, ERR_CONFIG, "--own-node-url: %s", line.text);
+    }
+    return OK;
+}
+
 enum status members_open(struct members **ret,
                          struct event_base *base,
                          const struct members_options *options,
@@ -360,12 +438,15 @@ enum status members_open(struct members **ret,
     members->lineage = options->network != NULL ? options->network->lineage : members->own;
     client_expect(members->client, lineage_first(members->lineage));
     members->tips = tips_new(base);
+    const bool has_own = options->own != NULL && options->own->count > 0;
     status = open_rosters(members, options, error);
+    if (status == OK && has_own) status = open_own_members(members, options->own, error);
     if (status != OK) {
         members_close(members);
         return status;
     }
     members->submitter = submitter_new(base, members->workers);
+    if (has_own && members->workers != NULL) submitter_prefer_nearest(members->submitter);
     members->readable =
         event_new(base, client_fd(members->client), EV_READ | EV_PERSIST, on_readable, members);
     members->more = event_new(base, -1, 0, on_readable, members);

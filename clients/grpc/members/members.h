@@ -24,6 +24,8 @@ struct members_stream;
 #define MEMBERS_DEFAULT_PRIMARY "http://127.0.0.1:64011"
 #define MEMBERS_DEFAULT_WORKER  "http://127.0.0.1:64012"
 
+#define MEMBERS_OWN_MAX         4u
+
 struct members_options {
     const struct config_list *primaries; /* URLs of pre-block ports; outlive the members */
     const struct config_list *workers;   /* URLs of transaction ports; NULL: nothing is submitted */
@@ -32,6 +34,10 @@ struct members_options {
     bool contents_only;                  /* verify_contents_only */
     bool trusts_retired;                 /* else certified_distrust_retired */
     const struct client_access *access;  /* used while opening */
+
+    /* URLs of the pre-block ports of the operator's own members, for members_follow_own; or NULL. They outlive the members. With
+     * any, transactions go to the nearest of the `workers` that is ready (nearest.h). */
+    const struct config_list *own;
 
     /* In place of `committee`, and it outlives the members: its handovers are known from the start, those that come are added
      * to its lineage, and empty lists of URLs stand for its members. */
@@ -76,6 +82,12 @@ struct members_follow {
 struct members_stream *members_follow(struct members *members,
                                       const struct members_follow *follow); /* never NULL */
 
+/* The same from own member `number` alone, and without waiting for certificates: only that member vouches for an item. The
+ * stream ends at a wrong one. Never NULL. */
+struct members_stream *members_follow_own(struct members *members,
+                                          uint32_t number,
+                                          const struct members_follow *follow);
+
 /* Streams that are opened from now on begin one node further in the list. Nodes differ in the certificates that they have. */
 void members_rotate(struct members *members);
 
@@ -97,7 +109,7 @@ void members_scout(struct members *members);
 /* For on_ended: the reason is that the servers do not serve the namespace. */
 bool members_lack_namespace(const struct members *members);
 
-/* Some stream is connected. */
+/* Some stream of certified pre-blocks is connected. */
 bool members_is_up(const struct members *members);
 
 /* What the ready servers claim. Nothing proves it. */

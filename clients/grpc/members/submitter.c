@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <sys/queue.h>
 
+#include "clients/grpc/members/nearest.h"
 #include "common/clock.h"
 
 /* For one node to answer a submission. Committing takes a second at the most when the network is well. */
@@ -41,9 +42,10 @@ struct call {
 
 struct submitter {
     struct roster *workers;
-    uint32_t worker;        /* that is asked first */
-    struct call *gathering; /* NULL: none */
-    struct event *due;      /* of that call */
+    uint32_t worker;         /* that is asked first */
+    struct nearest *nearest; /* which may change that; or NULL */
+    struct call *gathering;  /* NULL: none */
+    struct event *due;       /* of that call */
     LIST_HEAD(, call) calls;
     uint32_t calls_count;
     uint64_t sent_us; /* of the last gathered call */
@@ -204,7 +206,8 @@ static void judge(struct submitter *submitter,
     if (retry_judge(retry, event)) {
         send_alone(submitter, pending);
     } else if (retry->outcome == RETRY_ACCEPTED) {
-        submitter->worker = retry->place;
+        /* A call that was on its way must not undo the choice of a nearer member. */
+        if (submitter->nearest == NULL || retry->answers > 1) submitter->worker = retry->place;
         if (submitter->watch != NULL) submitter->watch(submitter->watch_context, receipt);
         pending_end(pending, SUBMITTED_OK, receipt, "");
     } else {
@@ -213,6 +216,8 @@ static void judge(struct submitter *submitter,
                                 (event->is_foreign || retry->code == CLIENT_NOT_FOUND);
 
         if (retry->outcome == RETRY_UNCERTAIN) submitter->worker = retry->place + 1;
+        if (retry->outcome == RETRY_UNCERTAIN && submitter->nearest != NULL)
+            nearest_avoid(submitter->nearest, retry->place);
         pending_end(pending, is_foreign ? SUBMITTED_DOWN : results[retry->outcome], NULL,
                     retry->text[0] != '\0' ? retry->text : client_code_text(retry->code));
     }
@@ -261,6 +266,12 @@ struct submitter *submitter_new(struct event_base *base, struct roster *workers)
     return submitter;
 }
 
+void submitter_prefer_nearest(struct submitter *submitter)
+{
+    submitter->nearest =
+        nearest_new(event_get_base(submitter->due), submitter->workers, &submitter->worker);
+}
+
 void submitter_watch(struct submitter *submitter, members_on_receipt *watch, void *context)
 {
     submitter->watch = watch;
@@ -275,6 +286,7 @@ void submitter_free(struct submitter *submitter)
         next = LIST_NEXT(call, link);
         call_fail(call, SUBMITTED_UNCERTAIN, "stopping");
     }
+    nearest_free(submitter->nearest);
     event_free(submitter->due);
     free(submitter);
 }

@@ -18,6 +18,9 @@ struct submitter;
 
 struct submitter *submitter_new(struct event_base *base, struct roster *workers); /* never NULL */
 
+/* From now on it returns to the nearest member that is ready. Otherwise it stays with the last one that took a transaction. */
+void submitter_prefer_nearest(struct submitter *submitter);
+
 /* After the client is closed. Submissions on their way end as SUBMITTED_UNCERTAIN. NULL is fine. */
 void submitter_free(struct submitter *submitter);
 

@@ -1,5 +1,6 @@
 /* A member that lies to who follows it: liar MEMBER_URL LISTEN LIE INDEX. It hands on what a member sends, but for pre-block
  * INDEX: `byte` changes one of it, `drop` leaves it out, `stop` sends nothing from there on, as if it were the newest.
+ * `forge` does that too, after a pre-block of its own with the transaction in a fifth argument, in hex.
  * `bare` is no lie: it and all before it come without certificates, as from a member that caught up. */
 #include <poll.h>
 #include <stdio.h>
@@ -8,6 +9,7 @@
 
 #include "clients/grpc/client.h"
 #include "consensus/api/api.h"
+#include "tests/cluster/programs/forge.h"
 
 #define ITEMS_MAX 100000u
 
@@ -16,6 +18,7 @@ static struct {
     struct client *client;
     const char *lie;
     uint64_t index;
+    const char *transaction;
     struct buffer *items[ITEMS_MAX];
     uint64_t count; /* highest index + 1 */
 } liar;
@@ -32,11 +35,23 @@ static size_t bare_bytes(struct bytes subdag)
     return len;
 }
 
+static void forge(struct bytes last)
+{
+    uint8_t transaction[1024];
+    const size_t len = strlen(liar.transaction) / 2;
+
+    CHECK(len <= sizeof transaction && hex_decode(transaction, len, liar.transaction, 2 * len));
+    liar.items[liar.index] =
+        forge_preblock(&(struct digest){0}, last, (struct bytes){transaction, len}, 1);
+    api_post_tip(liar.api, 1, liar.index, liar.index);
+}
+
 static void learn(const struct client_event *event)
 {
     uint64_t at = event->id;
+    const bool forges = strcmp(liar.lie, "forge") == 0;
 
-    if (strcmp(liar.lie, "stop") == 0 && event->id >= liar.index) return;
+    if ((forges || strcmp(liar.lie, "stop") == 0) && event->id >= liar.index) return;
     if (strcmp(liar.lie, "drop") == 0 && event->id == liar.index) return;
     if (strcmp(liar.lie, "drop") == 0 && event->id > liar.index) at--;
     CHECK(at < ITEMS_MAX);
@@ -51,6 +66,7 @@ static void learn(const struct client_event *event)
     liar.items[at] = buffer;
     liar.count = at + 1;
     api_post_tip(liar.api, 1, at, at);
+    if (forges && at + 1 == liar.index) forge(event->subdag);
 }
 
 static void take_subdags(void)
@@ -82,7 +98,8 @@ int main(int argc, char **argv)
     struct client_channel *channel;
     struct client_export *export;
 
-    CHECK(argc == 5);
+    CHECK(argc == 5 || argc == 6);
+    liar.transaction = argv[5];
     liar.lie = argv[3];
     liar.index = strtoull(argv[4], NULL, 10);
     options.export_address = argv[2];

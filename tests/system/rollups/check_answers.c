@@ -16,6 +16,7 @@ void answers_check_outcome(const struct server *sequencer, struct call *call, js
     const bool is_applied = field_is(outcome, "status", "applied");
 
     if (!field_is(outcome, "finality", "final")) return;
+    if (call->is_unsent) fail(sequencer, call, outcome, "it is final, and nobody has ordered it");
     if (field_number(outcome, "preblock") > l1_number(sequencer->rollup, "/index") + 1)
         fail(sequencer, call, outcome, "L1 has not finalized that pre-block");
     if (!is_applied && !field_is(outcome, "status", "failed")) return;

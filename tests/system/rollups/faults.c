@@ -9,7 +9,7 @@
 
 enum stop { STOP_KILL, STOP_POWER_CUT, STOP_ORDERLY, STOPS };
 
-static struct server *sequencer_of(const struct step *step)
+struct server *sequencer_of(const struct step *step)
 {
     struct payments *rollup = rollup_of(step);
 
@@ -43,8 +43,7 @@ static void set_cut(struct sim_host *one, struct sim_host *other, bool is_cut)
     sim_network_set_cut(other, one, is_cut);
 }
 
-/* `side` has a bit for each machine. */
-static void set_cut_from_members(struct sim_host *host, uint64_t side, bool is_cut)
+void set_cut_from_members(struct sim_host *host, uint64_t side, bool is_cut)
 {
     for (uint32_t i = 0; i < machines_count; i++)
         if ((side >> i % MEMBERS_MAX & 1) != 0) set_cut(host, machines[i].host, is_cut);

@@ -1,10 +1,12 @@
 system_world_sources += files(
+  '../../cluster/programs/forge.c',
   'changes.c',
   'check_answers.c',
   'check_ledger.c',
   'check_sequencers.c',
   'faults.c',
   'l1.c',
+  'liars.c',
   'requests.c',
   'rollups.c',
   'servers.c',

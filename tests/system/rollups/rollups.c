@@ -51,6 +51,16 @@ static const char *feeder_command(const struct server *server)
                 COMMITTEE, server->rollup->ns, members + 1, PAGES_DIRECTORY);
 }
 
+static const char *own_members_flag(uint64_t first)
+{
+    const char *urls = "";
+
+    for (uint64_t i = first; i < first + rollup_settings.own_members; i++)
+        urls = text("%shttp://%s:%u,", urls, sim_host_address(member_at(i)->host),
+                    member_at(i)->port_base + PORT_EXPORT);
+    return text(" --own-node-url %shttp://" OWN_LIAR_ADDRESS, urls);
+}
+
 static const char *sequencer_command(const struct server *server)
 {
     const struct rollup_settings *settings = &rollup_settings;
@@ -63,6 +73,7 @@ static const char *sequencer_command(const struct server *server)
     if (rollup->mode == MODE_REVEAL) flags = text(" --publisher-url %s", url_of(&rollup->feeder));
     if (settings->outcome_bytes > 0)
         flags = text("%s --outcome-bytes %" PRIu64, flags, settings->outcome_bytes);
+    if (settings->own_members > 0) flags = text("%s%s", flags, own_members_flag((uint64_t)id - 1));
     operator_copy_committee(server->host, KEYS_DIRECTORY);
     return text("dsn-sequencer --rpc-addr 0.0.0.0 --committee %s --namespace %u --data-dir %s "
                 "--rollup-node-url %s --node-id %ld --sequencers %" PRIu64
@@ -175,6 +186,11 @@ void setting_sequencers(const struct step *step)
     rollup_settings.sequencers = u64_min(step_value(step, "count"), SEQUENCERS_MAX);
     rollup_settings.outcome_bytes = step_value(step, "outcome_kib") * KIB;
     rollup_settings.backlog_levels = step_value(step, "backlog_levels");
+}
+
+void setting_own_members(const struct step *step)
+{
+    rollup_settings.own_members = u64_min(step_value(step, "count"), 3);
 }
 
 void setting_wallets(const struct step *step)

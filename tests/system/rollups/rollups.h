@@ -7,12 +7,16 @@
 #include "tests/system/world/machines.h"
 #include "tests/system/world/plan.h"
 
-#define ROLLUPS_MAX         3u
-#define SEQUENCERS_MAX      3u
+#define ROLLUPS_MAX    3u
+#define SEQUENCERS_MAX 3u
 
-#define L1_PORT             8932u
-#define FEEDER_PORT         8090u
-#define SEQUENCER_PORT      8080u
+#define L1_PORT        8932u
+#define FEEDER_PORT    8090u
+#define SEQUENCER_PORT 8080u
+
+/* On a sequencer's host. The second is the default of --primary-node-url, so streams fail over to it. */
+#define OWN_LIAR_ADDRESS    "127.0.0.1:64111"
+#define OTHER_LIAR_ADDRESS  "127.0.0.1:64011"
 
 #define L1_DIRECTORY        "/var/lib/rollup"
 #define PAGES_DIRECTORY     L1_DIRECTORY "/preimages"
@@ -30,6 +34,7 @@ enum mode { MODE_INBOX, MODE_DAL, MODE_REVEAL, MODES };
 struct rollup_settings {
     uint64_t block_us, batching_keys, timeout_levels, cement_levels;
     uint64_t sequencers, outcome_bytes, backlog_levels;
+    uint64_t own_members; /* in each sequencer's --own-node-url, before its liar */
     uint64_t wallets, wallet_interval, lifetime_s;
 };
 
@@ -45,6 +50,8 @@ struct server {
     uint64_t may_fail_until; /* a fault allows it to exit with an error */
     uint64_t highest_index;  /* that its kernel has applied */
     uint64_t run_delay;      /* that each run of the kernel takes */
+    bool has_liar;
+    bool has_caught_liar; /* its process has raised that alarm */
 };
 
 /* The states of L1's newest levels. */
@@ -59,6 +66,7 @@ struct payments {
     namespace_t ns;
     enum mode mode;
     bool has_bridge; /* mode reveal allows none, so there every call fails for its fee */
+    bool was_lied_to;
     char address[BASE58_TEXT_MAX];
     struct server l1, feeder, sequencers[SEQUENCERS_MAX];
     struct l1_chain chain;
@@ -74,6 +82,14 @@ extern uint32_t rollups_count;
 
 /* The rollup of the step's parameter `rollup`. NULL unless it runs. */
 struct payments *rollup_of(const struct step *step);
+
+/* ---- faults.c ---- */
+
+/* That of the step's parameters `rollup` and `sequencer`; or NULL. */
+struct server *sequencer_of(const struct step *step);
+
+/* `side` has a bit for each machine. */
+void set_cut_from_members(struct sim_host *host, uint64_t side, bool is_cut);
 
 /* ---- servers.c ---- */
 

@@ -1,4 +1,5 @@
-/* The service manager of a rollup's programs. It also checks that they raise no alarm, and fail only with their disk. */
+/* The service manager of a rollup's programs. It also checks that they raise no alarm but for a liar, and fail only
+ * with that or with their disk. */
 #include <signal.h>
 #include <stdlib.h>
 
@@ -6,6 +7,8 @@
 
 #define PERIOD        (100 * SIM_MS)
 #define RESTART_DELAY SIM_SECOND
+
+#define LIAR_ALARM    "ALARM: --own-node-url http://" OWN_LIAR_ADDRESS " sent another pre-block"
 
 static void check_log(struct server *server)
 {
@@ -15,10 +18,12 @@ static void check_log(struct server *server)
     const char *news = sim_process_log(service->process) + service->log_read;
 
     service->log_read += strlen(news);
+    const char *caught = server->rollup->was_lied_to ? strstr(news, LIAR_ALARM) : NULL;
+    server->has_caught_liar |= caught != NULL;
     for (size_t i = 0; i < sizeof alarms / sizeof alarms[0]; i++) {
         const char *found = strstr(news, alarms[i]);
 
-        if (found != NULL)
+        if (found != NULL && found != caught)
             sim_fail("alarm: %s: %.*s", sim_host_name(server->host), (int)strcspn(found, "\n"),
                      found);
     }
@@ -32,7 +37,8 @@ static void check_exit(const struct server *server)
     if (server->service.down_until > 0 &&
         (status == EXIT_SUCCESS || status == 128 + SIGKILL || status == 128 + SIGTERM))
         return;
-    if (status == EXIT_FAILURE && sim_now() < server->may_fail_until) return;
+    if (status == EXIT_FAILURE && (sim_now() < server->may_fail_until || server->has_caught_liar))
+        return;
     sim_fail("exit: %s on %s ended with status %d: %s", sim_process_name(process),
              sim_host_name(server->host), status, command_last_line(process));
 }
@@ -47,6 +53,7 @@ static void manage(void *argument)
             check_log(server);
             if (sim_process_status(service->process) == SIM_RUNNING) continue;
             check_exit(server);
+            server->has_caught_liar = false;
             service->process = NULL;
             if (service->down_until == 0) service->down_until = sim_now() + RESTART_DELAY;
         }

@@ -15,6 +15,8 @@
 /* Often longer than a call's life. */
 #define LASTS_LONG AT_LEAST("for_ms", 10000, 70000)
 
+#define LIES       AT_LEAST("count", 1, 24), MAYBE("with", 0, 31, 10), AT_LEAST("for_ms", 10, 50000)
+
 /* clang-format off */
 const struct step_kind rollup_step_kinds[] = {
     {"l1", STEP_SETTING, 100, setting_l1,
@@ -22,6 +24,7 @@ const struct step_kind rollup_step_kinds[] = {
       AT_LEAST("cement_levels", 2, 8)}},
     {"sequencers", STEP_SETTING, 100, setting_sequencers,
      {AT_LEAST("count", 1, 3), MAYBE("outcome_kib", 64, 512, 70), MAYBE("backlog_levels", 2, 30, 30)}},
+    {"own_members", STEP_SETTING, 60, setting_own_members, {AT_LEAST("count", 1, 2)}},
     {"wallets", STEP_SETTING, 100, setting_wallets,
      {AT_LEAST("count", 1, 4), AT_LEAST("every_ms", 500, 5000), AT_LEAST("life_s", 32, 40)}},
     {"payments", STEP_SETTING, 100, setting_payments, {MODE}},
@@ -40,6 +43,8 @@ const struct step_kind rollup_step_kinds[] = {
     {"sequencer_disk", STEP_BACKGROUND, 20, fault_sequencer_disk, {LATER, SEQUENCER, MAYBE("ppm", 1000, 300000, 50), LASTS}},
     {"sequencer_clock", STEP_BACKGROUND, 30, fault_sequencer_clock,
      {LATER, SEQUENCER, MAYBE("ms", 0, 100000, 0), MAYBE("behind", 1, 1, 50), LASTS_LONG}},
+    {"own_member_lies", STEP_BACKGROUND, 120, fault_own_member_lies, {LATER, SEQUENCER, LIES}},
+    {"other_member_lies", STEP_BACKGROUND, 30, fault_other_member_lies, {LATER, SEQUENCER, LIES}},
     {"stop_l1", STEP_BACKGROUND, 20, fault_stop_l1, {LATER, ROLLUP, HOW, OUTAGE}},
     {"cut_off_l1", STEP_BACKGROUND, 20, fault_cut_off_l1, {LATER, ROLLUP, AT_LEAST("side", 1, 127), LASTS}},
     {"l1_faults", STEP_BACKGROUND, 50, fault_l1,

@@ -82,6 +82,19 @@ static void follow(struct subscriber *subscriber, struct event_base *base)
     (void)event_base_dispatch(base);
 }
 
+/* A cursor that has passed a false pre-block is refused, so the indexer reads again from its last final one. */
+static void go_back(struct subscriber *subscriber)
+{
+    json_t *outcomes = subscriber->seen.outcomes;
+    const uint64_t last =
+        field_number(json_array_get(outcomes, json_array_size(outcomes) - 1), "preblock");
+
+    for (size_t i = json_array_size(outcomes);
+         i-- > 0 && field_number(json_array_get(outcomes, i), "preblock") >= last;)
+        CHECK(json_array_remove(outcomes, i) == 0);
+    (void)snprintf(subscriber->cursor, sizeof subscriber->cursor, "%" PRIu64, u64_minus(last, 1));
+}
+
 static void run(void *argument)
 {
     const struct payments *rollup = argument;
@@ -91,6 +104,7 @@ static void run(void *argument)
     for (uint64_t turn = 0;; turn++, sim_sleep(SIM_SECOND)) {
         subscriber->sequencer = &rollup->sequencers[turn % rollup_settings.sequencers];
         follow(subscriber, base);
+        if (rollup->was_lied_to && subscriber->last_code >= 400) go_back(subscriber);
     }
 }
 

@@ -100,6 +100,18 @@ static struct call *sign(struct order *order)
     return call;
 }
 
+struct call *wallets_sign_unsent(const struct payments *rollup)
+{
+    struct order *order = sim_allocate(sizeof *order);
+
+    *order = (struct order){.wallet = wallets, .mutez = TEZ};
+    while (order->wallet->rollup != rollup)
+        order->wallet++;
+    struct call *call = sign(order);
+    call->is_unsent = true;
+    return call;
+}
+
 /* These routes give no outcome. */
 static void send_by_json(const struct call *call)
 {
@@ -231,7 +243,7 @@ static void revisit(struct wallet *wallet)
     struct call *call = wallets_call(u64_minus(calls_count, age + 1));
 
     if (call == NULL || call->order->wallet->rollup != wallet->rollup) return;
-    if (sometimes(wallet, 20)) send_call(call);
+    if (sometimes(wallet, 20) && !call->is_unsent) send_call(call);
     if (sometimes(wallet, 40)) (void)ask_status(call);
     look_up(call);
 }

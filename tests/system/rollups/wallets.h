@@ -38,11 +38,15 @@ struct call {
     const char *hash;
     const char *cleared_by; /* the sequencer whose status allowed a new signature; or NULL */
     bool is_never;          /* that status was `never` */
+    bool is_unsent;         /* only a liar has it */
     json_t *outcome;        /* the first final one; or NULL */
     uint64_t applications;  /* in L1's final state */
 };
 
 void wallets_start(struct payments *rollup);
+
+/* A payment that only the caller gets. The rollup must have wallets. */
+struct call *wallets_sign_unsent(const struct payments *rollup);
 
 /* By their numbers from 0. NULL after the last. */
 struct call *wallets_call(uint64_t number);

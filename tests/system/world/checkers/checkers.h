@@ -35,7 +35,7 @@ extern const struct checker health_checker, progress_checker, agreement_checker,
     retention_checker, disk_checker;
 
 /* ../../rollups/ */
-extern const struct checker wallets_checker, ledger_checker, sequencers_checker;
+extern const struct checker wallets_checker, ledger_checker, sequencers_checker, lies_checker;
 
 void checkers_on_preblock(const struct machine *machine,
                           namespace_t ns,

@@ -77,7 +77,7 @@ static enum status open_state(struct world *world, struct error_line *error)
 static enum status open_spent_log(struct world *world, struct error_line *error)
 {
     struct spent_log *log = NULL;
-    const enum status status = spent_log_open(&log, world_path(world, "meta"), error);
+    const enum status status = spent_log_open(&log, world_path(world, "meta"), NULL, error);
 
     spent_log_close(log);
     return status;
@@ -88,7 +88,7 @@ static enum status open_outcomes(struct world *world, struct error_line *error)
     struct outcome_store *store = NULL;
     struct outcome_header header;
     const enum status status =
-        outcome_store_open(&store, &header, world_path(world, "meta"), error);
+        outcome_store_open(&store, &header, world_path(world, "meta"), NULL, error);
 
     outcome_store_close(store);
     return status;

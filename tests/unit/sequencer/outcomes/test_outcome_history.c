@@ -293,7 +293,7 @@ static uint64_t take_aside(const char *suffix)
     struct outcome_header header;
 
     (void)snprintf(path, sizeof path, "%s%s", directory, suffix);
-    assert_int_equal(outcome_store_open(&aside, &header, path, &(struct error_line){0}), OK);
+    assert_int_equal(outcome_store_open(&aside, &header, path, NULL, &(struct error_line){0}), OK);
     outcome_store_close(aside);
     (void)db_destroy(path, &(struct error_line){0});
     return header.rows;
