@@ -78,6 +78,12 @@ test('admission',
     include_directories: root, dependencies: [sequencer_dep, kernel_rig_dep, cmocka]),
   suite: 'unit', timeout: 300)
 
+test('sequencer_early',
+  executable('test_early', 'sequencer/ahead/test_early.c', '../kernel/calls_rig.c', '../kernel/bridge_model.c',
+    c_args: kernel_calls_args, link_depends: kernel_calls_library,
+    include_directories: root, dependencies: [sequencer_dep, kernel_rig_dep, cmocka]),
+  suite: 'unit', timeout: 300)
+
 test('sequencer_runner',
   executable('test_runner', 'sequencer/ahead/test_runner.c', link_depends: wrapped_guest,
     c_args: '-DGUEST="' + wrapped_guest.full_path() + '"',

@@ -24,7 +24,14 @@
 #define FUTURE_MS 7200000u
 
 /* The bits of the parameter `with`. */
-enum { WITH_CUT = 1, WITH_FUTURE = 2, WITH_KILL = 4, WITH_POWER_CUT = 8, WITH_TERM = 16 };
+enum {
+    WITH_CUT = 1,
+    WITH_FORCING = 2,
+    WITH_KILL = 4,
+    WITH_POWER_CUT = 8,
+    WITH_TERM = 16,
+    WITH_FUTURE = 32,
+};
 
 struct forged {
     struct buffer *subdag;
@@ -209,6 +216,10 @@ static void lie(const struct step *step, bool is_own)
     sim_sleep(HONEST_TIME);
     if ((with & WITH_CUT) != 0) set_cut_from_members(sequencer->host, UINT64_MAX, true);
     forge(liar, step);
+    if ((with & WITH_FORCING) != 0 && sequencer->rollup->has_bridge)
+        (void)request_l1(sequencer->rollup, "/l1/force",
+                         text("{\"source\": \"%s\", \"data\": \"00\"}",
+                              address_text(&(struct dsn_address){{0, 0, 'F'}})));
     if (liar->count > 0) shown_count += watch(liar, end);
     sim_process_signal(process, SIGKILL);
     stop_sequencer(sequencer, with);

@@ -15,7 +15,7 @@
 /* Often longer than a call's life. */
 #define LASTS_LONG AT_LEAST("for_ms", 10000, 70000)
 
-#define LIES       AT_LEAST("count", 1, 24), MAYBE("with", 0, 31, 10), AT_LEAST("for_ms", 10, 50000)
+#define LIES       AT_LEAST("count", 1, 24), MAYBE("with", 0, 37, 10), AT_LEAST("for_ms", 200, 50000)
 
 /* clang-format off */
 const struct step_kind rollup_step_kinds[] = {
