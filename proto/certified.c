@@ -230,7 +230,8 @@ enum status certified_take(struct certified *certified,
     if (certified->waiting_count == 0 && certified->has_digest &&
         !digest_equal(&item.preblock.previous, &certified->last_digest))
         return refuse(ret_text, "does not chain to the pre-block before");
-    if (!item.certified && item.handover != NULL && !certified->options.takes_uncertified)
+    if (!item.certified && item.handover != NULL && !certified->options.takes_uncertified &&
+        !certified->options.trusts_node)
         return refuse(ret_text, "a handover without its certificate");
     if (covers(certified, &item) && certified->waiting_count == 0)
         return hand_on(certified, ret_text, &item, subdag);

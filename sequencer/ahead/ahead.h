@@ -1,5 +1,6 @@
 /* The optimistic state: runs the rollup's kernel on certified pre-blocks before L1 has them, and compares the result with
- * the rollup at each head. docs/operate/sequencer.md#the-data-directory. */
+ * the rollup at each head. With own members it need not wait for the certificate (early.c).
+ * docs/operate/sequencer.md#the-data-directory. */
 #ifndef SEQUENCER_AHEAD_AHEAD_H
 #define SEQUENCER_AHEAD_AHEAD_H
 

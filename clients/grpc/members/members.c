@@ -57,6 +57,11 @@ struct members_stream {
 
 /* ---- pre-blocks ------------------------------------------------------------------------------ */
 
+static bool is_own(const struct members_stream *stream)
+{
+    return stream->roster != stream->members->primaries;
+}
+
 /* Who was silent had it all the time? */
 static void judge_silence(struct members_stream *stream, const struct preblock *preblock)
 {
@@ -71,6 +76,7 @@ static bool on_item(void *context, const struct verify_item *item, struct bytes 
 {
     struct members_stream *stream = context;
 
+    if (is_own(stream) && item->handover != NULL) return true;
     judge_silence(stream, &item->preblock);
     return stream->follow.on_item(stream->follow.context, item, subdag);
 }
@@ -123,11 +129,6 @@ static void on_own_notice(void *context, const struct follower_notice *notice)
             log_warn("consensus: own member %s: %s: %s; trying again", notice->url,
                      client_code_text(notice->code), notice->text);
     }
-}
-
-static bool is_own(const struct members_stream *stream)
-{
-    return stream->roster != stream->members->primaries;
 }
 
 static void deliver(struct members_stream *stream)

@@ -83,7 +83,7 @@ struct members_stream *members_follow(struct members *members,
                                       const struct members_follow *follow); /* never NULL */
 
 /* The same from own member `number` alone, and without waiting for certificates: only that member vouches for an item. The
- * stream ends at a wrong one. Never NULL. */
+ * stream leaves out handovers, and ends at a wrong item. Never NULL. */
 struct members_stream *members_follow_own(struct members *members,
                                           uint32_t number,
                                           const struct members_follow *follow);

@@ -12,8 +12,12 @@
 
 static void check_log(struct server *server)
 {
-    static const char *const alarms[] = {"ALARM", "diverged from the rollup", "do not decode",
-                                         "its results are not L1's", "the kernel trapped"};
+    static const char *const alarms[] = {"ALARM",
+                                         "diverged from the rollup",
+                                         "do not decode",
+                                         "its results are not L1's",
+                                         "the kernel trapped",
+                                         "without its certificate; trying again"};
     struct service *service = &server->service;
     const char *news = sim_process_log(service->process) + service->log_read;
 
