@@ -119,9 +119,70 @@ static void lowest_answer(struct world *world)
     expect_progress(world);
 }
 
+/* Among 50 members, so many rounds of certificates fill an answer. */
+#define ANSWER_ROUNDS 2u
+
+/* The range that member BEHIND has asked for last. */
+static struct {
+    bool is_open;
+    authority_t peer;
+    round_t after;
+} asked;
+
+static uint64_t route_ranges(struct world *world,
+                             authority_t from,
+                             authority_t to,
+                             const struct packet *packet)
+{
+    struct reader reader = reader_make(packet->data + 1, packet->len - 1u);
+
+    (void)world;
+    if (from == BEHIND && packet->data[0] == WIRE_WANT_RANGE) {
+        asked.is_open = true;
+        asked.peer = to;
+        asked.after = reader_u64(&reader);
+    }
+    return to == BEHIND && packet->data[0] == WIRE_CERTIFICATES ? ROUTE_DROP : ROUTE_USUAL;
+}
+
+static size_t first_row(const struct sim_node *node, round_t round)
+{
+    uint8_t key[CORE_KEY_BYTES_MAX];
+
+    return table_seek(&node->disk.tables[TABLE_CERTIFICATES],
+                      (struct bytes){key, key_of_slot(key, round, 0)});
+}
+
+/* The others need a member that has been away, and each answer holds fewer rounds than there are lanes. */
+static void short_answers(struct world *world)
+{
+    struct sim_node *node = &world->nodes[BEHIND];
+
+    run_to_round(node, EARLY_ROUND);
+    node_crash(node);
+    run_to_round(&world->nodes[INTACT], 2 * (round_t)CHOSEN);
+    node_crash(&world->nodes[LAGGING_A]);
+    node_crash(&world->nodes[LAGGING_B]);
+    world->route = route_ranges;
+    node_start(node);
+    for (const uint64_t end_us = world->now_us + 10 * RETRY_US;
+         status_of(node).quorum_round < 2 * (round_t)CHOSEN - 2 * (round_t)LANES_MAX;) {
+        expect(world, world->now_us < end_us, "progress by range sync");
+        world_run(world, world->now_us + SECOND_US / 20);
+        if (!asked.is_open) continue;
+        const struct sim_node *peer = &world->nodes[asked.peer];
+
+        asked.is_open = false;
+        deliver(node, asked.peer,
+                answer_of(peer, first_row(peer, asked.after + 1),
+                          first_row(peer, asked.after + 1 + ANSWER_ROUNDS)));
+    }
+}
+
 const struct regression lane_regressions[] = {
     {"lost-round", lost_round},
     {"omitted-round", omitted_round},
     {"lowest-answer", lowest_answer},
+    {"short-answers", short_answers},
     {NULL, NULL},
 };

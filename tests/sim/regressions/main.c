@@ -45,6 +45,7 @@ struct bytes answer_of(const struct sim_node *node, size_t first, size_t end)
 void deliver(struct sim_node *node, authority_t peer, struct bytes body)
 {
     const struct sim_event event = {.kind = SIM_CONTROL,
+                                    .node = (uint8_t)node->index,
                                     .peer = (uint8_t)peer,
                                     .life = node->life,
                                     .value = node->world->network.links[node->index][peer].seen,
