@@ -6,6 +6,9 @@
 /* A further lane pays while a member's headers stay two and a half batch intervals apart. */
 #define PAYING_HALF_INTERVALS 5u
 
+/* In a larger committee, a member that was away catches up too slowly (docs/spec/lanes.md#costs). */
+#define ADVISED_MEMBERS_MAX 25u
+
 static int compare(const void *a, const void *b)
 {
     const uint64_t left = *(const uint64_t *)a, right = *(const uint64_t *)b;
@@ -40,7 +43,7 @@ struct error_line lane_advice(const struct answer *answers, const struct committ
     const uint64_t best =
         u64_max(1, u64_min(2 * trip_ms / (PAYING_HALF_INTERVALS * interval_ms), LANES_MAX));
 
-    if (best > lanes)
+    if (best > lanes && file->committee.count <= ADVISED_MEMBERS_MAX)
         (void)error_line_set(&line, OK,
                              "A round trip takes %" PRIu64
                              " ms. With dsn committee next --lanes %" PRIu64

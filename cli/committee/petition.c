@@ -129,7 +129,8 @@ void petition_print(const struct petition *petition)
     if (committee_file_header_bytes(next) != committee_file_header_bytes(now))
         printf("header bytes: %u (programs of release 74df9e1 cannot follow this change)\n",
                committee_file_header_bytes(next));
-    if (next->lanes != now->lanes)
+    if (next->lanes == 0 && now->lanes > 0) printf("lanes: 1\n");
+    if (next->lanes > 0 && next->lanes != now->lanes)
         printf("lanes: %u (programs before release 0.4.0 cannot follow a committee with lanes)\n",
                committee_file_lanes(next));
     if (next->last_namespace != now->last_namespace)

@@ -32,8 +32,6 @@ _Static_assert(AUTHORITIES_MAX <= 1u << VOTE_DEPTH_MAX, "each member has a leaf"
 #define PREBLOCK_BYTES_MAX   (3u * 1024u * 1024u)
 
 /* Rounds kept below the last ordered one. A slower peer can still fetch them. Narwhal, garbage collection; every peer system uses 50. */
-#define LANES_MAX 4u /* docs/spec/lanes.md */
-
 #ifndef GC_DEPTH /* the simulator plays the edge of it, and of the next, with less */
 #define GC_DEPTH 50u
 #endif
@@ -66,6 +64,9 @@ _Static_assert(AUTHORITIES_MAX <= 1u << VOTE_DEPTH_MAX, "each member has a leaf"
 #define PAGE_HASHES_MAX        121u
 #define PAGE_BYTES_MAX         4005u
 #define PAGE_DEPTH_MAX         3u
+
+/* Interleaved DAGs of an epoch (docs/spec/lanes.md). */
+#define LANES_MAX 4u
 
 /* Mesh frame, bytes, without its length prefix. */
 #define FRAME_BYTES_MAX (1024u * 1024u)

@@ -53,7 +53,7 @@ struct authority_set core_awaited(const struct core *core)
 static round_t range_begin(const struct core *core)
 {
     const struct suspended *lowest = synchronizer_lowest(&core->synchronizer);
-    round_t round = core_lowest_current(core, core_quorum_round(core));
+    round_t round = core_quorum_round(core);
 
     return lowest == NULL ? round : u64_min(round, u64_minus(lowest->round, core_lanes(core)));
 }

@@ -14,8 +14,7 @@ static void send_position(struct core *core, authority_t peer)
                                      .rejoining = core->rejoin.active};
     struct writer writer = core_writer(core, 32);
 
-    core->synchronizer.asked_max =
-        u64_max(core->synchronizer.asked_max, core_lowest_current(core, round));
+    core->synchronizer.asked_max = u64_max(core->synchronizer.asked_max, round);
     wire_write_position(&writer, &position);
     core_send_or_broadcast(core, peer, core_written(core, &writer));
     synchronizer_note_question(&core->synchronizer, peer);
@@ -268,7 +267,7 @@ void core_recv_position(struct core *core, authority_t peer, struct reader *read
     }
     attestor_note_claim(&chain->attestor, peer, position.certified_index);
     if (position.quorum_round < core_quorum_round(core)) {
-        serve_range(core, peer, u64_minus(position.quorum_round, core_lanes(core)));
+        serve_range(core, peer, u64_minus(position.quorum_round, 1));
     }
     if (position.certified_index < chain->attestor.certified) {
         send_preblock_certificate(core, chain, peer);
@@ -413,6 +412,20 @@ static void refuse_chunk(struct core *core)
     if (count > 0 && peer != core->self) send_want(core, peer, refs, count);
 }
 
+/* In a large committee, the rounds that this node has can fill a whole answer to a range, and asking again would bring the same.
+ * So it asks for the missing certificates of the next round by their authors. Peers look those up without the digest. */
+static void want_next_round(struct core *core, authority_t peer)
+{
+    const round_t round = u64_max(core_quorum_round(core), dag_gc_round(core->dag)) + 1;
+    struct vertex_ref refs[AUTHORITIES_MAX];
+    size_t count = 0;
+
+    for (authority_t a = 0; a < core->committee->count; a++)
+        if (dag_certified(core->dag, round, a) == NULL)
+            refs[count++] = (struct vertex_ref){.round = round, .author = a};
+    if (count > 0) send_want(core, peer, refs, count);
+}
+
 void core_work_chunk(struct core *core)
 {
     struct chunk *chunk = &core->synchronizer.chunk;
@@ -437,6 +450,9 @@ void core_work_chunk(struct core *core)
         if (status == ERR_MISSING && chunk->ranged) {
             synchronizer_answered(&core->synchronizer, chunk->peer, chunk->added > 0, core->now_us);
         }
+        if (status == ERR_MISSING && !chunk->last && !chunk->beyond && chunk->first > 0 &&
+            chunk->added == 0)
+            want_next_round(core, chunk->peer);
     }
     core->more_work = core->more_work || chunk->state != CHUNK_EMPTY;
 }

@@ -119,9 +119,6 @@ static void lowest_answer(struct world *world)
     expect_progress(world);
 }
 
-/* Among 50 members, so many rounds of certificates fill an answer. */
-#define ANSWER_ROUNDS 2u
-
 /* The range that member BEHIND has asked for last. */
 static struct {
     bool is_open;
@@ -137,12 +134,13 @@ static uint64_t route_ranges(struct world *world,
     struct reader reader = reader_make(packet->data + 1, packet->len - 1u);
 
     (void)world;
-    if (from == BEHIND && packet->data[0] == WIRE_WANT_RANGE) {
-        asked.is_open = true;
-        asked.peer = to;
-        asked.after = reader_u64(&reader);
-    }
-    return to == BEHIND && packet->data[0] == WIRE_CERTIFICATES ? ROUTE_DROP : ROUTE_USUAL;
+    if (from != BEHIND) return ROUTE_USUAL;
+    if (packet->data[0] != WIRE_WANT_RANGE)
+        return packet->data[0] == WIRE_POSITION ? ROUTE_DROP : ROUTE_USUAL;
+    asked.is_open = true;
+    asked.peer = to;
+    asked.after = reader_u64(&reader);
+    return ROUTE_DROP;
 }
 
 static size_t first_row(const struct sim_node *node, round_t round)
@@ -153,7 +151,21 @@ static size_t first_row(const struct sim_node *node, round_t round)
                       (struct bytes){key, key_of_slot(key, round, 0)});
 }
 
-/* The others need a member that has been away, and each answer holds fewer rounds than there are lanes. */
+/* Among 70 members, one round of certificates fills an answer. */
+static void answer_with_one_round(struct sim_node *node)
+{
+    static uint8_t cut[WIRE_ANSWER_BYTES_MAX];
+    const struct sim_node *peer = &node->world->nodes[asked.peer];
+    const struct bytes whole =
+        answer_of(peer, first_row(peer, asked.after + 1), first_row(peer, asked.after + 2));
+
+    memcpy(cut, whole.data, whole.len);
+    cut[1] = 0; /* the field `last` */
+    asked.is_open = false;
+    deliver(node, asked.peer, (struct bytes){cut, whole.len});
+}
+
+/* The others need a member that has been away, and each answer to a range holds only a round that it has. */
 static void short_answers(struct world *world)
 {
     struct sim_node *node = &world->nodes[BEHIND];
@@ -165,17 +177,11 @@ static void short_answers(struct world *world)
     node_crash(&world->nodes[LAGGING_B]);
     world->route = route_ranges;
     node_start(node);
-    for (const uint64_t end_us = world->now_us + 10 * RETRY_US;
+    for (const uint64_t end_us = world->now_us + 40 * RETRY_US;
          status_of(node).quorum_round < 2 * (round_t)CHOSEN - 2 * (round_t)LANES_MAX;) {
         expect(world, world->now_us < end_us, "progress by range sync");
         world_run(world, world->now_us + SECOND_US / 20);
-        if (!asked.is_open) continue;
-        const struct sim_node *peer = &world->nodes[asked.peer];
-
-        asked.is_open = false;
-        deliver(node, asked.peer,
-                answer_of(peer, first_row(peer, asked.after + 1),
-                          first_row(peer, asked.after + 1 + ANSWER_ROUNDS)));
+        if (asked.is_open) answer_with_one_round(node);
     }
 }
 

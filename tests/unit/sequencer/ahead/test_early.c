@@ -17,7 +17,7 @@ static struct consensus_stream streams[3];
 static struct rollup_view rollup;
 static struct ahead *ahead;
 static struct engine *engine; /* of the first test, so that the kernel is compiled once */
-static uint64_t first; /* the pre-block that the machine lacks */
+static uint64_t first;        /* the pre-block that the machine lacks */
 static struct error_line alarm_line;
 
 static struct consensus_stream *open_own(struct consensus *consensus,
