@@ -3,7 +3,7 @@
 
 Each member has a private network namespace. A client has no delay to the member that it uses. The measure `commit` runs
 from a transaction's submission until a subscriber has it. The measure `outcome` runs from a signed payment's submission
-to a sequencer beside the first member until its outcome. The sequencer gets --own-node-url if its build has that flag."""
+to a sequencer beside the first member until its outcome. The sequencer gets --own-node-url if it has that flag."""
 
 import argparse
 import contextlib

@@ -37,6 +37,25 @@ bool ahead_certificate_is_overdue(const struct ahead *ahead)
 
 /* ---- the newest state that may be saved ------------------------------------------------------ */
 
+static struct saved_state snapshot_of(const struct durable *view, const struct durable *base)
+{
+    return (struct saved_state){.view = durable_snapshot(view),
+                                .base = base == NULL ? NULL : durable_snapshot(base)};
+}
+
+static struct saved_state snapshot_of_machine(const struct ahead *ahead)
+{
+    return snapshot_of(optimistic_view(ahead->optimistic), optimistic_base(ahead->optimistic));
+}
+
+struct saved_state ahead_certified_snapshot(const struct ahead *ahead)
+{
+    const struct saved_state *kept = &ahead->early.certified;
+
+    if (ahead_is_uncertified(ahead)) return snapshot_of(kept->view, kept->base);
+    return snapshot_of_machine(ahead);
+}
+
 static void promote_candidate(struct ahead_early *early)
 {
     if (early->candidate.view == NULL || early->candidate_needs > early->gate.reached) return;
@@ -52,8 +71,7 @@ static void take_candidate(struct ahead *ahead)
 
     if (early->candidate.view != NULL) return;
     (void)outcomes_flush(ahead->recording.outcomes); /* the saver looks for a failure itself */
-    early->candidate = ahead_snapshot(ahead, optimistic_view(ahead->optimistic),
-                                      optimistic_base(ahead->optimistic));
+    early->candidate = snapshot_of_machine(ahead);
     early->candidate_needs = early->gate.needed;
     promote_candidate(early);
 }

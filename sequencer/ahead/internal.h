@@ -222,18 +222,19 @@ void ahead_announce(struct ahead *ahead);
 
 struct state_identity ahead_identity(const struct ahead *ahead);
 
-/* `base` may be NULL. */
-struct saved_state ahead_snapshot(const struct ahead *ahead,
-                                  const struct durable *view,
-                                  const struct durable *base);
-
-/* Of the running machine: its newest state that has no uncertified pre-block. The caller clears it. */
+/* Of the running machine: its newest state that has no uncertified pre-block, without an identity. The caller clears it. */
 struct saved_state ahead_certified_snapshot(const struct ahead *ahead);
 
 /* Resumes or copies, unless a state is served. */
 void ahead_find_state(struct ahead *ahead);
-bool ahead_serves_state(const struct ahead *ahead);
 double ahead_saved_index(const struct ahead *ahead); /* -1: nothing is saved */
+
+static inline bool ahead_serves_state(const struct ahead *ahead)
+{
+    return ahead->optimistic != NULL && optimistic_has_view(ahead->optimistic) &&
+           !resume_is_active(&ahead->start.resume) && ahead->recording.anchor_us == 0 &&
+           !outcomes_is_closed(ahead->recording.outcomes) && !ahead->early.is_contradicted;
+}
 
 /* resume_check_chain; after false the machine is gone. */
 bool ahead_check_saved(struct ahead *ahead, uint64_t index, const struct digest *digest);

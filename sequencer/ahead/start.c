@@ -396,24 +396,6 @@ static void on_copy_loaded(void *context)
     if (ahead->rollup->has_state && !ahead->rollup->stopped) ahead_take_head(ahead);
 }
 
-struct saved_state ahead_snapshot(const struct ahead *ahead,
-                                  const struct durable *view,
-                                  const struct durable *base)
-{
-    return (struct saved_state){.identity = ahead_identity(ahead),
-                                .view = durable_snapshot(view),
-                                .base = base == NULL ? NULL : durable_snapshot(base)};
-}
-
-struct saved_state ahead_certified_snapshot(const struct ahead *ahead)
-{
-    const struct saved_state *kept = &ahead->early.certified;
-
-    if (ahead_is_uncertified(ahead)) return ahead_snapshot(ahead, kept->view, kept->base);
-    return ahead_snapshot(ahead, optimistic_view(ahead->optimistic),
-                          optimistic_base(ahead->optimistic));
-}
-
 static bool take_snapshot(void *context, struct saved_state *ret_state)
 {
     const struct ahead *ahead = context;
@@ -421,19 +403,13 @@ static bool take_snapshot(void *context, struct saved_state *ret_state)
     if (!ahead_serves_state(ahead) || optimistic_is_redoing(ahead->optimistic)) return false;
     if (!outcomes_flush(ahead->recording.outcomes)) return false;
     *ret_state = ahead_certified_snapshot(ahead);
+    ret_state->identity = ahead_identity(ahead);
     return true;
 }
 
 static void sync_outcomes(void *context)
 {
     outcomes_sync(((const struct ahead *)context)->recording.outcomes);
-}
-
-bool ahead_serves_state(const struct ahead *ahead)
-{
-    return ahead->optimistic != NULL && optimistic_has_view(ahead->optimistic) &&
-           !resume_is_active(&ahead->start.resume) && ahead->recording.anchor_us == 0 &&
-           !outcomes_is_closed(ahead->recording.outcomes) && !ahead->early.is_contradicted;
 }
 
 double ahead_saved_index(const struct ahead *ahead)

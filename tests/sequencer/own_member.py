@@ -5,10 +5,10 @@ import pathlib
 import sys
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2]))
-from tests.cluster.node.distant_client import start_relay
 from tests.lib.bank import BRIDGE
 from tests.lib.harness import EXPORT, TRANSACTIONS, check, free_port_base, main, step, until
 from tests.lib.replica_set import Link
+from tests.lib.slow_link import start_relay
 from tests.lib.state_world import StateWorld
 from tests.lib.wallet_user import TEZ, User, signer
 from tests.lib.wrapped import WrappedRollup
@@ -83,8 +83,8 @@ def stops_at_a_lie(world, user):
     index = world.figure("optimistic_index") + 1
     world.settle(index - 1)
     forged, address = user.payment(ALICE, 7, CAROL), f"127.0.0.1:{free_port_base(1)}"
-    liar = world.spawn([world.build / "tests/cluster/liar", world.url(1, EXPORT), address, "forge", index, forged.hex()],
-                       "liar")
+    liar = world.spawn([world.build / "tests/cluster/liar", world.url(1, EXPORT), address, "forge", index,
+                        forged.hex()], "liar")
     user = world.restart(f"http://{address}")
     world.reach(index, "optimistic_index")
     false = user.get("/v1/call-status", forged)
