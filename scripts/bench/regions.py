@@ -7,12 +7,14 @@ to a sequencer beside the first member until its outcome. The sequencer gets --o
 
 import argparse
 import contextlib
+import functools
 import json
 import pathlib
 import statistics
 import sys
 import tempfile
 import time
+from collections.abc import Callable
 from typing import Any
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2]))
@@ -25,6 +27,7 @@ from tests.lib.state_world import StateWorld
 
 # With twice as much, medians were up to 90 ms too high.
 LATE_MS_MAX = 8
+ATTEMPTS = 3
 
 Figures = dict[str, float]
 
@@ -95,11 +98,19 @@ def run(args: argparse.Namespace, directory: pathlib.Path, build: pathlib.Path, 
         world.start_all("--init", "--congestion", args.congestion, *args.node_args.split())
         world.set_lanes(lanes)
         world.kill9(*range(live.stop, args.nodes + 1))
-        figures = MEASURES[measure](args, world, live)
-        late = network.lateness()["p99_ms"]
-    check(late <= LATE_MS_MAX, f"the relay was late by {late} ms at p99, expected at most {LATE_MS_MAX}; "
-                               "stop other programs, or lower the rate")
-    return figures | {"relay_p99_ms": late}
+        return MEASURES[measure](args, world, live) | {"relay_p99_ms": network.lateness()["p99_ms"]}
+
+
+def punctual(attempt: Callable[[], Figures]) -> Figures:
+    """Repeats a run in which the relay was late, so that one busy moment does not end a series."""
+    for _ in range(ATTEMPTS):
+        figures = attempt()
+        if figures["relay_p99_ms"] <= LATE_MS_MAX:
+            break
+        step(f"discarded: the relay was late by {figures['relay_p99_ms']} ms at p99, expected at most {LATE_MS_MAX}")
+    check(figures["relay_p99_ms"] <= LATE_MS_MAX,
+          f"the relay was late in {ATTEMPTS} runs in a row; stop other programs, or lower the rate")
+    return figures
 
 
 def line(figures: Figures) -> str:
@@ -120,7 +131,8 @@ def bench(args: argparse.Namespace, directory: pathlib.Path, _clusters: list[Wor
     for measure in [args.measure] if args.measure else MEASURES:
         runs: dict[str, list[Figures]] = {name: [] for name in builds}
         for name in list(builds) * args.runs:
-            runs[name].append(run(args, directory, builds[name], measure, args.lanes if name == "this build" else 1))
+            lanes = args.lanes if name == "this build" else 1
+            runs[name].append(punctual(functools.partial(run, args, directory, builds[name], measure, lanes)))
             step(f"{measure}, {name}: {line(runs[name][-1])}")
         summary += [f"{measure}, {name}: {line(medians(runs[name]))}" for name in builds]
         if args.against:
