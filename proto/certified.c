@@ -100,11 +100,6 @@ bool certified_has_next(const struct certified *certified)
     return certified->is_covered;
 }
 
-bool certified_is_waiting(const struct certified *certified)
-{
-    return certified->waiting_count > 0 && !certified->is_covered;
-}
-
 void certified_distrust_retired(struct certified *certified, bool distrusts)
 {
     certified->distrusts_retired = distrusts;

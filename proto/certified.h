@@ -65,9 +65,6 @@ bool certified_has_next(const struct certified *certified);
 /* Delivers the next of them. Fails as certified_take does. */
 enum status certified_step(struct certified *certified, char *ret_text);
 
-/* Some items have no certificate yet. Restart when their node is lost: else the next node is blamed if they are forged. */
-bool certified_is_waiting(const struct certified *certified);
-
 /* Another node goes on, or the same one anew, after certified_last. */
 void certified_restart(struct certified *certified);
 

@@ -420,16 +420,6 @@ void synchronizer_note_claim(struct synchronizer *synchronizer, authority_t peer
     if (round > synchronizer->peers[peer].claimed) synchronizer->peers[peer].claimed = round;
 }
 
-round_t synchronizer_claimed(const struct synchronizer *synchronizer)
-{
-    round_t highest = 0;
-
-    for (authority_t a = 0; a < synchronizer->committee->count; a++) {
-        highest = u64_max(highest, synchronizer->peers[a].claimed);
-    }
-    return highest;
-}
-
 round_t synchronizer_target(const struct synchronizer *synchronizer)
 {
     const struct committee *committee = synchronizer->committee;

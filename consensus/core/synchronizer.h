@@ -213,9 +213,7 @@ bool synchronizer_take_answer(struct synchronizer *synchronizer, authority_t pee
 
 void synchronizer_note_claim(struct synchronizer *synchronizer, authority_t peer, round_t round);
 
-/* Highest round claimed by any peer, and by peers of stake >= V together (one of them is honest).
- */
-round_t synchronizer_claimed(const struct synchronizer *synchronizer);
+/* Highest round claimed by peers of stake >= V together (one of them is honest). */
 round_t synchronizer_target(const struct synchronizer *synchronizer);
 
 /* Chooses a peer for the next range request, of rounds > `after`, and notes the request; false when none is
