@@ -12,7 +12,7 @@ rollup_host_sources = files(
   'kernel_memory.c',
   'kernel_module.c',
   'kernel_scan.c',
-  'pack.c', 'first_layout.c',
+  'pack.c', 'compat/first_layout.c',
   'preimages.c',
   'pvm.c',
   'signature.c',

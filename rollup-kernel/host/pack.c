@@ -4,8 +4,8 @@
 
 #include "common/format/format.h"
 #include "common/wrapped/wrapped.h"
+#include "rollup-kernel/host/compat/first_layout.h"
 #include "rollup-kernel/host/embedded.h"
-#include "rollup-kernel/host/first_layout.h"
 
 #define SECTION_CUSTOM 0u
 #define SECTION_DATA   11u

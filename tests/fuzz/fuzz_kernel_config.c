@@ -3,7 +3,7 @@
 #include <stdlib.h>
 
 #include "common/format/crypto.h"
-#include "rollup-kernel/host/first_layout.h"
+#include "rollup-kernel/host/compat/first_layout.h"
 #include "rollup-kernel/host/pack.h"
 
 /* What a kernel is originated with: the body by itself, and behind the code of a module. A body has one form; a

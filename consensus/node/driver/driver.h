@@ -6,8 +6,8 @@
 #ifndef CONSENSUS_NODE_DRIVER_DRIVER_H
 #define CONSENSUS_NODE_DRIVER_DRIVER_H
 
+#include "consensus/node/compat/gaps.h"
 #include "consensus/node/epochs/list.h"
-#include "consensus/node/preblocks/gaps.h"
 
 /* Shared by the drivers of all epochs. */
 struct drivers {

@@ -1,6 +1,6 @@
 #include "consensus/node/preblocks/compaction.h"
 
-#include "consensus/node/preblocks/gaps.h"
+#include "consensus/node/compat/gaps.h"
 
 /* ---- copying --------------------------------------------------------------------------------- */
 

@@ -1,6 +1,6 @@
 #include "consensus/node/preblocks/history.h"
 
-#include "consensus/node/preblocks/gaps.h"
+#include "consensus/node/compat/gaps.h"
 #include "consensus/node/preblocks/retention.h"
 
 /* Readers below this index are told to retry instead of to skip. Between the end of one epoch and the start of the next, the

@@ -1,6 +1,6 @@
 #include "consensus/node/preblocks/stores.h"
 
-#include "consensus/node/preblocks/gaps.h"
+#include "consensus/node/compat/gaps.h"
 
 struct ranges stores_held(const struct stores *stores, namespace_t ns)
 {

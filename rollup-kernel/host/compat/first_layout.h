@@ -5,8 +5,8 @@
  *          | governance option<20> | delayed inbox option<20> | application vec<u8>
  *
  * These kernels ignore both options, and have neither mode dal, a bridge nor an own application. */
-#ifndef HOST_FIRST_LAYOUT_H
-#define HOST_FIRST_LAYOUT_H
+#ifndef HOST_COMPAT_FIRST_LAYOUT_H
+#define HOST_COMPAT_FIRST_LAYOUT_H
 
 #include "rollup-kernel/kernel/config.h"
 

@@ -1,6 +1,6 @@
 /* Connects consensus/compat/gaps to an epoch's mesh, store and key. */
-#ifndef CONSENSUS_NODE_PREBLOCKS_GAPS_H
-#define CONSENSUS_NODE_PREBLOCKS_GAPS_H
+#ifndef CONSENSUS_NODE_COMPAT_GAPS_H
+#define CONSENSUS_NODE_COMPAT_GAPS_H
 
 #include "consensus/node/epochs/list.h"
 

@@ -1,4 +1,4 @@
-#include "rollup-kernel/host/first_layout.h"
+#include "rollup-kernel/host/compat/first_layout.h"
 
 #define VERSION       1u
 #define NETWORK_BYTES 32u

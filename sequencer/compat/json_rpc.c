@@ -1,4 +1,4 @@
-#include "sequencer/api/json_rpc.h"
+#include "sequencer/compat/json_rpc.h"
 
 #include <event2/event.h>
 #include <stdio.h>

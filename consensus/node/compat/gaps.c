@@ -1,4 +1,4 @@
-#include "consensus/node/preblocks/gaps.h"
+#include "consensus/node/compat/gaps.h"
 
 #include <stdlib.h>
 
