@@ -14,6 +14,7 @@
 
 struct settings {
     uint64_t nodes;
+    uint64_t down;    /* of them: the last ones */
     uint64_t rate;    /* transactions a second, of all clients */
     uint64_t size;    /* of a transaction */
     uint64_t seconds; /* measured, */
@@ -33,6 +34,11 @@ struct settings {
     uint64_t encrypt_mb_us;
     uint64_t sync_us;
 };
+
+static inline uint64_t live_members(const struct settings *settings)
+{
+    return settings->nodes - settings->down;
+}
 
 enum thread_role { LOOP, RECORDS, BATCHES, READS, GRPC, CLIENT, THREAD_ROLES };
 

@@ -61,7 +61,7 @@ void intake_offer(struct deployment *deployment)
 {
     const struct settings *settings = &deployment->settings;
 
-    cpus_post(deployment, (authority_t)(deployment->offered++ % settings->nodes), JOB_SEND, 0, 0);
+    cpus_post(deployment, (authority_t)(deployment->offered++ % live_members(settings)), JOB_SEND, 0, 0);
     cpus_post(deployment, 0, JOB_OFFER, 0, due_us(settings, deployment->offered));
 }
 
@@ -169,7 +169,7 @@ static void count_latencies(struct deployment *deployment, uint64_t number)
 
     for (uint64_t i = 0; i < batch->transactions / each; i++) {
         const uint64_t message =
-            (deployment->first_messages[number] + i) * settings->nodes + batch->author;
+            (deployment->first_messages[number] + i) * live_members(settings) + batch->author;
         const uint64_t took_us = cpus_now_us(deployment) - due_us(settings, message);
 
         deployment->totals.latencies[u64_min(took_us / LATENCY_STEP_US, LATENCY_STEPS - 1)] += each;

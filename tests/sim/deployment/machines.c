@@ -281,8 +281,13 @@ void machines_open(struct deployment *deployment)
             settings->shared_cpus > 0 ? settings->shared_cpus : settings->cpus;
         for (enum thread_role role = LOOP; role < THREAD_ROLES; role++)
             member->threads[role] = (struct thread){.node = node, .role = role};
-        cpus_post(deployment, node, JOB_SECOND, 0,
-                  random_below(&deployment->world.random, 1000000));
+        if (node < live_members(settings)) {
+            cpus_post(deployment, node, JOB_SECOND, 0,
+                      random_below(&deployment->world.random, 1000000));
+        } else {
+            node_crash(&deployment->world.nodes[node]);
+            deployment->world.nodes[node].dead = true;
+        }
     }
     intake_open(deployment);
 }

@@ -16,6 +16,7 @@ struct flag {
 #define FIELD(name) offsetof(struct settings, name)
 static const struct flag flags[] = {
     {"--nodes", FIELD(nodes), 7, 1, SIM_NODES_MAX, "members"},
+    {"--down", FIELD(down), 0, 0, SIM_NODES_MAX, "members that never start, from the last"},
     {"--rate", FIELD(rate), 2000, 1, 10000000, "transactions offered a second"},
     {"--size", FIELD(size), 512, 1, 100000, "bytes of a transaction"},
     {"--duration", FIELD(seconds), 10, 1, 600, "seconds measured"},
@@ -87,13 +88,13 @@ static void print_result(round_t rounds)
     const struct totals *totals = &deployment.totals;
     const struct pacer *pacer = &deployment.world.nodes[0].pacer;
     const double seconds = (double)settings->seconds;
-    const double member_rounds = (double)(settings->nodes * u64_max(rounds, 1));
+    const double member_rounds = (double)(live_members(settings) * u64_max(rounds, 1));
 
     printf(
         "{\"tps\": %.0f, \"p50_ms\": %.1f, \"p99_ms\": %.1f, \"cores\": %.3f, \"rounds_per_s\": "
         "%.1f, "
         "\"control_bytes_per_round\": %.0f, \"writes_per_round\": %.2f, \"interval_ms\": %llu}\n",
-        (double)totals->transactions / (double)settings->nodes / seconds, percentile_ms(50),
+        (double)totals->transactions / (double)live_members(settings) / seconds, percentile_ms(50),
         percentile_ms(99), (double)totals->cpu_us / 1e6 / seconds, (double)rounds / seconds,
         (double)(totals->control_bytes - deployment.world.short_links.saved_bytes) / member_rounds,
         (double)totals->writes / member_rounds,
@@ -112,6 +113,10 @@ int main(int count, char **words)
         *field_of(&flags[i]) = flags[i].usual;
     for (int i = 1; i < count; i += 2)
         if (!parse_flag(words[i], i + 1 < count ? words[i + 1] : "")) return 2;
+    if (3 * deployment.settings.down >= deployment.settings.nodes) {
+        fprintf(stderr, "sim_deployment: --down: expected less than a third of --nodes\n");
+        return 2;
+    }
     machines_open(&deployment);
     world_run(world, 1000000 * deployment.settings.warm_up);
     memset(&deployment.totals, 0, sizeof deployment.totals);
