@@ -173,17 +173,19 @@ uint64_t proposer_wait_us(const struct proposer *proposer, const struct authorit
     const uint64_t delay_us = proposer_delay_us(proposer);
     uint32_t samples[AUTHORITIES_MAX * PROPOSER_SAMPLES];
     size_t count = 0;
+    uint64_t parts = PROPOSER_MARGIN_PARTS;
     uint64_t wait;
 
     for (authority_t a = 0; a < proposer->committee->count; a++) {
         const struct proposer_lag *lag = &proposer->lags[a];
 
+        if (authority_set_has(excluded, a)) parts = PROPOSER_WIDE_MARGIN_PARTS;
         if (a == proposer->self || authority_set_has(excluded, a)) continue;
         for (size_t i = 0; i < lag->count && i < PROPOSER_SAMPLES; i++) {
             samples[count++] = lag->samples_us[i];
         }
     }
-    wait = take_largest(samples, count, count / 20) + delay_us / PROPOSER_MARGIN_PARTS;
+    wait = take_largest(samples, count, count / 20) + delay_us / parts;
     wait = u64_min(u64_max(wait, proposer->patience_us), delay_us);
     return u64_max(wait, proposer->parameters->anchor_wait_us_min);
 }

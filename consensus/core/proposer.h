@@ -47,6 +47,10 @@
  * would otherwise often expire just before the last certificate. A larger margin keeps a slow member from being excluded. */
 #define PROPOSER_MARGIN_PARTS 64u
 
+/* The same while a member is excluded. The fast rule then has fewer references to spare, so one missed certificate more often
+ * makes a whole record wait. */
+#define PROPOSER_WIDE_MARGIN_PARTS 12u
+
 /* Below 100, so that the parents' certificates set the pace of each lane. */
 #define PROPOSER_SPACING_PERCENT 90u
 

@@ -37,7 +37,8 @@ static void fixture_close(struct fixture *fixture)
     free(fixture->memory);
 }
 
-#define MARGIN_US (core_parameters_default().header_delay_us_max / PROPOSER_MARGIN_PARTS)
+#define MARGIN_US      (core_parameters_default().header_delay_us_max / PROPOSER_MARGIN_PARTS)
+#define WIDE_MARGIN_US (core_parameters_default().header_delay_us_max / PROPOSER_WIDE_MARGIN_PARTS)
 
 /* Every author's certificates came so long after the quorum, less the margin, all the time, and messages take a second. */
 static void set_lags(struct fixture *fixture, uint32_t wait_us)
@@ -232,7 +233,8 @@ static void the_wait_is_the_95th_percentile(void **state)
     assert_int_equal(proposer_wait_us(&fixture.proposer, &nobody), 70000 + MARGIN_US);
     authority_set_add(&excluded, 1);
     authority_set_add(&excluded, 2);
-    assert_int_equal(proposer_wait_us(&fixture.proposer, &excluded), 10000);
+    assert_int_equal(proposer_wait_us(&fixture.proposer, &excluded),
+                     10000 - MARGIN_US + WIDE_MARGIN_US);
     fixture_close(&fixture);
 }
 
