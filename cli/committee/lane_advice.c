@@ -50,7 +50,7 @@ struct error_line lane_advice(const struct answer *answers, const struct committ
                              ", transactions would commit about %" PRIu64
                              " ms sooner, for more CPU time and L1 fees.",
                              trip_ms, best, trip_ms / (2 * lanes) - trip_ms / (2 * best));
-    else if (best < lanes && trip_ms < lanes * interval_ms)
+    else if (best < lanes && trip_ms < (lanes - 1) * interval_ms)
         (void)error_line_set(&line, OK,
                              "A round trip takes %" PRIu64 " ms, which is too short for %" PRIu64
                              " lanes. Use dsn committee next --lanes %" PRIu64 ".",

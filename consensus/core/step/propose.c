@@ -276,10 +276,10 @@ static void recover_lost(struct core *core)
     }
 }
 
-/* Then each header has payload, and there is no round for it to meet in. */
+/* Then there is no round for payload to meet in. With lanes, this is about a round trip, and not the time between headers. */
 static bool rounds_outlast_beats(const struct core *core)
 {
-    return core->proposer.shortest_us > 1000 * core->beat.length_ms * core_lanes(core);
+    return core->proposer.shortest_us > 1000 * core->beat.length_ms;
 }
 
 uint64_t core_header_expected_us(const struct core *core)

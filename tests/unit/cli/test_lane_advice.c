@@ -42,6 +42,7 @@ static void short_round_trips_need_one_lane(void **state)
     assert_non_null(strstr(ADVISE(4, 16, 3, 3, 3, 3),
                            "too short for 4 lanes. Use dsn committee next --lanes 1."));
     assert_string_equal(ADVISE(4, 16, 100, 100, 100, 100), "");
+    assert_string_equal(ADVISE(4, 64, 236, 236, 236, 236), "");
 }
 
 static void a_lack_of_cpu_or_a_few_members_give_no_advice(void **state)

@@ -413,6 +413,26 @@ static void the_next_header_is_foreseen_where_rounds_are_long(void **state)
     assert_false(foresees_its_header(2000, 0));
 }
 
+/* A round trip of 42 ms is longer than a beat, although headers are less than a beat apart. */
+static void with_lanes_a_long_round_trip_suffices_to_foresee_headers(void **state)
+{
+    struct world_options options = world_options_default(4);
+    uint32_t foreseen = 0;
+
+    (void)state;
+    options.delay_us = 21000;
+    options.parameters.lanes = 4;
+    struct world *world = world_open(&options);
+    world_start_all(world);
+    for (uint32_t turn = 0; turn < 300; turn++) {
+        (void)world_submit(world, turn % 4, 500);
+        world_run(world, 5000);
+        foreseen += turn >= 200 && core_header_expected_us(world_core(world, 0)) != UINT64_MAX;
+    }
+    assert_int_equal(foreseen, 100);
+    world_close(world);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -430,6 +450,7 @@ int main(void)
         cmocka_unit_test(partition_heals),
         cmocka_unit_test(preblocks_of_one_round_share_certificates),
         cmocka_unit_test(the_next_header_is_foreseen_where_rounds_are_long),
+        cmocka_unit_test(with_lanes_a_long_round_trip_suffices_to_foresee_headers),
         cmocka_unit_test(nothing_is_named_while_preblocks_are_not_certified),
     };
 
