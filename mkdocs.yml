@@ -101,6 +101,7 @@ nav:
       - docs/spec/lanes.md
       - docs/spec/recovery.md
       - docs/spec/epochs.md
+      - docs/spec/elections.md
       - docs/spec/verification.md
       - docs/spec/kernel.md
       - docs/spec/upgrades.md
