@@ -1,5 +1,6 @@
 #include "common/membership/motion.h"
 #include "common/membership/knock.h"
+#include "common/membership/motion_change.h"
 
 #include <stdlib.h>
 
@@ -108,6 +109,20 @@ static enum status judge_namespaces(const struct committee_file *now,
     return OK;
 }
 
+enum status motion_check_change(struct committee_file *ret_next,
+                                const struct change *change,
+                                const struct network *network,
+                                struct error_line *error)
+{
+    enum status status = committee_file_of_change(ret_next, change, error);
+
+    if (status == OK) status = judge_namespaces(&network->newest, ret_next, change, error);
+    if (status == OK && is_padded(change, ret_next))
+        return error_line_set(error, ERR_TOO_LARGE,
+                              "its file is longer than dsn committee writes it");
+    return status;
+}
+
 static enum status judge_change(uint32_t *ret_mover,
                                 struct committee_file *files,
                                 const struct motion *motion,
@@ -117,13 +132,9 @@ static enum status judge_change(uint32_t *ret_mover,
 {
     const struct committee_file *now = &network->newest;
     const uint32_t first = motion->signatures.signers[0];
-    enum status status = committee_file_of_change(&files[0], &motion->change, error);
+    const enum status status = motion_check_change(&files[0], &motion->change, network, error);
 
-    if (status == OK) status = judge_namespaces(now, &files[0], &motion->change, error);
     if (status != OK) return status;
-    if (is_padded(&motion->change, &files[0]))
-        return error_line_set(error, ERR_TOO_LARGE,
-                              "its file is longer than dsn committee writes it");
     *ret_mover = MOTION_OF_QUORUM;
     if (committee_verify_signers(&now->committee, &motion->signatures) == OK) return OK;
     if (motion->signatures.count > 1 || !now->entries[first].has_offline_key ||
@@ -139,6 +150,21 @@ static enum status judge_change(uint32_t *ret_mover,
     return OK;
 }
 
+enum status motion_check_epoch(const struct change *change,
+                               const struct network *network,
+                               struct error_line *error)
+{
+    const struct committee_file *now = &network->newest;
+
+    if (!change_follows(change, &now->committee))
+        return error_line_set(error, ERR_EPOCH, "it does not follow epoch %llu of this network",
+                              (unsigned long long)now->committee.epoch);
+    if (now->committee.epoch - network->first.committee.epoch == LINEAGE_HANDOVERS_MAX)
+        return error_line_set(error, ERR_FULL, "a network has %u handovers at the most",
+                              LINEAGE_HANDOVERS_MAX);
+    return OK;
+}
+
 enum status motion_judge(uint32_t *ret_mover,
                          const struct motion *motion,
                          const struct network *network,
@@ -147,13 +173,9 @@ enum status motion_judge(uint32_t *ret_mover,
 {
     const struct committee_file *now = &network->newest;
     const struct quorum *all = &motion->signatures;
+    enum status status = motion_check_epoch(&motion->change, network, error);
 
-    if (!change_follows(&motion->change, &now->committee))
-        return error_line_set(error, ERR_EPOCH, "it does not follow epoch %llu of this network",
-                              (unsigned long long)now->committee.epoch);
-    if (now->committee.epoch - network->first.committee.epoch == LINEAGE_HANDOVERS_MAX)
-        return error_line_set(error, ERR_FULL, "a network has %u handovers at the most",
-                              LINEAGE_HANDOVERS_MAX);
+    if (status != OK) return status;
     if (all->count == 0) return error_line_set(error, ERR_QUORUM, "nobody has signed it");
     for (uint32_t i = 0; i < all->count; i++) {
         if (all->signers[i] >= now->committee.count ||
@@ -165,7 +187,7 @@ enum status motion_judge(uint32_t *ret_mover,
     }
     struct committee_file *files = malloc(2 * sizeof *files);
     CHECK(files != NULL);
-    const enum status status = judge_change(ret_mover, files, motion, network, now_ms, error);
+    status = judge_change(ret_mover, files, motion, network, now_ms, error);
     free(files);
     return status;
 }
