@@ -7,6 +7,7 @@ subdir('key_tables')
 subdir('legacy')
 subdir('config')
 subdir('membership')
+subdir('election')
 subdir('access')
 subdir('http')
 subdir('tezos')
@@ -51,5 +52,7 @@ commit_source = custom_target('commit.c', input: '../scripts/commit.py', output:
 common_dep = declare_dependency(
   link_with: [common_served, common_service, common_rollup, common_tezos, common_tables, common_wallet, common_http, common_access, common_membership, common_config, common_crypto, common_legacy, common_shelf], include_directories: root,
   dependencies: [common_format_dep, common_sodium_dep, threads, jansson, openssl, gnutls, microhttpd, libevent, libcurl])
+
+common_election_dep = declare_dependency(link_with: common_election, dependencies: common_dep)
 
 subdir('db')

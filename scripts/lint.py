@@ -36,6 +36,7 @@ ROOMS = [
     ("shared", "common/config", "config.h", "agreed common"),
     ("shared", "common/db", "db.h", "agreed common common/config"),
     ("shared", "common/membership", "membership.h motion_change.h", "agreed common common/config"),
+    ("shared", "common/election", "election.h", "agreed common common/config common/membership"),
     ("shared", "common/access", "access.h", "agreed common common/config"),
     ("shared", "common/http", "http.h", "agreed common common/config common/access"),
     ("shared", "common/tezos", "tezos.h", "agreed common common/config common/http"),

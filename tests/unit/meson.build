@@ -131,6 +131,14 @@ foreach name, folder : {'catalog': 'consensus/history', 'fetch': 'consensus/hist
     suite: 'unit', timeout: 120)
 endforeach
 
+foreach name : ['ballot', 'entry', 'line', 'terms']
+  test('election_' + name,
+    executable('test_election_' + name, 'common/election/test_' + name + '.c', 'common/election/sample.c',
+      c_args: '-DGOLDEN="' + meson.project_source_root() / 'tests/golden' + '"',
+      dependencies: [common_election_dep, cmocka]),
+    suite: 'unit', timeout: 120)
+endforeach
+
 test('history',
   executable('test_history', 'consensus/store/test_history.c',
     c_args: '-DGOLDEN="' + meson.project_source_root() / 'tests/golden' + '"',

@@ -1,0 +1,18 @@
+/* The rules by which members give seats to whoever locks tez on L1. Nodes do not use them yet. Nothing here does I/O or
+ * reads a clock. The rules and the argument for them are in docs/spec/elections.md.
+ *
+ *   terms.h     what a quorum has decided about the election, and the conditions on that
+ *   entry.h     what a candidate publishes on L1
+ *   step.h      a change of one seat, and the guard
+ *   line.h      the order in which steps come up, from a snapshot of L1
+ *   ballot.h    a member's signature on a step, and whether a motion of ballots is valid */
+#ifndef COMMON_ELECTION_ELECTION_H
+#define COMMON_ELECTION_ELECTION_H
+
+#include "common/election/ballot.h"
+#include "common/election/entry.h"
+#include "common/election/line.h"
+#include "common/election/step.h"
+#include "common/election/terms.h"
+
+#endif
