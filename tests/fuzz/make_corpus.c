@@ -21,6 +21,7 @@
 #include "consensus/order/ordering_record.h"
 #include "proto/subdag.h"
 #include "tests/fuzz/corpus_file.h"
+#include "tests/unit/common/election/sample.h"
 #include "tests/unit/proto/epoch_world.h"
 
 static uint8_t memory[CERTIFICATE_BYTES_MAX + 10000];
@@ -420,6 +421,18 @@ static void save_handovers(void)
     corpus_save("handover", "knock", bytes, KNOCK_HEAD_BYTES);
 }
 
+static void save_election(void)
+{
+    static const char *const formats[] = {"terms", "entry", "ballot", "step"};
+
+    for (size_t i = 0; i < sizeof formats / sizeof formats[0]; i++) {
+        const struct bytes bytes = sample_bytes(formats[i]);
+        corpus_save("election", formats[i], bytes.data, bytes.len);
+    }
+    const struct bytes file = sample_step(4, sample_entry(9), 1)->file;
+    corpus_save("election", "file", file.data, file.len);
+}
+
 static void save_legacy(void)
 {
     const struct header header = make_header(1, 2);
@@ -466,6 +479,7 @@ int main(int argc, char **argv)
     save_access_files();
     save_messages();
     save_handovers();
+    save_election();
     save_legacy();
     make_corpus_node();
     make_corpus_hosts();

@@ -18,6 +18,7 @@ fuzz_drivers = {
   'committee_json': common_dep,
   'config': common_dep,
   'core': [consensus_core_dep, common_dep],
+  'election': common_election_dep,
   'envelope': common_dep,
   'executed': [consensus_node_dep, verify_world_dep],
   'export': sequencer_dep,
@@ -71,6 +72,7 @@ fuzz_sources = {
   'access_files': 'key_cache.c',
   'committee_json': 'key_cache.c',
   'config': 'memory_file.c',
+  'election': ['../unit/common/election/sample.c', 'key_cache.c'],
   'executed': 'memory_file.c',
   'export': ['../unit/proto/verify_world.c', crypto_fast_source],
   'key_file': 'memory_file.c',
@@ -84,6 +86,7 @@ fuzz_sources = {
 fuzz_link_args = {
   'access_files': '-Wl,--wrap=crypto_key_is_valid',
   'committee_json': '-Wl,--wrap=crypto_key_is_valid',
+  'election': '-Wl,--wrap=crypto_key_is_valid',
   'executed': '-Wl,--wrap=mesh_charge,--wrap=mesh_send,--wrap=runtime_wake',
 }
 
@@ -92,6 +95,7 @@ fuzz_changes = {
   'batch_log': 100,
   'config': 500,
   'core': 200,
+  'election': 500,
   'export': 100,
   'grpc_message': 1000,
   'handover': 500,
@@ -122,6 +126,7 @@ foreach name, dependencies : fuzz_drivers
 endforeach
 
 executable('make_corpus', 'make_corpus.c', 'make_corpus_hosts.c', 'make_corpus_node.c', 'corpus_file.c',
-  '../unit/proto/epoch_world.c', '../unit/proto/verify_world.c', include_directories: root,
-  dependencies: [consensus_core_dep, proto_wire, consensus_mesh_dep, mock_committee_dep, rollup_node_dep, common_dep],
+  '../unit/common/election/sample.c', '../unit/proto/epoch_world.c', '../unit/proto/verify_world.c',
+  include_directories: root,
+  dependencies: [consensus_core_dep, proto_wire, consensus_mesh_dep, mock_committee_dep, rollup_node_dep, common_election_dep],
   build_by_default: false)
