@@ -5,14 +5,18 @@
  *   entry.h     what a candidate publishes on L1
  *   step.h      a change of one seat, and the guard
  *   line.h      the order in which steps come up, from a snapshot of L1
- *   ballot.h    a member's signature on a step, and whether a motion of ballots is valid */
+ *   ballot.h    a member's signature on a step, and whether a motion of ballots is valid
+ *   hearing.h   which members a node hears, and which are silent
+ *   tally.h     the steps that a node signs in one period, and the ballots for them */
 #ifndef COMMON_ELECTION_ELECTION_H
 #define COMMON_ELECTION_ELECTION_H
 
 #include "common/election/ballot.h"
 #include "common/election/entry.h"
+#include "common/election/hearing.h"
 #include "common/election/line.h"
 #include "common/election/step.h"
+#include "common/election/tally.h"
 #include "common/election/terms.h"
 
 #endif
