@@ -90,6 +90,8 @@ mutated_files = [
   'consensus/succession/carry.c', 'consensus/succession/marks.c', 'consensus/succession/outcome.c',
   'consensus/succession/retirement.c', 'consensus/core/wire.c', 'consensus/core/synchronizer.c',
   'consensus/worker/repairs.c',
+  'common/election/ballot.c', 'common/election/entry.c', 'common/election/hearing.c', 'common/election/line.c',
+  'common/election/step.c', 'common/election/tally.c',
   'tests/sim/check_order.c', 'tests/sim/check_progress.c', 'tests/sim/check_signing.c', 'tests/sim/disk.c',
   'tests/sim/node.c', 'tests/sim/world.c',
 ]
@@ -103,14 +105,17 @@ if sim_is_plain
   endforeach
   mutated_sources = custom_target('mutated_sources', output: mutated_outputs, depend_files: mutated_inputs,
     command: [find_program('mutate.py'), files('mutations.ini'), meson.project_source_root(), '@OUTDIR@', mutated_files])
-  mutation_switch = ['mutation.c', mutated_sources[0]]
+  mutation_switch = [files('mutation.c'), mutated_sources[0]]
   mutated_copies = {}
   mutated_core = []
   mutated_driver = []
+  mutated_election = []
   foreach i : range(mutated_files.length())
     mutated_copies += {mutated_files[i]: mutated_sources[i + 1]}
     if mutated_files[i].startswith('tests/') or mutated_files[i].startswith('consensus/pacing/')
       mutated_driver += mutated_sources[i + 1]
+    elif mutated_files[i].startswith('common/election/')
+      mutated_election += mutated_sources[i + 1]
     else
       mutated_core += mutated_sources[i + 1]
     endif
@@ -169,6 +174,7 @@ if sim_is_plain
 endif
 
 subdir('deployment')
+subdir('election')
 subdir('succession')
 
 if sim_is_plain
