@@ -111,9 +111,9 @@ struct overload_view sequencer_load(const struct sequencer *sequencer)
     if (ahead_features(sequencer->ahead) == NULL) return view;
     view.in_flight = in_flight_count(ahead_in_flight(sequencer->ahead));
     view.executed = ahead_executed(sequencer->ahead);
-    view.executed_age_us = chain_age_us(sequencer->chain, view.executed);
+    view.executed_age_us = ahead_age_us(sequencer->ahead, view.executed);
     if (!ahead_waits_for_l1(sequencer->ahead))
-        view.next_wait_us = chain_age_us(sequencer->chain, view.executed + 1);
+        view.next_wait_us = ahead_age_us(sequencer->ahead, view.executed + 1);
     return view;
 }
 

@@ -335,7 +335,7 @@ const char *ahead_closed(const struct ahead *ahead)
 uint64_t ahead_guest_delay_us(const struct ahead *ahead)
 {
     if (!ahead->rollup->is_wrapped || ahead->optimistic == NULL) return 0;
-    return chain_age_us(ahead->options.chain, optimistic_index(ahead->optimistic) + 1);
+    return ahead_age_us(ahead, optimistic_index(ahead->optimistic) + 1);
 }
 
 /* Why no state is served. */

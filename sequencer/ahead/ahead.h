@@ -62,6 +62,9 @@ bool ahead_note_certified(struct ahead *ahead,
 bool ahead_is_uncertified(const struct ahead *ahead);
 const struct digest *ahead_early_digest(const struct ahead *ahead, uint64_t index);
 
+/* As chain_age_us, but the age of an own member's pre-block counts from when the machine got it. */
+uint64_t ahead_age_us(const struct ahead *ahead, uint64_t index);
+
 /* Not NULL if a guest has ended our chain in the optimistic state. L1 will do the same once it has those pre-blocks. */
 const char *ahead_closed(const struct ahead *ahead);
 

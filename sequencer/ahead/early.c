@@ -269,6 +269,18 @@ const struct digest *ahead_early_digest(const struct ahead *ahead, uint64_t inde
     return NULL;
 }
 
+uint64_t ahead_age_us(const struct ahead *ahead, uint64_t index)
+{
+    const struct ahead_early *early = &ahead->early;
+    const uint64_t count = early->gate.needed;
+    uint64_t age_us = chain_age_us(ahead->options.chain, index);
+
+    for (uint64_t n = u64_minus(count, EARLY_PREBLOCKS_MAX); n < count; n++)
+        if (record_at(early, n)->index == index)
+            age_us = u64_max(age_us, clock_now_us() - record_at(early, n)->given_us);
+    return age_us;
+}
+
 /* ---- life ------------------------------------------------------------------------------------ */
 
 void ahead_open_early(struct ahead *ahead)

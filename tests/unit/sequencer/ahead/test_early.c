@@ -227,6 +227,20 @@ static void a_late_certificate_makes_it_unready(void **unused)
     assert_null(ahead_figures(ahead).unready);
 }
 
+/* Overload and a guest's backlog are measured by this wait. */
+static void a_pre_block_waits_for_execution_before_its_certificate_too(void **unused)
+{
+    (void)unused;
+    rollup.is_wrapped = true;
+    assert_int_equal(ahead_guest_delay_us(ahead), 0);
+    send_true(0, first);
+    ahead->early.records[0].given_us -= 3000000;
+    assert_true(ahead_guest_delay_us(ahead) >= 3000000);
+    send_true(CERTIFIED, first);
+    assert_true(ahead_age_us(ahead, first) >= 3000000);
+    assert_int_equal(ahead_age_us(ahead, first + 1), 0);
+}
+
 static void a_member_that_was_away_continues_at_the_newest(void **unused)
 {
     (void)unused;
@@ -249,6 +263,7 @@ int main(void)
         TEST(a_new_certified_stream_begins_before_the_uncertified),
         TEST(nothing_is_early_during_a_replay),
         TEST(a_late_certificate_makes_it_unready),
+        TEST(a_pre_block_waits_for_execution_before_its_certificate_too),
         TEST(a_member_that_was_away_continues_at_the_newest),
     };
     const int failed = cmocka_run_group_tests(tests, NULL, NULL);
