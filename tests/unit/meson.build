@@ -175,7 +175,7 @@ test('epoch_files',
 
 test('submitter',
   executable('test_submitter', 'clients/grpc/members/test_submitter.c',
-    link_args: '-Wl,--wrap=client_make_call,--wrap=clock_now_us',
+    link_args: '-Wl,--wrap=client_make_call,--wrap=clock_now_us,--wrap=client_stream_open,--wrap=nearest_take',
     include_directories: root, dependencies: [proto_members, api_world_dep, verify_world_dep, cmocka]),
   suite: 'unit', timeout: 120)
 

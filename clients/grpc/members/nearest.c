@@ -22,7 +22,8 @@ static const struct timeval period = {2, 0};
 struct server {
     struct nearest *nearest;
     uint64_t took_us[2]; /* in this round and the one before */
-    uint64_t avoided_until_us;
+    uint64_t trial_us;   /* when an avoided server may next get a call; 0: it is not avoided */
+    bool is_on_trial;
 };
 
 struct nearest {
@@ -35,14 +36,17 @@ struct nearest {
 };
 
 /* One slow answer does not make a server distant. */
+static uint64_t measured_us(const struct server *server)
+{
+    return server->took_us[0] == NO_ANSWER ? NO_ANSWER
+                                           : u64_min(server->took_us[0], server->took_us[1]);
+}
+
 static uint64_t distance_us(const struct nearest *nearest, uint32_t place)
 {
-    if (place >= PLACES_MAX) return NO_ANSWER;
-    const struct server *server = &nearest->servers[place];
-
-    if (server->took_us[0] == NO_ANSWER || clock_now_us() < server->avoided_until_us)
-        return NO_ANSWER;
-    return u64_min(server->took_us[0], server->took_us[1]);
+    return place >= PLACES_MAX || nearest->servers[place].trial_us != 0
+               ? NO_ANSWER
+               : measured_us(&nearest->servers[place]);
 }
 
 static void choose(struct nearest *nearest)
@@ -95,7 +99,33 @@ static void on_tick(evutil_socket_t fd, short what, void *context)
 
 void nearest_avoid(struct nearest *nearest, uint32_t place)
 {
-    if (place < PLACES_MAX) nearest->servers[place].avoided_until_us = clock_now_us() + AVOID_US;
+    if (place >= PLACES_MAX) return;
+    nearest->servers[place].trial_us = clock_now_us() + AVOID_US;
+    nearest->servers[place].is_on_trial = false;
+}
+
+uint32_t nearest_next(struct nearest *nearest)
+{
+    const uint64_t now_us = clock_now_us(), chosen_us = distance_us(nearest, *nearest->place);
+
+    /* While probes are open, the chosen server may have no distance yet. */
+    for (uint32_t place = 0; nearest->open == 0 && place < PLACES_MAX; place++) {
+        struct server *server = &nearest->servers[place];
+
+        if (server->trial_us == 0 || now_us < server->trial_us ||
+            u64_minus(chosen_us, measured_us(server)) <= MARGIN_US)
+            continue;
+        server->trial_us = now_us + AVOID_US;
+        server->is_on_trial = true;
+        return place;
+    }
+    return *nearest->place;
+}
+
+void nearest_note_commit(struct nearest *nearest, uint32_t place)
+{
+    if (place < PLACES_MAX && nearest->servers[place].is_on_trial)
+        nearest->servers[place].trial_us = 0;
 }
 
 struct nearest *nearest_new(struct event_base *base, struct roster *workers, uint32_t *place)
@@ -106,7 +136,8 @@ struct nearest *nearest_new(struct event_base *base, struct roster *workers, uin
     nearest->workers = workers;
     nearest->place = place;
     for (uint32_t i = 0; i < PLACES_MAX; i++)
-        nearest->servers[i] = (struct server){nearest, {NO_ANSWER, NO_ANSWER}, 0};
+        nearest->servers[i] =
+            (struct server){.nearest = nearest, .took_us = {NO_ANSWER, NO_ANSWER}};
     nearest->tick = event_new(base, -1, EV_PERSIST, on_tick, nearest);
     CHECK(nearest->tick != NULL);
     event_add(nearest->tick, &period);

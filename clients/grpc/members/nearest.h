@@ -15,7 +15,14 @@ void nearest_free(struct nearest *nearest); /* after the client is closed; NULL 
 /* Each CLIENT_EVENT_STREAM_DONE of the client. */
 void nearest_take(const struct client_event *event);
 
-/* This server has left a submission uncertain. It may answer probes all the same, so it is not chosen for a while. */
+/* This server has left a submission uncertain. A member that has lost its peers answers probes all the same, so it is not chosen
+ * again until it has passed a trial. */
 void nearest_avoid(struct nearest *nearest, uint32_t place);
+
+/* The place for the next call that waits for its commit: the chosen one, or once a minute an avoided server that is nearer. */
+uint32_t nearest_next(struct nearest *nearest);
+
+/* This server has committed a call, which ends its trial. */
+void nearest_note_commit(struct nearest *nearest, uint32_t place);
 
 #endif

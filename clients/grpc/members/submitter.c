@@ -141,11 +141,14 @@ static void send_alone(struct submitter *submitter, struct pending *pending)
 static void send_gathered(struct submitter *submitter)
 {
     struct call *call = submitter->gathering;
+    struct pending *first = STAILQ_FIRST(&call->pendings);
 
     submitter->gathering = NULL;
     submitter->sent_us = clock_now_us();
     event_del(submitter->due);
-    STAILQ_FIRST(&call->pendings)->retry.place = submitter->worker;
+    first->retry.place = submitter->nearest != NULL && first->submission.committed
+                             ? nearest_next(submitter->nearest)
+                             : submitter->worker;
     call_send(submitter, call);
 }
 
@@ -208,6 +211,8 @@ static void judge(struct submitter *submitter,
     } else if (retry->outcome == RETRY_ACCEPTED) {
         /* A call that was on its way must not undo the choice of a nearer member. */
         if (submitter->nearest == NULL || retry->answers > 1) submitter->worker = retry->place;
+        if (submitter->nearest != NULL && pending->submission.committed)
+            nearest_note_commit(submitter->nearest, retry->place);
         if (submitter->watch != NULL) submitter->watch(submitter->watch_context, receipt);
         pending_end(pending, SUBMITTED_OK, receipt, "");
     } else {

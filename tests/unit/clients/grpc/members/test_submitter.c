@@ -5,6 +5,7 @@
 #include <stdio.h>
 
 #include "clients/grpc/members/members.h"
+#include "clients/grpc/members/nearest.h"
 #include "common/clock.h"
 #include "tests/interop/memory_loop.h"
 #include "tests/unit/proto/epoch_world.h"
@@ -33,13 +34,17 @@ static struct world {
 static _Atomic bool is_old; /* the servers lack the method */
 static _Atomic uint32_t calls, calls_of_many;
 static _Thread_local uint64_t stopped_us; /* 0: the clock runs */
+static uint64_t instant_us;               /* of the last submissions */
+static uint32_t probes, probes_ended;
+static const void *distant; /* the user of the second server's probes */
 
-struct client_channel;
 /* NOLINTBEGIN(clang-diagnostic-reserved-identifier): the linker chooses these names. */
 grpc_call *__real_client_make_call(struct client_channel *channel, const char *method, uint64_t ms);
 grpc_call *__wrap_client_make_call(struct client_channel *channel, const char *method, uint64_t ms);
 uint64_t __real_clock_now_us(void);
 uint64_t __wrap_clock_now_us(void);
+__typeof__(client_stream_open) __real_client_stream_open, __wrap_client_stream_open;
+__typeof__(nearest_take) __real_nearest_take, __wrap_nearest_take;
 /* NOLINTEND(clang-diagnostic-reserved-identifier) */
 
 /* Without a deadline, so that a slow machine changes nothing. */
@@ -59,6 +64,27 @@ uint64_t __wrap_clock_now_us(void)
     return stopped_us != 0 ? stopped_us : __real_clock_now_us();
 }
 
+enum status __wrap_client_stream_open(struct client_stream **ret_stream,
+                                      struct client_channel *channel,
+                                      enum client_stream_kind kind,
+                                      size_t window_bytes,
+                                      uint32_t timeout_ms,
+                                      void *user)
+{
+    if (probes++ == 1) distant = user;
+    return __real_client_stream_open(ret_stream, channel, kind, window_bytes, timeout_ms, user);
+}
+
+void __wrap_nearest_take(const struct client_event *event)
+{
+    const uint64_t delay_us = event->user == distant ? 50000 : 0;
+
+    probes_ended++;
+    stopped_us += delay_us;
+    __real_nearest_take(event);
+    stopped_us -= delay_us;
+}
+
 static void on_done(void *context,
                     enum submitted result,
                     const struct receipt *receipt,
@@ -75,7 +101,7 @@ static void on_done(void *context,
 /* At one instant, so the first goes alone and the others together. Number `empty` is empty. */
 static void submit_all(uint32_t empty)
 {
-    static uint64_t instant_us;
+    const bool stays_stopped = stopped_us != 0;
 
     stopped_us = instant_us += 1000000;
     for (uint8_t i = 0; i < SENT; i++) {
@@ -83,7 +109,7 @@ static void submit_all(uint32_t empty)
         members_submit(world.members, &i, i == empty ? 0 : 1,
                        &(struct submission){on_done, &world.answers[i], .committed = true});
     }
-    stopped_us = 0;
+    if (!stays_stopped) stopped_us = 0;
 }
 
 static void turn(void)
@@ -203,12 +229,52 @@ static void closing_tells_what_was_sent_from_what_was_not(void **state)
         assert_int_equal(world.answers[i].result, i == 0 ? SUBMITTED_UNCERTAIN : SUBMITTED_DOWN);
 }
 
+/* Until no probe is open, after so many further rounds. Only then may the clock move. */
+static void await_probes(uint32_t rounds)
+{
+    const uint32_t count = probes_ended + rounds * SERVERS;
+
+    while (probes_ended < count || probes_ended < probes)
+        turn();
+}
+
+/* How many of the next transactions go to the near server. */
+static uint32_t submit_after_probes(void)
+{
+    const uint32_t before = taken_by(0);
+
+    await_probes(1);
+    submit_all(SENT);
+    await_answers();
+    return taken_by(0) - before;
+}
+
+/* A member that has lost its peers answers probes, and would keep every transaction until its timeout. */
+static void a_near_member_that_failed_gets_one_call_before_all(void **state)
+{
+    (void)state;
+    await_probes(1);
+    world.loops[0]->level_max = API_LEVEL_ACCEPTED;
+    submit_all(SENT);
+    while (taken_by(0) < SENT)
+        turn();
+    memory_loop_fail(world.loops[0], "lost");
+    await_answers();
+
+    world.loops[0]->level_max = API_LEVEL_COMMITTED;
+    await_probes(0);
+    stopped_us = instant_us += 60000000;
+    assert_int_equal(submit_after_probes(), 1);
+    assert_int_equal(submit_after_probes(), SENT);
+}
+
+/* With a state, the submitter prefers the nearest server, and the clock stays stopped. */
 static int set_up(void **state)
 {
     struct api_options api = api_options_default();
     struct error_line error;
 
-    (void)state;
+    stopped_us = *state != NULL ? ++instant_us : 0;
     world = (struct world){.base = event_base_new()};
     is_old = false;
     calls = calls_of_many = 0;
@@ -223,6 +289,7 @@ static int set_up(void **state)
     }
     const struct members_options options = {.primaries = &world.list,
                                             .workers = &world.list,
+                                            .own = *state,
                                             .named_only = true,
                                             .committee = epoch_committee(0),
                                             .access = &(struct client_access){0}};
@@ -252,6 +319,8 @@ int main(void)
         TEST(what_no_member_took_goes_to_the_next),
         TEST(what_a_member_may_have_taken_is_not_sent_again),
         TEST(closing_tells_what_was_sent_from_what_was_not),
+        cmocka_unit_test_prestate_setup_teardown(a_near_member_that_failed_gets_one_call_before_all,
+                                                 set_up, tear_down, &world.list),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
