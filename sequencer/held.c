@@ -5,6 +5,7 @@
 #include <sys/queue.h>
 
 #include "common/clock.h"
+#include "common/http/http.h"
 
 /* Every poll looks at each of them. */
 #define CHECKS_MAX 128u
@@ -18,6 +19,7 @@ struct waiting {
     struct held *held;
     held_done *done;
     void *context;
+    uint32_t lane;
 
     /* Once it waits. */
     uint64_t deadline_us;
@@ -35,6 +37,10 @@ struct held {
     TAILQ_HEAD(, waiting) list;
     uint32_t count;
     struct waiting *next; /* in this pass */
+
+    /* First checks that are open, and the number of lanes that have any. */
+    uint32_t open[TURNS_LANES];
+    uint32_t open_lanes;
 };
 
 static void finish(void *context, struct check *check, struct bytes transaction)
@@ -93,6 +99,7 @@ static void on_checked(void *context, struct check *check, struct bytes transact
     struct waiting *waiting = context;
     struct held *held = waiting->held;
 
+    if (--held->open[waiting->lane] == 0) held->open_lanes--;
     if (!check->may_wait || held->count == CHECKS_MAX) {
         finish(waiting, check, transaction);
         return;
@@ -130,16 +137,26 @@ void held_close(struct held *held)
     free(held);
 }
 
-void held_check(struct held *held, struct bytes transaction, held_done *done, void *context)
+void held_check(struct held *held,
+                uint32_t client,
+                struct bytes transaction,
+                held_done *done,
+                void *context)
 {
     struct waiting *waiting = malloc(sizeof *waiting);
 
     CHECK(waiting != NULL);
-    *waiting = (struct waiting){.held = held, .done = done, .context = context};
+    *waiting = (struct waiting){
+        .held = held, .done = done, .context = context, .lane = client % TURNS_LANES};
+    if (held->open[waiting->lane]++ == 0) held->open_lanes++;
     admission_check(held->admission, transaction, on_checked, waiting);
 }
 
-uint32_t held_open_checks(const struct held *held)
+struct overload_view held_load(const struct held *held, uint32_t client)
 {
-    return admission_open_checks(held->admission);
+    const uint32_t all = admission_open_checks(held->admission);
+    const uint32_t own = held->open[client % TURNS_LANES];
+
+    return (struct overload_view){
+        .open_checks = all, .other_checks = all - own, .other_lanes = held->open_lanes - (own > 0)};
 }

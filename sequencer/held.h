@@ -17,9 +17,14 @@ struct held *held_open(struct event_base *base,
 /* What still waits ends as CHECK_BUSY. */
 void held_close(struct held *held);
 
-/* Calls `done` once, now or later. CHECK_BUSY: it has waited for too long, or too many wait. */
-void held_check(struct held *held, struct bytes transaction, held_done *done, void *context);
+/* Calls `done` once, now or later. CHECK_BUSY: it has waited for too long, or too many wait. `client` is as for turns_add. */
+void held_check(struct held *held,
+                uint32_t client,
+                struct bytes transaction,
+                held_done *done,
+                void *context);
 
-uint32_t held_open_checks(const struct held *held); /* without those that wait here */
+/* Only the numbers of open checks, without those that wait here. */
+struct overload_view held_load(const struct held *held, uint32_t client);
 
 #endif

@@ -68,11 +68,12 @@ struct consensus *sequencer_consensus(struct sequencer *sequencer);
 
 /* The admission check, as held_check. */
 void sequencer_check(struct sequencer *sequencer,
+                     uint32_t client,
                      struct bytes transaction,
                      held_done *done,
                      void *context);
 
-struct overload_view sequencer_load(const struct sequencer *sequencer);
+struct overload_view sequencer_load(const struct sequencer *sequencer, uint32_t client);
 
 /* A transaction that its check neither refused nor found, to consensus. SUBMITTED_DOWN when what is ordered now cannot reach this
  * rollup any more, SUBMITTED_BUSY under backpressure and after CHECK_BUSY. */
@@ -83,6 +84,7 @@ void sequencer_forward(struct sequencer *sequencer,
 
 /* Both. A refusal is SUBMITTED_REFUSED. A call that ran before is SUBMITTED_OK, with a receipt that has only its pre-block. */
 void sequencer_submit(struct sequencer *sequencer,
+                      uint32_t client,
                       const uint8_t *transaction,
                       size_t len,
                       const struct submission *submission);

@@ -94,20 +94,21 @@ void sequencer_forward(struct sequencer *sequencer,
 }
 
 void sequencer_check(struct sequencer *sequencer,
+                     uint32_t client,
                      struct bytes transaction,
                      held_done *done,
                      void *context)
 {
-    held_check(sequencer->held, transaction, done, context);
+    held_check(sequencer->held, client, transaction, done, context);
 }
 
 /* A wrapped kernel has no outcomes, and sequencer_refuse_for_guest limits its backlog. */
-struct overload_view sequencer_load(const struct sequencer *sequencer)
+struct overload_view sequencer_load(const struct sequencer *sequencer, uint32_t client)
 {
-    struct overload_view view = {.now_us = clock_now_us(),
-                                 .open_checks = held_open_checks(sequencer->held),
-                                 .admitted = sequencer->checks[CHECK_ADMITTED]};
+    struct overload_view view = held_load(sequencer->held, client);
 
+    view.now_us = clock_now_us();
+    view.admitted = sequencer->checks[CHECK_ADMITTED];
     if (ahead_features(sequencer->ahead) == NULL) return view;
     view.in_flight = in_flight_count(ahead_in_flight(sequencer->ahead));
     view.executed = ahead_executed(sequencer->ahead);
@@ -139,6 +140,7 @@ static void on_checked(void *context, struct check *check, struct bytes transact
 }
 
 void sequencer_submit(struct sequencer *sequencer,
+                      uint32_t client,
                       const uint8_t *transaction,
                       size_t len,
                       const struct submission *submission)
@@ -147,7 +149,7 @@ void sequencer_submit(struct sequencer *sequencer,
 
     CHECK(checked != NULL);
     *checked = (struct checked_submission){sequencer, *submission};
-    sequencer_check(sequencer, (struct bytes){transaction, len}, on_checked, checked);
+    sequencer_check(sequencer, client, (struct bytes){transaction, len}, on_checked, checked);
 }
 
 void sequencer_forward_own(void *sequencer,

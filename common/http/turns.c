@@ -11,7 +11,7 @@
 struct turns {
     struct event *event;
     turn_run *run;
-    bool (*may_run)(void *context); /* NULL: always */
+    turn_may_run *may_run; /* NULL: always */
     void *context;
     TAILQ_HEAD(, turn) lanes[TURNS_LANES];
     uint32_t lane; /* that ran last */
@@ -31,16 +31,22 @@ struct turn *turns_first(const struct turns *turns, uint32_t client)
     return TAILQ_FIRST(&turns->lanes[client % TURNS_LANES]);
 }
 
+static struct turn *take_next(struct turns *turns, turn_may_run *may_run)
+{
+    for (uint32_t i = 1; i <= TURNS_LANES; i++) {
+        struct turn *turn = turns_first(turns, turns->lane + i);
+
+        if (turn == NULL || (may_run != NULL && !may_run(turns->context, turn))) continue;
+        turns->lane = turn->lane;
+        turns_remove(turns, turn);
+        return turn;
+    }
+    return NULL;
+}
+
 struct turn *turns_take(struct turns *turns)
 {
-    struct turn *turn = NULL;
-
-    while (turn == NULL && turns->count > 0) {
-        turns->lane = (turns->lane + 1) % TURNS_LANES;
-        turn = TAILQ_FIRST(&turns->lanes[turns->lane]);
-    }
-    if (turn != NULL) turns_remove(turns, turn);
-    return turn;
+    return take_next(turns, NULL);
 }
 
 static void on_turn(evutil_socket_t fd, short what, void *context)
@@ -52,9 +58,11 @@ static void on_turn(evutil_socket_t fd, short what, void *context)
     (void)fd;
     (void)what;
     while (turns->count > 0) {
-        is_paused = turns->may_run != NULL && !turns->may_run(turns->context);
+        struct turn *turn = take_next(turns, turns->may_run);
+
+        is_paused = turn == NULL;
         if (is_paused) break;
-        turns->run(turns->context, turns_take(turns));
+        turns->run(turns->context, turn);
         if (clock_now_us() >= until_us) break;
     }
     turns->is_scheduled = turns->count > 0;
@@ -85,7 +93,7 @@ struct turns *turns_new(struct event_base *base, turn_run *run, void *context)
     return turns;
 }
 
-void turns_run_only_if(struct turns *turns, bool (*may_run)(void *context))
+void turns_run_only_if(struct turns *turns, turn_may_run *may_run)
 {
     turns->may_run = may_run;
 }

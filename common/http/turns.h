@@ -25,13 +25,14 @@ typedef void turn_run(void *context, struct turn *turn);
 struct turns *turns_new(struct event_base *base, turn_run *run, void *context); /* never NULL */
 void turns_free(struct turns *turns); /* drops the jobs without touching them; NULL is fine */
 
-/* No job runs while this returns false. It is asked again each millisecond. */
-void turns_run_only_if(struct turns *turns, bool (*may_run)(void *context));
+/* A lane loses its turn while this returns false for its oldest job. It is asked again each millisecond. */
+typedef bool turn_may_run(void *context, const struct turn *turn);
+void turns_run_only_if(struct turns *turns, turn_may_run *may_run);
 
 /* The oldest job in the lane of this client; NULL if there is none. */
 struct turn *turns_first(const struct turns *turns, uint32_t client);
 
-/* Takes out the job whose turn it is; NULL if there is none. */
+/* Takes out the job whose turn it is, even if it may not run; NULL if there is none. */
 struct turn *turns_take(struct turns *turns);
 
 /* The job runs from the loop, after the present callback. `client` is any number that stands for one. */

@@ -24,10 +24,10 @@ static bool may_submit(const struct http_request *request)
     return is_submission(request) || strcmp(request->path, "/") == 0;
 }
 
-static struct overload_view view_load(void *context)
+static struct overload_view view_load(void *context, uint32_t client)
 {
     const struct http_api *api = context;
-    struct overload_view view = sequencer_load(api->sequencer);
+    struct overload_view view = sequencer_load(api->sequencer, client);
 
     view.queries = api->queries;
     return view;

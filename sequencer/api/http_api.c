@@ -77,7 +77,8 @@ static void submit(struct http_api *api,
         const uint32_t wrapper = sequencer_wrapper(api->sequencer);
 
         http_charge(request, submission_messages((struct bytes){transaction, len}, wrapper) - 1);
-        sequencer_submit(api->sequencer, transaction, len, &submission);
+        sequencer_submit(api->sequencer, http_client_number(request), transaction, len,
+                         &submission);
     }
     free(transaction);
     json_decref(body);

@@ -241,7 +241,8 @@ static void submit(struct injecting *injecting)
         injection->traps = guest_progress(state).traps;
         crypto_hash_one(&injection->hash, transaction, writer.len);
         injections_add(api->injections, injection);
-        sequencer_submit(api->sequencer, transaction, writer.len, &submission);
+        sequencer_submit(api->sequencer, http_client_number(injecting->request), transaction,
+                         writer.len, &submission);
     } else {
         end(injecting);
     }

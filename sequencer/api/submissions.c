@@ -15,9 +15,9 @@ struct submissions {
     uint32_t count;
 };
 
-static struct overload_view view_of(const struct submissions *submissions)
+static struct overload_view view_of(const struct submissions *submissions, uint32_t lane)
 {
-    return submissions->options.view(submissions->options.context);
+    return submissions->options.view(submissions->options.context, lane);
 }
 
 static uint64_t wait_us_of(const struct turn *turn, uint64_t now_us)
@@ -27,7 +27,7 @@ static uint64_t wait_us_of(const struct turn *turn, uint64_t now_us)
 
 static bool is_refused(const struct submissions *submissions, const struct turn *turn)
 {
-    const struct overload_view view = view_of(submissions);
+    const struct overload_view view = view_of(submissions, turn->lane);
     const struct overload_submission submission = {.lane = &submissions->lanes[turn->lane],
                                                    .wait_us = wait_us_of(turn, view.now_us),
                                                    .queued = submissions->count};
@@ -40,7 +40,7 @@ static void end(struct submissions *submissions,
                 struct turn *turn,
                 enum submissions_verdict verdict)
 {
-    const uint64_t now_us = view_of(submissions).now_us;
+    const uint64_t now_us = view_of(submissions, turn->lane).now_us;
     const struct turn *oldest =
         verdict == SUBMISSIONS_REFUSED ? turn : turns_first(submissions->turns, turn->lane);
 
@@ -51,12 +51,13 @@ static void end(struct submissions *submissions,
     free(turn);
 }
 
-static bool may_check(void *context)
+/* A refusal needs no place, so it does not wait for one. */
+static bool may_end(void *context, const struct turn *turn)
 {
     struct submissions *submissions = context;
-    const struct overload_view view = view_of(submissions);
+    const struct overload_view view = view_of(submissions, turn->lane);
 
-    return overload_may_check(&submissions->overload, &view);
+    return overload_may_check(&submissions->overload, &view) || is_refused(submissions, turn);
 }
 
 static void on_turn(void *submissions, struct turn *turn)
@@ -64,7 +65,7 @@ static void on_turn(void *submissions, struct turn *turn)
     end(submissions, turn, is_refused(submissions, turn) ? SUBMISSIONS_REFUSED : SUBMISSIONS_TAKEN);
 }
 
-/* No turn may come for a while, so each arrival refuses too. Two refusals for one arrival shorten the lane. */
+/* Requests can arrive faster than turns refuse them, so each arrival refuses too. Two refusals for one arrival shorten the lane. */
 static void refuse_late(struct submissions *submissions, uint32_t client)
 {
     for (uint32_t i = 0; i < 2; i++) {
@@ -89,7 +90,7 @@ void submissions_add(struct submissions *submissions, struct http_request *reque
 
 void submissions_note_execution(struct submissions *submissions)
 {
-    const struct overload_view view = view_of(submissions);
+    const struct overload_view view = view_of(submissions, 0);
 
     overload_note_execution(&submissions->overload, &view);
 }
@@ -101,7 +102,7 @@ struct submissions *submissions_open(const struct submissions_options *options)
     CHECK(submissions != NULL);
     submissions->options = *options;
     submissions->turns = turns_new(options->base, on_turn, submissions);
-    turns_run_only_if(submissions->turns, may_check);
+    turns_run_only_if(submissions->turns, may_end);
     return submissions;
 }
 

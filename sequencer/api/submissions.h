@@ -15,7 +15,7 @@ enum submissions_verdict { SUBMISSIONS_TAKEN, SUBMISSIONS_REFUSED, SUBMISSIONS_S
 
 struct submissions_options {
     struct event_base *base;
-    struct overload_view (*view)(void *context);
+    struct overload_view (*view)(void *context, uint32_t client);
     /* Once for each request, which leaves the queue. It must not add one. */
     void (*end)(void *context, struct http_request *request, enum submissions_verdict verdict);
     void *context;

@@ -152,7 +152,7 @@ void api_post_transaction(void *context, struct http_request *request)
     *posted = (struct posted){.api = api, .sequencer = api->sequencer, .request = request};
     posted->wrapper = sequencer_wrapper(api->sequencer);
     http_charge(request, submission_messages(request->body, posted->wrapper) - 1);
-    sequencer_check(api->sequencer, request->body, on_checked, posted);
+    sequencer_check(api->sequencer, http_client_number(request), request->body, on_checked, posted);
 }
 
 static void on_dry_run(void *context, bool is_cancelled)

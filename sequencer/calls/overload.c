@@ -84,11 +84,21 @@ static void book(struct overload *overload, const struct overload_view *view)
                                         view->now_us + OVERLOAD_INTERVAL_US);
 }
 
+/* A lane always gets its share of the places. Another could otherwise fill them with checks that end slowly, such as one signer's
+ * trials, or refill them with a whole JSON-RPC batch in each turn. */
+static bool has_place(const struct overload_view *view)
+{
+    /* The threads take jobs in order, so the checks keep two thirds of them however many queries wait. */
+    const uint32_t places = OVERLOAD_BURST + 2 * view->queries;
+
+    return view->open_checks < places ||
+           view->open_checks - view->other_checks < places / (view->other_lanes + 1);
+}
+
 bool overload_may_check(struct overload *overload, const struct overload_view *view)
 {
     book(overload, view);
-    /* The threads take jobs in order, so the checks keep two thirds of them however many queries wait. */
-    if (view->open_checks >= OVERLOAD_BURST + 2 * view->queries) return false;
+    if (!has_place(view)) return false;
     /* Other sequencers' transactions can overload execution too. Refusing all of ours would not end that. */
     if (!is_overloaded(&overload->execution, view->now_us) ||
         view->open_checks + view->in_flight < OVERLOAD_BURST)

@@ -38,14 +38,16 @@ struct backlog {
 /* A submission has left the lane. `wait_us` is its own if it was refused, else that of the oldest one that remains, or 0. */
 void overload_note_lane(struct backlog *lane, uint64_t wait_us, uint64_t now_us);
 
-/* The sequencer's work at one moment. */
+/* The sequencer's work at one moment, as one lane sees it. */
 struct overload_view {
     uint64_t now_us;
     uint32_t open_checks;
-    uint32_t queries;   /* dry runs and statuses, which share the threads of the checks */
-    uint32_t in_flight; /* calls that are admitted and not executed */
-    uint64_t admitted;  /* since the start */
-    uint64_t executed;  /* index of the last executed pre-block */
+    uint32_t other_checks; /* of those, the ones of other lanes, */
+    uint32_t other_lanes;  /* and how many lanes have them */
+    uint32_t queries;      /* dry runs and statuses, which share the threads of the checks */
+    uint32_t in_flight;    /* calls that are admitted and not executed */
+    uint64_t admitted;     /* since the start */
+    uint64_t executed;     /* index of the last executed pre-block */
     uint64_t executed_age_us;
     uint64_t next_wait_us; /* of the pre-block after it; 0: it has not come, or waits for L1 */
 };
@@ -70,7 +72,7 @@ struct overload {
 /* Call it whenever a pre-block was executed, and at each L1 head. */
 void overload_note_execution(struct overload *overload, const struct overload_view *view);
 
-/* Whether the next submission may leave the queue. */
+/* Whether the lane's next submission may be checked. */
 bool overload_may_check(struct overload *overload, const struct overload_view *view);
 
 struct overload_submission {

@@ -204,7 +204,8 @@ static void append(struct json_rpc *rpc, struct call *call, const json_t *parame
         on_append_busy(call, SUBMISSIONS_OVERLOAD_TEXT, SUBMISSIONS_RETRY_MS);
     } else {
         charge_for_guest(rpc, call->exchange, (struct bytes){transaction, len});
-        sequencer_submit(rpc->sequencer, transaction, len, &submission);
+        sequencer_submit(rpc->sequencer, http_client_number(call->exchange->request), transaction,
+                         len, &submission);
     }
     free(transaction);
 }

@@ -7,6 +7,7 @@
 
 #include "sequencer/admission_check.h"
 #include "sequencer/ahead/internal.h"
+#include "sequencer/held.h"
 #include "tests/kernel/calls_rig.h"
 
 #define CHECKS 300u /* more than can have started */
@@ -246,6 +247,35 @@ static void test_open_checks_end_at_the_close(void **unused)
         assert_int_equal(results[i], CHECK_BUSY);
 }
 
+static void expect_load(const struct held *held, uint32_t client, struct overload_view expected)
+{
+    const struct overload_view load = held_load(held, client);
+
+    assert_int_equal(load.open_checks, expected.open_checks);
+    assert_int_equal(load.other_checks, expected.other_checks);
+    assert_int_equal(load.other_lanes, expected.other_lanes);
+}
+
+static void test_open_checks_are_counted_for_each_client(void **unused)
+{
+    uint64_t counts[CHECK_RESULTS] = {0};
+    struct held *held = held_open(base, ahead, counts);
+
+    (void)unused;
+    for (uint32_t i = 0; i < 5; i++) {
+        calls[i] = sign((uint8_t)i, 0);
+        held_check(held, i < 3 ? 1 : 2, (struct bytes){calls[i].data, calls[i].len}, on_checked,
+                   &calls[i]);
+    }
+    expect_load(held, 1,
+                (struct overload_view){.open_checks = 5, .other_checks = 2, .other_lanes = 1});
+    expect_load(held, 3,
+                (struct overload_view){.open_checks = 5, .other_checks = 5, .other_lanes = 2});
+    wait_for_checks(5);
+    expect_load(held, 1, (struct overload_view){0});
+    held_close(held);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -256,6 +286,8 @@ int main(void)
                                         tear_down),
         cmocka_unit_test_setup_teardown(test_preblocks_run_beside_checks, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_open_checks_end_at_the_close, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(test_open_checks_are_counted_for_each_client, set_up,
+                                        tear_down),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -100,7 +100,7 @@ static void pre_blocks_that_are_pruned_are_not_called_a_consensus_that_is_down(v
     assert_string_equal(unready_with_rollup_up(sequencer),
                         "no consensus node gives pre-blocks of this committee; the log says why");
     posting_take_head(sequencer->posting, NULL);
-    sequencer_submit(sequencer, (const uint8_t *)"x", 1, &submission);
+    sequencer_submit(sequencer, 0, (const uint8_t *)"x", 1, &submission);
     assert_int_equal(submitted, SUBMITTED_OK);
     follow.on_ended(
         follow.context,
@@ -109,7 +109,7 @@ static void pre_blocks_that_are_pruned_are_not_called_a_consensus_that_is_down(v
                         "pre-blocks that the rollup needs cannot be had: pre-block 2 is not kept "
                         "any more: the oldest id is 518");
     /* And nobody is told that a transaction is on its way there. */
-    sequencer_submit(sequencer, (const uint8_t *)"x", 1, &submission);
+    sequencer_submit(sequencer, 0, (const uint8_t *)"x", 1, &submission);
     assert_int_equal(submitted, SUBMITTED_DOWN);
 }
 

@@ -11,6 +11,7 @@
 #include "sequencer/api/internal.h"
 
 #define REQUESTS 240u
+#define NEWCOMER 3u /* a client that has none of the first open checks */
 
 /* ---- the queue ------------------------------------------------------------------------------- */
 
@@ -19,10 +20,14 @@ static struct http_request requests[REQUESTS];
 static uint32_t added;
 static uint32_t verdicts[SUBMISSIONS_STOPPING + 1];
 
-static struct overload_view give_view(void *context)
+static struct overload_view give_view(void *context, uint32_t client)
 {
+    struct overload_view seen = view;
+
     (void)context;
-    return view;
+    seen.other_lanes = client == NEWCOMER;
+    seen.other_checks = client == NEWCOMER ? OVERLOAD_BURST : 0;
+    return seen;
 }
 
 static void on_end(void *context, struct http_request *request, enum submissions_verdict verdict)
@@ -70,13 +75,16 @@ static void only_the_client_with_a_standing_backlog_is_refused(void **state)
     add(submissions, 1, 1);
     assert_int_equal(verdicts[SUBMISSIONS_REFUSED], 0);
     end_check(base, 1);
+    for (uint32_t i = 0; i < 100; i++)
+        assert_int_equal(event_base_loop(base, EVLOOP_ONCE), 0);
+    assert_int_equal(verdicts[SUBMISSIONS_REFUSED], 97);
 
     add(submissions, 2, 3);
     view.now_us += OVERLOAD_LATE_US + 1;
     add(submissions, 2, 1);
-    assert_int_equal(verdicts[SUBMISSIONS_REFUSED], 0);
+    assert_int_equal(verdicts[SUBMISSIONS_REFUSED], 97);
     add(submissions, 1, 1);
-    assert_int_equal(verdicts[SUBMISSIONS_REFUSED], 2); /* although no check has ended */
+    assert_int_equal(verdicts[SUBMISSIONS_REFUSED], 98); /* although the loop has not run */
 
     while (submissions_count(submissions) > 0)
         end_check(base, 0);
@@ -85,6 +93,21 @@ static void only_the_client_with_a_standing_backlog_is_refused(void **state)
     add(submissions, 1, 1);
     submissions_close(submissions);
     assert_int_equal(verdicts[SUBMISSIONS_STOPPING], 1);
+    event_base_free(base);
+}
+
+static void a_client_gets_its_share_although_another_has_all_places(void **state)
+{
+    struct event_base *base = event_base_new();
+    struct submissions *submissions = open_queue(base);
+
+    (void)state;
+    add(submissions, 1, 10);
+    add(submissions, NEWCOMER, OVERLOAD_BURST);
+    for (uint32_t i = 0; i < OVERLOAD_BURST; i++)
+        assert_int_equal(event_base_loop(base, EVLOOP_ONCE), 0);
+    assert_int_equal(verdicts[SUBMISSIONS_TAKEN], OVERLOAD_BURST / 2);
+    submissions_close(submissions);
     event_base_free(base);
 }
 
@@ -106,8 +129,9 @@ static void late_execution_holds_the_queue_and_refuses(void **state)
     assert_int_equal(event_base_loop(base, EVLOOP_ONCE), 0);
     assert_int_equal(submissions_count(submissions), 1);
     view.now_us += OVERLOAD_INTERVAL_US + 1;
+    assert_int_equal(event_base_loop(base, EVLOOP_ONCE), 0);
+    assert_int_equal(verdicts[SUBMISSIONS_REFUSED], 1); /* although its client sent nothing more */
     add(submissions, 1, 1);
-    assert_int_equal(verdicts[SUBMISSIONS_REFUSED], 1);
     view.next_wait_us = 0;
     assert_int_equal(event_base_loop(base, EVLOOP_ONCE), 0);
     assert_int_equal(verdicts[SUBMISSIONS_TAKEN], 1);
@@ -248,6 +272,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(only_the_client_with_a_standing_backlog_is_refused),
+        cmocka_unit_test(a_client_gets_its_share_although_another_has_all_places),
         cmocka_unit_test(late_execution_holds_the_queue_and_refuses),
         cmocka_unit_test(every_route_refuses_as_busy_and_forwards_nothing_then),
     };

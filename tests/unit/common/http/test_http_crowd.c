@@ -237,13 +237,13 @@ static void note_turn(void *context, struct turn *turn)
     trace[strlen(trace)] = (char)('0' + turn->lane);
 }
 
-/* Refuses once, after the second job. */
-static bool pause_once(void *context)
+/* After the second job, lane 3 loses its turn. The last job has to wait once. */
+static bool pause_once(void *context, const struct turn *turn)
 {
     char *trace = context;
-    const bool pauses = strlen(trace) == 2;
+    const bool pauses = (strlen(trace) == 2 && turn->lane == 3) || strlen(trace) == 6;
 
-    if (pauses) trace[2] = '-';
+    if (pauses) trace[strlen(trace)] = '-';
     return !pauses;
 }
 
@@ -260,7 +260,7 @@ static void clients_take_turns(void **state)
     turns_remove(turns, &jobs[1]);
     turns_run_only_if(turns, pause_once);
     assert_int_equal(event_base_dispatch(base), 1);
-    assert_string_equal(trace, "12-3121");
+    assert_string_equal(trace, "12-123-1");
     turns_free(turns);
     event_base_free(base);
 }
