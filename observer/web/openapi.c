@@ -24,6 +24,7 @@ static const struct parameter {
     {"data", "1: with the bytes", NULL, 1},
     {"linked", "1: with the headers up to the handover, if at most 10,000", NULL, 1},
     {"link_after", "adds `link`, a page of the headers after this pre-block", NULL, INT64_MAX},
+    {"known_epoch", "omits the handovers that lead to this epoch's committee", NULL, INT64_MAX},
     {"seen", "the highest DSN-Seen header of earlier answers", "^[0-9a-f]{8}\\.[0-9]{1,18}$", 0},
     {"dag", "1: with news of the DAG, before it is ordered", NULL, 1},
     {"id", "a transaction's hash, item-N, withdrawal-N, end-N or timer-N-K",

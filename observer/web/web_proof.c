@@ -11,6 +11,14 @@
 /* Bounds the headers that a client can ask for with `linked` or `link_after`, at 3 MB. */
 #define LINK_HEADERS_MAX 10000u
 
+/* Bounds the handovers of a reply to `known_epoch`, so that the longest proof stays below the clients' 36 MiB. */
+#define HANDOVERS_PAGE_BYTES_MAX (2u << 20)
+
+/* Bounds those of any other reply. In hex this is the longest proof that dsn verify-proof reads. */
+#define HANDOVERS_BYTES_MAX (32u << 20)
+
+#define NO_EPOCH            UINT64_MAX
+
 /* The header of pre-block `index` and those behind it, up to one from `until` on with a certificate; that, or
  * NULL. */
 static json_t *make_headers(struct archive *archive,
@@ -38,20 +46,31 @@ static json_t *make_headers(struct archive *archive,
     return NULL;
 }
 
-/* Those before pre-block `index`, one behind the other. Another namespace's is from before this chain began. */
-static json_t *make_handovers(const struct lineage *lineage, uint64_t index)
+/* Sets the handovers from that of `epoch` on that precede pre-block `index`. Another namespace's is from before this chain
+ * began. If they exceed `bytes_max`, it sets the first of them, and `next_epoch`. */
+static void set_handovers(json_t *proof,
+                          const struct lineage *lineage,
+                          uint64_t index,
+                          uint64_t epoch,
+                          size_t bytes_max)
 {
-    struct writer writer = writer_make(malloc(lineage_bytes(lineage) + 1), lineage_bytes(lineage));
-    uint64_t epoch = lineage_first(lineage)->epoch;
+    const size_t capacity = u64_min(lineage_bytes(lineage), bytes_max);
+    struct writer writer = writer_make(malloc(capacity + 1), capacity);
     const struct handover *next;
 
     CHECK(writer.data != NULL);
-    while ((next = lineage_end(lineage, epoch++)) != NULL &&
-           (next->last.namespace != lineage_namespace(lineage) || next->last.index < index))
+    for (epoch = u64_max(epoch, lineage_first(lineage)->epoch);
+         (next = lineage_end(lineage, epoch)) != NULL &&
+         (next->last.namespace != lineage_namespace(lineage) || next->last.index < index);
+         epoch++) {
+        if (next->bytes.len > capacity - writer.len) {
+            json_object_set_new(proof, "next_epoch", json_integer((json_int_t)epoch));
+            break;
+        }
         writer_copy(&writer, next->bytes.data, next->bytes.len);
-    json_t *json = json_hex(writer.data, writer.len);
+    }
+    json_object_set_new(proof, "handovers", json_hex(writer.data, writer.len));
     free(writer.data);
-    return json;
 }
 
 /* The index of the handover that ended the epoch of pre-block `index`; 0: none is in the archive. */
@@ -83,7 +102,8 @@ static json_t *make_proof(struct archive *archive,
                           const struct lineage *lineage,
                           const struct archive_place *at,
                           const struct digest *hash,
-                          bool is_linked)
+                          bool is_linked,
+                          uint64_t known_epoch)
 {
     const uint64_t end = is_linked ? epoch_end(archive, lineage, at->index) : 0;
     const uint64_t until = end < at->index + LINK_HEADERS_MAX ? end : 0;
@@ -98,9 +118,12 @@ static json_t *make_proof(struct archive *archive,
         json_t *certificate =
             digest_equal(&found, hash) ? make_headers(archive, headers, at->index, until) : NULL;
         if (certificate != NULL)
-            proof = proof_to_json(&place, headers, certificate, pages,
-                                  make_handovers(lineage, at->index));
+            proof = proof_to_json(&place, headers, certificate, pages, json_string(""));
     }
+    if (proof != NULL && known_epoch == NO_EPOCH)
+        set_handovers(proof, lineage, at->index, 0, HANDOVERS_BYTES_MAX);
+    else if (proof != NULL)
+        set_handovers(proof, lineage, at->index, known_epoch, HANDOVERS_PAGE_BYTES_MAX);
     buffer_unref(subdag);
     json_decref(headers);
     json_decref(pages);
@@ -115,7 +138,7 @@ void web_get_proof(void *context, struct http_request *request)
     struct digest hash;
     json_t *proof = NULL;
     const struct lineage *lineage = observer_parts(web->observer)->network->lineage;
-    uint64_t after, linked, link_after;
+    uint64_t after, linked, link_after, known_epoch;
 
     if (!web_path_digest(&hash, request, "/v1/transactions/")) {
         http_fail(request, 400, "bad_request", "expected a BLAKE2b-256 as 64 hex digits");
@@ -123,17 +146,24 @@ void web_get_proof(void *context, struct http_request *request)
     }
     if (!web_query_number(&after, request, "after", 0, INT64_MAX) ||
         !web_query_number(&linked, request, "linked", 0, 1) ||
-        !web_query_number(&link_after, request, "link_after", 0, INT64_MAX))
+        !web_query_number(&link_after, request, "link_after", 0, INT64_MAX) ||
+        !web_query_number(&known_epoch, request, "known_epoch", NO_EPOCH, INT64_MAX))
         return;
     const uint32_t count =
         archive_find(web->archive, places, LIST_MAX, &hash, (struct archive_place){after + 1, 0});
     for (uint32_t i = 0; i < count && proof == NULL; i++)
-        proof = make_proof(web->archive, lineage, &places[i], &hash, linked != 0);
+        proof = make_proof(web->archive, lineage, &places[i], &hash, linked != 0, known_epoch);
     if (proof != NULL && link_after > 0)
         json_object_set_new(proof, "link", make_link(web->archive, lineage, link_after));
     if (web_fail_on_read_error(web, request, proof)) return;
-    if (proof == NULL)
+    if (proof == NULL) {
         http_fail(request, 404, "not_found", "it is in no certified pre-block that is here");
-    else
+    } else if (known_epoch == NO_EPOCH && json_object_get(proof, "next_epoch") != NULL) {
+        json_decref(proof);
+        http_fail(request, 400, "bad_request",
+                  "the proof has more than %u MiB of handovers; ask for them with known_epoch",
+                  HANDOVERS_BYTES_MAX >> 20);
+    } else {
         web_reply_fixed(request, proof);
+    }
 }
