@@ -15,11 +15,13 @@ export class Network {
    * observer has one: with `waitMs`, only after so long. */
   find(hash: string, options?: { waitMs?: number; after?: number; position?: number }): Promise<Transaction>;
 
-  /** Of its first place after pre-block `after`. To hand on, or to keep: what `verifyProof` checks. */
-  proof(hash: string, options?: { waitMs?: number; after?: number }): Promise<Proof>;
+  /** Of its first place after pre-block `after`. To hand on, or to keep: what `verifyProof` checks. It omits the
+   * handovers that lead to `knownEpoch`, so its verifier must have those as `known`. */
+  proof(hash: string, options?: { waitMs?: number; after?: number; knownEpoch?: number }): Promise<Proof>;
 
   /** That a transaction was ordered after pre-block `after`, without trust in any observer. It fetches the headers that
-   * link a proof of an ended epoch to the known handover; with `strict` false, only if retired keys could have forged it. */
+   * link a proof of an ended epoch to the known handover; with `strict` false, only if retired keys could have forged it.
+   * The handovers that it has verified are not fetched again. */
   verify(hash: string, committee: Committee | Uint8Array, options?: { waitMs?: number; known?: Uint8Array; after?: number; strict?: boolean }): Promise<Proven>;
 
   /** Every pre-block behind the one with index `after` (0: all), each once, and then the new ones as they come; it does not end

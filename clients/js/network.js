@@ -4,6 +4,7 @@ import { bytesToHex, hexToBytes, utf8ToBytes } from "@noble/hashes/utils.js";
 import { Endpoints } from "./endpoints.js";
 import { Refused, Unsure } from "./errors.js";
 import { follow, pause } from "./follow.js";
+import { Handovers, askProof, joinPages } from "./handovers.js";
 import { ProofError, bare, checkNamespace, digestOf, headerOf, verifyLinked } from "./proof.js";
 import { Origin, Server } from "./server.js";
 
@@ -18,6 +19,7 @@ const OBJECT = ["an object", (value) => typeof value === "object" && value !== n
 const ARGUMENTS = {
   after: INDEX,
   position: INDEX,
+  knownEpoch: INDEX,
   waitMs: DURATION,
   timeoutMs: DURATION,
   patienceMs: DURATION,
@@ -63,6 +65,14 @@ async function findAt(server, hash, cursor, timeoutMs) {
   }
 }
 
+/** Returns a function that asks for the proof with a `known_epoch`. */
+function proofAsker(network, hash, options) {
+  const { waitMs = 0, after = 0 } = options;
+  checkArguments({ hash, options, waitMs, after });
+  const path = `/v1/transactions/${bare(hash)}/proof?after=${after}&linked=1`;
+  return (epoch) => network.first((server) => askProof(server, path, epoch, (proof) => proof, network.timeoutMs), waitMs);
+}
+
 export class Network {
   constructor(urls, options = {}) {
     const { token, timeoutMs = 30_000, namespace = 0 } = options;
@@ -73,6 +83,7 @@ export class Network {
     this.servers = [urls].flat().map((url) => new Server(url, token, namespace, chain));
     if (this.servers.length === 0) throw new TypeError("expected the URL of at least one observer");
     this.timeoutMs = timeoutMs;
+    this.handovers = new Handovers(namespace);
     this.endpoints = new Endpoints(this.servers, timeoutMs, { keepsOrder: true });
   }
 
@@ -97,26 +108,25 @@ export class Network {
   }
 
   async proof(hash, options = {}) {
-    const { waitMs = 0, after = 0 } = options;
-    checkArguments({ hash, options, waitMs, after });
-    const path = `/v1/transactions/${bare(hash)}/proof?after=${after}&linked=1`;
-    return this.first((server) => server.call(path, (proof) => proof, this.timeoutMs), waitMs);
+    const { knownEpoch = 0 } = options;
+    checkArguments({ knownEpoch });
+    return joinPages(proofAsker(this, hash, options), knownEpoch);
   }
 
   async verify(hash, committee, options = {}) {
     const { known = new Uint8Array(), after = 0, waitMs = 0, strict = true } = options;
     checkArguments({ committee, known });
-    const proof = await this.proof(hash, options);
+    const ask = proofAsker(this, hash, options);
     const path = `/v1/transactions/${bare(hash)}/proof?after=${after}&link_after=`;
     const listing = new Set(); // their proof route gives no link, so their list of pre-blocks has to
-    const fetchAt = async (server, index) => {
-      const link = listing.has(server) ? [] : await server.call(path + index, readLink, this.timeoutMs);
+    const fetchAt = async (server, index, epoch) => {
+      const link = listing.has(server) ? [] : await askProof(server, path + index, epoch, readLink, this.timeoutMs);
       if (link.length > 0) return link;
       listing.add(server);
       return server.call(`/v1/preblocks?limit=100&after=${index}`, readListed, this.timeoutMs);
     };
-    const fetchPage = (index) => this.first((server) => fetchAt(server, index), waitMs);
-    const proven = await verifyLinked(proof, committee, known, strict, fetchPage, this.namespace);
+    const proven = await this.handovers.verify(committee, known, ask, (proof, lineage) =>
+      verifyLinked(proof, lineage, strict, (index) => this.first((server) => fetchAt(server, index, lineage.newestEpoch), waitMs)));
     if (proven.hash !== bare(hash).toLowerCase()) throw new ProofError(`a proof of ${proven.hash}, expected one of ${hash}`);
     if (proven.preblock <= after) throw new ProofError(`a proof for pre-block ${proven.preblock}, expected one after ${after}`);
     return proven;

@@ -30,7 +30,7 @@ export function publicKeyOf(seed) {
 
 const number = (data) => BigInt("0x" + bytesToHex(Uint8Array.from(data).reverse()));
 
-const isEqual = (a, b) => a.length === b.length && a.every((byte, i) => byte === b[i]);
+export const isEqual = (a, b) => a.length === b.length && a.every((byte, i) => byte === b[i]);
 
 // ---- is it signed? ------------------------------------------------------------------------------
 
@@ -137,7 +137,7 @@ export function checkNamespace(value) {
 
 const indexOf = (header) => number(header.slice(9, 17));
 const timestampOf = (header) => number(header.slice(89, 97));
-const epochOf = (header) => Number(number(header.slice(namespaceOf(header) ? 2 : 1, 9)));
+export const epochOf = (header) => Number(number(header.slice(namespaceOf(header) ? 2 : 1, 9)));
 const hasBatches = (header) => number(header.slice(129, 133)) > 0n;
 const split = (data, size) => Array.from({ length: Math.ceil(data.length / size) }, (_, i) => data.slice(i * size, (i + 1) * size));
 
@@ -183,13 +183,28 @@ function* readHandovers(data) {
 }
 
 /** The committees from the trusted one on, and the header that ended each but the last. */
-class Lineage {
+export class Lineage {
   constructor(first, namespace) {
     this.namespace = namespace;
     this.committees = [first];
     this.ends = []; // has holes where only the handover of another namespace is known
     this.bodies = [];
     this.hasNamespace = [namespace === 0]; // for each committee
+  }
+
+  get newestEpoch() {
+    return this.committees.at(-1).epoch;
+  }
+
+  /** A copy that ends with the committee of `epoch`, or with the newest one before it. */
+  upTo(epoch) {
+    const count = Math.max(epoch - this.committees[0].epoch, 0);
+    return Object.assign(new Lineage(this.committees[0], this.namespace), {
+      ends: this.ends.slice(0, count),
+      bodies: this.bodies.slice(0, count),
+      committees: this.committees.slice(0, count + 1),
+      hasNamespace: this.hasNamespace.slice(0, count + 1),
+    });
   }
 
   signers(header) {
@@ -258,7 +273,7 @@ function parse(document, name) {
   }
 }
 
-function readCommittee(document) {
+export function readCommittee(document) {
   const committee = parse(document, "committee");
   need(Array.isArray(committee?.authorities), "committee: expected the content of committee.json, with authorities");
   for (const [name, value] of [["epoch", committee.epoch], ...committee.authorities.map((member) => ["stake", member?.stake])])
@@ -279,7 +294,7 @@ export function headerOf(item) {
 }
 
 /** The proof's fields, decoded. */
-function read(proof) {
+export function readProof(proof) {
   try {
     const pages = proof.pages.map(unhex);
     return {
@@ -312,7 +327,9 @@ const needEnd = (end, namespace) =>
 export function verifyProof(proof, committee, known = new Uint8Array(), options = {}) {
   const { strict = false, trustRetiredKeys = false, namespace = 0 } = options;
   checkNamespace(namespace);
-  const { proven, end, isForgeable } = checkProof(parse(proof, "proof"), readCommittee(committee), known, namespace);
+  const [fields, lineage] = [parse(proof, "proof"), new Lineage(readCommittee(committee), namespace)];
+  lineage.add(known);
+  const { proven, end, isForgeable } = checkProof(fields, lineage);
   if (strict ? !proven.retired : !isForgeable || trustRetiredKeys) return proven;
   needEnd(end, namespace);
   const waiver = strict ? "" : "; if you saved it before the handover, set trustRetiredKeys";
@@ -321,10 +338,10 @@ export function verifyProof(proof, committee, known = new Uint8Array(), options 
 }
 
 /** Follows the hash chain from a proof of an ended epoch to the handover. `fetchPage` gives the headers after an index. */
-export async function verifyLinked(proof, committee, known, strict, fetchPage, namespace = 0) {
-  const { proven, last, end, isForgeable } = checkProof(proof, readCommittee(committee), known, namespace);
+export async function verifyLinked(proof, lineage, strict, fetchPage) {
+  const { proven, last, end, isForgeable } = checkProof(proof, lineage);
   if (!(strict ? proven.retired : isForgeable)) return proven;
-  needEnd(end, namespace);
+  needEnd(end, lineage.namespace);
   let [header, index] = [last, indexOf(last)];
   while (index < indexOf(end)) {
     const page = (await fetchPage(index)).slice(0, Number(indexOf(end) - index));
@@ -339,13 +356,13 @@ export async function verifyLinked(proof, committee, known, strict, fetchPage, n
   return { ...proven, retired: false };
 }
 
-function checkProof(proof, committee, known, namespace) {
-  const { transaction, headers, certificate, handovers, pages } = read(proof);
+/** Adds the proof's handovers to `lineage`. */
+function checkProof(proof, lineage) {
+  const { transaction, headers, certificate, handovers, pages } = readProof(proof);
   const { batch, offset } = proof;
   need(isIndex(batch) && isIndex(offset), "batch, offset: expected integers from 0, without quotes or a point");
-  checkHeaders(headers, namespace);
-  const lineage = new Lineage(committee, namespace);
-  lineage.add(known);
+  checkHeaders(headers, lineage.namespace);
+  need(proof.next_epoch === undefined, "handovers: only a page of them; ask again with next_epoch as known_epoch");
   lineage.add(handovers);
   const signers = headers.map((header) => lineage.signers(header)).at(-1); // each header must lie within its epoch
   checkCertificate(certificate, digestOf(headers.at(-1)), signers);
@@ -356,7 +373,7 @@ function checkProof(proof, committee, known, namespace) {
   for (let i = 0; i < offset; i++) transactions.takeTransaction();
   need(isEqual(transactions.takeTransaction(), transaction), "another transaction is at this batch and offset");
   const last = headers.at(-1);
-  const end = lineage.ends[epochOf(last) - committee.epoch];
+  const end = lineage.ends[epochOf(last) - lineage.committees[0].epoch];
   const proven = {
     transaction,
     hash: bytesToHex(digestOf(transaction)),

@@ -108,7 +108,7 @@ def first_is_down(path: str, _count: int) -> Iterable[bytes]:
 
 def proof_after(after: int) -> Callable[[str, int], Iterable[bytes]]:
     """The proof of pre-block 7, for a client that asks with this `after`."""
-    return lambda path, _: [answer(PROOF) if path.endswith(f"/proof?after={after}&linked=1") else refusal(404)]
+    return lambda path, _: [answer(PROOF) if path.endswith(f"/proof?after={after}&linked=1&known_epoch=0") else refusal(404)]
 
 
 class Case(NamedTuple):

@@ -11,7 +11,8 @@ from typing import Any, Callable, Dict, Iterator, List, Optional, Set, TypeVar, 
 from dsn.endpoints import Endpoints
 from dsn.errors import Refused, Unreachable, Unsure
 from dsn.follow import PAUSE_SECONDS, PreBlock, follow
-from dsn.proof import Document, ProofError, Proven, check_namespace, read_headers, verify_proof
+from dsn.handovers import Handovers, ask_proof, join_pages, newest_epoch
+from dsn.proof import Document, Lineage, ProofError, Proven, check_namespace, read_headers, verify_with
 from dsn.server import Origin, Server
 
 T = TypeVar("T")
@@ -66,6 +67,7 @@ class Network:
         self._endpoints = Endpoints(urls, token, timeout, partial(Server, namespace=namespace, origin=chain), keeps_order=True)
         self.servers = self._endpoints.servers
         self.timeout = timeout
+        self._handovers = Handovers(namespace)
 
     def submit(self, transaction: bytes, wait: float = 60.0) -> Receipt:
         """Returns when it is ordered. Sends it to an observer that says it is ready, and again only after an answer that it was
@@ -88,34 +90,41 @@ class Network:
         check_index("position", position)
         return self.first(lambda server: find_at(server, name, {"after": after, "position": position}, self.timeout), wait)
 
-    def proof(self, name: str, wait: float = 0.0, *, after: int = 0) -> Dict[str, Any]:
-        """Of its first place after pre-block `after`. To hand on, or to keep: what verify_proof() checks."""
+    def proof(self, name: str, wait: float = 0.0, *, after: int = 0, known_epoch: int = 0) -> Dict[str, Any]:
+        """Of its first place after pre-block `after`. To hand on, or to keep: what verify_proof() checks. It omits the
+        handovers that lead to `known_epoch`, so its verifier must have those as `known`."""
         name = check_query(name, wait, after)
+        check_index("known_epoch", known_epoch)
+        return join_pages(partial(self._ask_proof, name, wait, after), known_epoch)
+
+    def _ask_proof(self, name: str, wait: float, after: int, known_epoch: int) -> Dict[str, Any]:
         path = f"/v1/transactions/{name}/proof?after={after}&linked=1"
-        return self.ask(path, dict, wait)
+        return self.first(lambda server: ask_proof(server, path, known_epoch, dict, self.timeout), wait)
 
     def verify(self, name: str, committee: Document, wait: float = 0.0, known: bytes = b"", *, after: int = 0,
                strict: bool = True) -> Proven:  # fmt: skip
         """That it was ordered after pre-block `after`, without trust in any observer. `committee` and `known` as for
         verify_proof(). It fetches the headers that link a proof of an ended epoch to the known handover; without `strict`,
-        only if retired keys could have forged the proof."""
+        only if retired keys could have forged the proof. The handovers that it has verified are not fetched again."""
         name = check_query(name, wait, after)
         check_type("committee", committee, Mapping, bytes, bytearray)
         check_type("known", known, bytes, bytearray, memoryview)
         listing: Set[Server] = set()  # their proof route gives no link, so their list of pre-blocks has to
 
-        def fetch_at(server: Server, index: int) -> List[bytes]:
+        def fetch_at(server: Server, index: int, epoch: int) -> List[bytes]:
             path = f"/v1/transactions/{name}/proof?after={after}&link_after={index}"
-            if server not in listing and (link := server.call(path, read_link, self.timeout)):
+            if server not in listing and (link := ask_proof(server, path, epoch, read_link, self.timeout)):
                 return link
             listing.add(server)
             return server.call(f"/v1/preblocks?limit=100&after={index}", read_listed, self.timeout)
 
-        def fetch(index: int) -> List[bytes]:
-            return self.first(lambda server: fetch_at(server, index), wait)
+        def check(proof: Dict[str, Any], lineage: Lineage) -> Proven:
+            def fetch(index: int) -> List[bytes]:
+                return self.first(lambda server: fetch_at(server, index, newest_epoch(lineage)), wait)
 
-        proven = verify_proof(self.proof(name, wait, after=after), committee, known, strict=strict, fetch=fetch,
-                              namespace=self.namespace)  # fmt: skip
+            return verify_with(proof, lineage, strict, False, fetch)
+
+        proven = self._handovers.verify(committee, known, partial(self._ask_proof, name, wait, after), check)
         if proven.hash != name.lower():
             raise ProofError(f"a proof of {proven.hash}, expected one of {name}")
         if proven.preblock <= after:

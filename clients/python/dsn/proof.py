@@ -18,6 +18,7 @@ in use, or headers must link the proof to the handover: its own, or those that -
 Formats: spec/formats.md. Exit code 0: one line says what is proven; 1: what does not hold; 2: wrong usage.
 """
 import argparse
+import copy
 import functools
 import hashlib
 import http.client
@@ -228,6 +229,13 @@ class Lineage:
         self.bodies: List[bytes] = []
         self.has_namespace = [namespace == 0]  # for each committee
 
+    def up_to(self, epoch: int) -> "Lineage":
+        """A copy that ends with the committee of `epoch`, or with the newest one before it."""
+        count, other = max(epoch - self.committees[0]["epoch"], 0), copy.copy(self)
+        other.ends, other.bodies = self.ends[:count], self.bodies[:count]
+        other.committees, other.has_namespace = self.committees[: count + 1], self.has_namespace[: count + 1]
+        return other
+
     def signers(self, header: bytes) -> Dict[str, Any]:
         at, index = epoch_of(header) - self.committees[0]["epoch"], number(header[9:17])
         need(0 <= at < len(self.committees), "headers: of another epoch than the committee and its handovers")
@@ -256,7 +264,7 @@ class Lineage:
         ended = len(self.ends)
         for header, certificate, body, file in read_handovers(handovers):
             at, is_own = epoch_of(header) - self.committees[0]["epoch"], namespace_of(header) == self.namespace
-            if header in self.ends or at < 0:
+            if at < 0 or header in self.ends[at : at + 1]:
                 continue
             old, new = self.signers(header), committee_of(body)
             is_new = at == len(self.ends)
@@ -359,7 +367,15 @@ def verify_proof(proof: Document, committee: Document, known: bytes = b"", *, st
     A proof that retired keys could have forged must be linked to the handover: by its own headers, or by those that
     `fetch` returns after a given index. `trust_retired_keys` waives that; `strict` asks it for every ended epoch."""
     check_namespace(namespace)
-    committee, fields = read_committee(committee), parse(proof, "proof")
+    lineage, fields = Lineage(read_committee(committee), namespace), parse(proof, "proof")
+    lineage.add(known)
+    return verify_with(fields, lineage, strict, trust_retired_keys, fetch)
+
+
+def verify_with(fields: Any, lineage: Lineage, strict: bool, trust_retired_keys: bool,
+                fetch: Optional[Callable[[int], List[bytes]]]) -> Proven:  # fmt: skip
+    """verify_proof() for a parsed proof. Adds its handovers to `lineage`."""
+    namespace = lineage.namespace
     try:
         batch, offset, transaction = fields["batch"], fields["offset"], unhex(fields["transaction"])
         headers, certificate = [unhex(header) for header in fields["headers"]], unhex(fields["certificate"])
@@ -375,8 +391,7 @@ def verify_proof(proof: Document, committee: Document, known: bytes = b"", *, st
     for before, header in zip(headers, headers[1:]):
         follows = header[17:49] == digest_of(before) and number(header[9:17]) == number(before[9:17]) + 1
         need(follows, f"headers: pre-block {number(header[9:17])} does not follow {number(before[9:17])}")
-    lineage = Lineage(committee, namespace)
-    lineage.add(known)
+    need("next_epoch" not in fields, "handovers: only a page of them; ask again with next_epoch as known_epoch")
     lineage.add(handovers)
     signers = [lineage.signers(header) for header in headers][-1]  # each header must lie within its epoch
     check_certificate(certificate, digest_of(headers[-1]), signers)
@@ -390,7 +405,7 @@ def verify_proof(proof: Document, committee: Document, known: bytes = b"", *, st
     proven = Proven(transaction, digest_of(transaction).hex(), index, batch, offset, timestamp)
     proven.retired = signers is not lineage.committees[-1] and headers[-1] not in lineage.ends
     if proven.retired and (strict or not trust_retired_keys and lineage.is_forgeable(certificate, signers)):
-        end = lineage.ends[epoch_of(headers[-1]) - committee["epoch"]]
+        end = lineage.ends[epoch_of(headers[-1]) - lineage.committees[0]["epoch"]]
         need(end != b"", f"a retired committee signed it, and no known handover of namespace {namespace} ends its epoch")
         if fetch is None:
             waiver = "" if strict else "; if you saved it before the handover, set trust_retired_keys (--trust-retired-keys)"
