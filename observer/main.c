@@ -156,6 +156,7 @@ static enum status open_members(struct program *program, struct error_line *erro
         .workers = &settings->worker_node_url,
         .trusts_retired = settings->trust_retired_keys,
         .network = &program->network,
+        .skips_handovers = true,
         .tls = program->members_tls,
         .access = &program->client_access,
     };

@@ -161,6 +161,7 @@ static enum status open_consensus(struct program *program, struct error_line *er
         .trusts_retired = settings->trust_retired_keys,
         .network = &program->network,
         .contents_only = true,
+        .skips_handovers = true,
         .access = &program->client_access,
     };
 

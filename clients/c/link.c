@@ -67,6 +67,7 @@ enum dsn_result link_open(struct link *ret_link,
         .lineage = link.lineage,
         .first = &dsn->network.first,
         .tls = dsn->tls,
+        .skips_handovers = true,
     };
     if (roster_open(&link.roster, &options, &line) != OK) {
         link_close(&link);

@@ -185,7 +185,16 @@ static bool ignores_namespace(const struct client_export *export, const struct s
            !client_namespace_is_confirmed(export->client, &export->initial);
 }
 
-/* Hands a sub-DAG to the program, if it is the one that follows. */
+/* An honest server's page has at least one handover, and less than this. */
+#define HANDOVER_PAGE_BYTES_MAX (1024u * 1024u)
+
+static bool is_page(const struct client_export *export, const struct subdag *subdag)
+{
+    return export->client->skips_handovers && subdag->id == 0 &&
+           subdag->bytes.len < HANDOVER_PAGE_BYTES_MAX && export->pages < LINEAGE_HANDOVERS_MAX;
+}
+
+/* Hands a sub-DAG to the program, if it is the one that follows, or a page of handovers. */
 static void take_subdag(struct client_export *export, grpc_slice slice)
 {
     struct subdag subdag;
@@ -199,15 +208,19 @@ static void take_subdag(struct client_export *export, grpc_slice slice)
                        export->client->namespace);
         export->ignores_namespace = true;
         export_cut(export, text);
-    } else if (subdag.id != export->last_id + 1) {
+    } else if (subdag.id != export->last_id + 1 && !is_page(export, &subdag)) {
         char text[TEXT_BYTES];
         (void)snprintf(text, sizeof text, "the server sent sub-DAG %" PRIu64 " after %" PRIu64,
                        subdag.id, export->last_id);
         export_cut(export, text);
     } else {
-        export->last_id = subdag.id;
-        export->pause_us = RETRY_US_MIN;
-        forget_refusals(export);
+        if (subdag.id == 0) {
+            export->pages++;
+        } else {
+            export->last_id = subdag.id;
+            export->pause_us = RETRY_US_MIN;
+            forget_refusals(export);
+        }
         export->out++;
         struct event *event = export_make_event(export, CLIENT_EVENT_SUBDAG);
         event->event.id = subdag.id;
@@ -278,6 +291,8 @@ static grpc_byte_buffer *make_request(const struct client_export *export)
     pb_write_uint(&writer, 1, export->last_id);
     pb_write_uint(&writer, 2, export->certified ? 1 : 0);
     pb_write_uint(&writer, 3, SUBDAG_FORMAT);
+    pb_write_uint(&writer, 4, export->client->known_epoch);
+    pb_write_uint(&writer, 5, export->client->skips_handovers);
     CHECK(!writer.failed);
     grpc_slice slice = grpc_slice_from_copied_buffer((const char *)memory, writer.len);
     grpc_byte_buffer *request = grpc_raw_byte_buffer_create(&slice, 1);
@@ -294,6 +309,7 @@ void export_connect(struct client_export *export)
     export->state = EXPORT_RUNNING;
     export->status_came = false;
     export->ignores_namespace = false;
+    export->pages = 0;
     export->call =
         client_make_call(export->route.channels[export->current], "/exporter.Exporter/Export", 0);
     export->request = make_request(export);

@@ -65,6 +65,7 @@ struct client_export {
     bool ending;               /* client_export_close was called */
     char cut_text[TEXT_BYTES]; /* why we broke the connection; else empty */
     bool ignores_namespace;    /* the server of this connection */
+    uint32_t pages;            /* of handovers, on this connection */
     grpc_call *call;
     unsigned pending;
     bool receiving;

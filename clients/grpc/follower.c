@@ -135,8 +135,24 @@ static void take_down(struct follower *follower, const struct client_event *even
 
 /* ---- items ----------------------------------------------------------------------------------- */
 
+/* Only a page that adds a handover ends the silence. After a wrong one, the server's next item fails its check. */
+static void take_page(struct follower *follower, struct client_event *event, uint64_t now_us)
+{
+    struct lineage *lineage = follower->options.stream.lineage;
+    const struct committee *before = lineage_newest(lineage);
+
+    (void)verify_learn(lineage, event->subdag);
+    if (lineage_newest(lineage) != before) follower->silent_since_us = now_us;
+    client_event_free(follower->options.client, event);
+    steer(follower);
+}
+
 void follower_take(struct follower *follower, struct client_event *event, uint64_t now_us)
 {
+    if (event->kind == CLIENT_EVENT_SUBDAG && event->id == 0) {
+        take_page(follower, event, now_us);
+        return;
+    }
     if (event->kind != CLIENT_EVENT_EXPORT_UP) follower->silent_since_us = now_us;
     if (event->kind == CLIENT_EVENT_SUBDAG) {
         CHECK(follower->certified != NULL);

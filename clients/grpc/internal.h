@@ -19,8 +19,9 @@
 #define STREAM_EVENTS_MAX 3u
 #define EXPORT_EVENTS_MAX (CLIENT_EXPORT_AHEAD + 4u)
 
-/* Largest message taken from a server: a sub-DAG is about 3 MiB of batches, and certificates. */
-#define CLIENT_RECEIVE_BYTES_MAX (64 * 1024 * 1024)
+/* Largest message taken from a server: a sub-DAG is about 3 MiB of batches, and certificates. The first one of a stream
+ * that does not skip handovers has all of them, and LINEAGE_HANDOVERS_MAX of 40 members have about 100 MB. */
+#define CLIENT_RECEIVE_BYTES_MAX (128 * 1024 * 1024)
 
 struct submission;
 
@@ -41,6 +42,9 @@ struct client {
     char network[NETWORK_NAME_TEXT_BYTES]; /* "": any */
     namespace_t namespace;
     char namespace_text[sizeof "255"];
+    /* written by the program's rosters, and read for each connection of an export */
+    _Atomic bool skips_handovers;
+    _Atomic uint64_t known_epoch;
     /* client */
     bool closing;
     uint64_t operations;                 /* in gRPC's hands */

@@ -111,6 +111,8 @@ static void prefer_member(struct roster *roster, const struct committee *committ
 
 static void take_committee(struct roster *roster, const struct committee *committee)
 {
+    if (roster->options.skips_handovers)
+        roster->options.client->known_epoch = newest_committee(roster)->epoch;
     if (committee == roster->taken) return;
     const struct committee_file *file =
         may_ask(roster, committee) ? file_of(roster, committee) : NULL;
@@ -278,6 +280,7 @@ enum status roster_open(struct roster **ret,
     roster->options.tls = options->tls || client_access_any_tls(options->urls);
     if (options->lineage != NULL && lineage_namespace(options->lineage) > 0)
         client_set_namespace(options->client, lineage_namespace(options->lineage));
+    if (options->skips_handovers) options->client->skips_handovers = true;
     shuffle(roster->order);
     const enum status status = take_named(roster, error);
     if (status == OK)

@@ -31,6 +31,10 @@ struct roster_options {
     bool named_only;                    /* members are asked only for handovers */
     bool adds_first;                    /* the first committee is asked behind named servers too */
     bool is_uncertified;                /* exports do not wait for certificates */
+
+    /* The client's exports ask only for the handovers that `lineage` lacks. Many of those come in pages, which are SUBDAG
+     * events with id 0. Not for a stream that is saved, because its later reader needs every handover. */
+    bool skips_handovers;
 };
 
 /* ERR_CONFIG with a line: a URL is none, there are too many, or nobody is known. */

@@ -22,7 +22,17 @@
 #include "proto/proto.h"
 
 /* Field numbers of exporter.proto. */
-enum { REQUEST_FROM_ID = 1, REQUEST_CERTIFIED = 2, REQUEST_FORMAT = 3 };
+enum {
+    REQUEST_FROM_ID = 1,
+    REQUEST_CERTIFIED = 2,
+    REQUEST_FORMAT = 3,
+    REQUEST_KNOWN_EPOCH = 4,
+    REQUEST_HANDOVER_PAGES = 5,
+    SUBDAG_HANDOVERS = 7,
+};
+
+/* A page ends with the handover that reaches this size, so it has less than 1 MiB. */
+#define HANDOVER_PAGE_BYTES (512u * 1024u)
 
 /* Invariants: begin <= next_want <= begin + API_EXPORT_AHEAD_MAX, where begin is `next_send`, the
  * lowest index not given to gRPC; places of [next_send, next_want) are at index % AHEAD, NULL where the
@@ -32,13 +42,15 @@ struct exported {
     struct link link; /* in api->exports */
     bool certified;
     bool opened; /* the request was read */
+    bool takes_pages;
+    uint64_t known_epoch;
     uint64_t next_send;
     uint64_t next_want;
     uint64_t hole;       /* the lowest wanted index that is not here; 0: none */
     uint64_t after_hole; /* the next one that is */
     bool was_fetching;   /* when the hole was found: it may be filled by now */
     uint32_t unanswered;
-    uint32_t handovers;    /* sent */
+    uint32_t handovers;    /* sent or skipped */
     size_t held_bytes;     /* in places */
     size_t expected_bytes; /* of the next answers, each; 0: nothing was answered yet */
     uint64_t cut_us;       /* when gRPC has had the message in its hand for too long */
@@ -212,42 +224,51 @@ static grpc_slice slice_of(const struct rope_piece *piece)
                                          unref_piece, buffer_ref(piece->buffer));
 }
 
-/* Behind the sub-DAG that is being sent: the handovers that this subscriber needs for it. */
-static void add_handovers(struct exported *export, grpc_slice_buffer *message)
+/* Adds the handovers that this subscriber needs for the next sub-DAG. False: they fill a page, and more are due. All
+ * streams share the bytes of a handover, which outlive the API. */
+static bool add_handovers(struct exported *export, grpc_slice_buffer *message)
 {
     const struct api *api = export->call->api;
     const struct handover *due;
 
-    while ((due = epoch_ends_due(&api->ends, export->call->namespace, export->handovers,
-                                 export->next_send - 1)) != NULL) {
-        const struct bytes handover = due->bytes;
-        grpc_slice slice = grpc_slice_malloc(pb_bytes_bytes(handover.len));
-        struct writer writer = writer_make(GRPC_SLICE_START_PTR(slice), GRPC_SLICE_LENGTH(slice));
+    for (; (due = epoch_ends_due(&api->ends, export->call->namespace, export->handovers,
+                                 export->next_send)) != NULL;
+         export->handovers++) {
+        uint8_t memory[16];
+        struct writer head = writer_make(memory, sizeof memory);
 
-        subdag_write_handover(&writer, handover);
-        CHECK(writer.len == GRPC_SLICE_LENGTH(slice));
-        grpc_slice_buffer_add(message, slice);
-        export->handovers++;
+        if (due->last.epoch < export->known_epoch) continue;
+        if (export->takes_pages && message->length >= HANDOVER_PAGE_BYTES) return false;
+        pb_write_head(&head, SUBDAG_HANDOVERS, due->bytes.len);
+        grpc_slice_buffer_add(message, grpc_slice_from_copied_buffer((char *)memory, head.len));
+        grpc_slice_buffer_add(message,
+                              grpc_slice_from_static_buffer(due->bytes.data, due->bytes.len));
     }
+    return true;
 }
 
+/* Sends the sub-DAG with its handovers behind it, or else a page of those. */
 static void send_subdag(struct exported *export, struct rope **place)
 {
     struct api *api = export->call->api;
     struct rope *subdag = *place;
-    grpc_slice_buffer message;
+    grpc_slice_buffer message, handovers;
 
-    *place = NULL;
-    export->next_send++;
     grpc_slice_buffer_init(&message);
-    for (size_t i = 0; i < subdag->count; i++)
-        grpc_slice_buffer_add(&message, slice_of(&subdag->pieces[i]));
-    add_handovers(export, &message);
-    let_go(export, subdag);
-    rope_unref(subdag);
+    grpc_slice_buffer_init(&handovers);
+    if (add_handovers(export, &handovers)) {
+        *place = NULL;
+        export->next_send++;
+        for (size_t i = 0; i < subdag->count; i++)
+            grpc_slice_buffer_add(&message, slice_of(&subdag->pieces[i]));
+        let_go(export, subdag);
+        rope_unref(subdag);
+        api->counters.exported++;
+    }
+    grpc_slice_buffer_move_into(&handovers, &message);
+    grpc_slice_buffer_destroy(&handovers);
     export->cut_us = api->now_us + api->options.export_stall_us;
     api->exports_due_us = u64_min(api->exports_due_us, export->cut_us);
-    api->counters.exported++;
     api->counters.exported_bytes += message.length;
     call_send(export->call, message.slices, message.count);
     grpc_slice_buffer_destroy(&message);
@@ -297,6 +318,8 @@ static void on_request(struct call *call, grpc_byte_buffer *message)
         if (field.number == REQUEST_FROM_ID) from_id = field.value;
         if (field.number == REQUEST_FORMAT) format = field.value;
         if (field.number == REQUEST_CERTIFIED) export->certified = field.value != 0;
+        if (field.number == REQUEST_KNOWN_EPOCH) export->known_epoch = field.value;
+        if (field.number == REQUEST_HANDOVER_PAGES) export->takes_pages = field.value != 0;
     }
     if (!reader_done(&reader) || from_id == UINT64_MAX) {
         call_finish(call, GRPC_STATUS_INVALID_ARGUMENT, "the request is malformed", NULL);

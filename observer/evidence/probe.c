@@ -102,6 +102,7 @@ enum status probe_open(struct probe **ret,
         .first = &servers->network->first,
         .tls = servers->tls,
         .adds_first = true,
+        .skips_handovers = true,
     };
     struct probe *probe = calloc(1, sizeof *probe);
     CHECK(probe != NULL);

@@ -218,6 +218,7 @@ static enum status open_consensus(struct program *program, struct error_line *er
         .primaries = &settings->primary_node_url,
         .network = &program->network,
         .contents_only = true,
+        .skips_handovers = true,
         .access = &program->access,
     };
 

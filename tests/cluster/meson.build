@@ -60,6 +60,7 @@ cluster_tests = {
   'cluster_history': ['epochs/history.py', 'full plain', 800],
   'cluster_lanes': ['epochs/lanes.py', 'cluster plain', 800],
   'cluster_large_headers': ['epochs/large_headers.py', 'full release', 800],
+  'cluster_long_chain': ['epochs/long_chain.py', 'full release', 1200, libdsn_probe],
   'cluster_moves': ['epochs/moves.py', 'cluster', 400],
   'cluster_operations': ['epochs/operations.py', 'full release', 800],
   'cluster_receipts': ['epochs/receipts.py', 'cluster plain', 400],

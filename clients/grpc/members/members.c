@@ -378,6 +378,7 @@ static enum status open_rosters(struct members *members,
         .tls = options->tls,
         .named_only = options->named_only,
         .adds_first = is_only(options->primaries, MEMBERS_DEFAULT_PRIMARY),
+        .skips_handovers = options->skips_handovers,
     };
     struct error_line line;
 

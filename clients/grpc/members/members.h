@@ -33,6 +33,7 @@ struct members_options {
     bool named_only;                     /* no member stands in for those URLs */
     bool contents_only;                  /* verify_contents_only */
     bool trusts_retired;                 /* else certified_distrust_retired */
+    bool skips_handovers;                /* as in roster_options */
     const struct client_access *access;  /* used while opening */
 
     /* URLs of the pre-block ports of the operator's own members, for members_follow_own; or NULL. They outlive the members. With

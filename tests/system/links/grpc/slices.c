@@ -124,6 +124,13 @@ void grpc_slice_buffer_add(grpc_slice_buffer *sb, grpc_slice slice)
     sb->length += GRPC_SLICE_LENGTH(slice);
 }
 
+void grpc_slice_buffer_move_into(grpc_slice_buffer *src, grpc_slice_buffer *dst)
+{
+    for (size_t i = 0; i < src->count; i++)
+        grpc_slice_buffer_add(dst, src->slices[i]);
+    src->count = src->length = 0;
+}
+
 void grpc_slice_buffer_destroy(grpc_slice_buffer *sb)
 {
     for (size_t i = 0; i < sb->count; i++)

@@ -406,6 +406,33 @@ static void a_passed_item_leaves_its_handovers(void **state)
     assert_trace("item 3");
 }
 
+static void page(uint64_t epoch)
+{
+    static uint8_t memory[HANDOVER_BYTES_MAX];
+    struct writer writer = writer_make(memory, sizeof memory);
+
+    subdag_write_handover(&writer, epoch_handover(epoch));
+    item(0, writer_view(&writer));
+}
+
+static void only_a_page_with_a_new_handover_ends_the_silence(void **state)
+{
+    (void)state;
+    begin(0, (struct follower_options){0});
+    up();
+    for (uint64_t epoch = 0; epoch < 2; epoch++) {
+        elapse(9);
+        page(epoch);
+    }
+    elapse(9);
+    assert_trace("");
+    page(1);
+    page(3);
+    assert_int_equal(lineage_newest(world.lineage)->epoch, 2);
+    elapse(2);
+    assert_trace("resume after 0, A silent 0");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -425,6 +452,7 @@ int main(void)
         cmocka_unit_test_teardown(pruned_history_is_reported_after_the_last_item, tear_down),
         cmocka_unit_test_teardown(nothing_follows_a_stop, tear_down),
         cmocka_unit_test_teardown(a_passed_item_leaves_its_handovers, tear_down),
+        cmocka_unit_test_teardown(only_a_page_with_a_new_handover_ends_the_silence, tear_down),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

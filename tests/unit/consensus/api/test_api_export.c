@@ -573,6 +573,62 @@ static void client_refuses_what_is_not_an_address(void **unused)
     client_close(client);
 }
 
+/* The next message has this id, and the handovers from `first` to before `end`, whose bytes are their epochs. */
+static void expect_handovers(struct world *world, uint64_t id, uint8_t first, uint8_t end)
+{
+    struct client_event *event = expect(world, CLIENT_EVENT_SUBDAG, 0);
+    struct reader cursor = reader_make(event->subdag.data, event->subdag.len);
+    struct bytes handover;
+
+    assert_int_equal(event->id, id);
+    while (subdag_next_handover(&handover, &cursor))
+        assert_int_equal(handover.data[0], first++);
+    assert_int_equal(first, end);
+    client_event_free(world->client, event);
+}
+
+static void export_skips_known_handovers_and_pages_the_others(void **unused)
+{
+    (void)unused;
+    static uint8_t bytes[8][200 * 1024];
+    static struct handover handovers[8];
+    struct world world = open_world(NULL);
+    char url[32];
+    const struct config_list urls = {{url}, 1};
+    const struct roster_options options = {.client = world.client,
+                                           .urls = &urls,
+                                           .lineage = lineage_new(&(struct committee){.epoch = 1}),
+                                           .is_uncertified = true,
+                                           .skips_handovers = true};
+    struct roster *roster;
+
+    for (uint8_t epoch = 0; epoch < 8; epoch++) {
+        bytes[epoch][0] = epoch;
+        handovers[epoch] = (struct handover){.bytes = {bytes[epoch], sizeof bytes[epoch]},
+                                             .last = {.epoch = epoch, .index = 1u + epoch}};
+        api_post_handover(world.api, &handovers[epoch]);
+    }
+    for (int i = 0; i < 9; i++)
+        memory_loop_make(world.loop, 1, 10);
+    struct client_export *export = open_export(&world, 8, false);
+    expect_and_free(&world, CLIENT_EVENT_EXPORT_UP, 0);
+    expect_handovers(&world, 9, 0, 8);
+    end_export(&world, export);
+
+    (void)snprintf(url, sizeof url, "http://127.0.0.1:%u", world.export_port);
+    assert_int_equal(roster_open(&roster, &options, &(struct error_line){""}), OK);
+    export = roster_follow(roster, 7, 0, &world);
+    expect_and_free(&world, CLIENT_EVENT_EXPORT_UP, 0);
+    expect_handovers(&world, 0, 1, 4);
+    expect_handovers(&world, 0, 4, 7);
+    expect_handovers(&world, 8, 7, 8);
+    expect_handovers(&world, 9, 8, 8);
+    end_export(&world, export);
+    roster_close(roster);
+    lineage_free(options.lineage);
+    close_world(&world);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -594,6 +650,7 @@ int main(void)
         cmocka_unit_test(export_holds_no_more_when_preblocks_grow),
         cmocka_unit_test(export_gives_idle_streams_no_share_of_the_wants),
         cmocka_unit_test(export_divides_the_wants_among_readers),
+        cmocka_unit_test(export_skips_known_handovers_and_pages_the_others),
         cmocka_unit_test(client_refuses_what_is_not_an_address),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
