@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "clients/grpc/client.h"
 #include "clients/grpc/members/members.h"
 #include "common/clock.h"
 #include "common/log.h"
@@ -277,6 +278,14 @@ static void ask_sequencer(struct watch *watch)
         question->call = http_call_start(watch->base, &options);
 }
 
+static struct watch_access access_to(const struct watch *watch, authority_t member)
+{
+    struct watch_access access = watch->options.to_members;
+
+    if (roster_is_elected(watch->options.committee, member)) access.token = NULL;
+    return access;
+}
+
 static void on_tick(evutil_socket_t fd, short what, void *context)
 {
     struct watch *watch = context;
@@ -284,8 +293,11 @@ static void on_tick(evutil_socket_t fd, short what, void *context)
 
     (void)fd;
     (void)what;
-    for (uint32_t i = 0; i < watch->members; i++)
-        ask(&watch->questions[i], &options->committee->entries[i].http, &options->to_members);
+    for (authority_t i = 0; i < watch->members; i++) {
+        const struct watch_access access = access_to(watch, i);
+
+        ask(&watch->questions[i], &options->committee->entries[i].http, &access);
+    }
     if (options->sequencer != NULL) ask_sequencer(watch);
     options->on_second(options->context);
 }
@@ -405,5 +417,5 @@ void watch_address(const struct watch *watch, struct http_call_options *call, au
 {
     call->address = watch->options.committee->entries[member].http;
     call->tls = watch->options.to_members.tls;
-    call->token = watch->options.to_members.token;
+    call->token = access_to(watch, member).token;
 }

@@ -69,7 +69,7 @@ ROOMS = [
     ("programs", "rollup-kernel/host", "host.h", "agreed shared rollup-kernel/kernel"),
     ("programs", "devnet/l1", "local_rollup.h", "agreed shared rollup-kernel/kernel rollup-kernel/host"),
     ("programs", "observer/ipfs", "publisher.h", "agreed shared observer/archive"),
-    ("programs", "observer", "-", "agreed shared clients/grpc/members consensus/api observer/archive observer/evidence observer/ipfs"),
+    ("programs", "observer", "-", "agreed shared clients/grpc clients/grpc/members consensus/api observer/archive observer/evidence observer/ipfs"),
     ("programs", "clients/c", "dsn.h", "agreed shared clients/grpc"),
     ("programs", "sequencer/plan", "plan.h", "agreed shared rollup-kernel/host"),
     ("programs", "sequencer/source", "source.h", "agreed shared clients/grpc/members sequencer/plan"),

@@ -150,12 +150,14 @@ static grpc_metadata static_metadata(const char *key, const char *value)
                            .value = grpc_slice_from_static_string(value)};
 }
 
-grpc_op client_greeting(const struct client *client, grpc_metadata metadata[GREETING_ENTRIES])
+grpc_op client_greeting(const struct client_channel *channel,
+                        grpc_metadata metadata[GREETING_ENTRIES])
 {
+    const struct client *client = channel->client;
     grpc_op op = {.op = GRPC_OP_SEND_INITIAL_METADATA};
     size_t count = 0;
 
-    if (client->authorization != NULL)
+    if (client->authorization != NULL && !channel->hides_token)
         metadata[count++] = static_metadata("authorization", client->authorization);
     if (client->network[0] != '\0')
         metadata[count++] = static_metadata(METADATA_NETWORK, client->network);

@@ -316,7 +316,7 @@ void export_connect(struct client_export *export)
     grpc_metadata_array_init(&export->initial);
     ending_init(&export->ending_data);
     grpc_metadata metadata[GREETING_ENTRIES];
-    grpc_op sends[3] = {client_greeting(export->client, metadata),
+    grpc_op sends[3] = {client_greeting(export->route.channels[export->current], metadata),
                         {.op = GRPC_OP_SEND_MESSAGE},
                         {.op = GRPC_OP_SEND_CLOSE_FROM_CLIENT}};
     sends[1].data.send_message.send_message = export->request;

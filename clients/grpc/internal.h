@@ -56,6 +56,7 @@ struct client {
 struct client_channel {
     struct client *client;
     grpc_channel *grpc;
+    bool hides_token; /* set before its first call */
     struct queue_tag close_tag;
 };
 
@@ -103,7 +104,8 @@ grpc_slice client_read_message(grpc_byte_buffer *message);
 /* The first operation of a call, with the token, the network and the namespace if there are any; `metadata` lives until the
  * operations were started. */
 #define GREETING_ENTRIES 3u
-grpc_op client_greeting(const struct client *client, grpc_metadata metadata[GREETING_ENTRIES]);
+grpc_op client_greeting(const struct client_channel *channel,
+                        grpc_metadata metadata[GREETING_ENTRIES]);
 
 /* A server confirms a namespace above 0 in its initial metadata. */
 bool client_namespace_is_confirmed(const struct client *client, const grpc_metadata_array *initial);

@@ -14,7 +14,10 @@
 #define LEARNT_MAX (EXPORT_PLACES - CLIENT_EXPORT_CHANNELS_MAX)
 _Static_assert(LEARNT_MAX >= 2 * CHOSEN_MAX, "the two committees of an export keep their places");
 
-#define URL_BYTES (sizeof "https://" + ADDRESS_TEXT_BYTES_MAX)
+#define URL_BYTES      (sizeof "https://" + ADDRESS_TEXT_BYTES_MAX)
+
+#define SEAT_PREFIX    "seat-"
+#define SEAT_KEY_BYTES 16u
 
 struct server {
     char url[URL_BYTES];
@@ -70,8 +73,22 @@ static struct server *make_room(struct roster *roster)
     return oldest;
 }
 
-static void take_member(struct roster *roster, const struct authority_entry *entry)
+bool roster_is_elected(const struct committee_file *file, authority_t member)
 {
+    char name[sizeof SEAT_PREFIX + 2 * SEAT_KEY_BYTES] = SEAT_PREFIX;
+
+    hex_encode(name + strlen(SEAT_PREFIX), file->committee.members[member].key.bytes,
+               SEAT_KEY_BYTES);
+    return strcmp(file->entries[member].name, name) == 0;
+}
+
+/* An elected member may have the address of a former appointed one, so it does not inherit that channel. */
+static void take_member(struct roster *roster,
+                        const struct committee_file *file,
+                        authority_t member)
+{
+    const struct authority_entry *entry = &file->entries[member];
+    const bool is_elected = roster_is_elected(file, member);
     const struct roster_options *options = &roster->options;
     struct server server = {.used = roster->turn};
     char text[ADDRESS_TEXT_BYTES_MAX];
@@ -81,11 +98,13 @@ static void take_member(struct roster *roster, const struct authority_entry *ent
     (void)snprintf(server.url, sizeof server.url, "%s://%s", options->tls ? "https" : "http", text);
     for (uint32_t i = 0; i < roster->count; i++) {
         if (strcmp(roster->servers[i].url, server.url) != 0) continue;
+        if (i >= roster->named && roster->servers[i].channel->hides_token != is_elected) continue;
         roster->servers[i].used = roster->turn;
         return;
     }
-    if (client_channel_open(&server.channel, options->client, server.url) == OK)
-        *make_room(roster) = server;
+    if (client_channel_open(&server.channel, options->client, server.url) != OK) return;
+    server.channel->hides_token = is_elected;
+    *make_room(roster) = server;
 }
 
 static bool may_ask(const struct roster *roster, const struct committee *committee)
@@ -123,7 +142,7 @@ static void take_committee(struct roster *roster, const struct committee *commit
     prefer_member(roster, committee);
     for (uint32_t i = 0, chosen = 0; i < AUTHORITIES_MAX && chosen < CHOSEN_MAX; i++) {
         if (roster->order[i] >= committee->count) continue;
-        take_member(roster, &file->entries[roster->order[i]]);
+        take_member(roster, file, (authority_t)roster->order[i]);
         chosen++;
     }
 }

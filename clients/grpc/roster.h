@@ -5,8 +5,8 @@
  *   an export      named, then the members that ordered what comes next (later ones do not have it), then the newest
  *
  * A bearer token goes only where the user said: with a token and named servers nobody else is asked. Who names none has left
- * the choice to the committee, and so to its successors. A server keeps its place, the `channel` of events, while it is used.
- * For the program's thread. */
+ * the choice to the committee, and so to its successors, but for elected members. A server keeps its place, the `channel` of
+ * events, while it is used. For the program's thread. */
 #ifndef CLIENTS_GRPC_ROSTER_H
 #define CLIENTS_GRPC_ROSTER_H
 
@@ -44,6 +44,10 @@ enum status roster_open(struct roster **ret,
 void roster_close(struct roster *roster); /* before the client; NULL is fine */
 
 const char *roster_url(const struct roster *roster, uint32_t place);
+
+/* True if the member's name is "seat-" and the first 32 hex digits of its key. Anybody can win such a seat, so the member
+ * is sent no token. */
+bool roster_is_elected(const struct committee_file *file, authority_t member);
 
 /* ---- transactions ---------------------------------------------------------------------------- */
 

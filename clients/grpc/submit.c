@@ -133,7 +133,7 @@ static void on_start(struct queue_tag *tag, bool unused)
     ending_init(&submission->ending);
     list_add(submission);
     grpc_metadata metadata[GREETING_ENTRIES];
-    grpc_op sends[3] = {client_greeting(submission->client, metadata),
+    grpc_op sends[3] = {client_greeting(submission->channel, metadata),
                         {.op = GRPC_OP_SEND_MESSAGE},
                         {.op = GRPC_OP_SEND_CLOSE_FROM_CLIENT}};
     sends[1].data.send_message.send_message = submission->request;

@@ -65,6 +65,7 @@ cluster_tests = {
   'cluster_operations': ['epochs/operations.py', 'full release', 800],
   'cluster_receipts': ['epochs/receipts.py', 'cluster plain', 400],
   'cluster_retired_proofs': ['epochs/retired_proofs.py', 'full release', 400, libdsn_probe],
+  'cluster_seat_tokens': ['epochs/seat_tokens.py', 'cluster plain', 400],
   'cluster_versions': ['epochs/versions.py', 'cluster release', 800],
 
   'namespace_crowd': ['namespaces/crowd.py --seconds 90', 'full release', 1200, greedy_node],

@@ -1,0 +1,69 @@
+#!/usr/bin/env python3
+"""An observer with a token follows a committee of two, whose ports only record what comes. The elected member gets
+requests on each port and never the token. The other, whose name only resembles a seat's, gets the token on each."""
+
+import contextlib
+import json
+import pathlib
+import socketserver
+import sys
+import threading
+
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[3]))
+from tests.lib.harness import Cluster, check, free_port_base, main, step, until
+from tests.lib.observer import Observer
+
+TOKEN = b"a-token-for-members-0123456789"
+REQUESTS = {"http": b"GET /status", "export": b"/exporter.Exporter/Export", "transactions": b"/dsn.Transactions/Submit"}
+SETTINGS = bytes([0, 0, 0, 4, 0, 0, 0, 0, 0])  # of HTTP/2, for which gRPC waits
+
+
+class Port(socketserver.ThreadingTCPServer):
+    daemon_threads = True
+
+    def __init__(self, kind):
+        super().__init__(("127.0.0.1", 0), None)
+        self.kind, self.received = kind, b""
+        threading.Thread(target=self.serve_forever, daemon=True).start()
+
+    def finish_request(self, request, _address):
+        """Hangs up after a request, or when none comes."""
+        received = b""
+        request.settimeout(1)
+        with contextlib.suppress(OSError):
+            request.sendall(b"" if self.kind == "http" else SETTINGS)
+            while REQUESTS[self.kind] not in received and (data := request.recv(1 << 16)):
+                received += data
+        self.received += received
+
+
+def test(args, directory, clusters):
+    cluster = Cluster(directory, args.build, 2)
+    clusters.append(cluster)
+    cluster.make_committee()
+    committee, ports = json.loads(cluster.committee.read_text()), []
+    for member, end in zip(committee["authorities"], (32, 31), strict=True):
+        member["name"] = "seat-" + member["key"][:end]
+        ports.append([Port(kind) for kind in REQUESTS])
+        member.update({f"{port.kind}_address": f"127.0.0.1:{port.server_address[1]}" for port in ports[-1]})
+    cluster.committee.write_text(json.dumps(committee))
+    token = directory / "token"
+    token.touch(0o600)
+    token.write_bytes(TOKEN)
+    observer = Observer(cluster, "observer", free_port_base(2), "--node-token-file", token)
+    elected, appointed = ports
+
+    def unasked():
+        observer.ask("/v1/transactions", b"hello")
+        return [port.kind for port in elected + appointed if REQUESTS[port.kind] not in port.received]
+
+    until(lambda: not unasked(), 60, lambda: f"every port is asked, but for {unasked()}")
+    for port in appointed:
+        check(TOKEN in port.received, f"no token at the appointed member's port {port.kind}")
+    for port in elected:
+        check(TOKEN not in port.received, f"a token at the elected member's port {port.kind}")
+    step("only the appointed member gets the token")
+
+
+if __name__ == "__main__":
+    main(__doc__, test)
