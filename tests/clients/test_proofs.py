@@ -160,7 +160,7 @@ def files() -> Iterator[tuple[str, dict, dict, bool]]:
 
 def example():
     """The pre-block of the protocol's page: made by the programs' own code."""
-    page = formats.examples([ROOT / "common/format"])
+    page = formats.examples([ROOT / "docs/spec"])
     record = page["record: network | epoch | 04 | 4 x (key | network key | stake)"][0]
     members = [{"name": f"member {i}", "key": record[41 + 68 * i :][:32].hex(), "stake": 1} for i in range(4)]
     manifest = formats.page_tree(page["batch digest: BLAKE2b-256 of that page"][0])[0]
