@@ -87,6 +87,7 @@ nav:
       - docs/reference/wrapping.md
       - docs/reference/local-rollup.md
       - docs/reference/metrics.md
+      - docs/reference/command.md
       - docs/reference/flags.md
       - docs/reference/configuration.md
       - docs/reference/versions.md

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "cli/bond/commands.h"
+#include "cli/state/commands.h"
 #include "common/config/config.h"
 #include "common/version.h"
 
@@ -79,6 +80,8 @@ static const struct command commands[] = {
     {{"account", NULL}, dsn_account, "print the tz1 address of a key file"},
     {{"call", NULL}, dsn_call, "send a signed call to a rollup's application"},
     {{"outcome", NULL}, dsn_outcome, "show what a call or a deposit did"},
+    {{"state", NULL}, dsn_state, "read a value of a rollup's state"},
+    {{"table", NULL}, dsn_table, "list an application's tables, or read their rows"},
     {{"verify-rollup", NULL}, dsn_verify_rollup, "check a rollup before you deposit"},
     {{"bridge", NULL}, dsn_bridge, "deposit, force a transaction, list and execute withdrawals"},
     {{NULL, NULL}, NULL, "changing a rollup"},

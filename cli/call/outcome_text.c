@@ -4,6 +4,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "cli/escaped.h"
+
 static bool has_text(const json_t *object, const char *name, const char *text)
 {
     const char *found = json_string_value(json_object_get(object, name));
@@ -29,28 +31,13 @@ bool outcome_text_is_settled(const json_t *outcome)
             has_text(outcome, "status", "duplicate"));
 }
 
-/* An application chooses these bytes, and a terminal would obey control characters, also those from U+0080. */
-static void print_text(const char *text, size_t len)
-{
-    const unsigned char *bytes = (const unsigned char *)text;
-
-    for (size_t i = 0; i < len; i++) {
-        if (bytes[i] == 0xc2 && i + 1 < len && bytes[i + 1] < 0xa0)
-            printf("\\x%02x", bytes[++i]);
-        else if (bytes[i] < ' ' || bytes[i] == 0x7f)
-            printf("\\x%02x", bytes[i]);
-        else
-            putchar(bytes[i]);
-    }
-}
-
 static void print_value(const char *before, const json_t *value)
 {
     fputs(before, stdout);
     if (json_is_integer(value))
         printf("%lld", json_integer_value(value));
     else
-        print_text(json_string_value(value), json_string_length(value));
+        escaped_print(json_string_value(value), json_string_length(value));
 }
 
 static void print_member(const char *before, const json_t *object, const char *name)
@@ -79,7 +66,7 @@ static void print_event(const json_t *event)
     json_object_foreach(json_object_get(event, "fields"), name, value)
     {
         fputs("\n              ", stdout);
-        print_text(name, strlen(name));
+        escaped_print(name, strlen(name));
         print_value(": ", value);
     }
 }

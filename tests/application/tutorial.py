@@ -21,13 +21,15 @@ def expect(terminal, command, wanted):
     """The first line of the output, in which ... stands for any text. A failed call ends with code 1."""
     pattern = ".*".join(map(re.escape, wanted.split("...")))
     typed = f"! {command}" if wanted.startswith(("failed", "Error")) else command
+    if command.startswith("dsn state"):
+        typed += " || true"  # it fails until the value exists
     said = []
 
     def matches():
         said.append(terminal.type(typed).partition("\n")[0])
         return re.fullmatch(pattern, said[-1])
 
-    if command.startswith(("curl", "cast balance", "dsn bridge withdrawals")):
+    if command.startswith(("curl", "dsn state", "dsn table", "cast balance", "dsn bridge withdrawals")):
         until(matches, 40, lambda: f"{command} prints {said[-1]!r}, not {wanted!r}")
     else:
         check(matches(), f"{command} prints {said[-1]!r}, not {wanted!r}")

@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 """/v1/tables and the old paths of rows that have moved, through the observer of `dsn dev`, optimistic and final;
-and long lists of names. The test writes the stored pages itself, and compares each answer with a sorted list."""
+long lists of names; and `dsn state` and `dsn table`. The test writes the stored pages itself, and compares each
+answer with a sorted list."""
 
 import argparse
 import http.client
@@ -9,6 +10,7 @@ import pathlib
 import random
 import socket
 import struct
+import subprocess
 import sys
 import threading
 import urllib.parse
@@ -290,6 +292,88 @@ def damage_is_an_error(rollup: Rollup) -> None:
         rollup.refuses("/v1/tables/score", {"final": final}, 404, "no_table", "has no tables")
 
 
+class Command:
+    """dsn, at the observer, after the last write."""
+
+    def __init__(self, rollup: Rollup, build: pathlib.Path) -> None:
+        self.rollup, self.dsn = rollup, build / "consensus/tools/dsn"
+
+    def run(self, name: str, *words: str, code: int = 0) -> subprocess.CompletedProcess[str]:
+        usual = [f"DSN_SEQUENCER_URL={self.rollup.url}", f"DSN_AFTER={self.rollup.index}", "DSN_TIMEOUT=2m"]
+        done = subprocess.run(["env", *usual, self.dsn, name, *words], capture_output=True, text=True, check=False)
+        check(done.returncode == code, f"dsn {name} {words}: exit {done.returncode}: {done.stderr}")
+        return done
+
+    def prints(self, words: str, *lines: str) -> None:
+        done = self.run(*words.split(" "))
+        check(done.stdout.splitlines() == list(lines) and not done.stderr, f"dsn {words}: {done}")
+
+    def fails(self, words: str, code: int, text: str) -> None:
+        done = self.run(*words.split(" "), code=code)
+        check(not done.stdout and done.stderr.count("\n") == 1 and text in done.stderr, f"dsn {words}: {done}")
+
+
+def dsn_state(dsn: Command) -> None:
+    dsn.rollup.write({"/state/app/n": b"\0\1\0", "/state/app/n/zero": b"\0", "/state/app/n/word": b"\xff" * 32,
+                      "/state/app/n/long": b"\1" * 33, "/state/app/n/text": "ë\x1b[2J\x9b".encode()})
+    dsn.prints("state /state/app/n", "000100")
+    dsn.prints("state --final --as number /state/app/n", "256")
+    dsn.prints("state --as number /state/app/n/zero", "0")
+    dsn.prints("state --as number /state/app/n/word", str(2**256 - 1))
+    dsn.prints("state --as text /state/app/n/text", "ë\\x1b[2J\\x9b")
+    dsn.prints("state --list /state/app/n",
+               *(f"/state/app/n{name}" for name in ("", "/long", "/text", "/word", "/zero")))
+    check("/state" in dsn.run("state", "--list", "/").stdout.split(), "the paths under the root")
+    for flag, finality in ("--final", "final"), ("--no-final", "optimistic"):
+        answer = json.loads(dsn.run("state", "--json", flag, "/state/app/n").stdout)
+        check((answer["finality"], answer["value"]) == (finality, "000100"), f"{answer}")
+    dsn.fails("state /state/app/absent", 1, "no value")
+    dsn.fails("state --list /state/app/absent", 1, "nothing is there")
+    dsn.fails("state --as number /state/app/n/long", 2, "33 bytes")
+    dsn.fails("state --list --final /state", 2, "--final")
+    dsn.fails("state count", 2, "begins with /")
+    dsn.fails("state /state/app/n&final=true", 2, "path")
+    dsn.fails("state /" + "a" * 5000, 2, "expected fewer than 4096")
+    dsn.fails("state /state/app/n --rollup sr1RYurGZtN8KNSpkMcCt9CgWeUaNkzsAfXf", 2, "serves the rollup")
+    dsn.fails("state /state/app/n --after 99999 --timeout 200ms", 3, "--sequencer-url")
+    dsn.rollup.write({"/state/app/n": None})
+    step("dsn state prints values and paths, and tells a missing value from a missing answer")
+
+
+def dsn_table(dsn: Command) -> None:
+    rng = random.Random(0)
+    scores = {stored(key): points.to_bytes(2, "big")
+              for key, points in {("a&=+", -5): 7, ("ë", 1): 300, ("ë", 2): 0, ("\x1b", 3): 1}.items()}
+    paid = {n.to_bytes(2, "big"): (n * 500_000).to_bytes(8, "big") + bytes([n % 2]) for n in range(1200)}
+    dsn.rollup.write({"/tables": LIST + b"paid|id: u16|sum: tez, odd: bool\n", OLD: None,
+                      **table_writes("score", table_values(scores, 12, 2, rng)),
+                      **table_writes("paid", table_values(paid, 2, 9, rng))})
+    dsn.prints("table",
+               "table  rows  key                     value",
+               "score  4     team: text4, rank: i64  points: u16",
+               "flags  0     id: u16",
+               "none   0     id: u16",
+               "paid   1200  id: u16                 sum: tez, odd: bool")
+    heading = "team  rank  points"
+    dsn.prints("table score", heading, "\\x1b  3     1", "a&=+  -5    7", "ë     1     300", "ë     2     0")
+    dsn.prints("table score a&=+,-5 --final", heading, "a&=+  -5    7")
+    dsn.prints("table score --key-prefix ë --descending", heading, "ë     2     0", "ë     1     300")
+    dsn.prints("table paid --low 3 --high 4", "id  sum      odd", "3   1.5 tez  true", "4   2 tez    false")
+    dsn.prints("table none", "id")
+    for flags, count, has_more in ([], 100, True), (["--limit=1100"], 1100, True), (["--limit=5000"], 1200, False):
+        done = dsn.run("table", "paid", "--json", *flags)
+        ids = [row["key"]["id"] for row in json.loads(done.stdout)["rows"]]
+        check(ids == list(range(count)) and ("--limit" in done.stderr) == has_more, f"{flags}: {ids} {done.stderr}")
+    dsn.fails("table score ë,3", 1, "no row has the key")
+    dsn.fails("table score ë", 2, "field rank")
+    dsn.fails("table scores", 2, "one of: score, flags, none, paid")
+    dsn.rollup.write({"/state/tables/paid/head": b"\2"})
+    dsn.fails("table paid 1", 3, "--sequencer-url")
+    dsn.rollup.write({"/tables": None, "/state/tables": None})
+    dsn.fails("table", 1, "has no tables")
+    step("dsn table lists tables, and prints rows in columns and across pages")
+
+
 def test(args: argparse.Namespace, directory: pathlib.Path, clusters: list[Any]) -> None:
     dev = Dev([args.build / "consensus/tools/dsn"], directory / "dev.log", "--data-dir", directory / "dev",
               "--nodes", "1", "--block-time", "100ms",
@@ -303,6 +387,8 @@ def test(args: argparse.Namespace, directory: pathlib.Path, clusters: list[Any])
     final_reads_are_bounded(rollup)
     a_final_page_has_one_block(rollup)
     long_lists(rollup, dev.base, dev.base + 2)
+    dsn_state(Command(rollup, args.build))
+    dsn_table(Command(rollup, args.build))
     damage_is_an_error(rollup)
     dev.stop()
 
