@@ -32,7 +32,7 @@ done
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 dsn committee new --nodes "$nodes" --host "$host" --dir "$work" >/dev/null
-dsn pack-kernel --kernel "$share/kernel.wasm" --committee "$work/committee.json" --output "$work/kernel.wasm" >&2
+dsn kernel pack --kernel "$share/kernel.wasm" --committee "$work/committee.json" --output "$work/kernel.wasm" >&2
 for n in $(seq 1 "$nodes"); do
     mkdir -p "$keys/$n"
     cp "$work/node-$n/key" "$work/node-$n/network-key" "$keys/$n/"

@@ -99,7 +99,7 @@ static enum status check_kernel(const char *path,
     free(data);
     if (status != OK)
         return error_line_set(error, ERR_CONFIG, "--kernel: %s: %s", path,
-                              status == ERR_NOT_FOUND ? "not packed (dsn pack-kernel)"
+                              status == ERR_NOT_FOUND ? "not packed (dsn kernel pack)"
                                                       : status_text(status));
     if (config.namespace.number != ns)
         return error_line_set(error, ERR_CONFIG,

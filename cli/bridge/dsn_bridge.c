@@ -114,7 +114,7 @@ static void find_bridge(struct session *session, bool is_required)
         session_read_value(session, &session->bridge, sizeof session->bridge, "/bridge");
     session_require(
         session, has_bridge || session->is_wrapped || !is_required, ERR_CONFIG,
-        "the rollup has no bridge (dsn pack-kernel --bridge), or has it under a --prefix");
+        "the rollup has no bridge (dsn kernel pack --bridge), or has it under a --prefix");
     if (has_bridge && !session->is_wrapped)
         base58_encode(session->contract, BASE58_CONTRACT, session->bridge.contract);
 }

@@ -11,7 +11,7 @@
     "start a rollup node of this rollup, and put N=URL into namespace_rollups of the node's " \
     "--config"
 #define CORRECT_THE_URL                                                                  \
-    "name a rollup node of this namespace's rollup; a new kernel needs dsn pack-kernel " \
+    "name a rollup node of this namespace's rollup; a new kernel needs dsn kernel pack " \
     "--namespace"
 
 static struct rollup_finding found(const struct rollup_case *rollup,

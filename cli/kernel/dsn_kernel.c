@@ -91,7 +91,7 @@ static const struct config_field pack_fields[] = {
 };
 
 static const struct config_program pack_program = {
-    .name = "dsn pack-kernel",
+    .name = "dsn kernel pack",
     .about = "Appends committee, mode and application to kernel.wasm, so that the origination "
              "commits to them.",
     .fields = pack_fields,
@@ -135,7 +135,7 @@ static void warn_of_timeout(uint32_t timeout)
 {
     if (timeout >= BRIDGE_TIMEOUT_MIN) return;
     fprintf(stderr,
-            "dsn pack-kernel: --bridge-timeout below %u: a jam on L1 will upset the order\n",
+            "dsn kernel pack: --bridge-timeout below %u: a jam on L1 will upset the order\n",
             BRIDGE_TIMEOUT_MIN);
 }
 
@@ -180,7 +180,7 @@ static enum status set_wrapped(struct config *config,
     pack_wrapped(config, settings->bridge_timeout);
     warn_of_timeout(settings->bridge_timeout);
     if (config->settings.mode == CONFIG_MODE_REVEAL)
-        fprintf(stderr, "dsn pack-kernel: --mode reveal: one withheld page stops the rollup, and "
+        fprintf(stderr, "dsn kernel pack: --mode reveal: one withheld page stops the rollup, and "
                         "with it deposits and direct messages\n");
     return OK;
 }
@@ -414,7 +414,7 @@ int dsn_pack_kernel(int argc, char **argv)
         printf("%s: %zu bytes\n", settings.output, len);
         if (len > PACK_BYTES_MAX && settings.installer[0] == '\0')
             fprintf(stderr,
-                    "dsn pack-kernel: over %u bytes: no origination carries it, see --installer\n",
+                    "dsn kernel pack: over %u bytes: no origination carries it, see --installer\n",
                     PACK_BYTES_MAX);
     }
     config_free(&settings, &pack_program);
@@ -433,7 +433,7 @@ static const struct config_field compile_fields[] = {
 };
 
 static const struct config_program compile_program = {
-    .name = "dsn kernel-compile",
+    .name = "dsn kernel compile",
     .arguments = "KERNEL.wasm",
     .arguments_max = 1,
     .about = "Compiles a kernel to native code for dsn-rollup and dsn-sequencer. Refuses a kernel "

@@ -119,7 +119,7 @@ static enum status print_file(struct bytes file, const char *path, struct error_
     else if (status != ERR_CONFIG)
         (void)error_line_set(error, status,
                              "%s: a page beside it is damaged; expected the files of "
-                             "dsn pack-kernel --installer",
+                             "dsn kernel pack --installer",
                              path);
     free(bytes);
     return status;

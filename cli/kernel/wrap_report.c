@@ -131,7 +131,7 @@ static void print_pace(struct bytes wrapped)
         printf("pace: not measured: %s\n", strerror(errno));
     else if (!WIFEXITED(status))
         printf("pace: not measured within %u s of CPU and %u GiB; a sequencer must compile the "
-               "kernel too, so try dsn kernel-compile\n",
+               "kernel too, so try dsn kernel compile\n",
                PACE_CPU_SECONDS, (unsigned)(PACE_DATA_BYTES >> 30));
 }
 
@@ -143,7 +143,7 @@ static void print_next(const struct wrap_report *report)
         printf("next: install %s by the guest's own upgrade; it needs no packing\n",
                report->output);
     else
-        printf("next: dsn pack-kernel --kernel %s --committee committee.json --output packed.wasm "
+        printf("next: dsn kernel pack --kernel %s --committee committee.json --output packed.wasm "
                "--installer pages\n",
                report->output);
 }

@@ -6,7 +6,7 @@
 #include "cli/rollup/audit.h"
 #include "common/format/upgrade_records.h"
 
-/* The most that `dsn pack-kernel --bridge-timeout` takes. */
+/* The most that `dsn kernel pack --bridge-timeout` takes. */
 #define TIMEOUT_LEVELS_MAX 25200u
 
 static void judge_committee(struct audit *audit,

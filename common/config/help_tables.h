@@ -83,8 +83,8 @@ static const struct help_example {
     {"dsn snapshot import", "--committee committee.json --data-dir archive snapshot"},
     {"dsn snapshot fetch", "--committee committee.json --endpoint other:64001 --data-dir archive"},
     {"dsn snapshot info", "snapshot"},
-    {"dsn pack-kernel", "--committee committee.json --output packed.wasm"},
-    {"dsn pack-kernel", "--committee committee.json --kernel build/kernel.wasm --application own "
+    {"dsn kernel pack", "--committee committee.json --output packed.wasm"},
+    {"dsn kernel pack", "--committee committee.json --kernel build/kernel.wasm --application own "
                         "--bridge KT1... --output packed.wasm --installer pages"},
     {"dsn settings propose",
      "--rollup sr1... --number 1 --until 9000000 --mode inbox --output change.json"},
@@ -99,7 +99,7 @@ static const struct help_example {
     {"dsn upgrade status", "--output announced.wasm"},
     {"dsn kernel wrap", "--output wrapped.wasm guest.wasm"},
     {"dsn kernel info", "pages/installer.wasm"},
-    {"dsn kernel-compile", "--output kernel.cwasm packed.wasm"},
+    {"dsn kernel compile", "--output kernel.cwasm packed.wasm"},
     {"dsn new-app", "token"},
     {"dsn new-app", "--language rust token"},
     {"dsn account", "--sign-key alice.key"},

@@ -2,11 +2,9 @@
 #include <strings.h>
 
 #include "common/http/exchange.h"
+#include "common/typo.h"
 
 #define NAME_BYTES_SHOWN 40u
-
-/* Many shorter names are one edit away from each other. */
-#define TYPO_NAME_BYTES_MIN 3u
 
 typedef bool word_test(const char *word, size_t len, const char *name);
 
@@ -14,23 +12,6 @@ typedef bool word_test(const char *word, size_t len, const char *name);
 static bool is_same(const char *word, size_t len, const char *name)
 {
     return len == strlen(name) && strncasecmp(word, name, len) == 0;
-}
-
-/* True if the name has one letter more, fewer or different, or two neighbours exchanged. */
-static bool is_typo(const char *word, size_t len, const char *name)
-{
-    const size_t name_len = strlen(name), shorter = u64_min(len, name_len);
-    size_t head = 0, tail = 0;
-
-    if (name_len < TYPO_NAME_BYTES_MIN) return false;
-    while (head < shorter && strncasecmp(word + head, name + head, 1) == 0)
-        head++;
-    while (head + tail < shorter &&
-           strncasecmp(word + len - 1 - tail, name + name_len - 1 - tail, 1) == 0)
-        tail++;
-    const size_t differing = u64_max(len, name_len) - head - tail;
-    return differing == 1 || (differing == 2 && len == name_len && word[head] == name[head + 1] &&
-                              word[head + 1] == name[head]);
 }
 
 /* Tests the words up to the end or to a star. */
@@ -51,7 +32,8 @@ static bool is_ignored(const char *query, const char *name, const char *value)
 
     if (strcmp(name, "_") == 0 || (name[0] == '\0' && (value == NULL || value[0] == '\0')))
         return true;
-    return star != NULL && !any_word(query, is_typo, name) && !any_word(star + 1, is_same, name);
+    return star != NULL && !any_word(query, typo_matches, name) &&
+           !any_word(star + 1, is_same, name);
 }
 
 /* Replies and ends the iteration at the first parameter that the route refuses. */

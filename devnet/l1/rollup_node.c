@@ -127,7 +127,7 @@ static enum status read_kernel(struct bytes *ret_kernel, const char *path, struc
         free(data);
         return error_line_set(error, ERR_CONFIG, "%s: %s", path,
                               status == ERR_NOT_FOUND
-                                  ? "not packed: no config section (dsn pack-kernel)"
+                                  ? "not packed: no config section (dsn kernel pack)"
                                   : status_text(status));
     }
     *ret_kernel = (struct bytes){data, len};

@@ -57,7 +57,7 @@ join_pages() (
     page=$beside/$1
     [ -r "$page" ] || [ ! -d "$beside/pages" ] || page=$beside/pages/$1
     [ -r "$page" ] || fail "$page: this page of the installer is missing" 2
-    damaged="$kernel: a page beside it is damaged; expected the files of dsn pack-kernel --installer"
+    damaged="$kernel: a page beside it is damaged; expected the files of dsn kernel pack --installer"
     ! command -v b2sum >/dev/null || [ "00$(b2sum -l 256 <"$page")" = "$1  -" ] || fail "$damaged" 2
     length=$(printf %08x $(($(wc -c <"$page") - 5)))
     case $2.$(hex_of -N 5 "$page") in
@@ -86,7 +86,7 @@ describe_bridge() {
     next_byte
     at=$((at + 20 * value)) # governance
     next_byte
-    [ "$value" -le 1 ] || fail "$kernel: its configuration is damaged; expected a file of dsn pack-kernel" 2
+    [ "$value" -le 1 ] || fail "$kernel: its configuration is damaged; expected a file of dsn kernel pack" 2
     [ "$value" -eq 1 ] || { echo "bridge: none" && return; }
     contract=$(client normalize data "0x01$(section "$at 20" | hex_of)00" of type address | grep -o 'KT1[0-9A-Za-z]*') ||
         fail "octez-client did not convert the address of the kernel's bridge"
@@ -191,15 +191,15 @@ inspect_origination() {
 
 # A wrapped kernel has no contract of DSN. Only its operator knows which type the guest's own contracts expect.
 inspect_wrapped() {
-    [ "$(fact packed)" = yes ] || fail "KERNEL is wrapped but has no committee: run dsn pack-kernel --installer on it" 2
-    [ "$(fact installer)" = yes ] || fail "KERNEL is too large for an origination: give the installer.wasm of dsn pack-kernel --installer" 2
+    [ "$(fact packed)" = yes ] || fail "KERNEL is wrapped but has no committee: run dsn kernel pack --installer on it" 2
+    [ "$(fact installer)" = yes ] || fail "KERNEL is too large for an origination: give the installer.wasm of dsn kernel pack --installer" 2
     [ -n "${ROLLUP_TYPE:-}" ] || fail "ROLLUP_TYPE is not set: the Michelson type that the guest takes from L1, such as bytes; it can never change" 2
     rollup_type=$ROLLUP_TYPE
 }
 
 # It may have a committee in its code, or adopt DSN later, so only one that L1 cannot take is refused.
 inspect_unpacked() {
-    advice="KERNEL names no committee: run dsn pack-kernel --installer on it, after dsn kernel wrap if it was not built with DSN"
+    advice="KERNEL names no committee: run dsn kernel pack --installer on it, after dsn kernel wrap if it was not built with DSN"
     [ "$(wc -c <"$kernel")" -lt "$operation_bytes_max" ] || fail "$advice" 2
     echo "operator: warning: $advice" >&2
 }

@@ -36,7 +36,7 @@
 #   OUTBOX_CONTRACTS  KT1...,KT1...: run_node executes the outbox messages that call only these, at any entrypoint.
 #                   Default: those that call the entrypoint withdraw of any contract
 #   LOG_CONFIG      logging of the octez programs (their TEZOS_LOG), such as "* -> info"
-#   KERNEL          packed kernel (default /kernel/kernel.wasm, see dsn pack-kernel), or an installer with its pages beside it
+#   KERNEL          packed kernel (default /kernel/kernel.wasm, see dsn kernel pack), or an installer with its pages beside it
 #   KERNEL_INFO     output of dsn kernel info for that file; optional, because the script can read the file itself
 set -eu
 
@@ -267,7 +267,7 @@ deploy_rollup() {
     if [ "$force" = no ] && [ -n "${ROLLUP_ADDRESS:-}$(cat "$home/rollup-address" 2>/dev/null)" ]; then
         fail "there is a rollup already: $(rollup_address); --force originates another one" 2
     fi
-    [ -r "$kernel" ] || fail "$kernel: no packed kernel (dsn pack-kernel; mount it there, or set KERNEL)" 2
+    [ -r "$kernel" ] || fail "$kernel: no packed kernel (dsn kernel pack; mount it there, or set KERNEL)" 2
     balance=$(client get balance for "$alias" | whole_tez)
     [ "${balance:-0}" -ge "$bond_tez" ] ||
         fail "the balance of $(address) is ${balance:-0} tez; an operator needs more than $bond_tez (the bond)"

@@ -29,9 +29,15 @@ def matches(pattern, text):
     return re.findall(pattern, text, re.MULTILINE)
 
 
+def whole_help(*command):
+    """With the names that --help hides. A release that hides none lacks the flag."""
+    done = subprocess.run([*command, "--help-all"], capture_output=True, text=True, check=False)
+    return done.stdout if done.returncode == 0 else output(*command, "--help")
+
+
 def flags(build):
     commands = [[build / program] for program in PROGRAMS if (build / program).exists()]
-    listed = matches(r"^  ([a-z-]+(?: [a-z-]+)?)  ", output(build / release.DSN, "--help"))
+    listed = matches(r"^  ([a-z-]+(?: [a-z-]+)?)  ", whole_help(build / release.DSN))
     for command in commands + [[build / release.DSN, *words.split()] for words in listed]:
         name = " ".join([command[0].name, *command[1:]])
         for short, flag in matches(r"^  (?:(-\w), )?(--[\w-]+)", output(*command, "--help")):

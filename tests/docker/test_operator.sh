@@ -114,7 +114,7 @@ expect 2 "there is a rollup already: sr1RYur" deploy_rollup
 printf '#!/bin/sh\nexit 2\n' >"$work/bin/dsn" # of release 0.2.0, in front of any that is installed
 chmod +x "$work/bin/dsn"
 KERNEL_INFO='' expect 0 "rollup: sr1RYur" deploy_rollup --force
-KERNEL_INFO=$KERNEL_INFO$'\npacked: no' expect 0 "warning: KERNEL names no committee: run dsn pack" deploy_rollup --force
+KERNEL_INFO=$KERNEL_INFO$'\npacked: no' expect 0 "warning: KERNEL names no committee: run dsn kernel pack" deploy_rollup --force
 head -c 32768 /dev/zero >"$work/large.wasm"
 KERNEL=$work/large.wasm KERNEL_INFO="sha256: $(sha256sum <"$work/large.wasm" | cut -d ' ' -f 1)"$'\npacked: no' \
     expect 2 "after dsn kernel wrap" deploy_rollup --force

@@ -169,7 +169,7 @@ def originate_wrapped(world, terminal, ledger):
     terminal.type("dsn-operator fund_keys 100")
     terminal.refuses(f"env KERNEL={ledger.guest} dsn-operator deploy_rollup", "after dsn kernel wrap")
     terminal.type(f"dsn kernel wrap {ledger.guest} --setup {ledger.setup} --no-pace")
-    terminal.refuses("env KERNEL=wrapped.wasm dsn-operator deploy_rollup", "run dsn pack-kernel --installer")
+    terminal.refuses("env KERNEL=wrapped.wasm dsn-operator deploy_rollup", "run dsn kernel pack --installer")
     terminal.type(f"{pack} --installer pages --bridge-timeout 1")
     terminal.refuses("env KERNEL=packed.wasm dsn-operator deploy_rollup", "give the installer.wasm")
     terminal.refuses("dsn-operator deploy_rollup", "ROLLUP_TYPE is not set")

@@ -78,7 +78,7 @@ static enum status check_kind(struct bytes guest, struct error_line *error)
     if (pack_read_root(&root, guest))
         return error_line_set(
             error, ERR_CONFLICT,
-            "the kernel is an installer of dsn pack-kernel; wrap the bare kernel, "
+            "the kernel is an installer of dsn kernel pack; wrap the bare kernel, "
             "and then pack that with --installer");
     return OK;
 }

@@ -105,7 +105,7 @@ def decisions(cluster, build, has_dsn):
     (directory / "cut.wasm").write_bytes(packed[:-9])
     expect("expected a WebAssembly module", "cut", code=2)
     shutil.copy(build / "tests/kernel/kernel_bank.wasm", directory / "bare.wasm")
-    expect("run dsn pack-kernel --installer", "bare", code=2)  # too large for an origination
+    expect("run dsn kernel pack --installer", "bare", code=2)  # too large for an origination
     (directory / "bare.wasm").write_bytes(b"\0asm\1\0\0\0")
     expect("of type or bytes (pair bytes", "bare")
     (directory / "text.wasm").write_text("{}")

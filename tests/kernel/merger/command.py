@@ -38,7 +38,7 @@ def guest(name, code, *imports):
 def report_says_what_applies():
     said = dsn("kernel", "wrap", guest("plain.wasm", "", "read_input"))
     has(said, "wrapped.wasm: ", "imports: read_input\n", "rise every 6 s", "took 1 run and", "the default --batch",
-        "next: dsn pack-kernel --kernel wrapped.wasm")
+        "next: dsn kernel pack --kernel wrapped.wasm")
     assert not any(word in said for word in ("preimage", "DAL", "store_get_hash", "outbox", "trapped")), said
     said = dsn("kernel", "wrap", guest("all.wasm", REBOOTS, *IMPORTS), "-o", "other.wasm", "--level", "count")
     has(said, "can stop the rollup", "DAL", "store_get_hash:", "375 times", "took 5 runs", "--batch-delay-max 70ms")

@@ -247,7 +247,7 @@ static void a_guests_texts_do_not_mislead_packing(void **state)
     pack_installer(&installer, &installer_len, (struct bytes){packed, len}, ignore_page, NULL);
     assert_int_equal(pack_read_config(&found, (struct bytes){installer, installer_len}), OK);
     assert_int_equal(found.settings.mode, CONFIG_MODE_REVEAL);
-    expect_refusal(ERR_CONFLICT, "installer of dsn pack-kernel",
+    expect_refusal(ERR_CONFLICT, "installer of dsn kernel pack",
                    (struct bytes){installer, installer_len}, &default_request);
     expect_text_refused(ERR_CONFLICT, "wrap the kernel that it installs",
                         format(KERNEL("") "(data \"/installer/kernel/boot.wasm\")"));

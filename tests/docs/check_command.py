@@ -1,0 +1,68 @@
+#!/usr/bin/env python3
+"""check_command.py DSN PROGRAM...: what a person meets at the command line before any network runs."""
+
+import pathlib
+import re
+import subprocess
+import sys
+
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2]))
+from tests.lib.harness import check, step
+
+PROGRAMS = {pathlib.Path(path).name: str(pathlib.Path(path).resolve()) for path in sys.argv[1:]}
+
+
+def run(line: str, code: int = 0) -> subprocess.CompletedProcess[str]:
+    program, *words = line.split(" ")
+    done = subprocess.run([PROGRAMS.get(program, program), *words], capture_output=True, text=True, check=False)
+    check(done.returncode == code, f"{line}: exit {done.returncode}: {done.stderr}")
+    return done
+
+
+def commands() -> list[str]:
+    return re.findall(r"^  ([a-z][a-z -]*[a-z]) {2,}", run("dsn --help").stdout, re.MULTILINE)
+
+
+def bridge_words() -> set[str]:
+    about = run("dsn help bridge").stdout.partition("\nexamples:")[0]
+    return set(re.findall(r"^    ([a-z]+) ", about, re.MULTILINE))
+
+
+def helps() -> None:
+    check(commands()[:2] == ["new-app", "dev"] and commands()[-1].startswith("bond"), f"builders first: {commands()}")
+    check(run("dsn help").stdout == run("dsn --help").stdout, "dsn help lists the commands")
+    for command in *commands(), "kernel":
+        text = run(f"dsn help {command}").stdout
+        check(text.startswith(f"usage: dsn {command} ") and text == run(f"dsn {command} --help").stdout, text)
+    for earlier, command in ("pack-kernel", "kernel pack"), ("kernel-compile", "kernel compile"):
+        check(earlier not in commands() and earlier in run("dsn --help-all").stdout, f"{earlier} is hidden")
+        check(run(f"dsn help {earlier}").stdout == run(f"dsn help {command}").stdout, f"the help of {earlier}")
+        check(run(f"dsn {earlier} --bad", 2).stderr.startswith(f"dsn {command}: --bad: "), f"the flags of {earlier}")
+    step("dsn help shows each command")
+
+
+def suggestions() -> None:
+    for typed, wanted in (
+        ("stauts", "dsn: stauts: no such command; did you mean dsn status?"),
+        ("help stauts", "did you mean dsn status?"),
+        ("stat", "did you mean dsn state or dsn status?"),
+        ("comittee new", "did you mean dsn committee new?"),
+        ("comittee", "did you mean dsn committee?"),
+        ("kernel warp", "dsn kernel: warp: no such command; did you mean dsn kernel wrap?"),
+        ("kernel-wrap", "did you mean dsn kernel wrap?"),
+        ("deposit", "did you mean dsn bridge deposit or dsn bond deposit?"),
+        ("propose", "did you mean dsn upgrade propose, dsn settings propose or dsn committee propose?"),
+        ("kernel sign", "no such command; see dsn kernel --help"),
+        ("x" * 300, "no such command; see dsn --help"),
+        ("", "dsn: : no such command; see dsn --help"),
+    ):
+        done = run(f"dsn {typed}", 2)
+        check(not done.stdout and done.stderr.count("\n") == 1 and done.stderr.endswith(wanted + "\n"), f"{done}")
+    check(len(bridge_words()) >= 7, f"the words of dsn bridge: {bridge_words()}")
+    for word in bridge_words():
+        check(f"dsn bridge {word}" in run(f"dsn {word}", 2).stderr, f"cli/dsn.c lacks dsn bridge {word}")
+    step("a mistyped command gets a suggestion")
+
+
+helps()
+suggestions()
