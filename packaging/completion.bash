@@ -11,8 +11,8 @@ _dsn() {
             sed -nE "s/^  ${words[*]}${words:+ }([a-z-]+).*/\1/p" | sort -u)
     else
         help=$("$program" "${words[@]}" --help 2>/dev/null)
-        if grep -qE "^  (-., )?$previous VALUE" <<<"$help"; then # one of those that may be, else a file
-            help=$(sed -nE "/^  (-., )?$previous VALUE/ { n; s/.*one of ([^()]*).*/\1/p }" <<<"$help" | tr -d ,)
+        if grep -qE "^  (-., )?$previous [A-Z]" <<<"$help"; then # one of those that may be, else a file
+            help=$(sed -nE "/^  (-., )?$previous [A-Z]/ { n; s/.*one of ([^()]*).*/\1/p }" <<<"$help" | tr -d ,)
         else
             help=$(sed -nE 's/^  (-., )?(--[a-z-]+).*/\2/p' <<<"$help")
         fi

@@ -19,7 +19,7 @@ def roff(text):
 
 def flags(text):
     """Each flag in bold with its value, and below it what it does."""
-    for flag, value, meaning in re.findall(r"^  (-[\w-]+(?:, --[\w-]+)*)( VALUE)?((?:\n        .*)+)", text, re.MULTILINE):
+    for flag, value, meaning in re.findall(r"^  (-[\w-]+(?:, --[\w-]+)*)( [A-Z:=]+)?((?:\n        .*)+)", text, re.MULTILINE):
         yield f".TP\n\\fB{roff(flag)}\\fR" + (f" \\fI{value.strip().lower()}\\fR" if value else "")
         yield re.sub(r"^(one of .*)", r"\1;", roff(textwrap.dedent(meaning).strip()))
 

@@ -211,7 +211,47 @@ static void put_values(struct paragraph *paragraph, const struct config_field *f
         put_text(paragraph, text);
 }
 
-static void print_field(FILE *stream, const struct config_field *field)
+static bool matches_any(const char *const patterns[HELP_PATTERNS_MAX], const char *name)
+{
+    for (size_t i = 0; i < HELP_PATTERNS_MAX && patterns[i] != NULL; i++) {
+        if (fnmatch(patterns[i], name, 0) == 0) return true;
+    }
+    return false;
+}
+
+const char *config_value_name(const struct config_program *program,
+                              const struct config_field *field)
+{
+    switch (field->kind) {
+    case CONFIG_BOOL:
+        return "";
+    case CONFIG_U32:
+    case CONFIG_U64:
+        return fnmatch("*_port", field->name, 0) == 0 ? "PORT" : "NUMBER";
+    case CONFIG_SIZE:
+        return "SIZE";
+    case CONFIG_DURATION:
+        return "DURATION";
+    case CONFIG_ADDRESS:
+        return "HOST:PORT";
+    case CONFIG_CHOICE:
+        return "CHOICE";
+    case CONFIG_STRING:
+    case CONFIG_LIST:
+        break;
+    }
+    for (size_t i = 0; i < sizeof help_values / sizeof help_values[0]; i++) {
+        const struct help_value *value = &help_values[i];
+
+        if (value->program != NULL && strcmp(value->program, program->name) != 0) continue;
+        if (matches_any(value->patterns, field->name)) return value->name;
+    }
+    return "TEXT";
+}
+
+static void print_field(FILE *stream,
+                        const struct config_program *program,
+                        const struct config_field *field)
 {
     struct paragraph paragraph = {.stream = stream, .indent = HELP_INDENT};
     char name[CONFIG_NAME_BYTES_MAX];
@@ -219,7 +259,8 @@ static void print_field(FILE *stream, const struct config_field *field)
     config_flag_name(name, field);
     fprintf(stream, "  ");
     if (field->short_name != 0) fprintf(stream, "-%c, ", field->short_name);
-    fprintf(stream, "--%s%s\n", name, field->kind == CONFIG_BOOL ? "" : " VALUE");
+    fprintf(stream, "--%s%s%s\n", name, field->kind == CONFIG_BOOL ? "" : " ",
+            config_value_name(program, field));
     if (field->kind == CONFIG_CHOICE) { /* packaging/completion.bash reads the first line */
         put_values(&paragraph, field);
         end_line(&paragraph);
@@ -235,9 +276,7 @@ static const struct help_group *group_of(const struct config_program *program,
 {
     if (program->fields_count <= UNGROUPED_FIELDS_MAX) return NULL;
     for (size_t i = 0; i < HELP_GROUPS; i++) {
-        for (size_t j = 0; j < HELP_PATTERNS_MAX && help_groups[i].patterns[j] != NULL; j++) {
-            if (fnmatch(help_groups[i].patterns[j], field->name, 0) == 0) return &help_groups[i];
-        }
+        if (matches_any(help_groups[i].patterns, field->name)) return &help_groups[i];
     }
     return NULL;
 }
@@ -251,7 +290,7 @@ static void print_group(FILE *stream,
     for (size_t i = 0; i < program->fields_count; i++) {
         if (group_of(program, &program->fields[i]) != group) continue;
         if (printed++ == 0) fprintf(stream, "\n%s:\n", group == NULL ? "flags" : group->heading);
-        print_field(stream, &program->fields[i]);
+        print_field(stream, program, &program->fields[i]);
     }
 }
 
@@ -302,7 +341,7 @@ void config_print_help(FILE *stream, const struct config_program *program)
     }
     fprintf(stream, "\nflags of every program:\n");
     for (size_t i = 0; i < CONFIG_COMMON_FIELDS; i++) {
-        print_field(stream, &config_common_fields[i]);
+        print_field(stream, program, &config_common_fields[i]);
     }
     fprintf(stream,
             "  --help, --version\n\n"

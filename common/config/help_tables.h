@@ -1,4 +1,4 @@
-/* The headings and examples of --help. Only help.c includes this file. tests/docs/check_help.py
+/* The headings, value names and examples of --help. Only help.c includes this file. tests/docs/check_help.py
  * checks that every program and command has an example, and that each example fits its flags. */
 #ifndef COMMON_CONFIG_HELP_TABLES_H
 #define COMMON_CONFIG_HELP_TABLES_H
@@ -20,6 +20,38 @@ static const struct help_group {
      {"commit_rule", "*_delay_m??", "anchor_*", "idle_delay", "retry_delay", "batch_*",
       "congestion", "precheck"}},
     {"development and tests", {"test_*", "mock_*", "link_delay", "faults"}},
+};
+
+/* What a text or a list stands for, by the first row with a matching pattern. Without one it is TEXT. Completion offers files
+ * for FILE, and directories for DIR. */
+static const struct help_value {
+    const char *name;
+    const char *patterns[HELP_PATTERNS_MAX];
+    const char *program; /* NULL: every one */
+} help_values[] = {
+    {.name = "HASH", .patterns = {"kernel"}, .program = "dsn committee next"},
+    {.name = "HEX", .patterns = {"proof"}, .program = "dsn bond deposit"},
+    {.name = "DIR", .patterns = {"source"}, .program = "dsn new-app"},
+    {.name = "DIR", .patterns = {"installer"}, .program = "dsn kernel pack"},
+    {.name = "DIR", .patterns = {"dir", "*_dir", "preimages"}},
+    {.name = "FILE", .patterns = {"*_file", "config", "committee", "member", "add", "setup"}},
+    {.name = "FILE", .patterns = {"key", "*_key", "tls_*", "signer", "socket", "octez_client"}},
+    {.name = "FILE", .patterns = {"kernel", "next_kernel", "upgrade_to", "upgrades", "installer"}},
+    {.name = "FILE", .patterns = {"*output", "save", "proof", "log_kernel_debug"}},
+    {.name = "URL", .patterns = {"*_url", "*endpoint", "ipfs_api", "ipfs_gateway", "retain_for"}},
+    {.name = "N=URL", .patterns = {"namespace_rollups"}},
+    {.name = "HOST:PORT", .patterns = {"*_listen"}},
+    {.name = "HOST", .patterns = {"*_addr", "*host"}},
+    {.name = "SUBNET", .patterns = {"trusted_proxy"}},
+    {.name = "ADDRESS", .patterns = {"rollup", "rollup_address", "bridge", "contract", "owner"}},
+    {.name = "ACCOUNT", .patterns = {"source", "publishers", "fee_accounts"}},
+    {.name = "HEX", .patterns = {"parameters", "signed", "status", "test_censor"}},
+    {.name = "PATH", .patterns = {"prefix", "bridge_log", "kernel_state"}},
+    {.name = "KEY", .patterns = {"key_prefix", "low", "high"}},
+    {.name = "AMOUNT", .patterns = {"tez", "max_fee"}},
+    {.name = "NUMBER", .patterns = {"epoch", "from_id", "stakes", "slots"}},
+    {.name = "NAME", .patterns = {"name", "remove", "migrate_without", "allow_fewer_rows"}},
+    {.name = "NAME", .patterns = {"commit_rule", "congestion"}},
 };
 
 /* A command line that follows the program's name. A program may have several rows. */

@@ -30,6 +30,10 @@ void config_expected(char *ret, const struct config_field *field);
 void config_flag_name(char *ret, const struct config_field *field);
 void config_variable_name(char *ret, const struct config_field *field);
 
+/* What --help calls the value, such as FILE or URL; "" for a switch. */
+const char *config_value_name(const struct config_program *program,
+                              const struct config_field *field);
+
 /* Fields that every program has. */
 struct config_common {
     char *config;

@@ -14,7 +14,7 @@ from collections.abc import Iterator
 PACING = pathlib.Path(__file__).resolve().parents[2] / "docs/spec/certification.md"
 COLUMNS_MAX = 100
 FLAGS_UNDER_ONE_HEADING_MAX = 20
-FLAG = re.compile(r"^  (?:-\w, )?(--[\w-]+)(?: VALUE)?((?:\n        .*)+)", re.MULTILINE)
+FLAG = re.compile(r"^  (?:-\w, )?(--[\w-]+)(?: [A-Z:=]+)?((?:\n        .*)+)", re.MULTILINE)
 COMMAND = re.compile(r"^  ([a-z][a-z -]*[a-z]) {2,}", re.MULTILINE)
 
 
@@ -33,6 +33,15 @@ def layout_problems(text: str) -> Iterator[str]:
     for paragraph in text.split("\n\n"):
         if len(FLAG.findall(paragraph)) > FLAGS_UNDER_ONE_HEADING_MAX:
             yield f"too many flags under '{paragraph.splitlines()[0]}'; see common/config/help_tables.h"
+
+
+def value_problems(text: str) -> Iterator[str]:
+    """A flag's value is named as its description begins."""
+    names = {"file": "FILE", "key": "FILE", "PEM": "FILE", "directory": "DIR", "folder": "DIR",
+             "URL": "URL", "URLs": "URL"}
+    for flag, value, word in re.findall(r"(--[\w-]+) ([A-Z:=]+)\n        (\w+)", text):
+        if value != names.get(word, value):
+            yield f"{flag} takes {value}, but is a {word}; see common/config/help_tables.h"
 
 
 def example_problems(name: str, text: str) -> Iterator[str]:
@@ -76,6 +85,7 @@ def problems(dsn: str, programs: list[str]) -> Iterator[str]:
     for program, words in [*((dsn, words) for words in commands), *((program, []) for program in programs)]:
         name, text = " ".join([pathlib.Path(program).name, *words]), help_of(program, words)
         yield from (f"{name}: {problem}" for problem in (*layout_problems(text), *example_problems(name, text)))
+        yield from (f"{name}: {problem}" for problem in value_problems(text))
         if name == "dsn-node":
             yield from (f"{name}: {problem}" for problem in default_problems(text))
 

@@ -353,9 +353,10 @@ static void help_shows_every_field_and_default(void **state)
 
     assert_non_null(strstr(text, "usage: dsn-test [flags] [file]\n"));
     assert_non_null(
-        strstr(text, "-s, --small VALUE\n        a number [a number from 1 to 10; default 7]\n"));
-    assert_non_null(strstr(text, "--needed VALUE\n        a text that must be given [required]\n"));
-    assert_non_null(strstr(text, "--log-level VALUE"));
+        strstr(text, "-s, --small NUMBER\n        a number [a number from 1 to 10; default 7]\n"));
+    assert_non_null(strstr(text, "--needed TEXT\n        a text that must be given [required]\n"));
+    assert_non_null(strstr(text, "--log-level CHOICE"));
+    assert_non_null(strstr(text, "--config FILE\n"));
     assert_non_null(strstr(text, "| `delay` | `--delay` | 100ms | a duration from 1ms to 10s"));
     for (size_t i = 0; i < program.fields_count; i++) {
         assert_non_null(strstr(text, program.fields[i].help));
