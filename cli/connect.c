@@ -39,7 +39,8 @@ enum status connect_channel(struct client_channel **ret,
 {
     if (client_channel_open(ret, client, url) == OK) return OK;
     return error_line_set(error, ERR_CONFIG,
-                          "--endpoint: %s: expected http://host:port or https://host:port", url);
+                          "--transactions-url: %s: expected http://host:port or https://host:port",
+                          url);
 }
 
 enum status connect_failure(const struct server *server)

@@ -426,7 +426,7 @@ int main(int argc, char **argv)
         code = dsn_failf(program.name, ERR_CONFIG,
                          "--size: expected at least 16 bytes, for the time stamp");
     else if (settings.endpoint.count == 0)
-        code = dsn_failf(program.name, ERR_CONFIG, "--endpoint: expected at least one");
+        code = dsn_failf(program.name, ERR_CONFIG, "--transactions-url: expected at least one");
     else
         code = run(&settings);
     config_free(&settings, &program);

@@ -273,7 +273,7 @@ static enum status open_program(void *context, struct event_base *base, struct e
     bool tls = false;
 
     program->base = base;
-    enum status status = service_read_address(&address, "--http-addr", settings->http_addr,
+    enum status status = service_read_address(&address, "--http-listen", settings->http_addr,
                                               settings->http_port, error);
     if (status == OK) status = check_rollup_flags(settings, error);
     if (status != OK) return status;

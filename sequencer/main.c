@@ -421,8 +421,8 @@ static enum status open_program(void *context, struct event_base *base, struct e
                               settings->node_id, settings->sequencers);
     if (settings->sequencers == 1) options.self = 0;
     program->base = base;
-    enum status status =
-        service_read_address(&address, "--rpc-addr", settings->rpc_addr, settings->rpc_port, error);
+    enum status status = service_read_address(&address, "--http-listen", settings->rpc_addr,
+                                              settings->rpc_port, error);
     if (status == OK) status = open_access(program, &address, error);
     if (status == OK) status = open_wakeups(&options.wakeups, settings, error);
     if (status == OK) status = open_directory(program, error);

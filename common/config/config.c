@@ -6,6 +6,7 @@
 
 #include <event2/event.h>
 
+#include "common/config/names.h"
 #include "common/config/value.h"
 #include "common/config/variables.h"
 #include "common/file.h"
@@ -109,6 +110,7 @@ static void set_defaults(struct loader *loader)
     }
 }
 
+/* The variable of a documented name replaces that of an earlier one, which may be meant for another program. */
 static enum status load_environment(struct loader *loader)
 {
     void *values;
@@ -116,8 +118,11 @@ static enum status load_environment(struct loader *loader)
 
     loader->listed_count = 0;
     for (size_t i = 0; (field = field_at(loader, i, &values)) != NULL; i++) {
+        const struct config_field renamed = names_rename(loader->program, field);
         char name[CONFIG_NAME_BYTES_MAX];
-        config_variable_name(name, field);
+
+        config_variable_name(name, &renamed);
+        if (getenv(name) == NULL) config_variable_name(name, field);
         const char *text = getenv(name);
         if (text == NULL) continue;
         begin_list(loader, field, values);
@@ -136,7 +141,26 @@ static const struct config_field *find_field(struct loader *loader,
     for (size_t i = 0; (field = field_at(loader, i, ret_values)) != NULL; i++) {
         if (strlen(field->name) == len && memcmp(field->name, name, len) == 0) return field;
     }
-    return NULL;
+    *ret_values = loader->values;
+    return names_find(loader->program, name, len);
+}
+
+static bool set_text(const struct loader *loader,
+                     const struct config_field *field,
+                     void *values,
+                     const char *text)
+{
+    if (field == &names_http_listen) return names_set_http_listen(loader->program, values, text);
+    return config_set_text(field, values, text);
+}
+
+static bool set_json(const struct loader *loader,
+                     const struct config_field *field,
+                     void *values,
+                     const json_t *json)
+{
+    if (field != &names_http_listen) return config_set_json(field, values, json);
+    return json_is_string(json) && set_text(loader, field, values, json_string_value(json));
 }
 
 static enum status load_object(struct loader *loader, const char *path, json_t *root)
@@ -164,7 +188,7 @@ static enum status load_object(struct loader *loader, const char *path, json_t *
         }
         begin_list(loader, field, values);
         snprintf(where, sizeof where / 2, "%s: %s", path, key);
-        if (!config_set_json(field, values, json))
+        if (!set_json(loader, field, values, json))
             return refuse(loader, where, field, config_json_cause(field, json));
     }
     return OK;
@@ -242,7 +266,8 @@ static void warn_of_replaced_flags(const struct loader *loader)
         char name[CONFIG_NAME_BYTES_MAX];
 
         if (!loader->given[i].is_replaced) continue;
-        config_flag_name(name, loader->given[i].field);
+        const struct config_field renamed = names_rename(loader->program, loader->given[i].field);
+        config_flag_name(name, &renamed);
         log_warn("config: --%s: given more than once; only the last value applies", name);
     }
 }
@@ -277,7 +302,7 @@ static enum status load_flag(struct loader *loader, int argc, char *const *argv,
     char where[CONFIG_NAME_BYTES_MAX + 2];
     snprintf(where, sizeof where, "%.*s", (int)len, flag);
     begin_list(loader, field, values);
-    if (!config_set_text(field, values, value))
+    if (!set_text(loader, field, values, value))
         return refuse(loader, where, field, config_cause(field, value));
     note_flag(loader, field, value);
     return OK;
@@ -327,7 +352,8 @@ static enum status check_required(struct loader *loader)
             missing = *at == '\0';
         }
         if (!missing) continue;
-        config_flag_name(name, field);
+        const struct config_field renamed = names_rename(loader->program, field);
+        config_flag_name(name, &renamed);
         return error_line_set(loader->error, ERR_CONFIG, "--%s: required", name);
     }
     return OK;
@@ -437,6 +463,22 @@ static bool has_flag(int argc, char *const *argv, const char *flag)
     return false;
 }
 
+/* False if the command line asks for none. */
+static bool print_help(const struct config_program *program, int argc, char *const *argv)
+{
+    const bool is_whole = has_flag(argc, argv, "--help-all");
+
+    if (has_flag(argc, argv, "--help-markdown")) {
+        config_print_markdown(stdout, program);
+        if (is_whole) config_print_hidden_markdown(stdout, program);
+        return true;
+    }
+    if (!is_whole && !has_flag(argc, argv, "--help") && !has_flag(argc, argv, "-h")) return false;
+    config_print_help(stdout, program);
+    if (is_whole) config_print_hidden(stdout, program);
+    return true;
+}
+
 static void log_libevent(int severity, const char *text)
 {
     if (severity >= EVENT_LOG_WARN) log_warn("libevent: %s", text);
@@ -451,14 +493,7 @@ int config_start(void *values,
     struct error_line error;
     struct loader loader = {.program = program, .values = values, .error = &error};
 
-    if (has_flag(argc, argv, "--help") || has_flag(argc, argv, "-h")) {
-        config_print_help(stdout, program);
-        return EXIT_SUCCESS;
-    }
-    if (has_flag(argc, argv, "--help-markdown")) {
-        config_print_markdown(stdout, program);
-        return EXIT_SUCCESS;
-    }
+    if (print_help(program, argc, argv)) return EXIT_SUCCESS;
     if (has_flag(argc, argv, "--version")) {
         version_print(program->name);
         return EXIT_SUCCESS;

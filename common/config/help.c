@@ -2,6 +2,7 @@
 #include <string.h>
 
 #include "common/config/help_tables.h"
+#include "common/config/names.h"
 #include "common/config/value.h"
 
 #define HELP_COLUMNS 100u
@@ -288,9 +289,12 @@ static void print_group(FILE *stream,
     size_t printed = 0;
 
     for (size_t i = 0; i < program->fields_count; i++) {
-        if (group_of(program, &program->fields[i]) != group) continue;
+        struct names_shown shown;
+
+        if (!names_show(&shown, program, &program->fields[i])) continue;
+        if (group_of(program, &shown.field) != group) continue;
         if (printed++ == 0) fprintf(stream, "\n%s:\n", group == NULL ? "flags" : group->heading);
-        print_field(stream, program, &program->fields[i]);
+        print_field(stream, program, &shown.field);
     }
 }
 
@@ -344,11 +348,24 @@ void config_print_help(FILE *stream, const struct config_program *program)
         print_field(stream, program, &config_common_fields[i]);
     }
     fprintf(stream,
-            "  --help, --version\n\n"
+            "  --help, --help-all, --version\n\n"
             "You can also set --some-name as DSN_SOME_NAME in the environment, or as \"some_name\" "
             "in the\nconfiguration file. A flag overrides the environment, which overrides the "
             "file.\nDurations look like 100ms or 1m30s, and sizes like 4096 or 64KiB.\n"
             "Exit codes: 0 success, 1 failure while running, 2 invalid flags, files or values.\n");
+}
+
+void config_print_hidden(FILE *stream, const struct config_program *program)
+{
+    size_t printed = 0;
+
+    for (size_t i = 0; i < program->fields_count; i++) {
+        struct names_shown shown;
+
+        if (!names_show_hidden(&shown, program, &program->fields[i])) continue;
+        if (printed++ == 0) fprintf(stream, "\nearlier names and hidden flags:\n");
+        print_field(stream, program, &shown.field);
+    }
 }
 
 static void print_markdown_field(FILE *stream, const struct config_field *field)
@@ -372,9 +389,22 @@ void config_print_markdown(FILE *stream, const struct config_program *program)
 {
     fprintf(stream, "| field | flag | default | value | meaning |\n|---|---|---|---|---|\n");
     for (size_t i = 0; i < program->fields_count; i++) {
-        print_markdown_field(stream, &program->fields[i]);
+        struct names_shown shown;
+
+        if (names_show(&shown, program, &program->fields[i]))
+            print_markdown_field(stream, &shown.field);
     }
     for (size_t i = 0; program->fields_count == 0 && i < CONFIG_COMMON_FIELDS; i++) {
         print_markdown_field(stream, &config_common_fields[i]);
+    }
+}
+
+void config_print_hidden_markdown(FILE *stream, const struct config_program *program)
+{
+    for (size_t i = 0; i < program->fields_count; i++) {
+        struct names_shown shown;
+
+        if (names_show_hidden(&shown, program, &program->fields[i]))
+            print_markdown_field(stream, &shown.field);
     }
 }

@@ -10,16 +10,17 @@ static const struct help_group {
     const char *heading;
     const char *patterns[HELP_PATTERNS_MAX];
 } help_groups[] = {
-    {"listening addresses", {"*_listen", "grpc_proxy", "*_addr", "rpc_port", "http_port"}},
+    {"listening addresses", {"*_listen", "grpc_proxy", "*_addr", "rpc_port"}},
     {"connections to other programs", {"*_url", "bridge_log", "ipfs_api", "ipfs_gateway"}},
     {"retention", {"retain*", "keep*"}},
     {"L1 capacity and fees", {"backlog_*", "*fee_*", "batching_keys"}},
     {"access control",
-     {"*tls*", "*token_file", "allow_*", "envelope_life", "limit_*", "trusted_proxy"}},
+     {"*tls*", "*token_file", "accepted_tokens", "allow_*", "envelope_life", "limit_*",
+      "trusted_proxy"}},
     {"consensus tuning",
      {"commit_rule", "*_delay_m??", "anchor_*", "idle_delay", "retry_delay", "batch_*",
-      "congestion", "precheck"}},
-    {"development and tests", {"test_*", "mock_*", "link_delay", "faults"}},
+      "congestion"}},
+    {"development and tests", {"mock_*", "link_delay", "faults"}},
 };
 
 /* What a text or a list stands for, by the first row with a matching pattern. Without one it is TEXT. Completion offers files
@@ -34,7 +35,8 @@ static const struct help_value {
     {.name = "DIR", .patterns = {"source"}, .program = "dsn new-app"},
     {.name = "DIR", .patterns = {"installer"}, .program = "dsn kernel pack"},
     {.name = "DIR", .patterns = {"dir", "*_dir", "preimages"}},
-    {.name = "FILE", .patterns = {"*_file", "config", "committee", "member", "add", "setup"}},
+    {.name = "FILE",
+     .patterns = {"*_file", "*_tokens", "config", "committee", "member", "add", "setup"}},
     {.name = "FILE", .patterns = {"key", "*_key", "tls_*", "signer", "socket", "octez_client"}},
     {.name = "FILE", .patterns = {"kernel", "next_kernel", "upgrade_to", "upgrades", "installer"}},
     {.name = "FILE", .patterns = {"*output", "save", "proof", "log_kernel_debug"}},
@@ -102,7 +104,7 @@ static const struct help_example {
      "--committee committee.json --offline-key offline-key --member new/member.json"},
     {"dsn status", "--committee committee.json"},
     {"dsn doctor", "--config /etc/dsn/acme.json --data-dir /var/lib/dsn/acme"},
-    {"dsn submit", "--endpoint 127.0.0.1:64012 --text hello"},
+    {"dsn submit", "--transactions-url 127.0.0.1:64012 --text hello"},
     {"dsn sign", "--committee committee.json --sign-key alice.key --text hello"},
     {"dsn verify", "--committee committee.json stream"},
     {"dsn verify-proof", "--committee committee.json proof.json"},
@@ -111,9 +113,10 @@ static const struct help_example {
      "--l1-node-url http://127.0.0.1:8732 --rollup sr1... --kernel kernel.wasm "
      "--rollup-node-url http://127.0.0.1:8932"},
     {"dsn snapshot export",
-     "--committee committee.json --endpoint 127.0.0.1:64001 --output snapshot"},
+     "--committee committee.json --export-url 127.0.0.1:64001 --output snapshot"},
     {"dsn snapshot import", "--committee committee.json --data-dir archive snapshot"},
-    {"dsn snapshot fetch", "--committee committee.json --endpoint other:64001 --data-dir archive"},
+    {"dsn snapshot fetch",
+     "--committee committee.json --export-url other:64001 --data-dir archive"},
     {"dsn snapshot info", "snapshot"},
     {"dsn kernel pack", "--committee committee.json --output packed.wasm"},
     {"dsn kernel pack", "--committee committee.json --kernel build/kernel.wasm --application own "

@@ -3,6 +3,7 @@
 #include <strings.h>
 #include <unistd.h>
 
+#include "common/config/names.h"
 #include "common/config/value.h"
 #include "common/log.h"
 
@@ -25,7 +26,7 @@ static bool is_known(const struct config_program *program, const char *name)
         config_variable_name(own, &program->fields[i]);
         if (strcmp(own, name) == 0) return true;
     }
-    return false;
+    return names_has_variable(name);
 }
 
 /* True if the names differ only in case and in one character that is added, left out or replaced. */
@@ -44,7 +45,10 @@ static void warn(const struct config_program *program, const char *name)
     char own[CONFIG_NAME_BYTES_MAX];
 
     for (size_t i = 0; i < program->fields_count; i++) {
-        config_variable_name(own, &program->fields[i]);
+        const struct config_field renamed = names_rename(program, &program->fields[i]);
+
+        config_variable_name(own, &renamed);
+        if (!is_similar(own, name)) config_variable_name(own, &program->fields[i]);
         if (!is_similar(own, name)) continue;
         log_warn("config: %s: unknown variable, ignored; did you mean %s?", name, own);
         return;

@@ -40,11 +40,11 @@ def flags(build):
     listed = matches(r"^  ([a-z-]+(?: [a-z-]+)?)  ", whole_help(build / release.DSN))
     for command in commands + [[build / release.DSN, *words.split()] for words in listed]:
         name = " ".join([command[0].name, *command[1:]])
-        for short, flag in matches(r"^  (?:(-\w), )?(--[\w-]+)", output(*command, "--help")):
+        for short, flag in matches(r"^  (?:(-\w), )?(--[\w-]+)", whole_help(*command)):
             yield f"flag {name} {flag}"
             if short:
                 yield f"flag {name} {flag} {short}"
-        table = output(*command, "--help-markdown")
+        table = output(*command, "--help-markdown", "--help-all")
         for key, default, value in matches(r"^\| `(\w+)` \| .*? \| (.*?) \| (.*?) \|", table):
             if key in ("config", "log_level", "log_format"):  # common to all, and not in today's tables
                 continue

@@ -7,7 +7,7 @@ import subprocess
 import sys
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2]))
-from tests.lib.harness import check, step
+from tests.lib.harness import ROOT, check, step
 
 PROGRAMS = {pathlib.Path(path).name: str(pathlib.Path(path).resolve()) for path in sys.argv[1:]}
 
@@ -64,5 +64,28 @@ def suggestions() -> None:
     step("a mistyped command gets a suggestion")
 
 
+def earlier_names() -> None:
+    """tests/unit/common/config/test_names.c has the values that these names set."""
+    page = (ROOT / "docs/reference/flags.md").read_text().partition("## Earlier names")[2]
+    listed = set()
+    for name, earlier, users in re.findall(r"^\| `(--.*)` \| (.*) \| (.*) \|$", page, re.MULTILINE):
+        for user in users.replace("`dsn snapshot`", "`dsn snapshot export`, `dsn snapshot fetch`").split(", "):
+            program = user.strip("`") if "`" in user else f"dsn-{user}"
+            listed |= {(program, flag, name) for flag in re.findall(r"--[\w-]+", earlier)}
+    found = set()
+    for program in *(f"dsn {command}" for command in commands()), *(set(PROGRAMS) - {"dsn"}):
+        whole = run(f"{program} --help-all").stdout
+        found |= {(program, *pair) for pair in re.findall(r"(--[\w-]+) \S+\n +earlier name of .*?(--[\w-]+)", whole)}
+    check(len(found) > 10 and found == listed, f"flags.md and --help-all differ: {found ^ listed}")
+    for program, earlier, name in found:
+        text = run(f"{program} --help").stdout
+        check(f" {name} " in text and f" {earlier} " not in text, f"{program}: {earlier} is not hidden behind {name}")
+        check(f"{name}: needs a value" in run(f"{program} {name}", 2).stderr, f"{program} lacks {name}")
+    for flag in "--precheck", "--test-censor":
+        check(flag not in run("dsn-node --help").stdout and flag in run("dsn-node --help-all").stdout, flag)
+    step("the help shows one name for each kind of flag")
+
+
 helps()
 suggestions()
+earlier_names()

@@ -150,10 +150,10 @@ def wrong_access(cluster, refusals):
     key.chmod(0o644)
     refused("a key that others may read", [*pair, key], ["--tls-certificate", key, "644"])
     token = "a-token-0123456789"
-    refused("no token", ["--token-file", write("tokens", "# none\n")], ["--token-file", "tokens"])
-    refused("a right that is none", ["--token-file", write("tokens", f"\nx {token} write\n")], ["--token-file", "tokens:2"])
+    refused("no token", ["--token-file", write("tokens", "# none\n")], ["--accepted-tokens", "tokens"])
+    refused("a right that is none", ["--token-file", write("tokens", f"\nx {token} write\n")], ["--accepted-tokens", "tokens:2"])
     refused("tokens that others may read", ["--token-file", write("tokens", f"x {token} read\n", 0o604)],
-            ["--token-file", "tokens", "604"])
+            ["--accepted-tokens", "tokens", "604"])
     refused("no key", ["--allow-file", write("allow", "\n")], ["--allow-file", "allow"])
     refused("half a key", ["--allow-file", write("allow", "x 12ab\n")], ["--allow-file", "allow:1"])
     refused("limits of keys without keys", ["--limit-key-tps", 5], ["--limit-key-tps", "--allow-file"])

@@ -107,7 +107,7 @@ def wrong_flags_are_no_outage(cluster, url):
     cluster.run(dsn, "upgrade", "propose", "--rollup", ROLLUP, "--until", 9, "--kernel", "none", "--output", upgrade)
     for n in 1, 2, 3:
         cluster.run(dsn, "upgrade", "sign", *committee, "--kernel", "none", "--key", cluster.home(n) / "key", upgrade)
-    for *words, flag in (("submit", "--text", "x", "--endpoint"),
+    for *words, flag in (("submit", "--text", "x", "--transactions-url"),
                          ("call", "--sign-key", key, "00", "--sequencer-url"),
                          ("bridge", "withdrawals", "--rollup-node-url"),
                          ("bond", "slash", *committee, "--contract", BRIDGE, "--source", "me",

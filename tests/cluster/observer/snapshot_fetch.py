@@ -40,7 +40,7 @@ def check_readiness(cluster, down):
 def without_a_source(cluster, down):
     check("--first-replica" in fetch(cluster, "none", [down], "--wait", "0s", code=1), "no advice")
     check("from the members" in fetch(cluster, "none", [down], "--wait", "0s", "--first-replica"), "no fallback")
-    check("--endpoint" in fetch(cluster, "none", ["ftp://"], "--first-replica", code=2), "a wrong URL")
+    check("--export-url" in fetch(cluster, "none", ["ftp://"], "--first-replica", code=2), "a wrong URL")
     check(not remains(cluster, "none"), f"left {remains(cluster, 'none')}")
     check("empty directory" in fetch(cluster, cluster.home(1), [down], code=2), "a directory with other files")
     step("without a source, only the first replica starts")
