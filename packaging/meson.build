@@ -27,7 +27,10 @@ installable = [libdsn, kernel_wasm, libdsn_kernel, application_testing]
 subdir('sdk')
 
 completions = get_option('datadir') / 'bash-completion/completions'
-install_data('completion.bash', rename: 'dsn', install_dir: completions)
+fish_completions = get_option('datadir') / 'fish/vendor_completions.d'
+install_data('completion/dsn.bash', rename: 'dsn', install_dir: completions)
+install_data('completion/dsn.fish', install_dir: fish_completions)
+install_data('completion/dsn.zsh', rename: '_dsn', install_dir: get_option('datadir') / 'zsh/site-functions')
 man = find_program('../scripts/man.py')
 foreach program : [
   [dsn_tool, 'keys, committees, status and checks of a DSN network'],
@@ -46,6 +49,7 @@ foreach program : [
     install: true, install_dir: get_option('mandir') / 'man1')
   if name != 'dsn'
     install_symlink(name, pointing_to: 'dsn', install_dir: completions)
+    install_symlink(name + '.fish', pointing_to: 'dsn.fish', install_dir: fish_completions)
   endif
 endforeach
 

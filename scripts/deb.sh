@@ -30,6 +30,7 @@ move() {
 DESTDIR=$PWD/dsn "$source/scripts/install.sh" "$build" /usr
 "$source/scripts/docs/build.sh" dsn/usr/share/doc/dsn/html
 mkdir -p dsn/etc/dsn
+mv dsn/usr/share/zsh/site-functions dsn/usr/share/zsh/vendor-completions # where Debian's zsh looks
 libraries=$(cd dsn && dirname usr/lib/*/libdsn.so)
 move libdsn0 "$libraries/libdsn.so.0"
 move dsn-sdk usr/lib/dsn/sdk

@@ -6,6 +6,7 @@
 
 #include <event2/event.h>
 
+#include "common/config/completion.h"
 #include "common/config/names.h"
 #include "common/config/value.h"
 #include "common/config/variables.h"
@@ -468,6 +469,10 @@ static bool print_help(const struct config_program *program, int argc, char *con
 {
     const bool is_whole = has_flag(argc, argv, "--help-all");
 
+    if (argc > 2 && strcmp(argv[1], "--help-complete") == 0) {
+        completion_print(stdout, program, argc > 3 ? argv[argc - 2] : "", argv[argc - 1]);
+        return true;
+    }
     if (has_flag(argc, argv, "--help-markdown")) {
         config_print_markdown(stdout, program);
         if (is_whole) config_print_hidden_markdown(stdout, program);

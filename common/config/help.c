@@ -262,7 +262,7 @@ static void print_field(FILE *stream,
     if (field->short_name != 0) fprintf(stream, "-%c, ", field->short_name);
     fprintf(stream, "--%s%s%s\n", name, field->kind == CONFIG_BOOL ? "" : " ",
             config_value_name(program, field));
-    if (field->kind == CONFIG_CHOICE) { /* packaging/completion.bash reads the first line */
+    if (field->kind == CONFIG_CHOICE) {
         put_values(&paragraph, field);
         end_line(&paragraph);
     }

@@ -3,6 +3,7 @@
 
 import pathlib
 import re
+import shlex
 import subprocess
 import sys
 
@@ -60,7 +61,7 @@ def suggestions() -> None:
         check(not done.stdout and done.stderr.count("\n") == 1 and done.stderr.endswith(wanted + "\n"), f"{done}")
     check(len(bridge_words()) >= 7, f"the words of dsn bridge: {bridge_words()}")
     for word in bridge_words():
-        check(f"dsn bridge {word}" in run(f"dsn {word}", 2).stderr, f"cli/dsn.c lacks dsn bridge {word}")
+        check(f"dsn bridge {word}" in run(f"dsn {word}", 2).stderr, f"cli/commands.c lacks dsn bridge {word}")
     step("a mistyped command gets a suggestion")
 
 
@@ -86,6 +87,36 @@ def earlier_names() -> None:
     step("the help shows one name for each kind of flag")
 
 
+def offered(line: str) -> list[str]:
+    """What bash offers for the line's last word. `default` and `dirnames` stand for its own lists of files."""
+    program, *words = line.split(" ")
+    script = f"""source {shlex.quote(str(ROOT / "packaging/completion/dsn.bash"))}
+        compopt() {{ echo "$2"; }}
+        COMP_WORDS=({shlex.join([PROGRAMS[program], *words])}) COMP_CWORD={len(words)}
+        _dsn && echo "${{COMPREPLY[*]}}" """
+    return sorted(subprocess.run(["bash", "-c", script], capture_output=True, text=True, check=True).stdout.split())
+
+
+def completion() -> None:
+    first_words = sorted({command.split()[0] for command in commands()})
+    check(offered("dsn help ") == first_words and offered("dsn ") == sorted([*first_words, "help"]), f"{offered('dsn ')}")
+    check(offered("dsn bridge ") == sorted(bridge_words()), f"{offered('dsn bridge ')}")
+    for line, wanted in (
+        ("dsn sta", "state status"), ("dsn kernel ", "compile info pack wrap"), ("dsn help kernel p", "pack"),
+        ("dsn help call ", ""), ("dsn absent ", ""), ("dsn table ", ""), ("dsn call --action ", ""),
+        ("dsn state --json --as ", "hex number text"), ("dsn state --as = n", "number"), ("dsn state --as =", "hex number text"),
+        ("dsn kernel wrap ", "default"), ("dsn dev -k ", "default"), ("dsn dev --data-dir ", "dirnames"),
+        ("dsn pack-kernel --installer ", "dirnames"), ("dsn bridge deposit --sou", "--source"), ("dsn dev --help --nod", "--nodes"),
+        ("dsn-node --sync ", "always process"), ("dsn-node --pre", ""), ("dsn-observer --http", "--http-listen"),
+    ):
+        check(offered(line) == wanted.split(), f"{line!r}: {offered(line)}; expected {wanted!r}")
+    for program in *(f"dsn {command}" for command in commands()), *(set(PROGRAMS) - {"dsn"}):
+        flags = sorted(re.findall(r"^  (?:-\w, )?(--[\w-]+)", run(f"{program} --help").stdout, re.MULTILINE))
+        check(offered(f"{program} --") == flags, f"{program}: {offered(f'{program} --')}; expected {flags}")
+    step("bash completes commands, flags and values")
+
+
 helps()
 suggestions()
 earlier_names()
+completion()

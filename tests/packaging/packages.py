@@ -64,6 +64,7 @@ def check_packages(cluster, packages):
                  "share/doc/dsn/docs/build/rollup.md", "share/doc/dsn/docs/operate/install.md",
                  "share/doc/dsn/docs/operate/runbook.md", "share/doc/dsn/docs/operate/upgrading.md",
                  "share/doc/dsn/html/index.html", "share/doc/dsn/html/search/search_index.js",
+                 "share/zsh/vendor-completions/_dsn", "share/fish/vendor_completions.d/dsn-node.fish",
                  "share/dsn/grpc-proxy.cfg", "share/man/man1/dsn-node.1.gz", "lib/systemd/system/dsn-node@.service"):
         check((cluster.usr / path).is_file(), f"{path} is missing")
     for page in (cluster.usr / "share/doc/dsn").rglob("*.md"):
@@ -125,7 +126,7 @@ def check_completion(cluster):
             source {cluster.usr}/share/bash-completion/completions/{words.split()[0]}
             COMP_WORDS=({words}{empty}) COMP_CWORD=$((${{#COMP_WORDS[@]}} - 1))
             _dsn && echo "${{COMPREPLY[*]}}" """)
-        check(done.stdout.strip() == expected, f"{words}: {done.stdout} {done.stderr}")
+        check(sorted(done.stdout.split()) == expected.split(), f"{words}: {done.stdout} {done.stderr}")
 
 
 def check_sdk(cluster):
