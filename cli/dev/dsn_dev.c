@@ -5,6 +5,7 @@
 #include <unistd.h>
 
 #include "cli/ask.h"
+#include "cli/dev/next_steps.h"
 #include "cli/dev/plan.h"
 #include "cli/dev/rehearsal.h"
 #include "cli/dsn.h"
@@ -13,15 +14,12 @@
 
 #define POLL_US          50000u
 #define PROBE_TIMEOUT_US 2000000u
+#define ASK_TIMEOUT_US   30000000u /* of a request that is not repeated */
 #define STOP_TIMEOUT_US  10000000u /* from SIGTERM to SIGKILL */
 #define NOTICE_AFTER_US  15000000u /* a start that takes longer says what it waits for */
 #define STALL_US         15000000u /* without a further pre-block in the state */
 
 #define STATE_PROBE      "/v1/state?path=/index"
-
-/* Of the simulated L1, where every address exists. */
-#define ANY_CONTRACT "KT18amZmM5W7qDWVt2pH6uj7sCEd3kbzLrHT"
-#define ANY_ACCOUNT  "tz1KqTpEZ7Yob7QbPE4Hy4Wo8fHG8LhKxZSx"
 
 struct service {
     struct child child;
@@ -208,28 +206,24 @@ static enum status start_committee(struct dev *dev, struct error_line *error)
     return status == OK ? workspace_complete(workspace, error) : status;
 }
 
-static void suggest_commands(const struct plan *plan, const char *observer)
-{
-    log_info("dev: the kernel runs wrapped; its debug output appears here when L1 has run it");
-    log_info("dev: to submit:   curl --data-binary MESSAGE http://%s/v1/transactions", observer);
-    log_info("dev: to read:     curl 'http://%s/v1/state?path=/PATH'", observer);
-    log_info("dev: to transfer: curl http://127.0.0.1:%u/l1/transfer --data '{\"sender\": "
-             "\"" ANY_CONTRACT "\", \"source\": \"" ANY_ACCOUNT
-             "\", \"data\": \"MICHELINE_IN_HEX\"}'",
-             plan->rollup_port);
-}
-
 /* Only the URL goes to stdout, so that a script can wait for that line. */
-static void announce(const struct dev *dev, const struct address *observer)
+static void announce(const struct dev *dev, const struct service *observer)
 {
     char text[ADDRESS_TEXT_BYTES_MAX];
+    const struct server server = {observer->child.name, text, "", "", ASK_TIMEOUT_US};
+    struct error_line ignored; /* without an answer, the next steps are those of any kernel */
+
+    address_format(text, &observer->http);
+    json_t *rollup = ask(&server, "/v1/rollup", NULL, &ignored);
+    json_t *tables = ask(&server, "/v1/tables", NULL, &ignored);
 
     log_info("dev: %s a committee of %u in %s; sequencer on port %u, rollup node on port %u; "
              "Ctrl-C stops them",
              dev->workspace.is_new ? "created" : "resumed", dev->workspace.nodes,
              dev->workspace.path, dev->plan.sequencer_port, dev->plan.rollup_port);
-    address_format(text, observer);
-    if (plan_has_guest(&dev->plan)) suggest_commands(&dev->plan, text);
+    next_steps_log(&dev->plan, text, rollup, tables);
+    json_decref(rollup);
+    json_decref(tables);
     printf("http://%s\n", text);
     (void)fflush(stdout);
 }
@@ -306,7 +300,7 @@ static enum status serve(struct dev *dev, struct error_line *error)
     if (status == OK) status = wait_for_state(dev, observer, error);
     if (status != OK) return status;
     child_forward_log(&sequencer->child, stderr, "--setup: ");
-    announce(dev, &observer->http);
+    announce(dev, observer);
     /* The sequencer's log tells an author whether a changed kernel was loaded. */
     while ((status = pause_and_check(dev, error)) == OK)
         child_forward_log(&sequencer->child, dev->plan.kernel[0] != '\0' ? stderr : NULL, "");

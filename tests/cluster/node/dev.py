@@ -5,9 +5,11 @@ import functools
 import json
 import os
 import pathlib
+import re
 import shutil
 import signal
 import socket
+import subprocess
 import sys
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[3]))
@@ -55,6 +57,7 @@ def resumes(start, data, build):
     dev = start().ready()
     check(len(dev.children) == 6 and (data / "dsn-dev-1").exists(), f"{dev.children} in {os.listdir(data)}")
     check(forwarded(dev.base, "/v1/status") == 403, "another host's name is answered")
+    check(f"curl --data-binary MESSAGE {dev.url}/v1/transactions" in dev.process.log.read_text(), dev.process.tail())
     second = start()
     digest, place = finalize(dev.url, b"hello")
     fails(second, 1, "another dsn dev")
@@ -84,6 +87,20 @@ def resumes(start, data, build):
     step("a node without a store rejoins, another kernel gets the history, and a dead node stops the rest")
 
 
+def follow_next_steps(dev, build, directory):
+    """Pastes the printed commands into a shell."""
+    steps = dict(re.findall(r"dev: to (\w+): +(.*)", dev.process.log.read_text()))
+    check(list(steps) == ["watch", "sign", "fund", "call", "read"], f"{steps}")
+    script = [steps["sign"], steps["fund"], f"dsn outcome item-1 --sequencer-url {dev.url}",
+              steps["call"].replace("'WORDS'", '"pay 1.5 tez to tz1KqTpEZ7Yob7QbPE4Hy4Wo8fHG8LhKxZSx"'), steps["read"],
+              steps["read"] + " balance"]
+    done = subprocess.run(["bash", "-ec", "\n".join(script)], cwd=directory, capture_output=True, text=True,
+                          check=False,
+                          env=dict(os.environ, PATH=f"{build.resolve()}/consensus/tools:{os.environ['PATH']}"))
+    check(done.returncode == 0 and "KxZSx  1.5 tez\n" in done.stdout, f"{done}")
+    step("the printed commands fund an account, pay from it and read the balance")
+
+
 def the_url_means_ready(build, directory, started):
     """The sequencer is ready while it still compiles an application's kernel and copies its state."""
     for run in "new", "resumed":
@@ -91,6 +108,8 @@ def the_url_means_ready(build, directory, started):
                                   directory / "payments", "--kernel", build / "tests/kernel/wallets/payments.wasm"))
         reply = send(dev.ready().url + "/v1/state?path=/index")
         check(reply.status == 200, f"the first read of a {run} network: {reply}")
+        if run == "new":
+            follow_next_steps(dev, build, directory)
         dev.stop()
     step("the state is served as soon as the URL is printed")
 
