@@ -1,5 +1,5 @@
 # The doorway: every target sets up what it needs (scripts/setup.sh) and builds with
-# meson. `make help` lists the targets.
+# meson. `make help` lists the main targets, and `make help-all` every one.
 .DEFAULT_GOAL := help
 # build/tools exists where the tools come from conda-forge.
 export PATH := $(CURDIR)/build/tools/bin:$(PATH)
@@ -11,12 +11,17 @@ FROM_ID ?= 0
 SLEEP ?= 1000
 ARGS ?=
 
-.PHONY: help setup build test test-full test-quick test-octez demo demo-octez run-dsn kill-dsn run-listener run-spammer run-sequencer \
+.PHONY: help help-all setup build test test-full test-quick test-octez demo demo-octez run-dsn kill-dsn run-listener run-spammer run-sequencer \
 	run-rollup run-feeder run-observer run-operator bench bench-sweep bench-observer bench-rollup kernel-cost kernel-flood rollup-faults fuzz fuzz-seeded tsan power-loss under-fire epochs fire-drill mutations soak deb lint format clean
 
 .PHONY: crowd bench-adoption bench-state bench-outcomes bench-epochs operations programs test-arm64
 
-help: ## this list
+MAIN_TARGETS := help-all programs build install docs clean demo run-evm test test-quick lint bench
+
+help: ## the main targets
+	@awk -v only="$(MAIN_TARGETS)" -f scripts/make_help.awk Makefile
+
+help-all: ## every target
 	@awk -f scripts/make_help.awk Makefile
 
 setup: ## install missing tools, with apt or from conda-forge (DSN_TOOLS=apt|conda|system)
@@ -61,13 +66,13 @@ demo-octez: ## one transaction through a loopback sandbox of Octez, from PATH or
 	@$(MAKE) --no-print-directory build
 	@$(OCTEZ_PYTHON) tests/octez/demo.py --build $(BUILD) $(ARGS)
 
-test-octez: ## every mode, the bridge, an upgrade and a refutation game on that sandbox (ARGS="inbox bridge": only these)
+test-octez: ## every mode, the bridge, an upgrade and a refutation game on a sandbox of Octez (ARGS="inbox bridge": only these)
 	@$(OCTEZ_PYTHON) -m tests.lib.sandbox
 	@$(MAKE) --no-print-directory build
 	@$(OCTEZ_PYTHON) tests/octez/run.py --build $(BUILD) $(ARGS)
 
 .PHONY: test-operator
-test-operator: ## the operator's container on that sandbox, by the manual's commands (podman; root)
+test-operator: ## the operator's container on a sandbox of Octez, by the manual's commands (podman; root)
 	@$(OCTEZ_PYTHON) -m tests.lib.sandbox
 	@./scripts/setup.sh podman
 	@$(MAKE) --no-print-directory build

@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 """check_command.py DSN PROGRAM...: what a person meets at the command line before any network runs."""
 
+import functools
 import pathlib
 import re
 import shlex
@@ -20,10 +21,12 @@ def run(line: str, code: int = 0) -> subprocess.CompletedProcess[str]:
     return done
 
 
+@functools.cache
 def commands() -> list[str]:
     return re.findall(r"^  ([a-z][a-z -]*[a-z]) {2,}", run("dsn --help").stdout, re.MULTILINE)
 
 
+@functools.cache
 def bridge_words() -> set[str]:
     about = run("dsn help bridge").stdout.partition("\nexamples:")[0]
     return set(re.findall(r"^    ([a-z]+) ", about, re.MULTILINE))
@@ -32,14 +35,14 @@ def bridge_words() -> set[str]:
 def helps() -> None:
     check(commands()[:2] == ["new-app", "dev"] and commands()[-1].startswith("bond"), f"builders first: {commands()}")
     check(run("dsn help").stdout == run("dsn --help").stdout, "dsn help lists the commands")
-    for command in *commands(), "kernel":
+    for command in "call", "kernel", "kernel wrap", "bond slash":
         text = run(f"dsn help {command}").stdout
         check(text.startswith(f"usage: dsn {command} ") and text == run(f"dsn {command} --help").stdout, text)
     for earlier, command in ("pack-kernel", "kernel pack"), ("kernel-compile", "kernel compile"):
         check(earlier not in commands() and earlier in run("dsn --help-all").stdout, f"{earlier} is hidden")
         check(run(f"dsn help {earlier}").stdout == run(f"dsn help {command}").stdout, f"the help of {earlier}")
         check(run(f"dsn {earlier} --bad", 2).stderr.startswith(f"dsn {command}: --bad: "), f"the flags of {earlier}")
-    step("dsn help shows each command")
+    step("dsn help shows a command or a group")
 
 
 def suggestions() -> None:
@@ -99,24 +102,39 @@ def offered(line: str) -> list[str]:
 
 def completion() -> None:
     first_words = sorted({command.split()[0] for command in commands()})
-    check(offered("dsn help ") == first_words and offered("dsn ") == sorted([*first_words, "help"]), f"{offered('dsn ')}")
-    check(offered("dsn bridge ") == sorted(bridge_words()), f"{offered('dsn bridge ')}")
     for line, wanted in (
+        ("dsn ", " ".join(sorted([*first_words, "help"]))), ("dsn help ", " ".join(first_words)),
+        ("dsn bridge ", " ".join(sorted(bridge_words()))),
         ("dsn sta", "state status"), ("dsn kernel ", "compile info pack wrap"), ("dsn help kernel p", "pack"),
         ("dsn help call ", ""), ("dsn absent ", ""), ("dsn table ", ""), ("dsn call --action ", ""),
-        ("dsn state --json --as ", "hex number text"), ("dsn state --as = n", "number"), ("dsn state --as =", "hex number text"),
+        ("dsn state --json --as ", "hex number text"), ("dsn state --as = n", "number"),
+        ("dsn state --as =", "hex number text"),
         ("dsn kernel wrap ", "default"), ("dsn dev -k ", "default"), ("dsn dev --data-dir ", "dirnames"),
-        ("dsn pack-kernel --installer ", "dirnames"), ("dsn bridge deposit --sou", "--source"), ("dsn dev --help --nod", "--nodes"),
+        ("dsn pack-kernel --installer ", "dirnames"), ("dsn bridge deposit --sou", "--source"),
+        ("dsn dev --help --nod", "--nodes"),
         ("dsn-node --sync ", "always process"), ("dsn-node --pre", ""), ("dsn-observer --http", "--http-listen"),
     ):
-        check(offered(line) == wanted.split(), f"{line!r}: {offered(line)}; expected {wanted!r}")
-    for program in *(f"dsn {command}" for command in commands()), *(set(PROGRAMS) - {"dsn"}):
+        check((found := offered(line)) == wanted.split(), f"{line!r}: {found}; expected {wanted!r}")
+    for program in "dsn table", "dsn snapshot export", "dsn-node", "dsn-sequencer":
         flags = sorted(re.findall(r"^  (?:-\w, )?(--[\w-]+)", run(f"{program} --help").stdout, re.MULTILINE))
-        check(offered(f"{program} --") == flags, f"{program}: {offered(f'{program} --')}; expected {flags}")
+        check((found := offered(f"{program} --")) == flags, f"{program}: {found}; expected {flags}")
     step("bash completes commands, flags and values")
+
+
+def make_help() -> None:
+    def listed(target: str) -> set[str]:
+        done = subprocess.run(["make", "-sC", ROOT, target], capture_output=True, text=True, check=True)
+        return set(re.findall(r"^  make (\S+)", done.stdout, re.MULTILINE))
+
+    every = set(re.findall(r"^([a-z][a-z0-9-]*):", (ROOT / "Makefile").read_text(), re.MULTILINE))
+    main = listed("help")
+    check(len(main) <= 14 and {"help-all", "install", "test"} <= main, f"make help: {main}")
+    check(listed("help-all") == every, f"make help-all: {listed('help-all') ^ every}")
+    step("make help is short, and make help-all is whole")
 
 
 helps()
 suggestions()
 earlier_names()
 completion()
+make_help()

@@ -83,7 +83,7 @@ def monitoring():
 
 
 def targets():
-    """Every target that a page names is one that `make help` lists."""
+    """Every target that a page names is one that `make help-all` lists."""
     exist = set(re.findall(r"^([a-z0-9-]+):.*## ", read(ROOT / "Makefile"), re.MULTILINE))
     exist.add("run")  # of an application's Makefile
     for page in PAGES:
