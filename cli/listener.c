@@ -17,6 +17,7 @@
 #include "common/access/access.h"
 #include "common/clock.h"
 #include "common/config/config.h"
+#include "common/config/fields.h"
 #include "common/log.h"
 #include "common/membership/membership.h"
 #include "proto/proto.h"
@@ -66,8 +67,11 @@ static const struct config_field fields[] = {
      "exit with code 1 if pre-blocks were pruned, instead of skipping them", 0},
     {"verify", CONFIG_BOOL, FIELD(verify), "false", 0, 0, NULL,
      "verify the stream against --committee; exit with code 1 at the first invalid pre-block", 0},
-    {"committee", CONFIG_STRING, FIELD(committee), "", 0, 0, NULL,
-     "committee.json, for --verify; a server of another network then refuses the call", 0},
+    COMMITTEE_FIELD_WITH(
+        struct settings,
+        committee,
+        "",
+        "committee.json, for --verify; a server of another network then refuses the call"),
     {"trust_retired_keys", CONFIG_BOOL, FIELD(trust_retired_keys), "false", 0, 0, NULL,
      "with --verify, accept pre-blocks that retired keys could have forged; only with servers that "
      "you trust",

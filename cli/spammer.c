@@ -15,6 +15,7 @@
 #include "common/access/access.h"
 #include "common/clock.h"
 #include "common/config/config.h"
+#include "common/config/fields.h"
 #include "common/format/format.h"
 #include "common/log.h"
 #include "common/stats.h"
@@ -80,8 +81,10 @@ static const struct config_field fields[] = {
     CLIENT_ACCESS_FIELDS(struct settings),
     {"sign_key", CONFIG_STRING, FIELD(sign_key), "", 0, 0, NULL,
      "key file from dsn keygen that signs each transaction's envelope; needs --committee", 0},
-    {"committee", CONFIG_STRING, FIELD(committee), "", 0, 0, NULL,
-     "committee.json; a node of another network then refuses the calls", 0},
+    COMMITTEE_FIELD_WITH(struct settings,
+                         committee,
+                         "",
+                         "committee.json; a node of another network then refuses the calls"),
     NAMESPACE_FIELD(struct settings),
 };
 

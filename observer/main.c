@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <unistd.h>
 
+#include "common/config/fields.h"
 #include "common/file.h"
 #include "common/hangup.h"
 #include "common/log.h"
@@ -44,8 +45,7 @@ struct settings {
 #define FIELD(member) .offset = offsetof(struct settings, member)
 
 static const struct config_field fields[] = {
-    {"committee", CONFIG_STRING, FIELD(committee), NULL, 0, 0, NULL,
-     "committee.json of the network", 0},
+    COMMITTEE_FIELD(struct settings, committee),
     NAMESPACE_FIELD(struct settings),
     {"primary_node_url", CONFIG_LIST, FIELD(primary_node_url), "", 0, 0, NULL,
      "export ports of members or other observers, in failover order; default: those in the "
@@ -97,24 +97,18 @@ static const struct config_field fields[] = {
      0},
     {"tls_certificate", CONFIG_STRING, FIELD(access.tls_certificate), "", 0, 0, NULL,
      "PEM certificate chain that enables TLS on the gRPC and HTTP ports; reloaded on SIGHUP", 0},
-    {"tls_key", CONFIG_STRING, FIELD(access.tls_key), "", 0, 0, NULL,
-     "PEM private key (mode 0600) for --tls-certificate; reloaded on SIGHUP", 0},
-    {"token_file", CONFIG_STRING, FIELD(access.token_file), "", 0, 0, NULL,
-     "file (mode 0600) of the bearer tokens to accept, one per line: NAME TOKEN "
-     "read|submit|admin...; reloaded on SIGHUP",
-     0},
+    TLS_KEY_FIELD(struct settings, access.tls_key),
+    ACCEPTED_TOKENS_FIELD(struct settings, access.token_file),
     {"limit_address_tps", CONFIG_U64, FIELD(access.limit_address_tps), "0", 0, RATE_MAX, NULL,
      "transactions per second of one client address; 0: no limit", 0},
     {"trusted_proxy", CONFIG_LIST, FIELD(access.trusted_proxy), "", CONFIG_WAS_STRING, 0, NULL,
      "IP addresses or subnets of reverse proxies for the HTTP port; limits then apply to the last "
      "other address in X-Forwarded-For; empty: none",
      0},
-    {"tls_ca", CONFIG_STRING, FIELD(tls_ca), "", 0, 0, NULL,
-     "PEM file of the certificate authorities to trust for https; empty: the system's", 0},
+    TLS_CA_FIELD(struct settings, tls_ca),
     {"members_tls", CONFIG_BOOL, FIELD(members_tls), "false", 0, 0, NULL,
      "use TLS for the addresses in the committee file; implied by a node URL with https", 0},
-    {"node_token_file", CONFIG_STRING, FIELD(node_token_file), "", 0, 0, NULL,
-     "file (mode 0600) with the bearer token to send to members; empty: none", 0},
+    NODE_TOKEN_FIELD(struct settings, node_token_file),
     {"sequencer_token_file", CONFIG_STRING, FIELD(sequencer_token_file), "", 0, 0, NULL,
      "file (mode 0600) with the bearer token to send to the sequencer; empty: none", 0},
 };

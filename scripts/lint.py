@@ -33,7 +33,7 @@ ROOMS = [
     ("shared", "common/crypto", "hash_pages.h", "agreed"),
     ("shared", "common/key_tables", "key_tables.h", "agreed"),
     ("shared", "common/legacy", "legacy.h", "agreed"),
-    ("shared", "common/config", "config.h", "agreed common"),
+    ("shared", "common/config", "config.h fields.h", "agreed common"),
     ("shared", "common/db", "db.h", "agreed common common/config"),
     ("shared", "common/membership", "membership.h motion_change.h", "agreed common common/config"),
     ("shared", "common/election", "election.h", "agreed common common/config common/membership"),

@@ -2,6 +2,7 @@
 
 #include "clients/grpc/members/members.h"
 #include "common/access/access.h"
+#include "common/config/fields.h"
 #include "common/http/http.h"
 #include "common/rollup/rollup.h"
 
@@ -52,8 +53,10 @@ static const struct config_field fields[] = {
      "run a local rollup node in this process, instead of connecting to one", 0},
     {"mock_rollup_port", CONFIG_U32, FIELD(mock_rollup_port), "0", 0, 65535, NULL,
      "RPC port of --mock-rollup; 0 picks a free one", 0},
-    {"committee", CONFIG_STRING, FIELD(committee), "", 0, 0, NULL,
-     "committee.json of the network; required without --mock-consensus", 0},
+    COMMITTEE_FIELD_WITH(struct settings,
+                         committee,
+                         "",
+                         "committee.json of the network; required without --mock-consensus"),
     {"namespace", CONFIG_U32, FIELD(namespace), "0", 0, NAMESPACES_MAX - 1, NULL,
      "namespace that the rollup's kernel was packed for", 0},
     {"trust_retired_keys", CONFIG_BOOL, FIELD(trust_retired_keys), "false", 0, 0, NULL,
@@ -98,8 +101,7 @@ static const struct config_field fields[] = {
      "time between the levels of --mock-rollup", 0},
     {"tls_certificate", CONFIG_STRING, FIELD(access.tls_certificate), "", 0, 0, NULL,
      "PEM certificate chain that enables TLS on the HTTP API; reloaded on SIGHUP", 0},
-    {"tls_key", CONFIG_STRING, FIELD(access.tls_key), "", 0, 0, NULL,
-     "PEM private key (mode 0600) for --tls-certificate; reloaded on SIGHUP", 0},
+    TLS_KEY_FIELD(struct settings, access.tls_key),
     {"max_subkeys", CONFIG_U32, FIELD(max_subkeys), "10000", 1, UINT32_MAX, NULL,
      "greatest limit of /state/subkeys; each 10000 names of such a page delay all other requests "
      "by about 20 ms",
@@ -110,10 +112,7 @@ static const struct config_field fields[] = {
      0},
     {"allow_any_host", CONFIG_BOOL, FIELD(allow_any_host), "false", 0, 0, NULL, HTTP_ANY_HOST_HELP,
      0},
-    {"token_file", CONFIG_STRING, FIELD(access.token_file), "", 0, 0, NULL,
-     "file (mode 0600) of the bearer tokens to accept, one per line: NAME TOKEN "
-     "read|submit|admin...; reloaded on SIGHUP",
-     0},
+    ACCEPTED_TOKENS_FIELD(struct settings, access.token_file),
     {"limit_address_tps", CONFIG_U64, FIELD(access.limit_address_tps), "0", 0, RATE_MAX, NULL,
      "POST requests per second of one client address; 0: no limit", 0},
     {"limit_address_bytes", CONFIG_SIZE, FIELD(access.limit_address_bytes), "0", 0, RATE_MAX, NULL,
@@ -122,10 +121,8 @@ static const struct config_field fields[] = {
      "IP addresses or subnets of observers and reverse proxies; limits then apply to the last "
      "other address in X-Forwarded-For; empty: none",
      0},
-    {"tls_ca", CONFIG_STRING, FIELD(tls_ca), "", 0, 0, NULL,
-     "PEM file of the certificate authorities to trust for https; empty: the system's", 0},
-    {"node_token_file", CONFIG_STRING, FIELD(node_token_file), "", 0, 0, NULL,
-     "file (mode 0600) with the bearer token to send to members; empty: none", 0},
+    TLS_CA_FIELD(struct settings, tls_ca),
+    NODE_TOKEN_FIELD(struct settings, node_token_file),
     {"wakeup_interval", CONFIG_DURATION, FIELD(wakeup_interval), "500ms", 0, 3600000000, NULL,
      "least time from a pre-block to the transaction that makes a due timer run; 0us: send none",
      0},

@@ -15,6 +15,7 @@
 #include "cli/connect.h"
 #include "cli/dsn.h"
 #include "common/access/access.h"
+#include "common/config/fields.h"
 #include "common/tezos/tezos.h"
 #include "rollup-kernel/host/host.h"
 
@@ -42,8 +43,7 @@ static const struct config_field fields[] = {
      0},
     {"timeout", CONFIG_DURATION, FIELD(timeout), "5m", 1000, 86400000000, NULL,
      "how long to wait for the id of a deposit to an address, or of a forced wallet call", 0},
-    {"prefix", CONFIG_STRING, FIELD(prefix), "", 0, 0, NULL,
-     "storage prefix of a custom kernel that links libdsn_kernel.a", 0},
+    PREFIX_FIELD(struct bridge_settings, prefix),
     {"outbox_levels", CONFIG_U32, FIELD(outbox_levels), "151200", 1, 0, NULL,
      "levels for which a cemented outbox message stays executable", 0},
     {"allow_foreign_bridge", CONFIG_BOOL, FIELD(allow_foreign_bridge), "false", 0, 0, NULL,

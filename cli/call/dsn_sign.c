@@ -6,6 +6,7 @@
 #include "cli/dsn.h"
 #include "cli/load/signer.h"
 #include "common/config/config.h"
+#include "common/config/fields.h"
 #include "common/format/format.h"
 
 struct sign_settings {
@@ -18,8 +19,7 @@ struct sign_settings {
 static const struct config_field fields[] = {
     {"sign_key", CONFIG_STRING, offsetof(struct sign_settings, sign_key), NULL, 0, 0, NULL,
      "key file from dsn keygen", 0},
-    {"committee", CONFIG_STRING, offsetof(struct sign_settings, committee), NULL, 0, 0, NULL,
-     "committee.json of the network", 0},
+    COMMITTEE_FIELD(struct sign_settings, committee),
     {"text", CONFIG_STRING, offsetof(struct sign_settings, text), NULL, 0, 0, NULL,
      "the transaction's bytes", 't'},
     NAMESPACE_FIELD(struct sign_settings),

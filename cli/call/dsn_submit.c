@@ -15,6 +15,7 @@
 #include "common/access/access.h"
 #include "common/clock.h"
 #include "common/config/config.h"
+#include "common/config/fields.h"
 #include "common/format/format.h"
 #include "proto/json/json.h"
 
@@ -49,8 +50,10 @@ static const struct config_field fields[] = {
     CLIENT_ACCESS_FIELDS(struct submit_settings),
     {"sign_key", CONFIG_STRING, offsetof(struct submit_settings, sign_key), "", 0, 0, NULL,
      "key file from dsn keygen that signs the transaction's envelope; needs --committee", 0},
-    {"committee", CONFIG_STRING, offsetof(struct submit_settings, committee), "", 0, 0, NULL,
-     "committee.json; a node of another network then refuses the call", 0},
+    COMMITTEE_FIELD_WITH(struct submit_settings,
+                         committee,
+                         "",
+                         "committee.json; a node of another network then refuses the call"),
     NAMESPACE_FIELD(struct submit_settings),
 };
 

@@ -17,6 +17,7 @@
 #include "cli/committee/space_check.h"
 #include "cli/connect.h"
 #include "cli/dsn.h"
+#include "common/config/fields.h"
 #include "common/crypto/hash_pages.h"
 #include "consensus/node/check.h"
 #include "consensus/signer/signer.h"
@@ -53,8 +54,7 @@ static const char *const port_flags[] = {"primary_listen", "worker_listen", "exp
                                          "transactions_listen", "http_listen"};
 
 static const struct config_field fields[] = {
-    {"committee", CONFIG_STRING, FIELD(committee), NULL, 0, 0, NULL,
-     "committee.json of the network", 0},
+    COMMITTEE_FIELD(struct doctor_settings, committee),
     {"key", CONFIG_STRING, FIELD(key), "", 0, 0, NULL, "file with the signing key", 0},
     {"signer", CONFIG_STRING, FIELD(signer), "", 0, 0, NULL,
      "socket of a dsn-signer, instead of --key", 0},
@@ -89,10 +89,8 @@ static const struct config_field fields[] = {
      "how long to wait for a member or a rollup node", 0},
     {"tls", CONFIG_BOOL, FIELD(tls), "false", 0, 0, NULL,
      "connect to the members' HTTP ports with TLS; implied by --tls-ca", 0},
-    {"tls_ca", CONFIG_STRING, FIELD(tls_ca), "", 0, 0, NULL,
-     "PEM file of the certificate authorities to trust for https; empty: the system's", 0},
-    {"node_token_file", CONFIG_STRING, FIELD(node_token_file), "", 0, 0, NULL,
-     "file (mode 0600) with the bearer token to send to members; empty: none", 0},
+    TLS_CA_FIELD(struct doctor_settings, tls_ca),
+    NODE_TOKEN_FIELD(struct doctor_settings, node_token_file),
 };
 
 static const struct config_program program = {

@@ -10,6 +10,7 @@
 #include "cli/dsn.h"
 #include "common/access/access.h"
 #include "common/config/config.h"
+#include "common/config/fields.h"
 
 struct status_settings {
     char *committee;
@@ -21,8 +22,7 @@ struct status_settings {
 };
 
 static const struct config_field fields[] = {
-    {"committee", CONFIG_STRING, offsetof(struct status_settings, committee), NULL, 0, 0, NULL,
-     "committee.json of the network", 0},
+    COMMITTEE_FIELD(struct status_settings, committee),
     {"json", CONFIG_BOOL, offsetof(struct status_settings, json), "false", 0, 0, NULL,
      "print each node's answer as one JSON object per line", 0},
     {"timeout", CONFIG_DURATION, offsetof(struct status_settings, timeout), "2s", 1000, 60000000,

@@ -11,6 +11,7 @@
 #include "cli/kernel/kernel_warn.h"
 #include "cli/output.h"
 #include "common/config/config.h"
+#include "common/config/fields.h"
 #include "common/directory.h"
 #include "common/file.h"
 #include "rollup-kernel/host/host.h"
@@ -51,8 +52,7 @@ static const char *const applications[] = {"log", "counter", "own", NULL}; /* fr
 static const struct config_field pack_fields[] = {
     {"kernel", CONFIG_STRING, offsetof(struct pack_settings, kernel), "", 0, 0, NULL,
      "unpacked kernel.wasm; empty: the one installed or built with this program", 0},
-    {"committee", CONFIG_STRING, offsetof(struct pack_settings, committee), NULL, 0, 0, NULL,
-     "committee.json of the network", 0},
+    COMMITTEE_FIELD(struct pack_settings, committee),
     {"namespace", CONFIG_U32, offsetof(struct pack_settings, namespace), "0", 0, NAMESPACES_MAX - 1,
      NULL, "namespace whose transactions the rollup applies; the committee must have added it", 0},
     {"output", CONFIG_STRING, offsetof(struct pack_settings, output), NULL, 0, 0, NULL,

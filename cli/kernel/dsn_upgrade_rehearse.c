@@ -9,6 +9,7 @@
 #include "cli/kernel/migration_status.h"
 #include "cli/kernel/table_changes.h"
 #include "common/access/access.h"
+#include "common/config/fields.h"
 #include "common/format/upgrade_records.h"
 #include "sequencer/rollup/rollup.h"
 
@@ -27,8 +28,7 @@ static const struct config_field fields[] = {
     {"kernel", CONFIG_STRING, FIELD(kernel), NULL, 0, 0, NULL, "the new kernel.wasm", 0},
     {"rollup_node_url", CONFIG_STRING, FIELD(rollup_node_url), "http://127.0.0.1:8932", 0, 0, NULL,
      "rollup node that allows the routes subkeys and values", 0},
-    {"tls_ca", CONFIG_STRING, FIELD(tls_ca), "", 0, 0, NULL,
-     "PEM file of the certificate authorities to trust for https; empty: the system's", 0},
+    TLS_CA_FIELD(struct flags, tls_ca),
     {"allow_fewer_rows", CONFIG_LIST, FIELD(allow_fewer_rows), "", 0, 0, NULL,
      "tables that the migration renames, or deletes rows from; " TABLE_CHANGES_ANY ": any", 0},
 };

@@ -5,6 +5,7 @@
 #include "cli/dsn.h"
 #include "cli/rollup/audit.h"
 #include "common/access/access.h"
+#include "common/config/fields.h"
 
 #define EXIT_UNCHECKED 3
 
@@ -24,12 +25,14 @@ static const struct config_field fields[] = {
      "installer.wasm that you made yourself with the originator's build of DSN; empty: only this "
      "build's installer passes",
      0},
-    {"committee", CONFIG_STRING, FIELD(committee), "", 0, 0, NULL,
-     "committee.json of the network that you expect; empty: the committee is only shown", 0},
+    COMMITTEE_FIELD_WITH(
+        struct audit_settings,
+        committee,
+        "",
+        "committee.json of the network that you expect; empty: the committee is only shown"),
     {"rollup_node_url", CONFIG_STRING, FIELD(rollup_node_url), "", 0, 0, NULL,
      "rollup node that you trust, in archive mode; empty: the rollup's state is not checked", 0},
-    {"prefix", CONFIG_STRING, FIELD(prefix), "", 0, 0, NULL,
-     "storage prefix of a custom kernel that links libdsn_kernel.a", 0},
+    PREFIX_FIELD(struct audit_settings, prefix),
     {"min_notice", CONFIG_DURATION, FIELD(min_notice), "3d", 0, 0, NULL,
      "shortest notice of a new kernel that you accept", 0},
     {"scan_levels", CONFIG_U32, FIELD(scan_levels), "2000", 0, 0, NULL,

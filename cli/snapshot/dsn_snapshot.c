@@ -18,6 +18,7 @@
 #include "cli/snapshot/saved.h"
 #include "clients/grpc/members/members.h"
 #include "common/clock.h"
+#include "common/config/fields.h"
 #include "common/directory.h"
 #include "common/http/http.h"
 #include "observer/archive/archive.h"
@@ -53,8 +54,7 @@ struct settings {
 static const struct config_field export_fields[] = {
     {"endpoint", CONFIG_LIST, FIELD(endpoint), "http://127.0.0.1:64011", 0, 0, NULL,
      "export ports of members or observers, in failover order", 'e'},
-    {"committee", CONFIG_STRING, FIELD(committee), NULL, 0, 0, NULL,
-     "committee.json of the network", 0},
+    COMMITTEE_FIELD(struct settings, committee),
     NAMESPACE_FIELD(struct settings),
     {"from_id", CONFIG_U64, FIELD(from_id), "0", 0, 0, NULL, "start after this pre-block", 'f'},
     {"to_id", CONFIG_U64, FIELD(to_id), "0", 0, 0, NULL,
@@ -66,8 +66,7 @@ static const struct config_field export_fields[] = {
 };
 
 static const struct config_field import_fields[] = {
-    {"committee", CONFIG_STRING, FIELD(committee), NULL, 0, 0, NULL,
-     "committee.json of the network", 0},
+    COMMITTEE_FIELD(struct settings, committee),
     NAMESPACE_FIELD(struct settings),
     {"data_dir", CONFIG_STRING, FIELD(data_dir), NULL, 0, 0, NULL,
      "archive directory of a stopped observer; created if missing", 0},

@@ -11,6 +11,7 @@
 #include "cli/snapshot/archive_copy.h"
 #include "cli/snapshot/staging.h"
 #include "common/clock.h"
+#include "common/config/fields.h"
 #include "common/log.h"
 
 struct settings {
@@ -31,8 +32,7 @@ struct settings {
 static const struct config_field fields[] = {
     {"endpoint", CONFIG_LIST, FIELD(endpoint), NULL, 0, 0, NULL,
      "export ports of other observers, or of their load balancer, in failover order", 'e'},
-    {"committee", CONFIG_STRING, FIELD(committee), NULL, 0, 0, NULL,
-     "committee.json of the network", 0},
+    COMMITTEE_FIELD(struct settings, committee),
     NAMESPACE_FIELD(struct settings),
     {"data_dir", CONFIG_STRING, FIELD(data_dir), NULL, 0, 0, NULL,
      "archive directory to create; an existing archive is left as it is", 0},

@@ -12,6 +12,7 @@
 #include "cli/dsn.h"
 #include "cli/verify/evidence_file.h"
 #include "common/config/config.h"
+#include "common/config/fields.h"
 #include "proto/proto.h"
 
 #define OBSERVER_TIMEOUT_US 30000000u
@@ -25,8 +26,7 @@ struct proof_settings {
 };
 
 static const struct config_field fields[] = {
-    {"committee", CONFIG_STRING, offsetof(struct proof_settings, committee), NULL, 0, 0, NULL,
-     "committee.json of the network", 0},
+    COMMITTEE_FIELD(struct proof_settings, committee),
     {"namespace", CONFIG_U32, offsetof(struct proof_settings, namespace), "0", 0,
      NAMESPACES_MAX - 1, NULL, "namespace that the proof must belong to", 0},
     {"strict", CONFIG_BOOL, offsetof(struct proof_settings, strict), "false", 0, 0, NULL,
@@ -40,8 +40,7 @@ static const struct config_field fields[] = {
      0},
     {"observer_url", CONFIG_STRING, offsetof(struct proof_settings, observer.url), "", 0, 0, NULL,
      "observer to ask for the headers that link the proof to the handover of its epoch", 0},
-    {"tls_ca", CONFIG_STRING, offsetof(struct proof_settings, observer.tls_ca), "", 0, 0, NULL,
-     "PEM certificates to trust for https; empty: the system's", 0},
+    TLS_CA_FIELD(struct proof_settings, observer.tls_ca),
     {"token_file", CONFIG_STRING, offsetof(struct proof_settings, observer.token_file), "", 0, 0,
      NULL, "file with a bearer token for the observer", 0},
 };

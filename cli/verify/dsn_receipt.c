@@ -7,6 +7,7 @@
 #include "cli/dsn.h"
 #include "cli/verify/evidence_file.h"
 #include "common/config/config.h"
+#include "common/config/fields.h"
 #include "proto/proto.h"
 
 struct receipt_settings {
@@ -16,8 +17,7 @@ struct receipt_settings {
 };
 
 static const struct config_field fields[] = {
-    {"committee", CONFIG_STRING, offsetof(struct receipt_settings, committee), NULL, 0, 0, NULL,
-     "committee.json of the network", 0},
+    COMMITTEE_FIELD(struct receipt_settings, committee),
     {"namespace", CONFIG_U32, offsetof(struct receipt_settings, namespace), "0", 0,
      NAMESPACES_MAX - 1, NULL, "namespace that the receipts must belong to", 0},
     {"proof", CONFIG_STRING, offsetof(struct receipt_settings, proof), "", 0, 0, NULL,

@@ -4,6 +4,7 @@
 #include "cli/dsn.h"
 #include "cli/snapshot/saved.h"
 #include "common/config/config.h"
+#include "common/config/fields.h"
 #include "proto/proto.h"
 
 struct verify_settings {
@@ -14,8 +15,7 @@ struct verify_settings {
 };
 
 static const struct config_field fields[] = {
-    {"committee", CONFIG_STRING, offsetof(struct verify_settings, committee), NULL, 0, 0, NULL,
-     "committee.json of the network", 0},
+    COMMITTEE_FIELD(struct verify_settings, committee),
     {"namespace", CONFIG_U32, offsetof(struct verify_settings, namespace), "0", 0,
      NAMESPACES_MAX - 1, NULL, "namespace that the stream must belong to", 0},
     {"require_certificate", CONFIG_BOOL, offsetof(struct verify_settings, require_certificate),

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 
 #include "common/config/config.h"
+#include "common/config/fields.h"
 #include "common/file.h"
 #include "common/format/format.h"
 #include "common/http/http.h"
@@ -19,8 +20,11 @@ static const char *const precheck_choices[] = {"auto", "always", "never", NULL};
 static const char *const level_choices[] = {"accepted", "certified", "committed", NULL};
 
 static const struct config_field fields[] = {
-    {"committee", CONFIG_STRING, FIELD(committee), NULL, 0, 0, NULL,
-     "committee.json of the network's first epoch, also after the committee has changed", 0},
+    COMMITTEE_FIELD_WITH(
+        struct settings,
+        committee,
+        NULL,
+        "committee.json of the network's first epoch, also after the committee has changed"),
     {"member", CONFIG_STRING, FIELD(member), "", 0, 0, NULL,
      "member.json of a new member or machine; the node waits until the committee admits it", 0},
     {"id", CONFIG_U32, FIELD(id), "0", 0, AUTHORITIES_MAX, NULL,
@@ -137,12 +141,8 @@ static const struct config_field fields[] = {
      0},
     {"tls_certificate", CONFIG_STRING, FIELD(tls_certificate), "", 0, 0, NULL,
      "PEM certificate chain that enables TLS on the gRPC and HTTP ports; reloaded on SIGHUP", 0},
-    {"tls_key", CONFIG_STRING, FIELD(tls_key), "", 0, 0, NULL,
-     "PEM private key (mode 0600) for --tls-certificate; reloaded on SIGHUP", 0},
-    {"token_file", CONFIG_STRING, FIELD(token_file), "", 0, 0, NULL,
-     "file (mode 0600) of the bearer tokens to accept, one per line: NAME TOKEN "
-     "read|submit|admin...; reloaded on SIGHUP",
-     0},
+    TLS_KEY_FIELD(struct settings, tls_key),
+    ACCEPTED_TOKENS_FIELD(struct settings, token_file),
     {"allow_file", CONFIG_STRING, FIELD(allow_file), "", 0, 0, NULL,
      "file of allowed submitters, one per line: NAME KEY [transactions=N] [bytes=N]; each "
      "transaction then needs an envelope signed by one of them; reloaded on SIGHUP",

@@ -6,6 +6,7 @@
 
 #include "common/access/access.h"
 #include "common/config/config.h"
+#include "common/config/fields.h"
 #include "common/file.h"
 #include "common/http/http.h"
 #include "common/log.h"
@@ -41,16 +42,18 @@ static const struct config_field fields[] = {
      "rollup node to supply; pages are kept until it has finalized them; empty: none, for a "
      "member's own feeder",
      0},
-    {"prefix", CONFIG_STRING, FIELD(prefix), "", 0, 0, NULL,
-     "storage prefix of a custom kernel that links libdsn_kernel.a", 0},
+    PREFIX_FIELD(struct settings, prefix),
     {"primary_node_url", CONFIG_LIST, FIELD(primary_node_url), "http://127.0.0.1:64011", 0, 0, NULL,
      "export ports of members, in failover order", 0},
     {"peer_url", CONFIG_LIST, FIELD(peer_url), "", 0, 0, NULL,
      "other feeders, asked in turn for pages that are not known here", 0},
     {"ipfs_gateway", CONFIG_LIST, FIELD(ipfs_gateway), "", 0, 0, NULL,
      "URLs of at most 16 IPFS gateways, asked in turn for pages that are not on disk", 0},
-    {"committee", CONFIG_STRING, FIELD(committee), "", 0, 0, NULL,
-     "committee.json of the network; required, unless all pages come from --ipfs-gateway", 0},
+    COMMITTEE_FIELD_WITH(
+        struct settings,
+        committee,
+        "",
+        "committee.json of the network; required, unless all pages come from --ipfs-gateway"),
     NAMESPACE_FIELD(struct settings),
     {"pages_dir", CONFIG_STRING, FIELD(pages_dir), "", 0, 0, NULL,
      "directory that the rollup node reveals from: DATA/wasm_2_0_0 of octez-smart-rollup-node, "
