@@ -479,6 +479,8 @@ export interface Info {
   call_versions?: number[];
   fees: { call: string; byte: string; million_steps: string };
   surcharges?: Record<Scheme | "refund", string>;
+  /** How to show fees, and these `fields` of events. Null or absent if the application names no unit. */
+  unit?: { name: string; decimals: number; fields: string[] } | null;
   /** Null or absent if the server does not know. */
   announcements?: Announcement[] | null;
   halt?: Halt | null;

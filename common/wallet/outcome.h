@@ -8,6 +8,7 @@
  *                            OUTCOME_MODE_RECORD may add the highest version of records that the sequencer reads, u8; default 1
  *   OUTCOME_FEATURES_PATH    version u8 | flags u8 | schemes u8 | struct dsn_fees       a kernel without outcomes writes none
  *   OUTCOME_SURCHARGES_PATH  struct dsn_surcharges; absent if there are none
+ *   OUTCOME_UNIT_PATH        struct dsn_unit; absent if the application names none
  *   OUTCOME_VERIFIED_PATH/H  empty; the signature of the call whose hash is H, in hex, needs no check
  *   OUTCOME_RECORDS_PATH/N   the N-th record of the run, from 0
  *
@@ -28,6 +29,7 @@
 #define OUTCOME_REQUEST_PATH    "/host"
 #define OUTCOME_FEATURES_PATH   "/host/features"
 #define OUTCOME_SURCHARGES_PATH "/host/surcharges"
+#define OUTCOME_UNIT_PATH       "/host/unit"
 #define OUTCOME_VERIFIED_PATH   "/host/verified"
 #define OUTCOME_RECORDS_PATH    "/state/outcomes"
 
@@ -61,6 +63,16 @@ struct dsn_surcharges {
     uint64_t refund;
 };
 
+/* How pages show the application's fees and amounts. It changes no number. A text ends at a zero, or with its array. */
+struct dsn_unit {
+    char name[16];    /* "tez" */
+    uint8_t decimals; /* with 6, the number 1,500,000 is shown as 1.5 */
+
+    /* The names of the events' fields that count this unit, with spaces between them: "amount fee". An `amount` beside a field
+     * `token` counts that token instead. */
+    char fields[111];
+};
+
 #define OUTCOME_HAS_ADMISSION 1u /* OUTCOME_MODE_ADMIT can refuse something */
 #define OUTCOME_HAS_TIMERS    2u /* the kernel runs timers, and knows a wake-up (timers.h) */
 
@@ -78,6 +90,7 @@ struct outcome_features {
         schemes; /* bit N for each accepted enum wallet_scheme N; 0: the application takes no calls */
     struct dsn_fees fees;
     struct dsn_surcharges surcharges; /* not in the encoding, which earlier sequencers must read */
+    struct dsn_unit unit;             /* nor is this; without a name, there is none */
 };
 
 enum outcome_kind {

@@ -32,7 +32,7 @@
 use dsn::outcome::{emit, fail, require, Event};
 use dsn::timer::{self, Timer};
 use dsn::token::{mul_div, Rounding, Token};
-use dsn::wallet::{fees_total, Address, Application, Call, Fees, Surcharges, Words};
+use dsn::wallet::{fees_total, Address, Application, Call, Fees, Surcharges, Unit, Words};
 use dsn::{state, Context};
 
 const DECIMALS: u32 = 6;
@@ -357,6 +357,7 @@ impl Application for Exchange {
     const SURCHARGES: Option<&'static Surcharges> =
         Some(&Surcharges { tz1: 0, tz2: 3, tz3: 82, ethereum: 5, refund: EXECUTION_COST });
     const TIMER: Option<fn(&Timer, &Context)> = Some(expire);
+    const UNIT: Option<&'static Unit> = Some(&Unit::new("tez", DECIMALS as u8, "amount fee price cost"));
     const HAS_EXIT: bool = true;
 
     fn init(parameters: &[u8]) {

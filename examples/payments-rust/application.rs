@@ -15,7 +15,7 @@
 
 use dsn::outcome::{emit, fail, require, Event};
 use dsn::token::{self, Token};
-use dsn::wallet::{fees_total, require_decimal, Address, Application, Call, Fees, Surcharges, Words};
+use dsn::wallet::{fees_total, require_decimal, Address, Application, Call, Fees, Surcharges, Unit, Words};
 use dsn::{state, Context};
 
 const DECIMALS: u32 = 6;
@@ -211,6 +211,7 @@ impl Application for Payments {
     const FEES: Option<&'static Fees> = Some(&Fees { call: 20, byte: 1, million_steps: 10 });
     const SURCHARGES: Option<&'static Surcharges> =
         Some(&Surcharges { tz1: 0, tz2: 3, tz3: 82, ethereum: 5, refund: EXECUTION_COST });
+    const UNIT: Option<&'static Unit> = Some(&Unit::new("tez", DECIMALS as u8, "amount fee"));
     const HAS_EXIT: bool = true;
 
     fn init(parameters: &[u8]) {

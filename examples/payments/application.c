@@ -318,6 +318,8 @@ static const struct dsn_surcharges surcharges = {
     .refund = EXECUTION_COST,
 };
 
+static const struct dsn_unit in_tez = {.name = "tez", .decimals = DECIMALS, .fields = "amount fee"};
+
 const struct application application = {
     .init = init,
     .deposit = deposit,
@@ -329,4 +331,5 @@ const struct application application = {
     .tables = TABLES(&balances, &holdings),
     .accounts = &balances,
     .has_exit = true,
+    .unit = &in_tez,
 };

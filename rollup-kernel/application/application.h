@@ -47,6 +47,7 @@ struct dsn_migration;
 struct dsn_surcharges;
 struct dsn_table;
 struct dsn_timer;
+struct dsn_unit;
 
 /* What is NULL is not called. */
 struct application {
@@ -103,6 +104,9 @@ struct application {
     /* `call` takes an exit: an action that begins with "withdraw all" (docs/build/calls.md#exits). An exit leaves nothing for a fee,
      * so the kernel charges none if it is forced or succeeds. `call` must therefore charge an exit that is not forced, or fail it. */
     bool has_exit;
+
+    /* The unit of fees and of amounts in events (docs/build/calls.md#units). NULL: pages show plain numbers. */
+    const struct dsn_unit *unit;
 };
 
 /* The one that a kernel is built for (application.mk). */

@@ -81,6 +81,9 @@ pub trait Application {
     /// After an upgrade, converts a state whose layout is older. See [`migration`].
     const MIGRATE: Option<fn(&mut migration::Migration) -> bool> = None;
 
+    /// The unit of amounts in events. None: pages show plain numbers.
+    const UNIT: Option<&'static wallet::Unit> = None;
+
     /// At the beginning of a run, without the state: the bytes that the kernel was packed with.
     fn init(_parameters: &[u8]) {}
 
@@ -261,6 +264,7 @@ pub struct Functions {
     layout: u32,
     migrate: Option<unsafe extern "C" fn(*mut migration::Migration) -> bool>,
     has_exit: bool,
+    unit: Option<&'static wallet::Unit>,
 }
 
 /// In Rust 1.63, a `const fn` cannot mention a type with `&mut`.
@@ -290,6 +294,7 @@ impl Functions {
             layout: T::LAYOUT,
             migrate: if Migrates::<T>::YES { Some(migrate::<T>) } else { None },
             has_exit: false,
+            unit: T::UNIT,
         }
     }
 

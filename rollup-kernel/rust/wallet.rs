@@ -131,6 +131,35 @@ pub struct Surcharges {
     pub refund: u64,
 }
 
+/// How pages show the application's fees and amounts. It changes no number.
+#[doc(alias = "dsn_unit")]
+#[repr(C)]
+pub struct Unit {
+    name: [u8; 16],
+    decimals: u8,
+    fields: [u8; 111],
+}
+
+impl Unit {
+    /// `Unit::new("tez", 6, "amount fee")` shows 1,500,000 as 1.5 tez, in fees and in the events' fields `amount` and `fee`. An
+    /// `amount` beside a field `token` counts that token instead.
+    pub const fn new(name: &str, decimals: u8, fields: &str) -> Unit {
+        assert!(!name.is_empty() && name.len() <= 16, "the name of a unit has 1 to 16 bytes");
+        assert!(fields.len() <= 111, "the fields of a unit have at most 111 bytes");
+        Unit { name: padded(name), decimals, fields: padded(fields) }
+    }
+}
+
+const fn padded<const N: usize>(text: &str) -> [u8; N] {
+    let mut bytes = [0; N];
+    let mut i = 0;
+    while i < text.len() {
+        bytes[i] = text.as_bytes()[i];
+        i += 1;
+    }
+    bytes
+}
+
 /// The sum of all fees that were charged before this transaction, modulo 2^64.
 #[doc(alias = "dsn_fees_total")]
 pub fn fees_total() -> u64 {
@@ -144,6 +173,9 @@ pub trait Application {
 
     /// They count only with `FEES`.
     const SURCHARGES: Option<&'static Surcharges> = None;
+
+    /// The unit of fees and of amounts in events. None: pages show plain numbers.
+    const UNIT: Option<&'static Unit> = None;
 
     /// `call` takes an exit: an action that begins with `withdraw all`. An exit leaves nothing for a fee, so the kernel charges none
     /// if it is forced or succeeds. `call` must therefore charge an exit that is not forced, or fail it.
@@ -228,6 +260,7 @@ impl<T: Application> crate::Application for Shared<T> {
     const TIMER: Option<fn(&Timer, &Context)> = T::TIMER;
     const LAYOUT: u32 = T::LAYOUT;
     const MIGRATE: Option<fn(&mut Migration) -> bool> = T::MIGRATE;
+    const UNIT: Option<&'static Unit> = T::UNIT;
 
     fn init(parameters: &[u8]) {
         T::init(parameters)

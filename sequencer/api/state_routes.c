@@ -203,6 +203,25 @@ static json_t *surcharges_json(const struct outcome_features *features)
     return json;
 }
 
+static json_t *unit_json(const struct outcome_features *features)
+{
+    if (features == NULL || features->unit.name[0] == '\0') return json_null();
+    const struct dsn_unit *unit = &features->unit;
+    const struct bytes name = {(const uint8_t *)unit->name, strnlen(unit->name, sizeof unit->name)};
+    const uint8_t *words = (const uint8_t *)unit->fields;
+    const size_t len = strnlen(unit->fields, sizeof unit->fields);
+    json_t *fields = json_array();
+
+    for (size_t start = 0, end = 0; end <= len; end++) {
+        if (end < len && words[end] != ' ') continue;
+        if (end > start)
+            json_array_append_new(fields, json_text((struct bytes){words + start, end - start}));
+        start = end + 1;
+    }
+    return json_pack("{s:o, s:i, s:o}", "name", json_text(name), "decimals", unit->decimals,
+                     "fields", fields);
+}
+
 static json_t *call_versions_json(const struct outcome_features *features)
 {
     json_t *json = json_array();
@@ -243,6 +262,7 @@ void api_get_rollup(void *context, struct http_request *request)
         "million_steps", json_amount(fees.million_steps), "surcharges", surcharges_json(features),
         "announcements", announcements_json(&status), "bridge", bridge_json(api, view, &status));
     json_object_set_new(answer, "call_versions", call_versions_json(features));
+    json_object_set_new(answer, "unit", unit_json(features));
     json_object_set_new(answer, "halt", halt_json(&status.halt));
     if (is_wrapped) {
         json_object_set_new(answer, "wrapped", json_true());

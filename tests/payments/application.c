@@ -22,6 +22,7 @@ struct example {
     const struct dsn_table *const *tables;
     const struct dsn_table *accounts;
     bool has_exit;
+    const struct dsn_unit *unit;
 };
 
 #define application example

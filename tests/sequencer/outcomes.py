@@ -38,7 +38,8 @@ def payments(user: User) -> Json:
     step("a deposit, payments, an overdraft and a withdrawal")
     expect(user.rollup, outcomes=True, complete_from=1, wallets=["tz1"],
            fees={"call": "20", "byte": "1", "million_steps": "10"},
-           surcharges={"tz1": "0", "tz2": "3", "tz3": "82", "ethereum": "5", "refund": "50000"})
+           surcharges={"tz1": "0", "tz2": "3", "tz3": "82", "ethereum": "5", "refund": "50000"},
+           unit={"name": "tez", "decimals": 6, "fields": ["amount", "fee"]})
     user.deposit(ALICE, 10)
     deposit = user.outcome("item-1")
     expect(deposit, kind="deposit", status="applied",
