@@ -9,7 +9,7 @@
 
 /* ---- octez_forward.c ------------------------------------------------------------------------- */
 
-/* Before each handler: the rollup is wrapped, and the path is plain. False with the reply made. */
+/* Before each handler: the route is served for this rollup, and the path is plain. False with the reply made. */
 bool octez_may_serve(const struct http_api *api, struct http_request *request);
 
 /* Replies with the rollup node's answer to `target`. Unless it is NULL, `amend` makes a new answer of a successful one. */

@@ -15,11 +15,21 @@ struct asked {
     octez_amend *amend;
 };
 
+/* The explorer asks this of any rollup, to follow a withdrawal. Octez checks out a state for each level that it lists, so the
+ * request must name one. */
+static bool asks_for_one_outbox(const struct http_request *request)
+{
+    const char *level = http_query_flag(request, "outbox_level");
+
+    return strcmp(request->path, "/local/outbox/pending") == 0 && level != NULL && level[0] != '\0';
+}
+
 bool octez_may_serve(const struct http_api *api, struct http_request *request)
 {
     const struct rollup_state *head = sequencer_state(api->sequencer);
 
-    if (sequencer_is_wrapped(api->sequencer)) return served_check_path(request);
+    if (sequencer_is_wrapped(api->sequencer) || asks_for_one_outbox(request))
+        return served_check_path(request);
     if (head == NULL || !head->installed)
         http_fail(request, 503, "no_state", "the rollup's kernel is not known yet");
     else
