@@ -4,6 +4,7 @@
  *   #/outcome/ID                        #/outcomes[?kind=&after=]        #/bridge[?before=]
  *   #/token/TOKEN[?after=]              #/state[?path=&after=]           #/table/NAME[?prefix=&start=&order=&final=&cursor=] */
 
+import {copyButton} from './copy.js';
 import {make, whole} from './text.js';
 
 export const HASH = /^[0-9a-f]{64}$/;
@@ -44,15 +45,31 @@ export const shorten = text => text.length > 16 ? `${text.slice(0, 8)}…${text.
 export const preblockLink = index => index > 0 ? link('preblock/' + index, whole(index)) : 'before the first';
 
 /**
+ * A link to a hash, an address or a token. In full it has a button that copies it. Shortened, it has the whole as its title.
+ * @param {string} view
+ * @param {string} id
+ * @returns {HTMLElement}
+ */
+export const idLink = (view, id, isShort = false) => isShort ?
+  Object.assign(link(`${view}/${id}`, id.split(':').map(shorten).join(':'), 'mono'), {title: id}) :
+  make('span', {}, link(`${view}/${id}`, id, 'mono'), copyButton(id));
+
+/**
  * A link if the text is a token.
  * @param {string} text
  */
-export const tokenLink = (text, isShort = false) =>
-  TOKEN.test(text) ? link('token/' + text, isShort ? text.split(':').map(shorten).join(':') : text, 'mono') : make('bdi', {textContent: text});
+export const tokenLink = (text, isShort = false) => TOKEN.test(text) ? idLink('token', text, isShort) : make('bdi', {textContent: text});
 
 /**
  * A link if the text is an address. An application can put any text here.
  * @param {string} text
  */
-export const accountLink = (text, isShort = false) =>
-  ACCOUNT.test(text) ? link('account/' + text, isShort ? shorten(text) : text, 'mono') : make('bdi', {textContent: text});
+export const accountLink = (text, isShort = false) => ACCOUNT.test(text) ? idLink('account', text, isShort) : make('bdi', {textContent: text});
+
+/**
+ * A call's action, in which each address and token is a link.
+ * @param {string} action
+ * @returns {HTMLElement}
+ */
+export const actionText = (action, isShort = false) => make('bdi', {}, ...action.split(/( )/).map(word =>
+  ACCOUNT.test(word) ? accountLink(word, isShort) : TOKEN.test(word) ? tokenLink(word, isShort) : word));

@@ -1,15 +1,18 @@
 /* Outcomes as a verdict, in detail and in a table. Only the status `applied` may look like a success. */
 
-import {ACCOUNT, TOKEN, accountLink, link, preblockLink, shorten, tokenLink, withQuery} from './links.js';
+import {ACCOUNT, TOKEN, accountLink, actionText, idLink, link, preblockLink, shorten, tokenLink, withQuery} from './links.js';
 import {fields, funds, note, section, table, untrusted} from './parts.js';
 import {brief, make, whole} from './text.js';
 import {learnTimes, timeOf} from './times.js';
+import {countsUnit, inUnit} from './units.js';
+import {learnWithdrawals, withdrawalState} from './withdrawals.js';
 
 /** @typedef {import('./rollup.js').Outcome} Outcome */
 /** @typedef {Outcome['events'][0]} Event */
 /** @typedef {import('./parts.js').Part} Part */
 
-const EFFECTS_SHOWN = 4;           // in one row
+const EFFECTS_SHOWN = 12;          // in one row
+const ACTION_SHOWN = 200;          // characters in one row
 
 export const KINDS = {transaction: 'Transaction', forced: 'Forced transaction', deposit: 'Deposit', end_block: 'End of a block',
   timer: 'Timer'};
@@ -52,7 +55,7 @@ export const reasonOf = ({reason, cause}) => reason || (cause === 'none' ? '' : 
 export const statusOf = ({status}) => make('b', {className: 'status ' + STATUSES[status].tone, textContent: STATUSES[status].word});
 
 /** @type {(outcome: Outcome) => Part[]} */
-export const result = outcome => [statusOf(outcome), ' ', untrusted(reasonOf(outcome))];
+export const result = outcome => [statusOf(outcome), ' ', Object.assign(untrusted(reasonOf(outcome)), {title: reasonOf(outcome)})];
 
 /**
  * Takes the place of a verdict.
@@ -71,31 +74,41 @@ export function verdict(outcome) {
 }
 
 /** @type {(transfer: {amount: string, token: ?string, to: string}, isShort?: boolean) => Part[]} */
-const payout = (transfer, isShort = false) => [...funds(transfer, isShort), ' to ', accountLink(transfer.to, isShort)];
+export const payout = (transfer, isShort = false) => [...funds(transfer, isShort), ' to ', accountLink(transfer.to, isShort)];
+
+/** @type {(outcome: Outcome, withdrawal: Outcome['withdrawals'][0], isShort?: boolean) => Part[]} */
+const payoutWithState = (outcome, withdrawal, isShort) => [...payout(withdrawal, isShort), ' ', withdrawalState(outcome, withdrawal.id)];
+
+/** @param {Outcome[]} outcomes */
+const withdrawalsOf = outcomes => outcomes.flatMap(outcome => outcome.withdrawals.map(withdrawal => ({outcome, withdrawal})));
 
 /**
  * The sections below a verdict.
  * @param {Outcome} outcome
- * @returns {Part[]}
+ * @param {string} [followed] the withdrawal that the view is about
+ * @returns {Promise<Part[]>}
  */
-export function details(outcome) {
+export async function details(outcome, followed) {
+  await learnWithdrawals(withdrawalsOf([outcome]).sort((a, b) => Number(b.withdrawal.id === followed) - Number(a.withdrawal.id === followed)));
   const {sender, action, deposit, item, hash, events, debug, withdrawals, timer} = outcome;
   const event = (/** @type {Event} */ {name, fields: values}) => make('li', {}, make('h3', {}, untrusted(name)),
-    fields(Object.entries(values).map(([field, value]) => [untrusted(field), TOKEN.test(value) ? tokenLink(value) : accountLink(value)])));
+    fields(Object.entries(values).map(([field, value]) => [untrusted(field),
+      countsUnit(field, values) ? inUnit(value) : TOKEN.test(value) ? tokenLink(value) : accountLink(value)])));
   return [
     fields([
-      ['Action', action && untrusted(action)],
+      ['Action', action && actionText(action)],
       ['Sender', sender && accountLink(sender)],
       ['Deposit', deposit && payout({...deposit, to: deposit.receiver})],
       ['Timer', timer ? `${timer.id}, set for ${new Date(Number(timer.time)).toLocaleString()}` : null],
       ['Bridge item', item === null ? null : link('outcome/' + outcome.id, outcome.id)],
-      ['Hash', item !== null && hash ? link('tx/' + hash, hash, 'mono') : null],
+      ['Hash', item !== null && hash ? idLink('tx', hash) : null],
       ['Pre-block', [preblockLink(outcome.preblock), outcome.position === null ? '' : `, position ${whole(outcome.position)}`]],
-      ['Fee', deposit || timer ? null : BigInt(outcome.fee).toLocaleString('en') + ' in the application’s unit'],
+      ['Fee', deposit || timer ? null : inUnit(outcome.fee)],
       ['Steps', whole(outcome.steps)],
     ]),
     events.length ? section('Events', make('ol', {id: 'events'}, ...events.map(event))) : '',
-    withdrawals.length ? section('Withdrawals', fields(withdrawals.map(one => [link('outcome/' + one.id, one.id), payout(one)]))) : '',
+    withdrawals.length ? section('Withdrawals',
+      fields(withdrawals.map(one => [link('outcome/' + one.id, one.id), payoutWithState(outcome, one)]))) : '',
     debug.length ? section('Debug lines', make('ol', {id: 'debug', className: 'mono'},
       ...debug.map(line => make('li', {}, untrusted(line))))) : '',
     outcome.truncated ? note('Some events, debug lines or withdrawals did not fit into this outcome.') : '',
@@ -129,14 +142,15 @@ function eventLine({name, fields: values}, subject) {
   const show = value => isSubject(value, subject) ? (TOKEN.test(value) ? 'this token' : 'this account') :
     TOKEN.test(value) ? tokenLink(value, true) : ACCOUNT.test(value) ? accountLink(value, true) : untrusted(brief(value));
   return [make('b', {}, untrusted(name)), ...Object.entries(values).flatMap(([field, value], i) =>
-    [i ? ', ' : ' ', make('span', {className: 'soft'}, untrusted(field)), ' ', show(value)])];
+    [i ? ', ' : ' ', make('span', {className: 'soft'}, untrusted(field)), ' ', countsUnit(field, values) ? inUnit(value) : show(value)])];
 }
 
 /** @type {(outcome: Outcome) => Part[]} */
 function title({kind, action, deposit}) {
   if (deposit) return ['Deposit of ', ...payout({...deposit, to: deposit.receiver}, true)];
   if (!action) return [KINDS[kind]];
-  return [kind === 'forced' ? 'Forced: ' : '', untrusted(action.length > 120 ? action.slice(0, 119) + '…' : action)];
+  return [kind === 'forced' ? 'Forced: ' : '',
+    actionText(action.length > ACTION_SHOWN ? action.slice(0, ACTION_SHOWN - 1) + '…' : action, true)];
 }
 
 /**
@@ -156,11 +170,13 @@ export function summary(outcome) {
  * @param {string} [subject]
  * @returns {Part[][]}
  */
-function effects({sender, events, withdrawals}, subject) {
+function effects(outcome, subject) {
+  const {sender, events, withdrawals} = outcome;
   /** @param {(?string)[]} values */
   const concerns = values => !subject || [sender, ...values].some(value => isSubject(value, subject));
   return [...events.filter(event => concerns(Object.values(event.fields))).map(event => eventLine(event, subject)),
-    ...withdrawals.filter(({to, token}) => concerns([to, token])).map(one => [link('outcome/' + one.id, one.id), ': ', ...payout(one, true)])];
+    ...withdrawals.filter(({to, token}) => concerns([to, token])).map(one =>
+      [link('outcome/' + one.id, one.id), ': ', ...subject ? payoutWithState(outcome, one, true) : payout(one, true)])];
 }
 
 /**
@@ -174,26 +190,31 @@ function story(outcome, subject) {
   const isOccasion = lines.length > 0 && !outcome.deposit && !isSubject(outcome.sender, subject);
   return [make('p', {className: isOccasion ? 'soft' : ''}, ...title(outcome)),
     ...lines.slice(0, EFFECTS_SHOWN).map(line => make('p', {className: 'effect'}, ...line)),
-    more > 0 ? make('p', {className: 'effect soft', textContent: `and ${whole(more)} more`}) : ''];
+    more > 0 ? make('p', {className: 'effect soft', textContent: `and ${whole(more)} more in `}, outcomeLink(outcome)) : ''];
 }
 
 /**
+ * An account's table has the fees that it paid, so that the table adds up to its balance.
  * @param {Outcome[]} outcomes
  * @param {string} [subject] the page's account or token
  */
 export async function outcomeTable(outcomes, subject) {
-  await learnTimes(outcomes.map(({preblock}) => preblock));
-  return table(['Time', 'Id', 'Outcome', 'Content', 'Sender', 'Pre-block', 'Finality'],
+  const hasFees = ACCOUNT.test(subject ?? '');
+  /** @param {Outcome} outcome */
+  const paid = ({sender, fee}) => hasFees ? [isSubject(sender, subject) ? inUnit(fee) : ''] : [];
+  await Promise.all([learnTimes(outcomes.map(({preblock}) => preblock)), learnWithdrawals(subject ? withdrawalsOf(outcomes) : [])]);
+  return table(['Time', 'Id', 'Outcome', 'Content', ...hasFees ? ['Fee'] : [], 'Sender', 'Pre-block', 'Finality'],
     outcomes.map(outcome => [timeOf(outcome.preblock), outcomeLink(outcome), result(outcome),
-      subject ? story(outcome, subject) : summary(outcome), outcome.sender ? accountLink(outcome.sender, true) : '',
+      subject ? story(outcome, subject) : summary(outcome), ...paid(outcome), outcome.sender ? accountLink(outcome.sender, true) : '',
       preblockLink(outcome.preblock), outcome.finality]));
 }
 
 /** @param {{outcome: Outcome, withdrawal: Outcome['withdrawals'][0]}[]} rows */
 export async function withdrawalTable(rows) {
-  await learnTimes(rows.map(({outcome}) => outcome.preblock));
-  return table(['Time', 'Id', 'Payout', 'Made by', 'Pre-block', 'Finality'],
+  await Promise.all([learnTimes(rows.map(({outcome}) => outcome.preblock)), learnWithdrawals(rows)]);
+  return table(['Time', 'Id', 'State', 'Payout', 'Made by', 'Pre-block', 'Finality'],
     rows.map(({outcome, withdrawal}) => [timeOf(outcome.preblock), link('outcome/' + withdrawal.id, withdrawal.id, 'mono'),
-      payout(withdrawal, true), [outcome.kind === 'deposit' && outcome.status === 'failed' ? 'Refund of ' : '', outcomeLink(outcome)],
+      withdrawalState(outcome, withdrawal.id), payout(withdrawal, true),
+      [outcome.kind === 'deposit' && outcome.status === 'failed' ? 'Refund of ' : '', outcomeLink(outcome)],
       preblockLink(outcome.preblock), outcome.finality]));
 }

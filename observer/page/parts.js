@@ -1,5 +1,6 @@
 /* What the explorer's views are built from. A string always becomes a text node. */
 
+import {copyButton} from './copy.js';
 import {link, tokenLink} from './links.js';
 import {make} from './text.js';
 
@@ -18,7 +19,7 @@ export const section = (title, ...parts) => make('section', {}, make('h2', {text
  * @returns {HTMLElement}
  */
 export const heading = (kind, name) =>
-  make('hgroup', {}, make('h1', {textContent: kind}), name ? make('p', {className: 'mono soft', textContent: name}) : '');
+  make('hgroup', {}, make('h1', {textContent: kind}), name ? make('p', {className: 'mono soft'}, name, copyButton(name)) : '');
 
 /** @type {(...parts: Part[]) => HTMLElement} */
 export const note = (...parts) => make('p', {className: 'soft note'}, ...parts);
@@ -81,11 +82,19 @@ export function choices(paths, chosen) {
   return all;
 }
 
-/** @param {string} mutez in decimal */
-export function tez(mutez) {
-  const fraction = mutez.padStart(6, '0').slice(-6).replace(/0+$/, '');
-  return `${(BigInt(mutez) / 1000000n).toLocaleString('en')}${fraction && '.' + fraction} tez`;
+/**
+ * "1500000" with 6 decimals is "1.5".
+ * @param {string} digits
+ * @param {number} decimals
+ */
+export function decimal(digits, decimals) {
+  const padded = digits.padStart(decimals + 1, '0'), point = padded.length - decimals;
+  const fraction = padded.slice(point).replace(/0+$/, '');
+  return BigInt(padded.slice(0, point)).toLocaleString('en') + (fraction && '.' + fraction);
 }
+
+/** @param {string} mutez in decimal */
+export const tez = mutez => decimal(mutez, 6) + ' tez';
 
 /**
  * An amount of tez, or of a token in its smallest unit.

@@ -1,5 +1,6 @@
 /* The way of one transaction from its client to the rollup, on a logarithmic axis; sending one; its proof. */
 
+import {copy} from './copy.js';
 import {blocks, isPresent, nameOf, net} from './facts.js';
 import {link, withQuery} from './links.js';
 import {ask} from './observer.js';
@@ -100,12 +101,4 @@ export async function copyProof(button, hash, preblock) {
     button.textContent = error.message;
   }
   setTimeout(() => Object.assign(button, {textContent: name, ariaBusy: null}), 2500);
-}
-/* Browsers give the clipboard to pages from this machine or over TLS; the others may copy what is selected. */
-async function copy(text) {
-  if (navigator.clipboard) return navigator.clipboard.writeText(text);
-  const area = document.body.appendChild(make('textarea', {value: text}));
-  area.select();
-  document.execCommand('copy');
-  area.remove();
 }

@@ -72,7 +72,7 @@ function drawAbsences(end) {
     const left = Math.max(0, x(from)), right = Math.min(width, x(to)), hasRoom = right + 110 < width;
     plot.fillRect(left, 4, Math.max(2, right - left), 2);
     plot.textAlign = hasRoom ? 'left' : 'right';
-    plot.fillText(nameOf(a) + ' away', hasRoom ? right + 7 : left - 7, 9);
+    plot.fillText(nameOf(a) + ' offline', hasRoom ? right + 7 : left - 7, 9);
   }
 }
 function drawTimes(end) {

@@ -3,6 +3,7 @@
 import {net} from './facts.js';
 import {withQuery} from './links.js';
 import {ask} from './observer.js';
+import {setUnit} from './units.js';
 
 /**
  * The types are schemas of /openapi.json.
@@ -39,6 +40,7 @@ import {ask} from './observer.js';
  * @property {?number} complete_from
  * @property {string[]} wallets
  * @property {{call: string, byte: string, million_steps: string}} fees
+ * @property {?import('./units.js').Unit} [unit]
  * @property {?{exits_work: boolean}} [halt]
  * @property {?{kind: string, state: string, notice_ends: ?number}[]} [announcements]
  * @property {?{contract: string, items: number, applied: number, locked: string, withdrawals: number,
@@ -66,6 +68,7 @@ export async function askRollup() {
   if (!net.rollup) return {rollup: null, trouble: 'This observer has no contact with a rollup.'};
   try {
     const rollup = await ask('rollup');
+    setUnit(rollup.unit ?? null);
     if (rollup.wrapped) return {rollup, trouble: 'This rollup’s kernel is wrapped, and reports no outcomes. Its results are in its state.'};
     return {rollup, trouble: rollup.outcomes ? '' : 'This rollup’s kernel reports no outcomes.'};
   } catch (error) {

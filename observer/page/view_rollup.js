@@ -1,11 +1,14 @@
 /* The views that come from the sequencer alone: outcomes, an account, a token, the bridge and one of its items. */
 
+import {copyButton} from './copy.js';
 import {ACCOUNT, OUTCOME_ID, TOKEN, link, withQuery} from './links.js';
-import {KINDS, details, outcomeTable, verdict, withdrawalTable} from './outcomes.js';
+import {KINDS, details, outcomeLink, outcomeTable, payout, verdict, withdrawalTable} from './outcomes.js';
 import {buttons, choices, fields, funds, heading, mono, note, section, tez} from './parts.js';
 import {askIfKnown, askOutcomes, askRollup} from './rollup.js';
 import {balances} from './rows.js';
 import {make, whole} from './text.js';
+import {hasUnit, inUnit} from './units.js';
+import {withdrawalVerdict} from './withdrawals.js';
 
 /** @typedef {import('./rollup.js').Outcome} Outcome */
 /** @typedef {import('./rollup.js').Rollup} Rollup */
@@ -14,7 +17,8 @@ import {make, whole} from './text.js';
 
 const PAGE = 25, EXCERPT = 8;
 const TOKENS_LISTED = 32;           // by /v1/rollup, at most
-const PAYOUT = 'L1 pays a withdrawal after the rollup’s commitment is cemented. This page does not follow that step.';
+const PAYOUT = 'A withdrawal is pending until L1 has cemented the rollup’s state. It is then executable, and paid once someone executes it.';
+const NO_UNIT = 'The application does not name its unit, so its fees and the amounts in its events are plain numbers.';
 const WRAPPED_BRIDGE = 'This rollup’s kernel is wrapped, and has its own contracts on L1. It gets their transfers, and direct ' +
   'messages, even if the committee ignores them. The command “dsn bridge withdrawals” lists its outbox.';
 
@@ -45,7 +49,7 @@ const horizon = ({complete_from: from}) =>
 export async function latestView() {
   const {rollup, trouble} = await askRollup();
   if (!rollup) return [];
-  return [section('Latest outcomes', note('Rollup ', mono(rollup.address)),
+  return [section('Latest outcomes', note('Rollup ', mono(rollup.address), copyButton(rollup.address)),
     ...trouble ? [note(trouble)] : await newest('outcomes', {}, 5))];
 }
 
@@ -58,7 +62,8 @@ export async function outcomesView({query}) {
   const facts = fields([
     ['State', `optimistic to pre-block ${whole(rollup.preblock)}, final to ${whole(rollup.finalized)}`],
     ['Wallets', rollup.wallets.join(', ') || null],
-    ['Fees', rollup.wallets.length ? `${call} a call, ${byte} a byte and ${steps} a million steps, in the application’s unit` : null],
+    ['Fees', rollup.wallets.length ?
+      [inUnit(call), ' for a call, ', inUnit(byte), ' for each byte, and ', inUnit(steps), ' for a million steps'] : null],
     ['Announced', rollup.announcements?.map(({kind, state, notice_ends: level}) =>
       `new ${kind}: ${state === 'notice' ? `${notice} ${whole(level ?? 0)}` : 'the notice has ended'}`).join('; ') || null],
   ]);
@@ -76,7 +81,8 @@ export async function accountView({id, query}) {
   if (!rollup || trouble) return [heading('Account', id), rollup ? await balances(id) : '', note(trouble)];
   const [held, outcomes] = await Promise.all([balances(id), newest('account/' + id, {account: id, after: query.get('after')}, PAGE)]);
   return [heading('Account', id), held, section('Outcomes',
-    note('Calls that it sent, deposits and withdrawals to it, and events that name it.'), ...outcomes, horizon(rollup))];
+    note('Calls that it sent, deposits and withdrawals to it, and events that name it. ', hasUnit() ? '' : NO_UNIT),
+    ...outcomes, horizon(rollup))];
 }
 
 /** @type {View} */
@@ -100,10 +106,10 @@ export async function outcomeView({id}) {
     return [heading('Not found', id), note(trouble || 'The rollup has not run it yet, or the sequencer no longer has its ' +
       'outcome. This page keeps looking for it.')];
   }
-  const withdrawal = outcome.withdrawals.find(one => one.id === id);
-  if (!withdrawal) return [heading(KINDS[outcome.kind], id), verdict(outcome), ...details(outcome)];
-  return [heading('Withdrawal', id), await withdrawalTable([{outcome, withdrawal}]), note(PAYOUT),
-    section('The outcome that made it', verdict(outcome), ...details(outcome))];
+  const withdrawal = outcome.withdrawals.find(one => one.id === id), parts = await details(outcome, id);
+  if (!withdrawal) return [heading(KINDS[outcome.kind], id), verdict(outcome), ...parts];
+  return [heading('Withdrawal', id), withdrawalVerdict(outcome, id), fields([['Payout', payout(withdrawal)], ['Made by', outcomeLink(outcome)]]),
+    section('The outcome that made it', verdict(outcome), ...parts)];
 }
 
 /**

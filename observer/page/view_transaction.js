@@ -76,7 +76,7 @@ export async function transactionView({id, query}) {
     heading(KINDS[outcome?.kind ?? 'transaction'], hash),
     outcome ? verdict(outcome) : noVerdict(trouble || 'The sequencer has not computed it yet, or no longer has it.'),
     outcome?.status === 'duplicate' && query.has('preblock') ? note(link('tx/' + hash, 'Show the copy that ran')) : '',
-    ...outcome ? details(outcome) : [],
+    ...outcome ? await details(outcome) : [],
     place && outcome?.kind !== 'forced' ? await ordering(transaction, place) : '',
     places.length > (outcome?.kind === 'forced' ? 0 : 1) ? copies(hash, places) : '',
   ];

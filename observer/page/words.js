@@ -54,7 +54,7 @@ export function writeWords() {
   state.members.forEach((member, a) => writeMember($('members').rows[a], member, present[a], t));
 }
 function writeMember(row, {up, ready, since, rtt_us: trip}, present, t) {
-  say(row.cells[2], !since ? '–' : !up ? 'away ' + period(Math.max(0, t - since)) : ready ? whole(trip / 1000) + ' ms' : 'catching up');
+  say(row.cells[2], !since ? '–' : !up ? 'offline ' + period(Math.max(0, t - since)) : ready ? whole(trip / 1000) + ' ms' : 'catching up');
   say(row.cells[3], present === null ? '–' : present + ' %');
   row.className = !up || present !== null && present < OFTEN ? 'look' : '';
 }
@@ -65,7 +65,7 @@ function writeRate(t, away) {
   const filled = recent.findLast(({transactions}) => transactions), isAlone = net.members.length === 1;
   const members = `${spelled(net.members.length)} member${isAlone ? '' : 's'}`, s = isAlone ? 's' : '';
   const many = sum < 30 ? (sum / 10).toFixed(1) : whole(rough(last.transactions || sum / 10));
-  say('rate', away ? `Nothing can be ordered: ${listed(away.map(({name}) => name))} ${away.length > 1 ? 'are' : 'is'} away` :
+  say('rate', away ? `Nothing can be ordered: ${listed(away.map(({name}) => name))} ${away.length > 1 ? 'are' : 'is'} offline` :
     !sum ? `Quiet: ${members} wait${s} for transactions ${net.network.namespace ? `of namespace ${net.network.namespace}` : 'to order'}` :
     `${members[0].toUpperCase()}${members.slice(1)} order${s} ${many} transactions a second, each in ${
       (filled.p50_ms / 1000).toFixed(2)}\u00a0s`);
@@ -78,23 +78,25 @@ function writeRate(t, away) {
 /* Who takes part, and whether that wants a look. */
 function health({members, up}, away, present, isStuck) {
   const names = list => listed(list.map(({name}) => name));
+  const verb = list => list.length === 1 ? 'is' : 'are', there = members.filter(member => member.up);
+  const online = `${there.length} of ${members.length} members ${verb(there)} online.`;
   if (!up) return ['The observer gets no pre-blocks from any member; it tries again.', true];
   if (away.length) {
     const since = clock(Math.min(...away.map(member => member.since))), them = away.length > 1 ? 'them' : 'it';
-    const rest = isStuck ? 'Ordering goes on when a quorum is back.' : `Nothing waits for ${them}.`;
-    return [`${names(away)} away since ${since}. ${rest}`, true];
+    const rest = isStuck ? 'Ordering resumes when a quorum is back.' : `Ordering continues without ${them}.`;
+    return [`${online} ${names(away)} ${away.length > 1 ? 'have' : 'has'} been offline since ${since}. ${rest}`, true];
   }
-  if (members.every(({up}) => !up)) return ['Members do not say how they are.', false];
+  if (members.every(({up}) => !up)) return ['The members’ status is private, or their HTTP ports do not answer.', false];
   const starting = members.filter(({ready}) => !ready);
-  if (starting.length) return [`${names(starting)} catching up.`, false];
-  if (members.length === 1) return ['The only member takes part.', false];
+  if (starting.length) return [`${online} ${names(starting)} ${verb(starting)} catching up.`, false];
+  if (members.length === 1) return ['The only member is online.', false];
   const late = members.filter((_, a) => present[a] !== null && present[a] < OFTEN);
-  return [late.length ? `All take part, ${names(late)} often late.` : 'All take part.', false];
+  return [online + (late.length ? ` ${names(late)} ${verb(late)} often late.` : ''), false];
 }
 function rollupText(rollup, t) {
   if (!rollup) return '';
   if (!rollup.up) return 'The rollup does not answer.';
-  if (rollup.halt) return 'The rollup executes none of them.';
+  if (rollup.halt) return 'The rollup executes no pre-block.';
   const next = blocks.find(({index, at}) => index > rollup.applied && at <= t);
-  return next ? `The rollup that executes them is ${period(t - next.at + 500)} behind.` : 'The rollup has executed all of them.';
+  return next ? `The oldest pre-block has waited ${period(t - next.at + 500)} for the rollup.` : 'No pre-block is waiting.';
 }

@@ -9,13 +9,14 @@ import hashlib
 import json
 import pathlib
 import re
+import struct
 import sys
 import urllib.parse
 from typing import Any
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2]))
-from webdriver import Browser, find_programs
-
+from tests.browser.explorer_visit import PHONE, Visit
+from tests.browser.webdriver import Browser, find_programs
 from tests.lib.harness import Cluster, check, main, step, until
 from tests.lib.observer import Observer
 from tests.lib.scripted_sequencer import Exchange, ScriptedSequencer
@@ -26,7 +27,6 @@ ALICE, BOB = "tz1Ke2h7sDdakHJQh8WX4Z372du1KChsksyU", "tz2BFTyPeYRzxd5aiBchbXN3WC
 CONTRACT = "KT1RJ6PbjHpwc3M5rw5s2Nbmefwbuwbdxton"
 FA2, TICKET = f"{CONTRACT}:7", f"{CONTRACT}:ticket:{'ab' * 20}"
 LONG_NAME = "a-member-with-the-longest-name-that-a-committee-file-will-allow"
-PHONE = {"width": 390, "height": 844, "deviceScaleFactor": 1, "mobile": True}
 ROLLUP = {
     "address": "sr1Ghq66tYK9y3r8CC1Tf8i8m5nxh8nTvZEf", "preblock": 4, "finalized": 2, "outcomes": True,
     "complete_from": 1, "wallets": ["tz1", "tz2"], "fees": {"call": "20", "byte": "1", "million_steps": "10"},
@@ -63,6 +63,7 @@ TABLES = [
 ]
 VALUES = {"/index": "0000000000000004", "/state/app/motto": markup("value").encode().hex(),
           **{f"/state/app/many/{n:02}": "" for n in range(60)}}
+OUTBOXES: list[dict[str, Any]] = []
 
 
 def order(observer: Observer, transaction: bytes, **values: object) -> Outcome:
@@ -107,6 +108,8 @@ def state_answer(path: str, query: dict[str, str]) -> object:
     """Compares a key's fields as texts, and takes a cursor for a position."""
     if path == "/v1/state":
         return {"preblock": 4, "value": VALUES.get(query["path"])}
+    if path == "/local/outbox/pending":
+        return [one for one in OUTBOXES if one["outbox_level"] == int(query["outbox_level"])]
     if path == "/state/subkeys":
         above = query["path"].rstrip("/") + "/"
         names = {(one + "/").removeprefix(above).split("/")[0] for one in VALUES if (one + "/").startswith(above)}
@@ -138,28 +141,8 @@ def serve(exchange: Exchange, outcomes: list[Outcome]) -> None:
     exchange.reply(200, {"outcomes": found[at:at + 1], "cursor": str(at + 1), "more": at + 1 < len(found)})
 
 
-class Visit:
-    def __init__(self, browser: Browser, url: str, pictures: pathlib.Path) -> None:
-        self.browser, self.url, self.pictures = browser, url, pictures
-
-    def sees(self, selector: str, *texts: str) -> str:
-        def shown() -> str:
-            return self.browser.run("return document.querySelector(arguments[0])?.innerText ?? ''", selector)
-        until(lambda: all(text in shown() for text in texts), 60, lambda: f"{texts} in {selector}: {shown()!r}")
-        return shown()
-
-    def open(self, path: str, *texts: str) -> None:
-        self.browser.open(f"{self.url}/#/{path}")
-        self.sees("main", *texts)
-
-    def keep(self, name: str) -> None:
-        wide = self.browser.run("return [document.documentElement.scrollWidth, document.documentElement.clientWidth]")
-        check(wide[0] <= wide[1], f"{name} scrolls sideways: {wide}")
-        self.browser.picture(self.pictures / f"explorer-{name}.png")
-
-
 def an_overdraft_is_no_success(visit: Visit, overdraft: Outcome) -> None:
-    visit.open(f"tx/{overdraft['id']}", "Failed", "the balance is too low", "Optimistic", "212", LONG_NAME[:20])
+    visit.open(f"tx/{overdraft['id']}", "Failed", "the balance is too low", "Optimistic", "212 units", LONG_NAME[:20])
     overdraft["finality"] = "final"
     visit.sees("#verdict", "Failed", "Final")
     check("applied" not in visit.sees("main").lower(), f"an overdraft is shown as applied: {visit.sees('main')}")
@@ -210,6 +193,29 @@ def tokens_are_not_tez(visit: Visit) -> None:
     visit.browser.write("#query", TICKET)
     visit.sees("#view", "Ticket", "item-4")
     step("tokens in deposits, withdrawals and events lead to the token's outcomes")
+
+
+def a_withdrawal_is_paid_only_when_the_bridge_says_so(visit: Visit) -> None:
+    """The second withdrawal of a message. ledger.py has the usual states, with a real rollup."""
+    visit.open("outcome/withdrawal-2", "No final block of L1 has it")
+    OUTBOXES.append({"outbox_level": 300, "status": "lost", "messages": [{"message_index": 1}]})
+    VALUES["/withdrawals/1/message"] = struct.pack("<3I", 2, 300, 1).hex()
+    visit.sees("#payout .status", "Expired")
+    visit.keep("expired")
+    OUTBOXES[0]["messages"] = [{"message_index": 0}]
+    visit.sees("#payout .status", "Sent")
+    step("a withdrawal is queued, expires, and is not called paid when the rollup node omits it")
+
+
+def an_application_names_its_unit(visit: Visit, sequencer: ScriptedSequencer, paid: Outcome) -> None:
+    visit.open(f"account/{ALICE}", "amount 1500000", "212 units", "does not name its unit")
+    sequencer.rollup = (200, {**ROLLUP, "unit": {"name": "<img src=x>", "decimals": 2, "fields": ["amount", "by"]}})
+    visit.sees("#view", "amount 15,000 <img src=x>", "2.12 <img src=x>", "left 3", "filled by this account")
+    check("does not name" not in visit.sees("#view"), "the note on plain numbers stays")
+    visit.open("outcomes", "0.2 <img src=x> for a call")
+    sequencer.rollup = (200, ROLLUP)
+    visit.open(f"tx/{paid['id']}", "1500000", "212 units")
+    step("fees and the declared fields are in the application's unit, or plain numbers without one")
 
 
 def an_account_has_balances_and_events(visit: Visit, observer: Observer, trade: Outcome) -> None:
@@ -330,7 +336,9 @@ def test(args: argparse.Namespace, directory: pathlib.Path, clusters: list[Any])
     links_lead_on(visit, outcomes)
     tokens_are_not_tez(visit)
     an_account_has_balances_and_events(visit, observer, outcomes["trade"])
+    an_application_names_its_unit(visit, sequencer, outcomes["paid"])
     the_state_can_be_browsed(visit, sequencer)
+    a_withdrawal_is_paid_only_when_the_bridge_says_so(visit)
     a_halt_is_on_every_view(visit, sequencer)
     untrusted_text_stays_text(visit, outcomes["hostile"])
     on_a_dark_phone(visit, outcomes)

@@ -24,6 +24,9 @@ if get_option('b_sanitize') == 'none'
   test('browser_payments', find_program('payments.py'),
     args: ['--build', meson.project_build_root(), '--kernel', kernel_payments_page.full_path()],
     depends: [kernel_payments_page, dsn_node, dsn_tool, dsn_sequencer, dsn_observer], suite: 'cluster', timeout: 900)
+  test('browser_ledger', find_program('ledger.py'),
+    args: ['--build', meson.project_build_root(), '--kernel', kernel_payments_page.full_path()],
+    depends: [kernel_payments_page, dsn_node, dsn_tool, dsn_rollup, dsn_sequencer, dsn_observer], suite: 'cluster', timeout: 400)
   test('browser_connect', find_program('connect.py'),
     args: ['--build', meson.project_build_root(), '--kernel', kernel_payments_page.full_path()],
     depends: [kernel_payments_page, dsn_node, dsn_tool, dsn_sequencer, dsn_observer], suite: 'full', timeout: 900)

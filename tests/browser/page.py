@@ -180,16 +180,16 @@ def look_elsewhere(visit):
 def heal(visit):
     cluster = visit.cluster
     cluster.script_kill9("node-7")
-    visit.sees("#health", "node-7 away since .* Nothing waits for it")
+    visit.sees("#health", "6 of 7 members are online. node-7 has been offline since .* continues without it")
     visit.keep("away")
     cluster.script("restart-node", "7")
-    visit.sees("#health", "All take part", 90)
+    visit.sees("#health", "7 of 7 members are online", 90)
     step("a member was killed and came back")
     cluster.script_kill9("observer")
     visit.sees("#health", "No word from the observer since")
     visit.browser.picture(visit.pictures / "cut-off.png")
     cluster.script("start-observer")
-    visit.sees("#health", "All take part", 90)
+    visit.sees("#health", "7 of 7 members are online", 90)
     visit.check_console(outage=True)
     visit.sees_change("the graph goes on")
     visit.keep("healed")
@@ -211,7 +211,7 @@ def test(args, directory, clusters):
     try:
         visit.browser.open(visit.url)
         visit.sees("#rate", "^Seven members order [0-9.,]+ transactions a second")
-        visit.sees("#health", "All take part")
+        visit.sees("#health", "7 of 7 members are online")
         visit.sees_change("the graph moves")
         visit.keep("first")
         digest, index = hashlib.blake2b(b"hello", digest_size=32).hexdigest(), send_hello(visit)
