@@ -122,8 +122,10 @@ function drawNumber(r, x, y) {
   graph.fillText('Round ' + whole(r), x, y - 16);
 }
 
-/* From each header to its parents, in the colour of the first that was ordered. */
-function drawThreads({vertices}, x, y, t) {
+/* From each header to its parents, in the colour of the first that was ordered. The lines of several lanes would cover each other, so
+ * only one lane has them. */
+function drawThreads({r, vertices}, x, y, t) {
+  if (r % lanes()) return;
   let ordered = Infinity;
   graph.beginPath();
   for (const {a, at, parents, ordered: since} of vertices.filter(Boolean)) {

@@ -1,7 +1,7 @@
 /* The sentences at the top, and the members' table: written once a second, rounded to what matters. */
 
 import {viewTitle} from './explorer.js';
-import {blocks, isAway, net, presence, seconds, states} from './facts.js';
+import {blocks, isAway, lanes, net, presence, seconds, states} from './facts.js';
 import {light} from './graph.js';
 import {$, clock, listed, make, period, rough, say, spelled, wait, whole} from './text.js';
 import {LATE, SPAN, lastAt, ours, shown} from './time.js';
@@ -47,6 +47,8 @@ export function writeWords() {
   $('handover').hidden = !blocks.some(({handover, at}) => handover && at > t - SPAN);
   const {committee, epoch, handover, namespace} = net.network;
   const since = handover ? ` since pre-block ${whole(handover + 1)}` : '';
+  say('lanes', lanes() === 1 ? '' : `This committee has ${spelled(lanes())} lanes, so a header’s parents are ${spelled(lanes())} ` +
+    'rounds before it. Only one lane has lines. Point at any header to see its parents.');
   $('shared').hidden = !namespace;
   say('network', committee.slice(0, 8));
   say('epoch', (namespace ? `, namespace ${namespace}` : '') + (handover || namespace ? `, epoch ${epoch}${since}` : ''));
