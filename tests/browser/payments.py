@@ -133,9 +133,10 @@ def spend(visit, wallet, receiver, payout):
     visit.sees_balance(Decimal(5))
     visit.sees("#activity li", r"(?s)^deposit 5 tez.*Applied")
     fees = visit.call("pay", "1.5", receiver, "Applied")
-    visit.sees("#activity li", r"payment: from .*, amount 1500000")
+    visit.sees("#activity li", r"payment: from .*, amount 1.5 tez")
     fees += visit.call("pay", "99", receiver, "Failed: the balance is too low")
-    fees += visit.call("withdraw", "2", payout, "Applied") + Decimal("0.1")
+    fees += visit.call("withdraw", "2", payout, "Applied")
+    fees += Decimal(visit.sees("#activity li", r"withdrawal: from .*, amount 2 tez, fee ([\d.]+) tez")[1])
     visit.sees_balance(Decimal("1.5") - fees)
     step(f"{wallet} deposits, pays, overdraws and withdraws")
     return Decimal("1.5") - fees
@@ -145,8 +146,10 @@ def claim(visit, wallet, balance, rows):
     visit.choose(wallet)
     visit.sees_balance(balance, "#final")
     visit.sees("#activity", rf"(?s)(final.*?){{{rows}}}")
+    visit.sees("#activity", "The withdrawal is executable")
     visit.browser.click("#activity button:not([hidden])")
     visit.sees("#message", r"^2 tez paid to tz\w+ on Tezos")
+    visit.sees("#activity", "The withdrawal is paid")
     step(f"{wallet} has its withdrawal on L1")
 
 
@@ -206,12 +209,17 @@ def switch_accounts(visit, pictures):
 
 
 def retries(visit, receiver, pictures):
-    """An endpoint orders a payment and says that it has expired. The second answer lacks the first outcome."""
+    """An endpoint orders a payment and says that it has expired. The second answer lacks the first outcome. While
+    `isHeld`, no call has a final status."""
     visit.browser.run("""
         const honest = fetch;
         window.sent = [];
+        window.isHeld = true;
         window.fetch = async (url, options) => {
           const response = await honest(url, options);
+          if (String(url).includes("/v1/call-status") && isHeld) {
+            return Response.json({ ...await response.json(), status: "pending", outcome: null });
+          }
           if (!String(url).includes("/v1/transactions") || sent.push(String(options.body)) > 2) return response;
           const said = await response.json();
           const outcome = { ...said.outcome, status: "refused", cause: "expired", reason: "the call has expired" };
@@ -224,6 +232,25 @@ def retries(visit, receiver, pictures):
     visit.call("pay", "0.25", receiver, "Applied")
     check(visit.browser.run("return sent.length === 2 && sent[0] === sent[1]"), "the page has signed again")
     step("a retry sends the same bytes, and a duplicate of an applied call is a success")
+
+    visit.browser.run("sent = []")
+    visit.submit("pay", "99.5", receiver)
+    visit.sees("#message", "It may still be applied")
+    visit.browser.run("isHeld = false; sent.push('', '')")
+    visit.sees("#message", r"^Failed: the balance is too low\.$")
+    step("a final outcome replaces the message that the call may still be applied")
+
+
+def links_and_copies(visit, address):
+    browser = visit.browser
+    visit.sees("#activity li", "^pay 99.5 tez")
+    link = browser.run("return document.querySelector('#activity a').href")
+    explorer, _, digest = link.partition("/#/tx/")
+    check("pay 99.5 tez" in fetch(f"{explorer}/v1/outcomes/{digest}"), f"the row's link: {link}")
+    until(lambda: browser.click("#copy") or browser.text("#copy") == "Copied", 30, "the address is copied")
+    browser.click("#token")
+    browser.press_with("Control", "v")
+    check(browser.run("return document.querySelector('#token').value") == address, "the clipboard")
 
 
 def warns_of_a_new_kernel(visit, pictures):
@@ -273,6 +300,7 @@ def use_page(visit, ethereum_wallet, pictures):
 
     retries(visit, addresses["tz1"], pictures)
     browser.picture(pictures / "payments.png")
+    links_and_copies(visit, addresses["tz3"])
     use_token(visit, addresses, pictures)
     shows_markup_as_text(visit)
     warns_of_a_new_kernel(visit, pictures)

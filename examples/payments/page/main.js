@@ -2,18 +2,24 @@
 
 import { DsnError, Rejected, Rollup, Unsure, addressOf, wasApplied, wasDeclined } from "dsn";
 import { TezosWallet } from "./tezos_wallet.js";
-import { find, fundsText, hexOf, say, showAccount, showAnnouncements, showBalance, showConnection, showOutcome, unitsOf } from "./view.js";
+import {
+  find, fundsText, hexOf, say, showAccount, showAnnouncements, showBalance, showConnection, showOutcome, showPayout, unitsOf,
+} from "./view.js";
 import { followWallet, keys, signerOf } from "./wallets.js";
 
-const rollup = new Rollup("http://127.0.0.1:64000");
+const OBSERVER = "http://127.0.0.1:64000";
+const rollup = new Rollup(OBSERVER);
 const tezosWallet = new TezosWallet(onTezosWalletChanged);
 
 /** @type {{ name: string, signer: import("dsn").Signer, address: string, updates: import("dsn").Stream }} */
 let account;
 let choices = 0; // a slow choice of an account must not replace a later one
 const RETRY = "It may still be applied. Retrying here with the same values cannot pay twice.";
+const POLL_MS = 1000;
 const claimed = new Set();
 const proven = new Set(); // addresses that have given a valid signature
+
+const pause = () => new Promise((done) => setTimeout(done, POLL_MS));
 
 /** @param {string} name tezos, tz1, tz2, tz3 or ethereum @param {string} message */
 async function choose(name, message = "") {
@@ -62,10 +68,25 @@ async function readBalance(address) {
 
 /** @param {import("dsn").Outcome} outcome */
 function show(outcome) {
-  const button = showOutcome(outcome, account.address);
+  const row = showOutcome(outcome, account.address, OBSERVER);
   const [withdrawal] = outcome.withdrawals;
+  const button = find("button", row);
   button.hidden = !withdrawal || outcome.finality !== "final" || claimed.has(withdrawal.id);
   button.onclick = () => claim(withdrawal).then(() => (button.hidden = true), report);
+  showPayout(row, withdrawal ? "queued" : null);
+  if (withdrawal && outcome.finality === "final") followWithdrawal(row, withdrawal.id);
+}
+
+/** No request shows whether a credit was claimed, so only this page's own claim counts as paid.
+ * @param {HTMLElement} row @param {string} id */
+async function followWithdrawal(row, id) {
+  /** @type {import("dsn").Withdrawal["status"]} */
+  let status = "queued";
+  for (; row.isConnected && !claimed.has(id); await pause()) {
+    if (status !== "executed") status = (await rollup.withdrawal(id).catch(() => null))?.status ?? status;
+    showPayout(row, status);
+  }
+  if (claimed.has(id)) showPayout(row, "paid");
 }
 
 /** The user can switch the wallet's account at any time. A smart-contract wallet can receive a deposit, but never sign.
@@ -88,7 +109,23 @@ async function call(signer, address, action) {
   sessionStorage.setItem(key, transaction);
   const outcome = await rollup.send(transaction);
   if (wasApplied(outcome)) sessionStorage.removeItem(key);
-  return outcome;
+  return { outcome, transaction };
+}
+
+/** @param {import("dsn").Outcome} outcome */
+function sayOutcome(outcome, advice = "") {
+  return wasApplied(outcome) ? say(`Applied in pre-block ${outcome.preblock}.`) : say(`Failed: ${outcome.reason ?? outcome.cause}.${advice}`, true);
+}
+
+/** Replaces the message about a call when its status is final, unless another message has replaced it already.
+ * @param {string | Uint8Array} transaction @param {() => boolean} isShown */
+async function sayWhenFinal(transaction, isShown) {
+  while (isShown()) {
+    const answer = await rollup.callStatus(transaction, { waitMs: 0 }).catch(() => null);
+    if (isShown() && answer?.status === "never") say("The call has expired, and was never applied.", true);
+    else if (isShown() && answer?.outcome?.finality === "final") sayOutcome(answer.outcome);
+    await pause();
+  }
 }
 
 /** @param {string} verb pay, withdraw or deposit @param {string} amount @param {string} token or "" for tez @param {string} to */
@@ -98,11 +135,13 @@ async function submit(verb, amount, token, to) {
   if (verb !== "deposit" && !to) throw new Error(`Enter the address to ${verb} to.`);
   await checkWallet(account, verb === "deposit");
   say(verb === "deposit" ? "Waiting for the deposit to be final on Tezos…" : "Signing…");
-  const outcome = verb === "deposit"
-    ? await (token ? rollup.depositToken(address, token, units) : rollup.deposit(address, units))
-    : await call(signer, address, `${verb} ${amount} ${token ? `of ${token}` : "tez"} to ${to}`);
-  if (wasApplied(outcome)) say(`Applied in pre-block ${outcome.preblock}.`);
-  else say(`Failed: ${outcome.reason ?? outcome.cause}.${verb === "deposit" || outcome.finality === "final" ? "" : ` ${RETRY}`}`, true);
+  if (verb === "deposit") {
+    sayOutcome(await (token ? rollup.depositToken(address, token, units) : rollup.deposit(address, units)));
+    return;
+  }
+  const { outcome, transaction } = await call(signer, address, `${verb} ${amount} ${token ? `of ${token}` : "tez"} to ${to}`);
+  if (outcome.finality === "final") sayOutcome(outcome);
+  else sayWhenFinal(transaction, sayOutcome(outcome, ` ${RETRY}`));
 }
 
 /** @param {{ id: string, amount: string, token: string | null, to: string }} withdrawal */
@@ -117,14 +156,22 @@ async function claim({ id, amount, token, to }) {
 /** @param {Error} error */
 function report(error) {
   if (wasDeclined(error)) say("You declined in the wallet. Nothing was sent.", true);
-  else if (error instanceof Rejected) say(`The call was not ordered: ${error.outcome.reason}. ${RETRY}`, true);
-  else if (error instanceof DsnError && error.transaction) say(`${error instanceof Unsure ? "No answer came" : error.message}. ${RETRY}`, true);
-  else say(error instanceof Unsure ? "No answer came. It may still be applied, so watch the activity before you repeat it." : error.message, true);
+  else if (error instanceof DsnError && error.transaction) {
+    const cause = error instanceof Rejected ? `The call was not ordered: ${error.outcome.reason}` : error.message;
+    sayWhenFinal(error.transaction, say(`${error instanceof Unsure ? "No answer came" : cause}. ${RETRY}`, true));
+  } else say(error instanceof Unsure ? "No answer came. It may still be applied, so watch the activity before you repeat it." : error.message, true);
 }
 
 for (const name of ["tezos", "tz1", "tz2", "tz3", "ethereum"]) {
   find(`[data-wallet=${name}]`).onclick = () => choose(name).catch(report);
 }
+find("#copy").onclick = async () => {
+  if (!account) return;
+  find("#copy").textContent = await navigator.clipboard.writeText(account.address).then(() => "Copied", () => "Not copied");
+  await pause();
+  find("#copy").textContent = "Copy";
+};
+find("#copy").hidden = !navigator.clipboard; // a browser gives it only to pages from this machine or over TLS
 find("#connect").onclick = () => tezosWallet.connect().catch(report);
 find("#disconnect").onclick = () => tezosWallet.disconnect().catch(report);
 find("form").onsubmit = (event) => {

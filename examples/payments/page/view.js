@@ -22,10 +22,15 @@ export function unitsOf(amount, token) {
 /** @param {string} text */
 const shorten = (text) => text.replace(/\b(tz\d|KT1|0x|ticket:)(\w{4})\w{25,}(\w{4})\b/g, "$1$2…$3");
 
-/** @param {string} text */
+let messages = 0;
+
+/** Returns a function that tells whether this is still the page's message.
+ * @param {string} text */
 export function say(text, isProblem = false) {
+  const number = ++messages;
   find("#message").textContent = text;
   find("#message").className = isProblem ? "problem" : "soft";
+  return () => number === messages;
 }
 
 /** @param {string} name @param {string} address @param {string[]} others */
@@ -74,22 +79,45 @@ function titleOf({ id, sender, action, deposit, events }, address) {
   return action ?? id;
 }
 
-/** Adds the outcome's row, or updates it. Returns the row's button.
- * @param {import("dsn").Outcome} outcome @param {string} address of the page's account */
-export function showOutcome(outcome, address) {
-  const { id, sender, status, reason, cause, finality, fee, events } = outcome;
+/** @param {import("dsn").Outcome["events"][0]} event */
+function eventText({ name, fields }) {
+  const { amount, token, fee, ...parties } = fields;
+  const parts = [...Object.entries(parties).map((field) => field.join(" ")), amount && `amount ${fundsText({ amount, token })}`, fee && `fee ${tez(fee)}`];
+  return `${name}: ${parts.filter(Boolean).join(", ")}`;
+}
+
+/** Adds the outcome's row, or updates it. Returns the row.
+ * @param {import("dsn").Outcome} outcome @param {string} address of the page's account @param {string} explorer its URL */
+export function showOutcome(outcome, address, explorer) {
+  const { id, kind, sender, status, reason, cause, finality, fee, events } = outcome;
   if (!document.getElementById(id)) {
     find("#activity").prepend(/** @type {HTMLTemplateElement} */ (document.getElementById("row")).content.cloneNode(true));
     find("#activity li").id = id;
   }
   const row = find(`#${CSS.escape(id)}`);
-  const lines = events.map(({ name, fields }) => `${name}: ${Object.entries(fields).map((field) => field.join(" ")).join(", ")}`);
   const result = status === "applied" ? "Applied" : `Failed: ${reason ?? cause}`;
   row.className = status;
   find(".title", row).textContent = shorten(titleOf(outcome, address));
+  find(".title", row).setAttribute("href", `${explorer}/#/${kind === "transaction" ? "tx" : "outcome"}/${id}`);
   find(".result", row).textContent = sender === address ? `${result} · fee ${tez(fee)}` : result;
-  find(".events", row).textContent = shorten(lines.join("\n"));
+  find(".events", row).textContent = shorten(events.map(eventText).join("\n"));
   find(".finality", row).textContent = finality;
   find(".finality", row).className = `finality ${finality}`;
-  return find("button", row);
+  return row;
+}
+
+const PAYOUTS = {
+  queued: "The withdrawal is queued in the rollup.",
+  sent: "The withdrawal was sent to Tezos.",
+  pending: "The withdrawal is pending until Tezos cements it.",
+  executable: "The withdrawal is executable on Tezos.",
+  expired: "The withdrawal has expired, and must be sent again.",
+  executed: "The withdrawal is executed. Claim it, unless somebody already has.",
+  paid: "The withdrawal is paid.",
+};
+
+/** @param {HTMLElement} row @param {keyof PAYOUTS | null} status null without a withdrawal */
+export function showPayout(row, status) {
+  find(".payout", row).textContent = status && PAYOUTS[status];
+  find(".payout", row).hidden = !status;
 }
