@@ -61,8 +61,12 @@ static void close_consensus(struct consensus *consensus)
     (void)consensus;
 }
 
-static const struct consensus_ops ops = {close_consensus, open_stream, pause_stream, close_stream,
-                                         submit,          is_up,       NULL,         NULL};
+static const struct consensus_ops ops = {.close = close_consensus,
+                                         .open = open_stream,
+                                         .pause = pause_stream,
+                                         .close_stream = close_stream,
+                                         .submit = submit,
+                                         .is_up = is_up};
 static struct consensus consensus = {&ops};
 static struct committee committee = {.count = 1};
 static struct event_base *base;
