@@ -83,6 +83,17 @@ static round_t gc_round(void)
     return status.gc_round;
 }
 
+/* A vote for a round up to GC_DEPTH after the decision can still complete a promise, until that round is collected. Random
+ * schedules rarely lose a batch in this way, so the scenario checks the rounds themselves. */
+static void check_promises_were_awaited(void)
+{
+    const struct closing *closing = &world.checkers.closing;
+
+    if (closing->ended < closing->decided + 2 * GC_DEPTH)
+        world_fail(&world, FAILURE_SAFETY,
+                   "the epoch ended while votes could still become promises");
+}
+
 static void play(uint64_t seed, uint64_t wait_ms, unsigned blows, bool is_hidden)
 {
     open_world(seed, is_hidden);
@@ -94,13 +105,14 @@ static void play(uint64_t seed, uint64_t wait_ms, unsigned blows, bool is_hidden
     node_crash(&world.nodes[AUTHOR]);
     world.nodes[AUTHOR].dead = true;
     world.wish_us = 0;
-    while (gc_round() < orphan)
+    while (gc_round() < orphan && world.checkers.closing.ended == 0)
         world_run(&world, world.now_us + 1000);
     for (unsigned i = 0; i < blows; i++) {
         world_run(&world, world.now_us + 1000 * wait_ms);
         world_lose_power(&world, DISK_KEEPS_SOME);
     }
     world_recover(&world, LOAD_US); /* fails when a promise is not kept */
+    if (hands_over) check_promises_were_awaited();
     world_close(&world);
 }
 
