@@ -124,22 +124,6 @@ void config_expected(char *ret, const struct config_field *field)
     snprintf(ret, CONFIG_EXPECTED_BYTES_MAX, "%s", text);
 }
 
-void config_flag_name(char *ret, const struct config_field *field)
-{
-    snprintf(ret, CONFIG_NAME_BYTES_MAX, "%s", field->name);
-    for (char *c = ret; *c != '\0'; c++) {
-        if (*c == '_') *c = '-';
-    }
-}
-
-void config_variable_name(char *ret, const struct config_field *field)
-{
-    snprintf(ret, CONFIG_NAME_BYTES_MAX, "DSN_%s", field->name);
-    for (char *c = ret; *c != '\0'; c++) {
-        if (*c >= 'a' && *c <= 'z') *c = (char)(*c - 'a' + 'A');
-    }
-}
-
 /* Output that wraps at HELP_COLUMNS. */
 struct paragraph {
     FILE *stream;

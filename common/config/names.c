@@ -34,6 +34,22 @@ static const char *const hidden_patterns[] = {"precheck", "test_*"};
 
 const struct config_field names_http_listen = {.name = "http_listen", .kind = CONFIG_ADDRESS};
 
+void config_flag_name(char *ret, const struct config_field *field)
+{
+    snprintf(ret, CONFIG_NAME_BYTES_MAX, "%s", field->name);
+    for (char *c = ret; *c != '\0'; c++) {
+        if (*c == '_') *c = '-';
+    }
+}
+
+void config_variable_name(char *ret, const struct config_field *field)
+{
+    snprintf(ret, CONFIG_NAME_BYTES_MAX, "DSN_%s", field->name);
+    for (char *c = ret; *c != '\0'; c++) {
+        if (*c >= 'a' && *c <= 'z') *c = (char)(*c - 'a' + 'A');
+    }
+}
+
 static const struct config_field *field_of(const struct config_program *program, const char *name)
 {
     size_t i = 0;
