@@ -21,7 +21,8 @@ def refuse(cluster, expected, *flags):
 
 def refuse_first_file(cluster):
     edited = cluster.new_file("committee", ".json")
-    edited.write_text(json.dumps(json.loads(cluster.committee.read_text()) | {"commit_rule": "all-anchors", "lanes": 2}))
+    fields = json.loads(cluster.committee.read_text()) | {"commit_rule": "all-anchors", "lanes": 2}
+    edited.write_text(json.dumps(fields))
     said = cluster.run(*cluster.node_arguments(1, "--init", "--committee", edited), code=2).stderr
     check("lanes" in said and "dsn committee next" in said, said)
 

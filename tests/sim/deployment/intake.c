@@ -61,7 +61,8 @@ void intake_offer(struct deployment *deployment)
 {
     const struct settings *settings = &deployment->settings;
 
-    cpus_post(deployment, (authority_t)(deployment->offered++ % live_members(settings)), JOB_SEND, 0, 0);
+    cpus_post(deployment, (authority_t)(deployment->offered++ % live_members(settings)), JOB_SEND,
+              0, 0);
     cpus_post(deployment, 0, JOB_OFFER, 0, due_us(settings, deployment->offered));
 }
 
