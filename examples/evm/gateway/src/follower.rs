@@ -14,6 +14,9 @@ use tokio::time::Instant;
 
 const RETRY_DELAY: Duration = Duration::from_millis(200);
 
+/// A sequencer executes at most so many before their certificates.
+const UNCERTIFIED_PREBLOCKS: u64 = 16;
+
 /// Repeats the attempt while the sequencer is unavailable, and logs each new reason.
 pub async fn retry<T, F: Future<Output = Result<T>>>(attempt: impl Fn() -> F) -> Result<T> {
     let mut logged = String::new();
@@ -84,7 +87,7 @@ async fn move_to(gateway: &Gateway, head: &Head, preblock: u64) -> Result<bool> 
             && preblock < noted
             && head.header.number < newest
             && !is_on_another_chain
-            && (head.header.number > 0 || !is_new_network(gateway, noted).await)
+            && !was_never_certified(gateway, head, preblock, noted).await
         {
             return Err(Code::Unavailable.error("the sequencer is behind the gateway's history"));
         }
@@ -121,9 +124,16 @@ async fn move_to(gateway: &Gateway, head: &Head, preblock: u64) -> Result<bool> 
     }
 }
 
-/// Block 0 is the head of a sequencer that begins to catch up, but also of a new network, which lacks that pre-block.
-async fn is_new_network(gateway: &Gateway, preblock: u64) -> bool {
-    gateway.sequencer.preblocks(preblock - 1).await.is_ok_and(|found| found.is_empty())
+/// Whether a sequencer at `preblock` will not reach `noted` by catching up. Either its network is new, or `noted` came
+/// from a faulty member in `--own-node-url`.
+async fn was_never_certified(gateway: &Gateway, head: &Head, preblock: u64, noted: u64) -> bool {
+    if head.header.number > 0 && noted - preblock > UNCERTIFIED_PREBLOCKS {
+        return false;
+    }
+    // A true pre-block's certificate may still be on its way.
+    let awaited = gateway.sequencer.head(&gateway.config, At::Preblock(noted)).await;
+    !awaited.is_ok_and(|(_, reached)| reached >= noted)
+        && gateway.sequencer.preblocks(noted - 1).await.is_ok_and(|found| found.is_empty())
 }
 
 fn remove_newest(gateway: &Gateway, number: u64, hash: B256) -> Result<()> {

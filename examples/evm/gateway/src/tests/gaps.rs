@@ -228,6 +228,26 @@ async fn a_sequencer_that_is_behind_removes_no_block() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn blocks_of_pre_blocks_that_were_never_certified_are_removed() {
+    for (count, are_removed) in [(1, true), (16, true), (17, false)] {
+        let world = World::new(100);
+        world.order(&[pay_carol(0, 1)]);
+        let certified = world.fake().chain.clone();
+        for nonce in 1..=count {
+            world.order(&[pay_carol(nonce, 1)]);
+            world.follow().await;
+        }
+        // The sequencer has restarted. With more than its limit missing, its members are behind.
+        world.fake().chain = certified;
+        world.fake().preblock = 1;
+        world.fake().ordered.truncate(1);
+        assert_eq!(follower::catch_up(&world.gateway, None).await.is_ok(), are_removed);
+        let newest = if are_removed { 1 } else { 1 + count };
+        assert_eq!(world.result("eth_blockNumber", json!([])).await, format!("{newest:#x}"));
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn a_synchronous_send_does_not_call_a_transaction_in_a_gap_lost() {
     let world = World::new(100);
     world.fake().to_refuse = usize::MAX;
