@@ -6,6 +6,7 @@
  *   namespace_start.h  the committee with which a namespace began
  *   motion.h           a signed reconfiguration proposal
  *   knock.h            a pre-TLS request to a member's mesh port
+ *   knock_call.h       the same, without blocking
  *   scout.h            asks the members for later handovers */
 #ifndef COMMON_MEMBERSHIP_MEMBERSHIP_H
 #define COMMON_MEMBERSHIP_MEMBERSHIP_H
@@ -13,6 +14,7 @@
 #include "common/membership/committee_file.h"
 #include "common/membership/handovers.h"
 #include "common/membership/knock.h"
+#include "common/membership/knock_call.h"
 #include "common/membership/motion.h"
 #include "common/membership/namespace_start.h"
 #include "common/membership/network.h"

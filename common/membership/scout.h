@@ -3,14 +3,14 @@
 #ifndef COMMON_MEMBERSHIP_SCOUT_H
 #define COMMON_MEMBERSHIP_SCOUT_H
 
-#include "common/membership/knock.h"
+#include "common/membership/knock_call.h"
 #include "common/membership/network.h"
 
 #define SCOUT_QUESTIONS_MAX 8u
 
 /* Begins zero-filled. */
 struct scout {
-    struct scout_question *questions[SCOUT_QUESTIONS_MAX];
+    struct knock_call *questions[SCOUT_QUESTIONS_MAX];
     uint32_t turn;
     uint64_t asked_us;
 };
