@@ -15,8 +15,12 @@
 #include "common/election/entry.h"
 #include "common/election/hearing.h"
 #include "common/election/line.h"
+#include "common/election/proposal.h"
 #include "common/election/step.h"
 #include "common/election/tally.h"
 #include "common/election/terms.h"
+
+/* A file in a node's data directory with a Unix time in decimal seconds, until which the node signs no ballot. */
+#define ELECTION_PAUSE_FILE "election-pause"
 
 #endif

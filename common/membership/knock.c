@@ -26,7 +26,7 @@ bool knock_read_head(struct knock *ret, const uint8_t head[KNOCK_HEAD_BYTES])
     ret->kind = (enum knock_kind)reader_u8(&reader);
     reader_copy(&reader, &ret->committee, sizeof ret->committee);
     ret->body.len = reader_u32(&reader);
-    return memcmp(magic.data, KNOCK_MAGIC, magic.len) == 0 && ret->kind <= KNOCK_TRIAL &&
+    return memcmp(magic.data, KNOCK_MAGIC, magic.len) == 0 && ret->kind <= KNOCK_SEATS &&
            ret->body.len <= KNOCK_BYTES_MAX;
 }
 

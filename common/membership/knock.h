@@ -9,13 +9,14 @@
  *   MOTION     body: one (motion.h). Answer: why it is refused, or nothing
  *   KEYS       body: key 32 | network key 32. Answer: why the node could not begin the next epoch with them, or nothing
  *   TRIAL      body: reached u8 | signed motion. `reached`: the node answers at its next primary address already. Answer:
- *              why it could not sign or listen after that change, or nothing */
+ *              why it could not sign or listen after that change, or nothing
+ *   SEATS      answer: the election as this member sees it, in JSON (docs/spec/elections.md); nothing if it holds none */
 #ifndef COMMON_MEMBERSHIP_KNOCK_H
 #define COMMON_MEMBERSHIP_KNOCK_H
 
 #include "common/config/config.h"
 
-enum knock_kind { KNOCK_LINK, KNOCK_HANDOVERS, KNOCK_MOTION, KNOCK_KEYS, KNOCK_TRIAL };
+enum knock_kind { KNOCK_LINK, KNOCK_HANDOVERS, KNOCK_MOTION, KNOCK_KEYS, KNOCK_TRIAL, KNOCK_SEATS };
 
 #define KNOCK_MAGIC      "DSN"
 #define KNOCK_HEAD_BYTES 40u

@@ -1,0 +1,38 @@
+#include "common/election/proposal.h"
+
+#include <stdlib.h>
+
+enum status election_check_change(const struct change *change,
+                                  const struct network *network,
+                                  struct error_line *error)
+{
+    struct election_terms terms;
+
+    if (ballot_is_needed(change))
+        return error_line_set(error, ERR_CONFIG,
+                              "election terms: period: expected 0, because only nodes sign a step");
+    enum status status = terms_decode(&terms, &change->upgrade, error);
+    if (status == ERR_NOT_FOUND) status = terms_newest(&terms, network->lineage, error);
+    if (status != OK) return status == ERR_NOT_FOUND ? OK : status;
+
+    struct committee_file *next = malloc(sizeof *next);
+    CHECK(next != NULL);
+    status = committee_file_of_change(next, change, error);
+    if (status == OK) status = terms_check(&terms, next, error);
+    free(next);
+    return status;
+}
+
+enum status election_judge_motion(uint32_t *ret_mover,
+                                  const struct motion *motion,
+                                  const struct network *network,
+                                  uint64_t now_ms,
+                                  struct error_line *error)
+{
+    if (ballot_is_needed(&motion->change)) {
+        *ret_mover = MOTION_OF_BALLOTS;
+        return ballot_judge(motion, network, error);
+    }
+    const enum status status = motion_judge(ret_mover, motion, network, now_ms, error);
+    return status == OK ? election_check_change(&motion->change, network, error) : status;
+}
