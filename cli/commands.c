@@ -2,6 +2,7 @@
 
 #include "cli/bond/commands.h"
 #include "cli/dsn.h"
+#include "cli/election/commands.h"
 #include "cli/state/commands.h"
 
 const struct command commands[] = {
@@ -75,6 +76,15 @@ const struct command commands[] = {
     {{"snapshot", "import"}, dsn_snapshot_import, "load a snapshot into an observer's archive"},
     {{"snapshot", "fetch"}, dsn_snapshot_fetch, "create an archive from other observers"},
     {{"snapshot", "info"}, dsn_snapshot_info, "show what a snapshot contains"},
+    {{NULL, NULL}, NULL, "elections (experimental)"},
+    {{"election", "open"},
+     dsn_election_open,
+     "write a proposal to open, change or end an election"},
+    {{"election", "join"}, dsn_election_join, "generate a candidate's keys and its member.json"},
+    {{"election", "apply"}, dsn_election_apply, "store a candidate's entry on L1"},
+    {{"election", "status"}, dsn_election_status, "show the seats, the candidates and the price"},
+    {{"election", "pause"}, dsn_election_pause, "stop a node from signing ballots for a time"},
+    {{"election", "pay"}, dsn_election_pay, "divide a sum among the elected members"},
     {{NULL, NULL}, NULL, "bonds on Tezos"},
     {{"bond", "originate"},
      dsn_bond_originate,

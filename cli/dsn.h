@@ -65,6 +65,13 @@ enum status dsn_committee_add(struct committee_file *file,
                               const struct committee_file *added,
                               struct error_line *error);
 
+/* Applies --namespaces, --quotas and --remove. ERR_CONFIG. */
+enum status dsn_committee_edit(struct committee_file *file,
+                               uint64_t namespaces,
+                               const struct config_list *quotas,
+                               const struct config_list *leavers,
+                               struct error_line *error);
+
 /* The flags that name a member's hosts. `host` also stands for each of the others that is "". */
 struct dsn_hosts {
     const char *host;

@@ -20,6 +20,8 @@ spammer_main = files('spammer.c')
 
 bonds_embedded = custom_target('bonds_embedded', input: '../rollup-kernel/contracts/bonds_v2.tz', output: 'bonds_embedded.c',
   command: [find_program('../scripts/embed.py'), '@OUTPUT@', 'cli/bond/contract.h', 'bonds=@INPUT@'])
+seats_embedded = custom_target('seats_embedded', input: '../rollup-kernel/contracts/seats.tz', output: 'seats_embedded.c',
+  command: [find_program('../scripts/embed.py'), '@OUTPUT@', 'cli/election/session.h', 'seats=@INPUT@'])
 dsn_sources = files(
   '../sequencer/rollup/copy.c',
   '../sequencer/rollup/hex_stream.c',
@@ -77,6 +79,12 @@ dsn_sources = files(
   'dev/rehearsal.c',
   'dev/workspace.c',
   'dsn.c',
+  'election/candidate.c',
+  'election/open.c',
+  'election/pause.c',
+  'election/pay.c',
+  'election/session.c',
+  'election/status.c',
   'escaped.c',
   'kernel/announced.c',
   'kernel/dsn_kernel.c',

@@ -92,17 +92,13 @@ static enum status run_client(struct bond_command *command,
     return OK;
 }
 
-enum status contract_originate(struct bond_command *command)
+enum status contract_originate_script(struct bond_command *command,
+                                      const char *alias,
+                                      struct bytes code,
+                                      const char *storage)
 {
     const struct bond_settings *settings = &command->settings;
-    const struct bond_hex network =
-        bond_hex(&command->network.first.committee.digest, sizeof(struct digest));
-    json_t *script = json_sprintf("text:%s", (const char *)embedded_bonds().data);
-    char storage[128], alias[32];
-
-    (void)snprintf(storage, sizeof storage, "Pair 0x%.64s %" PRIu64 " {} None", network.text,
-                   settings->notice / 1000000);
-    (void)snprintf(alias, sizeof alias, "dsn-bonds-%.8s", network.text);
+    json_t *script = json_sprintf("text:%s", (const char *)code.data);
     const enum status status = run_client(
         command, NULL,
         (const char *[]){settings->octez_client, "--wait", "1", "originate", "contract", alias,
@@ -110,6 +106,19 @@ enum status contract_originate(struct bond_command *command)
                          json_string_value(script), "--init", storage, "--burn-cap", "3", NULL});
     json_decref(script);
     return status;
+}
+
+enum status contract_originate(struct bond_command *command)
+{
+    const struct bond_settings *settings = &command->settings;
+    const struct bond_hex network =
+        bond_hex(&command->network.first.committee.digest, sizeof(struct digest));
+    char storage[128], alias[32];
+
+    (void)snprintf(storage, sizeof storage, "Pair 0x%.64s %" PRIu64 " {} None", network.text,
+                   settings->notice / 1000000);
+    (void)snprintf(alias, sizeof alias, "dsn-bonds-%.8s", network.text);
+    return contract_originate_script(command, alias, embedded_bonds(), storage);
 }
 
 enum status contract_check(struct bond_command *command)

@@ -79,6 +79,12 @@ enum status bond_read_key(struct bond_command *command, struct public_key *ret, 
 
 enum status contract_originate(struct bond_command *command);
 
+/* Originates any embedded contract from --source. */
+enum status contract_originate_script(struct bond_command *command,
+                                      const char *alias,
+                                      struct bytes code,
+                                      const char *storage);
+
 /* ERR_CONFIG unless --contract has the code of a bond contract, this network and a valid notice period. */
 enum status contract_check(struct bond_command *command);
 

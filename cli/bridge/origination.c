@@ -32,6 +32,8 @@ static const struct {
      {.kind = CONTRACT_BONDS, .version = 1}},
     {"b8d457bc998bf7c3f13e0bf6f7a87e229278217daf85226d02eccf13dcbc54f8",
      {.kind = CONTRACT_BONDS, .version = 2, .discards_storage = true}},
+    {"3caddb025252c2b6adc275dafc27100f83c15492a01d72b6523a69d55e41aab3",
+     {.kind = CONTRACT_SEATS, .version = 1, .discards_storage = true}},
 };
 
 static json_t *get(bool *ret_has_answer, const struct l1_node *l1, const char *path)

@@ -22,7 +22,13 @@ struct l1_node {
 json_t *l1_node_get(const struct l1_node *l1, const char *format, ...)
     __attribute__((format(printf, 2, 3)));
 
-enum contract_kind { CONTRACT_UNREAD, CONTRACT_OTHER, CONTRACT_BRIDGE, CONTRACT_BONDS };
+enum contract_kind {
+    CONTRACT_UNREAD,
+    CONTRACT_OTHER,
+    CONTRACT_BRIDGE,
+    CONTRACT_BONDS,
+    CONTRACT_SEATS
+};
 
 struct contract_code {
     enum contract_kind kind;

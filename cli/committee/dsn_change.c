@@ -229,6 +229,20 @@ static enum status remove_member(struct committee_file *file,
     return OK;
 }
 
+enum status dsn_committee_edit(struct committee_file *file,
+                               uint64_t namespaces,
+                               const struct config_list *quotas,
+                               const struct config_list *leavers,
+                               struct error_line *error)
+{
+    enum status status = namespaces > 0 ? set_namespaces(file, namespaces, error) : OK;
+
+    if (status == OK) status = quota_flag_apply(file, quotas, error);
+    for (size_t i = 0; status == OK && i < leavers->count; i++)
+        status = remove_member(file, leavers->items[i], error);
+    return status;
+}
+
 /* Whose key it is; with `signs` it signs the motion. */
 static enum status use_key(authority_t *ret_member,
                            const char *path,
@@ -295,11 +309,9 @@ static enum status next(const struct flags *flags, struct error_line *error)
     if (rule != NULL) petition.next.commit_rule = rule;
     if (flags->header_bytes > 0) petition.next.header_bytes = (uint32_t)flags->header_bytes;
     if (status == OK) status = set_lanes(&petition.next, flags->lanes, error);
-    if (status == OK && flags->namespaces > 0)
-        status = set_namespaces(&petition.next, flags->namespaces, error);
-    if (status == OK) status = quota_flag_apply(&petition.next, &flags->quotas, error);
-    for (size_t i = 0; status == OK && i < flags->remove.count; i++)
-        status = remove_member(&petition.next, flags->remove.items[i], error);
+    if (status == OK)
+        status = dsn_committee_edit(&petition.next, flags->namespaces, &flags->quotas,
+                                    &flags->remove, error);
     for (size_t i = 0; status == OK && i < flags->add.count; i++)
         status = add_member(&petition.next, flags->add.items[i], error);
     if (status == OK) status = petition_make(&petition, &upgrade, error);
@@ -329,7 +341,7 @@ static enum status check_and_submit(const struct flags *flags, struct error_line
     enum status status =
         motion_judge(&mover, &petition.motion, &petition.network, clock_wall_ms(), error);
 
-    if (status == OK && !flags->force)
+    if (status == OK && !flags->force && !petition_terms(&(struct election_terms){0}, &petition))
         status = announced_check(&flags->source, &petition.motion.change.upgrade, error);
     if (status == OK && !flags->force) status = petition_check_nodes(&petition, error);
     return status == OK ? petition_submit(&petition, flags->wait, error) : status;

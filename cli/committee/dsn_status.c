@@ -135,7 +135,12 @@ static void print_table(const struct answer *answers, const struct committee_fil
         print_quotas(json);
         if (json_is_true(json_object_get(json, "closing")))
             printf("%-10s hands over to the next committee\n", "");
-        if (reason != NULL) printf("%-10s not ready: %.100s\n", "", reason);
+        if (reason != NULL) {
+            struct error_line line; /* without what could drive a terminal */
+
+            (void)error_line_set(&line, OK, "%.100s", reason);
+            printf("%-10s not ready: %s\n", "", line.text);
+        }
         print_cut_links(answers, file, json);
     }
     const struct error_line advice = lane_advice(answers, file);

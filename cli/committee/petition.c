@@ -52,7 +52,8 @@ enum status petition_make(struct petition *petition,
         petition->motion.signatures.count = 0;
     }
     free(text);
-    return status;
+    if (status != OK) return status;
+    return election_check_change(&petition->motion.change, &petition->network, error);
 }
 
 enum status petition_read(struct petition *petition, const char *path, struct error_line *error)
@@ -78,7 +79,9 @@ enum status petition_read(struct petition *petition, const char *path, struct er
                               "%s: leads to epoch %" PRIu64 ", and does not follow epoch %" PRIu64
                               " of %s",
                               path, petition->motion.change.next.epoch, now->epoch, petition->path);
-    return committee_file_of_change(&petition->next, &petition->motion.change, error);
+    const struct change *change = &petition->motion.change;
+    const enum status parsed = committee_file_of_change(&petition->next, change, error);
+    return parsed == OK ? election_check_change(change, &petition->network, error) : parsed;
 }
 
 /* Alive until the next call. */
@@ -107,11 +110,38 @@ static void print_member(const char *what, const struct committee_file *file, au
     free(text);
 }
 
+bool petition_terms(struct election_terms *ret, const struct petition *petition)
+{
+    struct error_line unused;
+
+    return terms_decode(ret, &petition->motion.change.upgrade, &unused) == OK;
+}
+
+void petition_print_terms(const struct election_terms *terms, const struct committee_file *file)
+{
+    char contract[BASE58_TEXT_MAX];
+
+    base58_encode(contract, BASE58_CONTRACT, terms->contract);
+    printf("ELECTION %s: %u seats of stake %u, minimum bond %u tez, period %u s\n", contract,
+           terms->seats, terms->stake, terms->minimum_tez, terms->period_s);
+    if (terms->seats == 0)
+        puts("the election ends");
+    else if (terms_are_guarded(terms, file))
+        puts("guarded: the seats have less than a third of the stake");
+    else
+        puts("NOT GUARDED: whoever buys enough seats can halt or fork the network");
+    if (terms->wrapped > 0)
+        printf("declared as wrapped: namespaces 0 to %u\n", terms->wrapped - 1u);
+    if (terms->is_local)
+        puts("LOCAL, only for tests: members dial private addresses of candidates");
+}
+
 void petition_print(const struct petition *petition)
 {
     const struct committee_file *now = &petition->network.newest, *next = &petition->next;
     const struct motion *motion = &petition->motion;
     char hex[2 * sizeof(struct digest) + 1], rollup[BASE58_TEXT_MAX];
+    struct election_terms terms;
     authority_t other;
 
     for (authority_t i = 0; i < now->committee.count; i++)
@@ -141,7 +171,9 @@ void petition_print(const struct petition *petition)
                "committee with quotas)\n");
     hex_encode(hex, &motion->change.upgrade.kernel, sizeof(struct digest));
     base58_encode(rollup, BASE58_ROLLUP, motion->change.upgrade.rollup);
-    if (!digest_is_zero(&motion->change.upgrade.kernel))
+    if (petition_terms(&terms, petition))
+        petition_print_terms(&terms, next);
+    else if (!digest_is_zero(&motion->change.upgrade.kernel))
         printf("NEW KERNEL %s for %s\n", hex, rollup);
     quota_flag_print_missing(now, next);
     dsn_committee_print(next);
@@ -158,10 +190,9 @@ void petition_print(const struct petition *petition)
 
 /* ---- the members ----------------------------------------------------------------------------- */
 
-/* OK when it answers, and has nothing against it; ERR_CONFLICT when it has. */
-static enum status ask_member(const struct authority_entry *entry,
-                              const struct knock *knock,
-                              struct error_line *error)
+enum status petition_ask_member(const struct authority_entry *entry,
+                                const struct knock *knock,
+                                struct error_line *error)
 {
     struct text_file answer;
 
@@ -178,7 +209,7 @@ static enum status ask_member(const struct authority_entry *entry,
     return status;
 }
 
-/* As ask_member, for a member of the next committee. ERR_CONFLICT: the change takes its seat from a node that runs.
+/* As petition_ask_member, for a member of the next committee. ERR_CONFLICT: the change takes its seat from a node that runs.
  * On success `ret_entry` has the address at which the node answered. */
 static enum status ask_for_keys(const struct authority_entry **ret_entry,
                                 const struct petition *petition,
@@ -190,7 +221,7 @@ static enum status ask_for_keys(const struct authority_entry **ret_entry,
         KNOCK_KEYS,
         now->committee.digest,
         {(const uint8_t *)&next->committee.members[member], offsetof(struct member, stake)}};
-    const enum status status = ask_member(&next->entries[member], &knock, error);
+    const enum status status = petition_ask_member(&next->entries[member], &knock, error);
     struct error_line unused;
     authority_t before;
 
@@ -201,7 +232,7 @@ static enum status ask_for_keys(const struct authority_entry **ret_entry,
         return ERR_IO;
     /* A node that only changes its address is still at the old one. */
     *ret_entry = &now->entries[before];
-    return status == ERR_IO ? ask_member(&now->entries[before], &knock, &unused) : status;
+    return status == ERR_IO ? petition_ask_member(&now->entries[before], &knock, &unused) : status;
 }
 
 /* ERR_CONFLICT when the node at `running` could not sign or listen as that member of the next committee. A node that does
@@ -232,7 +263,7 @@ static enum status try_change(const struct petition *petition,
     writer_u8(&writer, running == entry);
     motion_encode(&writer, &petition->motion);
     const struct knock knock = {KNOCK_TRIAL, now->committee.digest, writer_view(&writer)};
-    const enum status status = ask_member(running, &knock, error);
+    const enum status status = petition_ask_member(running, &knock, error);
     if (status == ERR_IO && needs_trial)
         return error_line_set(error, ERR_CONFLICT,
                               "%s: no node that supports %s answers at its address, so upgrade it",
@@ -260,6 +291,7 @@ static enum status refuse_unseating(struct error_line *error)
 enum status petition_check_nodes(const struct petition *petition, struct error_line *error)
 {
     const struct committee_file *now = &petition->network.newest, *next = &petition->next;
+    const struct authority_set elected = terms_elected(next);
     stake_t stake = 0;
     authority_t before;
 
@@ -269,7 +301,9 @@ enum status petition_check_nodes(const struct petition *petition, struct error_l
         enum status status = ask_for_keys(&running, petition, i, error);
 
         if (status == OK) status = try_change(petition, i, running, error);
-        if (status == ERR_CONFLICT) return refuse_unseating(error);
+        /* Anybody can be elected, so such a member must not be able to veto a proposal. */
+        if (status == ERR_CONFLICT && !authority_set_has(&elected, i))
+            return refuse_unseating(error);
         if (status != OK && is_new) return ERR_IO;
         if (status == OK)
             stake += next->committee.members[i].stake;
@@ -291,7 +325,7 @@ static stake_t hand_in(const struct petition *petition, struct error_line *error
     stake_t stake = 0;
 
     for (authority_t i = 0; i < now->committee.count && stake < now->committee.validity; i++)
-        if (ask_member(&now->entries[i], &knock, error) == OK)
+        if (petition_ask_member(&now->entries[i], &knock, error) == OK)
             stake += now->committee.members[i].stake;
     return stake;
 }

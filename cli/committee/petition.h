@@ -3,6 +3,7 @@
 #define CLI_COMMITTEE_PETITION_H
 
 #include "common/config/config.h"
+#include "common/election/election.h"
 #include "common/membership/membership.h"
 
 /* Large: static. */
@@ -17,16 +18,26 @@ struct petition {
 /* Asks the members for handovers, and keeps them beside committee.json if it may. Errors of network_ask. */
 enum status petition_update(struct petition *petition, struct error_line *error);
 
-/* The unsigned motion for `next` as the epoch after the newest. Errors of committee_file_parse. */
+/* The unsigned motion for `next` as the epoch after the newest. Errors of committee_file_parse and election_check_change. */
 enum status petition_make(struct petition *petition,
                           const struct upgrade *upgrade,
                           struct error_line *error);
 
-/* Sets `motion` and `next`. ERR_IO, ERR_MALFORMED, ERR_CONFIG, or ERR_EPOCH: it is not for the newest epoch. */
+/* Sets `motion` and `next`. ERR_IO, ERR_MALFORMED, ERR_CONFIG, or ERR_EPOCH: it is not for the newest epoch. Errors of
+ * election_check_change. */
 enum status petition_read(struct petition *petition, const char *path, struct error_line *error);
 enum status petition_write(const struct petition *petition,
                            const char *path,
                            struct error_line *error);
+
+/* False unless the motion has the terms of an election, in place of a kernel. */
+bool petition_terms(struct election_terms *ret, const struct petition *petition);
+void petition_print_terms(const struct election_terms *terms, const struct committee_file *file);
+
+/* OK when it answers, and has nothing against it; ERR_CONFLICT when it has. ERR_IO. */
+enum status petition_ask_member(const struct authority_entry *entry,
+                                const struct knock *knock,
+                                struct error_line *error);
 
 /* What it changes, and who has signed. */
 void petition_print(const struct petition *petition);

@@ -4,6 +4,7 @@
 #include <stdio.h>
 
 #include "common/clock.h"
+#include "common/election/election.h"
 #include "common/http/http.h"
 #include "common/log.h"
 
@@ -41,7 +42,7 @@ static void drop_stranger(struct answer *answer, const struct committee *committ
 
     hex_encode(ours, committee->digest.bytes, sizeof committee->digest.bytes);
     if (answer->json == NULL || (theirs != NULL && strcmp(theirs, ours) == 0)) return;
-    if (theirs == NULL)
+    if (theirs == NULL || theirs[strspn(theirs, "0123456789abcdef")] != '\0')
         snprintf(answer->failure, sizeof answer->failure, "not the status of a node");
     else
         snprintf(answer->failure, sizeof answer->failure,
@@ -57,6 +58,7 @@ void roll_call(struct answer *ret_answers,
 {
     static struct question questions[AUTHORITIES_MAX];
     const struct committee_file *file = &network->newest;
+    const struct authority_set elected = terms_elected(file); /* they could be anybody */
     uint32_t waiting = file->committee.count;
     struct event_base *base = event_base_new();
 
@@ -65,7 +67,7 @@ void roll_call(struct answer *ret_answers,
         const struct http_call_options options = {
             .address = file->entries[i].http,
             .tls = access->roots,
-            .token = access->token,
+            .token = authority_set_has(&elected, (authority_t)i) ? NULL : access->token,
             .method = "GET",
             .path = "/status",
             .timeout_ms = (uint32_t)(timeout_us / 1000),

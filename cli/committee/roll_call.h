@@ -17,7 +17,7 @@ struct answer {
     uint64_t heard_ms;
 };
 
-/* Nodes of other networks count as no answer. `answers` takes AUTHORITIES_MAX. */
+/* Nodes of other networks count as no answer. Elected members get no token. `answers` takes AUTHORITIES_MAX. */
 void roll_call(struct answer *ret_answers,
                const struct network *network,
                const struct client_access *access,
