@@ -14,10 +14,13 @@
 #define TABLE_FORMAT  5
 #define CHECKSUM_XXH3 4 /* rocksdb::ChecksumType::kXXH3 */
 
-/* A table ends with its format u32 and this u64. Neither has a checksum, so a format above the limit counts as damage. */
-#define TABLE_MAGIC      UINT64_C(0x88e241b785f4cff7)
-#define TABLE_END_BYTES  12u
-#define TABLE_FORMAT_MAX 255u
+/* A table's footer is: checksum type u8 | body | format u32 | magic u64. Up to format 5 it has no checksum, so damage can
+ * look like a newer format or checksum type. A format above the limit always counts as damage. */
+#define FOOTER_BODY_BYTES   40u
+#define FOOTER_BYTES        (1u + FOOTER_BODY_BYTES + 12u)
+#define TABLE_MAGIC         UINT64_C(0x88e241b785f4cff7)
+#define TABLE_FORMAT_MAX    255u
+#define BLOCK_TRAILER_BYTES 5u
 
 /* An OPTIONS file names the version that wrote it within so many bytes. */
 #define OPTIONS_HEAD_BYTES 1024u
@@ -60,7 +63,6 @@ static const char *newer_feature(const char *reason)
         {"unknown WriteBatch tag", "a record of its log"},
         {"Unsupported compression method", "the compression of a table"},
         {"not supported in this build", "the compression of a table"},
-        {"unsupported checksum type", "the checksum type of a table"},
     };
 
     for (size_t i = 0; i < sizeof signs / sizeof signs[0]; i++)
@@ -118,10 +120,31 @@ enum status db_check_reason(const char *directory, const char *reason, struct er
     return feature == NULL ? OK : refuse(directory, feature, error);
 }
 
-/* 0: it is no table, or its end is damaged. */
+static uint64_t read_varint(struct reader *reader)
+{
+    uint64_t value = 0;
+    uint8_t byte = 0x80;
+
+    for (unsigned shift = 0; shift < 64 && byte >= 0x80; shift += 7) {
+        byte = reader_u8(reader);
+        value |= (uint64_t)(byte & 0x7f) << shift;
+    }
+    return value;
+}
+
+/* Up to format 5 the body begins with the offset and size of the block before the footer. Later ones have a constant there. */
+static bool is_old_footer(struct bytes body, uint64_t footer_offset)
+{
+    struct reader reader = reader_make(body.data, body.len);
+    const uint64_t offset = read_varint(&reader);
+
+    return offset + read_varint(&reader) + BLOCK_TRAILER_BYTES == footer_offset;
+}
+
+/* 0: it is no table of a format above 5, or its footer is damaged. */
 static uint32_t table_format_of(const char *path)
 {
-    uint8_t end[TABLE_END_BYTES];
+    uint8_t end[FOOTER_BYTES];
     struct stat found;
     const int fd = open(path, O_RDONLY | O_CLOEXEC);
 
@@ -132,6 +155,10 @@ static uint32_t table_format_of(const char *path)
     (void)close(fd);
     if (!is_read) return 0;
     struct reader reader = reader_make(end, sizeof end);
+    (void)reader_u8(&reader);
+    if (is_old_footer(reader_view(&reader, FOOTER_BODY_BYTES),
+                      (uint64_t)found.st_size - sizeof end))
+        return 0;
     const uint32_t format = reader_u32(&reader);
     return reader_u64(&reader) == TABLE_MAGIC && format <= TABLE_FORMAT_MAX ? format : 0;
 }

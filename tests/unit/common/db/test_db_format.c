@@ -191,14 +191,17 @@ static struct world *world_with_tables(const struct owner *owner)
     return world;
 }
 
-static void set_table_format(const struct world *world, uint32_t format)
+/* Offsets in a table's footer. */
+enum { FOOTER_BODY = 1, FOOTER_FORMAT = 41, FOOTER_BYTES = 53 };
+
+/* A second call with the same arguments undoes it. */
+static void flip_footer(const struct world *world, size_t offset, uint8_t bits)
 {
     char *path = world_newest_file(world, ".sst");
     size_t len;
     uint8_t *data = world_read_file(path, &len);
-    struct writer writer = writer_make(data + len - 12, 4);
 
-    writer_u32(&writer, format);
+    data[len - FOOTER_BYTES + offset] ^= bits;
     world_write_file(path, data, len);
     free(data);
     free(path);
@@ -408,12 +411,32 @@ static void a_table_of_a_future_format_is_kept(void **state)
         struct world *world = world_with_tables(&owners[i]);
         struct error_line error;
 
-        set_table_format(world, 99);
+        flip_footer(world, FOOTER_BODY, 1);
+        flip_footer(world, FOOTER_FORMAT, 5 ^ 99);
         is_kept(&owners[i], world, "table format_version 99");
-        set_table_format(world, 5 + (1u << 20)); /* damage */
+        flip_footer(world, FOOTER_FORMAT + 2, 1); /* damage */
         assert_int_equal(db_check_format(world_path(world, "meta"), &error), OK);
-        set_table_format(world, 5);
+        flip_footer(world, FOOTER_FORMAT + 2, 1);
+        flip_footer(world, FOOTER_FORMAT, 5 ^ 99);
+        flip_footer(world, FOOTER_BODY, 1);
         assert_int_equal(owners[i].open(world, &error), OK);
+        world_close(world);
+    }
+}
+
+static void a_damaged_footer_is_no_future_format(void **state)
+{
+    (void)state;
+    for (size_t offset = 0; offset < FOOTER_BYTES; offset++) {
+        struct world *world = world_open();
+        struct error_line error;
+
+        write_sample(world_path(world, "meta"));
+        flip_footer(world, offset, 0x55);
+        struct db *db = sample_new(world_path(world, "meta"));
+        assert_int_equal(db_check_format(world_path(world, "meta"), &error), OK);
+        assert_int_not_equal(db_open(db, &error), ERR_VERSION);
+        db_free(db);
         world_close(world);
     }
 }
@@ -509,6 +532,7 @@ int main(int argc, char **argv)
         cmocka_unit_test(what_a_build_with_rocksdb_11_wrote_opens_whole),
         cmocka_unit_test(the_default_format_of_rocksdb_11_opens_or_is_kept),
         cmocka_unit_test(a_table_of_a_future_format_is_kept),
+        cmocka_unit_test(a_damaged_footer_is_no_future_format),
         cmocka_unit_test(a_manifest_of_a_future_format_is_kept),
         cmocka_unit_test(a_members_log_of_a_future_format_is_not_damage),
         cmocka_unit_test(deleted_ranges_do_not_overlap),
