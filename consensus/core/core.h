@@ -52,6 +52,7 @@ struct core_parameters {
         header_delay_us_max; /* longest wait for anchors and stragglers once a quorum is there */
     uint64_t anchor_wait_us_min; /* least adaptive wait for the certificates beyond the quorum */
     uint64_t idle_delay_us;      /* first idle round after the last header; doubles (proposer.h) */
+    uint64_t idle_delay_us_max;  /* where that doubling ends; 0: nowhere */
     uint64_t retry_delay_us;     /* first retransmission delay; doubles up to 5 s */
     uint64_t batch_fetch_us; /* wait for a missing batch's stream; batch_table.h has the rules */
     uint64_t clock_tolerance_ms;              /* headers further in the future than this wait */
@@ -209,6 +210,10 @@ uint64_t core_deadline_us(const struct core *core);
 
 /* The highest round with a certificate quorum in the DAG. */
 round_t core_quorum_round(const struct core *core);
+
+/* The highest round of a DAG header or vote that came from this member while that round was near ours. It rises for as
+ * long as the member takes part, even if it is too slow for its vertices to be ordered. */
+round_t core_heard_round(const struct core *core, authority_t member);
 
 /* Where rounds take longer than beats: when the next own header is made, by the median of the last rounds. A batch
  * that is durable by then is a round sooner. UINT64_MAX: rounds are short, or none is under way. */

@@ -222,8 +222,12 @@ static uint64_t stuck_wait_us(uint64_t wait, uint64_t stuck)
 /* Time between two own headers that nobody needs. */
 static uint64_t idle_us(const struct proposer *proposer)
 {
-    return proposer->parameters->idle_delay_us
-           << u64_min(proposer->quiet / PROPOSER_QUIET_ROUNDS / proposer->parameters->lanes, 24);
+    const uint64_t max_us = proposer->parameters->idle_delay_us_max;
+    const uint64_t delay_us =
+        proposer->parameters->idle_delay_us
+        << u64_min(proposer->quiet / PROPOSER_QUIET_ROUNDS / proposer->parameters->lanes, 24);
+
+    return max_us > 0 ? u64_min(delay_us, max_us) : delay_us;
 }
 
 bool proposer_is_due(const struct proposer *proposer,

@@ -47,6 +47,7 @@
  *   69 SHORT, 70 ALLOW                              consensus/core/short_refs.h
  *   control
  *   71 FULLNESS        full u64 | closed u64 | round u64   consensus/core/fullness.h
+ *   72 BALLOT          root 32 | signature 64              common/election/ballot.h; not for the core
  *
  * The indexes of 4, 10, 27, 35 and 36 are tagged (common/format/namespace.h).
  *
@@ -99,6 +100,7 @@ enum wire_kind {
     WIRE_SHORT = 69,
     WIRE_ALLOW = 70,
     WIRE_FULLNESS = 71,
+    WIRE_BALLOT = 72,
 };
 
 /* Bytes of a CERTIFICATES answer at the most, and certificates in it. */

@@ -122,6 +122,7 @@ void core_recv_header(struct core *core, authority_t peer, struct reader *reader
     if (header.author == peer)
         synchronizer_note_claim(&core->synchronizer, peer,
                                 u64_minus(header.round, core_lanes(core)));
+    if (header.author == peer) core_note_heard(core, peer, header.round);
     if (!core_round_is_useful(core, peer, header.round)) return;
     header_digest(&digest, &header);
     slot = certifier_slot(&core->certifier, header.round, header.author);

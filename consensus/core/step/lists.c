@@ -234,6 +234,7 @@ static bool list_is_useful(struct core *core, authority_t peer, const struct vot
         return false;
     }
     synchronizer_note_claim(&core->synchronizer, peer, u64_minus(list->round, core_lanes(core)));
+    core_note_heard(core, peer, list->round);
     return core_round_is_useful(core, peer, list->round);
 }
 

@@ -1,6 +1,9 @@
 /* This node's progress through the rounds: what it may sign, what it lacks, and whom it waits for. */
 #include "consensus/core/step/state.h"
 
+/* A member that is further from our round does not count as taking part. */
+#define HEARD_ROUNDS 50u
+
 round_t core_quorum_round(const struct core *core)
 {
     return dag_quorum_round(core->dag);
@@ -34,6 +37,20 @@ bool core_may_sign(const struct core *core, round_t round)
 {
     if (!core->started || core->halted || core->rejoin.active) return false;
     return round > core->floor && round > dag_gc_round(core->dag);
+}
+
+void core_note_heard(struct core *core, authority_t peer, round_t round)
+{
+    const round_t own = core_quorum_round(core);
+
+    if (round <= own + HEARD_ROUNDS && own <= round + HEARD_ROUNDS)
+        core->heard_rounds[peer] = u64_max(core->heard_rounds[peer], round);
+}
+
+round_t core_heard_round(const struct core *core, authority_t member)
+{
+    CHECK(member < core->committee->count);
+    return member == core->self ? core->own_header.round : core->heard_rounds[member];
 }
 
 struct authority_set core_awaited(const struct core *core)

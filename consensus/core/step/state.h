@@ -205,6 +205,7 @@ struct core {
     struct header proposal;   /* waits for the signer; round 0: none */
     struct certificate proof; /* of the highest round verified here; round 0: none */
 
+    round_t heard_rounds[AUTHORITIES_MAX];  /* core_heard_round */
     uint8_t evidence_rows[AUTHORITIES_MAX]; /* written since the start, by author */
 
     struct core_candidate *candidates; /* CERTIFIER_ROUNDS x count */
@@ -364,6 +365,9 @@ const struct certifier_header *core_own_header(const struct core *core, round_t 
 
 /* True when a header or vote of this round may be signed. */
 bool core_may_sign(const struct core *core, round_t round);
+
+/* The peer has sent a header or vote list of its own. */
+void core_note_heard(struct core *core, authority_t peer, round_t round);
 
 /* Members whose vertices are waited for: in reach, and with a slot. */
 struct authority_set core_awaited(const struct core *core);
