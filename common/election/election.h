@@ -1,19 +1,22 @@
-/* The rules by which members give seats to whoever locks tez on L1. Nodes do not use them yet. Nothing here does I/O or
- * reads a clock. The rules and the argument for them are in docs/spec/elections.md.
+/* The rules by which members give seats to whoever locks tez on L1. Nothing here does I/O or reads a clock.
+ * The rules and the argument for them are in docs/spec/elections.md.
  *
- *   terms.h     what a quorum has decided about the election, and the conditions on that
- *   entry.h     what a candidate publishes on L1
- *   step.h      a change of one seat, and the guard
- *   line.h      the order in which steps come up, from a snapshot of L1
- *   ballot.h    a member's signature on a step, and whether a motion of ballots is valid
- *   hearing.h   which members a node hears, and which are silent
- *   tally.h     the steps that a node signs in one period, and the ballots for them */
+ *   terms.h        what a quorum has decided about the election, and the conditions on that
+ *   entry.h        what a candidate publishes on L1
+ *   step.h         a change of one seat, and the guard
+ *   l1_reading.h   the requests that read a snapshot of L1
+ *   line.h         the order in which steps come up, from a snapshot of L1
+ *   ballot.h       a member's signature on a step, and whether a motion of ballots is valid
+ *   proposal.h     whether any motion is valid under the terms
+ *   hearing.h      which members a node hears, and which are silent
+ *   tally.h        the steps that a node signs in one period, and the ballots for them */
 #ifndef COMMON_ELECTION_ELECTION_H
 #define COMMON_ELECTION_ELECTION_H
 
 #include "common/election/ballot.h"
 #include "common/election/entry.h"
 #include "common/election/hearing.h"
+#include "common/election/l1_reading.h"
 #include "common/election/line.h"
 #include "common/election/proposal.h"
 #include "common/election/step.h"

@@ -2,9 +2,10 @@ common_election = static_library('common_election',
   'ballot.c',
   'entry.c',
   'hearing.c',
+  'l1_reading.c',
   'line.c',
   'proposal.c',
   'step.c',
   'tally.c',
   'terms.c',
-  include_directories: root)
+  include_directories: root, dependencies: jansson)

@@ -7,6 +7,9 @@
 #define STEPS_MAX ((TERMS_SEATS_MAX + 1) * (LINE_BIDS_MAX + 1))
 _Static_assert(LINE_BIDS_MAX <= 64, "a set of candidates is one word");
 
+/* Steps leave so many of a network's handovers to proposals that members sign by hand. */
+#define RESERVED_HANDOVERS 64u
+
 struct election_tally {
     const struct network *network;
     struct committee committee;
@@ -31,6 +34,12 @@ enum status tally_open(struct election_tally **ret,
         return error_line_set(error, ERR_STALE,
                               "period %" PRIu64 ": the last step was of period %" PRIu64, period,
                               terms.period);
+    if (network->newest.committee.epoch - network->first.committee.epoch >=
+        LINEAGE_HANDOVERS_MAX - RESERVED_HANDOVERS)
+        return error_line_set(
+            error, ERR_FULL,
+            "the network's last %u handovers are reserved for proposals signed by hand",
+            RESERVED_HANDOVERS);
     struct election_tally *tally = calloc(1, sizeof *tally);
     CHECK(tally != NULL);
     tally->network = network;

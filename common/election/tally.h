@@ -23,7 +23,7 @@ struct signed_step {
 };
 
 /* For the period of the snapshot. The network must outlive the tally. With a line: errors of terms_newest and line_make,
- * and ERR_STALE if the period has had its step. */
+ * ERR_STALE if the period has had its step, and ERR_FULL if the network has few handovers left. */
 enum status tally_open(struct election_tally **ret,
                        const struct network *network,
                        uint64_t period,

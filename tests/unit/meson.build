@@ -131,7 +131,7 @@ foreach name, folder : {'catalog': 'consensus/history', 'fetch': 'consensus/hist
     suite: 'unit', timeout: 120)
 endforeach
 
-foreach name : ['ballot', 'entry', 'hearing', 'line', 'tally', 'terms']
+foreach name : ['ballot', 'entry', 'hearing', 'l1_reading', 'line', 'tally', 'terms']
   test('election_' + name,
     executable('test_election_' + name, 'common/election/test_' + name + '.c', 'common/election/sample.c',
       c_args: '-DGOLDEN="' + meson.project_source_root() / 'tests/golden' + '"',

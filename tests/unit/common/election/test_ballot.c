@@ -269,6 +269,30 @@ static void a_step_is_current_only_in_its_period(void **state)
     assert_false(ballot_is_needed(sample_change(&next, (struct upgrade){{1}, {{2}}})));
 }
 
+static enum status check_by_hand(struct upgrade upgrade)
+{
+    return election_check_change(sample_change(&next, upgrade), &sample_network, &error);
+}
+
+static void a_change_by_hand_keeps_the_terms_or_brings_new_ones(void **state)
+{
+    const struct upgrade none = {0}, kernel = {{1}, {{2}}};
+
+    (void)state;
+    assert_int_equal(check_by_hand(none), OK);
+    assert_int_equal(check_by_hand(terms_encode(&terms)), ERR_CONFIG);
+    terms.period = 0;
+    next.last_namespace = 2;
+    assert_int_equal(check_by_hand(none), ERR_CONFIG);
+    assert_non_null(strstr(error.text, "daily_bytes"));
+    next.quotas[2] = next.quotas[0];
+    assert_int_equal(check_by_hand(none), ERR_CONFIG);
+    assert_int_equal(check_by_hand(kernel), ERR_CONFIG);
+    assert_non_null(strstr(error.text, "namespace 2 is not declared as wrapped"));
+    terms.wrapped = 3;
+    assert_int_equal(check_by_hand(terms_encode(&terms)), OK);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -284,6 +308,7 @@ int main(void)
         cmocka_unit_test(the_seats_and_the_smallest_committee_are_limits),
         cmocka_unit_test_setup(a_key_does_not_return, begin),
         cmocka_unit_test_setup(no_step_follows_a_change_that_broke_the_conditions, begin),
+        cmocka_unit_test_setup(a_change_by_hand_keeps_the_terms_or_brings_new_ones, begin),
         cmocka_unit_test_setup(a_step_is_current_only_in_its_period, begin),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
