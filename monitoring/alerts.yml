@@ -96,6 +96,22 @@ groups:
           summary: "{{ $labels.instance }} is left in epoch {{ $value }}, which has ended."
           runbook: docs/operate/runbook.md#epochbehind
 
+      - alert: ElectionOverdue
+        expr: max by (network) (dsn_election_overdue) == 1
+        for: 5m
+        labels: {severity: ticket}
+        annotations:
+          summary: "A seat should have changed, but no quorum has signed that step."
+          runbook: docs/operate/runbook.md#electionoverdue
+
+      - alert: MemberCannotElect
+        expr: dsn_election_unable == 1
+        for: 10m
+        labels: {severity: ticket}
+        annotations:
+          summary: "{{ $labels.instance }} cannot vote in the election."
+          runbook: docs/operate/runbook.md#membercannotelect
+
   - name: machines
     rules:
       - alert: KeepsRestarting

@@ -5,6 +5,7 @@
 
 #include "common/http/http.h"
 #include "consensus/node/driver/driver.h"
+#include "consensus/node/election/elector.h"
 #include "consensus/node/epochs/motions.h"
 #include "consensus/node/epochs/submissions.h"
 #include "consensus/node/gate/knocks.h"
@@ -23,6 +24,7 @@ struct node {
     struct succession succession;
     struct drivers drivers;
     struct motions *motions;
+    struct elector *elector;
     struct submissions *submissions;
     struct node_history history;
     struct knocks knocks;

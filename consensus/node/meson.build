@@ -17,6 +17,10 @@ consensus_node = static_library('consensus_node',
   'driver/links.c',
   'driver/perform.c',
   'driver/recover.c',
+  'election/ballots.c',
+  'election/candidates.c',
+  'election/elector.c',
+  'election/report.c',
   'epochs/carry.c',
   'epochs/executed_file.c',
   'epochs/keyring.c',
@@ -51,7 +55,7 @@ consensus_node = static_library('consensus_node',
   'status/readiness.c',
   'status/snapshot.c',
   c_args: '-DDSN_VERSION="' + meson.project_version() + '"', include_directories: root,
-  dependencies: [consensus_api_dep, consensus_migration_dep, consensus_mesh_dep, consensus_pacing_dep, consensus_signer_dep, consensus_store_dep, consensus_succession_dep, consensus_worker_dep, common_dep, libevent, jansson])
+  dependencies: [consensus_api_dep, consensus_migration_dep, consensus_mesh_dep, consensus_pacing_dep, consensus_signer_dep, consensus_store_dep, consensus_succession_dep, consensus_worker_dep, common_election_dep, libevent, jansson])
 consensus_node_dep = declare_dependency(link_with: [consensus_node, common_key_tables], include_directories: root,
-  dependencies: [consensus_api_dep, consensus_migration_dep, consensus_mesh_dep, consensus_pacing_dep, consensus_signer_dep, consensus_store_dep, consensus_succession_dep, consensus_worker_dep, common_dep, libevent, jansson])
+  dependencies: [consensus_api_dep, consensus_migration_dep, consensus_mesh_dep, consensus_pacing_dep, consensus_signer_dep, consensus_store_dep, consensus_succession_dep, consensus_worker_dep, common_election_dep, libevent, jansson])
 dsn_node = executable('dsn-node', commit_source, 'main.c', include_directories: root, dependencies: consensus_node_dep, install: true)

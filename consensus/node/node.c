@@ -70,6 +70,7 @@ static void on_housekeeping(evutil_socket_t fd, short what, void *context)
     for (struct epoch *epoch = node->epochs.oldest; epoch != NULL; epoch = epoch->next)
         if (epoch->core != NULL) epoch_turn(epoch);
     if (quotas_turn(&node->quotas)) on_bridge(node);
+    if (elector_turn(node->elector)) on_bridge(node);
     retention_turn(&node->history, &node->rollups.holds);
     (void)disk_keep_reserve(node->runtime.options.data_directory);
     runtime_wake(&node->runtime);
@@ -149,6 +150,7 @@ static enum status open_gate(struct node *node, char *ret_error)
         .epochs = &node->epochs,
         .motions = node->motions,
         .migrator = node->history.migrator,
+        .elector = node->elector,
     };
     return knocks_open(&node->knocks, ret_error);
 }
@@ -229,6 +231,7 @@ enum status node_open(struct node **ret_node, char *ret_error, const struct node
     node->publisher = publish_open(node);
     node->epochs.network = options->network;
     node->motions = motions_open(&node->runtime);
+    node->elector = elector_open(&node->runtime, &node->epochs, node->motions);
     node->submissions = submissions_open(&node->runtime, &node->epochs);
     node->history =
         (struct node_history){.runtime = &node->runtime, .on_fetched = on_fetched, .context = node};
@@ -282,6 +285,7 @@ void node_close(struct node *node)
     timer_free(node->signals[1]);
     hangup_close(node->signals[2]);
     succession_close(node);
+    elector_close(node->elector);
     motions_close(node->motions);
     tickets_close(node->runtime.tickets);
     rollups_close(&node->rollups);

@@ -121,6 +121,12 @@ static const struct config_field fields[] = {
      "N=URL: this member's own rollup node for namespace N above 0, for retention, deposits and "
      "backpressure; read again from --config while a namespace has no working one",
      0},
+    {.name = "l1_url",
+     .kind = CONFIG_STRING,
+     FIELD(l1_url),
+     .initial = "",
+     .help = "this member's own Tezos node, from which it reads the bonds and candidates of an "
+             "election"},
     {"backlog_levels", CONFIG_U32, FIELD(pressure.backlog_levels), PRESSURE_LEVELS_DEFAULT, 0,
      PRESSURE_LEVELS_MAX, NULL, PRESSURE_LEVELS_HELP, 0},
     {"daily_fee_budget", CONFIG_U32, FIELD(pressure.budget_tez), "0", 0, UINT32_MAX, NULL,
@@ -403,7 +409,7 @@ static const char *http_text(const struct settings *settings, const struct autho
     return address_text(&settings->http_listen, &address);
 }
 
-/* Of a rollup node. With https, its certificate is verified against the system's roots. */
+/* Of an L1 or rollup node. With https, its certificate is verified against the system's roots. */
 static enum status read_url(struct address *ret, const char *flag, const char *url, char *ret_error)
 {
     struct error_line error;
@@ -574,6 +580,9 @@ enum status settings_apply(struct node_options *ret_options,
         return ERR_CONFIG;
     if (apply_bridge(ret_options, settings, ret_error) != OK) return ERR_CONFIG;
     if (apply_retain_for(ret_options, &settings->retain_for, ret_error) != OK) return ERR_CONFIG;
+    if (settings->l1_url[0] != '\0' &&
+        read_url(&ret_options->l1_node, "--l1-url", settings->l1_url, ret_error) != OK)
+        return ERR_CONFIG;
     return apply_pressure(ret_options, settings, ret_error);
 }
 

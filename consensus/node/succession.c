@@ -107,6 +107,7 @@ static enum status take_handovers(struct node *node, struct error_line *error)
         }
     api_set_namespaces(node->runtime.api, 0, epochs_last_namespace(&node->epochs));
     motions_clear(node->motions);
+    elector_begin_epoch(node->elector);
     log_info("node: epoch %" PRIu64 " has %u members, from pre-block %" PRIu64 " on",
              node->succession.told, lineage_newest(lineage)->count,
              lineage_end(lineage, node->succession.told - 1)->last.index + 1);
@@ -222,8 +223,10 @@ static void leave(struct node *node)
 static void look_ahead(struct node *node)
 {
     const struct epoch *present = epochs_present(&node->epochs);
-    const bool awaits =
-        present == NULL ? node->epochs.newest == NULL : present->preblocks[0].last > 0;
+    /* An election's candidates may wait for months, and no committee needs them to begin. */
+    const bool is_needed_soon =
+        node->epochs.newest == NULL && elector_status(node->elector).seats == 0;
+    const bool awaits = present == NULL ? is_needed_soon : present->preblocks[0].last > 0;
     const uint64_t period_us =
         awaits ? SCOUT_US_EAGER
         : !publish_is_ready(node->publisher) || present == NULL || present->is_closing

@@ -5,6 +5,7 @@
 #include <event2/event.h>
 #include <stdlib.h>
 
+#include "common/election/election.h"
 #include "common/log.h"
 #include "consensus/signer/call.h"
 #include "consensus/signer/request.h"
@@ -114,6 +115,9 @@ static void take_answer(struct signer_line *line, const struct request_answer *a
     }
     if (status == ERR_NOT_FOUND)
         fail(line, status, "lacks this epoch's key; its log says where it looked");
+    else if (status == ERR_MALFORMED && question->message.data[0] == SCOPE_BALLOT)
+        log_warn("signer: %s cannot sign the ballots of an election; upgrade it",
+                 line->options.path);
     else if (status != OK && !(status == ERR_STALE && line->options.expects_stale))
         log_warn("signer: refused: %s; has another node or store used it?", status_text(status));
     line->options.on_answer(line->options.context, &event);

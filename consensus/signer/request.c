@@ -1,5 +1,6 @@
 #include "consensus/signer/request.h"
 
+#include "common/election/election.h"
 #include "consensus/core/core.h"
 #include "proto/proto.h"
 
@@ -114,6 +115,11 @@ static void read_receipt(struct request *request, struct reader *reader)
     request->scope = SCOPE_RECEIPT;
 }
 
+static void read_ballot(struct request *request, struct reader *reader)
+{
+    reader_copy(reader, &request->digest, sizeof request->digest);
+}
+
 static void read_network(struct request *request, struct reader *reader)
 {
     network_name_decode(&request->network, reader);
@@ -125,7 +131,7 @@ enum status request_read(struct request *ret_request, struct bytes bytes)
         [SCOPE_HEADER] = read_header,     [SCOPE_VOTES] = read_votes,
         [SCOPE_PREBLOCK] = read_preblock, [SCOPE_CHECKPOINT] = read_checkpoint,
         [SCOPE_RECEIPT] = read_receipt,   [REQUEST_NETWORK] = read_network,
-        [REQUEST_RECEIPT] = read_receipt,
+        [REQUEST_RECEIPT] = read_receipt, [SCOPE_BALLOT] = read_ballot,
     };
     struct reader reader = reader_make(bytes.data, bytes.len);
 

@@ -12,6 +12,7 @@
  *   SCOPE_VOTES         depth of the tree u8 | the headers voted for, of one epoch and round, authors ascending
  *   SCOPE_PREBLOCK      pre-block header
  *   SCOPE_CHECKPOINT    checkpoint
+ *   SCOPE_BALLOT        root of an election's step 32. A member may sign any number of steps, so the guard has no rule
  *   SCOPE_RECEIPT       digest of the first committee 32 | Receipt of namespace 0
  *   REQUEST_RECEIPT     the same for any other namespace. Earlier signers skip a receipt's unknown fields, and would sign it
  *                       for namespace 0; they refuse this scope

@@ -37,7 +37,8 @@ struct signer_line_options {
 struct signer_line *signer_line_open(const struct signer_line_options *options); /* never NULL */
 void signer_line_close(struct signer_line *line);                                /* NULL is fine */
 
-/* The message of a CORE_ACTION_SIGN. A vote list whose round the core has left behind gets no answer. */
+/* The message of a CORE_ACTION_SIGN, or SCOPE_BALLOT and a root. A vote list whose round the core has left behind gets no
+ * answer. */
 void signer_line_ask(struct signer_line *line, struct bytes message);
 
 /* True while a question has waited for 2 s or more. False for NULL. */

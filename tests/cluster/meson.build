@@ -51,6 +51,10 @@ cluster_tests = {
   'cluster_power_handovers': ['chaos/power_handovers.py', 'cluster release', 800],
   'cluster_power_steps': ['chaos/power_steps.py', 'cluster release', 400],
 
+  'election_entries': ['elections/entries.py', 'cluster', 800],
+  'election_seats': ['elections/seats.py', 'full plain', 2400, libdsn_probe],
+  'election_old_followers': ['elections/seats.py --release 1964893e', 'full release', 3600],
+
   'cluster_absence': ['epochs/absence.py', 'full plain', 400],
   'cluster_decided_motion': ['epochs/decided_motion.py', 'full release', 400],
   'cluster_epochs': ['epochs/epochs.py', 'full release', 800],

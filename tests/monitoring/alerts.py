@@ -27,7 +27,8 @@ GOOD = {
         ("dsn_disk_free_bytes", "", 400e9), ("dsn_commit_seconds_max", "", 0.05), ("dsn_append_seconds_max", "", 0.05),
         ("dsn_batches_rotten_total", "", 0), ("dsn_clock_behind_seconds", "", 0), ("dsn_clock_ahead_seconds", "", 0),
         ("dsn_connections_refused_total", "", 0), ("dsn_bridge_items_seen", "", "+2"), ("dsn_bridge_items_ordered", "", "+2"),
-        ("dsn_member", "", 1), ("dsn_epoch", "", 3), ("dsn_epoch_closing", "", 0)]},
+        ("dsn_member", "", 1), ("dsn_epoch", "", 3), ("dsn_epoch_closing", "", 0),
+        ("dsn_election_overdue", "", 0), ("dsn_election_unable", "", 0)]},
     "dsn_sequencer_ready": 1, "dsn_sequencer_balance_tez": 1000, "dsn_sequencer_fees_tez_total": "+0.01",
     "dsn_sequencer_messages_posted_again_total": 3, "dsn_sequencer_accepted_index": "+60",
     "dsn_sequencer_applied_index": "+60", "dsn_sequencer_lag_preblocks": 70, "dsn_sequencer_divergences_total": 0,
@@ -64,6 +65,8 @@ FAULTS = {
     # It was cut off while the epoch closed; the next committee has no fourth member.
     "EpochBehind": {**both("dsn_epoch", 4), node("dsn_epoch"): 3, node("dsn_epoch_closing"): 1,
                     **both("dsn_peer_up", None, ',peer="4"'), node("dsn_peer_up", ',peer="4"'): 0},
+    "ElectionOverdue": both("dsn_election_overdue", 1),
+    "MemberCannotElect": {node("dsn_election_unable"): 1},
     "KeepsRestarting": {node("process_start_time_seconds"): "+60"},
     "DiskNearlyFull": {node("dsn_disk_free_bytes"): 4e9},
     "DiskFills": {node("dsn_disk_free_bytes"): "-500000000"},

@@ -6,6 +6,7 @@
 #include <sys/stat.h>
 
 #include "common/clock.h"
+#include "common/election/election.h"
 #include "common/log.h"
 #include "common/membership/membership.h"
 
@@ -29,6 +30,8 @@ struct held_motion {
     uint32_t mover;
     struct authority_set holders; /* but ourselves */
     struct authority_set shown;   /* on their present links */
+    round_t
+        kept_until; /* of a step whose period is over: no later record counts our votes; else 0 */
     size_t len;
     uint8_t frame[]; /* a MOTION body */
 };
@@ -69,8 +72,13 @@ static void drop_replaced(struct held_motion *newest)
     }
 }
 
-/* Two limits differ between nodes: the number of a member's motions held, and its changes in the last 30 days. They do
- * not apply to a motion that `is_exempt`. No handover lies in the 30 days before UINT64_MAX. */
+static bool is_expired(const struct change *change)
+{
+    return ballot_is_needed(change) && !ballot_is_current(change, clock_wall_ms());
+}
+
+/* Three limits differ between nodes: the number of a member's motions held, its changes in the last 30 days, and a step's
+ * period. They do not apply to a motion that `is_exempt`. No handover lies in the 30 days before UINT64_MAX. */
 static enum status hold(struct motions *motions,
                         const struct motion *motion,
                         bool is_exempt,
@@ -80,13 +88,15 @@ static enum status hold(struct motions *motions,
     struct held_motion *held;
     uint32_t mover, count = 0;
     const uint64_t now_ms = is_exempt ? UINT64_MAX : clock_wall_ms();
-    const enum status status =
-        motion_judge(&mover, motion, motions->runtime->network, now_ms, error);
 
+    if (!is_exempt && is_expired(&motion->change))
+        return error_line_set(error, ERR_STALE, "the step: expected one of the present period");
+    const enum status status =
+        election_judge_motion(&mover, motion, motions->runtime->network, now_ms, error);
     if (status != OK) return status;
     for (held = motions->newest; held != NULL; held = held->next)
         count += held->mover == mover;
-    if (!is_exempt && mover != MOTION_OF_QUORUM && count >= MOVER_MOTIONS_MAX)
+    if (!is_exempt && mover < MOTION_OF_QUORUM && count >= MOVER_MOTIONS_MAX)
         return error_line_set(error, ERR_FULL, "%u motions of the same kind wait already", count);
 
     held = calloc(1, sizeof *held + capacity);
@@ -197,12 +207,40 @@ static void fetch_decided(struct motions *motions, struct epoch *epoch, authorit
         mesh_cut(epoch->mesh, peer, MESH_CONTROL, "reconnecting to get the decided motion");
 }
 
-void motions_turn(struct motions *motions, struct epoch *epoch)
+/* Our votes may still decide a step after its period, and we may then be its only honest holder. So it stays until they are
+ * counted. If the votes of others decide it later, fetch_decided brings it back. */
+static void drop_expired(struct motions *motions, const struct epoch *epoch)
+{
+    struct core_status status;
+
+    if (motions->newest == NULL || core_closing(epoch->core)->decided > 0) return;
+    core_get_status(epoch->core, &status);
+    for (struct held_motion **link = &motions->newest, *held; (held = *link) != NULL;) {
+        if (held->kept_until == 0 && is_expired(&held->motion.change))
+            held->kept_until = status.round + status.lanes;
+        if (held->kept_until == 0 || status.anchor_round <= held->kept_until) {
+            link = &held->next;
+            continue;
+        }
+        *link = held->next;
+        free(held);
+        for (authority_t peer = 0; peer < epoch->file.committee.count; peer++)
+            if (peer != epoch->seat.self) authority_set_add(&motions->refused, peer);
+    }
+}
+
+static void tell_peers(struct motions *motions, struct epoch *epoch)
 {
     for (authority_t peer = 0; epoch->end == NULL && peer < epoch->file.committee.count; peer++) {
         show(motions, epoch, peer);
         fetch_decided(motions, epoch, peer);
     }
+}
+
+void motions_turn(struct motions *motions, struct epoch *epoch)
+{
+    if (epoch->end == NULL) drop_expired(motions, epoch);
+    tell_peers(motions, epoch);
 }
 
 void motions_tell(struct motions *motions, struct epoch *epoch, authority_t peer)
@@ -229,11 +267,12 @@ static enum status take_new(struct motions *motions,
     }
     hex_encode(hex, &motion->change.root, 8);
     log_info("node: %s asks to end epoch %" PRIu64 " with change %s...",
-             motions->newest->mover == MOTION_OF_QUORUM
-                 ? "a quorum"
+             motions->newest->mover == MOTION_OF_QUORUM ? "a quorum"
+             : motions->newest->mover == MOTION_OF_BALLOTS
+                 ? "the election"
                  : epoch->file.entries[motions->newest->mover].name,
              epoch->number, hex);
-    motions_turn(motions, epoch);
+    tell_peers(motions, epoch);
     return OK;
 }
 
@@ -245,7 +284,7 @@ static bool is_news(const struct motions *motions,
     const struct held_motion *held = find(motions, &motion->change.root);
 
     return held == NULL ||
-           (held->mover != MOTION_OF_QUORUM &&
+           (held->mover < MOTION_OF_QUORUM &&
             committee_verify_signers(&epoch->file.committee, &motion->signatures) == OK);
 }
 
@@ -287,8 +326,15 @@ bool motions_receive(struct motions *motions,
     if (status == OK) return true;
     if (core_closing(epoch->core)->decided == 0) authority_set_add(&motions->refused, peer);
     log_debug("node: a motion from %s is refused: %s", epoch->file.entries[peer].name, error.text);
-    mesh_charge(epoch->mesh, peer, MESH_CONTROL, status == ERR_FULL ? SURPLUS_US : REFUSED_US);
+    mesh_charge(epoch->mesh, peer, MESH_CONTROL,
+                status == ERR_FULL || status == ERR_STALE ? SURPLUS_US : REFUSED_US);
     return false;
+}
+
+/* By the work that it takes to make the motion again. */
+static uint8_t priority_of(const struct held_motion *held)
+{
+    return held->mover == MOTION_OF_QUORUM ? 2 : held->mover == MOTION_OF_BALLOTS ? 0 : 1;
 }
 
 struct digest motions_wish(const struct motions *motions, const struct epoch *epoch)
@@ -306,8 +352,9 @@ struct digest motions_wish(const struct motions *motions, const struct epoch *ep
 
         authority_set_add(&holders, epoch->seat.self);
         if (committee_stake(committee, &holders) < committee->quorum) continue;
+        if (held->kept_until > 0 || is_expired(&held->motion.change)) continue;
         crypto_hash(&rank, (struct bytes[]){{&turn, 1}, {root->bytes, sizeof *root}}, 2);
-        rank.bytes[0] = held->mover == MOTION_OF_QUORUM; /* it is the most work to make again */
+        rank.bytes[0] = priority_of(held);
         if (memcmp(&rank, &best, sizeof rank) < 0) continue;
         best = rank;
         wish = *root;

@@ -20,7 +20,7 @@ void motions_load(struct motions *motions);
 void motions_clear(struct motions *motions);
 
 /* A motion from anybody, for the present epoch. After OK the caller steps the core, whose wish may have changed. Errors of
- * motion_judge, ERR_MALFORMED, ERR_FULL and ERR_IO, with a line. */
+ * election_judge_motion, ERR_MALFORMED, ERR_FULL and ERR_IO, with a line. */
 enum status motions_take(struct motions *motions,
                          struct epoch *epoch,
                          struct bytes bytes,

@@ -72,6 +72,8 @@ static bool answer_knock(void *context, struct writer *answer, const struct knoc
                                 "of release 5b4c319; if this network has none, add --force");
     else if (knock->kind == KNOCK_KEYS)
         status = check_keys(knocks, knock->body, &error);
+    else if (knock->kind == KNOCK_SEATS)
+        elector_write_report(answer, knocks->elector);
     else if (knock->kind == KNOCK_TRIAL)
         status = run_trial(knocks, knock->body, &error);
     else

@@ -2,15 +2,17 @@
 #ifndef CONSENSUS_NODE_GATE_KNOCKS_H
 #define CONSENSUS_NODE_GATE_KNOCKS_H
 
+#include "consensus/node/election/elector.h"
 #include "consensus/node/epochs/motions.h"
 #include "consensus/node/preblocks/migrator.h"
 
-/* The caller sets the first four fields. */
+/* The caller sets the first five fields. */
 struct knocks {
     const struct runtime *runtime;
     const struct epoch_list *epochs;
     struct motions *motions;
     const struct migrator *migrator;
+    const struct elector *elector;
 
     struct gate *gate;
     struct authority_entry entry; /* this member's current name and addresses */

@@ -336,6 +336,15 @@ static void write_namespaces(FILE *out, const struct snapshot *snapshot)
     }
 }
 
+static void write_election(FILE *out, const struct elector_status *status)
+{
+    gauge(out, "dsn_election_seats", status->seats, "Seats of the election; 0: there is none.");
+    gauge(out, "dsn_election_overdue", status->is_overdue,
+          "1 if a seat should have changed 15 minutes ago.");
+    gauge(out, "dsn_election_unable", status->is_unable,
+          "1 while the member cannot vote in this period, mostly because it has not read L1.");
+}
+
 void node_metrics(FILE *out,
                   struct snapshot_board *board,
                   const char *data_directory,
@@ -357,6 +366,7 @@ void node_metrics(FILE *out,
     write_backpressure(out, &snapshot);
     write_namespaces(out, &snapshot);
     write_machine(out, &snapshot);
+    write_election(out, &snapshot.election);
     gauge(out, "dsn_epoch", (double)snapshot.newest_epoch, "The newest epoch that is known here.");
     gauge(out, "dsn_epoch_closing", snapshot.is_closing,
           "1 from the decision to end it until the handover.");

@@ -203,6 +203,7 @@ void publish_now(struct publisher *publisher)
     struct snapshot snapshot = {
         .taken_us = clock_now_us(),
         .newest_epoch = node->runtime.network->newest.committee.epoch,
+        .election = elector_status(node->elector),
         .spare_members = -1,
         .preblocks_certified = node->drivers.preblocks.latency,
         .handed_out = exports_handed_out(node->history.exports),

@@ -7,6 +7,7 @@
 #include "consensus/core/core.h"
 #include "consensus/history/history.h"
 #include "consensus/mesh/mesh.h"
+#include "consensus/node/election/elector.h"
 #include "consensus/node/epochs/list.h"
 #include "consensus/node/l1/rollup_watch.h"
 #include "consensus/node/status/readiness.h"
@@ -38,6 +39,7 @@ struct snapshot {
     const struct epoch *epoch; /* that the figures are of, for its file and seat; NULL: none runs */
     uint64_t newest_epoch;     /* of the network */
     bool is_closing;
+    struct elector_status election;
     char versions[AUTHORITIES_MAX][RULES_VERSION_BYTES]; /* of peers; "": not told */
     uint64_t taken_us;
     struct core_status core;

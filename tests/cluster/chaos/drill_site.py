@@ -6,8 +6,8 @@ import sys
 
 from tests.cluster.chaos.disks import set_delay
 from tests.lib.bank import USER, Rollup
+from tests.lib.election import ElectionCluster
 from tests.lib.harness import EXPORT, HTTP, TRANSACTIONS, free_port_base, until
-from tests.lib.living import LivingCluster
 from tests.lib.prometheus import Prometheus
 from tests.lib.web import ask
 
@@ -36,7 +36,7 @@ class Machine:
             file.write(struct.pack("=4Q", free, ahead, wrong_signatures, wrong_digests))
 
 
-class Site(LivingCluster):
+class Site(ElectionCluster):
     def __init__(self, directory, build):
         # The real disk is shared by all, and how long it takes to sync is not ours to say.
         super().__init__(directory, build, count=4, flags=("--sync", "process"))

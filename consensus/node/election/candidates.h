@@ -1,0 +1,26 @@
+/* Asks the candidates of a line whether they run, with the pre-TLS request KEYS. It dials no other address. */
+#ifndef CONSENSUS_NODE_ELECTION_CANDIDATES_H
+#define CONSENSUS_NODE_ELECTION_CANDIDATES_H
+
+#include "common/election/election.h"
+
+/* Begins zero-filled, for one line. */
+struct candidates {
+    uint64_t answering;  /* bit i: candidate i of the line passed its last request */
+    bool were_all_asked; /* each has answered or failed at least once */
+    uint32_t next;
+    uint64_t again_ms;
+    struct knock_call *calls[LINE_BIDS_MAX];
+};
+
+/* Collects answers, and asks each candidate again `interval_ms` after it has asked the last one. */
+void candidates_turn(struct candidates *candidates,
+                     const struct election_line *line,
+                     const struct network *network,
+                     uint64_t now_ms,
+                     uint64_t interval_ms);
+
+/* Leaves it zero-filled. */
+void candidates_close(struct candidates *candidates);
+
+#endif

@@ -1,0 +1,242 @@
+#include "consensus/node/election/elector.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "common/clock.h"
+#include "common/file.h"
+#include "common/log.h"
+#include "consensus/node/election/state.h"
+
+#define L1_TIMEOUT_MS 10000u
+
+/* In each window of hearing: idle rounds, and attempts to read L1. */
+#define WINDOW_ROUNDS   3u
+#define WINDOW_READINGS 10u
+
+/* Or one period, if that is shorter. A step usually takes seconds. */
+#define OVERDUE_MS (UINT64_C(15) * 60 * 1000)
+
+static uint64_t now_ms(void)
+{
+    return clock_now_us() / 1000;
+}
+
+/* ---- the snapshot ---------------------------------------------------------------------------- */
+
+static void note_reading(struct elector_epoch *now,
+                         enum status status,
+                         const struct error_line *error)
+{
+    /* Each period begins with a wait for L1's finality. */
+    if (status == ERR_MISSING && status != now->failure)
+        log_info("election: %s", error->text);
+    else if (status != OK && status != now->failure)
+        log_warn("election: this member cannot vote: %s", error->text);
+    now->failure = status;
+    now->problem = *error;
+    now->read_ms =
+        status == OK ? UINT64_MAX : now_ms() + hearing_window_ms(&now->terms) / WINDOW_READINGS;
+}
+
+/* A period that has had its step gets no tally, but the report still needs its line. */
+static enum status take_snapshot(struct elector *elector, struct error_line *error)
+{
+    struct elector_epoch *now = &elector->now;
+    const struct network *network = elector->runtime->network;
+    const struct election_snapshot *snapshot = &now->reading.snapshot;
+    enum status status = line_make(&now->line, network, &now->terms, snapshot, error);
+
+    if (status != OK) return status;
+    candidates_close(&now->candidates);
+    now->has_line = true;
+    now->level = now->reading.level;
+    memcpy(now->bonds, snapshot->bonds, sizeof now->bonds);
+    status = tally_open(&now->ballots.tally, network, now->period, snapshot, error);
+    if (status == OK) now->ballots.epoch = epochs_present(elector->epochs);
+    return status == ERR_STALE ? OK : status;
+}
+
+static void on_l1_answer(void *context, const struct tezos_reply *reply);
+
+static void ask_l1(struct elector *elector)
+{
+    const struct tezos_client client = {.base = elector->runtime->base,
+                                        .address = elector->runtime->options.l1_node,
+                                        .timeout_ms = L1_TIMEOUT_MS,
+                                        .reply_bytes_max = READING_ANSWER_BYTES_MAX};
+
+    tezos_get(&elector->now.call, &client, elector->now.reading.path, on_l1_answer, elector);
+}
+
+static void on_l1_answer(void *context, const struct tezos_reply *reply)
+{
+    struct elector *elector = context;
+    struct error_line error = {""};
+    const enum status status = l1_reading_take(&elector->now.reading, reply, &error);
+
+    if (status == OK && elector->now.reading.stage != READING_DONE)
+        ask_l1(elector);
+    else
+        note_reading(&elector->now, status == OK ? take_snapshot(elector, &error) : status, &error);
+}
+
+static void end_period(struct elector_epoch *now)
+{
+    tezos_call_cancel(&now->call);
+    ballots_close(&now->ballots);
+    now->read_ms = 0;
+}
+
+static void read_snapshot(struct elector *elector, uint64_t wall_ms)
+{
+    struct elector_epoch *now = &elector->now;
+    const uint64_t period = terms_period_at(&now->terms, wall_ms);
+
+    if (period != now->period) end_period(now);
+    now->period = period;
+    if (tezos_call_is_active(&now->call) || now_ms() < now->read_ms) return;
+    if (elector->runtime->options.l1_node.port == 0) {
+        note_reading(now, ERR_CONFIG, &(struct error_line){"its node has no --l1-url"});
+        return;
+    }
+    l1_reading_begin(&now->reading, elector->runtime->network, &now->terms, period);
+    ask_l1(elector);
+}
+
+/* ---- each second ----------------------------------------------------------------------------- */
+
+static void hear_members(struct elector *elector, const struct epoch *epoch)
+{
+    for (authority_t member = 0; member < epoch->file.committee.count; member++) {
+        const round_t round = core_heard_round(epoch->core, member);
+
+        if (round > elector->now.heard_rounds[member])
+            hearing_note(&elector->hearing, member, now_ms());
+        elector->now.heard_rounds[member] = round;
+    }
+    hearing_advance(&elector->hearing, &epoch->file.committee, &elector->now.terms, now_ms());
+}
+
+static bool is_paused(const struct elector *elector, uint64_t wall_ms)
+{
+    char path[PATH_MAX], text[32] = "";
+    size_t len;
+
+    (void)snprintf(path, sizeof path, "%s/" ELECTION_PAUSE_FILE,
+                   elector->runtime->options.data_directory);
+    return file_read(text, &len, sizeof text - 1, path) &&
+           strtoull(text, NULL, 10) > wall_ms / 1000;
+}
+
+/* It ignores the guard and the pause, because operators must learn when those hold a step back. */
+static void note_due(struct elector *elector, uint64_t wall_ms)
+{
+    struct elector_epoch *now = &elector->now;
+    struct election_step steps[TERMS_SEATS_MAX];
+
+    for (uint32_t slot = 0; slot < now->line.count; slot++) {
+        const uint32_t candidate = now->line.slots[slot].candidate;
+
+        if (candidate != LINE_NOBODY && (now->candidates.answering >> candidate & 1) == 0) continue;
+        if (line_steps(steps, &now->line, slot, &elector->hearing.silent) == 0) continue;
+        if (now->due_ms == 0 && slot < line_open_count(&now->line, &now->terms, wall_ms))
+            now->due_ms = now_ms();
+        return;
+    }
+    now->due_ms = 0;
+}
+
+bool elector_turn(struct elector *elector)
+{
+    const struct epoch *epoch = epochs_present(elector->epochs);
+    struct elector_epoch *now = &elector->now;
+
+    if (now->terms.seats == 0 || epoch == NULL || !epoch->ready) return false;
+    const uint64_t wall_ms = clock_wall_ms(), window_ms = hearing_window_ms(&now->terms);
+    hear_members(elector, epoch);
+    read_snapshot(elector, wall_ms);
+    candidates_turn(&now->candidates, &now->line, elector->runtime->network, now_ms(), window_ms);
+    now->is_paused = is_paused(elector, wall_ms);
+    /* Otherwise a lower bid could win by answering sooner. */
+    if (now->ballots.tally == NULL || !now->candidates.were_all_asked) return false;
+    note_due(elector, wall_ms);
+    if (now->is_paused || epoch->is_closing) return false;
+    now->ballots.steps =
+        tally_advance(now->ballots.tally, &elector->hearing, now->candidates.answering, wall_ms);
+    return ballots_turn(&now->ballots, elector->motions, now_ms(), window_ms);
+}
+
+void elector_receive(struct elector *elector,
+                     const struct epoch *epoch,
+                     authority_t peer,
+                     struct bytes body)
+{
+    if (epoch == elector->now.ballots.epoch) ballots_receive(&elector->now.ballots, peer, body);
+}
+
+struct elector_status elector_status(const struct elector *elector)
+{
+    const struct elector_epoch *now = &elector->now;
+    const struct epoch *epoch = epochs_present(elector->epochs);
+    struct elector_status status = {.seats = now->terms.seats};
+
+    if (status.seats == 0 || epoch == NULL) return status;
+    /* In the period in which an election opens, its contract is usually newer than the snapshot. */
+    const bool is_opening =
+        now->failure == ERR_NOT_FOUND &&
+        terms_period_at(&now->terms, epoch->begin->last.timestamp) == now->period;
+    status.is_unable = now->read_ms != UINT64_MAX && !is_opening;
+    status.is_overdue = now->due_ms > 0 &&
+                        now_ms() - now->due_ms >= u64_min(OVERDUE_MS, terms_period_ms(&now->terms));
+    return status;
+}
+
+/* ---- life ------------------------------------------------------------------------------------ */
+
+uint64_t elector_idle_delay_us_max(const struct network *network)
+{
+    struct election_terms terms;
+    struct error_line unused;
+
+    if (terms_newest(&terms, network->lineage, &unused) != OK || terms.seats == 0) return 0;
+    return hearing_window_ms(&terms) * 1000 / WINDOW_ROUNDS;
+}
+
+struct elector *elector_open(const struct runtime *runtime,
+                             const struct epoch_list *epochs,
+                             struct motions *motions)
+{
+    struct elector *elector = calloc(1, sizeof *elector);
+
+    CHECK(elector != NULL);
+    elector->runtime = runtime;
+    elector->epochs = epochs;
+    elector->motions = motions;
+    return elector;
+}
+
+static void end_epoch(struct elector_epoch *now)
+{
+    end_period(now);
+    candidates_close(&now->candidates);
+    memset(now, 0, sizeof *now);
+}
+
+void elector_begin_epoch(struct elector *elector)
+{
+    const struct network *network = elector->runtime->network;
+    struct error_line error;
+
+    end_epoch(&elector->now);
+    const enum status status = terms_newest(&elector->now.terms, network->lineage, &error);
+    if (status != OK && status != ERR_NOT_FOUND)
+        log_warn("election: this member cannot vote: %s", error.text);
+    hearing_begin(&elector->hearing, &network->newest.committee);
+}
+
+void elector_close(struct elector *elector)
+{
+    end_epoch(&elector->now);
+    free(elector);
+}
