@@ -39,7 +39,7 @@ static void fit_elected(struct committee_file *next, const struct election_terms
 }
 
 /* Makes the proposal, with every check that needs no L1. */
-static enum status draft(struct election_session *session, struct error_line *error)
+static enum status draft(struct election_session *session, uint8_t seats, struct error_line *error)
 {
     const struct election_flags *flags = &session->flags;
     struct election_terms *terms = &session->terms;
@@ -54,7 +54,7 @@ static enum status draft(struct election_session *session, struct error_line *er
     enum status status =
         dsn_committee_edit(next, flags->namespaces, &flags->quotas, &flags->remove, error);
     if (status != OK) return status;
-    terms->seats = (uint8_t)flags->seats;
+    terms->seats = seats;
     terms->wrapped = flags->wrapped ? (uint8_t)(next->last_namespace + 1) : 0;
     terms->is_local = flags->local || (terms->is_local && terms->seats == 0);
     terms->stake = choose(flags->stake, terms->stake, 1);
@@ -156,11 +156,15 @@ static enum status run_open(struct election_session *session, struct error_line 
     const bool has_bonds = flags->bonds[0] != '\0';
     const bool has_contract =
         flags->contract[0] != '\0' || before.seats > 0 || (before.stake > 0 && !has_bonds);
-    const bool reads_l1 = flags->seats > 0 && !(flags->local && flags->rollup_node_url[0] != '\0');
+    uint64_t seats;
+
+    if (!text_read_decimal(&seats, text_view(flags->seats), 0) || seats > TERMS_SEATS_MAX)
+        return error_line_set(error, ERR_CONFIG, "--seats: expected 0..%u", TERMS_SEATS_MAX);
+    const bool reads_l1 = seats > 0 && !(flags->local && flags->rollup_node_url[0] != '\0');
     enum status status = output_check("--output", flags->output, OUTPUT_MOTION, error);
 
-    if (status == OK && flags->seats == 0) status = election_require_open(session, error);
-    if (status == OK) status = draft(session, error);
+    if (status == OK && seats == 0) status = election_require_open(session, error);
+    if (status == OK) status = draft(session, (uint8_t)seats, error);
     if (status == OK) status = check_wrapped(session, before.wrapped, error);
     if (status == OK && !has_contract) status = originate(session, error);
     if (status == OK && reads_l1) status = election_read_contracts(session, error);
@@ -180,8 +184,8 @@ int dsn_election_open(int argc, char **argv)
     static const struct config_field fields[] = {
         ELECTION_COMMITTEE,
         ELECTION_FIELD(output, NULL, "file to write"),
-        ELECTION_RANGE(seats, CONFIG_U32, NULL, 0, TERMS_SEATS_MAX,
-                       "most elected members; 0 ends the election, and removes them"),
+        ELECTION_FIELD(seats, NULL,
+                       "most elected members, up to 32; 0 ends the election, and removes them"),
         ELECTION_FLAG(stake, CONFIG_U32, "0", "stake of each seat; 0: unchanged, at first 1"),
         ELECTION_FLAG(minimum, CONFIG_U32, "0", "least bond in tez; 0: unchanged, at first 10000"),
         ELECTION_RANGE(period, CONFIG_DURATION, "0", 0, BOND_NOTICE_US_MAX,

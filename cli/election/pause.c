@@ -31,7 +31,7 @@ int dsn_election_pause(int argc, char **argv)
 {
     static const struct config_field fields[] = {
         ELECTION_FIELD(data_dir, NULL, "data directory of the node, which may be running"),
-        {"for", CONFIG_DURATION, offsetof(struct election_flags, pause), NULL, 0, PAUSE_US_MAX,
+        {"for", CONFIG_DURATION, offsetof(struct election_flags, pause), "24h", 0, PAUSE_US_MAX,
          NULL, "length of the pause; 0 ends it", 0},
     };
     static const struct config_program program = ELECTION_PROGRAM(

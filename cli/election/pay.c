@@ -186,7 +186,7 @@ int dsn_election_pay(int argc, char **argv)
         ELECTION_FIELD(source, NULL, "L1 account that pays"),
         ELECTION_CLIENT,
         ELECTION_FIELD(tez, NULL, "the sum to divide"),
-        ELECTION_RANGE(days, CONFIG_U32, NULL, 1, 365, "days to pay for, which end now"),
+        ELECTION_RANGE(days, CONFIG_U32, "30", 1, 365, "days to pay for, which end now"),
         ELECTION_FIELD(
             journal_file, NULL,
             "file that records this payment; with the same file, no transfer is sent twice"),

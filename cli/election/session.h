@@ -11,9 +11,9 @@
 /* Each command has some of these. */
 struct election_flags {
     char *committee, *octez_client, *source, *contract, *bonds, *rollup_node_url, *output;
-    char *ip, *dir, *data_dir, *tez, *journal_file;
+    char *seats, *ip, *dir, *data_dir, *tez, *journal_file;
     struct config_list quotas, remove, namespace_rollups;
-    uint32_t seats, stake, minimum, namespaces, port_base, days;
+    uint32_t stake, minimum, namespaces, port_base, days;
     uint64_t period, pause;
     bool local, wrapped, dry_run;
 };

@@ -52,7 +52,7 @@ static const struct help_value {
     {.name = "PATH", .patterns = {"prefix", "bridge_log", "kernel_state"}},
     {.name = "KEY", .patterns = {"key_prefix", "low", "high"}},
     {.name = "AMOUNT", .patterns = {"tez", "max_fee"}},
-    {.name = "NUMBER", .patterns = {"epoch", "from_id", "stakes", "slots"}},
+    {.name = "NUMBER", .patterns = {"epoch", "from_id", "stakes", "slots", "seats"}},
     {.name = "NAME", .patterns = {"name", "remove", "migrate_without", "allow_fewer_rows"}},
     {.name = "NAME", .patterns = {"commit_rule", "congestion"}},
 };
