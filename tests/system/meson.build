@@ -4,6 +4,7 @@ subdir('disk')
 subdir('links')
 subdir('world')
 subdir('rollups')
+subdir('elections')
 system_limits = static_library('system_limits', 'programs/limits.c', include_directories: root)
 system_engine = static_library('system_engine', 'programs/engine.c', include_directories: root,
   c_args: ['-DSIM_KERNEL_WASM="@0@"'.format(wallets_built['payments'].full_path()),

@@ -24,7 +24,7 @@ Fault = configparser.SectionProxy
 def edited_files(fault: Fault) -> dict[str, str]:
     """The text of each file that the fault changes, by its path."""
     texts: dict[str, str] = {}
-    unused = set(fault) - {"rule", "program", "checker"}
+    unused = set(fault) - {"rule", "program", "checker", "plan"}
     file = ""
     for number in itertools.count(1):
         file_key, from_key, to_key = (key if number == 1 else f"{key} {number}" for key in ("file", "from", "to"))
@@ -85,16 +85,17 @@ def build_programs(build: Path, folder: Path, fault: Fault) -> None:
 def is_found(options: argparse.Namespace, fault: Fault) -> bool:
     with tempfile.TemporaryDirectory() as folder:
         build_programs(options.build, Path(folder), fault)
-        output = subprocess.run([options.build / SYSTEM, "--programs", folder, "--seed", options.seed,
-                                 "--cpu", options.cpu, "--shrink", "0us"],
+        runs = ["--plan", ROOT / fault["plan"]] if "plan" in fault else ["--seed", options.seed, "--cpu", options.cpu]
+        output = subprocess.run([options.build / SYSTEM, "--programs", folder, *runs, "--shrink", "0us"],
                                 check=False, stdout=subprocess.PIPE, text=True).stdout
     failure = re.search(r"^(seed \d+): FAILED: (([^:\n]*).*)", output, re.MULTILINE)
     totals = re.search(r"^(\d+) runs, .* in ([\d.]+) CPU s$", output, re.MULTILINE)
-    if totals is None:
+    if totals is None and "plan" not in fault:
         sys.exit(f"{fault.name}: {SYSTEM} has not finished its runs")
     found = failure is not None and failure[3] in fault["checker"].split()
     verdict = "NOT FOUND" if failure is None else f"{'found' if found else 'ANOTHER FAILURE'} at {failure[1]}"
-    print(f"{fault.name}: {verdict}, after {totals[1]} seeds and {totals[2]} CPU s", flush=True)
+    effort = f"after {totals[1]} seeds and {totals[2]} CPU s" if totals else f"by {fault['plan']}"
+    print(f"{fault.name}: {verdict}, {effort}", flush=True)
     if failure is not None:
         print(f"    {failure[2]}", flush=True)
     return found

@@ -115,6 +115,12 @@ void fault_pause(const struct step *step)
 
 /* ---- links ----------------------------------------------------------------------------------- */
 
+static void count_cut(uint32_t from, uint32_t to, int change)
+{
+    cuts[from][to] += (uint32_t)change;
+    sim_network_set_cut(machines[from].host, machines[to].host, cuts[from][to] > 0);
+}
+
 static void count_cuts(const struct step *step, uint32_t count, int change)
 {
     const uint64_t side = step_value(step, "side");
@@ -125,8 +131,7 @@ static void count_cuts(const struct step *step, uint32_t count, int change)
             const bool enters = (side >> from % MEMBERS_MAX & 1) < (side >> to % MEMBERS_MAX & 1);
 
             if (!leaves && (!enters || step_value(step, "one_way") > 0)) continue;
-            cuts[from][to] += (uint32_t)change;
-            sim_network_set_cut(machines[from].host, machines[to].host, cuts[from][to] > 0);
+            count_cut(from, to, change);
         }
     }
 }
@@ -139,6 +144,20 @@ void fault_partition(const struct step *step)
     count_cuts(step, count, 1);
     last(step);
     count_cuts(step, count, -1);
+}
+
+static void count_all_cuts(int change)
+{
+    for (uint32_t from = 0; from < machines_count; from++)
+        for (uint32_t to = 0; to < machines_count; to++)
+            if (from != to) count_cut(from, to, change);
+}
+
+void faults_isolate_all(uint64_t duration)
+{
+    count_all_cuts(1);
+    sim_sleep(world_fault_lasts(duration) - sim_now());
+    count_all_cuts(-1);
 }
 
 void fault_reset(const struct step *step)

@@ -11,6 +11,9 @@
 #define SIGNER_DIRECTORY "/etc/dsn/signer"
 #define DATA_DIRECTORY   "/var/lib/dsn"
 
+/* On the world's host, each machine has its own L1 node during an election. */
+#define L1_PORT_BASE 8700u
+
 /* Above a machine's `port_base`. */
 enum { PORT_EXPORT = 1, PORT_TRANSACTIONS = 2, PORT_HTTP = 4 };
 

@@ -3,7 +3,7 @@
 #include <signal.h>
 #include <stdlib.h>
 
-#include "common/membership/membership.h"
+#include "common/election/election.h"
 #include "tests/system/programs/limits.h"
 #include "tests/system/world/checkers/checkers.h"
 #include "tests/system/world/steps.h"
@@ -197,10 +197,9 @@ void operator_move_ports(const struct step *step)
 
 /* ---- joining and leaving --------------------------------------------------------------------- */
 
-static struct machine *start_waiting_node(const struct machine *old)
+static struct machine *start_waiting_node(struct machine *machine)
 {
     const uint64_t since = sim_now();
-    struct machine *machine = join(old);
 
     boot(machine);
     while (machine->start_flag != NULL)
@@ -222,7 +221,7 @@ void operator_add_member(const struct step *step)
 {
     (void)step;
     if (members_count() == MEMBERS_MAX || machines_count == MACHINES_MAX) return;
-    struct machine *machine = start_waiting_node(NULL);
+    struct machine *machine = start_waiting_node(join(NULL));
 
     change_by_quorum(text(" --add %s", member_file(machine)));
     machine->is_member = true;
@@ -245,11 +244,63 @@ void operator_move_machine(const struct step *step)
 
     if (machines_count == MACHINES_MAX) return;
     members_wait_complete();
-    struct machine *machine = start_waiting_node(old);
+    struct machine *machine = start_waiting_node(join(old));
     old->is_leaving = true;
     change_own_entry(machine, "move --member " KEYS_DIRECTORY "/member.json");
     machine->is_member = true;
     retire(old);
+}
+
+/* ---- elections ------------------------------------------------------------------------------- */
+
+struct secret_key operator_read_key(struct public_key *ret,
+                                    const struct machine *machine,
+                                    const char *name)
+{
+    uint8_t seed[KEY_SEED_BYTES];
+    struct secret_key secret;
+    struct error_line error;
+
+    CHECK(key_file_read(seed, text("/operator/%u/%s", machine->number, name), &error) == OK);
+    crypto_key_pair(ret, &secret, seed);
+    return secret;
+}
+
+/* A change begins with two bytes of length, and then the fields of an upgrade. */
+void operator_set_terms(struct upgrade terms)
+{
+    struct text_file motion;
+    struct error_line error;
+
+    (void)sim_disk_remove(world.host, MOTION);
+    (void)command_insist(world.host,
+                         committee_command("next --output " MOTION " --quotas all:daily=100GB"));
+    CHECK(text_file_read(&motion, MOTION, MOTION_BYTES_MAX, false, &error) == OK);
+    memcpy(motion.text + 2, &terms, sizeof terms);
+    sim_disk_write(world.host, MOTION, (struct bytes){(uint8_t *)motion.text, motion.len});
+    sign_by_quorum();
+    submit();
+}
+
+struct machine *operator_start_candidate(void)
+{
+    struct machine *machine = join(NULL);
+    char name[AUTHORITY_NAME_BYTES_MAX];
+    struct error_line error;
+    struct public_key key;
+    struct text_file file;
+
+    (void)operator_read_key(&key, machine, "key");
+    terms_seat_name(name, &key);
+    CHECK(text_file_read(&file, member_file(machine), MIB, false, &error) == OK);
+    const char *old = strstr(file.text, "node-");
+    sim_disk_write(
+        machine->host, KEYS_DIRECTORY "/member.json",
+        text_view(text("%.*s%s%s", (int)(old - file.text), file.text, name, strchr(old, '"'))));
+    /* An elected member signs proposals with its signing key, and may lose its seat at any time. */
+    CHECK(sim_disk_copy(world.host, offline_key(machine), machine->host, KEYS_DIRECTORY "/key"));
+    machine->is_leaving = true;
+    return start_waiting_node(machine);
 }
 
 /* ---- one machine ----------------------------------------------------------------------------- */

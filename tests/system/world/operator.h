@@ -16,4 +16,15 @@ void operator_create_network(void);
 /* Gives a host committee.json and the newest handovers, in this directory. */
 void operator_copy_committee(struct sim_host *host, const char *directory);
 
+/* The operator's copy of one of the machine's first keys, by its file name. */
+struct secret_key operator_read_key(struct public_key *ret,
+                                    const struct machine *machine,
+                                    const char *name);
+
+/* A handover that opens an election, and gives every namespace a daily quota. */
+void operator_set_terms(struct upgrade terms);
+
+/* A new machine whose node waits under the name of an elected member. */
+struct machine *operator_start_candidate(void);
+
 #endif

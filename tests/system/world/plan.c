@@ -9,6 +9,9 @@
 #define STEPS_MIN   3u
 #define PERCENT_PPM 10000u
 
+/* All seeds from this one on hold an election. */
+#define ELECTION_SEED_MIN 1000000000u
+
 /* Each seed leaves out this share of the kinds of step, so that the others come often enough to combine. */
 #define UNUSED_KINDS_PERCENT 50u
 
@@ -60,6 +63,7 @@ bool step_parse(struct step *ret, const char *line)
     if (len == 0 || line[0] == '#' || is_word(line, len, "seed")) return false;
     add_kinds(&kinds, step_kinds);
     add_kinds(&kinds, rollup_step_kinds);
+    add_kinds(&kinds, election_step_kinds);
     while (i < kinds.count && !is_word(line, len, kinds.items[i]->name))
         i++;
     if (i == kinds.count) sim_fail("plan: %s: no such step", line);
@@ -194,8 +198,11 @@ void plan_draw(FILE *out, uint64_t seed, uint64_t steps_max)
 
     drawing.favourite = random_u64(&drawing.random);
     add_kinds(&drawing.kinds, step_kinds);
-    if (seed % 4 == 3) override_kinds(&drawing.kinds, rollup_step_kinds);
-    if (seed % 2 == 0 || seed % 8 == 5) {
+    if (seed >= ELECTION_SEED_MIN) {
+        override_kinds(&drawing.kinds, election_step_kinds);
+    } else if (seed % 4 == 3) {
+        override_kinds(&drawing.kinds, rollup_step_kinds);
+    } else if (seed % 2 == 0 || seed % 8 == 5) {
         override_kinds(&drawing.kinds, seed % 2 == 0 ? storage_step_kinds : history_step_kinds);
         steps_max = (steps_max + 1) / 2;
     }

@@ -39,6 +39,9 @@ step_function fault_restart, fault_kill, fault_power_cut, fault_blackout, fault_
     fault_kill_signer, fault_pause, fault_partition, fault_reset, fault_slow_links, fault_slow_disk,
     fault_slow_reads, fault_disk_errors, fault_full_disk, fault_wrong_clock;
 
+/* Cuts the links between all machines, and blocks until that ends. */
+void faults_isolate_all(uint64_t duration);
+
 /* operator.c */
 step_function operator_add_namespaces, operator_hand_over, operator_rekey, operator_move_ports,
     operator_move_machine, operator_add_member, operator_remove_member, operator_rejoin,

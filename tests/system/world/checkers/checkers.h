@@ -37,6 +37,9 @@ extern const struct checker health_checker, progress_checker, agreement_checker,
 /* ../../rollups/ */
 extern const struct checker wallets_checker, ledger_checker, sequencers_checker, lies_checker;
 
+/* ../../elections/ */
+extern const struct checker election_checker;
+
 void checkers_on_preblock(const struct machine *machine,
                           namespace_t ns,
                           const struct subdag *subdag);

@@ -3,7 +3,7 @@ system = executable('system', commit_source, 'child.c', 'main.c', 'shrink.c', de
 
 test('system_seeds', system, args: ['--seed', '14', '--count', '2', '--steps', '5', '--shrink', '0us'],
   depends: system_programs, suite: 'sim', timeout: 300)
-foreach first : ['1', '7']
+foreach first : ['1', '7', '1000000000']
   test('system_seeds_from_' + first, system, args: ['--seed', first, '--count', '6'], depends: system_programs,
     suite: ['sim', 'full'], timeout: 1800)
 endforeach
@@ -12,6 +12,10 @@ foreach name : ['catch_up_exceeds_disk', 'catch_up_under_traffic', 'pruned_while
     'handover_during_fetch', 'read_during_pruning', 'rejoin_within_retention', 'return_within_retention', 'history_within_retention',
     'rejoin_for_a_rollup', 'own_member_lies', 'own_member_lies_alone', 'own_member_fails_over']
   test('system_' + name, system, args: ['--plan', files('../../regressions/' + name + '.plan'), '--shrink', '0us'],
+    depends: system_programs, suite: 'sim', timeout: 900)
+endforeach
+foreach name : ['seats', 'dead_member', 'candidate_stops', 'late_motion', 'late_decision']
+  test('system_election_' + name, system, args: ['--plan', files('../../elections/' + name + '.plan'), '--shrink', '0us'],
     depends: system_programs, suite: 'sim', timeout: 900)
 endforeach
 test('system_shrink', find_program('test_shrink.py'), args: system, depends: system_programs, suite: 'sim', timeout: 120)

@@ -1,0 +1,1 @@
+system_world_sources += files('checker.c', 'l1.c', 'steps.c')
