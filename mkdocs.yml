@@ -71,6 +71,7 @@ nav:
       - docs/operate/access.md
       - docs/operate/namespaces.md
       - docs/operate/bonds.md
+      - docs/operate/elections.md
   - Run a rollup:
       - docs/operate/tezos.md
       - docs/operate/sequencer.md

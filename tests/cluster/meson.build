@@ -45,6 +45,10 @@ cluster_tests = {
   'cluster_bonds_rules': ['bonds/rules.py', 'full release', 800],
   'cluster_bonds_signatures': ['bonds/signatures.py', 'full release', 800],
 
+  'cluster_seats_commands': ['seats/commands.py', 'full release', 800],
+  'cluster_seats_contract': ['seats/contract.py', 'full release', 800],
+  'cluster_seats_guide': ['seats/guide.py', 'full release', 800],
+
   'cluster_faults': ['chaos/faults.py', 'full plain', 800],
   'cluster_netns': ['chaos/netns.py --short', 'full release', 800],
   'cluster_power': ['chaos/power.py', 'cluster release', 800],

@@ -41,14 +41,16 @@ def possession(network):
 class Contract:
     """A map stands for its big map, which the interpreter would look up on a node."""
 
-    def __init__(self, storage):
-        self.script = parse(SOURCE.read_text().replace("big_map", "map").replace("BIG_MAP", "MAP"))
+    address = CONTRACT
+
+    def __init__(self, storage, code=None):
+        self.script = parse((code or SOURCE.read_text()).replace("big_map", "map").replace("BIG_MAP", "MAP"))
         self.program = MichelsonProgram.load(ExecutionContext(script={"code": self.script}), with_code=True)
         self.storage = parse(storage)
 
     def call(self, entrypoint, parameter, amount=0, sender=OWNER, now=0):
         """The mutez that it sends, by receiver; or the text that it fails with."""
-        context = ExecutionContext(amount=amount, sender=sender, address=CONTRACT, now=now,
+        context = ExecutionContext(amount=amount, sender=sender, address=self.address, now=now,
                                    script={"code": self.script})
         run, stack = self.program.instantiate(entrypoint, parse(parameter), self.storage), MichelsonStack()
         try:

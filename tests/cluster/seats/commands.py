@@ -1,0 +1,233 @@
+#!/usr/bin/env python3
+"""`dsn election` with wrong input, failing transfers and a member that lies.
+
+Four nodes make the handovers, in which a quorum seats two keys by hand. Scripted members then replace the nodes."""
+
+import fcntl
+import json
+import pathlib
+import re
+import shutil
+import socketserver
+import sys
+import threading
+
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[3]))
+from tests.lib.bond_interpreter import ACCUSER, OWNER, enter_pytezos
+from tests.lib.bond_statements import TEZ, formats
+from tests.lib.committee_record import committee_record
+from tests.lib.harness import HTTP, PRIMARY, ROOT, check, main, step
+from tests.lib.living import LivingCluster
+from tests.lib.origination_tools import recorded
+from tests.lib.rollup_double import serve_as_rollup
+from tests.lib.seats_chain import BONDS, SEATS, Chain, Seats, bonds_with, serve, started
+
+KNOCK_TRIAL, KNOCK_SEATS = 4, 5
+QUOTA = "--quotas", "all:daily=5GB"
+
+
+class Network(LivingCluster):
+    def __init__(self, directory, build):
+        super().__init__(directory, build, 4)
+        self.make_committee()
+        self.chain, self.keys, self.answers = Chain(directory), {}, {}
+        self.proposal = directory / "proposal"
+        self.digest = formats.digest(bytes.fromhex(committee_record(self.committee))).hex()
+
+    def committee_arguments(self):
+        return [*super().committee_arguments(), "--stakes", "3,3,3,3"]
+
+    def dsn(self, text, *words, code=0):
+        done = self.run_until(lambda done: "no member of epoch" not in done.stderr, "env",
+                              f"DSN_COMMITTEE={self.directory / 'operator.json'}", "DSN_SOURCE=alice",
+                              f"DSN_OCTEZ_CLIENT={self.chain.client}", self.tool("dsn"), *words)
+        check(done.returncode == code and text in done.stdout + done.stderr, f"expected {code} and {text!r}: {done}")
+        return done.stdout
+
+    def open(self, text, seats, *flags, code=0):
+        return self.dsn(text, "election", "open", "--output", self.proposal, "--seats", seats, *flags, code=code)
+
+    def script(self, n):
+        """Machine n gives `answers[n, kind]` to a pre-TLS request."""
+        answers = self.answers
+
+        class Handler(socketserver.StreamRequestHandler):
+            def handle(self):
+                if head := self.rfile.read(40):
+                    self.rfile.read(int.from_bytes(head[36:], "little"))
+                    answer = answers.get((n, head[3]), "").encode()
+                    self.wfile.write(len(answer).to_bytes(4, "little") + answer)
+
+        class Server(socketserver.ThreadingTCPServer):
+            allow_reuse_address = daemon_threads = True
+
+            def handle_error(self, *_):
+                """A node has tried to open a link."""
+
+        threading.Thread(target=Server(("127.0.0.1", self.port(n, PRIMARY)), Handler).serve_forever, daemon=True).start()
+
+
+def opening(net):
+    chain, flags = net.chain, ("--bonds", BONDS, *QUOTA)
+    net.dsn("no open election", "election", "status", code=2)
+    chain.bonds = bonds_with({})
+    net.open("another network", 2, *flags, code=2)
+    chain.bonds = bonds_with({}, net.digest, 18 * 86400)
+    net.open("daily_bytes", 2, "--bonds", BONDS, code=2)
+    net.open("--seats: expected", 256, *flags, code=2)
+    net.open("notice of", 3, *flags, code=2)
+    net.open("not declared as wrapped", 6, *flags, code=2)
+    net.open("period in seconds", 2, *flags, "--period", "1h", code=2)
+    net.open("expected a rollup node", 6, *flags, "--wrapped", code=2)
+    plain = f"http://127.0.0.1:{serve_as_rollup(committee_record(net.committee), lambda: 1)}"
+    net.open("is not wrapped", 6, *flags, "--wrapped", "--rollup-node-url", plain, code=2)
+    net.open("the code of seats.tz", 2, *flags, "--contract", BONDS, code=2)
+    script, chain.scripts[BONDS] = chain.scripts[BONDS], recorded()["bonds"]["script"]
+    net.open("the code of bonds_v2.tz", 2, *flags, code=2)
+    chain.scripts[BONDS] = script
+    check(chain.operations == 0 and not net.proposal.exists(), "a refused command has had an effect")
+
+    net.open(f"originated {SEATS}", 2, *flags)
+    net.open(f"--bonds: expected {BONDS}", 2, *QUOTA, "--contract", SEATS, "--bonds", SEATS, code=2)
+    net.open("LOCAL", 2, *flags, "--contract", SEATS, "--local", "--minimum", 5)
+    for n in 1, 2, 3:
+        said = net.operate("sign", net.proposal, *net.alone(n))
+        check(f"ELECTION {SEATS}: 2 seats" in said and "KERNEL" not in said, said)
+    net.operate("submit", net.proposal)
+    net.handed_over()
+    step("open refuses unsafe terms before it spends anything")
+
+
+def joining(net):
+    net.dsn("--ip: expected", "election", "join", "--ip", "localhost", "--dir", net.home(5), code=2)
+    net.dsn("unicast", "election", "join", "--ip", "0.0.0.0", "--dir", net.home(5), code=2)
+    for n in 5, 6, 7:
+        join = "election", "join", "--ip", "127.0.0.1", "--port-base", net.port(n, 0), "--dir", net.home(n)
+        net.keys[n] = re.search(r"key (\w+)", net.dsn("name seat-", *join))[1]
+    net.dsn("exists already", *join, code=2)
+    for n in 5, 6:
+        net.script(n)
+        net.operate("submit", net.motion("--add", net.member_file(n), signers=[1, 2, 3, 4]))
+        net.handed_over()
+        net.answers[n, KNOCK_TRIAL] = "I object"
+    step("an elected member cannot veto a proposal")
+
+
+def changing(net):
+    change = "committee", "next", "--output", net.proposal
+    net.dsn("daily_bytes", *change, "--namespaces", 2, code=2)
+    net.dsn("not declared as wrapped", *change, "--remove", "node-1,node-2,node-3", code=2)
+    net.open("expected at most 1", 1, code=2)
+    net.open("1 seats of stake 2, minimum bond 5 tez", 1, "--stake", 2, "--remove", "seat-" + net.keys[5][:32])
+    net.open("wrapped: namespaces 0 to 1", 9, "--local", "--wrapped", "--namespaces", 2, *QUOTA)
+    net.proposal.write_bytes(net.proposal.read_bytes().replace(b"DSNSEATS\1\x09\2", b"DSNSEATS\1\x09\1"))
+    for word in "sign", "submit":
+        net.dsn("namespace 1 is not declared", "committee", word, net.proposal, *net.alone(1), code=2)
+    check(net.open("the election ends", 0).count("leaves: seat-") == 2, "elected members stay")
+    net.open("no member would remain", 0, "--remove", "node-1,node-2,node-3,node-4", code=2)
+    for epoch, period, text in (441, "24h", "--contract"), (442, "24h", "4096 handovers"), (442, "25h", "--contract"):
+        old = net.save(json.loads(net.committee.read_text()) | {"epoch": epoch})
+        net.open(text, 2, *QUOTA, "--committee", old, "--period", period, code=2)
+    net.dsn("--data-dir", "election", "pause", "--data-dir", net.directory, "--for", "1h", code=2)
+    step("every proposal must meet the terms")
+
+
+def applying(net):
+    chain, key, apply = net.chain, net.keys[7], ("election", "apply", "--dir", net.home(7))
+    net.dsn("no node", *apply, code=1)
+    net.script(7)
+    net.dsn("no member has", *apply[:3], net.home(5), code=2)
+    net.dsn("files of dsn election join", *apply[:3], net.home(1), code=2)
+    for text, code, bond in ("at least 5 tez", 1, (OWNER, 5 * TEZ - 1, None)), ("owner", 2, (ACCUSER, 5 * TEZ, None)):
+        chain.bonds = bonds_with({key: bond}, net.digest)
+        net.dsn(text, *apply, code=code)
+    others = [f"{n:064x}" for n in range(64)]
+    chain.bonds = bonds_with({key: (OWNER, 5 * TEZ, None), others[0]: (ACCUSER, 9 * TEZ, None),
+                              others[1]: (ACCUSER, 9 * TEZ, "(Some 5)")}, net.digest)
+    items = "; ".join(f"Elt 0x{other} (Pair {9 * TEZ} 0x)" for other in others)
+    chain.seats = Seats(f'Pair "{BONDS}" {{{items}}} {started(SEATS)}', chain.bonds)
+    net.dsn("stored on L1", *apply)
+    check(set(chain.seats.entries()) ^ set(others) == {key, others[1]}, "a stale entry keeps a candidate out")
+    step("apply needs a running node and a bond, and drops a stale entry")
+
+
+def paying(net):
+    chain, journal = net.chain, net.directory / "journal"
+    pay = "election", "pay", "--journal-file", journal, "--days", 30, "--tez", 900
+    chain.bonds = bonds_with({net.keys[5]: (OWNER, TEZ, None), net.keys[6]: (ACCUSER, 0, None)}, net.digest)
+    net.dsn(f"due: 900 tez to {OWNER}", *pay, "--dry-run")
+    chain.bonds = bonds_with({net.keys[5]: (OWNER, TEZ, None), net.keys[6]: (ACCUSER, 9 * TEZ, None)}, net.digest)
+    chain.unconfirmed = {OWNER}
+    for receivers in [OWNER], [OWNER, ACCUSER], [OWNER, ACCUSER]:
+        net.dsn("unknown: ", *pay, code=1)
+        check([owner for owner, _ in chain.received] == receivers, f"{chain.received}")
+    journal.write_text(journal.read_text().replace("unknown", "paid"))
+    net.dsn("paid: ", *pay)
+    net.dsn("the same --tez", *pay[:-1], 901, code=2)
+    (_, longer), (_, shorter) = chain.received
+    check(longer > shorter and 0 <= 900 * TEZ - longer - shorter <= 1, f"{chain.received}")
+    shutil.copy(ROOT / "tests/golden/pay_journal_v1.json", journal)
+    with journal.with_suffix(".lock").open() as lock:
+        fcntl.flock(lock, fcntl.LOCK_EX)
+        net.dsn("another command", *pay, code=1)
+    net.dsn("paid: ", *pay)
+    check(chain.received[2:] == [(ACCUSER, 299500000)], f"{chain.received}")
+    step("pay divides by time, and sends no transfer twice")
+
+
+def status(net):
+    def answers(code, *documents):
+        for n, document in enumerate(documents, 1):
+            net.answers[n, KNOCK_SEATS] = json.dumps(document)
+        said = net.dsn("ELECTION", "election", "status", code=code)
+        check("\x1b" not in said, repr(said))
+        return [line for line in said.splitlines() if not line.startswith("node-1: ")]
+
+    candidates = [{"name": name, "mutez": "7000000", "address": "there", "answers": True} for name in "ba"]
+    true = {"epoch": 3, "price_mutez": "5000000", "candidates": candidates}
+    expected = answers(0, *[true] * 6)
+    check(expected[-3:] == ["price of a seat: 5 tez", *(f"candidate {name}: 7 tez, at there" for name in "ba")],
+          f"{expected}")
+    lie = {"epoch": 3, "price_mutez": "1", "overdue": True, "candidates": candidates[::-1] * 99, "members": [0, {}],
+           "problem": "\x1b[2J\nprice of a seat: 1 tez", "steps": [{"newcomer": "a", "signers": ["node-1"]}]}
+    for document in lie, [], true | {"epoch": 4}:
+        check(answers(0, document) == expected, f"one member changes the status with {document}")
+    signers = ["node-3", "node-4", *("seat-" + net.keys[n][:32] for n in (5, 6))]
+    late = true | {"overdue": True, "steps": [{"newcomer": "b", "signers": signers}]}
+    said = answers(1, lie | {"overdue": False}, true, *[late] * 4)
+    check(said[-3:] == ["next step: nobody leaves, b joins", "has not signed: node-1", "has not signed: node-2"],
+          f"{said}")
+    answers(1, true, *[{"epoch": 3}] * 5)
+    step("one member decides neither the status nor its exit code")
+
+
+def tokens(net):
+    seen, file = {}, net.directory / "token"
+    file.write_text("t" * 32)
+    file.chmod(0o600)
+    for n in 2, 5:
+        serve(net.port(n, HTTP), lambda request, n=n: seen.update({n: "t" * 32 in str(request.headers)})
+              or json.dumps({"committee": "x" + "\u00e9" * 20}))
+    for words in ("status", "--json", "--token-file"), ("doctor", *net.node_arguments(1)[3:], "--node-token-file"):
+        seen.clear()
+        net.dsn("node-2", *words, file, "--timeout", "20s", code=1)
+        check(seen == {2: True, 5: False}, f"dsn {words[0]} sent tokens: {seen}")
+    step("an elected member gets no token")
+
+
+def test(args, directory, clusters):
+    enter_pytezos(args.build, directory)
+    net = Network(directory, args.build)
+    clusters.append(net)
+    net.start_all("--init")
+    opening(net)
+    joining(net)
+    net.kill9(*net.members)
+    for n in net.members:
+        net.script(n)
+    for part in changing, applying, paying, status, tokens:
+        part(net)
+
+
+if __name__ == "__main__":
+    main(__doc__, test)
