@@ -144,7 +144,8 @@ class Chain:
             case ["get", "contract", "storage", "for", address]:
                 return micheline_to_michelson(self.context()[f"contracts/{address}/storage"])
             case ["run", "view", "bond", "on", "contract", address, "with", "input", key] if address == BONDS:
-                return micheline_to_michelson(view_bond(self.bonds, BytesType(bytes.fromhex(key[2:]))).to_micheline_value())
+                bond = view_bond(self.bonds, BytesType(bytes.fromhex(key[2:])))
+                return micheline_to_michelson(bond.to_micheline_value())
         after = dict(zip(words, words[1:], strict=False))
         self.operations += 1
         printed = self.originate(after) if "originate" in after else self.transfer(after)

@@ -19,7 +19,7 @@ from tests.lib.committee_record import committee_record
 from tests.lib.harness import HTTP, PRIMARY, ROOT, check, main, step
 from tests.lib.living import LivingCluster
 from tests.lib.origination_tools import recorded
-from tests.lib.rollup_double import serve_as_rollup
+from tests.lib.rollup_double import BLOCK, serve_as_rollup
 from tests.lib.seats_chain import BONDS, SEATS, Chain, Seats, bonds_with, serve, started
 
 KNOCK_TRIAL, KNOCK_SEATS = 4, 5
@@ -64,7 +64,16 @@ class Network(LivingCluster):
             def handle_error(self, *_):
                 """A node has tried to open a link."""
 
-        threading.Thread(target=Server(("127.0.0.1", self.port(n, PRIMARY)), Handler).serve_forever, daemon=True).start()
+        server = Server(("127.0.0.1", self.port(n, PRIMARY)), Handler)
+        threading.Thread(target=server.serve_forever, daemon=True).start()
+
+
+def serve_wrapped(net):
+    """A rollup node whose wrapper has every flag, among them that it has a committee."""
+    values = {"/hash": BLOCK, "/dsn/wrapper": b"DSNW".hex() + "ff" * 220,
+              "/dsn/authorities/0": committee_record(net.committee)}
+    return serve(0, lambda request: json.dumps(next((values[end] for end in values if request.path.endswith(end)),
+                                                    None)))
 
 
 def opening(net):
@@ -89,6 +98,8 @@ def opening(net):
 
     net.open(f"originated {SEATS}", 2, *flags)
     net.open(f"--bonds: expected {BONDS}", 2, *QUOTA, "--contract", SEATS, "--bonds", SEATS, code=2)
+    net.open("NOT GUARDED", 2, *QUOTA, "--contract", SEATS, "--stake", 3, "--wrapped",
+             "--rollup-node-url", serve_wrapped(net))
     net.open("LOCAL", 2, *flags, "--contract", SEATS, "--local", "--minimum", 5)
     for n in 1, 2, 3:
         said = net.operate("sign", net.proposal, *net.alone(n))
