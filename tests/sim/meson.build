@@ -292,6 +292,10 @@ sim_lane_scenarios = {
   'orphan': ['orphan', 'short', false],
   'power': ['blows', 'power --every 64', false],
   'quota': ['quota', '', false],
+  'small_disks': ['small_disks', '', false],
+  'hole': ['hole', '', false],
+  'hole_slow': ['hole', 'slow', false],
+  'hole_pruned': ['hole', 'pruned', false],
 }
 foreach name, scenario : sim_is_plain ? sim_lane_scenarios : {}
   test('sim_lanes_' + name, sim_programs['scenario_' + scenario[0]], args: scenario[1].split(), env: {'SIM_LANES': '4'},

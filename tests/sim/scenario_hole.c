@@ -27,6 +27,9 @@ static bool away;
 #define STAGGER_US 20000u
 #define SLOW_US    900000u
 
+/* By then every peer has noticed a crash (network_node_down), so all links return at the same moment. */
+#define NOTICE_US 500000u
+
 static bool has_restarted, is_pruned;
 static uint32_t answers[SIM_NODES_MAX];
 
@@ -45,6 +48,12 @@ static struct core_status status_of(authority_t node)
 
     core_get_status(world.nodes[node].core, &status);
     return status;
+}
+
+/* The round whose headers may reference the vertex as a parent. */
+static round_t above(void)
+{
+    return low + sim_options_lanes(&world.options);
 }
 
 static void choose_round(const struct packet *packet)
@@ -96,6 +105,7 @@ static uint64_t route_after_restart(authority_t from, authority_t to, const stru
 static void restart_after_a_checkpoint(void)
 {
     node_crash(&world.nodes[VICTIM]);
+    world_run(&world, world.now_us + NOTICE_US);
     while (status_of(1).checkpoint <= low)
         world_run(&world, world.now_us + 10000);
     has_restarted = true;
@@ -126,7 +136,7 @@ static uint64_t route(struct world *unused,
 
 static uint64_t route_vote(authority_t to, round_t round, authority_t author)
 {
-    if (low > 0 && author == FRIEND && round == low + 1 && to == VICTIM) return ROUTE_DROP;
+    if (low > 0 && author == FRIEND && round == above() && to == VICTIM) return ROUTE_DROP;
     if (author != AUTHOR || round != low || to == FRIEND) return 0;
     return to != VICTIM && released ? 0 : ROUTE_DROP;
 }
@@ -134,7 +144,7 @@ static uint64_t route_vote(authority_t to, round_t round, authority_t author)
 static bool all_have_gone_on(void)
 {
     for (authority_t i = 0; i < world.options.nodes; i++)
-        if (status_of(i).round <= low) return false;
+        if (status_of(i).round < above()) return false;
     return true;
 }
 
@@ -151,12 +161,12 @@ int main(int argc, char **argv)
     while (low == 0 || !all_have_gone_on())
         world_run(&world, world.now_us + 100);
     release();
-    while (status_of(VICTIM).quorum_round <= low)
+    while (status_of(VICTIM).quorum_round < above())
         world_run(&world, world.now_us + 100);
     away = true;
-    while (status_of(1).gc_round < low + 2)
+    while (status_of(1).gc_round < above() + 1)
         world_run(&world, world.now_us + 1000);
-    if (status_of(VICTIM).quorum_round != low + 1)
+    if (status_of(VICTIM).quorum_round != above())
         world_fail(&world, FAILURE_LIVENESS, "the one that is cut off is not above the hole");
     away = false;
     if (argc > 1) restart_after_a_checkpoint();

@@ -54,13 +54,11 @@ static void play_small_disks(const char *title,
     end();
 }
 
-/* Member 0's disk needs a limit of 1 MiB. The bad member's claim decides whether member 2 keeps to it. With fast links, a member
- * proposes some time after it has executed a round, and the claim changes in between. */
-static void play_flicker(void)
+/* Offers 40 MB to member 2, and returns how many of its bytes are executed meanwhile. */
+static uint64_t flicker(void)
 {
-    begin("it withdraws and renews a limit all the time", NULL, NULL);
-    give_disks(UINT64_C(10000000000), 0, 0);
-    world.options.delay_us_min = 500;
+    const uint64_t before = executed_bytes(2);
+
     for (uint32_t turn = 0; turn < 6000; turn++) {
         send_claim(1, 0, ALL_LIMITS, 0);
         send_claim(4, 0, 0, 0);
@@ -68,9 +66,23 @@ static void play_flicker(void)
         world_run(&world, world.now_us + 337);
         if (turn % 60 == 0) submit(2, LIMITED, LARGE_BYTES);
     }
+    return executed_bytes(2) - before;
+}
+
+/* Member 0's disk needs a limit of 1 MiB. The bad member's claim decides whether member 2 keeps to it. With fast links, a member
+ * proposes some time after it has executed a round, and the claim changes in between. */
+static void play_flicker(void)
+{
+    begin("it withdraws and renews a limit all the time", NULL, NULL);
+    give_disks(UINT64_C(10000000000), 0, 0);
+    world.options.delay_us_min = 500;
+    const uint64_t first = flicker(), second = flicker();
     expect(core_round_limit_bytes(world.nodes[2].core) == 1024 * 1024, "an honest member's limit",
            core_round_limit_bytes(world.nodes[2].core));
-    expect(executed_bytes(2) > 30000000, "its bytes, of 40 MB", executed_bytes(2));
+    /* The first round trip includes the restarts, and lanes space their next headers by that time. */
+    if (sim_options_lanes(&world.options) == 1)
+        expect(first > 30000000, "its bytes, of the first 40 MB", first);
+    expect(second > 38000000, "its bytes, of the next 40 MB", second);
     send_claim(HONEST, 0, 0, 0);
     run(2);
     expect(core_round_limit_bytes(world.nodes[2].core) == 0, "its limit without the claim",
