@@ -275,6 +275,8 @@ uint64_t ahead_age_us(const struct ahead *ahead, uint64_t index)
     const uint64_t count = early->gate.needed;
     uint64_t age_us = chain_age_us(ahead->options.chain, index);
 
+    /* A record can be of a false pre-block that only an earlier machine had. */
+    if (index > optimistic_given(ahead->optimistic)) return age_us;
     for (uint64_t n = u64_minus(count, EARLY_PREBLOCKS_MAX); n < count; n++)
         if (record_at(early, n)->index == index)
             age_us = u64_max(age_us, clock_now_us() - record_at(early, n)->given_us);

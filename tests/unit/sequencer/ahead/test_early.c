@@ -241,6 +241,18 @@ static void a_pre_block_waits_for_execution_before_its_certificate_too(void **un
     assert_int_equal(ahead_age_us(ahead, first + 1), 0);
 }
 
+/* A false one may never come again. Its wait would refuse all submissions, and so also the one that makes the true pre-block. */
+static void a_forgotten_pre_block_does_not_wait(void **unused)
+{
+    (void)unused;
+    send_linked(0, first, 1, 0);
+    ahead->early.records[0].given_us -= 3000000;
+    ahead_stop_machine(ahead, "copying");
+    ahead_start_machine(ahead, durable_snapshot(pvm_durable(calls_rig.pvm)), NULL);
+    rollup.is_wrapped = true;
+    assert_int_equal(ahead_guest_delay_us(ahead), 0);
+}
+
 static void a_member_that_was_away_continues_at_the_newest(void **unused)
 {
     (void)unused;
@@ -264,6 +276,7 @@ int main(void)
         TEST(nothing_is_early_during_a_replay),
         TEST(a_late_certificate_makes_it_unready),
         TEST(a_pre_block_waits_for_execution_before_its_certificate_too),
+        TEST(a_forgotten_pre_block_does_not_wait),
         TEST(a_member_that_was_away_continues_at_the_newest),
     };
     const int failed = cmocka_run_group_tests(tests, NULL, NULL);
