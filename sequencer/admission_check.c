@@ -15,6 +15,7 @@ struct pending {
     STAILQ_ENTRY(pending) link;
     struct admission *admission;
     struct queue *queue;
+    uint32_t client;
     admission_done *done;
     void *context;
 
@@ -187,7 +188,9 @@ static void start(struct pending *pending)
     pending->is_call = wallet_call_decode(&pending->call, transaction_of(pending)) &&
                        outcome_features_take(features, pending->call.version);
     pending->obstacle = find_obstacle(pending);
-    if (pending->obstacle == NULL) pending->query = ahead_query(ahead, transaction_of(pending));
+    if (pending->obstacle == NULL)
+        pending->query =
+            ahead_query(ahead, AHEAD_FOR_ADMISSION, pending->client, transaction_of(pending));
     pending->is_running = pending->query != NULL;
     if (pending->is_running) query_run(pending->query, OUTCOME_MODE_ADMIT, on_ran, pending);
 }
@@ -314,6 +317,7 @@ void admission_close(struct admission *admission)
 }
 
 void admission_check(struct admission *admission,
+                     uint32_t client,
                      struct bytes transaction,
                      admission_done *done,
                      void *context)
@@ -339,6 +343,7 @@ void admission_check(struct admission *admission,
     CHECK(pending != NULL);
     *pending = (struct pending){.admission = admission,
                                 .queue = queue,
+                                .client = client,
                                 .done = done,
                                 .context = context,
                                 .len = transaction.len};

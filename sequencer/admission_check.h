@@ -53,8 +53,9 @@ void admission_close(struct admission *admission);
 /* The transaction is valid during the call. The check's outcome is the callee's. */
 typedef void admission_done(void *context, struct check *check, struct bytes transaction);
 
-/* Copies the transaction, and calls `done` once, now or later. */
+/* Copies the transaction, and calls `done` once, now or later. `client` is as in struct job. */
 void admission_check(struct admission *admission,
+                     uint32_t client,
                      struct bytes transaction,
                      admission_done *done,
                      void *context);

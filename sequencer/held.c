@@ -80,7 +80,7 @@ static void on_poll(evutil_socket_t fd, short what, void *context)
     (void)what;
     while ((waiting = TAILQ_FIRST(&held->list)) != NULL && clock_now_us() >= waiting->deadline_us) {
         if (held->next == waiting) held->next = NULL;
-        admission_check(held->admission, take_out(waiting), finish, waiting);
+        admission_check(held->admission, waiting->lane, take_out(waiting), finish, waiting);
     }
     waiting = held->next != NULL ? held->next : TAILQ_FIRST(&held->list);
     held->next = NULL;
@@ -88,7 +88,7 @@ static void on_poll(evutil_socket_t fd, short what, void *context)
                                                  local_time_now()) != NULL)
         waiting = TAILQ_NEXT(waiting, link);
     if (waiting != NULL)
-        admission_check(held->admission, (struct bytes){waiting->copy, waiting->len},
+        admission_check(held->admission, waiting->lane, (struct bytes){waiting->copy, waiting->len},
                         on_checked_again, waiting);
     else if (held->count > 0)
         event_add(held->poll, &(struct timeval){0, POLL_US});
@@ -149,7 +149,7 @@ void held_check(struct held *held,
     *waiting = (struct waiting){
         .held = held, .done = done, .context = context, .lane = client % TURNS_LANES};
     if (held->open[waiting->lane]++ == 0) held->open_lanes++;
-    admission_check(held->admission, transaction, on_checked, waiting);
+    admission_check(held->admission, waiting->lane, transaction, on_checked, waiting);
 }
 
 struct overload_view held_load(const struct held *held, uint32_t client)

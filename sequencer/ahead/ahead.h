@@ -85,8 +85,14 @@ bool ahead_waits_for_l1(const struct ahead *ahead);
 const struct outcome_features *ahead_features(const struct ahead *ahead);
 struct outcomes_view ahead_outcomes(const struct ahead *ahead);
 
+/* Dry runs and statuses cost their sender nothing. They have their own threads, so that no outcome waits for them. */
+enum ahead_purpose { AHEAD_FOR_ADMISSION, AHEAD_FOR_READER };
+
 /* On the served state. NULL as above, and as for query_open. */
-struct query *ahead_query(struct ahead *ahead, struct bytes transaction);
+struct query *ahead_query(struct ahead *ahead,
+                          enum ahead_purpose purpose,
+                          uint32_t client,
+                          struct bytes transaction);
 
 /* Ends the jobs of all queries, which must then be closed before ahead_close. */
 void ahead_cancel_queries(struct ahead *ahead);

@@ -1,11 +1,15 @@
 /* What the admission check and the API ask about wallet calls, answered on the served state. */
 #include "sequencer/ahead/internal.h"
 
-struct query *ahead_query(struct ahead *ahead, struct bytes transaction)
+struct query *ahead_query(struct ahead *ahead,
+                          enum ahead_purpose purpose,
+                          uint32_t client,
+                          struct bytes transaction)
 {
     if (ahead_features(ahead) == NULL) return NULL;
     return query_open(&(struct query_options){
-        .runner = ahead->workers,
+        .runner = purpose == AHEAD_FOR_READER ? ahead->readers : ahead->workers,
+        .client = client,
         .verified = ahead->recording.verified,
         .model = ahead->recording.queries,
         .state = optimistic_view(ahead->optimistic),
@@ -17,6 +21,7 @@ struct query *ahead_query(struct ahead *ahead, struct bytes transaction)
 
 void ahead_cancel_queries(struct ahead *ahead)
 {
+    runner_cancel(ahead->readers);
     runner_cancel(ahead->workers);
 }
 

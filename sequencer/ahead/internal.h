@@ -139,7 +139,8 @@ struct ahead {
     const struct rollup_view *rollup;
     struct engine *engine;
     struct runner *runner;  /* one thread, for the machines */
-    struct runner *workers; /* for queries and signatures */
+    struct runner *workers; /* for admission checks and signatures */
+    struct runner *readers; /* for dry runs and statuses, on half of the cores */
     struct optimistic *optimistic;
     struct consensus_stream *follow_stream;
     uint64_t followed; /* the last pre-block of that stream */

@@ -7,6 +7,7 @@
 struct query {
     struct job job;
     struct runner *runner;
+    uint32_t client;
     struct verified *verified;
     struct verified_rules rules;
     struct pvm *pvm; /* its tree is the snapshot, on which no run takes place */
@@ -108,7 +109,8 @@ struct query *query_open(const struct query_options *options)
     if (pvm == NULL) return NULL;
     struct query *query = malloc(sizeof *query);
     CHECK(query != NULL);
-    *query = (struct query){.runner = options->runner,
+    *query = (struct query){.client = options->client,
+                            .runner = options->runner,
                             .verified = options->verified,
                             .rules = verified_rules_for(options->verified, options->state),
                             .pvm = pvm,
@@ -157,7 +159,8 @@ static void start(struct query *query, void (*run)(void *query), query_done *don
     CHECK(query->done == NULL);
     query->done = done;
     query->context = context;
-    query->job = (struct job){.run = run, .done = on_done, .context = query};
+    query->job =
+        (struct job){.run = run, .done = on_done, .context = query, .client = query->client};
     runner_add(query->runner, &query->job);
 }
 

@@ -10,6 +10,7 @@ struct query;
 
 struct query_options {
     struct runner *runner;
+    uint32_t client; /* of its jobs */
     struct verified *verified;
     struct pvm *model; /* for pvm_branch */
     const struct durable *state;

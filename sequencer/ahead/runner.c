@@ -11,7 +11,15 @@
 /* The engine needs 896 KiB, and a walk of the deepest tree more. The default follows a limit that an operator can lower. */
 #define STACK_BYTES ((size_t)8 << 20)
 
+/* Clients share a lane if there are more. */
+#define LANES 64u
+
 STAILQ_HEAD(jobs, job);
+
+struct lane {
+    struct jobs waiting;
+    uint32_t running;
+};
 
 struct worker {
     struct runner *runner;
@@ -30,7 +38,8 @@ struct runner {
 
     pthread_mutex_t lock; /* of all below */
     struct jobs urgent;
-    struct jobs usual;
+    struct lane lanes[LANES];
+    uint32_t last_lane; /* that started a job */
     struct jobs ended;
     bool is_stopping;
 
@@ -57,6 +66,28 @@ static struct job *take_first(struct jobs *jobs)
     return job;
 }
 
+static struct lane *lane_of(struct runner *runner, uint32_t client)
+{
+    return &runner->lanes[client % LANES];
+}
+
+static struct job *take_next(struct runner *runner)
+{
+    struct lane *best = NULL;
+
+    if (!STAILQ_EMPTY(&runner->urgent)) return take_first(&runner->urgent);
+    for (uint32_t i = 1; i <= LANES; i++) {
+        struct lane *lane = lane_of(runner, runner->last_lane + i);
+
+        if (!STAILQ_EMPTY(&lane->waiting) && (best == NULL || lane->running < best->running))
+            best = lane;
+    }
+    if (best == NULL) return NULL;
+    runner->last_lane = (uint32_t)(best - runner->lanes);
+    best->running++;
+    return take_first(&best->waiting);
+}
+
 static void *work(void *context)
 {
     struct worker *worker = context;
@@ -67,10 +98,9 @@ static void *work(void *context)
 
         lock(runner);
         if (has_ended) STAILQ_INSERT_TAIL(&runner->ended, job, link);
+        if (has_ended && !job->is_urgent) lane_of(runner, job->client)->running--;
         const bool is_stopping = runner->is_stopping;
-        job = is_stopping
-                  ? NULL
-                  : take_first(STAILQ_EMPTY(&runner->urgent) ? &runner->usual : &runner->urgent);
+        job = is_stopping ? NULL : take_next(runner);
         if (job == NULL && !is_stopping) runner->idle[runner->idle_count++] = worker;
         unlock(runner);
 
@@ -120,13 +150,13 @@ static void on_ended(evutil_socket_t fd, short what, void *context)
     end_jobs(runner, &ended, false);
 }
 
-static uint32_t count_cores(void)
+uint32_t runner_default_threads(void)
 {
     cpu_set_t cores;
 
     /* It fails only on a machine with more cores than the set has. */
-    return sched_getaffinity(0, sizeof cores, &cores) == 0 ? (uint32_t)CPU_COUNT(&cores)
-                                                           : CPU_SETSIZE;
+    if (sched_getaffinity(0, sizeof cores, &cores) != 0) return RUNNER_THREADS_MAX;
+    return (uint32_t)u64_min((uint64_t)CPU_COUNT(&cores), RUNNER_THREADS_MAX);
 }
 
 struct runner *runner_open(struct event_base *base, const char *name, uint32_t threads_max)
@@ -136,10 +166,11 @@ struct runner *runner_open(struct event_base *base, const char *name, uint32_t t
     CHECK(runner != NULL && mailbox_open(&runner->mailbox, 1) == OK);
     CHECK(pthread_mutex_init(&runner->lock, NULL) == 0);
     runner->name = name;
-    runner->threads_max =
-        (uint32_t)u64_min(threads_max > 0 ? threads_max : count_cores(), RUNNER_THREADS_MAX);
+    runner->threads_max = (uint32_t)u64_min(
+        threads_max > 0 ? threads_max : runner_default_threads(), RUNNER_THREADS_MAX);
     STAILQ_INIT(&runner->urgent);
-    STAILQ_INIT(&runner->usual);
+    for (uint32_t i = 0; i < LANES; i++)
+        STAILQ_INIT(&runner->lanes[i].waiting);
     STAILQ_INIT(&runner->ended);
     runner->on_ended =
         event_new(base, mailbox_fd(runner->mailbox), EV_READ | EV_PERSIST, on_ended, runner);
@@ -159,7 +190,7 @@ void runner_close(struct runner *runner)
 
 void runner_add(struct runner *runner, struct job *job)
 {
-    struct jobs *queue = job->is_urgent ? &runner->urgent : &runner->usual;
+    struct jobs *queue = job->is_urgent ? &runner->urgent : &lane_of(runner, job->client)->waiting;
 
     if (runner->jobs++ == 0) event_add(runner->on_ended, NULL);
     lock(runner);
@@ -187,7 +218,8 @@ void runner_cancel(struct runner *runner)
         CHECK(sem_destroy(&worker->wake) == 0);
     }
     STAILQ_CONCAT(&runner->ended, &runner->urgent);
-    STAILQ_CONCAT(&runner->ended, &runner->usual);
+    for (uint32_t i = 0; i < LANES; i++)
+        STAILQ_CONCAT(&runner->ended, &runner->lanes[i].waiting);
     end_jobs(runner, &runner->ended, true);
     runner->is_stopping = false;
 }

@@ -445,6 +445,8 @@ struct ahead *ahead_open(const struct ahead_options *options)
     ahead_open_early(ahead);
     ahead->runner = runner_open(options->base, "machine", 1);
     ahead->workers = runner_open(options->base, "worker", 0);
+    ahead->readers =
+        runner_open(options->base, "reader", (uint32_t)u64_max(runner_default_threads() / 2, 1));
     ahead->recording.verified = verified_new(ahead->workers);
     ahead->engine = engine_new(options->kernel_cache);
     if (options->kernel_is_pinned)
@@ -485,6 +487,7 @@ void ahead_close(struct ahead *ahead)
     ahead_stop_anchor(ahead);
     runner_close(ahead->runner);
     runner_close(ahead->workers);
+    runner_close(ahead->readers);
     if (ahead->early.step != NULL) event_free(ahead->early.step);
     event_free(ahead->finality.step);
     event_free(ahead->start.poll);

@@ -27,10 +27,8 @@ static bool may_submit(const struct http_request *request)
 static struct overload_view view_load(void *context, uint32_t client)
 {
     const struct http_api *api = context;
-    struct overload_view view = sequencer_load(api->sequencer, client);
 
-    view.queries = api->queries;
-    return view;
+    return sequencer_load(api->sequencer, client);
 }
 
 static void on_verdict(void *context,

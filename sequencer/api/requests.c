@@ -9,7 +9,7 @@
 #define TIMEOUT_MS_DEFAULT 10000u
 #define TIMEOUT_MS_MAX     20000u
 
-/* Each holds a state, and admission checks wait behind them. */
+/* Each holds a state. */
 #define QUERIES_MAX 256u
 
 /* The rollup node answers two of their requests at a time, and each read keeps what it has fetched. */
@@ -85,7 +85,8 @@ bool request_may_ask_rollup(const struct http_api *api, struct http_request *req
 struct api_query *request_open_query(struct http_api *api, struct http_request *request)
 {
     if (!request_has_place(request, api->queries, QUERIES_MAX, "the kernel")) return NULL;
-    struct query *query = ahead_query(api->ahead, request->body);
+    struct query *query =
+        ahead_query(api->ahead, AHEAD_FOR_READER, http_client_number(request), request->body);
     if (query == NULL) {
         http_fail(request, 503, "no_state", REQUEST_NO_KERNEL_TEXT);
         return NULL;

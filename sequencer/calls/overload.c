@@ -88,11 +88,8 @@ static void book(struct overload *overload, const struct overload_view *view)
  * trials, or refill them with a whole JSON-RPC batch in each turn. */
 static bool has_place(const struct overload_view *view)
 {
-    /* The threads take jobs in order, so the checks keep two thirds of them however many queries wait. */
-    const uint32_t places = OVERLOAD_BURST + 2 * view->queries;
-
-    return view->open_checks < places ||
-           view->open_checks - view->other_checks < places / (view->other_lanes + 1);
+    return view->open_checks < OVERLOAD_BURST ||
+           view->open_checks - view->other_checks < OVERLOAD_BURST / (view->other_lanes + 1);
 }
 
 bool overload_may_check(struct overload *overload, const struct overload_view *view)

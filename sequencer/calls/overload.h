@@ -44,7 +44,6 @@ struct overload_view {
     uint32_t open_checks;
     uint32_t other_checks; /* of those, the ones of other lanes, */
     uint32_t other_lanes;  /* and how many lanes have them */
-    uint32_t queries;      /* dry runs and statuses, which share the threads of the checks */
     uint32_t in_flight;    /* calls that are admitted and not executed */
     uint64_t admitted;     /* since the start */
     uint64_t executed;     /* index of the last executed pre-block */

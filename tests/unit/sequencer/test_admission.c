@@ -73,7 +73,7 @@ static void on_checked(void *call, struct check *check, struct bytes transaction
 static void ask(struct blob *call)
 {
     asked++;
-    admission_check(admission, (struct bytes){call->data, call->len}, on_checked, call);
+    admission_check(admission, 0, (struct bytes){call->data, call->len}, on_checked, call);
 }
 
 static void wait_for_checks(uint32_t count)
@@ -100,11 +100,11 @@ static void on_unblocked(void *unused, bool is_cancelled)
     (void)is_cancelled;
 }
 
-static void block_threads(void)
+static void block_threads(struct runner *runner)
 {
     for (uint32_t i = 0; i < RUNNER_THREADS_MAX; i++) {
         blockers[i] = (struct job){.run = block, .done = on_unblocked};
-        runner_add(ahead->workers, &blockers[i]);
+        runner_add(runner, &blockers[i]);
     }
 }
 
@@ -182,7 +182,7 @@ static void test_a_slow_check_admits_no_copy(void **unused)
     (void)unused;
     calls[0] = sign(0, 0);
     ask(&calls[0]);
-    block_threads();
+    block_threads(ahead->workers);
     ask(&calls[0]);
     wait_for_checks(1);
     assert_int_equal(results[0], CHECK_ADMITTED);
@@ -207,7 +207,7 @@ static void test_a_slow_check_keeps_no_other_sender_in_flight(void **unused)
     calls[1] = sign(1, 0);
     ask(&calls[0]);
     wait_for_checks(1);
-    block_threads();
+    block_threads(ahead->workers);
     ask(&calls[1]);
     order(&calls[0], 1);
     struct wallet_call call;
@@ -276,6 +276,65 @@ static void test_open_checks_are_counted_for_each_client(void **unused)
     held_close(held);
 }
 
+/* One client has the calls of many senders, and the last call is another client's. */
+static void test_a_client_does_not_stall_others(void **unused)
+{
+    uint64_t counts[CHECK_RESULTS] = {0};
+    struct held *held = held_open(base, ahead, counts);
+    struct runner *workers = ahead->workers;
+
+    (void)unused;
+    ahead->workers = runner_open(base, "worker", 1);
+    block_threads(ahead->workers);
+    for (uint32_t i = 0; i <= OVERLOAD_BURST; i++) {
+        calls[i] = sign((uint8_t)i, 0);
+        held_check(held, i < OVERLOAD_BURST ? 1 : 2, (struct bytes){calls[i].data, calls[i].len},
+                   on_checked, &calls[i]);
+    }
+    release_threads();
+    wait_for_checks(OVERLOAD_BURST + 1);
+    held_close(held);
+    runner_close(ahead->workers);
+    ahead->workers = workers;
+    assert_in_range(places[OVERLOAD_BURST], 0, 2); /* one check can start before the blockers */
+}
+
+static void on_dry_run(void *count, bool is_cancelled)
+{
+    *(uint32_t *)count += !is_cancelled;
+}
+
+/* The second call of the pre-block needs a worker for its signature. */
+static void test_outcomes_do_not_wait_for_dry_runs(void **unused)
+{
+    struct query *queries[2 * RUNNER_THREADS_MAX];
+    const uint32_t count = sizeof queries / sizeof queries[0];
+    uint32_t dry_runs = 0;
+
+    (void)unused;
+    calls[0] = sign(0, 0);
+    calls[1] = sign(1, 0);
+    block_threads(ahead->readers);
+    for (uint32_t i = 0; i < count; i++) {
+        queries[i] =
+            ahead_query(ahead, AHEAD_FOR_READER, 0, (struct bytes){calls[0].data, calls[0].len});
+        query_run(queries[i], OUTCOME_MODE_DRY_RUN, on_dry_run, &dry_runs);
+    }
+    ask(&calls[0]);
+    wait_for_checks(1);
+    order(calls, 2);
+    const uint32_t before_the_outcome = dry_runs;
+    release_threads();
+    while (dry_runs < count)
+        event_base_loop(base, EVLOOP_ONCE);
+    for (uint32_t i = 0; i < count; i++) {
+        assert_int_equal(query_outcome(queries[i])->status, OUTCOME_APPLIED);
+        query_close(queries[i]);
+    }
+    assert_int_equal(results[0], CHECK_ADMITTED);
+    assert_int_equal(before_the_outcome, 0);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -288,6 +347,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(test_open_checks_end_at_the_close, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_open_checks_are_counted_for_each_client, set_up,
                                         tear_down),
+        cmocka_unit_test_setup_teardown(test_a_client_does_not_stall_others, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(test_outcomes_do_not_wait_for_dry_runs, set_up, tear_down),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

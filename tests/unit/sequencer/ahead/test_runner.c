@@ -182,6 +182,42 @@ static void test_urgent_jobs_start_first_and_every_job_ends(void **state)
     assert_true(ended == 6 && cancelled == 2);
 }
 
+static sem_t slow_released;
+static _Atomic uint32_t slow_started;
+
+static void run_slow_job(void *unused)
+{
+    (void)unused;
+    slow_started++;
+    CHECK(sem_post(&entered) == 0 && sem_wait(&slow_released) == 0);
+}
+
+/* If the two clients only alternated, the slow one would soon have both threads. */
+static void test_slow_jobs_leave_a_thread_to_another_client(void **state)
+{
+    struct runner *pair = runner_open(base, "worker", 2);
+    uint32_t number = 0;
+    struct job jobs[4];
+
+    (void)state;
+    started_count = 0;
+    CHECK(sem_init(&slow_released, 0, 0) == 0);
+    for (uint32_t i = 0; i < 4; i++) {
+        jobs[i] =
+            (struct job){i % 2 == 0 ? run_slow_job : run_job, end_job, &number, .client = i % 2};
+        runner_add(pair, &jobs[i]);
+        if (i < 2) CHECK(sem_wait(&entered) == 0);
+    }
+    CHECK(sem_post(&released) == 0 && sem_wait(&entered) == 0);
+    const uint32_t slow_threads = slow_started;
+    for (uint32_t i = 0; i < 2; i++)
+        CHECK(sem_post(&released) == 0 && sem_post(&slow_released) == 0);
+    event_base_dispatch(base);
+    runner_close(pair);
+    assert_int_equal(slow_threads, 1);
+    assert_int_equal(ended, 4);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -190,6 +226,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(test_an_abandoned_job_ends_after_its_run, set_up,
                                         tear_down),
         cmocka_unit_test_setup_teardown(test_urgent_jobs_start_first_and_every_job_ends, set_up,
+                                        tear_down),
+        cmocka_unit_test_setup_teardown(test_slow_jobs_leave_a_thread_to_another_client, set_up,
                                         tear_down),
     };
 

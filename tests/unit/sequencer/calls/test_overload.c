@@ -329,18 +329,6 @@ static void test_the_pace_rises_while_execution_is_on_time(void **state)
     assert_in_range(busy.admitted, 1200, 1300);
 }
 
-static void test_queries_do_not_displace_checks(void **state)
-{
-    struct overload overload = {0};
-    struct overload_view busy = {.now_us = SECOND, .open_checks = OVERLOAD_BURST};
-
-    (void)state;
-    assert_false(overload_may_check(&overload, &busy));
-    busy.queries = 128;
-    busy.open_checks = 256;
-    assert_true(overload_may_check(&overload, &busy));
-}
-
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -353,7 +341,6 @@ int main(void)
         cmocka_unit_test(test_a_flood_of_invalid_calls_is_refused_alone),
         cmocka_unit_test(test_a_light_load_passes_while_others_overload_execution),
         cmocka_unit_test(test_the_pace_rises_while_execution_is_on_time),
-        cmocka_unit_test(test_queries_do_not_displace_checks),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
