@@ -4,9 +4,9 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "clients/grpc/client.h"
 #include "clients/grpc/members/members.h"
 #include "common/clock.h"
+#include "common/election/election.h"
 #include "common/log.h"
 
 #define ANSWER_MS_MAX    3000u
@@ -32,6 +32,7 @@ struct watch {
     struct event_base *base;
     struct event *tick;
     uint32_t members;
+    struct authority_set elected; /* anybody can win a seat, so they get no token */
     struct question questions[AUTHORITIES_MAX + 1];
     struct watch_member member[AUTHORITIES_MAX];
     struct watch_rollup rollup;
@@ -282,7 +283,7 @@ static struct watch_access access_to(const struct watch *watch, authority_t memb
 {
     struct watch_access access = watch->options.to_members;
 
-    if (roster_is_elected(watch->options.committee, member)) access.token = NULL;
+    if (authority_set_has(&watch->elected, member)) access.token = NULL;
     return access;
 }
 
@@ -318,6 +319,7 @@ void watch_renew(struct watch *watch)
             json_decref(watch->member[i].submissions);
     }
     watch->members = file->committee.count;
+    watch->elected = terms_elected(file);
     for (uint32_t i = 0; i < watch->members; i++)
         memcpy(next[i].name, file->entries[i].name, sizeof next[i].name);
     memcpy(watch->member, next, sizeof next);

@@ -20,6 +20,7 @@
 #include "common/clock.h"
 #include "common/config/fields.h"
 #include "common/directory.h"
+#include "common/election/election.h"
 #include "common/http/http.h"
 #include "observer/archive/archive.h"
 
@@ -298,10 +299,12 @@ static void ask_for_end(struct export *export)
     if (export->knows_end || export->questions_open > 0) return;
     (void)network_refresh(export->network, &ignored);
     export->questions_open = members_ask_tip(export->members, on_tip, export);
+    const struct authority_set elected = terms_elected(file);
     for (uint32_t i = 0; i < file->committee.count; i++) {
         bool tls;
         const bool is_endpoint =
-            is_endpoint_host(export->settings, file->entries[i].http.host, &tls);
+            is_endpoint_host(export->settings, file->entries[i].http.host, &tls) &&
+            !authority_set_has(&elected, (authority_t)i);
         const struct http_call_options options = {
             .address = file->entries[i].http,
             .tls = tls ? export->access->roots : NULL,

@@ -11,6 +11,6 @@ proto_client_lib = static_library('proto_client',
   'subscribe.c',
   include_directories: root, dependencies: grpc)
 proto_client = declare_dependency(link_with: proto_client_lib, include_directories: root,
-  dependencies: [proto_queue, proto_verify, proto_wire, common_dep, threads])
+  dependencies: [proto_queue, proto_verify, proto_wire, common_election_dep, threads])
 
 subdir('members')

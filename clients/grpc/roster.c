@@ -7,6 +7,7 @@
 #include "clients/grpc/export.h"
 #include "common/access/access.h"
 #include "common/clock.h"
+#include "common/election/election.h"
 #include "common/membership/membership.h"
 
 /* Members that are used of one committee, and that have a channel at a time. */
@@ -14,10 +15,7 @@
 #define LEARNT_MAX (EXPORT_PLACES - CLIENT_EXPORT_CHANNELS_MAX)
 _Static_assert(LEARNT_MAX >= 2 * CHOSEN_MAX, "the two committees of an export keep their places");
 
-#define URL_BYTES      (sizeof "https://" + ADDRESS_TEXT_BYTES_MAX)
-
-#define SEAT_PREFIX    "seat-"
-#define SEAT_KEY_BYTES 16u
+#define URL_BYTES (sizeof "https://" + ADDRESS_TEXT_BYTES_MAX)
 
 struct server {
     char url[URL_BYTES];
@@ -73,22 +71,14 @@ static struct server *make_room(struct roster *roster)
     return oldest;
 }
 
-bool roster_is_elected(const struct committee_file *file, authority_t member)
-{
-    char name[sizeof SEAT_PREFIX + 2 * SEAT_KEY_BYTES] = SEAT_PREFIX;
-
-    hex_encode(name + strlen(SEAT_PREFIX), file->committee.members[member].key.bytes,
-               SEAT_KEY_BYTES);
-    return strcmp(file->entries[member].name, name) == 0;
-}
-
 /* An elected member may have the address of a former appointed one, so it does not inherit that channel. */
 static void take_member(struct roster *roster,
                         const struct committee_file *file,
                         authority_t member)
 {
     const struct authority_entry *entry = &file->entries[member];
-    const bool is_elected = roster_is_elected(file, member);
+    const struct authority_set elected = terms_elected(file);
+    const bool is_elected = authority_set_has(&elected, member);
     const struct roster_options *options = &roster->options;
     struct server server = {.used = roster->turn};
     char text[ADDRESS_TEXT_BYTES_MAX];

@@ -45,10 +45,6 @@ void roster_close(struct roster *roster); /* before the client; NULL is fine */
 
 const char *roster_url(const struct roster *roster, uint32_t place);
 
-/* True if the member's name is "seat-" and the first 32 hex digits of its key. Anybody can win such a seat, so the member
- * is sent no token. */
-bool roster_is_elected(const struct committee_file *file, authority_t member);
-
 /* ---- transactions ---------------------------------------------------------------------------- */
 
 /* The first server to ask at `*place` or behind it, going round; `*place` becomes its place. */

@@ -44,6 +44,7 @@ def test(args, directory, clusters):
     committee, ports = json.loads(cluster.committee.read_text()), []
     for member, end in zip(committee["authorities"], (32, 31), strict=True):
         member["name"] = "seat-" + member["key"][:end]
+        del member["offline_key"]
         ports.append([Port(kind) for kind in REQUESTS])
         member.update({f"{port.kind}_address": f"127.0.0.1:{port.server_address[1]}" for port in ports[-1]})
     cluster.committee.write_text(json.dumps(committee))
