@@ -183,7 +183,7 @@ static void pass_over(struct listener *listener, struct bytes subdag)
     struct reader cursor = reader_make(subdag.data, subdag.len);
     struct bytes handover;
 
-    while (listener->saved != NULL && listener->passed.len < PREBLOCK_BYTES_MAX &&
+    while (listener->saved != NULL && listener->passed.len < SAVED_ITEM_BYTES_MAX &&
            subdag_next_handover(&handover, &cursor)) {
         grow(&listener->passed, pb_bytes_bytes(handover.len));
         subdag_write_handover(&listener->passed, handover);

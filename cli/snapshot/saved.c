@@ -293,7 +293,7 @@ enum status saved_write(struct saved *saved, struct bytes subdag)
     uint8_t prefix[4];
     struct writer writer = writer_make(prefix, sizeof prefix);
 
-    CHECK(subdag.len <= SAVED_ITEM_BYTES_MAX);
+    if (subdag.len > SAVED_ITEM_BYTES_MAX) return ERR_TOO_LARGE;
     writer_u32(&writer, (uint32_t)subdag.len);
     if (fwrite(prefix, 1, sizeof prefix, saved->file) != sizeof prefix) return ERR_IO;
     if (fwrite(subdag.data, 1, subdag.len, saved->file) != subdag.len) return ERR_IO;

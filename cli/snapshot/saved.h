@@ -12,8 +12,8 @@
 #include "common/config/config.h"
 #include "common/file_draft.h"
 
-/* An item is at most this long: the gRPC message limit and some slack. */
-#define SAVED_ITEM_BYTES_MAX (8u * 1024u * 1024u)
+/* An item is at most this long: the longest message that a client takes, because the first item has all handovers. */
+#define SAVED_ITEM_BYTES_MAX (128u * 1024u * 1024u)
 
 #define SAVED_VERSION        2u
 #define SAVED_HEADER_BYTES   (8u + 4u + NETWORK_NAME_BYTES)
@@ -57,7 +57,7 @@ bool saved_is_sealed(const struct saved *saved);
 /* Before the first item of a file that will be sealed. ERR_IO. */
 enum status saved_write_header(struct saved *saved, const struct committee *committee);
 
-/* ERR_IO when it cannot be written whole. */
+/* ERR_IO when it cannot be written whole. ERR_TOO_LARGE above SAVED_ITEM_BYTES_MAX. */
 enum status saved_write(struct saved *saved, struct bytes subdag);
 
 /* The last thing to write; the file is durable then. ERR_IO. */

@@ -14,10 +14,7 @@
 /* Bounds the handovers of a reply to `known_epoch`, so that the longest proof stays below the clients' 36 MiB. */
 #define HANDOVERS_PAGE_BYTES_MAX (2u << 20)
 
-/* Bounds those of any other reply. In hex this is the longest proof that dsn verify-proof reads. */
-#define HANDOVERS_BYTES_MAX (32u << 20)
-
-#define NO_EPOCH            UINT64_MAX
+#define NO_EPOCH                 UINT64_MAX
 
 /* The header of pre-block `index` and those behind it, up to one from `until` on with a certificate; that, or
  * NULL. */
@@ -121,7 +118,7 @@ static json_t *make_proof(struct archive *archive,
             proof = proof_to_json(&place, headers, certificate, pages, json_string(""));
     }
     if (proof != NULL && known_epoch == NO_EPOCH)
-        set_handovers(proof, lineage, at->index, 0, HANDOVERS_BYTES_MAX);
+        set_handovers(proof, lineage, at->index, 0, SIZE_MAX); /* its client cannot ask for pages */
     else if (proof != NULL)
         set_handovers(proof, lineage, at->index, known_epoch, HANDOVERS_PAGE_BYTES_MAX);
     buffer_unref(subdag);
@@ -156,14 +153,8 @@ void web_get_proof(void *context, struct http_request *request)
     if (proof != NULL && link_after > 0)
         json_object_set_new(proof, "link", make_link(web->archive, lineage, link_after));
     if (web_fail_on_read_error(web, request, proof)) return;
-    if (proof == NULL) {
+    if (proof == NULL)
         http_fail(request, 404, "not_found", "it is in no certified pre-block that is here");
-    } else if (known_epoch == NO_EPOCH && json_object_get(proof, "next_epoch") != NULL) {
-        json_decref(proof);
-        http_fail(request, 400, "bad_request",
-                  "the proof has more than %u MiB of handovers; ask for them with known_epoch",
-                  HANDOVERS_BYTES_MAX >> 20);
-    } else {
+    else
         web_reply_fixed(request, proof);
-    }
 }

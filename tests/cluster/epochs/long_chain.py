@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""A network that starts after 1,000 generated handovers, which together exceed every limit of one answer. Readers
+"""A network that starts after 1,000 generated handovers, which together fill many pages of an answer. Readers
 that have only the first committee file reach the present, and nobody is sent a handover twice."""
 
 import contextlib
@@ -98,8 +98,7 @@ class Meter(socketserver.ThreadingTCPServer):
 
 def check_route(observer, sent, chain):
     path = f"/v1/transactions/{sent['hash']}/proof"
-    code, refusal = observer.ask(path)
-    check(code == 400 and "known_epoch" in refusal["message"], f"the whole chain in one answer: {code}")
+    check(observer.get(path)["handovers"] == b"".join(chain).hex(), "without known_epoch, one answer has the chain")
     for known in len(chain) - 1, len(chain), len(chain) + 5:
         proof = observer.get(f"{path}?known_epoch={known}")
         check(proof["handovers"] == b"".join(chain[known:]).hex() and "next_epoch" not in proof, f"known_epoch={known}")
@@ -118,9 +117,12 @@ def check_streams(cluster, observer, index, total):
         meter.expect(what, least, most)
         shutil.copy(observer.directory / "handovers", beside)
     beside.unlink()
+    saved = cluster.new_file("stream", ".bin")
     cluster.run(cluster.tool("dsn-listener"), "--endpoint", meter.url, "--verify", "--committee", cluster.committee,
-                "--from-id", index - 1, "--complete", "--count", 1)
+                "--from-id", index - 1, "--complete", "--count", 1, "--save", saved)
     meter.expect("a reader that asks for no pages", total, total + 10 * FEW_BYTES)
+    check(saved.stat().st_size > total, "the saved stream has every handover")
+    cluster.run(cluster.tool("dsn"), "verify", "--committee", cluster.committee, saved)
 
 
 def check_clients(cluster, observer, sent, total):
