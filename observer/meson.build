@@ -32,6 +32,7 @@ observer_embedded = custom_target('observer_embedded', input: 'schemas.json', ou
     'page/time.js',
     'page/times.js',
     'page/units.js',
+    'page/view_election.js',
     'page/view_preblock.js',
     'page/view_rollup.js',
     'page/view_state.js',
@@ -39,6 +40,7 @@ observer_embedded = custom_target('observer_embedded', input: 'schemas.json', ou
     'page/withdrawals.js',
     'page/words.js'))
 observer_lib = static_library('observer',
+  'election.c',
   'graph.c',
   'lag.c',
   'observer.c',

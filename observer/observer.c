@@ -21,6 +21,7 @@ struct observer {
     struct observer_options options;
     struct observer_listener listener;
     struct watch *watch;
+    struct election_view election;
     struct members_stream *stream;
     struct event *again;
     bool waits_for_disk; /* without a stream */
@@ -54,6 +55,7 @@ static void take_handovers(struct observer *observer)
     while (observer->epoch < newest)
         relay_handover(observer->options.relay, lineage_end(network->lineage, observer->epoch++));
     watch_renew(observer->watch);
+    election_view_renew(&observer->election, network);
     log_info("observer: epoch %" PRIu64 ", %u members", newest, network->newest.committee.count);
 }
 
@@ -255,6 +257,7 @@ static void on_second(void *context)
     observer->delays = (struct stats){0};
     track_tip(observer);
     take_handovers(observer);
+    election_view_tick(&observer->election, options->network);
     if (rollup->is_up) archive_note_head(options->archive, &head, clock_wall_ms());
     archive_tend(options->archive, clock_wall_ms());
     keep_pace(observer);
@@ -305,6 +308,7 @@ void observer_close(struct observer *observer)
     if (observer == NULL) return;
     if (observer->stream != NULL) members_leave(observer->stream);
     watch_close(observer->watch);
+    election_view_close(&observer->election);
     event_free(observer->again);
     free(observer);
 }
@@ -328,6 +332,11 @@ void observer_get_status(const struct observer *observer, struct observer_status
             observer->options.is_replica && !lag_is_caught_up(&observer->lag, observer->certified),
     };
     memcpy(ret->seconds, observer->seconds, sizeof ret->seconds);
+}
+
+const struct election_view *observer_election(const struct observer *observer)
+{
+    return &observer->election;
 }
 
 const struct watch *observer_watch(const struct observer *observer)

@@ -11,6 +11,7 @@
 
 #include "clients/grpc/members/members.h"
 #include "observer/archive/archive.h"
+#include "observer/election.h"
 #include "observer/evidence/evidence.h"
 #include "observer/ipfs/publisher.h"
 #include "observer/relay.h"
@@ -68,6 +69,7 @@ struct observer_status {
 };
 void observer_get_status(const struct observer *observer, struct observer_status *ret);
 
+const struct election_view *observer_election(const struct observer *observer);
 const struct watch *observer_watch(const struct observer *observer);
 const struct observer_options *observer_parts(const struct observer *observer);
 

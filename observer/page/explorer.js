@@ -5,6 +5,7 @@ import {ACCOUNT, HASH, OUTCOME_ID, TOKEN, currentRoute, withQuery} from './links
 import {heading, note, problem} from './parts.js';
 import {askIfKnown, messageOf} from './rollup.js';
 import {make} from './text.js';
+import {electionView} from './view_election.js';
 import {preblockView} from './view_preblock.js';
 import {accountView, bridgeView, latestView, outcomeView, outcomesView, tokenView} from './view_rollup.js';
 import {stateView, tableView} from './view_state.js';
@@ -14,7 +15,7 @@ const REFRESH_MS = 2000;
 const REST = 5;                    // a view that is slow to get rests this many times as long
 const VIEWS = new Map([['', latestView], ['tx', transactionView], ['preblock', preblockView], ['account', accountView],
   ['outcome', outcomeView], ['outcomes', outcomesView], ['bridge', bridgeView], ['token', tokenView], ['state', stateView],
-  ['table', tableView]]);
+  ['table', tableView], ['seats', electionView]]);
 
 const [network, explorer, latest] = ['live', 'view', 'latest'].map(id => /** @type {HTMLElement} */ (document.getElementById(id)));
 let visit = 0;                     // counts changes of the URL; the answers for an earlier one are dropped

@@ -164,6 +164,7 @@ export function onSecond({archive, members, rollup, seconds: [second]}) {
 function note({archive, members, rollup}, t) {
   seconds.forEach((second, i) => { second.at = t - 1000 * (seconds.length - 1 - i); });
   members.forEach((member, a) => {
+    member.name = member.name.replace(/^(seat-[0-9a-f]{8})[0-9a-f]{24}$/, '$1');      // the page Seats has it in full
     const open = absences.findLast(absence => absence.a === a && absence.to === Infinity);
     if (isAway(member) && !open) absences.push({a, from: member.since, to: Infinity});
     if (member.up && open) open.to = member.since || t;

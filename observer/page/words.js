@@ -49,6 +49,7 @@ export function writeWords() {
   const since = handover ? ` since pre-block ${whole(handover + 1)}` : '';
   say('lanes', lanes() === 1 ? '' : `This committee has ${spelled(lanes())} lanes, so a header’s parents are ${spelled(lanes())} ` +
     'rounds before it. Only one lane has lines. Point at any header to see its parents.');
+  $('seats').hidden = !net.network.seats;
   $('shared').hidden = !namespace;
   say('network', committee.slice(0, 8));
   say('epoch', (namespace ? `, namespace ${namespace}` : '') + (handover || namespace ? `, epoch ${epoch}${since}` : ''));

@@ -63,6 +63,7 @@ json_t *json_status(const struct observer *observer, uint32_t seconds)
     const struct committee *committee = &network->newest.committee;
     const namespace_t ns = lineage_namespace(network->lineage);
     const struct handover *begin = lineage_end_of(network->lineage, committee->epoch - 1, ns);
+    const uint32_t seats = observer_election(observer)->terms.seats;
     struct observer_status status;
     json_t *list = json_array();
 
@@ -74,12 +75,12 @@ json_t *json_status(const struct observer *observer, uint32_t seconds)
                             "preblocks", (int)second->preblocks, "bytes", number(second->bytes),
                             "p50_ms", (int)second->p50_ms, "p99_ms", (int)second->p99_ms));
     }
-    return json_pack("{s:{s:o, s:i, s:o, s:i, s:i, s:i}, s:{s:b, s:o, s:o, s:o}, s:o, s:o, s:o}",
-                     "network", "committee", json_digest(&network->first.committee.digest), "epoch",
-                     (int)committee->epoch, "handover",
-                     begin != NULL ? number(begin->last.index) : json_null(), "quorum",
-                     (int)committee->quorum, "lanes", (int)committee_file_lanes(&network->newest),
-                     "namespace", ns, "archive", "up", status.is_up, "first", number(status.first),
-                     "last", number(status.last), "bytes", number(status.bytes), "members",
-                     members(observer), "rollup", rollup(observer), "seconds", list);
+    return json_pack(
+        "{s:{s:o, s:i, s:o, s:i, s:i, s:i, s:o*}, s:{s:b, s:o, s:o, s:o}, s:o, s:o, s:o}",
+        "network", "committee", json_digest(&network->first.committee.digest), "epoch",
+        (int)committee->epoch, "handover", begin != NULL ? number(begin->last.index) : json_null(),
+        "quorum", (int)committee->quorum, "lanes", (int)committee_file_lanes(&network->newest),
+        "namespace", ns, "seats", seats > 0 ? number(seats) : NULL, "archive", "up", status.is_up,
+        "first", number(status.first), "last", number(status.last), "bytes", number(status.bytes),
+        "members", members(observer), "rollup", rollup(observer), "seconds", list);
 }

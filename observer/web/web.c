@@ -18,6 +18,14 @@ static void get_status(void *context, struct http_request *request)
     http_reply_json(request, 200, json_status(web->observer, OBSERVER_SECONDS));
 }
 
+static void get_election(void *context, struct http_request *request)
+{
+    const struct web *web = context;
+    const struct network *network = observer_parts(web->observer)->network;
+
+    http_reply_json(request, 200, election_view_json(observer_election(web->observer), network));
+}
+
 static void get_openapi(void *context, struct http_request *request)
 {
     const struct web *web = context;
@@ -216,6 +224,10 @@ static const struct openapi_route routes[] = {
      "The names under a path of the optimistic state, with the same header",
      "path after_key limit:subkeys after:state timeout_ms",
      "Subkeys"},
+    {{"GET", "/v1/election", get_election, 0, HTTP_ANY_QUERY},
+     "The election's seats, its candidates and the price of a seat",
+     "",
+     "Election"},
     {{"GET", "/v1/evidence", web_get_evidence, 0, "position *"},
      "Two conflicting statements of each accused key, for `dsn bond slash`",
      "position:evidence",

@@ -97,6 +97,7 @@ def read_everything(user: RecordingUser, paid: Json) -> None:
     proof = user.get(f"/v1/transactions/{digest}/proof")
     check(user.get("/v1/evidence", json.dumps([proof]).encode())["valid"][0] > 0, "a proof has attestations")
     check(user.get("/v1/evidence?position=0")["items"] == [], "nobody is accused")
+    check(user.get("/v1/election")["terms"] is None, "no election is open")
     user.stream_until("/v1/events", "state")
     user.stream_until(f"/v1/transactions/{digest}/events", "transaction")
 
