@@ -74,6 +74,7 @@ dsn_sources = files(
   'committee/space_check.c',
   'dev/child.c',
   'dev/dsn_dev.c',
+  'dev/election.c',
   'dev/next_steps.c',
   'dev/plan.c',
   'dev/rehearsal.c',

@@ -75,6 +75,6 @@ rollup_node = static_library('rollup_node', rollup_node_sources,
   c_args: '-DDSN_VERSION="' + meson.project_version() + '"',
   include_directories: root, dependencies: [jansson, libevent])
 rollup_node_dep = declare_dependency(link_with: rollup_node, include_directories: root,
-  dependencies: [rollup_host_dep, jansson, libevent])
+  dependencies: [rollup_host_dep, common_election_dep, jansson, libevent])
 dsn_rollup = executable('dsn-rollup', commit_source, rollup_main, include_directories: root,
   dependencies: rollup_node_dep, install: true)

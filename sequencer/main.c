@@ -284,6 +284,8 @@ static enum status open_mock_rollup(struct program *program,
         .address = {"127.0.0.1", (uint16_t)settings->mock_rollup_port},
         .any_host = settings->allow_any_host,
         .block_time_us = settings->block_time,
+        .committee_path = settings->mock_consensus ? NULL : settings->committee,
+        .network = options->committee->digest,
         .on_failed = on_rollup_failed,
         .context = program,
     };

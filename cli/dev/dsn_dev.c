@@ -5,6 +5,7 @@
 #include <unistd.h>
 
 #include "cli/ask.h"
+#include "cli/dev/election.h"
 #include "cli/dev/next_steps.h"
 #include "cli/dev/plan.h"
 #include "cli/dev/rehearsal.h"
@@ -20,6 +21,9 @@
 #define STALL_US         15000000u /* without a further pre-block in the state */
 
 #define STATE_PROBE      "/v1/state?path=/index"
+
+/* In /readyz of a node whose member was removed. It is never ready again, but still serves its pre-blocks. */
+#define REMOVED_TEXT "no member of the present committee"
 
 struct service {
     struct child child;
@@ -94,6 +98,7 @@ static enum status wait_for(struct dev *dev,
     struct error_line reason = {""};
 
     for (int code; (code = ask_code(service, path, &reason)) != 200;) {
+        if (strstr(reason.text, REMOVED_TEXT) != NULL) break;
         const enum status status = pause_and_check(dev, error);
 
         if (status != OK) return status;
@@ -111,6 +116,15 @@ static enum status wait_for(struct dev *dev,
     return OK;
 }
 
+static enum status wait_for_services(struct dev *dev, size_t first, struct error_line *error)
+{
+    enum status status = OK;
+
+    for (size_t i = first; status == OK && i < dev->count; i++)
+        status = wait_for(dev, &dev->services[i], "/readyz", error);
+    return status;
+}
+
 /* Starts the services from `first` on, and waits until they are ready. */
 static enum status start_services(struct dev *dev, size_t first, struct error_line *error)
 {
@@ -118,9 +132,7 @@ static enum status start_services(struct dev *dev, size_t first, struct error_li
 
     for (size_t i = first; status == OK && i < dev->count; i++)
         status = child_start(&dev->services[i].child, error);
-    for (size_t i = first; status == OK && i < dev->count; i++)
-        status = wait_for(dev, &dev->services[i], "/readyz", error);
-    return status;
+    return status == OK ? wait_for_services(dev, first, error) : status;
 }
 
 /* Stops the services from `first` on. */
@@ -172,21 +184,39 @@ static bool has_namespace(const struct dev *dev)
     return found;
 }
 
+/* `child` writes the motion. Every node's offline key then signs it. */
+static enum status pass_motion(struct dev *dev, struct child *child, struct error_line *error)
+{
+    enum status status = run_command(dev, child, error);
+
+    for (uint32_t step = 1; status == OK && step <= dev->workspace.nodes + 1; step++) {
+        plan_motion(child, &dev->plan, &dev->workspace, step, NULL);
+        status = run_command(dev, child, error);
+    }
+    return status;
+}
+
 static enum status add_namespace(struct dev *dev, struct error_line *error)
 {
-    enum status status = OK;
     struct child child;
 
     if (dev->plan.namespace == 0 || has_namespace(dev)) return OK;
-    for (uint32_t step = 0; status == OK && step <= dev->workspace.nodes + 1; step++) {
-        plan_motion(&child, &dev->plan, &dev->workspace, step, NULL);
-        status = run_command(dev, &child, error);
-    }
+    plan_motion(&child, &dev->plan, &dev->workspace, 0, NULL);
+    enum status status = pass_motion(dev, &child, error);
     /* The motion of an interrupted start may have passed meanwhile. */
     if (status != OK && !is_stopping && has_namespace(dev)) status = OK;
-    for (size_t i = 0; status == OK && i < dev->count; i++)
-        status = wait_for(dev, &dev->services[i], "/readyz", error);
-    return status;
+    return status == OK ? wait_for_services(dev, 0, error) : status;
+}
+
+static enum status open_election(struct dev *dev, struct error_line *error)
+{
+    struct child child;
+
+    if (dev->plan.seats == 0 || dev_election_is_open(&dev->workspace)) return OK;
+    dev_election_motion(&child, &dev->plan, &dev->workspace);
+    enum status status = pass_motion(dev, &child, error);
+    if (status != OK && !is_stopping && dev_election_is_open(&dev->workspace)) status = OK;
+    return status == OK ? wait_for_services(dev, 0, error) : status;
 }
 
 static enum status start_committee(struct dev *dev, struct error_line *error)
@@ -222,6 +252,7 @@ static void announce(const struct dev *dev, const struct service *observer)
              dev->workspace.is_new ? "created" : "resumed", dev->workspace.nodes,
              dev->workspace.path, dev->plan.sequencer_port, dev->plan.rollup_port);
     next_steps_log(&dev->plan, text, rollup, tables);
+    dev_election_log_steps(&dev->plan, &dev->workspace);
     json_decref(rollup);
     json_decref(tables);
     printf("http://%s\n", text);
@@ -317,9 +348,11 @@ static enum status run(struct dev *dev, char *const *argv, struct error_line *er
         status = workspace_open(&dev->workspace, dev->plan.data_dir, dev->plan.nodes, error);
     if (status != OK) return status;
     dev->deadline_us = clock_now_us() + dev->plan.timeout;
-    status = plan_check_ports(&dev->plan, dev->workspace.nodes, error);
+    status = dev_election_settle(&dev->plan, &dev->workspace, error);
+    if (status == OK) status = plan_check_ports(&dev->plan, dev->workspace.nodes, error);
     if (status == OK) status = start_committee(dev, error);
     if (status == OK) status = add_namespace(dev, error);
+    if (status == OK) status = open_election(dev, error);
     if (status == OK) status = serve(dev, error);
     if (is_stopping) status = OK;
     stop_services(dev, dev->workspace.nodes);

@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 #include "cli/kernel/table_changes.h"
+#include "common/election/election.h"
 #include "common/http/http.h"
 
 #define LOOPBACK "127.0.0.1"
@@ -39,6 +40,12 @@ static const struct config_field fields[] = {
      "number of members; 0: as many as the directory has, or four in a new one", 'n'},
     {"namespace", CONFIG_U32, AT(namespace), "0", 0, NAMESPACES_MAX - 1, NULL,
      "namespace of the rollup and the observer; the committee adds it by a handover if needed", 0},
+    {"seats", CONFIG_U32, AT(seats), "0", 0, TERMS_SEATS_MAX, NULL,
+     "opens an election for so many more members, with simulated bonds; fewer than half of "
+     "--nodes, unless --kernel is wrapped; 0: as in the directory",
+     0},
+    {"period", CONFIG_DURATION, AT(period), "0s", 0, 86400000000, NULL,
+     "time in which that election changes at most one seat; 0: as in the directory, or 20s", 0},
     {"block_time", CONFIG_DURATION, AT(block_time), "1s", 10000, 60000000, NULL,
      "time between the blocks of the simulated L1", 0},
     {"timeout", CONFIG_DURATION, AT(timeout), "5m", 1000, 86400000000, NULL,
@@ -222,6 +229,7 @@ void plan_motion(struct child *ret,
     } else if (step == 0) {
         child_add(ret, "next");
         child_add(ret, "--namespaces=%u", plan->namespace + 1);
+        if (plan->seats > 0) child_add(ret, PLAN_QUOTAS_FLAG);
     } else if (step <= workspace->nodes) {
         child_add(ret, "sign");
         child_add(ret, "--offline-key=%s/node-%u/offline-key", workspace->path, step);
@@ -319,6 +327,7 @@ struct address plan_node(struct child *ret,
     if (plan->kernel_state.count > 0)
         child_add(ret, "--bridge-log=%s/log", plan->kernel_state.items[0]);
     if (plan->allow_any_host) child_add(ret, "--allow-any-host");
+    if (plan->seats > 0) child_add(ret, "--l1-url=http://" LOOPBACK ":%u", plan->rollup_port);
     if (workspace->is_new)
         child_add(ret, "--init");
     else if (access(data, F_OK) != 0)

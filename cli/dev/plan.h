@@ -9,6 +9,9 @@
 #include "cli/dev/workspace.h"
 #include "rollup-kernel/host/host.h"
 
+/* An election needs a quota. No development network reaches this one. */
+#define PLAN_QUOTAS_FLAG "--quotas=all:daily=10000GB"
+
 struct plan {
     char *data_dir;
     char *kernel;
@@ -20,6 +23,8 @@ struct plan {
     struct config_list kernel_state;
     uint32_t nodes;
     uint32_t namespace;
+    uint32_t seats;
+    uint64_t period;     /* microseconds */
     uint64_t block_time; /* microseconds */
     uint64_t timeout;    /* microseconds */
     uint32_t port_base;

@@ -220,8 +220,7 @@ enum status workspace_set_ports(struct workspace *workspace,
     if (file->entries[0].primary.port == port_base + 10) return OK;
     if (has_file(workspace, "motion"))
         return error_line_set(error, ERR_CONFIG,
-                              "--port-base: expected %u, because the handover that added a "
-                              "namespace to %s names the ports",
+                              "--port-base: expected %u, because a handover in %s names the ports",
                               file->entries[0].primary.port - 10u, workspace->path);
     for (uint32_t i = 0; status == OK && i < workspace->nodes; i++)
         status = dsn_committee_place(&file->entries[i], &(struct dsn_hosts){"", "", ""},

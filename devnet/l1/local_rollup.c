@@ -21,6 +21,7 @@ struct local_rollup {
     struct local_rollup_options options;
     struct rollup_node *node;
     struct rpc *rpc;
+    struct seats *seats;
     struct event *tick;
     struct event *step;
     struct event *inject;
@@ -126,6 +127,8 @@ enum status local_rollup_open(struct local_rollup **ret_rollup,
     CHECK(rollup != NULL);
     rollup->options = *options;
     enum status status = rollup_node_open(&rollup->node, &options->node, error);
+    if (status == OK && options->committee_path != NULL)
+        status = seats_open(&rollup->seats, options->committee_path, &options->network, error);
     if (status == OK)
         status =
             rpc_open(&rollup->rpc, base, &options->address, options->any_host, rollup->node, error);
@@ -133,6 +136,7 @@ enum status local_rollup_open(struct local_rollup **ret_rollup,
         local_rollup_close(rollup);
         return status;
     }
+    rpc_set_seats(rollup->rpc, rollup->seats);
     rollup->tick = event_new(base, -1, EV_PERSIST, on_tick, rollup);
     rollup->step = event_new(base, -1, 0, on_step, rollup);
     rollup->inject = event_new(base, -1, 0, on_inject, rollup);
@@ -149,6 +153,7 @@ void local_rollup_close(struct local_rollup *rollup)
     if (rollup->step != NULL) event_free(rollup->step);
     if (rollup->inject != NULL) event_free(rollup->inject);
     rpc_close(rollup->rpc);
+    seats_close(rollup->seats);
     rollup_node_close(rollup->node);
     free(rollup);
 }

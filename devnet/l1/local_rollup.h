@@ -13,6 +13,8 @@ struct local_rollup_options {
     struct address address; /* of the RPC; port 0: a free one */
     bool any_host;          /* as in struct http_server_options */
     uint64_t block_time_us;
+    const char *committee_path; /* for seats_open; NULL: no election is simulated */
+    struct digest network;
     void (*on_failed)(
         void *context); /* after a line in the log: it makes no more levels; or NULL */
     void *context;

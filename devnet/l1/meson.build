@@ -19,5 +19,6 @@ rollup_node_sources = files(
   'rpc_format.c',
   'rpc_health.c',
   'rpc_ledger.c',
+  'seats.c',
 )
 rollup_main = files('main.c')

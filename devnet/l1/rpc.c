@@ -288,6 +288,24 @@ static void get_ping(void *context, struct http_request *request)
     http_reply_json(request, 200, json_object());
 }
 
+void rpc_set_seats(struct rpc *rpc, struct seats *seats)
+{
+    rpc->seats = seats;
+}
+
+static void serve_seats(void *context, struct http_request *request)
+{
+    struct rpc *rpc = context;
+
+    if (rpc->seats == NULL)
+        http_fail(request, 404, "not_found", "only the rollup node of dsn dev simulates bonds");
+    else if (strcmp(request->path, "/l1/seat") != 0)
+        seats_get(rpc->seats, request);
+    else if (rpc_is_local(request))
+        seats_post(rpc->seats, request);
+}
+
+#define L1_BLOCK  "/chains/main/blocks/*"
 #define DAL       "/local/dal"
 #define PUBLISHER "/publisher/*"
 #define SLOT      "/levels/*/slots/*"
@@ -334,6 +352,10 @@ static const struct http_route routes[] = {
     {"GET", "/local/outbox/pending/executable", rpc_get_pending, 0, HTTP_ANY_QUERY},
     {"GET", "/local/outbox/pending/unexecutable", rpc_get_pending, 0, HTTP_ANY_QUERY},
     {"GET", "/l1/credit", rpc_get_credit, 0, "owner token *"},
+    {"GET", L1_BLOCK "/header", serve_seats, 0, HTTP_ANY_QUERY},
+    {"GET", L1_BLOCK "/context/contracts/*/storage", serve_seats, 0, HTTP_ANY_QUERY},
+    {"GET", L1_BLOCK "/context/big_maps/0/*", serve_seats, 0, HTTP_ANY_QUERY},
+    {"POST", "/l1/seat", serve_seats, 1024, HTTP_ANY_QUERY},
     {"POST", "/l1/*", rpc_post_operation, 4 * INBOX_MESSAGE_BYTES_MAX, HTTP_ANY_QUERY},
     {"GET", "/health", rpc_get_health, 0, HTTP_ANY_QUERY},
     {"GET", "/version", get_version, 0, HTTP_ANY_QUERY},

@@ -24,6 +24,7 @@
 
 #include "common/http/http.h"
 #include "devnet/l1/rollup_node.h"
+#include "devnet/l1/seats.h"
 
 struct rpc;
 
@@ -37,6 +38,9 @@ enum status rpc_open(struct rpc **ret_rpc,
 void rpc_close(struct rpc *rpc); /* NULL is fine */
 
 uint16_t rpc_port(const struct rpc *rpc);
+
+/* Serves them from now on. They must outlive the RPC. */
+void rpc_set_seats(struct rpc *rpc, struct seats *seats);
 
 /* A block was made: tells everyone who monitors. */
 void rpc_new_block(struct rpc *rpc);

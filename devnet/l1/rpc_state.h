@@ -30,6 +30,7 @@ struct rpc_held;
 struct rpc {
     struct event_base *base;
     struct rollup_node *node;
+    struct seats *seats; /* or NULL */
     struct http_server *server;
     struct rpc_monitor monitors[RPC_MONITORS_MAX];
     struct rpc_listed listed[RPC_LISTED_MAX];

@@ -97,6 +97,7 @@ cluster_tests = {
   'cluster_checkpoint': ['node/checkpoint.py', 'full plain waits', 800],
   'cluster_config': ['node/config.py', 'cluster plain', 800],
   'cluster_dev': ['node/dev.py', 'cluster plain', 400, wallets_built['payments']],
+  'cluster_dev_seats': ['node/dev_seats.py', 'cluster plain waits', 900],
   'cluster_doctor': ['node/doctor.py', 'cluster release', 800],
   'cluster_doctor_verdicts': ['node/doctor_verdicts.py', 'cluster', 800],
   'cluster_failover': ['node/failover.py', 'cluster', 400],
@@ -126,6 +127,7 @@ cluster_tests = {
   'cluster_gateway': ['observer/gateway.py', 'cluster', 400],
   'cluster_observer': ['observer/observer.py', 'cluster plain', 800],
   'cluster_observer_api': ['observer/observer_api.py', 'cluster waits', 800],
+  'cluster_observer_election': ['observer/election.py', 'cluster waits', 400],
   'cluster_openapi': ['observer/openapi.py', 'full release', 800],
   'cluster_replica_state': ['observer/replica_state.py', 'cluster plain', 600],
   'cluster_replicas': ['observer/replicas.py', 'full plain', 600],
@@ -149,6 +151,7 @@ cluster_tests = {
 
   'wrapped_admission': ['wrapped/admission.py', 'cluster plain', 600, wrapped_guest],
   'wrapped_dev': ['wrapped/dev.py', 'cluster plain', 400, wrapped_guest],
+  'wrapped_dev_founders': ['wrapped/dev_founders.py', 'full plain waits', 1800, wrapped_guest],
   'wrapped_adoption': ['wrapped/adoption.py faults', 'cluster plain', 600, wrapped_guest],
   'wrapped_adoption_long': ['wrapped/adoption.py long', 'full plain', 1200, wrapped_guest],
   'wrapped_node_routes': ['wrapped/node_routes.py', 'cluster', 600, wrapped_guest],
