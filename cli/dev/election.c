@@ -94,10 +94,11 @@ void dev_election_log_steps(const struct plan *plan, const struct workspace *wor
     log_info("dev: to join:     dsn election join --committee \"%s\" --dir candidate --ip "
              "127.0.0.1 --port-base %u",
              committee, plan->port_base + 10 * (workspace->nodes + 1));
-    log_info("dev: to start:    dsn-node --committee \"%s\" --member candidate/member.json --key "
-             "candidate/key --network-key candidate/network-key --data-dir candidate/data --l1-url "
-             "%s %s%s --init",
-             committee, url, rollup, url);
+    log_info(
+        "dev: to start:    dsn-node --committee \"%s\" --member candidate/member.json --key "
+        "candidate/key --network-key candidate/network-key --data-dir candidate/data --l1-node-url "
+        "%s %s%s --init",
+        committee, url, rollup, url);
     log_info("dev: to apply:    dsn election apply --committee \"%s\" --dir candidate "
              "--rollup-node-url %s --tez 10000",
              committee, url);

@@ -327,7 +327,7 @@ struct address plan_node(struct child *ret,
     if (plan->kernel_state.count > 0)
         child_add(ret, "--bridge-log=%s/log", plan->kernel_state.items[0]);
     if (plan->allow_any_host) child_add(ret, "--allow-any-host");
-    if (plan->seats > 0) child_add(ret, "--l1-url=http://" LOOPBACK ":%u", plan->rollup_port);
+    if (plan->seats > 0) child_add(ret, "--l1-node-url=http://" LOOPBACK ":%u", plan->rollup_port);
     if (workspace->is_new)
         child_add(ret, "--init");
     else if (access(data, F_OK) != 0)

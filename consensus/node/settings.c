@@ -121,9 +121,9 @@ static const struct config_field fields[] = {
      "N=URL: this member's own rollup node for namespace N above 0, for retention, deposits and "
      "backpressure; read again from --config while a namespace has no working one",
      0},
-    {.name = "l1_url",
+    {.name = "l1_node_url",
      .kind = CONFIG_STRING,
-     FIELD(l1_url),
+     FIELD(l1_node_url),
      .initial = "",
      .help = "this member's own Tezos node, from which it reads the bonds and candidates of an "
              "election"},
@@ -580,8 +580,8 @@ enum status settings_apply(struct node_options *ret_options,
         return ERR_CONFIG;
     if (apply_bridge(ret_options, settings, ret_error) != OK) return ERR_CONFIG;
     if (apply_retain_for(ret_options, &settings->retain_for, ret_error) != OK) return ERR_CONFIG;
-    if (settings->l1_url[0] != '\0' &&
-        read_url(&ret_options->l1_node, "--l1-url", settings->l1_url, ret_error) != OK)
+    if (settings->l1_node_url[0] != '\0' &&
+        read_url(&ret_options->l1_node, "--l1-node-url", settings->l1_node_url, ret_error) != OK)
         return ERR_CONFIG;
     return apply_pressure(ret_options, settings, ret_error);
 }

@@ -46,7 +46,7 @@ struct settings {
     struct pressure_options pressure;
     char *bridge_node_url;
     char *bridge_log;
-    char *l1_url;
+    char *l1_node_url;
     char *test_censor;
     uint64_t test_old_keys;
     char *congestion;

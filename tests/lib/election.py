@@ -105,7 +105,7 @@ class ElectionCluster(LivingCluster):
     def __init__(self, *arguments, **options):
         super().__init__(*arguments, **options)
         self.l1 = L1()
-        self.flags += ["--l1-url", self.l1.url]
+        self.flags += ["--l1-node-url", self.l1.url]
         self.names = {f"node-{n}": n for n in self.members}
 
     def seed(self, n, name):

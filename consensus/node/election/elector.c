@@ -97,7 +97,7 @@ static void read_snapshot(struct elector *elector, uint64_t wall_ms)
     now->period = period;
     if (tezos_call_is_active(&now->call) || now_ms() < now->read_ms) return;
     if (elector->runtime->options.l1_node.port == 0) {
-        note_reading(now, ERR_CONFIG, &(struct error_line){"its node has no --l1-url"});
+        note_reading(now, ERR_CONFIG, &(struct error_line){"its node has no --l1-node-url"});
         return;
     }
     l1_reading_begin(&now->reading, elector->runtime->network, &now->terms, period);

@@ -126,7 +126,7 @@ def a_member_misses_a_handover(site):
 @drill("ElectionOverdue MemberCannotElect")
 def two_members_lose_their_l1_nodes(site):
     for n in (3, 4):
-        site.restart(n, "--l1-url", f"http://{site.nowhere}")
+        site.restart(n, "--l1-node-url", f"http://{site.nowhere}")
         site.wait_ready([n])
     site.open_election(1, 10)
     site.start_candidate(SPARE)

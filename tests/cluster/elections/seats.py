@@ -81,7 +81,7 @@ def break_l1_nodes(cluster):
     silent.answers.clear()
     for n, l1 in ((6, false), (7, silent)):
         cluster.terminate(n)
-        cluster.start(n, "--l1-url", l1.url)
+        cluster.start(n, "--l1-node-url", l1.url)
         cluster.wait_ready([n])
     until(lambda: cluster.report(6).get("steps"), 90, "node 6 signs for its false chain")
 

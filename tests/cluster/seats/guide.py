@@ -73,7 +73,7 @@ def newcomer_applies(guide):
 def test(args, directory, clusters):
     enter_pytezos(args.build, directory)
     chain = Chain(directory)
-    cluster = LivingCluster(directory, args.build, 4, ("--l1-url", chain.url))
+    cluster = LivingCluster(directory, args.build, 4, ("--l1-node-url", chain.url))
     clusters.append(cluster)
     cluster.make_committee()
     cluster.start_all("--init")

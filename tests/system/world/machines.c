@@ -123,7 +123,7 @@ static const char *node_command(const struct machine *machine)
     fprintf(out, " --backlog-levels %" PRIu64, settings->backlog_levels);
     fprintf(out, " --retain %" PRIu64, machine->retention.count);
     fprintf(out, " --retain-bytes %" PRIu64, machine->retention.bytes);
-    fprintf(out, " --l1-url http://%s:%u", WORLD_ADDRESS, L1_PORT_BASE + machine->number);
+    fprintf(out, " --l1-node-url http://%s:%u", WORLD_ADDRESS, L1_PORT_BASE + machine->number);
     if (settings->early_bytes > 0) fprintf(out, " --retain-early %" PRIu64, settings->early_bytes);
     if (url != NULL) fprintf(out, " --retain-for %s --bridge-node-url %s", url, url);
     if (machine->start_flag != NULL) fprintf(out, " %s", machine->start_flag);
