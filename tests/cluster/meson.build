@@ -45,8 +45,8 @@ cluster_tests = {
   'cluster_bonds_rules': ['bonds/rules.py', 'full release', 800],
   'cluster_bonds_signatures': ['bonds/signatures.py', 'full release', 800],
 
-  'cluster_seats_commands': ['seats/commands.py', 'full release', 800],
-  'cluster_seats_contract': ['seats/contract.py', 'full release', 800],
+  'cluster_seats_commands': ['seats/commands.py', 'cluster release', 800],
+  'cluster_seats_contract': ['seats/contract.py', 'cluster release', 800],
   'cluster_seats_guide': ['seats/guide.py', 'full release', 800],
 
   'cluster_faults': ['chaos/faults.py', 'full plain', 800],

@@ -74,7 +74,8 @@ class L1(http.server.ThreadingHTTPServer):
             level = self.level() if block == "head~2" else int(block)
             name = base58_encode(bytes([1, 52]), formats.uint(level, 32))
             self.levels[name] = level
-            return {"hash": name, "level": level, "timestamp": time.strftime("%FT%TZ", time.gmtime(FIRST_SECOND + level))}
+            return {"hash": name, "level": level,
+                    "timestamp": time.strftime("%FT%TZ", time.gmtime(FIRST_SECOND + level))}
         bids = {key: (entry, {"int": str(tez * 10**6)}, tez) for level, key, entry, tez in self.operations
                 if level <= self.levels[block]}
         entries = [prim("Elt", {"bytes": key.hex()}, prim("Pair", amount, {"bytes": entry.hex()}))
@@ -83,7 +84,8 @@ class L1(http.server.ThreadingHTTPServer):
             return prim("Pair", {"string": BONDS}, entries, started(SEATS))
         if path[2] == BONDS:
             return prim("Pair", {"bytes": self.network}, {"int": "2592000"}, {"int": "7"}, started(BONDS))
-        notice = prim("Pair", {"string": BONDS}, {"int": "1000000000"}, prim("Some", {"string": "2099-01-01T00:00:00Z"}))
+        notice = prim("Pair", {"string": BONDS}, {"int": "1000000000"},
+                      prim("Some", {"string": "2099-01-01T00:00:00Z"}))
         return {expression(key): prim("Pair", {"string": BONDS}, amount, prim("None")) if tez else notice
                 for key, (_, amount, tez) in bids.items()}.get(path[3])
 
@@ -137,9 +139,12 @@ class ElectionCluster(LivingCluster):
 
     def knock(self, n, kind, body=b""):
         """The answer to a pre-TLS request."""
+        address = "127.0.0.1", self.port(n, PRIMARY)
+        head = b"DSN" + bytes([kind]) + bytes.fromhex(self.l1.network) + formats.uint(len(body), 4)
+
         def ask():
-            with contextlib.suppress(OSError), socket.create_connection(("127.0.0.1", self.port(n, PRIMARY)), 60) as line:
-                line.sendall(b"DSN" + bytes([kind]) + bytes.fromhex(self.l1.network) + formats.uint(len(body), 4) + body)
+            with contextlib.suppress(OSError), socket.create_connection(address, 60) as line:
+                line.sendall(head + body)
                 return line.makefile("rb").read()
             return b""
 

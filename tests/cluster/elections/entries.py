@@ -22,7 +22,8 @@ def was_dialled(port):
 def put_entries(cluster):
     """Returns the ports by the kind of their entry. The entries are older than any snapshot."""
     ports = {}
-    for kind in ("valid", "member's network key", "member's key", "rival's entry", "bad signature", "small bond", "notice"):
+    for kind in ("valid", "member's network key", "member's key", "rival's entry", "bad signature", "small bond",
+                 "notice"):
         ports[kind] = socket.create_server(("127.0.0.1", 0))
         seed = cluster.seed(2, "network-key") if kind == "member's network key" else formats.digest(kind.encode())
         key = cluster.key(2) if kind == "member's key" else formats.public_key(formats.digest(seed))
