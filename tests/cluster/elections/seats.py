@@ -4,6 +4,7 @@ transaction is lost or repeated. A rollup, its sequencer, an observer and three 
 
 One member's L1 node lies, and another's never answers. With --release, the followers are that release's."""
 
+import json
 import os
 import pathlib
 import subprocess
@@ -19,7 +20,7 @@ from tests.lib.package import javascript
 from tests.lib.rollup import Rollup, all_applied, check_history
 
 PROBE = "tests/clients_c/libdsn_probe"
-PYTHON = "import dsn, sys; print(dsn.Network(sys.argv[1]).verify(*sys.argv[2:]).preblock)"
+PYTHON = "import dsn, json, sys; print(dsn.Network(sys.argv[1]).verify(sys.argv[2], json.loads(sys.argv[3])).preblock)"
 
 
 class Followers:
@@ -45,15 +46,15 @@ class Followers:
         cluster, url = self.cluster, f"http://127.0.0.1:{self.observer.port}"
         sent = until(lambda: (answer := self.observer.ask("/v1/transactions", b"proven"))[0] == 200 and answer[1], 30,
                      "the observer takes a transaction")
-        index = sent["preblock"]
+        index, committee = sent["preblock"], json.loads(cluster.committee.read_text())
         reach(self.observer, index)
         until(lambda: f"\n{index} " in self.probe.log.read_text(), 60, self.probe.tail)
-        said = subprocess.check_output([sys.executable, "-B", "-c", PYTHON, url, sent["hash"], cluster.l1.network],
+        said = subprocess.check_output([sys.executable, "-B", "-c", PYTHON, url, sent["hash"], json.dumps(committee)],
                                        cwd=self.source / "clients/python", text=True)
         check(int(said) == index, "the Python client")
         package = javascript(cluster.directory / "js", self.source / "clients/js")
         said = subprocess.check_output(["node", ROOT / "tests/clients/proof_user.js", package, url], text=True,
-                                       input=f'{{"hash": "{sent["hash"]}", "committee": "{cluster.l1.network}"}}\n')
+                                       input=json.dumps({"hash": sent["hash"], "committee": committee}) + "\n")
         check(said.split() == ["ok", str(index)], "the JavaScript client")
 
 
