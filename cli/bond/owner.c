@@ -3,7 +3,9 @@
 #include "cli/bond/contract.h"
 #include "cli/bond/key.h"
 #include "cli/bridge/octez_client.h"
+#include "cli/bridge/origination.h"
 #include "cli/bridge/tez_text.h"
+#include "common/election/election.h"
 #include "consensus/signer/signer.h"
 
 struct possession {
@@ -104,6 +106,30 @@ int dsn_bond_prove(int argc, char **argv)
     return bond_command_run(&program, argc, argv, run_prove);
 }
 
+/* Anybody can originate a bond contract for this network, with a notice of a year. The election reads only one. */
+static enum status check_election(struct bond_command *command)
+{
+    const struct l1_node node = {.octez_client = command->settings.octez_client};
+    struct election_terms terms;
+    char seats[BASE58_TEXT_MAX];
+    const char *bonds;
+    enum status status = OK;
+
+    if (terms_newest(&terms, command->network.lineage, &command->error) != OK || terms.seats == 0)
+        return OK;
+    base58_encode(seats, BASE58_CONTRACT, terms.contract);
+    json_t *storage = l1_node_get(&node, "head/context/contracts/%s/storage", seats);
+    if (json_unpack(storage, "{s:[{s:s}]}", "args", "string", &bonds) != 0)
+        status = error_line_set(&command->error, ERR_IO,
+                                "--octez-client cannot read %s: check its node and network", seats);
+    else if (strcmp(bonds, command->settings.contract) != 0)
+        status =
+            error_line_set(&command->error, ERR_CONFIG,
+                           "--contract: expected %.40s, whose bonds the election reads", bonds);
+    json_decref(storage);
+    return status;
+}
+
 static enum status run_deposit(struct bond_command *command)
 {
     const struct bond_settings *settings = &command->settings;
@@ -116,7 +142,8 @@ static enum status run_deposit(struct bond_command *command)
     if (mutez < BOND_MUTEZ_MIN)
         return error_line_set(&command->error, ERR_CONFIG,
                               "--tez: expected 1 or more, with at most six places, as in 2.5");
-    enum status status = contract_check_trust(command);
+    enum status status = settings->candidate ? check_election(command) : OK;
+    if (status == OK) status = contract_check_trust(command);
     if (status == OK)
         status =
             octez_client_address(owner, settings->octez_client, settings->source, &command->error);

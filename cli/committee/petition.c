@@ -136,6 +136,19 @@ void petition_print_terms(const struct election_terms *terms, const struct commi
         puts("LOCAL, only for tests: members dial private addresses of candidates");
 }
 
+static void print_new_terms(const struct election_terms *terms, const struct petition *petition)
+{
+    struct election_terms before;
+    struct error_line unused;
+
+    petition_print_terms(terms, &petition->next);
+    if (terms_newest(&before, petition->network.lineage, &unused) != OK ||
+        memcmp(before.contract, terms->contract, sizeof before.contract) != 0)
+        printf("NEW CONTRACT: each signer must check it with dsn election open --contract, because "
+               "a false one "
+               "can seat anybody or halt a rollup\n");
+}
+
 void petition_print(const struct petition *petition)
 {
     const struct committee_file *now = &petition->network.newest, *next = &petition->next;
@@ -172,7 +185,7 @@ void petition_print(const struct petition *petition)
     hex_encode(hex, &motion->change.upgrade.kernel, sizeof(struct digest));
     base58_encode(rollup, BASE58_ROLLUP, motion->change.upgrade.rollup);
     if (petition_terms(&terms, petition))
-        petition_print_terms(&terms, next);
+        print_new_terms(&terms, petition);
     else if (!digest_is_zero(&motion->change.upgrade.kernel))
         printf("NEW KERNEL %s for %s\n", hex, rollup);
     quota_flag_print_missing(now, next);

@@ -67,7 +67,14 @@ static enum status draft(struct election_session *session, uint8_t seats, struct
             error, ERR_CONFIG,
             "no member would remain: first appoint some with dsn committee next --add");
     status = make_proposal(session, error);
-    if (status != OK || terms->is_local || terms->seats == 0) return status;
+    if (status != OK || terms->seats == 0) return status;
+    const stake_t total = session->petition.motion.change.next.total;
+    if (2 * (stake_t)terms->stake >= total)
+        return error_line_set(error, ERR_CONFIG,
+                              "--stake: expected less than half of the members' %" PRIu64
+                              ", because they must be a quorum without a newcomer",
+                              total);
+    if (terms->is_local) return OK;
     const uint64_t handovers = next->committee.epoch + TEN_YEARS_S / terms->period_s;
     if (handovers < LINEAGE_HANDOVERS_MAX) return OK;
     return error_line_set(error, ERR_CONFIG,

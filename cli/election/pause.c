@@ -1,5 +1,7 @@
 /* dsn election pause: a member withholds its ballots. */
+#include <errno.h>
 #include <limits.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "cli/election/session.h"
@@ -23,6 +25,9 @@ static enum status run_pause(struct election_session *session, struct error_line
     (void)snprintf(path, sizeof path, "%s/" ELECTION_PAUSE_FILE, flags->data_dir);
     (void)snprintf(until, sizeof until, "%" PRIu64 "\n", clock_wall_ms() / 1000 + seconds);
     if (file_replace(path, text_view(until), error) != OK) return ERR_IO;
+    /* The node may run as another user. */
+    if (chmod(path, 0644) != 0)
+        return error_line_set(error, ERR_IO, "%s: %s", path, strerror(errno));
     printf("the node signs ballots again in %" PRIu64 " s\n", seconds);
     return OK;
 }

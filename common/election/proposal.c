@@ -2,6 +2,22 @@
 
 #include <stdlib.h>
 
+/* A rollup whose address the terms name would wait for them as for a kernel. Signers check a new contract on L1, but have
+ * no reason to when the election ends. */
+static enum status check_ending(const struct election_terms *terms,
+                                const struct network *network,
+                                struct error_line *error)
+{
+    struct election_terms before;
+
+    if (terms_newest(&before, network->lineage, error) == OK &&
+        memcmp(before.contract, terms->contract, sizeof before.contract) == 0)
+        return OK;
+    return error_line_set(
+        error, ERR_CONFIG,
+        "election terms without seats: expected the contract of the present terms");
+}
+
 enum status election_check_change(const struct change *change,
                                   const struct network *network,
                                   struct error_line *error)
@@ -12,6 +28,7 @@ enum status election_check_change(const struct change *change,
         return error_line_set(error, ERR_CONFIG,
                               "election terms: period: expected 0, because only nodes sign a step");
     enum status status = terms_decode(&terms, &change->upgrade, error);
+    if (status == OK && terms.seats == 0) status = check_ending(&terms, network, error);
     if (status == ERR_NOT_FOUND) status = terms_newest(&terms, network->lineage, error);
     if (status != OK) return status == ERR_NOT_FOUND ? OK : status;
 

@@ -129,7 +129,8 @@ static bool is_paused(const struct elector *elector, uint64_t wall_ms)
            strtoull(text, NULL, 10) > wall_ms / 1000;
 }
 
-/* It ignores the guard and the pause, because operators must learn when those hold a step back. */
+/* It ignores the guard and the pause, and that a committee of four keeps a departed member. Operators must learn when those
+ * hold a step back. */
 static void note_due(struct elector *elector, uint64_t wall_ms)
 {
     struct elector_epoch *now = &elector->now;
@@ -139,7 +140,9 @@ static void note_due(struct elector *elector, uint64_t wall_ms)
         const uint32_t candidate = now->line.slots[slot].candidate;
 
         if (candidate != LINE_NOBODY && (now->candidates.answering >> candidate & 1) == 0) continue;
-        if (line_steps(steps, &now->line, slot, &elector->hearing.silent) == 0) continue;
+        if (now->line.slots[slot].cause != LINE_DEPARTED &&
+            line_steps(steps, &now->line, slot, &elector->hearing.silent) == 0)
+            continue;
         if (now->due_ms == 0 && slot < line_open_count(&now->line, &now->terms, wall_ms))
             now->due_ms = now_ms();
         return;

@@ -86,6 +86,7 @@ def opening(net):
     net.open("--seats: expected", 256, *flags, code=2)
     net.open("notice of", 3, *flags, code=2)
     net.open("not declared as wrapped", 6, *flags, code=2)
+    net.open("--stake: expected less than half", 1, *flags, "--stake", 6, "--wrapped", code=2)
     net.open("period in seconds", 2, *flags, "--period", "1h", code=2)
     net.open("expected a rollup node", 6, *flags, "--wrapped", code=2)
     plain = f"http://127.0.0.1:{serve_as_rollup(committee_record(net.committee), lambda: 1)}"
@@ -104,6 +105,7 @@ def opening(net):
     for n in 1, 2, 3:
         said = net.operate("sign", net.proposal, *net.alone(n))
         check(f"ELECTION {SEATS}: 2 seats" in said and "KERNEL" not in said, said)
+        check("NEW CONTRACT" in said, said)
     net.operate("submit", net.proposal)
     net.handed_over()
     step("open refuses unsafe terms before it spends anything")
@@ -129,6 +131,9 @@ def changing(net):
     net.dsn("daily_bytes", *change, "--namespaces", 2, code=2)
     net.dsn("not declared as wrapped", *change, "--remove", "node-1,node-2,node-3", code=2)
     net.open("expected at most 1", 1, code=2)
+    net.open("the contract of the present terms", 0, "--contract", BONDS, code=2)
+    net.dsn(f"--contract: expected {BONDS}", "bond", "deposit", "--contract", SEATS, "--candidate", "--tez", 5,
+            "--proof", "00", code=2)
     net.open("1 seats of stake 2, minimum bond 5 tez", 1, "--stake", 2, "--remove", "seat-" + net.keys[5][:32])
     net.open("wrapped: namespaces 0 to 1", 9, "--local", "--wrapped", "--namespaces", 2, *QUOTA)
     net.proposal.write_bytes(net.proposal.read_bytes().replace(b"DSNSEATS\1\x09\2", b"DSNSEATS\1\x09\1"))
@@ -140,6 +145,8 @@ def changing(net):
         old = net.save(json.loads(net.committee.read_text()) | {"epoch": epoch})
         net.open(text, 2, *QUOTA, "--committee", old, "--period", period, code=2)
     net.dsn("--data-dir", "election", "pause", "--data-dir", net.directory, "--for", "1h", code=2)
+    net.run("sh", "-c", 'umask 077; "$0" election pause --data-dir "$1"', net.tool("dsn"), net.data(1))
+    check((net.data(1) / "election-pause").stat().st_mode & 0o004, "a node of another user cannot read the pause")
     step("every proposal must meet the terms")
 
 
