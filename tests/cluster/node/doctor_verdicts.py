@@ -103,6 +103,12 @@ def overwrite(path: pathlib.Path, offset: int, content: bytes) -> None:
         file.write(content)
 
 
+def make_newer(table: pathlib.Path) -> None:
+    """The footer begins as it does from format 6 on, and names format 99."""
+    overwrite(table, -52, b"\x3e\0\x7a\0")
+    overwrite(table, -12, b"\x63")
+
+
 def stores(cluster: Cluster, trial: Trial) -> None:
     copy = cluster.directory / "copy"
 
@@ -118,8 +124,9 @@ def stores(cluster: Cluster, trial: Trial) -> None:
         (lambda: shutil.rmtree(copy / "meta"), {}, False),
         (lambda: newest("meta/*.log").unlink(), {}, False),
         (lambda: [overwrite(table, 0, b"damage") for table in copy.glob("meta/*.sst")], {}, False),
-        (lambda: overwrite(newest("meta/*.sst"), -12, b"\x63"), {}, False),
-        (lambda: overwrite(newest("meta/*.sst"), -12, b"\x63"), {"rejoin": True}, False),
+        (lambda: make_newer(newest("meta/*.sst")), {}, False),
+        (lambda: overwrite(newest("meta/*.sst"), -12, b"\x63"), {"rejoin": True}, True),
+        (lambda: make_newer(newest("meta/*.sst")), {"rejoin": True}, False),
         (lambda: overwrite(min(copy.glob("batches/*.log")), 0, b"damage"), {}, False),
         (lambda: (copy / "epochs").write_text("nonsense\n"), {}, False),
         (lambda: (copy / "lost").mkdir(), {"rejoin": True}, False),
@@ -173,7 +180,7 @@ def after_a_handover(cluster: Cluster, trial: Trial) -> None:
     cluster.terminate(1)
     trial.compare({}, starts=True)
     trial.compare({"init": True}, starts=False)
-    overwrite(max(cluster.data(1).glob("meta/*.sst")), -12, b"\x63")  # a newer format, in the past epoch
+    make_newer(max(cluster.data(1).glob("meta/*.sst")))  # in the past epoch
     trial.compare({}, starts=False)
     trial.compare({"rejoin": True}, starts=False)
     step("the stores of several epochs get the node's verdict")
