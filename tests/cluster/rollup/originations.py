@@ -15,6 +15,9 @@ from tests.lib.origination_tools import JsonServer, Tools, recorded, source_hash
 
 import dsn  # isort: skip
 
+# It has not run on Octez. tests/cluster/seats/commands.py checks its fingerprint, but only against PyTezos' parser.
+UNRECORDED = {"seats.tz"}
+
 
 class RecordedL1(JsonServer):
     def __init__(self, cases):
@@ -119,7 +122,9 @@ def failed_requests(tools, l1, cases):
 def test(args, directory, clusters):
     cases = recorded()
     for path in (ROOT / "rollup-kernel/contracts").glob("*.tz"):
-        check(source_hash(path.name) in [case["source"] for case in cases.values()],
+        is_recorded = source_hash(path.name) in [case["source"] for case in cases.values()]
+        check(not (is_recorded and path.name in UNRECORDED), f"{path.name} has a recording: remove it from UNRECORDED")
+        check(is_recorded or path.name in UNRECORDED,
               f"{path.name} is new or changed: the tools need its fingerprint, and the golden file a new recording")
     cluster, l1 = BondedCluster(directory, args.build), RecordedL1(cases)
     clusters.append(cluster)
