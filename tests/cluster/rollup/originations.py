@@ -16,7 +16,7 @@ from tests.lib.origination_tools import JsonServer, Tools, recorded, source_hash
 import dsn  # isort: skip
 
 # It has not run on Octez. tests/cluster/seats/commands.py checks its fingerprint, but only against PyTezos' parser.
-UNRECORDED = {"seats.tz"}
+UNRECORDED = {"seats.tz": "f5dbf0f6eec3b59e1bc2d5c6e763159861c7f3913acc34303cdb17ddf6417386"}
 
 
 class RecordedL1(JsonServer):
@@ -124,7 +124,7 @@ def test(args, directory, clusters):
     for path in (ROOT / "rollup-kernel/contracts").glob("*.tz"):
         is_recorded = source_hash(path.name) in [case["source"] for case in cases.values()]
         check(not (is_recorded and path.name in UNRECORDED), f"{path.name} has a recording: remove it from UNRECORDED")
-        check(is_recorded or path.name in UNRECORDED,
+        check(is_recorded or UNRECORDED.get(path.name) == source_hash(path.name),
               f"{path.name} is new or changed: the tools need its fingerprint, and the golden file a new recording")
     cluster, l1 = BondedCluster(directory, args.build), RecordedL1(cases)
     clusters.append(cluster)
