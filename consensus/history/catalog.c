@@ -287,13 +287,25 @@ static uint64_t retained_bytes(const struct catalog *catalog,
     return store->chain_bytes[ns] / range_size(store->ranges.of[ns]) * count;
 }
 
+/* A fetch goes backward, so it replaces the first of them last. */
+static bool retains_uncertified(const struct catalog *catalog,
+                                const struct closed_store *store,
+                                namespace_t ns)
+{
+    const struct range range = closed_store_uncertified(store, ns);
+    const uint64_t first = u64_max(range.begin, catalog->pruned.of[ns]);
+
+    return first < range.end && range_size(catalog_run_of(catalog, first)) == 0;
+}
+
 /* A store without any pre-block stays until the node prunes. */
 static bool is_needed(const struct catalog *catalog, const struct closed_store *store)
 {
     bool is_spent = false;
 
     for (namespace_t ns = 0; ns < NAMESPACES_MAX; ns++) {
-        if (range_size(retained(catalog, store, ns)) > 0) return true;
+        if (range_size(retained(catalog, store, ns)) > 0 || retains_uncertified(catalog, store, ns))
+            return true;
         is_spent |=
             tagged_number(catalog->pruned.of[ns]) > 1 || range_size(store->ranges.of[ns]) > 0;
     }
@@ -305,14 +317,17 @@ struct chain_ranges catalog_movable(const struct catalog *catalog)
     for (const struct closed_store *store = catalog->stores; store != NULL; store = store->next) {
         struct chain_ranges ranges;
         uint64_t bytes = 0;
+        bool has_any = false;
 
         for (namespace_t ns = 0; ns < NAMESPACES_MAX; ns++) {
             ranges.of[ns] = retained(catalog, store, ns);
             ranges.of[ns].end =
                 u64_min(ranges.of[ns].end, stored_holes_next(&store->holes, ranges.of[ns].begin));
             bytes += retained_bytes(catalog, store, ns);
+            has_any |= range_size(ranges.of[ns]) > 0;
         }
-        if (closed_store_is_shared(store) && 2 * bytes < store->log_bytes + store->meta_bytes)
+        if (has_any && closed_store_is_shared(store) &&
+            2 * bytes < store->log_bytes + store->meta_bytes)
             return ranges;
     }
     return (struct chain_ranges){0};
@@ -356,6 +371,7 @@ struct rope *catalog_read(struct catalog *catalog,
                           struct range *ret_damaged,
                           struct error_line *error)
 {
+    const bool may_be_uncertified = !certified && range_size(catalog_run_of(catalog, index)) == 0;
     struct rope *subdag = NULL;
 
     *ret_damaged = (struct range){index, index + 1};
@@ -369,7 +385,10 @@ struct rope *catalog_read(struct catalog *catalog,
         if (status == ERR_NOT_FOUND) *ret_damaged = catalog->runs[i];
     }
     for (struct closed_store *store = catalog->stores; store != NULL; store = store->next) {
-        if (!closed_store_has(store, index)) continue;
+        const struct range rest = closed_store_uncertified(store, tagged_namespace(index));
+
+        if (!closed_store_has(store, index) && !(may_be_uncertified && range_has(rest, index)))
+            continue;
         enum status status = use_store(catalog, store, error);
 
         /* ERR_IO may pass, as a lack of descriptors does. It is no reason to fetch a whole epoch. */

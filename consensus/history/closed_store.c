@@ -106,13 +106,20 @@ static void forget_range(const struct closed_store *store)
     (void)unlink(path_of(path, store, "meta/RANGE"));
 }
 
+static bool fits_range_file(const struct closed_store *store)
+{
+    for (namespace_t ns = 0; ns < NAMESPACES_MAX; ns++)
+        if (range_size(closed_store_uncertified(store, ns)) > 0) return false;
+    return store->holes.count == 0;
+}
+
 void closed_store_save_range(const struct closed_store *store)
 {
     uint8_t content[RANGE_BYTES];
     struct error_line error;
     char path[PATH_MAX];
 
-    if (store->holes.count > 0) {
+    if (!fits_range_file(store)) {
         forget_range(store);
         return;
     }
@@ -145,6 +152,7 @@ static void refresh_range(struct closed_store *store)
         store->ranges.of[ns] =
             chain->oldest > 0 ? (struct range){chain->oldest, u64_min(chain->newest, certified) + 1}
                               : (struct range){certified + 1, certified + 1};
+        store->newest.of[ns] = chain->newest;
         store->chain_bytes[ns] = chain->bytes;
     }
     if (memcmp(&before, &store->ranges,

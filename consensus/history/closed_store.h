@@ -5,7 +5,8 @@
  *     version u8 (1) | committee digest 32 | begin u64 | end u64 | BLAKE2b-256 of all that
  *     version u8 (2) | committee digest 32 | for all 32 namespaces: begin u64 | end u64 | bytes u64 | ... | BLAKE2b-256
  *
- * That file is a cache. If it is missing or damaged, it is written again. A store with holes has none. */
+ * That file is a cache. If it is missing or damaged, it is written again. A store with holes or with uncertified
+ * pre-blocks has none. */
 #ifndef CONSENSUS_HISTORY_CLOSED_STORE_H
 #define CONSENSUS_HISTORY_CLOSED_STORE_H
 
@@ -16,8 +17,9 @@
 struct closed_store {
     char *directory;                   /* owned */
     const struct committee *committee; /* outlives it */
-    struct chain_ranges ranges;
-    struct stored_holes holes;            /* within these ranges */
+    struct chain_ranges ranges;        /* up to the last certified pre-block */
+    struct chain_marks newest; /* above `ranges` if the node gave the epoch up; else it may be 0 */
+    struct stored_holes holes; /* within these ranges */
     uint64_t chain_bytes[NAMESPACES_MAX]; /* of its log, for these ranges */
     uint64_t meta_bytes;                  /* allocated on disk */
     uint64_t log_bytes;
@@ -45,6 +47,15 @@ static inline bool closed_store_has(const struct closed_store *store, uint64_t i
 }
 
 struct ranges closed_store_held(const struct closed_store *store, namespace_t ns);
+
+static inline struct range closed_store_uncertified(const struct closed_store *store,
+                                                    namespace_t ns)
+{
+    const struct range range = store->ranges.of[ns];
+    const uint64_t newest = store->newest.of[ns];
+
+    return (struct range){u64_max(range.begin, range.end), newest > 0 ? newest + 1 : 0};
+}
 
 void closed_store_measure(struct closed_store *store);
 

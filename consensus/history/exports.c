@@ -90,7 +90,7 @@ static void begin_reads(struct exports *exports)
 /* True when the pre-block is not kept, which the API is then told. */
 static bool post_if_gone(struct exports *exports, uint64_t index, bool certified)
 {
-    const uint64_t next = exports->options.next(exports->options.context, index);
+    const uint64_t next = exports->options.next(exports->options.context, index, certified);
 
     if (next > index) api_post_hole(exports->options.api, index, certified, next);
     return next > index;
@@ -155,7 +155,7 @@ static bool begin_repair(struct exports *exports,
     const struct exports_options *options = &exports->options;
 
     if (request->status != ERR_MISSING || !request->lacks_batch) return false;
-    if (options->next(options->context, want->index) > want->index ||
+    if (options->next(options->context, want->index, want->certified) > want->index ||
         want->repairs == WANT_REPAIRS_MAX)
         return false;
     want->reading = false;

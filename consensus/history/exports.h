@@ -17,7 +17,7 @@ struct exports;
 struct exports_options {
     struct api *api;
     /* The first pre-block from `index` on that is here, or will be. */
-    uint64_t (*next)(void *context, uint64_t index);
+    uint64_t (*next)(void *context, uint64_t index, bool certified);
     /* storage_submit_export at the store that has this index, or that had it. */
     bool (*read)(void *context, uint64_t index, bool certified, void *request_context);
     /* Fetch this batch again and say how that ended (exports_repaired). False: no room, or no peers. */

@@ -242,8 +242,14 @@ static void add_held_of(struct past *past, const struct closed_store *store)
 {
     for (namespace_t ns = 0; ns < NAMESPACES_MAX; ns++) {
         const struct ranges held = closed_store_held(store, ns);
+        const struct handover *end =
+            lineage_end_of(past->options.lineage, store->committee->epoch, ns);
+        struct range rest = closed_store_uncertified(store, ns);
 
         ranges_unite(&past->view.held[ns], &held);
+        /* A handover is served with its certificate, or not at all. */
+        rest.end = end != NULL ? u64_min(rest.end, preblock_tagged_index(&end->last)) : 0;
+        ranges_add(&past->view.uncertified[ns], rest);
     }
 }
 
@@ -251,8 +257,15 @@ static void forget_below(struct past_view *view, const struct chain_marks *marks
 {
     for (namespace_t ns = 0; ns < NAMESPACES_MAX; ns++) {
         ranges_remove(&view->held[ns], (struct range){tagged(ns, 0), marks->of[ns]});
+        ranges_remove(&view->uncertified[ns], (struct range){tagged(ns, 0), marks->of[ns]});
         ranges_remove(&view->damaged[ns], (struct range){tagged(ns, 0), marks->of[ns]});
     }
+}
+
+/* A store that is set aside takes the pre-blocks after its range with it. */
+static void forget_uncertified_after(struct ranges *uncertified, struct range lost)
+{
+    ranges_remove(uncertified, (struct range){lost.end, ranges_skip(uncertified, lost.end)});
 }
 
 static void finish(struct past *past, struct job *job)
@@ -262,8 +275,10 @@ static void finish(struct past *past, struct job *job)
     } else if (job->kind == JOB_READ) {
         finish_read(past, job);
     } else if (job->kind == JOB_RUN) {
-        for (namespace_t ns = 0; ns < NAMESPACES_MAX; ns++)
+        for (namespace_t ns = 0; ns < NAMESPACES_MAX; ns++) {
             ranges_remove(&past->view.held[ns], job->ranges.of[ns]);
+            forget_uncertified_after(&past->view.uncertified[ns], job->ranges.of[ns]);
+        }
         past->view.bytes = job->bytes;
         if (job->status == OK) add_held(past, job->range);
         if (job->status == OK)
@@ -323,8 +338,10 @@ void past_add_store(struct past *past,
 
     store->ranges = *ranges;
     stored_holes_copy(&store->holes, holes);
-    for (namespace_t ns = 0; ns < NAMESPACES_MAX; ns++)
+    for (namespace_t ns = 0; ns < NAMESPACES_MAX; ns++) {
+        store->newest.of[ns] = stats->chains[ns].newest;
         store->chain_bytes[ns] = stats->chains[ns].bytes;
+    }
     add_held_of(past, store);
     post(past, &(struct job){.kind = JOB_STORE, .store = store});
 }

@@ -29,7 +29,8 @@ struct past_options {
 
 struct past_view {
     struct ranges held[NAMESPACES_MAX];
-    struct ranges damaged[NAMESPACES_MAX]; /* held, but a read has failed */
+    struct ranges damaged[NAMESPACES_MAX];     /* held, but a read has failed */
+    struct ranges uncertified[NAMESPACES_MAX]; /* not held, but readable without a certificate */
     struct chain_marks floors;   /* of DATA/retained; the first is 0 if there is no such file */
     struct chain_ranges movable; /* catalog_movable */
     struct catalog_bytes bytes;

@@ -34,11 +34,12 @@ void history_post_chain(struct node_history *history, namespace_t ns)
     }
     /* In this order, no reader sees a pre-block as neither held nor being fetched. */
     const uint64_t fetching_end = find_fetching_end(history, ns);
-    if (fetching_end > history->fetching_end[ns]) api_post_fetching(api, tagged(ns, fetching_end));
-    exports_set_tip(history->exports, stores_next(&history->stores, tagged(ns, 1)), made,
+    const uint64_t told = history->stores.fetching_end[ns];
+    history->stores.fetching_end[ns] = fetching_end;
+    if (fetching_end > told) api_post_fetching(api, tagged(ns, fetching_end));
+    exports_set_tip(history->exports, stores_next(&history->stores, tagged(ns, 1), false), made,
                     u64_min(certified, limit));
-    if (fetching_end < history->fetching_end[ns]) api_post_fetching(api, tagged(ns, fetching_end));
-    history->fetching_end[ns] = fetching_end;
+    if (fetching_end < told) api_post_fetching(api, tagged(ns, fetching_end));
 
     const uint64_t last =
         epochs->newest == NULL || epochs->left_us > 0 ? certified : tagged(ns, TAGGED_NUMBER_MAX);
@@ -121,7 +122,7 @@ enum status history_open(struct node_history *history,
 enum status history_start(struct node_history *history, struct error_line *error)
 {
     const uint64_t floor =
-        history->stores.epochs->marks.forgot ? 1 : stores_next(&history->stores, 1);
+        history->stores.epochs->marks.forgot ? 1 : stores_next(&history->stores, 1, true);
     const enum status status = past_ensure_floor(history->stores.past, floor, error);
 
     return status == OK ? past_start(history->stores.past, error) : status;

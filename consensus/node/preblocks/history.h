@@ -20,7 +20,6 @@ struct node_history {
     struct exports *exports;
     struct compaction compaction;
     uint64_t last[NAMESPACES_MAX];           /* api_post_last */
-    uint64_t fetching_end[NAMESPACES_MAX];   /* api_post_fetching */
     uint64_t turn_certified[NAMESPACES_MAX]; /* at the last retention_turn; 0: there was none */
 };
 

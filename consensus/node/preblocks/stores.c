@@ -34,7 +34,19 @@ uint64_t stores_oldest(const struct stores *stores, namespace_t ns)
     return epoch->preblocks[ns].oldest;
 }
 
-uint64_t stores_next(void *context, uint64_t index)
+static struct ranges unfetchable_uncertified(const struct stores *stores, namespace_t ns)
+{
+    struct ranges ranges = past_view(stores->past)->uncertified[ns];
+
+    for (const struct epoch *epoch = stores->epochs->oldest; epoch != NULL; epoch = epoch->next)
+        ranges_add(&ranges,
+                   (struct range){epoch_span(epoch, ns).end, u64_min(epoch->preblocks[ns].made + 1,
+                                                                     epoch_end_index(epoch, ns))});
+    ranges_remove(&ranges, (struct range){0, tagged(ns, stores->fetching_end[ns])});
+    return ranges;
+}
+
+uint64_t stores_next(void *context, uint64_t index, bool certified)
 {
     const namespace_t ns = tagged_namespace(index);
     const struct stores *stores = context;
@@ -44,6 +56,11 @@ uint64_t stores_next(void *context, uint64_t index)
                                          ? stores_tip_epoch(stores)->preblocks[ns].oldest
                                          : tagged(ns, 1),
                                      UINT64_MAX});
+    if (!certified && !ranges_have(&held, index)) {
+        const struct ranges own = unfetchable_uncertified(stores, ns);
+
+        ranges_unite(&held, &own);
+    }
     return ranges_next(&held, index);
 }
 

@@ -6,7 +6,8 @@
 
 struct stores {
     const struct epoch_list *epochs;
-    struct past *past; /* closed stores and run files */
+    struct past *past;                     /* closed stores and run files */
+    uint64_t fetching_end[NAMESPACES_MAX]; /* untagged, as the API was told */
 };
 
 struct ranges stores_held(const struct stores *stores, namespace_t ns);
@@ -20,8 +21,11 @@ uint64_t stores_oldest(const struct stores *stores, namespace_t ns);
 /* True while the epoch that has this pre-block may still get a certificate for it. */
 bool stores_awaits_certificate(const struct stores *stores, uint64_t index);
 
-/* As in exports_options. `context` is a struct stores. */
-uint64_t stores_next(void *context, uint64_t index);
+/* As in exports_options. `context` is a struct stores.
+ *
+ * Of an epoch that it has given up, the node fetches the pre-blocks after its last certificate again. If no peer has them,
+ * it serves its own to readers who ask for no certificate. */
+uint64_t stores_next(void *context, uint64_t index, bool certified);
 bool stores_read(void *context, uint64_t index, bool certified, void *request_context);
 bool stores_repair(void *context, uint64_t index, const struct digest *digest);
 

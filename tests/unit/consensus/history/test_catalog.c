@@ -271,6 +271,34 @@ static void a_closed_store_does_not_claim_its_holes(void **state)
     assert_int_not_equal(stat(path_of("meta/RANGE"), &(struct stat){0}), 0);
 }
 
+static void uncertified_preblocks_keep_a_store_until_they_are_fetched(void **state)
+{
+    struct closed_store *store = add_store();
+    struct store_batch *batch = store_batch_new();
+    const struct preblock certified = epoch_preblock(1), uncertified = epoch_preblock(2);
+
+    (void)state;
+    put_record(batch, &uncertified);
+    put_record(batch, &certified);
+    assert_int_equal(closed_store_open(store, &error), OK);
+    assert_int_equal(store_commit(storage_store(store->storage), &batch, 1), OK);
+    store_batch_free(batch);
+    closed_store_close(store);
+    assert_int_equal(closed_store_open(store, &error), OK);
+    assert_false(closed_store_has(store, 2));
+    assert_true(range_has(closed_store_uncertified(store, 0), 2));
+    assert_false(reads(2, true));
+    assert_string_equal(error.text, "no store has it");
+    closed_store_save_range(store);
+    assert_int_not_equal(stat(path_of("meta/RANGE"), &(struct stat){0}), 0);
+
+    catalog_turn(catalog, &(struct chain_marks){{2}});
+    assert_int_equal(stat(path_of("meta"), &(struct stat){0}), 0);
+    add_run(2, 3);
+    catalog_turn(catalog, &(struct chain_marks){{2}});
+    assert_int_not_equal(stat(path_of("meta"), &(struct stat){0}), 0);
+}
+
 static void an_interrupted_removal_is_finished(void **state)
 {
     char meta[PATH_MAX];
@@ -339,6 +367,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(a_shared_store_stays_until_each_namespace_has_left_it,
                                         set_up, tear_down),
         cmocka_unit_test_setup_teardown(a_closed_store_does_not_claim_its_holes, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(uncertified_preblocks_keep_a_store_until_they_are_fetched,
+                                        set_up, tear_down),
         cmocka_unit_test_setup_teardown(an_interrupted_removal_is_finished, set_up, tear_down),
         cmocka_unit_test_setup_teardown(another_network_refuses_the_runs, set_up, tear_down),
         cmocka_unit_test_setup_teardown(a_cached_range_is_used_only_when_intact, set_up, tear_down),
