@@ -145,8 +145,7 @@ static void print_new_terms(const struct election_terms *terms, const struct pet
     if (terms_newest(&before, petition->network.lineage, &unused) != OK ||
         memcmp(before.contract, terms->contract, sizeof before.contract) != 0)
         printf("NEW CONTRACT: each signer must check it with dsn election open --contract, because "
-               "a false one "
-               "can seat anybody or halt a rollup\n");
+               "a false one can seat anybody\n");
 }
 
 void petition_print(const struct petition *petition)

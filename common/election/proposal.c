@@ -2,8 +2,7 @@
 
 #include <stdlib.h>
 
-/* A rollup whose address the terms name would wait for them as for a kernel. Signers check a new contract on L1, but have
- * no reason to when the election ends. */
+/* Signers have no reason to check a contract when the election ends, and a later opening would not show it as new. */
 static enum status check_ending(const struct election_terms *terms,
                                 const struct network *network,
                                 struct error_line *error)

@@ -3,7 +3,7 @@
 #include <inttypes.h>
 
 #define TAG            "DSNSEATS"
-#define VERSION        1u
+#define VERSION        2u
 
 #define NAME_PREFIX    "seat-"
 #define NAME_KEY_BYTES 16u
@@ -14,9 +14,8 @@
 struct upgrade terms_encode(const struct election_terms *terms)
 {
     struct upgrade upgrade;
-    struct writer writer = writer_make(upgrade.kernel.bytes, sizeof upgrade.kernel.bytes);
+    struct writer writer = writer_make((uint8_t *)&upgrade, sizeof upgrade);
 
-    memcpy(upgrade.rollup, terms->contract, sizeof upgrade.rollup);
     writer_copy(&writer, TAG, strlen(TAG));
     writer_u8(&writer, VERSION);
     writer_u8(&writer, terms->seats);
@@ -26,20 +25,21 @@ struct upgrade terms_encode(const struct election_terms *terms)
     writer_u32(&writer, terms->minimum_tez);
     writer_u32(&writer, terms->period_s);
     writer_u64(&writer, terms->period);
+    writer_copy(&writer, terms->contract, sizeof terms->contract);
     CHECK(writer.len == writer.capacity);
     return upgrade;
 }
 
 static bool has_tag(const struct upgrade *upgrade)
 {
-    return memcmp(upgrade->kernel.bytes, TAG, strlen(TAG)) == 0;
+    return memcmp(upgrade->rollup, TAG, strlen(TAG)) == 0;
 }
 
 enum status terms_decode(struct election_terms *ret,
                          const struct upgrade *upgrade,
                          struct error_line *error)
 {
-    struct reader reader = reader_make(upgrade->kernel.bytes, sizeof upgrade->kernel.bytes);
+    struct reader reader = reader_make(upgrade, sizeof *upgrade);
     struct election_terms terms;
 
     if (!has_tag(upgrade))
@@ -49,7 +49,6 @@ enum status terms_decode(struct election_terms *ret,
     if (version != VERSION)
         return error_line_set(error, ERR_VERSION, "election terms: version %u: expected %u",
                               version, VERSION);
-    memcpy(terms.contract, upgrade->rollup, sizeof terms.contract);
     terms.seats = reader_u8(&reader);
     terms.wrapped = reader_u8(&reader);
     const uint8_t local = reader_u8(&reader);
@@ -58,6 +57,7 @@ enum status terms_decode(struct election_terms *ret,
     terms.minimum_tez = reader_u32(&reader);
     terms.period_s = reader_u32(&reader);
     terms.period = reader_u64(&reader);
+    reader_copy(&reader, terms.contract, sizeof terms.contract);
     CHECK(reader_done(&reader));
 
     const struct {

@@ -1,10 +1,9 @@
 /* The terms of an election. They are in the fields of a change that otherwise name a kernel upgrade:
  *
- *   rollup address   hash of the L1 contract that holds the entries
- *   kernel root      "DSNSEATS" | version u8 (1) | seats u8 | wrapped u8 | local u8 | stake u32 | minimum u32
- *                    | period length u32 | period u64
+ *   rollup address   "DSNSEATS" | version u8 (2) | seats u8 | wrapped u8 | local u8 | stake u32 | minimum u32
+ *   kernel root      period length u32 | period u64 | hash of the L1 contract that holds the entries 20
  *
- * No rollup has that address, so kernels take such a handover as a plain change of committee. A quorum signs terms by
+ * No rollup has such an address, so kernels take such a handover as a plain change of committee. A quorum signs terms by
  * hand with the period 0. Each step repeats them with its own period, so the newest terms also say when the last step was. */
 #ifndef COMMON_ELECTION_TERMS_H
 #define COMMON_ELECTION_TERMS_H

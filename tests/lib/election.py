@@ -97,7 +97,7 @@ def entry_of(key, network_seed, port, ip="127.0.0.1"):
 
 def with_terms(motion, seats, period, wrapped=0, local=True):
     """The bytes of an unsigned proposal, with terms. The length of its body takes two bytes."""
-    terms = SEATS_HASH + struct.pack("<8s4B3IQ", b"DSNSEATS", 1, seats, wrapped, local, 1, MINIMUM_TEZ, period, 0)
+    terms = struct.pack("<8s4B3IQ", b"DSNSEATS", 2, seats, wrapped, local, 1, MINIMUM_TEZ, period, 0) + SEATS_HASH
     return motion[:2] + terms + motion[2 + len(terms):]
 
 

@@ -46,7 +46,7 @@ class ScriptedSeats(Cluster):
 
     def open_election(self):
         """Writes a handover with terms of two seats beside the committee file."""
-        terms = bytes(range(20)) + b"DSNSEATS" + struct.pack("<4B3IQ", 1, 2, 0, 1, 1, 10_000, PERIOD, 0)
+        terms = b"DSNSEATS" + struct.pack("<4B3IQ", 2, 2, 0, 1, 1, 10_000, PERIOD, 0) + bytes(range(20))
         file, signers = json.dumps(dict(self.file, epoch=1)).encode(), proofs.Network()
         signers.seeds = {n: bytes.fromhex((self.home(n + 1) / "key").read_text()) for n in range(5)}
         record = formats.vec([bytes.fromhex(each["key"] + each["network_key"]) + formats.uint(each["stake"], 4)

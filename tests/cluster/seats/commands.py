@@ -136,7 +136,7 @@ def changing(net):
             "--proof", "00", code=2)
     net.open("1 seats of stake 2, minimum bond 5 tez", 1, "--stake", 2, "--remove", "seat-" + net.keys[5][:32])
     net.open("wrapped: namespaces 0 to 1", 9, "--local", "--wrapped", "--namespaces", 2, *QUOTA)
-    net.proposal.write_bytes(net.proposal.read_bytes().replace(b"DSNSEATS\1\x09\2", b"DSNSEATS\1\x09\1"))
+    net.proposal.write_bytes(net.proposal.read_bytes().replace(b"DSNSEATS\2\x09\2", b"DSNSEATS\2\x09\1"))
     for word in "sign", "submit":
         net.dsn("namespace 1 is not declared", "committee", word, net.proposal, *net.alone(1), code=2)
     check(net.open("the election ends", 0).count("leaves: seat-") == 2, "elected members stay")

@@ -11,7 +11,7 @@ static inline struct reader golden_read(const char *format)
     const struct bytes written = sample_bytes(format);
     char path[sizeof GOLDEN + 64];
 
-    snprintf(path, sizeof path, GOLDEN "/election_%s_v1.bin", format);
+    snprintf(path, sizeof path, GOLDEN "/election_%s_v2.bin", format);
     FILE *stream = fopen(path, "rb");
     assert_non_null(stream);
     const size_t len = fread(memory, 1, sizeof memory, stream);

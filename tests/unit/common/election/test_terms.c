@@ -27,12 +27,26 @@ static void the_golden_terms_are_read(void **state)
     assert_true(terms.minimum_tez == 100 && terms.period_s == DAY_S && terms.period == 20819);
 }
 
+/* That rollup would take the terms for an upgrade, and wait for a kernel that does not exist. */
+static void terms_cannot_name_the_address_of_a_rollup(void **state)
+{
+    static const uint8_t rollup[20] = "a rollup's address";
+
+    (void)state;
+    terms = sample_terms(3);
+    memcpy(terms.contract, rollup, sizeof rollup);
+    struct upgrade upgrade = terms_encode(&terms);
+    assert_memory_not_equal(upgrade.rollup, rollup, sizeof rollup);
+    memcpy(upgrade.rollup, rollup, sizeof rollup);
+    assert_int_equal(terms_decode(&terms, &upgrade, &error), ERR_NOT_FOUND);
+}
+
 static enum status decode_with(size_t at, uint8_t byte)
 {
     struct upgrade upgrade = terms_encode(&terms);
     struct election_terms read;
 
-    upgrade.kernel.bytes[at] = byte;
+    ((uint8_t *)&upgrade)[at] = byte;
     return terms_decode(&read, &upgrade, &error);
 }
 
@@ -41,7 +55,7 @@ static void values_out_of_range_are_refused(void **state)
     (void)state;
     terms = sample_terms(3);
     assert_int_equal(decode_with(7, 's'), ERR_NOT_FOUND);
-    assert_int_equal(decode_with(8, 2), ERR_VERSION);
+    assert_int_equal(decode_with(8, 3), ERR_VERSION);
     assert_int_equal(decode_with(9, 32), OK);
     assert_refused(decode_with(9, 33), "seats: expected 0..32");
     assert_refused(decode_with(10, 33), "wrapped");
@@ -78,7 +92,7 @@ static void the_newest_terms_hold(void **state)
     assert_int_equal(newest_after(terms_encode(&second)), OK);
     assert_int_equal(newest_after((struct upgrade){{1}, {{2}}}), OK);
     assert_int_equal(terms.seats, 2);
-    later_version.kernel.bytes[8]++;
+    later_version.rollup[8]++;
     assert_int_equal(newest_after(later_version), ERR_VERSION);
 }
 
@@ -178,6 +192,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(the_golden_terms_are_read),
+        cmocka_unit_test(terms_cannot_name_the_address_of_a_rollup),
         cmocka_unit_test(values_out_of_range_are_refused),
         cmocka_unit_test(the_newest_terms_hold),
         cmocka_unit_test(an_elected_member_has_its_name_and_no_offline_key),
