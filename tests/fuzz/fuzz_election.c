@@ -76,6 +76,29 @@ static void judge(const struct motion *judged)
     if (ballot_judge(judged, &sample_network, &error) == OK) check_step(&judged->change);
 }
 
+/* Each line is an L1 node's next answer, and one that is no JSON is a 404. No answer can lead to another route. */
+static void read_l1(const char *text, size_t size)
+{
+    static struct l1_reading reading;
+    const struct election_terms opened = sample_terms(3);
+    enum status status = OK;
+
+    l1_reading_begin(&reading, &sample_network, &opened, 1);
+    for (const char *end; status == OK && reading.stage != READING_DONE && size > 0 &&
+                          (end = memchr(text, '\n', size)) != NULL;
+         text = end + 1) {
+        json_t *json = json_loadb(text, (size_t)(end - text), 0, NULL);
+
+        status = l1_reading_take(
+            &reading, &(struct tezos_reply){.json = json, .code = json != NULL ? 200 : 404},
+            &error);
+        json_decref(json);
+        size -= (size_t)(end + 1 - text);
+        CHECK(strpbrk(reading.path, " .?#%\r\n") == NULL);
+        CHECK(reading.snapshot.count <= LINE_BIDS_MAX);
+    }
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     struct reader reader = reader_make(data, size);
@@ -84,6 +107,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     fuzz_round_trip(data, size, sizeof(struct upgrade), decode_terms, encode_terms);
     fuzz_round_trip(data, size, ENTRY_BYTES, decode_entry, encode_entry);
     fuzz_round_trip(data, size, BALLOT_BYTES, decode_ballot, encode_ballot);
+    read_l1((const char *)data, size);
     motion_decode(&motion, &reader);
     if (reader_done(&reader)) judge(&motion);
 

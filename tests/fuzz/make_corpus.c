@@ -421,6 +421,30 @@ static void save_handovers(void)
     corpus_save("handover", "knock", bytes, KNOCK_HEAD_BYTES);
 }
 
+#define L1_HEADER(level, day) \
+    "{\"hash\":\"B\",\"level\":" #level ",\"timestamp\":\"1970-01-0" #day "T00:00:00Z\"}\n"
+#define L1_STARTED "{\"args\":[{\"args\":[{\"string\":\"%1$s\"}]}]}"
+#define L1_ENTRIES                                                                          \
+    "[{\"string\":\"%1$s\"},[{\"args\":[{\"bytes\":\"%2$s\"},{\"args\":[0,{\"bytes\":\"%3$" \
+    "0228d\"}]}]}]," L1_STARTED "]\n"
+#define L1_BONDS "[{\"bytes\":\"%2$s\"},{\"int\":\"2592000\"},{\"int\":\"7\"}," L1_STARTED "]\n"
+#define L1_BOND  "[0,{\"int\":\"5\"},{\"prim\":\"None\"}]\n"
+
+/* The answers of a whole reading, with one candidate and two elected members. */
+static void save_l1_reading(void)
+{
+    const struct election_terms terms = sample_terms(3);
+    char contract[BASE58_TEXT_MAX], network[2 * sizeof(struct digest) + 1], text[2048];
+
+    base58_encode(contract, BASE58_CONTRACT, terms.contract);
+    hex_encode(network, &sample_network.first.committee.digest, sizeof(struct digest));
+    const int len = __extension__ snprintf(text, sizeof text,
+                                           L1_HEADER(1, 3) L1_HEADER(0, 1)
+                                               L1_ENTRIES L1_BONDS L1_BOND L1_BOND "\n" L1_BONDS,
+                                           contract, network, 0);
+    corpus_save("election", "l1", (const uint8_t *)text, (size_t)len);
+}
+
 static void save_election(void)
 {
     static const char *const formats[] = {"terms", "entry", "ballot", "step"};
@@ -431,6 +455,7 @@ static void save_election(void)
     }
     const struct bytes file = sample_step(4, sample_entry(9), 1)->file;
     corpus_save("election", "file", file.data, file.len);
+    save_l1_reading();
 }
 
 static void save_legacy(void)
