@@ -1,67 +1,64 @@
-/* Without a saved state, nothing shows that the stored outcomes belong to this rollup and not to an earlier one of the same name.
- * They are kept unless the rollup or the members contradict their last final pre-block. */
-#include <stdio.h>
+#include "sequencer/ahead/anchor.h"
 
 #include "common/clock.h"
-#include "sequencer/ahead/internal.h"
 
 /* Users need the sequencer also while all members are down, to leave through L1. */
 #define WAIT_US 5000000u
 
-void ahead_tend_anchor(struct ahead *ahead)
+void anchor_take_head(struct anchor *anchor)
 {
-    if (clock_now_us() >= ahead->recording.anchor_us) ahead->recording.anchor_us = 0;
+    if (clock_now_us() >= anchor->until_us) anchor->until_us = 0;
 }
 
-void ahead_stop_anchor(struct ahead *ahead)
+void anchor_stop(struct anchor *anchor)
 {
-    consensus_close_stream(ahead->options.consensus, ahead->recording.anchor_stream);
-    ahead->recording.anchor_stream = NULL;
-    ahead->recording.anchor_us = 0;
+    consensus_close_stream(anchor->shared->options.consensus, anchor->stream);
+    anchor->stream = NULL;
+    anchor->until_us = 0;
 }
 
 static void on_preblock(void *context, struct da_preblock *preblock)
 {
-    struct ahead *ahead = context;
-    const bool is_same = digest_equal(&preblock->digest, &ahead->recording.anchor);
+    struct anchor *anchor = context;
+    const bool is_same = digest_equal(&preblock->digest, &anchor->digest);
 
     da_preblock_free(preblock);
-    ahead_stop_anchor(ahead);
+    anchor_stop(anchor);
     if (!is_same) {
-        outcomes_disown(ahead->recording.outcomes);
-        ahead->reports.on_foreign(ahead,
-                                  "the stored outcomes belong to another chain of pre-blocks");
+        outcomes_disown(anchor->shared->outcomes);
+        anchor->on_foreign(anchor->shared->context,
+                           "the stored outcomes belong to another chain of pre-blocks");
     }
-    ahead->reports.on_news(ahead);
+    shared_announce(anchor->shared);
 }
 
 static void on_ended(void *context, const struct stream_end *end)
 {
-    struct ahead *ahead = context;
+    struct anchor *anchor = context;
 
     (void)end;
-    ahead_stop_anchor(ahead);
-    ahead->reports.on_news(ahead);
+    anchor_stop(anchor);
+    shared_announce(anchor->shared);
 }
 
-bool ahead_check_anchor(struct ahead *ahead)
+bool anchor_check(struct anchor *anchor)
 {
-    const struct outcome_header *header = outcomes_view(ahead->recording.outcomes).header;
-    const struct rollup_state *state = &ahead->rollup->state;
+    const struct outcome_header *header = outcomes_view(anchor->shared->outcomes).header;
+    const struct rollup_state *state = &anchor->shared->rollup->state;
 
-    ahead_stop_anchor(ahead);
+    if (anchor->is_checked) return true;
+    anchor->is_checked = true;
+    anchor_stop(anchor);
     if ((state->accepted < header->finalized || state->forcings < header->forcings) &&
-        !rollup_view_is_behind(ahead->rollup))
+        !rollup_view_is_behind(anchor->shared->rollup))
         return false;
     if (header->finalized == 0 || digest_is_zero(&header->anchor)) return true;
     if (state->applied == header->finalized)
         return digest_equal(&state->applied_digest, &header->anchor);
-    ahead->recording.anchor = header->anchor;
-    ahead->recording.anchor_us = clock_now_us() + WAIT_US;
-    (void)snprintf(ahead->copy_reason, sizeof ahead->copy_reason,
-                   "asking the members whether the stored outcomes belong to their chain");
-    ahead->recording.anchor_stream = consensus_open_stream(
-        ahead->options.consensus,
-        &(struct consensus_follow){header->finalized - 1, on_preblock, on_ended, ahead, false});
+    anchor->digest = header->anchor;
+    anchor->until_us = clock_now_us() + WAIT_US;
+    anchor->stream = consensus_open_stream(
+        anchor->shared->options.consensus,
+        &(struct consensus_follow){header->finalized - 1, on_preblock, on_ended, anchor, false});
     return true;
 }

@@ -1,5 +1,65 @@
-/* What the admission check and the API ask about wallet calls, answered on the served state. */
+/* What the admission check and the API ask about the served state. */
 #include "sequencer/ahead/internal.h"
+
+bool ahead_has_applied(const struct ahead *ahead, uint64_t index)
+{
+    return ahead_serves_state(ahead) && optimistic_index(ahead->shared.optimistic) >= index &&
+           !optimistic_is_redoing(ahead->shared.optimistic);
+}
+
+uint64_t ahead_executed(const struct ahead *ahead)
+{
+    return optimistic_index(ahead->shared.optimistic);
+}
+
+bool ahead_waits_for_l1(const struct ahead *ahead)
+{
+    return optimistic_waits_for_l1(ahead->shared.optimistic);
+}
+
+const struct outcome_features *ahead_features(const struct ahead *ahead)
+{
+    return ahead_serves_state(ahead) && ahead->recording.is_reported ? &ahead->recording.features
+                                                                     : NULL;
+}
+
+bool ahead_runs_timers(const struct ahead *ahead)
+{
+    const struct outcome_features *features = ahead_features(ahead);
+
+    return features != NULL && (features->flags & OUTCOME_HAS_TIMERS) != 0;
+}
+
+/* An upgrade can leave timers to a kernel that runs none, and that would give a wake-up to its application. */
+uint64_t ahead_earliest_timer(const struct ahead *ahead)
+{
+    return ahead_runs_timers(ahead)
+               ? reports_timers(optimistic_view(ahead->shared.optimistic)).earliest
+               : 0;
+}
+
+struct outcomes_view ahead_outcomes(const struct ahead *ahead)
+{
+    struct outcomes_view view = outcomes_view(ahead->shared.outcomes);
+
+    view.is_settled &= ahead_serves_state(ahead);
+    return view;
+}
+
+bool ahead_is_uncertified(const struct ahead *ahead)
+{
+    return early_is_uncertified(&ahead->early);
+}
+
+const struct digest *ahead_early_digest(const struct ahead *ahead, uint64_t index)
+{
+    return early_digest(&ahead->early, index);
+}
+
+uint64_t ahead_age_us(const struct ahead *ahead, uint64_t index)
+{
+    return early_age_us(&ahead->early, index);
+}
 
 struct query *ahead_query(struct ahead *ahead,
                           enum ahead_purpose purpose,
@@ -10,10 +70,10 @@ struct query *ahead_query(struct ahead *ahead,
     return query_open(&(struct query_options){
         .runner = purpose == AHEAD_FOR_READER ? ahead->readers : ahead->workers,
         .client = client,
-        .verified = ahead->recording.verified,
+        .verified = ahead->shared.verified,
         .model = ahead->recording.queries,
-        .state = optimistic_view(ahead->optimistic),
-        .index = optimistic_index(ahead->optimistic),
+        .state = optimistic_view(ahead->shared.optimistic),
+        .index = optimistic_index(ahead->shared.optimistic),
         .timestamp_ms = ahead_time_ms(ahead),
         .transaction = transaction,
     });
@@ -39,7 +99,7 @@ bool ahead_find_call(struct outcome_row *ret_row, const struct ahead *ahead, str
 {
     const struct outcomes_view view = ahead_outcomes(ahead);
 
-    return call_tracker_find(ret_row, ahead->recording.tracker, &view, call) &&
+    return call_tracker_find(ret_row, ahead->shared.tracker, &view, call) &&
            !(view.header->has_gap && outcomes_may_lack(&view, ret_row));
 }
 
@@ -49,7 +109,7 @@ bool ahead_find_outcome(struct outcome_row *ret_row,
 {
     const struct outcomes_view view = ahead_outcomes(ahead);
 
-    return call_tracker_find_id(ret_row, ahead->recording.tracker, &view, id);
+    return call_tracker_find_id(ret_row, ahead->shared.tracker, &view, id);
 }
 
 enum call_fate ahead_judge_call(struct ahead *ahead,
@@ -65,5 +125,5 @@ enum call_fate ahead_judge_call(struct ahead *ahead,
         .wall_seconds = local_time_now().wall / 1000,
     };
 
-    return call_tracker_judge(ahead->recording.tracker, &question);
+    return call_tracker_judge(ahead->shared.tracker, &question);
 }

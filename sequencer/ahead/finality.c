@@ -1,10 +1,9 @@
-/* Compares the machine's results with those of a finalized block, and only then makes outcomes final.
- * docs/build/calls.md, "What final means". */
+#include "sequencer/ahead/finality.h"
+
 #include <inttypes.h>
 #include <stdio.h>
 
 #include "common/clock.h"
-#include "sequencer/ahead/internal.h"
 
 /* Without a digest, only a block between two pre-blocks has values to compare. Finality waits so many blocks for one. */
 #define INCOMPARABLE_BLOCKS_MAX 3u
@@ -12,7 +11,7 @@
 /* An idle sequencer computes nothing that could clear it, and gets no traffic while it is not ready. */
 #define DIVERGED_US UINT64_C(60000000)
 
-static void drop_block(struct ahead_finality *finality)
+static void drop_block(struct finality *finality)
 {
     rollup_copy_cancel(finality->read);
     durable_close(finality->block);
@@ -21,55 +20,50 @@ static void drop_block(struct ahead_finality *finality)
     finality->block = finality->sample = NULL;
 }
 
-void ahead_reset_finality(struct ahead *ahead)
+void finality_reset(struct finality *finality)
 {
-    drop_block(&ahead->finality);
-    ahead->finality.verified = (struct marks_point){0};
-    ahead->finality.incomparable = 0;
+    drop_block(finality);
+    finality->verified = (struct marks_point){0};
+    finality->incomparable = 0;
 }
 
-void ahead_note_divergence(struct ahead *ahead, const char *reason)
+void finality_note_divergence(struct finality *finality, const char *reason)
 {
-    struct ahead_finality *finality = &ahead->finality;
-
-    ahead->divergences++;
+    finality->divergences++;
     (void)snprintf(finality->divergence, sizeof finality->divergence,
                    "its results are not L1's: %s", reason);
     finality->trusted_index = finality->trusted_us = UINT64_MAX;
 }
 
-void ahead_note_copy(struct ahead *ahead)
+void finality_note_copy(struct finality *finality)
 {
-    ahead->finality.trusted_index = optimistic_index(ahead->optimistic) + 1;
-    ahead->finality.trusted_us = clock_now_us() + DIVERGED_US;
+    finality->trusted_index = optimistic_index(finality->shared->optimistic) + 1;
+    finality->trusted_us = clock_now_us() + DIVERGED_US;
 }
 
-static void accept_block(struct ahead *ahead, const struct marks_point *point)
+static void accept_block(struct finality *finality, const struct marks_point *point)
 {
-    struct ahead_finality *finality = &ahead->finality;
-
     finality->verified = *point;
     finality->verified.sample = NULL;
     if (point->index >= finality->trusted_index) finality->divergence[0] = '\0';
-    marks_forget(optimistic_marks(ahead->optimistic), point->index);
-    ahead_aim_replay(ahead, point, finality->block, finality->sample);
+    marks_forget(optimistic_marks(finality->shared->optimistic), point->index);
+    replay_aim(finality->replay, point, finality->block, finality->sample);
     drop_block(finality);
 }
 
-static void refuse_block(struct ahead *ahead, const struct marks_point *point)
+static void refuse_block(struct finality *finality, const struct marks_point *point)
 {
     char reason[96];
 
     (void)snprintf(reason, sizeof reason, "%s differs at final pre-block %" PRIu64,
                    point->check == MARKS_CHECK_DIGEST ? "the digest of results" : "the state",
                    point->index);
-    ahead->reports.on_diverged(ahead, reason);
+    finality->on_diverged(finality->shared->context, reason);
 }
 
 static void on_sample(void *context, struct durable *values, const char *failure)
 {
-    struct ahead *ahead = context;
-    struct ahead_finality *finality = &ahead->finality;
+    struct finality *finality = context;
     const struct marks_point point = finality->sampled;
     struct digest ours, theirs;
 
@@ -82,88 +76,114 @@ static void on_sample(void *context, struct durable *values, const char *failure
     durable_hash(&theirs, values, durable_path(""));
     durable_close(values);
     if (digest_equal(&ours, &theirs))
-        accept_block(ahead, &point);
+        accept_block(finality, &point);
     else
-        refuse_block(ahead, &point);
-    ahead->reports.on_news(ahead);
+        refuse_block(finality, &point);
+    shared_announce(finality->shared);
 }
 
 /* True if the block must wait for the machine. */
-static bool compare_block(struct ahead *ahead)
+static bool compare_block(struct finality *finality)
 {
-    struct ahead_finality *finality = &ahead->finality;
     struct marks_point point;
     const enum marks_verdict verdict =
-        marks_compare(&point, optimistic_marks(ahead->optimistic), finality->block);
+        marks_compare(&point, optimistic_marks(finality->shared->optimistic), finality->block);
 
     /* Equal marks do not always prove equal outcomes, and different ones are the certificate's to explain. */
-    if (point.index > ahead_certified_limit(ahead)) return true;
+    if (point.index > early_certified_limit(finality->early)) return true;
     /* A later forcing lies after the block's position, and changes no mark before it. */
-    if (verdict == MARKS_NOT_YET || optimistic_log(ahead->optimistic).forcings < point.forcings ||
-        optimistic_is_redoing(ahead->optimistic))
+    if (verdict == MARKS_NOT_YET ||
+        optimistic_log(finality->shared->optimistic).forcings < point.forcings ||
+        optimistic_is_redoing(finality->shared->optimistic))
         return true;
     finality->incomparable = verdict == MARKS_INCOMPARABLE ? finality->incomparable + 1 : 0;
     if (verdict == MARKS_DIFFERENT) {
-        refuse_block(ahead, &point);
+        refuse_block(finality, &point);
     } else if (verdict == MARKS_EQUAL && point.sample != NULL) {
         finality->sampled = point;
         finality->sample = durable_snapshot(point.sample);
-        finality->read = ahead_start_copy(ahead, on_sample, finality->hash, finality->sample);
+        finality->read = shared_start_copy(finality->shared, on_sample, finality, finality->hash,
+                                           finality->sample);
     } else if (verdict == MARKS_EQUAL || finality->incomparable >= INCOMPARABLE_BLOCKS_MAX) {
-        accept_block(ahead, &point);
+        accept_block(finality, &point);
     } else {
         drop_block(finality);
     }
     return false;
 }
 
+static void compare_results(struct finality *finality)
+{
+    if (finality->block != NULL && finality->read == NULL && !compare_block(finality))
+        shared_announce(finality->shared);
+}
+
 static void on_block(void *context, struct durable *block, const char *failure)
 {
-    struct ahead *ahead = context;
+    struct finality *finality = context;
 
-    ahead->finality.read = NULL;
+    finality->read = NULL;
     if (failure != NULL) return; /* asked again at the next head */
-    ahead->finality.block = block;
-    ahead_compare_results(ahead);
+    finality->block = block;
+    compare_results(finality);
 }
 
 static void on_hash(void *context, const json_t *json, const char *failure)
 {
-    struct ahead *ahead = context;
-    struct ahead_finality *finality = &ahead->finality;
+    struct finality *finality = context;
 
     finality->is_asking = false;
-    if (ahead->rollup->stopped || ahead->optimistic == NULL || failure != NULL ||
-        !rollup_read_hash(finality->hash, json))
+    if (finality->shared->rollup->stopped || finality->shared->optimistic == NULL ||
+        failure != NULL || !rollup_read_hash(finality->hash, json))
         return;
-    struct durable *paths = marks_paths(ahead->rollup->prefix);
-    finality->read = ahead_start_copy(ahead, on_block, finality->hash, paths);
+    struct durable *paths = marks_paths(finality->shared->rollup->prefix);
+    finality->read = shared_start_copy(finality->shared, on_block, finality, finality->hash, paths);
     durable_close(paths);
 }
 
-void ahead_compare_results(struct ahead *ahead)
+void finality_take_head(struct finality *finality)
 {
-    const struct ahead_finality *finality = &ahead->finality;
-
-    if (finality->block != NULL && finality->read == NULL && !compare_block(ahead))
-        ahead->reports.on_news(ahead);
-}
-
-void ahead_read_results(struct ahead *ahead)
-{
-    struct ahead_finality *finality = &ahead->finality;
     const struct marks_point *verified = &finality->verified;
 
     if (clock_now_us() >= finality->trusted_us) finality->divergence[0] = '\0';
-    ahead_compare_results(ahead);
+    compare_results(finality);
     /* A block that waits is kept, or a machine that is always behind would never reach one. */
-    if (ahead->optimistic == NULL || finality->is_asking || finality->read != NULL ||
+    if (finality->shared->optimistic == NULL || finality->is_asking || finality->read != NULL ||
         finality->block != NULL)
         return;
     if (verified->check >= MARKS_CHECK_SAMPLE &&
-        verified->index == ahead->rollup->state.finalized &&
-        verified->items == optimistic_log_done(ahead->optimistic).items)
+        verified->index == finality->shared->rollup->state.finalized &&
+        verified->items == optimistic_log_done(finality->shared->optimistic).items)
         return;
     finality->is_asking = true;
-    rollup_get(ahead->rollup->client, on_hash, ahead, "/global/block/finalized/hash");
+    rollup_get(finality->shared->rollup->client, on_hash, finality, "/global/block/finalized/hash");
+}
+
+static void on_step(evutil_socket_t fd, short what, void *finality)
+{
+    (void)fd;
+    (void)what;
+    compare_results(finality);
+}
+
+void finality_wake(struct finality *finality)
+{
+    if (finality->block != NULL) event_active(finality->step, 0, 0);
+}
+
+void finality_open(struct finality *ret,
+                   const struct ahead_shared *shared,
+                   const struct early *early,
+                   struct replay *replay,
+                   void (*on_diverged)(void *context, const char *reason))
+{
+    *ret = (struct finality){
+        .shared = shared, .early = early, .replay = replay, .on_diverged = on_diverged};
+    ret->step = event_new(shared->options.base, -1, 0, on_step, ret);
+    CHECK(ret->step != NULL);
+}
+
+void finality_close(struct finality *finality)
+{
+    event_free(finality->step);
 }

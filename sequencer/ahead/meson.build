@@ -16,6 +16,7 @@ sequencer_ahead_sources = files(
   'reports.c',
   'resume.c',
   'runner.c',
+  'shared.c',
   'start.c',
   'state_saver.c',
   'state_store.c',

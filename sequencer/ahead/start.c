@@ -24,12 +24,13 @@ struct rollup_copy *ahead_fetch_kernel(struct ahead *ahead,
     char path[ROLLUP_PATH_BYTES];
 
     for (size_t i = 0; i < sizeof names / sizeof names[0]; i++) {
-        (void)snprintf(path, sizeof path, "%s%s", ahead->rollup->prefix, names[i]);
+        (void)snprintf(path, sizeof path, "%s%s", ahead->shared.rollup->prefix, names[i]);
         durable_set(only, durable_path(path), durable_path(""));
     }
-    border_add_paths(only, ahead->rollup->prefix,
-                     ahead->optimistic == NULL ? 0 : optimistic_border(ahead->optimistic));
-    struct rollup_copy *copy = ahead_start_copy(ahead, done, block, only);
+    border_add_paths(
+        only, ahead->shared.rollup->prefix,
+        ahead->shared.optimistic == NULL ? 0 : optimistic_border(ahead->shared.optimistic));
+    struct rollup_copy *copy = shared_start_copy(&ahead->shared, done, ahead, block, only);
     durable_close(only);
     return copy;
 }
@@ -40,10 +41,10 @@ static void on_compiler_poll(evutil_socket_t fd, short what, void *context)
 
     (void)fd;
     (void)what;
-    if (engine_is_compiling(ahead->engine)) return;
+    if (engine_is_compiling(ahead->shared.engine)) return;
     event_del(ahead->start.compiler_poll);
     ahead->start.resume.measured_us = clock_now_us(); /* a replay that waited is not slow */
-    if (ahead->rollup->has_state && !ahead->rollup->stopped) ahead_take_head(ahead);
+    if (ahead->shared.rollup->has_state && !ahead->shared.rollup->stopped) ahead_take_head(ahead);
 }
 
 enum status ahead_load_kernel(const char **ret_reason,
@@ -55,7 +56,7 @@ enum status ahead_load_kernel(const char **ret_reason,
 
     *ret_reason = "it is missing";
     if (!durable_value(&wasm, durable, durable_path(OPTIMISTIC_KERNEL_PATH))) return ERR_MALFORMED;
-    const enum status status = engine_find(&entry, ret_reason, ahead->engine, wasm);
+    const enum status status = engine_find(&entry, ret_reason, ahead->shared.engine, wasm);
     if (status != ENGINE_COMPILING) return status;
     *ret_reason = "compiling the rollup's kernel";
     event_add(ahead->start.compiler_poll, &(struct timeval){0, ENGINE_POLL_US});
@@ -93,18 +94,18 @@ static void on_copied(void *context, struct durable *durable, const char *failur
     ahead_keep_for_replay(ahead); /* a saved state that is still catching up */
     ahead_stop_machine(ahead, "");
     ahead_start_machine(ahead, durable, NULL);
-    ahead_start_recording(ahead, false);
-    if (!ahead->replay.is_wanted) ahead_drop_replay(ahead);
-    ahead_note_copy(ahead);
-    ahead->start.copied_index = optimistic_index(ahead->optimistic);
+    recording_start(&ahead->recording, false);
+    if (!ahead->replay.is_wanted) replay_drop(&ahead->replay);
+    finality_note_copy(&ahead->finality);
+    ahead->start.copied_index = optimistic_index(ahead->shared.optimistic);
     const struct durable *news = copier_news(ahead->start.copier);
-    if (news != NULL) (void)optimistic_add_log(ahead->optimistic, news);
+    if (news != NULL) (void)optimistic_add_log(ahead->shared.optimistic, news);
     ahead_follow(ahead);
     ahead_announce(ahead);
     ahead->start.copies++;
     log_info("optimistic: copied the rollup's state in %.1f s; running the kernel from pre-block "
              "%" PRIu64 " on",
-             (double)took_us / 1e6, optimistic_given(ahead->optimistic));
+             (double)took_us / 1e6, optimistic_given(ahead->shared.optimistic));
 }
 
 /* The kernel comes first, because a state is of no use without its code. */
@@ -117,7 +118,7 @@ static void on_kernel(void *context, struct durable *durable, const char *failur
     if (failure != NULL) {
         copier_note_refusal(ahead->start.copier, rollup_copy_http_status(ahead->start.copy));
         end_copy(ahead, failure);
-    } else if (!optimistic_is_installed(durable, ahead->rollup->prefix)) {
+    } else if (!optimistic_is_installed(durable, ahead->shared.rollup->prefix)) {
         copier_discard(ahead->start.copier);
         end_copy(ahead, AHEAD_NOT_FINAL_TEXT);
     } else if ((status = ahead_load_kernel(&cause, ahead, durable)) == ENGINE_COMPILING) {
@@ -125,7 +126,7 @@ static void on_kernel(void *context, struct durable *durable, const char *failur
     } else if (status != OK) {
         char reason[sizeof ahead->copy_reason];
 
-        if (ahead->options.kernel_is_pinned)
+        if (ahead->shared.options.kernel_is_pinned)
             snprintf(reason, sizeof reason, "%s: --kernel, --next-kernel", cause);
         else
             snprintf(reason, sizeof reason, "the rollup's kernel cannot run: %s", cause);
@@ -135,7 +136,7 @@ static void on_kernel(void *context, struct durable *durable, const char *failur
         ahead->copy_retry_us = clock_now_us() + RETRY_US;
     } else {
         const struct rollup_copy_options request =
-            ahead_copy_options(ahead, on_copied, ahead->start.block);
+            shared_copy_options(&ahead->shared, on_copied, ahead, ahead->start.block);
 
         ahead->start.copy = NULL;
         ahead->start.copy_us = clock_now_us();
@@ -149,7 +150,7 @@ static void on_finalized(void *context, const json_t *json, const char *failure)
     struct ahead *ahead = context;
     struct ahead_start *start = &ahead->start;
 
-    if (ahead->rollup->stopped || !ahead->copying || start->copy != NULL ||
+    if (ahead->shared.rollup->stopped || !ahead->copying || start->copy != NULL ||
         copier_is_running(start->copier))
         return;
     if (failure == NULL && rollup_read_hash(start->block, json))
@@ -164,26 +165,28 @@ static void begin_copy(struct ahead *ahead)
     struct ahead_start *start = &ahead->start;
 
     if (ahead->copying || clock_now_us() < ahead->copy_retry_us ||
-        engine_is_compiling(ahead->engine))
+        engine_is_compiling(ahead->shared.engine))
         return;
     if (copier_is_loading(start->copier)) {
         set_reason(ahead, "loading the saved part of a copy");
         return;
     }
-    if (ahead->rollup->is_wrapped && !ahead->rollup->state.is_final_ours) {
+    if (ahead->shared.rollup->is_wrapped && !ahead->shared.rollup->state.is_final_ours) {
         set_reason(ahead, AHEAD_NOT_FINAL_TEXT);
         return;
     }
-    const struct state_identity identity = ahead_identity(ahead);
+    const struct state_identity identity = shared_identity(&ahead->shared);
     const char *unfinished = copier_block(start->copier, &identity);
 
     ahead->copying = true;
-    if (unfinished == NULL && (ahead->rollup->state.items > 0 || ahead->rollup->is_wrapped)) {
-        rollup_get(ahead->rollup->client, on_finalized, ahead, "/global/block/finalized/hash");
+    if (unfinished == NULL &&
+        (ahead->shared.rollup->state.items > 0 || ahead->shared.rollup->is_wrapped)) {
+        rollup_get(ahead->shared.rollup->client, on_finalized, ahead,
+                   "/global/block/finalized/hash");
         return;
     }
     (void)snprintf(start->block, sizeof start->block, "%s",
-                   unfinished != NULL ? unfinished : ahead->rollup->state.hash);
+                   unfinished != NULL ? unfinished : ahead->shared.rollup->state.hash);
     start->copy = ahead_fetch_kernel(ahead, on_kernel, start->block);
 }
 
@@ -202,31 +205,11 @@ static void tend_copy(struct ahead *ahead)
 void ahead_suspend(struct ahead *ahead)
 {
     cancel_copy(ahead);
-    ahead_stop_machine(ahead, ahead->rollup->closed);
+    ahead_stop_machine(ahead, ahead->shared.rollup->closed);
     ahead_announce(ahead);
 }
 
 /* ---- from the disk --------------------------------------------------------------------------- */
-
-struct state_identity ahead_identity(const struct ahead *ahead)
-{
-    const struct config_list *paths = &ahead->options.kernel_state;
-    struct state_identity identity = {
-        .network = namespace_chain_id(&ahead->options.committee->digest, ahead->options.namespace)};
-
-    memcpy(identity.rollup, ahead->rollup->address, sizeof identity.rollup);
-    if (ahead->rollup->is_wrapped) {
-        crypto_hash_one(&identity.paths, WRAPPED_PROGRESS_PATH, sizeof WRAPPED_PROGRESS_PATH - 1);
-        return identity;
-    }
-    for (size_t i = 0; i < paths->count; i++) {
-        const struct digest before = identity.paths;
-        const struct bytes parts[] = {{before.bytes, sizeof before.bytes},
-                                      durable_path(paths->items[i])};
-        crypto_hash(&identity.paths, parts, 2);
-    }
-    return identity;
-}
 
 void ahead_reject_saved(struct ahead *ahead, const char *reason)
 {
@@ -239,7 +222,7 @@ void ahead_reject_saved(struct ahead *ahead, const char *reason)
 bool ahead_check_saved(struct ahead *ahead, uint64_t index, const struct digest *digest)
 {
     if (resume_check_chain(&ahead->start.resume, index, digest)) return true;
-    outcomes_disown(ahead->recording.outcomes);
+    outcomes_disown(ahead->shared.outcomes);
     ahead_reject_saved(ahead, "it has another chain of pre-blocks");
     return false;
 }
@@ -255,12 +238,13 @@ static void on_expected(void *context, struct durable *durable, const char *fail
         log_info("optimistic: resumed from the state saved at pre-block %" PRIu64,
                  start->resume.index);
         resume_end(&start->resume);
-        ahead->recording.is_anchored = true;
+        anchor_confirm(&ahead->anchor);
         cancel_copy(ahead);
         ahead_announce(ahead);
-    } else if (optimistic_border(ahead->optimistic) == 0) { /* else the upgrade just became final */
+    } else if (optimistic_border(ahead->shared.optimistic) ==
+               0) { /* else the upgrade just became final */
         if (resume_is_contradicted(&start->resume, durable))
-            outcomes_disown(ahead->recording.outcomes);
+            outcomes_disown(ahead->shared.outcomes);
         ahead_reject_saved(ahead,
                            "the rollup has another kernel, other parameters or other bridge items");
     }
@@ -275,9 +259,10 @@ static void on_resume_poll(evutil_socket_t fd, short what, void *context)
     (void)fd;
     (void)what;
     if (!resume_is_active(&start->resume)) return;
-    if (start->query == NULL &&
-        resume_has_caught_up(&start->resume, ahead->optimistic, &ahead->rollup->state))
-        start->query = ahead_start_copy(ahead, on_expected, "finalized", start->resume.expected);
+    if (start->query == NULL && resume_has_caught_up(&start->resume, ahead->shared.optimistic,
+                                                     &ahead->shared.rollup->state))
+        start->query = shared_start_copy(&ahead->shared, on_expected, ahead, "finalized",
+                                         start->resume.expected);
     else
         event_add(start->poll, &resume_poll);
 }
@@ -295,12 +280,12 @@ static void reject_foreign(struct ahead *ahead,
                    "it belongs to another network: committee %.16s; expected committee %.16s",
                    theirs, ours);
     for (namespace_t ns = 0; ns < NAMESPACES_MAX; ns++) {
-        const struct digest id = namespace_chain_id(&ahead->options.committee->digest, ns);
+        const struct digest id = namespace_chain_id(&ahead->shared.options.committee->digest, ns);
 
         if (digest_equal(&id, found))
             (void)snprintf(reason, sizeof reason,
                            "it belongs to namespace %u; expected namespace %u", ns,
-                           ahead->options.namespace);
+                           ahead->shared.options.namespace);
     }
     ahead_reject_saved(ahead, reason);
 }
@@ -318,7 +303,7 @@ static enum status load_saved_kernels(const char **ret_reason,
 /* False while its kernel is being compiled. */
 static bool begin_resume(struct ahead *ahead, const struct saved_state *saved)
 {
-    const struct state_identity identity = ahead_identity(ahead);
+    const struct state_identity identity = shared_identity(&ahead->shared);
     const char *reason;
     enum status status;
 
@@ -331,13 +316,13 @@ static bool begin_resume(struct ahead *ahead, const struct saved_state *saved)
         return false;
     } else if (status != OK) {
         log_warn("optimistic: the saved state is not used: %s",
-                 ahead->options.kernel_is_pinned ? "--kernel does not name its kernel"
-                                                 : "its kernel cannot run");
-        if (status == ERR_IO) ahead_keep_saved_for_replay(ahead, saved);
+                 ahead->shared.options.kernel_is_pinned ? "--kernel does not name its kernel"
+                                                        : "its kernel cannot run");
+        if (status == ERR_IO) replay_keep(&ahead->replay, saved);
     } else {
         ahead_start_machine(ahead, durable_snapshot(saved->view), saved->base);
-        ahead_start_recording(ahead, true);
-        resume_begin(&ahead->start.resume, ahead->optimistic, ahead->rollup->prefix,
+        recording_start(&ahead->recording, true);
+        resume_begin(&ahead->start.resume, ahead->shared.optimistic, ahead->shared.rollup->prefix,
                      clock_now_us());
         set_reason(ahead, "the saved state is catching up with the rollup");
         ahead_follow(ahead);
@@ -347,16 +332,16 @@ static bool begin_resume(struct ahead *ahead, const struct saved_state *saved)
 
 static void keep_resuming(struct ahead *ahead)
 {
-    const struct rollup_state *state = &ahead->rollup->state;
+    const struct rollup_state *state = &ahead->shared.rollup->state;
 
     if (!ahead_check_saved(ahead, state->applied, &state->applied_digest)) return;
     event_add(ahead->start.poll, &resume_poll);
-    if (ahead->copying || engine_is_compiling(ahead->engine) ||
-        !resume_is_slow(&ahead->start.resume, ahead->optimistic, state, clock_now_us()))
+    if (ahead->copying || engine_is_compiling(ahead->shared.engine) ||
+        !resume_is_slow(&ahead->start.resume, ahead->shared.optimistic, state, clock_now_us()))
         return;
     log_warn("optimistic: the saved state is at pre-block %" PRIu64 " and the rollup at %" PRIu64
              "; the replay is stalled or slow, so a copy starts too",
-             optimistic_index(ahead->optimistic), state->applied);
+             optimistic_index(ahead->shared.optimistic), state->applied);
     begin_copy(ahead);
 }
 
@@ -365,10 +350,10 @@ void ahead_find_state(struct ahead *ahead)
     struct ahead_start *start = &ahead->start;
     const struct saved_state *saved = state_saver_state(start->saver);
 
-    if (start->loading || outcomes_is_closed(ahead->recording.outcomes)) return;
+    if (start->loading || outcomes_is_closed(ahead->shared.outcomes)) return;
     if (!start->tried_saved && saved != NULL) {
         if (rollup_view_is_behind(
-                ahead->rollup)) { /* its old blocks would contradict the saved state */
+                ahead->shared.rollup)) { /* its old blocks would contradict the saved state */
             set_reason(ahead, "the rollup node is behind L1");
             return;
         }
@@ -377,7 +362,7 @@ void ahead_find_state(struct ahead *ahead)
     start->tried_saved = true;
     tend_copy(ahead);
     if (resume_is_active(&start->resume)) keep_resuming(ahead);
-    if (ahead->optimistic == NULL) begin_copy(ahead);
+    if (ahead->shared.optimistic == NULL) begin_copy(ahead);
 }
 
 static void on_loaded(void *context)
@@ -386,30 +371,30 @@ static void on_loaded(void *context)
 
     ahead->start.loading = false;
     set_reason(ahead, "the rollup was not reached yet");
-    if (ahead->rollup->has_state && !ahead->rollup->stopped) ahead_take_head(ahead);
+    if (ahead->shared.rollup->has_state && !ahead->shared.rollup->stopped) ahead_take_head(ahead);
 }
 
 static void on_copy_loaded(void *context)
 {
     struct ahead *ahead = context;
 
-    if (ahead->rollup->has_state && !ahead->rollup->stopped) ahead_take_head(ahead);
+    if (ahead->shared.rollup->has_state && !ahead->shared.rollup->stopped) ahead_take_head(ahead);
 }
 
 static bool take_snapshot(void *context, struct saved_state *ret_state)
 {
     const struct ahead *ahead = context;
 
-    if (!ahead_serves_state(ahead) || optimistic_is_redoing(ahead->optimistic)) return false;
-    if (!outcomes_flush(ahead->recording.outcomes)) return false;
-    *ret_state = ahead_certified_snapshot(ahead);
-    ret_state->identity = ahead_identity(ahead);
+    if (!ahead_serves_state(ahead) || optimistic_is_redoing(ahead->shared.optimistic)) return false;
+    if (!outcomes_flush(ahead->shared.outcomes)) return false;
+    *ret_state = early_certified_snapshot(&ahead->early);
+    ret_state->identity = shared_identity(&ahead->shared);
     return true;
 }
 
 static void sync_outcomes(void *context)
 {
-    outcomes_sync(((const struct ahead *)context)->recording.outcomes);
+    outcomes_sync(((const struct ahead *)context)->shared.outcomes);
 }
 
 double ahead_saved_index(const struct ahead *ahead)
@@ -417,15 +402,43 @@ double ahead_saved_index(const struct ahead *ahead)
     const struct saved_state *saved = state_saver_state(ahead->start.saver);
     char path[ROLLUP_PATH_BYTES];
 
-    snprintf(path, sizeof path, "%s/index", ahead->rollup->prefix);
+    snprintf(path, sizeof path, "%s/index", ahead->shared.rollup->prefix);
     return saved == NULL ? -1 : (double)durable_number(saved->view, durable_path(path));
 }
 
-static void on_finality_step(evutil_socket_t fd, short what, void *ahead)
+/* A machine that resumes, rewinds, or leaves a gap to a replay has no state that could be saved. */
+static bool is_steady(void *context)
 {
-    (void)fd;
-    (void)what;
-    ahead_compare_results(ahead);
+    const struct ahead *ahead = context;
+
+    return ahead_serves_state(ahead) && !optimistic_is_redoing(ahead->shared.optimistic) &&
+           !ahead->replay.is_wanted;
+}
+
+static void on_news(void *ahead)
+{
+    ahead_announce(ahead);
+}
+
+static void on_diverged(void *ahead, const char *reason)
+{
+    ahead_diverge(ahead, reason);
+}
+
+static void on_foreign(void *ahead, const char *reason)
+{
+    ahead_stop_machine(ahead, reason);
+}
+
+static void open_parts(struct ahead *ahead)
+{
+    const struct ahead_shared *shared = &ahead->shared;
+
+    ahead->anchor = (struct anchor){.shared = shared, .on_foreign = on_foreign};
+    ahead->replay = (struct replay){.shared = shared};
+    early_open(&ahead->early, shared, is_steady);
+    finality_open(&ahead->finality, shared, &ahead->early, &ahead->replay, on_diverged);
+    recording_open(&ahead->recording, shared, &ahead->anchor, &ahead->replay);
 }
 
 struct ahead *ahead_open(const struct ahead_options *options)
@@ -433,41 +446,37 @@ struct ahead *ahead_open(const struct ahead_options *options)
     struct ahead *ahead = calloc(1, sizeof *ahead);
 
     CHECK(ahead != NULL);
-    ahead->reports = (struct ahead_reports){ahead_announce, ahead_diverge, ahead_stop_machine};
-    ahead->options = *options;
-    ahead->rollup = options->rollup;
+    ahead->shared = (struct ahead_shared){
+        .options = *options, .rollup = options->rollup, .on_news = on_news, .context = ahead};
     set_reason(ahead, "the rollup was not reached yet");
-    ahead->recording.outcomes =
-        outcomes_new(options->outcome_directory, options->outcome_bytes_max);
-    ahead->recording.tracker =
-        call_tracker_new(options->calls_directory, options->outcome_bytes_max);
-    ahead->recording.in_flight = in_flight_new();
-    ahead_open_early(ahead);
-    ahead->runner = runner_open(options->base, "machine", 1);
+    ahead->shared.outcomes = outcomes_new(options->outcome_directory, options->outcome_bytes_max);
+    ahead->shared.tracker = call_tracker_new(options->calls_directory, options->outcome_bytes_max);
+    open_parts(ahead);
+    ahead->shared.runner = runner_open(options->base, "machine", 1);
     ahead->workers = runner_open(options->base, "worker", 0);
     ahead->readers =
         runner_open(options->base, "reader", (uint32_t)u64_max(runner_default_threads() / 2, 1));
-    ahead->recording.verified = verified_new(ahead->workers);
-    ahead->engine = engine_new(options->kernel_cache);
+    ahead->shared.verified = verified_new(ahead->workers);
+    ahead->shared.engine = engine_new(options->kernel_cache);
     if (options->kernel_is_pinned)
-        engine_stop_compiling(ahead->engine);
+        engine_stop_compiling(ahead->shared.engine);
     else
-        engine_compile_in_memory(ahead->engine);
-    engine_use_thread(ahead->engine);
+        engine_compile_in_memory(ahead->shared.engine);
+    engine_use_thread(ahead->shared.engine);
 
     struct ahead_start *start = &ahead->start;
-    start->poll = event_new(ahead->options.base, -1, 0, on_resume_poll, ahead);
-    start->compiler_poll = event_new(ahead->options.base, -1, EV_PERSIST, on_compiler_poll, ahead);
-    ahead->finality.step = event_new(ahead->options.base, -1, 0, on_finality_step, ahead);
-    CHECK(start->poll != NULL && start->compiler_poll != NULL && ahead->finality.step != NULL);
+    start->poll = event_new(ahead->shared.options.base, -1, 0, on_resume_poll, ahead);
+    start->compiler_poll =
+        event_new(ahead->shared.options.base, -1, EV_PERSIST, on_compiler_poll, ahead);
+    CHECK(start->poll != NULL && start->compiler_poll != NULL);
     start->copier = copier_open(&(struct copier_options){
         options->base, options->rollup, options->copy_directory, on_copy_loaded, ahead});
-    if (ahead->options.state_directory == NULL) return ahead;
+    if (ahead->shared.options.state_directory == NULL) return ahead;
     start->loading = true;
     set_reason(ahead, "loading the saved state");
     start->saver = state_saver_open(&(struct state_saver_options){
-        .base = ahead->options.base,
-        .directory = ahead->options.state_directory,
+        .base = ahead->shared.options.base,
+        .directory = ahead->shared.options.state_directory,
         .on_loaded = on_loaded,
         .snapshot = take_snapshot,
         .before_save = sync_outcomes,
@@ -478,25 +487,24 @@ struct ahead *ahead_open(const struct ahead_options *options)
 
 void ahead_close(struct ahead *ahead)
 {
-    outcomes_retry(ahead->recording.outcomes);
+    outcomes_retry(ahead->shared.outcomes);
     state_saver_close(ahead->start.saver);
     copier_close(ahead->start.copier);
     rollup_copy_cancel(ahead->start.copy);
     ahead_stop_machine(ahead, "");
-    ahead_drop_replay(ahead);
-    ahead_stop_anchor(ahead);
-    runner_close(ahead->runner);
+    replay_drop(&ahead->replay);
+    anchor_stop(&ahead->anchor);
+    runner_close(ahead->shared.runner);
     runner_close(ahead->workers);
     runner_close(ahead->readers);
-    if (ahead->early.step != NULL) event_free(ahead->early.step);
-    event_free(ahead->finality.step);
+    early_close(&ahead->early);
+    finality_close(&ahead->finality);
     event_free(ahead->start.poll);
     event_free(ahead->start.compiler_poll);
-    outcomes_close(ahead->recording.outcomes);
-    call_tracker_close(ahead->recording.tracker);
-    in_flight_release(ahead->recording.in_flight);
-    pvm_close(ahead->recording.queries);
-    verified_free(ahead->recording.verified);
-    engine_close(ahead->engine);
+    outcomes_close(ahead->shared.outcomes);
+    call_tracker_close(ahead->shared.tracker);
+    recording_close(&ahead->recording);
+    verified_free(ahead->shared.verified);
+    engine_close(ahead->shared.engine);
     free(ahead);
 }

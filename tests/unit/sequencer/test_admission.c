@@ -43,7 +43,7 @@ static int set_up(void **unused)
     while (ahead_load_kernel(&reason, ahead, pvm_durable(calls_rig.pvm)) == ENGINE_COMPILING)
         event_base_loop(base, EVLOOP_ONCE);
     ahead_start_machine(ahead, durable_snapshot(pvm_durable(calls_rig.pvm)), NULL);
-    ahead_start_recording(ahead, false);
+    recording_start(&ahead->recording, false);
     event_base_dispatch(base);
     admission = admission_open(ahead);
     return sem_init(&released, 0, 0);
@@ -129,10 +129,10 @@ static void order(const struct blob *first, uint32_t count)
     struct reader reader = reader_make(source->header, sizeof source->header);
     preblock_decode(&header, &reader);
     assert_int_equal(da_preblock_make(&preblock, &header, &(struct quorum){0}, &batch, 1), OK);
-    optimistic_add(ahead->optimistic, preblock);
+    optimistic_add(ahead->shared.optimistic, preblock);
     while (!ahead_has_applied(ahead, header.index))
         event_base_loop(base, EVLOOP_ONCE);
-    durable_hash(&ours, optimistic_view(ahead->optimistic), durable_path("/state"));
+    durable_hash(&ours, optimistic_view(ahead->shared.optimistic), durable_path("/state"));
     durable_hash(&theirs, pvm_durable(calls_rig.pvm), durable_path("/state"));
     assert_memory_equal(&ours, &theirs, sizeof ours);
 }

@@ -66,7 +66,7 @@ static struct digest digest_of(uint64_t index, uint8_t chain)
 
 static void run_loop(void)
 {
-    event_base_dispatch(ahead->options.base);
+    event_base_dispatch(ahead->shared.options.base);
 }
 
 static void take_head(void)
@@ -103,15 +103,15 @@ static int set_up(void **unused)
         .own_urls = {{urls[0], urls[1]}, 2},
         .on_early = on_early});
     if (engine != NULL) {
-        engine_close(ahead->engine);
-        ahead->engine = engine;
+        engine_close(ahead->shared.engine);
+        ahead->shared.engine = engine;
     }
     while (ahead_load_kernel(&reason, ahead, pvm_durable(calls_rig.pvm)) == ENGINE_COMPILING)
         event_base_loop(base, EVLOOP_ONCE);
     ahead_start_machine(ahead, durable_snapshot(pvm_durable(calls_rig.pvm)), NULL);
-    ahead_start_recording(ahead, false);
+    recording_start(&ahead->recording, false);
     ahead_follow(ahead);
-    first = optimistic_given(ahead->optimistic) + 1;
+    first = optimistic_given(ahead->shared.optimistic) + 1;
     rollup.state.installed = true;
     rollup.state.applied = first - 1;
     rollup.state.applied_digest = digest_of(first - 1, 0);
@@ -121,11 +121,11 @@ static int set_up(void **unused)
 
 static int tear_down(void **unused)
 {
-    const struct ahead_options options = ahead->options;
+    const struct ahead_options options = ahead->shared.options;
 
     (void)unused;
-    engine = ahead->engine;
-    ahead->engine = engine_new(NULL);
+    engine = ahead->shared.engine;
+    ahead->shared.engine = engine_new(NULL);
     ahead_close(ahead);
     chain_free(options.chain);
     event_base_free(options.base);
@@ -153,7 +153,7 @@ static void send_true(uint32_t number, uint64_t index)
 
 static void expect_given(uint64_t count, uint64_t uncertified)
 {
-    assert_int_equal(optimistic_given(ahead->optimistic), first - 1 + count);
+    assert_int_equal(optimistic_given(ahead->shared.optimistic), first - 1 + count);
     assert_int_equal(ahead->early.gate.needed - ahead->early.gate.reached, uncertified);
 }
 
@@ -167,7 +167,7 @@ static void the_first_member_that_has_a_pre_block_gives_it(void **unused)
     expect_given(2, 2);
     send_true(CERTIFIED, first);
     expect_given(2, 1);
-    assert_int_equal(ahead_certified_limit(ahead), first);
+    assert_int_equal(early_certified_limit(&ahead->early), first);
 }
 
 /* The certificate of the second would otherwise pass for one of the first. */

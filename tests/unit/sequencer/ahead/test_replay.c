@@ -2,7 +2,7 @@
  * gives the replay the state of a kernel that ran that chain as its target. */
 #include "tests/unit/unit.h"
 
-#include "sequencer/ahead/internal.h"
+#include "sequencer/ahead/replay.h"
 #include "tests/kernel/rig.h"
 
 #define PREBLOCKS 3u
@@ -14,7 +14,8 @@ static struct test_world {
     struct consensus members;
     struct consensus_follow follow; /* of the open stream */
     bool has_stream;
-    struct ahead ahead;
+    struct ahead_shared shared;
+    struct replay replay;
 } world;
 
 static struct consensus_stream *open_stream(struct consensus *members,
@@ -38,21 +39,21 @@ static void close_stream(struct consensus_stream *stream)
     world.has_stream = false;
 }
 
-static void on_news(struct ahead *ahead)
+static void on_news(void *context)
 {
-    (void)ahead;
+    (void)context;
 }
 
 static const struct outcome_header *header(void)
 {
-    return outcomes_view(world.ahead.recording.outcomes).header;
+    return outcomes_view(world.shared.outcomes).header;
 }
 
 static int set_up(void **unused)
 {
     static const struct consensus_ops members = {
         .open = open_stream, .pause = pause_stream, .close_stream = close_stream};
-    struct ahead *ahead = &world.ahead;
+    struct ahead_shared *shared = &world.shared;
     struct outcomes_start start = {.identity = {{1}}};
     uint64_t random = 7;
 
@@ -61,7 +62,7 @@ static int set_up(void **unused)
     chain_open(&world.chain, 1, 4);
     rig_open(&world.rig, &world.chain, MODEL_LOG, CONFIG_MODE_INBOX, NULL);
     assert_true(rig_level(&world.rig));
-    ahead->replay.state = durable_snapshot(pvm_durable(world.rig.pvm));
+    world.replay.state = durable_snapshot(pvm_durable(world.rig.pvm));
     for (uint64_t index = 1; index <= PREBLOCKS; index++) {
         struct chain_batch batch;
 
@@ -74,32 +75,33 @@ static int set_up(void **unused)
     memcpy(world.rollup.address, world.chain.address, sizeof world.rollup.address);
     world.rollup.prefix = "";
     world.members.ops = &members;
-    ahead->options = (struct ahead_options){.base = event_base_new(), .consensus = &world.members};
-    ahead->reports.on_news = on_news;
-    ahead->rollup = &world.rollup;
-    ahead->engine = world.rig.engine;
-    ahead->runner = runner_open(ahead->options.base, "machine", 1);
-    ahead->optimistic =
-        optimistic_open(&(struct optimistic_options){.base = ahead->options.base, .prefix = ""},
+    shared->options = (struct ahead_options){.base = event_base_new(), .consensus = &world.members};
+    shared->on_news = on_news;
+    world.replay.shared = shared;
+    shared->rollup = &world.rollup;
+    shared->engine = world.rig.engine;
+    shared->runner = runner_open(shared->options.base, "machine", 1);
+    shared->optimistic =
+        optimistic_open(&(struct optimistic_options){.base = shared->options.base, .prefix = ""},
                         durable_snapshot(pvm_durable(world.rig.pvm)));
-    ahead->recording.outcomes = outcomes_new(NULL, OUTCOMES_MEMORY_BYTES_MAX);
-    assert_false(outcomes_start(ahead->recording.outcomes, &start));
+    shared->outcomes = outcomes_new(NULL, OUTCOMES_MEMORY_BYTES_MAX);
+    assert_false(outcomes_start(shared->outcomes, &start));
     start.index = PREBLOCKS;
     start.has_replay = true;
-    ahead->replay.is_wanted = outcomes_start(ahead->recording.outcomes, &start);
-    assert_true(ahead->replay.is_wanted);
+    world.replay.is_wanted = outcomes_start(shared->outcomes, &start);
+    assert_true(world.replay.is_wanted);
     return 0;
 }
 
 static int tear_down(void **unused)
 {
     (void)unused;
-    ahead_drop_replay(&world.ahead);
-    outcomes_close(world.ahead.recording.outcomes);
-    optimistic_close(world.ahead.optimistic);
-    runner_close(world.ahead.runner);
-    event_base_free(world.ahead.options.base);
-    if (world.ahead.engine != world.rig.engine) engine_close(world.ahead.engine);
+    replay_drop(&world.replay);
+    outcomes_close(world.shared.outcomes);
+    optimistic_close(world.shared.optimistic);
+    runner_close(world.shared.runner);
+    event_base_free(world.shared.options.base);
+    if (world.shared.engine != world.rig.engine) engine_close(world.shared.engine);
     rig_close(&world.rig);
     chain_close(&world.chain);
     return 0;
@@ -108,10 +110,10 @@ static int tear_down(void **unused)
 /* As at an L1 head whose finalized block is verified. */
 static void take_head(void)
 {
-    ahead_aim_replay(&world.ahead, &(struct marks_point){.index = PREBLOCKS},
-                     pvm_durable(world.rig.pvm), NULL);
-    ahead_tend_replay(&world.ahead);
-    event_base_dispatch(world.ahead.options.base);
+    replay_aim(&world.replay, &(struct marks_point){.index = PREBLOCKS}, pvm_durable(world.rig.pvm),
+               NULL);
+    replay_take_head(&world.replay);
+    event_base_dispatch(world.shared.options.base);
 }
 
 static void give_up_to(uint64_t last)
@@ -130,13 +132,13 @@ static void give_up_to(uint64_t last)
         assert_int_equal(da_preblock_make(&preblock, &decoded, &none, &batch, 1), OK);
         world.follow.on_preblock(world.follow.context, preblock);
     }
-    event_base_dispatch(world.ahead.options.base);
+    event_base_dispatch(world.shared.options.base);
 }
 
 static void expect_open_gap(void)
 {
     assert_true(header()->has_gap);
-    assert_false(outcomes_flush(world.ahead.recording.outcomes)); /* the saved state stays */
+    assert_false(outcomes_flush(world.shared.outcomes)); /* the saved state stays */
 }
 
 static void expect_complete_from(uint64_t preblock)
@@ -166,18 +168,18 @@ static void test_a_kernel_that_cannot_be_loaded_is_tried_again(void **unused)
     /* With an empty custom section first, the engine does not take it for the built-in kernel. */
     static const uint8_t begin[] = {0, 'a', 's', 'm', 1, 0, 0, 0, 0, 1, 0};
     const struct bytes path = durable_path(OPTIMISTIC_KERNEL_PATH), wasm = engine_builtin_wasm();
-    struct durable *state = world.ahead.replay.state;
+    struct durable *state = world.replay.state;
 
     (void)unused;
     durable_set(state, path, (struct bytes){begin, sizeof begin});
     durable_write(state, path, sizeof begin, (struct bytes){wasm.data + 8, wasm.len - 8});
-    world.ahead.engine = engine_new("/dev/null/kernels"); /* which cannot be made */
+    world.shared.engine = engine_new("/dev/null/kernels"); /* which cannot be made */
     for (uint32_t head = 0; head < 2; head++) {
         take_head();
         give_up_to(1);
         expect_open_gap();
     }
-    engine_compile_in_memory(world.ahead.engine);
+    engine_compile_in_memory(world.shared.engine);
     take_head();
     give_up_to(PREBLOCKS);
     expect_complete_from(1);
@@ -205,7 +207,7 @@ static void test_a_holder_that_is_down_is_waited_for(void **unused)
     refuse_as_pruned(false);
     refuse_as_pruned(false);
     expect_open_gap();
-    world.ahead.replay.give_up_us = 1;
+    world.replay.give_up_us = 1;
     give_up_to(1);
     refuse_as_pruned(false); /* a pre-block has begun the wait again */
     expect_open_gap();
@@ -219,7 +221,7 @@ static void test_the_wait_for_a_holder_ends(void **unused)
     take_head();
     refuse_as_pruned(false);
     expect_open_gap();
-    world.ahead.replay.give_up_us = 1;
+    world.replay.give_up_us = 1;
     refuse_as_pruned(false);
     expect_complete_from(PREBLOCKS + 1);
 }
@@ -227,8 +229,7 @@ static void test_the_wait_for_a_holder_ends(void **unused)
 static void test_another_chain_ends_the_gap(void **unused)
 {
     (void)unused;
-    durable_write(world.ahead.replay.state, durable_path("/accepted/digest"), 0,
-                  text_view("other"));
+    durable_write(world.replay.state, durable_path("/accepted/digest"), 0, text_view("other"));
     take_head();
     give_up_to(1);
     expect_complete_from(PREBLOCKS + 1);
