@@ -13,9 +13,11 @@
 #define OUTAGE    MAYBE("down_ms", 0, 20000, 20)
 
 /* Often longer than a call's life. */
-#define LASTS_LONG AT_LEAST("for_ms", 10000, 70000)
+#define LASTS_LONG      AT_LEAST("for_ms", 10000, 70000)
 
-#define LIES       AT_LEAST("count", 1, 24), MAYBE("with", 0, 37, 10), AT_LEAST("for_ms", 200, 50000)
+#define LIES            AT_LEAST("count", 1, 24), MAYBE("with", 0, 37, 10), AT_LEAST("for_ms", 200, 50000)
+
+#define LONG_LIES(with) AT_LEAST("count", 3, 23), with, AT_LEAST("for_ms", 35000, 45000)
 
 /* clang-format off */
 const struct step_kind rollup_step_kinds[] = {
@@ -63,6 +65,12 @@ const struct step_kind rollup_step_kinds[] = {
     {"blackout", STEP_BACKGROUND, 30, fault_blackout, {LATER, MAYBE("down_ms", 0, 70000, 10)}},
     {"partition", STEP_BACKGROUND, 40, fault_partition,
      {LATER, MAYBE("side", 0, 127, 0), MAYBE("one_way", 1, 1, 70), LASTS_LONG}},
+
+    /* Among other faults, a sequencer seldom executes a lie for long enough to save or copy its state. */
+    {"rest", STEP_CLOSING, 100, world_rest, {{NULL}}},
+    {"own_member_lies", STEP_CLOSING, 100, fault_own_member_lies, {LONG_LIES(MAYBE("with", 1, 1, 0))}},
+    {"own_member_lies", STEP_CLOSING, 70, fault_own_member_lies,
+     {AT_LEAST("after_ms", 60000, 65000), LONG_LIES(MAYBE("with", 3, 3, 0))}},
     {NULL, STEP_SETTING, 0, NULL, {{NULL}}},
 };
 /* clang-format on */

@@ -3,7 +3,9 @@
  * start needs. */
 #include <signal.h>
 
+#include "clients/grpc/client.h"
 #include "tests/system/world/checkers/checkers.h"
+#include "tests/system/world/clients.h"
 #include "tests/system/world/machines.h"
 #include "tests/system/world/steps.h"
 
@@ -157,6 +159,18 @@ void faults_isolate_all(uint64_t duration)
 {
     count_all_cuts(1);
     sim_sleep(world_fault_lasts(duration) - sim_now());
+    count_all_cuts(-1);
+}
+
+/* The member accepts transactions that no peer receives, so only its own disk has them. */
+void fault_kill_isolated(const struct step *step)
+{
+    count_all_cuts(1);
+    for (uint32_t i = 0; i < 5; i++) {
+        (void)clients_submit(member_at(step_value(step, "member")), 0, CLIENT_LEVEL_ACCEPTED, 100);
+        sim_sleep(world_fault_lasts(200 * SIM_MS) - sim_now());
+    }
+    fault_kill(step);
     count_all_cuts(-1);
 }
 

@@ -323,18 +323,27 @@ void members_wait_complete(void)
 {
     const uint64_t since = sim_now();
     uint64_t progressed = since, fewest[MACHINES_MAX] = {0};
+    uint32_t wipes[MACHINES_MAX] = {0};
 
     for (const struct machine *machine; (machine = find_incomplete(since)) != NULL;) {
         const struct node_status *status = &machine->status;
         uint64_t *missing = &fewest[machine->number];
 
         if (sim_now() > since + REPAIR_DELAY) stand_ins_resume();
+        /* After a wipe the fetch begins anew. */
+        if (status->is_ready && wipes[machine->number] != machine->wipes) {
+            wipes[machine->number] = machine->wipes;
+            *missing = 0;
+        }
         /* A long history takes long to fetch from slow disks. */
         if (status->missing_preblocks > 0 &&
             (*missing == 0 || status->missing_preblocks < *missing)) {
+            /* Until the next run arrives, if the fetch keeps its pace. */
+            const uint64_t hold = LONG_FETCH / 2 + (*missing > 0 ? sim_now() - progressed : 0);
+
             *missing = status->missing_preblocks;
             progressed = sim_now();
-            if (progressed > since + LONG_FETCH) clients_hold_traffic(LONG_FETCH / 2);
+            if (progressed > since + LONG_FETCH) clients_hold_traffic(hold);
         }
         world_keep_waiting(progressed,
                            "%s is not complete: %s; epoch %" PRIu64 " of %" PRIu64 ", %" PRIu64

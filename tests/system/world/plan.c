@@ -62,6 +62,7 @@ bool step_parse(struct step *ret, const char *line)
 
     if (len == 0 || line[0] == '#' || is_word(line, len, "seed")) return false;
     add_kinds(&kinds, step_kinds);
+    add_kinds(&kinds, history_step_kinds);
     add_kinds(&kinds, rollup_step_kinds);
     add_kinds(&kinds, election_step_kinds);
     while (i < kinds.count && !is_word(line, len, kinds.items[i]->name))
@@ -204,6 +205,7 @@ void plan_draw(FILE *out, uint64_t seed, uint64_t steps_max)
         override_kinds(&drawing.kinds, rollup_step_kinds);
     } else if (seed % 2 == 0 || seed % 8 == 5) {
         override_kinds(&drawing.kinds, seed % 2 == 0 ? storage_step_kinds : history_step_kinds);
+        if (seed % 16 == 10) override_kinds(&drawing.kinds, holder_step_kinds);
         steps_max = (steps_max + 1) / 2;
     }
     (void)fprintf(out, "seed %" PRIu64 "\n", seed);

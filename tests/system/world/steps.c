@@ -129,6 +129,33 @@ const struct step_kind storage_step_kinds[] = {
     {"traffic", STEP_CLOSING, 80, clients_set_traffic, {{NULL}}},
     {"deposits", STEP_CLOSING, 60, stand_in_deposit, {NAMESPACE, AT_LEAST("count", 1, UINT64_MAX / 2)}},
     {"change_retention", STEP_CLOSING, 50, operator_change_retention, {MEMBER, FEW}},
+    {"deposits", STEP_CLOSING, 40, stand_in_deposit, {NAMESPACE, AT_LEAST("count", UINT64_MAX / 256, UINT64_MAX / 2)}},
+    {NULL, STEP_SETTING, 0, NULL, {{NULL}}},
+};
+
+#define SKEWED AT_LEAST("every_ms", 25, 40), AT_LEAST("bytes", 16, 200), MAYBE("namespace", 1, 4, 0), \
+               AT_LEAST("percent", 40, 60), MAYBE("busy_bytes", 50000, 100000, 0)
+
+/* Changes storage_step_kinds. Member 0 alone keeps pre-blocks for a halted rollup, and has outages that are too short
+ * for a checkpoint, so that its peers prune the certificates that it lacks. */
+const struct step_kind holder_step_kinds[] = {
+    {"limits", STEP_SETTING, 100, setting_limits, {AT_LEAST("gc_depth", 6, 8), MAYBE("ranges", 4, 4, 10), MAYBE("span", 1, 1, 0)}},
+    {"first_rollup", STEP_SETTING, 100, setting_first_rollup, {MAYBE("lag_ms", 100, 3000, 20), MAYBE("unaware", 14, 14, 0)}},
+    {"retain_one", STEP_SETTING, 0, setting_retain_one, {{NULL}}},
+    {"retain", STEP_SETTING, 100, setting_retain, {AT_LEAST("count", 1, 4), AT_LEAST("early_kib", 4, 31)}},
+    {"namespaces", STEP_OPENING, 100, operator_add_namespaces, {AT_LEAST("more", 4, 6)}},
+    {"rollup", STEP_OPENING, 0, stand_in_originate, {{NULL}}},
+    {"rollup_halts", STEP_OPENING, 100, stand_in_halt, {{NULL}}},
+    {"traffic", STEP_OPENING, 100, clients_set_traffic, {SKEWED}},
+    {"rest", STEP_CLOSING, 100, world_rest, {{NULL}}},
+    {"rollup_halts", STEP_CLOSING, 100, stand_in_halt, {{NULL}}},
+    {"kill", STEP_CLOSING, 100, fault_kill, {AT_LEAST("after_ms", 1000, 2000), AT_LEAST("down_ms", 400, 1000)}},
+    {"partition", STEP_CLOSING, 100, fault_partition,
+     {AT_LEAST("after_ms", 4000, 5000), MAYBE("side", 1, 1, 0), AT_LEAST("for_ms", 600, 1500)}},
+    {"absence", STEP_CLOSING, 0, fault_absence, {{NULL}}},
+    {"traffic", STEP_CLOSING, 100, clients_set_traffic, {SKEWED}},
+    {"wait", STEP_CLOSING, 100, world_wait, {AT_LEAST("ms", 18000, 24000)}},
+    {"traffic", STEP_CLOSING, 100, clients_set_traffic, {{NULL}}},
     {NULL, STEP_SETTING, 0, NULL, {{NULL}}},
 };
 
@@ -153,6 +180,7 @@ const struct step_kind history_step_kinds[] = {
 
     {"traffic", STEP_CLOSING, 80, clients_set_traffic, {{NULL}}},
     {"move_machine", STEP_CLOSING, 50, operator_move_machine, {MEMBER}},
+    {"kill_isolated", STEP_CLOSING, 80, fault_kill_isolated, {MEMBER, DOWN}},
     {NULL, STEP_SETTING, 0, NULL, {{NULL}}},
 };
 /* clang-format on */

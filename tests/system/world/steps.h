@@ -35,9 +35,9 @@ step_function setting_committee, setting_limits, setting_pace, setting_disks, se
 step_function clients_set_traffic, clients_burst;
 
 /* faults.c */
-step_function fault_restart, fault_kill, fault_power_cut, fault_blackout, fault_absence,
-    fault_kill_signer, fault_pause, fault_partition, fault_reset, fault_slow_links, fault_slow_disk,
-    fault_slow_reads, fault_disk_errors, fault_full_disk, fault_wrong_clock;
+step_function fault_restart, fault_kill, fault_kill_isolated, fault_power_cut, fault_blackout,
+    fault_absence, fault_kill_signer, fault_pause, fault_partition, fault_reset, fault_slow_links,
+    fault_slow_disk, fault_slow_reads, fault_disk_errors, fault_full_disk, fault_wrong_clock;
 
 /* Cuts the links between all machines, and blocks until that ends. */
 void faults_isolate_all(uint64_t duration);
