@@ -54,14 +54,6 @@ def view_bond(bonds, key):
     return stack.pop1()
 
 
-def as_octez_prints(code):
-    if isinstance(code, list):
-        return [as_octez_prints(each) for each in code]
-    if isinstance(code, dict):
-        return {name: as_octez_prints(code[name]) for name in sorted(code, reverse=True)}  # prim, args, annots
-    return code
-
-
 class Seats(Contract):
     """The interpreter would ask a node for another contract's view, so VIEW is replaced by one that runs it."""
 
@@ -159,7 +151,8 @@ class Chain:
         else:
             check(self.seats is None, "a second seats.tz")
             self.seats = Seats(after["--init"], self.bonds, code)
-            self.scripts[SEATS] = {"code": as_octez_prints(parse(code))}
+            self.scripts[SEATS] = recorded()["seats with an entry"]["script"]
+            check(parse(code) == self.scripts[SEATS]["code"], "the code is not the one that ran on Octez")
         return "originated"
 
     def transfer(self, after):

@@ -12,6 +12,7 @@ import shutil
 from bonds import fails
 from contracts import cost
 from liar import BASE58, signature_bytes
+from seats import entries_of
 from tests.lib.sandbox import request
 from tests.lib.bonded import BondedCluster
 from tests.lib.harness import ROOT, check, step
@@ -190,6 +191,17 @@ def bond_contracts(thief, cluster):
     for contract, tez in (honest, 1), (new, 2):
         l1.run(*cluster.bond("status", "--contract", contract, "--tez", tez, cluster.keys[1].public))
     check((l1.balance(new), thief.delegate(new)) == (2 * TEZ, None), "version 2 keeps the bond, and has no delegate")
+    return new
+
+
+def seats_contracts(thief, bonds, key):
+    """The user has a bond for `key`."""
+    entries = "{Elt 0xff (Pair 99000000 0x)}"
+    for contract in (thief.originate(code_of("seats"), f'Pair "{bonds}" {entries} None'),
+                     thief.by_factory("seats with an entry", "empty", f"""DROP ; {OWN_TICKET} ;
+                         PUSH (map bytes (pair mutez bytes)) {entries} ; PUSH address "{bonds}" ; PAIR 3""")):
+        thief.call(contract, "apply", f"Pair 0x{key} 0x{'00' * 114}", source="user")
+        check(entries_of(thief.l1, contract) == {key: 2 * TEZ}, "the planted entry stays")
 
 
 def planted(world):
@@ -207,8 +219,10 @@ def planted(world):
     step("a planted credit takes a deposit from version 3 of the bridge")
     newest_bridge(thief, rollup)
     step("version 4 discards planted storage, or takes no deposit")
-    bond_contracts(thief, cluster)
+    bonds = bond_contracts(thief, cluster)
     step("a planted bond takes a deposit from version 1 of the bonds, and none from version 2")
+    seats_contracts(thief, bonds, cluster.keys[1].public)
+    step("seats.tz discards planted entries")
     if os.environ.get("RECORD_ORIGINATIONS"):
         GOLDEN.write_bytes(lzma.compress(json.dumps(thief.cases).encode()))
 

@@ -19,6 +19,7 @@ from namespace import namespace
 from order_book import run_order_book
 from payments import dsn, payments, sender
 from planted import planted
+from seats import seats
 from tests.lib.sandbox import get, request
 from tokens import Assets, tokens
 from transfers import transfers
@@ -331,7 +332,7 @@ def refutation(world):
 SCENARIOS = {each.__name__: each
              for each in (inbox, sustained, reveal, ipfs, dal, bridge, contracts, payments, tokens, transfers, upgrade,
                           bridge_74df9e1, bridge_0c1eeabe, payments_0c1eeabe, namespace, refutation, bonds, planted,
-                          verified, dishonest, failed_migration, l1_faults,
+                          seats, verified, dishonest, failed_migration, l1_faults,
                           order_book, large_slots, ignored_slots, manual, inbox_rules, wrapped, wrapped_pace,
                           wrapped_hostile, wrapped_key_order, wrapped_refutation,
                           wrapped_life, wrapped_dal, evm, evm_transfers)}
