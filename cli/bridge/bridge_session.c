@@ -75,13 +75,6 @@ json_int_t member_number(const json_t *object, const char *name)
     return json_integer_value(json_object_get(object, name));
 }
 
-const char *member_text(const json_t *object, const char *name)
-{
-    const char *text = json_string_value(json_object_get(object, name));
-
-    return text == NULL ? "" : text;
-}
-
 bool session_is_local(const struct session *session)
 {
     return session->settings.octez_client[0] == '\0';

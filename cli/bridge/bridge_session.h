@@ -55,8 +55,6 @@ bool session_read_value(struct session *session, void *ret, size_t len, const ch
 /* Of a JSON object; 0 or "" if it has no such member. */
 json_int_t member_number(const json_t *object, const char *name);
 
-const char *member_text(const json_t *object, const char *name);
-
 /* True if operations go to a dsn-rollup. */
 bool session_is_local(const struct session *session);
 

@@ -5,30 +5,26 @@
 #include <string.h>
 
 #include "cli/escaped.h"
-
-static bool has_text(const json_t *object, const char *name, const char *text)
-{
-    const char *found = json_string_value(json_object_get(object, name));
-
-    return found != NULL && strcmp(found, text) == 0;
-}
+#include "common/json_fields.h"
 
 static bool has_cause(const json_t *outcome)
 {
-    return json_is_string(json_object_get(outcome, "cause")) && !has_text(outcome, "cause", "none");
+    return json_is_string(json_object_get(outcome, "cause")) &&
+           !json_has_text(outcome, "cause", "none");
 }
 
 bool outcome_text_is_success(const json_t *outcome)
 {
-    return has_text(outcome, "status", "applied") ||
-           (has_text(outcome, "status", "duplicate") && !has_cause(outcome));
+    return json_has_text(outcome, "status", "applied") ||
+           (json_has_text(outcome, "status", "duplicate") && !has_cause(outcome));
 }
 
 bool outcome_text_is_settled(const json_t *outcome)
 {
-    return has_text(outcome, "finality", "final") &&
-           (has_text(outcome, "status", "applied") || has_text(outcome, "status", "failed") ||
-            has_text(outcome, "status", "duplicate"));
+    return json_has_text(outcome, "finality", "final") &&
+           (json_has_text(outcome, "status", "applied") ||
+            json_has_text(outcome, "status", "failed") ||
+            json_has_text(outcome, "status", "duplicate"));
 }
 
 static void print_value(const char *before, const json_t *value)
@@ -51,7 +47,7 @@ static void print_row(const json_t *outcome, const char *name)
     const json_t *value = json_object_get(outcome, name);
 
     if (json_integer_value(value) == 0 &&
-        (json_string_length(value) == 0 || has_text(outcome, name, "0")))
+        (json_string_length(value) == 0 || json_has_text(outcome, name, "0")))
         return;
     printf("\n%-12s", name);
     print_value("", value);

@@ -5,6 +5,7 @@
 
 #include "cli/call/outcome_text.h"
 #include "common/clock.h"
+#include "common/json_fields.h"
 
 /* A sequencer answers within 10 s of a receipt. */
 #define ATTEMPT_US 15000000u
@@ -37,13 +38,6 @@ static bool pause_after(const struct sequencer_api *api, const json_t *refusal)
     return true;
 }
 
-static bool has_text(const json_t *object, const char *name, const char *text)
-{
-    const char *found = json_string_value(json_object_get(object, name));
-
-    return found != NULL && strcmp(found, text) == 0;
-}
-
 static bool is_transient(int code)
 {
     return code == 0 || code == 200 || code == 408 || code == 429 || (code >= 500 && code != 501);
@@ -54,14 +48,15 @@ static bool refuses_every_copy(const json_t *refusal)
 {
     const json_t *outcome = json_object_get(refusal, "outcome");
 
-    return has_text(outcome, "cause", "malformed") || has_text(outcome, "cause", "signature");
+    return json_has_text(outcome, "cause", "malformed") ||
+           json_has_text(outcome, "cause", "signature");
 }
 
 /* The request had no effect. */
 static bool is_untaken(const struct answer *answer)
 {
-    return answer->code == 429 || has_text(answer->json, "code", "consensus_down") ||
-           has_text(answer->json, "code", "sequencer_down");
+    return answer->code == 429 || json_has_text(answer->json, "code", "consensus_down") ||
+           json_has_text(answer->json, "code", "sequencer_down");
 }
 
 enum submission sequencer_api_submit(json_t **ret_json,
@@ -117,7 +112,8 @@ enum status sequencer_api_outcome(json_t **ret_outcome,
             json_decref(*ret_outcome);
             *ret_outcome = json_incref(answer.json);
         }
-        const bool is_done = is_found && (!is_final || has_text(answer.json, "finality", "final"));
+        const bool is_done =
+            is_found && (!is_final || json_has_text(answer.json, "finality", "final"));
         const bool is_refusal = !is_transient(answer.code) && answer.code != 404;
         goes_on = !is_done && !is_refusal && pause_after(api, answer.json);
         json_decref(answer.json);
@@ -140,10 +136,10 @@ static enum call_status read_call_status(const json_t *answer, struct bytes tran
 
     crypto_hash_one(&hash, transaction.data, transaction.len);
     hex_encode(hex, hash.bytes, sizeof hash);
-    if (!has_text(answer, "hash", hex)) return CALL_STATUS_UNDECIDED;
-    if (json_is_null(outcome) && has_text(answer, "status", "never")) return CALL_STATUS_NEVER;
+    if (!json_has_text(answer, "hash", hex)) return CALL_STATUS_UNDECIDED;
+    if (json_is_null(outcome) && json_has_text(answer, "status", "never")) return CALL_STATUS_NEVER;
     if (!outcome_text_is_settled(outcome) ||
-        !has_text(answer, "status", is_success ? "applied" : "failed"))
+        !json_has_text(answer, "status", is_success ? "applied" : "failed"))
         return CALL_STATUS_UNDECIDED;
     return is_success ? CALL_STATUS_APPLIED : CALL_STATUS_FAILED;
 }
@@ -160,7 +156,7 @@ enum call_status sequencer_api_call_status(json_t **ret_outcome,
             ask_bytes(&answer, &server, "/v1/call-status", transaction, error);
         const enum call_status status =
             answer.code == 200 ? read_call_status(answer.json, transaction) : CALL_STATUS_UNDECIDED;
-        const bool is_unknown = has_text(answer.json, "status", "unknown");
+        const bool is_unknown = json_has_text(answer.json, "status", "unknown");
 
         if (answer.code == 404 || answer.code == 405)
             (void)error_line_set(error, ERR_IO, "%s: it is of an earlier release, and cannot tell",

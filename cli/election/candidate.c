@@ -7,6 +7,7 @@
 #include "cli/bridge/octez_client.h"
 #include "cli/election/session.h"
 #include "common/directory.h"
+#include "common/json_fields.h"
 
 /* Alive until the next call. */
 static const char *path_of(const struct election_session *session, const char *name)
@@ -143,8 +144,7 @@ static enum status drop_stale_entry(struct election_session *session)
 {
     for (size_t i = 0; json_array_size(session->entries) == LINE_BIDS_MAX && i < LINE_BIDS_MAX;
          i++) {
-        const char *hex =
-            election_text(election_argument(json_array_get(session->entries, i), 0), "bytes");
+        const char *hex = json_text(json_argument(json_array_get(session->entries, i), 0), "bytes");
         struct public_key key;
         struct bond bond;
 

@@ -1,6 +1,7 @@
 #include "cli/election/session.h"
 
 #include "cli/bridge/origination.h"
+#include "common/json_fields.h"
 
 static enum status load_network(struct election_session *session, struct error_line *error)
 {
@@ -41,18 +42,6 @@ enum status election_require_open(const struct election_session *session, struct
 {
     if (session->terms.seats > 0) return OK;
     return error_line_set(error, ERR_CONFIG, "--committee: this network has no open election");
-}
-
-const char *election_text(const json_t *object, const char *name)
-{
-    const char *text = json_string_value(json_object_get(object, name));
-
-    return text != NULL ? text : "";
-}
-
-json_t *election_argument(const json_t *primitive, size_t index)
-{
-    return json_array_get(json_object_get(primitive, "args"), index);
 }
 
 static enum status cannot_read(const char *address, struct error_line *error)
@@ -98,8 +87,8 @@ enum status election_read_contracts(struct election_session *session, struct err
     enum status status = check_code(node.octez_client, session->contract, CONTRACT_SEATS, error);
     if (status != OK) return status;
     json_t *storage = l1_node_get(&node, "head/context/contracts/%s/storage", session->contract);
-    const char *bonds = election_text(election_argument(storage, 0), "string");
-    session->entries = json_incref(election_argument(storage, 1));
+    const char *bonds = json_text(json_argument(storage, 0), "string");
+    session->entries = json_incref(json_argument(storage, 1));
     status = bonds[0] != '\0' ? election_read_bonds(session, bonds, error)
                               : cannot_read(session->contract, error);
     json_decref(storage);

@@ -67,10 +67,4 @@ enum status election_read_bonds(struct election_session *session,
 /* ERR_CONFIG unless the terms name a seats.tz, whose bonds pass election_read_bonds. ERR_IO. */
 enum status election_read_contracts(struct election_session *session, struct error_line *error);
 
-/* The string `name` of a JSON object, or "". */
-const char *election_text(const json_t *object, const char *name);
-
-/* An argument of a Micheline primitive, or NULL. */
-json_t *election_argument(const json_t *primitive, size_t index);
-
 #endif

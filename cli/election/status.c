@@ -2,6 +2,7 @@
  * and a line is printed only if members of stake F + 1 gave it. */
 #include "cli/election/session.h"
 #include "cli/escaped.h"
+#include "common/json_fields.h"
 
 /* A line is stored behind its rank, so that members must also agree on the order. */
 enum { RANK_PRICE = 100, RANK_SEAT = 200, RANK_CANDIDATE = 300, RANK_STEP = 400, RANK_DIGITS = 3 };
@@ -34,7 +35,7 @@ static const json_t *item_of(const json_t *object, const char *name, size_t inde
 
 static struct tez tez_in(const json_t *object, const char *name)
 {
-    return tez_of(strtoull(election_text(object, name), NULL, 10));
+    return tez_of(strtoull(json_text(object, name), NULL, 10));
 }
 
 static json_t *lines_of(const json_t *answer)
@@ -42,10 +43,10 @@ static json_t *lines_of(const json_t *answer)
     json_t *lines = json_object();
     const json_t *item;
 
-    if (election_text(answer, "price_mutez")[0] == '\0') return lines;
+    if (json_text(answer, "price_mutez")[0] == '\0') return lines;
     add_line(lines, RANK_PRICE, "price of a seat: %s tez", tez_in(answer, "price_mutez").text);
     for (size_t i = 0; i < TERMS_SEATS_MAX && (item = item_of(answer, "members", i)) != NULL; i++) {
-        const char *name = election_text(item, "name");
+        const char *name = json_text(item, "name");
         const struct tez tez = tez_in(item, "mutez");
 
         add_line(lines, RANK_SEAT + i, "member %s: %s tez%s", name, tez.text,
@@ -54,15 +55,15 @@ static json_t *lines_of(const json_t *answer)
     }
     for (size_t i = 0; i < LINE_BIDS_MAX && (item = item_of(answer, "candidates", i)) != NULL;
          i++) {
-        const char *name = election_text(item, "name");
+        const char *name = json_text(item, "name");
 
         add_line(lines, RANK_CANDIDATE + i, "candidate %s: %s tez, at %s", name,
-                 tez_in(item, "mutez").text, election_text(item, "address"));
+                 tez_in(item, "mutez").text, json_text(item, "address"));
         if (!says(item, "answers"))
             add_line(lines, RANK_CANDIDATE + i, "candidate %s: has not answered", name);
     }
     item = item_of(answer, "steps", 0);
-    const char *leaver = election_text(item, "leaver"), *newcomer = election_text(item, "newcomer");
+    const char *leaver = json_text(item, "leaver"), *newcomer = json_text(item, "newcomer");
     if (item != NULL)
         add_line(lines, RANK_STEP, "next step: %s leaves, %s joins",
                  leaver[0] != '\0' ? leaver : "nobody", newcomer[0] != '\0' ? newcomer : "nobody");
@@ -121,7 +122,7 @@ static json_t *ask_member(const struct committee_file *file, authority_t member)
         json_decref(answer);
         return NULL;
     }
-    const char *problem = election_text(answer, "problem");
+    const char *problem = json_text(answer, "problem");
     if (says(answer, "paused")) printf("%s: paused\n", name);
     if (problem[0] == '\0') return answer;
     printf("%s: says: ", name);

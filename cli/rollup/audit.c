@@ -120,13 +120,6 @@ bool audit_read_values(struct audit *audit, struct rollup_values *ret_values, in
     return true;
 }
 
-bool audit_has_text(const json_t *object, const char *name, const char *text)
-{
-    const char *found = json_string_value(json_object_get(object, name));
-
-    return found != NULL && strcmp(found, text) == 0;
-}
-
 struct audit_file audit_decode(const json_t *hex)
 {
     const size_t capacity = json_string_length(hex) / 2;

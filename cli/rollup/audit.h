@@ -106,9 +106,6 @@ json_t *audit_ask_node(struct audit *audit, int32_t level, const char *path);
 /* False unless the rollup node has a DSN kernel's state at that level. */
 bool audit_read_values(struct audit *audit, struct rollup_values *ret_values, int32_t level);
 
-/* Whether the object has this string as that member. */
-bool audit_has_text(const json_t *object, const char *name, const char *text);
-
 /* The bytes of a string in hex, with their root. Empty for any other value. */
 struct audit_file audit_decode(const json_t *hex);
 

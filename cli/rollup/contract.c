@@ -2,6 +2,7 @@
 #include "cli/bridge/origination.h"
 #include "cli/bridge/tez_text.h"
 #include "cli/rollup/audit.h"
+#include "common/json_fields.h"
 #include "common/wallet/wallet.h"
 
 /* The rollup's type for version 1 of the contract, and for the later ones, as write_type gives them. */
@@ -17,18 +18,12 @@
 #define ROLLUP_ADDRESS_TAG 3u
 #define STARTED_FIELD      7u /* of version 4 */
 
-/* Of a primitive, or of a sequence, which is how L1 writes a long pair. */
-static const json_t *argument(const json_t *node, size_t index)
-{
-    return json_array_get(json_is_array(node) ? node : json_object_get(node, "args"), index);
-}
-
 /* In prefix notation, with pairs of two. Each level writes something, so the writer bounds the depth. An annotation could make
  * an entrypoint, and fails the writer. */
 static void write_type(struct writer *writer, const json_t *type)
 {
     const char *name = json_string_value(json_object_get(type, "prim"));
-    const bool is_pair = audit_has_text(type, "prim", "pair");
+    const bool is_pair = json_has_text(type, "prim", "pair");
 
     if (name == NULL || json_object_get(type, "annots") != NULL) {
         writer->failed = true;
@@ -36,10 +31,10 @@ static void write_type(struct writer *writer, const json_t *type)
     }
     writer_copy(writer, name, strlen(name));
     writer_u8(writer, ' ');
-    for (size_t i = 0; !writer->failed && argument(type, i) != NULL; i++) {
-        if (is_pair && i > 0 && argument(type, i + 1) != NULL)
+    for (size_t i = 0; !writer->failed && json_argument(type, i) != NULL; i++) {
+        if (is_pair && i > 0 && json_argument(type, i + 1) != NULL)
             writer_copy(writer, "pair ", strlen("pair "));
-        write_type(writer, argument(type, i));
+        write_type(writer, json_argument(type, i));
     }
 }
 
@@ -59,19 +54,19 @@ static bool is_address(const json_t *node, uint8_t tag, const uint8_t hash[L1_HA
 
     memcpy(address + 1, hash, L1_HASH_BYTES);
     hex_encode(hex, address, sizeof address);
-    return audit_has_text(node, "bytes", hex);
+    return json_has_text(node, "bytes", hex);
 }
 
 /* Only `bind` can give version 4 a ticket of its own. */
 static bool is_bound(const struct audit *audit, const json_t *storage, struct contract_code code)
 {
-    const json_t *binding = argument(storage, 0);
-    const json_t *ticket = argument(argument(storage, STARTED_FIELD), 0);
+    const json_t *binding = json_argument(storage, 0);
+    const json_t *ticket = json_argument(json_argument(storage, STARTED_FIELD), 0);
 
-    return audit_has_text(binding, "prim", "Right") &&
-           is_address(argument(binding, 0), ROLLUP_ADDRESS_TAG, audit->address) &&
+    return json_has_text(binding, "prim", "Right") &&
+           is_address(json_argument(binding, 0), ROLLUP_ADDRESS_TAG, audit->address) &&
            (!code.discards_storage ||
-            is_address(argument(ticket, 0), 1, audit->config.bridge.contract));
+            is_address(json_argument(ticket, 0), 1, audit->config.bridge.contract));
 }
 
 /* NULL if every kernel supports that version of the contract. */

@@ -2,6 +2,7 @@
 #include <stdlib.h>
 
 #include "cli/rollup/audit.h"
+#include "common/json_fields.h"
 
 #define CHECK_NAME "origination"
 
@@ -30,9 +31,9 @@ static json_t *find_operation(struct audit *audit)
             const json_t *result =
                 json_object_get(json_object_get(content, "metadata"), "operation_result");
 
-            if (audit_has_text(content, "kind", "smart_rollup_originate") &&
-                audit_has_text(result, "status", "applied") &&
-                audit_has_text(result, "address", audit->settings.rollup))
+            if (json_has_text(content, "kind", "smart_rollup_originate") &&
+                json_has_text(result, "status", "applied") &&
+                json_has_text(result, "address", audit->settings.rollup))
                 found = content;
         }
     }
@@ -103,7 +104,7 @@ static void judge(struct audit *audit, struct bytes originated)
     const struct audit_file *kernel = &audit->kernels[0];
 
     if (!audit->has_config) pack_like(audit, originated);
-    if (!audit->has_config || !audit_has_text(audit->origination, "pvm_kind", "wasm_2_0_0")) {
+    if (!audit->has_config || !json_has_text(audit->origination, "pvm_kind", "wasm_2_0_0")) {
         audit_report(audit, AUDIT_WRONG, CHECK_NAME, TRUSTS_L1,
                      "it is neither %s nor its installer", kernel->path);
     } else if (!pack_takes_first_layout(audit_bytes(kernel)) && !ends_with_config(audit)) {

@@ -5,40 +5,22 @@
 #include <stdio.h>
 #include <time.h>
 
+#include "common/json_fields.h"
+
 #define BLOCKS "/chains/main/blocks/"
 
 /* ---- Micheline in JSON ----------------------------------------------------------------------- */
 
-/* NULL if the value has no such string. */
-static const char *text_of(const json_t *value, const char *key)
-{
-    return json_string_value(json_object_get(value, key));
-}
-
-static bool has_text(const json_t *value, const char *key, const char *wanted)
-{
-    const char *text = text_of(value, key);
-
-    return text != NULL && strcmp(text, wanted) == 0;
-}
-
-static const json_t *argument_of(const json_t *value, size_t index)
-{
-    return json_array_get(json_object_get(value, "args"), index);
-}
-
 static bool read_number(uint64_t *ret, const json_t *value)
 {
-    const char *text = text_of(value, "int");
-
-    return text != NULL && text_read_decimal(ret, text_view(text), 0);
+    return text_read_decimal(ret, text_view(json_text(value, "int")), 0);
 }
 
 static bool read_bytes(void *ret, size_t len, const json_t *value)
 {
-    const char *text = text_of(value, "bytes");
+    const char *text = json_text(value, "bytes");
 
-    return text != NULL && hex_decode(ret, len, text, strlen(text));
+    return hex_decode(ret, len, text, strlen(text));
 }
 
 /* A record is one Pair of all its fields, nested Pairs, or a sequence. A missing field becomes NULL. */
@@ -58,10 +40,10 @@ static void read_record(const json_t **ret_fields, size_t count, const json_t *v
 /* Until a contract holds a ticket of its own, its storage is whatever its originator chose. False for another shape. */
 static bool read_started(bool *ret, const json_t *option, const char *contract)
 {
-    const json_t *ticketer = argument_of(argument_of(option, 0), 0);
+    const json_t *ticketer = json_argument(json_argument(option, 0), 0);
 
-    *ret = has_text(ticketer, "string", contract);
-    return text_of(ticketer, "string") != NULL || has_text(option, "prim", "None");
+    *ret = json_has_text(ticketer, "string", contract);
+    return json_text(ticketer, "string")[0] != '\0' || json_has_text(option, "prim", "None");
 }
 
 /* ---- requests -------------------------------------------------------------------------------- */
@@ -170,12 +152,12 @@ static enum status take_header(struct l1_reading *reading,
                                const json_t *header,
                                struct error_line *error)
 {
-    const char *timestamp = text_of(header, "timestamp");
+    const char *timestamp = json_text(header, "timestamp");
     char hash[ROLLUP_HASH_BYTES] = "";
     int32_t level;
 
     if (!rollup_read_level(&level, json_object_get(header, "level")) ||
-        !rollup_read_hash(hash, json_object_get(header, "hash")) || timestamp == NULL ||
+        !rollup_read_hash(hash, json_object_get(header, "hash")) ||
         fnmatch("*-*-*T*:*:*Z", timestamp, 0) != 0 ||
         (reading->stage == READING_SEARCH && level != middle_level(reading)))
         return fail(reading, "the header of that block", error);
@@ -206,8 +188,8 @@ static void take_entry(struct election_snapshot *snapshot, const json_t *element
     struct reader reader = reader_make(entry, sizeof entry);
     struct public_key key;
 
-    if (read_bytes(&key, sizeof key, argument_of(element, 0)) &&
-        read_bytes(entry, sizeof entry, argument_of(argument_of(element, 1), 1)))
+    if (read_bytes(&key, sizeof key, json_argument(element, 0)) &&
+        read_bytes(entry, sizeof entry, json_argument(json_argument(element, 1), 1)))
         entry_decode(&snapshot->bids[snapshot->count++].entry, &reader, &key);
 }
 
@@ -221,9 +203,8 @@ static enum status take_entries(struct l1_reading *reading,
     bool is_started;
 
     read_record(fields, FIELDS, storage);
-    const char *bonds = text_of(fields[BONDS], "string");
-    if (bonds == NULL || base58_decode(hash, BASE58_CONTRACT, bonds) != OK ||
-        !json_is_array(fields[ENTRIES]) ||
+    const char *bonds = json_text(fields[BONDS], "string");
+    if (base58_decode(hash, BASE58_CONTRACT, bonds) != OK || !json_is_array(fields[ENTRIES]) ||
         !read_started(&is_started, fields[STARTED], reading->seats) ||
         (is_started && json_array_size(fields[ENTRIES]) > LINE_BIDS_MAX))
         return fail(reading, "the storage of seats.tz", error);
@@ -271,9 +252,9 @@ static enum status take_bond(struct l1_reading *reading,
                                                : &snapshot->bonds[holder - snapshot->count];
 
     read_record(fields, FIELDS, reply->json);
-    if (reply->code == 404 || has_text(fields[FREE_AT], "prim", "Some"))
+    if (reply->code == 404 || json_has_text(fields[FREE_AT], "prim", "Some"))
         *mutez = 0;
-    else if (!has_text(fields[FREE_AT], "prim", "None") || !read_number(mutez, fields[AMOUNT]))
+    else if (!json_has_text(fields[FREE_AT], "prim", "None") || !read_number(mutez, fields[AMOUNT]))
         return fail(reading, "a bond, or 404", error);
     return ask_next_bond(reading);
 }
