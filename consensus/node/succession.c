@@ -239,6 +239,11 @@ static void look_ahead(struct node *node)
         evtimer_add(node->runtime.succession, &(struct timeval){.tv_usec = SCOUT_US_EAGER});
 }
 
+static bool has_fetched(const void *transfer, struct range range)
+{
+    return transfer_has_all(transfer, range);
+}
+
 static void on_succession(evutil_socket_t fd, short what, void *context)
 {
     struct node *node = context;
@@ -251,7 +256,7 @@ static void on_succession(evutil_socket_t fd, short what, void *context)
     enum status status = take_handovers(node, &error);
     if (status == OK) history_post_tip(&node->history);
     if (status == OK)
-        status = migrator_turn(node->history.migrator, node->history.transfer, &error);
+        status = migrator_turn(node->history.migrator, has_fetched, node->history.transfer, &error);
     if (status == OK) status = begin_epochs(node, &error);
     if (status == OK)
         status = carry_save(&node->epochs, node->runtime.options.data_directory, &error);

@@ -47,7 +47,8 @@ static void on_link(struct epoch *epoch, authority_t peer, enum mesh_link link, 
     struct core_event event = {.kind = up ? CORE_EVENT_PEER_UP : CORE_EVENT_PEER_DOWN,
                                .peer = peer};
     if (up && link == MESH_CONTROL) rules_tell(epoch, peer);
-    if (up) migrator_link_up(node->history.migrator, node->history.transfer, epoch, peer, link);
+    if (up && migrator_link_up(node->history.migrator, epoch, peer, link))
+        transfer_retry(node->history.transfer);
     if (link != MESH_CONTROL) return;
     if (up) motions_tell(node->motions, epoch, peer);
     epoch_feed(epoch, &event);

@@ -1,4 +1,4 @@
-#include "consensus/node/preblocks/migrator.h"
+#include "consensus/node/compat/migrator.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
@@ -7,7 +7,6 @@
 #include "common/log.h"
 #include "consensus/compat/migration/migration.h"
 #include "consensus/history/history.h"
-#include "consensus/node/preblocks/transfer.h"
 
 /* Of a link's budget: for a message that is examined. An honest member sends three on a link. */
 #define MESSAGE_US 100000u
@@ -84,19 +83,18 @@ static void send_own(const struct migrator *migrator,
     free(writer.data);
 }
 
-void migrator_link_up(struct migrator *migrator,
-                      struct transfer *transfer,
+bool migrator_link_up(struct migrator *migrator,
                       const struct epoch *epoch,
                       authority_t peer,
                       enum mesh_link link)
 {
-    if (epoch->begin != NULL) return;
+    if (epoch->begin != NULL) return false;
     if (link == MESH_CONTROL && has_votes(migrator))
         send_own(migrator, epoch, peer, WIRE_END_VOTES);
-    if (!migrator_is_waiting(migrator)) return;
+    if (!migrator_is_waiting(migrator)) return false;
     if (link == MESH_CONTROL) send_own(migrator, epoch, peer, WIRE_END_REPORT);
-    transfer_retry(transfer);
     runtime_wake(migrator->runtime);
+    return true;
 }
 
 static void save_and_restart(struct migrator *migrator)
@@ -280,7 +278,8 @@ static void remind(struct migrator *migrator, bool is_fetched)
 }
 
 enum status migrator_turn(struct migrator *migrator,
-                          const struct transfer *transfer,
+                          bool (*has_fetched)(const void *context, struct range range),
+                          const void *context,
                           struct error_line *error)
 {
     const struct migration *migration = &migrator->migration;
@@ -296,9 +295,9 @@ enum status migrator_turn(struct migrator *migrator,
 
         if (end != NULL) set_target(migrator, end);
     }
-    const bool is_fetched = migrator->has_target &&
-                            transfer_has_all(transfer, (struct range){migration->own.last.index + 1,
-                                                                      migrator->target.index + 1});
+    const bool is_fetched =
+        migrator->has_target && has_fetched(context, (struct range){migration->own.last.index + 1,
+                                                                    migrator->target.index + 1});
     const enum status status =
         is_fetched && !has_votes(migrator) ? vote(migrator, epoch, error) : OK;
     if (status != OK) return status;

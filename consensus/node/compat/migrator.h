@@ -1,11 +1,10 @@
 /* Connects consensus/compat/migration to the first epoch's mesh. While it waits, that epoch's core gets no event. */
-#ifndef CONSENSUS_NODE_PREBLOCKS_MIGRATOR_H
-#define CONSENSUS_NODE_PREBLOCKS_MIGRATOR_H
+#ifndef CONSENSUS_NODE_COMPAT_MIGRATOR_H
+#define CONSENSUS_NODE_COMPAT_MIGRATOR_H
 
 #include "consensus/node/epochs/list.h"
 
 struct migrator;
-struct transfer;
 
 /* Before the stores are opened; may change options.mode. Close the result even after an error. */
 enum status migrator_open(struct migrator **ret_migrator,
@@ -32,9 +31,8 @@ uint64_t migrator_target(const struct migrator *migrator, const struct digest **
 /* No certificate here covers a later pre-block. */
 uint64_t migrator_certified_limit(const struct migrator *migrator);
 
-/* Before anything of the core is sent on that link. */
-void migrator_link_up(struct migrator *migrator,
-                      struct transfer *transfer,
+/* Before anything of the core is sent on that link. True if the node should try its fetch of history again. */
+bool migrator_link_up(struct migrator *migrator,
                       const struct epoch *epoch,
                       authority_t peer,
                       enum mesh_link link);
@@ -48,7 +46,8 @@ bool migrator_take_frame(struct migrator *migrator,
 
 /* With each runtime_wake. An error stops the node. */
 enum status migrator_turn(struct migrator *migrator,
-                          const struct transfer *transfer,
+                          bool (*has_fetched)(const void *context, struct range range),
+                          const void *context,
                           struct error_line *error);
 
 #endif
