@@ -7,7 +7,7 @@
 #include <string.h>
 
 /* "" if it is missing or no string. */
-static inline const char *json_text(const json_t *object, const char *name)
+static inline const char *json_text_of(const json_t *object, const char *name)
 {
     const char *text = json_string_value(json_object_get(object, name));
 

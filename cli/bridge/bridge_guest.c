@@ -68,7 +68,7 @@ static void outbox_ask(struct outbox *outbox, struct session *session, uint32_t 
 static const char *fate_of(const struct outbox *outbox, uint32_t index)
 {
     const json_t *entry = json_array_get(outbox->pending, 0);
-    const char *status = json_text(entry, "status");
+    const char *status = json_text_of(entry, "status");
 
     if (bridge_outbox_place(json_object_get(entry, "messages"), index) < 0)
         return bridge_outbox_place(outbox->valid, index) >= 0 ? "executed"

@@ -62,7 +62,7 @@ static const char *fate_of(const struct message *message, const json_t *pending,
         if (member_number(outbox, "outbox_level") != message->level) continue;
         json_array_foreach(json_object_get(outbox, "messages"), j, waiting)
         {
-            const char *status = json_text(outbox, "status");
+            const char *status = json_text_of(outbox, "status");
 
             if (member_number(waiting, "message_index") != message->index) continue;
             if (strcmp(status, "pending") == 0) return "not cemented yet";

@@ -434,7 +434,7 @@ static void claim_locally(struct session *session,
                                  json_pack("{s:s, s:s*}", "source", owner, "token", token));
 
     /* An older dsn-rollup has only `received`. */
-    if (!amount_parse(&funds.amount, text_view(json_text(answer, "amount"))))
+    if (!amount_parse(&funds.amount, text_view(json_text_of(answer, "amount"))))
         funds.amount = (uint64_t)member_number(answer, "received");
     if (funds.amount > 0) printf("%s claimed\n", funds_text(&funds).text);
     json_decref(answer);

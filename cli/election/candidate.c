@@ -144,7 +144,8 @@ static enum status drop_stale_entry(struct election_session *session)
 {
     for (size_t i = 0; json_array_size(session->entries) == LINE_BIDS_MAX && i < LINE_BIDS_MAX;
          i++) {
-        const char *hex = json_text(json_argument(json_array_get(session->entries, i), 0), "bytes");
+        const char *hex =
+            json_text_of(json_argument(json_array_get(session->entries, i), 0), "bytes");
         struct public_key key;
         struct bond bond;
 

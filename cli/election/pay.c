@@ -132,9 +132,9 @@ static enum status send_due(const json_t *journal,
 
     json_array_foreach(json_object_get(journal, "transfers"), i, transfer)
     {
-        const char *owner = json_text(transfer, "owner"), *tez = json_text(transfer, "tez");
+        const char *owner = json_text_of(transfer, "owner"), *tez = json_text_of(transfer, "tez");
 
-        if (sends && strcmp(json_text(transfer, "state"), "due") == 0) {
+        if (sends && strcmp(json_text_of(transfer, "state"), "due") == 0) {
             if (record(journal, transfer, "unknown", flags->journal_file, error) != OK)
                 return ERR_IO;
             sends = octez_client_run(NULL,
@@ -144,8 +144,8 @@ static enum status send_due(const json_t *journal,
             if (sends && record(journal, transfer, "paid", flags->journal_file, error) != OK)
                 return ERR_IO;
         }
-        printf("%s: %s tez to %s\n", json_text(transfer, "state"), tez, owner);
-        are_paid = are_paid && strcmp(json_text(transfer, "state"), "paid") == 0;
+        printf("%s: %s tez to %s\n", json_text_of(transfer, "state"), tez, owner);
+        are_paid = are_paid && strcmp(json_text_of(transfer, "state"), "paid") == 0;
     }
     if (are_paid || flags->dry_run) return OK;
     return error_line_set(error, ERR_IO,

@@ -87,7 +87,7 @@ enum status election_read_contracts(struct election_session *session, struct err
     enum status status = check_code(node.octez_client, session->contract, CONTRACT_SEATS, error);
     if (status != OK) return status;
     json_t *storage = l1_node_get(&node, "head/context/contracts/%s/storage", session->contract);
-    const char *bonds = json_text(json_argument(storage, 0), "string");
+    const char *bonds = json_text_of(json_argument(storage, 0), "string");
     session->entries = json_incref(json_argument(storage, 1));
     status = bonds[0] != '\0' ? election_read_bonds(session, bonds, error)
                               : cannot_read(session->contract, error);

@@ -35,7 +35,7 @@ static const json_t *item_of(const json_t *object, const char *name, size_t inde
 
 static struct tez tez_in(const json_t *object, const char *name)
 {
-    return tez_of(strtoull(json_text(object, name), NULL, 10));
+    return tez_of(strtoull(json_text_of(object, name), NULL, 10));
 }
 
 static json_t *lines_of(const json_t *answer)
@@ -43,10 +43,10 @@ static json_t *lines_of(const json_t *answer)
     json_t *lines = json_object();
     const json_t *item;
 
-    if (json_text(answer, "price_mutez")[0] == '\0') return lines;
+    if (json_text_of(answer, "price_mutez")[0] == '\0') return lines;
     add_line(lines, RANK_PRICE, "price of a seat: %s tez", tez_in(answer, "price_mutez").text);
     for (size_t i = 0; i < TERMS_SEATS_MAX && (item = item_of(answer, "members", i)) != NULL; i++) {
-        const char *name = json_text(item, "name");
+        const char *name = json_text_of(item, "name");
         const struct tez tez = tez_in(item, "mutez");
 
         add_line(lines, RANK_SEAT + i, "member %s: %s tez%s", name, tez.text,
@@ -55,15 +55,15 @@ static json_t *lines_of(const json_t *answer)
     }
     for (size_t i = 0; i < LINE_BIDS_MAX && (item = item_of(answer, "candidates", i)) != NULL;
          i++) {
-        const char *name = json_text(item, "name");
+        const char *name = json_text_of(item, "name");
 
         add_line(lines, RANK_CANDIDATE + i, "candidate %s: %s tez, at %s", name,
-                 tez_in(item, "mutez").text, json_text(item, "address"));
+                 tez_in(item, "mutez").text, json_text_of(item, "address"));
         if (!says(item, "answers"))
             add_line(lines, RANK_CANDIDATE + i, "candidate %s: has not answered", name);
     }
     item = item_of(answer, "steps", 0);
-    const char *leaver = json_text(item, "leaver"), *newcomer = json_text(item, "newcomer");
+    const char *leaver = json_text_of(item, "leaver"), *newcomer = json_text_of(item, "newcomer");
     if (item != NULL)
         add_line(lines, RANK_STEP, "next step: %s leaves, %s joins",
                  leaver[0] != '\0' ? leaver : "nobody", newcomer[0] != '\0' ? newcomer : "nobody");
@@ -122,7 +122,7 @@ static json_t *ask_member(const struct committee_file *file, authority_t member)
         json_decref(answer);
         return NULL;
     }
-    const char *problem = json_text(answer, "problem");
+    const char *problem = json_text_of(answer, "problem");
     if (says(answer, "paused")) printf("%s: paused\n", name);
     if (problem[0] == '\0') return answer;
     printf("%s: says: ", name);

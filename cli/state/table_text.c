@@ -57,7 +57,7 @@ static json_t *declaration_of(const json_t *fields)
     json_array_foreach(fields, i, field)
     {
         json_t *longer = json_sprintf("%s%s%s: %s", json_string_value(text), i > 0 ? ", " : "",
-                                      json_text(field, "name"), json_text(field, "type"));
+                                      json_text_of(field, "name"), json_text_of(field, "type"));
 
         CHECK(longer != NULL);
         json_decref(text);
@@ -82,7 +82,7 @@ void table_text_print_list(const json_t *tables)
 
     json_array_foreach(tables, i, table)
     {
-        json_array_append_new(lines, json_pack("[s, o, o, o]", json_text(table, "name"),
+        json_array_append_new(lines, json_pack("[s, o, o, o]", json_text_of(table, "name"),
                                                cell_of(json_object_get(table, "rows"), ""),
                                                declaration_of(json_object_get(table, "key")),
                                                declaration_of(json_object_get(table, "value"))));
@@ -99,11 +99,11 @@ static json_t *line_of(const json_t *table, const json_t *row)
     for (size_t part = 0; part < sizeof parts / sizeof parts[0]; part++) {
         json_array_foreach(json_object_get(table, parts[part]), i, field)
         {
-            const char *name = json_text(field, "name");
+            const char *name = json_text_of(field, "name");
             json_t *value = json_object_get(json_object_get(row, parts[part]), name);
 
             json_array_append_new(line, row == NULL ? json_string(name)
-                                                    : cell_of(value, json_text(field, "type")));
+                                                    : cell_of(value, json_text_of(field, "type")));
         }
     }
     return line;

@@ -13,12 +13,12 @@
 
 static bool read_number(uint64_t *ret, const json_t *value)
 {
-    return text_read_decimal(ret, text_view(json_text(value, "int")), 0);
+    return text_read_decimal(ret, text_view(json_text_of(value, "int")), 0);
 }
 
 static bool read_bytes(void *ret, size_t len, const json_t *value)
 {
-    const char *text = json_text(value, "bytes");
+    const char *text = json_text_of(value, "bytes");
 
     return hex_decode(ret, len, text, strlen(text));
 }
@@ -43,7 +43,7 @@ static bool read_started(bool *ret, const json_t *option, const char *contract)
     const json_t *ticketer = json_argument(json_argument(option, 0), 0);
 
     *ret = json_has_text(ticketer, "string", contract);
-    return json_text(ticketer, "string")[0] != '\0' || json_has_text(option, "prim", "None");
+    return json_text_of(ticketer, "string")[0] != '\0' || json_has_text(option, "prim", "None");
 }
 
 /* ---- requests -------------------------------------------------------------------------------- */
@@ -152,7 +152,7 @@ static enum status take_header(struct l1_reading *reading,
                                const json_t *header,
                                struct error_line *error)
 {
-    const char *timestamp = json_text(header, "timestamp");
+    const char *timestamp = json_text_of(header, "timestamp");
     char hash[ROLLUP_HASH_BYTES] = "";
     int32_t level;
 
@@ -203,7 +203,7 @@ static enum status take_entries(struct l1_reading *reading,
     bool is_started;
 
     read_record(fields, FIELDS, storage);
-    const char *bonds = json_text(fields[BONDS], "string");
+    const char *bonds = json_text_of(fields[BONDS], "string");
     if (base58_decode(hash, BASE58_CONTRACT, bonds) != OK || !json_is_array(fields[ENTRIES]) ||
         !read_started(&is_started, fields[STARTED], reading->seats) ||
         (is_started && json_array_size(fields[ENTRIES]) > LINE_BIDS_MAX))
