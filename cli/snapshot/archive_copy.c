@@ -109,7 +109,12 @@ enum archive_copied archive_copy(struct archive *archive,
         (void)error_line_set(error, ERR_CONFIG, "%s", refusal);
     }
     if (copy.result == ARCHIVE_COPY_PARTIAL) follow(&copy, archive_last(archive), timeout_us);
-    if (copy.oldest > 0 && archive_last(archive) == 0) follow(&copy, copy.oldest - 1, timeout_us);
+    /* A member's oldest pre-blocks may lack a certificate. It then names a later one. */
+    for (uint64_t tries = 0, tried = 0;
+         tries < 2 && copy.oldest > tried && archive_last(archive) == 0; tries++) {
+        tried = copy.oldest;
+        follow(&copy, tried - 1, timeout_us);
+    }
     members_close(copy.members);
     return copy.result;
 }

@@ -224,6 +224,30 @@ static struct range drop_forked_run(struct catalog *catalog,
     return range;
 }
 
+/* The store's certified pre-blocks may still be true, so they stay. */
+static void drop_forked_end(struct catalog *catalog,
+                            const struct run *run,
+                            struct chain_ranges *ret_lost)
+{
+    const uint64_t below = run->range.begin - 1;
+    struct closed_store *store = catalog->stores;
+    struct error_line unused;
+
+    while (store != NULL &&
+           !range_has(closed_store_uncertified(store, tagged_namespace(below)), below))
+        store = store->next;
+    if (store == NULL || use_store(catalog, store, &unused) != OK ||
+        !closed_store_contradicts(store, below, &run->previous))
+        return;
+    log_error(
+        "history: %s: pre-block %s is not on the certified chain; only certified ones are served",
+        store->directory, index_text(below).text);
+    for (namespace_t ns = 0; ns < NAMESPACES_MAX; ns++)
+        ret_lost->of[ns] = (struct range){store->ranges.of[ns].end, store->ranges.of[ns].end};
+    store->ends_certified = true;
+    closed_store_save_range(store);
+}
+
 enum status catalog_drop_fork(struct catalog *catalog,
                               const struct run *run,
                               struct chain_ranges *ret_lost,
@@ -235,6 +259,7 @@ enum status catalog_drop_fork(struct catalog *catalog,
     struct closed_store **link = &catalog->stores, *store;
 
     ret_lost->of[ns] = copied;
+    if (range_size(copied) == 0) drop_forked_end(catalog, run, ret_lost);
     while ((store = *link) != NULL && !closed_store_has(store, below))
         link = &store->next;
     if (store == NULL || use_store(catalog, store, error) != OK ||
@@ -288,14 +313,24 @@ static uint64_t retained_bytes(const struct catalog *catalog,
 }
 
 /* A fetch goes backward, so it replaces the first of them last. */
-static bool retains_uncertified(const struct catalog *catalog,
-                                const struct closed_store *store,
-                                namespace_t ns)
+static bool retains_uncertified(const struct catalog *catalog, const struct closed_store *store)
 {
-    const struct range range = closed_store_uncertified(store, ns);
-    const uint64_t first = u64_max(range.begin, catalog->pruned.of[ns]);
+    for (namespace_t ns = 0; ns < NAMESPACES_MAX; ns++) {
+        const struct range range = closed_store_uncertified(store, ns);
+        const uint64_t first = u64_max(range.begin, catalog->pruned.of[ns]);
 
-    return first < range.end && range_size(catalog_run_of(catalog, first)) == 0;
+        if (first < range.end && range_size(catalog_run_of(catalog, first)) == 0) return true;
+    }
+    return false;
+}
+
+/* Of a store whose certified pre-blocks are all pruned or in run files. */
+static void trim_store(struct catalog *catalog, struct closed_store *store)
+{
+    for (namespace_t ns = 0; ns < NAMESPACES_MAX; ns++)
+        if (range_size(store->ranges.of[ns]) > 0)
+            prune_store(catalog, store, store->ranges.of[ns].end);
+    store->is_trimmed = true;
 }
 
 /* A store without any pre-block stays until the node prunes. */
@@ -304,8 +339,7 @@ static bool is_needed(const struct catalog *catalog, const struct closed_store *
     bool is_spent = false;
 
     for (namespace_t ns = 0; ns < NAMESPACES_MAX; ns++) {
-        if (range_size(retained(catalog, store, ns)) > 0 || retains_uncertified(catalog, store, ns))
-            return true;
+        if (range_size(retained(catalog, store, ns)) > 0) return true;
         is_spent |=
             tagged_number(catalog->pruned.of[ns]) > 1 || range_size(store->ranges.of[ns]) > 0;
     }
@@ -343,7 +377,9 @@ void catalog_turn(struct catalog *catalog, const struct chain_marks *marks)
             drop_runs(catalog, find_run(catalog, marks->of[ns]),
                       (struct range){tagged(ns, 0), marks->of[ns]}, run_file_remove);
     for (struct closed_store **link = &catalog->stores, *store; (store = *link) != NULL;) {
-        if (!is_needed(catalog, store)) {
+        const bool is_spent = !is_needed(catalog, store);
+
+        if (is_spent && !retains_uncertified(catalog, store)) {
             *link = store->next;
             closed_store_remove(store);
             log_info("retention: the store of epoch %" PRIu64 " is deleted",
@@ -357,6 +393,7 @@ void catalog_turn(struct catalog *catalog, const struct chain_marks *marks)
             if (u64_min(marks->of[ns], range.end) > u64_max(range.begin, before.of[ns]))
                 prune_store(catalog, store, marks->of[ns]);
         }
+        if (is_spent && !store->is_trimmed) trim_store(catalog, store);
         if (store->storage != NULL) closed_store_measure(store);
         if (++store->idle_turns > CATALOG_IDLE_TURNS) closed_store_close(store);
         link = &store->next;

@@ -95,6 +95,7 @@ bool closed_store_load_range(struct closed_store *store)
         file.len == encode_range(expected, store) && memcmp(file.text, expected, file.len) == 0;
     text_file_free(&file);
     if (!is_intact) store->ranges = (struct chain_ranges){0};
+    store->ends_certified = is_intact;
     return is_intact;
 }
 

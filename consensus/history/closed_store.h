@@ -23,6 +23,8 @@ struct closed_store {
     uint64_t chain_bytes[NAMESPACES_MAX]; /* of its log, for these ranges */
     uint64_t meta_bytes;                  /* allocated on disk */
     uint64_t log_bytes;
+    bool ends_certified;     /* by meta/RANGE, or because the rest is false */
+    bool is_trimmed;         /* it is pruned up to its uncertified pre-blocks */
     struct storage *storage; /* NULL: not open */
     struct storage_client *client;
     uint64_t used; /* the catalog's count of uses at the last one of this store */
@@ -52,7 +54,7 @@ static inline struct range closed_store_uncertified(const struct closed_store *s
                                                     namespace_t ns)
 {
     const struct range range = store->ranges.of[ns];
-    const uint64_t newest = store->newest.of[ns];
+    const uint64_t newest = store->ends_certified ? 0 : store->newest.of[ns];
 
     return (struct range){u64_max(range.begin, range.end), newest > 0 ? newest + 1 : 0};
 }

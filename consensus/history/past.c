@@ -262,7 +262,7 @@ static void forget_below(struct past_view *view, const struct chain_marks *marks
     }
 }
 
-/* A store that is set aside takes the pre-blocks after its range with it. */
+/* The uncertified pre-blocks after a lost range are lost too, even if that range is empty. */
 static void forget_uncertified_after(struct ranges *uncertified, struct range lost)
 {
     ranges_remove(uncertified, (struct range){lost.end, ranges_skip(uncertified, lost.end)});

@@ -271,13 +271,13 @@ static void a_closed_store_does_not_claim_its_holes(void **state)
     assert_int_not_equal(stat(path_of("meta/RANGE"), &(struct stat){0}), 0);
 }
 
-static void uncertified_preblocks_keep_a_store_until_they_are_fetched(void **state)
+/* Pre-block 2 has no certificate. */
+static struct closed_store *add_store_of_unfinished_epoch(void)
 {
     struct closed_store *store = add_store();
     struct store_batch *batch = store_batch_new();
     const struct preblock certified = epoch_preblock(1), uncertified = epoch_preblock(2);
 
-    (void)state;
     put_record(batch, &uncertified);
     put_record(batch, &certified);
     assert_int_equal(closed_store_open(store, &error), OK);
@@ -285,6 +285,31 @@ static void uncertified_preblocks_keep_a_store_until_they_are_fetched(void **sta
     store_batch_free(batch);
     closed_store_close(store);
     assert_int_equal(closed_store_open(store, &error), OK);
+    return store;
+}
+
+static void a_false_uncertified_end_is_dropped_alone(void **state)
+{
+    static struct run run = {.range = {3, 4}};
+    struct closed_store *store = add_store_of_unfinished_epoch();
+    struct chain_ranges lost = {0};
+
+    (void)state;
+    run.previous = epoch_preblock(3).previous;
+    assert_int_equal(catalog_drop_fork(catalog, &run, &lost, &error), OK);
+    assert_true(range_has(closed_store_uncertified(store, 0), 2));
+    run.previous.bytes[0] ^= 1;
+    assert_int_equal(catalog_drop_fork(catalog, &run, &lost, &error), OK);
+    assert_true(lost.of[0].begin == 2 && lost.of[0].end == 2);
+    assert_int_equal(range_size(closed_store_uncertified(store, 0)), 0);
+    assert_true(closed_store_load_range(store) && closed_store_has(store, 1));
+}
+
+static void uncertified_preblocks_keep_a_store_until_they_are_fetched(void **state)
+{
+    struct closed_store *store = add_store_of_unfinished_epoch();
+
+    (void)state;
     assert_false(closed_store_has(store, 2));
     assert_true(range_has(closed_store_uncertified(store, 0), 2));
     assert_false(reads(2, true));
@@ -369,6 +394,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(a_closed_store_does_not_claim_its_holes, set_up, tear_down),
         cmocka_unit_test_setup_teardown(uncertified_preblocks_keep_a_store_until_they_are_fetched,
                                         set_up, tear_down),
+        cmocka_unit_test_setup_teardown(a_false_uncertified_end_is_dropped_alone, set_up,
+                                        tear_down),
         cmocka_unit_test_setup_teardown(an_interrupted_removal_is_finished, set_up, tear_down),
         cmocka_unit_test_setup_teardown(another_network_refuses_the_runs, set_up, tear_down),
         cmocka_unit_test_setup_teardown(a_cached_range_is_used_only_when_intact, set_up, tear_down),
