@@ -121,7 +121,8 @@ void election_settle(void)
     if (election.terms.seats == 0) return;
     while (world.background_steps > 0 || is_step_owed() ||
            sim_now() < u64_max(election.changed, world.faults_end) + 2 * election_period())
-        world_keep_waiting(election.changed + election_period(), "a step of the election is owed");
+        world_keep_waiting(is_step_owed() ? election.changed + election_period() : sim_now(),
+                           "a step of the election is owed");
 }
 
 static void on_log(const struct machine *machine, const char *line)

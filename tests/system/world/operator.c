@@ -146,9 +146,10 @@ static void change_own_entry(struct machine *machine, const char *words)
 void operator_hand_over(const struct step *step)
 {
     const uint64_t rule = step_value(step, "commit_rule"), mib = step_value(step, "header_mib");
-    /* The DAG must keep two rounds of each lane. */
-    const uint64_t lanes =
-        u64_min(u64_min(step_value(step, "lanes"), LANES_MAX), limits_gc_depth / 2);
+    /* The DAG must keep two rounds of each lane. Members also repeat a report without a quorum after twice the GC depth,
+     * which takes two rounds of each lane, and must leave eight idle rounds. */
+    const uint64_t lanes = u64_min(u64_min(step_value(step, "lanes"), LANES_MAX),
+                                   u64_min(limits_gc_depth / 2, limits_gc_depth - 4));
     const char *flags = text(" --lanes %" PRIu64, lanes);
 
     if (lanes > 1)
