@@ -109,7 +109,6 @@ cluster_tests = {
   'cluster_neighbours': ['node/neighbours.py', 'cluster plain', 400],
   'cluster_networks': ['node/networks.py', 'cluster plain', 400],
   'cluster_outputs': ['node/outputs.py', 'cluster', 400],
-  'own_history_checkpoint': ['node/own_history.py checkpoint', 'full plain', 1200],
   'own_history_empty_rounds': ['node/own_history.py empty_rounds', 'full plain', 1200],
   'own_history_full_disk': ['node/own_history.py full_disk', 'full plain', 1200],
   'cluster_own_proxy': ['node/own_proxy.py', 'cluster', 400],

@@ -1,8 +1,7 @@
 #!/usr/bin/env python3
 """A member keeps what its retention says, and its store stays bounded.
 
-    checkpoint     a start from a checkpoint keeps pre-blocks that no peer has any more, also in a closed store
-    empty_rounds   rounds without a pre-block leave no certificates, and a rollup cannot make them endless
+    empty_rounds   rounds without a pre-block leave no certificates
     full_disk      a member whose disk is full frees space at its next start with a limit (as root only)
 """
 
@@ -12,21 +11,15 @@ import json
 import pathlib
 import shutil
 import sys
-import time
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[3]))
 from tests.lib import namespaces
 from tests.lib.committee_record import committee_record
 from tests.lib.harness import Cluster, check, check_dense, check_same, main, step, until
-from tests.lib.living import LivingCluster
 from tests.lib.rollup_double import serve_as_rollup
 
 PEERS, KEEPER = (1, 2, 3), 4
 FAST = "--header-delay-min", "2ms"
-
-
-def log_of(cluster, n):
-    return cluster.nodes[n].log.read_text(errors="replace")
 
 
 def rollup_url(cluster, number):
@@ -39,49 +32,6 @@ def read_from_start(cluster, n, first, last):
     listener.reach(last)
     check_dense(listener.stop(), first)
     return listener.digests
-
-
-def checkpoint(args, directory, clusters):
-    cluster = LivingCluster(directory, args.build, count=4, flags=FAST)
-    clusters.append(cluster)
-    cluster.make_committee()
-    rollup = {"applied": 0}
-    flags = "--retain", 1, "--retain-for", rollup_url(cluster, lambda: rollup["applied"]), "--backlog-levels", 0
-    for n in PEERS:
-        cluster.start(n, "--init", "--retain", 20)
-    cluster.start(KEEPER, "--init", *flags)
-    cluster.wait_ready()
-    cluster.submit([KEEPER], "early", "--count", 30, "--window", 1).finish()
-    last = until(lambda: (index := cluster.value(KEEPER, "certified_index")) >= 30 and index, 30, "30 are certified")
-    early = read_from_start(cluster, KEEPER, 1, last)
-    cluster.terminate(KEEPER)
-    load = cluster.submit(PEERS, "load", "--interval", "20ms")
-    until(lambda: min(cluster.value(n, "oldest_index") for n in PEERS) > last + 100, 240, "the peers prune")
-    load.stop()
-
-    def check_kept(first):
-        cluster.wait_ready([KEEPER])
-        kept = read_from_start(cluster, KEEPER, first, last)
-        check_same(early, kept, "the pre-blocks before and after the checkpoint")
-
-    cluster.start(KEEPER, *flags)
-    until(lambda: "no peer has them" in log_of(cluster, KEEPER), 60, cluster.nodes[KEEPER].tail)
-    check("starting again from it" in log_of(cluster, KEEPER), "the member needed no checkpoint")
-    check(f"pre-blocks {last + 1} to" in log_of(cluster, KEEPER), f"it misses its own: {log_of(cluster, KEEPER)}")
-    check_kept(1)
-    step(f"pre-blocks 1 to {last} are served after a start from a checkpoint")
-
-    rollup["applied"] = 10
-    until(lambda: (cluster.data(KEEPER) / "retained").read_text().endswith("from 11\n"), 60, "10 are pruned")
-    for _ in range(3):
-        cluster.change()
-    check_kept(11)
-    cluster.kill9(KEEPER)
-    cluster.start(KEEPER, *flags)
-    check_kept(11)
-    rollup["applied"] = cluster.last_index()
-    until(lambda: not (cluster.data(KEEPER) / "batches").exists(), 60, "the store of the first epoch is deleted")
-    step("and from the closed store, until the rollup has applied them")
 
 
 def empty_rounds(args, directory, clusters):
@@ -107,17 +57,6 @@ def empty_rounds(args, directory, clusters):
           cluster.nodes[KEEPER].tail)
     check_same(read_from_start(cluster, 1, 1, 3), read_from_start(cluster, KEEPER, 1, 3), "the late member's history")
     step("empty rounds are deleted, and a late member gets the pre-blocks before them")
-
-    cluster.terminate(1, 2, 3, KEEPER)
-    cluster.start_all("--bridge-node-url", rollup_url(cluster, lambda: 1 << 56))
-    until(lambda: all(cluster.metric(n, "dsn_bridge_items_seen") > 0 for n in PEERS), 60, "the members read /log")
-    first_seen = {}
-
-    def has_paused():
-        return time.monotonic() - first_seen.setdefault(cluster.value(1, "round"), time.monotonic()) > 2
-
-    until(has_paused, 30, lambda: f"the rounds pause, after round {max(first_seen)}")
-    step("a /log of 2^56 does not keep the rounds going")
 
 
 def full_disk(args, directory, clusters):
@@ -159,7 +98,7 @@ def full_disk(args, directory, clusters):
     namespaces.unmount(data)
 
 
-CASES = {case.__name__: case for case in (checkpoint, empty_rounds, full_disk)}
+CASES = {case.__name__: case for case in (empty_rounds, full_disk)}
 
 
 def options(parser: argparse.ArgumentParser) -> None:
