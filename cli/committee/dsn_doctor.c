@@ -192,8 +192,10 @@ static bool check_key(struct doctor *doctor,
 
     if (key_file_read(seed, key_file_or_heir(found, sizeof found, path), &error) != OK) {
         wrong(doctor, what,
-              "chmod 600, and chown to the node's user; doctor has to run as that one", "%s",
-              error.text);
+              access(path, F_OK) != 0 && errno == ENOENT
+                  ? "check the path; a relative one starts at the working directory"
+                  : "chmod 600, and chown to the node's user; doctor has to run as that one",
+              "%s", error.text);
         return false;
     }
     crypto_key_pair(ret, &secret, seed);

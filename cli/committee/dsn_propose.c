@@ -22,6 +22,16 @@ static void print_shared_host(const struct committee_file *file, uint32_t first)
         if (strcmp(file->entries[i].primary.host, host) != 0) continue;
         if (i < first) return;
         count++;
+        for (uint32_t k = first; k < i; k++) {
+            const struct address *other = &file->entries[k].primary;
+
+            if (other->port != file->entries[i].primary.port || strcmp(other->host, host) != 0)
+                continue;
+            printf(
+                "warning: %s and %s cannot both listen at %s:%u; give join another --port-base\n",
+                file->entries[k].name, file->entries[i].name, host, other->port);
+            break;
+        }
     }
     if (count > 1) printf("note: %u members share the host %s and fail together\n", count, host);
 }

@@ -41,6 +41,7 @@ void next_steps_log(const struct plan *plan,
 {
     char node[ADDRESS_TEXT_BYTES_MAX], sequencer[ADDRESS_TEXT_BYTES_MAX];
     char node_flag[FLAG_BYTES_MAX], sequencer_flag[FLAG_BYTES_MAX];
+    const json_t *bridge = json_object_get(rollup, "bridge");
     const bool has_guest = plan_has_guest(plan);
 
     plan_urls(node, sequencer, plan);
@@ -52,9 +53,11 @@ void next_steps_log(const struct plan *plan,
     if (takes_tz1_calls(rollup)) {
         log_info("dev: to sign:     dsn keygen -o alice.key; "
                  "ALICE=$(dsn account --sign-key alice.key)");
-        if (json_is_object(json_object_get(rollup, "bridge")))
-            log_info("dev: to fund:     dsn bridge deposit 100 $ALICE --source $ALICE%s",
-                     node_flag);
+        if (json_is_object(bridge))
+            log_info("dev: to fund:     dsn bridge deposit 100 $ALICE --source $ALICE%s; "
+                     "dsn outcome item-%lld%s",
+                     node_flag, json_integer_value(json_object_get(bridge, "items")) + 1,
+                     sequencer_flag);
         log_info("dev: to call:     dsn call --sign-key alice.key --action 'WORDS'%s",
                  sequencer_flag);
     } else {

@@ -7,6 +7,7 @@
 #include "cli/call/outcome_text.h"
 #include "cli/fail.h"
 #include "common/clock.h"
+#include "common/json_fields.h"
 
 /* A server waits up to 10 s for --after, and a final read then asks the rollup node. */
 #define ATTEMPT_US 30000000u
@@ -62,13 +63,6 @@ void reading_add(struct reading *reading, const char *name, const char *value)
     append_escaped(reading, value);
 }
 
-static bool has_code(const struct answer *answer, const char *code)
-{
-    const char *found = json_string_value(json_object_get(answer->json, "code"));
-
-    return found != NULL && strcmp(found, code) == 0;
-}
-
 enum status reading_ask(json_t **ret_answer, struct reading *reading)
 {
     const struct reading_flags *flags = reading->flags;
@@ -92,7 +86,12 @@ enum status reading_ask(json_t **ret_answer, struct reading *reading)
             *ret_answer = answer.json;
             return OK;
         }
-        const bool is_wrong = status != OK || answer.code == 400 || has_code(&answer, "no_table");
+        const bool is_wrong =
+            status != OK || answer.code == 400 || json_has_text(answer.json, "code", "no_table");
+        /* The message names the wrong argument, which is not the URL. */
+        if (is_wrong && status == OK && json_text_of(answer.json, "message")[0] != '\0')
+            (void)error_line_set(&reading->error, ERR_CONFIG, "%s",
+                                 json_text_of(answer.json, "message"));
         json_decref(answer.json);
         if (is_wrong) return ERR_CONFIG;
         if (answer.code != 503 && answer.code != 429) return ERR_IO;

@@ -91,7 +91,7 @@ def follow_next_steps(dev, build, directory):
     """Pastes the printed commands into a shell."""
     steps = dict(re.findall(r"dev: to (\w+): +(.*)", dev.process.log.read_text()))
     check(list(steps) == ["watch", "sign", "fund", "call", "read"], f"{steps}")
-    script = [steps["sign"], steps["fund"], f"dsn outcome item-1 --sequencer-url {dev.url}",
+    script = [steps["sign"], steps["fund"],
               steps["call"].replace("'WORDS'", '"pay 1.5 tez to tz1KqTpEZ7Yob7QbPE4Hy4Wo8fHG8LhKxZSx"'), steps["read"],
               steps["read"] + " balance"]
     done = subprocess.run(["bash", "-ec", "\n".join(script)], cwd=directory, capture_output=True, text=True,

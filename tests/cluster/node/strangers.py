@@ -36,6 +36,11 @@ def propose(cluster, committee, files):
     for text in ("a quorum is 5", "at most 2", "7 members share the host 127.0.0.1"):
         check(text in made, f"{text} is missing: {made}")
     check("stake" not in made.partition("note:")[2], f"nothing is odd with the stakes: {made}")
+    twin = cluster.directory / "twin"
+    cluster.run(*committee, "join", "--name", "twin", "--host", "127.0.0.1", "--port-base", cluster.port(1, PRIMARY),
+                "--dir", twin)
+    said = cluster.run(*committee, "propose", "--output", twin / "committee.json", *files, twin / "member.json").stdout
+    check("acme and twin cannot both listen" in said and "warning" not in made, said)
     again = cluster.run(*committee, "propose", "--output", cluster.committee, *files, code=2)
     check("exists already" in again.stderr, f"a network is never overwritten: {again.stderr}")
     twice = cluster.run(*committee, "propose", "--output", cluster.directory / "twice.json", files[0], *files, code=2)
