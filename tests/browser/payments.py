@@ -147,9 +147,12 @@ def claim(visit, wallet, balance, rows):
     visit.sees_balance(balance, "#final")
     visit.sees("#activity", rf"(?s)(final.*?){{{rows}}}")
     visit.sees("#activity", "The withdrawal is executable")
+    visit.browser.run("window.claimAgain = document.querySelector('#activity button:not([hidden])').onclick")
     visit.browser.click("#activity button:not([hidden])")
     visit.sees("#message", r"^2 tez paid to tz\w+ on Tezos")
     visit.sees("#activity", "The withdrawal is paid")
+    visit.browser.run("window.claimAgain()")  # as after a reload, when the page has forgotten the claim
+    visit.sees("#message", r"^2 tez paid to tz\w+ on Tezos")
     step(f"{wallet} has its withdrawal on L1")
 
 

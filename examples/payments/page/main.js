@@ -147,8 +147,12 @@ async function submit(verb, amount, token, to) {
 /** @param {{ id: string, amount: string, token: string | null, to: string }} withdrawal */
 async function claim({ id, amount, token, to }) {
   say("Waiting for Tezos to release the withdrawal…");
-  await rollup.executeWithdrawal(id);
-  await rollup.claim(to, token);
+  try {
+    await rollup.executeWithdrawal(id);
+    await rollup.claim(to, token);
+  } catch (error) {
+    if (!String(error).includes("no credit")) throw error; // else an earlier claim has paid this withdrawal
+  }
   claimed.add(id);
   say(`${fundsText({ amount, token })} paid to ${to} on Tezos.`);
 }
