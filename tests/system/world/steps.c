@@ -136,7 +136,7 @@ const struct step_kind storage_step_kinds[] = {
 #define SKEWED AT_LEAST("every_ms", 25, 40), AT_LEAST("bytes", 16, 200), MAYBE("namespace", 1, 4, 0), \
                AT_LEAST("percent", 40, 60), MAYBE("busy_bytes", 50000, 100000, 0)
 
-/* Changes storage_step_kinds. Member 0 alone keeps pre-blocks for a halted rollup, and has outages that are too short
+/* Changes storage_step_kinds. Member 0 alone keeps pre-blocks for a halted rollup, and falls behind too briefly
  * for a checkpoint, so that its peers prune the certificates that it lacks. */
 const struct step_kind holder_step_kinds[] = {
     {"limits", STEP_SETTING, 100, setting_limits, {AT_LEAST("gc_depth", 6, 8), MAYBE("ranges", 4, 4, 10), MAYBE("span", 1, 1, 0)}},
@@ -149,9 +149,11 @@ const struct step_kind holder_step_kinds[] = {
     {"traffic", STEP_OPENING, 100, clients_set_traffic, {SKEWED}},
     {"rest", STEP_CLOSING, 100, world_rest, {{NULL}}},
     {"rollup_halts", STEP_CLOSING, 100, stand_in_halt, {{NULL}}},
-    {"kill", STEP_CLOSING, 100, fault_kill, {AT_LEAST("after_ms", 1000, 2000), AT_LEAST("down_ms", 400, 1000)}},
+    {"slow_links", STEP_CLOSING, 100, fault_slow_links, {AT_LEAST("ms", 200, 400), AT_LEAST("for_ms", 3000, 6000)}},
     {"partition", STEP_CLOSING, 100, fault_partition,
-     {AT_LEAST("after_ms", 4000, 5000), MAYBE("side", 1, 1, 0), AT_LEAST("for_ms", 600, 1500)}},
+     {AT_LEAST("after_ms", 7000, 8000), MAYBE("side", 1, 1, 0), AT_LEAST("for_ms", 500, 900)}},
+    {"change_retention", STEP_BLOCKING, 0, operator_change_retention, {{NULL}}},
+    {"change_retention", STEP_CLOSING, 0, operator_change_retention, {{NULL}}},
     {"absence", STEP_CLOSING, 0, fault_absence, {{NULL}}},
     {"traffic", STEP_CLOSING, 100, clients_set_traffic, {SKEWED}},
     {"wait", STEP_CLOSING, 100, world_wait, {AT_LEAST("ms", 18000, 24000)}},
