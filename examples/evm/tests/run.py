@@ -7,6 +7,7 @@ import shutil
 import subprocess
 import sys
 
+from election import election
 from failures import failures
 from fees import fees
 from history import history
@@ -88,7 +89,7 @@ def guide(world):
 
 
 PARTS = {each.__name__: each for each in (unit, foundry, libraries, hardhat, differential, rpc, wallets, limits, start,
-                                          guide, fees, failures, history, stored, upgraded)}
+                                          guide, fees, failures, history, stored, upgraded, election)}
 
 
 def part(name):
@@ -98,15 +99,15 @@ def part(name):
 
 
 def options(parser):
-    parser.add_argument("parts", nargs="*", type=part, help=f"default: {' '.join(PARTS)}")
-    parser.add_argument("--long", action="store_true", help="adds the slow cases of history and failures")
+    parser.add_argument("parts", nargs="*", type=part, help=f"of {' '.join(PARTS)}; default: all but election")
+    parser.add_argument("--long", action="store_true", help="adds election, and the slow cases of history and failures")
     parser.add_argument("--seeds", nargs="+", type=int, default=[1], help="of the differential test")
     parser.add_argument("--rounds", type=int, default=25, help="of 20 transactions, for each seed; at least 5")
 
 
 def test(args, directory, _):
     evm.build()
-    names, failed = list(dict.fromkeys(args.parts or PARTS)), []
+    names, failed = list(dict.fromkeys(args.parts or [name for name in PARTS if args.long or name != "election"])), []
     with contextlib.closing(World(args, directory)) as world:
         for name in names:
             step(f"{name}: {PARTS[name].__doc__}")
