@@ -45,6 +45,7 @@ def arguments():
     parser.add_argument("--link-delay", type=int, default=0, metavar="MS", help="emulated, one way, between any two nodes")
     parser.add_argument("--receipts", action="store_true",
                         help="with --rate: latency until the node that took a transaction answers that it is committed")
+    parser.add_argument("--election", action="store_true", help="with an open election; not in the build of --against")
     parser.add_argument("--streams", type=int, default=14)
     parser.add_argument("--group", type=int, default=100, help="transactions per message")
     parser.add_argument("--port-base", type=int, default=62000)
@@ -65,9 +66,9 @@ def arguments():
     return args
 
 
-def new_network(args: argparse.Namespace, link_delay: int = 0) -> Network:
+def new_network(args: argparse.Namespace, link_delay: int = 0, more_flags: str = "") -> Network:
     delays = ",".join(f"{n}:{link_delay}" for n in range(1, args.nodes + 1))
-    flags = f"--sync {args.sync} {args.node_args}" + (f" --link-delay {delays}" if link_delay else "")
+    flags = f"--sync {args.sync} {args.node_args} {more_flags}" + (f" --link-delay {delays}" if link_delay else "")
     return Network(dict(os.environ, NODES=args.nodes, LOCAL=ROOT / "build/bench/local", PORT_BASE=args.port_base,
                         BUILD=ROOT / args.build, NODE_ARGS=flags))
 
@@ -167,9 +168,15 @@ def measure(args, cluster):
 
 def run(args):
     """One fresh cluster under load: what came of it, or None when no transaction was heard."""
-    cluster = new_network(args, args.link_delay)
+    l1 = None
+    if args.election:
+        from scripts.bench.election import L1, open_election  # it needs the Python client's packages
+        l1 = L1()
+    cluster = new_network(args, args.link_delay, f"--l1-node-url {l1.url}" if l1 else "")
     cluster.start()
     try:
+        if l1:
+            open_election(cluster, l1)
         heard, sent, receipts, cpu, lost, elapsed, rss = measure(args, cluster)
     finally:
         cluster.processes.stop()
@@ -276,7 +283,7 @@ def compare(args, machine):
     pairs = []
     for number in range(1, args.runs + 1):
         step = 1 if number % 2 else -1
-        pair = [run_with(args, build=build) for build in (args.build, args.against)[::step]][::step]
+        pair = [run_with(args, **side) for side in ({}, {"build": args.against, "election": False})[::step]][::step]
         if None in pair:
             return None
         pairs.append(pair)
