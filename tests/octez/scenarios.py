@@ -7,6 +7,7 @@ from bonds import bonds
 from contracts import contracts
 from deployment import RollupNode
 from examples.evm.tests.octez import evm, evm_transfers
+from explorer import explorer
 from tests.lib.harness import check, step
 from tests.lib.quorum import Quorum
 from inbox_rules import inbox_rules
@@ -332,7 +333,7 @@ def refutation(world):
 SCENARIOS = {each.__name__: each
              for each in (inbox, sustained, reveal, ipfs, dal, bridge, contracts, payments, tokens, transfers, upgrade,
                           bridge_74df9e1, bridge_0c1eeabe, payments_0c1eeabe, namespace, refutation, bonds, planted,
-                          seats, verified, dishonest, failed_migration, l1_faults,
+                          seats, explorer, verified, dishonest, failed_migration, l1_faults,
                           order_book, large_slots, ignored_slots, manual, inbox_rules, wrapped, wrapped_pace,
                           wrapped_hostile, wrapped_key_order, wrapped_refutation,
                           wrapped_life, wrapped_dal, evm, evm_transfers)}
