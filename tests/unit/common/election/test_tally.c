@@ -112,6 +112,19 @@ static void a_step_beyond_the_limits_of_a_committee_is_not_signed(void **state)
     assert_int_equal(advance(ALL, 3, 4), 0);
 }
 
+static void steps_leave_the_last_64_handovers(void **state)
+{
+    struct election_tally *later;
+
+    (void)state;
+    /* The tally counts handovers by epochs, so the test need not sign thousands. */
+    sample_network.first.committee.epoch = sample_network.newest.committee.epoch - 4031;
+    assert_int_equal(tally_open(&later, &sample_network, PERIOD, &snapshot, &error), OK);
+    tally_close(later);
+    sample_network.first.committee.epoch--;
+    assert_int_equal(tally_open(&later, &sample_network, PERIOD, &snapshot, &error), ERR_FULL);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -122,6 +135,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(the_ballots_of_a_quorum_make_the_motion, begin, end),
         cmocka_unit_test_setup_teardown(a_step_beyond_the_limits_of_a_committee_is_not_signed,
                                         begin, end),
+        cmocka_unit_test_setup_teardown(steps_leave_the_last_64_handovers, begin, end),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
