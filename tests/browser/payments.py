@@ -153,6 +153,8 @@ def claim(visit, wallet, balance, rows):
     visit.sees("#activity", "The withdrawal is paid")
     visit.browser.run("window.claimAgain()")  # as after a reload, when the page has forgotten the claim
     visit.sees("#message", r"^2 tez paid to tz\w+ on Tezos")
+    log = visit.browser.log()
+    check(len(log) == 1 and "/l1/claim" in log[0]["message"], f"expected only the refused second claim: {log}")
     step(f"{wallet} has its withdrawal on L1")
 
 
