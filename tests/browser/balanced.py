@@ -5,7 +5,7 @@ import pathlib
 import sys
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2]))
-from tests.browser.webdriver import Browser
+from tests.lib.webdriver import Browser
 from tests.lib.harness import Cluster, check, free_port_base, main, until
 from tests.lib.replica_set import Replica, balance
 

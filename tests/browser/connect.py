@@ -15,7 +15,7 @@ from decimal import Decimal
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2]))
 from tests.browser.payments import OUTSIDER, PHONE, Project, Visit
 from tests.browser.relay import Relay
-from tests.browser.webdriver import Browser, find_programs
+from tests.lib.webdriver import Browser, find_programs
 from tests.lib.dev_network import Dev
 from tests.lib.harness import Cluster, check, main, step, until
 

@@ -15,8 +15,8 @@ import urllib.parse
 from typing import Any
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2]))
-from tests.browser.explorer_visit import PHONE, Visit
-from tests.browser.webdriver import Browser, find_programs
+from tests.lib.explorer_visit import PHONE, Visit
+from tests.lib.webdriver import Browser, find_programs
 from tests.lib.harness import Cluster, check, main, step, until
 from tests.lib.observer import Observer
 from tests.lib.scripted_sequencer import Exchange, ScriptedSequencer

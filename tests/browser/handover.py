@@ -12,7 +12,7 @@ from tests.lib.harness import check, main, until
 from tests.lib.living import LivingCluster
 from tests.lib.observer import Observer
 from tests.lib.pace import SLOWEST_ROUNDS
-from webdriver import Browser, find_programs
+from tests.lib.webdriver import Browser, find_programs
 
 
 def test(args, directory, clusters):

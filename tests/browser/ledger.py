@@ -12,8 +12,8 @@ import sys
 from decimal import Decimal
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2]))
-from tests.browser.explorer_visit import PHONE, Visit
-from tests.browser.webdriver import Browser, find_programs
+from tests.lib.explorer_visit import PHONE, Visit
+from tests.lib.webdriver import Browser, find_programs
 from tests.lib.harness import Cluster, check, free_port_base, main, step, until
 from tests.lib.observer import Observer
 from tests.lib.pace import SLOWEST_ROUNDS

@@ -7,7 +7,7 @@ import sys
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2]))
 from tests.lib.harness import ROOT, Cluster, check, free_port_base, main, step, until
-from webdriver import Browser, find_programs
+from tests.lib.webdriver import Browser, find_programs
 
 # The theme draws each diagram into a closed shadow root, which a test could not read.
 OPEN_SHADOWS = """{

@@ -5,12 +5,12 @@ import pathlib
 import sys
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2]))
-from webdriver import Browser, find_programs
 
 from tests.lib.harness import check, main, until
 from tests.lib.living import LivingCluster
 from tests.lib.observer import Observer
 from tests.lib.pace import SLOWEST_ROUNDS
+from tests.lib.webdriver import Browser, find_programs
 
 
 def test(args, directory, clusters):

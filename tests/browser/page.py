@@ -15,7 +15,7 @@ import sys
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2]))
 from tests.lib.harness import ScriptCluster, check, main, step, until  # pylint: disable=wrong-import-position
 from tests.lib.web import answer_of
-from webdriver import Browser, find_programs  # pylint: disable=wrong-import-position
+from tests.lib.webdriver import Browser, find_programs  # pylint: disable=wrong-import-position
 
 PHONE = {"width": 390, "height": 844, "deviceScaleFactor": 2, "mobile": True}
 

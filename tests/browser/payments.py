@@ -13,7 +13,7 @@ import sys
 from decimal import Decimal
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2]))
-from tests.browser.webdriver import Browser, find_programs
+from tests.lib.webdriver import Browser, find_programs
 from tests.lib.package import javascript
 from tests.lib.dev_network import Dev
 from tests.lib.harness import ROOT, Cluster, check, main, step, until

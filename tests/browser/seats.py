@@ -5,7 +5,7 @@ import pathlib
 import sys
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2]))
-from tests.browser.webdriver import Browser, find_programs
+from tests.lib.webdriver import Browser, find_programs
 from tests.lib.harness import check, main, until
 from tests.lib.observer import Observer
 from tests.lib.scripted_seats import ScriptedSeats

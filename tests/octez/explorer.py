@@ -4,8 +4,8 @@ import contextlib
 
 from payments import WAIT, new_signer, start
 
-from tests.browser.explorer_visit import Visit
-from tests.browser.webdriver import Browser
+from tests.lib.explorer_visit import Visit
+from tests.lib.webdriver import Browser
 from tests.lib.harness import check, free_port_base, step
 from tests.lib.observer import Observer
 

@@ -2,7 +2,7 @@
 
 import pathlib
 
-from tests.browser.webdriver import Browser
+from tests.lib.webdriver import Browser
 from tests.lib.harness import check, until
 
 PHONE = {"width": 390, "height": 844, "deviceScaleFactor": 1, "mobile": True}
