@@ -35,7 +35,8 @@ void catalog_take_store(struct catalog *catalog, struct closed_store *store);
 
 /* Before catalog_add_run. Retired keys can show a late member another history of an ended epoch. If the store just below
  * the run is not on the run's chain, it is set aside, and `ret_lost` gets its ranges. So is a run file that
- * was copied from such a store. ERR_IO with a line. */
+ * was copied from such a store. If only an uncertified pre-block differs, the store stays without its uncertified ones, and
+ * `ret_lost` gets empty ranges where they began. ERR_IO with a line. */
 enum status catalog_drop_fork(struct catalog *catalog,
                               const struct run *run,
                               struct chain_ranges *ret_lost,
