@@ -23,11 +23,11 @@ struct election_tally {
 enum status tally_open(struct election_tally **ret,
                        const struct network *network,
                        uint64_t period,
-                       const struct election_snapshot *snapshot,
+                       const struct election_line *line,
                        struct error_line *error)
 {
     struct election_terms terms;
-    enum status status = terms_newest(&terms, network->lineage, error);
+    const enum status status = terms_newest(&terms, network->lineage, error);
 
     if (status != OK) return status;
     if (period <= terms.period)
@@ -46,12 +46,9 @@ enum status tally_open(struct election_tally **ret,
     tally->committee = network->newest.committee;
     tally->terms = terms;
     tally->terms.period = period;
-    status = line_make(&tally->line, network, &terms, snapshot, error);
-    if (status == OK)
-        *ret = tally;
-    else
-        free(tally);
-    return status;
+    tally->line = *line;
+    *ret = tally;
+    return OK;
 }
 
 void tally_close(struct election_tally *tally)
@@ -59,11 +56,6 @@ void tally_close(struct election_tally *tally)
     while (tally != NULL && tally->count > 0)
         free(tally->steps[--tally->count]);
     free(tally);
-}
-
-const struct election_line *tally_line(const struct election_tally *tally)
-{
-    return &tally->line;
 }
 
 /* A step that would exceed a limit of committees is left out. */

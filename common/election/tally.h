@@ -22,16 +22,14 @@ struct signed_step {
     struct signature signatures[AUTHORITIES_MAX]; /* by member */
 };
 
-/* For the period of the snapshot. The network must outlive the tally. With a line: errors of terms_newest and line_make,
+/* Copies `line`, which is of this period's snapshot. The network must outlive the tally. Errors of terms_newest,
  * ERR_STALE if the period has had its step, and ERR_FULL if the network has few handovers left. */
 enum status tally_open(struct election_tally **ret,
                        const struct network *network,
                        uint64_t period,
-                       const struct election_snapshot *snapshot,
+                       const struct election_line *line,
                        struct error_line *error);
 void tally_close(struct election_tally *tally); /* NULL is fine */
-
-const struct election_line *tally_line(const struct election_tally *tally);
 
 /* Adds each step of an open slot that passes the guard, and whose newcomer answers. Bit i of `answering` stands for
  * candidate i of the line. Returns the number of all steps so far. */

@@ -52,7 +52,7 @@ static enum status take_snapshot(struct elector *elector, struct error_line *err
     now->has_line = true;
     now->level = now->reading.level;
     memcpy(now->bonds, snapshot->bonds, sizeof now->bonds);
-    status = tally_open(&now->ballots.tally, network, now->period, snapshot, error);
+    status = tally_open(&now->ballots.tally, network, now->period, &now->line, error);
     if (status == OK) now->ballots.epoch = epochs_present(elector->epochs);
     return status == ERR_STALE ? OK : status;
 }

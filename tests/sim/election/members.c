@@ -97,13 +97,14 @@ static void open_tally(struct model *model, struct actor *actor)
         snapshot.bonds[i] = may_slander ? 0 : member->mutez;
         may_slander &= member->is_appointed;
     }
-    if (tally_open(&actor->tally, &sample_network, model->period, &snapshot, &error) == OK)
-        checks_line(model, tally_line(actor->tally));
+    if (line_make(&actor->line, &sample_network, &model->terms, &snapshot, &error) == OK &&
+        tally_open(&actor->tally, &sample_network, model->period, &actor->line, &error) == OK)
+        checks_line(model, &actor->line);
 }
 
 static uint64_t answering(const struct model *model, uint32_t id)
 {
-    const struct election_line *line = tally_line(model->actors[id].tally);
+    const struct election_line *line = &model->actors[id].line;
     uint64_t answers = 0;
 
     for (uint32_t i = 0; i < line->candidates_count; i++) {

@@ -38,6 +38,7 @@ struct actor {
     bool is_cut_off;
     enum l1_node l1;
     struct election_hearing hearing;
+    struct election_line line;
     struct election_tally *tally;
     uint32_t signed_count;
     uint64_t repeated_ms;

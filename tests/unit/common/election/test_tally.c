@@ -6,7 +6,7 @@
 #define PERIOD 20819u
 #define ALL    0x7fu
 
-static struct election_snapshot snapshot;
+static struct election_line line;
 static struct election_tally *tally;
 static struct error_line error;
 
@@ -16,10 +16,11 @@ static int begin(void **state)
 
     (void)state;
     sample_begin(7, 0, &terms);
-    snapshot = (struct election_snapshot){
+    const struct election_snapshot snapshot = {
         .count = 2,
         .bids = {{*sample_entry(10), 200 * SAMPLE_TEZ}, {*sample_entry(11), 100 * SAMPLE_TEZ}}};
-    return tally_open(&tally, &sample_network, PERIOD, &snapshot, &error);
+    assert_int_equal(line_make(&line, &sample_network, &terms, &snapshot, &error), OK);
+    return tally_open(&tally, &sample_network, PERIOD, &line, &error);
 }
 
 static int end(void **state)
@@ -45,7 +46,7 @@ static uint32_t newcomer_of(uint32_t step)
 static void every_open_slot_is_signed_once(void **state)
 {
     (void)state;
-    assert_int_equal(tally_line(tally)->count, 4);
+    assert_int_equal(line.count, 4);
     assert_int_equal(advance(ALL, 3, 2), 0);
     assert_int_equal(advance(ALL, 3, 3), 1);
     assert_int_equal(advance(ALL, 3, 4), 2);
@@ -96,7 +97,7 @@ static void the_ballots_of_a_quorum_make_the_motion(void **state)
     assert_true(reader_done(&reader));
     assert_int_equal(ballot_judge(&motion, &sample_network, &error), OK);
     sample_hand_over(&motion.change);
-    assert_int_equal(tally_open(&second, &sample_network, PERIOD, &snapshot, &error), ERR_STALE);
+    assert_int_equal(tally_open(&second, &sample_network, PERIOD, &line, &error), ERR_STALE);
 }
 
 static void a_step_beyond_the_limits_of_a_committee_is_not_signed(void **state)
@@ -108,7 +109,7 @@ static void a_step_beyond_the_limits_of_a_committee_is_not_signed(void **state)
     file = sample_network.newest;
     file.committee.members[0].stake = UINT32_MAX - 6;
     sample_hand_over(sample_change(&file, (struct upgrade){{0}, {{0}}}));
-    assert_int_equal(tally_open(&tally, &sample_network, PERIOD, &snapshot, &error), OK);
+    assert_int_equal(tally_open(&tally, &sample_network, PERIOD, &line, &error), OK);
     assert_int_equal(advance(ALL, 3, 4), 0);
 }
 
@@ -119,10 +120,10 @@ static void steps_leave_the_last_64_handovers(void **state)
     (void)state;
     /* The tally counts handovers by epochs, so the test need not sign thousands. */
     sample_network.first.committee.epoch = sample_network.newest.committee.epoch - 4031;
-    assert_int_equal(tally_open(&later, &sample_network, PERIOD, &snapshot, &error), OK);
+    assert_int_equal(tally_open(&later, &sample_network, PERIOD, &line, &error), OK);
     tally_close(later);
     sample_network.first.committee.epoch--;
-    assert_int_equal(tally_open(&later, &sample_network, PERIOD, &snapshot, &error), ERR_FULL);
+    assert_int_equal(tally_open(&later, &sample_network, PERIOD, &line, &error), ERR_FULL);
 }
 
 int main(void)
