@@ -4,24 +4,16 @@
 #include "cli/escaped.h"
 #include "common/json_fields.h"
 
-/* A line is stored behind its rank, so that members must also agree on the order. */
-enum { RANK_PRICE = 100, RANK_SEAT = 200, RANK_CANDIDATE = 300, RANK_STEP = 400, RANK_DIGITS = 3 };
+#define PRINTED_BYTES_MAX 252u /* of a line */
 
-/* `lines` is a set. A key of a JSON object holds each line once, however often a member repeats it. */
-__attribute__((format(printf, 3, 4))) static void add_line(json_t *lines,
-                                                           size_t rank,
-                                                           const char *format,
-                                                           ...)
-{
-    char line[256];
-    va_list arguments;
-
-    (void)snprintf(line, sizeof line, "%zu", rank);
-    va_start(arguments, format);
-    (void)vsnprintf(line + RANK_DIGITS, sizeof line - RANK_DIGITS, format, arguments);
-    va_end(arguments);
-    (void)json_object_set_new(lines, line, json_true());
-}
+/* Each line has a fixed row, so that members must also agree on the order. A seat or a candidate has two rows. */
+enum {
+    ROW_PRICE,
+    ROW_SEATS,
+    ROW_CANDIDATES = ROW_SEATS + 2 * TERMS_SEATS_MAX,
+    ROW_STEP = ROW_CANDIDATES + 2 * LINE_BIDS_MAX,
+    ROWS,
+};
 
 static bool says(const json_t *object, const char *name)
 {
@@ -38,71 +30,66 @@ static struct tez tez_in(const json_t *object, const char *name)
     return tez_of(strtoull(json_text_of(object, name), NULL, 10));
 }
 
-static json_t *lines_of(const json_t *answer)
+/* Sets the rows that the answer has, each to a JSON string. */
+static void make_lines(json_t *rows[ROWS], const json_t *answer)
 {
-    json_t *lines = json_object();
     const json_t *item;
 
-    if (json_text_of(answer, "price_mutez")[0] == '\0') return lines;
-    add_line(lines, RANK_PRICE, "price of a seat: %s tez", tez_in(answer, "price_mutez").text);
+    if (json_text_of(answer, "price_mutez")[0] == '\0') return;
+    rows[ROW_PRICE] = json_sprintf("price of a seat: %s tez", tez_in(answer, "price_mutez").text);
     for (size_t i = 0; i < TERMS_SEATS_MAX && (item = item_of(answer, "members", i)) != NULL; i++) {
         const char *name = json_text_of(item, "name");
         const struct tez tez = tez_in(item, "mutez");
+        json_t **pair = &rows[ROW_SEATS + 2 * i];
 
-        add_line(lines, RANK_SEAT + i, "member %s: %s tez%s", name, tez.text,
-                 strcmp(tez.text, "0") == 0 ? ", departed" : "");
-        if (says(item, "silent")) add_line(lines, RANK_SEAT + i, "member %s: silent", name);
+        pair[0] = json_sprintf("member %s: %s tez%s", name, tez.text,
+                               strcmp(tez.text, "0") == 0 ? ", departed" : "");
+        if (says(item, "silent")) pair[1] = json_sprintf("member %s: silent", name);
     }
     for (size_t i = 0; i < LINE_BIDS_MAX && (item = item_of(answer, "candidates", i)) != NULL;
          i++) {
         const char *name = json_text_of(item, "name");
+        json_t **pair = &rows[ROW_CANDIDATES + 2 * i];
 
-        add_line(lines, RANK_CANDIDATE + i, "candidate %s: %s tez, at %s", name,
-                 tez_in(item, "mutez").text, json_text_of(item, "address"));
-        if (!says(item, "answers"))
-            add_line(lines, RANK_CANDIDATE + i, "candidate %s: has not answered", name);
+        pair[0] = json_sprintf("candidate %s: %s tez, at %s", name, tez_in(item, "mutez").text,
+                               json_text_of(item, "address"));
+        if (!says(item, "answers")) pair[1] = json_sprintf("candidate %s: has not answered", name);
     }
     item = item_of(answer, "steps", 0);
     const char *leaver = json_text_of(item, "leaver"), *newcomer = json_text_of(item, "newcomer");
     if (item != NULL)
-        add_line(lines, RANK_STEP, "next step: %s leaves, %s joins",
-                 leaver[0] != '\0' ? leaver : "nobody", newcomer[0] != '\0' ? newcomer : "nobody");
-    return lines;
+        rows[ROW_STEP] =
+            json_sprintf("next step: %s leaves, %s joins", leaver[0] != '\0' ? leaver : "nobody",
+                         newcomer[0] != '\0' ? newcomer : "nobody");
 }
 
-/* Prints the lines in ascending order. False if there is none. */
+/* Prints the lines in the order of their rows. False if there is none. */
 static bool print_agreed(json_t *const *answers, const struct committee *committee)
 {
-    json_t *stakes = json_object(), *value;
-    const char *line;
+    json_t *lines[AUTHORITIES_MAX][ROWS] = {0};
+    bool has_printed = false;
 
-    for (authority_t i = 0; i < committee->count; i++) {
-        json_t *lines = lines_of(answers[i]);
+    for (authority_t i = 0; i < committee->count; i++)
+        make_lines(lines[i], answers[i]);
+    for (size_t row = 0; row < ROWS; row++) {
+        for (authority_t i = 0; i < committee->count; i++) {
+            json_t *line = lines[i][row];
+            stake_t later = 0; /* of the members after i that gave this line */
 
-        json_object_foreach(lines, line, value)
-        {
-            const json_int_t before = json_integer_value(json_object_get(stakes, line));
-            (void)json_object_set_new(stakes, line,
-                                      json_integer(before + committee->members[i].stake));
+            for (authority_t k = i + 1; k < committee->count; k++)
+                if (json_equal(lines[k][row], line)) later += committee->members[k].stake;
+            /* It is printed once, for the member whose stake completes F + 1. */
+            if (line != NULL && later < committee->validity &&
+                later + committee->members[i].stake >= committee->validity) {
+                escaped_print(json_string_value(line),
+                              u64_min(json_string_length(line), PRINTED_BYTES_MAX));
+                putchar('\n');
+                has_printed = true;
+            }
+            json_decref(line);
         }
-        json_decref(lines);
     }
-    for (bool has_printed = false;; has_printed = true) {
-        const char *least = NULL;
-
-        json_object_foreach(stakes, line, value)
-        {
-            if ((stake_t)json_integer_value(value) < committee->validity) continue;
-            if (least == NULL || strcmp(line, least) < 0) least = line;
-        }
-        if (least == NULL) {
-            json_decref(stakes);
-            return has_printed;
-        }
-        escaped_print(least + RANK_DIGITS, strlen(least + RANK_DIGITS));
-        putchar('\n');
-        (void)json_integer_set(json_object_get(stakes, least), 0);
-    }
+    return has_printed;
 }
 
 /* NULL unless the answer is of the newest epoch. Prints what the member says about itself, under its name. */
