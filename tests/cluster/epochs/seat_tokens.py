@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 """An observer with a token follows a committee of two, whose ports only record what comes. The elected member gets
-requests on each port and never the token. The other, whose name only resembles a seat's, gets the token on each."""
+requests on each port and never the token. The other, whose name only resembles a seat's, gets the token on each.
+`dsn snapshot export` gives it only to an appointed member on the host of its endpoint."""
 
 import contextlib
 import json
@@ -37,22 +38,39 @@ class Port(socketserver.ThreadingTCPServer):
         self.received += received
 
 
+def new_ports(cluster):
+    """Returns those of the elected member and of the appointed one."""
+    committee, ports = json.loads(cluster.committee.read_text()), []
+    for member, end in zip(committee["authorities"], (32, 31), strict=True):
+        member["name"] = "seat-" + member["key"][:end]
+        member.pop("offline_key", None)
+        ports.append([Port(kind) for kind in REQUESTS])
+        member.update({f"{port.kind}_address": f"127.0.0.1:{port.server_address[1]}" for port in ports[-1]})
+    cluster.committee.write_text(json.dumps(committee))
+    return ports
+
+
+def export_recipients(cluster, token, host):
+    """Whether the elected and the appointed member get the token from an export whose endpoint is on `host`."""
+    members, endpoint = new_ports(cluster), Port("export")
+    export = cluster.spawn([cluster.tool("dsn"), "snapshot", "export", "--committee", cluster.committee, "--token-file",
+                            token, "--endpoint", f"http://{host}:{endpoint.server_address[1]}"], f"export-{host}")
+    until(lambda: TOKEN in endpoint.received and all(ports[0].received for ports in members), 60, export.tail)
+    export.kill()
+    return [any(TOKEN in port.received for port in ports) for ports in members]
+
+
 def test(args, directory, clusters):
     cluster = Cluster(directory, args.build, 2)
     clusters.append(cluster)
     cluster.make_committee()
-    committee, ports = json.loads(cluster.committee.read_text()), []
-    for member, end in zip(committee["authorities"], (32, 31), strict=True):
-        member["name"] = "seat-" + member["key"][:end]
-        del member["offline_key"]
-        ports.append([Port(kind) for kind in REQUESTS])
-        member.update({f"{port.kind}_address": f"127.0.0.1:{port.server_address[1]}" for port in ports[-1]})
-    cluster.committee.write_text(json.dumps(committee))
     token = directory / "token"
     token.touch(0o600)
     token.write_bytes(TOKEN)
+    check(export_recipients(cluster, token, "localhost") == [False, False], "the export's token goes to another host")
+    check(export_recipients(cluster, token, "127.0.0.1") == [False, True], "the export's token on the endpoint's host")
+    elected, appointed = new_ports(cluster)
     observer = Observer(cluster, "observer", free_port_base(2), "--node-token-file", token)
-    elected, appointed = ports
 
     def unasked():
         observer.ask("/v1/transactions", b"hello")

@@ -36,6 +36,17 @@ def check_l1(url, contract):
     check(amounts(head["hash"]) == [10**10], "an earlier block stays as it was")
 
 
+def notice_is_overdue(election, name):
+    """No step can remove one of four members without a candidate, so the operators get the alert ElectionOverdue."""
+    home, metrics = election.nodes[name].log.parent, f"http://127.0.0.1:{election.ports[name] + 4}/metrics"
+    check(b"\ndsn_election_overdue 0\n" in answer_of(metrics), "overdue before the notice")
+    election.run(*[{"candidate": home, "10000": 0}.get(word, word) for word in election.printed["apply"][1:]])
+    election.wait(lambda: election.get("/v1/election")["overdue"], "the observer shows an overdue step")
+    election.wait(lambda: b"\ndsn_election_overdue 1\n" in answer_of(metrics), "the alert's metric is set")
+    check(name in election.members(), "a committee of four has shrunk")
+    step("a committee of four keeps a member under notice, and reports an overdue step")
+
+
 def test(args, directory, started):
     start = functools.partial(start_dev, args.build, directory, started)
     fails(start("--seats", 2), 2, "--seats: 2", "wrapped")
@@ -57,6 +68,7 @@ def test(args, directory, started):
           and snapshot["price_mutez"] == "11000000000", f"{snapshot}")
     step("a restart without the flags keeps the election and the bond")
     check_l1(f"http://127.0.0.1:{dev.base + 3}", election.get("/v1/election")["terms"]["contract"])
+    notice_is_overdue(election, name)
     election.dev.stop()
     bonds.write_bytes(GOLDEN.read_bytes()[:-1])
     fails(start(base=dev.base), 2, "committee.json.bonds", "version 1")
