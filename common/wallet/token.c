@@ -144,23 +144,23 @@ static void divide(struct wide_amount *number, dsn_amount divisor)
     }
 }
 
-enum amount_result amount_mul_div(dsn_amount *ret_quotient,
-                                  const dsn_amount *a,
-                                  const dsn_amount *b,
-                                  const dsn_amount *divisor,
-                                  enum amount_rounding rounding)
+enum dsn_amount_result dsn_amount_mul_div(dsn_amount *ret_quotient,
+                                          const dsn_amount *a,
+                                          const dsn_amount *b,
+                                          const dsn_amount *divisor,
+                                          enum dsn_amount_rounding rounding)
 {
     const dsn_amount by = *divisor;
     struct wide_amount number = multiply(*a, *b);
 
     *ret_quotient = 0;
-    if (by == 0) return AMOUNT_DIVISION_BY_ZERO;
-    if (number.high >= by) return AMOUNT_TOO_LARGE;
+    if (by == 0) return DSN_AMOUNT_DIVISION_BY_ZERO;
+    if (number.high >= by) return DSN_AMOUNT_TOO_LARGE;
     divide(&number, by);
-    if (rounding == AMOUNT_ROUND_UP && number.high > 0 && ++number.low == 0)
-        return AMOUNT_TOO_LARGE;
+    if (rounding == DSN_AMOUNT_ROUND_UP && number.high > 0 && ++number.low == 0)
+        return DSN_AMOUNT_TOO_LARGE;
     *ret_quotient = number.low;
-    return AMOUNT_OK;
+    return DSN_AMOUNT_OK;
 }
 
 void amount_write(struct writer *writer, dsn_amount amount)

@@ -16,7 +16,7 @@
 #define TOKEN_TEXT_MAX  96u
 #define AMOUNT_TEXT_MAX 40u
 
-/* In a token's smallest unit. Kernels can add, subtract and compare amounts. To multiply or divide them, use amount_mul_div. */
+/* In a token's smallest unit. Kernels can add, subtract and compare amounts. To multiply or divide them, use dsn_mul_div. */
 __extension__ typedef unsigned __int128 dsn_amount;
 
 /* The contract keeps each token_id, and the total of each token in the rollup, below this. */
@@ -47,16 +47,16 @@ bool token_text(char ret_text[TOKEN_TEXT_MAX], const struct dsn_token *token);
 bool amount_parse(dsn_amount *ret_amount, struct bytes text);
 void amount_text(char ret_text[AMOUNT_TEXT_MAX], dsn_amount amount);
 
-enum amount_rounding { AMOUNT_ROUND_DOWN, AMOUNT_ROUND_UP };
-enum amount_result { AMOUNT_OK, AMOUNT_DIVISION_BY_ZERO, AMOUNT_TOO_LARGE };
+enum dsn_amount_rounding { DSN_AMOUNT_ROUND_DOWN, DSN_AMOUNT_ROUND_UP };
+enum dsn_amount_result { DSN_AMOUNT_OK, DSN_AMOUNT_DIVISION_BY_ZERO, DSN_AMOUNT_TOO_LARGE };
 
 /* a * b / divisor. The product has 256 bits, so only the rounded quotient can be too large. After a failure the quotient is 0.
  * It takes pointers because Rust passes 128 bits differently. The quotient may be one of the operands. */
-enum amount_result amount_mul_div(dsn_amount *ret_quotient,
-                                  const dsn_amount *a,
-                                  const dsn_amount *b,
-                                  const dsn_amount *divisor,
-                                  enum amount_rounding rounding);
+enum dsn_amount_result dsn_amount_mul_div(dsn_amount *ret_quotient,
+                                          const dsn_amount *a,
+                                          const dsn_amount *b,
+                                          const dsn_amount *divisor,
+                                          enum dsn_amount_rounding rounding);
 
 /* Converts between a number and its big-endian bytes, as big_endian does for 64 bits. */
 static inline dsn_amount amount_big_endian(dsn_amount amount)

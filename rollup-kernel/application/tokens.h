@@ -28,17 +28,17 @@ static inline bool withdraw_token(const uint8_t address[L1_ADDRESS_BYTES],
     return dsn_withdraw_token(address, (const uint8_t *)token, (const uint8_t *)&amount);
 }
 
-/* a * b / divisor, for a price, a share or a swap. The product cannot overflow. Round against the user: AMOUNT_ROUND_DOWN for what
- * the user gets, and AMOUNT_ROUND_UP for what the user pays. Returns AMOUNT_OK, or else AMOUNT_DIVISION_BY_ZERO or, for a quotient
- * of 2^128 or more, AMOUNT_TOO_LARGE. */
-__attribute__((warn_unused_result)) static inline enum amount_result dsn_mul_div(
+/* a * b / divisor, for a price, a share or a swap. The product cannot overflow. Round against the user: DSN_AMOUNT_ROUND_DOWN for
+ * what the user gets, and DSN_AMOUNT_ROUND_UP for what the user pays. Returns DSN_AMOUNT_OK, or else DSN_AMOUNT_DIVISION_BY_ZERO or,
+ * for a quotient of 2^128 or more, DSN_AMOUNT_TOO_LARGE. */
+__attribute__((warn_unused_result)) static inline enum dsn_amount_result dsn_mul_div(
     dsn_amount *ret_quotient,
     dsn_amount a,
     dsn_amount b,
     dsn_amount divisor,
-    enum amount_rounding rounding)
+    enum dsn_amount_rounding rounding)
 {
-    return amount_mul_div(ret_quotient, &a, &b, &divisor, rounding);
+    return dsn_amount_mul_div(ret_quotient, &a, &b, &divisor, rounding);
 }
 
 /* Amounts in the state, as 16 bytes big-endian; 0 when there is none. */

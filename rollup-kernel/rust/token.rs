@@ -8,7 +8,7 @@ extern "C" {
     fn token_text(ret_text: &mut [u8; 96], token: &Token) -> bool;
     fn dsn_deposited_token(ret_token: &mut Token, ret_amount: &mut [u8; 16]) -> bool;
     fn dsn_withdraw_token(address: &[u8; 22], token: &Token, amount: &[u8; 16]) -> bool;
-    fn amount_mul_div(ret_quotient: &mut Amount, a: &Amount, b: &Amount, divisor: &Amount, rounding: Rounding) -> u32;
+    fn dsn_amount_mul_div(ret_quotient: &mut Amount, a: &Amount, b: &Amount, divisor: &Amount, rounding: Rounding) -> u32;
 }
 
 /// `dsn_amount`, little-endian.
@@ -58,10 +58,10 @@ pub enum MulDivError {
 }
 
 /// `a * b / divisor`, for a price, a share or a swap. The product has 256 bits, so it cannot overflow.
-#[doc(alias("dsn_mul_div", "amount_mul_div"))]
+#[doc(alias("dsn_mul_div", "dsn_amount_mul_div"))]
 pub fn mul_div(a: u128, b: u128, divisor: u128, rounding: Rounding) -> Result<u128, MulDivError> {
     let [mut quotient, a, b, divisor] = [0, a, b, divisor].map(|number| Amount(number.to_le_bytes()));
-    match unsafe { amount_mul_div(&mut quotient, &a, &b, &divisor, rounding) } {
+    match unsafe { dsn_amount_mul_div(&mut quotient, &a, &b, &divisor, rounding) } {
         0 => Ok(u128::from_le_bytes(quotient.0)),
         1 => Err(MulDivError::DivisionByZero),
         _ => Err(MulDivError::TooLarge),

@@ -7,6 +7,11 @@
 #define CONTRACT "KT1XnTn74bUtxHfDtBmm2bGZAQfhPbvKWR8o"
 #define HASH     "00112233445566778899aabbccddeeff00112233"
 
+/* Release 0.3.0 left these names to applications, so this must compile. */
+enum amount_rounding { AMOUNT_ROUND_DOWN, AMOUNT_ROUND_UP };
+enum amount_result { AMOUNT_OK, AMOUNT_DIVISION_BY_ZERO, AMOUNT_TOO_LARGE };
+uint64_t amount_mul_div(uint64_t a, uint64_t b, uint64_t divisor);
+
 static void amounts_convert_both_ways(void **state)
 {
     static const struct {
@@ -93,29 +98,32 @@ static BIGNUM *big(dsn_amount amount)
     return BN_lebin2bn((const uint8_t *)&amount, sizeof amount, NULL);
 }
 
-static enum amount_result big_mul_div(dsn_amount *ret, const dsn_amount x[3], bool is_up)
+static enum dsn_amount_result big_mul_div(dsn_amount *ret, const dsn_amount x[3], bool is_up)
 {
     BIGNUM *a = big(x[0]), *b = big(x[1]), *divisor = big(x[2]), *rest = BN_new();
     BN_CTX *context = BN_CTX_new();
-    enum amount_result result = AMOUNT_DIVISION_BY_ZERO;
+    enum dsn_amount_result result = DSN_AMOUNT_DIVISION_BY_ZERO;
 
     *ret = 0;
     if (x[2] != 0) {
         assert_true(BN_mul(a, a, b, context) && BN_div(b, rest, a, divisor, context));
         assert_true(BN_add_word(b, is_up && !BN_is_zero(rest)));
-        result = BN_bn2lebinpad(b, (uint8_t *)ret, sizeof *ret) < 0 ? AMOUNT_TOO_LARGE : AMOUNT_OK;
+        result = BN_bn2lebinpad(b, (uint8_t *)ret, sizeof *ret) < 0 ? DSN_AMOUNT_TOO_LARGE
+                                                                    : DSN_AMOUNT_OK;
     }
     BN_free(a), BN_free(b), BN_free(divisor), BN_free(rest);
     BN_CTX_free(context);
     return result;
 }
 
-static enum amount_result check_mul_div(const dsn_amount x[3], enum amount_rounding rounding)
+static enum dsn_amount_result check_mul_div(const dsn_amount x[3],
+                                            enum dsn_amount_rounding rounding)
 {
     dsn_amount expected, found = x[2];
-    const enum amount_result result = big_mul_div(&expected, x, rounding == AMOUNT_ROUND_UP);
+    const enum dsn_amount_result result =
+        big_mul_div(&expected, x, rounding == DSN_AMOUNT_ROUND_UP);
 
-    assert_int_equal(amount_mul_div(&found, &x[0], &x[1], &found, rounding), result);
+    assert_int_equal(dsn_amount_mul_div(&found, &x[0], &x[1], &found, rounding), result);
     assert_memory_equal(&found, &expected, sizeof found);
     return result;
 }
@@ -145,11 +153,11 @@ static void mul_div_agrees_with_big_integers(void **state)
 
         for (int k = 0; k < 3; k++)
             x[k] = draw_amount(&random);
-        seen[check_mul_div(x, AMOUNT_ROUND_DOWN)]++;
-        seen[check_mul_div(x, AMOUNT_ROUND_UP)]++;
+        seen[check_mul_div(x, DSN_AMOUNT_ROUND_DOWN)]++;
+        seen[check_mul_div(x, DSN_AMOUNT_ROUND_UP)]++;
     }
-    assert_true(seen[AMOUNT_OK] > 0 && seen[AMOUNT_DIVISION_BY_ZERO] > 0 &&
-                seen[AMOUNT_TOO_LARGE] > 0);
+    assert_true(seen[DSN_AMOUNT_OK] > 0 && seen[DSN_AMOUNT_DIVISION_BY_ZERO] > 0 &&
+                seen[DSN_AMOUNT_TOO_LARGE] > 0);
 }
 
 /* The product is 2^129 - 1. */
@@ -158,8 +166,8 @@ static void rounding_up_can_make_a_quotient_too_large(void **state)
     const dsn_amount part = (dsn_amount)1 << 43, x[3] = {part - 1, (part << 43) + part + 1, 2};
 
     (void)state;
-    assert_int_equal(check_mul_div(x, AMOUNT_ROUND_DOWN), AMOUNT_OK);
-    assert_int_equal(check_mul_div(x, AMOUNT_ROUND_UP), AMOUNT_TOO_LARGE);
+    assert_int_equal(check_mul_div(x, DSN_AMOUNT_ROUND_DOWN), DSN_AMOUNT_OK);
+    assert_int_equal(check_mul_div(x, DSN_AMOUNT_ROUND_UP), DSN_AMOUNT_TOO_LARGE);
 }
 
 int main(void)
