@@ -36,7 +36,7 @@ static int show(const struct outcome_flags *settings, const char *id)
     if (text_is_name(text_view(id), ID_BYTES_MAX) &&
         ask_expect_rollup(settings->rollup, &error) == OK)
         status = sequencer_api_outcome(&outcome, &api, id, settings->is_final, &error);
-    if (outcome != NULL) outcome_text_print(outcome, NULL, settings->json);
+    if (outcome != NULL) outcome_text_print(outcome, NULL, settings);
     const bool is_success = outcome_text_is_success(outcome);
     if (!is_success && !outcome_text_is_settled(outcome) &&
         json_is_string(json_object_get(outcome, "hash"))) {

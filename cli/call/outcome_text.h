@@ -5,6 +5,8 @@
 #include <jansson.h>
 #include <stdbool.h>
 
+#include "cli/call/outcome_flags.h"
+
 /* The exit code of a command that got no outcome: the call may have run, or may still run. */
 #define EXIT_UNKNOWN 3
 
@@ -14,8 +16,9 @@
 /* True if it was applied, or is a duplicate of a call that was. */
 bool outcome_text_is_success(const json_t *outcome);
 
-/* To stdout, with control characters escaped. `note` replaces the finality in the first line, unless it is NULL. */
-void outcome_text_print(const json_t *outcome, const char *note, bool as_json);
+/* To stdout, with control characters escaped. `note` replaces the finality in the first line, unless it is NULL.
+ * For a terminal, it first asks the server for the application's unit. */
+void outcome_text_print(const json_t *outcome, const char *note, const struct outcome_flags *flags);
 
 /* True if the call is spent and its outcome, a success or a failure, cannot change. */
 bool outcome_text_is_settled(const json_t *outcome);

@@ -144,7 +144,7 @@ static enum status sign(char ret_hex[TZ1_CALL_HEX_BYTES],
 
 static int report(const struct call_settings *settings, const json_t *outcome, const char *note)
 {
-    outcome_text_print(outcome, note, settings->outcome.json);
+    outcome_text_print(outcome, note, &settings->outcome);
     return outcome_text_is_success(outcome) ? EXIT_SUCCESS : EXIT_FAILURE;
 }
 
@@ -257,7 +257,7 @@ static int show_status(const struct call_settings *settings, struct bytes transa
         return EXIT_UNKNOWN;
     }
     if (outcome != NULL)
-        outcome_text_print(outcome, NULL, settings->outcome.json);
+        outcome_text_print(outcome, NULL, &settings->outcome);
     else
         (void)puts(settings->outcome.json ? "{\"status\":\"never\"}"
                                           : "never: the call did not run, and can never run");
