@@ -330,7 +330,7 @@ static enum status serve(struct dev *dev, struct error_line *error)
     if (status == OK && dev->plan.upgrade_to[0] != '\0') status = rehearse(dev, observer, error);
     if (status == OK) status = wait_for_state(dev, observer, error);
     if (status != OK) return status;
-    child_forward_log(&sequencer->child, stderr, "--setup: ");
+    child_forward_log(&sequencer->child, stderr, " WARN --"); /* about --setup or --kernel */
     announce(dev, observer);
     /* The sequencer's log tells an author whether a changed kernel was loaded. */
     while ((status = pause_and_check(dev, error)) == OK)

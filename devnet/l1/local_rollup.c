@@ -136,6 +136,8 @@ enum status local_rollup_open(struct local_rollup **ret_rollup,
         local_rollup_close(rollup);
         return status;
     }
+    if (options->committee_path != NULL && options->node.ledger.journal != NULL)
+        rollup_node_skip_past_upgrades(rollup->node, options->committee_path);
     rpc_set_seats(rollup->rpc, rollup->seats);
     rollup->tick = event_new(base, -1, EV_PERSIST, on_tick, rollup);
     rollup->step = event_new(base, -1, 0, on_step, rollup);

@@ -9,6 +9,7 @@ rollup_node_sources = files(
   'ledger.c',
   'local_rollup.c',
   'outbox_message.c',
+  'past_upgrades.c',
   'rollup_node.c',
   'rollup_record.c',
   'rollup_store.c',

@@ -9,6 +9,7 @@
 #include "common/log.h"
 #include "common/wrapped/wrapped.h"
 #include "devnet/l1/kernel_log.h"
+#include "devnet/l1/past_upgrades.h"
 #include "rollup-kernel/host/host.h"
 
 #define PROTOCOL "u025_025"
@@ -34,6 +35,7 @@ struct rollup_node {
     bool in_level;
     bool may_inject;
     bool skips_timelock;
+    uint64_t past_upgrade; /* the last handover whose kernel is left out; 0: none remains */
     bool is_waiting;       /* for a page */
     uint32_t due;          /* L1 blocks that the node has not begun to process */
     uint32_t degraded_for; /* L1 blocks */
@@ -411,6 +413,12 @@ void rollup_node_skip_timelock(struct rollup_node *node)
     node->skips_timelock = true;
 }
 
+void rollup_node_skip_past_upgrades(struct rollup_node *node, const char *committee_path)
+{
+    node->past_upgrade =
+        past_upgrades_find(committee_path, &node->identity, rollup_node_head(node)->state);
+}
+
 /* Writes what the kernel writes when the timelock has ended. */
 static void end_timelock(struct durable *state)
 {
@@ -444,6 +452,8 @@ static void begin_level(struct rollup_node *node)
     level.transfers_count = ledger_next_block(&level.transfers, node->ledger,
                                               pvm_durable(node->pvm), head, node->finalized);
     if (node->skips_timelock) end_timelock(pvm_durable(node->pvm));
+    if (node->past_upgrade > 0 && !past_upgrades_skip(pvm_durable(node->pvm), node->past_upgrade))
+        node->past_upgrade = 0;
     pvm_begin(node->pvm, &level, messages, count);
     node->in_level = true;
 }

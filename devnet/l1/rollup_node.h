@@ -90,6 +90,9 @@ enum status rollup_node_reorg(struct rollup_node *node, uint32_t levels, struct 
 /* Until the node stops, an announced kernel is ripe in the next level, without a notice or a wait for exits. */
 void rollup_node_skip_timelock(struct rollup_node *node);
 
+/* For a new rollup that gets an old history: past_upgrades.h. */
+void rollup_node_skip_past_upgrades(struct rollup_node *node, const char *committee_path);
+
 /* What goes wrong on purpose: to be read, or set with faults_set. */
 struct faults *rollup_node_faults(struct rollup_node *node);
 

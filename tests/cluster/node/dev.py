@@ -1,10 +1,11 @@
 #!/usr/bin/env python3
-"""`dsn dev`: finality through its URL, resuming after SIGKILL, and one line for each failure."""
+"""`dsn dev`: finality through its URL, resuming after SIGKILL or an upgrade, and one line for each failure."""
 
 import functools
 import json
 import os
 import pathlib
+import pty
 import re
 import shutil
 import signal
@@ -16,6 +17,8 @@ sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[3]))
 from tests.lib.dev_network import Dev, fails, finalize, finalized_place, start_dev
 from tests.lib.harness import ROOT, Process, check, free_port_base, main, step, until
 from tests.lib.web import send
+
+PAYMENT = "pay 1.5 tez to tz1KqTpEZ7Yob7QbPE4Hy4Wo8fHG8LhKxZSx"
 
 
 def refusals(start, data):
@@ -87,18 +90,35 @@ def resumes(start, data, build):
     step("a node without a store rejoins, another kernel gets the history, and a dead node stops the rest")
 
 
+def shell(build, directory, *lines):
+    done = subprocess.run(["bash", "-ec", "\n".join(lines)], cwd=directory, capture_output=True, text=True, check=False,
+                          env=dict(os.environ, PATH=f"{build.resolve()}/consensus/tools:{os.environ['PATH']}"))
+    check(done.returncode == 0, f"{done}")
+    return done.stdout
+
+
 def follow_next_steps(dev, build, directory):
     """Pastes the printed commands into a shell."""
     steps = dict(re.findall(r"dev: to (\w+): +(.*)", dev.process.log.read_text()))
     check(list(steps) == ["watch", "sign", "fund", "call", "read"], f"{steps}")
-    script = [steps["sign"], steps["fund"],
-              steps["call"].replace("'WORDS'", '"pay 1.5 tez to tz1KqTpEZ7Yob7QbPE4Hy4Wo8fHG8LhKxZSx"'), steps["read"],
-              steps["read"] + " balance"]
-    done = subprocess.run(["bash", "-ec", "\n".join(script)], cwd=directory, capture_output=True, text=True,
-                          check=False,
-                          env=dict(os.environ, PATH=f"{build.resolve()}/consensus/tools:{os.environ['PATH']}"))
-    check(done.returncode == 0 and "KxZSx  1.5 tez\n" in done.stdout, f"{done}")
+    said = shell(build, directory, steps["sign"], steps["fund"], steps["call"].replace("WORDS", PAYMENT), steps["read"],
+                 steps["read"] + " balance")
+    check("KxZSx  1.5 tez\n" in said, said)
     step("the printed commands fund an account, pay from it and read the balance")
+
+
+def units_in_a_terminal(dev, build, directory):
+    for tez, mutez in ("1.5", 1500000), ("20", 20000000), ("0.1", 100000), ("0.00001", 10):
+        call = (f"dsn call --dry-run --sign-key alice.key --action '{PAYMENT.replace('1.5', tez)}' "
+                f"--sequencer-url {dev.url}")
+        screen, terminal = pty.openpty()
+        piped = shell(build, directory, call, f"({call}; echo end) >{os.ttyname(terminal)}")
+        with open(screen) as lines:
+            shown = "".join(iter(lines.readline, "end\n"))
+        os.close(terminal)
+        check(f"amount: {mutez} ({tez} tez)\n" in shown and re.search(r"\nfee +\d+ \(0\.\d+ tez\)\n", shown), shown)
+        check(f"amount: {mutez}\n" in piped and re.search(r"\nfee +\d+\n", piped), piped)
+    step("dsn call shows the application's unit in a terminal, and plain numbers to a script")
 
 
 def the_url_means_ready(build, directory, started):
@@ -110,8 +130,54 @@ def the_url_means_ready(build, directory, started):
         check(reply.status == 200, f"the first read of a {run} network: {reply}")
         if run == "new":
             follow_next_steps(dev, build, directory)
+            units_in_a_terminal(dev, build, directory)
         dev.stop()
     step("the state is served as soon as the URL is printed")
+
+
+def resumes_after_an_upgrade(build, directory, started):
+    """Continues the network of the_url_means_ready."""
+    kernel = build.resolve() / "tests/kernel/wallets/payments.wasm"
+    base = free_port_base(50)
+    node = f"http://127.0.0.1:{base + 3}"
+    committee = "--committee payments/committee.json"
+
+    def start(*flags):
+        started.append(Dev([build / "consensus/tools/dsn"], directory / "upgraded.log", "--block-time", "200ms",
+                           "--data-dir", directory / "payments", "--kernel", kernel, *flags, base=base))
+        return started[-1].ready()
+
+    def run(*lines):
+        return shell(build, directory, f"export DSN_SEQUENCER_URL={dev.url} DSN_ROLLUP_NODE_URL={node}", *lines)
+
+    def pay(balance):
+        said = run(f"dsn call --sign-key alice.key --action '{PAYMENT}' --final --timeout 1m", "dsn table balance")
+        check(f"KxZSx  {balance} tez\n" in said, said)
+
+    dev = start()
+    rollup = json.loads(send(node + "/global/smart_rollup_address").body)
+    said = run(f"dsn upgrade propose --rollup {rollup} --number 1 --until 9000000 --kernel {kernel} --output up.json",
+               f"dsn upgrade sign {committee} --key payments/node-1/key --kernel {kernel} up.json",
+               f"dsn upgrade post {committee} --kernel {kernel} up.json")
+    root = re.search(r"[0-9a-f]{64}", said)[0]
+    send(node + "/admin/skip_timelock", b"{}", {})
+    until(lambda: run("dsn upgrade status >&2 || echo waits") == "", 60, "the timelock ends")
+    run(f"dsn committee next {committee} --rollup {rollup} --kernel {root} --output motion",
+        f"dsn committee sign {committee} --offline-key payments/node-1/offline-key motion",
+        f"dsn committee submit {committee} --force motion")
+    until(lambda: "already runs" in run("dsn upgrade status 2>&1 || true"), 60, "the new kernel runs")
+    pay(3)
+    check("has an upgrade" not in dev.process.log.read_text(), dev.process.tail())
+    dev.stop()
+
+    dev = start()
+    pay(4.5)
+    check(dev.process.log.read_text().count("--kernel: the history has an upgrade") == 1, dev.process.tail())
+    dev.stop()
+    dev = start("--upgrade-to", kernel)
+    pay(6)
+    dev.stop()
+    step("a network resumes with its balances after dsn upgrade, and can rehearse the next upgrade")
 
 
 def programs_create_parents(build, directory, data):
@@ -135,6 +201,7 @@ def test(args, directory, started):
     refusals(start, data)
     resumes(start, data, args.build)
     the_url_means_ready(args.build, directory, started)
+    resumes_after_an_upgrade(args.build, directory, started)
     programs_create_parents(args.build, directory, data)
 
 
