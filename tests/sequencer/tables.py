@@ -311,6 +311,8 @@ class Command:
     def fails(self, words: str, code: int, text: str) -> None:
         done = self.run(*words.split(" "), code=code)
         check(not done.stdout and done.stderr.count("\n") == 1 and text in done.stderr, f"dsn {words}: {done}")
+        is_wrong_argument = code == 2 and "--rollup" not in words
+        check(not (is_wrong_argument and "--sequencer-url" in done.stderr), f"the URL is blamed: {done.stderr}")
 
 
 def dsn_state(dsn: Command) -> None:

@@ -3,6 +3,7 @@
 nothing else. Then the log: another level and JSON while a node runs."""
 
 import http.server
+import itertools
 import json
 import os
 import pathlib
@@ -49,12 +50,13 @@ class Patient:
         self.config.write_text(json.dumps(self.settings))
 
     def ask(self, *flags, before=(), environment=None):
-        """{what is wrong: its line}; of the machine only when asked for by a fault."""
+        """{what is wrong: its line and the advice}; of the machine only when asked for by a fault."""
         command = [*before, self.cluster.tool("dsn"), "doctor", "--config", self.config, *flags]
         done = subprocess.run([str(word) for word in command], capture_output=True, text=True, check=False,
                               env=dict(os.environ, **(environment or {})))
         lines = done.stdout.splitlines()
-        found = {line.split()[1]: line for line in lines if line.startswith("WRONG")}
+        found = {line.split()[1]: line + advice for line, advice in itertools.pairwise(lines)
+                 if line.startswith("WRONG")}
         check(done.returncode == (1 if found else 0) and not done.stderr, f"{done.returncode}: {done.stdout}{done.stderr}")
         check(sum(line.strip().startswith("-> ") for line in lines) == len(found), f"each says what to do: {done.stdout}")
         check(len(lines) - len(found) >= 5 or self.settings["committee"] in done.stdout, f"it says what is well: {done.stdout}")
@@ -65,13 +67,15 @@ class Patient:
         rest = set(found) - {what} - MACHINE - ({"clock"} if what == "committee" else set())  # nobody to ask then
         check(what in found and words in found[what] and not rest, f"{what}, with {words!r}: {found}")
         step(found[what])
+        return found[what]
 
 
 def faults_of_files(cluster, patient):
     key = cluster.home(1) / "key"
     key.chmod(0o644)
-    patient.suffers("key", "mode 644")
+    check("-> chmod 600" in patient.suffers("key", "mode 644"), "a readable key needs another mode")
     key.chmod(0o600)
+    patient.suffers("key", "-> check the path", "--key", cluster.directory / "absent")
     patient.suffers("key", "not this member's network key", "--network-key", cluster.home(2) / "network-key")
     other = cluster.directory / "stranger"
     cluster.run(cluster.tool("dsn"), "keygen", "--output", other)
