@@ -14,7 +14,8 @@ function __dsn_complete
     set -l found ($program --help-complete $words[2..] "$current" 2>/dev/null)
     switch "$found[1]"
         case :file
-            set found (__fish_complete_path "$current")
+            # The files of an unknown command. __fish_complete_path would not expand ~ or variables.
+            set found (complete -C "__dsn_files $current")
         case :directory
             set found (__fish_complete_directories "$current")
     end
