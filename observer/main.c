@@ -56,7 +56,9 @@ static const struct config_field fields[] = {
     {"sequencer_url", CONFIG_STRING, FIELD(sequencer_url), "", 0, 0, NULL,
      "sequencer that checks submissions and answers for the rollup; empty: none", 0},
     {"require_sequencer", CONFIG_BOOL, FIELD(require_sequencer), "false", 0, 0, NULL,
-     "submit only through the sequencer, even before it has reported a kernel with outcomes", 0},
+     "never submit directly to members; by default the observer may do so until the sequencer "
+     "reports a kernel with outcomes",
+     0},
     {"public_rollup_node_url", CONFIG_STRING, FIELD(public_rollup_node_url), "", 0, 0, NULL,
      "URL of a rollup node that clients may use, published in /v1/rollup; empty: none", 0},
     {"data_dir", CONFIG_STRING, FIELD(data_dir), NULL, 0, 0, NULL,
@@ -87,10 +89,10 @@ static const struct config_field fields[] = {
      "maximum number of concurrent gRPC streams", 0},
     {"replica", CONFIG_BOOL, FIELD(replica), "false", 0, 0, NULL,
      "run as one of several behind a load balancer: be ready only when caught up, and never answer "
-     "from before what a client has seen",
+     "from older data than a client has seen",
      0},
     {"http_addr", CONFIG_STRING, FIELD(http_addr), "127.0.0.1", 0, 0, NULL,
-     "address that the page and its API listen on", 0},
+     "address that the explorer and the HTTP API listen on", 0},
     {"http_port", CONFIG_U32, FIELD(http_port), "64000", 0, 65535, NULL,
      "HTTP port; 0 picks a free one and prints it", 0},
     {"allow_any_host", CONFIG_BOOL, FIELD(allow_any_host), "false", 0, 0, NULL, HTTP_ANY_HOST_HELP,

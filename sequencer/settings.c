@@ -14,9 +14,9 @@ static const struct config_field fields[] = {
     {"batcher_url", CONFIG_STRING, FIELD(batcher_url), "", 0, 0, NULL,
      "rollup node that messages are posted to; default: --rollup-node-url", 0},
     {"publisher_url", CONFIG_STRING, FIELD(publisher_url), "", 0, 0, NULL,
-     "mode dal: a separate rollup node with a DAL node and only the publisher's key (dsn-rollup: "
-     "URL/publisher/N); mode reveal: the dsn-feeder beside the rollup node; may have a path; "
-     "default: --batcher-url",
+     "server that publishes payload. In mode dal, a separate rollup node with a DAL node and only "
+     "the publisher's key (dsn-rollup: URL/publisher/N). In mode reveal, the dsn-feeder beside the "
+     "rollup node. The URL may have a path; default: --batcher-url",
      0},
     {"primary_node_url", CONFIG_LIST, FIELD(primary_node_url), MEMBERS_DEFAULT_PRIMARY, 0, 0, NULL,
      "export ports of members, in failover order; with the default, also those in --committee", 0},
@@ -24,8 +24,8 @@ static const struct config_field fields[] = {
      "transaction ports of members, in failover order; with the default, also those in --committee",
      0},
     {"own_node_url", CONFIG_LIST, FIELD(own_node_url), "", 0, 0, NULL,
-     "export ports of up to 4 members that you run; their pre-blocks are executed before the "
-     "certificate, and transactions go to the nearest member that is ready; empty: none",
+     "export ports of up to 4 members that you run; the sequencer executes their pre-blocks before "
+     "they are certified, and sends transactions to the nearest member that is ready; empty: none",
      0},
     {"rpc_addr", CONFIG_STRING, FIELD(rpc_addr), "127.0.0.1", 0, 0, NULL,
      "address that the HTTP API listens on", 0},
@@ -64,8 +64,9 @@ static const struct config_field fields[] = {
      "that you trust",
      0},
     {"kernel", CONFIG_STRING, FIELD(kernel), "", 0, 0, NULL,
-     "packed kernel.wasm to pin, checked against --committee; empty: run the rollup's kernel. "
-     "--mock-rollup originates it, or packs an unpacked one and restarts when that file changes",
+     "packed kernel.wasm to run, checked against --committee; empty: the rollup's kernel on L1. "
+     "--mock-rollup originates this file. It also takes an unpacked kernel, and then restarts when "
+     "the file changes",
      0},
     {"next_kernel", CONFIG_STRING, FIELD(next_kernel), "", 0, 0, NULL,
      "kernel.wasm of an upgrade, compiled at the start; needed only with --kernel", 0},
@@ -81,14 +82,13 @@ static const struct config_field fields[] = {
      "63 bytes",
      0},
     {"setup", CONFIG_STRING, FIELD(setup), "", 0, 0, NULL,
-     "with --mock-rollup: file of first values for a --kernel that is not DSN's, which it wraps",
-     0},
+     "setup file with the initial storage, for a --kernel that --mock-rollup wraps", 0},
     {"mock_level", CONFIG_CHOICE, FIELD(wrapping.level), "clock", 0, 0, wrap_levels,
      "--level of dsn kernel wrap, for a --kernel that --mock-rollup wraps", 0},
     {"mock_steps", CONFIG_U64, FIELD(wrapping.steps), "30000000000", 1, WRAP_STEPS_MAX, NULL,
-     "--steps for such a kernel", 0},
+     "--steps of dsn kernel wrap, for a --kernel that --mock-rollup wraps", 0},
     {"mock_isolate", CONFIG_BOOL, FIELD(wrapping.isolate), "false", 0, 0, NULL,
-     "--isolate for such a kernel", 0},
+     "--isolate of dsn kernel wrap, for a --kernel that --mock-rollup wraps", 0},
     {"data_dir", CONFIG_STRING, FIELD(data_dir), "", 0, 0, NULL,
      "directory of the optimistic state, outcomes, compiled kernels and mocks; default: nothing is "
      "kept",
@@ -103,8 +103,8 @@ static const struct config_field fields[] = {
      "PEM certificate chain that enables TLS on the HTTP API; reloaded on SIGHUP", 0},
     TLS_KEY_FIELD(struct settings, access.tls_key),
     {"max_subkeys", CONFIG_U32, FIELD(max_subkeys), "10000", 1, UINT32_MAX, NULL,
-     "greatest limit of /state/subkeys; each 10000 names of such a page delay all other requests "
-     "by about 20 ms",
+     "most names that a client may request in one page of /state/subkeys; each 10000 names delay "
+     "all other requests by about 20 ms",
      0},
     {"legacy_replies", CONFIG_BOOL, FIELD(legacy_replies), "false", 0, 0, NULL,
      "reply as release 74df9e1: a newline after plain values, and code bad_request for a body that "
@@ -124,10 +124,11 @@ static const struct config_field fields[] = {
     TLS_CA_FIELD(struct settings, tls_ca),
     NODE_TOKEN_FIELD(struct settings, node_token_file),
     {"wakeup_interval", CONFIG_DURATION, FIELD(wakeup_interval), "500ms", 0, 3600000000, NULL,
-     "least time from a pre-block to the transaction that makes a due timer run; 0us: send none",
+     "least wait after a pre-block before the sequencer submits a wake-up transaction, which makes "
+     "due timers run; 0us: send none",
      0},
     {"wakeup_key", CONFIG_STRING, FIELD(wakeup_key), "", 0, 0, NULL,
-     "key file that signs those transactions, for members with --allow-file", 0},
+     "key file that signs wake-up transactions, for members with --allow-file", 0},
 };
 
 const struct config_program settings_program = {

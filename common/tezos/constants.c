@@ -99,7 +99,8 @@ static const struct rule rules[] = {
      "sequencers wait longer for a slot, and backpressure counts that time as backlog",
      "raise --backlog-levels"},
     {TEZOS_SLOT_VALIDITY, ALWAYS, SLOT_LEVELS_MAX, ANY, TEZOS_WARNING,
-     "a slot that waits longer for the kernel is published again", "watch the fees"},
+     "sequencers publish a slot again if the kernel has not read it within that many levels",
+     "watch the fees"},
     {TEZOS_OPERATION_SIZE, ALWAYS, 32768, ANY, TEZOS_WARNING,
      "a batching key carries less than sequencers plan for, and a kernel may not fit an "
      "origination",
@@ -115,15 +116,15 @@ static const struct rule rules[] = {
      "the timeout"},
     {TEZOS_OUTBOX_MESSAGES, ALWAYS, 100, ANY, TEZOS_WARNING,
      "L1 does not execute the further outbox messages of a level",
-     "send those again (dsn bridge resend)"},
+     "send those messages again (dsn bridge resend)"},
     {TEZOS_OUTBOX_LEVELS, ALWAYS, 151200, 151200, TEZOS_WARNING,
      "dsn bridge misjudges when a withdrawal expires",
      "give dsn bridge the value as --outbox-levels"},
     {TEZOS_COMMITMENT_PERIOD, ALWAYS, 0, 150, TEZOS_WARNING,
      "the alert on the age of the published commitment may fire too early", "raise its threshold"},
     {TEZOS_CHALLENGE_WINDOW, ALWAYS, 0, 201600, TEZOS_WARNING,
-     "CommitmentNotCemented fires too early, and a kernel of an earlier release takes withdrawals "
-     "for expired too early",
+     "the alert CommitmentNotCemented fires too early, and a kernel of an earlier release treats "
+     "withdrawals as expired too early",
      "raise the alert's threshold, and upgrade such a kernel; if the window exceeds two weeks, "
      "upgrade DSN and any kernel"},
     {TEZOS_LOOKAHEAD, ALWAYS, 0, 432000, TEZOS_WARNING,
@@ -131,7 +132,7 @@ static const struct rule rules[] = {
      "keep a copy of the revealed pages"},
     {TEZOS_STAKE, ALWAYS, 0, UINT64_C(10000000000), TEZOS_WARNING,
      "a new staker needs more than the operator script asks for",
-     "fund its key with this many mutez"},
+     "fund the staker's key with the constant's value, in mutez"},
     {TEZOS_PROOF_SIZE, ALWAYS, 30000, ANY, TEZOS_WARNING,
      "refutation was not tested with smaller proofs", TO_UPGRADE},
     {TEZOS_PVM_REVISION, ALWAYS, 6, 6, TEZOS_WARNING,

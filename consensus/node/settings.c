@@ -81,11 +81,11 @@ static const struct config_field fields[] = {
     {"anchor_wait_min", CONFIG_DURATION, FIELD(anchor_wait_min), "0us", 0, 0, NULL,
      "lower bound of the round timeout; 0 means the default, 1ms", 0},
     {"idle_delay", CONFIG_DURATION, FIELD(idle_delay), "0us", 0, 0, NULL,
-     "initial time between rounds of an idle network, which then backs off; 0 means the default, "
-     "1000ms",
+     "time between rounds when the network becomes idle; it grows while the network stays idle; 0 "
+     "means the default, 1000ms",
      0},
     {"retry_delay", CONFIG_DURATION, FIELD(retry_delay), "0us", 0, 5000000, NULL,
-     "first retransmission delay; 0 means the default, 250ms", 0},
+     "wait before the node first repeats an unanswered message; 0 means the default, 250ms", 0},
     {"batch_fetch", CONFIG_DURATION, FIELD(batch_fetch), "0us", 0, 0, NULL,
      "usual wait before a missing batch is fetched; 0 means the default, 1000ms", 0},
     {"batch_size", CONFIG_SIZE, FIELD(batch_size), "0", 0, BATCH_BYTES_MAX, NULL,
@@ -105,7 +105,9 @@ static const struct config_field fields[] = {
     {"retain_bytes", CONFIG_SIZE, FIELD(retain_bytes), "0", 0, 0, NULL,
      "size limit of the stored history; 0: no limit", 0},
     {"retain_early", CONFIG_SIZE, FIELD(retain_early), "64MiB", 0, 0, NULL,
-     "keep a namespace above 0 from pre-block 1 until it has a rollup node or this size; 0: no", 0},
+     "keep all pre-blocks of a namespace above 0 that has no rollup node yet, until they reach "
+     "this size; 0: prune as usual",
+     0},
     {"retain_for", CONFIG_LIST, FIELD(retain_for), "", 0, 0, NULL,
      "URLs of rollup nodes; keep every pre-block that their rollups have not finalized, despite "
      "--retain and --retain-bytes",
@@ -116,7 +118,9 @@ static const struct config_field fields[] = {
      "storage path of the bridge's log; PREFIX/log for a custom kernel that links libdsn_kernel.a",
      0},
     {"rollup_node_url", CONFIG_STRING, FIELD(rollup_node_url), "", 0, 0, NULL,
-     "rollup node for backpressure; default: --bridge-node-url, or else a single --retain-for", 0},
+     "rollup node from which the member learns the rollup's backlog; default: --bridge-node-url, "
+     "or else --retain-for if that has one URL",
+     0},
     {"namespace_rollups", CONFIG_LIST, FIELD(namespace_rollups), "", 0, 0, NULL,
      "N=URL: this member's own rollup node for namespace N above 0, for retention, deposits and "
      "backpressure; read again from --config while a namespace has no working one",
@@ -132,7 +136,9 @@ static const struct config_field fields[] = {
     {"daily_fee_budget", CONFIG_U32, FIELD(pressure.budget_tez), "0", 0, UINT32_MAX, NULL,
      PRESSURE_BUDGET_HELP, 0},
     {"batching_keys", CONFIG_U32, FIELD(pressure.batching_keys), "1", 1, 16, NULL,
-     "the sequencer's --batching-keys: the inbox capacity to assume until more is measured", 0},
+     "the sequencer's --batching-keys, from which the node estimates the rate of posting until it "
+     "measures a higher one",
+     0},
     {"test_censor", CONFIG_STRING, FIELD(test_censor), "", 0, 0, NULL,
      "for tests: refuse calls signed by this key (hex), and ignore the bridge", 0},
     {"test_old_keys", CONFIG_DURATION, FIELD(test_old_keys), "2m", 0, 600000000, NULL,

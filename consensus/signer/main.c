@@ -36,7 +36,9 @@ static const struct config_field fields[] = {
     {"socket", CONFIG_STRING, FIELD(socket), NULL, 0, 0, NULL,
      "UNIX socket to create, accessible to this user and group", 0},
     {"bonded", CONFIG_BOOL, FIELD(bonded), "false", 0, 0, NULL,
-     "also refuse contradictory committed receipts; required for a key with a bond", 0},
+     "also refuse to sign receipts of the level committed that contradict each other; required for "
+     "a key with a bond",
+     0},
 };
 
 static const struct config_program program = {

@@ -117,8 +117,8 @@ static const struct config_field fields[] = {
      AT(min_batch_elements),
      .initial = "1",
      .min = 1,
-     .help = "fewer messages than this wait for the next head before they are batched; the default "
-             "is operator.sh's, Octez' own is 10"},
+     .help = "while fewer messages than this are queued, they wait for the next L1 block; the "
+             "default is operator.sh's, Octez' own is 10"},
     {.name = "cement_levels",
      .kind = CONFIG_U32,
      AT(cement_levels),
@@ -166,8 +166,8 @@ static const struct config_field fields[] = {
      .kind = CONFIG_BOOL,
      AT(slow_vm_fallback),
      .initial = "false",
-     .help = "continue where Octez' fast engine fails (a broken upgrade, endless calls), like the "
-             "Octez flag; without it the node exits"},
+     .help = "continue where Octez' fast engine fails (a broken upgrade, endless recursion), like "
+             "the Octez flag; without it the node exits"},
     {.name = "exit_on_missing_page",
      .kind = CONFIG_BOOL,
      AT(exit_on_missing_page),

@@ -532,7 +532,7 @@ static void show_limits(const struct world *world)
     (void)world;
     printf("| What | Limit |\n|---|---|\n");
     print_limit("Members of a committee", AUTHORITIES_MAX, "");
-    print_limit("Signers of the smallest quorum", QUORUM_SIGNERS_MAX, "");
+    print_limit("Members in the smallest set that forms a quorum", QUORUM_SIGNERS_MAX, "");
     print_limit("A transaction", TRANSACTION_BYTES_MAX, " bytes");
     print_limit("A batch", BATCH_BYTES_MAX, " bytes");
     print_limit("Batches of a DAG header", HEADER_BATCHES_MAX, "");
@@ -542,31 +542,36 @@ static void show_limits(const struct world *world)
     print_limit("Batches of a pre-block", PREBLOCK_BATCHES_MAX, "");
     print_limit("Payload of a pre-block", PREBLOCK_BYTES_MAX, " bytes");
     print_limit("Depth of garbage collection, `gc_depth`", GC_DEPTH, " rounds");
-    print_limit("Batch numbers remembered below an author's highest", EXECUTED_WINDOW, "");
-    print_limit("Window of the leader schedule", SCHEDULE_WINDOW, " ordering records");
+    print_limit("Batch numbers below an author's highest that a node remembers as executed",
+                EXECUTED_WINDOW, "");
+    print_limit("History from which a node computes the leader schedule", SCHEDULE_WINDOW,
+                " ordering records");
     print_limit("Distance between checkpoints", CHECKPOINT_INTERVAL, " rounds");
     print_limit("Checkpoints that a node keeps", 2, "");
     print_limit("Height of the DAG above the GC round", DAG_ROUNDS, " rounds");
     print_limit("Rounds whose DAG headers and votes a node keeps", CERTIFIER_ROUNDS, "");
     print_limit("Certificates that wait for their parents", SUSPENDED_MAX, "");
     print_limit("Pre-blocks attested above the last certified one", ATTESTOR_RING, "");
-    print_limit("Own certified, unordered payload before DAG headers are empty",
+    print_limit("A node's certified, unordered payload; beyond it, the node proposes no batches",
                 OWN_UNORDERED_BYTES_MAX, " bytes");
     print_limit("One author's batches that no DAG header references", UNNAMED_BATCH_BYTES_MAX,
                 " bytes");
     print_limit("Time by which a DAG header may be ahead of a voter's clock",
                 core.clock_tolerance_ms, " ms");
     print_limit("A frame between members", FRAME_BYTES_MAX, " bytes");
-    print_limit("A CERTIFICATES answer", WIRE_ANSWER_BYTES_MAX, " bytes");
-    print_limit("Send queue of a control link", MESH_CONTROL_QUEUE_BYTES_MAX, " bytes");
-    print_limit("Send queue of a bulk link", MESH_BULK_QUEUE_BYTES_MAX, " bytes");
+    print_limit("An answer to a member's request for DAG certificates", WIRE_ANSWER_BYTES_MAX,
+                " bytes");
+    print_limit("Send queue of consensus messages to one member", MESH_CONTROL_QUEUE_BYTES_MAX,
+                " bytes");
+    print_limit("Send queue of batches to one member", MESH_BULK_QUEUE_BYTES_MAX, " bytes");
     print_limit("Frames in a link's send queue", MESH_QUEUE_FRAMES_MAX, "");
     print_limit("A node's submitted batches that are not yet ordered", API_BATCHES_IN_FLIGHT_MAX,
                 "");
     print_limit("A node's submitted payload that is not yet ordered", ALLOWANCE_HEADERS,
                 " full DAG headers");
     print_limit("Open gRPC calls on one port", API_CALLS_MAX, "");
-    print_limit("Submissions that wait for room", API_WAITING_CALLS_MAX, "");
+    print_limit("Submissions that wait for space in the admission window", API_WAITING_CALLS_MAX,
+                "");
     print_limit("Open export streams", API_EXPORTS_MAX, "");
     print_limit("An inbox message", INBOX_MESSAGE_BYTES_MAX, " bytes");
     print_limit("Inbox messages of one L1 operation", INBOX_OPERATION_BYTES_MAX, " bytes");
