@@ -22,8 +22,9 @@
 /* Defaults and help of the flags that both programs have. */
 #define PRESSURE_LEVELS_DEFAULT "14"
 #define PRESSURE_LEVELS_MAX     100000u
-#define PRESSURE_LEVELS_HELP \
-    "refuse submissions when the rollup's backlog would take more L1 levels to post; 0: no limit"
+#define PRESSURE_LEVELS_HELP                                                                     \
+    "refuse submissions when the rollup's backlog would take more L1 levels than this to post; " \
+    "0: no limit"
 #define PRESSURE_BUDGET_HELP                                                                     \
     "refuse submissions when estimated L1 fees of the last 24 hours reach this many tez; 0: no " \
     "limit"
