@@ -5,6 +5,7 @@
 #include <unistd.h>
 
 #include "cli/ask.h"
+#include "cli/committee/petition.h"
 #include "cli/dev/election.h"
 #include "cli/dev/next_steps.h"
 #include "cli/dev/plan.h"
@@ -219,6 +220,19 @@ static enum status open_election(struct dev *dev, struct error_line *error)
     return status == OK ? wait_for_services(dev, 0, error) : status;
 }
 
+/* The new rollup finds past upgrades in the handovers beside committee.json. A command that was given a copy of that file has
+ * not written them there. */
+static void fetch_handovers(const struct workspace *workspace)
+{
+    static struct petition petition; /* large */
+    struct error_line ignored;       /* the sequencer reports the same problem */
+
+    petition.path = workspace->committee_path;
+    if (network_load(&petition.network, petition.path, &ignored) == OK)
+        (void)petition_update(&petition, &ignored);
+    network_close(&petition.network);
+}
+
 static enum status start_committee(struct dev *dev, struct error_line *error)
 {
     struct workspace *workspace = &dev->workspace;
@@ -233,6 +247,7 @@ static enum status start_committee(struct dev *dev, struct error_line *error)
         service->http = plan_node(&service->child, &dev->plan, workspace, node);
     }
     status = start_services(dev, 0, error);
+    if (status == OK && !workspace->is_new) fetch_handovers(workspace);
     return status == OK ? workspace_complete(workspace, error) : status;
 }
 

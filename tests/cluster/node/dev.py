@@ -140,7 +140,7 @@ def resumes_after_an_upgrade(build, directory, started):
     kernel = build.resolve() / "tests/kernel/wallets/payments.wasm"
     base = free_port_base(50)
     node = f"http://127.0.0.1:{base + 3}"
-    committee = "--committee payments/committee.json"
+    committee = "--committee copied.json"  # so the commands leave no handover in the network's directory
 
     def start(*flags):
         started.append(Dev([build / "consensus/tools/dsn"], directory / "upgraded.log", "--block-time", "200ms",
@@ -155,6 +155,7 @@ def resumes_after_an_upgrade(build, directory, started):
         check(f"KxZSx  {balance} tez\n" in said, said)
 
     dev = start()
+    shutil.copy(directory / "payments/committee.json", directory / "copied.json")
     rollup = json.loads(send(node + "/global/smart_rollup_address").body)
     said = run(f"dsn upgrade propose --rollup {rollup} --number 1 --until 9000000 --kernel {kernel} --output up.json",
                f"dsn upgrade sign {committee} --key payments/node-1/key --kernel {kernel} up.json",
