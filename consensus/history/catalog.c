@@ -395,7 +395,8 @@ void catalog_turn(struct catalog *catalog, const struct chain_marks *marks)
         }
         if (is_spent && !store->is_trimmed) trim_store(catalog, store);
         if (store->storage != NULL) closed_store_measure(store);
-        if (++store->idle_turns > CATALOG_IDLE_TURNS) closed_store_close(store);
+        if (++store->idle_turns > (store->was_read ? CATALOG_READ_TURNS : CATALOG_IDLE_TURNS))
+            closed_store_close(store);
         link = &store->next;
     }
 }

@@ -9,6 +9,10 @@
 #define CATALOG_OPEN_MAX   4u
 #define CATALOG_IDLE_TURNS 3u
 
+/* The same after a read. A member that fetches history asks its other peers before it returns, and opening a store can take
+ * seconds. */
+#define CATALOG_READ_TURNS 30u
+
 struct catalog;
 
 /* Lists the run files in `data_directory`/history, which need not exist, and writes nothing. `lineage` outlives it.

@@ -189,6 +189,7 @@ void closed_store_close(struct closed_store *store)
     storage_client_close(store->client);
     store->storage = NULL;
     store->client = NULL;
+    store->was_read = false;
     closed_store_measure(store);
 }
 
@@ -212,6 +213,7 @@ enum status closed_store_read(struct rope **ret,
                               uint64_t index,
                               bool certified)
 {
+    store->was_read = true;
     CHECK(storage_submit_export(store->client, index, certified, NULL));
     return wait_for_answer(ret, store->client);
 }

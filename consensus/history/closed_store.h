@@ -29,6 +29,7 @@ struct closed_store {
     struct storage_client *client;
     uint64_t used; /* the catalog's count of uses at the last one of this store */
     uint32_t idle_turns;
+    bool was_read; /* since it was opened */
     struct closed_store *next;
 };
 

@@ -84,8 +84,8 @@ void supply_add(struct supply *supply, const struct rope *subdag, uint64_t now_u
     writer_u32(&writer, (uint32_t)subdag->len);
     rope_write(&writer, subdag);
     supply->len += writer.len;
-    supply->count++;
-    if (supply->len >= RUN_BYTES || now_us - supply->begun_us >= SUPPLY_RUN_US ||
+    if (supply->count++ == 0) supply->first_read_us = now_us;
+    if (supply->len >= RUN_BYTES || now_us - supply->first_read_us >= SUPPLY_RUN_US ||
         supply->count == u64_min(range_size(supply->asked), RUN_ITEMS_MAX))
         answer(supply, false, now_us);
 }

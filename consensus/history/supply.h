@@ -10,7 +10,8 @@
 #define SUPPLY_BYTES_PER_US 32u
 #define SUPPLY_ITEM_US      100u
 
-/* A run ends after so long, so that it reaches the peer well within FETCH_TIMEOUT_US however slow the reads are. */
+/* A run ends so long after its first read, so that slow reads do not make it miss FETCH_TIMEOUT_US. The first read does not
+ * count, because it may have to open a store. */
 #define SUPPLY_RUN_US 2000000u
 
 enum supply_read { SUPPLY_READING, SUPPLY_NOT_HELD, SUPPLY_UNREADABLE };
@@ -34,6 +35,7 @@ struct supply {
     size_t len;
     bool is_reading;
     uint64_t begun_us;
+    uint64_t first_read_us; /* when the run got its first pre-block */
     uint64_t resume_us;
 };
 

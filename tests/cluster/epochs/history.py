@@ -96,7 +96,7 @@ def ended_epochs_are_closed(cluster):
             cluster.start(2)
             cluster.wait_ready([2])
         read(cluster, 2, 1, cluster.last_index())
-        until(lambda: open_stores(cluster, 2) == {4, 5, 6}, 30, lambda: f"open: epochs {open_stores(cluster, 2)}")
+        until(lambda: open_stores(cluster, 2) == {4, 5, 6}, 60, lambda: f"open: epochs {open_stores(cluster, 2)}")
 
     def allocated():
         return sum(path.stat().st_blocks * 512 for path in cluster.data(2).rglob("*") if path.is_file())

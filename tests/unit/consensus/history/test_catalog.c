@@ -379,6 +379,30 @@ static void a_broken_store_loses_its_cached_range(void **state)
     assert_false(closed_store_load_range(store));
 }
 
+static uint32_t turns_that_it_stays_open(const struct closed_store *store)
+{
+    uint32_t turns = 0;
+
+    for (; turns <= CATALOG_READ_TURNS; turns++) {
+        catalog_turn(catalog, &(struct chain_marks){{1}});
+        if (store->storage == NULL) break;
+    }
+    return turns;
+}
+
+static void a_store_stays_open_longer_after_a_read(void **state)
+{
+    static struct run run = {.range = {2, 3}};
+    const struct closed_store *store = add_store();
+
+    (void)state;
+    assert_false(reads(1, true)); /* it has only the record */
+    assert_int_equal(turns_that_it_stays_open(store), CATALOG_READ_TURNS);
+    run.previous = epoch_preblock(2).previous;
+    assert_int_equal(catalog_drop_fork(catalog, &run, &(struct chain_ranges){0}, &error), OK);
+    assert_int_equal(turns_that_it_stays_open(store), CATALOG_IDLE_TURNS);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -387,6 +411,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(damage_costs_one_preblock_and_can_be_repaired, set_up,
                                         tear_down),
         cmocka_unit_test_setup_teardown(a_store_of_another_history_is_set_aside, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(a_store_stays_open_longer_after_a_read, set_up, tear_down),
         cmocka_unit_test_setup_teardown(a_broken_store_loses_its_cached_range, set_up, tear_down),
         cmocka_unit_test_setup_teardown(a_run_of_another_history_is_set_aside, set_up, tear_down),
         cmocka_unit_test_setup_teardown(a_shared_store_stays_until_each_namespace_has_left_it,

@@ -18,7 +18,8 @@ struct peer {
     struct range held;
     uint64_t run_max; /* it cannot read more pre-blocks at once */
     uint64_t delay_us;
-    bool is_cut; /* the last byte of each answer never arrives */
+    uint64_t open_us; /* added to the first read of each run */
+    bool is_cut;      /* the last byte of each answer never arrives */
     struct supply supply;
     uint64_t reading; /* index; 0: none */
     uint64_t read_us;
@@ -111,7 +112,7 @@ static enum supply_read begin_read(void *context, uint64_t index)
     if (peer->conduct == UNREADABLE || peer->supply.count == peer->run_max)
         return SUPPLY_UNREADABLE;
     peer->reading = index;
-    peer->read_us = world.now_us + peer->delay_us;
+    peer->read_us = world.now_us + peer->delay_us + (peer->supply.count == 0 ? peer->open_us : 0);
     return SUPPLY_READING;
 }
 
@@ -304,10 +305,22 @@ static void slow_reads_end_a_run_before_the_timeout(void **state)
     world.peers[0].conduct = HONEST;
     world.peers[0].run_max = LAST;
     world.peers[0].delay_us = FETCH_TIMEOUT_US / 10;
-    run_for(9);
+    run_for(10);
     assert_in_range(ranges_size(world.lacking), 1, LAST - 4);
-    run_for(50);
+    run_for(49);
     assert_int_equal(world.lacking->count, 0);
+}
+
+static void opening_a_store_does_not_end_a_run(void **state)
+{
+    (void)state;
+    begin(DOWN);
+    world.peers[0].conduct = HONEST;
+    world.peers[0].run_max = LAST;
+    world.peers[0].open_us = 2 * (uint64_t)SUPPLY_RUN_US;
+    run_for(60);
+    assert_int_equal(world.lacking->count, 0);
+    assert_int_equal(world.peers[0].questions, 1);
 }
 
 static void an_unfinished_answer_keeps_its_whole_preblocks(void **state)
@@ -414,6 +427,7 @@ int main(void)
         cmocka_unit_test(a_slow_peer_gets_only_its_share_of_time),
         cmocka_unit_test(a_trickle_counts_as_stalled),
         cmocka_unit_test(slow_reads_end_a_run_before_the_timeout),
+        cmocka_unit_test(opening_a_store_does_not_end_a_run),
         cmocka_unit_test(an_unfinished_answer_keeps_its_whole_preblocks),
         cmocka_unit_test(every_namespace_gets_its_turn),
         cmocka_unit_test(the_timeout_grows_for_slow_links),
