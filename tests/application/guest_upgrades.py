@@ -53,7 +53,7 @@ def test(args, directory, worlds):
     name = b"\0" + hashlib.blake2b(page, digest_size=32).digest()
     (directory / "ledger" / PAGES / name.hex()).write_bytes(page)
     install(ledger, name)
-    ledger.wait_line("kernel: refused a kernel that is not wrapped")
+    ledger.wait_line("kernel: refused a kernel that lacks this or a later wrapper")
     install(ledger, root)
     expect_kernel(ledger, packed)
     index = ledger.submit(b"pay alice carol 5")
