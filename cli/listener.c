@@ -53,7 +53,9 @@ static const struct config_field fields[] = {
     {"from_id", CONFIG_STRING, FIELD(from_id), "0", 0, 0, NULL,
      "start after this pre-block; tip: only new pre-blocks", 'f'},
     {"tx_output", CONFIG_STRING, FIELD(tx_output), "", 0, 0, NULL,
-     "CSV file: sent_ms, received_ms, tx_len, num_rounds, num_blocks per transaction", 't'},
+     "CSV file with a row per transaction: sent_ms, received_ms, tx_len, and its pre-block's "
+     "num_rounds and num_blocks (DAG certificates)",
+     't'},
     {"header", CONFIG_BOOL, FIELD(header), "false", 0, 0, NULL, "begin the CSV with a header row",
      0},
     {"json", CONFIG_BOOL, FIELD(json), "false", 0, 0, NULL,

@@ -54,10 +54,10 @@ static const struct config_field fields[] = {
     {"worker_node_url", CONFIG_LIST, FIELD(worker_node_url), "", 0, 0, NULL,
      "transaction ports of members; default: those in the committee file", 0},
     {"sequencer_url", CONFIG_STRING, FIELD(sequencer_url), "", 0, 0, NULL,
-     "sequencer that checks submissions and answers for the rollup; empty: none", 0},
+     "sequencer that checks submissions and serves the rollup's state; empty: none", 0},
     {"require_sequencer", CONFIG_BOOL, FIELD(require_sequencer), "false", 0, 0, NULL,
      "never submit directly to members; by default the observer may do so until the sequencer "
-     "reports a kernel with outcomes",
+     "reports that its kernel records outcomes",
      0},
     {"public_rollup_node_url", CONFIG_STRING, FIELD(public_rollup_node_url), "", 0, 0, NULL,
      "URL of a rollup node that clients may use, published in /v1/rollup; empty: none", 0},
@@ -105,11 +105,13 @@ static const struct config_field fields[] = {
      "transactions per second of one client address; 0: no limit", 0},
     {"trusted_proxy", CONFIG_LIST, FIELD(access.trusted_proxy), "", CONFIG_WAS_STRING, 0, NULL,
      "IP addresses or subnets of reverse proxies for the HTTP port; limits then apply to the last "
-     "other address in X-Forwarded-For; empty: none",
+     "unlisted address in X-Forwarded-For; empty: none",
      0},
     TLS_CA_FIELD(struct settings, tls_ca),
     {"members_tls", CONFIG_BOOL, FIELD(members_tls), "false", 0, 0, NULL,
-     "use TLS for the addresses in the committee file; implied by a node URL with https", 0},
+     "use TLS for the addresses in the committee file; implied by https in --export-url or "
+     "--transactions-url",
+     0},
     NODE_TOKEN_FIELD(struct settings, node_token_file),
     {"sequencer_token_file", CONFIG_STRING, FIELD(sequencer_token_file), "", 0, 0, NULL,
      "file (mode 0600) with the bearer token to send to the sequencer; empty: none", 0},

@@ -14,9 +14,9 @@ static const struct config_field fields[] = {
     {"batcher_url", CONFIG_STRING, FIELD(batcher_url), "", 0, 0, NULL,
      "rollup node that messages are posted to; default: --rollup-node-url", 0},
     {"publisher_url", CONFIG_STRING, FIELD(publisher_url), "", 0, 0, NULL,
-     "server that publishes payload. In mode dal, a separate rollup node with a DAL node and only "
-     "the publisher's key (dsn-rollup: URL/publisher/N). In mode reveal, the dsn-feeder beside the "
-     "rollup node. The URL may have a path; default: --batcher-url",
+     "server that publishes DAL slots or pages. In mode dal, a separate rollup node with a DAL "
+     "node and only the publisher's key (dsn-rollup: URL/publisher/N). In mode reveal, the "
+     "dsn-feeder beside the rollup node. The URL may have a path; default: --batcher-url",
      0},
     {"primary_node_url", CONFIG_LIST, FIELD(primary_node_url), MEMBERS_DEFAULT_PRIMARY, 0, 0, NULL,
      "export ports of members, in failover order; with the default, also those in --committee", 0},
@@ -65,8 +65,8 @@ static const struct config_field fields[] = {
      0},
     {"kernel", CONFIG_STRING, FIELD(kernel), "", 0, 0, NULL,
      "packed kernel.wasm to run, checked against --committee; empty: the rollup's kernel on L1. "
-     "--mock-rollup originates this file. It also takes an unpacked kernel, and then restarts when "
-     "the file changes",
+     "--mock-rollup originates this file, which may then be unpacked; a change to an unpacked file "
+     "restarts the rollup",
      0},
     {"next_kernel", CONFIG_STRING, FIELD(next_kernel), "", 0, 0, NULL,
      "kernel.wasm of an upgrade, compiled at the start; needed only with --kernel", 0},
@@ -119,7 +119,7 @@ static const struct config_field fields[] = {
      "bytes of POST requests per second of one client address; 0: no limit", 0},
     {"trusted_proxy", CONFIG_LIST, FIELD(access.trusted_proxy), "", CONFIG_WAS_STRING, 0, NULL,
      "IP addresses or subnets of observers and reverse proxies; limits then apply to the last "
-     "other address in X-Forwarded-For; empty: none",
+     "unlisted address in X-Forwarded-For; empty: none",
      0},
     TLS_CA_FIELD(struct settings, tls_ca),
     NODE_TOKEN_FIELD(struct settings, node_token_file),

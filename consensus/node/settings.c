@@ -122,8 +122,9 @@ static const struct config_field fields[] = {
      "or else --retain-for if that has one URL",
      0},
     {"namespace_rollups", CONFIG_LIST, FIELD(namespace_rollups), "", 0, 0, NULL,
-     "N=URL: this member's own rollup node for namespace N above 0, for retention, deposits and "
-     "backpressure; read again from --config while a namespace has no working one",
+     "N=URL: this member's own rollup node for namespace N above 0, used like --retain-for, "
+     "--bridge-node-url and --rollup-node-url. The member rereads this list from --config while a "
+     "namespace has no working rollup node",
      0},
     {.name = "l1_node_url",
      .kind = CONFIG_STRING,
@@ -156,8 +157,9 @@ static const struct config_field fields[] = {
     TLS_KEY_FIELD(struct settings, tls_key),
     ACCEPTED_TOKENS_FIELD(struct settings, token_file),
     {"allow_file", CONFIG_STRING, FIELD(allow_file), "", 0, 0, NULL,
-     "file of allowed submitters, one per line: NAME KEY [transactions=N] [bytes=N]; each "
-     "transaction then needs an envelope signed by one of them; reloaded on SIGHUP",
+     "file of allowed submitters, one per line: NAME KEY [transactions=N] [bytes=N], with limits "
+     "per second; each transaction then needs an envelope signed by a listed key; reloaded on "
+     "SIGHUP",
      0},
     {"allow_any_host", CONFIG_BOOL, FIELD(allow_any_host), "false", 0, 0, NULL, HTTP_ANY_HOST_HELP,
      0},

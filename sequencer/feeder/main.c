@@ -68,7 +68,8 @@ static const struct config_field fields[] = {
     {"keep", CONFIG_DURATION, FIELD(keep), "1h", 0, 0, NULL,
      "keep pages for this time, and at least until the rollup has finalized them", 0},
     {"disk", CONFIG_SIZE, FIELD(disk), "32GiB", 1048576, 0, NULL,
-     "disk space for pages; at this limit the oldest applied pages are deleted, or new pages wait",
+     "disk space for pages; near this limit the feeder deletes pages that the rollup has applied, "
+     "and at it stops fetching",
      0},
     CLIENT_ACCESS_FIELDS(struct settings),
 };
