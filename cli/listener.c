@@ -49,7 +49,9 @@ struct settings {
 
 static const struct config_field fields[] = {
     {"endpoint", CONFIG_LIST, FIELD(endpoint), "http://127.0.0.1:64011", 0, 0, NULL,
-     "export ports; the next one is taken when one fails or is silent for 10 s", 'e'},
+     "export ports of members or observers; the listener moves to the next when one fails or is "
+     "silent for 10 s",
+     'e'},
     {"from_id", CONFIG_STRING, FIELD(from_id), "0", 0, 0, NULL,
      "start after this pre-block; tip: only new pre-blocks", 'f'},
     {"tx_output", CONFIG_STRING, FIELD(tx_output), "", 0, 0, NULL,
@@ -75,8 +77,8 @@ static const struct config_field fields[] = {
         "",
         "committee.json, for --verify; a server of another network then refuses the call"),
     {"trust_retired_keys", CONFIG_BOOL, FIELD(trust_retired_keys), "false", 0, 0, NULL,
-     "with --verify, accept pre-blocks that retired keys could have forged; only with servers that "
-     "you trust",
+     "with --verify, accept pre-blocks that the keys of an earlier committee could have forged; "
+     "use it only with servers that you trust",
      0},
     {"save", CONFIG_STRING, FIELD(save), "", 0, 0, NULL,
      "save the stream to this file, for dsn verify", 0},

@@ -73,8 +73,8 @@ static const struct config_field fields[] = {
     {"count", CONFIG_U64, FIELD(count), "0", 0, 0, NULL,
      "stop after this many transactions, without --rate; 0: never", 'n'},
     {"level", CONFIG_CHOICE, FIELD(level), "plain", 0, 0, levels,
-     "acknowledgement level; plain: the node's default. With any other level, --rate makes one "
-     "call per transaction and measures its latency",
+     "stage of finality at which the node acknowledges a transaction; plain: the node's default. "
+     "With any other value, --rate makes one call per transaction and measures its latency",
      0},
     {"json", CONFIG_BOOL, FIELD(json), "false", 0, 0, NULL, "print the summary as one JSON object",
      0},

@@ -56,8 +56,8 @@ static const struct config_field fields[] = {
     {"sequencer_url", CONFIG_STRING, FIELD(sequencer_url), "", 0, 0, NULL,
      "sequencer that checks submissions and serves the rollup's state; empty: none", 0},
     {"require_sequencer", CONFIG_BOOL, FIELD(require_sequencer), "false", 0, 0, NULL,
-     "never submit directly to members; by default the observer may do so until the sequencer "
-     "reports that its kernel records outcomes",
+     "send submissions only through the sequencer; without this flag, the observer may send them "
+     "unchecked to members until it learns that the kernel records outcomes",
      0},
     {"public_rollup_node_url", CONFIG_STRING, FIELD(public_rollup_node_url), "", 0, 0, NULL,
      "URL of a rollup node that clients may use, published in /v1/rollup; empty: none", 0},
@@ -66,18 +66,20 @@ static const struct config_field fields[] = {
     {"from_id", CONFIG_STRING, FIELD(from_id), "0", 0, 0, NULL,
      "start an empty archive after this pre-block; tip: start at the newest one", 0},
     {"trust_retired_keys", CONFIG_BOOL, FIELD(trust_retired_keys), "false", 0, 0, NULL,
-     "accept pre-blocks that retired keys could have forged; only with servers that you trust", 0},
+     "accept pre-blocks that the keys of an earlier committee could have forged; use it only with "
+     "servers that you trust",
+     0},
     {"detect_conflicts", CONFIG_BOOL, FIELD(detect_conflicts), "false", 0, 0, NULL,
-     "compare the servers' pre-blocks and the receipts of submissions, and keep evidence for dsn "
-     "bond slash",
+     "look for conflicting signatures of members in pre-blocks and receipts, and keep them as "
+     "evidence for dsn bond slash",
      0},
     {"keep_bytes", CONFIG_SIZE, FIELD(keep_bytes), "64GiB", 0, 0, NULL,
      "delete the oldest pre-blocks when the archive exceeds this size; 0: no limit", 0},
     {"keep", CONFIG_DURATION, FIELD(keep), "0s", 0, 0, NULL,
      "delete pre-blocks older than this; 0: no limit", 0},
     {"ipfs_api", CONFIG_STRING, FIELD(ipfs_api), "", 0, 0, NULL,
-     "URL of a Kubo node's RPC API to publish and pin pages at; unpublished pre-blocks are never "
-     "deleted; empty: none",
+     "URL of the RPC API of an IPFS node (Kubo) at which to publish and pin pages; the observer "
+     "then deletes no pre-block before it is published; empty: none",
      0},
     {"ipfs_token_file", CONFIG_STRING, FIELD(ipfs_token_file), "", 0, 0, NULL,
      "file (mode 0600) with the bearer token to send to --ipfs-api; empty: none", 0},
@@ -88,8 +90,8 @@ static const struct config_field fields[] = {
     {"readers", CONFIG_U32, FIELD(readers), "1000", 1, 100000, NULL,
      "maximum number of concurrent gRPC streams", 0},
     {"replica", CONFIG_BOOL, FIELD(replica), "false", 0, 0, NULL,
-     "run as one of several behind a load balancer: be ready only when caught up, and never answer "
-     "from older data than a client has seen",
+     "run as one of several observers behind a load balancer: be ready only when caught up, and "
+     "never answer from older data than a client has seen",
      0},
     {"http_addr", CONFIG_STRING, FIELD(http_addr), "127.0.0.1", 0, 0, NULL,
      "address that the explorer and the HTTP API listen on", 0},
@@ -104,8 +106,8 @@ static const struct config_field fields[] = {
     {"limit_address_tps", CONFIG_U64, FIELD(access.limit_address_tps), "0", 0, RATE_MAX, NULL,
      "transactions per second of one client address; 0: no limit", 0},
     {"trusted_proxy", CONFIG_LIST, FIELD(access.trusted_proxy), "", CONFIG_WAS_STRING, 0, NULL,
-     "IP addresses or subnets of reverse proxies for the HTTP port; limits then apply to the last "
-     "unlisted address in X-Forwarded-For; empty: none",
+     "IP addresses or subnets of reverse proxies for the HTTP port; for their requests, rate "
+     "limits apply to the last address in X-Forwarded-For that is not in this list; empty: none",
      0},
     TLS_CA_FIELD(struct settings, tls_ca),
     {"members_tls", CONFIG_BOOL, FIELD(members_tls), "false", 0, 0, NULL,

@@ -14,14 +14,17 @@ static const struct config_field fields[] = {
     {"batcher_url", CONFIG_STRING, FIELD(batcher_url), "", 0, 0, NULL,
      "rollup node that messages are posted to; default: --rollup-node-url", 0},
     {"publisher_url", CONFIG_STRING, FIELD(publisher_url), "", 0, 0, NULL,
-     "server that publishes DAL slots or pages. In mode dal, a separate rollup node with a DAL "
-     "node and only the publisher's key (dsn-rollup: URL/publisher/N). In mode reveal, the "
-     "dsn-feeder beside the rollup node. The URL may have a path; default: --batcher-url",
+     "server that publishes DAL slots or pages. In mode dal, a separate rollup node that has a DAL "
+     "node and only the publisher's key; dsn-rollup imitates one at /publisher/N. In mode reveal, "
+     "the dsn-feeder beside the rollup node. The URL may have a path; default: --batcher-url",
      0},
     {"primary_node_url", CONFIG_LIST, FIELD(primary_node_url), MEMBERS_DEFAULT_PRIMARY, 0, 0, NULL,
-     "export ports of members, in failover order; with the default, also those in --committee", 0},
+     "export ports of members, in failover order; if you keep the default, the sequencer also uses "
+     "those in --committee",
+     0},
     {"worker_node_url", CONFIG_LIST, FIELD(worker_node_url), MEMBERS_DEFAULT_WORKER, 0, 0, NULL,
-     "transaction ports of members, in failover order; with the default, also those in --committee",
+     "transaction ports of members, in failover order; if you keep the default, the sequencer also "
+     "uses those in --committee",
      0},
     {"own_node_url", CONFIG_LIST, FIELD(own_node_url), "", 0, 0, NULL,
      "export ports of up to 4 members that you run; the sequencer executes their pre-blocks before "
@@ -42,8 +45,8 @@ static const struct config_field fields[] = {
     {"daily_fee_budget", CONFIG_U32, FIELD(budget_tez), "0", 0, UINT32_MAX, NULL,
      PRESSURE_BUDGET_HELP, 0},
     {"l1_node_url", CONFIG_STRING, FIELD(l1_node_url), "", 0, 0, NULL,
-     "octez-node to ask for Tezos' constants and for balances; empty: none, or " L1_NODE_URL_LOCAL
-     " with --fee-accounts",
+     "octez-node to ask for Tezos' constants and the balances of --fee-accounts; empty: none, "
+     "or " L1_NODE_URL_LOCAL " with --fee-accounts",
      0},
     {"fee_accounts", CONFIG_LIST, FIELD(fee_accounts), "", 0, 0, NULL,
      "L1 accounts (tz1...) that pay the fees, to monitor their balances; empty: none", 0},
@@ -60,19 +63,21 @@ static const struct config_field fields[] = {
     {"namespace", CONFIG_U32, FIELD(namespace), "0", 0, NAMESPACES_MAX - 1, NULL,
      "namespace that the rollup's kernel was packed for", 0},
     {"trust_retired_keys", CONFIG_BOOL, FIELD(trust_retired_keys), "false", 0, 0, NULL,
-     "let sequencer_read serve pre-blocks that retired keys could have forged; only with servers "
-     "that you trust",
+     "let the RPC method sequencer_read serve pre-blocks that the keys of an earlier committee "
+     "could have forged; use it only with servers that you trust",
      0},
     {"kernel", CONFIG_STRING, FIELD(kernel), "", 0, 0, NULL,
      "packed kernel.wasm to run, checked against --committee; empty: the rollup's kernel on L1. "
-     "--mock-rollup originates this file, which may then be unpacked; a change to an unpacked file "
-     "restarts the rollup",
+     "--mock-rollup creates its rollup from this file. It also accepts a kernel that is not "
+     "packed, and restarts the rollup when such a file changes",
      0},
     {"next_kernel", CONFIG_STRING, FIELD(next_kernel), "", 0, 0, NULL,
-     "kernel.wasm of an upgrade, compiled at the start; needed only with --kernel", 0},
+     "kernel.wasm of a coming upgrade, which the sequencer compiles in advance; with --kernel, it "
+     "cannot follow the upgrade otherwise",
+     0},
     {"kernel_state", CONFIG_LIST, FIELD(kernel_state), "", 0, 0, NULL,
-     "storage paths of a custom kernel that links libdsn_kernel.a, the library's prefix first; "
-     "empty: DSN's own kernel",
+     "storage paths that hold a custom kernel's state, starting with the prefix that it gives "
+     "libdsn_kernel.a; empty: DSN's own kernel",
      0},
     {"preimages", CONFIG_STRING, FIELD(preimages), "", 0, 0, NULL,
      "directory of the files that a wrapped kernel's guest reveals, as the rollup node has them",
@@ -84,14 +89,20 @@ static const struct config_field fields[] = {
     {"setup", CONFIG_STRING, FIELD(setup), "", 0, 0, NULL,
      "setup file with the initial storage, for a --kernel that --mock-rollup wraps", 0},
     {"mock_level", CONFIG_CHOICE, FIELD(wrapping.level), "clock", 0, 0, wrap_levels,
-     "--level of dsn kernel wrap, for a --kernel that --mock-rollup wraps", 0},
+     "if --mock-rollup wraps --kernel: the guest's level number rises every 6 s (clock), or with "
+     "each level that it runs (count)",
+     0},
     {"mock_steps", CONFIG_U64, FIELD(wrapping.steps), "30000000000", 1, WRAP_STEPS_MAX, NULL,
-     "--steps of dsn kernel wrap, for a --kernel that --mock-rollup wraps", 0},
+     "if --mock-rollup wraps --kernel: instructions that a run of the guest may use for each "
+     "transaction",
+     0},
     {"mock_isolate", CONFIG_BOOL, FIELD(wrapping.isolate), "false", 0, 0, NULL,
-     "--isolate of dsn kernel wrap, for a --kernel that --mock-rollup wraps", 0},
+     "if --mock-rollup wraps --kernel: give the guest only one transaction or direct message in "
+     "each level",
+     0},
     {"data_dir", CONFIG_STRING, FIELD(data_dir), "", 0, 0, NULL,
-     "directory of the optimistic state, outcomes, compiled kernels and mocks; default: nothing is "
-     "kept",
+     "directory of the optimistic state, outcomes, compiled kernels, and the data of "
+     "--mock-consensus and --mock-rollup; default: nothing is kept",
      0},
     {"outcome_bytes", CONFIG_SIZE, FIELD(outcome_bytes), "1GiB", 65536, (uint64_t)1 << 44, NULL,
      "size of the stored outcomes and their index, beyond which the oldest are deleted; at most "
@@ -118,14 +129,14 @@ static const struct config_field fields[] = {
     {"limit_address_bytes", CONFIG_SIZE, FIELD(access.limit_address_bytes), "0", 0, RATE_MAX, NULL,
      "bytes of POST requests per second of one client address; 0: no limit", 0},
     {"trusted_proxy", CONFIG_LIST, FIELD(access.trusted_proxy), "", CONFIG_WAS_STRING, 0, NULL,
-     "IP addresses or subnets of observers and reverse proxies; limits then apply to the last "
-     "unlisted address in X-Forwarded-For; empty: none",
+     "IP addresses or subnets of observers and reverse proxies; for their requests, rate limits "
+     "apply to the last address in X-Forwarded-For that is not in this list; empty: none",
      0},
     TLS_CA_FIELD(struct settings, tls_ca),
     NODE_TOKEN_FIELD(struct settings, node_token_file),
     {"wakeup_interval", CONFIG_DURATION, FIELD(wakeup_interval), "500ms", 0, 3600000000, NULL,
-     "least wait after a pre-block before the sequencer submits a wake-up transaction, which makes "
-     "due timers run; 0us: send none",
+     "minimum wait after a pre-block before the sequencer submits a wake-up transaction, so that "
+     "the application's due timers run; 0us: send none",
      0},
     {"wakeup_key", CONFIG_STRING, FIELD(wakeup_key), "", 0, 0, NULL,
      "key file that signs wake-up transactions, for members with --allow-file", 0},

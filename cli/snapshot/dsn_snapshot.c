@@ -62,7 +62,9 @@ static const struct config_field export_fields[] = {
      "last pre-block to export; 0: the newest one", 0},
     {"output", CONFIG_STRING, FIELD(output), "-", 0, 0, NULL, "file to write; -: stdout", 'o'},
     {"trust_retired_keys", CONFIG_BOOL, FIELD(trust_retired_keys), "false", 0, 0, NULL,
-     "accept pre-blocks that retired keys could have forged; only with servers that you trust", 0},
+     "accept pre-blocks that the keys of an earlier committee could have forged; use it only with "
+     "servers that you trust",
+     0},
     CLIENT_ACCESS_FIELDS(struct settings),
 };
 

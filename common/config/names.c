@@ -145,7 +145,7 @@ static void show_http_listen(struct names_shown *ret,
     config_variable_name(port_variable, port);
     (void)snprintf(ret->initial, sizeof ret->initial, "%s:%s", host->initial, port->initial);
     (void)snprintf(ret->help, sizeof ret->help,
-                   "%s; port 0 picks a free one and prints it; its variables are %s and %s",
+                   "%s; port 0 picks a free one and prints it; in the environment, set %s and %s",
                    host->help, host_variable, port_variable);
     ret->field = names_http_listen;
     ret->field.initial = ret->initial;

@@ -80,7 +80,7 @@ struct rule {
 
 static const struct rule rules[] = {
     {TEZOS_MESSAGE_SIZE, ALWAYS, INBOX_MESSAGE_BYTES_MAX + 1, ANY, TEZOS_NO_POSTS,
-     "L1 refuses the larger messages of sequencers", TO_UPGRADE},
+     "L1 refuses the sequencers' messages that exceed this size", TO_UPGRADE},
     {TEZOS_DAL_ENABLED, ALWAYS, 1, 1, TEZOS_NO_SLOTS, BY_INBOX, TO_INBOX},
     {TEZOS_SLOT_SIZE, ALWAYS, TEZOS_SLOT_BYTES_MIN, SLOT_BYTES_MAX, TEZOS_NO_SLOTS, BY_INBOX,
      TO_INBOX},
@@ -96,7 +96,8 @@ static const struct rule rules[] = {
      "give the rollup lower slot indexes (dsn settings)"},
     {TEZOS_ATTESTATION_LAG, ALWAYS, 0, SLOT_LEVELS_MAX, TEZOS_NO_SLOTS, BY_INBOX, TO_INBOX},
     {TEZOS_ATTESTATION_LAG, ALWAYS, 0, USUAL_LAG_MAX, TEZOS_WARNING,
-     "sequencers wait longer for a slot, and backpressure counts that time as backlog",
+     "sequencers wait longer for a slot, which counts as backlog, so submissions are refused "
+     "sooner",
      "raise --backlog-levels"},
     {TEZOS_SLOT_VALIDITY, ALWAYS, SLOT_LEVELS_MAX, ANY, TEZOS_WARNING,
      "sequencers publish a slot again if the kernel has not read it within that many levels",
@@ -107,37 +108,37 @@ static const struct rule rules[] = {
      "give the rollup node more batching keys than --batching-keys, and originate with an "
      "installer"},
     {TEZOS_OPERATION_GAS, ALWAYS, 1040000, ANY, TEZOS_WARNING,
-     "the contracts of bridge and bonds were not tested with less gas",
+     "the bridge and bond contracts were not tested with less gas",
      "try a withdrawal on a test network"},
     {TEZOS_BLOCK_TIME, ALWAYS, 6, ANY, TEZOS_WARNING,
-     "a kernel of an earlier release, or one without an application, ends its notices and the "
-     "bridge's timeout sooner; other kernels stretch them",
-     "upgrade such a kernel; until then raise --notice (dsn settings), which does not lengthen "
-     "the timeout"},
+     "notices and the bridge's timeout end too soon in the plain kernel and in kernels of earlier "
+     "releases; other kernels compensate by waiting more levels",
+     "upgrade an affected kernel; until then raise --notice (dsn settings), which does not "
+     "lengthen the bridge's timeout"},
     {TEZOS_OUTBOX_MESSAGES, ALWAYS, 100, ANY, TEZOS_WARNING,
-     "L1 does not execute the further outbox messages of a level",
+     "L1 does not execute a level's outbox messages beyond this number",
      "send those messages again (dsn bridge resend)"},
     {TEZOS_OUTBOX_LEVELS, ALWAYS, 151200, 151200, TEZOS_WARNING,
      "dsn bridge misjudges when a withdrawal expires",
      "give dsn bridge the value as --outbox-levels"},
     {TEZOS_COMMITMENT_PERIOD, ALWAYS, 0, 150, TEZOS_WARNING,
-     "the alert on the age of the published commitment may fire too early", "raise its threshold"},
+     "the alert CommitmentNotPublished may fire too early", "raise the alert's threshold"},
     {TEZOS_CHALLENGE_WINDOW, ALWAYS, 0, 201600, TEZOS_WARNING,
      "the alert CommitmentNotCemented fires too early, and a kernel of an earlier release treats "
      "withdrawals as expired too early",
      "raise the alert's threshold, and upgrade such a kernel; if the window exceeds two weeks, "
-     "upgrade DSN and any kernel"},
+     "upgrade DSN and every kernel"},
     {TEZOS_LOOKAHEAD, ALWAYS, 0, 432000, TEZOS_WARNING,
-     "a refutation game may need pages that a feeder has forgotten after 30 days",
+     "a refutation game may need pages that a feeder has deleted after 30 days",
      "keep a copy of the revealed pages"},
     {TEZOS_STAKE, ALWAYS, 0, UINT64_C(10000000000), TEZOS_WARNING,
-     "a new staker needs more than the operator script asks for",
+     "a new staker needs more tez than operator.sh asks for",
      "fund the staker's key with the constant's value, in mutez"},
     {TEZOS_PROOF_SIZE, ALWAYS, 30000, ANY, TEZOS_WARNING,
      "refutation was not tested with smaller proofs", TO_UPGRADE},
     {TEZOS_PVM_REVISION, ALWAYS, 6, 6, TEZOS_WARNING,
      "sequencers compute their optimistic state by the rules and limits of revision 6",
-     TO_UPGRADE ", and watch divergences_total until then"},
+     TO_UPGRADE ", and watch the metric dsn_sequencer_divergences_total until then"},
 };
 #define RULES (sizeof rules / sizeof rules[0])
 
@@ -361,9 +362,10 @@ void tezos_print_rules(FILE *stream)
         const struct constant *constant = &table[rule->constant];
         const char *const follows[] = {
             [ALWAYS] = "",
-            [EARLIER_KERNEL] = "any; with a kernel of posting format 1 or 2, ",
-            [FIRST_INDEX] = "above the rollup's first index",
-            [LAST_INDEX] = "above the rollup's last index",
+            [EARLIER_KERNEL] = "any; with a kernel of [posting "
+                               "format](../spec/posting.md#posting-formats) 1 or 2, ",
+            [FIRST_INDEX] = "above the rollup's lowest slot index",
+            [LAST_INDEX] = "above the rollup's highest slot index",
         };
 
         (void)fprintf(stream, "| %s%s | %" PRIu64 " | %s%s | %s | %d | %s |\n",

@@ -46,8 +46,8 @@ static const struct config_field fields[] = {
      "current round",
      0},
     {"migrate_without", CONFIG_LIST, FIELD(migrate_without), "", 0, 0, NULL,
-     "names of lost members that a migration from release 5b4c319 does not wait for; pre-blocks "
-     "that only they have are dropped",
+     "names of members with lost stores that a migration from release 5b4c319 does not wait for; "
+     "pre-blocks that only they have are dropped",
      0},
     {"sync", CONFIG_CHOICE, FIELD(sync), "always", 0, 0, sync_choices,
      "always: fsync data before sending messages that depend on it; process: no fsync, so a reboot "
@@ -64,7 +64,9 @@ static const struct config_field fields[] = {
      "gRPC address that accepts transactions; default: transactions_address in the committee file",
      0},
     {"grpc_proxy", CONFIG_BOOL, FIELD(grpc_proxy), "false", 0, 0, NULL,
-     "run HAProxy in front of the gRPC ports, unless flags put both on loopback", 0},
+     "run HAProxy to protect the gRPC ports, unless --export-listen and --transactions-listen are "
+     "both on loopback",
+     0},
     {"http_listen", CONFIG_ADDRESS, FIELD(http_listen), "", 0, 0, NULL,
      "HTTP address for metrics, health and status; default: the port of http_address, on loopback",
      0},
@@ -77,7 +79,9 @@ static const struct config_field fields[] = {
      "default, 6ms",
      0},
     {"header_delay_max", CONFIG_DURATION, FIELD(header_delay_max), "0us", 0, 10000000, NULL,
-     "upper bound of the round timeout, the wait for late members; 0 means the default, 150ms", 0},
+     "upper bound of the round timeout, which is how long a node waits for late members in a "
+     "round; 0 means the default, 150ms",
+     0},
     {"anchor_wait_min", CONFIG_DURATION, FIELD(anchor_wait_min), "0us", 0, 0, NULL,
      "lower bound of the round timeout; 0 means the default, 1ms", 0},
     {"idle_delay", CONFIG_DURATION, FIELD(idle_delay), "0us", 0, 0, NULL,
@@ -87,17 +91,23 @@ static const struct config_field fields[] = {
     {"retry_delay", CONFIG_DURATION, FIELD(retry_delay), "0us", 0, 5000000, NULL,
      "wait before the node first repeats an unanswered message; 0 means the default, 250ms", 0},
     {"batch_fetch", CONFIG_DURATION, FIELD(batch_fetch), "0us", 0, 0, NULL,
-     "usual wait before a missing batch is fetched; 0 means the default, 1000ms", 0},
+     "usual time that the node waits for a missing batch before it requests it; 0 means the "
+     "default, 1000ms",
+     0},
     {"batch_size", CONFIG_SIZE, FIELD(batch_size), "0", 0, BATCH_BYTES_MAX, NULL,
-     "seal a batch at this size, which grows when the node is overloaded; 0 means the default, "
-     "261000",
+     "close and send a batch at this many bytes; an overloaded node makes larger batches; 0 means "
+     "the default, 261000",
      0},
     {"batch_delay_min", CONFIG_DURATION, FIELD(batch_delay_min), "0us", 0, 0, NULL,
      "time for which a batch collects transactions on an idle node; 0 means the default, 2ms", 0},
     {"batch_delay_max", CONFIG_DURATION, FIELD(batch_delay_max), "0us", 0, 0, NULL,
-     "batch interval under load, which should be equal on all nodes; 0 means the default, 16ms", 0},
+     "batch interval: the time for which a batch collects transactions under load; should be equal "
+     "on all nodes; 0 means the default, 16ms",
+     0},
     {"acknowledge", CONFIG_CHOICE, FIELD(acknowledge), "certified", 0, 0, level_choices,
-     "acknowledgement level for submissions that do not request one", 0},
+     "stage of finality at which the node acknowledges a submission, unless the client requests "
+     "another",
+     0},
     {"export_stall", CONFIG_DURATION, FIELD(export_stall), "30s", 1000000, 0, NULL,
      "disconnect a subscriber that reads nothing for this time", 0},
     {"retain", CONFIG_U64, FIELD(retain), "0", 0, 0, NULL,
@@ -105,8 +115,8 @@ static const struct config_field fields[] = {
     {"retain_bytes", CONFIG_SIZE, FIELD(retain_bytes), "0", 0, 0, NULL,
      "size limit of the stored history; 0: no limit", 0},
     {"retain_early", CONFIG_SIZE, FIELD(retain_early), "64MiB", 0, 0, NULL,
-     "keep all pre-blocks of a namespace above 0 that has no rollup node yet, until they reach "
-     "this size; 0: prune as usual",
+     "while this member has no rollup node for a namespace above 0, keep all of that namespace's "
+     "pre-blocks until they reach this size; 0: prune as usual",
      0},
     {"retain_for", CONFIG_LIST, FIELD(retain_for), "", 0, 0, NULL,
      "URLs of rollup nodes; keep every pre-block that their rollups have not finalized, despite "
@@ -115,16 +125,17 @@ static const struct config_field fields[] = {
     {"bridge_node_url", CONFIG_STRING, FIELD(bridge_node_url), "", 0, 0, NULL,
      "this member's own rollup node, from which it learns of deposits and forced transactions", 0},
     {"bridge_log", CONFIG_STRING, FIELD(bridge_log), "/log", 0, 0, NULL,
-     "storage path of the bridge's log; PREFIX/log for a custom kernel that links libdsn_kernel.a",
+     "storage path at which the kernel logs deposits and forced transactions; PREFIX/log for a "
+     "custom kernel that gives libdsn_kernel.a the storage prefix PREFIX",
      0},
     {"rollup_node_url", CONFIG_STRING, FIELD(rollup_node_url), "", 0, 0, NULL,
      "rollup node from which the member learns the rollup's backlog; default: --bridge-node-url, "
      "or else --retain-for if that has one URL",
      0},
     {"namespace_rollups", CONFIG_LIST, FIELD(namespace_rollups), "", 0, 0, NULL,
-     "N=URL: this member's own rollup node for namespace N above 0, used like --retain-for, "
-     "--bridge-node-url and --rollup-node-url. The member rereads this list from --config while a "
-     "namespace has no working rollup node",
+     "N=URL: this member's own rollup node for namespace N above 0. It does for N what "
+     "--retain-for, --bridge-node-url and --rollup-node-url do for namespace 0. The member rereads "
+     "this list from --config while a namespace has no working rollup node",
      0},
     {.name = "l1_node_url",
      .kind = CONFIG_STRING,
@@ -137,8 +148,8 @@ static const struct config_field fields[] = {
     {"daily_fee_budget", CONFIG_U32, FIELD(pressure.budget_tez), "0", 0, UINT32_MAX, NULL,
      PRESSURE_BUDGET_HELP, 0},
     {"batching_keys", CONFIG_U32, FIELD(pressure.batching_keys), "1", 1, 16, NULL,
-     "the sequencer's --batching-keys, from which the node estimates the rate of posting until it "
-     "measures a higher one",
+     "set it to the sequencer's --batching-keys; the node estimates from it how fast the backlog "
+     "is posted to L1, until it measures a higher rate",
      0},
     {"test_censor", CONFIG_STRING, FIELD(test_censor), "", 0, 0, NULL,
      "for tests: refuse calls signed by this key (hex), and ignore the bridge", 0},

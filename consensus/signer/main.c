@@ -36,8 +36,8 @@ static const struct config_field fields[] = {
     {"socket", CONFIG_STRING, FIELD(socket), NULL, 0, 0, NULL,
      "UNIX socket to create, accessible to this user and group", 0},
     {"bonded", CONFIG_BOOL, FIELD(bonded), "false", 0, 0, NULL,
-     "also refuse to sign receipts of the level committed that contradict each other; required for "
-     "a key with a bond",
+     "refuse to sign conflicting receipts for committed transactions; required if the member has a "
+     "bond on L1",
      0},
 };
 

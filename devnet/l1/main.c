@@ -46,7 +46,7 @@ static const struct config_field fields[] = {
      .initial = "1s",
      .min = 10000,
      .max = 3600000000,
-     .help = "time between blocks (6s like mainnet)"},
+     .help = "time between blocks; mainnet's is 6s"},
     {.name = "allow_any_host",
      .kind = CONFIG_BOOL,
      AT(allow_any_host),
@@ -110,15 +110,15 @@ static const struct config_field fields[] = {
      .initial = "4",
      .min = 1,
      .max = 65535,
-     .help = "levels for which a lost operation blocks its key; the default is operator.sh's, "
-             "Octez' own is 120"},
+     .help = "levels that a batching key waits for a lost L1 operation before it can post another. "
+             "The default matches operator.sh; Octez defaults to 120"},
     {.name = "min_batch_elements",
      .kind = CONFIG_U32,
      AT(min_batch_elements),
      .initial = "1",
      .min = 1,
-     .help = "while fewer messages than this are queued, they wait for the next L1 block; the "
-             "default is operator.sh's, Octez' own is 10"},
+     .help = "number of queued messages at which the node batches them for L1 at once; fewer wait "
+             "for the next L1 block. The default matches operator.sh; Octez defaults to 10"},
     {.name = "cement_levels",
      .kind = CONFIG_U32,
      AT(cement_levels),
@@ -137,8 +137,8 @@ static const struct config_field fields[] = {
      .initial = "1",
      .min = 1,
      .max = 4,
-     .help = "contract to imitate: 1 is bridge.tz, which every kernel supports; 2 is bridge_v2.tz; "
-             "3 and 4 are bridge_v3.tz and bridge_v4.tz, which also carry tokens"},
+     .help = "bridge contract to imitate: 1 is bridge.tz, which every kernel supports; 2 is "
+             "bridge_v2.tz; 3 and 4 are bridge_v3.tz and bridge_v4.tz, which also carry tokens"},
     {.name = "execute_outbox",
      .kind = CONFIG_BOOL,
      AT(execute_outbox),
@@ -148,8 +148,8 @@ static const struct config_field fields[] = {
      .kind = CONFIG_DURATION,
      AT(reveal_time),
      .initial = "300us",
-     .help = "simulated time for each page that the kernel reveals or reads from a DAL slot; "
-             "levels are late if this exceeds the block time"},
+     .help = "simulated time for each page that the kernel reveals or reads from a DAL slot; a "
+             "level is late if its pages together take longer than --block-time"},
     {.name = "slot_time",
      .kind = CONFIG_DURATION,
      AT(slot_time),
@@ -161,7 +161,7 @@ static const struct config_field fields[] = {
      .initial = "96",
      .min = 1,
      .max = DAL_SLOT_PAGES_MAX,
-     .help = "pages of 3967 bytes in a DAL slot, to imitate another protocol"},
+     .help = "pages of 3967 bytes in a DAL slot, to imitate another Tezos protocol"},
     {.name = "slow_vm_fallback",
      .kind = CONFIG_BOOL,
      AT(slow_vm_fallback),
@@ -172,8 +172,8 @@ static const struct config_field fields[] = {
      .kind = CONFIG_BOOL,
      AT(exit_on_missing_page),
      .initial = "false",
-     .help = "exit when a page to reveal is refused, as Octez 25 does; without it the level waits "
-             "for the page"},
+     .help = "exit when the node cannot get a page that the kernel requests, as Octez 25 does; "
+             "without it the level waits for the page"},
     {.name = "faults",
      .kind = CONFIG_STRING,
      AT(faults),

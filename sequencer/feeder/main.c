@@ -39,14 +39,14 @@ struct settings {
 
 static const struct config_field fields[] = {
     {"rollup_node_url", CONFIG_STRING, FIELD(rollup_node_url), "http://127.0.0.1:8932", 0, 0, NULL,
-     "rollup node to supply; pages are kept until it has finalized them; empty: none, for a "
-     "member's own feeder",
+     "rollup node to supply with pages, which the feeder keeps until the rollup has finalized "
+     "them; empty: none, for a member's own feeder",
      0},
     PREFIX_FIELD(struct settings, prefix),
     {"primary_node_url", CONFIG_LIST, FIELD(primary_node_url), "http://127.0.0.1:64011", 0, 0, NULL,
      "export ports of members, in failover order", 0},
     {"peer_url", CONFIG_LIST, FIELD(peer_url), "", 0, 0, NULL,
-     "other feeders, asked in turn for pages that are not known here", 0},
+     "other feeders, asked in turn for pages that this feeder lacks", 0},
     {"ipfs_gateway", CONFIG_LIST, FIELD(ipfs_gateway), "", 0, 0, NULL,
      "URLs of at most 16 IPFS gateways, asked in turn for pages that are not on disk", 0},
     COMMITTEE_FIELD_WITH(
@@ -56,8 +56,8 @@ static const struct config_field fields[] = {
         "committee.json of the network; required, unless all pages come from --ipfs-gateway"),
     NAMESPACE_FIELD(struct settings),
     {"pages_dir", CONFIG_STRING, FIELD(pages_dir), "", 0, 0, NULL,
-     "directory that the rollup node reveals from: DATA/wasm_2_0_0 of octez-smart-rollup-node, "
-     "DATA/preimages of dsn-rollup; required with --committee",
+     "directory from which the rollup node reads pages: in its data directory, wasm_2_0_0 for "
+     "Octez or preimages for dsn-rollup; required with --committee",
      0},
     {"data_dir", CONFIG_STRING, FIELD(data_dir), "", 0, 0, NULL,
      "directory of the page index; created if missing; required with --committee", 0},
@@ -69,7 +69,7 @@ static const struct config_field fields[] = {
      "keep pages for this time, and at least until the rollup has finalized them", 0},
     {"disk", CONFIG_SIZE, FIELD(disk), "32GiB", 1048576, 0, NULL,
      "disk space for pages; near this limit the feeder deletes pages that the rollup has applied, "
-     "and at it stops fetching",
+     "and at the limit it stops fetching",
      0},
     CLIENT_ACCESS_FIELDS(struct settings),
 };

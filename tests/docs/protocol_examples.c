@@ -541,8 +541,9 @@ static void show_limits(const struct world *world)
                 " bytes");
     print_limit("Batches of a pre-block", PREBLOCK_BATCHES_MAX, "");
     print_limit("Payload of a pre-block", PREBLOCK_BYTES_MAX, " bytes");
-    print_limit("Depth of garbage collection, `gc_depth`", GC_DEPTH, " rounds");
-    print_limit("Batch numbers below an author's highest that a node remembers as executed",
+    print_limit("Distance from the last ordered round down to the GC round, `gc_depth`", GC_DEPTH,
+                " rounds");
+    print_limit("Batch numbers that a node tracks below an author's highest executed one",
                 EXECUTED_WINDOW, "");
     print_limit("History from which a node computes the leader schedule", SCHEDULE_WINDOW,
                 " ordering records");
@@ -550,15 +551,17 @@ static void show_limits(const struct world *world)
     print_limit("Checkpoints that a node keeps", 2, "");
     print_limit("Height of the DAG above the GC round", DAG_ROUNDS, " rounds");
     print_limit("Rounds whose DAG headers and votes a node keeps", CERTIFIER_ROUNDS, "");
-    print_limit("Certificates that wait for their parents", SUSPENDED_MAX, "");
-    print_limit("Pre-blocks attested above the last certified one", ATTESTOR_RING, "");
-    print_limit("A node's certified, unordered payload; beyond it, the node proposes no batches",
+    print_limit("DAG certificates that a node holds until their parents arrive", SUSPENDED_MAX, "");
+    print_limit("Pre-blocks above the last certified one for which a node keeps attestations",
+                ATTESTOR_RING, "");
+    print_limit("A node's own payload that is certified but not yet ordered; above this, it "
+                "proposes no batches",
                 OWN_UNORDERED_BYTES_MAX, " bytes");
-    print_limit("One author's batches that no DAG header references", UNNAMED_BATCH_BYTES_MAX,
-                " bytes");
+    print_limit("Batches that a node holds from one author before a DAG header references them",
+                UNNAMED_BATCH_BYTES_MAX, " bytes");
     print_limit("Time by which a DAG header may be ahead of a voter's clock",
                 core.clock_tolerance_ms, " ms");
-    print_limit("A frame between members", FRAME_BYTES_MAX, " bytes");
+    print_limit("A frame (one message on a link between members)", FRAME_BYTES_MAX, " bytes");
     print_limit("An answer to a member's request for DAG certificates", WIRE_ANSWER_BYTES_MAX,
                 " bytes");
     print_limit("Send queue of consensus messages to one member", MESH_CONTROL_QUEUE_BYTES_MAX,
@@ -572,7 +575,7 @@ static void show_limits(const struct world *world)
     print_limit("Open gRPC calls on one port", API_CALLS_MAX, "");
     print_limit("Submissions that wait for space in the admission window", API_WAITING_CALLS_MAX,
                 "");
-    print_limit("Open export streams", API_EXPORTS_MAX, "");
+    print_limit("Open gRPC streams of pre-blocks from one node", API_EXPORTS_MAX, "");
     print_limit("An inbox message", INBOX_MESSAGE_BYTES_MAX, " bytes");
     print_limit("Inbox messages of one L1 operation", INBOX_OPERATION_BYTES_MAX, " bytes");
     print_limit("Inbox messages of one L1 level", INBOX_LEVEL_BYTES_MAX, " bytes");
