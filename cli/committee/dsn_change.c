@@ -12,6 +12,7 @@
 #include "cli/kernel/announced.h"
 #include "cli/output.h"
 #include "common/clock.h"
+#include "common/format/lanes.h"
 #include "common/log.h"
 #include "rollup-kernel/host/host.h"
 

@@ -3,6 +3,8 @@
 #include <inttypes.h>
 #include <stdlib.h>
 
+#include "common/format/lanes.h"
+
 /* A further lane pays while a member's headers stay two and a half batch intervals apart. */
 #define PAYING_HALF_INTERVALS 5u
 

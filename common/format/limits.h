@@ -65,9 +65,6 @@ _Static_assert(AUTHORITIES_MAX <= 1u << VOTE_DEPTH_MAX, "each member has a leaf"
 #define PAGE_BYTES_MAX         4005u
 #define PAGE_DEPTH_MAX         3u
 
-/* Interleaved DAGs of an epoch (docs/spec/lanes.md). */
-#define LANES_MAX 4u
-
 /* Mesh frame, bytes, without its length prefix. */
 #define FRAME_BYTES_MAX (1024u * 1024u)
 

@@ -10,6 +10,7 @@
 
 #include "common/config/config.h"
 #include "common/format/format.h"
+#include "common/format/lanes.h"
 #include "common/json_hex.h"
 
 /* A hundred authorities take about 60 KB. */

@@ -8,7 +8,7 @@
  *                            OUTCOME_MODE_RECORD may add the highest version of records that the sequencer reads, u8; default 1
  *   OUTCOME_FEATURES_PATH    version u8 | flags u8 | schemes u8 | struct dsn_fees       a kernel without outcomes writes none
  *   OUTCOME_SURCHARGES_PATH  struct dsn_surcharges; absent if there are none
- *   OUTCOME_UNIT_PATH        struct dsn_unit; absent if the application names none
+ *   DSN_UNIT_PATH            struct dsn_unit; absent if the application names none
  *   OUTCOME_VERIFIED_PATH/H  empty; the signature of the call whose hash is H, in hex, needs no check
  *   OUTCOME_RECORDS_PATH/N   the N-th record of the run, from 0
  *
@@ -29,7 +29,7 @@
 #define OUTCOME_REQUEST_PATH    "/host"
 #define OUTCOME_FEATURES_PATH   "/host/features"
 #define OUTCOME_SURCHARGES_PATH "/host/surcharges"
-#define OUTCOME_UNIT_PATH       "/host/unit"
+#define DSN_UNIT_PATH           "/host/unit"
 #define OUTCOME_VERIFIED_PATH   "/host/verified"
 #define OUTCOME_RECORDS_PATH    "/state/outcomes"
 

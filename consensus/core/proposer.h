@@ -28,6 +28,7 @@
 #ifndef CONSENSUS_CORE_PROPOSER_H
 #define CONSENSUS_CORE_PROPOSER_H
 
+#include "common/format/lanes.h"
 #include "consensus/core/accounts.h"
 #include "consensus/core/batch_table.h"
 #include "consensus/core/core.h"

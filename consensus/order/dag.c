@@ -1,5 +1,6 @@
 #include "consensus/order/dag.h"
 
+#include "common/format/lanes.h"
 #include "consensus/order/dag_internal.h"
 
 #define DAG_ALIGN 64u

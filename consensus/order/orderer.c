@@ -1,5 +1,6 @@
 #include "consensus/order/orderer.h"
 
+#include "common/format/lanes.h"
 #include "consensus/order/executed.h"
 
 #define ORDERER_ALIGN 64u

@@ -56,7 +56,7 @@ int main(void)
 
     snprintf(action, sizeof action, "withdraw all tez and " TOKEN " to %s",
              test_address_text(ALICE));
-    CHECK(test_forced_call(ALICE, action));
+    CHECK(dsn_test_forced_call(ALICE, action));
     test_withdrawn_token(&withdrawn, alice.bytes, &deposit.token);
     CHECK(withdrawn == 70 && test_withdrawn(alice.bytes) == 2000000 + left);
     return 0;

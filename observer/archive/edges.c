@@ -2,6 +2,8 @@
 
 #include <stdlib.h>
 
+#include "common/format/lanes.h"
+
 #define ROUNDS_KNOWN 256u
 
 struct edges {

@@ -22,7 +22,7 @@ extern "C" {
     fn test_begin(parameters: Passed);
     fn test_put_earlier(name: *const u8, key: *const u8, key_len: usize, value: *const u8, len: usize);
     fn test_apply(transaction: *const u8, len: usize) -> bool;
-    fn test_force(transaction: *const u8, len: usize) -> bool;
+    fn dsn_test_force(transaction: *const u8, len: usize) -> bool;
     fn test_end_block() -> bool;
     fn test_pass_time(ms: u64) -> u32;
     fn test_migrate(from: u32) -> u32;
@@ -33,7 +33,7 @@ extern "C" {
     fn test_key(user: u8) -> PublicKey;
     fn test_address(user: u8) -> Address;
     fn test_wallet_call(user: u8, action: *const u8) -> bool;
-    fn test_forced_call(user: u8, action: *const u8) -> bool;
+    fn dsn_test_forced_call(user: u8, action: *const u8) -> bool;
     fn test_reason() -> *const c_char;
     fn test_call(user: u8, data: *const u8, len: usize) -> bool;
     fn test_sign(ret_transaction: *mut u8, user: u8, nonce: u64, data: *const u8, len: usize) -> usize;
@@ -60,9 +60,9 @@ pub fn apply(transaction: &[u8]) -> bool {
 }
 
 /// The same for a transaction that is forced through L1.
-#[doc(alias = "test_force")]
+#[doc(alias = "dsn_test_force")]
 pub fn force(transaction: &[u8]) -> bool {
-    unsafe { test_force(transaction.as_ptr(), transaction.len()) }
+    unsafe { dsn_test_force(transaction.as_ptr(), transaction.len()) }
 }
 
 /// The same for the end of the pre-block. The next one is a second later.
@@ -169,10 +169,10 @@ pub fn wallet_call(user: u8, action: &str) -> bool {
 }
 
 /// The same for a call that is forced through L1.
-#[doc(alias = "test_forced_call")]
+#[doc(alias = "dsn_test_forced_call")]
 pub fn forced_call(user: u8, action: &str) -> bool {
     let action = CString::new(action).expect("an action has no zero byte");
-    unsafe { test_forced_call(user, action.as_ptr().cast()) }
+    unsafe { dsn_test_forced_call(user, action.as_ptr().cast()) }
 }
 
 /// Why the last transaction or deposit was not applied.

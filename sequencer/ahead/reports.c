@@ -67,7 +67,7 @@ bool reports_features(struct outcome_features *ret_features, const struct durabl
             ret_features->surcharges.scheme[scheme] = reader_u64(&reader);
         ret_features->surcharges.refund = reader_u64(&reader);
     }
-    if (durable_value(&value, durable, durable_path(OUTCOME_UNIT_PATH)) &&
+    if (durable_value(&value, durable, durable_path(DSN_UNIT_PATH)) &&
         value.len == sizeof ret_features->unit)
         memcpy(&ret_features->unit, value.data, value.len);
     return true;

@@ -72,11 +72,11 @@ bool test_wallet_call(uint8_t user, const char *action)
     return test_apply(transaction.data, transaction.len);
 }
 
-bool test_forced_call(uint8_t user, const char *action)
+bool dsn_test_forced_call(uint8_t user, const char *action)
 {
     const struct bytes transaction = sign(user, action);
 
-    return test_force(transaction.data, transaction.len);
+    return dsn_test_force(transaction.data, transaction.len);
 }
 
 bool test_wallet_callf(uint8_t user, const char *format, ...)

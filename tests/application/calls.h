@@ -19,7 +19,7 @@ bool test_wallet_call(uint8_t user, const char *action);
 bool test_wallet_callf(uint8_t user, const char *format, ...) __attribute__((format(printf, 2, 3)));
 
 /* The same for a call that is forced through L1. */
-bool test_forced_call(uint8_t user, const char *action);
+bool dsn_test_forced_call(uint8_t user, const char *action);
 
 /* test_deposit and test_withdrawn for a token. */
 bool test_deposit_token(const struct dsn_deposit *deposit);

@@ -285,7 +285,7 @@ bool test_apply(const void *transaction, size_t len)
     return done;
 }
 
-bool test_force(const void *transaction, size_t len)
+bool dsn_test_force(const void *transaction, size_t len)
 {
     return apply_as(OUTCOME_FORCED, transaction, len);
 }

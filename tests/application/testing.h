@@ -34,7 +34,7 @@ void test_put_earlier(const char *name,
 bool test_apply(const void *transaction, size_t len);
 
 /* The same for a transaction that is forced through L1. */
-bool test_force(const void *transaction, size_t len);
+bool dsn_test_force(const void *transaction, size_t len);
 
 /* The same for the end of the pre-block. The next one is a second later. */
 bool test_end_block(void);

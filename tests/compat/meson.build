@@ -6,6 +6,7 @@ foreach name : ['data', 'surface', 'version']
   test('compat_' + name, find_program('test_' + name + '.py'), args: compat_args, depends: compat_programs,
     suite: name == 'version' ? 'compat' : ['compat', 'plain'], timeout: 400)
 endforeach
+test('compat_names', find_program('test_names.py'), suite: ['compat', 'plain'], timeout: 400)
 
 foreach commit : ['0c1eeabe', '1964893e']
   test('compat_data_' + commit, find_program('test_data.py'), args: compat_args + ['--release', commit],

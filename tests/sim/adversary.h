@@ -11,6 +11,7 @@
 #define TESTS_SIM_ADVERSARY_H
 
 #include "common/format/base.h"
+#include "common/format/lanes.h"
 #include "tests/sim/options.h"
 #include "tests/sim/random.h"
 

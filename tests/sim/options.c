@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "common/format/lanes.h"
 #include "tests/sim/random.h"
 
 static const char *const fault_names[SIM_FAULTS] = {

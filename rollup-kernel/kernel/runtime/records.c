@@ -32,7 +32,7 @@ static void write_features(void)
     outcome_encode_features(&writer, &features);
     storage_write(OUTCOME_FEATURES_PATH, bytes, (uint32_t)writer.len);
     if (application.unit != NULL)
-        storage_write(OUTCOME_UNIT_PATH, application.unit, sizeof *application.unit);
+        storage_write(DSN_UNIT_PATH, application.unit, sizeof *application.unit);
     if (application.surcharges == NULL) return;
     const struct dsn_surcharges surcharges = calls_surcharges();
     storage_write(OUTCOME_SURCHARGES_PATH, &surcharges, sizeof surcharges);

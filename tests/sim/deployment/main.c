@@ -2,6 +2,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "common/format/lanes.h"
 #include "tests/sim/deployment/deployment.h"
 
 struct flag {

@@ -1,5 +1,6 @@
 /* Schedules in which one lane falls behind the others, or a member knows as little as lanes allow. They hold for any
  * number of lanes, which SIM_LANES sets. The two liars run honest cores, and the test drops or forges their messages. */
+#include "common/format/lanes.h"
 #include "consensus/core/step/state.h"
 #include "tests/sim/regressions/regressions.h"
 

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 #include "common/election/election.h"
+#include "common/format/lanes.h"
 #include "tests/system/programs/limits.h"
 #include "tests/system/world/checkers/checkers.h"
 #include "tests/system/world/steps.h"
