@@ -41,7 +41,7 @@ struct reading_flags {
 /* clang-format on */
 
 #define READING_EXIT_HELP \
-    "Exits with 1 if there is no such entry, and with 3 if the server gave no answer."
+    "Exits with 1 if there is no such entry, and with 3 if it could not get or print the answer."
 
 /* The requests of one command. */
 struct reading {

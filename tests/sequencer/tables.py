@@ -298,9 +298,10 @@ class Command:
     def __init__(self, rollup: Rollup, build: pathlib.Path) -> None:
         self.rollup, self.dsn = rollup, build / "consensus/tools/dsn"
 
-    def run(self, name: str, *words: str, code: int = 0) -> subprocess.CompletedProcess[str]:
+    def run(self, name: str, *words: str, code: int = 0, stdout=subprocess.PIPE) -> subprocess.CompletedProcess[str]:
         usual = [f"DSN_SEQUENCER_URL={self.rollup.url}", f"DSN_AFTER={self.rollup.index}", "DSN_TIMEOUT=2m"]
-        done = subprocess.run(["env", *usual, self.dsn, name, *words], capture_output=True, text=True, check=False)
+        done = subprocess.run(["env", *usual, self.dsn, name, *words], stdout=stdout, stderr=subprocess.PIPE,
+                              text=True, check=False)
         check(done.returncode == code, f"dsn {name} {words}: exit {done.returncode}: {done.stderr}")
         return done
 
@@ -329,6 +330,8 @@ def dsn_state(dsn: Command) -> None:
     for flag, finality in ("--final", "final"), ("--no-final", "optimistic"):
         answer = json.loads(dsn.run("state", "--json", flag, "/state/app/n").stdout)
         check((answer["finality"], answer["value"]) == (finality, "000100"), f"{answer}")
+    with open("/dev/full", "wb") as full_disk:
+        check("standard output" in dsn.run("state", "/state/app/n", code=3, stdout=full_disk).stderr, "a failed write")
     dsn.fails("state /state/app/absent", 1, "no value")
     dsn.fails("state --list /state/app/absent", 1, "nothing is there")
     dsn.fails("state --as number /state/app/n/long", 2, "33 bytes")
