@@ -70,6 +70,8 @@ def make_history(user):
                                    (ALICE, f"pay 99 tez to {BOB.address}", "failed")):
         outcome = user.submit(user.call(action).signed_by(sender))
         check(outcome["status"] == status, outcome)
+        if action.startswith("withdraw"):
+            user.outcome(outcome["id"], "final")  # withdrawals of one level share an outbox message
     return user.outcome(outcome["id"], "final")
 
 
@@ -122,7 +124,8 @@ def a_withdrawal_is_followed(visit, user, network):
     network.cement()
     sees_state("Executable")
     message = user.get("/v1/state?final=true&path=/withdrawals/1/message")["value"]
-    _, level, index = struct.unpack("<3I", bytes.fromhex(message))
+    count, level, index = struct.unpack("<3I", bytes.fromhex(message))
+    check(count == 1, f"the first outbox message has {count} withdrawals")
     answer_of(f"{network.rollup_url}/l1/execute", json.dumps({"outbox_level": level, "message_index": index}).encode())
     sees_state("Paid")
     credit = fetch(f"{network.rollup_url}/l1/credit?owner={ALICE.address}")
