@@ -213,9 +213,7 @@ sim_searches = {
   'sim_lanes': ['sim', 6, 200, '--lanes 4'],
   'sim_lanes_handover': ['sim', 3, 60, '--lanes 4 --nodes 4 --handover 1 --namespaces 2 --bridge 1 --signer 1'],
   'sim_lanes_quotas': ['sim', 1, 20, '--lanes 2 --quotas 1 --namespaces 2 --nodes 4 --rate 1200 --bytes 400000'],
-  # A wait for a decider that is down is K times as long with K lanes (docs/spec/lanes.md#liveness), and in a shallow DAG
-  # these waits begin at the second decider. Seed 44 has six such deciders in a row, and recovers after 76 s.
-  'sim_lanes_shallow': ['sim_shallow', 4, 100, '--lanes 3 --heal 180'],
+  'sim_lanes_shallow': ['sim_shallow', 4, 100, '--lanes 3'],
   'sim_bridge': ['sim', 3, 20, '--bridge 1'],
   'sim_short_links': ['sim', 4, 60, '--short-links 1 --delay-min 1000 --delay-mean 5000 --seconds 10'],
 }
