@@ -4,6 +4,7 @@
  * know are among them: they are where one is that was away for that long. */
 #include <stdio.h>
 
+#include "consensus/core/step/state.h"
 #include "tests/sim/world.h"
 
 static bool is_expected(const struct sim_node *node)
@@ -120,9 +121,54 @@ bool check_progress_reached(struct world *world)
            (world->options.handover || are_logs_ordered(world));
 }
 
+static bool is_stalled(const struct sim_node *node)
+{
+    return node->up && proposer_is_stuck(&node->core->proposer, orderer_round(node->core->orderer));
+}
+
+round_t check_progress_awaited_round(const struct sim_node *node)
+{
+    if (!is_stalled(node)) return 0;
+    const struct core *core = node->core;
+    const round_t round = core_parents_round(core);
+    const round_t distance = u64_minus(round, orderer_round(core->orderer));
+    const authority_t leader = schedule_leader(orderer_schedule(core->orderer), round);
+
+    if (distance % commit_rule_decider_step(core->dag) != 1) return 0;
+    return dag_get(core->dag, round, leader) == NULL ? round : 0;
+}
+
+bool check_progress_is_excused(struct world *world)
+{
+    struct checkers *checkers = &world->checkers;
+    round_t round = 0;
+
+    for (authority_t i = 0; i < world->options.nodes; i++) {
+        const struct sim_node *node = &world->nodes[i];
+
+        if (!is_expected(node)) continue;
+        round = check_progress_awaited_round(node);
+        if (round == 0) return false;
+        if (!world->nodes[schedule_leader(orderer_schedule(node->core->orderer), round)].dead)
+            return false;
+    }
+    if (round > checkers->awaited_round) {
+        checkers->awaited_round = round;
+        checkers->awaited_us = world->now_us;
+    }
+    return world->now_us - checkers->awaited_us < PROPOSER_DELAY_US_MAX;
+}
+
+static bool has_stalled_member(const struct world *world)
+{
+    for (authority_t i = 0; i < world->options.nodes; i++)
+        if (is_expected(&world->nodes[i]) && is_stalled(&world->nodes[i])) return true;
+    return false;
+}
+
 void check_progress_fail(struct world *world)
 {
-    if (is_at_rest(world))
+    if (is_at_rest(world) && !has_stalled_member(world))
         check_clients_end(world); /* at rest, and something acknowledged is lost */
     print_open(world);
     world_fail(world, FAILURE_LIVENESS,

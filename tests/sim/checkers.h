@@ -84,6 +84,8 @@ struct checkers {
     uint64_t latency_count;
     /* progress */
     uint64_t recovered_us; /* how long healing took */
+    round_t awaited_round; /* the last round whose dead decider all members waited for */
+    uint64_t awaited_us;   /* when that wait began */
 };
 
 /* A pre-block was delivered, or read from the store after a restart. Indexes are tagged here and below. */
@@ -157,6 +159,13 @@ void check_bounds_node(struct sim_node *node);
 /* True once the goal of the liveness phase is reached. */
 bool check_progress_reached(struct world *world);
 void check_progress_fail(struct world *world);
+
+/* The round of the decider that the node waits for while its ordering is stalled; 0: none. */
+round_t check_progress_awaited_round(const struct sim_node *node);
+
+/* True while all members wait for a dead decider, as the protocol requires of them after a stall
+ * (docs/spec/certification.md#when-ordering-stalls). This holds for at most PROPOSER_DELAY_US_MAX in each round. */
+bool check_progress_is_excused(struct world *world);
 
 void checkers_close(struct checkers *checkers);
 

@@ -5,6 +5,7 @@
 #define BATCH_ROTTEN 0x80u
 #define BATCH_LOST   0x40u
 #define BATCH_AUTHOR 0x3fu
+#define BATCH_PRUNED BATCH_AUTHOR /* no member has this number */
 
 void disk_open(struct disk *disk)
 {
@@ -180,14 +181,20 @@ void disk_wipe(struct disk *disk)
 
 void disk_drop_batch(struct disk *disk, uint64_t batch)
 {
-    if (batch < disk->batches_capacity) disk->batches[batch] = 0;
+    if (batch < disk->batches_capacity && disk->batches[batch] != 0)
+        disk->batches[batch] = BATCH_PRUNED;
     CHECK(!disk_has_batch(disk, batch));
+}
+
+bool disk_batch_is_pruned(const struct disk *disk, uint64_t batch)
+{
+    return batch < disk->batches_capacity && disk->batches[batch] == BATCH_PRUNED;
 }
 
 bool disk_has_batch(const struct disk *disk, uint64_t batch)
 {
     return batch < disk->batches_capacity && disk->batches[batch] != 0 &&
-           !disk_batch_is_lost(disk, batch);
+           !disk_batch_is_lost(disk, batch) && !disk_batch_is_pruned(disk, batch);
 }
 
 void disk_rot_batch(struct disk *disk, uint64_t batch)
@@ -215,7 +222,7 @@ bool disk_batch_is_lost(const struct disk *disk, uint64_t batch)
 authority_t disk_batch_author(const struct disk *disk, uint64_t batch)
 {
     CHECK(batch < disk->batches_capacity);
-    CHECK(disk->batches[batch] != 0);
+    CHECK(disk_has_batch(disk, batch) || disk_batch_is_lost(disk, batch));
     return (authority_t)((disk->batches[batch] & BATCH_AUTHOR) - 1u);
 }
 

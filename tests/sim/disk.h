@@ -90,6 +90,9 @@ void disk_wipe(struct disk *disk);
 /* The batch is gone, if it was held or lost. */
 void disk_drop_batch(struct disk *disk, uint64_t batch);
 
+/* The batch was durable here, and was then dropped. */
+bool disk_batch_is_pruned(const struct disk *disk, uint64_t batch);
+
 bool disk_has_batch(const struct disk *disk, uint64_t batch);
 
 /* Only for batches held. */

@@ -316,13 +316,20 @@ static void look_up_batch(struct sim_node *node, const struct digest *digest)
         node_post_batch(node, batch, disk_batch_author(&node->disk, batch), false);
 }
 
+/* An acknowledgement waits for up to CORE_ACK_US. If the author's copy came after the batch was executed, a checkpoint
+ * can prune the batch during that wait. */
+static bool was_durable(const struct disk *disk, uint64_t batch)
+{
+    return disk_has_batch(disk, batch) || disk_batch_is_lost(disk, batch) ||
+           disk_batch_is_pruned(disk, batch);
+}
+
 static void acknowledge_batch(struct sim_node *node, const struct core_action *action)
 {
     uint8_t body[33] = {WIRE_BATCH_ACK};
     uint64_t batch = registry_find_batch(&node->world->registry, &action->digest);
 
-    if (batch == UINT64_MAX ||
-        (!disk_has_batch(&node->disk, batch) && !disk_batch_is_lost(&node->disk, batch)))
+    if (batch == UINT64_MAX || !was_durable(&node->disk, batch))
         world_fail(node->world, FAILURE_SAFETY,
                    "node %u acknowledges a batch that is not durable here", node->index);
     memcpy(body + 1, action->digest.bytes, 32);

@@ -140,6 +140,9 @@ static void rotten_batch_is_held_until_it_is_read_and_again_after_a_start(void *
     assert_false(disk_batch_is_lost(&disk, 2));
     disk_drop_batch(&copy, 2);
     assert_false(disk_has_batch(&copy, 2));
+    assert_true(disk_batch_is_pruned(&copy, 2));
+    disk_drop_batch(&copy, 1); /* never held */
+    assert_false(disk_batch_is_pruned(&copy, 1));
     disk_close(&disk);
     disk_close(&copy);
 }

@@ -338,6 +338,7 @@ void world_recover(struct world *world, uint64_t load_us)
     world->clients.stopped = true;
     if (world->options.handover) deadline += CLOSING_US_MAX;
     while (!check_progress_reached(world)) {
+        if (check_progress_is_excused(world)) deadline += PROGRESS_EVERY_US;
         if (world->now_us >= deadline) {
             check_progress_fail(world);
         }

@@ -1,4 +1,6 @@
 /* Bugs of the simulator's driver and checkers, which made correct runs fail. */
+#include "consensus/core/step/state.h"
+#include "tests/sim/perform.h"
 #include "tests/sim/regressions/regressions.h"
 
 /* The member's newest batch, which its core has not seen, is found to be corrupt. */
@@ -108,6 +110,75 @@ static void vote_in_a_certificate(struct world *world)
     expect(world, registry_is_certified(world, hidden), "the vote to be counted");
 }
 
+/* The author's copy of an executed batch arrives late, and the batch is pruned before the acknowledgement leaves. */
+static void pruned_before_its_acknowledgement(struct world *world)
+{
+    struct sim_node *node = &world->nodes[0];
+
+    run_to_round(node, 5);
+    world->clients.stopped = true;
+    const uint64_t batch = clients_seal(world, 1);
+    node_submit(&world->nodes[1], batch);
+    world_recover(world, SECOND_US);
+    node_post_batch(node, batch, 1, true);
+    world_run(world, world->now_us + 1);
+    expect(world, node->core->acks_count == 1, "the acknowledgement to wait");
+    disk_drop_batch(&node->disk, batch);
+    world_run(world, world->now_us + SECOND_US);
+    expect(world, node->core->acks_count == 0, "the acknowledgement to leave");
+}
+
+static uint64_t withhold_deciders(struct world *world,
+                                  authority_t from,
+                                  authority_t to,
+                                  const struct packet *packet)
+{
+    struct reader reader = reader_make(packet->data, packet->len);
+
+    (void)from;
+    (void)to;
+    if (reader_u8(&reader) != WIRE_HEADER) return ROUTE_USUAL;
+    const authority_t author = reader_u16(&reader);
+    const round_t round = reader_u64(&reader);
+    return round % 2 == 1 && author == adversary_leader(world, round) ? ROUTE_DROP : ROUTE_USUAL;
+}
+
+/* Stalls ordering for at least `rounds` beyond GC_DEPTH. Kills the next decider when the others begin to wait for it. */
+static void kill_awaited_decider(struct world *world, round_t rounds)
+{
+    round_t round = 0;
+
+    world->route = withhold_deciders;
+    while (round < GC_DEPTH + rounds) {
+        expect(world, world->now_us < 3600 * SECOND_US, "ordering to stall");
+        world_run(world, world->now_us + SECOND_US / 10);
+        world->clients.stopped = world->now_us > SECOND_US;
+        round = check_progress_awaited_round(&world->nodes[0]);
+    }
+    world_run(world, world->now_us + SECOND_US / 10);
+    expect(world, !check_progress_is_excused(world), "no excuse while the decider lives");
+    struct sim_node *decider = &world->nodes[adversary_leader(world, round)];
+    node_crash(decider);
+    decider->dead = true;
+    world->route = NULL;
+}
+
+static void dead_decider_delays_recovery(struct world *world)
+{
+    kill_awaited_decider(world, PROPOSER_STUCK_ROUNDS);
+    world->options.heal_seconds = 5;
+    world_recover(world, 0);
+    expect(world, world->checkers.recovered_us > 5 * SECOND_US, "recovery to wait for the decider");
+}
+
+static void wait_for_dead_decider_has_a_limit(struct world *world)
+{
+    kill_awaited_decider(world, 3 * PROPOSER_STUCK_ROUNDS);
+    expect(world, check_progress_is_excused(world), "an excuse at first");
+    world_run(world, world->now_us + PROPOSER_DELAY_US_MAX);
+    expect(world, !check_progress_is_excused(world), "no excuse after the limit");
+}
+
 const struct regression false_alarms[] = {
     {"corrupt-batch-keeps-its-number", corrupt_batch_keeps_its_number},
     {"repaired-batch-keeps-its-number", repaired_batch_keeps_its_number},
@@ -115,5 +186,8 @@ const struct regression false_alarms[] = {
     {"accepted-ends-with-the-store", accepted_ends_with_the_store},
     {"own-vote-has-not-left", own_vote_has_not_left},
     {"vote-in-a-certificate", vote_in_a_certificate},
+    {"pruned-before-its-acknowledgement", pruned_before_its_acknowledgement},
+    {"dead-decider-delays-recovery", dead_decider_delays_recovery},
+    {"wait-for-dead-decider-has-a-limit", wait_for_dead_decider_has_a_limit},
     {NULL, NULL},
 };
