@@ -109,7 +109,7 @@ static int complete(int argc, char **argv)
     return command->run(argc - taken, argv + taken);
 }
 
-int main(int argc, char **argv)
+static int run(int argc, char **argv)
 {
     if (argc < 2 || (argc == 2 && commands_is_group(argv[1]))) {
         print_usage(stderr, argc < 2 ? NULL : argv[1]);
@@ -132,4 +132,9 @@ int main(int argc, char **argv)
 
     return command != NULL ? command->run(argc - taken, argv + taken)
                            : suggestion_refuse(argv + 1, argc - 1);
+}
+
+int main(int argc, char **argv)
+{
+    return dsn_finish("dsn", run(argc, argv));
 }

@@ -3,6 +3,7 @@
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <unistd.h>
 
 int dsn_fail(const char *command, const struct error_line *error, enum status status)
 {
@@ -20,4 +21,13 @@ int dsn_failf(const char *command, enum status status, const char *format, ...)
     (void)vsnprintf(text, sizeof text, format, arguments);
     va_end(arguments);
     return dsn_fail(command, &error, error_line_set(&error, status, "%s", text));
+}
+
+int dsn_finish(const char *program, int code)
+{
+    if (fflush(stdout) == 0 && !ferror(stdout)) return code;
+    /* The reader of a pipe or a terminal may leave when it has read enough. */
+    if (lseek(STDOUT_FILENO, 0, SEEK_CUR) < 0) return code;
+    (void)fprintf(stderr, "%s: standard output: a write failed, so it is incomplete\n", program);
+    return code == EXIT_SUCCESS ? EXIT_UNKNOWN : code;
 }

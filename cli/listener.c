@@ -502,7 +502,11 @@ int main(int argc, char **argv)
         if (!listener.reached && listener.settings.namespace > 0)
             log_error("listener: no endpoint has served namespace %u", listener.settings.namespace);
         code = listener.reached ? listener.code : EXIT_FAILURE;
+        if (listener.csv != NULL && (fflush(listener.csv) != 0 || ferror(listener.csv)))
+            code = dsn_failf(program.name, ERR_IO,
+                             "--tx-output: %s: a write failed, so it is incomplete",
+                             listener.settings.tx_output);
     }
     listener_close(&listener);
-    return code;
+    return dsn_finish(program.name, code);
 }

@@ -433,5 +433,5 @@ int main(int argc, char **argv)
     else
         code = run(&settings);
     config_free(&settings, &program);
-    return code;
+    return dsn_finish(program.name, code);
 }

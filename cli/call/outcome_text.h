@@ -6,9 +6,7 @@
 #include <stdbool.h>
 
 #include "cli/call/outcome_flags.h"
-
-/* The exit code of a command that got no outcome: the call may have run, or may still run. */
-#define EXIT_UNKNOWN 3
+#include "cli/fail.h"
 
 /* Of `dsn call --status`: the call failed for good, or can never run. */
 #define EXIT_MAY_SIGN_AGAIN 4

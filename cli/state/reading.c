@@ -108,12 +108,8 @@ void reading_print_json(const json_t *json)
 
 int reading_finish(const struct reading *reading, const char *command, enum status status)
 {
-    if (fflush(stdout) != 0 || ferror(stdout)) {
-        (void)fprintf(stderr, "%s: standard output: a write failed, so it is incomplete\n",
-                      command);
-        return EXIT_UNKNOWN;
-    }
     if (status == OK) return EXIT_SUCCESS;
+    (void)fflush(stdout);
     (void)dsn_fail(command, &reading->error, status);
     if (status == ERR_NOT_FOUND) return EXIT_FAILURE;
     return status == ERR_CONFIG ? EXIT_USAGE : EXIT_UNKNOWN;

@@ -121,6 +121,17 @@ def completion() -> None:
     step("bash completes commands, flags and values")
 
 
+def failed_output() -> None:
+    def run_with(redirection: str) -> tuple[int, str]:
+        done = subprocess.run(["sh", "-c", f'"$0" help {redirection}', PROGRAMS["dsn"]], capture_output=True, text=True,
+                              check=False)
+        return done.returncode, done.stderr
+
+    check(run_with(">/dev/full") == (3, "dsn: standard output: a write failed, so it is incomplete\n"), "a full disk")
+    check(run_with(">&-") == (0, ""), "output that nobody wants")
+    step("a command that cannot write its output says so")
+
+
 def make_help() -> None:
     def listed(target: str) -> set[str]:
         done = subprocess.run(["make", "-sC", ROOT, target], capture_output=True, text=True, check=True)
@@ -137,4 +148,5 @@ helps()
 suggestions()
 earlier_names()
 completion()
+failed_output()
 make_help()

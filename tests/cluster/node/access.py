@@ -147,6 +147,13 @@ def listeners(cluster, files):
     command = [cluster.tool("dsn-listener"), "--endpoint", cluster.url(1, EXPORT), "--count", 1, "--verify",
                "--committee", cluster.committee]
     cluster.run(*command, *files.client_flags("reader"))
+    done = cluster.run(*command, *files.client_flags("reader"), "--header", "--tx-output", "/dev/full", code=1)
+    check("a write failed" in done.stderr, f"a CSV file on a full disk: {done.stderr}")
+    on_full_disk = ["sh", "-c", 'exec "$@" >/dev/full', "sh"]
+    cluster.run(*on_full_disk, *command, *files.client_flags("reader"), code=3)
+    cluster.run(*on_full_disk, cluster.tool("dsn-spammer"), "--endpoint", cluster.url(1, TRANSACTIONS), "--count", 1,
+                "--sleep", 0, "--size", 100, "--json", *files.client_flags("submitter"),
+                "--committee", cluster.committee, "--sign-key", files.path("key-1"), code=3)
     done = cluster.run(*command, *files.client_flags("submitter"), code=1)
     check("right" in done.stderr, f"a listener with a submitter's token: {done.stderr}")
 
