@@ -163,6 +163,26 @@ static enum status judge(const struct table_change *change,
                           change->name, lost, change->before.rows);
 }
 
+static enum status check_names(const struct config_list *may_shrink,
+                               const struct table_change *changes,
+                               size_t count,
+                               struct error_line *error)
+{
+    for (size_t i = 0; i < may_shrink->count; i++) {
+        const char *name = may_shrink->items[i];
+        bool is_known = strcmp(name, TABLE_CHANGES_ANY) == 0;
+
+        for (size_t j = 0; !is_known && j < count; j++)
+            is_known = strcmp(name, changes[j].name) == 0;
+        if (!is_known)
+            return error_line_set(error, ERR_CONFIG,
+                                  "--allow-fewer-rows: \"%.100s\": expected a table of the running "
+                                  "or the new kernel",
+                                  name);
+    }
+    return OK;
+}
+
 enum status table_changes_show(const struct durable *before,
                                const struct durable *after,
                                const struct config_list *may_shrink,
@@ -171,9 +191,9 @@ enum status table_changes_show(const struct durable *before,
     static struct table_change changes[NAMES_MAX]; /* large */
     const size_t count = add_names(changes, add_names(changes, 0, before), after);
     const int width = TABLE_NAME_BYTES_MAX;
-    enum status status = OK;
+    enum status status = check_names(may_shrink, changes, count, error);
 
-    if (count == 0) return OK;
+    if (count == 0) return status;
     printf("%-*s %12s %12s\n", width, "table", "rows before", "rows after");
     for (struct table_change *change = changes; change < changes + count; change++) {
         open_table(&change->before, before, change->name);

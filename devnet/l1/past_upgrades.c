@@ -12,7 +12,7 @@ uint64_t past_upgrades_find(const char *committee_path,
 {
     static struct network network; /* large */
     static struct config config;
-    struct error_line ignored; /* the sequencer has read the same files */
+    struct error_line ignored; /* the sequencer reports the same problems */
     struct upgrade_declaration declaration;
     struct bytes kernel;
     uint64_t last = 0;
@@ -20,6 +20,9 @@ uint64_t past_upgrades_find(const char *committee_path,
     (void)durable_value(&kernel, state, durable_path(ROLLUP_KERNEL_PATH));
     if (pack_is_wrapped(kernel) || pack_read_config(&config, kernel) != OK) return 0;
     const bool is_loaded = network_load(&network, committee_path, &ignored) == OK;
+
+    /* The files lack a handover that was made with a copy of the committee file. */
+    if (is_loaded) (void)network_ask(&network, &ignored);
     const uint64_t newest = is_loaded ? lineage_newest(network.lineage)->epoch : 0;
 
     for (uint64_t epoch = config.committee.epoch; epoch < newest; epoch++) {
@@ -36,11 +39,13 @@ uint64_t past_upgrades_find(const char *committee_path,
     /* An earlier release waits despite a cancellation, and the library keeps its values under a prefix. */
     const bool can_skip = upgrade_read_declaration(&declaration, kernel) ||
                           config.application[0] == CONFIG_APPLICATION_LOG;
-    log_warn("--kernel: the history has an upgrade, which is not repeated; %s",
-             can_skip
-                 ? "this kernel gets all transactions without a migration, so pass your newest one"
-                 : "if the rollup halts there, build the application with this release, or use "
-                   "another --data-dir");
+    log_warn(
+        "--kernel: the history has an upgrade, which is not repeated; %s",
+        can_skip
+            ? "this kernel gets all transactions without a migration, so pass your newest one; "
+              "the next announcement needs --number 1"
+            : "if the rollup halts there, build a custom kernel without dsn_allow_upgrades, "
+              "or an application with this release");
     return can_skip ? last : 0;
 }
 

@@ -16,7 +16,7 @@ import sys
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[3]))
 from tests.lib.dev_network import Dev, fails, finalize, finalized_place, start_dev
 from tests.lib.harness import ROOT, Process, check, free_port_base, main, step, until
-from tests.lib.web import send
+from tests.lib.web import fetch, send
 
 PAYMENT = "pay 1.5 tez to tz1KqTpEZ7Yob7QbPE4Hy4Wo8fHG8LhKxZSx"
 
@@ -137,7 +137,8 @@ def the_url_means_ready(build, directory, started):
 
 def resumes_after_an_upgrade(build, directory, started):
     """Continues the network of the_url_means_ready."""
-    kernel = build.resolve() / "tests/kernel/wallets/payments.wasm"
+    kernel = directory.resolve() / "payments.wasm"
+    shutil.copy(build / "tests/kernel/wallets/payments.wasm", kernel)
     base = free_port_base(50)
     node = f"http://127.0.0.1:{base + 3}"
     committee = "--committee copied.json"  # so the commands leave no handover in the network's directory
@@ -154,6 +155,10 @@ def resumes_after_an_upgrade(build, directory, started):
         said = run(f"dsn call --sign-key alice.key --action '{PAYMENT}' --final --timeout 1m", "dsn table balance")
         check(f"KxZSx  {balance} tez\n" in said, said)
 
+    def catches_up(preblock):
+        url = f"{dev.url}/v1/state?path=/index&timeout_ms=500&after={preblock}"
+        until(lambda: fetch(url), 60, lambda: f"the state has pre-block {preblock}: {dev.process.tail()}")
+
     dev = start()
     shutil.copy(directory / "payments/committee.json", directory / "copied.json")
     rollup = json.loads(send(node + "/global/smart_rollup_address").body)
@@ -169,16 +174,31 @@ def resumes_after_an_upgrade(build, directory, started):
     until(lambda: "already runs" in run("dsn upgrade status 2>&1 || true"), 60, "the new kernel runs")
     pay(3)
     check("has an upgrade" not in dev.process.log.read_text(), dev.process.tail())
+    last = json.loads(send(dev.url + "/v1/state?path=/index").body)["preblock"]
+    kernel.touch()
+    until(lambda: "has an upgrade" in dev.process.log.read_text(), 60, "a changed kernel skips the upgrade")
+    catches_up(last)
     dev.stop()
 
     dev = start()
+    check("the next announcement needs --number 1" in dev.process.log.read_text(), dev.process.tail())
     pay(4.5)
+    rehearse = f"dsn upgrade rehearse --kernel {kernel} --allow-fewer-rows balance"
+    said = run(rehearse, f"{rehearse},absent 2>&1 || echo code $?")
+    check('"absent": expected a table' in said and said.endswith("code 2\n"), said)
     check(dev.process.log.read_text().count("--kernel: the history has an upgrade") == 1, dev.process.tail())
     dev.stop()
     dev = start("--upgrade-to", kernel)
     pay(6)
     dev.stop()
     step("a network resumes with its balances after dsn upgrade, and can rehearse the next upgrade")
+
+    shutil.copy(build / "tests/kernel/kernel_token_library.wasm", kernel)
+    dev = start("--kernel-state", "/dsn")
+    check("a custom kernel without dsn_allow_upgrades" in dev.process.log.read_text(), dev.process.tail())
+    catches_up(last)
+    dev.stop()
+    step("a custom kernel that allows no upgrades gets the whole history, as the warning says")
 
 
 def programs_create_parents(build, directory, data):
