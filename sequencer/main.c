@@ -53,6 +53,7 @@ struct program {
     struct mock_kernel *watch; /* of it */
     struct engine *compiler;   /* of its next version, or NULL */
     bool again;                /* there is a new one */
+    bool is_reloaded;          /* this run began with a new one */
 };
 
 /* The mock's log line says why. */
@@ -285,6 +286,7 @@ static enum status open_mock_rollup(struct program *program,
         .any_host = settings->allow_any_host,
         .block_time_us = settings->block_time,
         .committee_path = settings->mock_consensus ? NULL : settings->committee,
+        .asks_members = program->is_reloaded, /* a start must not wait for them */
         .network = options->committee->digest,
         .on_failed = on_rollup_failed,
         .context = program,
@@ -531,7 +533,10 @@ int main(int argc, char **argv)
     crypto_set_recall(key_tables_recall,
                       NULL); /* the loop checks a certificate for each pre-block */
     do {
+        const bool is_reloaded = program.again;
+
         memset(&program, 0, sizeof program);
+        program.is_reloaded = is_reloaded;
         program.settings = settings;
         code = service_run(&service, &program);
     } while (code == EXIT_SUCCESS && program.again);

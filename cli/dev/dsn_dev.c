@@ -220,7 +220,7 @@ static enum status open_election(struct dev *dev, struct error_line *error)
     return status == OK ? wait_for_services(dev, 0, error) : status;
 }
 
-/* A rehearsal takes the epoch from the handovers beside committee.json. A command that was given a copy of that file has
+/* The new rollup finds past upgrades in the handovers beside committee.json. A command that was given a copy of that file has
  * not written them there. */
 static void fetch_handovers(const struct workspace *workspace)
 {

@@ -137,7 +137,8 @@ enum status local_rollup_open(struct local_rollup **ret_rollup,
         return status;
     }
     if (options->committee_path != NULL && options->node.ledger.journal != NULL)
-        rollup_node_skip_past_upgrades(rollup->node, options->committee_path);
+        rollup_node_skip_past_upgrades(rollup->node, options->committee_path,
+                                       options->asks_members);
     rpc_set_seats(rollup->rpc, rollup->seats);
     rollup->tick = event_new(base, -1, EV_PERSIST, on_tick, rollup);
     rollup->step = event_new(base, -1, 0, on_step, rollup);

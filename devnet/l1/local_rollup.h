@@ -14,6 +14,7 @@ struct local_rollup_options {
     bool any_host;          /* as in struct http_server_options */
     uint64_t block_time_us;
     const char *committee_path; /* for seats_open; NULL: no election is simulated */
+    bool asks_members;          /* for past_upgrades_find */
     struct digest network;
     void (*on_failed)(
         void *context); /* after a line in the log: it makes no more levels; or NULL */

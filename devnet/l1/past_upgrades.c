@@ -7,22 +7,26 @@
 #include "rollup-kernel/host/host.h"
 
 uint64_t past_upgrades_find(const char *committee_path,
+                            bool asks_members,
                             const struct rollup_identity *rollup,
                             const struct durable *state)
 {
     static struct network network; /* large */
     static struct config config;
-    struct error_line ignored; /* the sequencer reports the same problems */
+    struct error_line error;
     struct upgrade_declaration declaration;
     struct bytes kernel;
     uint64_t last = 0;
 
     (void)durable_value(&kernel, state, durable_path(ROLLUP_KERNEL_PATH));
     if (pack_is_wrapped(kernel) || pack_read_config(&config, kernel) != OK) return 0;
-    const bool is_loaded = network_load(&network, committee_path, &ignored) == OK;
+    /* The sequencer has read the same files, and reports their errors. */
+    const bool is_loaded = network_load(&network, committee_path, &error) == OK;
 
     /* The files lack a handover that was made with a copy of the committee file. */
-    if (is_loaded) (void)network_ask(&network, &ignored);
+    if (is_loaded && asks_members && network_ask(&network, &error) != OK)
+        log_warn("--kernel: %s; if the rollup halts at a past upgrade, touch the kernel file",
+                 error.text);
     const uint64_t newest = is_loaded ? lineage_newest(network.lineage)->epoch : 0;
 
     for (uint64_t epoch = config.committee.epoch; epoch < newest; epoch++) {

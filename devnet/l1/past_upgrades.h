@@ -6,9 +6,11 @@
 
 #include "devnet/l1/rollup_store.h"
 
-/* The last pre-block that names a kernel for this rollup, among the handovers beside the committee file and those that the members
- * have. Blocks while it asks them. Logs a warning if there is one. 0: there is none, or the kernel in `state` cannot skip it. */
+/* The last pre-block that names a kernel for this rollup, among the handovers beside the committee file. Logs a warning if there is
+ * one. 0: there is none, or the kernel in `state` cannot skip it. With `asks_members`, it blocks while it asks them for later
+ * handovers. */
 uint64_t past_upgrades_find(const char *committee_path,
+                            bool asks_members,
                             const struct rollup_identity *rollup,
                             const struct durable *state);
 

@@ -413,10 +413,12 @@ void rollup_node_skip_timelock(struct rollup_node *node)
     node->skips_timelock = true;
 }
 
-void rollup_node_skip_past_upgrades(struct rollup_node *node, const char *committee_path)
+void rollup_node_skip_past_upgrades(struct rollup_node *node,
+                                    const char *committee_path,
+                                    bool asks_members)
 {
-    node->past_upgrade =
-        past_upgrades_find(committee_path, &node->identity, rollup_node_head(node)->state);
+    node->past_upgrade = past_upgrades_find(committee_path, asks_members, &node->identity,
+                                            rollup_node_head(node)->state);
 }
 
 /* Writes what the kernel writes when the timelock has ended. */

@@ -91,7 +91,9 @@ enum status rollup_node_reorg(struct rollup_node *node, uint32_t levels, struct 
 void rollup_node_skip_timelock(struct rollup_node *node);
 
 /* For a new rollup that gets an old history: past_upgrades.h. */
-void rollup_node_skip_past_upgrades(struct rollup_node *node, const char *committee_path);
+void rollup_node_skip_past_upgrades(struct rollup_node *node,
+                                    const char *committee_path,
+                                    bool asks_members);
 
 /* What goes wrong on purpose: to be read, or set with faults_set. */
 struct faults *rollup_node_faults(struct rollup_node *node);

@@ -175,6 +175,11 @@ def resumes_after_an_upgrade(build, directory, started):
     pay(3)
     check("has an upgrade" not in dev.process.log.read_text(), dev.process.tail())
     last = json.loads(send(dev.url + "/v1/state?path=/index").body)["preblock"]
+    os.kill(dev.children["node-1"], signal.SIGSTOP)
+    kernel.touch()
+    until(lambda: "API on port" in dev.process.log.read_text().partition("touch the kernel file")[2], 60,
+          "without a member, the kernel is loaded with a warning")
+    os.kill(dev.children["node-1"], signal.SIGCONT)
     kernel.touch()
     until(lambda: "has an upgrade" in dev.process.log.read_text(), 60, "a changed kernel skips the upgrade")
     catches_up(last)
