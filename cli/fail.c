@@ -1,5 +1,6 @@
 #include "cli/fail.h"
 
+#include <poll.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -26,8 +27,9 @@ int dsn_failf(const char *command, enum status status, const char *format, ...)
 int dsn_finish(const char *program, int code)
 {
     if (fflush(stdout) == 0 && !ferror(stdout)) return code;
-    /* The reader of a pipe or a terminal may leave when it has read enough. */
-    if (lseek(STDOUT_FILENO, 0, SEEK_CUR) < 0) return code;
-    (void)fprintf(stderr, "%s: standard output: a write failed, so it is incomplete\n", program);
+    /* A reader may leave when it has read enough. Without events, poll reports only that, or a closed descriptor. */
+    if (poll(&(struct pollfd){.fd = STDOUT_FILENO}, 1, 0) == 1) return code;
+    (void)fprintf(stderr, "%s: standard output: a write failed, so it is incomplete%s\n", program,
+                  code == EXIT_SUCCESS ? "; the command itself succeeded" : "");
     return code == EXIT_SUCCESS ? EXIT_UNKNOWN : code;
 }

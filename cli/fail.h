@@ -16,7 +16,7 @@ __attribute__((format(printf, 3, 4))) int dsn_failf(const char *command,
                                                     const char *format,
                                                     ...);
 
-/* Returns the program's exit code. If standard output is a file and a write to it failed, this prints a line, and
+/* Returns the program's exit code. If a write to standard output failed while it had a reader, this prints a line, and
  * success becomes EXIT_UNKNOWN. It does not become 1, because a script could then repeat a payment that was made. */
 int dsn_finish(const char *program, int code);
 

@@ -2,6 +2,7 @@
 """check_command.py DSN PROGRAM...: what a person meets at the command line before any network runs."""
 
 import functools
+import os
 import pathlib
 import re
 import shlex
@@ -122,13 +123,20 @@ def completion() -> None:
 
 
 def failed_output() -> None:
-    def run_with(redirection: str) -> tuple[int, str]:
-        done = subprocess.run(["sh", "-c", f'"$0" help {redirection}', PROGRAMS["dsn"]], capture_output=True, text=True,
-                              check=False)
+    def run_with(redirection: str, stdout: int | None = None) -> tuple[int, str]:
+        done = subprocess.run(["sh", "-c", f'trap "" PIPE; "$0" help {redirection}', PROGRAMS["dsn"]], stdout=stdout,
+                              stderr=subprocess.PIPE, text=True, check=False)
         return done.returncode, done.stderr
 
-    check(run_with(">/dev/full") == (3, "dsn: standard output: a write failed, so it is incomplete\n"), "a full disk")
-    check(run_with(">&-") == (0, ""), "output that nobody wants")
+    failed = 3, "dsn: standard output: a write failed, so it is incomplete; the command itself succeeded\n"
+    check(run_with(">/dev/full") == failed, "a full disk")
+    check(run_with(">&-") == (0, ""), "a closed output")
+    reader, writer = os.pipe2(os.O_NONBLOCK)
+    os.write(writer, bytes(1 << 21))
+    check(run_with("", writer) == failed, "a full pipe")
+    os.close(reader)
+    check(run_with("", writer) == (0, ""), "a reader that has left")
+    os.close(writer)
     step("a command that cannot write its output says so")
 
 
