@@ -34,7 +34,7 @@ def build_stage(cluster: Cluster, context: pathlib.Path, source: pathlib.Path, s
     for instruction, rest in re.findall(r"^([A-Z]+) (.*)", stage, re.MULTILINE):
         if instruction == "COPY":
             origin, folder = rest.split()
-            (source / folder).mkdir(exist_ok=True)
+            (source / folder).mkdir(parents=True, exist_ok=True)
             cluster.run("cp", "-a", f"{context}/{origin}", source / folder)
         elif instruction == "RUN":
             run_in(cluster, source, rest)
