@@ -38,6 +38,22 @@ static bool pause_after(const struct sequencer_api *api, const json_t *refusal)
     return true;
 }
 
+enum status sequencer_api_read(struct answer *ret_answer,
+                               const struct sequencer_api *api,
+                               const char *path,
+                               struct bytes body,
+                               struct error_line *error)
+{
+    for (struct server server = api->server;; server = next_attempt(api)) {
+        const enum status status = ask_bytes(ret_answer, &server, path, body, error);
+
+        if (!json_has_text(ret_answer->json, "code", "no_state") ||
+            !pause_after(api, ret_answer->json))
+            return status;
+        json_decref(ret_answer->json);
+    }
+}
+
 static bool is_transient(int code)
 {
     return code == 0 || code == 200 || code == 408 || code == 429 || (code >= 500 && code != 501);

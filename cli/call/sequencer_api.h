@@ -12,6 +12,13 @@ struct sequencer_api {
 /* The deadline is the server's timeout from now. */
 struct sequencer_api sequencer_api_make(struct server server);
 
+/* ask_bytes for a request that changes nothing. Repeats it while the sequencer has no state, as just after a start. */
+enum status sequencer_api_read(struct answer *ret_answer,
+                               const struct sequencer_api *api,
+                               const char *path,
+                               struct bytes body,
+                               struct error_line *error);
+
 enum submission {
     SUBMISSION_ORDERED, /* now or earlier */
     SUBMISSION_REFUSED, /* no copy that we sent was taken; others may have been */

@@ -128,9 +128,9 @@ static enum status sign(char ret_hex[TZ1_CALL_HEX_BYTES],
                         const struct call_settings *settings,
                         struct error_line *error)
 {
-    const struct server server = outcome_server(&settings->outcome);
+    const struct sequencer_api api = sequencer_api_make(outcome_server(&settings->outcome));
     struct answer answer;
-    enum status status = ask_bytes(&answer, &server, "/v1/rollup", no_body, error);
+    enum status status = sequencer_api_read(&answer, &api, "/v1/rollup", no_body, error);
 
     if (answer.code == 404 || answer.code == 405)
         status = error_line_set(error, ERR_IO, "--sequencer-url: this URL has no rollup API");
@@ -150,10 +150,11 @@ static int report(const struct call_settings *settings, const json_t *outcome, c
 
 static int dry_run(const struct call_settings *settings, struct bytes transaction)
 {
-    const struct server server = outcome_server(&settings->outcome);
+    const struct sequencer_api api = sequencer_api_make(outcome_server(&settings->outcome));
     struct error_line error = {"--sequencer-url: the answer has no outcome"};
     struct answer answer;
-    const enum status status = ask_bytes(&answer, &server, "/v1/dry-run", transaction, &error);
+    const enum status status =
+        sequencer_api_read(&answer, &api, "/v1/dry-run", transaction, &error);
     const json_t *outcome = json_object_get(answer.json, "outcome");
     const int code = json_is_object(outcome)
                          ? report(settings, outcome, "dry run")

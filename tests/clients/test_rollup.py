@@ -395,6 +395,13 @@ class Command(Stubbed):
             self.assertEqual(signed, dsn.Call(VECTORS["rollup"], "pay", nonce, expires, 244).signed_by(SIGNER))
             self.assertEqual(expires, INFO["time_ms"] // 1000 + 600)
 
+    def test_it_waits_for_a_sequencer_without_state(self):
+        starting = 503, {"code": "no_state", "message": "not reached yet"}
+        server = self.stub(rollup=[starting, (200, INFO)], **{"dry-run": [starting, ordered()]})
+        self.assertEqual(self.call(server, "--action", "pay", "--dry-run").returncode, 0)
+        server = self.stub(rollup=[starting])
+        self.assertEqual((self.call(server, "--action", "pay", "--timeout", "1s").returncode, server.sent()), (1, []))
+
     def test_it_resends_the_same_bytes(self):
         server = self.stub(transactions=[HANG_UP, UNCERTAIN, BUSY, refused("fee"), ordered()])
         done = self.call(server, "--action", "pay")
