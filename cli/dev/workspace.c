@@ -13,6 +13,7 @@
 
 #include "cli/dsn.h"
 #include "common/directory.h"
+#include "common/membership/membership.h"
 
 #define MARKER            "dsn-dev-1"
 #define MARKER_INCOMPLETE MARKER ".incomplete"
@@ -209,6 +210,22 @@ enum status workspace_copy(const char *path, const char *folder, struct error_li
     return status;
 }
 
+/* The port base that a motion or a handover has fixed, or 0. A file that cannot be read is left for the node to report. */
+static uint32_t fixed_port_base(const struct workspace *workspace)
+{
+    static struct network network; /* large */
+    struct error_line ignored;
+    char path[PATH_MAX];
+
+    if (has_file(workspace, "motion")) return workspace->committee.entries[0].primary.port - 10u;
+    (void)snprintf(path, sizeof path, "%s/node-1/data/" HANDOVERS_FILE, workspace->path);
+    const bool has_handover = network_load(&network, workspace->committee_path, &ignored) == OK &&
+                              network_read(&network, path, &ignored) == OK &&
+                              network.newest.committee.epoch > network.first.committee.epoch;
+    network_close(&network);
+    return has_handover ? network.newest.entries[0].primary.port - 10u : 0;
+}
+
 enum status workspace_set_ports(struct workspace *workspace,
                                 uint32_t port_base,
                                 struct error_line *error)
@@ -218,10 +235,11 @@ enum status workspace_set_ports(struct workspace *workspace,
 
     CHECK(!workspace->is_new);
     if (file->entries[0].primary.port == port_base + 10) return OK;
-    if (has_file(workspace, "motion"))
+    const uint32_t fixed = fixed_port_base(workspace);
+    if (fixed != 0 && fixed != port_base)
         return error_line_set(error, ERR_CONFIG,
                               "--port-base: expected %u, because a handover in %s names the ports",
-                              file->entries[0].primary.port - 10u, workspace->path);
+                              fixed, workspace->path);
     for (uint32_t i = 0; status == OK && i < workspace->nodes; i++)
         status = dsn_committee_place(&file->entries[i], &(struct dsn_hosts){"", "", ""},
                                      port_base + 10 * (i + 1), error);

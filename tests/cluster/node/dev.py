@@ -185,6 +185,9 @@ def resumes_after_an_upgrade(build, directory, started):
     catches_up(last)
     dev.stop()
 
+    (directory / "payments/committee.json.handovers").unlink(missing_ok=True)
+    moved = start_dev(build, directory, started, "--data-dir", directory / "payments", "--kernel", kernel)
+    fails(moved, 2, f"--port-base: expected {base}")
     dev = start()
     check("the next announcement needs --number 1" in dev.process.log.read_text(), dev.process.tail())
     pay(4.5)
