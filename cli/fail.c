@@ -24,11 +24,16 @@ int dsn_failf(const char *command, enum status status, const char *format, ...)
     return dsn_fail(command, &error, error_line_set(&error, status, "%s", text));
 }
 
+bool dsn_output_is_lost(FILE *stream)
+{
+    if (fflush(stream) == 0 && !ferror(stream)) return false;
+    /* A reader may leave when it has read enough. Without events, poll reports only that, or a closed descriptor. */
+    return poll(&(struct pollfd){.fd = fileno(stream)}, 1, 0) != 1;
+}
+
 int dsn_finish(const char *program, int code)
 {
-    if (fflush(stdout) == 0 && !ferror(stdout)) return code;
-    /* A reader may leave when it has read enough. Without events, poll reports only that, or a closed descriptor. */
-    if (poll(&(struct pollfd){.fd = STDOUT_FILENO}, 1, 0) == 1) return code;
+    if (!dsn_output_is_lost(stdout)) return code;
     (void)fprintf(stderr, "%s: standard output: a write failed, so it is incomplete%s\n", program,
                   code == EXIT_SUCCESS ? "; the command itself succeeded" : "");
     return code == EXIT_SUCCESS ? EXIT_UNKNOWN : code;

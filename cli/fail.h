@@ -16,8 +16,11 @@ __attribute__((format(printf, 3, 4))) int dsn_failf(const char *command,
                                                     const char *format,
                                                     ...);
 
-/* Returns the program's exit code. If a write to standard output failed while it had a reader, this prints a line, and
- * success becomes EXIT_UNKNOWN. It does not become 1, because a script could then repeat a payment that was made. */
+/* Flushes the stream. True if a write to it has failed, unless its reader has left. */
+bool dsn_output_is_lost(FILE *stream);
+
+/* Returns the program's exit code. If standard output is lost, this prints a line, and success becomes EXIT_UNKNOWN.
+ * It does not become 1, because a script could then repeat a payment that was made. */
 int dsn_finish(const char *program, int code);
 
 #endif

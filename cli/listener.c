@@ -217,6 +217,7 @@ static void show(struct listener *self, uint64_t id, struct bytes subdag)
     if (self->item.timestamp < self->started_ms)
         self->item.proposed_ms = self->item.proposed_count = 0; /* history, too */
     write_csv(self, subdag);
+    if (self->csv != NULL && ferror(self->csv) && dsn_output_is_lost(self->csv)) give_up(self);
     if (self->saved != NULL && save(self, subdag) != OK) {
         log_error("listener: %s cannot be written", self->settings.save);
         give_up(self);
@@ -483,7 +484,7 @@ int main(int argc, char **argv)
     struct sigaction action = {.sa_handler = on_signal};
     int code = config_start(&listener.settings, NULL, &program, argc, argv);
 
-    if (code != CONFIG_RUN) return code;
+    if (code != CONFIG_RUN) return dsn_finish(program.name, code);
     (void)mallopt(M_MMAP_THRESHOLD, KEPT_BYTES);
     (void)mallopt(M_TRIM_THRESHOLD, KEPT_BYTES);
     sigaction(SIGINT, &action, NULL);
@@ -502,7 +503,7 @@ int main(int argc, char **argv)
         if (!listener.reached && listener.settings.namespace > 0)
             log_error("listener: no endpoint has served namespace %u", listener.settings.namespace);
         code = listener.reached ? listener.code : EXIT_FAILURE;
-        if (listener.csv != NULL && (fflush(listener.csv) != 0 || ferror(listener.csv)))
+        if (listener.csv != NULL && dsn_output_is_lost(listener.csv))
             code = dsn_failf(program.name, ERR_IO,
                              "--tx-output: %s: a write failed, so it is incomplete",
                              listener.settings.tx_output);

@@ -419,7 +419,7 @@ int main(int argc, char **argv)
     struct sigaction action = {.sa_handler = on_signal};
     int code = config_start(&settings, NULL, &program, argc, argv);
 
-    if (code != CONFIG_RUN) return code;
+    if (code != CONFIG_RUN) return dsn_finish(program.name, code);
     sigaction(SIGINT, &action, NULL);
     sigaction(SIGTERM, &action, NULL);
     setvbuf(stdout, NULL, _IOLBF, 0);

@@ -7,6 +7,7 @@
 #include <event2/event.h>
 
 #include "common/config/completion.h"
+#include "common/config/descriptors.h"
 #include "common/config/names.h"
 #include "common/config/value.h"
 #include "common/config/variables.h"
@@ -498,6 +499,7 @@ int config_start(void *values,
     struct error_line error;
     struct loader loader = {.program = program, .values = values, .error = &error};
 
+    descriptors_reserve_standard();
     if (print_help(program, argc, argv)) return EXIT_SUCCESS;
     if (has_flag(argc, argv, "--version")) {
         version_print(program->name);

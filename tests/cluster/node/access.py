@@ -149,7 +149,16 @@ def listeners(cluster, files):
     cluster.run(*command, *files.client_flags("reader"))
     done = cluster.run(*command, *files.client_flags("reader"), "--header", "--tx-output", "/dev/full", code=1)
     check("a write failed" in done.stderr, f"a CSV file on a full disk: {done.stderr}")
+    csv, saved = cluster.new_file("times", ".csv"), cluster.new_file("stream", ".saved")
+    cluster.run("sh", "-c", 'exec "$@" >&- 2>&-', "sh", *command, *files.client_flags("reader"), "--tx-output", csv,
+                "--save", saved)
+    check(set(csv.read_text()) <= set("0123456789,\n"), f"closed output went to the CSV file: {csv.read_text()}")
+    cluster.run(cluster.tool("dsn"), "verify", "--committee", cluster.committee, saved)
+    without_reader = ["bash", "-c", 'trap "" PIPE; exec > >(true); wait $!; exec "$@"', "bash"]
+    cluster.run(*without_reader, *command, *files.client_flags("reader"), "--header", "--tx-output", "/dev/stdout")
     on_full_disk = ["sh", "-c", 'exec "$@" >/dev/full', "sh"]
+    for program in "dsn-listener", "dsn-spammer":
+        cluster.run(*on_full_disk, cluster.tool(program), "--help", code=3)
     cluster.run(*on_full_disk, *command, *files.client_flags("reader"), code=3)
     cluster.run(*on_full_disk, cluster.tool("dsn-spammer"), "--endpoint", cluster.url(1, TRANSACTIONS), "--count", 1,
                 "--sleep", 0, "--size", 100, "--json", *files.client_flags("submitter"),
