@@ -79,7 +79,7 @@ static int control(int fd, int command, ...)
 
     if (file == NULL) return -1;
     if (command == F_GETFL) return file->flags;
-    CHECK(command == F_SETFL || command == F_SETFD);
+    CHECK(command == F_SETFL || command == F_GETFD || command == F_SETFD);
     va_start(arguments, command);
     if (command == F_SETFL)
         file->flags = (file->flags & O_ACCMODE) | (va_arg(arguments, int) & ~O_ACCMODE);
