@@ -69,7 +69,8 @@ def check_refusals(world, assets, bridge):
             ("the refund address", 0.1, "deposit_fa2", f'Pair "{world.address}" 0x "{fa2}%mint" "{fa2}" {FA2_ID} 5'),
             ("the refund address", 0.1, "deposit_fa2", f'Pair "{world.address}" 0x "{bridge}" "{fa2}" {FA2_ID} 5'),
             ("the fee is 0.1 tez", 0, "announce_ticket", f"Pair {route}"),
-            ("no credit", 0, "claim_token", f'Pair "{user}" 0x{dsn.token_bytes(assets.fa2).hex()}')]:
+            # Not for the user, whose refund may be credited by now.
+            ("no credit", 0, "claim_token", f'Pair "{fa2}" 0x{dsn.token_bytes(assets.fa2).hex()}')]:
         refuses(why, assets.call, bridge, *call)
     refuses("call announce_ticket first", world.l1.client, "transfer", 5, "tickets", "from", "user", "to", bridge,
             "with", "entrypoint", "deposit_ticket", "and", "contents", "Pair 7 (Some 0xabcd)", "and", "type",
