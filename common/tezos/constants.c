@@ -362,8 +362,8 @@ void tezos_print_rules(FILE *stream)
         const struct constant *constant = &table[rule->constant];
         const char *const follows[] = {
             [ALWAYS] = "",
-            [EARLIER_KERNEL] = "any; with a kernel of [posting "
-                               "format](../spec/posting.md#posting-formats) 1 or 2, ",
+            [EARLIER_KERNEL] = ("any; with a kernel of [posting "
+                                "format](../spec/posting.md#posting-formats) 1 or 2, "),
             [FIRST_INDEX] = "above the rollup's lowest slot index",
             [LAST_INDEX] = "above the rollup's highest slot index",
         };
