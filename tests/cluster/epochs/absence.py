@@ -5,7 +5,7 @@ import pathlib
 import sys
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[3]))
-from tests.lib.harness import check, check_delivered, main, step
+from tests.lib.harness import check_delivered, main, step, until
 from tests.lib.living import LivingCluster
 
 
@@ -19,22 +19,24 @@ def test(args, directory, clusters):
     for _ in range(4):
         cluster.rekey(1)
     cluster.kill9(2)  # its answer must come from its disk
-    cluster.start(2)
     (cluster.data(3) / "executed-0").write_bytes(b"damaged")
     step("four handovers without node 4")
 
+    # Node 4 needs two answers. While node 2 is down it keeps asking, so its question reaches node 3.
+    cluster.start(4)
+    until(lambda: "executed-0: expected an intact file" in cluster.nodes[3].log.read_text(), 60,
+          "node 3 reports the damage")
+    cluster.start(2)
     for _ in range(2):
-        cluster.start(4)
         cluster.handed_over(0)
         promises += cluster.submit([4], f"back-{len(promises)}", "--count", 1).finish()
         cluster.kill9(4)
-    cluster.start(4)
+        cluster.start(4)
     cluster.wait_complete(4)
     listener = cluster.verify(4, flags=("--certified", "--complete"))
     listener.reach(cluster.last_index(), 60)
     listener.receive(promises)
     check_delivered(listener.stop(), promises)
-    check("executed-0: expected an intact file" in cluster.nodes[3].log.read_text(), "node 3 hides the damage")
     step(f"{len(promises)} receipts, each found once in the history of node 4")
 
 
