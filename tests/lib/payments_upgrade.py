@@ -118,9 +118,10 @@ class Users:
             last = max(last, *(receipt.index for receipt in receipts))
         self.rollup.state("/index", after=last, wait=WAIT)
 
-        for call, first in self.calls[0], self.calls[4], self.calls[-2]:
+        items = self.rollup.info().bridge.items  # unlike `applied`, this does not fall while the sequencer rewinds
+        for number, (call, first) in enumerate((self.calls[0], self.calls[4], self.calls[-2]), items + 1):
             self.rollup.force(call, send=self.send, wait=WAIT)
-            copy = self.rollup.outcome(f"item-{self.rollup.info().bridge.applied}", wait=WAIT)
+            copy = self.rollup.outcome(f"item-{number}", wait=WAIT)
             check((copy.hash, copy.status, copy.cause) == (first.hash, "duplicate", first.cause), f"forced: {copy}")
         self.pay(self.alice, self.bob, 1)
         self.check_balances(self.untouched())
