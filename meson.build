@@ -2,13 +2,24 @@ project('dsn', 'c',
   version: '0.4.0',
   license: 'MIT',
   meson_version: '>= 1.0.0',
-  default_options: ['c_std=c17', 'warning_level=3', 'buildtype=debugoptimized', 'b_ndebug=false'])
+  default_options: ['c_std=c17', 'warning_level=3', 'buildtype=debugoptimized', 'b_ndebug=false',
+    'b_pie=true'])
 
 cc = meson.get_compiler('c')
 add_project_arguments(cc.get_supported_arguments(
   '-Wconversion', '-Wshadow', '-Wstrict-prototypes', '-Wmissing-prototypes', '-Wswitch-enum',
   '-Wvla', '-Wundef', '-Wcast-qual', '-Wwrite-strings', '-fno-strict-aliasing'), language: 'c')
 add_project_arguments('-D_GNU_SOURCE', language: 'c')
+
+# Hardening. Fortified calls need optimization, and would hide their memory accesses from a sanitizer. Level 3 needs a
+# recent compiler and glibc. -U comes first, because some distributions' compilers set another level.
+add_project_arguments('-fstack-protector-strong', '-U_FORTIFY_SOURCE', language: 'c')
+add_project_link_arguments('-Wl,-z,relro,-z,now', language: 'c')
+if get_option('optimization') != '0' and get_option('b_sanitize') == 'none'
+  has_level_3 = cc.compiles('#include <string.h>', args: ['-O2', '-Werror', '-U_FORTIFY_SOURCE', '-D_FORTIFY_SOURCE=3'])
+  add_project_arguments('-D_FORTIFY_SOURCE=' + (has_level_3 ? '3' : '2'), language: 'c')
+endif
+
 if get_option('fuzz')
   assert(cc.get_id() == 'clang', 'the option fuzz needs clang: CC=clang meson setup ...')
   add_project_arguments('-fsanitize=fuzzer-no-link', language: 'c')

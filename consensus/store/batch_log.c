@@ -160,7 +160,7 @@ enum status batch_log_open(struct batch_log **ret_log,
     batch_ring_init(&log->ring, options->ring_bytes);
     CHECK(log->directory != NULL);
     CHECK(pthread_mutex_init(&log->lock, NULL) == 0);
-    (void)getrandom(&key, sizeof key, 0);
+    CHECK(getrandom(&key, sizeof key, 0) == (ssize_t)sizeof key);
     log->index = batch_index_new(BATCH_LOG_ENTRIES_MAX, key);
 
     enum status status = batch_log_prepare(log, ret_error, options->create);
