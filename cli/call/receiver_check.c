@@ -112,12 +112,15 @@ static enum status check_entrypoint(const struct receiver_check *check,
 
 /* ---- receivers ------------------------------------------------------------------------------- */
 
+/* `is_raw`: the application gets only the 20 bytes, and may have an account such as 0xeeee.... Zeros are a mistake there too. */
 static enum status check_account(const struct receiver_check *check,
                                  const struct dsn_address *address,
+                                 bool is_raw,
                                  struct error_line *error)
 {
     char text[WALLET_ADDRESS_TEXT_MAX];
-    const char *problem = wallet_is_burn_address(address) ? "the receiver is a burn address" : NULL;
+    const bool is_burn = wallet_is_burn_address(address) && (!is_raw || address->bytes[2] == 0);
+    const char *problem = is_burn ? "the receiver is a burn address" : NULL;
 
     if (check->flags->any_receiver) return OK;
     if (!wallet_address_text(text, address))
@@ -161,9 +164,12 @@ static enum status check_hex(const struct receiver_check *check,
 
     if (check->schemes == 0 || check->flags->any_receiver) return OK;
     if (text[0] == '\0')
-        return error_line_set(error, ERR_CONFIG, "RECEIVER: is empty; expected an address");
+        fprintf(stderr,
+                "%s: warning: RECEIVER is empty; an application that expects an address refunds "
+                "the deposit\n",
+                check->command);
     if (hex_decode(address.bytes, sizeof address.bytes, hex, digits))
-        return check_account(check, &address, error);
+        return check_account(check, &address, false, error);
     if (hex != text || digits == 2 * L1_HASH_BYTES)
         return refuse(error, text_view(text), "expected an address with 40 hex digits after 0x");
     return OK;
@@ -183,7 +189,7 @@ enum status receiver_check_deposit(struct dsn_address *ret_address,
     if (wallet_address_parse(ret_address, word)) {
         /* 0x with 40 digits is also 20 bytes in hex. It keeps that meaning for a rollup without Ethereum accounts. */
         *ret_is_address = !is_hex || (check->schemes >> WALLET_ETHEREUM & 1) != 0;
-        return check_account(check, ret_address, error);
+        return check_account(check, ret_address, !*ret_is_address, error);
     }
     if (!is_hex || (begins(text, "0x") && strlen(hex) == 2 * L1_HASH_BYTES))
         return refuse(error, word, wallet_address_problem(word));
@@ -225,6 +231,6 @@ enum status receiver_check_action(const struct receiver_check *check,
         return OK;
     if (!wallet_address_parse(&address, word))
         return refuse(error, word, wallet_address_problem(word));
-    return is_payment ? check_account(check, &address, error)
+    return is_payment ? check_account(check, &address, false, error)
                       : check_payout(check, &address, action, error);
 }

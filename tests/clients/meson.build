@@ -7,7 +7,8 @@ if get_option('b_sanitize') == 'none'
   test('clients_js_rollup', find_program('wallets/run.py'), args: [meson.current_build_dir() / 'wallets'],
     suite: 'interop', timeout: 600)
   test('clients_receivers', find_program('test_receivers.py'),
-    args: [meson.project_build_root(), 'Python', 'Command.test_receivers_in_hex', 'Command.test_keys'],
+    args: [meson.project_build_root(), 'Python', 'Command.test_receivers_in_hex', 'Command.test_keys',
+      'Command.test_an_empty_receiver_gets_a_warning', 'Command.test_without_wallets_20_bytes_are_no_ethereum_address'],
     depends: dsn_tool, suite: 'interop', timeout: 600)
   test('clients_receivers_full', find_program('test_receivers.py'),
     args: [meson.project_build_root(), 'Command.test_receivers', 'Kernel'],

@@ -183,9 +183,20 @@ class Command(Base):
         for cause, *words in (("it is a contract", contract), ("40 hex digits", "ab" * 20), ("no address", "ab" * 22),
                               (None, contract, "--any-receiver"), (None, TABLE["bridge"], "--any-receiver"),
                               ("EIP-55", "0x" + "aA" * 20, "--any-receiver"), (None, dsn.address_bytes(USER).hex()),
-                              ("it is a contract", TABLE["bridge"], FA2), (None, "61"), ("is empty", ""),
-                              (None, "", "--any-receiver")):
+                              ("it is a contract", TABLE["bridge"], FA2), (None, "61")):
             self.expect(cause, "bridge", "deposit", "1", *words, "--source", USER)
+
+    def test_an_empty_receiver_gets_a_warning(self):
+        """An application can give it a meaning, such as the payer's own account."""
+        deposit = "bridge", "deposit", "1", "", "--source", USER
+        self.assertIn("warning: RECEIVER is empty", self.expect(None, *deposit))
+        self.assertNotIn("warning", self.expect(None, *deposit, "--any-receiver"))
+
+    def test_without_wallets_20_bytes_are_no_ethereum_address(self):
+        with unittest.mock.patch.dict(VALUES, {"/wallets": None}):
+            for cause, receiver in ((None, "ee" * 20), (None, "ff" * 20), ("burn address", "00" * 18 + "dead"),
+                                    (None, "dead000000000000000042069420694206942069")):
+                self.expect(cause, "bridge", "deposit", "1", "0x" + receiver, "--source", USER)
 
     def test_keys(self):
         for case in KEYS:

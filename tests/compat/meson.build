@@ -7,6 +7,8 @@ foreach name : ['data', 'surface', 'version']
     suite: name == 'version' ? 'compat' : ['compat', 'plain'], timeout: 400)
 endforeach
 test('compat_names', find_program('test_names.py'), suite: ['compat', 'plain'], timeout: 400)
+test('compat_burn_addresses', find_program('test_burn_addresses.py'), args: compat_args, depends: application_testing,
+  suite: ['compat', 'plain'], timeout: 400)
 
 foreach commit : ['0c1eeabe', '1964893e']
   test('compat_data_' + commit, find_program('test_data.py'), args: compat_args + ['--release', commit],
