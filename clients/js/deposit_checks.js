@@ -19,6 +19,7 @@ function refuse(reason, options, option) {
 /** A sequencer of an earlier release reports no halt, but its state shows a failed upgrade.
  * @param {Info} info @param {(path: string) => Promise<State>} read @param {RollupOptions} options */
 export async function checkHalt({ halt }, read, options) {
+  if (halt?.cause === "handover") return warn(halt.reason); // deposits and exits run, and the operator can end it
   if (halt) return refuse(halt.reason, options, "allowHalted");
   const fault = await read(HALT_PATH).catch((failure) => warn(`could not check whether the rollup is halted: ${failure.message}`));
   if (fault && fault.value !== null) refuse("the rollup is halted, and pays no exit", options, "allowHalted");

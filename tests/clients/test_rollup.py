@@ -334,6 +334,13 @@ class Bridge(Stubbed):
         self.assertRaisesRegex(dsn.Error, "is halted; allow_halted", rollup.deposit, SIGNER.address, 10**6)
         self.assertRaisesRegex(dsn.Error, "is halted; allow_halted", rollup.deposit_token, SIGNER.address, TOKEN, 1)
 
+    def test_a_handover_that_waits_gives_a_deposit_only_a_warning(self):
+        halt = {"cause": "handover", "reason": "it is halted", "exits_work": True, "until_ms": None}
+        rollup = dsn.Rollup(self.stub(rollup=[(200, INFO | {"halt": halt})]).url)
+        with self.assertLogs("dsn") as logged:
+            self.assertEqual(rollup.deposit_operation(SIGNER.address, 10**6)["amount"], "1000000")
+        self.assertIn("WARNING:dsn:it is halted", logged.output)
+
     def test_no_token_goes_to_an_older_contract_or_kernel(self):
         server, sent = self.stub(), []
         server.routes[f"/chains/main/blocks/head/context/contracts/{CONTRACT}/entrypoints"] = [

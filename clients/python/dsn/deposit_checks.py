@@ -34,6 +34,9 @@ class DepositChecks:
 
     def check_halt(self, reported: Halt | None, read: Callable[[str], bytes | None]) -> None:
         """A sequencer of an earlier release reports no halt, but its state shows a failed upgrade."""
+        if reported is not None and reported.cause == "handover":  # deposits and exits run, and the operator can end it
+            warn(reported.reason)
+            return
         if reported is not None:
             refuse(reported.reason, self.allow_halted, "allow_halted")
             return

@@ -57,6 +57,14 @@ test("a foreign bridge, a whitelist and a halt are refused, each unless its own 
   }
 });
 
+test("a handover that waits gives a deposit only a warning", async (t) => {
+  const { mock } = t.mock.method(console, "warn", () => {});
+  const during = (cause) => rollupOf(t, { ...ORIGINATIONS["bridge_v4 with everything"], halt: { cause, reason: "it is halted", exits_work: true } });
+  await assert.rejects((await during("clock")).deposit(sender, 1_000_000), /allowHalted/);
+  await assert.rejects((await during("handover")).deposit(sender, 1_000_000), /sent/);
+  assert.deepEqual(mock.calls.map((call) => call.arguments), [["dsn: it is halted"]]);
+});
+
 test("a failed request for the code is repeated, and is never taken for foreign code", async (t) => {
   const { mock } = t.mock.method(console, "warn", () => {});
   const honest = ORIGINATIONS["bridge_v4 with everything"];
