@@ -46,8 +46,9 @@ if "pytezos" in sys.prefix:
 class Contract:
     """Maps stand for its big maps, which the interpreter would look up on a node."""
 
-    def __init__(self, name="bridge.tz", storage="Pair {} {}"):
-        self.script = parse((ROOT / "rollup-kernel/contracts" / name).read_text().replace("big_map", "map").replace("BIG_MAP", "MAP"))
+    def __init__(self, name="bridge.tz", storage="Pair {} {}", change=("", "")):
+        text = (ROOT / "rollup-kernel/contracts" / name).read_text().replace(*change)
+        self.script = parse(text.replace("big_map", "map").replace("BIG_MAP", "MAP"))
         self.storage = parse(storage)
 
     def call(self, entrypoint, parameter, sender=USER, amount=0):
@@ -91,6 +92,32 @@ def version_4_trusts_no_originator(twins, address):
     for started in "None", f'(Some (Pair "{OTHER}" Unit 1))':
         contract = Contract("bridge_v4.tz", f'Pair (Right "{address}") {twins.maps} {started}')
         check("not bound" in contract.call("deposit", parse(f'Pair "{address}" 0x61'), amount=TEZ), "a planted binding takes a deposit")
+
+
+def bound_bridge(address, **options):
+    """Version 4, with a deposit of 5 tez. Also returns what that deposit has sent."""
+    contract = Contract("bridge_v4.tz", f'Pair (Left "{USER}"){" {}" * 6} None', **options)
+    contract.call("bind", {"string": address})
+    return contract, contract.call("deposit", parse(f'Pair "{address}" 0x61'), amount=5 * TEZ)
+
+
+def foreign_code_can_take_a_deposit(address):
+    """Why clients refuse it: the rollup gets the same deposit as from DSN's code, and only one branch of `claim` differs."""
+    refusal = 'IF_NONE { PUSH string "no credit" ; FAILWITH } {} ;\n                       DIP'
+    honest, sent = bound_bridge(address)
+    foreign, also_sent = bound_bridge(address, change=(refusal, f"IF_NONE {{ PUSH mutez {5 * TEZ} }} {{}} ; DIP"))
+    check(sent == also_sent and sent[0][0] == address, f"the rollup can tell them apart: {sent}, {also_sent}")
+    check("no credit" in honest.call("claim", {"string": TZ2}), "DSN's code pays a stranger")
+    check(foreign.call("claim", {"string": TZ2})[0][:2] == (TZ2, 5 * TEZ), "the foreign code keeps the deposit")
+
+
+def an_unrefuted_commitment_can_take_a_deposit(address):
+    """Why clients refuse a whitelist: the contract pays any message that L1 has cemented, and no kernel has sent this one.
+    That only stakers can refute a commitment is a rule of Tezos, which this test assumes."""
+    contract, _ = bound_bridge(address)
+    ticket = f'Ticket "{BRIDGE}" (pair nat (option bytes)) (Pair 0 None) {5 * TEZ}'
+    contract.call("withdraw", parse(f'Pair ({ticket}) (Pair 1 {{ Pair "{TZ2}" {5 * TEZ} }})'), address)
+    check(contract.call("claim", {"string": TZ2})[0][:2] == (TZ2, 5 * TEZ), "the contract has detected a false message")
 
 
 def the_way_in(rollup, contract, address):
@@ -384,6 +411,8 @@ def test(args, directory, clusters):
     restart(rollup, directory, "--bridge-version", 4)
     contract = Twins(address)
     version_4_trusts_no_originator(contract, address)
+    foreign_code_can_take_a_deposit(address)
+    an_unrefuted_commitment_can_take_a_deposit(address)
     version_2_is_bound_once(contract, address)
     check("no credit" in contract.call("claim", {"string": USER}), "a planted credit is paid after bind")
     the_way_in(rollup, contract, address)
