@@ -129,6 +129,19 @@ bool access_guard_is_proxy(struct access_guard *guard, const struct sockaddr *pe
     return is_proxy;
 }
 
+bool access_guard_has_lone_subnet(struct access_guard *guard)
+{
+    const struct subnet *first = &guard->proxies[0];
+
+    pthread_mutex_lock(&guard->lock);
+    bool is_lone = guard->proxies_count > 0 && first->bits < 128;
+    for (size_t i = 1; i < guard->proxies_count && is_lone; i++)
+        is_lone = guard->proxies[i].bits == first->bits &&
+                  shares_prefix(&guard->proxies[i].address, &first->address, first->bits);
+    pthread_mutex_unlock(&guard->lock);
+    return is_lone;
+}
+
 bool access_forwarded_client(struct sockaddr_in6 *ret, const char *forwarded_for)
 {
     *ret = (struct sockaddr_in6){.sin6_family = AF_INET6};

@@ -45,6 +45,9 @@ void access_guard_set_tokens(struct access_guard *guard, struct token_table *tok
 bool access_guard_trust_proxy(struct access_guard *guard, const char *address);
 bool access_guard_is_proxy(struct access_guard *guard, const struct sockaddr *peer); /* NULL: no */
 
+/* True if the proxies were given as one subnet of several addresses. */
+bool access_guard_has_lone_subnet(struct access_guard *guard);
+
 /* One entry of X-Forwarded-For: 192.0.2.1, 192.0.2.1:80, ::1, [::1] or [::1]:80. The port is dropped. False: it is none. */
 bool access_forwarded_client(struct sockaddr_in6 *ret, const char *forwarded_for);
 

@@ -41,7 +41,11 @@ static void add_entry(struct forwarded *forwarded, const char *entry, size_t len
         memcpy(forwarded->unreadable, text, sizeof text);
         return;
     }
-    const bool is_hop = is_proxy(forwarded->guard, &address) && !trusts_everybody(forwarded->guard);
+    struct access_guard *guard = forwarded->guard;
+    const bool is_trusted = is_proxy(guard, &address) && !trusts_everybody(guard);
+    const bool is_hop = is_trusted && !access_guard_has_lone_subnet(guard);
+
+    forwarded->may_be_proxy = is_trusted && !is_hop && forwarded->has_client;
     if (!is_hop) forwarded->has_unreadable = false;
     if (!is_hop || !forwarded->has_client) forwarded->client = address;
     forwarded->has_client = true;
@@ -81,4 +85,8 @@ void forwarded_warn(const struct forwarded *forwarded)
         log_warn("access: a trusted proxy sends %s, but only X-Forwarded-For is read; its clients "
                  "share the proxy's limits",
                  forwarded->other_header);
+    else if (forwarded->may_be_proxy && is_warning_due())
+        log_warn("access: the last address in X-Forwarded-For is in the subnet of --trusted-proxy, "
+                 "and counts as the client; if it is a second proxy, add its address to that flag, "
+                 "or its clients share its limits");
 }

@@ -277,6 +277,28 @@ def behind_proxy(directory, clusters, build):
     step("clients behind a trusted proxy")
 
 
+def behind_two_proxies(directory, clusters, build):
+    """127.0.0.9 is a first proxy, or a user who forges the address before its own. The requests are the same."""
+    for n, (proxies, wanted, warns) in enumerate((("127.0.0.1,127.0.0.9", [200, 200, 200], False),
+                                                  ("127.0.0.1", [200, 429, 429], False),
+                                                  ("127.0.0.0/8", [200, 429, 429], True))):
+        (directory / f"proxies-{n}").mkdir()
+        clusters.append(world := Sequencer(directory / f"proxies-{n}", build))
+        world.start_sequencer("--mock-rollup", "--trusted-proxy", proxies, "--limit-address-bytes", 1)
+        world.ready()
+        codes = []
+        for user in 1, 2, 3:
+            with contextlib.closing(http.client.HTTPConnection("127.0.0.1", world.api)) as connection:
+                connection.request("POST", "/v1/transactions", b"a" * 600,
+                                   {"X-Forwarded-For": f"192.0.2.{user}, 127.0.0.9"})
+                codes.append(connection.getresponse().status)
+        check(codes == wanted, f"--trusted-proxy {proxies}: {codes}")
+        world.sequencer.signal(signal.SIGTERM)
+        world.sequencer.wait(30)
+        check(("if it is a second proxy" in world.sequencer.log.read_text()) == warns, world.sequencer.tail())
+    step("users share a limit unless both proxies are listed, and a user in a lone subnet cannot choose an address")
+
+
 def test(args, directory, clusters):
     world = Sequencer(directory, args.build)
     clusters.append(world)
@@ -289,6 +311,7 @@ def test(args, directory, clusters):
     refusals(world)
     behind_l1(world, directory, clusters, args.build)
     behind_proxy(directory, clusters, args.build)
+    behind_two_proxies(directory, clusters, args.build)
     world.sequencer.signal(signal.SIGTERM)
     check(world.sequencer.wait(5) == 0, f"SIGTERM: {world.sequencer.tail()}")
 

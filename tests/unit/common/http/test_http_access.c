@@ -220,6 +220,35 @@ static void the_client_is_the_last_address_that_is_not_trusted(void **state)
     close_server();
 }
 
+static void a_lone_subnet_may_have_users(void **state)
+{
+    static const struct {
+        const char *proxies[2], *client;
+    } cases[] = {
+        {{"127.0.0.0/8"}, "::ffff:127.0.0.9"},
+        {{"127.0.0.0/8", "127.0.0.1/8"}, "::ffff:127.0.0.9"},
+        {{"127.0.0.1"}, "::ffff:127.0.0.9"},
+        {{"127.0.0.1", "127.0.0.9"}, "::ffff:192.0.2.1"},
+        {{"127.0.0.0/8", "127.0.0.9"}, "::ffff:192.0.2.1"},
+        {{"127.0.0.0/8", "10.0.0.0/8"}, "::ffff:192.0.2.1"},
+    };
+
+    (void)state;
+    for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+        open_server(NULL, &(struct rates){0, 0}, "");
+        for (size_t j = 0; j < 2 && cases[i].proxies[j] != NULL; j++)
+            assert_true(access_guard_trust_proxy(guard, cases[i].proxies[j]));
+        expect_client("192.0.2.1, 127.0.0.9", cases[i].client);
+        expect_client("192.0.2.1\r\nX-Forwarded-For: 127.0.0.9", cases[i].client);
+        expect_client("127.0.0.9, 192.0.2.2", "::ffff:192.0.2.2");
+        close_server();
+    }
+    open_server(NULL, &(struct rates){0, 0}, "");
+    assert_true(access_guard_trust_proxy(guard, "127.0.0.1/32"));
+    expect_client("192.0.2.1, 127.0.0.1", "::ffff:192.0.2.1");
+    close_server();
+}
+
 /* ---- TLS ------------------------------------------------------------------------------------- */
 
 static struct {
@@ -380,6 +409,7 @@ int main(void)
         cmocka_unit_test(a_guard_asks_for_the_right_token),
         cmocka_unit_test(a_guard_limits_an_address),
         cmocka_unit_test(only_a_trusted_proxy_names_the_client),
+        cmocka_unit_test(a_lone_subnet_may_have_users),
         cmocka_unit_test(the_client_is_the_last_address_that_is_not_trusted),
         cmocka_unit_test(tls_carries_requests_and_nothing_else_does),
         cmocka_unit_test(tls_below_1_2_is_refused),
