@@ -17,7 +17,6 @@ import { numberOf } from "./tokens.js";
 /** @import { Declaration, Entry, Span } from "./stored_tables.js" */
 /** @import { Freshness, Query } from "./tables.js" */
 
-const TAGGED_KEY_DIGITS_MAX = 120;
 const KEPT_VALUES_MAX = 256; // of 16 KiB at most
 /** A node lists subkeys only all at once. This is enough for two million addresses. */
 const SUBKEYS_CHARS_MAX = 128 << 20;
@@ -114,22 +113,15 @@ async function describe(block, declared) {
   return { name: declared.name, key: declared.key, value: declared.value, rows: isCounted ? table.rows : null };
 }
 
-/** As the sequencer writes it: the key, and then 4 bytes that stand for the table, unless the key is too long.
- * @param {Declaration} table @param {string} key */
-function cursorOf(table, key) {
+/** A cursor is the last key. Release 0.4.0 appended 4 bytes that stand for the table.
+ * @param {Declaration} table @param {string} cursor */
+function keyOfCursor(table, cursor) {
+  const digits = digitsOf(table.key);
   const tag = bytesToHex(blake2b(utf8ToBytes(table.name), { dkLen: 32 }).slice(0, 4));
-  return key.length <= TAGGED_KEY_DIGITS_MAX ? key + tag : key;
-}
-
-/** Release 0.3.0 wrote the key alone.
- * @param {Block} block @param {Declaration} table @param {string} cursor */
-async function keyOfCursor(block, table, cursor) {
-  const isOf = (/** @type {Declaration} */ other) =>
-    cursor.length >= digitsOf(other.key) && cursor === cursorOf(other, cursor.slice(0, digitsOf(other.key)));
-  if (!isOf(table) && (cursor.length !== digitsOf(table.key) || parseList(await block.value(LIST_PATH)).some(isOf))) {
+  if (cursor.length !== digits && cursor.slice(digits) !== tag) {
     throw badArgument("cursor", `the cursor of a page of ${table.name}`, cursor);
   }
-  return cursor.slice(0, digitsOf(table.key));
+  return cursor.slice(0, digits);
 }
 
 /** @param {Partial<Record<string, string>>} filters @param {string | null} after @param {boolean} descending @returns {Span} */
@@ -144,7 +136,7 @@ function spanOf({ prefix = "", low = "", high = "" }, after, descending) {
 async function readPage(block, name, query) {
   const declared = await block.find(name);
   const filters = encodeFilters(query, declared.key);
-  const span = spanOf(filters, query.cursor && await keyOfCursor(block, declared, query.cursor), query.descending);
+  const span = spanOf(filters, query.cursor && keyOfCursor(declared, query.cursor), query.descending);
   const table = await new StoredTable(block, declared).open();
   /** @type {Entry[]} */
   const entries = [];
@@ -155,7 +147,7 @@ async function readPage(block, name, query) {
     for await (const entry of table.entries(span, query.descending)) if (entries.push(entry) > query.limit) break;
   }
   const rows = entries.slice(0, query.limit).map(([key, value]) => ({ key: decodeFields(declared.key, key), value: decodeFields(declared.value, value) }));
-  const cursor = entries.length > query.limit ? cursorOf(declared, entries[query.limit - 1][0]) : null;
+  const cursor = entries.length > query.limit ? entries[query.limit - 1][0] : null;
   return { rows, cursor, preblock: block.preblock, finality: block.finality };
 }
 

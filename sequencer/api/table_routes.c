@@ -1,6 +1,7 @@
 /* The application's tables, and their rows. */
 #include <stdio.h>
 
+#include "common/json_hex.h"
 #include "sequencer/api/internal.h"
 
 #define ROWS_DEFAULT 100u
@@ -116,26 +117,16 @@ static bool read_range(struct rows_range *ret_range,
 
 static bool begin_page(struct rows_page *page,
                        struct http_request *request,
-                       const struct table_schema *schema,
-                       struct bytes list)
+                       const struct table_schema *schema)
 {
     const char *cursor = http_query(request, "cursor");
 
     if (page->rows != NULL) return true;
     page->rows = json_array();
     page->has_cursor = cursor != NULL;
-    if (cursor == NULL || rows_cursor_read(page->cursor, schema, list, cursor)) return true;
+    if (cursor == NULL || rows_cursor_read(page->cursor, schema, cursor)) return true;
     http_fail(request, 400, "bad_request", "cursor: expected `next` of a page of this table");
     return false;
-}
-
-static json_t *next_json(const struct rows_page *page, const struct table_schema *schema)
-{
-    char text[ROWS_CURSOR_TEXT_BYTES];
-
-    if (!page->has_more) return json_null();
-    rows_cursor_write(text, schema, page->cursor);
-    return json_string(text);
 }
 
 static bool answer_rows(struct state_read *read)
@@ -150,7 +141,7 @@ static bool answer_rows(struct state_read *read)
 
     if (status == OK) {
         if (!read_range(&range, read->request, &schema.key) ||
-            !begin_page(page, read->request, &schema, list))
+            !begin_page(page, read->request, &schema))
             return true;
         status = rows_table_open(&table, &read->storage, &schema);
     }
@@ -161,8 +152,9 @@ static bool answer_rows(struct state_read *read)
     else if (status != OK)
         state_read_fail(read, status);
     else
-        state_read_reply(
-            read, json_pack("{s:O, s:o}", "rows", page->rows, "next", next_json(page, &schema)));
+        state_read_reply(read, json_pack("{s:O, s:o}", "rows", page->rows, "next",
+                                         page->has_more ? json_hex(page->cursor, schema.key.bytes)
+                                                        : json_null()));
     return true;
 }
 

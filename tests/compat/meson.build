@@ -67,4 +67,11 @@ if get_option('b_sanitize') == 'none'
   test('halts', find_program('test_halts.py'), args: compat_args, suite: 'compat', timeout: 900,
     depends: [dsn_node, dsn_tool, dsn_rollup, dsn_sequencer, dsn_observer, bad_machine, kernel_vault, wallets_built['payments']])
 endif
+cursors_programs = [dsn_node, dsn_tool, dsn_rollup, dsn_sequencer, dsn_observer, kernel_any_state]
+test('compat_table_cursors', find_program('test_table_cursors.py'), args: compat_args, depends: cursors_programs,
+  suite: ['compat', 'plain'], timeout: 900)
+if get_option('b_sanitize') == 'none'
+  test('compat_live_table_cursors', find_program('test_table_cursors.py'), args: compat_args + '--live',
+    depends: cursors_programs, suite: 'full', timeout: 3600)
+endif
 subdir('migration')

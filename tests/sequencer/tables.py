@@ -182,7 +182,8 @@ def bad_requests(rollup: Rollup) -> None:
 def final_reads_are_bounded(rollup: Rollup) -> None:
     rollup.write({f"/state/app/flag/{n:04x}": b"" for n in range(200)} | {"/state/app/flag/0007.note": b"x"})
     cursor = rollup.get("/v1/tables/flags", limit=1)["next"]
-    rollup.refuses("/v1/tables/none", {"cursor": cursor}, 400, "bad_request", "a page of this table")
+    check(cursor == "0000", f"a cursor is the last key: {cursor}")
+    rollup.refuses("/v1/tables/score", {"cursor": cursor}, 400, "bad_request", "a page of this table")
     pages = rollup.pages("flags", final="true", limit=1000)
     check(len(pages) == 2 and sum(pages, []) == [{"key": {"id": n}, "value": {}} for n in range(200)], f"{pages}")
     rollup.write({f"/state/app/flag/{n:04x}": b"" for n in range(200, 10_001)})

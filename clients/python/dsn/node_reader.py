@@ -26,7 +26,6 @@ from dsn.tables import Freshness, Query, Row, RowPage, Table, TableInfo, is_last
 T = TypeVar("T")
 
 PATH_BYTES_MAX = 250
-TAGGED_KEY_BYTES_MAX = 60
 KEPT_VALUES_MAX = 256  # of 16 KiB at most
 # A node lists subkeys only all at once. This is enough for two million addresses.
 SUBKEYS_BYTES_MAX = 128 << 20
@@ -104,20 +103,11 @@ def describe(block: Block, declared: Declaration) -> TableInfo:
     return TableInfo(declared.name, declared.key, declared.value, table.rows if is_counted else None)
 
 
-def cursor_of(table: Declaration, key: bytes) -> str:
-    """As the sequencer writes it: the key, and then 4 bytes that stand for the table, unless the key is too long."""
-    tag = hashlib.blake2b(table.name.encode(), digest_size=32).digest()[:4]
-    return (key + tag if len(key) <= TAGGED_KEY_BYTES_MAX else key).hex()
-
-
-def key_of_cursor(block: Block, table: Declaration, cursor: str) -> bytes:
-    """Release 0.3.0 wrote the key alone."""
+def key_of_cursor(table: Declaration, cursor: str) -> bytes:
+    """A cursor is the last key. Release 0.4.0 appended 4 bytes that stand for the table."""
     data, size = bytes.fromhex(cursor), size_of(table.key)
-
-    def is_of(other: Declaration) -> bool:
-        return len(data) >= size_of(other.key) and cursor == cursor_of(other, data[:size_of(other.key)])
-
-    if not is_of(table) and (len(data) != size or any(map(is_of, parse_list(block.value(LIST_PATH))))):
+    tag = hashlib.blake2b(table.name.encode(), digest_size=32).digest()[:4]
+    if len(data) != size and data[size:] != tag:
         raise ValueError(f"cursor: expected the cursor of a page of {table.name}, got {cursor!r:.60}")
     return data[:size]
 
@@ -136,7 +126,7 @@ def span_of(filters: dict[str, bytes], query: Query) -> Span:
 def read_page(name: str, query: Query, block: Block) -> RowPage:
     declared = block.find(name)
     filters = query.encode(declared.key)
-    last_key = key_of_cursor(block, declared, query.cursor).hex() if query.cursor else None
+    last_key = key_of_cursor(declared, query.cursor).hex() if query.cursor else None
     span = span_of(filters, replace(query, cursor=last_key))
     table = StoredTable(block, declared)
     if "key" in filters:
@@ -146,7 +136,7 @@ def read_page(name: str, query: Query, block: Block) -> RowPage:
         entries = list(itertools.islice(table.entries(span, query.descending), query.limit + 1))
     rows = [Row(decode_fields(declared.key, key), decode_fields(declared.value, value))
             for key, value in entries[:query.limit]]
-    cursor = cursor_of(declared, entries[query.limit - 1][0]) if len(entries) > query.limit else None
+    cursor = entries[query.limit - 1][0].hex() if len(entries) > query.limit else None
     return RowPage(rows, cursor, block.preblock, block.finality)
 
 

@@ -168,17 +168,18 @@ def test_wrong_keys(driver):
         fails("argument", next(iter(options)), table.page, **options)
 
 
-def test_a_cursor_is_valid_only_for_its_table(driver):
+def test_cursors_of_all_releases_are_read(driver):
     golden = pathlib.Path(__file__).parents[2] / "golden/table_cursors_v2.txt"
     _, key, cursor = golden.read_text().splitlines()[0].split()
     rows = {bytes.fromhex(key): b"\1", b"\xff" * 4: b"\2"}
     lines = "short|id: u32|n: u8\ntwin|id: u32|\nlonger|id: u64|"
     client = driver.open("NodeReader", Node(storage_of(lines, rows)).url)
-    driver.expect(client.table("short").page(limit=1)["cursor"], cursor, "the cursor")
+    driver.expect(client.table("short").page(limit=1)["cursor"], key, "the cursor")
     for given in cursor, key:
         driver.expect([row["value"] for row in client.table("short").page(cursor=given)["rows"]], [{"n": 2}], given)
-    for other in "twin", "longer":
-        fails("argument", "cursor", client.table(other).page, cursor=cursor)
+    fails("argument", "cursor", client.table("twin").page, cursor=cursor)
+    fails("argument", "cursor", client.table("longer").page, cursor=key)
+    driver.expect(client.table("longer").page(cursor=cursor)["rows"], [], "a key that looks like another's cursor")
 
 
 def test_rows_that_move(driver):

@@ -1,4 +1,4 @@
-/* test_row_cursor GOLDEN: each line of the file has a table's name, a key as release 0.3.0 writes its cursor, and today's cursor. */
+/* test_row_cursor GOLDEN: each line of the file has a table's name, today's cursor, which is a key, and the cursor of release 0.4.0. */
 #include "tests/unit/unit.h"
 
 #include "common/wallet/text.h"
@@ -14,37 +14,29 @@ static bool is_read(const char *table, const char *cursor, const char *key_hex)
 {
     struct table_schema schema;
     uint8_t key[TABLE_KEY_BYTES_MAX];
-    char text[ROWS_CURSOR_TEXT_BYTES];
+    char text[2 * TABLE_KEY_BYTES_MAX + 1];
 
     assert_int_equal(table_list_find(&schema, text_view(LIST), text_view(table)), OK);
-    if (!rows_cursor_read(key, &schema, text_view(LIST), cursor)) return false;
+    if (!rows_cursor_read(key, &schema, cursor)) return false;
     hex_encode(text, key, schema.key.bytes);
     assert_string_equal(text, key_hex);
     return true;
 }
 
-static void a_cursor_is_valid_only_for_its_table(void **state)
+static void cursors_of_all_releases_are_read(void **state)
 {
-    static const char *const small_tables[] = {"short", "twin", "longer"};
     FILE *file = fopen(golden_path, "re");
-    char name[32], key_hex[256], cursor[256], written[ROWS_CURSOR_TEXT_BYTES];
+    char name[32], key_hex[256], cursor[256];
     int lines = 0;
 
     (void)state;
     assert_non_null(file);
     for (; fscanf(file, "%31s %255s %255s", name, key_hex, cursor) == 3; lines++) {
-        struct table_schema schema;
-        uint8_t key[TABLE_KEY_BYTES_MAX];
-
-        assert_int_equal(table_list_find(&schema, text_view(LIST), text_view(name)), OK);
-        assert_true(hex_decode(key, schema.key.bytes, key_hex, strlen(key_hex)));
-        rows_cursor_write(written, &schema, key);
-        assert_string_equal(written, cursor);
         assert_true(is_read(name, cursor, key_hex));
         assert_true(is_read(name, key_hex, key_hex));
-        for (size_t i = 0; i < sizeof small_tables / sizeof small_tables[0]; i++)
-            assert_int_equal(is_read(small_tables[i], cursor, key_hex),
-                             strcmp(name, small_tables[i]) == 0);
+        assert_int_equal(is_read("twin", cursor, key_hex), strcmp(name, "twin") == 0);
+        /* A user can choose a key that looks like the cursor of another table. */
+        if (strcmp(name, "short") == 0) assert_true(is_read("longer", cursor, cursor));
     }
     assert_int_equal(lines, 5);
     fclose(file);
@@ -55,7 +47,7 @@ static void a_cursor_is_valid_only_for_its_table(void **state)
 
 int main(int argc, char **argv)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(a_cursor_is_valid_only_for_its_table)};
+    const struct CMUnitTest tests[] = {cmocka_unit_test(cursors_of_all_releases_are_read)};
 
     if (argc != 2) return 2;
     golden_path = argv[1];
