@@ -39,7 +39,7 @@ struct http_route {
      * 400, and so does an unknown one other than the cache buster `_`.
      *
      * Releases up to 0.2.0 ignored unknown parameters. With a star after the list, the route refuses only a mistyped name of the
-     * list, and the names after the star. */
+     * list, and the names after the star. A route that has `final` on either side also refuses the likely guesses for it. */
     const char *query;
 };
 

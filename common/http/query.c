@@ -36,6 +36,33 @@ static bool is_ignored(const char *query, const char *name, const char *value)
            !any_word(star + 1, is_same, name);
 }
 
+static bool has_value(const struct http_request *request, const char *name, const char *value)
+{
+    const char *found = http_query(request, name);
+
+    return any_word(request->exchange->route->query, is_same, name) && found != NULL &&
+           strcmp(found, value) == 0;
+}
+
+/* An answer has the field `finality`, and outcomes take `wait=final`, so users guess those names for `final`. True if such a
+ * guess asks for another finality than the request gets. */
+static bool guesses_finality(const struct http_request *request,
+                             const char *name,
+                             const char *value)
+{
+    const char *query = request->exchange->route->query, *star = strchr(query, '*');
+    const bool is_final =
+        has_value(request, "final", "true") || has_value(request, "wait", "final");
+
+    if (star == NULL ||
+        (!any_word(query, is_same, "final") && !any_word(star + 1, is_same, "final")))
+        return false;
+    if (strcasecmp(name, "wait") == 0)
+        return !is_final && any_word("final finalized", is_same, value);
+    return any_word("finality finalized is_final", is_same, name) &&
+           !any_word(is_final ? "final finalized true" : "optimistic false", is_same, value);
+}
+
 /* Replies and ends the iteration at the first parameter that the route refuses. */
 static enum MHD_Result check_parameter(void *context,
                                        enum MHD_ValueKind kind,
@@ -53,7 +80,9 @@ static enum MHD_Result check_parameter(void *context,
     for (size_t i = 0; i < NAME_BYTES_SHOWN && name[i] != '\0'; i++)
         shown[i] = name[i] >= ' ' && name[i] <= '~' ? name[i] : '?';
     if (!any_word(query, is_same, name) && !any_word(options->common_query, is_same, name)) {
-        if (is_ignored(query, name, value)) return MHD_YES;
+        if (is_ignored(query, name, value) &&
+            !guesses_finality(request, name, value != NULL ? value : ""))
+            return MHD_YES;
         http_fail(request, 400, "bad_request", "%s: unknown query parameter; expected %s%.*s",
                   shown, query[0] == '\0' ? "none" : "one of: ",
                   (int)(star != NULL ? (size_t)(star - query) : strlen(query)), query);

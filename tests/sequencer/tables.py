@@ -179,6 +179,27 @@ def bad_requests(rollup: Rollup) -> None:
     step("bad requests say what was expected")
 
 
+def guesses_for_final(observer: str, sequencer: str) -> None:
+    for url in observer, sequencer:
+        for target in "/v1/state?path=/index", "/state/value?path=/index", "/state/subkeys?path=/state":
+            for guess in "finality=final", "Finality=Final", "finalized=true", "is_final", "wait=final":
+                reply = send(f"{url}{target}&{guess}")
+                check(reply.status == 400 and b"unknown query parameter" in reply.body, f"{target}&{guess}: {reply}")
+            for harmless in "finality=optimistic", "finalized=false", "wait=5", "tag=final":
+                check(send(f"{url}{target}&{harmless}").status == 200, f"{target}&{harmless}")
+        for target, body, status in (("/v1/state?path=/index&final=true&finality=final&wait=final", None, 200),
+                                     ("/v1/state?path=/index&final=true&finality=optimistic", None, 400),
+                                     ("/state/value?path=/index&wait=final&finality=final", None, 400),
+                                     ("/state/final?path=/index&finality=final", None, 200),
+                                     ("/v1/tables?finality=final", None, 400),
+                                     ("/v1/outcomes/item-1?finality=final", None, 400),
+                                     ("/v1/outcomes/item-1?wait=final&finality=final", None, 501),
+                                     ("/v1/dry-run?finality=final", b"x", 400)):
+            found, text, _ = request(url + target, body)
+            check(found == status and (status != 400 or "unknown query" in text), f"{url}{target}: {found} {text}")
+    step("a guessed name for `final` is refused if the answer would have another finality")
+
+
 def final_reads_are_bounded(rollup: Rollup) -> None:
     rollup.write({f"/state/app/flag/{n:04x}": b"" for n in range(200)} | {"/state/app/flag/0007.note": b"x"})
     cursor = rollup.get("/v1/tables/flags", limit=1)["next"]
@@ -390,6 +411,7 @@ def test(args: argparse.Namespace, directory: pathlib.Path, clusters: list[Any])
     for seed, (paged, old) in enumerate(short_or_full(sizes[:2], sizes * 2)):
         against_the_model(rollup, seed, paged, old)
     bad_requests(rollup)
+    guesses_for_final(dev.url, f"http://127.0.0.1:{dev.base + 2}")
     final_reads_are_bounded(rollup)
     a_final_page_has_one_block(rollup)
     long_lists(rollup, dev.base, dev.base + 2)
