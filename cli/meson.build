@@ -81,6 +81,7 @@ dsn_sources = files(
   'dev/workspace.c',
   'dsn.c',
   'election/candidate.c',
+  'election/journal.c',
   'election/open.c',
   'election/pause.c',
   'election/pay.c',

@@ -1,21 +1,18 @@
 /* dsn election pay. Each owner gets its own transfer, because a contract that refuses tez would fail a whole batch.
  *
- *   journal   {"version": 1, "tez": "900", "days": 30, "transfers": [{"owner": "tz1...", "tez": "450", "state": "due"}]}
- *
  * A transfer is "unknown" on disk before it is sent, and "paid" afterwards. Only one that is "due" is ever sent. */
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
 #include <sys/file.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "cli/bridge/octez_client.h"
+#include "cli/election/journal.h"
 #include "cli/election/session.h"
 #include "common/clock.h"
 #include "common/json_fields.h"
-
-#define JOURNAL_VERSION   1
-#define JOURNAL_BYTES_MAX (16u << 20)
 
 static void add_to(json_t *sums, const char *name, json_int_t amount)
 {
@@ -51,9 +48,7 @@ static enum status count_time(json_t *seated,
     return OK;
 }
 
-static enum status plan(json_t *transfers,
-                        struct election_session *session,
-                        struct error_line *error)
+static enum status plan(json_t *journal, struct election_session *session, struct error_line *error)
 {
     json_t *seated = json_object(), *owners = json_object(), *ms;
     enum status status = count_time(seated, session, error);
@@ -78,51 +73,17 @@ static enum status plan(json_t *transfers,
         const uint64_t mutez = (uint64_t)((__uint128_t)mutez_of(session->flags.tez) *
                                           (uint64_t)json_integer_value(ms) / u64_max(total_ms, 1));
 
-        if (mutez > 0)
-            json_array_append_new(transfers, json_pack("{s:s, s:s, s:s}", "owner", name, "tez",
-                                                       tez_of(mutez).text, "state", "due"));
+        if (mutez > 0) journal_add(journal, name, mutez);
     }
     json_decref(seated);
     json_decref(owners);
-    if (status != OK || json_array_size(transfers) > 0) return status;
+    if (status != OK || json_array_size(json_object_get(journal, "transfers")) > 0) return status;
     return error_line_set(error, ERR_IO, "nobody to pay: no key with a bond had a seat in --days");
-}
-
-/* Adds the transfers of the file, whose other fields must be those of `journal`. */
-static enum status resume(json_t *journal, const char *path, struct error_line *error)
-{
-    struct text_file file;
-
-    if (text_file_read(&file, path, JOURNAL_BYTES_MAX, false, error) != OK) return ERR_CONFIG;
-    json_t *stored = json_loadb(file.text, file.len, JSON_REJECT_DUPLICATES, NULL);
-    (void)json_array_extend(json_object_get(journal, "transfers"),
-                            json_object_get(stored, "transfers"));
-    const bool is_same = json_equal(journal, stored);
-    json_decref(stored);
-    text_file_free(&file);
-    if (is_same) return OK;
-    return error_line_set(
-        error, ERR_CONFIG,
-        "--journal-file: %s: expected a new file, or the journal of the same --tez and --days",
-        path);
-}
-
-static enum status record(const json_t *journal,
-                          json_t *transfer,
-                          const char *state,
-                          const char *path,
-                          struct error_line *error)
-{
-    CHECK(json_object_set_new(transfer, "state", json_string(state)) == 0);
-    char *text = json_dumps(journal, JSON_INDENT(2));
-    CHECK(text != NULL);
-    const enum status status = file_replace(path, text_view(text), error);
-    free(text);
-    return status;
 }
 
 /* Stops at a failure, so that an L1 node that is down leaves only one transfer unknown. */
 static enum status send_due(const json_t *journal,
+                            const char *path,
                             const struct election_flags *flags,
                             struct error_line *error)
 {
@@ -132,49 +93,69 @@ static enum status send_due(const json_t *journal,
 
     json_array_foreach(json_object_get(journal, "transfers"), i, transfer)
     {
-        const char *owner = json_text_of(transfer, "owner"), *tez = json_text_of(transfer, "tez");
+        const char *owner = json_text_of(transfer, "owner");
+        const struct tez tez = tez_of(mutez_of(json_text_of(transfer, "tez")));
 
-        if (sends && strcmp(json_text_of(transfer, "state"), "due") == 0) {
-            if (record(journal, transfer, "unknown", flags->journal_file, error) != OK)
+        if (sends && journal_state(transfer) == TRANSFER_DUE) {
+            if (journal_record(journal, transfer, TRANSFER_UNKNOWN, path, error) != OK)
                 return ERR_IO;
-            sends = octez_client_run(NULL,
-                                     (const char *[]){flags->octez_client, "--wait", "1",
-                                                      "transfer", tez, "from", flags->source, "to",
-                                                      owner, "--burn-cap", "0.1", NULL}) == OK;
-            if (sends && record(journal, transfer, "paid", flags->journal_file, error) != OK)
+            sends = octez_client_run(NULL, (const char *[]){flags->octez_client, "--wait", "1",
+                                                            "transfer", tez.text, "from",
+                                                            flags->source, "to", owner,
+                                                            "--burn-cap", "0.1", NULL}) == OK;
+            if (sends && journal_record(journal, transfer, TRANSFER_PAID, path, error) != OK)
                 return ERR_IO;
         }
-        printf("%s: %s tez to %s\n", json_text_of(transfer, "state"), tez, owner);
-        are_paid = are_paid && strcmp(json_text_of(transfer, "state"), "paid") == 0;
+        printf("%s: %s tez to %s\n", json_text_of(transfer, "state"), tez.text, owner);
+        are_paid = are_paid && journal_state(transfer) == TRANSFER_PAID;
     }
     if (are_paid || flags->dry_run) return OK;
-    return error_line_set(error, ERR_IO,
-                          "%s: look up each unknown transfer on L1, set its state to paid or due, "
-                          "and repeat this command",
-                          flags->journal_file);
+    return error_line_set(
+        error, ERR_IO,
+        "%s: L1 may still include an unknown transfer, so wait an hour and look it "
+        "up there; set its state to paid if it is there, and to due if not; then repeat this "
+        "command",
+        path);
+}
+
+/* Writing a journal replaces its name, so a link would leave its target with transfers that are still due. */
+static enum status find_journal(char ret_path[PATH_MAX],
+                                const char *given,
+                                struct error_line *error)
+{
+    struct stat about;
+
+    if (lstat(given, &about) != 0 || !S_ISLNK(about.st_mode))
+        (void)snprintf(ret_path, PATH_MAX, "%s", given);
+    else if (realpath(given, ret_path) == NULL)
+        return error_line_set(error, ERR_CONFIG, "--journal-file: %s: the link's target: %s", given,
+                              strerror(errno));
+    return OK;
 }
 
 static enum status run_pay(struct election_session *session, struct error_line *error)
 {
     const struct election_flags *flags = &session->flags;
     const uint64_t mutez = mutez_of(flags->tez);
-    char path[PATH_MAX];
+    char path[PATH_MAX], lock_path[PATH_MAX + sizeof ".lock"];
+    json_t *journal = NULL;
     enum status status;
 
     if (mutez == 0)
         return error_line_set(error, ERR_CONFIG, "--tez: expected an amount such as 2.5");
-    (void)snprintf(path, sizeof path, "%s.lock", flags->journal_file);
-    const int lock = open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
-    if (lock < 0) return error_line_set(error, ERR_CONFIG, "%s: %s", path, strerror(errno));
-    json_t *journal = json_pack("{s:i, s:s, s:i, s:[]}", "version", JOURNAL_VERSION, "tez",
-                                tez_of(mutez).text, "days", (int)flags->days, "transfers");
-    if (flock(lock, LOCK_EX | LOCK_NB) != 0)
+    if (find_journal(path, flags->journal_file, error) != OK) return ERR_CONFIG;
+    (void)snprintf(lock_path, sizeof lock_path, "%s.lock", path);
+    const int lock = open(lock_path, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
+    if (lock < 0) return error_line_set(error, ERR_CONFIG, "%s: %s", lock_path, strerror(errno));
+    if (flock(lock, LOCK_EX | LOCK_NB) != 0) {
         status = error_line_set(error, ERR_IO, "--journal-file: another command is using it");
-    else if (access(flags->journal_file, F_OK) == 0 || errno != ENOENT)
-        status = resume(journal, flags->journal_file, error);
-    else
-        status = plan(json_object_get(journal, "transfers"), session, error);
-    if (status == OK) status = send_due(journal, flags, error);
+    } else if (access(path, F_OK) == 0 || errno != ENOENT) {
+        status = journal_read(&journal, path, mutez, flags->days, error);
+    } else {
+        journal = journal_new(mutez, flags->days);
+        status = plan(journal, session, error);
+    }
+    if (status == OK) status = send_due(journal, path, flags, error);
     json_decref(journal);
     (void)close(lock);
     return status;

@@ -47,6 +47,7 @@ cluster_tests = {
 
   'cluster_seats_commands': ['seats/commands.py', 'cluster release', 800],
   'cluster_seats_contract': ['seats/contract.py', 'cluster release', 800],
+  'cluster_seats_journal': ['seats/journal.py', 'cluster', 400],
   'cluster_seats_guide': ['seats/guide.py', 'full release', 800],
 
   'cluster_faults': ['chaos/faults.py', 'full plain', 800],
