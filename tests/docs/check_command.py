@@ -8,6 +8,7 @@ import re
 import shlex
 import subprocess
 import sys
+import tempfile
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2]))
 from tests.lib.harness import ROOT, check, step
@@ -130,6 +131,12 @@ def failed_output() -> None:
 
     failed = 3, "dsn: standard output: a write failed, so it is incomplete; the command itself succeeded\n"
     check(run_with(">/dev/full") == failed, "a full disk")
+    with tempfile.TemporaryFile() as file:
+        cut = subprocess.run(["sh", "-c", 'trap "" XFSZ; ulimit -f 1; exec "$0" help', PROGRAMS["dsn"]], stdout=file,
+                             stderr=subprocess.PIPE, text=True, check=False)
+        check(0 < file.tell() < len(run("dsn help").stdout) and (cut.returncode, cut.stderr) == failed,
+              f"a file that takes only {file.tell()} bytes: {cut}")
+    check(run_with(">/dev/null") == (0, ""), "an output that nobody wants")
     check(run_with(">&-") == (0, ""), "a closed output")
     reader, writer = os.pipe2(os.O_NONBLOCK)
     os.write(writer, bytes(1 << 21))
