@@ -1,6 +1,7 @@
 #include "cli/connect.h"
 
 #include "cli/ask.h"
+#include "common/config/fields.h"
 
 enum status connect_access(struct client_access *ret,
                            const struct connect_flags *flags,
@@ -39,8 +40,8 @@ enum status connect_channel(struct client_channel **ret,
 {
     if (client_channel_open(ret, client, url) == OK) return OK;
     return error_line_set(error, ERR_CONFIG,
-                          "--transactions-url: %s: expected http://host:port or https://host:port",
-                          url);
+                          "%s: %s: expected http://host:port or https://host:port",
+                          names_given("--transactions-url").text, url);
 }
 
 enum status connect_failure(const struct server *server)

@@ -429,7 +429,8 @@ int main(int argc, char **argv)
         code = dsn_failf(program.name, ERR_CONFIG,
                          "--size: expected at least 16 bytes, for the time stamp");
     else if (settings.endpoint.count == 0)
-        code = dsn_failf(program.name, ERR_CONFIG, "--transactions-url: expected at least one");
+        code = dsn_failf(program.name, ERR_CONFIG, "%s: expected at least one",
+                         names_given("--transactions-url").text);
     else
         code = run(&settings);
     config_free(&settings, &program);

@@ -273,8 +273,8 @@ static enum status open_program(void *context, struct event_base *base, struct e
     bool tls = false;
 
     program->base = base;
-    enum status status = service_read_address(&address, "--http-listen", settings->http_addr,
-                                              settings->http_port, error);
+    enum status status = service_read_address(&address, names_given("--http-listen").text,
+                                              settings->http_addr, settings->http_port, error);
     if (status == OK) status = check_rollup_flags(settings, error);
     if (status != OK) return status;
     const bool has_sequencer = settings->sequencer_url[0] != '\0';

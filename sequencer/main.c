@@ -8,6 +8,7 @@
 
 #include "common/access/access.h"
 #include "common/config/config.h"
+#include "common/config/fields.h"
 #include "common/directory.h"
 #include "common/file.h"
 #include "common/hangup.h"
@@ -425,8 +426,8 @@ static enum status open_program(void *context, struct event_base *base, struct e
                               settings->node_id, settings->sequencers);
     if (settings->sequencers == 1) options.self = 0;
     program->base = base;
-    enum status status = service_read_address(&address, "--http-listen", settings->rpc_addr,
-                                              settings->rpc_port, error);
+    enum status status = service_read_address(&address, names_given("--http-listen").text,
+                                              settings->rpc_addr, settings->rpc_port, error);
     if (status == OK) status = open_access(program, &address, error);
     if (status == OK) status = open_wakeups(&options.wakeups, settings, error);
     if (status == OK) status = open_directory(program, error);

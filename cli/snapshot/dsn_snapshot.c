@@ -345,7 +345,8 @@ static void on_idle(evutil_socket_t fd, short what, void *context)
                              "endpoints, add --trust-retired-keys",
                              last + 1);
     else if (!is_up)
-        (void)error_line_set(&export->error, ERR_IO, "--export-url: no server supplies pre-blocks");
+        (void)error_line_set(&export->error, ERR_IO, "%s: no server supplies pre-blocks",
+                             names_given("--export-url").text);
     else if (expects_more)
         (void)error_line_set(&export->error, ERR_MISSING, "pre-block %" PRIu64 " did not come",
                              last + 1);

@@ -1,5 +1,6 @@
 #include "common/access/files.h"
 
+#include "common/config/fields.h"
 #include "common/file.h"
 #include "common/log.h"
 
@@ -14,6 +15,7 @@ enum status access_set_load(struct access_set *ret_set,
 {
     struct access_set set = {NULL, NULL, NULL};
     struct error_line line = {""};
+    const struct names_flag tokens_flag = names_given("--accepted-tokens");
     const char *flag = "--tls-certificate, --tls-key";
     enum status status = OK;
 
@@ -23,7 +25,7 @@ enum status access_set_load(struct access_set *ret_set,
     if (is_set(files->tls_certificate))
         status = tls_identity_load(&set.tls, files->tls_certificate, files->tls_key, &line);
     if (status == OK && is_set(files->token_file)) {
-        flag = "--accepted-tokens";
+        flag = tokens_flag.text;
         status = token_table_load(&set.tokens, files->token_file, &line);
         if (status == OK && files->has_one_namespace)
             token_table_restrict(set.tokens, files->namespace);

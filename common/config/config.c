@@ -61,6 +61,7 @@ struct loader {
     const struct config_program *guest;       /* of config_load_host */
     struct given_flag given[CONFIG_LIST_MAX]; /* the first ones of the command line */
     size_t given_count;
+    struct error_line both_names; /* a warning about the file, or empty */
 };
 
 /* The i-th field of program and common together, with where its value lies; NULL at the end. */
@@ -124,9 +125,11 @@ static enum status load_environment(struct loader *loader)
         char name[CONFIG_NAME_BYTES_MAX];
 
         config_variable_name(name, &renamed);
-        if (getenv(name) == NULL) config_variable_name(name, field);
+        const bool is_earlier = getenv(name) == NULL;
+        if (is_earlier) config_variable_name(name, field);
         const char *text = getenv(name);
         if (text == NULL) continue;
+        if (is_earlier || renamed.name == field->name) names_note_earlier(loader->program, field);
         begin_list(loader, field, values);
         if (!config_set_text(field, values, text))
             return refuse(loader, name, field, config_cause(field, text));
@@ -141,7 +144,9 @@ static const struct config_field *find_field(struct loader *loader,
 {
     const struct config_field *field;
     for (size_t i = 0; (field = field_at(loader, i, ret_values)) != NULL; i++) {
-        if (strlen(field->name) == len && memcmp(field->name, name, len) == 0) return field;
+        if (strlen(field->name) != len || memcmp(field->name, name, len) != 0) continue;
+        names_note_earlier(loader->program, field);
+        return field;
     }
     *ret_values = loader->values;
     return names_find(loader->program, name, len);
@@ -193,7 +198,9 @@ static enum status load_object(struct loader *loader, const char *path, json_t *
         if (!set_json(loader, field, values, json))
             return refuse(loader, where, field, config_json_cause(field, json));
     }
-    return OK;
+    if (names_check_file(loader->program, root, path, &loader->both_names) == OK) return OK;
+    *loader->error = loader->both_names;
+    return ERR_CONFIG;
 }
 
 static enum status load_file(struct loader *loader, const char *path)
@@ -261,16 +268,40 @@ static void note_flag(struct loader *loader, const struct config_field *field, c
         loader->given[loader->given_count++] = (struct given_flag){field, value, false};
 }
 
+static struct names_flag flag_as_given(const struct loader *loader,
+                                       const struct config_field *field)
+{
+    const struct config_field renamed = names_rename(loader->program, field);
+    char flag[CONFIG_NAME_BYTES_MAX + 2] = "--";
+
+    config_flag_name(flag + 2, &renamed);
+    return names_given(flag);
+}
+
 /* The values stay out of the log, because one may be a secret. */
 static void warn_of_replaced_flags(const struct loader *loader)
 {
-    for (size_t i = 0; i < loader->given_count; i++) {
-        char name[CONFIG_NAME_BYTES_MAX];
+    for (size_t i = 0; i < loader->given_count; i++)
+        if (loader->given[i].is_replaced)
+            log_warn("config: %s: given more than once; only the last value applies",
+                     flag_as_given(loader, loader->given[i].field).text);
+}
 
-        if (!loader->given[i].is_replaced) continue;
-        const struct config_field renamed = names_rename(loader->program, loader->given[i].field);
-        config_flag_name(name, &renamed);
-        log_warn("config: --%s: given more than once; only the last value applies", name);
+/* The variable of an earlier name may be meant for another program, so only an empty replacement looks like a mistake. */
+static void warn_of_both_names(const struct loader *loader)
+{
+    if (loader->both_names.text[0] != '\0') log_warn("config: %s", loader->both_names.text);
+    for (size_t i = 0; i < loader->program->fields_count; i++) {
+        const struct config_field *field = &loader->program->fields[i];
+        const struct config_field renamed = names_rename(loader->program, field);
+        char name[CONFIG_NAME_BYTES_MAX], earlier[CONFIG_NAME_BYTES_MAX];
+
+        config_variable_name(name, &renamed);
+        config_variable_name(earlier, field);
+        const char *text = getenv(name), *ignored = getenv(earlier);
+        if (text != NULL && text[0] == '\0' && ignored != NULL && ignored[0] != '\0')
+            log_warn("config: %s is ignored, because %s is set, although to nothing", earlier,
+                     name);
     }
 }
 
@@ -341,7 +372,6 @@ static enum status check_required(struct loader *loader)
     for (size_t i = 0; i < loader->program->fields_count; i++) {
         const struct config_field *field = &loader->program->fields[i];
         const char *at = (const char *)loader->values + field->offset;
-        char name[CONFIG_NAME_BYTES_MAX];
         bool missing = false;
 
         if (field->initial != NULL) continue;
@@ -354,9 +384,8 @@ static enum status check_required(struct loader *loader)
             missing = *at == '\0';
         }
         if (!missing) continue;
-        const struct config_field renamed = names_rename(loader->program, field);
-        config_flag_name(name, &renamed);
-        return error_line_set(loader->error, ERR_CONFIG, "--%s: required", name);
+        return error_line_set(loader->error, ERR_CONFIG, "%s: required",
+                              flag_as_given(loader, field).text);
     }
     return OK;
 }
@@ -516,6 +545,7 @@ int config_start(void *values,
     log_take_signals();
     variables_warn_unknown(program);
     warn_of_replaced_flags(&loader);
+    warn_of_both_names(&loader);
     event_set_log_callback(log_libevent); /* by itself it would wait for stderr */
     if (ret_arguments != NULL) *ret_arguments = loader.arguments;
     return CONFIG_RUN;

@@ -40,4 +40,12 @@
                "read|submit|admin...; reloaded on SIGHUP")
 /* clang-format on */
 
+struct names_flag {
+    char text[160]; /* two names */
+};
+
+/* A documented flag as an error line names it: "--export-url", or "--endpoint (now --export-url)" if this process got the
+ * setting under that earlier name. Any thread. */
+struct names_flag names_given(const char *flag);
+
 #endif

@@ -1,6 +1,7 @@
 #include "common/config/names.h"
 
 #include <fnmatch.h>
+#include <stdatomic.h>
 
 /* docs/reference/flags.md lists these too. */
 static const struct rename {
@@ -28,6 +29,9 @@ static const struct rename {
 };
 
 #define RENAMES (sizeof renames / sizeof renames[0])
+
+/* By row of `renames`. Code that finds a wrong value has no access to the loader. */
+static atomic_bool is_earlier_given[RENAMES];
 
 /* Flags that have no effect, or serve only DSN's tests. */
 static const char *const hidden_patterns[] = {"precheck", "test_*"};
@@ -114,6 +118,72 @@ struct config_field names_rename(const struct config_program *program,
 
     if (row != NULL && row->port == NULL) renamed.name = row->name;
     return renamed;
+}
+
+void names_note_earlier(const struct config_program *program, const struct config_field *field)
+{
+    const struct rename *row = find_by_field(program, field);
+
+    if (row != NULL && strcmp(row->field, field->name) == 0) is_earlier_given[row - renames] = true;
+}
+
+struct names_flag names_given(const char *flag)
+{
+    struct names_flag given;
+
+    (void)snprintf(given.text, sizeof given.text, "%s", flag);
+    for (size_t i = 0; i < RENAMES; i++) {
+        char name[CONFIG_NAME_BYTES_MAX], earlier[CONFIG_NAME_BYTES_MAX];
+
+        config_flag_name(name, &(struct config_field){.name = renames[i].name});
+        config_flag_name(earlier, &(struct config_field){.name = renames[i].field});
+        if (is_earlier_given[i] && strcmp(name, flag + strlen("--")) == 0)
+            (void)snprintf(given.text, sizeof given.text, "--%s (now --%s)", earlier, name);
+    }
+    return given;
+}
+
+/* A new reference to what the documented name in a file says about `key`, which is an earlier name of the row. */
+static json_t *documented_value(const struct rename *row, const json_t *root, const char *key)
+{
+    json_t *value = json_object_get(root, row->name);
+    struct address address;
+
+    if (row->port == NULL) return json_incref(value);
+    CHECK(config_set_text(&names_http_listen, &address, json_string_value(value)));
+    return strcmp(key, row->port) == 0 ? json_integer(address.port) : json_string(address.host);
+}
+
+enum status names_check_file(const struct config_program *program,
+                             json_t *root,
+                             const char *path,
+                             struct error_line *line)
+{
+    bool has_documented[RENAMES] = {false}; /* before the present key */
+    const char *key;
+    json_t *value;
+
+    json_object_foreach(root, key, value)
+    {
+        const struct rename *row = find_by_name(program, key, strlen(key));
+
+        if (row != NULL) has_documented[row - renames] = true;
+        row = find_by_field(program, &(struct config_field){.name = key});
+        if (row == NULL || json_object_get(root, row->name) == NULL) continue;
+        json_t *documented = documented_value(row, root, key);
+        const json_t *first = has_documented[row - renames] ? documented : value;
+        /* The items of both lists apply. */
+        const bool is_lost = field_of(program, key)->kind != CONFIG_LIST &&
+                             !json_equal(documented, value) &&
+                             !(json_is_string(first) && json_string_length(first) == 0);
+
+        json_decref(documented);
+        (void)error_line_set(line, OK,
+                             "%s: %s is an earlier name of %s%s; expected only one of them", path,
+                             key, row->port != NULL ? "a part of " : "", row->name);
+        if (is_lost) return ERR_CONFIG;
+    }
+    return OK;
 }
 
 bool names_has_variable(const char *variable)

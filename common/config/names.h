@@ -6,6 +6,7 @@
 #ifndef COMMON_CONFIG_NAMES_H
 #define COMMON_CONFIG_NAMES_H
 
+#include "common/config/fields.h"
 #include "common/config/value.h"
 
 #define NAMES_HELP_BYTES_MAX 512u
@@ -25,6 +26,16 @@ bool names_set_http_listen(const struct config_program *program, void *values, c
 /* The field with its documented name, if a variable of that name sets it. Else as it is. */
 struct config_field names_rename(const struct config_program *program,
                                  const struct config_field *field);
+
+/* Records that a setting was given under the name in the program's table, if that is an earlier one. */
+void names_note_earlier(const struct config_program *program, const struct config_field *field);
+
+/* Checks a configuration file, whose values are valid, for settings under two names. ERR_CONFIG if one value would replace
+ * another that is not empty. Otherwise `line` gets a warning, or is left alone. */
+enum status names_check_file(const struct config_program *program,
+                             json_t *root,
+                             const char *path,
+                             struct error_line *line);
 
 /* True for the variable of a documented name, in any program. */
 bool names_has_variable(const char *variable);

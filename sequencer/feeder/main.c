@@ -320,8 +320,8 @@ static enum status open_program(void *context, struct event_base *base, struct e
     struct address address;
 
     program->base = base;
-    enum status status = service_read_address(&address, "--http-listen", settings->rpc_addr,
-                                              settings->rpc_port, error);
+    enum status status = service_read_address(&address, names_given("--http-listen").text,
+                                              settings->rpc_addr, settings->rpc_port, error);
     if (status == OK) status = check_sources(settings, error);
     if (status == OK) status = open_sources(program, error);
     if (status != OK) return status;

@@ -97,6 +97,7 @@ cluster_tests = {
   'cluster_backfill': ['node/backfill.py', 'cluster plain', 800],
   'cluster_checkpoint': ['node/checkpoint.py', 'full plain waits', 800],
   'cluster_config': ['node/config.py', 'cluster plain', 800],
+  'cluster_earlier_names': ['node/earlier_names.py', 'cluster plain', 400],
   'cluster_dev': ['node/dev.py', 'cluster plain', 800, [wallets_built['payments'], kernel_token_library]],
   'cluster_dev_seats': ['node/dev_seats.py', 'cluster plain waits', 900],
   'cluster_doctor': ['node/doctor.py', 'cluster release', 800],

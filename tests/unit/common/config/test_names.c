@@ -116,6 +116,27 @@ static void an_error_has_the_name_that_was_given(void **state)
     expect("{}", "--endpoint x", "--endpoint: unknown flag (see --help)");
 }
 
+static void a_file_loses_no_value_to_the_other_name(void **state)
+{
+    static const char tokens[] =
+        "token_file is an earlier name of accepted_tokens; expected only one of them";
+
+    (void)state;
+    expect("{\"accepted_tokens\": \"z\", \"token_file\": \"\"}", "", tokens);
+    expect("{\"token_file\": \"z\", \"accepted_tokens\": \"\"}", "", tokens);
+    expect("{\"token_file\": \"y\", \"accepted_tokens\": \"z\"}", "", tokens);
+    expect("{\"http_listen\": \"h:1\", \"rpc_addr\": \"0.0.0.0\"}", "",
+           "rpc_addr is an earlier name of a part of http_listen; expected only one of them");
+    expect("{\"rpc_port\": 2, \"http_listen\": \"h:1\"}", "",
+           "rpc_port is an earlier name of a part of http_listen; expected only one of them");
+
+    expect("{\"token_file\": \"\", \"accepted_tokens\": \"z\"}", "", "127.0.0.1 8080 a/1 b [z]");
+    expect("{\"accepted_tokens\": \"\", \"token_file\": \"z\"}", "", "127.0.0.1 8080 a/1 b [z]");
+    expect("{\"accepted_tokens\": \"z\", \"token_file\": \"z\"}", "", "127.0.0.1 8080 a/1 b [z]");
+    expect("{\"rpc_port\": 1, \"http_listen\": \"h:1\", \"rpc_addr\": \"h\"}", "", "h 1 a/1 b []");
+    expect("{\"export_url\": [\"x\"], \"primary_node_url\": []}", "", "127.0.0.1 8080 x/1 b []");
+}
+
 static int set_up(void **state)
 {
     (void)state;
@@ -135,6 +156,7 @@ int main(void)
         cmocka_unit_test(a_later_layer_wins_under_either_name),
         cmocka_unit_test(the_variables_of_other_programs_stay_theirs),
         cmocka_unit_test(an_error_has_the_name_that_was_given),
+        cmocka_unit_test(a_file_loses_no_value_to_the_other_name),
     };
     return cmocka_run_group_tests(tests, set_up, tear_down);
 }
