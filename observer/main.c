@@ -107,7 +107,8 @@ static const struct config_field fields[] = {
      "transactions per second of one client address; 0: no limit", 0},
     {"trusted_proxy", CONFIG_LIST, FIELD(access.trusted_proxy), "", CONFIG_WAS_STRING, 0, NULL,
      "IP addresses or subnets of reverse proxies for the HTTP port; for their requests, rate "
-     "limits apply to the last address in X-Forwarded-For that is not in this list; empty: none",
+     "limits apply to the last address in X-Forwarded-For that is not in this list, or with just "
+     "one subnet to the last address; empty: none",
      0},
     TLS_CA_FIELD(struct settings, tls_ca),
     {"members_tls", CONFIG_BOOL, FIELD(members_tls), "false", 0, 0, NULL,

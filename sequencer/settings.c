@@ -130,7 +130,8 @@ static const struct config_field fields[] = {
      "bytes of POST requests per second of one client address; 0: no limit", 0},
     {"trusted_proxy", CONFIG_LIST, FIELD(access.trusted_proxy), "", CONFIG_WAS_STRING, 0, NULL,
      "IP addresses or subnets of observers and reverse proxies; for their requests, rate limits "
-     "apply to the last address in X-Forwarded-For that is not in this list; empty: none",
+     "apply to the last address in X-Forwarded-For that is not in this list, or with just one "
+     "subnet to the last address; empty: none",
      0},
     TLS_CA_FIELD(struct settings, tls_ca),
     NODE_TOKEN_FIELD(struct settings, node_token_file),
