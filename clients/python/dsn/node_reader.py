@@ -103,8 +103,13 @@ def describe(block: Block, declared: Declaration) -> TableInfo:
     return TableInfo(declared.name, declared.key, declared.value, table.rows if is_counted else None)
 
 
-def key_of_cursor(table: Declaration, cursor: str) -> bytes:
-    """A cursor is the last key. Release 0.4.0 appended 4 bytes that stand for the table."""
+def cursor_of(table: Declaration, key: bytes) -> str:
+    """A cursor is the last key, whatever the table."""
+    return key.hex()
+
+
+def key_of_cursor(block: Block, table: Declaration, cursor: str) -> bytes:
+    """Release 0.4.0 appended 4 bytes that stand for the table. Callers of that release pass `block`."""
     data, size = bytes.fromhex(cursor), size_of(table.key)
     tag = hashlib.blake2b(table.name.encode(), digest_size=32).digest()[:4]
     if len(data) != size and data[size:] != tag:
@@ -126,7 +131,7 @@ def span_of(filters: dict[str, bytes], query: Query) -> Span:
 def read_page(name: str, query: Query, block: Block) -> RowPage:
     declared = block.find(name)
     filters = query.encode(declared.key)
-    last_key = key_of_cursor(declared, query.cursor).hex() if query.cursor else None
+    last_key = key_of_cursor(block, declared, query.cursor).hex() if query.cursor else None
     span = span_of(filters, replace(query, cursor=last_key))
     table = StoredTable(block, declared)
     if "key" in filters:
@@ -136,7 +141,7 @@ def read_page(name: str, query: Query, block: Block) -> RowPage:
         entries = list(itertools.islice(table.entries(span, query.descending), query.limit + 1))
     rows = [Row(decode_fields(declared.key, key), decode_fields(declared.value, value))
             for key, value in entries[:query.limit]]
-    cursor = entries[query.limit - 1][0].hex() if len(entries) > query.limit else None
+    cursor = cursor_of(declared, entries[query.limit - 1][0]) if len(entries) > query.limit else None
     return RowPage(rows, cursor, block.preblock, block.finality)
 
 
