@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""tests/kernel/examples with each example that takes wallet calls, and with the state that release 0.3.0's has left."""
+"""tests/kernel/examples with each example that takes wallet calls, and with the state that its releases have left."""
 
 import pathlib
 import subprocess
@@ -26,10 +26,11 @@ def build(args, tree, example, folder):
 
 
 def test(args, directory, _worlds):
-    earlier = release.source(args.build, release.FOURTH)
+    earlier = [release.source(args.build, commit) for commit in release.ALL[3:]]
     for example in "payments", "payments-rust", "order-book":
-        kernels = [build(args, tree, example, directory / f"{example}-{tree.name}") for tree in (ROOT, earlier)]
-        print(run(args.build / "tests/kernel/examples/test_kernel_examples", example, *kernels))
+        new, *old = (build(args, tree, example, directory / f"{example}-{tree.name}") for tree in (ROOT, *earlier))
+        for kernel in old:
+            print(run(args.build / "tests/kernel/examples/test_kernel_examples", example, new, kernel))
         step(example)
 
 

@@ -59,6 +59,7 @@ cluster_tests = {
   'election_entries': ['elections/entries.py', 'cluster', 800],
   'election_seats': ['elections/seats.py', 'full plain', 2400, libdsn_probe],
   'election_old_followers': ['elections/seats.py --release 1964893e', 'full release', 3600],
+  'election_followers_de3e412f': ['elections/seats.py --release de3e412f', 'full release', 3600],
 
   'cluster_absence': ['epochs/absence.py', 'full plain', 400],
   'cluster_decided_motion': ['epochs/decided_motion.py', 'full release', 400],

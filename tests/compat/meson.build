@@ -10,8 +10,8 @@ test('compat_names', find_program('test_names.py'), suite: ['compat', 'plain'], 
 test('compat_burn_addresses', find_program('test_burn_addresses.py'), args: compat_args, depends: application_testing,
   suite: ['compat', 'plain'], timeout: 400)
 
-foreach commit : ['0c1eeabe', '1964893e']
-  test('compat_data_' + commit, find_program('test_data.py'), args: compat_args + ['--release', commit],
+foreach commit, more : {'0c1eeabe': [], '1964893e': [], 'de3e412f': ['--clients']}
+  test('compat_data_' + commit, find_program('test_data.py'), args: compat_args + ['--release', commit] + more,
     depends: compat_programs, suite: ['compat', 'plain'], timeout: 400)
 endforeach
 
@@ -20,13 +20,18 @@ timed_payments = custom_target('timed_payments.wasm', output: 'timed_payments.wa
     files('timed_payments/application.c', '../../examples/payments/application.c')],
   env: {'APPLICATION': meson.current_source_dir() / 'timed_payments/application.c'},
   command: [build_kernel, '@OUTPUT@', libsodium_directory])
-foreach name, needed : {'dev': wrapped_guest, 'hole': [], 'posting': [], 'wallets': timed_payments, 'wrapped': wrapped_guest}
-  test('compat_stored_' + name, find_program('test_stored.py'), args: compat_args + name,
-    depends: [compat_programs, needed], suite: ['compat', 'plain'], timeout: 400)
-  if get_option('b_sanitize') == 'none'
-    test('compat_live_stored_' + name, find_program('test_stored.py'), args: compat_args + [name, '--live'],
-      depends: [compat_programs, needed], suite: 'full', timeout: 1200)
-  endif
+stored_parts = {'dev': wrapped_guest, 'hole': [], 'posting': [], 'wallets': timed_payments, 'wrapped': wrapped_guest}
+foreach commit, parts : {'1964893e': stored_parts, 'de3e412f': stored_parts + {'election': []}}
+  foreach part, needed : parts
+    name = commit == '1964893e' ? part : part + '_' + commit
+    arguments = compat_args + [part, '--release', commit]
+    test('compat_stored_' + name, find_program('test_stored.py'), args: arguments,
+      depends: [compat_programs, needed], suite: ['compat', 'plain'], timeout: 400)
+    if get_option('b_sanitize') == 'none'
+      test('compat_live_stored_' + name, find_program('test_stored.py'), args: arguments + '--live',
+        depends: [compat_programs, needed], suite: 'full', timeout: 1200)
+    endif
+  endforeach
 endforeach
 
 # These build programs of a release.
@@ -35,8 +40,10 @@ if get_option('b_sanitize') == 'none'
     'data': ['test_data.py', ['--live']],
     'data_0c1eeabe': ['test_data.py', ['--live', '--release', '0c1eeabe']],
     'data_1964893e': ['test_data.py', ['--live', '--release', '1964893e']],
+    'data_de3e412f': ['test_data.py', ['--live', '--release', 'de3e412f']],
     'wallets': ['test_wallets.py', []],
     'wallets_1964893e': ['test_wallets.py', ['--release', '1964893e']],
+    'wallets_de3e412f': ['test_wallets.py', ['--release', 'de3e412f']],
     'rollups': ['test_rollups.py', []],
     'signer': ['test_signer.py', []],
     'old_signers': ['test_old_signers.py', []],
@@ -53,7 +60,7 @@ if get_option('b_sanitize') == 'none'
 endif
 
 foreach commit, suites : {'5b4c319': ['compat', 'plain'], '74df9e1': ['compat', 'plain'], '0c1eeabe': 'full',
-    '1964893e': 'full'}
+    '1964893e': 'full', 'de3e412f': 'full'}
   test('compat_kernel_' + commit, find_program('test_kernels.py'),
     args: ['--build', meson.project_build_root(), '--slow', cluster_slow, '--release', commit],
     depends: [dsn_node, dsn_listener, dsn_tool, dsn_rollup, dsn_sequencer, dsn_feeder, cluster_submit],

@@ -20,21 +20,28 @@ def digest(data):
     return hashlib.blake2b(data, digest_size=32).hexdigest()
 
 
+def take_turn(addresses):
+    """Tests on one machine take turns with fixed addresses. Closing the result ends the turn."""
+    lock = socket.socket(socket.AF_UNIX)
+
+    def is_taken():
+        try:
+            lock.bind(f"\0dsn-test-{addresses}")
+        except OSError:
+            return False
+        return True
+
+    until(is_taken, 200, f"another test releases {addresses}")
+    return lock
+
+
 class StoredCluster(SignerCluster):
-    """Only the members have fixed addresses. Tests on one machine take turns with them."""
+    """Only the members have fixed addresses."""
 
     def __init__(self, directory, build):
         super().__init__(directory, build)
         self.feeder_url = f"http://127.0.0.1:{self.base + 7}"
-        self.lock = socket.socket(socket.AF_UNIX)
-        until(self.take_addresses, 200, f"another test releases {HOST}")
-
-    def take_addresses(self):
-        try:
-            self.lock.bind(f"\0dsn-test-{HOST}")
-        except OSError:
-            return False
-        return True
+        self.lock = take_turn(HOST)
 
     def host(self, n):
         return HOST

@@ -131,12 +131,23 @@ class Books:
             check(not wrong, f"the tables and the books differ in {sorted(wrong, key=str)[:10]}")
 
 
+def check_cursor(rollup, answers):
+    """The client goes on where the release's server stopped, also at a rollup node. A cursor of release FIFTH has 4
+    bytes after the key."""
+    request = next(request for request in answers if "?cursor=" in request)
+    wanted = [row["key"]["account"] for row in answers[request]["rows"]]
+    for reader in rollup.client, dsn.NodeReader(rollup.url):
+        rows = reader.table("balance").page(cursor=request.partition("=")[2], wait=WAIT).rows
+        check(rows and [row.key["account"] for row in rows] == wanted, f"{reader} goes on with {rows}")
+
+
 def check_opens(stage):
     cluster, facts = stage.stored_members(), stage.recall()
     rollup = Payments(stage, cluster)
     rollup.start_sequencer(stage.build, pinned=False)
     rollup.settle()
     recorded.check_answers(rollup.sequencer_url, facts["answers"])
+    check_cursor(rollup, facts["answers"])
     missing = set(facts["shapes"]) - rollup.shapes()
     check(not missing, f"these fields have disappeared: {sorted(missing)}")
     check(rollup.status()["state_copies_total"] == 0, f"the saved state was not used: {rollup.sequencer.tail()}")

@@ -4,6 +4,7 @@ import re
 
 import recorded
 import stored_network
+from tests.lib import release
 from tests.lib.harness import check, step, until
 from tests.lib.wrapped import WrappedRollup, external, listed
 
@@ -79,6 +80,15 @@ def upgrade_ahead_of_l1(rollup, kernel):
     return external(*sent, b"t")
 
 
+def upgrade_from_version_2(rollup, kernel):
+    """The release's wrapper takes a list first. Returns the messages."""
+    check(rollup.wait_answer("/v1/rollup", 200)["wrapper_version"] == 2, "the version of the release's wrapper")
+    parts, upgrade = (b"one list", b"of two messages"), rollup.upgrade_message(kernel)
+    for message in listed(*parts), upgrade:
+        rollup.submit(message)
+    return external(*parts, upgrade)
+
+
 def check_opens(stage):
     cluster, facts = stage.stored_members(), stage.recall()
     storage = {path: bytes.fromhex(value) for path, value in facts["storage"].items()}
@@ -99,12 +109,15 @@ def check_opens(stage):
         rollup.settle(last)
 
     cluster.start_all()  # they read no L1, so the transfer goes on waiting
-    messages += inject_for_version_1(rollup)
+    is_version_1 = stage.commit == release.FOURTH
+    if is_version_1:
+        messages += inject_for_version_1(rollup)
     send(b"under the release's wrapper", b"osecond")
-    check_version_1(cluster, rollup)
+    if is_version_1:
+        check_version_1(cluster, rollup)
     level = int.from_bytes(rollup.value("/level"), "little")
     kernel = rollup.wrap(version=2)
-    messages += upgrade_ahead_of_l1(rollup, kernel)
+    messages += (upgrade_ahead_of_l1 if is_version_1 else upgrade_from_version_2)(rollup, kernel)
     send(b"under today's wrapper", b"othird")
     check(rollup.value("/kernel/boot.wasm") == kernel.read_bytes(), "the upgrade did not install today's wrapper")
     check(int.from_bytes(rollup.value("/level"), "little") >= level, "the guest's level number went back")

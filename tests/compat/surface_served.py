@@ -40,7 +40,7 @@ REQUESTS = {
                                     "/outbox?outbox_level=2", "/outbox/2/messages")),
         *(DURABLE + part for part in ("/value?key=/index", "/value?key=x", "/length?key=/index", "/subkeys?key=",
                                       "/subkeys?key=/", "/values?key=/fault")),
-        "GET /local/outbox/pending", f'POST /l1/claim {{"source":"{USER}"}}',
+        "GET /local/outbox/pending", f'POST /l1/claim {{"source":"{USER}"}}', f"GET /l1/credit?owner={USER}",
         "GET /health", "GET /version", "GET /ping", "GET /admin/faults", "POST /admin/faults", "POST /admin/reorg"],
     "batcher": ['POST /local/batcher/injection ["00"]', "POST /local/batcher/injection {", "GET /local/batcher/queue",
                 "GET /local/batcher/queue/MESSAGE"],
@@ -54,7 +54,7 @@ REQUESTS = {
         *HEALTH, "GET /", "GET /api", "GET /openapi.json", "GET /v1/status", "GET /v1/events", "GET /v1/preblocks",
         "GET /v1/preblocks/1", "GET /v1/preblocks/x", "GET /v1/preblocks/1/transactions", "GET /v1/transactions/HASH",
         "GET /v1/transactions/HASH/proof", "GET /v1/transactions/HASH/events", "POST /v1/transactions posted",
-        "POST /v1/transactions", "GET /v1/evidence", "POST /v1/evidence []", *ROLLUP_API],
+        "POST /v1/transactions", "GET /v1/evidence", "POST /v1/evidence []", "GET /v1/election", *ROLLUP_API],
 }
 TYPES = {dict: "object", list: "array", str: "string", int: "number", float: "number", bool: "boolean"}
 

@@ -2,7 +2,7 @@
 """Today's programs open the data that the releases wrote (record.py).
 
 With --live, the release is built and writes its data anew, and all members are killed under load. Its C, Python and
-JavaScript clients then use today's network."""
+JavaScript clients then use today's network. With --clients they do so too, and only their sources are needed."""
 
 import json
 import os
@@ -126,9 +126,10 @@ def mock_sequencer(stored):
 
 
 def c_client(cluster, old, commit):
-    """The release's example: its binary with either library, and its source with today's header."""
+    """The release's example: its binary with either library, and its source with today's header. `old` may be None."""
     source, new = release.source(cluster.build, commit), cluster.build
-    for name, tree, linked, loaded in ("old", source, old, old), ("abi", source, old, new), ("api", ROOT, new, new):
+    variants = [("old", source, old, old), ("abi", source, old or new, new), ("api", ROOT, new, new)]
+    for name, tree, linked, loaded in variants if old else variants[1:]:
         program = cluster.directory / f"example-{name}"
         cluster.run("gcc", "-Wall", "-Werror", f"-I{tree}/clients/c", source / "clients/c/example.c",
                     linked / mixed.LIBDSN, "-o", program)
@@ -165,13 +166,16 @@ def script_client(stored, language, interpreter):
     step(f"the {language} client")
 
 
-def live_clients(stored, old):
+def clients(stored, old):
+    """`old` is the release's build, or None."""
     cluster = stored.cluster
     c_client(cluster, old, stored.commit)
     last = cluster.last_index()
     until(lambda: stored.observer.last() >= last, 60, "the observer extends the release's archive")
     script_client(stored, "python", [sys.executable, "-u"])
     script_client(stored, "js", ["node"])
+    if not old:
+        return
     cluster.build = old
     for listener in cluster.verify(1, flags=["--certified"]), stored.observer.follow():
         listener.reach(last)
@@ -195,17 +199,20 @@ def test(args, directory, clusters):
         part(stored)
         step(part.__name__.replace("_", " "))
     if args.live:
-        live_clients(stored, old)
+        clients(stored, old)
         return
     for commit in (release.FIRST, release.SECOND) if args.release == release.SECOND else (args.release,):
         clusters.append(Cluster(mixed.unpack(commit, "rollup", directory / commit), args.build, count=0))
         stored_rollup.check_opens(clusters[-1])
         step(f"packed kernel and rollup directory of {commit}")
+    if args.clients:
+        clients(stored, None)
 
 
 def options(parser):
     parser.add_argument("--release", choices=release.ALL[1:], default=release.SECOND)
     parser.add_argument("--live", action="store_true")
+    parser.add_argument("--clients", action="store_true")
 
 
 if __name__ == "__main__":

@@ -68,7 +68,7 @@ def test(args, directory, clusters):
         rebuilt.start_sequencer(args.build)
         check_served(cluster, [rebuilt])
         step("the release's applications run in today's kernel")
-    elif args.release == release.FOURTH:
+    elif args.release in release.ALL[3:]:
         for rollup in rollups:
             rollup.start_sequencer(args.build, pinned=False)
             rollup.upgrade()

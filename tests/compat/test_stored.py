@@ -6,6 +6,7 @@ anew, with its real kernels."""
 
 import mixed
 import stored_dev
+import stored_election
 import stored_hole
 import stored_posting
 import stored_wallets
@@ -15,8 +16,8 @@ from tests.lib import release
 from tests.lib.harness import main, step
 from tests.lib.wrapped import GUEST
 
-STORED = {"dev": stored_dev, "hole": stored_hole, "posting": stored_posting, "wallets": stored_wallets,
-          "wrapped": stored_wrapped}
+STORED = {"dev": stored_dev, "election": stored_election, "hole": stored_hole, "posting": stored_posting,
+          "wallets": stored_wallets, "wrapped": stored_wrapped}
 
 
 def test(args, directory, _):

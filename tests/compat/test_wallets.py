@@ -21,7 +21,8 @@ import dsn  # isort: skip
 KERNEL = "tests/payments/kernel_payments.wasm"
 SERVERS = "sequencer-1", "sequencer-2", "observer"
 # The exit code of the commands in each release's manual, and what only they print.
-COMMANDS = {release.THIRD: (1, "applied (dry run)"), release.FOURTH: (0, "applied (final)", "duplicate")}
+COMMANDS = {release.THIRD: (1, "applied (dry run)"),
+            **dict.fromkeys(release.ALL[3:], (0, "applied (final)", "duplicate"))}
 
 
 class Users:

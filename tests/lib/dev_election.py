@@ -49,9 +49,9 @@ class DevElection:
             return done.returncode == 0
         self.wait(lambda: unless() or succeeds(), lambda: said[-1])
 
-    def apply(self):
-        """Starts a new candidate, and returns its name."""
-        home, port = self.directory / f"candidate-{len(self.nodes) + 1}", free_port_base(5)
+    def apply(self, port=None):
+        """Starts a new candidate, by default on free ports, and returns its name."""
+        home, port = self.directory / f"candidate-{len(self.nodes) + 1}", port or free_port_base(5)
         join, start, apply = ([re.sub("^candidate", str(home), word) for word in self.printed[name]]
                               for name in ("join", "start", "apply"))
         self.run(*join[1:-1], port)

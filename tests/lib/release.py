@@ -25,7 +25,7 @@ SECOND = "74df9e1"
 THIRD = "0c1eeabe"
 FOURTH = "1964893e"
 FIFTH = "de3e412f"
-ALL = (FIRST, SECOND, THIRD, FOURTH)
+ALL = (FIRST, SECOND, THIRD, FOURTH, FIFTH)
 # After a commit, it names that release with kernels that contain no library and accept every signature.
 STAND_IN = "-stand-in"
 
