@@ -13,6 +13,7 @@ import sys
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2]))
 from bare_root import HOME, BareRoot
 from first_use import builtin_kernel
+from hardening import check_hardened
 from tests.lib.dev_network import Dev, finalize, finalized_place
 from tests.lib.harness import ROOT, Cluster, check, check_delivered, check_same, free_port_base, main, step
 
@@ -47,6 +48,7 @@ def archive(cluster, args):
     check(not (missing := [name for name in CONTENTS if not (folder / name).exists()]), f"the archive lacks {missing}")
     leaks = [path for path in folder.rglob("*") if path.is_file() and b"/.cache/dsn/tools-" in path.read_bytes()]
     check(not leaks, "files name the directory of the build's tools")
+    check_hardened([folder / name for name in ("bin/dsn", "bin/dsn-node", "bin/dsn-sequencer", "lib/libdsn.so")])
     builtin_kernel(cluster, root.enter(f"{HOME}/my tools/bin"), "--block-time", "200ms")
 
 

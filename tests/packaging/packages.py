@@ -13,6 +13,7 @@ import sys
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2]))
 from first_use import new_application, own_kernel  # noqa: E402
+from hardening import check_hardened  # noqa: E402
 from tests.lib.harness import ROOT, Cluster, check, die_with_parent, main, step  # noqa: E402
 
 PROGRAMS = ["dsn", "dsn-feeder", "dsn-listener", "dsn-node", "dsn-observer", "dsn-rollup", "dsn-sequencer", "dsn-signer", "dsn-spammer"]
@@ -59,6 +60,7 @@ def check_packages(cluster, packages):
     check(found == sorted([*PROGRAMS, "dsn-operator"]), f"programs: {found}")
     for name in found:
         cluster.run(cluster.tool(name), "--version")
+    check_hardened([*map(cluster.tool, PROGRAMS), cluster.library])
     for path in ("share/doc/dsn/README.md", "share/doc/dsn/docs/spec/kernel.md", "share/doc/dsn/proto/exporter.proto",
                  "share/doc/dsn/docs/spec/formats.md", "share/doc/dsn/docs/reference/grpc.md",
                  "share/doc/dsn/docs/build/rollup.md", "share/doc/dsn/docs/operate/install.md",

@@ -160,7 +160,7 @@ static void fill_parents(struct world *world,
                          uint32_t count)
 {
     const bool is_first = world_parents_round(world, header->round) == 0;
-    struct digest digests[AUTHORITIES_MAX];
+    struct digest digests[AUTHORITIES_MAX] = {0};
 
     if (is_first) count = world->committee.count;
     for (uint32_t i = 0; i < count; i++) {

@@ -233,6 +233,7 @@ static int open_any(const char *path, int flags, mode_t mode)
         return open_any(path, flags, mode);                             \
     }
 BOTH(OPEN, open)
+OPEN(open_fortified, "__open64_2")
 
 int close(int fd)
 {

@@ -29,6 +29,11 @@
     extern __typeof__(name) seam_of_##name __asm__("__wrap_" #name) \
         __attribute__((alias(#replacement)))
 
+/* The same for `__name`, which the C library declares only in a fortified build. */
+#define SIM_FORTIFIED_SEAM(name, replacement)                                \
+    extern __typeof__(replacement) seam_of_##name __asm__("__wrap___" #name) \
+        __attribute__((alias(#replacement)))
+
 struct event_base;
 struct sim_host;
 struct sim_process;

@@ -255,19 +255,50 @@ static int print_character(int character)
     return fputc(character, standard_output);
 }
 
-__attribute__((format(printf, 2, 3))) static int print_to(int fd, const char *format, ...)
+__attribute__((format(printf, 2, 0))) static int print_list_to(int fd, const char *format, va_list arguments)
 {
-    va_list arguments;
     char *text;
 
-    va_start(arguments, format);
     CHECK(vasprintf(&text, format, arguments) >= 0);
-    va_end(arguments);
     const ssize_t written = descriptor_write(fd, text, strlen(text));
     free(text);
     return (int)written;
 }
 
+__attribute__((format(printf, 2, 3))) static int print_to(int fd, const char *format, ...)
+{
+    va_list arguments;
+
+    va_start(arguments, format);
+    const int len = print_list_to(fd, format, arguments);
+    va_end(arguments);
+    return len;
+}
+
+__attribute__((format(printf, 2, 3))) static int fortified_print(int level, const char *format, ...)
+{
+    va_list arguments;
+
+    (void)level;
+    va_start(arguments, format);
+    const int len = vfprintf(standard_output, format, arguments);
+    va_end(arguments);
+    return len;
+}
+
+__attribute__((format(printf, 3, 4))) static int fortified_print_to(int fd, int level, const char *format, ...)
+{
+    va_list arguments;
+
+    (void)level;
+    va_start(arguments, format);
+    const int len = print_list_to(fd, format, arguments);
+    va_end(arguments);
+    return len;
+}
+
+SIM_FORTIFIED_SEAM(dprintf_chk, fortified_print_to);
+SIM_FORTIFIED_SEAM(printf_chk, fortified_print);
 SIM_SEAM(dprintf, print_to);
 SIM_SEAM(fileno, stream_descriptor);
 SIM_SEAM(fopen64, stream_open);
