@@ -8,7 +8,7 @@ out=build/dist
 
 environment=$(scripts/setup/conda.sh build)
 export PATH=$environment/bin:$PATH
-command -v npm >/dev/null || scripts/setup/conda.sh test >/dev/null # the manual's site needs npm
+command -v npm >/dev/null || scripts/setup/conda.sh basic >/dev/null # the manual's site needs npm
 unset CC CFLAGS CPPFLAGS LDFLAGS PKG_CONFIG_PATH
 CONDA_TOOLS=$environment TARGETS=installable scripts/build.sh $build -Dtests=false
 

@@ -4,7 +4,8 @@
 #   setup.sh build   what is needed to build the programs and run the demo
 #   setup.sh docs    what `make docs` needs
 #   setup.sh deb     also what `make docs` and `make deb` need
-#   setup.sh         also the test tools
+#   setup.sh basic   what `make test` needs
+#   setup.sh         the tools of all tests
 #   setup.sh lint    also the pinned linters and MkDocs, into build/lint-tools and build/docs-tools
 #   setup.sh model   the test tools and the model checker ABC
 #   setup.sh podman  the test tools and podman
@@ -19,7 +20,7 @@ set -eu
 cd "$(dirname "$0")/.."
 
 case "$*" in
-"" | build | docs | deb | model | podman | arm64) purpose=${1:-test} ;;
+"" | build | docs | deb | basic | model | podman | arm64) purpose=${1:-test} ;;
 list-libraries) exec scripts/setup/apt.sh list-libraries ;;
 lint)
     scripts/setup.sh
@@ -28,7 +29,7 @@ lint)
     exec scripts/docs/install.sh
     ;;
 *)
-    echo "setup: unknown argument '$*': expected build, docs, deb, lint, model, podman, arm64, list-libraries or none" >&2
+    echo "setup: unknown argument '$*': expected build, docs, deb, basic, lint, model, podman, arm64, list-libraries or none" >&2
     exit 2
     ;;
 esac
@@ -82,8 +83,8 @@ system-*)
     mkdir -p build
     touch build/system-tools # the test runner then expects no optional tool
     ;;
-conda-build | conda-docs | conda-test)
-    [ "$purpose" != docs ] || purpose="test" # npm is among the test tools
+conda-build | conda-docs | conda-basic | conda-test)
+    [ "$purpose" != docs ] || purpose=basic # which has npm
     prefix=$(scripts/setup/conda.sh "$purpose")
     mkdir -p build
     [ "$(readlink build/tools)" = "$prefix" ] || ln -sfn "$prefix" build/tools

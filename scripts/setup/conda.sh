@@ -1,5 +1,5 @@
 #!/bin/sh
-# conda.sh build|test: installs the pinned conda-forge packages for that purpose, and prints the environment's directory.
+# conda.sh build|basic|test: installs the pinned conda-forge packages for that purpose, and prints the environment's directory.
 # conda.sh --check: fails if there is neither an environment nor a program that could install it.
 #
 # The environment is in $DSN_CACHE (default: ~/.cache/dsn), so clones share it. Its name depends on the pins of the
@@ -49,7 +49,8 @@ with_pixi() {
 with_conda() {
     verb=install
     is_installed build || verb=create
-    "$installer" $verb --yes --prefix "$prefix" --override-channels --channel conda-forge --file "$1" ${2:+--file "$2"}
+    "$installer" $verb --yes --prefix "$prefix" --override-channels --channel conda-forge \
+        --file "$1" ${2:+--file "$2"} ${3:+--file "$3"}
 }
 
 # The environment's curl, git and pip would otherwise refuse the authority of a company's proxy.
@@ -83,7 +84,8 @@ check_system() {
 add() { # PURPOSE LIST...
     purpose=$1
     shift
-    echo "setup: installing the $purpose tools from conda-forge into $prefix, which takes some minutes" >&2
+    size=$(grep "^$purpose " conda-sizes.list | cut -d ' ' -f 2-)
+    echo "setup: installing the $purpose tools from conda-forge into $prefix: $size, listed in $PWD/conda-$purpose.txt" >&2
     case ${installer##*/} in pixi) run=with_pixi ;; *) run=with_conda ;; esac
     $run "$@" >"$prefix.log" 2>&1 || {
         tail -n 20 "$prefix.log" >&2
@@ -101,8 +103,8 @@ case "$*" in
     [ -n "$installer" ] || is_installed build
     exit
     ;;
-build | test) ;;
-*) fail "conda.sh: unknown argument '$*': expected build, test or --check" ;;
+build | basic | test) ;;
+*) fail "conda.sh: unknown argument '$*': expected build, basic, test or --check" ;;
 esac
 
 if ! is_installed "$1"; then
@@ -114,6 +116,8 @@ if ! is_installed "$1"; then
         rm -rf "$prefix" # of an interrupted installation
         add build conda-build.txt
     fi
-    is_installed "$1" || add test conda-build.txt conda-test.txt
+    # The lists are cumulative, because pixi removes what its manifest lacks.
+    [ "$1" = build ] || is_installed basic || add basic conda-build.txt conda-basic.txt
+    is_installed "$1" || add test conda-build.txt conda-basic.txt conda-test.txt
 fi
 cd "$prefix" && pwd -P

@@ -1,5 +1,6 @@
 #!/usr/bin/env python3
-"""Writes conda-build.txt and conda-test.txt: the packages below and all their dependencies, with exact builds.
+"""Writes conda-build.txt, conda-basic.txt and conda-test.txt: the packages below and all their dependencies, with
+exact builds. conda-sizes.list gets the size of each list.
 
 Needs micromamba. To update a tool, change its version here and run this script.
 """
@@ -19,30 +20,41 @@ BUILD = f"""
     jansson=2.15 yaml=0.2.5 libgrpc=1.80 protobuf-c=1.5
     bash coreutils curl diffutils findutils gawk git grep gzip sed tar xz
 """.split()
+BASIC = "cmocka=2.0 nodejs=24 cryptography procps-ng util-linux".split()
 TEST = """
-    cmocka=2.0 clang-tools=22.1.0 shellcheck rust=1.96.0 rust-std-wasm32-unknown-unknown=1.96.0 nodejs=24
-    pyyaml cryptography procps-ng util-linux docker-compose micromamba actionlint
+    clang-tools=22.1.0 shellcheck rust=1.96.0 rust-std-wasm32-unknown-unknown=1.96.0
+    pyyaml docker-compose micromamba actionlint
 """.split()
 
 
-def solve(specs: list[str]) -> set[str]:
+def solve(specs: list[str]) -> dict[str, int]:
+    """The pins, and the bytes of each download."""
     with tempfile.TemporaryDirectory() as folder:
         plan = subprocess.check_output(
             ["micromamba", "create", "--dry-run", "--json", "--yes", "--prefix", f"{folder}/tools",
              "--platform", "linux-64", "--override-channels", "--channel", "conda-forge", *specs],
             env=os.environ | {"CONDA_OVERRIDE_GLIBC": OLDEST_GLIBC})
-    return {f"{each['name']}={each['version']}={each['build']}" for each in json.loads(plan)["actions"]["LINK"]}
+    return {f"{each['name']}={each['version']}={each['build']}": each["size"]
+            for each in json.loads(plan)["actions"]["LINK"]}
 
 
-def write(name: str, pins: set[str]) -> None:
-    (HERE / name).write_text("# Written by pin.py.\n" + "".join(f"{pin}\n" for pin in sorted(pins)))
+def part_of(everything: dict[str, int], specs: list[str]) -> set[str]:
+    names = {pin.partition("=")[0] for pin in solve(specs)}
+    part = set(solve(sorted(pin for pin in everything if pin.partition("=")[0] in names)))
+    if others := part - set(everything):
+        raise SystemExit(f"pin.py: a part alone needs other packages than the whole: {sorted(others)}")
+    return part
 
 
-# The test tools are added to an existing environment, so both lists must come from one solution.
-everything = solve(BUILD + TEST)
-names = {pin.partition("=")[0] for pin in solve(BUILD)}
-build = solve(sorted(pin for pin in everything if pin.partition("=")[0] in names))
-if not build <= everything:
-    raise SystemExit(f"pin.py: the build alone needs other packages than with the tests: {sorted(build - everything)}")
-write("conda-build.txt", build)
-write("conda-test.txt", everything - build)
+def write_lists(everything: dict[str, int]) -> None:
+    build, basic = part_of(everything, BUILD), part_of(everything, BUILD + BASIC)
+    sizes = ""
+    for purpose, pins in {"build": build, "basic": basic - build, "test": set(everything) - basic}.items():
+        (HERE / f"conda-{purpose}.txt").write_text("# Written by pin.py.\n" + "".join(f"{pin}\n" for pin in sorted(pins)))
+        sizes += f"{purpose} {len(pins)} packages, {sum(everything[pin] for pin in pins) / 1e6:.0f} MB to download\n"
+    (HERE / "conda-sizes.list").write_text("# Written by pin.py.\n" + sizes)
+
+
+# Each list is added to an existing environment, so all must come from one solution.
+if __name__ == "__main__":
+    write_lists(solve(BUILD + BASIC + TEST))

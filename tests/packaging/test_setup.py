@@ -26,7 +26,8 @@ class Copy(unittest.TestCase):
         (self.folder / "bin").mkdir()
         for name in BASIC:
             (self.folder / "bin" / name).symlink_to(shutil.which(name))
-        self.variables = {"PATH": f"{self.folder}/bin", "DSN_CACHE": f"{self.folder}/cache"}
+        self.variables = {"PATH": f"{self.folder}/bin", "DSN_CACHE": f"{self.folder}/cache",
+                          "PKG_CONFIG_LIBDIR": f"{self.folder}/pkgconfig"}
 
     def program(self, name, script=""):
         path = self.folder / "bin" / name
@@ -85,6 +86,66 @@ class Tools(Copy):
             (installed,) = re.findall(r"^apt-get .* install .*", self.calls, re.MULTILINE)
             self.assertIn("haproxy", installed)
             self.assertEqual("chromium" in installed, name == "debian")
+
+    def packages(self, *purpose):
+        self.call("scripts/setup.sh", *purpose)
+        (line,) = re.findall(r"^apt-get .* install (.*)", self.calls, re.MULTILINE)
+        return {word for word in line.split() if not word.startswith("-")}
+
+    def test_make_test_needs_no_linter_browser_or_monitoring_server(self):
+        self.system("debian", "12")
+        heavy = {"clang-tidy", "clang-format", "shellcheck", "rust-clippy", "chromium", "prometheus"}
+        self.assertLess(heavy | self.packages("basic"), self.packages())
+        self.assertFalse(heavy & self.packages("basic"))
+        self.system("fedora", "43")
+        said = self.call("scripts/setup.sh", "basic")
+        self.assertRegex(said, r"basic tools .*: \d+ packages, \d+ MB to download")
+        self.assertNotIn("conda-test.txt", self.calls)
+        self.assertNotRegex((ROOT / "scripts/setup/conda-basic.txt").read_text(), "clang|shellcheck|actionlint")
+
+    def test_what_the_user_has_from_elsewhere_is_skipped(self):
+        self.system("debian", "12")
+        everything = self.packages("podman")
+        (self.folder / "pkgconfig").mkdir()
+        (self.folder / "pkgconfig/libcurl.pc").touch()
+        for name in "busybox", "runc", "node", "cargo":
+            self.program(name)
+        skipped = {"libcurl4-openssl-dev", "busybox", "runc", "nodejs"}
+        self.program("clang")  # without its linker
+        self.program("rustc", "echo /no/such/target")
+        self.assertEqual(everything - self.packages("podman"), skipped)
+        self.program("wasm-ld")
+        self.program("llvm-link")
+        self.program("rustc", "echo /")
+        self.assertEqual(everything - self.packages("podman"),
+                         skipped | {"clang", "lld", "llvm", "rustc", "cargo", "libstd-rust-dev-wasm32"})
+
+    if shutil.which("apt-get"):
+        def test_the_real_apt_tells_the_size_and_removes_nothing(self):
+            """It only simulates, on a system that lacks one package, which conflicts with one of the user's."""
+            real = shutil.which("apt-get")
+            self.system("debian", "12")
+            others = self.packages("basic") - {"busybox"}
+            self.program("dpkg-query", "echo " + "".join(f"'[installed {name}]'" for name in others))
+            common = "Version: 1\nArchitecture: all\nDescription: a shell\n"
+            (self.folder / "Packages").write_text(f"Package: busybox\n{common}Conflicts: busybox-static\n"
+                                                  "Filename: b.deb\nSize: 7000000\nInstalled-Size: 9000\n")
+            (self.folder / "sources.list").write_text(f"deb [trusted=yes] copy:{self.folder} ./\n")
+            for folder in "lists/partial", "archives/partial", "none":
+                (self.folder / folder).mkdir(parents=True)
+            settings = {"Dir::Etc": "none", "Dir::Etc::SourceList": "sources.list", "Dir::State": "", "Dir::Cache": "",
+                        "Dir::State::status": "status", "Dir::Log": "none"}
+            (self.folder / "apt.conf").write_text('APT::Sandbox::User "root";\nDebug::NoLocking "true";\n' + "".join(
+                f'{name} "{self.folder}/{value}";\n' for name, value in settings.items()))
+            self.variables["APT_CONFIG"] = f"{self.folder}/apt.conf"
+            self.program("apt-get", f'case "$*" in *" install "*) set -- --print-uris "$@" ;; esac; PATH=/usr/bin {real} "$@"')
+
+            (self.folder / "status").write_text(f"Package: busybox-static\nStatus: install ok installed\n{common}")
+            self.assertIn("nothing was installed, because apt would have to remove busybox-static;",
+                          self.call("scripts/setup.sh", "basic", code=1))
+            (self.folder / "status").write_text("")
+            self.assertRegex(self.call("scripts/setup.sh", "basic"),
+                             r"(?s)installing busybox\n.*Need to get 7000 kB.*9216 kB of additional disk space")
 
     def test_the_test_tools_are_added_once_and_a_failure_is_tried_again(self):
         self.system("fedora", "43")
