@@ -5,6 +5,9 @@
 
 #include "common/format/format.h"
 
+/* A kernel misses a level only when Tezos cannot load its successor. */
+#define TIME_AGE_LEVELS_MAX 10
+
 #define HEAD_KEYS                                                                                  \
     (ROLLUP_ACCEPTED | ROLLUP_ACCEPTED_DIGEST | ROLLUP_APPLIED | ROLLUP_APPLIED_DIGEST |           \
      ROLLUP_FORMAT | ROLLUP_HEAD | ROLLUP_SETTINGS | ROLLUP_CURSOR | ROLLUP_EPOCH | ROLLUP_ITEMS | \
@@ -82,6 +85,12 @@ static void on_has_run(void *context, const json_t *json, const char *failure)
     read_end(read, OK, NULL);
 }
 
+/* A kernel that stores L1's time does so in each level. If its successor does not, the value stays and grows old. */
+static uint64_t recent_seconds(const struct l1_time *time, int32_t level)
+{
+    return (int64_t)level - time->level <= TIME_AGE_LEVELS_MAX ? time->seconds : 0;
+}
+
 static void on_head(void *context, const struct rollup_read *head)
 {
     struct read *read = context;
@@ -104,7 +113,8 @@ static void on_head(void *context, const struct rollup_read *head)
     state->faulty = values->faulty;
     memcpy(state->cursor, values->cursor, sizeof state->cursor);
     memcpy(state->halt, values->halt, sizeof state->halt);
-    state->l1_seconds = head->is_wrapped ? head->progress.l1_time : values->time.seconds;
+    state->l1_seconds =
+        head->is_wrapped ? head->progress.l1_time : recent_seconds(&values->time, state->level);
     state->is_ours = head->status == OK;
     state->is_wrapped = head->is_wrapped;
     state->wrapper = head->progress.options.version;
