@@ -81,4 +81,10 @@ if get_option('b_sanitize') == 'none'
   test('compat_live_table_cursors', find_program('test_table_cursors.py'), args: compat_args + '--live',
     depends: cursors_programs, suite: 'full', timeout: 3600)
 endif
+if get_option('b_sanitize') == 'none'
+  foreach name, needed : {'vault': [test_upgrades, kernel_vault], 'wrapper': [test_wrap_version_1, wrapped_guest]}
+    test('former_rules_' + name, find_program('test_former_rules.py'), args: [meson.project_build_root(), name],
+      depends: needed, suite: 'compat', timeout: 600)
+  endforeach
+endif
 subdir('migration')

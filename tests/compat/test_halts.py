@@ -14,6 +14,7 @@ from tests.lib.observer import Observer
 from tests.lib.payments_upgrade import KERNEL
 from tests.lib.sequencer import digest
 from tests.lib.wallet_user import TEZ, User, signer
+from tests.lib.web import fetch
 from served_rollup import Deployment
 
 ALICE, BOB = signer(1), signer(2)
@@ -48,6 +49,8 @@ def expect_halt(user, observer, cause, words):
     check((halt["cause"], halt["exits_work"]) == (cause, cause == "clock") and words in halt["reason"], str(halt))
     code, answer = user.ask("/readyz")
     check((code, answer["message"]) == (503, halt["reason"]), f"/readyz: {code} {answer}")
+    check([user.ask(path)[0] for path in ("/v1/state?path=/index", "/v1/outcomes")] == [200, 200], "it serves no reads")
+    check(fetch(f"http://127.0.0.1:{user.port}/healthz") is not None, "it fails its liveness check")
     check(user.get("/status")["halt"] == halt and user.metric("rollup_halted") == 1, str(user.get("/status")))
     shown = {"reason": halt["reason"], "exits_work": halt["exits_work"]}
     until(lambda: (observer.ask("/v1/status")[1]["rollup"] or {}).get("halt") == shown, 60, "the observer has it")
@@ -66,9 +69,14 @@ def expect_no_halt(user):
     check(user.metric("divergences_total") == 0, "the sequencer has diverged")
 
 
-def failed_upgrade(rollup, user, observer, repaired):
+def failed_upgrade(rollup, user, observer, unchecked, repaired):
     rollup.upgrade()
     expect_halt(user, observer, "upgrade", "on purpose")
+    call = lasting_payment(user)
+    # A sequencer that called itself ready would attract calls, as this observer does.
+    until(lambda: unchecked.ask("/v1/transactions", call)[0] == 200, 60, "the members order a call")
+    refused = user.outcome(digest(call).hex(), "final")
+    check(refused["status"] != "applied" and "halted" in json.dumps(refused), f"a call in the halt: {refused}")
     rollup.packed, rollup.new_kernel = rollup.new_kernel, repaired
     rollup.activate(rollup.announce("--number", 2), lapses=True)
     expect_no_halt(user)
@@ -77,10 +85,9 @@ def failed_upgrade(rollup, user, observer, repaired):
     step("an upgrade without a way back halts the rollup, until the next one")
 
 
-def wrong_clocks(cluster, rollup, user, observer):
+def wrong_clocks(cluster, rollup, user, observer, unchecked):
     cluster.set_clock("members.clock", 3 * HOUR)
     call = lasting_payment(user)
-    unchecked = Observer(cluster, "unchecked", cluster.base + 2)
     until(lambda: unchecked.ask("/readyz")[0] == 200, 60, "an observer without a sequencer is ready")
     check(unchecked.ask("/v1/transactions", call)[0] == 200, "the members order the call")
     halt = expect_halt(user, observer, "clock", "ahead of L1")
@@ -123,8 +130,9 @@ def test(args, directory, clusters):
     user.deposit(ALICE, 10)
     user.outcome("item-1", "final")
     expect_no_halt(user)
-    failed_upgrade(rollup, user, observer, earlier)
-    wrong_clocks(cluster, rollup, user, observer)
+    unchecked = Observer(cluster, "unchecked", cluster.base + 2)
+    failed_upgrade(rollup, user, observer, unchecked, earlier)
+    wrong_clocks(cluster, rollup, user, observer, unchecked)
 
 
 if __name__ == "__main__":

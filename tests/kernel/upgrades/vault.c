@@ -14,6 +14,7 @@ struct account {
 static const struct dsn_table accounts = {.name = VAULT_TABLE,
                                           .key = "user: u8",
                                           .value = VAULT_FIELDS};
+static const struct dsn_table notes = {.name = VAULT_NOTES, .key = "user: u8", .value = "at: u64"};
 static const volatile char behaviour[] = VAULT_BEHAVIOUR "-";
 
 static bool behaves(char letter)
@@ -53,6 +54,7 @@ static void apply(struct bytes transaction, const struct application_context *co
         state_put_u64("due", NO_KEY, now + 60000);
         (void)dsn_timer_set(now + 60000, NULL, 0);
     }
+    if (transaction.data[0] == VAULT_WRITE_NOTE) table_put(&notes, &user, &now);
     if (transaction.data[0] != VAULT_EXIT || !table_get(&accounts, &user, &account)) return;
     (void)withdraw((const uint8_t[L1_ADDRESS_BYTES]){[2] = user}, account.mutez);
     (void)table_delete(&accounts, &user);
@@ -72,6 +74,7 @@ static bool migrate(struct dsn_migration *migration)
 
     if (migration->call == 0 && state_get_u64("rewrite", NO_KEY) > 0)
         table_put(&accounts, &(uint8_t){1}, (&(struct account){100, 1}));
+    if (behaves(VAULT_DROPS_NOTES)) dsn_table_drop(&notes);
     if (!behaves(VAULT_MIGRATION_FAILS)) return is_last;
     dsn_table_drop(&accounts);
     (void)withdraw((const uint8_t[L1_ADDRESS_BYTES]){0}, 1);
@@ -83,7 +86,7 @@ const struct application application = {
     .init = init,
     .apply = apply,
     .deposit = deposit,
-    .tables = TABLES(&accounts),
+    .tables = TABLES(&accounts, &notes),
     .timer = timer,
     .layout = VAULT_LAYOUT,
     .migrate = migrate,

@@ -4,14 +4,20 @@
 
 #define VAULT_LAYOUT    0x59414c30u /* "0LAY" */
 #define VAULT_TABLE     "vault_a"
+#define VAULT_NOTES     "notes_a"
 #define VAULT_FIELDS    "mutez: u64, count: u64"
 #define VAULT_BEHAVIOUR "behaviour:"
 
 /* The letter after VAULT_BEHAVIOUR. */
-enum { VAULT_MIGRATION_FAILS = 'm', VAULT_INIT_FAILS = 'i', VAULT_INIT_TRAPS = 't' };
+enum {
+    VAULT_MIGRATION_FAILS = 'm',
+    VAULT_INIT_FAILS = 'i',
+    VAULT_INIT_TRAPS = 't',
+    VAULT_DROPS_NOTES = 'd',
+};
 
 /* A transaction is one of these letters and a user. A deposit's receiver is the user alone. */
-enum { VAULT_EXIT = 'e', VAULT_SET_TIMER = 't', VAULT_NOTHING = 'n' };
+enum { VAULT_EXIT = 'e', VAULT_SET_TIMER = 't', VAULT_WRITE_NOTE = 'w', VAULT_NOTHING = 'n' };
 
 #define VAULT_MIGRATION_CALLS 4u
 

@@ -42,7 +42,7 @@ void world_load(const char *vault_path)
     replace(OTHER_TABLE, VAULT_TABLE, "vault_b");
     replace(INIT_FAILS, VAULT_BEHAVIOUR "-", VAULT_BEHAVIOUR "i");
     replace(INIT_TRAPS, VAULT_BEHAVIOUR "-", VAULT_BEHAVIOUR "t");
-    replace(UNDECLARED, UPGRADE_SECTION, "old-release");
+    if (pack_runs_trial(file_of(FIRST))) replace(UNDECLARED, UPGRADE_SECTION, "old-release");
     blob_add(&files[THIEF], engine_builtin_wasm().data, engine_builtin_wasm().len);
     blob_add(&files[THIEF], DECLARATION, sizeof DECLARATION - 1);
     blob_add(&files[DOES_NOT_LOAD], no_code, sizeof no_code - 1);
@@ -195,9 +195,22 @@ void ripen(enum version version)
     }
 }
 
-/* VAULT.wasm, and for the hostile quorum alone the first seed and their number. */
+static int compare_with_release(const char *vault_path, const char *released_path)
+{
+    int failed = 0;
+
+    for (int is_release = 0; is_release <= 1; is_release++) {
+        world_load(is_release ? released_path : vault_path);
+        failed += run_release_tests(is_release);
+        world_unload();
+    }
+    return failed;
+}
+
+/* VAULT.wasm, and for the hostile quorum alone the first seed and their number. Or VAULT.wasm, and that of release 0.3.0. */
 int main(int argc, char **argv)
 {
+    if (argc == 3) return compare_with_release(argv[1], argv[2]);
     CHECK(argc == 2 || argc == 4);
     world_load(argv[1]);
     const int failed =

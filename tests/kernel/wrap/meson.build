@@ -18,6 +18,9 @@ test_wrap = executable('test_wrap', 'story.c', 'test_delayed.c', 'test_hostile.c
 test('kernel_wrap', test_wrap, depends: wrap_guests, suite: 'kernel', timeout: 600)
 test('kernel_wrap_3s', test_wrap, env: short_blocks, depends: wrap_guests, suite: 'full', timeout: 600)
 
+# tests/compat/test_former_rules.py runs it.
+test_wrap_version_1 = executable('test_wrap_version_1', 'test_version_1.c', dependencies: wrap_twin_dep)
+
 test_wrap_generated = executable('test_wrap_generated', 'generate.c', 'test_generated.c', 'traffic.c',
   dependencies: [wrap_twin_dep, inbox_rules_dep])
 test('kernel_wrap_generated', test_wrap_generated, args: ['1', '3'], suite: 'kernel', timeout: 300)

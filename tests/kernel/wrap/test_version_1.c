@@ -1,0 +1,215 @@
+/* Goal: each rule that version 1 of the wrapper lacked prevents a loss. Method: the same stories on tests/lib/wrapped_guest.c as
+ * release 0.3.0 wrapped it, and as today's merger does. The twin has no bare guest here.
+ *
+ * Arguments: the bare guest, and the release's kernel without its configuration. */
+#include "tests/kernel/wrap/twin.h"
+#include "tests/unit/unit.h"
+
+#define KERNEL_PATH "/kernel/boot.wasm"
+#define TIMEOUT     100
+
+static struct blob guest, wrapped;
+static struct poster committee;
+static bool is_version_1;
+
+static int open_rollup(void **state)
+{
+    struct blob packed = {0};
+
+    (void)state;
+    twin_open();
+    poster_open(&committee, 1, twin.address, TIMEOUT, 16);
+    twin.poster = &committee;
+    blob_add(&packed, wrapped.data, wrapped.len);
+    poster_pack(&committee, &packed);
+    twin_originate(blob_view(&packed));
+    blob_free(&packed);
+    twin_level();
+    return 0;
+}
+
+static int close_rollup(void **state)
+{
+    (void)state;
+    twin_close();
+    poster_close(&committee);
+    return 0;
+}
+
+/* A u32 of the guest. */
+static uint32_t stored(const char *path)
+{
+    const struct bytes value = machine_value(twin.rollup, path);
+    struct reader reader = reader_make(value.data, value.len);
+
+    return reader_u32(&reader);
+}
+
+static void submit(const char *text)
+{
+    poster_add(&committee, text, strlen(text));
+}
+
+/* The pre-block orders the log up to `items`. */
+static void run_preblock(uint64_t items)
+{
+    poster_certify(&committee, twin.time * 1000, items);
+    twin_settle();
+    assert_int_equal(twin_number("/dsn/index"), committee.chain.count);
+}
+
+/* Each has a guest level of its own, so the id after that level tells its id. */
+static void two_deposits_of_a_block_had_the_same_level_and_id(void **state)
+{
+    const uint64_t time = twin.time;
+    uint32_t levels[2], ids[2];
+
+    (void)state;
+    for (uint64_t item = 1; item <= 2; item++)
+        twin_add_transfer((struct bytes){(const uint8_t *)(uint64_t[8]){item}, 64});
+    twin_level();
+    for (uint32_t i = 0; i < 2; i++) {
+        poster_certify(&committee, time * 1000, i + 1);
+        twin_settle();
+        assert_int_equal(stored("/count"), i + 1);
+        levels[i] = stored("/level");
+        ids[i] = twin_progress().next_id;
+    }
+    assert_int_equal(levels[0], levels[1]);
+    assert_int_equal(ids[0] == ids[1], is_version_1);
+
+    /* A new level number begins with id 0 in both. */
+    submit("next");
+    run_preblock(2);
+    assert_true(stored("/level") > levels[1]);
+    assert_int_equal(twin_progress().next_id, ids[0]);
+}
+
+static void a_trap_lost_the_transactions_behind_it(void **state)
+{
+    (void)state;
+    submit("first");
+    submit("second");
+    run_preblock(0);
+    assert_int_equal(stored("/count"), 2);
+
+    submit("trap");
+    submit("another user's");
+    run_preblock(0);
+    assert_int_equal(stored("/count"), is_version_1 ? 3 : 4);
+}
+
+/* As `dsn kernel wrap --leave` writes it. */
+static void store_leaving_kernel(const char *path)
+{
+    struct wrapped_options options;
+    struct blob file = {0};
+
+    blob_add(&file, wrapped.data, wrapped.len);
+    machine_add_section(&file, "guest", blob_view(&guest));
+    assert_true(wrapped_read_options(&options, blob_view(&file)));
+    options.flags |= WRAPPED_LEAVE;
+    options.guest_at = (uint32_t)(file.len - guest.len);
+    options.guest_len = (uint32_t)guest.len;
+    memcpy(file.data + WRAPPED_OPTIONS_AT, &options, sizeof options);
+    durable_set(pvm_durable(twin.rollup), durable_path(path), blob_view(&file));
+    blob_free(&file);
+}
+
+/* The pre-block that installs the leaving kernel is dated so many seconds ahead. Returns the L1 levels until the guest is bare. */
+static int leave(uint64_t ahead)
+{
+    static const char install[] = "m/next\0" KERNEL_PATH;
+    int levels = 0;
+
+    store_leaving_kernel("/next");
+    poster_add(&committee, install, sizeof install - 1);
+    poster_certify(&committee, (twin.time + ahead) * 1000, 0);
+    for (; !blob_equals(&guest, machine_value(twin.rollup, KERNEL_PATH)); levels++) {
+        assert_true(levels < 100);
+        twin_level();
+    }
+    return levels;
+}
+
+/* The guest then gets the same level numbers and ids a second time. */
+static void leaving_set_the_level_back(void **state)
+{
+    (void)state;
+    (void)leave(60);
+    const uint32_t level = stored("/level");
+    blobs_add(&twin.next.messages, "\1bare", 5);
+    twin_level();
+    assert_int_equal(stored("/count"), 2);
+    assert_int_equal(stored("/level") <= level, is_version_1);
+}
+
+static void a_guest_that_is_not_ahead_leaves_at_once(void **state)
+{
+    (void)state;
+    assert_int_equal(leave(0), 1);
+}
+
+/* Returns the L1 levels until the guest has run the list's pre-block. */
+static int run_list(char letter, uint32_t count)
+{
+    struct blob list = {0};
+    int levels = 0;
+
+    for (uint32_t i = 0; i < count; i++)
+        blob_add(&list, (char[]){1, 0, letter}, 3);
+    poster_add(&committee, list.data, list.len);
+    blob_free(&list);
+    poster_certify(&committee, twin.time * 1000, 0);
+    for (; twin_number("/dsn/index") < committee.chain.count; levels++) {
+        assert_true(levels < 100);
+        twin_level();
+    }
+    return levels;
+}
+
+/* An L1 level has 1,000 runs, and a transaction has room for 87,381 such messages. Messages without a reboot did no harm. */
+static void a_list_held_the_rollup_for_a_run_per_message(void **state)
+{
+    (void)state;
+    assert_int_equal(run_list('x', 2000), 1);
+    if (is_version_1) assert_int_equal(stored("/count"), 2000);
+    assert_int_equal(run_list('b', 2000) > 2, is_version_1);
+}
+
+#define STORY(test) cmocka_unit_test_setup_teardown(test, open_rollup, close_rollup)
+
+static int run_stories(const char *name)
+{
+    const struct CMUnitTest tests[] = {
+        STORY(two_deposits_of_a_block_had_the_same_level_and_id),
+        STORY(a_trap_lost_the_transactions_behind_it),
+        STORY(leaving_set_the_level_back),
+        STORY(a_guest_that_is_not_ahead_leaves_at_once),
+        STORY(a_list_held_the_rollup_for_a_run_per_message),
+    };
+    struct wrapped_options options;
+
+    CHECK(wrapped_read_options(&options, blob_view(&wrapped)));
+    is_version_1 = options.version == 1;
+    const int failed = cmocka_run_group_tests_name(name, tests, NULL, NULL);
+    blob_free(&wrapped);
+    return failed;
+}
+
+int main(int argc, char **argv)
+{
+    const struct wrap_request request = {.steps = WRAPPED_STEPS,
+                                         .level_seconds = WRAPPED_LEVEL_SECONDS};
+    struct error_line error;
+
+    CHECK(argc == 3);
+    CHECK(kernel_file_read(&guest.data, &guest.len, argv[1], &error) == OK);
+    CHECK(kernel_file_read(&wrapped.data, &wrapped.len, argv[2], &error) == OK);
+    int failed = run_stories("0.3.0");
+    CHECK(is_version_1);
+    CHECK(wrap_kernel(&wrapped.data, &wrapped.len, blob_view(&guest), &request, &error) == OK);
+    failed += run_stories("today");
+    blob_free(&guest);
+    return failed > 0;
+}
