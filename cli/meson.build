@@ -101,6 +101,7 @@ dsn_sources = files(
   'kernel/kernel_warn.c',
   'kernel/local_trial.c',
   'kernel/migration_status.c',
+  'kernel/next_kernel.c',
   'kernel/proposal.c',
   'kernel/table_changes.c',
   'kernel/wrap_report.c',

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <unistd.h>
 
+#include "cli/kernel/next_kernel.h"
 #include "cli/kernel/table_changes.h"
 #include "common/election/election.h"
 #include "common/http/http.h"
@@ -24,6 +25,7 @@ static const struct config_field fields[] = {
      'k'},
     {"upgrade_to", CONFIG_STRING, AT(upgrade_to), "", 0, 0, NULL,
      "new kernel.wasm to which a copy of the network upgrades from --kernel", 0},
+    WITHOUT_UNDO_FIELD(struct plan),
     {"parameters", CONFIG_STRING, AT(parameters), "", 0, 0, NULL,
      "parameters for the application in --kernel, in hex, at most 63 bytes", 0},
     {"kernel_state", CONFIG_LIST, AT(kernel_state), "", 0, 0, NULL,
@@ -130,6 +132,8 @@ enum status plan_check_flags(const struct plan *plan, char *const *argv, struct 
     if (check_wrapping(plan, argv, error) != OK) return ERR_CONFIG;
     if (plan->kernel[0] == '\0' && plan->preimages[0] != '\0')
         return error_line_set(error, ERR_CONFIG, "--preimages: only with --kernel");
+    if (plan->upgrade_to[0] == '\0' && plan->without_undo)
+        return error_line_set(error, ERR_CONFIG, WITHOUT_UNDO_FLAG ": only with --upgrade-to");
     if (plan->upgrade_to[0] == '\0') return OK;
     if (access(plan->upgrade_to, R_OK) != 0)
         return error_line_set(error, ERR_CONFIG, "--upgrade-to: %s: %s", plan->upgrade_to,

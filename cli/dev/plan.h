@@ -16,6 +16,7 @@ struct plan {
     char *data_dir;
     char *kernel;
     char *upgrade_to;
+    bool without_undo;
     char *parameters;
     char *setup;
     char *preimages;

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 #include "cli/kernel/migration_status.h"
+#include "cli/kernel/next_kernel.h"
 #include "common/clock.h"
 #include "common/log.h"
 #include "common/tezos/tezos.h"
@@ -27,12 +28,14 @@ static void replace_text(char **text, const char *directory, const char *name)
 static enum status copy_kernel(char **path,
                                const char *directory,
                                const char *name,
+                               bool without_undo,
                                struct error_line *error)
 {
     uint8_t *data;
     size_t len;
 
     if (kernel_file_read(&data, &len, *path, error) != OK) return ERR_CONFIG;
+    if (without_undo) next_kernel_declare(&data, &len);
     replace_text(path, directory, name);
     const enum status status = file_replace(*path, (struct bytes){data, len}, error);
     free(data);
@@ -45,9 +48,9 @@ enum status rehearsal_prepare(struct plan *plan, struct error_line *error)
 
     if (status != OK) return status;
     replace_text(&plan->data_dir, plan->data_dir, FOLDER);
-    status = copy_kernel(&plan->kernel, plan->data_dir, "old.wasm", error);
-    return status == OK ? copy_kernel(&plan->upgrade_to, plan->data_dir, "new.wasm", error)
-                        : status;
+    status = copy_kernel(&plan->kernel, plan->data_dir, "old.wasm", false, error);
+    if (status != OK) return status;
+    return copy_kernel(&plan->upgrade_to, plan->data_dir, "new.wasm", plan->without_undo, error);
 }
 
 /* ---- questions ------------------------------------------------------------------------------- */

@@ -8,6 +8,7 @@
 #include "cli/connect.h"
 #include "cli/kernel/kernel_pages.h"
 #include "cli/kernel/migration_status.h"
+#include "cli/kernel/next_kernel.h"
 #include "cli/output.h"
 #include "common/format/upgrade_records.h"
 #include "common/tezos/tezos.h"
@@ -115,9 +116,8 @@ static struct migration_status show_migration(const struct announced_source *sou
     return migration;
 }
 
-static bool runs_declared_kernel(const struct announced_source *source)
+static bool runs_kernel_with_trial(const struct announced_source *source)
 {
-    struct upgrade_declaration declaration;
     char path[TEZOS_PATH_BYTES];
     struct error_line unused;
     size_t len;
@@ -127,11 +127,11 @@ static bool runs_declared_kernel(const struct announced_source *source)
     const size_t capacity = json_string_length(json) / 2;
     uint8_t *wasm = malloc(capacity + 1);
     CHECK(wasm != NULL);
-    const bool is_declared = rollup_read_hex(wasm, &len, capacity, json) &&
-                             upgrade_read_declaration(&declaration, (struct bytes){wasm, len});
+    const bool has_trial =
+        rollup_read_hex(wasm, &len, capacity, json) && pack_runs_trial((struct bytes){wasm, len});
     free(wasm);
     json_decref(json);
-    return is_declared;
+    return has_trial;
 }
 
 /* What the files alone show of the kernel's trial. */
@@ -140,7 +140,7 @@ static enum status check_trial(const struct announced_source *source,
                                struct bytes wasm,
                                struct error_line *error)
 {
-    const bool has_way_back = !migration->is_halted && runs_declared_kernel(source);
+    const bool has_way_back = !migration->is_halted && runs_kernel_with_trial(source);
     struct upgrade_declaration next;
 
     if (migration->is_halted) printf("users cannot exit during this notice\n");
@@ -149,8 +149,9 @@ static enum status check_trial(const struct announced_source *source,
                    ? OK
                    : error_line_set(error, ERR_CONFIG,
                                     "that kernel could not undo a failed upgrade, and will "
-                                    "not be activated; build its application with this release");
-    printf("layout %u\n", next.layout);
+                                    "not be activated; " WITHOUT_UNDO_ADVICE);
+    if (next.layout != PACK_LAYOUT_UNKNOWN) printf("layout %u\n", next.layout);
+    if (next_kernel_is_without_undo(wasm)) printf("warning: " WITHOUT_UNDO_WARNING "\n");
     if (!has_way_back)
         printf("the running kernel cannot return, so a failure would halt the rollup\n");
     if (next.layout >= migration->summary.layout) return OK;

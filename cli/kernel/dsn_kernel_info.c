@@ -10,6 +10,7 @@
 #include "cli/dsn.h"
 #include "cli/kernel/kernel_pages.h"
 #include "cli/kernel/kernel_warn.h"
+#include "cli/kernel/next_kernel.h"
 #include "common/file.h"
 #include "common/format/upgrade_records.h"
 
@@ -97,7 +98,9 @@ static enum status print_kernel(struct bytes file,
     printf("sha256: %s\nkernel bytes: %zu\n", hex, wasm.len);
     printf("installer: %s\n", yes_no(wasm.data != file.data));
     if (wrapped_read_options(&options, wasm)) print_options(&options);
-    if (upgrade_read_declaration(&declaration, wasm)) printf("layout: %u\n", declaration.layout);
+    if (upgrade_read_declaration(&declaration, wasm) && declaration.layout != PACK_LAYOUT_UNKNOWN)
+        printf("layout: %u\n", declaration.layout);
+    if (next_kernel_is_without_undo(wasm)) printf("without undo: yes\n");
     printf("packed: %s\n", yes_no(status == OK));
     if (status == OK) print_config(&config, wasm);
     kernel_warn_of_wrapper(info_program.name, wasm);

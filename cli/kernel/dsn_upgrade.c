@@ -1,11 +1,13 @@
 /* dsn upgrade: a quorum announces another kernel (rollup-kernel/kernel/upgrade.h, proposal.h). It runs when a handover names it. */
 #include <inttypes.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <sys/stat.h>
 
 #include "cli/ask.h"
 #include "cli/connect.h"
 #include "cli/kernel/kernel_warn.h"
+#include "cli/kernel/next_kernel.h"
 #include "cli/kernel/proposal.h"
 #include "common/access/access.h"
 #include "common/file.h"
@@ -17,6 +19,7 @@
 struct flags {
     struct proposal_flags shared;
     char *kernel;
+    bool without_undo;
     char *rollup_node_url;
     char *tls_ca;
     char *token_file;
@@ -28,6 +31,7 @@ static const struct config_field propose_fields[] = {
     PROPOSAL_HEAD_FIELDS("announcement"),
     {"kernel", CONFIG_STRING, FIELD(kernel), NULL, 0, 0, NULL,
      "the new kernel.wasm; none: cancel the last announcement", 0},
+    WITHOUT_UNDO_FIELD(struct flags),
     PROPOSAL_OUTPUT_FIELD,
 };
 
@@ -37,11 +41,13 @@ static const struct config_field sign_fields[] = {
     PROPOSAL_KEY_FIELD,
     {"kernel", CONFIG_STRING, FIELD(kernel), NULL, 0, 0, NULL,
      "the kernel.wasm that this member has built and tested, or none", 0},
+    WITHOUT_UNDO_FIELD(struct flags),
 };
 
 static const struct config_field post_fields[] = {
     PROPOSAL_COMMITTEE_FIELD,
     {"kernel", CONFIG_STRING, FIELD(kernel), NULL, 0, 0, NULL, "the next kernel.wasm, or none", 0},
+    WITHOUT_UNDO_FIELD(struct flags),
     PROPOSAL_EPOCH_FIELD,
     {"rollup_node_url", CONFIG_STRING, FIELD(rollup_node_url), "http://127.0.0.1:8932", 0, 0, NULL,
      "rollup node with a batcher", 0},
@@ -131,60 +137,97 @@ static bool is_wrapped(const char *path)
            pack_is_wrapped((struct bytes){header, len});
 }
 
-/* Its root, and its pages unless `messages` is NULL. */
-static enum status read_kernel(struct digest *ret_root,
-                               struct messages *messages,
-                               const char *path,
+/* As it is announced. */
+struct kernel {
+    uint8_t *data; /* from malloc; NULL for a cancellation */
+    size_t len;
+};
+
+static struct bytes view_of(const struct kernel *kernel)
+{
+    return (struct bytes){kernel->data, kernel->len};
+}
+
+/* Also makes its pages, unless `messages` is NULL. */
+static struct digest root_of(const struct kernel *kernel, struct messages *messages)
+{
+    struct digest root = {{0}};
+
+    if (kernel->data != NULL)
+        page_tree(&root, kernel->data, kernel->len, messages == NULL ? NULL : add_page, messages);
+    return root;
+}
+
+/* The caller frees the kernel, also after a failure. */
+static enum status read_kernel(struct kernel *ret_kernel,
+                               const struct flags *flags,
                                struct error_line *error)
 {
+    const char *path = flags->kernel;
     struct text_file file;
 
-    *ret_root = (struct digest){{0}};
+    *ret_kernel = (struct kernel){0};
     if (strcmp(path, "none") == 0) return OK;
     if (is_wrapped(path))
         return error_line_set(error, ERR_CONFIG,
                               "--kernel: %s: is wrapped, and a committee can neither install nor "
                               "replace such a kernel; the guest's own governance must install it",
                               path);
-    enum status status = text_file_read(&file, path, UPGRADE_BYTES_MAX, false, error);
+    const enum status status = text_file_read(&file, path, UPGRADE_BYTES_MAX, false, error);
     if (status != OK) return status;
-    const struct bytes wasm = {(const uint8_t *)file.text, file.len};
-    if (module_is_kernel(wasm))
-        page_tree(ret_root, wasm.data, wasm.len, messages == NULL ? NULL : add_page, messages);
-    else
-        status = error_line_set(
+    *ret_kernel = (struct kernel){malloc(file.len + 1), file.len};
+    CHECK(ret_kernel->data != NULL);
+    memcpy(ret_kernel->data, file.text, file.len);
+    text_file_free(&file);
+    if (!module_is_kernel(view_of(ret_kernel)))
+        return error_line_set(
             error, ERR_CONFIG,
             "--kernel: %s: expected WebAssembly that exports kernel_run and a memory", path);
-    if (status == OK) kernel_warn_if_invalid("dsn upgrade", path, wasm);
-    text_file_free(&file);
-    return status;
+    if (flags->without_undo) next_kernel_declare(&ret_kernel->data, &ret_kernel->len);
+    kernel_warn_if_invalid("dsn upgrade", path, view_of(ret_kernel));
+    return next_kernel_check_size(view_of(ret_kernel), path, error);
 }
 
-static enum status read_proposed(const struct proposal *proposal,
-                                 struct messages *messages,
-                                 const char *path,
+static bool is_named(const struct proposal *proposal, struct digest root)
+{
+    return memcmp(root.bytes, proposal->body + ROOT_AT, sizeof root.bytes) == 0;
+}
+
+/* As read_kernel. Each signer must pass the flag, so that nobody gives up the trial unawares. */
+static enum status read_proposed(struct kernel *ret_kernel,
+                                 const struct proposal *proposal,
+                                 const struct flags *flags,
                                  struct error_line *error)
 {
-    struct digest root;
-    const enum status status = read_kernel(&root, messages, path, error);
+    const enum status status = read_kernel(ret_kernel, flags, error);
 
-    if (status != OK || memcmp(root.bytes, proposal->body + ROOT_AT, sizeof root.bytes) == 0)
-        return status;
-    return error_line_set(error, ERR_CONFIG, "--kernel: %s: %s names another one", path,
-                          proposal->path);
+    if (status != OK || is_named(proposal, root_of(ret_kernel, NULL))) return status;
+    next_kernel_declare(&ret_kernel->data, &ret_kernel->len);
+    if (is_named(proposal, root_of(ret_kernel, NULL)))
+        return error_line_set(error, ERR_CONFIG,
+                              "--kernel: %s: %s names it with an appended section dsn-upgrade, so "
+                              "nothing would undo a failed upgrade; expected " WITHOUT_UNDO_FLAG,
+                              flags->kernel, proposal->path);
+    return error_line_set(
+        error, ERR_CONFIG, "--kernel: %s: %s names another one%s", flags->kernel, proposal->path,
+        flags->without_undo ? ", or was proposed without " WITHOUT_UNDO_FLAG : "");
 }
 
 static enum status write_body(struct writer *writer, const void *context, struct error_line *error)
 {
     const struct flags *flags = context;
-    struct digest root;
+    struct kernel kernel;
+    const enum status status = read_kernel(&kernel, flags, error);
 
-    const enum status status = read_kernel(&root, NULL, flags->kernel, error);
-    if (status != OK) return status;
-    writer_u64(writer, flags->shared.number);
-    writer_u32(writer, flags->shared.until);
-    writer_copy(writer, root.bytes, sizeof root.bytes);
-    return OK;
+    if (status == OK) {
+        const struct digest root = root_of(&kernel, NULL);
+
+        writer_u64(writer, flags->shared.number);
+        writer_u32(writer, flags->shared.until);
+        writer_copy(writer, root.bytes, sizeof root.bytes);
+    }
+    free(kernel.data);
+    return status;
 }
 
 static const struct proposal_kind kind = {
@@ -195,8 +238,12 @@ static const struct proposal_kind kind = {
 static enum status sign(struct proposal *proposal, const void *context, struct error_line *error)
 {
     const struct flags *flags = context;
-    const enum status status = read_proposed(proposal, NULL, flags->kernel, error);
+    struct kernel kernel;
+    const enum status status = read_proposed(&kernel, proposal, flags, error);
 
+    if (status == OK && next_kernel_is_without_undo(view_of(&kernel)))
+        fprintf(stderr, "%s: warning: " WITHOUT_UNDO_WARNING "\n", sign_program.name);
+    free(kernel.data);
     return status == OK ? proposal_sign(proposal, flags, error) : status;
 }
 
@@ -219,13 +266,16 @@ static enum status post(struct proposal *proposal, const void *context, struct e
     struct messages messages = {proposal->address, json_array()};
     uint8_t bytes[INBOX_MESSAGE_BYTES_MAX];
     struct writer writer = writer_make(bytes, sizeof bytes);
+    struct kernel kernel;
 
-    enum status status = read_proposed(proposal, &messages, flags->kernel, error);
+    enum status status = read_proposed(&kernel, proposal, flags, error);
     if (status == OK) status = proposal_write(proposal, &writer, &flags->shared, error);
     if (status == OK) {
+        (void)root_of(&kernel, &messages);
         add_message(&messages, &writer);
         status = inject(flags, messages.list, error);
     }
+    free(kernel.data);
     json_decref(messages.list);
     return status;
 }

@@ -7,6 +7,7 @@
 #include "cli/dsn.h"
 #include "cli/kernel/local_trial.h"
 #include "cli/kernel/migration_status.h"
+#include "cli/kernel/next_kernel.h"
 #include "cli/kernel/table_changes.h"
 #include "common/access/access.h"
 #include "common/config/fields.h"
@@ -17,6 +18,7 @@
 
 struct flags {
     char *kernel;
+    bool without_undo;
     char *rollup_node_url;
     char *tls_ca;
     struct config_list allow_fewer_rows;
@@ -26,6 +28,7 @@ struct flags {
 
 static const struct config_field fields[] = {
     {"kernel", CONFIG_STRING, FIELD(kernel), NULL, 0, 0, NULL, "the new kernel.wasm", 0},
+    WITHOUT_UNDO_FIELD(struct flags),
     {"rollup_node_url", CONFIG_STRING, FIELD(rollup_node_url), "http://127.0.0.1:8932", 0, 0, NULL,
      "rollup node that allows the routes subkeys and values", 0},
     TLS_CA_FIELD(struct flags, tls_ca),
@@ -117,11 +120,7 @@ static enum status check_file(struct bytes wasm, const char *path, struct error_
     if (!module_is_kernel(wasm) || pack_is_wrapped(wasm))
         return error_line_set(error, ERR_CONFIG,
                               "--kernel: %s: expected the kernel.wasm of an application", path);
-    if (wasm.len > UPGRADE_BYTES_MAX)
-        return error_line_set(error, ERR_CONFIG,
-                              "--kernel: %s: has %zu bytes, but an upgrade has at most %u", path,
-                              wasm.len, UPGRADE_BYTES_MAX);
-    return OK;
+    return next_kernel_check_size(wasm, path, error);
 }
 
 /* As the running kernel does before an activation. */
@@ -135,13 +134,14 @@ static enum status check_succession(const struct local_trial *trial, struct erro
         return error_line_set(error, ERR_CONFIG,
                               "--rollup-node-url: its finalized block has no state of an "
                               "application; a wrapped or custom kernel cannot be rehearsed");
-    if (!upgrade_read_declaration(&declaration, running) ||
+    if (!pack_runs_trial(running) ||
         durable_has(trial->before, durable_path(MIGRATION_FAULT_PATH)) > 0)
         printf("warning: the running kernel cannot return, so a failed upgrade halts the rollup\n");
     else if (!upgrade_read_declaration(&declaration, trial->kernel))
         return error_line_set(error, ERR_CONFLICT,
                               "the running kernel would refuse --kernel, which could not undo a "
-                              "failed upgrade; build it for an application, with this release");
+                              "failed upgrade; " WITHOUT_UNDO_ADVICE);
+    if (next_kernel_is_without_undo(trial->kernel)) printf("warning: " WITHOUT_UNDO_WARNING "\n");
     return OK;
 }
 
@@ -204,7 +204,9 @@ static enum status rehearse(const struct flags *flags, struct bytes wasm, struct
         print_migration(before, after, levels);
         status = table_changes_show(before, after, &flags->allow_fewer_rows, error);
     }
-    if (status == OK) printf("the new kernel passes its trial on this state\n");
+    if (status == OK)
+        printf("the new kernel passes %s on this state\n",
+               next_kernel_is_without_undo(wasm) ? "its first level" : "its trial");
     (void)fflush(stdout);
     durable_close(before);
     durable_close(after);
@@ -222,6 +224,7 @@ int dsn_upgrade_rehearse(int argc, char **argv)
     if (code != CONFIG_RUN) return code;
     enum status status =
         kernel_file_read(&file, &len, flags.kernel, &error) == OK ? OK : ERR_CONFIG;
+    if (status == OK && flags.without_undo) next_kernel_declare(&file, &len);
     if (status == OK) status = rehearse(&flags, (struct bytes){file, len}, &error);
     free(file);
     config_free(&flags, &program);

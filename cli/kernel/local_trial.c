@@ -12,13 +12,6 @@ static bool has(const struct durable *state, const char *path)
     return durable_has(state, durable_path(path)) > 0;
 }
 
-static bool has_section(struct bytes wasm)
-{
-    struct upgrade_declaration declaration;
-
-    return upgrade_read_declaration(&declaration, wasm);
-}
-
 /* The copy lacks the records of messages to L1, so all of them count as sent. */
 static void skip_messages(struct durable *state, const char *made, const char *sent)
 {
@@ -42,7 +35,7 @@ static struct durable *activate(const struct local_trial *trial)
         durable_delete(state, durable_path(stale[i]));
     skip_messages(state, "/state/withdrawals", "/withdrawals");
     skip_messages(state, "/state/out", "/out/sent");
-    if (has_section(trial->kernel)) {
+    if (pack_runs_trial(trial->kernel)) {
         (void)durable_copy(state, durable_path(ROLLUP_KERNEL_PATH),
                            durable_path(UPGRADE_PREVIOUS_PATH));
         durable_set(state, durable_path(UPGRADE_TRIAL_PATH),
@@ -69,8 +62,11 @@ static enum status read_failure(const struct durable *state, struct error_line *
         (void)durable_value(&value, state, durable_path(UPGRADE_FAILURE_PATH));
     }
     if (!upgrade_failure_decode(&failure, value)) return OK;
-    return error_line_set(error, ERR_CONFLICT, "the new kernel fails its trial: %s",
-                          failure.reason);
+    return error_line_set(
+        error, ERR_CONFLICT, "the new kernel fails its trial: %s%s", failure.reason,
+        strstr(failure.reason, "the kernel does not declare it") != NULL
+            ? "; keep declaring it, or first empty it in a migration with dsn_table_drop"
+            : "");
 }
 
 /* It stops after the run that ends the trial, before any item can change a row. A kernel without a trial gets whole levels. */
@@ -100,6 +96,7 @@ enum status local_trial_run(struct durable **ret_after,
                             const struct local_trial *trial,
                             struct error_line *error)
 {
+    const bool has_trial = pack_runs_trial(trial->kernel);
     struct engine *engine = engine_new(NULL);
     struct pvm_options options = {0};
     struct pvm_level level = {0};
@@ -112,7 +109,7 @@ enum status local_trial_run(struct durable **ret_after,
     while (status == OK && !is_done && level.level < (int32_t)LEVELS_MAX) {
         level.level++;
         pvm_begin(pvm, &level, NULL, 0);
-        status = run_level(&is_done, pvm, has_section(trial->kernel), error);
+        status = run_level(&is_done, pvm, has_trial, error);
     }
     if (status == OK && !is_done)
         status =

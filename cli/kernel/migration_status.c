@@ -3,8 +3,12 @@
 #include <inttypes.h>
 #include <stdio.h>
 
+#include "cli/kernel/next_kernel.h"
 #include "common/format/upgrade_records.h"
 #include "common/tezos/tezos.h"
+
+/* As rollup-kernel/kernel/upgrade.c stores it for a kernel that lacks the section. */
+#define UNDECLARED_REASON "the kernel could not undo a failed upgrade"
 
 struct value {
     size_t len; /* 0 if there is none, or it is too long to be the kernel's */
@@ -77,10 +81,11 @@ enum status migration_status_read(struct migration_status *ret_status,
     if (fault.len == 0 &&
         upgrade_failure_decode(&failure, (struct bytes){undone.bytes, undone.len})) {
         ret_status->stage = MIGRATION_FAILED;
-        (void)snprintf(ret_status->line, sizeof ret_status->line,
-                       "the upgrade at pre-block %" PRIu64
-                       " failed, and the previous kernel runs: %s",
-                       failure.id.index, failure.reason);
+        (void)snprintf(
+            ret_status->line, sizeof ret_status->line,
+            "the upgrade at pre-block %" PRIu64 " failed, and the previous kernel runs: %s%s",
+            failure.id.index, failure.reason,
+            strcmp(failure.reason, UNDECLARED_REASON) == 0 ? "; " WITHOUT_UNDO_ADVICE : "");
     }
     return OK;
 }

@@ -9,7 +9,7 @@ struct migration_status {
     enum { MIGRATION_IDLE, MIGRATION_RUNNING, MIGRATION_FAILED } stage;
     bool is_halted;                /* otherwise a failed upgrade was undone */
     struct layout_summary summary; /* while it runs, the progress */
-    char line[320];                /* for a person; empty if the state has layout 0 and is idle */
+    char line[400];                /* for a person; empty if the state has layout 0 and is idle */
 };
 
 /* `block` is a level or a hash, so that all values are of one block. ERR_IO with a line. */

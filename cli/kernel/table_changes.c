@@ -131,12 +131,11 @@ static void warn_of_sums(const struct table_change *change)
 
 /* ---- the verdict ----------------------------------------------------------------------------- */
 
-/* A kernel of an earlier release has no trial that would find these. */
-static const char *find_obstacle(const struct table *after)
+#define ABANDONED_TEXT "it has rows, but the kernel does not declare it"
+
+static bool is_abandoned(const struct table *after)
 {
-    if (after->rows == 0) return NULL;
-    if (!after->is_declared) return "it has rows, but the kernel does not declare it";
-    return has_declared_sizes(after) ? NULL : "it is stored with another size of key or value";
+    return after->rows > 0 && !after->is_declared;
 }
 
 static bool is_listed(const struct config_list *list, const char *name)
@@ -147,16 +146,24 @@ static bool is_listed(const struct config_list *list, const char *name)
     return false;
 }
 
+/* A trial refuses a table that is undeclared or has other sizes, so only a kernel without one leaves such a table. */
 static enum status judge(const struct table_change *change,
                          const struct config_list *may_shrink,
                          struct error_line *error)
 {
     const uint64_t lost = u64_minus(change->before.rows, change->after.rows);
-    const char *obstacle = find_obstacle(&change->after);
 
-    if (obstacle != NULL)
-        return error_line_set(error, ERR_CONFLICT, "table \"%s\": %s", change->name, obstacle);
-    if (lost == 0 || is_listed(may_shrink, change->name)) return OK;
+    if (change->after.is_declared && !has_declared_sizes(&change->after))
+        return error_line_set(error, ERR_CONFLICT,
+                              "table \"%s\": it is stored with another size of key or value",
+                              change->name);
+    if (is_listed(may_shrink, change->name)) return OK;
+    if (is_abandoned(&change->after))
+        return error_line_set(error, ERR_CONFLICT,
+                              "table \"%s\": " ABANDONED_TEXT
+                              "; if that is intended, add it to --allow-fewer-rows",
+                              change->name);
+    if (lost == 0) return OK;
     return error_line_set(error, ERR_CONFLICT,
                           "table \"%s\": it loses %" PRIu64 " of its %" PRIu64
                           " rows; if that is intended, add it to --allow-fewer-rows",
@@ -204,6 +211,8 @@ enum status table_changes_show(const struct durable *before,
     for (const struct table_change *change = changes; change < changes + count; change++) {
         if (change->after.rows < change->before.rows)
             printf("warning: table \"%s\" has fewer rows\n", change->name);
+        if (is_abandoned(&change->after))
+            printf("warning: table \"%s\": " ABANDONED_TEXT "\n", change->name);
         warn_of_sums(change);
         if (status == OK) status = judge(change, may_shrink, error);
     }

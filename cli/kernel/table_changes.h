@@ -8,7 +8,7 @@
 #define TABLE_CHANGES_ANY "*"
 
 /* Prints the rows of each table, and a warning for each number whose sum over its table has changed. ERR_CONFLICT with a line that
- * names a table which the new kernel cannot reach, or which has lost rows although `may_shrink` does not list it.
+ * names a table which the new kernel would misread, or which it shrinks or omits although `may_shrink` does not list it.
  * ERR_CONFIG with a line if `may_shrink` lists a table that neither state has. */
 enum status table_changes_show(const struct durable *before,
                                const struct durable *after,

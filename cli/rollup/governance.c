@@ -64,16 +64,14 @@ static uint64_t least_notice(uint32_t timeout)
 }
 
 /* A kernel that stretches its periods stores L1's time. Without a rollup node, any of the given kernels may be running, and those
- * of earlier releases have no declaration. False if the node does not answer. */
+ * of earlier releases run no trial. False if the node does not answer. */
 static bool find_stretching(struct audit *audit, bool *ret_stretches)
 {
-    struct upgrade_declaration declaration;
     char path[TEZOS_PATH_BYTES];
 
     *ret_stretches = true;
     for (size_t i = 0; i < audit->kernels_count; i++)
-        if (!upgrade_read_declaration(&declaration, audit_bytes(&audit->kernels[i])))
-            *ret_stretches = false;
+        if (!pack_runs_trial(audit_bytes(&audit->kernels[i]))) *ret_stretches = false;
     if (audit->node_level == 0) return true;
     (void)snprintf(path, sizeof path, "durable/wasm_2_0_0/value?key=%.100s" L1_TIME_PATH,
                    audit->settings.prefix);

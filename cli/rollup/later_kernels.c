@@ -2,7 +2,6 @@
 #include <stdlib.h>
 
 #include "cli/rollup/audit.h"
-#include "common/format/upgrade_records.h"
 
 #define SETTINGS_TAG 5u
 
@@ -183,7 +182,6 @@ static struct digest check_running(struct audit *audit)
                                  "durable/wasm_2_0_0/value?key=" ROLLUP_KERNEL_PATH);
     const struct audit_file running = audit_decode(hex);
     const struct audit_file *given = find_kernel(audit, &running.root);
-    struct upgrade_declaration declaration;
 
     json_decref(hex);
     free(running.data);
@@ -195,7 +193,7 @@ static struct digest check_running(struct audit *audit)
         audit_report(audit, AUDIT_WRONG, "running", TRUSTS_NODE,
                      "kernel %s; expected --kernel or one of --upgrades",
                      audit_hex(&running.root).text);
-    if (given != NULL && !upgrade_read_declaration(&declaration, audit_bytes(given)))
+    if (given != NULL && !pack_runs_trial(audit_bytes(given)))
         audit_report(audit, audit->settings.min_notice > 0 ? AUDIT_WRONG : AUDIT_NOTE, "running",
                      NULL,
                      "it cannot undo a failed upgrade, so a quorum can close the exit during a "

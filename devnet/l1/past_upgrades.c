@@ -14,7 +14,6 @@ uint64_t past_upgrades_find(const char *committee_path,
     static struct network network; /* large */
     static struct config config;
     struct error_line error;
-    struct upgrade_declaration declaration;
     struct bytes kernel;
     uint64_t last = 0;
 
@@ -41,8 +40,8 @@ uint64_t past_upgrades_find(const char *committee_path,
     if (last == 0) return 0;
 
     /* An earlier release waits despite a cancellation, and the library keeps its values under a prefix. */
-    const bool can_skip = upgrade_read_declaration(&declaration, kernel) ||
-                          config.application[0] == CONFIG_APPLICATION_LOG;
+    const bool can_skip =
+        pack_runs_trial(kernel) || config.application[0] == CONFIG_APPLICATION_LOG;
     log_warn(
         "--kernel: the history has an upgrade, which is not repeated; %s",
         can_skip

@@ -3,6 +3,7 @@
 #include <stdlib.h>
 
 #include "common/format/format.h"
+#include "common/format/upgrade_records.h"
 #include "common/wrapped/wrapped.h"
 #include "rollup-kernel/host/compat/first_layout.h"
 #include "rollup-kernel/host/embedded.h"
@@ -212,6 +213,50 @@ void pack_installer(uint8_t **ret_installer,
     CHECK(!writer.failed);
     *ret_installer = installer;
     *ret_len = writer.len;
+}
+
+/* Where the configuration's section begins, or the length of a module that is not packed. */
+static size_t config_offset(struct bytes wasm)
+{
+    struct reader reader = reader_make(wasm.data, wasm.len);
+    struct bytes body;
+    bool found;
+
+    CHECK(find_section(&body, &found, wasm, SECTION_CONFIG) == OK);
+    if (!found) return wasm.len;
+    (void)reader_view(&reader, sizeof module_magic);
+    for (;;) {
+        const size_t offset = wasm.len - reader.left;
+
+        (void)reader_u8(&reader);
+        (void)reader_view(&reader, bcs_read_length(&reader, UINT32_MAX));
+        if (reader.next >= body.data) return offset;
+    }
+}
+
+void pack_declaration(uint8_t **ret_declared, size_t *ret_len, struct bytes wasm)
+{
+    const struct upgrade_declaration declaration = {.version = 1, .layout = PACK_LAYOUT_UNKNOWN};
+    const size_t capacity = wasm.len + sizeof declaration + SECTION_OVERHEAD_BYTES;
+    const size_t offset = config_offset(wasm);
+    uint8_t *declared = malloc(capacity);
+
+    CHECK(declared != NULL);
+    struct writer writer = writer_make(declared, capacity);
+    writer_copy(&writer, wasm.data, offset);
+    write_section(&writer, UPGRADE_SECTION,
+                  (struct bytes){(const uint8_t *)&declaration, sizeof declaration});
+    writer_copy(&writer, wasm.data + offset, wasm.len - offset);
+    CHECK(!writer.failed);
+    *ret_declared = declared;
+    *ret_len = writer.len;
+}
+
+bool pack_runs_trial(struct bytes wasm)
+{
+    struct upgrade_declaration declaration;
+
+    return upgrade_read_declaration(&declaration, wasm) && has_text(wasm, UPGRADE_PREVIOUS_PATH);
 }
 
 bool pack_read_root(struct digest *ret_root, struct bytes installer)

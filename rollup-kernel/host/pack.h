@@ -38,6 +38,17 @@ void pack_installer(uint8_t **ret_installer,
                     page_emit *emit,
                     void *context);
 
+/* The layout in a section that pack_declaration wrote. No release's tools find it too old for a state. */
+#define PACK_LAYOUT_UNKNOWN UINT32_MAX
+
+/* A module with the section UPGRADE_SECTION added, from malloc. In a packed kernel it precedes the configuration, which is read from
+ * the end of the file. */
+void pack_declaration(uint8_t **ret_declared, size_t *ret_len, struct bytes wasm);
+
+/* True if the kernel has that section and the code of a trial. Only such a kernel undoes its own failed upgrade, and requires the
+ * section of its successor. */
+bool pack_runs_trial(struct bytes wasm);
+
 /* The root of an installer's page tree. False for any other file. */
 bool pack_read_root(struct digest *ret_root, struct bytes installer);
 

@@ -243,6 +243,8 @@ def governance(world):
     for flags, wrong in ((), "running"), (("--min-notice", "0s"), ""):
         world.originate(world.write("earlier", old))
         world.expect("a kernel of an earlier release", *flags, wrong=wrong)
+    world.originate(world.write("appended", world.packed.read_bytes().replace(b"/trial", b"/other")))
+    world.expect("a kernel that has the section, but runs no trial", wrong="running")
     packed = bytearray(world.packed.read_bytes())
     packed[packed.rindex(bytes(20) + struct.pack("<I", 7200)) + 23] = 1
     world.originate(world.write("slow", packed))
