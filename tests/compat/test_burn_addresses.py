@@ -18,8 +18,8 @@ KEPT, REFUSED = "6 tez held, no refund", "0 tez held, refunded"
 def results(build, program, tree):
     """The rule in `tree` comes first, so the linker leaves out that of the library."""
     sources = ROOT / "tests/compat/burn_addresses.c", ROOT / "examples/payments/application.c", tree / RULE
-    subprocess.run(["clang", "-std=c17", f"-I{ROOT}", *sources,
-                    build / "rollup-kernel/application/libapplication_testing.a", "-lsodium", "-o", program], check=True)
+    library = build / "rollup-kernel/application/libapplication_testing.a"
+    subprocess.run(["clang", "-std=c17", f"-I{ROOT}", *sources, library, "-lsodium", "-o", program], check=True)
     return subprocess.check_output([program, *BURNING, *NEIGHBOURS], text=True,
                                    env=os.environ | {"WALLETS": "tz1 ethereum"}).splitlines()
 
