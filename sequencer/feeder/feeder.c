@@ -41,9 +41,12 @@ static const struct timeval tick_time = {.tv_usec = 250000};
 #define READ_AGAIN 64u
 
 /* Pre-blocks whose pages are looked at in a tick, to find those that may go. */
-#define SWEEP_MAX      64u
+#define SWEEP_MAX 64u
 
-#define PEER_ANSWER_MS 3000u
+/* Pages that are read in a tick after a start, to find those that are gone. */
+#define CHECK_PAGES_MAX 1024u
+
+#define PEER_ANSWER_MS  3000u
 
 /* A request that waits for its page. */
 struct wait {
@@ -81,7 +84,9 @@ struct feeder {
     bool rollup_is_foreign;
     bool paused;
     uint64_t pages_count;
-    uint64_t swept; /* pre-block whose pages were looked at last */
+    uint64_t swept;     /* pre-block whose pages were looked at last */
+    uint64_t checked;   /* the same for check_pages, */
+    uint64_t check_end; /* which ends with `last` of the start */
 
     struct consensus_stream *again; /* what was there before */
     uint64_t again_first;
@@ -321,6 +326,29 @@ static void read_again(struct feeder *feeder, uint64_t preblock)
     feeder->again = consensus_open_stream(feeder->options.consensus, &follow);
 }
 
+/* Once after a start: writes lost pages again while the members still have them. Requests go first. */
+static void check_pages(struct feeder *feeder)
+{
+    struct page_list list;
+
+    for (uint32_t pages = 0; pages < CHECK_PAGES_MAX && feeder->checked < feeder->check_end &&
+                             feeder->again == NULL && waiters_count(feeder->waits) == 0;
+         pages += list.count + 1) {
+        if (!page_index_next(feeder->index, &list, feeder->checked)) {
+            feeder->checked = feeder->check_end;
+            return;
+        }
+        feeder->checked = list.preblock;
+        if (list.preblock <= feeder->check_end && !may_go(feeder, &list) &&
+            !page_list_is_whole(&list, feeder->pages)) {
+            log_warn("feeder: %s lacks pages of pre-block %" PRIu64 "; reading it again",
+                     feeder->options.pages_directory, list.preblock);
+            read_again(feeder, list.preblock);
+        }
+        free(list.digests);
+    }
+}
+
 /* ---- headers ahead ----------------------------------------------------------------------------- */
 
 static void on_ahead(void *context, struct da_preblock *preblock)
@@ -544,6 +572,7 @@ static void on_tick(evutil_socket_t fd, short what, void *context)
     keep_pace(feeder);
     waiters_wake(feeder->waits);
     waiters_each(feeder->waits, look_at_wait);
+    check_pages(feeder);
     if (feeder->stream == NULL && ++feeder->idle_ticks > IDLE_TICKS) follow(feeder);
     if (atomic_load(&feeder->is_made)) end_safe(feeder);
     if (++feeder->safe_ticks <= SAFE_TICKS) return;
@@ -580,6 +609,7 @@ static void resume(struct feeder *feeder)
         free(list.digests);
     }
     if (first <= feeder->last && !has_header(feeder, feeder->last)) feeder->last = first - 1;
+    feeder->check_end = feeder->last;
 }
 
 static enum status open_storage(struct feeder *feeder, struct error_line *error)

@@ -5,6 +5,8 @@
 #include "common/clock.h"
 #include "common/db/db.h"
 #include "common/lineage.h"
+#include "common/tezos/tezos.h"
+#include "rollup-kernel/host/host.h"
 
 #define PAGE_KEY      'P'
 #define LIST_KEY      'L'
@@ -205,6 +207,15 @@ static bool read_list(struct page_list *ret, struct bytes key, struct bytes valu
     CHECK(ret->digests != NULL);
     for (uint32_t i = 0; i < ret->count; i++)
         reader_copy(&values, ret->digests[i].bytes, sizeof ret->digests[i].bytes);
+    return true;
+}
+
+bool page_list_is_whole(const struct page_list *list, struct preimages *pages)
+{
+    uint8_t page[TEZOS_PAGE_BYTES_MAX];
+
+    for (uint32_t i = 0; i < list->count; i++)
+        if (preimages_get(pages, page, &list->digests[i]) == 0) return false;
     return true;
 }
 

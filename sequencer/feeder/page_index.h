@@ -20,6 +20,7 @@
 
 struct lineage;
 struct page_index;
+struct preimages;
 
 /* `directory` is made when missing. `lineage` is of the network; NULL: the label is neither checked nor written. An index
  * without a label gets one. ERR_IO, ERR_CORRUPT or ERR_CONFIG (of another network) with a line. */
@@ -56,6 +57,9 @@ struct page_list {
     uint32_t count;
     struct digest *digests; /* the caller frees it */
 };
+
+/* Reads each of its pages. False: one is gone or damaged. */
+bool page_list_is_whole(const struct page_list *list, struct preimages *pages);
 
 /* The first pre-block after `preblock` of which pages are on disk; false when there is none. */
 bool page_index_next(struct page_index *index, struct page_list *ret_list, uint64_t preblock);

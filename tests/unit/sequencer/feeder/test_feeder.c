@@ -235,6 +235,34 @@ static void pages_that_were_written_without_headers_are_read_again(void **state)
     event_base_free(base);
 }
 
+static void lost_pages_are_written_again_without_a_request(void **state)
+{
+    struct event_base *base = event_base_new();
+    struct da_preblock *preblock = make(4);
+    struct preimages *files;
+    struct error_line error;
+
+    (void)state;
+    unit_remove_tree(data);
+    struct feeder *feeder = open_feeder(base, 3600000, 1u << 30);
+    give(9);
+    feeder_close(feeder);
+    assert_int_equal(preimages_open(&files, pages, NULL, &error), OK);
+    preimages_remove(files, &preblock->pages[1].digest);
+    preimages_close(files);
+    da_preblock_free(preblock);
+
+    feeder = open_feeder(base, 3600000, 1u << 30);
+    for (uint32_t i = 0; i < 100 && stream.follow.from == 9; i++)
+        run_for(base, 100);
+    assert_int_equal(stream.follow.from, 3);
+    give(9);
+    check_pages(4, true);
+    assert_int_equal(feeder_get_status(feeder).pages, 9 * 6);
+    feeder_close(feeder);
+    event_base_free(base);
+}
+
 static void closing_waits_for_the_sync_also_before_the_first_pre_block(void **state)
 {
     struct event_base *base = event_base_new();
@@ -367,6 +395,7 @@ int main(void)
         cmocka_unit_test(a_pre_block_that_is_read_again_changes_nothing_for_others),
         cmocka_unit_test(a_directory_that_takes_no_pages_is_named_as_the_reason),
         cmocka_unit_test(pages_that_were_written_without_headers_are_read_again),
+        cmocka_unit_test(lost_pages_are_written_again_without_a_request),
         cmocka_unit_test(closing_waits_for_the_sync_also_before_the_first_pre_block),
         cmocka_unit_test(a_damaged_page_index_is_not_taken_for_an_empty_one),
         cmocka_unit_test(the_page_index_survives_a_full_disk),
