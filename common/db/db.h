@@ -114,6 +114,10 @@ bool db_read_failed(const struct db *db);
 enum status db_read_status(const struct db *db, struct error_line *error);
 void db_fail_read(struct db *db, const char *reason);
 
+/* Right after an open, at which RocksDB checks its tables but not its blob files. If one is gone or truncated, this logs an error,
+ * and the database counts as damaged. */
+void db_check_blobs(struct db *db);
+
 /* Some read or write since db_new has met a corrupt file. */
 bool db_is_damaged(const struct db *db);
 

@@ -1,6 +1,7 @@
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/stat.h>
@@ -147,6 +148,30 @@ static uint64_t sum_of(const struct db *db, const char *name)
     for (uint32_t family = 0; family < db->families_count; family++)
         sum += property(db, family, name);
     return sum;
+}
+
+void db_check_blobs(struct db *db)
+{
+    DIR *directory = opendir(db->directory);
+    uint64_t bytes = 0;
+    struct stat found;
+
+    if (directory == NULL) return;
+    for (const struct dirent *entry; (entry = readdir(directory)) != NULL;) {
+        const char *ending = strrchr(entry->d_name, '.');
+
+        if (ending != NULL && strcmp(ending, ".blob") == 0 &&
+            fstatat(dirfd(directory), entry->d_name, &found, 0) == 0)
+            bytes += (uint64_t)found.st_size;
+    }
+    (void)closedir(directory);
+    /* Only now, because a compaction may have deleted files meanwhile. */
+    const uint64_t expected = sum_of(db, "rocksdb.live-blob-file-size");
+    if (bytes >= expected) return;
+    db->is_damaged = true;
+    log_error("%s: %s: the files *.blob have %" PRIu64 " bytes, expected %" PRIu64
+              ": some are gone or truncated",
+              db->options.name, db->directory, bytes, expected);
 }
 
 bool db_is_flushing(const struct db *db)

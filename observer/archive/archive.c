@@ -308,6 +308,7 @@ static enum status open_database(struct archive **ret,
     }
     snprintf(archive->handovers_path, sizeof archive->handovers_path, "%s/" HANDOVERS_FILE,
              options->directory);
+    db_check_blobs(archive->db);
     status = find_range(archive, error);
     if (status == OK && options->network != NULL)
         status = network_read(options->network, archive->handovers_path, error);

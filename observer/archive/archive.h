@@ -96,7 +96,7 @@ bool archive_is_crowded(const struct archive *archive);
 void archive_clear_read_error(struct archive *archive);
 bool archive_read_failed(const struct archive *archive);
 
-/* Some read or write since the start has met a corrupt file. */
+/* Some read or write since the start has met a corrupt file, or the start has found a file gone or truncated. */
 bool archive_is_damaged(const struct archive *archive);
 
 /* A sub-DAG as it came, the caller's; NULL: not there. */

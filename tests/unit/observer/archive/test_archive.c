@@ -233,6 +233,31 @@ static void files_are_freed_by_their_size_without_waiting(void **state)
     assert_int_equal(archive_bytes(archive), subdag_of(4).len);
 }
 
+static void a_lost_file_is_noticed_without_a_reader(void **state)
+{
+    char pattern[80];
+    glob_t blobs;
+
+    (void)state;
+    for (uint32_t number = 1; number <= 3; number++) {
+        add(number);
+        archive_close(archive);
+        open_archive();
+        assert_false(archive_is_damaged(archive));
+    }
+    (void)snprintf(pattern, sizeof pattern, "%s/*.blob", directory);
+    assert_int_equal(glob(pattern, 0, NULL, &blobs), 0);
+    for (int is_deleted = 0; is_deleted < 2; is_deleted++) {
+        archive_close(archive);
+        assert_int_equal(is_deleted ? unlink(blobs.gl_pathv[1]) : truncate(blobs.gl_pathv[1], 100),
+                         0);
+        open_archive();
+        assert_true(archive_is_damaged(archive));
+        check_item(3);
+    }
+    globfree(&blobs);
+}
+
 static void levels_of_a_rollup_are_told_by_preblock(void **state)
 {
     (void)state;
@@ -459,6 +484,7 @@ int main(void)
         ARCHIVE_TEST(the_oldest_go_by_bytes_and_by_age),
         ARCHIVE_TEST(files_are_freed_by_their_size_without_waiting),
         ARCHIVE_TEST(a_flush_holds_nothing_up_and_a_crash_in_it_leaves_whole_preblocks),
+        ARCHIVE_TEST(a_lost_file_is_noticed_without_a_reader),
         ARCHIVE_TEST(a_compaction_holds_nothing_up),
         ARCHIVE_TEST(a_full_disk_loses_nothing),
         ARCHIVE_TEST(a_disk_that_fills_during_a_flush_loses_nothing),
