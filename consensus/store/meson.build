@@ -1,6 +1,7 @@
 # What a node remembers: the metadata store (RocksDB), the batch log, and the threads that own them.
 consensus_store = static_library('consensus_store',
   'append.c',
+  'aside.c',
   'batch_ahead.c',
   'batch_append.c',
   'batch_index.c',

@@ -10,6 +10,7 @@
 
 #include "common/db/db.h"
 #include "common/directory.h"
+#include "consensus/store/aside.h"
 #include "consensus/store/meta_internal.h"
 #include "consensus/store/meta_tail.h"
 
@@ -235,17 +236,29 @@ static enum status sync_directory(char *ret_error, const char *path)
     return done ? OK : store_refuse(ret_error, ERR_IO, "%s: sync: %s", path, strerror(errno));
 }
 
+/* What we may not look at is there, as far as anybody knows. */
+static bool directory_has(const char *directory, const char *name)
+{
+    char *path = path_join(directory, name);
+    const bool missing = access(path, F_OK) != 0 && (errno == ENOENT || errno == ENOTDIR);
+
+    free(path);
+    return !missing;
+}
+
 /* A new database is made beside its place and moved there when it is whole, so that an interrupted
- * creation leaves a missing store, never half of one. */
+ * creation leaves a missing store, never half of one. A `meta` that --rejoin has left is a mount point. */
 static enum status store_create(struct store *store,
                                 char *ret_error,
                                 const struct store_options *options,
                                 const char *boot_id)
 {
     char *final_path = store->path;
+    const bool is_mounted = directory_has(options->directory, "meta");
     char *error = NULL;
 
-    store->path = path_join(options->directory, "meta.new");
+    store->path =
+        path_join(options->directory, is_mounted ? "meta/" ASIDE_NEW_DATABASE : "meta.new");
     rocksdb_destroy_db(store->options, store->path, &error);
     if (error != NULL) rocksdb_free(error);
     enum status status = store_open_database(store, ret_error, DATABASE_CREATE);
@@ -263,44 +276,13 @@ static enum status store_create(struct store *store,
         }
     }
     store_close_database(store);
-    if (status == OK && rename(store->path, final_path) != 0) {
+    if (status == OK &&
+        !(is_mounted ? aside_install(final_path) : rename(store->path, final_path) == 0)) {
         status = store_refuse(ret_error, ERR_IO, "%s: %s", final_path, strerror(errno));
     }
     free(store->path);
     store->path = final_path;
     return status == OK ? sync_directory(ret_error, options->directory) : status;
-}
-
-/* What we may not look at is there, as far as anybody knows. */
-static bool directory_has(const char *directory, const char *name)
-{
-    char *path = path_join(directory, name);
-    const bool missing = access(path, F_OK) != 0 && (errno == ENOENT || errno == ENOTDIR);
-
-    free(path);
-    return !missing;
-}
-
-/* Moves meta and batches into `lost`. */
-static enum status move_to_lost(char *ret_error, const char *directory)
-{
-    static const char *const names[] = {"meta", "batches"};
-    char *lost = path_join(directory, "lost");
-    enum status status = OK;
-
-    if (mkdir(lost, 0700) != 0)
-        status = store_refuse(ret_error, ERR_IO, "%s: %s", lost, strerror(errno));
-    for (size_t i = 0; status == OK && i < sizeof names / sizeof names[0]; i++) {
-        char *from = path_join(directory, names[i]);
-        char *to = path_join(lost, names[i]);
-        if (rename(from, to) != 0 && errno != ENOENT) {
-            status = store_refuse(ret_error, ERR_IO, "%s: %s", from, strerror(errno));
-        }
-        free(from);
-        free(to);
-    }
-    free(lost);
-    return status == OK ? sync_directory(ret_error, directory) : status;
 }
 
 enum status store_check_format(char *ret_error, const char *directory)
@@ -315,7 +297,8 @@ enum status store_check_format(char *ret_error, const char *directory)
 
 static bool holds_store(const char *directory)
 {
-    return directory_has(directory, "meta") || directory_has(directory, "batches");
+    return directory_has(directory, "meta") || directory_has(directory, "batches") ||
+           aside_is_interrupted(directory);
 }
 
 /* What can be told before the directory is locked. */
@@ -342,6 +325,12 @@ static enum status check_mode(char *ret_error, const struct store_options *optio
     const char *directory = options->directory;
 
     if (store_check_format(ret_error, directory) != OK) return ERR_VERSION;
+    if (options->mode != STORE_REJOIN && aside_is_interrupted(directory)) {
+        return store_refuse(ret_error, ERR_CORRUPT,
+                            "%s: a --rejoin was interrupted while it moved the store; start with "
+                            "--rejoin again",
+                            directory);
+    }
     if (options->mode == STORE_EXISTING && !directory_has(directory, "meta")) {
         return store_refuse(ret_error, ERR_CORRUPT,
                             "%s/meta: missing beside its batches, start with --rejoin", directory);
@@ -355,14 +344,7 @@ static enum status check_mode(char *ret_error, const struct store_options *optio
         return store_refuse(ret_error, ERR_DUPLICATE,
                             "%s: there is a store already; --init never overwrites one", directory);
     }
-    if (options->mode == STORE_REJOIN && holds_store(directory) &&
-        directory_has(directory, "lost")) {
-        return store_refuse(ret_error, ERR_DUPLICATE,
-                            "%s/lost: an earlier --rejoin put a store here; remove it, or start "
-                            "without --rejoin when that one had succeeded",
-                            directory);
-    }
-    return OK;
+    return options->mode == STORE_REJOIN ? aside_check(ret_error, directory) : OK;
 }
 
 /* Takes the directory's lock, and makes room for a new store if the mode asks for one. */
@@ -386,8 +368,8 @@ static enum status store_prepare(struct store *store,
         return store_refuse(ret_error, ERR_IO, "%s: in use by another process", directory);
     }
     status = check_mode(ret_error, options);
-    if (status != OK || options->mode != STORE_REJOIN || !holds_store(directory)) return status;
-    return move_to_lost(ret_error, directory);
+    return status == OK && options->mode == STORE_REJOIN ? aside_move(ret_error, directory)
+                                                         : status;
 }
 
 static enum status store_check_logs(const struct store *store, char *ret_error)

@@ -145,6 +145,11 @@ test('history',
     include_directories: root, dependencies: [storage_world_dep, proto_messages, cmocka]),
   suite: 'unit', timeout: 240)
 
+test('aside',
+  executable('test_aside', 'consensus/store/test_aside.c', link_args: '-Wl,--wrap=rename',
+    include_directories: root, dependencies: [storage_world_dep, cmocka]),
+  suite: ['unit', 'plain'], timeout: 240)
+
 test('db_format',
   executable('test_db_format', 'common/db/test_db_format.c',
     c_args: '-DGOLDEN="' + meson.project_source_root() / 'tests/golden' + '"',

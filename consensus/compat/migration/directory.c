@@ -81,14 +81,31 @@ static enum status begin(const struct migration *migration, struct error_line *e
     return mkdir(path_of(path, migration, COPYING), 0700) == 0 ? OK : fail(path, error);
 }
 
+/* A part may be a mount point, which cannot move. The old release must then find its store as it was. */
+static enum status move_old_store(const struct migration *migration, struct error_line *error)
+{
+    static const char *const names[][2] = {
+        {"meta", COPYING "/meta"}, {"batches", COPYING "/batches"}, {"lost", COPYING "/lost"}};
+    struct error_line unused;
+    char path[PATH_MAX];
+    enum status status = OK;
+    size_t count = 0;
+
+    for (; status == OK && count < sizeof names / sizeof names[0]; count++)
+        status = move(migration, names[count][0], names[count][1], error);
+    if (status == OK) return OK;
+    while (count-- > 0)
+        (void)move(migration, names[count][1], names[count][0], &unused);
+    (void)rmdir(path_of(path, migration, COPYING));
+    return status;
+}
+
 static enum status copy(struct migration *migration, struct runs *runs, struct error_line *error)
 {
     struct old_store *store = NULL;
     char path[PATH_MAX];
-    enum status status = move(migration, "meta", COPYING "/meta", error);
+    enum status status = move_old_store(migration, error);
 
-    if (status == OK) status = move(migration, "batches", COPYING "/batches", error);
-    if (status == OK) status = move(migration, "lost", COPYING "/lost", error);
     if (status == OK)
         status = old_store_open(&store, migration, path_of(path, migration, COPYING), error);
     if (status != OK) return status;
