@@ -303,6 +303,9 @@ static void report_node(struct doctor *doctor, bool is_explained)
         [CHECK_PROXY] = {"proxy", "install HAProxy, or the node does not start"},
         [CHECK_STORE] = {"store", "the node does not start like this; see docs/operate/node.md "
                                   "before you delete anything"},
+        [CHECK_HISTORY] = {"history",
+                           "is a volume not mounted? Else the node fetches them by itself; "
+                           "do not wipe another member before it has"},
     };
 
     for (size_t i = 0; i < CHECK_TOPICS; i++) {

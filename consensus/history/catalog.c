@@ -105,6 +105,22 @@ void catalog_list_runs(const struct catalog *catalog, struct ranges *held)
         ranges_add(&held[tagged_namespace(catalog->runs[i].begin)], catalog->runs[i]);
 }
 
+void catalog_list_truncated(const struct catalog *catalog, struct ranges *damaged)
+{
+    bool *is_truncated = calloc(catalog->runs_count + 1, sizeof *is_truncated);
+
+    CHECK(is_truncated != NULL);
+    for (size_t i = 0; i < catalog->runs_count; i++) {
+        is_truncated[i] = run_file_is_truncated(catalog->directory, catalog->runs[i]);
+        if (is_truncated[i])
+            ranges_add(&damaged[tagged_namespace(catalog->runs[i].begin)], catalog->runs[i]);
+    }
+    for (size_t i = 0; i < catalog->runs_count; i++)
+        if (!is_truncated[i])
+            ranges_remove(&damaged[tagged_namespace(catalog->runs[i].begin)], catalog->runs[i]);
+    free(is_truncated);
+}
+
 struct range catalog_run_of(const struct catalog *catalog, uint64_t index)
 {
     for (size_t i = find_run(catalog, index);

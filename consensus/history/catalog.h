@@ -29,6 +29,9 @@ void catalog_delete_drafts(const struct catalog *catalog);
 /* Adds the pre-blocks of the run files to `held`, which has a set for each namespace. */
 void catalog_list_runs(const struct catalog *catalog, struct ranges *held);
 
+/* The same for those that only truncated run files have. */
+void catalog_list_truncated(const struct catalog *catalog, struct ranges *damaged);
+
 /* The run file that catalog_read tries first for this pre-block; empty: there is none. */
 struct range catalog_run_of(const struct catalog *catalog, uint64_t index);
 

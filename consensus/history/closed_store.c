@@ -3,6 +3,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <ftw.h>
+#include <inttypes.h>
 #include <limits.h>
 #include <poll.h>
 #include <stdlib.h>
@@ -14,6 +15,8 @@
 #define RANGE_VERSION_SHARED 2u
 #define RANGE_HEAD_BYTES     (1u + 32u)
 #define RANGE_BYTES          (RANGE_HEAD_BYTES + NAMESPACES_MAX * 24u + 32u) /* at most */
+
+#define FILES_BYTES          80u /* at most */
 
 /* Readers of old pre-blocks seldom want the same one. */
 #define CACHE_BYTES (1u << 20)
@@ -130,6 +133,43 @@ void closed_store_save_range(const struct closed_store *store)
         log_warn("history: %s", error.text);
 }
 
+static size_t format_files(char ret[FILES_BYTES], const struct batch_log_stats *log)
+{
+    return (size_t)snprintf(ret, FILES_BYTES,
+                            "version 1\nsegments %" PRIu64 "\nbytes %" PRIu64 "\n", log->segments,
+                            log->bytes);
+}
+
+bool closed_store_has_all_files(const char *directory)
+{
+    char path[PATH_MAX], expected[FILES_BYTES];
+    struct error_line unused;
+    struct text_file file;
+
+    snprintf(path, sizeof path, "%s/meta/BATCHES", directory);
+    if (text_file_read(&file, path, FILES_BYTES, false, &unused) != OK) return false;
+    snprintf(path, sizeof path, "%s/batches", directory);
+    const struct batch_log_stats log = batch_log_measure(path);
+    (void)format_files(expected, &log);
+    const bool matches = strcmp(file.text, expected) == 0;
+    text_file_free(&file);
+    return matches;
+}
+
+void closed_store_save_files(const struct closed_store *store)
+{
+    char path[PATH_MAX], text[FILES_BYTES];
+    const struct bytes content = {(uint8_t *)text, format_files(text, &store->whole_log)};
+    struct error_line error;
+
+    (void)path_of(path, store, "meta/BATCHES");
+    if (store->whole_log.segments == 0)
+        (void)unlink(path); /* a new file could have the size of a lost one */
+    else if (!closed_store_has_all_files(store->directory) &&
+             file_replace(path, content, &error) != OK)
+        log_warn("history: %s", error.text);
+}
+
 void closed_store_measure(struct closed_store *store)
 {
     char path[PATH_MAX];
@@ -184,8 +224,13 @@ enum status closed_store_open(struct closed_store *store, struct error_line *err
 
 void closed_store_close(struct closed_store *store)
 {
+    struct storage_stats stats = {0};
+
     if (store->storage == NULL) return;
+    if (storage_lost(store->storage) == NULL) storage_get_stats(store->storage, &stats);
+    store->whole_log = stats.log;
     storage_close(store->storage);
+    closed_store_save_files(store);
     storage_client_close(store->client);
     store->storage = NULL;
     store->client = NULL;

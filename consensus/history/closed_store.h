@@ -6,7 +6,10 @@
  *     version u8 (2) | committee digest 32 | for all 32 namespaces: begin u64 | end u64 | bytes u64 | ... | BLAKE2b-256
  *
  * That file is a cache. If it is missing or damaged, it is written again. A store with holes or with uncertified
- * pre-blocks has none. */
+ * pre-blocks has none.
+ *
+ * The file meta/BATCHES says how large the batch log was when it last had every batch, in the lines "version 1", "segments N"
+ * and "bytes N". A start opens the store if the log's files do not match it. It is a cache too. */
 #ifndef CONSENSUS_HISTORY_CLOSED_STORE_H
 #define CONSENSUS_HISTORY_CLOSED_STORE_H
 
@@ -23,9 +26,10 @@ struct closed_store {
     uint64_t chain_bytes[NAMESPACES_MAX]; /* of its log, for these ranges */
     uint64_t meta_bytes;                  /* allocated on disk */
     uint64_t log_bytes;
-    bool ends_certified;     /* by meta/RANGE, or because the rest is false */
-    bool is_trimmed;         /* it is pruned up to its uncertified pre-blocks */
-    struct storage *storage; /* NULL: not open */
+    struct batch_log_stats whole_log; /* at its last closing; zero-filled if it lacked a batch */
+    bool ends_certified;              /* by meta/RANGE, or because the rest is false */
+    bool is_trimmed;                  /* it is pruned up to its uncertified pre-blocks */
+    struct storage *storage;          /* NULL: not open */
     struct storage_client *client;
     uint64_t used; /* the catalog's count of uses at the last one of this store */
     uint32_t idle_turns;
@@ -39,6 +43,12 @@ void closed_store_free(struct closed_store *store);
 /* Sets the range from meta/RANGE; false when that is not possible. */
 bool closed_store_load_range(struct closed_store *store);
 void closed_store_save_range(const struct closed_store *store);
+
+/* True when the batch files of the store in `directory` are as meta/BATCHES says. */
+bool closed_store_has_all_files(const char *directory);
+
+/* Writes meta/BATCHES from `whole_log`, or deletes it. */
+void closed_store_save_files(const struct closed_store *store);
 
 /* True when its epoch has several namespaces. */
 bool closed_store_is_shared(const struct closed_store *store);

@@ -50,6 +50,7 @@ struct past {
     /* The loop's. */
     struct event *done_in; /* NULL: the thread does not run */
     struct past_view view;
+    struct ranges first_runs[NAMESPACES_MAX]; /* in the whole run files, at opening */
     uint32_t handovers_count;
     uint32_t epochs_count; /* that they end */
     uint32_t reads;
@@ -154,6 +155,7 @@ static void work(struct past *past, struct job *job)
         break;
     case JOB_STORE:
         closed_store_save_range(job->store);
+        closed_store_save_files(job->store);
         catalog_take_store(past->catalog, job->store);
         break;
     case JOB_RUN:
@@ -233,8 +235,31 @@ static void finish_read(struct past *past, struct job *job)
     past->options.on_read(past->options.context, request);
 }
 
+static void forget_lost(const struct past_view *view, struct range range)
+{
+    for (size_t i = 0; i < view->lost_count; i++)
+        lost_forget(view->lost[i], range.begin, range.end);
+}
+
+/* Takes the reference over. Uncertified pre-blocks are not held, so they are fetched in any case. */
+static void add_lost_of(struct past *past,
+                        const struct closed_store *store,
+                        struct lost_batches *lost)
+{
+    struct past_view *view = &past->view;
+
+    if (lost == NULL) return;
+    for (namespace_t ns = 0; ns < NAMESPACES_MAX; ns++)
+        lost_forget(lost, u64_max(store->ranges.of[ns].end, tagged(ns, 0)), UINT64_MAX);
+    view->lost = reallocarray(view->lost, view->lost_count + 1, sizeof(struct lost_batches *));
+    CHECK(view->lost != NULL);
+    view->lost[view->lost_count++] = lost;
+}
+
+/* Of a run file. */
 static void add_held(struct past *past, struct range range)
 {
+    forget_lost(&past->view, range);
     ranges_add(&past->view.held[tagged_namespace(range.begin)], range);
 }
 
@@ -259,6 +284,7 @@ static void forget_below(struct past_view *view, const struct chain_marks *marks
         ranges_remove(&view->held[ns], (struct range){tagged(ns, 0), marks->of[ns]});
         ranges_remove(&view->uncertified[ns], (struct range){tagged(ns, 0), marks->of[ns]});
         ranges_remove(&view->damaged[ns], (struct range){tagged(ns, 0), marks->of[ns]});
+        forget_lost(view, (struct range){tagged(ns, 0), marks->of[ns]});
     }
 }
 
@@ -277,6 +303,7 @@ static void finish(struct past *past, struct job *job)
     } else if (job->kind == JOB_RUN) {
         for (namespace_t ns = 0; ns < NAMESPACES_MAX; ns++) {
             ranges_remove(&past->view.held[ns], job->ranges.of[ns]);
+            forget_lost(&past->view, job->ranges.of[ns]);
             forget_uncertified_after(&past->view.uncertified[ns], job->ranges.of[ns]);
         }
         past->view.bytes = job->bytes;
@@ -332,6 +359,7 @@ void past_add_store(struct past *past,
                     uint64_t epoch,
                     const struct chain_ranges *ranges,
                     const struct stored_holes *holes,
+                    struct lost_batches *lost,
                     const struct storage_stats *stats)
 {
     struct closed_store *store = new_store(past, directory, epoch);
@@ -342,7 +370,9 @@ void past_add_store(struct past *past,
         store->newest.of[ns] = stats->chains[ns].newest;
         store->chain_bytes[ns] = stats->chains[ns].bytes;
     }
+    if (lost == NULL) store->whole_log = stats->log;
     add_held_of(past, store);
+    add_lost_of(past, store, lost);
     post(past, &(struct job){.kind = JOB_STORE, .store = store});
 }
 
@@ -417,8 +447,25 @@ enum status past_open(struct past **ret,
     }
     read_floor(past);
     catalog_list_runs(past->catalog, past->view.held);
+    catalog_list_truncated(past->catalog, past->view.damaged);
+    for (namespace_t ns = 0; ns < NAMESPACES_MAX; ns++) {
+        past->first_runs[ns] = past->view.held[ns];
+        ranges_subtract(&past->first_runs[ns], &past->view.damaged[ns]);
+    }
     *ret = past;
     return OK;
+}
+
+void past_forget_needless(const struct past *past, struct lost_batches *lost, bool keeps_recent)
+{
+    for (namespace_t ns = 0; lost != NULL && ns < NAMESPACES_MAX; ns++) {
+        const uint64_t needed = keeps_recent ? lost_first_recent(lost, ns) : UINT64_MAX;
+        const struct ranges *runs = &past->first_runs[ns];
+
+        lost_forget(lost, tagged(ns, 0), u64_min(past->view.floors.of[ns], needed));
+        for (uint32_t i = 0; i < runs->count; i++)
+            lost_forget(lost, runs->items[i].begin, runs->items[i].end);
+    }
 }
 
 enum status past_find_store(struct past *past,
@@ -428,16 +475,20 @@ enum status past_find_store(struct past *past,
                             struct error_line *error)
 {
     struct closed_store *store = new_store(past, directory, epoch);
-    const enum status status =
-        closed_store_load_range(store) && !checks ? OK : closed_store_open(store, error);
+    const bool is_known =
+        closed_store_load_range(store) && !checks && closed_store_has_all_files(directory);
+    const enum status status = is_known ? OK : closed_store_open(store, error);
 
     CHECK(past->done_in == NULL);
     if (status != OK) {
         closed_store_free(store);
         return status;
     }
+    struct lost_batches *lost = is_known ? NULL : lost_ref(storage_lost(store->storage));
     closed_store_close(store);
+    past_forget_needless(past, lost, false);
     add_held_of(past, store);
+    add_lost_of(past, store, lost);
     catalog_take_store(past->catalog, store);
     return OK;
 }
@@ -453,6 +504,15 @@ enum status past_start(struct past *past, struct error_line *error)
 {
     CHECK(past->view.floors.of[0] > 0);
     catalog_delete_drafts(past->catalog);
+    for (namespace_t ns = 0; ns < NAMESPACES_MAX; ns++) {
+        struct ranges damaged = past->view.damaged[ns];
+
+        ranges_remove(&damaged, (struct range){0, past->view.floors.of[ns]});
+        if (damaged.count > 0)
+            log_warn("history: %s/history: truncated files have %" PRIu64 " pre-blocks, from %s on",
+                     past->options.data_directory, ranges_size(&damaged),
+                     index_text(damaged.items[0].begin).text);
+    }
     past->saved_floors = past->view.floors;
     past->view.bytes = catalog_bytes(past->catalog);
     if (mailbox_open(&past->jobs, JOBS_MAX) != OK || mailbox_open(&past->done, JOBS_MAX) != OK ||
@@ -481,6 +541,9 @@ void past_close(struct past *past)
     mailbox_close(past->jobs);
     mailbox_close(past->done);
     catalog_close(past->catalog);
+    for (size_t i = 0; i < past->view.lost_count; i++)
+        lost_unref(past->view.lost[i]);
+    free(past->view.lost);
     lineage_free(past->lineage);
     free(past->floor_path);
     free(past);

@@ -29,8 +29,10 @@ struct past_options {
 
 struct past_view {
     struct ranges held[NAMESPACES_MAX];
-    struct ranges damaged[NAMESPACES_MAX];     /* held, but a read has failed */
+    struct ranges damaged[NAMESPACES_MAX];     /* held, but truncated, or a read has failed */
     struct ranges uncertified[NAMESPACES_MAX]; /* not held, but readable without a certificate */
+    struct lost_batches **lost; /* of the closed stores, without what is pruned or in run files */
+    size_t lost_count;
     struct chain_marks floors;   /* of DATA/retained; the first is 0 if there is no such file */
     struct chain_ranges movable; /* catalog_movable */
     struct catalog_bytes bytes;
@@ -46,13 +48,17 @@ void past_close(struct past *past);
 
 const struct past_view *past_view(const struct past *past);
 
-/* Before past_start, and blocking: adds a store that is on disk. `checks`: open it even if its range is cached. The errors
- * of storage_open. */
+/* Before past_start, and blocking: adds a store that is on disk. `checks`: open it even if its range is cached and its
+ * batch files are all there. The errors of storage_open. */
 enum status past_find_store(struct past *past,
                             const char *directory,
                             uint64_t epoch,
                             bool checks,
                             struct error_line *error);
+
+/* Before past_start: takes out of `lost` what run files have, and what retention has passed. `keeps_recent`: of the latter, not
+ * what the store could not prune yet. */
+void past_forget_needless(const struct past *past, struct lost_batches *lost, bool keeps_recent);
 
 /* Before past_start: writes DATA/retained with `floor` if there is none. ERR_IO with a line. */
 enum status past_ensure_floor(struct past *past, uint64_t floor, struct error_line *error);
@@ -63,12 +69,13 @@ enum status past_write_floor(const char *data_directory, uint64_t floor, struct 
 /* Starts the thread. ERR_IO with a line. */
 enum status past_start(struct past *past, struct error_line *error);
 
-/* Adds a store that the caller has just closed. */
+/* Adds a store that the caller has just closed. Takes the reference to `lost` over. */
 void past_add_store(struct past *past,
                     const char *directory,
                     uint64_t epoch,
                     const struct chain_ranges *ranges,
                     const struct stored_holes *holes,
+                    struct lost_batches *lost,
                     const struct storage_stats *stats);
 
 /* As storage_submit_export. False: no room until the next on_read. */

@@ -64,6 +64,14 @@ struct ranges ranges_without_holes(struct range range, const struct stored_holes
     return set;
 }
 
+void ranges_add_lost(struct ranges *set, struct lost_batches *lost, namespace_t ns)
+{
+    const struct lost_spans spans = lost_spans(lost, ns);
+
+    for (uint32_t i = 0; i < spans.count; i++)
+        ranges_add(set, (struct range){spans.items[i].begin, spans.items[i].end});
+}
+
 uint64_t ranges_size(const struct ranges *set)
 {
     uint64_t size = 0;

@@ -38,6 +38,9 @@ void ranges_unite(struct ranges *set, const struct ranges *other);
 /* What a store has of `range`. */
 struct ranges ranges_without_holes(struct range range, const struct stored_holes *holes);
 
+/* Adds the namespace's lost_spans. */
+void ranges_add_lost(struct ranges *set, struct lost_batches *lost, namespace_t ns);
+
 uint64_t ranges_size(const struct ranges *set);
 
 /* The lowest member that is at least `index`; 0: none. */

@@ -146,6 +146,24 @@ enum status run_file_read(struct rope **ret,
     return status;
 }
 
+bool run_file_is_truncated(const char *directory, struct range range)
+{
+    char path[PATH_MAX];
+    const int fd = open(path_of(path, directory, range), O_RDONLY | O_CLOEXEC);
+    uint8_t entry[ENTRY_BYTES] = {0};
+    struct reader reader = reader_make(entry, sizeof entry);
+    struct stat found;
+
+    if (fd < 0) return false;
+    const enum status status =
+        read_at(fd, entry, sizeof entry, (range_size(range) - 1) * ENTRY_BYTES);
+    const uint64_t offset = reader_u32(&reader), end = offset + reader_u32(&reader);
+    const bool is_truncated = status == ERR_CORRUPT || (status == OK && fstat(fd, &found) == 0 &&
+                                                        (uint64_t)found.st_size < end);
+    (void)close(fd);
+    return is_truncated;
+}
+
 uint64_t run_file_bytes(const char *directory, struct range range)
 {
     char path[PATH_MAX];

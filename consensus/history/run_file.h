@@ -31,6 +31,9 @@ enum status run_file_read(struct rope **ret,
                           bool certified,
                           struct error_line *error);
 
+/* True when the file ends before its last item does. It reads only that item's entry. */
+bool run_file_is_truncated(const char *directory, struct range range);
+
 /* Allocated on disk. */
 uint64_t run_file_bytes(const char *directory, struct range range);
 

@@ -2,6 +2,7 @@
 
 #include <errno.h>
 #include <ftw.h>
+#include <inttypes.h>
 #include <libgen.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -11,6 +12,7 @@
 #include "common/log.h"
 #include "consensus/node/data_dir.h"
 #include "consensus/node/internal.h"
+#include "consensus/node/preblocks/loss.h"
 #include "consensus/node/settings.h"
 
 static void pass(struct check_finding *finding, enum check_verdict verdict, const char *text)
@@ -85,11 +87,37 @@ static enum status check_creatable(const char *directory, struct error_line *err
     return error_line_set(error, ERR_IO, "%s: cannot be created: %s", directory, strerror(errno));
 }
 
+static void check_history(struct check_finding *finding, const struct node *node, bool is_in_use)
+{
+    const char *directory = node->runtime.options.data_directory;
+    const struct past_view *past = past_view(node->history.stores.past);
+    const uint64_t batches = is_in_use ? loss_read(directory) : node->checked_lost;
+    uint64_t preblocks = 0;
+
+    for (namespace_t ns = 0; ns < NAMESPACES_MAX; ns++) {
+        struct ranges damaged = past->damaged[ns];
+
+        ranges_remove(&damaged, (struct range){0, past->floors.of[ns]});
+        preblocks += ranges_size(&damaged);
+    }
+    if (batches > 0)
+        (void)error_line_set(&finding->line, OK,
+                             "%s: %" PRIu64 " batches are missing, because batch files are gone or "
+                             "truncated",
+                             directory, batches);
+    else if (preblocks > 0)
+        (void)error_line_set(&finding->line, OK,
+                             "%s/history: truncated files have %" PRIu64 " pre-blocks", directory,
+                             preblocks);
+    if (batches + preblocks > 0) finding->verdict = CHECK_REFUSED;
+}
+
 static enum status check_stores(const struct node_options *options,
                                 enum store_mode mode,
                                 bool *ret_is_in_use,
-                                struct error_line *error)
+                                struct check_report *report)
 {
+    struct error_line *error = &report->of[CHECK_STORE].line;
     struct node *node = calloc(1, sizeof *node);
 
     CHECK(node != NULL);
@@ -100,6 +128,8 @@ static enum status check_stores(const struct node_options *options,
     node->history.runtime = &node->runtime;
     const enum status status = succession_open_stores(node, error);
     *ret_is_in_use = data_dir_is_in_use(node);
+    if (status == OK && mode == STORE_EXISTING)
+        check_history(&report->of[CHECK_HISTORY], node, *ret_is_in_use);
     history_close(&node->history);
     explicit_bzero(&node->runtime.options.keyring, sizeof options->keyring);
     free(node);
@@ -107,16 +137,17 @@ static enum status check_stores(const struct node_options *options,
                                                   : status;
 }
 
-static void check_data_dir(struct check_finding *finding, const struct node_options *options)
+static void check_data_dir(struct check_report *report, const struct node_options *options)
 {
+    struct check_finding *finding = &report->of[CHECK_STORE];
     const char *directory = options->data_directory;
     const bool has_store = has(directory, "meta") || has(directory, "epochs");
     bool is_in_use;
-    enum status status = check_stores(options, options->mode, &is_in_use, &finding->line);
+    enum status status = check_stores(options, options->mode, &is_in_use, report);
 
     /* Launchers add --init at the first start, so its absence is no fault. */
     const bool is_new = status == ERR_NOT_FOUND && options->mode == STORE_EXISTING && !has_store;
-    if (is_new) status = check_stores(options, STORE_INIT, &is_in_use, &finding->line);
+    if (is_new) status = check_stores(options, STORE_INIT, &is_in_use, report);
     if (status == ERR_STOPPING)
         pass(finding, CHECK_NOTED, "the node migrates a store of release 5b4c319");
     else if (!settle(finding, status,
@@ -166,7 +197,7 @@ static void check_settings(struct check_report *report, const struct settings *s
                "they fit each other, the committee and the keys")) {
         if (options.api.has_proxy && !api_can_proxy())
             pass(&report->of[CHECK_PROXY], CHECK_REFUSED, "--grpc-proxy: haproxy is not installed");
-        check_data_dir(&report->of[CHECK_STORE], &options);
+        check_data_dir(report, &options);
     }
     explicit_bzero(&options.keyring, sizeof options.keyring);
     network_close(&network);

@@ -14,6 +14,7 @@ enum check_topic {
     CHECK_ACCESS,   /* the certificate, the tokens and the submitters */
     CHECK_PROXY,
     CHECK_STORE,
+    CHECK_HISTORY, /* whether the files have all that the store names */
     CHECK_TOPICS,
 };
 
@@ -21,7 +22,7 @@ enum check_verdict {
     CHECK_SKIPPED, /* it does not apply, or depends on a topic that was refused */
     CHECK_PASSED,
     CHECK_NOTED,
-    CHECK_REFUSED, /* the node would exit with this line */
+    CHECK_REFUSED, /* the node would exit with this line; of CHECK_HISTORY: it would start, and lack data */
 };
 
 struct check_report {

@@ -70,6 +70,11 @@ static enum status add_epoch(struct node *node,
     if (status == OK)
         status =
             (only_checks(node) ? epoch_check : epoch_open)(epoch, node, mode, runs, error->text);
+    if (status == OK && only_checks(node)) {
+        past_forget_needless(node->history.stores.past, epoch->lost,
+                             number == epochs_newest_number(&node->epochs));
+        node->checked_lost += lost_count(epoch->lost);
+    }
     if (status != OK || only_checks(node)) {
         epoch_close(epoch);
         free(epoch);
@@ -102,7 +107,13 @@ static enum status open_ended(struct node *node, uint64_t number, struct error_l
 
     directory_of(directory, node, number, "");
     if (!only_checks(node)) closed_store_finish_removal(directory);
-    if (!has_store(node, number) || (only_checks(node) && !stays_open)) return OK;
+    if (!has_store(node, number)) return OK;
+    if (only_checks(node) && !stays_open) {
+        /* A node that runs could not open the store meanwhile. */
+        if (!data_dir_is_in_use(node) && !closed_store_has_all_files(directory))
+            (void)add_epoch(node, number, STORE_EXISTING, error);
+        return OK;
+    }
     const enum status status = stays_open ? add_epoch(node, number, STORE_EXISTING, error)
                                           : past_find_store(node->history.stores.past, directory,
                                                             number, is_rejoining, error);
@@ -156,7 +167,7 @@ static enum status open_anew(struct node *node, bool is_marked, struct error_lin
     return status == OK ? marks_write(&node->epochs.marks, directory, error) : status;
 }
 
-/* The previous start had --rejoin too. OK only if the store of that start is damaged or gone. */
+/* The previous start had --rejoin too. OK only if the store of that start is damaged or gone, or has lost batches. */
 static enum status check_repeated_rejoin(struct node *node,
                                          uint64_t number,
                                          struct error_line *error)
@@ -164,7 +175,14 @@ static enum status check_repeated_rejoin(struct node *node,
     if (number < epochs_first_number(&node->epochs) || number > epochs_newest_number(&node->epochs))
         return OK;
     const enum status status = add_epoch(node, number, STORE_EXISTING, error);
+    const bool has_lost = node->checked_lost > 0 || (node->epochs.newest != NULL &&
+                                                     lost_count(node->epochs.newest->lost) > 0);
 
+    node->checked_lost = 0;
+    if (status == OK && has_lost) {
+        data_dir_close(node);
+        return OK;
+    }
     if (status == OK)
         return error_line_set(error, ERR_DUPLICATE,
                               "%s: has rejoined at its last start, and the store is intact; start "
@@ -250,12 +268,13 @@ static void pass_to_history(struct node *node, struct epoch *epoch)
     struct stored_holes holes = {0};
     struct chain_ranges spans;
 
+    struct lost_batches *lost = lost_ref(epoch->lost);
     storage_get_stats(epoch->storage, &stats);
     stored_holes_copy(&holes, storage_holes(epoch->storage));
     epoch_close(epoch);
     for (namespace_t ns = 0; ns < NAMESPACES_MAX; ns++)
         spans.of[ns] = epoch_span(epoch, ns);
-    past_add_store(node->history.stores.past, epoch->directory, epoch->number, &spans, &holes,
+    past_add_store(node->history.stores.past, epoch->directory, epoch->number, &spans, &holes, lost,
                    &stats);
     stored_holes_close(&holes);
 }
@@ -283,4 +302,5 @@ void data_dir_close(struct node *node)
         node->epochs.oldest = epoch->next;
         epoch_close(epoch);
     }
+    node->epochs.newest = NULL;
 }

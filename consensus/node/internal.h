@@ -36,6 +36,8 @@ struct node {
     struct publisher *publisher;
     struct node_http *http;
 
+    uint64_t checked_lost; /* with only_checks: the batches that the stores lack */
+
     struct event *api_in; /* requests of the gRPC thread */
     struct event *housekeeping;
     struct event *signals[3]; /* SIGTERM, SIGINT, SIGHUP */

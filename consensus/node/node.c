@@ -17,6 +17,7 @@
 #include "consensus/node/access.h"
 #include "consensus/node/disk.h"
 #include "consensus/node/internal.h"
+#include "consensus/node/preblocks/loss.h"
 #include "consensus/node/preblocks/retention.h"
 #include "consensus/node/status/http.h"
 
@@ -72,6 +73,7 @@ static void on_housekeeping(evutil_socket_t fd, short what, void *context)
     if (quotas_turn(&node->quotas)) on_bridge(node);
     if (elector_turn(node->elector)) on_bridge(node);
     retention_turn(&node->history, &node->rollups.holds);
+    loss_turn(&node->history.stores, node->runtime.options.data_directory);
     (void)disk_keep_reserve(node->runtime.options.data_directory);
     runtime_wake(&node->runtime);
     publish_now(node->publisher);

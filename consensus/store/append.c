@@ -40,6 +40,8 @@ static void gather(struct storage *storage)
     while ((request = mailbox_take(storage->batches.mailbox)) != NULL) {
         if (request->kind == STORAGE_APPEND) {
             request_queue_push(&storage->appends, request);
+        } else if (request->kind == STORAGE_RESTORE) {
+            request_queue_push(&storage->restores, request);
         } else {
             CHECK(request == storage->batches.stop);
             storage->batches.stopping = true;
@@ -49,7 +51,8 @@ static void gather(struct storage *storage)
 
 static bool is_idle(const struct storage *storage)
 {
-    return storage->appends.first == NULL && !storage->retain_segments;
+    return storage->appends.first == NULL && storage->restores.first == NULL &&
+           !storage->retain_segments;
 }
 
 /* Takes what it is woken for, and waits for that when it is idle. */
@@ -74,6 +77,13 @@ static void take_work(struct storage *storage)
 
 /* ---- writing --------------------------------------------------------------------------------- */
 
+void storage_fail_append(struct storage *storage)
+{
+    log_error("store: batches cannot be written: %s",
+              errno == 0 ? "a short write" : strerror(errno));
+    storage->failed = true;
+}
+
 /* The appends that gathered, up to a group's bound, as one write and one sync. */
 static void do_appends(struct storage *storage)
 {
@@ -95,11 +105,8 @@ static void do_appends(struct storage *storage)
     errno = 0;
     if (!storage->failed) {
         status = batch_log_append(storage->log, items, count);
-        if (status == ERR_IO)
-            log_error("store: batches cannot be written: %s",
-                      errno == 0 ? "a short write" : strerror(errno));
+        if (status == ERR_IO) storage_fail_append(storage);
     }
-    if (status == ERR_IO) storage->failed = true;
     const uint64_t now_us = clock_now_us();
     for (size_t i = 0; i < count; i++)
         storage_note_latency(&storage->now.append_us_max, requests[i], now_us);
@@ -155,6 +162,7 @@ void *storage_batches_main(void *argument)
         if (is_idle(storage)) continue;
         do_appends(storage);
         retain_segments(storage);
+        storage_restore_step(storage);
     }
     return NULL;
 }

@@ -28,9 +28,30 @@ struct segment *batch_log_segment(struct batch_log *log, struct batch_place plac
 {
     CHECK(log->segments_count > 0);
     if (place.segment < log->segments[0].number) return NULL;
-    const size_t at = place.segment - log->segments[0].number;
-    CHECK(at < log->segments_count);
-    return &log->segments[at];
+    /* Without a gap before it, the segment is at `high`. */
+    size_t low = 0,
+           high = u64_min(place.segment - log->segments[0].number, log->segments_count - 1);
+
+    while (low < high && log->segments[high].number != place.segment) {
+        const size_t middle = low + (high - low) / 2;
+
+        if (log->segments[middle].number < place.segment)
+            low = middle + 1;
+        else
+            high = middle;
+    }
+    return log->segments[high].number == place.segment ? &log->segments[high] : NULL;
+}
+
+bool batch_log_has(struct batch_log *log, const struct digest *digest)
+{
+    struct batch_place place;
+    uint64_t cursor = 0;
+
+    pthread_mutex_lock(&log->lock);
+    const bool has = batch_index_next(log->index, &place, &cursor, digest);
+    pthread_mutex_unlock(&log->lock);
+    return has;
 }
 
 void batch_log_remove(struct batch_log *log, const struct digest *digest, struct batch_place place)
@@ -93,16 +114,18 @@ uint32_t batch_log_take_rounds(struct batch_log *log,
     return first;
 }
 
-void batch_log_set_rounds(struct batch_log *log, const struct segment_rounds *rounds)
+bool batch_log_set_rounds(struct batch_log *log, const struct segment_rounds *rounds)
 {
-    const uint32_t first = log->segments[0].number;
+    struct segment *segment =
+        batch_log_segment(log, (struct batch_place){.segment = rounds->number});
 
     /* The last segment may have been written since. */
-    if (rounds->number < first || rounds->number - first >= log->segments_count - 1) return;
-    log->segments[rounds->number - first].written_round = rounds->written;
-    log->segments[rounds->number - first].used_round = rounds->used;
+    if (segment == NULL || segment == &log->segments[log->segments_count - 1]) return false;
+    segment->written_round = rounds->written;
+    segment->used_round = rounds->used;
     /* Which records were looked up is not stored. */
-    log->segments[rounds->number - first].asked = rounds->used > rounds->written;
+    segment->asked = rounds->used > rounds->written;
+    return true;
 }
 
 bool batch_log_is_due(const struct batch_log *log, const struct segment *segment)
@@ -130,14 +153,21 @@ bool batch_log_vouch(struct batch_log *log, const struct digest *digest, struct 
 
 static enum status batch_log_prepare(struct batch_log *log, char *ret_error, bool create)
 {
-    if (create && !directory_ensure(log->directory, 0700)) {
-        return store_refuse(ret_error, ERR_IO, "%s: %s", log->directory, strerror(errno));
-    }
+    struct stat found;
+
     if (access(log->directory, F_OK) != 0) {
         if (errno != ENOENT)
             return store_refuse(ret_error, ERR_IO, "%s: %s", log->directory, strerror(errno));
-        return store_refuse(ret_error, ERR_NOT_FOUND, "%s: missing, start with --rejoin",
-                            log->directory);
+        if (lstat(log->directory, &found) == 0)
+            return store_refuse(ret_error, ERR_NOT_FOUND,
+                                "%s: a link that leads nowhere; is the volume mounted?",
+                                log->directory);
+        if (!create)
+            return store_refuse(ret_error, ERR_NOT_FOUND, "%s: missing, start with --rejoin",
+                                log->directory);
+    }
+    if (create && !log->only_checks && !directory_ensure(log->directory, 0700)) {
+        return store_refuse(ret_error, ERR_IO, "%s: %s", log->directory, strerror(errno));
     }
     return OK;
 }

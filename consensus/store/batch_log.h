@@ -12,9 +12,11 @@
  * next start every record below the greatest such mark must be whole, or the log is corrupt; only
  * records of the last group, beyond the mark, may be torn, and they are checked by digest and cut
  * off from the first bad one on. What is cut off takes its mark along, so the next segment is begun
- * then: of a segment that is not the last every record must be whole. Headers are authenticated by a checksum over the segment's secret
+ * then: of a segment that is not the last every record up to the file's end must be whole. Headers are authenticated by a checksum over the segment's secret
  * salt, number and offset, so neither batch content nor the remains of a torn write can pose as a
  * record.
+ *
+ * A file that is gone or truncated is no corruption: the log opens without those batches (lost.h).
  *
  * The index holds 24 bytes per batch (digest tag, segment, offset, round); the rest is read from the
  * record. Every batch read is checked against its digest. A ring of the most recently appended
@@ -96,6 +98,9 @@ enum status batch_log_append(struct batch_log *log,
                              const struct batch_log_item *items,
                              size_t count);
 
+/* Asks only the index, so it is also true for a batch that shares 8 bytes of its digest with one that is here. */
+bool batch_log_has(struct batch_log *log, const struct digest *digest);
+
 /* What is known of a batch, which then stays as long as one that is appended now. ERR_NOT_FOUND, also when its segment
  * is due (batch_log_retain); ERR_CORRUPT or ERR_IO. */
 enum status batch_log_find(struct batch_log *log,
@@ -171,8 +176,9 @@ uint32_t batch_log_take_rounds(struct batch_log *log,
                                void (*take)(void *context, const struct segment_rounds *rounds),
                                void *context);
 
-/* Right after opening. Without it, a segment counts as written at the first batch_log_retain. */
-void batch_log_set_rounds(struct batch_log *log, const struct segment_rounds *rounds);
+/* Right after opening. Without it, a segment counts as written at the first batch_log_retain. False: no finished segment has
+ * that number. */
+bool batch_log_set_rounds(struct batch_log *log, const struct segment_rounds *rounds);
 
 /* Keeps the batch as long as one that is written now. Any thread. */
 void batch_log_renew(struct batch_log *log, const struct digest *digest);
@@ -188,5 +194,8 @@ struct batch_log_stats {
     bool direct; /* O_DIRECT is in use */
 };
 void batch_log_get_stats(struct batch_log *log, struct batch_log_stats *ret_stats);
+
+/* Only `segments` and `bytes`, of a log that need not be open. Both are 0 if the directory cannot be read. */
+struct batch_log_stats batch_log_measure(const char *directory);
 
 #endif

@@ -26,7 +26,7 @@
 /* Two threads: one appends and retains, one finds and reads. The lock is over what both touch; it is
  * held for look-ups, never over I/O.
  *
- * Invariants: segments are numbered without a gap, ascending; the last one is open and is the one
+ * Invariants: segments are in ascending order, with gaps only where files were lost; the last one is open and is the one
  * written to, the others' fds are -1. Index and ring hold only what is durable as the sync mode says: a
  * batch that is found may be vouched for. */
 struct batch_log {

@@ -4,9 +4,11 @@
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "common/crypto/hash_pages.h"
+#include "common/log.h"
 #include "consensus/store/batch_log_internal.h"
 
 /* Log headers are read through a window: a page when records are large, much more when they are
@@ -56,6 +58,7 @@ struct walk {
     uint64_t at;         /* of the one just returned */
     uint64_t mark;       /* greatest synced mark seen */
     uint64_t last_bytes; /* size of the record before: guesses the next one's */
+    bool is_at_end;      /* the file ends before the next record does */
     enum status status;  /* ERR_IO ends the walk too */
 };
 
@@ -78,10 +81,12 @@ static bool walk_next(struct walk *walk, struct batch_record *ret_record)
     uint64_t synced = 0;
 
     walk->status = window_get(&walk->window, &data, walk->offset, SEGMENT_PAGE, ahead);
+    walk->is_at_end = data == NULL;
     if (walk->status != OK || data == NULL) return false;
     if (!segment_record_decode(ret_record, &synced, segment, walk->offset, data)) return false;
     const uint64_t bytes = segment_record_bytes(ret_record->bytes);
-    if (bytes > segment->bytes - walk->offset) return false;
+    walk->is_at_end = bytes > segment->bytes - walk->offset;
+    if (walk->is_at_end) return false;
     walk->mark = u64_max(walk->mark, synced);
     walk->last_bytes = bytes;
     walk->at = walk->offset;
@@ -163,6 +168,18 @@ static enum status tail_check(uint64_t *ret_end,
     return status;
 }
 
+static enum status cut_off(struct batch_log *log,
+                           char *ret_error,
+                           struct segment *segment,
+                           uint64_t end)
+{
+    if (!log->only_checks && ftruncate(segment->fd, (off_t)end) != 0)
+        return refuse_io(ret_error, log, segment);
+    segment->bytes = end;
+    log->cut = true;
+    return OK;
+}
+
 /* Finds where the last segment really ends, cuts off what is torn, and makes the rest durable. */
 static enum status recover_tail(struct batch_log *log, char *ret_error, struct segment *segment)
 {
@@ -184,12 +201,7 @@ static enum status recover_tail(struct batch_log *log, char *ret_error, struct s
     if (synced) return refuse_corrupt(ret_error, log, segment, end);
     status = tail_check(&end, segment, mark, end);
     if (status != OK) return refuse_io(ret_error, log, segment);
-    if (end < segment->bytes) {
-        if (!log->only_checks && ftruncate(segment->fd, (off_t)end) != 0)
-            return refuse_io(ret_error, log, segment);
-        segment->bytes = end;
-        log->cut = true;
-    }
+    if (end < segment->bytes && cut_off(log, ret_error, segment, end) != OK) return ERR_IO;
     if (!log->only_checks && segment_sync(segment) != OK) return refuse_io(ret_error, log, segment);
     return OK;
 }
@@ -213,7 +225,7 @@ static enum status recover_index(struct batch_log *log,
         struct batch_record other;
         if (batch_log_locate(log, &earlier, &other, &record.digest) == OK) {
             batch_index_remove(log->index, &record.digest, earlier);
-            log->segments[earlier.segment - log->segments[0].number].batches--;
+            batch_log_segment(log, earlier)->batches--;
         }
         if (!batch_index_add(log->index, &record.digest, place)) {
             status = store_refuse(ret_error, ERR_FULL, "%s: more than %u batches", log->directory,
@@ -229,11 +241,16 @@ static enum status recover_index(struct batch_log *log,
     }
     const enum status walk_status = walk.status;
     const uint64_t end = walk.offset;
+    const bool is_at_end = walk.is_at_end;
     walk_close(&walk);
     if (status != OK) return status;
     if (walk_status != OK) return refuse_io(ret_error, log, segment);
-    if (end != segment->bytes) return refuse_corrupt(ret_error, log, segment, end);
-    return OK;
+    if (end == segment->bytes) return OK;
+    if (!is_at_end) return refuse_corrupt(ret_error, log, segment, end);
+    log_warn("store: %s/%08u.log is truncated inside the record at offset %" PRIu64, log->directory,
+             segment->number, end);
+    segment->synced = end;
+    return cut_off(log, ret_error, segment, end);
 }
 
 /* ---- the directory --------------------------------------------------------------------------- */
@@ -271,7 +288,25 @@ static enum status list_segments(uint32_t **ret_numbers, size_t *ret_count, cons
     return OK;
 }
 
-/* The newest file may have been begun and not finished: it holds no record then, and goes. */
+struct batch_log_stats batch_log_measure(const char *directory)
+{
+    struct batch_log_stats stats = {0};
+    uint32_t *numbers = NULL;
+    size_t count = 0;
+
+    if (list_segments(&numbers, &count, directory) != OK) return stats;
+    for (; stats.segments < count; stats.segments++) {
+        char *path = segment_path(directory, numbers[stats.segments]);
+        struct stat found;
+
+        if (stat(path, &found) == 0) stats.bytes += (uint64_t)found.st_size;
+        free(path);
+    }
+    free(numbers);
+    return stats;
+}
+
+/* The newest file may have been begun and not finished, and any file truncated: it holds no record then, and goes. */
 static bool segment_is_unfinished(const struct batch_log *log, uint32_t number)
 {
     char *path = segment_path(log->directory, number);
@@ -295,7 +330,7 @@ static enum status recover_segment(struct batch_log *log,
     struct segment opened;
     enum status status = segment_open(&opened, log->directory, number, log->direct);
 
-    if (status == ERR_CORRUPT && last && segment_is_unfinished(log, number)) return OK;
+    if (status == ERR_CORRUPT && segment_is_unfinished(log, number)) return OK;
     if (status == ERR_CORRUPT) {
         return store_refuse(ret_error, ERR_CORRUPT,
                             "%s/%08u.log: corrupt at offset 0, start with --rejoin", log->directory,
@@ -308,14 +343,6 @@ static enum status recover_segment(struct batch_log *log,
     log->direct = opened.direct;
     opened.written_round = opened.used_round = ROUND_UNKNOWN;
     opened.synced = opened.bytes;
-    if (log->segments_count > 0) {
-        const struct segment *before = &log->segments[log->segments_count - 1];
-        if (before->bytes != opened.previous_bytes || before->number + 1 != number) {
-            (void)close(opened.fd);
-            return refuse_corrupt(ret_error, log, before,
-                                  u64_min(before->bytes, opened.previous_bytes));
-        }
-    }
     struct segment *segment = batch_log_add_segment(log, &opened);
     if (last) status = recover_tail(log, ret_error, segment);
     if (status == OK) status = recover_index(log, ret_error, segment, options);
@@ -331,6 +358,7 @@ enum status batch_log_recover(struct batch_log *log,
     size_t count = 0;
 
     if (list_segments(&numbers, &count, log->directory) != OK) {
+        if (errno == ENOENT && log->only_checks) return OK;
         return store_refuse(ret_error, ERR_IO, "%s: %s", log->directory, strerror(errno));
     }
     enum status status = OK;

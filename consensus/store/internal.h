@@ -1,5 +1,5 @@
 /* The threads and their requests: storage.c (life, clients, requests), commit.c (the records thread),
- * retain.c, sweep.c and segment_rows.c (forgetting, on the same), append.c (the batches thread) and read.c (the reads thread).
+ * retain.c, sweep.c and segment_rows.c (forgetting, on the same), append.c and restore.c (the batches thread) and read.c (the reads thread).
  * lane.c has what the threads share. */
 #ifndef CONSENSUS_STORE_INTERNAL_H
 #define CONSENSUS_STORE_INTERNAL_H
@@ -64,6 +64,7 @@ struct storage {
     struct batch_log *log; /* written by the batches thread only, read by the reads thread */
     const struct committee *committee; /* the caller's, outlives the storage */
     struct stored_holes holes;         /* constant once the threads run */
+    struct lost_batches *lost;         /* the same, but not what it points to */
     struct storage_lane records;
     struct storage_lane batches;
     struct storage_lane reads;
@@ -90,6 +91,7 @@ struct storage {
 
     /* ---- the batches thread's own after start: appends ---- */
     struct request_queue appends;
+    struct request_queue restores;
     bool retain_segments; /* a segment may be deletable, with the round below */
     round_t segments_round;
     uint64_t appends_window_us;
@@ -130,8 +132,12 @@ void storage_tell(struct storage *storage, struct store_batch *batch);
  * log what they execute. Before the threads run. */
 enum status storage_retain_start(struct storage *storage, char *ret_error);
 
-/* Its first step: reads every pre-block, and notes it in `storage` unless that is NULL. */
-enum status storage_read_preblocks(struct store *store, struct storage *storage, char *ret_error);
+/* Its first step: reads every pre-block, and notes it in `storage` unless that is NULL. Adds to `lost` what the log lacks. */
+enum status storage_read_preblocks(struct store *store,
+                                   struct batch_log *log,
+                                   struct storage *storage,
+                                   struct lost_batches **lost,
+                                   char *ret_error);
 
 /* Each member's executed numbers at the oldest final checkpoint. Returns how many: one for each member, or none. */
 uint32_t storage_read_executed(struct storage *storage, struct executed *ret_executed);
@@ -153,10 +159,16 @@ bool storage_sweep_slice(struct storage *storage, round_t end);
 void storage_load_segment_rows(struct storage *storage);
 void storage_save_segment_rows(struct storage *storage);
 
-/* ---- batches thread: append.c ----------------------------------------------------------------- */
+/* ---- batches thread: append.c, restore.c ------------------------------------------------------ */
 
 void *storage_batches_main(void *argument);
 void storage_publish_appends(struct storage *storage);
+
+/* After ERR_IO from batch_log_append: logs errno, and refuses everything from now on. */
+void storage_fail_append(struct storage *storage);
+
+/* Bounded work for the first of `restores`, which it answers in the end. */
+void storage_restore_step(struct storage *storage);
 
 /* What the pre-blocks of a commit execute is noted in the log. */
 void storage_note_executed(struct batch_log *log, const struct store_batch *batch);

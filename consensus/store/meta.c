@@ -226,22 +226,6 @@ authority_t store_member(const struct store *store)
     return store->identity.self;
 }
 
-bool store_is_empty(struct store *store)
-{
-    bool empty = true;
-
-    for (int table = 0; empty && table < CORE_TABLES; table++) {
-        struct store_cursor *cursor =
-            store_cursor_open(store, (enum core_table)table, (struct bytes){NULL, 0});
-        struct bytes key;
-        struct bytes value;
-
-        empty = !store_cursor_next(cursor, &key, &value);
-        empty = store_cursor_close(cursor) == OK && empty;
-    }
-    return empty;
-}
-
 uint64_t store_number(struct store *store, struct bytes name)
 {
     uint8_t *value;

@@ -102,9 +102,6 @@ enum status store_note_holes(struct store *store, char *ret_error, bool has_hole
 /* Whose store it is. */
 authority_t store_member(const struct store *store);
 
-/* True when no table has a row: nothing rests on this store yet. */
-bool store_is_empty(struct store *store);
-
 /* Bytes allocated on disk: by the store, and by the files of any directory. */
 uint64_t store_bytes(const struct store *store);
 uint64_t store_directory_bytes(const char *path);

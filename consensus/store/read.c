@@ -196,6 +196,7 @@ static enum status answer(struct storage *storage, struct storage_request *reque
     case STORAGE_APPEND:
     case STORAGE_COMMIT:
     case STORAGE_RETAIN:
+    case STORAGE_RESTORE:
     case STORAGE_KINDS:
         break;
     }
@@ -248,6 +249,7 @@ static void export_step(struct storage *storage)
     if (status == OK && done) {
         request->subdag = history_take(storage->history, &request->certified);
         cache_add(storage, request->subdag, request->index, request->certified);
+        lost_forget(storage->lost, request->index, request->index + 1);
     }
     export_finish(storage, status);
 }

@@ -135,8 +135,27 @@ static void note_ends(struct storage *storage)
     batch_log_note_start(storage->log, oldest == UINT64_MAX ? 0 : oldest);
 }
 
-enum status storage_read_preblocks(struct store *store, struct storage *storage, char *ret_error)
+static round_t prunable_round(struct store *store, round_t newest, bool owes_nothing);
+
+static uint32_t count_lost(struct batch_log *log, const struct preblock_record *record)
 {
+    uint32_t count = 0;
+
+    for (uint32_t i = 0; i < record->batches_count; i++) {
+        const struct preblock_batch batch = preblock_record_batch(record, i);
+
+        count += !batch_log_has(log, &batch.digest);
+    }
+    return count;
+}
+
+enum status storage_read_preblocks(struct store *store,
+                                   struct batch_log *log,
+                                   struct storage *storage,
+                                   struct lost_batches **lost,
+                                   char *ret_error)
+{
+    const round_t recent = prunable_round(store, store_number(store, META_CUT), false);
     struct store_cursor *cursor =
         store_cursor_open(store, TABLE_PREBLOCKS, (struct bytes){NULL, 0});
     struct bytes key;
@@ -149,6 +168,10 @@ enum status storage_read_preblocks(struct store *store, struct storage *storage,
         status = preblock_record_open(&record, value);
         if (status != OK) break;
         if (storage != NULL) note_found(storage, &record);
+        const uint32_t count = count_lost(log, &record);
+        if (count > 0)
+            lost_add(lost, preblock_tagged_index(&record.header), count,
+                     record.header.round >= recent);
         last = record.header.index;
     }
     const enum status cursor_status = store_cursor_close(cursor);
@@ -162,7 +185,8 @@ enum status storage_read_preblocks(struct store *store, struct storage *storage,
 enum status storage_retain_start(struct storage *storage, char *ret_error)
 {
     storage->swept_round = store_number(storage->store, META_SWEPT);
-    const enum status status = storage_read_preblocks(storage->store, storage, ret_error);
+    const enum status status =
+        storage_read_preblocks(storage->store, storage->log, storage, &storage->lost, ret_error);
 
     if (status == OK) note_ends(storage);
     return status;
@@ -248,10 +272,10 @@ static void forget_below(struct storage *storage, uint64_t index, round_t round)
 
 /* Rounds of the oldest and the newest final checkpoint; 0 when there is none. A node that starts from it needs
  * what came after. */
-static round_t checkpoint_round(struct storage *storage, round_t *ret_newest)
+static round_t checkpoint_round(struct store *store, round_t *ret_newest)
 {
     struct store_cursor *cursor =
-        store_cursor_open(storage->store, TABLE_CHECKPOINTS, (struct bytes){NULL, 0});
+        store_cursor_open(store, TABLE_CHECKPOINTS, (struct bytes){NULL, 0});
     struct checkpoint_proof proof;
     struct bytes key;
     struct bytes value;
@@ -276,7 +300,7 @@ uint32_t storage_read_executed(struct storage *storage, struct executed *ret_exe
     round_t unused;
 
     if (store_get(storage->store, &bytes, &len, TABLE_ORDERING,
-                  number_key(key, checkpoint_round(storage, &unused))) == OK &&
+                  number_key(key, checkpoint_round(storage->store, &unused))) == OK &&
         ordering_record_open(&record, (struct bytes){bytes, len}) == OK &&
         record.executed_count == storage->committee->count) {
         struct reader reader = reader_make(record.executed.data, record.executed.len);
@@ -290,15 +314,19 @@ uint32_t storage_read_executed(struct storage *storage, struct executed *ret_exe
 
 /* Pre-blocks from here on stay, and with them certificates and batches of their time: for who starts from a
  * checkpoint, and for what is owed. */
-static round_t needed_round(struct storage *storage)
+static round_t needed_round(struct store *store, bool owes_nothing)
 {
     round_t newest;
-    const round_t oldest = checkpoint_round(storage, &newest);
-    const round_t owed =
-        storage->owes_nothing ? UINT64_MAX : store_number(storage->store, META_OWED);
+    const round_t oldest = checkpoint_round(store, &newest);
+    const round_t owed = owes_nothing ? UINT64_MAX : store_number(store, META_OWED);
 
     /* A node that was away has missed checkpoints. Its older one is then of no use to a peer. */
     return u64_min(u64_max(oldest, u64_minus(newest, CHECKPOINT_INTERVAL)), owed);
+}
+
+static round_t prunable_round(struct store *store, round_t newest, bool owes_nothing)
+{
+    return u64_min(needed_round(store, owes_nothing), u64_minus(newest, RETAIN_ROUNDS_MIN));
 }
 
 /* Moves past the chain's oldest pre-block, which is `record`. `next` follows it; NULL: none does. An idle chain must not
@@ -372,12 +400,13 @@ void storage_retain_slice(struct storage *storage)
     storage->owes_nothing |= request->owes_nothing;
     storage->newest_round = u64_max(storage->newest_round, store_number(storage->store, META_CUT));
     storage->now.prunable_round =
-        u64_min(needed_round(storage), u64_minus(storage->newest_round, RETAIN_ROUNDS_MIN));
+        prunable_round(storage->store, storage->newest_round, storage->owes_nothing);
     storage->retain_done =
         forget_some(storage, chain, request->index) && sweep_some(storage, request->rounds);
     const round_t lowest = update_oldest_round(storage);
     if (chain->oldest <= before) return;
     forget_below(storage, chain->oldest, lowest);
+    lost_forget(storage->lost, before, chain->oldest);
     storage_publish_commits(storage); /* before a read can fail for this deletion */
 }
 

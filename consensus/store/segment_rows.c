@@ -16,7 +16,8 @@ static struct bytes row_key(uint8_t memory[KEY_BYTES], uint32_t number)
     return (struct bytes){memory, KEY_BYTES};
 }
 
-/* A segment whose row cannot be read counts as new, which only keeps it longer. */
+/* A segment whose row cannot be read counts as new, which only keeps it longer. The row of a lost file is deleted, because the
+ * log may use its number again. */
 void storage_load_segment_rows(struct storage *storage)
 {
     struct store_cursor *cursor = store_cursor_open(storage->store, TABLE_META, PREFIX);
@@ -32,7 +33,8 @@ void storage_load_segment_rows(struct storage *storage)
         rounds.written = reader_u64(&reader);
         rounds.used = reader_u64(&reader);
         if (storage->first_segment_row == 0) storage->first_segment_row = rounds.number;
-        if (reader_done(&reader)) batch_log_set_rounds(storage->log, &rounds);
+        if (reader_done(&reader) && !batch_log_set_rounds(storage->log, &rounds))
+            store_batch_delete(storage->retain_batch, TABLE_META, key);
     }
     (void)store_cursor_close(cursor);
 }

@@ -50,13 +50,14 @@ bool storage_request_add_key(struct storage_request *request, struct bytes key)
 static struct storage_lane *lane_of(struct storage *storage, enum storage_kind kind)
 {
     if (kind == STORAGE_COMMIT || kind == STORAGE_RETAIN) return &storage->records;
-    return kind == STORAGE_APPEND ? &storage->batches : &storage->reads;
+    return kind == STORAGE_APPEND || kind == STORAGE_RESTORE ? &storage->batches : &storage->reads;
 }
 
 bool storage_submit(struct storage_client *client, struct storage_request *request)
 {
     CHECK(request->kind < STORAGE_KINDS);
     CHECK(request->kind != STORAGE_APPEND || request->buffer != NULL);
+    CHECK(request->kind != STORAGE_RESTORE || request->buffer != NULL);
     CHECK(request->kind != STORAGE_COMMIT || request->batch != NULL);
     CHECK(request->bytes_max <= STORAGE_ROWS_BYTES_MAX);
     CHECK(request->rows_max <= STORAGE_ROWS_MAX);
@@ -221,6 +222,11 @@ const struct stored_holes *storage_holes(const struct storage *storage)
     return &storage->holes;
 }
 
+struct lost_batches *storage_lost(const struct storage *storage)
+{
+    return storage->lost;
+}
+
 void storage_drop_ring(struct storage *storage)
 {
     batch_log_drop_ring(storage->log);
@@ -254,8 +260,7 @@ static enum status storage_open_log(struct storage *storage,
     CHECK(asprintf(&directory, "%s/batches", options->store.directory) > 0);
     const struct batch_log_options log_options = {
         .directory = directory,
-        /* A creation may have been interrupted between the two. */
-        .create = options->store.mode != STORE_EXISTING || store_is_empty(storage->store),
+        .create = true,
         .sync = options->store.sync,
         .segment_bytes = options->segment_bytes,
         .ring_bytes = options->ring_bytes == 0 ? STORAGE_RING_BYTES : options->ring_bytes,
@@ -305,6 +310,7 @@ static void storage_free(struct storage *storage)
     mailbox_close(storage->reads.mailbox);
     store_batch_free(storage->retain_batch);
     stored_holes_close(&storage->holes);
+    lost_unref(storage->lost);
     storage_request_free(storage->records.stop);
     storage_request_free(storage->batches.stop);
     storage_request_free(storage->reads.stop);
@@ -357,18 +363,23 @@ static enum status storage_start(struct storage *storage, char *ret_error, const
     return store_refuse(ret_error, ERR_IO, "%s: no thread to be had", directory);
 }
 
-enum status storage_check(struct store *store, char *ret_error, const char *directory)
+enum status storage_check(struct store *store,
+                          struct lost_batches **ret_lost,
+                          char *ret_error,
+                          const char *directory)
 {
     struct batch_log *log = NULL;
     char *path = NULL;
 
+    *ret_lost = NULL;
     CHECK(asprintf(&path, "%s/batches", directory) > 0);
-    const enum status status = batch_log_open(
-        &log, ret_error, &(struct batch_log_options){.directory = path, .only_checks = true});
+    const struct batch_log_options options = {
+        .directory = path, .create = true, .only_checks = true};
+    enum status status = batch_log_open(&log, ret_error, &options);
+    if (status == OK) status = storage_read_preblocks(store, log, NULL, ret_lost, ret_error);
     batch_log_close(log);
     free(path);
-    if (status == ERR_NOT_FOUND && store_is_empty(store)) return OK;
-    return status == OK ? storage_read_preblocks(store, NULL, ret_error) : status;
+    return status;
 }
 
 enum status storage_open(struct storage **ret_storage,

@@ -1,7 +1,7 @@
 /* The storage threads: one writes the metadata store, one the batch log, one reads both.
  *
  *     submitter --request--> [mailbox] --> records thread   COMMIT, RETAIN        --+
- *               --request--> [mailbox] --> batches thread   APPEND                --+-> [client's
+ *               --request--> [mailbox] --> batches thread   APPEND, RESTORE       --+-> [client's
  *               --request--> [mailbox] --> reads thread     FIND, READ, SCAN, EXPORT +   mailbox]
  *
  * Three, because votes and headers wait for commits, and a commit is some kilobytes where a group of
@@ -30,6 +30,7 @@
 #include "consensus/order/orderer.h"
 #include "consensus/store/batch_log.h"
 #include "consensus/store/holes.h"
+#include "consensus/store/lost.h"
 #include "consensus/store/meta.h"
 
 /* Requests waiting in each mailbox, of all clients. */
@@ -67,8 +68,12 @@ enum status storage_open(struct storage **ret_storage,
                          char *ret_error,
                          const struct storage_options *options);
 
-/* After store_check, of a store that is not in use: what storage_open checks of the batch log and the pre-blocks. Changes no file. */
-enum status storage_check(struct store *store, char *ret_error, const char *directory);
+/* After store_check, of a store that is not in use: what storage_open checks of the batch log and the pre-blocks. Changes no file.
+ * The caller unrefs `*ret_lost`, also after a failure. */
+enum status storage_check(struct store *store,
+                          struct lost_batches **ret_lost,
+                          char *ret_error,
+                          const char *directory);
 
 /* Finishes what was submitted, stops the threads, flushes and closes. Completions not taken yet stay
  * in their clients' mailboxes. NULL is fine. */
@@ -88,6 +93,9 @@ struct store *storage_store(struct storage *storage);
 
 /* As of opening; pruning does not change them. From any thread. */
 const struct stored_holes *storage_holes(const struct storage *storage);
+
+/* Borrowed. NULL: the log lacked nothing at opening. Restoring, reading or pruning a pre-block takes it out of the set. */
+struct lost_batches *storage_lost(const struct storage *storage);
 
 /* What a pre-block's batches take in the batch log. */
 uint64_t storage_log_bytes(const struct preblock_record *record);
@@ -132,6 +140,8 @@ enum storage_kind {
     STORAGE_EXPORT, /* pre-block `index` as serialized exporter.SubDag in `subdag` */
     STORAGE_RETAIN, /* forget pre-blocks below `index` (at most the last certified one) and what
      only     they need, but never what consensus may still need; background work */
+    STORAGE_RESTORE, /* appends the lost batches of the pre-blocks below `index`. `buffer` has those as a peer sent them
+                        (consensus/history/run.h), and is used up. ERR_MALFORMED: not the batches of `index` - 1, as it is then */
     STORAGE_KINDS
 };
 

@@ -15,6 +15,11 @@ foreach commit, more : {'0c1eeabe': [], '1964893e': [], 'de3e412f': ['--clients'
     depends: compat_programs, suite: ['compat', 'plain'], timeout: 400)
 endforeach
 
+foreach commit, suites : {'74df9e1': ['compat', 'plain'], '0c1eeabe': 'full', '1964893e': ['compat', 'plain']}
+  test('compat_lost_batches_' + commit, find_program('test_lost_batches.py'), args: compat_args + ['--release', commit],
+    depends: compat_programs, suite: suites, timeout: 400)
+endforeach
+
 timed_payments = custom_target('timed_payments.wasm', output: 'timed_payments.wasm', depends: libsodium_source,
   depend_files: [kernel_sources, kernel_headers, common_format_sources, kernel_wallets_files,
     files('timed_payments/application.c', '../../examples/payments/application.c')],

@@ -24,7 +24,7 @@ unit_tests = {
   'consensus/pacing': [['allowance', 'batch_maker', 'pacing'], [consensus_pacing_dep, common_dep], 30],
   'consensus/compat/migration': [['migration'], consensus_migration_dep, 60],
   'consensus/mesh': [['mesh', 'mesh_hello', 'mesh_hostile', 'mesh_queue', 'mesh_short_refs', 'mesh_stream'], mesh_world_dep, 90],
-  'consensus/store': [['batch_index', 'batch_log', 'batch_move', 'batch_recover', 'disk_faults', 'storage', 'store',
+  'consensus/store': [['batch_index', 'batch_log', 'batch_move', 'batch_recover', 'disk_faults', 'lost', 'storage', 'store',
     'store_reclaim', 'store_tail', 'store_unreadable'],
     [storage_world_dep, proto_messages], 240],
   'consensus/api': [['api', 'api_accept', 'api_access', 'api_backpressure', 'api_compressed', 'api_export', 'api_health',

@@ -26,6 +26,10 @@ static enum status take_answer(struct epoch *epoch, struct storage_request *requ
     enum status status = request->status;
 
     if (request->context == &epoch->carry) return carry_completed(epoch, request);
+    if (request->kind == STORAGE_RESTORE) {
+        epoch->reads--;
+        return history_restored(&node->history, request);
+    }
     if (epoch->core == NULL && request->kind != STORAGE_EXPORT) { /* it was stopped meanwhile */
         storage_request_free(request);
         return status == ERR_IO ? status : OK;
@@ -55,6 +59,7 @@ static enum status take_answer(struct epoch *epoch, struct storage_request *requ
     case STORAGE_RETAIN:
         if (status == OK) note_pruned(epoch, request->index);
         break;
+    case STORAGE_RESTORE:
     case STORAGE_KINDS:
         CHECK(false);
     }

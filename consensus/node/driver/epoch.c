@@ -255,7 +255,7 @@ enum status epoch_check(struct epoch *epoch,
     if (store == NULL) return status;
     struct store_batch *unwritten = store_batch_new();
     epoch->driver = &driver;
-    if (!is_in_use) status = storage_check(store, ret_error, epoch->directory);
+    if (!is_in_use) status = storage_check(store, &epoch->lost, ret_error, epoch->directory);
     if (status == OK && runs) status = rules_keep(epoch, store, unwritten, ret_error);
     if (status == OK && runs && !is_in_use) status = open_core(epoch, store, ret_error);
     if (epoch->core != NULL) (void)munmap(driver.core_memory, driver.core_bytes);
@@ -285,6 +285,7 @@ enum status epoch_open(struct epoch *epoch,
     CHECK(driver != NULL);
     driver->node = node;
     epoch->driver = driver;
+    epoch->lost = lost_ref(storage_lost(epoch->storage));
     answers_open(epoch);
     if (runs) status = open_journal(epoch, ret_error);
     if (runs && status == OK) status = open_core(epoch, storage_store(epoch->storage), ret_error);
@@ -372,6 +373,8 @@ void epoch_close(struct epoch *epoch)
 {
     epoch_stop(epoch);
     own_batches_close(&epoch->own);
+    lost_unref(epoch->lost);
+    epoch->lost = NULL;
     if (epoch->storage == NULL) return;
     journal_close(epoch->driver->journal); /* still open if the core failed to open */
     event_free(epoch->driver->storage_in);

@@ -58,6 +58,7 @@ void epoch_forget_below(struct epoch *epoch, uint64_t index)
 
     chain->first = stored_holes_skip(storage_holes(epoch->storage), u64_max(chain->first, index));
     chain->oldest = u64_max(chain->oldest, chain->first);
+    lost_forget(epoch->lost, tagged(tagged_namespace(index), 0), chain->first);
 }
 
 /* The log forgets executed batches, but the core knows their numbers. */

@@ -37,13 +37,14 @@ struct epoch {
 
     struct storage *storage;
     struct storage_client *client;
+    struct lost_batches *lost; /* a reference to storage_lost */
     struct core *core;
     struct mesh *mesh;
     struct worker *worker;
 
     /* Its progress. */
     struct epoch_preblocks preblocks[NAMESPACES_MAX];
-    uint32_t reads;  /* of pre-blocks, in progress */
+    uint32_t reads;  /* of pre-blocks, and STORAGE_RESTORE, in progress */
     round_t round;   /* as the storage was told */
     bool ready;      /* the core said so, once */
     bool may_skip;   /* as retention_may_skip last said */

@@ -1,6 +1,7 @@
 #include "consensus/node/preblocks/history.h"
 
 #include "consensus/node/compat/gaps.h"
+#include "consensus/node/preblocks/loss.h"
 #include "consensus/node/preblocks/retention.h"
 
 /* Readers below this index are told to retry instead of to skip. Between the end of one epoch and the start of the next, the
@@ -81,6 +82,19 @@ static void on_past_run(void *context, const char *refusal)
     history->on_fetched(history->context);
 }
 
+enum status history_restored(struct node_history *history, struct storage_request *request)
+{
+    const enum status status = request->status;
+
+    storage_request_free(request);
+    if (status == ERR_IO || status == ERR_CORRUPT) return status;
+    exports_retry(history->exports);
+    on_past_run(history, status == OK         ? NULL
+                         : status == ERR_FULL ? "the batch log is full"
+                                              : "it does not have the batches of our pre-blocks");
+    return OK;
+}
+
 static void on_past_kept(void *context)
 {
     struct node_history *history = context;
@@ -125,6 +139,7 @@ enum status history_start(struct node_history *history, struct error_line *error
         history->stores.epochs->marks.forgot ? 1 : stores_next(&history->stores, 1, true);
     const enum status status = past_ensure_floor(history->stores.past, floor, error);
 
+    if (status == OK) loss_start(&history->stores, history->runtime->options.data_directory);
     return status == OK ? past_start(history->stores.past, error) : status;
 }
 

@@ -37,6 +37,9 @@ void history_close(struct node_history *history);
 void history_post_tip(struct node_history *history);
 void history_post_chain(struct node_history *history, namespace_t ns); /* in one namespace */
 
+/* Takes the answer to a STORAGE_RESTORE over. ERR_IO and ERR_CORRUPT stop the process. */
+enum status history_restored(struct node_history *history, struct storage_request *request);
+
 /* Takes the answer to a stores_read over. ERR_IO and ERR_CORRUPT stop the process. */
 enum status history_completed(struct node_history *history, struct storage_request *request);
 

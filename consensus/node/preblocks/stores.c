@@ -34,6 +34,39 @@ uint64_t stores_oldest(const struct stores *stores, namespace_t ns)
     return epoch->preblocks[ns].oldest;
 }
 
+struct ranges stores_lost(const struct stores *stores, namespace_t ns)
+{
+    const struct past_view *past = past_view(stores->past);
+    struct ranges ranges = {0};
+
+    for (size_t i = 0; i < past->lost_count; i++)
+        ranges_add_lost(&ranges, past->lost[i], ns);
+    for (const struct epoch *epoch = stores->epochs->oldest; epoch != NULL; epoch = epoch->next)
+        ranges_add_lost(&ranges, epoch->lost, ns);
+    return ranges;
+}
+
+uint64_t stores_lost_batches(const struct stores *stores)
+{
+    const struct past_view *past = past_view(stores->past);
+    uint64_t count = 0;
+
+    for (size_t i = 0; i < past->lost_count; i++)
+        count += lost_count(past->lost[i]);
+    for (const struct epoch *epoch = stores->epochs->oldest; epoch != NULL; epoch = epoch->next)
+        count += lost_count(epoch->lost);
+    return count;
+}
+
+struct epoch *stores_lacking_epoch(const struct stores *stores, uint64_t index)
+{
+    struct epoch *epoch = stores->epochs->oldest;
+
+    while (epoch != NULL && !lost_has(epoch->lost, index))
+        epoch = epoch->next;
+    return epoch;
+}
+
 static struct ranges unfetchable_uncertified(const struct stores *stores, namespace_t ns)
 {
     struct ranges ranges = past_view(stores->past)->uncertified[ns];

@@ -8,6 +8,8 @@ struct stores {
     const struct epoch_list *epochs;
     struct past *past;                     /* closed stores and run files */
     uint64_t fetching_end[NAMESPACES_MAX]; /* untagged, as the API was told */
+    uint64_t lost_found;                   /* stores_lost_batches at the start */
+    uint64_t lost_told;                    /* as DATA/missing says (loss.h) */
 };
 
 struct ranges stores_held(const struct stores *stores, namespace_t ns);
@@ -17,6 +19,13 @@ const struct epoch *stores_tip_epoch(const struct stores *stores);
 
 /* The first pre-block from which on there is no hole. */
 uint64_t stores_oldest(const struct stores *stores, namespace_t ns);
+
+/* Covers the held pre-blocks that lack a batch (lost_spans), and counts those batches in all namespaces. */
+struct ranges stores_lost(const struct stores *stores, namespace_t ns);
+uint64_t stores_lost_batches(const struct stores *stores);
+
+/* The open store that lacks a batch of this pre-block; NULL: none does. */
+struct epoch *stores_lacking_epoch(const struct stores *stores, uint64_t index);
 
 /* True while the epoch that has this pre-block may still get a certificate for it. */
 bool stores_awaits_certificate(const struct stores *stores, uint64_t index);

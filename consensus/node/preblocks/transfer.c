@@ -26,6 +26,8 @@ struct transfer {
     struct supply supply;
     struct event *supply_timer;
     uint64_t run_epoch; /* in which the run came that is being verified */
+    bool restores;      /* the hole ends with a pre-block whose batches an open store has lost */
+    bool has_dropped_run;
     struct log_change logged;
 };
 
@@ -76,7 +78,8 @@ static uint64_t first_wanted(const struct transfer *transfer, namespace_t ns)
 static struct ranges lacking(const struct transfer *transfer, namespace_t ns)
 {
     const struct epoch *present = epochs_present(transfer->stores->epochs);
-    const struct ranges coming = catching_up(transfer, ns);
+    const struct ranges coming = catching_up(transfer, ns),
+                        lost = stores_lost(transfer->stores, ns);
     struct ranges readable = stores_held(transfer->stores, ns), ranges = {0};
 
     if (present == NULL) return ranges;
@@ -86,6 +89,7 @@ static struct ranges lacking(const struct transfer *transfer, namespace_t ns)
                                                migrator_target(transfer->migrator, NULL) + 1)});
     ranges_subtract(&ranges, &readable);
     ranges_subtract(&ranges, &coming);
+    ranges_unite(&ranges, &lost);
     return ranges;
 }
 
@@ -221,23 +225,27 @@ static void log_state(struct transfer *transfer)
         hole = highest;
     }
     if (!log_changed(&transfer->logged, state)) return;
+    const bool is_loss = state == PRUNED && stores_lost_batches(transfer->stores) > 0;
     if (state == COMPLETE)
         log_info("history: no pre-block is missing any more");
     else
-        log_at(state == UNANSWERED || state == LOST ? LOG_LEVEL_WARN : LOG_LEVEL_INFO,
+        log_at(state == UNANSWERED || state == LOST || is_loss ? LOG_LEVEL_WARN : LOG_LEVEL_INFO,
                "history: pre-blocks %" PRIu64 " to %s are missing here: %s",
                tagged_number(hole.begin), index_text(hole.end - 1).text, texts[state]);
 }
 
 /* ---- fetching -------------------------------------------------------------------------------- */
 
-/* Retention gives up the rest at one of its next turns, or makes room for it. */
+/* Retention gives up the rest at one of its next turns, or makes room for it. It cannot give up a running epoch's last rounds. */
 static struct ranges to_fetch(const struct transfer *transfer, namespace_t ns)
 {
     struct ranges ranges = lacking(transfer, ns);
 
-    if (ranges.count > 0)
-        ranges_remove(&ranges, (struct range){0, transfer->limit(transfer->limit_context, ns)});
+    if (ranges.count == 0) return ranges;
+    const uint64_t recent = lost_first_recent(epochs_present(transfer->stores->epochs)->lost, ns);
+
+    ranges_remove(&ranges,
+                  (struct range){0, u64_min(transfer->limit(transfer->limit_context, ns), recent)});
     return ranges;
 }
 
@@ -246,6 +254,8 @@ static void step_fetch(struct transfer *transfer)
     const struct epoch *epoch = linked_epoch(transfer);
     const bool migrates = migrator_is_waiting(transfer->migrator);
 
+    if (transfer->has_dropped_run) fetch_stored(&transfer->fetch, true, clock_now_us());
+    transfer->has_dropped_run = false;
     if (epoch == NULL || !(epoch->ready || migrates) || transfer->runtime->stopping) return;
     struct fetch_peers peers = {.count = epoch->file.committee.count - 1};
 
@@ -284,7 +294,10 @@ static void find_anchor(void *context, uint64_t index)
     struct transfer *transfer = context;
     const struct digest *known = known_digest(transfer, index);
 
-    if (unlinked(transfer, index).count > 0)
+    transfer->restores = stores_lacking_epoch(transfer->stores, index) != NULL;
+    if (transfer->restores) /* the store checks each batch against its own rows */
+        fetch_set_anchor(&transfer->fetch, &(struct digest){{0}}, clock_now_us());
+    else if (unlinked(transfer, index).count > 0)
         fetch_set_anchor(&transfer->fetch, NULL, clock_now_us());
     else if (known != NULL || !stores_read(transfer->stores, index + 1, false, &transfer->fetch))
         fetch_set_anchor(&transfer->fetch, known, clock_now_us());
@@ -304,6 +317,21 @@ static void send_question(void *transfer, authority_t peer, struct bytes body)
     send_on(transfer, peer, MESH_CONTROL, body);
 }
 
+/* The pre-block may have been repaired, pruned or passed to history meanwhile. Then the next step chooses a hole anew. */
+static void restore_run(struct transfer *transfer, struct buffer *run, uint64_t end)
+{
+    struct epoch *epoch = stores_lacking_epoch(transfer->stores, end - 1);
+    struct storage_request *request = storage_request_new(STORAGE_RESTORE);
+
+    request->buffer = run;
+    request->index = end;
+    transfer->has_dropped_run = epoch == NULL || !storage_submit(epoch->client, request);
+    if (transfer->has_dropped_run)
+        storage_request_free(request);
+    else
+        epoch->reads++;
+}
+
 static void take_run(void *context,
                      struct buffer *run,
                      struct range asked,
@@ -312,7 +340,10 @@ static void take_run(void *context,
     struct transfer *transfer = context;
 
     transfer->run_epoch = transfer->epoch;
-    past_take_run(transfer->stores->past, run, asked, anchor);
+    if (transfer->restores)
+        restore_run(transfer, run, asked.end);
+    else
+        past_take_run(transfer->stores->past, run, asked, anchor);
 }
 
 void transfer_run_done(struct transfer *transfer, const char *refusal)

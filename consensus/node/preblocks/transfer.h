@@ -32,7 +32,7 @@ void transfer_receive(struct transfer *transfer,
 /* False when this answer to a stores_read is for somebody else. It stays the caller's. */
 bool transfer_take_read(struct transfer *transfer, const struct storage_request *request);
 
-/* As past_options.on_run. */
+/* As past_options.on_run, and after a STORAGE_RESTORE. */
 void transfer_run_done(struct transfer *transfer, const char *refusal);
 
 /* A link is new: what no peer has supplied is asked for again. */

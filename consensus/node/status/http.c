@@ -216,7 +216,7 @@ static void get_status(void *context, struct http_request *request)
     put(json, "oldest_index", snapshot.oldest_index);
     put(json, "lag", readiness_lag_rounds(status));
     put(json, "lag_preblocks", readiness_lag_preblocks(status));
-    put(json, "missing_batches", status->missing_batches);
+    put(json, "missing_batches", snapshot.missing_batches);
     put(json, "missing_preblocks", snapshot.missing_preblocks);
     put(json, "clock_behind_ms", snapshot.clock_behind_ms);
     put(json, "clock_ahead_ms", status->clock_fast_ms);

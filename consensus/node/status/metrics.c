@@ -89,8 +89,8 @@ static void write_core(FILE *out, const struct snapshot *snapshot)
     gauge(out, "dsn_lag_rounds", (double)readiness_lag_rounds(status), "Rounds behind the peers.");
     gauge(out, "dsn_lag_preblocks", (double)readiness_lag_preblocks(status),
           "Pre-blocks that the network has made and this node has not.");
-    gauge(out, "dsn_missing_batches", (double)status->missing_batches,
-          "Batches that are waited for.");
+    gauge(out, "dsn_missing_batches", (double)snapshot->missing_batches,
+          "Ordered batches that this node lacks.");
     gauge(out, "dsn_unnamed_bytes", (double)status->unnamed_bytes,
           "Own payload that no DAG header references yet.");
     gauge(out, "dsn_unordered_bytes", (double)status->unordered_bytes,

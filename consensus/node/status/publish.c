@@ -145,6 +145,15 @@ static uint64_t watch_clock(struct publisher *publisher, const struct core_statu
     return status->clock_ahead_ms;
 }
 
+/* From which on the node can serve every pre-block. */
+static uint64_t oldest_whole(const struct node *node, namespace_t ns)
+{
+    const struct ranges lost = stores_lost(&node->history.stores, ns);
+
+    return u64_max(stores_oldest(&node->history.stores, ns),
+                   lost.count > 0 ? lost.items[lost.count - 1].end : 0);
+}
+
 static void look_at_namespaces(const struct node *node, struct snapshot *snapshot)
 {
     const struct catalog_bytes bytes = retention_bytes(&node->history);
@@ -153,7 +162,7 @@ static void look_at_namespaces(const struct node *node, struct snapshot *snapsho
     for (namespace_t ns = 0; ns < snapshot->namespaces_count; ns++)
         snapshot->namespaces[ns] = (struct namespace_status){
             .chain = core_chain_status(snapshot->epoch->core, ns),
-            .oldest_index = tagged_number(stores_oldest(&node->history.stores, ns)),
+            .oldest_index = tagged_number(oldest_whole(node, ns)),
             .retained_bytes = bytes.of[ns],
             .held_bytes = node->quotas.of[ns].bytes,
             .held_limit_bytes = node->quotas.of[ns].limit_bytes,
@@ -197,6 +206,15 @@ static void look_at_epoch(struct publisher *publisher,
     worker_get_counters(epoch->worker, &snapshot->worker);
 }
 
+static void count_lost(const struct stores *stores, struct snapshot *snapshot)
+{
+    const uint64_t lost = stores_lost_batches(stores);
+
+    snapshot->missing_batches = snapshot->core.missing_batches + lost;
+    snapshot->worker.rotten += stores->lost_found;
+    snapshot->worker.repaired += stores->lost_found - lost;
+}
+
 void publish_now(struct publisher *publisher)
 {
     const struct node *node = publisher->node;
@@ -209,7 +227,7 @@ void publish_now(struct publisher *publisher)
         .handed_out = exports_handed_out(node->history.exports),
         .backfilled = node->drivers.gaps.backfilled,
         .recertified = node->drivers.gaps.recertified,
-        .oldest_index = stores_oldest(&node->history.stores, 0),
+        .oldest_index = oldest_whole(node, 0),
         .mesh_refused = gate_refused(node->knocks.gate),
         .namespaces[0].pressure = node->rollups.backlogs[0].view,
         .steps = node->drivers.steps,
@@ -234,6 +252,7 @@ void publish_now(struct publisher *publisher)
         under_way += transfer.under_way;
     }
     snapshot.readiness = judge(publisher, &snapshot.core, snapshot.spare_members, under_way);
+    count_lost(&node->history.stores, &snapshot);
     api_get_counters(node->runtime.api, &snapshot.api);
     snapshot_publish(node->board, &snapshot);
 }

@@ -58,6 +58,7 @@ struct snapshot {
     uint32_t namespaces_count; /* 0: no epoch runs */
     struct namespace_status namespaces[NAMESPACES_MAX];
     uint64_t missing_preblocks;
+    uint64_t missing_batches; /* that the core waits for, and that the stores have lost */
     uint64_t round_limit_bytes;
     uint64_t outbox_actions;
     uint64_t mesh_refused;

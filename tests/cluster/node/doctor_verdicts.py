@@ -22,7 +22,7 @@ Settings = dict[str, object]
 
 def files_of(directory: pathlib.Path) -> dict[pathlib.Path, tuple[int, int]]:
     paths = [directory, *directory.rglob("*")] if directory.exists() else []
-    return {path: (path.stat().st_size, path.stat().st_mtime_ns) for path in paths}
+    return {path: (path.lstat().st_size, path.lstat().st_mtime_ns) for path in paths}
 
 
 class Trial:
@@ -119,8 +119,12 @@ def stores(cluster: Cluster, trial: Trial) -> None:
         with newest("batches/*.log").open("ab") as file:
             file.write(b"torn" * 1024)
 
+    def link_batches_to_nothing() -> None:
+        shutil.rmtree(copy / "batches")
+        (copy / "batches").symlink_to("unmounted")
+
     cases: list[tuple[Callable[[], object], Settings, bool]] = [
-        (lambda: shutil.rmtree(copy / "batches"), {}, False),
+        (link_batches_to_nothing, {}, False),
         (lambda: shutil.rmtree(copy / "meta"), {}, False),
         (lambda: newest("meta/*.log").unlink(), {}, False),
         (lambda: [overwrite(table, 0, b"damage") for table in copy.glob("meta/*.sst")], {}, False),

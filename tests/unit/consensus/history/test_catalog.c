@@ -374,9 +374,57 @@ static void a_broken_store_loses_its_cached_range(void **state)
 
     (void)state;
     assert_true(closed_store_load_range(store));
-    unit_remove_tree(path_of("batches"));
+    assert_int_equal(unlink(path_of("meta/CURRENT")), 0);
     assert_false(reads(1, true));
     assert_false(closed_store_load_range(store));
+}
+
+static void only_a_store_with_every_batch_is_not_opened_again(void **state)
+{
+    struct closed_store *store = add_store();
+    struct store_batch *batch = store_batch_new();
+    struct preblock header = epoch_preblock(1);
+
+    (void)state;
+    assert_golden(path_of("meta/BATCHES"), GOLDEN "/batches_v1.txt");
+    assert_true(closed_store_has_all_files(directory));
+    assert_int_equal(truncate(path_of("batches/00000001.log"), 4095), 0);
+    assert_false(closed_store_has_all_files(directory));
+
+    /* A batch that the log lacks. The opening makes a new file of the old size. */
+    header.batches = 1;
+    put_record(batch, &header);
+    assert_int_equal(closed_store_open(store, &error), OK);
+    assert_int_equal(store_commit(storage_store(store->storage), &batch, 1), OK);
+    store_batch_free(batch);
+    closed_store_close(store);
+    assert_true(closed_store_has_all_files(directory));
+    assert_int_equal(closed_store_open(store, &error), OK);
+    closed_store_close(store);
+    assert_false(closed_store_has_all_files(directory));
+}
+
+static uint64_t truncated_preblocks(void)
+{
+    struct ranges truncated = {0};
+
+    catalog_list_truncated(catalog, &truncated);
+    return ranges_size(&truncated);
+}
+
+static void a_truncated_run_is_found_without_a_reader(void **state)
+{
+    struct stat found;
+
+    (void)state;
+    assert_int_equal(truncated_preblocks(), 0);
+    assert_int_equal(stat(path_of("history/3-4.run"), &found), 0);
+    for (off_t size = found.st_size - 1; size > 0; size /= 2) {
+        assert_int_equal(truncate(path_of("history/3-4.run"), size - 1), 0);
+        assert_int_equal(truncated_preblocks(), 2);
+    }
+    add_run(4, 6);
+    assert_int_equal(truncated_preblocks(), 1);
 }
 
 static uint32_t turns_that_it_stays_open(const struct closed_store *store)
@@ -413,6 +461,10 @@ int main(void)
         cmocka_unit_test_setup_teardown(a_store_of_another_history_is_set_aside, set_up, tear_down),
         cmocka_unit_test_setup_teardown(a_store_stays_open_longer_after_a_read, set_up, tear_down),
         cmocka_unit_test_setup_teardown(a_broken_store_loses_its_cached_range, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(only_a_store_with_every_batch_is_not_opened_again, set_up,
+                                        tear_down),
+        cmocka_unit_test_setup_teardown(a_truncated_run_is_found_without_a_reader, set_up,
+                                        tear_down),
         cmocka_unit_test_setup_teardown(a_run_of_another_history_is_set_aside, set_up, tear_down),
         cmocka_unit_test_setup_teardown(a_shared_store_stays_until_each_namespace_has_left_it,
                                         set_up, tear_down),

@@ -188,7 +188,7 @@ static void neither_content_nor_stale_blocks_can_pose_as_a_record(void **state)
     world_close(world);
 }
 
-static void sealed_segments_must_be_whole_and_in_sequence(void **state)
+static void a_sealed_segment_may_be_truncated_or_gone_but_not_damaged(void **state)
 {
     (void)state;
     struct world *world = world_open();
@@ -205,15 +205,25 @@ static void sealed_segments_must_be_whole_and_in_sequence(void **state)
     uint8_t *data = world_read_file(second, &len);
 
     world_write_file(second, data, len - 32768); /* one record short */
-    batch_world_is_corrupt(world, "00000002.log", len - 32768);
+    batch_log_close(batch_world_open(world));
+    assert_int_equal(batch_world_found.count, 42);
     world_write_file(second, data, len - 100);
-    batch_world_is_corrupt(world, "00000002.log", len - 32768); /* the record that is not whole */
+    batch_log_close(batch_world_open(world));
+    assert_int_equal(batch_world_found.count, 42);
+    assert_int_equal(world_file_size(second), len - 32768);
     world_write_file(second, data, len);
     world_flip(second, len - 32768);
     batch_world_is_corrupt(world, "00000002.log", len - 32768);
     assert_int_equal(unlink(second), 0);
-    struct batch_log *none = NULL;
-    assert_int_equal(batch_world_try_open(world, &none), ERR_CORRUPT);
+    log = batch_world_open(world);
+    assert_int_equal(batch_world_found.count, 43 - len / 32768);
+    batch_world_holds(log, 0, 7, 30000);
+    batch_world_holds(log, 101, 29, 30000);
+    /* Retention passes the gap. */
+    for (bool goes_on = true; goes_on;)
+        assert_int_equal(batch_log_retain(log, &goes_on, 1000, 1000), OK);
+    assert_int_equal(batch_world_segments(log), 1);
+    batch_log_close(log);
     world_write_file(second, data, len);
     batch_log_close(batch_world_open(world));
     free(data);
@@ -283,7 +293,7 @@ int main(void)
         cmocka_unit_test(a_torn_record_does_not_take_along_the_synced_group_before_it),
         cmocka_unit_test(a_damaged_log_header_before_the_last_group_is_corruption),
         cmocka_unit_test(neither_content_nor_stale_blocks_can_pose_as_a_record),
-        cmocka_unit_test(sealed_segments_must_be_whole_and_in_sequence),
+        cmocka_unit_test(a_sealed_segment_may_be_truncated_or_gone_but_not_damaged),
         cmocka_unit_test(an_unfinished_new_segment_is_dropped),
         cmocka_unit_test(rot_is_seen_on_reading_and_mended_by_appending_again),
     };

@@ -299,21 +299,20 @@ static void scans_stop_at_their_bounds(void **state)
 
 /* ---- starting, crashing, failing ------------------------------------------------------------- */
 
-static void a_store_without_its_batches_is_refused(void **state)
+static void a_link_to_batches_that_are_not_mounted_is_refused(void **state)
 {
     (void)state;
     struct fixture fixture = fixture_open();
     struct storage_options options = fixture_options(fixture.world, STORE_EXISTING);
     struct storage *storage = NULL;
-    struct store_batch *batch = store_batch_new();
     char expected[STORE_ERROR_BYTES];
 
-    fixture_put(batch, TABLE_VOTES, 1, 1); /* without a row it would be an interrupted creation */
-    fixture_commit(&fixture, batch);
     fixture_stop(&fixture);
     char *batches = strdup(world_path(fixture.world, "batches"));
     assert_int_equal(rename(batches, world_path(fixture.world, "elsewhere")), 0);
-    (void)snprintf(expected, sizeof expected, "%s: missing, start with --rejoin", batches);
+    assert_int_equal(symlink("unmounted", batches), 0);
+    (void)snprintf(expected, sizeof expected,
+                   "%s: a link that leads nowhere; is the volume mounted?", batches);
     assert_int_equal(storage_open(&storage, fixture.world->error, &options), ERR_NOT_FOUND);
     assert_string_equal(fixture.world->error, expected);
     free(batches);
@@ -426,7 +425,7 @@ int main(void)
         cmocka_unit_test(a_client_is_refused_beyond_its_bound_and_goes_on_later),
         cmocka_unit_test(rows_are_read_by_key_in_the_order_asked),
         cmocka_unit_test(scans_stop_at_their_bounds),
-        cmocka_unit_test(a_store_without_its_batches_is_refused),
+        cmocka_unit_test(a_link_to_batches_that_are_not_mounted_is_refused),
         cmocka_unit_test(a_killed_process_keeps_what_was_answered),
         cmocka_unit_test(after_a_failed_write_nothing_is_answered_ok),
     };
