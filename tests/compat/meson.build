@@ -15,7 +15,8 @@ foreach commit, more : {'0c1eeabe': [], '1964893e': [], 'de3e412f': ['--clients'
     depends: compat_programs, suite: ['compat', 'plain'], timeout: 400)
 endforeach
 
-foreach commit, suites : {'74df9e1': ['compat', 'plain'], '0c1eeabe': 'full', '1964893e': ['compat', 'plain']}
+foreach commit, suites : {'74df9e1': ['compat', 'plain'], '0c1eeabe': 'full', '1964893e': 'full',
+    'de3e412f': ['compat', 'plain']}
   test('compat_lost_batches_' + commit, find_program('test_lost_batches.py'), args: compat_args + ['--release', commit],
     depends: compat_programs, suite: suites, timeout: 400)
 endforeach
