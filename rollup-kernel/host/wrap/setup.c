@@ -1,5 +1,6 @@
 #include "rollup-kernel/host/wrap/setup.h"
 
+#include <jansson.h>
 #include <stdlib.h>
 
 #include "rollup-kernel/host/durable.h"
@@ -14,6 +15,7 @@ struct instruction {
     bool is_move;
     struct bytes from;
     struct bytes to;
+    uint32_t value_len;
 };
 
 static bool is_below(struct bytes path, const char *top)
@@ -75,7 +77,8 @@ static struct instruction decode(struct reader *reader)
         instruction.from = reader_view(reader, reader_u8(reader));
         instruction.to = reader_view(reader, reader_u8(reader));
     } else {
-        reader_view(reader, reader_u32(reader));
+        instruction.value_len = reader_u32(reader);
+        reader_view(reader, instruction.value_len);
     }
     return instruction;
 }
@@ -130,16 +133,74 @@ static void warn_of_move(struct error_line *warning, struct bytes setup, const c
     durable_close(tree);
 }
 
+/* Release 0.3.0 replaced the whole value. It had no move, so this stops at the first. */
+static void warn_of_shorter_value(struct error_line *warning, struct bytes setup, const char *file)
+{
+    struct reader reader = reader_make(setup.data, setup.len);
+    json_t *lengths = json_object();
+
+    while (reader.left > 0) {
+        const struct instruction next = decode(&reader);
+        const char *path = (const char *)next.to.data;
+
+        if (next.is_move) break;
+        if (json_integer_value(json_object_getn(lengths, path, next.to.len)) > next.value_len) {
+            (void)error_line_set(warning, OK,
+                                 "%s: %.*s is set again with a shorter value, so the end of the "
+                                 "first stays, as in smart-rollup-installer; remove the first set",
+                                 file, (int)next.to.len, path);
+            break;
+        }
+        CHECK(json_object_setn_new(lengths, path, next.to.len, json_integer(next.value_len)) == 0);
+    }
+    json_decref(lengths);
+}
+
+/* For a file that release 0.3.0 read as `words`, and that the installer reads otherwise or, with `is_refused`, not at all. */
+static enum status choose_reading(struct setup_reader *reader,
+                                  struct bytes words,
+                                  struct setup_doubt doubt,
+                                  bool is_refused)
+{
+    /* YAML also ends a comment at the line breaks of Unicode. */
+    if (!is_refused && reader->encoded.len >= words.len)
+        return error_line_set(
+            reader->warning, OK,
+            "%s: an instruction follows a Unicode line break in a comment, and is "
+            "applied, as in smart-rollup-installer; use an ordinary line break",
+            reader->file);
+    if (doubt.problem != NULL && is_refused) return ERR_MALFORMED;
+    if (doubt.problem != NULL)
+        return error_line_set(reader->error, ERR_MALFORMED, "%s:%u: %s", reader->file, doubt.line,
+                              doubt.problem);
+    reader->encoded = writer_make(reader->encoded.data, WRAP_BYTES_MAX);
+    writer_copy(&reader->encoded, words.data, words.len);
+    if (is_refused)
+        return error_line_set(reader->warning, OK,
+                              "%s; the file was read anyway, but smart-rollup-installer refuses it",
+                              reader->error->text);
+    return error_line_set(reader->warning, OK,
+                          "%s:%u: this is outside the list of instructions; every set was read "
+                          "anyway, but smart-rollup-installer ignores some; indent with spaces",
+                          reader->file, reader->outside_line);
+}
+
 static enum status read_text(struct setup_reader *reader, struct bytes text)
 {
-    const enum status status = setup_read_yaml(reader, text);
+    enum status status = setup_read_yaml(reader, text);
+    struct setup_doubt doubt;
 
-    if (status != ERR_MALFORMED) return status;
-    reader->encoded = writer_make(reader->encoded.data, WRAP_BYTES_MAX);
-    if (!setup_read_words(&reader->encoded, text)) return status;
-    return error_line_set(reader->warning, OK,
-                          "%s; the file was read anyway, but smart-rollup-installer refuses it",
-                          reader->error->text);
+    if (status != OK && status != ERR_MALFORMED) return status;
+    uint8_t *memory = malloc(WRAP_BYTES_MAX);
+    CHECK(memory != NULL);
+    struct writer words = writer_make(memory, WRAP_BYTES_MAX);
+
+    if (setup_read_words(&words, &doubt, text) &&
+        (status != OK || words.len != reader->encoded.len ||
+         memcmp(words.data, reader->encoded.data, words.len) != 0))
+        status = choose_reading(reader, writer_view(&words), doubt, status != OK);
+    free(memory);
+    return status;
 }
 
 enum status wrap_read_setup(struct wrap_setup *ret_setup,
@@ -167,6 +228,7 @@ enum status wrap_read_setup(struct wrap_setup *ret_setup,
     }
     setup.len = reader.encoded.len;
     warn_of_move(&setup.warnings[1], writer_view(&reader.encoded), file);
+    warn_of_shorter_value(&setup.warnings[2], writer_view(&reader.encoded), file);
     *ret_setup = setup;
     return OK;
 }

@@ -14,6 +14,7 @@ struct setup_reader {
     const char *preimages;
     struct writer encoded;
     uint32_t pages;
+    uint32_t outside_line; /* of the first key that the installer ignores, or 0 */
     struct error_line *warning;
     struct error_line *error;
 };
@@ -37,7 +38,13 @@ enum status setup_add_reveal(struct setup_reader *reader,
 /* As the installer reads it. */
 enum status setup_read_yaml(struct setup_reader *reader, struct bytes text);
 
-/* For a file that the installer refuses. False unless its meaning is clear. */
-bool setup_read_words(struct writer *encoded, struct bytes text);
+/* The first place where a file could mean something other than its words. */
+struct setup_doubt {
+    const char *problem; /* NULL if there is none */
+    uint32_t line;
+};
+
+/* As release 0.3.0 read it. False if that release refused it. A zero byte must follow `text`. */
+bool setup_read_words(struct writer *encoded, struct setup_doubt *ret_doubt, struct bytes text);
 
 #endif

@@ -1,40 +1,62 @@
-/* Reads the `set` instructions of a file that the installer refuses, because users have such files from earlier releases. It takes
- * keys and scalars in their order, so indentation, tabs, dashes, commas and a 0x do not matter. It refuses what could mean
- * something else: a scalar in brackets or in a list, one that a # cuts, and a list that stays open, as in a cut file. */
+/* Reads the `set` instructions of a file as release 0.3.0 did, because users have such files. It takes keys and scalars in their
+ * order, so indentation, tabs, dashes, brackets, commas and a 0x do not matter. It also notes what could mean something else. */
 #include "rollup-kernel/host/wrap/module.h"
 #include "rollup-kernel/host/wrap/setup.h"
 
 struct words {
     struct text_lines lines;
     struct text_line line;
-    const uint8_t *end; /* of the text */
     size_t next;        /* word of the line */
     struct bytes token; /* without punctuation and quotes */
     bool is_key;
-    bool follows_punctuation;
-    int32_t lists; /* that are open */
+    bool follows_brace;
+    bool follows_list_mark; /* [ or a dash */
+    bool ends_with_comma;   /* the text so far */
+    int32_t lists;          /* that are open */
     bool failed;
+    struct setup_doubt doubt;
 };
 
-/* As in `00#ff`, where YAML sees no comment. */
-static bool is_cut(const struct words *words, struct bytes word)
+static void note_doubt(struct words *words, const char *problem)
 {
-    const uint8_t *after = word.data + word.len;
+    if (words->doubt.problem == NULL)
+        words->doubt = (struct setup_doubt){problem, words->lines.number};
+}
 
-    return words->end - after >= 2 && after[0] == '#' && after[1] > ' ';
+/* The text ends with a zero byte. */
+static bool is_all(const uint8_t *text, size_t len, const char *allowed)
+{
+    return len > 0 && strspn((const char *)text, allowed) >= len;
+}
+
+static void check_value(struct words *words)
+{
+    const struct bytes value = words->token;
+    const uint8_t *after = value.data + value.len;
+
+    if (words->follows_brace && value.len > 0 && value.data[0] > '9')
+        note_doubt(words, "value: expected pairs of hex digits, not a {{ template }}");
+    if (words->follows_list_mark && is_all(value.data, value.len, "0123456789") &&
+        value.data[0] != '0')
+        note_doubt(words, "value: expected pairs of hex digits, not a list of decimal numbers");
+    if (after[0] == '#' &&
+        is_all(after + 1, strcspn((const char *)after + 1, " \t\r\n"), "0123456789abcdefABCDEF"))
+        note_doubt(words, "value: expected pairs of hex digits; put a space before a # comment");
 }
 
 /* False for a word that is only punctuation. */
 static bool take_word(struct words *words, struct bytes word)
 {
+    words->ends_with_comma = word.data[word.len - 1] == ',';
     for (; word.len > 0 && strchr("[{,", word.data[0]) != NULL; word.data++, word.len--) {
         words->lists += word.data[0] == '[';
-        words->follows_punctuation = true;
+        words->follows_list_mark |= word.data[0] == '[';
+        words->follows_brace |= word.data[0] == '{';
     }
     for (; word.len > 0 && strchr("]},", word.data[word.len - 1]) != NULL; word.len--)
         words->lists -= word.data[word.len - 1] == ']';
     if (word.len == 0 || module_name_is(word, "-") || module_name_is(word, "---")) {
-        words->follows_punctuation = true;
+        words->follows_list_mark |= word.len == 1;
         return false;
     }
     words->is_key = word.data[word.len - 1] == ':';
@@ -49,7 +71,7 @@ static bool take_word(struct words *words, struct bytes word)
 /* False at the end of the text. */
 static bool advance(struct words *words)
 {
-    words->follows_punctuation = false;
+    words->follows_brace = words->follows_list_mark = false;
     for (;;) {
         while (words->next < words->line.count)
             if (take_word(words, words->line.words[words->next++])) return true;
@@ -68,9 +90,12 @@ static bool is_at_key(const struct words *words, const char *key)
 
 static bool read_scalar(struct bytes *scalar, struct words *words)
 {
-    if (scalar->data != NULL || !advance(words)) return false;
+    const bool is_value = is_at_key(words, "value");
+
+    if (scalar->data != NULL || !advance(words) || words->is_key) return false;
     *scalar = words->token;
-    return !words->is_key && !words->follows_punctuation && !is_cut(words, words->token);
+    if (is_value) check_value(words);
+    return true;
 }
 
 static bool read_set(struct writer *encoded, struct words *words)
@@ -86,12 +111,16 @@ static bool read_set(struct writer *encoded, struct words *words)
     return setup_check_path(path) == NULL && setup_add_set(encoded, path, digits);
 }
 
-bool setup_read_words(struct writer *encoded, struct bytes text)
+bool setup_read_words(struct writer *encoded, struct setup_doubt *ret_doubt, struct bytes text)
 {
-    struct words words = {.lines = {.rest = text}, .end = text.data + text.len};
+    struct words words = {.lines = {.rest = text}};
 
+    CHECK(text.data[text.len] == 0);
     if (!advance(&words) || !is_at_key(&words, "instructions")) return false;
     while (advance(&words))
         if (!is_at_key(&words, "set") || !read_set(encoded, &words)) return false;
-    return !words.failed && words.lists <= 0 && !encoded->failed;
+    if (words.lists > 0 && words.ends_with_comma)
+        note_doubt(&words, "the file is cut off; expected another instruction or a ]");
+    *ret_doubt = words.doubt;
+    return !words.failed && !encoded->failed;
 }

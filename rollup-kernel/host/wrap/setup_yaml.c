@@ -112,6 +112,9 @@ static enum status read_map(struct entries *ret_entries,
         if (key->kind != DOCUMENT_SCALAR) return refuse(walk, key, expected);
         while (name < OTHER && !module_name_is(document_text(&walk->document, key), names[name]))
             name++;
+        const bool is_ignored = map == walk->document.nodes ? name != INSTRUCTIONS : name == OTHER;
+
+        if (is_ignored && walk->reader->outside_line == 0) walk->reader->outside_line = key->line;
         ret_entries->total++;
         ret_entries->count[name]++;
         ret_entries->key[name] = key;

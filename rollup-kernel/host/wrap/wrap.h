@@ -30,7 +30,7 @@ enum status wrap_kernel(uint8_t **ret_wrapped,
                         const struct wrap_request *request,
                         struct error_line *error);
 
-#define WRAP_SETUP_WARNINGS 2u
+#define WRAP_SETUP_WARNINGS 3u
 
 struct wrap_setup {
     uint8_t *data; /* encoded, from malloc */

@@ -58,7 +58,7 @@ static void read_path(struct setup_path *ret_path, uint32_t *at)
     ret_path->len = (uint32_t)mapped.len;
 }
 
-static bool apply_instruction(uint32_t *at)
+static bool apply_instruction(uint32_t *at, uint32_t number)
 {
     struct setup_path from, to;
     uint32_t len;
@@ -71,6 +71,8 @@ static bool apply_instruction(uint32_t *at)
     }
     read_file(&len, *at, sizeof len);
     *at += (uint32_t)sizeof len + len;
+    if (store_value_size(to.text, to.len) > (int32_t)len)
+        debug_number("the setup keeps the end of a longer value at instruction", number);
     return write_from_file(to.text, to.len, *at - len, len);
 }
 
@@ -79,7 +81,7 @@ void setup_apply(void)
     const uint32_t end = progress.options.setup_at + progress.options.setup_len;
 
     for (uint32_t at = progress.options.setup_at, number = 1; at < end; number++) {
-        if (apply_instruction(&at)) continue;
+        if (apply_instruction(&at, number)) continue;
         debug_number("the setup failed and ended at instruction", number);
         return;
     }

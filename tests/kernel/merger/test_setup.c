@@ -43,8 +43,10 @@ static void expect_setup(const char *text, struct bytes expected, const char *wa
     struct wrap_setup setup;
 
     if (read_setup(&setup, text, &error) != OK) fail_msg("%s: %s", text, error.text);
-    const char *found = setup.warnings[setup.warnings[0].text[0] == '\0'].text;
+    const char *found = "";
 
+    for (size_t i = 0; i < WRAP_SETUP_WARNINGS && found[0] == '\0'; i++)
+        found = setup.warnings[i].text;
     if (strstr(found, warning) == NULL || (warning[0] == '\0' && found[0] != '\0'))
         fail_msg("%s: the warning is \"%s\"", text, found);
     assert_int_equal(setup.len, expected.len);
@@ -87,7 +89,9 @@ static void what_may_have_no_effect_gets_a_warning(void **state)
     (void)state;
     expect_setup(GOOD "  mvoe: {from: /a, to: /b}", ENCODED, ":3: the key \"mvoe\" has no effect");
     expect_setup(GOOD "  reveal: 5\n  to: /b", ENCODED, ":3: the key \"reveal\"");
-    expect_setup(GOOD "set: {value: 00, to: /b}", ENCODED, ":3: the key \"set\"");
+    expect_setup("set: {value: 00, to: /b}\n" GOOD, ENCODED, ":1: the key \"set\"");
+    expect_setup(LIST "- set: {value: 00ff, to: /a}\nset: &unused {value: 00, to: /b}", ENCODED,
+                 ":3: the key \"set\"");
     expect_setup(LIST "- move: {from: /a, to: /b}", BYTES("\0\2/a\2/b"), "anything at /a;");
 }
 
@@ -101,11 +105,42 @@ static void clear_files_that_the_installer_refuses_get_a_warning(void **state)
         GOOD "# caf\xe9\n",
         GOOD "---\n",
         GOOD "]}",
+        SET("value: [00ff], to: [/a]"),
+        SET("value: {{ 00ff }}, to: /a"),
+        LIST "- set:\n    value: 00ff#note\n    to: /a#first\n",
+        LIST " [{set: {value: 00ff, to: /a}}\n",
     };
 
     (void)state;
     for (size_t i = 0; i < COUNT(texts); i++)
         expect_setup(texts[i], ENCODED, "smart-rollup-installer refuses it");
+}
+
+#define NO_BREAK "\xc2\xa0"
+
+static void a_set_outside_the_list_is_applied_with_a_warning(void **state)
+{
+    const struct bytes both = BYTES("\2/a\2\0\0\0\0\xff\2/b\1\0\0\0\1");
+
+    (void)state;
+    expect_setup(LIST "set:\n  value: 00ff\n  to: /a\n", ENCODED, ":2: this is outside the list");
+    expect_setup(LIST "set:\nvalue: 00ff\nto: /a\n", ENCODED, ":2: this is outside the list");
+    expect_setup(GOOD "set: {value: 01, to: /b}", both, ":3: this is outside the list");
+    expect_setup(LIST NO_BREAK "- set: {value: 00ff, to: /a}", ENCODED, ":2: this is outside");
+    expect_setup(GOOD "  " NO_BREAK "set: {value: 01, to: /b}", both, ":3: this is outside");
+    expect_refusal(":3: value: expected pairs of hex digits, not a {{ template }}",
+                   format(GOOD "set: {value: {{ feed }}, to: /b}"));
+}
+
+static void other_storage_than_in_release_0_3_0_gets_a_warning(void **state)
+{
+    (void)state;
+    expect_setup(LIST "# note\xe2\x80\xa8- set: {value: 00ff, to: /a}", ENCODED,
+                 "follows a Unicode line break");
+    expect_setup(GOOD "- set: {value: 01, to: /a}", BYTES("\2/a\2\0\0\0\0\xff\2/a\1\0\0\0\1"),
+                 "/a is set again with a shorter value");
+    expect_setup(GOOD "- set: {value: 0102, to: /a}", BYTES("\2/a\2\0\0\0\0\xff\2/a\2\0\0\0\1\2"),
+                 "");
 }
 
 static void a_wrong_file_gets_its_line(void **state)
@@ -267,6 +302,8 @@ static void an_adoption_changes_the_running_storage(void **state)
     pvm_begin(rollup.pvm, &(struct pvm_level){.level = ++rollup.level}, NULL, 0);
     assert_int_equal(pvm_finish(rollup.pvm), PVM_LEVEL_DONE);
     assert_int_equal(pvm_traps(rollup.pvm), 0);
+    assert_non_null(strstr(rollup.debug, "keeps the end of a longer value at instruction 1\n"));
+    assert_null(strstr(rollup.debug, "longer value at instruction 4"));
     rollup.is_wrapped = true;
     assert_int_equal(rollup_run(&rollup, 0).value, 7);
     expect_stored(&rollup, "/long", "Nld");
@@ -294,6 +331,8 @@ int main(void)
         cmocka_unit_test(any_style_of_yaml_is_read),
         cmocka_unit_test(what_may_have_no_effect_gets_a_warning),
         cmocka_unit_test(clear_files_that_the_installer_refuses_get_a_warning),
+        cmocka_unit_test(a_set_outside_the_list_is_applied_with_a_warning),
+        cmocka_unit_test(other_storage_than_in_release_0_3_0_gets_a_warning),
         cmocka_unit_test(a_wrong_file_gets_its_line),
         cmocka_unit_test(everything_has_a_limit),
         cmocka_unit_test(a_reveal_becomes_a_set),
