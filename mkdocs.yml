@@ -85,6 +85,7 @@ nav:
       - docs/reference/http.md
       - docs/reference/grpc.md
       - docs/reference/failover.md
+      - docs/reference/migration-checks.md
       - docs/reference/wrapping.md
       - docs/reference/local-rollup.md
       - docs/reference/metrics.md

@@ -37,8 +37,11 @@ mod test_outcome;
 pub mod timer;
 pub mod token;
 mod walk;
+mod walk_loss;
+mod walk_records;
 pub mod wallet;
 mod words;
+mod writes;
 
 use panic::trapping;
 
@@ -348,11 +351,11 @@ unsafe extern "C" fn wake<T: Application>(timer: &timer::RawTimer, context: &Con
 unsafe extern "C" fn migrate<T: Application>(migration: *mut migration::Migration) -> bool {
     let mut is_done = false;
     if let Some(callback) = T::MIGRATE {
-        saving(T::save, || {
+        trapping(|| {
+            walk_loss::begin_call(&*migration);
             is_done = callback(&mut *migration);
-            if is_done {
-                walk::end()
-            }
+            T::save();
+            walk_loss::end_call(&*migration, is_done)
         })
     }
     is_done

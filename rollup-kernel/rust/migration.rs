@@ -4,12 +4,14 @@
 //! a few hundred rows in a call, and return true when the state has the layout `from + 1`. If a call fails or panics, the whole
 //! migration is undone, and the previous kernel returns. `docs/build/migration.md` has a guide.
 use crate::table::{Declaration, Record, Table};
-use crate::walk;
+use crate::walk_records::place_of;
+use crate::{walk, walk_loss};
 use core::panic::Location;
 
 extern "C" {
     fn dsn_table_move(from: &Declaration, to: &Declaration);
     fn dsn_table_drop(table: &Declaration);
+    fn dsn_tables_has_rows(table: &Declaration) -> bool;
 }
 
 /// `struct dsn_migration`.
@@ -30,8 +32,11 @@ impl Migration {
     /// no rows until those before it have returned true. Code between them runs again in every call of `MIGRATE`, and
     /// perhaps not in call 0. So move all tables before the first one, and drop or replace them after the last.
     ///
-    /// `convert` may put and delete rows of the table. It later gets a new row whose key is above the current one. Once
-    /// `for_rows` has returned true, such a row can fail the migration if the same line runs again.
+    /// `convert` may put and delete rows of the table. It later gets a new row whose key is above the current one. If each call
+    /// has only this one `for_rows`, that holds even after it has returned true.
+    ///
+    /// The migration fails if the table is dropped while it has rows for `convert`, or if `MIGRATE` returns true in the middle of
+    /// converting it. To leave the other rows out on purpose, set `cursor` to zeros.
     ///
     /// The last key is at the start of `cursor`. If you write another there, it continues after that one, and zeros restart it.
     #[track_caller]
@@ -47,15 +52,19 @@ impl Migration {
 /// It looks only at the names, and takes the same time for a table of any size. So to change the types of a table, move its rows to
 /// a table that is declared with the old types, and then put each of them back in the new form.
 #[doc(alias = "dsn_table_move")]
+#[track_caller]
 pub fn move_table<K: Record, V: Record, L: Record, W: Record>(from: &Table<K, V>, to: &Table<L, W>) {
-    walk::note_removal(from.name());
-    walk::note_move_to(to.name());
+    let has_rows = unsafe { dsn_tables_has_rows(from.declaration()) };
+    walk_loss::note_removal(from.name(), has_rows, false, place_of(Location::caller()));
+    walk_loss::note_move_to(to.name(), has_rows);
     unsafe { dsn_table_move(from.declaration(), to.declaration()) }
 }
 
 /// Deletes all rows at once. Only `MIGRATE` and tests may call it.
 #[doc(alias = "dsn_table_drop")]
+#[track_caller]
 pub fn drop_table<K: Record, V: Record>(table: &Table<K, V>) {
-    walk::note_removal(table.name());
+    let has_rows = unsafe { dsn_tables_has_rows(table.declaration()) };
+    walk_loss::note_removal(table.name(), has_rows, true, place_of(Location::caller()));
     unsafe { dsn_table_drop(table.declaration()) }
 }

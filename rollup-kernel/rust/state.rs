@@ -53,18 +53,21 @@ pub fn get_vec(name: &str, key: &[u8]) -> std::vec::Vec<u8> {
 /// The value is these bytes from now on.
 #[doc(alias = "state_put")]
 pub fn put(name: &str, key: &[u8], value: &[u8]) {
+    crate::writes::note_state();
     unsafe { state_put(text(name).as_ptr(), pass(&Bytes::of(key)), value.as_ptr(), value.len() as u32) }
 }
 
 /// Adds bytes at the end of the value.
 #[doc(alias = "state_append")]
 pub fn append(name: &str, key: &[u8], value: &[u8]) {
+    crate::writes::note_state();
     unsafe { state_append(text(name).as_ptr(), pass(&Bytes::of(key)), value.as_ptr(), value.len() as u32) }
 }
 
 /// Without a key also a whole table.
 #[doc(alias = "state_delete")]
 pub fn delete(name: &str, key: &[u8]) {
+    crate::writes::note_state();
     unsafe { state_delete(text(name).as_ptr(), pass(&Bytes::of(key))) }
 }
 

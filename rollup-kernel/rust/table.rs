@@ -13,6 +13,7 @@
 //!
 //! for (place, owner) in ORDERS.range(Place { price: 5, id: 0 }..).take(10) { ... }
 //! ```
+use crate::writes;
 use core::marker::PhantomData;
 use core::ops::{Bound, RangeBounds};
 
@@ -93,6 +94,17 @@ fn stored(key: &impl Record) -> Stored {
     bytes
 }
 
+/// Whether the table with this name, which is padded with zeros, has a row above `key`, or any row without one.
+pub(crate) fn has_row_above(name: &[u8], key: Option<Stored>, key_bytes: u8, value_bytes: u8) -> bool {
+    let (mut text, mut value) = ([0; NAME_BYTES_MAX + 1], [0; VALUE_BYTES_MAX]);
+    text[..NAME_BYTES_MAX].copy_from_slice(name);
+    // The kernel finds the application's declaration by its name.
+    let none = core::ptr::null();
+    let table = Declaration { name: text.as_ptr(), key: none, value: none, is_packed: true, moved_from: none };
+    let (seek, mut key) = key.map_or((Seek::First, [0; KEY_BYTES_MAX]), |key| (Seek::Above, key));
+    unsafe { dsn_table_seek(&table, seek, key.as_mut_ptr(), key_bytes.into(), value.as_mut_ptr(), value_bytes.into()) }
+}
+
 impl<K: Record, V: Record> Table<K, V> {
     /// The three are C strings.
     #[doc(hidden)]
@@ -139,13 +151,20 @@ impl<K: Record, V: Record> Table<K, V> {
     pub fn put(&self, key: &K, value: &V) {
         let (key, mut bytes) = (stored(key), [0; VALUE_BYTES_MAX]);
         value.write(&mut bytes);
+        writes::note_table(|| {
+            let mut old = [0; VALUE_BYTES_MAX];
+            let has_row = unsafe { dsn_table_get(&self.declaration, key.as_ptr(), K::BYTES as u32, old.as_mut_ptr(), V::BYTES as u32) };
+            !has_row || old != bytes
+        });
         unsafe { dsn_table_put(&self.declaration, key.as_ptr(), K::BYTES as u32, bytes.as_ptr(), V::BYTES as u32) }
     }
 
     /// False if there was no such row.
     #[doc(alias("table_delete", "dsn_table_delete"))]
     pub fn delete(&self, key: &K) -> bool {
-        unsafe { dsn_table_delete(&self.declaration, stored(key).as_ptr(), K::BYTES as u32) }
+        let had_row = unsafe { dsn_table_delete(&self.declaration, stored(key).as_ptr(), K::BYTES as u32) };
+        writes::note_table(|| had_row);
+        had_row
     }
 
     /// How many rows the table has. It reads none of them.

@@ -1,112 +1,28 @@
-//! The bookkeeping of `Migration::for_rows`. A *walk* is one line of source that goes through one table.
+//! `Migration::for_rows`. A *walk* is one line of source that goes through one table.
 //!
-//! A small test finishes every walk in its first call, one after the other. A large state must get the same result. So each walk
-//! has its own position, a finished one gives no more rows, and a walk waits while an earlier one of the same call is unfinished.
+//! A small test finishes every walk in its first call, one after the other. The invariant: on a state of any size, a migration
+//! gives each walk the rows that it would get in that one call, once each, or it fails with a reason. If it gives them, it does
+//! not fail. `tests/application/migration_model.rs.in` checks both halves, and `docs/build/migration.md` lists the exceptions.
 //!
-//! The records are values of the migration's copy of the state, because the cursor has room for only one key. The cursor still has
-//! the last key, and an application that changes it there moves the walk, as in release 0.3.0.
+//! So each walk has its own position, and waits while an earlier one of the same call is unfinished. A finished one gives no more
+//! rows. But where each call has only one walk, it continues after its last key as in release 0.3.0, even from another line. The
+//! cursor has that key, and an application that changes it there moves the walk.
 use crate::migration::Migration;
-use crate::outcome::fail;
-use crate::state;
 use crate::table::{Record, Table, NAME_BYTES_MAX};
+use crate::walk_loss::{GROWN, REMOVED, REPLACED};
+use crate::walk_records::{blank, exists, identify, load, require, store, Conversion, Id, TableUse, Walk, CONVERSION_KEY};
+use crate::writes;
 use core::ops::Bound::{Excluded, Unbounded};
 use core::panic::Location;
 
-const STATE_NAME: &str = ".for_rows";
+/// Four times what the default step limit lets a call convert.
+const WHOLE_TABLE_ROWS: usize = 10_000;
 
-/// A `Walk` has its `Id` as the key, and a `TableUse` the table's name.
-const CONVERSION_KEY: &[u8] = &[0];
-const RECORD_BYTES_MAX: usize = Conversion::BYTES;
-
-const EARLY: &str = "migrate returned true before for_rows did";
-const REMOVED: &str = "it was dropped or moved before for_rows returned true";
-const GROWN: &str = "it got more rows after for_rows returned true; do not call that line again";
-const REPLACED: &str = "replace it only once, after the last for_rows";
-
-type Name = [u8; NAME_BYTES_MAX];
-
-/// The table's name, and then the layout and the place in the source.
-type Id = [u8; NAME_BYTES_MAX + 16];
-
-crate::record! {
-    /// Calls count from 1 here, so that 0 means never.
-    struct Walk {
-        key: [u8; 64],
-        has_key: bool,
-        has_begun: bool,
-        /// It has stopped or is waiting, and its table has rows for it.
-        has_rows_left: bool,
-        is_replaced: bool,
-        /// The last call in which it returned true.
-        done_in: u32,
-        /// The next in the list of all walks, or zeros.
-        older: Id,
-    }
-
-    /// What has happened to a table since the first walk of any table.
-    struct TableUse {
-        is_removed: bool,
-        is_moved_late: bool,
-    }
-
-    struct Conversion {
-        from: u32,
-        /// The start of the list of all walks.
-        newest: Id,
-        /// The walk that ran last. The next two fields are about it.
-        id: Id,
-        ran_in: u32,
-        has_lost_rows: bool,
-        has_several_walks: bool,
-        /// A finished walk was called again, so the code after it may run again too.
-        has_repeated: bool,
-        /// The last table that was removed and then got the rows of another, or zeros.
-        refilled: Name,
-        /// The bytes of the cursor that walks have written, and zeros.
-        cursor: [u8; 64],
-    }
-}
-
-fn load<T: Record>(key: &[u8]) -> T {
-    let mut bytes = [0; RECORD_BYTES_MAX];
-    state::get(STATE_NAME, key, &mut bytes);
-    T::read(&bytes)
-}
-
-fn store<T: Record>(key: &[u8], record: &T) {
-    let mut bytes = [0; RECORD_BYTES_MAX];
-    record.write(&mut bytes);
-    state::put(STATE_NAME, key, &bytes[..T::BYTES])
-}
-
-fn identify(table: Name, from: u32, place: &Location) -> Id {
-    let file = place.file().bytes().fold(0u32, |hash, byte| hash.wrapping_mul(31).wrapping_add(byte.into()));
-    let mut id = [0; NAME_BYTES_MAX + 16];
-    id[..NAME_BYTES_MAX].copy_from_slice(&table);
-    for (number, bytes) in [from, file, place.line(), place.column()].iter().zip(id[NAME_BYTES_MAX..].chunks_mut(4)) {
-        number.write(bytes);
-    }
-    id
-}
-
-/// `id` begins with the table's name.
-fn require(condition: bool, id: &[u8], problem: &str) {
-    if condition {
-        return;
-    }
-    let name = id[..NAME_BYTES_MAX].iter().take_while(|byte| **byte != 0);
-    let text = b"table \"".iter().chain(name).chain(b"\": ").chain(problem.as_bytes());
-    let mut reason = [0; 128];
-    let len = reason.iter_mut().zip(text).map(|(to, from)| *to = *from).count();
-    fail(core::str::from_utf8(&reason[..len]).unwrap_or(problem))
-}
-
-/// The walks that have rows left, newest first.
-fn unfinished(conversion: &Conversion) -> impl Iterator<Item = Id> {
-    let open = |id: Id| (id[0] != 0).then(|| (id, load::<Walk>(&id)));
-    core::iter::successors(open(conversion.newest), move |(_, walk)| open(walk.older))
-        .filter_map(|(id, walk)| walk.has_rows_left.then_some(id))
-}
+const TWICE: &str = "one line walks it twice; call for_rows from a line for each pass";
+const TURNS: &str = "two lines take turns in one walk; call for_rows in the same order each time";
+const CURSOR: &str = "for_rows needs the start of cursor for its key; clear it, or use its end";
+const LATE_MOVE: &str = "move the rows to it before the first for_rows of any table";
+const FED: &str = "it got more rows after for_rows returned true; add them all before the first for_rows";
 
 /// One use of `for_rows`.
 struct Step {
@@ -117,66 +33,119 @@ struct Step {
 }
 
 impl Step {
-    fn open(id: Id, migration: &Migration) -> Step {
-        let mut step = Step { id, call: migration.call + 1, walk: load(&id), conversion: load(CONVERSION_KEY) };
+    fn open<K: Record, V: Record>(id: Id, migration: &Migration, rows: usize) -> Step {
+        let is_fed = writes::take().to_table;
+        let (call, mut walk, mut conversion): (u32, Walk, Conversion) = (migration.call + 1, load(&id), load(CONVERSION_KEY));
 
-        if step.conversion.from != migration.from {
-            step.conversion = Conversion { from: migration.from, ..Conversion::read(&[0; RECORD_BYTES_MAX]) };
+        if conversion.from != migration.from {
+            conversion = Conversion { from: migration.from, ..blank() };
         }
-        if state::size(STATE_NAME, &id) == 0 {
-            step.walk.older = core::mem::replace(&mut step.conversion.newest, id);
+        if is_fed {
+            conversion.fed_in = call;
         }
-        require(step.walk.done_in != step.call, &id, "one line walks it twice; call for_rows from a line for each pass");
-        require(!step.walk.is_replaced, &id, "two lines take turns in one walk; call for_rows in the same order each time");
+        if conversion.passed_in == call || (conversion.ran_in == call && conversion.id != id) {
+            conversion.joined_in = call;
+        }
+        if !exists(&id) {
+            walk.older = core::mem::replace(&mut conversion.newest, id);
+            walk.is_fed = conversion.fed_in == call;
+        }
+        walk = Walk { key_bytes: K::BYTES as u8, value_bytes: V::BYTES as u8, is_whole: rows >= WHOLE_TABLE_ROWS, ..walk };
+        let mut step = Step { id, call, walk, conversion };
+
+        // In call 0, release 0.3.0 always began at the first row.
+        if walk.is_whole && call == 1 && walk.done_in == call {
+            step.restart();
+        }
         step
     }
 
     fn close(&self) -> bool {
         store(&self.id, &self.walk);
         store(CONVERSION_KEY, &self.conversion);
+        writes::take();
         self.walk.done_in == self.call
     }
 
-    /// Behind `&&`, a move under `if call == 0` never happens once the walk before it takes two calls. Any other move happens
-    /// again once this walk takes two. An application that has changed the cursor keeps track of its own phases.
+    fn restart(&mut self) {
+        let Walk { key_bytes, value_bytes, has_begun, is_whole, is_shared, is_fed, older, .. } = self.walk;
+        self.walk = Walk { key_bytes, value_bytes, has_begun, is_whole, is_shared, is_fed, older, ..blank() };
+    }
+
+    fn table_use(&self) -> TableUse {
+        load(&self.id[..NAME_BYTES_MAX])
+    }
+
+    fn is_alone(&self) -> bool {
+        self.conversion.joined_in < self.call
+    }
+
+    /// Behind `&&`, a move under `if call == 0` never happens once the walk before it takes two calls, and nothing shows that.
+    /// Any other move happens again once this walk takes two. An application that has changed the cursor keeps its own phases.
     fn refuse_late_move(&self, cursor: &[u8; 64]) {
         let last = &self.conversion;
 
-        if self.call == 1 && last.ran_in == 1 && *cursor == last.cursor && load::<Walk>(&last.id).has_key {
-            require(!self.is_moved_late(), &self.id, "move the rows to it before the first for_rows of any table");
+        if self.call == 1 && last.may_pause && *cursor == last.cursor && load::<Walk>(&last.id).has_key {
+            require(!self.table_use().is_moved_late, &self.id, LATE_MOVE);
             require(last.refilled[0] == 0, &last.refilled, REPLACED);
         }
     }
 
-    fn is_moved_late(&self) -> bool {
-        load::<TableUse>(&self.id[..NAME_BYTES_MAX]).is_moved_late
+    /// Whether this line continues the last walk. Call 0 often has a branch of its own, and a batch's size may depend on the call.
+    fn continues(&self, last: &Walk, cursor: &[u8; 64]) -> bool {
+        let conversion = &self.conversion;
+        let is_next = conversion.id[..NAME_BYTES_MAX] == self.id[..NAME_BYTES_MAX] && conversion.ran_in < self.call;
+
+        // For a second pass, the application must have noted somewhere that the first has ended.
+        let is_ended = last.done_in > 0 && (last.is_noted || last.is_whole || *cursor != conversion.cursor);
+        if self.walk.is_replaced {
+            let is_restarted = conversion.is_overwritten(cursor);
+            require(is_next && self.is_alone() && last.is_shared && (!is_ended || last.is_whole || is_restarted), &self.id, TURNS);
+            return true;
+        }
+        let is_new = !self.walk.has_begun && !self.walk.has_rows_left;
+        is_next && is_new && (last.done_in == 0 || !(is_ended || conversion.has_several_walks))
+    }
+
+    /// For a finished walk that did not run last. Rows that later walks have added to its table are not for it.
+    fn pass(&mut self, has_rows: bool) {
+        require(self.walk.done_in < self.call || !has_rows, &self.id, TWICE);
+        let is_fed = self.walk.is_fed && self.conversion.fed_in == self.call && !self.walk.is_detached;
+        require(!(is_fed && !self.walk.has_late_rows && self.walk.has_rows_above(&self.id)), &self.id, FED);
+
+        self.walk.done_in = self.call;
+        self.conversion = Conversion { passed_in: self.call, has_repeated: true, ..self.conversion };
     }
 
     /// For a walk that did not run last. False if it gives no rows in this call.
     fn take_turn(&mut self, cursor: &[u8; 64], has_rows: bool) -> bool {
         let (last, last_walk) = (self.conversion, load::<Walk>(&self.conversion.id));
-        let is_last_open = last.ran_in > 0 && last_walk.done_in == 0;
-        let is_new = !self.walk.has_begun && !self.walk.has_rows_left;
 
-        if self.walk.done_in > 0 {
-            self.walk.done_in = self.call;
-            self.conversion.has_repeated = true;
-            return false;
-        }
-        let must_wait = is_last_open && last.ran_in == self.call;
-        if must_wait {
-            self.walk.has_rows_left = has_rows;
-        } else if is_last_open && is_new && last.id[..NAME_BYTES_MAX] == self.id[..NAME_BYTES_MAX] {
-            // Call 0 often has a branch of its own, whose walk another line continues.
-            self.walk = Walk { older: self.walk.older, ..last_walk };
-            store(&last.id, &Walk { is_replaced: true, has_rows_left: false, ..last_walk });
+        if self.continues(&last_walk, cursor) {
+            let Walk { key_bytes, value_bytes, is_whole, older, .. } = self.walk;
+            self.walk = Walk { key_bytes, value_bytes, is_whole, is_shared: true, older, ..last_walk };
+            store(&last.id, &Walk { is_replaced: true, is_detached: true, ..last_walk });
             return true;
-        } else if last.cursor.iter().zip(cursor).any(|(written, byte)| *written != 0 && written != byte) {
-            // The application has overwritten the last walk's key, and so has ended that walk itself.
-            store(&last.id, &Walk { has_rows_left: false, ..last_walk });
+        }
+        if self.walk.done_in > 0 {
+            // An application that clears the cursor after each walk may come back to a table.
+            let is_cleared = self.walk.is_cleared && cursor[..self.walk.key_bytes.into()].iter().all(|byte| *byte == 0);
+
+            if !(is_cleared && last_walk.done_in > 0 && last.joined_in == 0) {
+                self.pass(has_rows);
+                return false;
+            }
+            self.restart();
+        }
+        let must_wait = last.ran_in == self.call && last_walk.done_in == 0;
+        if must_wait {
+            self.walk = Walk { has_rows_left: has_rows, is_detached: false, ..self.walk };
+        } else if last.is_overwritten(cursor) {
+            store(&last.id, &Walk { is_detached: true, is_cleared: true, ..last_walk });
             self.conversion.has_lost_rows = false;
         }
         require(!self.conversion.has_lost_rows, &last.id, REMOVED);
+        require(has_rows || self.walk.has_begun || !self.table_use().is_dropped_early, &self.id, REMOVED);
         self.conversion.has_several_walks = last.ran_in > 0;
         !must_wait
     }
@@ -186,18 +155,70 @@ impl Step {
         let key = &cursor[..key_bytes];
 
         if *key != self.conversion.cursor[..key_bytes] {
-            self.walk.has_key = key.iter().any(|byte| *byte != 0);
-            let is_left_over = self.walk.has_key && !self.walk.has_begun && self.call == 1;
-            require(!is_left_over, &self.id, "for_rows needs the start of cursor for its key; clear it, or use its end");
-            self.walk = Walk { key: *cursor, done_in: 0, ..self.walk };
+            if key.iter().all(|byte| *byte == 0) {
+                self.restart();
+            } else if self.call == 1 && !self.walk.has_begun {
+                // No walk has given the application a key yet, so these bytes are its own data.
+                self.walk.has_overwritten_cursor = true;
+            } else {
+                require(!self.walk.has_overwritten_cursor, &self.id, CURSOR);
+                self.walk = Walk { key: *cursor, has_key: true, done_in: 0, ..self.walk };
+            }
             self.conversion.cursor[..key_bytes].copy_from_slice(key);
-        } else if !self.walk.has_key && self.is_moved_late() {
+            self.conversion.has_lost_rows = false;
+        } else if !self.walk.has_key && self.table_use().is_moved_late {
             // The table was empty before the move, so the cursor had no key to clear.
             self.walk.done_in = 0;
         }
         for (written, _) in self.conversion.cursor.iter_mut().zip(cursor).filter(|(_, byte)| **byte == 0) {
             *written = 0;
         }
+        require(!self.conversion.has_lost_rows, &self.id, REMOVED);
+    }
+
+    /// For a finished walk that ran last. False if its table has no new rows above its key.
+    fn resume<K: Record, V: Record>(&mut self, table: &Table<K, V>) -> bool {
+        let has_rows_below = self.walk.has_key && table.range(..=K::read(&self.walk.key)).next().is_some();
+
+        require(self.walk.done_in < self.call || !has_rows_below, &self.id, TWICE);
+        self.conversion.has_repeated = true;
+        if !self.walk.has_rows_above(&self.id) {
+            self.walk.done_in = self.call;
+            return false;
+        }
+        // Of a table that has taken the place of its own, it would get only a part.
+        let is_other_table = self.walk.is_detached && self.table_use().is_moved_late;
+        require(self.is_alone() && !(is_other_table && has_rows_below), &self.id, GROWN);
+        self.walk.got_late_rows |= self.walk.has_late_rows;
+        true
+    }
+
+    fn give_rows<K: Record, V: Record>(&mut self, cursor: &mut [u8; 64], table: &Table<K, V>, rows: usize, convert: &mut dyn FnMut(K, V)) {
+        let walk = &mut self.walk;
+        let mut remaining = table.range((if walk.has_key { Excluded(K::read(&walk.key)) } else { Unbounded }, Unbounded));
+        let mut count = 0;
+
+        for (key, value) in remaining.by_ref().take(rows) {
+            for bytes in [&mut *cursor, &mut self.conversion.cursor, &mut walk.key] {
+                key.write(bytes);
+            }
+            if walk.got_late_rows && !walk.has_changed_late_rows {
+                writes::count_only_changes();
+            }
+            convert(key, value);
+            let wrote = writes::take();
+            walk.is_converting = wrote.to_table && (walk.wrote_last || !walk.has_key);
+            walk.wrote_last = wrote.to_table;
+            walk.has_written |= wrote.any;
+            walk.has_written_table |= wrote.to_table;
+            walk.has_changed_late_rows |= walk.got_late_rows && wrote.any;
+            walk.has_key = true;
+            count += 1;
+        }
+        let is_done = count < rows;
+        walk.done_in = if is_done { self.call } else { 0 };
+        walk.has_rows_left = !is_done && remaining.next().is_some();
+        *walk = Walk { has_begun: true, is_detached: false, has_late_rows: false, ..*walk };
     }
 }
 
@@ -208,7 +229,7 @@ pub(crate) fn for_rows<K: Record, V: Record>(
     rows: usize,
     convert: &mut dyn FnMut(K, V),
 ) -> bool {
-    let mut step = Step::open(identify(table.name(), migration.from, place), migration);
+    let mut step = Step::open::<K, V>(identify(table.name(), migration.from, place), migration, rows);
 
     if step.conversion.id != step.id {
         step.refuse_late_move(&migration.cursor);
@@ -217,65 +238,10 @@ pub(crate) fn for_rows<K: Record, V: Record>(
         }
     }
     step.follow_cursor(&migration.cursor, K::BYTES);
-
-    let first = if step.walk.has_key { Excluded(K::read(&step.walk.key)) } else { Unbounded };
-    let mut remaining = table.range((first, Unbounded));
-    if step.walk.done_in > 0 {
-        // Only the application knows whether rows that it has added since are converted already.
-        require(remaining.next().is_none(), &step.id, GROWN);
-        step.walk.done_in = step.call;
-        step.conversion = Conversion { ran_in: step.call, has_repeated: true, ..step.conversion };
-        return step.close();
+    if step.walk.done_in == 0 || step.resume(table) {
+        step.give_rows(&mut migration.cursor, table, rows, convert);
     }
-    let mut count = 0;
-    for (key, value) in remaining.by_ref().take(rows) {
-        for bytes in [&mut migration.cursor, &mut step.conversion.cursor, &mut step.walk.key] {
-            key.write(bytes);
-        }
-        convert(key, value);
-        count += 1;
-    }
-    let is_done = count < rows;
-    let has_rows_left = !is_done && remaining.next().is_some();
-    let (has_key, done_in) = (step.walk.has_key || count > 0, if is_done { step.call } else { 0 });
-    step.walk = Walk { has_key, has_begun: true, has_rows_left, done_in, ..step.walk };
-    step.conversion = Conversion { id: step.id, ran_in: step.call, ..step.conversion };
+    let may_pause = step.conversion.may_pause || !step.walk.is_whole;
+    step.conversion = Conversion { id: step.id, ran_in: step.call, may_pause, ..step.conversion };
     step.close()
-}
-
-/// Before the rows of a table are moved or dropped. A single walk may stop early, here and in `end`, as in release 0.3.0.
-pub(crate) fn note_removal(table: Name) {
-    let conversion: Conversion = load(CONVERSION_KEY);
-
-    require(!(conversion.has_repeated && conversion.refilled == table), &table, REPLACED);
-    if unfinished(&conversion).any(|id| id[..NAME_BYTES_MAX] == table) {
-        require(!conversion.has_several_walks, &table, REMOVED);
-        store(CONVERSION_KEY, &Conversion { has_lost_rows: true, ..conversion });
-    }
-    if conversion.ran_in > 0 {
-        store(&table, &TableUse { is_removed: true, ..load(&table) });
-    }
-}
-
-pub(crate) fn note_move_to(table: Name) {
-    let (conversion, used): (Conversion, TableUse) = (load(CONVERSION_KEY), load(&table));
-
-    if conversion.ran_in > 0 {
-        store(&table, &TableUse { is_moved_late: true, ..used });
-    }
-    if used.is_removed {
-        store(CONVERSION_KEY, &Conversion { refilled: table, ..conversion });
-    }
-}
-
-/// After the last call of a conversion.
-pub(crate) fn end() {
-    let conversion: Conversion = load(CONVERSION_KEY);
-
-    if let Some(id) = unfinished(&conversion).last() {
-        require(!conversion.has_several_walks, &id, EARLY);
-    }
-    if conversion.ran_in > 0 {
-        state::delete(STATE_NAME, &[]);
-    }
 }

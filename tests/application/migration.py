@@ -10,10 +10,11 @@ from terminal import Terminal
 from toolchain import find_rust
 
 # isort: split
+from tests.lib import release
 from tests.lib.harness import ROOT, check, main, step, until
 from tests.lib.web import answer_of
 
-WAYS = 16
+WAYS = 24
 ROWS = {"first": 602, "second": 102, "third": 50, "old_first": 0, "old_second": 0, "pool_table": 1}
 LIMIT = 480_000
 
@@ -114,6 +115,20 @@ def build_large_kernel(terminal):
     check(f"warning: an upgrade has at most {LIMIT} bytes" in said, said)
 
 
+def compare_with_model(terminal, old_source=None):
+    """Today's SDK, or that of release 0.3.0."""
+    model = (ROOT / "tests/application/migration_model.rs.in").read_text()
+    (terminal.folder / "tables/application.rs").write_text(model)
+    manifest = terminal.folder / "tables/Cargo.toml"
+    text = manifest.read_text() + "[features]\nrelease_0_3_0 = []\n"
+    if old_source:
+        text = re.sub('path = "[^"]*rollup-kernel/rust"', f'path = "{old_source}/rollup-kernel/rust"', text)
+        text += 'default = ["release_0_3_0"]\n'
+    manifest.write_text(text)
+    said = terminal.type("make test")
+    check(said.endswith("passed") and " 1 passed" in said, "the SDK differs from the model")
+
+
 def test(args, directory, worlds):
     terminal = Terminal(args.build, directory)
     worlds.append(terminal)
@@ -122,6 +137,7 @@ def test(args, directory, worlds):
     (directory / "tables/application.rs").write_text(pathlib.Path(__file__).with_suffix(".rs.in").read_text())
     if args.native:
         check(terminal.type("make test").endswith("passed"), "the native tests fail")
+        compare_with_model(terminal)
         return
     output = terminal.type("make")
     check("warning" not in output, output)
@@ -139,6 +155,9 @@ def test(args, directory, worlds):
 
     step("the build warns of a large kernel")
     build_large_kernel(terminal)
+
+    step("release 0.3.0 lost the rows for which a migration is now refused")
+    compare_with_model(terminal, release.source(args.build, release.FOURTH))
 
 
 def options(parser):

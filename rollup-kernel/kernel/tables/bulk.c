@@ -77,6 +77,16 @@ static bool has_rows(struct known_table *table)
     return tree_open(&reader, &table->tree) != OK || reader.head.rows > 0;
 }
 
+/* For the Rust SDK's checks of a move or a drop. Unlike a count, it takes rows of any size. */
+SANDBOX_BOUNDARY(table_has_rows) bool dsn_tables_has_rows(const struct dsn_table *declared);
+bool dsn_tables_has_rows(const struct dsn_table *declared)
+{
+    sandbox_spend(STEPS_OF_MOVE / 10);
+    struct known_table *table = may_move ? find(declared) : NULL;
+
+    return table != NULL && has_rows(table);
+}
+
 /* NULL, or why the callback must fail. */
 SANDBOX_BOUNDARY(table_move)
 const char *dsn_tables_move(const struct dsn_table *from, const struct dsn_table *to);
