@@ -10,7 +10,7 @@ import stored_network
 from recorded import contains
 from tests.lib import release
 from tests.lib.dev_election import DevElection
-from tests.lib.dev_network import Dev, finalize
+from tests.lib.dev_network import Dev, finalize, finalized_place
 from tests.lib.harness import Process, check, step
 from tests.lib.web import answer_of
 
@@ -111,7 +111,9 @@ def check_opens(stage):
     restart_member(election, name := facts["name"])
     check(election.members() == facts["members"], f"the members are {election.members()}")
     check(contains(election.get("/v1/election")["terms"], facts["terms"]), f"{election.get('/v1/election')}")
-    election.wait(lambda: contains(election.get(facts["path"]), facts["transaction"]), "the transaction is final")
+    old = facts["transaction"]["places"][0]
+    place = finalized_place(election.dev.url, facts["transaction"]["hash"])
+    check(place == (old["preblock"], old["position"]), f"the transaction is at {place}, and was at {old}")
     snapshot = election.wait(lambda: election.get("/v1/election")["snapshot"], "the members read L1")
     check(contains(snapshot["members"], [{"name": name, "mutez": "10000000000"}]), f"{snapshot}")
     check_journals(election)
