@@ -97,3 +97,4 @@ if get_option('b_sanitize') == 'none'
   endforeach
 endif
 subdir('migration')
+subdir('own_tests')
