@@ -115,7 +115,7 @@ foreach name, dependencies : fuzz_drivers
   sources = ['fuzz_' + name + '.c', fuzz_sources.get(name, [])]
   test('fuzz_' + name,
     executable('fuzz_' + name + '_replay', sources, 'replay_main.c', link_with: fuzz_lib,
-      link_args: fuzz_link_args.get(name, []), include_directories: root, dependencies: dependencies),
+      link_args: fuzz_link_args.get(name, []), include_directories: root, dependencies: [dependencies, fast_link]),
     args: [meson.current_source_dir() / 'corpus' / name, fuzz_changes.get(name, 2000).to_string()],
     suite: 'fuzz', timeout: 120)
   if get_option('fuzz')

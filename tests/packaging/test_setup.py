@@ -228,7 +228,7 @@ class Warnings(Copy):
                                        "WERROR": "", "TARGETS": "all", "BUILT_KERNELS": ""}
 
     def test_the_project_does_not_make_them_errors(self):
-        (options,) = re.findall(r"default_options: (\[.*?\])", (ROOT / "meson.build").read_text())
+        (options,) = re.findall(r"default_options: (\[.*?\])", (ROOT / "meson.build").read_text(), re.DOTALL)
         (self.folder / "meson.build").write_text(
             f"project('a', 'c', default_options: {options})\nexecutable('a', 'a.c')\n")
         (self.folder / "meson_options.txt").write_text("option('tests', type: 'boolean')\n")
