@@ -11,7 +11,7 @@ FROM_ID ?= 0
 SLEEP ?= 1000
 ARGS ?=
 
-.PHONY: help help-all setup build test test-full test-quick test-octez demo demo-octez run-dsn kill-dsn run-listener run-spammer run-sequencer \
+.PHONY: help help-all setup build test test-ci test-full test-quick test-octez demo demo-octez run-dsn kill-dsn run-listener run-spammer run-sequencer \
 	run-rollup run-feeder run-observer run-operator bench bench-sweep bench-observer bench-rollup kernel-cost kernel-flood rollup-faults fuzz fuzz-seeded tsan power-loss under-fire epochs fire-drill mutations soak deb lint format clean
 
 .PHONY: crowd bench-adoption bench-state bench-outcomes bench-epochs operations programs test-arm64
@@ -34,8 +34,12 @@ programs: ## build only the programs, without installing test tools
 build: setup ## build every program and test into build/release
 	@./scripts/build.sh $(BUILD)
 
-test: setup ## every feature once, mostly under ASan + UBSan; ends with "N passed, N failed" (TESTS="unit cluster_dal": only these)
+test: ## unit, kernel, fuzz and simulator tests, and one for each guarantee; ends with "N passed, N failed" (TESTS="unit cluster_dal": only these)
+	@./scripts/setup.sh basic
 	@./scripts/test.sh --install-linters $(TESTS)
+
+test-ci: setup ## what CI runs after `make test`: every other feature, ASan + UBSan, the linters and the browser (TESTS)
+	@./scripts/test.sh --ci --install-linters $(TESTS)
 
 test-full: build ## also the long searches and live earlier releases, and each test whole, with and without sanitizers (TESTS)
 	@./scripts/setup.sh lint

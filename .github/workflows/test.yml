@@ -29,7 +29,7 @@ jobs:
         with:
           init-shell: none
       - run: sudo sysctl kernel.apparmor_restrict_unprivileged_userns=0 # for Chromium's sandbox
-      - run: make demo test
+      - run: make demo test test-ci
         env:
           DSN_TOOLS: conda
           WERROR: "1"

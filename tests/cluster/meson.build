@@ -34,7 +34,7 @@ cluster_programs = [dsn_node, dsn_signer, dsn_listener, dsn_spammer, dsn_tool, d
 
 # name: [script and arguments, suites, seconds that it may take, what it needs beyond cluster_programs]
 #
-#   cluster  `make test` runs it, under sanitizers
+#   cluster  `make test-ci` runs it, under sanitizers; `make test` runs those that ../README.md needs, without them
 #   full     only `make test-full` runs it, because it is long or another test covers its feature
 #   plain    it costs too much under sanitizers, so only `make test-full` runs it there
 #   release  it never runs under sanitizers
@@ -62,7 +62,7 @@ cluster_tests = {
   'election_followers_de3e412f': ['elections/seats.py --release de3e412f', 'full release', 3600],
 
   'cluster_absence': ['epochs/absence.py', 'full plain', 400],
-  'cluster_decided_motion': ['epochs/decided_motion.py', 'full release', 400],
+  'cluster_decided_motion': ['epochs/decided_motion.py', 'cluster release waits', 400],
   'cluster_epochs': ['epochs/epochs.py', 'full release', 800],
   'cluster_followers': ['epochs/followers.py', 'full plain', 400, libdsn_probe],
   'cluster_gaps': ['epochs/gaps.py', 'cluster release waits', 1200, libdsn_probe],
@@ -113,7 +113,7 @@ cluster_tests = {
   'cluster_neighbours': ['node/neighbours.py', 'cluster plain', 400],
   'cluster_networks': ['node/networks.py', 'cluster plain', 400],
   'cluster_outputs': ['node/outputs.py', 'cluster', 400],
-  'own_history_empty_rounds': ['node/own_history.py empty_rounds', 'full plain', 1200],
+  'own_history_empty_rounds': ['node/own_history.py empty_rounds', 'cluster plain', 1200],
   'own_history_full_disk': ['node/own_history.py full_disk', 'full plain', 1200],
   'cluster_own_proxy': ['node/own_proxy.py', 'cluster', 400],
   'cluster_passwords': ['node/passwords.py', 'cluster', 400],

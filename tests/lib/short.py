@@ -1,4 +1,4 @@
-"""`make test` sets TEST_SHORT, and leaves further seeds, rounds and sizes to `make test-full`."""
+"""`make test` and `make test-ci` set TEST_SHORT, and leave further seeds, rounds and sizes to `make test-full`."""
 
 import os
 

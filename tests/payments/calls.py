@@ -14,6 +14,7 @@ sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2]))
 import tests.lib.package  # noqa: F401 (it puts the client on the path)
 from tests.lib.harness import check, main, step, until
 from tests.lib.payments_network import MEMBERS, Network
+from tests.lib.short import IS_SHORT
 from tests.payments.second_signatures import P256_SECRET, negated
 
 import dsn  # isort: skip
@@ -157,9 +158,10 @@ def test(args, directory, clusters):
     for signer in ALICE, P256:
         rollup.deposit(signer.address, 10 * TEZ, wait=WAIT)
     every_call_pays(rollup)
-    other_signatures(rollup)
-    never(network, rollup)
-    lost_history(network, rollup, stalled_committee(network, rollup))
+    if not IS_SHORT:  # these wait for calls to expire
+        other_signatures(rollup)
+        never(network, rollup)
+        lost_history(network, rollup, stalled_committee(network, rollup))
     wrong_clocks(network)
 
 

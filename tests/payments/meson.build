@@ -21,4 +21,4 @@ test('payments_seeded', find_program('seeded.py'), args: payments_args + ['--pay
 test('payments_seeded_full', find_program('seeded.py'), args: payments_args, depends: payments_programs,
   suite: ['full', 'plain'], timeout: 3600)
 test('payments_calls', find_program('calls.py'), args: payments_args, depends: [payments_programs, wrong_clock],
-  suite: ['full', 'plain'], timeout: 900)
+  suite: ['cluster', 'plain'], timeout: 900)

@@ -6,10 +6,14 @@ import os
 import pathlib
 import signal
 import subprocess
+import sys
 import time
 from collections.abc import Callable, Iterator
 
 from selection import Case, only_computes, share
+
+sys.path.append(str(pathlib.Path(__file__).resolve().parents[2]))
+from tests.lib.variables import inherited_variables
 
 GRACE_SECONDS = 10  # between SIGTERM and SIGKILL
 
@@ -32,7 +36,8 @@ class Running:
         self.stopped: float | None = None
         with self.log.open("wb") as output:
             # Through env, a program that cannot start fails like any other test.
-            self.process = subprocess.Popen(["env", *case.command], cwd=case.build, env=os.environ | case.environment,
+            self.process = subprocess.Popen(["env", *case.command], cwd=case.build,
+                                            env=inherited_variables() | case.environment,
                                             stdin=subprocess.DEVNULL, stdout=output, stderr=output,
                                             start_new_session=True)
 

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Builds and runs the tests of the plain and the sanitizer build in one queue. Ends with "N passed, N failed"."""
+"""Builds and runs tests, by default those of `make test`. Ends with "N passed, N failed"."""
 
 import argparse
 import collections
@@ -15,7 +15,8 @@ import tempfile
 import time
 
 from execution import IdleCpus, Outcome, execute
-from selection import Case, choose, read_cases, targets
+from guarantees import tests_by_row
+from selection import Case, choose, choose_basic, choose_rest, read_cases, targets
 from tools import lacking, setup_installs_all
 from verdicts import Verdict, judge, read_allowed
 
@@ -56,9 +57,9 @@ def build(directory: pathlib.Path, names: list[str], **variables: str) -> None:
         sys.exit(1)
 
 
-def install_linters() -> None:
+def install_tools() -> None:
     if subprocess.run([ROOT / "scripts/setup.sh", "lint"], check=False).returncode != 0:
-        print("failed: the installation of the linters\n0 passed, 1 failed")
+        print("failed: the installation of the test tools\n0 passed, 1 failed")
         sys.exit(1)
 
 
@@ -71,23 +72,35 @@ def environment(case: Case, is_full: bool) -> dict[str, str]:
     return variables | (SIMULATOR_ENVIRONMENT if "sim" in case.suites else {}) | case.environment
 
 
-def prepare(patterns: list[str], is_full: bool) -> tuple[list[Case], dict[str, str]]:
-    """Builds the chosen tests. Returns those that can run, and the tool that each of the others lacks."""
+def select(args: argparse.Namespace) -> tuple[list[Case], bool]:
+    """The tests of this run, and whether the tools of `make test` are enough for them."""
+    directories = [PLAIN, SANITIZED] if args.ci or args.full else [PLAIN]
     with concurrent.futures.ThreadPoolExecutor() as pool:
-        list(pool.map(lambda directory: build(directory, ["build.ninja"]), OPTIONS))
+        list(pool.map(lambda directory: build(directory, ["build.ninja"]), directories))
+    plain, sanitized = read_cases(PLAIN), read_cases(SANITIZED) if SANITIZED in directories else []
+    basic = choose_basic(plain, (tests for _, tests in tests_by_row(plain, PLAIN)))
+    cases = choose(plain, sanitized, args.full)
+    for pattern in args.patterns:
+        if not any(matches(case, pattern) for case in cases):
+            sys.exit(f"test: no test or suite of this run matches {pattern}")
+    if args.patterns:
+        cases = [case for case in cases if any(matches(case, pattern) for pattern in args.patterns)]
+    elif not args.full:
+        cases = choose_rest(plain, sanitized, basic) if args.ci else basic
+    return cases, all(case in basic for case in cases)
+
+
+def prepare(cases: list[Case], is_full: bool) -> tuple[list[Case], dict[str, str]]:
+    """Builds the tests. Returns those that can run, and the tool that each of the others lacks."""
+    needs = [] if setup_installs_all() else read_allowed(ROOT / "tests/optional_tools.txt")
+    not_run = lacking([case.name for case in cases], needs)
     cases = [
         dataclasses.replace(case, environment=environment(case, is_full),
                             timeout=case.timeout * TIMEOUT_FACTOR[case.build])
-        for case in choose(read_cases(PLAIN), read_cases(SANITIZED), is_full)
-        if (any(matches(case, pattern) for pattern in patterns) if patterns else is_full or "evm" not in case.suites)
+        for case in cases if case.name not in not_run
     ]
-    for pattern in patterns:
-        if not any(matches(case, pattern) for case in cases):
-            sys.exit(f"test: no test or suite of this run matches {pattern}")
-    needs = [] if setup_installs_all() else read_allowed(ROOT / "tests/optional_tools.txt")
-    not_run = lacking([case.name for case in cases], needs)
-    cases = [case for case in cases if case.name not in not_run]
-    with tempfile.TemporaryDirectory() as kernels:
+    with tempfile.TemporaryDirectory() as own:
+        kernels = os.environ.pop("BUILT_KERNELS", "") or own  # a test that edits an application must build it again
         for directory in sorted({case.build for case in cases}):
             build(directory, targets(directory, cases), BUILT_KERNELS=kernels)
     return cases, not_run
@@ -144,9 +157,12 @@ def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("patterns", nargs="*", metavar="TEST",
                         help="only these tests or suites; a test's name may have wildcards")
+    parser.add_argument("--ci", action="store_true",
+                        help="the short tests that `make test` leaves out, and the runs with sanitizers")
     parser.add_argument("--full", action="store_true",
                         help="add the suite full, and run each test whole in both builds")
-    parser.add_argument("--install-linters", action="store_true", help="run `scripts/setup.sh lint` beside the builds")
+    parser.add_argument("--install-linters", action="store_true",
+                        help="run `scripts/setup.sh lint` if a test needs more than the tools of `make test`")
     parser.add_argument("--jobs", type=int, default=2 * len(os.sched_getaffinity(0)),
                         help="tests that run at once (default: two for each CPU); idle CPUs get as many more")
     args = parser.parse_args()
@@ -155,10 +171,10 @@ def main() -> int:
     for number in (signal.SIGINT, signal.SIGTERM, signal.SIGHUP):
         signal.signal(number, lambda *_: sys.exit("test: interrupted"))
     begun = time.monotonic()
-    with concurrent.futures.ThreadPoolExecutor() as pool:
-        linters = pool.submit(install_linters if args.install_linters else lambda: None)
-        cases, not_run = prepare(args.patterns, args.full)
-        linters.result()
+    cases, are_basic = select(args)
+    if args.install_linters and not are_basic:
+        install_tools()
+    cases, not_run = prepare(cases, args.full)
     built = time.monotonic()
     results = run(cases, args.jobs)
     print(f"builds: {built - begun:.0f} s, tests: {time.monotonic() - built:.0f} s")

@@ -6,7 +6,10 @@ import pathlib
 from collections.abc import Iterable
 from fractions import Fraction
 
-# Suites that `make test` runs without sanitizers, unless a test is also in the suite `sanitize`.
+# `make test` runs these suites in the release build, except for their tests that are also in `ci` or `full`.
+BASIC_SUITES = frozenset({"unit", "kernel", "fuzz", "sim", "golden"})
+
+# Suites that `make test-ci` runs without sanitizers, unless a test is also in the suite `sanitize`.
 PLAIN_SUITES = frozenset({"sim", "lint", "plain"})
 
 # Suites whose tests start no network.
@@ -54,7 +57,7 @@ def read_cases(build: pathlib.Path) -> list[Case]:
 
 
 def choose(plain: list[Case], sanitized: list[Case], is_full: bool) -> list[Case]:
-    """The tests of a run. Those that may take longest come first, so that short ones fill the end."""
+    """Every test in both builds, or else each short test once, with sanitizers where it can afford them."""
     if is_full:
         cases = plain + [case for case in sanitized if "lint" not in case.suites]
     else:
@@ -62,6 +65,26 @@ def choose(plain: list[Case], sanitized: list[Case], is_full: bool) -> list[Case
         taken = {case.name for case in cases if "full" not in case.suites}
         cases += [case for case in plain if case.name not in taken]
         cases = [case for case in cases if "full" not in case.suites]
+    return longest_first(cases)
+
+
+def choose_basic(plain: list[Case], rows: Iterable[list[Case]]) -> list[Case]:
+    """The tests of `make test`: the basic suites, and the first test of each row that has none among those."""
+    names = {case.name for case in plain if case.suites & BASIC_SUITES and not case.suites & {"ci", "full"}}
+    for tests in rows:
+        short = [case.name for case in tests if "full" not in case.suites]
+        if names.isdisjoint(short):
+            names.update(short[:1])
+    return longest_first([case for case in plain if case.name in names])
+
+
+def choose_rest(plain: list[Case], sanitized: list[Case], basic: list[Case]) -> list[Case]:
+    """The tests of `make test-ci`. `make test-evm` has the suite `evm`."""
+    return [case for case in choose(plain, sanitized, is_full=False) if case not in basic and "evm" not in case.suites]
+
+
+def longest_first(cases: list[Case]) -> list[Case]:
+    """Short tests then fill the end of a run."""
     return sorted(cases, key=lambda case: (-case.priority, -case.timeout))
 
 

@@ -1,12 +1,16 @@
 #!/usr/bin/env python3
 """The runner leaves no test out, and reports no failure, hang or skip as a pass."""
 
+import dataclasses
+import os
 import pathlib
 import tempfile
 import unittest
+import unittest.mock
 
 from execution import execute
-from selection import Case, choose
+from guarantees import ROOT, read_rows, runs_part
+from selection import Case, choose, choose_basic, choose_rest
 from tools import lacking
 from verdicts import judge, read_allowed
 
@@ -29,6 +33,27 @@ class Selection(unittest.TestCase):
 
     def test_a_full_run_uses_both_builds(self):
         self.assertEqual(self.chosen(True), "ap as bp bs cp cs dp ds ep es fp gp".split())
+
+    def test_make_test_has_one_test_of_each_row_and_ci_has_the_others(self):
+        suites = self.BOTH | {"g": "cluster", "h": "cluster plain", "i": "cluster full", "j": "evm"}
+        plain = {name: case(name, "p", suites=suite) for name, suite in suites.items()}
+        sanitized = [case(name, "s", suites=suite) for name, suite in self.BOTH.items()]
+        rows = [[plain[name] for name in row] for row in ("gb", "idh", "hd", "i")]
+        basic = choose_basic(list(plain.values()), rows)
+        rest = choose_rest(list(plain.values()), sanitized, basic)
+        self.assertEqual([sorted(f"{item.name}{item.build}" for item in chosen) for chosen in (basic, rest)],
+                         ["ap bp cp dp".split(), "as cs fp gp hp".split()])
+
+    def test_a_row_has_citations_and_targets(self):
+        page = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory())) / "README.md"
+        page.write_text("| Fault | Tests |\n|---|---|\n| `make a` | `tests/b.py:c d`, `tests/e.c` (`make f-g`) |")
+        (row,) = read_rows(page)
+        self.assertEqual(dataclasses.astuple(row), (3, [(ROOT / "tests/b.py", "c d"), (ROOT / "tests/e.c", "")], ["f-g"]))
+
+    def test_a_script_with_arguments_runs_only_the_part_that_they_name(self):
+        for arguments, expected in {"": True, "--full-disk": True, "empty_rounds": False}.items():
+            command = f"python3 /a.py --build /b --slow 1 {arguments}".split()
+            self.assertEqual(runs_part(dataclasses.replace(case("a", "p"), command=command), "full_disk"), expected)
 
     def test_only_a_test_whose_own_tool_is_missing_is_left_out(self):
         needs = [("page_*", "browser"), ("page_two", "proxy"), ("net", "proxy"), ("other", "sh")]
@@ -59,6 +84,10 @@ class Verdicts(unittest.TestCase):
             "echo 'SKIPPED: one step, as the user is not root'": "skipped",
         }.items():
             self.assertEqual(self.verdict(script), expected, script)
+
+    def test_the_users_settings_for_the_programs_reach_no_test(self):
+        with unittest.mock.patch.dict(os.environ, DSN_ALLOW_ANY_HOST="true", DSN_CACHE="/cache"):
+            self.assertEqual(self.verdict('[ "$DSN_ALLOW_ANY_HOST$DSN_CACHE" = /cache ]'), "passed")
 
     def test_a_skip_is_allowed_only_for_its_test(self):
         self.assertEqual(self.verdict("echo 'SKIPPED: not root'", name="other"), "failed")

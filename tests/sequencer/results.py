@@ -250,14 +250,19 @@ def divergence(world, kernel, final_check):
         check(all(user.outcome(each["id"]) == each for each in good), "earlier outcomes stay")
 
 
+PARTS = {part.__name__: part for part in (absent_holder, refusing_members, locked_stores)}
+
+
 def test(args, directory, clusters):
     clusters.append(world := World(directory, args.build))
     world.create("tests/sequencer/kernel_outcomes.wasm")
     user = world.restart()
     user.deposit(ALICE, 10)
     user.outcome("item-1", "final")
-    if args.absent_holder:
-        absent_holder(world, [pay(user)])
+    if args.parts:
+        payments = [pay(user)]
+        for name in args.parts:
+            payments = PARTS[name](world, payments)
         return
     payments = full_disk(world, user)
     for scenario in stalled_replay, refusing_members, locked_stores:
@@ -268,4 +273,4 @@ def test(args, directory, clusters):
 
 
 if __name__ == "__main__":
-    main(__doc__, test, lambda parser: parser.add_argument("--absent-holder", action="store_true", help="that alone"))
+    main(__doc__, test, lambda parser: parser.add_argument("--parts", nargs="+", choices=PARTS, help="only these"))

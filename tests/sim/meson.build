@@ -153,7 +153,7 @@ if sim_is_plain
     small = declare_dependency(link_with: [sim_parts, sim_crypto_fast], link_args: count_checks, dependencies: consensus_pacing_dep,
       link_whole: small_library)
     sim_programs += {name: executable(name, dependencies: small)}
-    if name != 'sim_shallow' # no mutation needs it, so only `make test-full` compiles it
+    if name != 'sim_shallow' # no mutation needs it
       mutated_programs += executable(name + '_mutated', dependencies: small)
     else
       shallow = {'library': small_library, 'limits': variant[0]}
@@ -178,9 +178,12 @@ subdir('election')
 subdir('succession')
 
 if sim_is_plain
+  test('sim_mutations_cited', find_program('mutations.py'), depends: mutated_programs,
+    args: ['--programs', meson.current_build_dir(), '--jobs', '1', '--cited'], suite: 'sim', timeout: 900)
   foreach shard : ['1', '2', '3', '4']
     test('sim_mutations_' + shard, find_program('mutations.py'), depends: mutated_programs,
-      args: ['--programs', meson.current_build_dir(), '--jobs', '1', '--shard', shard + '/4'], suite: 'sim', timeout: 900)
+      args: ['--programs', meson.current_build_dir(), '--jobs', '1', '--no-cited', '--shard', shard + '/4'],
+      suite: ['sim', 'ci'], timeout: 900)
   endforeach
   test('sim_mutation_runner', find_program('test_mutations.py'), suite: 'sim', timeout: 120)
   test('lint_seeds', find_program('lint_seeds.py'), args: meson.project_build_root(),
@@ -233,7 +236,7 @@ foreach nodes : ['4', '7']
 endforeach
 foreach name, search : sim_is_plain ? sim_searches : {}
   test(name, sim_programs[search[0]], args: ['--seeds', '1..@0@'.format(search[1]), search[3].split()],
-    suite: search[0] == 'sim_shallow' ? ['sim', 'full'] : 'sim', timeout: 300)
+    suite: search[0] == 'sim_shallow' and name != 'sim_shallow' ? ['sim', 'full'] : 'sim', timeout: 300)
   test(name + '_full', sim_programs[search[0]], args: ['--seeds', '1..@0@'.format(search[2]), search[3].split()],
     suite: ['sim', 'full'], timeout: 600)
 endforeach

@@ -18,6 +18,7 @@ import threading
 from mutate import read_table
 
 FAILURES = {3: "crash", 4: "safety", 5: "liveness"}
+GUARANTEES = pathlib.Path(__file__).resolve().parents[1] / "README.md"
 CRASH_SIGNALS = (signal.SIGSEGV, signal.SIGBUS, signal.SIGFPE, signal.SIGABRT)
 
 control_locks = collections.defaultdict(threading.Lock)
@@ -95,9 +96,10 @@ def record_seed(path, name, seed):
 def choose(args):
     """This shard's entries. Those with the same command stay together."""
     table = read_table(args.table)
+    cited = re.findall(r"`tests/sim/mutations.ini:([^`]+)`", GUARANTEES.read_text())
     groups = collections.defaultdict(list)
     for name in table.sections():
-        if args.only in name:
+        if args.only in name and args.cited in (None, name in cited):
             groups[command_of(args, table[name], table[name].get("seed"))].append(table[name])
     index, count = args.shard
     return [entry for group in list(groups.values())[index - 1::count] for entry in group]
@@ -121,6 +123,8 @@ def arguments():
     parser.add_argument("--timeout", type=float, default=900, help="seconds after which a run counts as an error")
     parser.add_argument("--jobs", type=int, default=os.cpu_count())
     parser.add_argument("--only", default="", help="names that contain this")
+    parser.add_argument("--cited", action=argparse.BooleanOptionalAction,
+                        help="only those that tests/README.md cites, or only the others")
     parser.add_argument("--shard", type=shard, default="1/1", metavar="K/N", help="run part K of N")
     args = parser.parse_args()
     if args.seeds is None:

@@ -9,6 +9,7 @@ import subprocess
 import threading
 
 from tests.lib.harness import ROOT, check, die_with_parent, free_port_base, until
+from tests.lib.variables import inherited_variables
 from tests.lib.web import answer_of, send
 from tests.lib.wrapped import WrappedRollup
 
@@ -32,7 +33,7 @@ VARIABLES = {"FOUNDRY_OFFLINE": "true", "FOUNDRY_SOLC": str(TOOLS / "bin/solc"),
 
 def environment(**variables):
     """Without the user's own settings for Ethereum, which may name a real network or key."""
-    outer = {name: value for name, value in os.environ.items()
+    outer = {name: value for name, value in inherited_variables().items()
              if not name.startswith(("ETH_", "FOUNDRY_", "ANVIL_", "HARDHAT_", "CHAIN", "MAKE", "MFLAGS"))}
     return outer | VARIABLES | {"PATH": f"{TOOLS}/bin:{outer['PATH']}"} | variables
 

@@ -11,7 +11,7 @@
 
 uint64_t seeds_of(uint64_t all)
 {
-    return getenv("SIM_SEEDS") == NULL ? all : (all - 1) / short_or_full(6, 3) + 1;
+    return (all - 1) / short_or_full(6, getenv("SIM_SEEDS") == NULL ? 1 : 3) + 1;
 }
 
 /* ---- pre-blocks ------------------------------------------------------------------------------ */

@@ -12,7 +12,7 @@
 #define MESSAGES_MAX 60000u
 #define PAGES_MAX    400u
 
-/* All seeds, or a third of them in slow builds, where SIM_SEEDS is set. */
+/* All seeds, a third of them in slow builds, where SIM_SEEDS is set, or a sixth in a short run. */
 uint64_t seeds_of(uint64_t all);
 
 /* ---- pre-blocks ------------------------------------------------------------------------------ */
