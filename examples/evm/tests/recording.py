@@ -7,7 +7,7 @@ import shutil
 import subprocess
 import time
 
-from examples.evm.tests import evm
+from examples.evm.tests import evm, standard
 from examples.evm.tests.evm import ADDRESSES, KEYS
 from examples.evm.tests.network import Network
 from tests.compat import recorded
@@ -22,6 +22,7 @@ CRATES = "chain", "gateway", "hasher", "kernel"
 ADDER = "0x715f355f5401805f555f5260205fa060205ff35f526012600ef3"
 TEZOS_ACCOUNT = "tz1KqTpEZ7Yob7QbPE4Hy4Wo8fHG8LhKxZSx"
 DEPOSITED = "0x" + "11" * 20
+WAITING_KEY = KEYS[3]  # its second transaction is in the pool, and waits for the first
 SYNC_SECONDS = 10  # SYNC_INTERVAL of the release's history.rs
 
 
@@ -122,11 +123,15 @@ def write(stage):
     network = stage.own(Network(stage.build, stage.directory / "run"))
     network.command = ["env", f"--chdir={example}", "./run.sh", stage.build / release.DSN,
                        *map(network.environment.get, ("DATA_DIR", "RPC_PORT", "PORT_BASE", "PORT", "ROLLUP_PORT"))]
-    network.start()
+    network.start(**standard.unavailable(stage.directory / "packages"))
     with contextlib.closing(evm.Project(stage.directory / "project")) as project:
         chain = Chain(project, network.rpc)
         chain.begin(f"http://127.0.0.1:{network.base + 3}")
         usage = project.run(example / "build" / evm.GATEWAY.name, "--help")
-    stage.remember(adder=chain.adder, answers=chain.answers(), flags=flags(usage))
+        waiting = network.rpc("eth_sendRawTransaction", project.sign(WAITING_KEY, 1, DEPOSITED, value=1))
+    check(all(network.rpc("eth_getCode", each, "latest") == "0x" for each in standard.CONTRACTS),
+          "the chain has fetched code")
+    stage.remember(adder=chain.adder, answers=chain.answers(), flags=flags(usage), waiting=waiting)
     shutil.rmtree(project.folder)
+    shutil.rmtree(stage.directory / "packages")
     network.interrupt()

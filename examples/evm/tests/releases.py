@@ -49,21 +49,35 @@ def check_replay(chain, answers):
     chain.check_answers(expected)
 
 
-def stored(world):
-    """`make run` continues the recorded directory of release 0.3.0, with the same transactions, times and results."""
-    stage = Stage(mixed.unpack(release.FOURTH, "evm", world.directory / "stored"), world.build, world.build,
-                  release.FOURTH)
+@contextlib.contextmanager
+def continued(world, commit):
+    """Gives the chain of that release's recorded directory, and what the release has answered."""
+    stage = Stage(mixed.unpack(commit, "evm", world.directory / f"stored-{commit}"), world.build, world.build, commit)
     facts = stage.recall()
     with contextlib.closing(Network(world.build, stage.directory / "run")) as network:
         network.start()
         chain = Chain(world.project, network.rpc, facts["adder"])
         until(lambda: network.rpc("eth_getCode", standard.SAFE_FACTORY, "latest") != "0x", 60,
               "the standard contracts follow the recorded blocks")
-        check_replay(chain, facts["answers"])
+        yield chain, facts
         check((chain.add(1), chain.withdraw()) == (8, 2), "the contract or the withdrawals began anew")
     usage = world.project.run(evm.GATEWAY, "--help")
     missing = [flag for flag in facts["flags"] if flag not in recording.flags(usage)]
     check(not missing, f"these flags or defaults of the gateway have disappeared: {missing}")
+
+
+def stored(world):
+    """`make run` continues the recorded directory of release 0.3.0, with the same transactions, times and results."""
+    with continued(world, release.FOURTH) as (chain, facts):
+        check_replay(chain, facts["answers"])
+
+
+def stored_de3e412f(world):
+    """`make run` continues the recorded directory of release 0.4.0, with the same blocks and the gateway's pool."""
+    with continued(world, release.FIFTH) as (chain, facts):
+        chain.check_answers(facts["answers"])
+        chain.rpc.transact(world.project.sign(recording.WAITING_KEY, 0, recording.DEPOSITED, value=1))
+        check(chain.rpc.receipt(facts["waiting"])["status"] == "0x1", "the pool's transaction has failed")
 
 
 class Proxy(http.server.BaseHTTPRequestHandler):

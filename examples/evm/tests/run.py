@@ -12,7 +12,7 @@ from failures import failures
 from fees import fees
 from history import history
 from limits import limits
-from releases import stored, upgraded
+from releases import stored, stored_de3e412f, upgraded
 from start import start
 from tools import foundry, hardhat
 
@@ -89,7 +89,7 @@ def guide(world):
 
 
 PARTS = {each.__name__: each for each in (unit, foundry, libraries, hardhat, differential, rpc, wallets, limits, start,
-                                          guide, fees, failures, history, stored, upgraded, election)}
+                                          guide, fees, failures, history, stored, stored_de3e412f, upgraded, election)}
 
 
 def part(name):

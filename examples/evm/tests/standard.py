@@ -10,6 +10,12 @@ CREATE2, MULTICALL3, SAFE_FACTORY = CONTRACTS = (
     "0x914d7Fec6aaC8cd542e72Bca78B30650d45643d7")
 
 
+def unavailable(folder):
+    """Variables with which `make run` finds no package, and so starts without these contracts."""
+    folder.mkdir()
+    return {"PACKAGE_CACHE": str(folder), "npm_config_cache": str(folder), "npm_config_offline": "true"}
+
+
 def check_contracts(project, rpc):
     """Both factories create at the address that CREATE2 gives, and Multicall3 answers."""
     salt, code = "0x" + evm.word(7), "0x60015ff3"
