@@ -2,6 +2,7 @@
 
     build/definitions   configured by the release's meson.build, which lists its tests and targets
     build/release       what the tests get. It has no build.ninja, so no test can rebuild a file through a link.
+                        It leads to a directory beside today's, to keep the paths of tests' sockets short.
 """
 
 import json
@@ -45,7 +46,7 @@ class Checkout:
     def __init__(self, current: pathlib.Path) -> None:
         """It is a clone, because some of the release's tests read the git history."""
         self.current, self.tree = current, current / "tests" / f"own-tests-{COMMIT}"
-        self.definitions, self.build = self.tree / "build/definitions", self.tree / "build/release"
+        self.definitions, self.build = self.tree / "build/definitions", current.with_name("earlier")
 
     def prepare(self) -> None:
         if not release.has_history():
@@ -56,6 +57,8 @@ class Checkout:
             "--detach", COMMIT)
         for path, text in changes.changed_files(changes.parse(changes.FILE.read_text()), self.tree).items():
             path.write_text(text)
+        self.build.mkdir(exist_ok=True)
+        link(self.tree / "build/release", self.build)
         for name in "tools", "system-tools":  # what scripts/setup.sh has chosen
             link(self.tree / "build" / name, ROOT / "build" / name)
         run(self.tree / "scripts/build.sh", self.definitions, "-Doptimization=0", "-Ddebug=false",
