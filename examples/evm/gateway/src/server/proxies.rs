@@ -32,6 +32,21 @@ impl FromStr for Proxies {
 }
 
 impl Proxies {
+    fn contains(&self, address: impl Into<IpAddr>) -> bool {
+        let address = bits(address.into());
+        self.0.iter().any(|(proxy, mask)| (proxy ^ address) & mask == 0)
+    }
+
+    /// A lone subnet, or one of all addresses, can have users in it. Skipping them would let them choose their address.
+    fn may_have_users(&self) -> bool {
+        let is_lone = |&(first, mask): &(u128, u128)| {
+            mask != u128::MAX && self.0.iter().all(|other| other.1 == mask && (other.0 ^ first) & mask == 0)
+        };
+        self.0.first().is_some_and(is_lone)
+            || (self.contains([0u8; 4]) && self.contains([u8::MAX; 4]))
+            || (self.contains([0u8; 16]) && self.contains([u8::MAX; 16]))
+    }
+
     /// The last address in `X-Forwarded-For` that is no proxy. Only a proxy's header counts.
     pub fn client(&self, peer: IpAddr, headers: &HeaderMap) -> IpAddr {
         let lines = headers.get_all("x-forwarded-for").iter().rev();
@@ -40,10 +55,13 @@ impl Proxies {
             entry.parse().map(|with_port: SocketAddr| with_port.ip()).or(entry.trim_matches(['[', ']']).parse())
         });
         let mut client = peer;
-        while self.0.iter().any(|(proxy, mask)| (proxy ^ bits(client)) & mask == 0)
+        while self.contains(client)
             && let Some(Ok(address)) = earlier.next()
         {
             client = address;
+            if self.may_have_users() {
+                break;
+            }
         }
         match client.to_canonical() {
             // One user has a whole /64.

@@ -189,6 +189,21 @@ fn only_a_trusted_proxy_names_the_client() {
     assert!(["", "10.0.0.0/33", "localhost"].iter().all(|list| list.parse::<Proxies>().is_err()));
 }
 
+#[test]
+fn a_user_in_the_proxies_subnet_cannot_choose_an_address() {
+    let headers = [("x-forwarded-for".parse().unwrap(), "192.0.2.1, 10.0.0.9".parse().unwrap())].into_iter().collect();
+    for (list, client) in [
+        ("10.0.0.0/8", "10.0.0.9"),
+        ("10.0.0.0/8,10.1.0.0/8", "10.0.0.9"),
+        ("127.0.0.1,0.0.0.0/0", "10.0.0.9"),
+        ("127.0.0.1,::/0", "10.0.0.9"),
+        ("10.0.0.9", "192.0.2.1"),
+        ("10.0.0.0/8,127.0.0.1", "192.0.2.1"),
+    ] {
+        assert_eq!(list.parse::<Proxies>().unwrap().client(ip(9), &headers).to_string(), client, "{list}");
+    }
+}
+
 #[tokio::test(flavor = "multi_thread")]
 async fn one_connection_cannot_take_all_filters() {
     let mut world = World::new(100);
