@@ -16,9 +16,6 @@ use tokio::sync::{Notify, oneshot};
 pub const POOL_BYTES: usize = 32 << 20;
 const ENTRY_BYTES: usize = 1024;
 
-/// Of one sender's transactions that wait for a missing nonce or for lower fees, which costs it nothing.
-pub const SENDER_WAITING_BYTES: usize = 2 << 20;
-
 /// The pool's second half is for senders that have no more than this in it.
 pub const SENDER_SHARE_BYTES: usize = 256 << 10;
 
@@ -169,11 +166,6 @@ impl Pool {
             (alike, queue.bytes(nonce..=nonce))
         });
         let own = alike.saturating_sub(replaced) + size(transaction);
-        if is_waiting && own > SENDER_WAITING_BYTES {
-            let limit = format!("{SENDER_WAITING_BYTES} bytes may wait for nonce {missing}, or for lower fees");
-            return Err(Code::Default.error(format!("account limit exceeded: at most {limit}")));
-        }
-
         let bound = match own > SENDER_SHARE_BYTES {
             true => POOL_BYTES / 2,
             false if is_waiting => POOL_BYTES / 4 * 3,

@@ -1,6 +1,6 @@
 use super::{CAROL, World};
 use crate::nonce_reads::CLIENT_CACHE_TIME;
-use crate::pool::{LIFETIME, NONCES_AHEAD, POOL_BYTES, Pool, SENDER_WAITING_BYTES};
+use crate::pool::{LIFETIME, NONCES_AHEAD, POOL_BYTES, Pool};
 use crate::sequencer::pack;
 use alloy_consensus::{SignableTransaction, TxEip1559};
 use alloy_primitives::{Address, Bytes, Signature, U256, keccak256};
@@ -142,8 +142,8 @@ fn add_large(pool: &mut Pool, sender: u8, nonce: u64) -> Result<(), String> {
 fn senders_with_a_missing_nonce_cannot_keep_others_out() {
     let pool = &mut Pool::default();
     let held = (1..).take_while(|nonce| add_large(pool, 1, *nonce).is_ok()).count();
-    assert_eq!(held, SENDER_WAITING_BYTES / (128 << 10));
-    assert!(add_large(pool, 1, 99).unwrap_err().starts_with("account limit exceeded"));
+    assert_eq!(held, POOL_BYTES / 2 / (128 << 10));
+    assert_eq!(add_large(pool, 1, 999).unwrap_err(), "txpool is full");
 
     for sender in 2..=200 {
         let _ = (1..).try_for_each(|nonce| add_large(pool, sender, nonce));
