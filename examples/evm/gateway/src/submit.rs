@@ -31,9 +31,6 @@ const WAIT_INTERVAL: Duration = Duration::from_secs(2);
 /// All other senders wait while a submission runs, so it has no more gas than one transaction may use.
 const SUBMISSION_GAS: u64 = limits::TRANSACTION_GAS;
 
-/// One tez. geth has that cap for the whole fee, but here only the tip is the sender's choice.
-const TIP_CAP_WEI: u128 = 10u128.pow(18);
-
 pub struct Accepted {
     pub hash: B256,
     pub sender: Address,
@@ -41,21 +38,16 @@ pub struct Accepted {
     pub left_pool: oneshot::Receiver<()>,
 }
 
-pub async fn accept(gateway: &Arc<Gateway>, raw: Bytes) -> Result<Accepted> {
+pub fn decode(gateway: &Gateway, raw: Bytes) -> Result<Transaction> {
     let transaction = Transaction::decode(raw, &gateway.config)?;
     if transaction.envelope.chain_id().is_none() && !gateway.allows_unprotected.load(Relaxed) {
         return Err(Code::Default.error("only replay-protected (EIP-155) transactions allowed over RPC"));
     }
+    Ok(transaction)
+}
+
+pub async fn accept(gateway: &Arc<Gateway>, transaction: Transaction) -> Result<Accepted> {
     let fees = prices::next(gateway)?;
-    // A price that was suggested shortly before the base fee fell must still pass.
-    let usual = u128::from(fees.base_fee()) + 7 * u128::from(prices::suggested_tip(&fees));
-    let gas = transaction.envelope.gas_limit().min(limits::TRANSACTION_GAS);
-    let tip = transaction.price(&fees).saturating_sub(usual).saturating_mul(gas.into());
-    if tip > TIP_CAP_WEI {
-        let tez = tip as f64 / 1e18;
-        let message = format!("tx fee ({tez:.2} tez of tip) exceeds the configured cap (1.00 tez); a tip buys nothing");
-        return Err(Code::Default.error(message));
-    }
     let (hash, sender) = (*transaction.envelope.tx_hash(), transaction.sender);
     let account = StateAt::latest(gateway)?.account(sender).await?;
 

@@ -77,6 +77,21 @@ pub async fn access_list(caller: &Arc<Caller>, args: Args<'_>) -> Result<Answer>
     .await
 }
 
+/// Of a signed transaction's execution, if it were the first in the next block.
+pub async fn gas_used(caller: &Arc<Caller>, signed: &transaction::Transaction) -> Result<u64> {
+    let request = TransactionRequest::from_transaction_with_sender(signed.envelope.clone(), signed.sender);
+    let state = blocks::state(caller, None).await?;
+    let (turn, caller) = (caller.turn(Work::Job).await, caller.clone());
+    tokio::task::spawn_blocking(move || {
+        let _turn = turn;
+        Overridden::serve(&caller, state, StateOverride::default(), |storage| {
+            let mut simulation = Simulation::new(&caller.gateway.config, storage, request, true)?;
+            Ok(simulation.run(limits::TRANSACTION_GAS)?.tx_gas_used())
+        })
+    })
+    .await?
+}
+
 pub struct Request {
     transaction: TransactionRequest,
     block: Option<BlockId>,

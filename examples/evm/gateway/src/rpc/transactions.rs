@@ -1,9 +1,13 @@
 //! The methods that send a transaction, or find one by its hash.
 
-use super::{Answer, Args, Caller, blocks, json};
+use super::{Answer, Args, Caller, blocks, call, json};
 use crate::error::{Code, Error, Result};
+use crate::prices;
 use crate::submit::{self, Accepted};
-use alloy_primitives::{B256, U64};
+use alloy_consensus::Transaction as _;
+use alloy_primitives::{B256, Bytes, U64};
+use evm_chain::limits;
+use evm_chain::transaction::Transaction;
 use std::sync::Arc;
 use std::sync::atomic::Ordering::Relaxed;
 use std::time::Duration;
@@ -12,8 +16,36 @@ use std::time::Duration;
 const SYNC_TIMEOUT_DEFAULT: Duration = Duration::from_secs(20);
 const SYNC_TIMEOUT_MAX: Duration = Duration::from_secs(60);
 
-pub async fn send(caller: &Caller, args: Args<'_>) -> Result<Answer> {
-    let Accepted { hash, sender, .. } = caller.read(submit::accept(&caller.gateway, args.required(0)?)).await?;
+/// One tez. geth has that cap for the whole fee, but here only the tip is the sender's choice.
+const TIP_CAP_WEI: u128 = 10u128.pow(18);
+
+async fn check_tip(caller: &Arc<Caller>, transaction: &Transaction) -> Result<()> {
+    let fees = prices::next(&caller.gateway)?;
+    // A price that was suggested shortly before the base fee fell must still pass.
+    let usual = u128::from(fees.base_fee()) + 7 * u128::from(prices::suggested_tip(&fees));
+    let tip_per_gas = transaction.price(&fees).saturating_sub(usual);
+    let mut gas = transaction.envelope.gas_limit().min(limits::TRANSACTION_GAS);
+    if tip_per_gas.saturating_mul(gas.into()) > TIP_CAP_WEI {
+        // Many programs set a gas limit far above what they use.
+        gas = call::gas_used(caller, transaction).await.unwrap_or(gas);
+    }
+    let tip = tip_per_gas.saturating_mul(gas.into());
+    if tip > TIP_CAP_WEI {
+        let tez = tip as f64 / 1e18;
+        let message = format!("tx fee ({tez:.2} tez of tip) exceeds the configured cap (1.00 tez); a tip buys nothing");
+        return Err(Code::Default.error(message));
+    }
+    Ok(())
+}
+
+async fn accept(caller: &Arc<Caller>, raw: Bytes) -> Result<Accepted> {
+    let transaction = caller.read(async { submit::decode(&caller.gateway, raw) }).await?;
+    check_tip(caller, &transaction).await?;
+    caller.read(submit::accept(&caller.gateway, transaction)).await
+}
+
+pub async fn send(caller: &Arc<Caller>, args: Args<'_>) -> Result<Answer> {
+    let Accepted { hash, sender, .. } = accept(caller, args.required(0)?).await?;
     caller.needs_save.store(true, Relaxed);
     let cached_until = caller.gateway.nonce_reads.cached_until(sender);
     tokio::time::sleep_until(cached_until).await;
@@ -27,7 +59,7 @@ pub async fn send_sync(caller: &Arc<Caller>, args: Args<'_>) -> Result<Answer> {
         milliseconds => Duration::from_millis(milliseconds).min(SYNC_TIMEOUT_MAX),
     };
     let newest = caller.gateway.history.snapshot()?.newest;
-    let Accepted { hash, left_pool, .. } = caller.read(submit::accept(&caller.gateway, args.required(0)?)).await?;
+    let Accepted { hash, left_pool, .. } = accept(caller, args.required(0)?).await?;
     let settled = async {
         let _ = left_pool.await;
         while may_be_in_gap(caller, hash, newest).unwrap_or(false) {

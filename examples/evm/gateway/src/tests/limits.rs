@@ -64,11 +64,23 @@ async fn small_methods_and_arguments_are_as_in_geth() {
     assert_eq!(world.result("eth_call", run("0x6230d40051")).await, "0x");
     let error = world.error("eth_estimateGas", run("0x6230d40051")).await;
     assert_eq!(error["message"], "gas required exceeds allowance (16777216)");
+}
 
-    let tipping = |tip| TxEip1559 { max_fee_per_gas: 2 * tip, max_priority_fee_per_gas: tip, ..call(0, CAROL, 0, b"") };
-    let error = world.error("eth_sendRawTransaction", json!([ALICE.sign(tipping(10u128.pow(12) + 1))])).await;
-    assert!(error["message"].as_str().unwrap().contains("exceeds the configured cap"), "{error}");
-    world.result("eth_sendRawTransaction", json!([ALICE.sign(tipping(10u128.pow(12)))])).await;
+#[tokio::test(flavor = "multi_thread")]
+async fn a_tip_counts_for_the_gas_that_the_transaction_uses() {
+    const TEZ: u128 = 10u128.pow(18);
+    let world = World::new(100);
+    world.fake().to_refuse = usize::MAX;
+    let payment = TxEip1559 { gas_limit: 100_000, ..call(0, CAROL, 0, b"") };
+    for (signer, transaction, gas) in [(ALICE, payment, 21_000), (BOB, burn(0, 100_000), 100_000)] {
+        let tipping = |tip: u128| {
+            let max_fee_per_gas = tip + u128::from(BASE_FEE);
+            json!([signer.sign(TxEip1559 { max_fee_per_gas, max_priority_fee_per_gas: tip, ..transaction.clone() })])
+        };
+        let error = world.error("eth_sendRawTransaction", tipping(TEZ / gas + 1)).await;
+        assert!(error["message"].as_str().unwrap().contains("exceeds the configured cap"), "{error}");
+        world.result("eth_sendRawTransaction", tipping(TEZ / gas)).await;
+    }
 }
 
 #[tokio::test(flavor = "multi_thread")]
