@@ -193,6 +193,25 @@ fn only_the_admin_upgrades_and_only_after_the_notice() {
     assert_eq!(installed_after(&[tick(100), (5, first), tick(99 + NOTICE)]), None);
 }
 
+/// A notice of 0 is the rule of release 0.3.0.
+#[test]
+fn without_a_notice_the_admins_kernel_comes_before_any_exit() {
+    for has_notice in [false, true] {
+        let machine = Machine::new();
+        if !has_notice {
+            machine.write("/evm/config/upgrade_notice", 0, &[0]);
+        }
+        machine.level(5, [order(ADMIN, &[7; 33])]);
+        machine.level(6, []);
+        assert_eq!(machine.installed.get().is_none(), has_notice);
+        if has_notice {
+            let outbox = machine.level(5 * 24 * 3600, [external(ALICE.sign(withdraw(0, 7, RECEIVER)))]);
+            machine.level(20 * 24 * 3600, []); // L1 has cemented it
+            assert_eq!((outbox.len(), machine.installed.get()), (1, None));
+        }
+    }
+}
+
 #[test]
 fn only_the_admin_changes_the_settings_and_only_within_their_bounds() {
     let machine = Machine::new();

@@ -102,6 +102,36 @@ fn each_resource_raises_the_base_fee_until_its_backlog_drains() {
     }
 }
 
+/// Within one second, Alice repeats a request up to 100 times. Returns how many of them 1 tez has paid for.
+fn bought_with_one_tez(version: Version, request: fn(u64) -> TxEip1559) -> u64 {
+    let (mut chain, _) = priced_chain(b"");
+    if version == Version::One {
+        chain.version = version;
+        chain.head.header.extra_data = Bytes::new();
+    }
+    for count in 0..100 {
+        let made = chain.make_block(&[ALICE.sign(request(count))]);
+        assert_eq!(made.refusals, [""; 0]);
+        if FUNDS - chain.account(ALICE.address()).balance > gwei(GWEI) {
+            return count;
+        }
+    }
+    100
+}
+
+#[test]
+fn in_version_1_one_tez_bought_a_minute_of_computation_or_withdrawals_that_cost_the_operator_more() {
+    let rate = u64::from(Chain::default().config.settings.gas_per_second);
+    let computation = |nonce| paying(TRANSACTION_GAS, 100, burn(nonce, 0));
+    let seconds = |version| bought_with_one_tez(version, computation) * TRANSACTION_GAS / rate;
+    assert!(seconds(Version::One) > 60 && seconds(Version::Two) < 40);
+
+    // Each costs 0.085 tez on L1.
+    let withdrawal = |nonce| paying(100_000, 1, withdraw(nonce, 1, RECEIVER));
+    assert_eq!(bought_with_one_tez(Version::One, withdrawal), 100);
+    assert_eq!(bought_with_one_tez(Version::Two, withdrawal), 11);
+}
+
 #[test]
 fn what_load_adds_to_a_price_is_burnt() {
     let (mut chain, _) = priced_chain(b"");
