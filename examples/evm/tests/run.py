@@ -10,6 +10,7 @@ import sys
 from election import election
 from failures import failures
 from fees import fees
+from former import former
 from history import history
 from limits import limits
 from releases import stored, stored_de3e412f, upgraded
@@ -89,7 +90,8 @@ def guide(world):
 
 
 PARTS = {each.__name__: each for each in (unit, foundry, libraries, hardhat, differential, rpc, wallets, limits, start,
-                                          guide, fees, failures, history, stored, stored_de3e412f, upgraded, election)}
+                                          guide, fees, failures, history, stored, stored_de3e412f, upgraded,
+                                          former, election)}
 
 
 def part(name):
