@@ -146,7 +146,7 @@ enum archive_stage {
 
 /* A rollup's state: the last pre-block of each stage. */
 struct archive_head {
-    uint32_t level;
+    uint32_t level; /* 0 until a sequencer has read the state; such a head undoes nothing */
     uint64_t last[ARCHIVE_STAGES];
 };
 void archive_note_head(struct archive *archive, const struct archive_head *head, uint64_t now_ms);

@@ -153,7 +153,7 @@ static void undo_levels(struct archive *archive, enum archive_stage stage, uint6
 /* Less than before: blocks were undone. */
 void archive_note_head(struct archive *archive, const struct archive_head *head, uint64_t now_ms)
 {
-    if (archive_failure(archive) != NULL) return;
+    if (archive_failure(archive) != NULL || head->level == 0) return;
     for (enum archive_stage stage = 0; stage < ARCHIVE_STAGES; stage++) {
         const uint64_t before = archive->head.last[stage], now = head->last[stage];
         if (now < before) undo_levels(archive, stage, now + 1);
