@@ -25,3 +25,4 @@ def upgrade_from(commit):
 upgrade_from(release.SECOND)
 upgrade_from(release.THIRD)
 upgrade_from(release.FOURTH)
+upgrade_from(release.FIFTH)
