@@ -98,3 +98,5 @@ if get_option('b_sanitize') == 'none'
 endif
 subdir('migration')
 subdir('own_tests')
+
+test('compat_changed_rows', find_program('test_changed_rows.py'), suite: 'lint')
