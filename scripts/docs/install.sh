@@ -17,7 +17,7 @@ if ! command -v npm >/dev/null; then
     echo "setup: the manual's site needs npm, which is not on PATH; run scripts/setup.sh docs" >&2
     exit 1
 fi
-echo "setup: installing mkdocs, mkdocs-material and mermaid" >&2
+echo "setup: installing mkdocs, mkdocs-material and mermaid into $tools, about 160 MB" >&2
 python3 -m venv --clear "$tools"
 "$tools/bin/pip" install --quiet --no-compile --disable-pip-version-check --requirement scripts/docs/requirements.txt
 cp "${npm_files[@]}" "$tools/"

@@ -16,7 +16,7 @@ fi
 
 wanted="${pypi[*]} $(readlink build/tools || true) $(python3 --version) $(cat "${npm_files[@]}" | sha256sum)"
 [ "$(cat "$tools/installed" 2>/dev/null)" != "$wanted" ] || exit 0
-echo "setup: installing ${pypi[*]} eslint typescript" >&2
+echo "setup: installing ${pypi[*]} eslint typescript into $tools, about 160 MB" >&2
 python3 -m venv --clear "$tools"
 "$tools/bin/pip" install --quiet --no-compile --disable-pip-version-check "${pypi[@]}"
 # These wheels expect the system's libgcc and libstdc++, which a system with conda-forge's tools need not have.
