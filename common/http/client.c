@@ -456,14 +456,10 @@ struct http_call *http_call_start(struct event_base *base, const struct http_cal
         SET(CURLOPT_COPYPOSTFIELDS, options->body.len == 0 ? "" : (const char *)options->body.data);
     }
     SET(CURLOPT_SSLVERSION, (long)CURL_SSLVERSION_TLSv1_2);
-    if (options->tls != NULL && options->tls->text != NULL) {
-        struct curl_blob roots = {options->tls->text, strlen(options->tls->text), CURL_BLOB_COPY};
-        SET(CURLOPT_CAINFO_BLOB, &roots);
-        SET(CURLOPT_CAINFO, NULL);
-        SET(CURLOPT_CAPATH, NULL); /* or the system's would do as well */
-    } else if (uses_tls(options)) {
+    if (options->tls != NULL && options->tls->text != NULL)
+        trust_store_apply_own(call->easy, options->tls->text);
+    else if (uses_tls(options))
         trust_store_apply(call->easy);
-    }
 
     if (options->group != NULL)
         start_in_group(call, options->group);

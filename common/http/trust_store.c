@@ -5,6 +5,7 @@
 #include <pthread.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/mman.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -116,4 +117,59 @@ void trust_store_apply(CURL *easy)
         find_roots(&roots);
     set_path(easy, CURLOPT_CAINFO, roots.bundle);
     set_path(easy, CURLOPT_CAPATH, roots.directories);
+}
+
+/* ---- a caller's own authorities -------------------------------------------------------------- */
+
+struct memory_file {
+    struct memory_file *next;
+    int fd;
+    char text[];
+};
+
+static struct memory_file *memory_file_new(const char *text)
+{
+    const size_t len = strlen(text);
+    const int fd = memfd_create("roots.pem", MFD_CLOEXEC);
+
+    if (fd < 0) return NULL;
+    if (write(fd, text, len) != (ssize_t)len) {
+        (void)close(fd);
+        return NULL;
+    }
+    struct memory_file *file = malloc(sizeof *file + len + 1);
+    CHECK(file != NULL);
+    file->fd = fd;
+    memcpy(file->text, text, len + 1);
+    return file;
+}
+
+/* A descriptor of a file with this text, or -1. Each text keeps its descriptor until the process ends, because libcurl
+ * reuses a connection whose authorities have the same path. */
+static int descriptor_of(const char *text)
+{
+    static struct memory_file *files;
+
+    CHECK(pthread_mutex_lock(&shared.lock) == 0);
+    struct memory_file *file = files;
+    while (file != NULL && strcmp(file->text, text) != 0)
+        file = file->next;
+    if (file == NULL && (file = memory_file_new(text)) != NULL) {
+        file->next = files;
+        files = file;
+    }
+    CHECK(pthread_mutex_unlock(&shared.lock) == 0);
+    return file == NULL ? -1 : file->fd;
+}
+
+void trust_store_apply_own(CURL *easy, char *pem)
+{
+    struct curl_blob roots = {pem, strlen(pem), CURL_BLOB_COPY};
+    char path[32] = "";
+
+    /* With GnuTLS, libcurl takes only a file. If none can be made, the path names none, and the call fails. */
+    if (curl_easy_setopt(easy, CURLOPT_CAINFO_BLOB, &roots) != CURLE_OK)
+        (void)snprintf(path, sizeof path, "/proc/self/fd/%d", descriptor_of(pem));
+    set_path(easy, CURLOPT_CAINFO, path);
+    set_path(easy, CURLOPT_CAPATH, ""); /* or the system's would do as well */
 }

@@ -10,4 +10,7 @@
 /* Makes the handle trust these authorities and no others. Any thread. */
 void trust_store_apply(CURL *easy);
 
+/* The same for the certificates in `pem`, in place of the system's. */
+void trust_store_apply_own(CURL *easy, char *pem);
+
 #endif

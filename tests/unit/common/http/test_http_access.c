@@ -294,6 +294,13 @@ static int call(const struct tls_roots *roots,
     return result.code;
 }
 
+/* In the words of libcurl with OpenSSL, or with GnuTLS. */
+static bool is_untrusted(const char *failure)
+{
+    return strstr(failure, "self-signed certificate") != NULL ||
+           strstr(failure, "verification failed") != NULL;
+}
+
 static void tls_carries_requests_and_nothing_else_does(void **state)
 {
     (void)state;
@@ -320,9 +327,9 @@ static void tls_carries_requests_and_nothing_else_does(void **state)
     assert_non_null(memmem(result.body, result.len, body, sizeof body));
     /* Other roots; a name that the certificate does not have; no TLS. */
     assert_int_equal(call(roots[1], "127.0.0.1", WRITER, none), 0);
-    assert_non_null(strstr(result.failure, "self-signed certificate"));
+    assert_true(is_untrusted(result.failure));
     assert_int_equal(call(system_roots, "127.0.0.1", WRITER, none), 0);
-    assert_non_null(strstr(result.failure, "self-signed certificate"));
+    assert_true(is_untrusted(result.failure));
     assert_int_equal(call(roots[0], "localhost", WRITER, none), 0);
     assert_non_null(strstr(result.failure, "subject name"));
     assert_int_equal(call(NULL, "127.0.0.1", WRITER, none), 0);
