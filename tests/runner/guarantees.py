@@ -15,6 +15,8 @@ PAGE = ROOT / "tests/README.md"
 
 # Every script takes these options, each with a value. Any other argument chooses a part of the script.
 COMMON_OPTIONS = ("--build", "--slow")
+# These tests name programs, but do not run their code.
+ONLY_INSPECT = ("system_symbols", "hardening")
 
 
 @dataclasses.dataclass(frozen=True)
@@ -38,7 +40,7 @@ def read_rows(page: pathlib.Path = PAGE) -> list[Row]:
 def tests_by_file(cases: list[Case], build: pathlib.Path) -> dict[str, list[Case]]:
     """For each file below tests/, the tests that name it in their command, or that run a program made from it."""
     inputs: dict[str, list[str]] = {}
-    for outputs, files in re.findall(r"^build (.*?): \S+(.*)", (build / "build.ninja").read_text(), re.MULTILINE):
+    for outputs, files in re.findall(r"^build (.*?): (?!phony)\S+(.*)", (build / "build.ninja").read_text(), re.MULTILINE):
         inputs |= dict.fromkeys(outputs.split(), files.partition("||")[0].split())
     targets = json.loads((build / "meson-info/intro-targets.json").read_text())
     programs = {target["id"]: target["filename"][0] for target in targets if target["type"] == "executable"}
@@ -51,6 +53,8 @@ def tests_by_file(cases: list[Case], build: pathlib.Path) -> dict[str, list[Case
 
     found = collections.defaultdict(list)
     for case in cases:
+        if case.name in ONLY_INSPECT:
+            continue
         files = case.command + [programs[target] for target in case.depends if target in programs]
         for source in frozenset().union(*map(sources, files)):
             found[source].append(case)
