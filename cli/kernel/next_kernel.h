@@ -19,9 +19,10 @@
 #define WITHOUT_UNDO_ADVICE \
     "build it for an application with this release, or announce it with " WITHOUT_UNDO_FLAG
 
-#define WITHOUT_UNDO_WARNING                                                                       \
-    "the new kernel runs no trial, so nothing undoes this upgrade; if it cannot use the state or " \
-    "does not pay withdrawals, the funds of users who have not left can be locked permanently"
+#define WITHOUT_UNDO_WARNING                                                                    \
+    "the new kernel runs no trial, so nothing undoes this upgrade; once it runs, a quorum can " \
+    "take all deposits without a usable notice; if it cannot use the state or does not pay "    \
+    "withdrawals, the funds of users who have not left can be locked permanently"
 
 /* Adds the section to `*data`, which is from malloc. It changes no file that has one, is wrapped or is no kernel. */
 void next_kernel_declare(uint8_t **data, size_t *len);

@@ -1,6 +1,7 @@
 /* Whether only the given kernels have run, and whether another is announced. audit.h has the argument. */
 #include <stdlib.h>
 
+#include "cli/kernel/next_kernel.h"
 #include "cli/rollup/audit.h"
 
 #define SETTINGS_TAG 5u
@@ -175,6 +176,20 @@ void audit_kernels(struct audit *audit)
 
 /* ---- now ------------------------------------------------------------------------------------- */
 
+static void report_no_undo(struct audit *audit, const char *check)
+{
+    audit_report(audit, audit->settings.min_notice > 0 ? AUDIT_WRONG : AUDIT_NOTE, check, NULL,
+                 "it cannot undo a failed upgrade, so a quorum can close the exit during a "
+                 "notice; with --min-notice 0s, exit at any announcement");
+}
+
+/* A running kernel that has a trial refuses a successor without the section, and check_running reports any other. */
+static void check_announced(struct audit *audit, const struct audit_file *given)
+{
+    audit_report(audit, AUDIT_NOTE, "upgrade", TRUSTS_NODE, "%s is announced", given->path);
+    if (next_kernel_is_without_undo(audit_bytes(given))) report_no_undo(audit, "upgrade");
+}
+
 /* Returns the running kernel's root, or zeros. */
 static struct digest check_running(struct audit *audit)
 {
@@ -193,11 +208,7 @@ static struct digest check_running(struct audit *audit)
         audit_report(audit, AUDIT_WRONG, "running", TRUSTS_NODE,
                      "kernel %s; expected --kernel or one of --upgrades",
                      audit_hex(&running.root).text);
-    if (given != NULL && !pack_runs_trial(audit_bytes(given)))
-        audit_report(audit, audit->settings.min_notice > 0 ? AUDIT_WRONG : AUDIT_NOTE, "running",
-                     NULL,
-                     "it cannot undo a failed upgrade, so a quorum can close the exit during a "
-                     "notice; with --min-notice 0s, exit at any announcement");
+    if (given != NULL && !pack_runs_trial(audit_bytes(given))) report_no_undo(audit, "running");
     return running.root;
 }
 
@@ -216,7 +227,7 @@ void audit_pending(struct audit *audit)
     if (digest_is_zero(root) || digest_equal(root, &running))
         audit_report(audit, AUDIT_OK, "upgrade", TRUSTS_NODE, "none is announced");
     else if (given != NULL)
-        audit_report(audit, AUDIT_NOTE, "upgrade", TRUSTS_NODE, "%s is announced", given->path);
+        check_announced(audit, given);
     else
         audit_report(audit, AUDIT_WRONG, "upgrade", TRUSTS_NODE,
                      "kernel %s is announced, and would control all deposits; expected it among "

@@ -15,7 +15,7 @@ from tests.lib.quorum import Quorum
 from tests.lib.rollup import PUBLISHER
 
 FLAG = "--without-undo"
-WARNING = "warning: the new kernel runs no trial, so nothing undoes this upgrade"
+WARNING = "warning: the new kernel runs no trial, so nothing undoes this upgrade; once it runs, a quorum can take all"
 UNDECLARED = "it has rows, but the kernel does not declare it"
 SECTION = b"\0\x14\x0bdsn-upgrade" + struct.pack("<II", 1, 2**32 - 1)
 LIMIT = 480_000

@@ -50,8 +50,7 @@ class World:
         self.packed = self.pack("packed", "--bridge", BRIDGE, "--installer", self.folder / "pages")
         self.installer = (self.folder / "pages/installer.wasm").read_bytes()
         self.next = self.write("next", with_section(self.built.read_bytes(), b"next"))
-        self.root = self.dsn("upgrade", "propose", "--rollup", ROLLUP, "--until", 1, "--kernel", self.next,
-                             "--output", self.folder / "proposal").stdout.split()[-1]
+        self.next_root = self.root_of(self.next)
         self.honest_script = recorded()["bridge_v4 that claims to be bound"]["script"]
         self.honest_script["storage"][0] = prim("Right", {"bytes": f"03{unbase58(ROLLUP).hex()}00"})
         self.honest_script["storage"][7]["args"][0]["args"][0] = {"bytes": "01" + "00" * 21}
@@ -65,6 +64,11 @@ class World:
         (self.folder / name).write_bytes(data)
         return self.folder / name
 
+    def root_of(self, kernel):
+        (self.folder / "proposal").unlink(missing_ok=True)
+        return self.dsn("upgrade", "propose", "--rollup", ROLLUP, "--until", 1, "--kernel", kernel,
+                        "--output", self.folder / "proposal").stdout.split()[-1]
+
     def pack(self, name, *flags, kernel=None):
         self.dsn("pack-kernel", "--kernel", kernel or self.built, "--committee", self.cluster.committee,
                  "--application", "own", "--output", self.folder / name, *flags)
@@ -72,7 +76,7 @@ class World:
 
     def reset(self):
         self.kernel, self.final, self.lag, self.oldest = self.packed, FINAL, 0, 0
-        self.announced = range(0)  # the levels in which /upgrade names the next kernel
+        self.root, self.announced = self.next_root, range(0)  # the levels in which /upgrade names that root
         self.postponed = 0  # levels, by which the notice grows in its last level
         self.script = copy.deepcopy(self.honest_script)
         self.origination = {"kind": "smart_rollup_originate", "pvm_kind": "wasm_2_0_0", "kernel": self.installer.hex(),
@@ -179,6 +183,18 @@ def later_kernels(world):
     world.expect("a rollup node that prunes", unchecked="kernels")
 
 
+def announced_without_undo(world):
+    """A kernel that lacks the section is no danger, because the running kernel refuses it."""
+    no_trial = world.write("no_trial", world.built.read_bytes().replace(b"/trial", b"/other"))
+    no_section = world.write("no_section", no_trial.read_bytes().replace(b"dsn-upgrade", b"old-release"))
+    for kernel, flags, wrong in (no_trial, (), "upgrade"), (no_trial, ("--min-notice", "0s"), ""), (no_section, (), ""):
+        world.root, world.announced = world.root_of(kernel), range(FINAL - 5, FINAL + 1)
+        report = world.expect(f"{kernel.name} is announced", "--upgrades", kernel, *flags, wrong=wrong)
+        check(("cannot undo" in report) == (kernel == no_trial), report)
+    world.root, world.announced = world.root_of(no_trial), range(FIRST, FIRST + NOTICE - 1)
+    world.expect("its announcement was cancelled", "--upgrades", no_trial)
+
+
 def by_l1_alone(world):
     def posted(address):
         return [{"message": ["", "00", f"00{address.hex()}04{'00' * 12}{world.root}"]}]
@@ -281,7 +297,8 @@ def test(args, directory, clusters):
     clusters.append(cluster := Cluster(directory, args.build, count=4))
     cluster.make_committee()
     world = World(cluster)
-    for cases in originations, later_kernels, by_l1_alone, bridges, stakers, governance, short_blocks, bad_input:
+    for cases in (originations, later_kernels, announced_without_undo, by_l1_alone, bridges, stakers, governance,
+                  short_blocks, bad_input):
         cases(world)
 
 
