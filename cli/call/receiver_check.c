@@ -166,7 +166,7 @@ static enum status check_hex(const struct receiver_check *check,
     if (text[0] == '\0')
         fprintf(stderr,
                 "%s: warning: RECEIVER is empty; an application that expects an address refunds "
-                "the deposit\n",
+                "the deposit, less its fee for a refund\n",
                 check->command);
     if (hex_decode(address.bytes, sizeof address.bytes, hex, digits))
         return check_account(check, &address, false, error);

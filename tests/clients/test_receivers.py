@@ -189,7 +189,7 @@ class Command(Base):
     def test_an_empty_receiver_gets_a_warning(self):
         """An application can give it a meaning, such as the payer's own account."""
         deposit = "bridge", "deposit", "1", "", "--source", USER
-        self.assertIn("warning: RECEIVER is empty", self.expect(None, *deposit))
+        self.assertRegex(self.expect(None, *deposit), "warning: RECEIVER is empty.* less its fee for a refund")
         self.assertNotIn("warning", self.expect(None, *deposit, "--any-receiver"))
 
     def test_without_wallets_20_bytes_are_no_ethereum_address(self):
