@@ -20,7 +20,8 @@ ENDINGS = " # note", "#note", ",", "}", "]", "\r", "\n", "\n---", "\u00a0"
 
 # What 0.3.0 wrote to /fee for each value that is refused today. The installer refuses them too.
 MISREAD = {"{{ feed }}": "feed", "[10]": "10", "\n        - 10": "10", "00#ff": "00"}
-CLEAR = {"{{ 00ff }}": "00ff", "[0a]": "0a", "10": "10", "feed": "feed", "00#note": "00", "00 #ff": "00"}
+CLEAR = {"{{ 00ff }}": "00ff", "[0a]": "0a", "10": "10", "feed": "feed", "00#note": "00", "00 #ff": "00",
+         "00ff#1": "00ff"}
 
 
 def read_values(wasm):

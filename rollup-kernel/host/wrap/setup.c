@@ -156,6 +156,16 @@ static void warn_of_shorter_value(struct error_line *warning, struct bytes setup
     json_decref(lengths);
 }
 
+static void warn_of_empty_list(const struct setup_reader *reader)
+{
+    if (reader->encoded.len > 0 || reader->outside_line == 0 || reader->warning->text[0] != '\0')
+        return;
+    (void)error_line_set(reader->warning, OK,
+                         "%s:%u: this is outside the list of instructions, which is empty, so the "
+                         "file has no effect; check names and indentation",
+                         reader->file, reader->outside_line);
+}
+
 /* For a file that release 0.3.0 read as `words`, and that the installer reads otherwise or, with `is_refused`, not at all. */
 static enum status choose_reading(struct setup_reader *reader,
                                   struct bytes words,
@@ -227,6 +237,7 @@ enum status wrap_read_setup(struct wrap_setup *ret_setup,
         return status;
     }
     setup.len = reader.encoded.len;
+    warn_of_empty_list(&reader);
     warn_of_move(&setup.warnings[1], writer_view(&reader.encoded), file);
     warn_of_shorter_value(&setup.warnings[2], writer_view(&reader.encoded), file);
     *ret_setup = setup;

@@ -39,8 +39,11 @@ static void check_value(struct words *words)
     if (words->follows_list_mark && is_all(value.data, value.len, "0123456789") &&
         value.data[0] != '0')
         note_doubt(words, "value: expected pairs of hex digits, not a list of decimal numbers");
-    if (after[0] == '#' &&
-        is_all(after + 1, strcspn((const char *)after + 1, " \t\r\n"), "0123456789abcdefABCDEF"))
+    if (after[0] != '#') return;
+    const size_t digits = strcspn((const char *)after + 1, " \t\r\n");
+
+    /* An odd number of digits cannot be the rest of a value. */
+    if (digits % 2 == 0 && is_all(after + 1, digits, "0123456789abcdefABCDEF"))
         note_doubt(words, "value: expected pairs of hex digits; put a space before a # comment");
 }
 

@@ -58,6 +58,12 @@ static bool is_word(struct bytes text, const char *lower, const char *title, con
            module_name_is(text, upper);
 }
 
+/* To YAML, a no-break space is part of the key. */
+static bool has_no_break_indent(struct bytes key)
+{
+    return key.len >= 2 && memcmp(key.data, "\xc2\xa0", 2) == 0;
+}
+
 static bool is_null(const struct walk *walk, const struct document_node *node)
 {
     if (node == NULL) return true;
@@ -115,6 +121,8 @@ static enum status read_map(struct entries *ret_entries,
         const bool is_ignored = map == walk->document.nodes ? name != INSTRUCTIONS : name == OTHER;
 
         if (is_ignored && walk->reader->outside_line == 0) walk->reader->outside_line = key->line;
+        if (is_ignored && has_no_break_indent(document_text(&walk->document, key)))
+            warn_of_key(walk, key);
         ret_entries->total++;
         ret_entries->count[name]++;
         ret_entries->key[name] = key;

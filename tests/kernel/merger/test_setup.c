@@ -108,6 +108,8 @@ static void clear_files_that_the_installer_refuses_get_a_warning(void **state)
         SET("value: [00ff], to: [/a]"),
         SET("value: {{ 00ff }}, to: /a"),
         LIST "- set:\n    value: 00ff#note\n    to: /a#first\n",
+        LIST "- set:\n    value: 00ff#1\n    to: /a\n",
+        LIST "- set:\n    value: 00ff#fee\n    to: /a\n",
         LIST " [{set: {value: 00ff, to: /a}}\n",
     };
 
@@ -130,6 +132,17 @@ static void a_set_outside_the_list_is_applied_with_a_warning(void **state)
     expect_setup(GOOD "  " NO_BREAK "set: {value: 01, to: /b}", both, ":3: this is outside");
     expect_refusal(":3: value: expected pairs of hex digits, not a {{ template }}",
                    format(GOOD "set: {value: {{ feed }}, to: /b}"));
+}
+
+static void ignored_instructions_outside_the_list_get_a_warning(void **state)
+{
+    (void)state;
+    expect_setup(LIST NO_BREAK "- set: {value: 01, to: /a}\n" NO_BREAK "- move: {from: /a, to: /b}",
+                 BYTES(""), ":2: the key");
+    expect_setup("x: 1\n" LIST NO_BREAK "- set: {value: 01, to: /a}", BYTES(""), ":3: the key");
+    expect_setup(GOOD NO_BREAK "- move: {from: /a, to: /b}", ENCODED, ":3: the key");
+    expect_setup(LIST "steps:\n- set: {value: 01, to: /a}", BYTES(""),
+                 ":2: this is outside the list of instructions, which is empty");
 }
 
 static void other_storage_than_in_release_0_3_0_gets_a_warning(void **state)
@@ -332,6 +345,7 @@ int main(void)
         cmocka_unit_test(what_may_have_no_effect_gets_a_warning),
         cmocka_unit_test(clear_files_that_the_installer_refuses_get_a_warning),
         cmocka_unit_test(a_set_outside_the_list_is_applied_with_a_warning),
+        cmocka_unit_test(ignored_instructions_outside_the_list_get_a_warning),
         cmocka_unit_test(other_storage_than_in_release_0_3_0_gets_a_warning),
         cmocka_unit_test(a_wrong_file_gets_its_line),
         cmocka_unit_test(everything_has_a_limit),
