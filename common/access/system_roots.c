@@ -59,7 +59,7 @@ void system_roots_find(struct system_roots *ret, const char *root)
     ret->are_directories_named = named_directories != NULL;
 }
 
-/* ---- gRPC ------------------------------------------------------------------------------------ */
+/* ---- as text --------------------------------------------------------------------------------- */
 
 /* PEM blocks, each once. */
 struct blocks {
@@ -109,6 +109,20 @@ static void add_directory(struct blocks *blocks, const char *directory)
         add_file(blocks, path, false);
     }
     (void)closedir(listing);
+}
+
+char *system_roots_text(const struct system_roots *roots)
+{
+    struct blocks blocks = {malloc(PEM_BYTES_MAX + 1), 0};
+    char list[PATH_MAX];
+
+    CHECK(blocks.text != NULL);
+    if (roots->bundle[0] != '\0') add_file(&blocks, roots->bundle, true);
+    memcpy(list, roots->directories, sizeof list);
+    for (char *rest = list; rest != NULL;)
+        add_directory(&blocks, strsep(&rest, ":"));
+    blocks.text[blocks.len] = '\0';
+    return blocks.text;
 }
 
 char *system_roots_for_grpc(const struct system_roots *roots)

@@ -21,7 +21,10 @@ struct system_roots {
 /* `root` precedes the distributions' paths. It is "" except in tests. */
 void system_roots_find(struct system_roots *ret, const char *root);
 
-/* The same authorities as PEM text, which the caller frees, because gRPC cannot search a directory. gRPC's own variable
+/* The same authorities as PEM text, which the caller frees. */
+char *system_roots_text(const struct system_roots *roots);
+
+/* That text for gRPC, which cannot search a directory. gRPC's own variable
  * GRPC_DEFAULT_SSL_ROOTS_FILE_PATH replaces the distribution's files.
  *
  * NULL if gRPC finds the same by itself. It then parses them once, whereas it may parse a text for each channel. */

@@ -101,25 +101,7 @@ static CURLcode on_ssl_context(CURL *easy, void *ssl_context, void *context)
     return CURLE_OK;
 }
 
-static void set_path(CURL *easy, CURLoption option, const char *path)
-{
-    (void)curl_easy_setopt(easy, option, path[0] == '\0' ? NULL : path);
-}
-
-void trust_store_apply(CURL *easy)
-{
-    const char *library = curl_version_info(CURLVERSION_NOW)->ssl_version;
-    struct system_roots roots = {.bundle = ""};
-
-    /* A libcurl with another TLS library has to read the files itself. */
-    if (library == NULL || strncmp(library, "OpenSSL/", 8) != 0 ||
-        curl_easy_setopt(easy, CURLOPT_SSL_CTX_FUNCTION, on_ssl_context) != CURLE_OK)
-        find_roots(&roots);
-    set_path(easy, CURLOPT_CAINFO, roots.bundle);
-    set_path(easy, CURLOPT_CAPATH, roots.directories);
-}
-
-/* ---- a caller's own authorities -------------------------------------------------------------- */
+/* ---- libcurl with GnuTLS, which takes authorities only as a file ----------------------------- */
 
 struct memory_file {
     struct memory_file *next;
@@ -145,12 +127,11 @@ static struct memory_file *memory_file_new(const char *text)
 }
 
 /* A descriptor of a file with this text, or -1. Each text keeps its descriptor until the process ends, because libcurl
- * reuses a connection whose authorities have the same path. */
+ * reuses a connection whose authorities have the same path. Needs the lock. */
 static int descriptor_of(const char *text)
 {
     static struct memory_file *files;
 
-    CHECK(pthread_mutex_lock(&shared.lock) == 0);
     struct memory_file *file = files;
     while (file != NULL && strcmp(file->text, text) != 0)
         file = file->next;
@@ -158,18 +139,61 @@ static int descriptor_of(const char *text)
         file->next = files;
         files = file;
     }
-    CHECK(pthread_mutex_unlock(&shared.lock) == 0);
     return file == NULL ? -1 : file->fd;
+}
+
+static int descriptor_of_system(void)
+{
+    static int fd = -1;
+    struct system_roots roots;
+
+    find_roots(&roots);
+    char *version = version_of(roots);
+    if (fd < 0 || strcmp(version, shared.version) != 0) {
+        char *text = system_roots_text(&roots);
+        fd = descriptor_of(text);
+        free(text);
+    }
+    free(shared.version);
+    shared.version = version;
+    return fd;
+}
+
+/* `pem` is NULL for the system's. If no file can be made, the path names none, and the call fails. */
+static void apply_as_file(CURL *easy, const char *pem)
+{
+    char path[32];
+
+    CHECK(pthread_mutex_lock(&shared.lock) == 0);
+    const int fd = pem != NULL ? descriptor_of(pem) : descriptor_of_system();
+    CHECK(pthread_mutex_unlock(&shared.lock) == 0);
+    (void)snprintf(path, sizeof path, "/proc/self/fd/%d", fd);
+    CHECK(curl_easy_setopt(easy, CURLOPT_CAINFO, path) == CURLE_OK);
+}
+
+/* ---- any libcurl ----------------------------------------------------------------------------- */
+
+/* Otherwise libcurl would also trust the paths that it was compiled with. */
+static void clear_paths(CURL *easy)
+{
+    (void)curl_easy_setopt(easy, CURLOPT_CAINFO, NULL);
+    (void)curl_easy_setopt(easy, CURLOPT_CAPATH, NULL);
+}
+
+void trust_store_apply(CURL *easy)
+{
+    const char *library = curl_version_info(CURLVERSION_NOW)->ssl_version;
+
+    clear_paths(easy);
+    if (library == NULL || strncmp(library, "OpenSSL/", 8) != 0 ||
+        curl_easy_setopt(easy, CURLOPT_SSL_CTX_FUNCTION, on_ssl_context) != CURLE_OK)
+        apply_as_file(easy, NULL);
 }
 
 void trust_store_apply_own(CURL *easy, char *pem)
 {
     struct curl_blob roots = {pem, strlen(pem), CURL_BLOB_COPY};
-    char path[32] = "";
 
-    /* With GnuTLS, libcurl takes only a file. If none can be made, the path names none, and the call fails. */
-    if (curl_easy_setopt(easy, CURLOPT_CAINFO_BLOB, &roots) != CURLE_OK)
-        (void)snprintf(path, sizeof path, "/proc/self/fd/%d", descriptor_of(pem));
-    set_path(easy, CURLOPT_CAINFO, path);
-    set_path(easy, CURLOPT_CAPATH, ""); /* or the system's would do as well */
+    clear_paths(easy);
+    if (curl_easy_setopt(easy, CURLOPT_CAINFO_BLOB, &roots) != CURLE_OK) apply_as_file(easy, pem);
 }

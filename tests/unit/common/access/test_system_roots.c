@@ -1,5 +1,6 @@
 /* Goal: without --tls-ca, HTTPS and gRPC trust what the system's curl trusts, and nothing more. Method: a real server of each
  * kind with a self-signed certificate, which the variables of curl lead to or not. */
+#include <curl/curl.h>
 #include <event2/event.h>
 #include <openssl/pem.h>
 #include <stdlib.h>
@@ -144,7 +145,9 @@ static void a_bundle_is_parsed_only_when_it_has_changed(void **state)
     bundles_parsed = 0;
     for (int i = 0; i < 3; i++)
         assert_true(https_connects(&system_roots));
-    assert_int_equal(bundles_parsed, 1);
+    /* A libcurl with GnuTLS parses the bundle itself. */
+    const char *library = curl_version_info(CURLVERSION_NOW)->ssl_version;
+    assert_int_equal(bundles_parsed, strncmp(library, "OpenSSL/", 8) == 0);
     assert_int_equal(unlink("bundle") | symlink("1.pem", "bundle"), 0);
     assert_false(https_connects(&system_roots));
 }
