@@ -10,6 +10,8 @@ set -euo pipefail
 cd "$(dirname "$0")/.."
 # Copies of the tree, such as the image test's, share compiled objects.
 export CCACHE_NOHASHDIR=1
+# ccache then runs no preprocessor of its own, which saves a fifth of a first build.
+export CCACHE_DEPEND=1
 dir=$1
 shift
 if [[ $PWD == *[[:space:]]* ]]; then

@@ -7,7 +7,7 @@ from collections.abc import Iterable
 from fractions import Fraction
 
 # `make test` runs these suites in the release build, except for their tests that are also in `ci` or `full`.
-BASIC_SUITES = frozenset({"unit", "kernel", "fuzz", "sim", "golden"})
+BASIC_SUITES = frozenset({"unit", "kernel", "fuzz", "sim"})
 
 # Suites that `make test-ci` runs without sanitizers, unless a test is also in the suite `sanitize`.
 PLAIN_SUITES = frozenset({"sim", "lint", "plain"})

@@ -255,7 +255,9 @@ static int print_character(int character)
     return fputc(character, standard_output);
 }
 
-__attribute__((format(printf, 2, 0))) static int print_list_to(int fd, const char *format, va_list arguments)
+__attribute__((format(printf, 2, 0))) static int print_list_to(int fd,
+                                                               const char *format,
+                                                               va_list arguments)
 {
     char *text;
 
@@ -286,7 +288,10 @@ __attribute__((format(printf, 2, 3))) static int fortified_print(int level, cons
     return len;
 }
 
-__attribute__((format(printf, 3, 4))) static int fortified_print_to(int fd, int level, const char *format, ...)
+__attribute__((format(printf, 3, 4))) static int fortified_print_to(int fd,
+                                                                    int level,
+                                                                    const char *format,
+                                                                    ...)
 {
     va_list arguments;
 

@@ -266,7 +266,8 @@ static void levels_of_a_rollup_are_told_by_preblock(void **state)
     archive_note_head(archive, &(struct archive_head){11, {9, 9, 5}}, 2);
     archive_close(archive);
     open_archive();
-    archive_note_head(archive, &(struct archive_head){0}, 3); /* of a sequencer that has just started */
+    archive_note_head(archive, &(struct archive_head){0},
+                      3); /* of a sequencer that has just started */
     archive_note_head(archive, &(struct archive_head){12, {9, 9, 5}}, 3);
     assert_int_equal(archive_level(archive, ARCHIVE_APPLIED, 5).level, 10);
     assert_int_equal(archive_level(archive, ARCHIVE_APPLIED, 6).level, 11);
