@@ -35,8 +35,8 @@ impl Migration {
     /// `convert` may put and delete rows of the table. It later gets a new row whose key is above the current one. If each call
     /// has only this one `for_rows`, that holds even after it has returned true.
     ///
-    /// The migration fails if the table is dropped while it has rows for `convert`, or if `MIGRATE` returns true in the middle of
-    /// converting it. To leave the other rows out on purpose, set `cursor` to zeros.
+    /// The migration fails if the table is dropped while it has rows for `convert`, or if `MIGRATE` returns true while only a part
+    /// of a table that was moved aside has come back. To leave the other rows out on purpose, set `cursor` to zeros.
     ///
     /// The last key is at the start of `cursor`. If you write another there, it continues after that one, and zeros restart it.
     #[track_caller]
@@ -56,7 +56,7 @@ impl Migration {
 pub fn move_table<K: Record, V: Record, L: Record, W: Record>(from: &Table<K, V>, to: &Table<L, W>) {
     let has_rows = unsafe { dsn_tables_has_rows(from.declaration()) };
     walk_loss::note_removal(from.name(), has_rows, false, place_of(Location::caller()));
-    walk_loss::note_move_to(to.name(), has_rows);
+    walk_loss::note_move_to(to.name(), from.name(), has_rows);
     unsafe { dsn_table_move(from.declaration(), to.declaration()) }
 }
 

@@ -96,13 +96,22 @@ fn stored(key: &impl Record) -> Stored {
 
 /// Whether the table with this name, which is padded with zeros, has a row above `key`, or any row without one.
 pub(crate) fn has_row_above(name: &[u8], key: Option<Stored>, key_bytes: u8, value_bytes: u8) -> bool {
-    let (mut text, mut value) = ([0; NAME_BYTES_MAX + 1], [0; VALUE_BYTES_MAX]);
-    text[..NAME_BYTES_MAX].copy_from_slice(name);
-    // The kernel finds the application's declaration by its name.
-    let none = core::ptr::null();
-    let table = Declaration { name: text.as_ptr(), key: none, value: none, is_packed: true, moved_from: none };
+    let mut value = [0; VALUE_BYTES_MAX];
     let (seek, mut key) = key.map_or((Seek::First, [0; KEY_BYTES_MAX]), |key| (Seek::Above, key));
-    unsafe { dsn_table_seek(&table, seek, key.as_mut_ptr(), key_bytes.into(), value.as_mut_ptr(), value_bytes.into()) }
+    by_name(name, |table| unsafe {
+        dsn_table_seek(table, seek, key.as_mut_ptr(), key_bytes.into(), value.as_mut_ptr(), value_bytes.into())
+    })
+}
+
+pub(crate) fn count_by_name(name: &[u8]) -> u64 {
+    by_name(name, |table| unsafe { dsn_table_count(table) })
+}
+
+/// The kernel finds the application's declaration by its name.
+fn by_name<T>(name: &[u8], read: impl FnOnce(&Declaration) -> T) -> T {
+    let (mut text, none) = ([0; NAME_BYTES_MAX + 1], core::ptr::null());
+    text[..NAME_BYTES_MAX].copy_from_slice(name);
+    read(&Declaration { name: text.as_ptr(), key: none, value: none, is_packed: true, moved_from: none })
 }
 
 impl<K: Record, V: Record> Table<K, V> {

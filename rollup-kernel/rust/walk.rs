@@ -2,11 +2,11 @@
 //!
 //! A small test finishes every walk in its first call, one after the other. The invariant: on a state of any size, a migration
 //! gives each walk the rows that it would get in that one call, once each, or it fails with a reason. If it gives them, it does
-//! not fail. `tests/application/migration_model.rs.in` checks both halves, and `docs/build/migration.md` lists the exceptions.
+//! not fail. `tests/application/migration_model.rs.in` checks both halves, and `docs/reference/migration-checks.md` has the exceptions.
 //!
 //! So each walk has its own position, and waits while an earlier one of the same call is unfinished. A finished one gives no more
-//! rows. But where each call has only one walk, it continues after its last key as in release 0.3.0, even from another line. The
-//! cursor has that key, and an application that changes it there moves the walk.
+//! rows. But where each call has only one walk, it continues after its last key as in release 0.3.0. Another line continues it only
+//! while it is unfinished. The cursor has that key, and an application that changes it there moves the walk.
 use crate::migration::Migration;
 use crate::table::{Record, Table, NAME_BYTES_MAX};
 use crate::walk_loss::{GROWN, REMOVED, REPLACED};
@@ -92,19 +92,17 @@ impl Step {
     }
 
     /// Whether this line continues the last walk. Call 0 often has a branch of its own, and a batch's size may depend on the call.
+    /// After a finished walk, a new line begins a second pass. Neither writes nor the callback's type show that it was not meant to.
     fn continues(&self, last: &Walk, cursor: &[u8; 64]) -> bool {
         let conversion = &self.conversion;
         let is_next = conversion.id[..NAME_BYTES_MAX] == self.id[..NAME_BYTES_MAX] && conversion.ran_in < self.call;
 
-        // For a second pass, the application must have noted somewhere that the first has ended.
-        let is_ended = last.done_in > 0 && (last.is_noted || last.is_whole || *cursor != conversion.cursor);
         if self.walk.is_replaced {
-            let is_restarted = conversion.is_overwritten(cursor);
-            require(is_next && self.is_alone() && last.is_shared && (!is_ended || last.is_whole || is_restarted), &self.id, TURNS);
+            let is_open = last.done_in == 0 || conversion.is_overwritten(cursor);
+            require(is_next && self.is_alone() && last.is_shared && is_open, &self.id, TURNS);
             return true;
         }
-        let is_new = !self.walk.has_begun && !self.walk.has_rows_left;
-        is_next && is_new && (last.done_in == 0 || !(is_ended || conversion.has_several_walks))
+        is_next && last.done_in == 0 && !self.walk.has_begun && !self.walk.has_rows_left
     }
 
     /// For a finished walk that did not run last. Rows that later walks have added to its table are not for it.
@@ -146,7 +144,6 @@ impl Step {
         }
         require(!self.conversion.has_lost_rows, &last.id, REMOVED);
         require(has_rows || self.walk.has_begun || !self.table_use().is_dropped_early, &self.id, REMOVED);
-        self.conversion.has_several_walks = last.ran_in > 0;
         !must_wait
     }
 
@@ -207,14 +204,14 @@ impl Step {
             }
             convert(key, value);
             let wrote = writes::take();
-            walk.is_converting = wrote.to_table && (walk.wrote_last || !walk.has_key);
-            walk.wrote_last = wrote.to_table;
             walk.has_written |= wrote.any;
-            walk.has_written_table |= wrote.to_table;
             walk.has_changed_late_rows |= walk.got_late_rows && wrote.any;
             walk.has_key = true;
             count += 1;
         }
+        // Its table was removed after a full last batch, so it had ended already.
+        self.conversion.has_repeated |= walk.is_detached && walk.has_key && count == 0;
+        walk.given += count as u64;
         let is_done = count < rows;
         walk.done_in = if is_done { self.call } else { 0 };
         walk.has_rows_left = !is_done && remaining.next().is_some();

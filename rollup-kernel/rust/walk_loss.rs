@@ -1,6 +1,6 @@
 //! Fails a migration that drops, moves or leaves behind rows which a walk has not had. `walk.rs` has the invariant.
 use crate::migration::Migration;
-use crate::table::NAME_BYTES_MAX;
+use crate::table::{count_by_name, NAME_BYTES_MAX};
 use crate::walk_records::{delete_all, load, require, store, Conversion, Id, Name, Place, TableUse, Walk, CONVERSION_KEY};
 use crate::writes;
 
@@ -17,6 +17,18 @@ fn is_unfinished(id: &Id, walk: &Walk) -> bool {
 /// Release 0.3.0 had one walk in a call, and such a walk may be a search that stops when it has found its row.
 fn may_stop(conversion: &Conversion, id: &Id) -> bool {
     *id == conversion.id && conversion.joined_in < conversion.ran_in
+}
+
+/// Whether the table was moved aside, and exactly the walk's rows have come back. Nothing reads the others where they are.
+fn is_half_returned(id: &Id, walk: &Walk) -> bool {
+    let origin = load::<TableUse>(&id[..NAME_BYTES_MAX]).moved_from;
+    origin[0] != 0 && load::<TableUse>(&origin).moved_from[0] == 0 && count_by_name(&origin) == walk.given
+}
+
+/// Whether the last walk has stopped on purpose, and its table has only got another name since.
+fn is_renamed(conversion: &Conversion) -> bool {
+    let is_kept = conversion.kept_in[0] != 0 && count_by_name(&conversion.kept_in) > 0;
+    is_kept && may_stop(conversion, &conversion.id) && count_by_name(&conversion.id[..NAME_BYTES_MAX]) == 0
 }
 
 /// Ends the walks of a table. The last walk's loss is only noted, because the application may yet clear the cursor.
@@ -40,7 +52,9 @@ pub(crate) fn note_removal(table: Name, has_rows: bool, is_drop: bool, place: Pl
     let (mut conversion, mut used): (Conversion, TableUse) = (load(CONVERSION_KEY), load(&table));
 
     if conversion.ran_in == 0 {
-        return;
+        // Any other table may be dropped to be filled anew.
+        used.is_dropped_early |= has_rows && is_drop && used.moved_from[0] != 0;
+        return store(&table, &used);
     }
     if has_rows && used.is_refilled && conversion.has_repeated {
         require(used.removed_at != place, &table, REPLACED);
@@ -52,18 +66,22 @@ pub(crate) fn note_removal(table: Name, has_rows: bool, is_drop: bool, place: Pl
     store(CONVERSION_KEY, &conversion);
 }
 
-/// Before a table gets the rows of another, if that one `has_rows`.
-pub(crate) fn note_move_to(table: Name, has_rows: bool) {
+/// Before a table gets the rows of `moved_from`, if that one `has_rows`.
+pub(crate) fn note_move_to(table: Name, moved_from: Name, has_rows: bool) {
     let (mut conversion, used): (Conversion, TableUse) = (load(CONVERSION_KEY), load(&table));
     let is_refilled = used.removed_at != Place::default();
 
     require(has_rows || !used.is_emptied_again, &table, REPLACED);
     detach(&mut conversion, table, false);
     let is_moved_late = conversion.ran_in > 0;
-    store(&table, &TableUse { is_moved_to: true, is_moved_late, is_refilled, is_emptied_again: false, is_dropped_early: false, ..used });
+    store(&table, &TableUse { moved_from, is_moved_late, is_refilled, is_emptied_again: false, is_dropped_early: false, ..used });
     if is_refilled {
-        store(CONVERSION_KEY, &Conversion { refilled: table, ..conversion });
+        conversion.refilled = table;
     }
+    if conversion.has_lost_rows && (conversion.id[..NAME_BYTES_MAX] == moved_from || conversion.kept_in == moved_from) {
+        conversion.kept_in = table;
+    }
+    store(CONVERSION_KEY, &conversion);
 }
 
 /// A native test may have moved tables, and an earlier callback may have written.
@@ -75,7 +93,6 @@ pub(crate) fn begin_call(migration: &Migration) {
 }
 
 pub(crate) fn end_call(migration: &Migration, is_done: bool) {
-    let has_written = writes::take().any;
     let conversion: Conversion = load(CONVERSION_KEY);
 
     if is_done {
@@ -84,10 +101,10 @@ pub(crate) fn end_call(migration: &Migration, is_done: bool) {
     }
     for (id, walk) in conversion.walks().filter(|(_, walk)| walk.done_in > 0 && !walk.is_replaced) {
         // A table that has taken the place of its own may have rows of another size, which cannot be read.
-        let (has_late_rows, is_noted) = (!walk.is_detached && walk.has_rows_above(&id), walk.is_noted || has_written);
+        let has_late_rows = !walk.is_detached && walk.has_rows_above(&id);
 
-        if (has_late_rows, is_noted) != (walk.has_late_rows, walk.is_noted) {
-            store(&id, &Walk { has_late_rows, is_noted, ..walk });
+        if has_late_rows != walk.has_late_rows {
+            store(&id, &Walk { has_late_rows, ..walk });
         }
     }
 }
@@ -96,14 +113,12 @@ fn refuse_rows_left(conversion: &Conversion, cursor: &[u8; 64]) {
     let is_ended = conversion.is_overwritten(cursor);
     let mut oldest = None;
 
-    require(is_ended || !conversion.has_lost_rows, &conversion.id, REMOVED);
+    require(is_ended || !conversion.has_lost_rows || is_renamed(conversion), &conversion.id, REMOVED);
     for (id, walk) in conversion.walks().filter(|(id, walk)| !(walk.is_detached || is_ended && *id == conversion.id)) {
         // Of the rows that came late, it has changed some and would not get the others. One of the two is wrong.
         require(!(walk.has_changed_late_rows && walk.done_in > 0 && walk.has_rows_above(&id)), &id, GROWN);
 
-        // The rows of a table that was moved aside are out of the application's reach afterwards.
-        let is_converting = walk.is_converting || walk.has_written_table && load::<TableUse>(&id[..NAME_BYTES_MAX]).is_moved_to;
-        if is_unfinished(&id, &walk) && (is_converting || !may_stop(conversion, &id)) {
+        if is_unfinished(&id, &walk) && (!may_stop(conversion, &id) || is_half_returned(&id, &walk)) {
             oldest = Some(id);
         }
     }

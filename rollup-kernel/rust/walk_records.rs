@@ -28,6 +28,8 @@ crate::record! {
         pub value_bytes: u8,
         pub has_key: bool,
         pub has_begun: bool,
+        /// How many rows its callback has had.
+        pub given: u64,
         /// The last call in which it returned true.
         pub done_in: u32,
         /// It has stopped or is waiting, and its table had rows for it then.
@@ -41,15 +43,10 @@ crate::record! {
         /// Another line has continued it, or it continues that of another line.
         pub is_replaced: bool,
         pub is_shared: bool,
-        /// The application wrote after it returned true, so a later call may know that it has ended.
-        pub is_noted: bool,
         /// The application had written to the start of the cursor before it began.
         pub has_overwritten_cursor: bool,
-        /// Its callback has written anything; to a table; to a table for the last row; and for the row before too, if any.
+        /// Its callback has written anything.
         pub has_written: bool,
-        pub has_written_table: bool,
-        pub wrote_last: bool,
-        pub is_converting: bool,
         /// The application wrote to a table before it began, in the same call.
         pub is_fed: bool,
         /// When the last call ended, it had returned true, and its table had rows above its key.
@@ -62,7 +59,8 @@ crate::record! {
     }
 
     pub(crate) struct TableUse {
-        pub is_moved_to: bool,
+        /// The last table whose rows it got, or zeros.
+        pub moved_from: Name,
         /// The others are about the time since the first walk of any table.
         pub is_moved_late: bool,
         /// Where it was last dropped or moved away, or zeros.
@@ -70,7 +68,7 @@ crate::record! {
         /// It was removed and then got the rows of another table; and those were removed too, after a finished walk ran again.
         pub is_refilled: bool,
         pub is_emptied_again: bool,
-        /// It was dropped with rows while a walk was unfinished, so a later walk may have been meant to get them.
+        /// It was dropped with rows that a later walk may have been meant to get.
         pub is_dropped_early: bool,
     }
 
@@ -82,7 +80,8 @@ crate::record! {
         pub id: Id,
         pub ran_in: u32,
         pub has_lost_rows: bool,
-        pub has_several_walks: bool,
+        /// Where those rows are, if they were only moved. Otherwise zeros.
+        pub kept_in: Name,
         /// Some walk may take more than one call.
         pub may_pause: bool,
         /// The last calls that passed a finished walk, that reached two walks, and that wrote to a table before a walk.

@@ -115,18 +115,17 @@ def build_large_kernel(terminal):
     check(f"warning: an upgrade has at most {LIMIT} bytes" in said, said)
 
 
-def compare_with_model(terminal, old_source=None):
-    """Today's SDK, or that of release 0.3.0."""
-    model = (ROOT / "tests/application/migration_model.rs.in").read_text()
-    (terminal.folder / "tables/application.rs").write_text(model)
+def run_native(terminal, name, old_source=None):
+    """With today's SDK, or that of release 0.3.0."""
+    (terminal.folder / "tables/application.rs").write_text((ROOT / "tests/application" / name).read_text())
     manifest = terminal.folder / "tables/Cargo.toml"
-    text = manifest.read_text() + "[features]\nrelease_0_3_0 = []\n"
+    text = manifest.read_text().partition("[features]")[0] + "[features]\nrelease_0_3_0 = []\n"
     if old_source:
         text = re.sub('path = "[^"]*rollup-kernel/rust"', f'path = "{old_source}/rollup-kernel/rust"', text)
         text += 'default = ["release_0_3_0"]\n'
     manifest.write_text(text)
     said = terminal.type("make test")
-    check(said.endswith("passed") and " 1 passed" in said, "the SDK differs from the model")
+    check(said.endswith("passed") and " 1 passed" in said, f"the test of {name} fails")
 
 
 def test(args, directory, worlds):
@@ -137,7 +136,10 @@ def test(args, directory, worlds):
     (directory / "tables/application.rs").write_text(pathlib.Path(__file__).with_suffix(".rs.in").read_text())
     if args.native:
         check(terminal.type("make test").endswith("passed"), "the native tests fail")
-        compare_with_model(terminal)
+        run_native(terminal, "migration_cases.rs.in")
+        run_native(terminal, "migration_model.rs.in")
+        step("release 0.3.0 lost the rows for which a migration is now refused")
+        run_native(terminal, "migration_model.rs.in", release.source(args.build, release.FOURTH))
         return
     output = terminal.type("make")
     check("warning" not in output, output)
@@ -155,9 +157,6 @@ def test(args, directory, worlds):
 
     step("the build warns of a large kernel")
     build_large_kernel(terminal)
-
-    step("release 0.3.0 lost the rows for which a migration is now refused")
-    compare_with_model(terminal, release.source(args.build, release.FOURTH))
 
 
 def options(parser):
