@@ -12,6 +12,8 @@
 /* Each share is rounded down by less than 1 mutez. This allows for owners whose share became 0, and who have no transfer. */
 #define UNLISTED_OWNERS_MAX 1000u
 
+#define ADDRESS_CHARS       36u
+
 #define WRONG_AMOUNT        "tez: expected an amount in quotes, such as \"2.5\""
 
 static const char *const state_names[TRANSFER_STATES] = {"due", "unknown", "paid"};
@@ -68,18 +70,25 @@ static enum transfer_state written_state(const json_t *transfer)
     return state;
 }
 
+/* octez-client also takes an alias. Text of about an address's length is taken for a mistyped address. */
+static bool is_owner(const char *text)
+{
+    const size_t len = strlen(text);
+    struct dsn_address address;
+
+    if (wallet_address_parse(&address, text_view(text)))
+        return address.bytes[0] != WALLET_ADDRESS_ETHEREUM;
+    return len > 0 && text[0] != '-' && (len < ADDRESS_CHARS - 2 || len > ADDRESS_CHARS + 2);
+}
+
 /* NULL, or what is wrong with it. */
 static const char *transfer_problem(const json_t *transfer)
 {
     const enum transfer_state written = written_state(transfer);
-    struct dsn_address address;
 
     if (!json_is_object(transfer)) return "expected an object with owner, tez and state";
-    /* octez-client would also take an alias. */
-    if (written == TRANSFER_STATES &&
-        (!wallet_address_parse(&address, text_view(json_text_of(transfer, "owner"))) ||
-         address.bytes[0] == WALLET_ADDRESS_ETHEREUM))
-        return "owner: expected a tz or KT1 address";
+    if (written == TRANSFER_STATES && !is_owner(json_text_of(transfer, "owner")))
+        return "owner: expected a tz or KT1 address, or an alias";
     if (mutez_of(json_text_of(transfer, "tez")) == 0) return WRONG_AMOUNT;
     if (journal_state(transfer) == TRANSFER_STATES)
         return "state: expected \"due\", \"unknown\" or \"paid\"";
@@ -113,10 +122,14 @@ static enum status check_transfers(const json_t *transfers,
     json_decref(owners);
     if (problem != NULL)
         return error_line_set(error, ERR_CONFIG, "%s: transfers[%zu]: %s", path, i, problem);
-    if (sum > 0 && sum <= mutez && mutez - sum <= json_array_size(transfers) + UNLISTED_OWNERS_MAX)
-        return OK;
-    return error_line_set(error, ERR_CONFIG, "%s: transfers: their sum is %s tez; expected %s",
-                          path, tez_of(sum).text, tez_of(mutez).text);
+    if (sum > mutez)
+        return error_line_set(error, ERR_CONFIG,
+                              "%s: transfers: their sum is %s tez; expected at most %s", path,
+                              tez_of(sum).text, tez_of(mutez).text);
+    if (mutez - sum > json_array_size(transfers) + UNLISTED_OWNERS_MAX)
+        log_warn("election: %s: transfers: their sum is only %s of %s tez", path, tez_of(sum).text,
+                 tez_of(mutez).text);
+    return OK;
 }
 
 /* NULL, or what is wrong outside the transfers. */

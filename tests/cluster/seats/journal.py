@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
-"""`dsn election pay` with a journal that the payer has edited. Whatever the mistake, an owner gets the planned amount
-at most once. A script stands in for octez-client, and notes each transfer."""
+"""`dsn election pay` with a journal that the payer has edited. Whatever the mistake, an owner gets at most the planned
+amount, once. A script stands in for octez-client, and notes each transfer."""
 
 import json
 import pathlib
@@ -59,17 +59,15 @@ def mistakes_are_named(payer):
                                ('"paid"', '"payed"', "transfers[0]: state"), ('"state"', '"State"', "state"),
                                ('"paid"', '"paid", "state": "due"', "duplicate"),
                                ('"299.5"', "299.5", "in quotes"), ('"299.5"', '"299,5"', "in quotes"),
-                               (DUE, "team", "owner: expected a tz"), (DUE, DUE[:-1], "owner: expected a tz"),
+                               (DUE, DUE[1:], "owner: expected a tz"), (DUE, DUE[:-1], "owner: expected a tz"),
                                ('"version": 1', '"version": 2', "version: expected 1"), (": 30,", ': "30",', "days: "),
                                ('"transfers"', '"transfer"', "transfers: expected a list")):
             payer.refuses(text.replace(old, new), said)
         payer.refuses(edited(text, lambda transfers: transfers.append(transfers[1])), "transfers[2]: owner")
-        payer.refuses(edited(text, lambda transfers: transfers.pop(0)), "their sum is 299.5 tez; expected 900")
         payer.refuses(text, "the same --tez and --days", "--tez", 901)
         payer.refuses(text, "the same --tez and --days", "--days", 31)
     payer.refuses("", "the file is empty")
     payer.refuses(PLAIN.replace("299.5", "2995"), "their sum is 3595.5 tez")
-    payer.refuses(PLAIN.replace("299.5", "29.95"), "their sum is 630.45 tez")
     payer.refuses(CHECKED.replace("299.5", "199.5").replace("600.5", "700.5"), "was changed")
     payer.refuses(CHECKED.replace('"paid"', '"due"'), "recorded as paid")
     payer.refuses(CHECKED.replace('"paid"', '"unknown"'), "recorded as paid")
@@ -83,6 +81,10 @@ def correct_edits_work(payer):
         payer.expect(edited(text, lambda transfers: transfers[0].update(note="by the bank")), PLANNED)
         check("by the bank" in payer.journal.read_text(), "a note was lost")
         payer.refuses(payer.journal.read_text().replace('"paid"', '"due"', 1), "transfers[0]: state")
+        payer.expect(edited(text, lambda transfers: transfers.pop(0)), PLANNED, said="only 299.5 of 900 tez")
+    payer.expect(PLAIN.replace("299.5", "200"), [f"200 to {DUE}"], said="only 800.5 of 900 tez")
+    payer.expect(PLAIN.replace(DUE, "bob"), ["299.5 to bob"])
+    payer.expect(None, [])
     payer.expect(PLAIN.replace("299.5", "299.499999"), [f"299.499999 to {DUE}"])
     payer.expect(CHECKED.replace('"due"', '"paid"'), [], said=f"sends nothing to {DUE}")
     payer.expect(edited(CHECKED, lambda transfers: (transfers[0].pop("check"), transfers[0].update(state="due"))),
@@ -116,7 +118,10 @@ def random_mistakes(payer, seed):
     parts[at:at + 2] = rng.choice([[parts[at + 1]], [parts[at], *parts[at:at + 2]], [parts[at + 1], parts[at]],
                                    [rng.choice('019.,"eD'), parts[at + 1]]])
     done, sent = payer.pay("".join(parts))
-    check((done.returncode, sent) in ((0, PLANNED), (2, [])), f"seed {seed}: {''.join(parts)}: sent {sent}: {done}")
+    is_lowered = (text == PLAIN and "their sum is only" in done.stderr and done.returncode == 0
+                  and [line.split()[2] for line in sent] == [DUE] and float(sent[0].split()[0]) < 299.5)
+    check(is_lowered or (done.returncode, sent) in ((0, PLANNED), (2, [])),
+          f"seed {seed}: {''.join(parts)}: sent {sent}: {done}")
 
 
 def test(args, directory, clusters):
@@ -129,7 +134,7 @@ def test(args, directory, clusters):
     a_link_is_its_target(payer)
     for seed in range(short_or_full(60, 1000)):
         random_mistakes(payer, seed)
-    step("after a random mistake, the command sends the planned transfer or nothing")
+    step("after a random mistake, the command sends the planned transfer, less with a warning, or nothing")
 
 
 if __name__ == "__main__":
