@@ -58,9 +58,11 @@ static bool guesses_finality(const struct http_request *request,
         (!any_word(query, is_same, "final") && !any_word(star + 1, is_same, "final")))
         return false;
     if (strcasecmp(name, "wait") == 0)
-        return !is_final && any_word("final finalized", is_same, value);
-    return any_word("finality finalized is_final", is_same, name) &&
-           !any_word(is_final ? "final finalized true" : "optimistic false", is_same, value);
+        return !is_final && value != NULL && any_word("final finalized", is_same, value);
+    if (!any_word("finality finalized is_final", is_same, name)) return false;
+    if (value == NULL) return !is_final; /* a name alone is a flag */
+    return value[0] != '\0' &&
+           !any_word(is_final ? "final finalized true 1" : "optimistic false 0", is_same, value);
 }
 
 /* Replies and ends the iteration at the first parameter that the route refuses. */
@@ -80,8 +82,7 @@ static enum MHD_Result check_parameter(void *context,
     for (size_t i = 0; i < NAME_BYTES_SHOWN && name[i] != '\0'; i++)
         shown[i] = name[i] >= ' ' && name[i] <= '~' ? name[i] : '?';
     if (!any_word(query, is_same, name) && !any_word(options->common_query, is_same, name)) {
-        if (is_ignored(query, name, value) &&
-            !guesses_finality(request, name, value != NULL ? value : ""))
+        if (is_ignored(query, name, value) && !guesses_finality(request, name, value))
             return MHD_YES;
         http_fail(request, 400, "bad_request", "%s: unknown query parameter; expected %s%.*s",
                   shown, query[0] == '\0' ? "none" : "one of: ",
