@@ -281,7 +281,8 @@ def behind_two_proxies(directory, clusters, build):
     """127.0.0.9 is a first proxy, or a user who forges the address before its own. The requests are the same."""
     for n, (proxies, wanted, warns) in enumerate((("127.0.0.1,127.0.0.9", [200, 200, 200], False),
                                                   ("127.0.0.1", [200, 429, 429], False),
-                                                  ("127.0.0.0/8", [200, 429, 429], True))):
+                                                  ("127.0.0.0/8", [200, 429, 429], True),
+                                                  ("127.0.0.0/8,10.0.0.1", [200, 200, 200], False))):
         (directory / f"proxies-{n}").mkdir()
         clusters.append(world := Sequencer(directory / f"proxies-{n}", build))
         world.start_sequencer("--mock-rollup", "--trusted-proxy", proxies, "--limit-address-bytes", 1)
@@ -296,6 +297,7 @@ def behind_two_proxies(directory, clusters, build):
         world.sequencer.signal(signal.SIGTERM)
         world.sequencer.wait(30)
         check(("if it is a second proxy" in world.sequencer.log.read_text()) == warns, world.sequencer.tail())
+        check(("a user in 127.0.0.0/8 can choose" in world.sequencer.log.read_text()) == ("/8," in proxies), proxies)
     step("users share a limit unless both proxies are listed, and a user in a lone subnet cannot choose an address")
 
 
