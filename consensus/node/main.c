@@ -3,6 +3,7 @@
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <unistd.h>
 
 #include "common/access/access.h"
 #include "common/buffer.h"
@@ -55,6 +56,23 @@ static bool has_epoch_ended(struct network *network)
     return true;
 }
 
+/* The files of a mount point cannot leave it, so they are in a folder `lost` there. */
+static void log_rejoin(const char *data_directory)
+{
+    static const char *const parts[] = {"meta", "batches"};
+    char path[PATH_MAX];
+
+    log_warn("node: --rejoin: the store that was here is in %s/lost, if there was one; start "
+             "without the flag from now on",
+             data_directory);
+    for (size_t i = 0; i < sizeof parts / sizeof parts[0]; i++) {
+        snprintf(path, sizeof path, "%s/%s/lost", data_directory, parts[i]);
+        if (access(path, F_OK) == 0)
+            log_warn("node: --rejoin: %s is a mount point, so its old files are in %s instead",
+                     parts[i], path);
+    }
+}
+
 /* One life of the node, or several when it starts from a checkpoint. The exit code. */
 static int run(struct node_options *options)
 {
@@ -68,11 +86,7 @@ static int run(struct node_options *options)
         status = node_open(&node, error, options);
         if (status != OK) return fail(error, exit_code(status));
         if (!options->has_rejoin_flag) rejoin_mark_remove(options->data_directory);
-        if (options->mode == STORE_REJOIN)
-            log_warn(
-                "node: --rejoin: the store that was here is in %s/lost, if there was one; start "
-                "without the flag from now on",
-                options->data_directory);
+        if (options->mode == STORE_REJOIN) log_rejoin(options->data_directory);
         status = node_run(node);
         again = node_restarts(node);
         node_close(node);

@@ -18,6 +18,22 @@ def start(cluster, *flags):
     cluster.wait_complete(4)
 
 
+def batches_are_a_mount_point(cluster):
+    batches = cluster.data(4) / "batches"
+    mounted = ["unshare", "--mount", "sh", "-c", 'mount --bind "$0" "$0" && exec "$@"', batches]
+    if cluster.run("env", *mounted, "true", code=None).returncode != 0:
+        print("not tried: a mount point needs a mount namespace")
+        return
+    cluster.terminate(4)
+    check("is a mount point" not in cluster.nodes[4].log.read_text(), cluster.nodes[4].tail())
+    shutil.rmtree(cluster.data(4) / "lost")
+    (cluster.data(4) / "rejoined").unlink()
+    node = cluster.spawn([*mounted, *cluster.node_arguments(4, "--rejoin")], "mounted")
+    until(lambda: f"its old files are in {batches}/lost" in node.log.read_text(), 60, node.tail)
+    check((batches / "lost").is_dir(), "the log names a folder that does not exist")
+    step("the log says where the files of a mount point are")
+
+
 def test(args, directory, clusters):
     cluster = LivingCluster(directory, args.build, 4)
     clusters.append(cluster)
@@ -55,6 +71,7 @@ def test(args, directory, clusters):
     start(cluster, "--rejoin")
     check((cluster.data(4) / "lost/meta").exists(), "the store was not replaced")
     step("a store without its batches does not count as intact")
+    batches_are_a_mount_point(cluster)
 
 
 if __name__ == "__main__":
