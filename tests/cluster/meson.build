@@ -109,6 +109,7 @@ cluster_tests = {
   'cluster_launcher': ['node/launcher.py', 'cluster plain', 400],
   'cluster_long_links': ['node/long_links.py', 'cluster waits', 800],
   'cluster_lost_files': ['node/lost_files.py', 'cluster', 800],
+  'cluster_shared_loss': ['node/shared_loss.py', 'cluster plain', 800],
   'cluster_monitoring': ['node/monitoring.py', 'cluster plain waits', 800],
   'cluster_neighbours': ['node/neighbours.py', 'cluster plain', 400],
   'cluster_networks': ['node/networks.py', 'cluster plain', 400],

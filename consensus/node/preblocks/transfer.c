@@ -12,6 +12,11 @@
 #define USELESS_BYTES_PER_US 16u
 #define FALSE_RUN_US         1000000u
 
+/* Below a lost pre-block that no peer supplies: the attempts that pass only one pre-block each, and how many whole pre-blocks
+ * one call may look at. */
+#define SINGLE_STEPS   4u
+#define WHOLE_SCAN_MAX 4096u
+
 struct transfer {
     const struct runtime *runtime;
     struct stores *stores;
@@ -28,6 +33,10 @@ struct transfer {
     uint64_t run_epoch; /* in which the run came that is being verified */
     bool restores;      /* the hole ends with a pre-block whose batches an open store has lost */
     bool has_dropped_run;
+    struct range attempt; /* the hole that `fetch` is trying; empty once its end is noted */
+    uint32_t peers_count, refusals;        /* `refusals`: the peers that had nothing for it */
+    struct ranges refused[NAMESPACES_MAX]; /* at the last attempt, by every peer */
+    uint32_t failures[NAMESPACES_MAX];     /* in a row, on the way down a hole */
     struct log_change logged;
 };
 
@@ -185,7 +194,7 @@ bool transfer_has_all(const struct transfer *transfer, struct range range)
 }
 
 /* From the best to the worst. */
-enum hole_state { COMPLETE, PRUNED, FETCHING, UNANSWERED, LOST };
+enum hole_state { COMPLETE, PRUNED, FETCHING, UNANSWERED, UNREADABLE, LOST };
 
 /* Of the namespace's highest hole that counts. */
 static enum hole_state state_of(const struct transfer *transfer,
@@ -198,10 +207,14 @@ static enum hole_state state_of(const struct transfer *transfer,
     if (all.count == 0) return COMPLETE;
     const struct ranges needed = missing(transfer, ns);
     *ret_hole = needed.count > 0 ? needed.items[needed.count - 1] : all.items[all.count - 1];
-    return needed.count == 0                                 ? PRUNED
-           : ranges_have(&chain->denied, ret_hole->end - 1)  ? LOST
-           : ranges_have(&chain->stalled, ret_hole->end - 1) ? UNANSWERED
-                                                             : FETCHING;
+    const uint64_t last = ret_hole->end - 1;
+
+    if (needed.count == 0) return PRUNED;
+    if (ranges_have(&chain->denied, last)) return LOST;
+    if (!ranges_have(&chain->stalled, last)) return FETCHING;
+    const struct ranges lost = stores_lost(transfer->stores, ns);
+    return ranges_have(&lost, last) && ranges_have(&transfer->refused[ns], last) ? UNREADABLE
+                                                                                 : UNANSWERED;
 }
 
 /* Reports the namespace that is worst off. */
@@ -210,6 +223,7 @@ static void log_state(struct transfer *transfer)
     static const char *const texts[] = {
         [FETCHING] = "fetching them from peers",
         [UNANSWERED] = "no peer in reach supplies them; do not wipe another member",
+        [UNREADABLE] = "no peer can read them either; restore the members' batch files",
         [PRUNED] = "no peer keeps them either",
         [LOST] = "a rollup may need them, and no peer has them",
     };
@@ -229,7 +243,7 @@ static void log_state(struct transfer *transfer)
     if (state == COMPLETE)
         log_info("history: no pre-block is missing any more");
     else
-        log_at(state == UNANSWERED || state == LOST || is_loss ? LOG_LEVEL_WARN : LOG_LEVEL_INFO,
+        log_at(state >= UNANSWERED || is_loss ? LOG_LEVEL_WARN : LOG_LEVEL_INFO,
                "history: pre-blocks %" PRIu64 " to %s are missing here: %s",
                tagged_number(hole.begin), index_text(hole.end - 1).text, texts[state]);
 }
@@ -247,6 +261,57 @@ static struct ranges to_fetch(const struct transfer *transfer, namespace_t ns)
     ranges_remove(&ranges,
                   (struct range){0, u64_min(transfer->limit(transfer->limit_context, ns), recent)});
     return ranges;
+}
+
+/* How many pre-blocks to pass after a failed attempt. The steps grow, so that a long loss which all peers share costs few
+ * questions. They vary with the clock, so that every pre-block is asked for at some time. */
+static uint64_t step_after(uint32_t failures, struct range hole)
+{
+    if (failures <= SINGLE_STEPS) return 1;
+    const uint64_t longest = UINT64_C(1) << u64_min(failures - SINGLE_STEPS, 32);
+
+    return 1 + clock_now_us() % u64_min(longest, range_size(hole));
+}
+
+/* `fetch` lets a whole hole rest when its last pre-block fails, because that has the digest of the one below. An open store has
+ * every digest, so the attempts go on below, unless all peers have pruned that far. The hole still counts as stalled. */
+static void note_failure(struct transfer *transfer)
+{
+    const struct range hole = transfer->attempt;
+    const namespace_t ns = tagged_namespace(hole.begin);
+    struct fetch_chain *chain = &transfer->fetch.chains[ns];
+
+    if (range_size(hole) == 0 || !ranges_have(&chain->resting, hole.end - 1)) return;
+    transfer->attempt = (struct range){0};
+    (transfer->refusals >= transfer->peers_count ? ranges_add
+                                                 : ranges_remove)(&transfer->refused[ns], hole);
+    if (!transfer->restores || transfer->refusals == 0 || ranges_have(&chain->denied, hole.end - 1))
+        return;
+    const uint64_t step = step_after(++transfer->failures[ns], hole);
+    ranges_remove(&chain->resting, (struct range){hole.begin, hole.end - step});
+}
+
+/* A span of lost pre-blocks also covers whole ones, such as those restored below one that failed. True if the hole ends with
+ * some: they rest, and `fetch` chooses again. */
+static bool pass_whole(struct transfer *transfer, struct range hole)
+{
+    const namespace_t ns = tagged_namespace(hole.begin);
+    const struct ranges held = stores_held(transfer->stores, ns);
+    struct range whole = {hole.end, hole.end};
+    struct ranges spans = {0};
+
+    for (const struct epoch *epoch = transfer->stores->epochs->oldest; epoch != NULL;
+         epoch = epoch->next)
+        ranges_add_lost(&spans, epoch->lost, ns);
+    while (whole.begin > hole.begin && range_size(whole) < WHOLE_SCAN_MAX &&
+           ranges_have(&spans, whole.begin - 1) && ranges_have(&held, whole.begin - 1) &&
+           stores_lacking_epoch(transfer->stores, whole.begin - 1) == NULL)
+        whole.begin--;
+    if (range_size(whole) == 0) return false;
+    ranges_add(&transfer->fetch.chains[ns].stalled, whole);
+    ranges_add(&transfer->fetch.chains[ns].resting, whole);
+    transfer->fetch.phase = FETCH_IDLE;
+    return true;
 }
 
 static void step_fetch(struct transfer *transfer)
@@ -268,7 +333,9 @@ static void step_fetch(struct transfer *transfer)
             authority_set_add(&peers.reachable, peer);
     for (namespace_t ns = 0; ns <= epochs_last_namespace(transfer->stores->epochs); ns++)
         transfer->lacking[ns] = to_fetch(transfer, ns);
+    transfer->peers_count = peers.count;
     fetch_step(&transfer->fetch, transfer->lacking, &peers, clock_now_us());
+    note_failure(transfer);
     log_state(transfer);
 }
 
@@ -293,7 +360,14 @@ static void find_anchor(void *context, uint64_t index)
 {
     struct transfer *transfer = context;
     const struct digest *known = known_digest(transfer, index);
+    const namespace_t ns = tagged_namespace(index);
 
+    note_failure(transfer);
+    transfer->attempt = (struct range){0};
+    if (pass_whole(transfer, transfer->fetch.hole)) return;
+    if (!ranges_have(&transfer->fetch.chains[ns].resting, index + 1)) transfer->failures[ns] = 0;
+    transfer->attempt = transfer->fetch.hole;
+    transfer->refusals = 0;
     transfer->restores = stores_lacking_epoch(transfer->stores, index) != NULL;
     if (transfer->restores) /* the store checks each batch against its own rows */
         fetch_set_anchor(&transfer->fetch, &(struct digest){{0}}, clock_now_us());
@@ -356,6 +430,7 @@ void transfer_run_done(struct transfer *transfer, const char *refusal)
                  refusal);
         mesh_charge(epoch->mesh, peer, MESH_BULK, FALSE_RUN_US);
     }
+    if (refusal == NULL) transfer->failures[tagged_namespace(transfer->fetch.hole.begin)] = 0;
     fetch_stored(&transfer->fetch, refusal == NULL, clock_now_us());
     step_fetch(transfer);
 }
@@ -426,6 +501,7 @@ void transfer_receive(struct transfer *transfer,
         (is_question ? supply_receive(&transfer->supply, peer, body)
                      : fetch_receive(&transfer->fetch, peer, body, clock_now_us()));
 
+    transfer->refusals += is_useful && body.data[0] == WIRE_NO_HISTORY;
     if (!is_useful) mesh_charge(epoch->mesh, peer, link, body.len / USELESS_BYTES_PER_US);
     if (is_question)
         step_supply(transfer);

@@ -21,7 +21,9 @@ struct publisher {
     bool serving; /* what the gRPC health service was told last */
     struct clock_watch clock;
     uint64_t
-        handover_us; /* when a handover without a certificate was first seen; 0: there is none */
+        handover_us;    /* when a handover without a certificate was first seen; 0: there is none */
+    uint64_t certified; /* the sum over the namespaces, at the last look */
+    uint64_t moved_us;  /* when that last grew, or the core waited for no batch */
 };
 
 static const char *on_off(bool on)
@@ -85,22 +87,42 @@ static enum readiness_kind judge_signing(struct publisher *publisher, const stru
     return is_stuck ? READINESS_STUCK_HANDOVER : READINESS_READY;
 }
 
+/* A peer that has a batch supplies it much sooner. */
+#define HALTED_US 5000000u
+
+/* Only of a node that has found batch files lost at its start. */
+static bool is_halted_by_loss(struct publisher *publisher, const struct snapshot *snapshot)
+{
+    if (publisher->node->history.stores.lost_found == 0) return false;
+    uint64_t certified = 0;
+
+    for (namespace_t ns = 0; ns < snapshot->namespaces_count; ns++)
+        certified += snapshot->namespaces[ns].chain.certified;
+    if (snapshot->core.missing_batches == 0 || certified != publisher->certified ||
+        publisher->moved_us == 0)
+        publisher->moved_us = snapshot->taken_us;
+    publisher->certified = certified;
+    return snapshot->taken_us - publisher->moved_us >= HALTED_US;
+}
+
 /* Is it ready now? A node that lost its peers must not look well. The gRPC health service is told when that changed. */
 static struct readiness judge(struct publisher *publisher,
-                              const struct core_status *status,
-                              int spare_members,
+                              const struct snapshot *snapshot,
                               uint64_t fetching)
 {
     const struct node *node = publisher->node;
+    const bool is_halted = is_halted_by_loss(publisher, snapshot);
     struct readiness readiness =
         epochs_present(&node->epochs) == NULL || node->epochs.newest->is_leaving
             ? (struct readiness){READINESS_NO_MEMBER, 0}
         : epoch_is_signer_stalled(node->epochs.newest)
             ? (struct readiness){READINESS_NO_SIGNER, 0}
-            : readiness_judge(status, submissions_taker(node->submissions) == node->epochs.newest,
-                              spare_members >= 0);
+            : readiness_judge(&snapshot->core,
+                              submissions_taker(node->submissions) == node->epochs.newest,
+                              snapshot->spare_members >= 0);
     if (readiness.kind == READINESS_READY)
         readiness.kind = judge_signing(publisher, node->epochs.newest);
+    if (readiness.kind == READINESS_READY && is_halted) readiness.kind = READINESS_LOST_BATCHES;
     if (readiness.kind == READINESS_READY && fetching > 0)
         readiness = (struct readiness){READINESS_FETCHING_HISTORY, fetching};
     if (migrator_is_waiting(node->history.migrator))
@@ -251,7 +273,7 @@ void publish_now(struct publisher *publisher)
         snapshot.missing_preblocks += transfer.missing;
         under_way += transfer.under_way;
     }
-    snapshot.readiness = judge(publisher, &snapshot.core, snapshot.spare_members, under_way);
+    snapshot.readiness = judge(publisher, &snapshot, under_way);
     count_lost(&node->history.stores, &snapshot);
     api_get_counters(node->runtime.api, &snapshot.api);
     snapshot_publish(node->board, &snapshot);

@@ -67,6 +67,7 @@ const char *readiness_code(const struct readiness *readiness)
     case READINESS_STUCK_HANDOVER:
     case READINESS_FETCHING_HISTORY:
     case READINESS_MIGRATING:
+    case READINESS_LOST_BATCHES:
     case READINESS_NO_QUORUM:
         return "not_ready";
     case READINESS_ROUNDS_BEHIND:
@@ -108,6 +109,10 @@ void readiness_text(char *ret, const struct readiness *readiness)
     case READINESS_MIGRATING:
         (void)snprintf(ret, READINESS_TEXT_BYTES,
                        "migrating: waiting for other members (migration: in the log)");
+        break;
+    case READINESS_LOST_BATCHES:
+        (void)snprintf(ret, READINESS_TEXT_BYTES,
+                       "ordering waits for lost batches; restore the batch files");
         break;
     case READINESS_ROUNDS_BEHIND:
         (void)snprintf(ret, READINESS_TEXT_BYTES, "%" PRIu64 " rounds behind", readiness->behind);

@@ -10,6 +10,7 @@
  *   old signer         its dsn-signer cannot sign for the epoch's namespaces
  *   stuck handover     the last pre-block of the epoch has waited for its certificate for seconds
  *   fetching history   it lacks earlier pre-blocks that it should keep, and is getting them
+ *   lost batches       it has lost batch files, and has waited for an ordered batch for seconds
  *
  * Only the first of these refuses submissions: the others can pass within a second, and what was
  * taken in meanwhile waits. */
@@ -39,6 +40,7 @@ enum readiness_kind {
     READINESS_STUCK_HANDOVER,
     READINESS_FETCHING_HISTORY,
     READINESS_MIGRATING,
+    READINESS_LOST_BATCHES,
 };
 
 struct readiness {

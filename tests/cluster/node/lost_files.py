@@ -10,7 +10,7 @@ import signal
 import sys
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[3]))
-from tests.lib.harness import check, check_delivered, check_dense, main, step, until
+from tests.lib.harness import ROOT, check, check_delivered, check_dense, main, step, until
 from tests.lib.living import LivingCluster
 
 PEERS = (1, 2, 3)
@@ -85,6 +85,8 @@ def all_files_while_the_peers_are_down(cluster, chains):
         count = reported(cluster)
         check(missing >= count >= 10, f"{missing} in /status: {log_of(cluster)}")
         check(f" {count} batches are missing" in complaint, f"{count} are missing: {complaint}")
+        golden = (ROOT / "tests/golden/missing_v1.txt").read_text()
+        check((cluster.data(4) / "missing").read_text() == golden.replace("12", str(count)), "DATA/missing has changed")
         for name in "dsn_missing_batches", "dsn_batches_rotten_total":
             check(cluster.metric(4, name) >= count, name)
         check(doctor(cluster) == complaint, "the doctor beside the running node")
