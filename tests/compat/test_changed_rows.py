@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Each row of the changed behaviour from release 0.3.0 on has tests in CHANGES.md, and they exist."""
+"""Each row of the changed behaviour from release 0.3.0 on has tests in README.md, and they exist."""
 
 import pathlib
 import re
@@ -11,7 +11,7 @@ FIRST_PROVED = [0, 3, 0]
 page = (ROOT / "docs/reference/versions.md").read_text()
 rows = [text for version, text in re.findall(r"^\| (\d+\.\d+\.\d+) \| (.*?) \|", page, re.MULTILINE)
         if list(map(int, version.split("."))) >= FIRST_PROVED]
-proofs = dict(re.findall(r"^\| (.*?) \| (`.*`) \|$", (ROOT / "tests/compat/CHANGES.md").read_text(), re.MULTILINE))
+proofs = dict(re.findall(r"^\| (.*?) \| (`.*`) \|$", (ROOT / "tests/compat/README.md").read_text(), re.MULTILINE))
 
 faults = [f"no test for the row '{row}'" for row in rows if not any(words in row for words in proofs)]
 for words, tests in proofs.items():
@@ -20,4 +20,4 @@ for words, tests in proofs.items():
     for file, _, name in (test.partition(":") for test in re.findall("`(.*?)`", tests)):
         if not (ROOT / file).is_file() or name not in (ROOT / file).read_text():
             faults.append(f"{file} has no {name}")
-sys.exit("\n".join(f"FAILED  tests/compat/CHANGES.md: {fault}" for fault in faults) or 0)
+sys.exit("\n".join(f"FAILED  tests/compat/README.md: {fault}" for fault in faults) or 0)
