@@ -50,7 +50,8 @@ def write_lists(everything: dict[str, int]) -> None:
     build, basic = part_of(everything, BUILD), part_of(everything, BUILD + BASIC)
     sizes = ""
     for purpose, pins in {"build": build, "basic": basic - build, "test": set(everything) - basic}.items():
-        (HERE / f"conda-{purpose}.txt").write_text("# Written by pin.py.\n" + "".join(f"{pin}\n" for pin in sorted(pins)))
+        lines = "".join(f"{pin}\n" for pin in sorted(pins))
+        (HERE / f"conda-{purpose}.txt").write_text("# Written by pin.py.\n" + lines)
         sizes += f"{purpose} {len(pins)} packages, {sum(everything[pin] for pin in pins) / 1e6:.0f} MB to download\n"
     (HERE / "conda-sizes.list").write_text("# Written by pin.py.\n" + sizes)
 

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""hardening.py FILE...: each program or library has a stack protector, fortified calls, full RELRO and no fixed address."""
+"""hardening.py FILE...: each file has a stack protector, fortified calls, full RELRO and no fixed address."""
 
 import os
 import re
@@ -20,8 +20,8 @@ SIGNS = {
 def check_hardened(paths):
     faults = []
     for path in paths:
-        listing = subprocess.check_output(["readelf", "--wide", "--file-header", "--segments", "--dynamic", "--dyn-syms", path],
-                                          env=os.environ | {"LC_ALL": "C"}, text=True)
+        command = ["readelf", "--wide", "--file-header", "--segments", "--dynamic", "--dyn-syms", path]
+        listing = subprocess.check_output(command, env=os.environ | {"LC_ALL": "C"}, text=True)
         faults += [f"{path} lacks {name}" for name, sign in SIGNS.items() if not re.search(sign, listing)]
     if faults or not paths:
         sys.exit("FAILED  " + ("; ".join(faults) or "no file to check"))

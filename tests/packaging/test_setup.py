@@ -138,7 +138,8 @@ class Tools(Copy):
             (self.folder / "apt.conf").write_text('APT::Sandbox::User "root";\nDebug::NoLocking "true";\n' + "".join(
                 f'{name} "{self.folder}/{value}";\n' for name, value in settings.items()))
             self.variables["APT_CONFIG"] = f"{self.folder}/apt.conf"
-            self.program("apt-get", f'case "$*" in *" install "*) set -- --print-uris "$@" ;; esac; PATH=/usr/bin {real} "$@"')
+            self.program("apt-get",
+                         f'case "$*" in *" install "*) set -- --print-uris "$@" ;; esac; PATH=/usr/bin {real} "$@"')
 
             (self.folder / "status").write_text(f"Package: busybox-static\nStatus: install ok installed\n{common}")
             self.assertIn("nothing was installed, because apt would have to remove busybox-static;",

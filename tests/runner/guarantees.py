@@ -33,14 +33,16 @@ def read_rows(page: pathlib.Path = PAGE) -> list[Row]:
         if line.startswith("| ") and not following.startswith("|-"):
             tests = line.split(" | ")[-1]
             cited = re.findall(r"`(tests/[^`:]+):?([^`]*)`", tests)
-            rows.append(Row(number, [(ROOT / file, name) for file, name in cited], re.findall(r"`make ([\w-]+)", tests)))
+            targets = re.findall(r"`make ([\w-]+)", tests)
+            rows.append(Row(number, [(ROOT / file, name) for file, name in cited], targets))
     return rows
 
 
 def tests_by_file(cases: list[Case], build: pathlib.Path) -> dict[str, list[Case]]:
     """For each file below tests/, the tests that name it in their command, or that run a program made from it."""
     inputs: dict[str, list[str]] = {}
-    for outputs, files in re.findall(r"^build (.*?): (?!phony)\S+(.*)", (build / "build.ninja").read_text(), re.MULTILINE):
+    rules = (build / "build.ninja").read_text()
+    for outputs, files in re.findall(r"^build (.*?): (?!phony)\S+(.*)", rules, re.MULTILINE):
         inputs |= dict.fromkeys(outputs.split(), files.partition("||")[0].split())
     targets = json.loads((build / "meson-info/intro-targets.json").read_text())
     programs = {target["id"]: target["filename"][0] for target in targets if target["type"] == "executable"}

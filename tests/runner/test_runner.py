@@ -48,7 +48,8 @@ class Selection(unittest.TestCase):
         page = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory())) / "README.md"
         page.write_text("| Fault | Tests |\n|---|---|\n| `make a` | `tests/b.py:c d`, `tests/e.c` (`make f-g`) |")
         (row,) = read_rows(page)
-        self.assertEqual(dataclasses.astuple(row), (3, [(ROOT / "tests/b.py", "c d"), (ROOT / "tests/e.c", "")], ["f-g"]))
+        self.assertEqual(dataclasses.astuple(row),
+                         (3, [(ROOT / "tests/b.py", "c d"), (ROOT / "tests/e.c", "")], ["f-g"]))
 
     def test_a_script_with_arguments_runs_only_the_part_that_they_name(self):
         for arguments, expected in {"": True, "--full-disk": True, "empty_rounds": False}.items():
