@@ -14,7 +14,7 @@
 struct lost_batches;
 
 /* Before the set is shared, and by ascending index. Creates the set if it is NULL. `is_recent`: retention cannot prune it yet. */
-void lost_add(struct lost_batches **lost, uint64_t index, uint32_t batches, bool is_recent);
+void lost_add(struct lost_batches **set, uint64_t index, uint32_t batches, bool is_recent);
 
 struct lost_batches *lost_ref(struct lost_batches *lost);
 void lost_unref(struct lost_batches *lost);
