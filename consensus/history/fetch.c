@@ -2,6 +2,9 @@
 
 #include "consensus/core/core.h"
 
+/* The first failed attempts without an anchor pass only one pre-block each. */
+#define SINGLE_STEPS 4u
+
 static void end_question(struct fetch *fetch, uint64_t now_us)
 {
     fetch->spent_us[fetch->peer] += now_us - fetch->asked_us;
@@ -15,13 +18,26 @@ static struct fetch_chain *chain_of(struct fetch *fetch)
     return &fetch->chains[tagged_namespace(fetch->hole.begin)];
 }
 
-static void stall(struct fetch *fetch, bool is_denied, uint64_t now_us)
+/* The end of the hole, which the next attempt passes. The steps grow, so that a long loss which all peers share costs few
+ * questions. They vary with the clock, so that every pre-block is asked for at some time. */
+static struct range step_down(struct fetch_chain *chain, struct range hole, uint64_t now_us)
+{
+    const uint64_t longest = UINT64_C(1) << u64_min(u64_minus(++chain->failures, SINGLE_STEPS), 32);
+
+    return (struct range){hole.end - 1 - now_us % u64_min(longest, range_size(hole)), hole.end};
+}
+
+/* `answered`: by every peer. An anchor comes from the pre-block above, so with anchors the whole hole rests. */
+static void stall(struct fetch *fetch, bool answered, uint64_t now_us)
 {
     struct fetch_chain *chain = chain_of(fetch);
+    const bool is_denied = answered && fetch->denials == fetch->refusals;
+    const bool goes_on = !fetch->has_anchor && fetch->refusals > 0 && !is_denied;
 
     ranges_add(&chain->stalled, fetch->hole);
-    ranges_add(&chain->resting, fetch->hole);
+    ranges_add(&chain->resting, goes_on ? step_down(chain, fetch->hole, now_us) : fetch->hole);
     (is_denied ? ranges_add : ranges_remove)(&chain->denied, fetch->hole);
+    (answered ? ranges_add : ranges_remove)(&chain->refused, fetch->hole);
     if (fetch->timed_out && fetch->doublings < FETCH_DOUBLINGS_MAX) fetch->doublings++;
     fetch->retry_us = now_us + FETCH_RETRY_US;
     fetch->phase = FETCH_IDLE;
@@ -61,7 +77,8 @@ static bool forget_filled(struct fetch *fetch, const struct ranges *lacking)
         struct fetch_chain *chain = &fetch->chains[ns];
 
         if (lacking[ns].count == 0)
-            chain->stalled.count = chain->denied.count = chain->resting.count = 0;
+            chain->stalled.count = chain->denied.count = chain->refused.count =
+                chain->resting.count = 0;
         is_complete &= lacking[ns].count == 0;
     }
     return is_complete;
@@ -84,7 +101,8 @@ static bool choose_hole(struct fetch *fetch, const struct ranges *lacking, uint6
     fetch->hole = next_hole(fetch, lacking);
     watch_rate(chain_of(fetch), fetch->hole, now_us);
     fetch->tried = (struct authority_set){0};
-    fetch->denials = 0;
+    if (!ranges_have(&chain_of(fetch)->resting, fetch->hole.end)) chain_of(fetch)->failures = 0;
+    fetch->denials = fetch->refusals = 0;
     fetch->timed_out = false;
     fetch->begun_us = now_us;
     fetch->phase = FETCH_ANCHORING;
@@ -96,10 +114,26 @@ void fetch_set_anchor(struct fetch *fetch, const struct digest *anchor, uint64_t
 {
     CHECK(fetch->phase == FETCH_ANCHORING);
     fetch->phase = FETCH_CHOOSING;
+    fetch->has_anchor = true;
     if (anchor != NULL)
         fetch->anchor = *anchor;
     else
         stall(fetch, false, now_us);
+}
+
+void fetch_without_anchor(struct fetch *fetch)
+{
+    CHECK(fetch->phase == FETCH_ANCHORING);
+    fetch->phase = FETCH_CHOOSING;
+    fetch->has_anchor = false;
+}
+
+void fetch_pass(struct fetch *fetch, struct range whole)
+{
+    CHECK(fetch->phase == FETCH_ANCHORING);
+    ranges_add(&chain_of(fetch)->stalled, whole);
+    ranges_add(&chain_of(fetch)->resting, whole);
+    fetch->phase = FETCH_IDLE;
 }
 
 static void ask(struct fetch *fetch, authority_t peer, uint64_t now_us)
@@ -130,7 +164,7 @@ static void choose_peer(struct fetch *fetch, const struct fetch_peers *peers, ui
     if (best < AUTHORITIES_MAX)
         ask(fetch, best, now_us);
     else if (fetch->denials == peers->count || fetch->has_waited)
-        stall(fetch, fetch->denials == peers->count, now_us);
+        stall(fetch, fetch->refusals >= peers->count, now_us);
 }
 
 static bool has_new_hole(const struct fetch *fetch, const struct ranges *lacking)
@@ -166,7 +200,8 @@ static void store_run(struct fetch *fetch)
     chain_of(fetch)->run_bytes = (uint32_t)run->len;
     fetch->run = NULL;
     fetch->phase = FETCH_STORING;
-    fetch->options.take_run(fetch->options.context, run, fetch->hole, &fetch->anchor);
+    fetch->options.take_run(fetch->options.context, run, fetch->hole,
+                            fetch->has_anchor ? &fetch->anchor : NULL);
 }
 
 /* A run begins with its newest pre-block, so its first items are a run too. False: not even one is whole. */
@@ -246,6 +281,7 @@ bool fetch_receive(struct fetch *fetch, authority_t peer, struct bytes body, uin
     const bool is_unreadable = reader_u8(&reader) != 0;
     const bool is_valid = body.data[0] == WIRE_NO_HISTORY && reader_done(&reader);
 
+    fetch->refusals += is_valid;
     fetch->denials += is_valid && !is_unreadable;
     end_question(fetch, now_us);
     return is_valid;
@@ -256,6 +292,7 @@ void fetch_stored(struct fetch *fetch, bool is_valid, uint64_t now_us)
     CHECK(fetch->phase == FETCH_STORING);
     end_question(fetch, now_us);
     if (!is_valid) return;
+    chain_of(fetch)->failures = 0;
     ranges_remove(&chain_of(fetch)->stalled, fetch->hole);
     ranges_remove(&chain_of(fetch)->denied, fetch->hole);
     fetch->phase = FETCH_IDLE;
@@ -267,7 +304,7 @@ void fetch_reset(struct fetch *fetch)
     fetch->run = NULL;
     memset(fetch->spent_us, 0, sizeof fetch->spent_us);
     fetch->tried = (struct authority_set){0};
-    fetch->denials = 0;
+    fetch->denials = fetch->refusals = 0;
     fetch->has_waited = false;
     if (fetch->phase == FETCH_CHOOSING || fetch->phase == FETCH_WAITING) fetch->phase = FETCH_IDLE;
 }

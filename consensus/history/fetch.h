@@ -22,11 +22,12 @@
 #define FETCH_TRICKLE_US 60000000u
 
 struct fetch_options {
-    /* Finds the trusted digest of this pre-block, and calls fetch_set_anchor, at once or later. */
+    /* Finds the trusted digest of this pre-block, and calls fetch_set_anchor, at once or later. It may call fetch_without_anchor
+     * or fetch_pass instead. */
     void (*find_anchor)(void *context, uint64_t index);
     /* On the control link. */
     void (*send)(void *context, authority_t peer, struct bytes body);
-    /* As past_take_run. Call fetch_stored later. */
+    /* As past_take_run. Call fetch_stored later. `anchor` is NULL after fetch_without_anchor. */
     void (*take_run)(void *context,
                      struct buffer *run,
                      struct range asked,
@@ -40,10 +41,13 @@ enum fetch_phase { FETCH_IDLE, FETCH_ANCHORING, FETCH_CHOOSING, FETCH_WAITING, F
 struct fetch_chain {
     struct ranges stalled; /* the last attempt brought nothing */
     struct ranges denied;  /* of those: every peer answered that it lacks them */
+    struct ranges
+        refused; /* of those: every peer answered that it lacks them or cannot read them */
     struct ranges resting; /* of those: not to be tried before retry_us */
     struct range hole;     /* of the last attempt, */
     uint32_t run_bytes;    /* and what that has brought */
     uint64_t full_run_us;  /* when this hole was new, or last got a full run */
+    uint32_t failures;     /* attempts without an anchor, in a row, on the way down a hole */
 };
 
 /* Zero-filled but for the options. */
@@ -59,9 +63,11 @@ struct fetch {
     /* The attempt at one hole. */
     struct range hole;
     struct digest anchor;
+    bool has_anchor;
     uint64_t begun_us;
     struct authority_set tried;
     uint32_t denials;
+    uint32_t refusals; /* the denials, and the answers "unreadable" */
     bool timed_out;
 
     /* The question to one peer. */
@@ -84,6 +90,12 @@ void fetch_step(struct fetch *fetch,
 
 /* NULL: it cannot be found now. */
 void fetch_set_anchor(struct fetch *fetch, const struct digest *anchor, uint64_t now_us);
+
+/* The caller can check each pre-block by itself. So if no peer can read the hole's last one, the attempts go on below it. */
+void fetch_without_anchor(struct fetch *fetch);
+
+/* These pre-blocks, at the end of the hole, need no fetch. */
+void fetch_pass(struct fetch *fetch, struct range whole);
 
 /* A HISTORY or NO_HISTORY with its kind. False when it is malformed, or answers no open question. */
 bool fetch_receive(struct fetch *fetch, authority_t peer, struct bytes body, uint64_t now_us);

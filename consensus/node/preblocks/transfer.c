@@ -12,9 +12,7 @@
 #define USELESS_BYTES_PER_US 16u
 #define FALSE_RUN_US         1000000u
 
-/* Below a lost pre-block that no peer supplies: the attempts that pass only one pre-block each, and how many whole pre-blocks
- * one call may look at. */
-#define SINGLE_STEPS   4u
+/* The whole pre-blocks at the end of a hole that one call may look at. */
 #define WHOLE_SCAN_MAX 4096u
 
 struct transfer {
@@ -31,12 +29,7 @@ struct transfer {
     struct supply supply;
     struct event *supply_timer;
     uint64_t run_epoch; /* in which the run came that is being verified */
-    bool restores;      /* the hole ends with a pre-block whose batches an open store has lost */
     bool has_dropped_run;
-    struct range attempt; /* the hole that `fetch` is trying; empty once its end is noted */
-    uint32_t peers_count, refusals;        /* `refusals`: the peers that had nothing for it */
-    struct ranges refused[NAMESPACES_MAX]; /* at the last attempt, by every peer */
-    uint32_t failures[NAMESPACES_MAX];     /* in a row, on the way down a hole */
     struct log_change logged;
 };
 
@@ -213,8 +206,7 @@ static enum hole_state state_of(const struct transfer *transfer,
     if (ranges_have(&chain->denied, last)) return LOST;
     if (!ranges_have(&chain->stalled, last)) return FETCHING;
     const struct ranges lost = stores_lost(transfer->stores, ns);
-    return ranges_have(&lost, last) && ranges_have(&transfer->refused[ns], last) ? UNREADABLE
-                                                                                 : UNANSWERED;
+    return ranges_have(&lost, last) && ranges_have(&chain->refused, last) ? UNREADABLE : UNANSWERED;
 }
 
 /* Reports the namespace that is worst off. */
@@ -263,37 +255,8 @@ static struct ranges to_fetch(const struct transfer *transfer, namespace_t ns)
     return ranges;
 }
 
-/* How many pre-blocks to pass after a failed attempt. The steps grow, so that a long loss which all peers share costs few
- * questions. They vary with the clock, so that every pre-block is asked for at some time. */
-static uint64_t step_after(uint32_t failures, struct range hole)
-{
-    if (failures <= SINGLE_STEPS) return 1;
-    const uint64_t longest = UINT64_C(1) << u64_min(failures - SINGLE_STEPS, 32);
-
-    return 1 + clock_now_us() % u64_min(longest, range_size(hole));
-}
-
-/* `fetch` lets a whole hole rest when its last pre-block fails, because that has the digest of the one below. An open store has
- * every digest, so the attempts go on below, unless all peers have pruned that far. The hole still counts as stalled. */
-static void note_failure(struct transfer *transfer)
-{
-    const struct range hole = transfer->attempt;
-    const namespace_t ns = tagged_namespace(hole.begin);
-    struct fetch_chain *chain = &transfer->fetch.chains[ns];
-
-    if (range_size(hole) == 0 || !ranges_have(&chain->resting, hole.end - 1)) return;
-    transfer->attempt = (struct range){0};
-    (transfer->refusals >= transfer->peers_count ? ranges_add
-                                                 : ranges_remove)(&transfer->refused[ns], hole);
-    if (!transfer->restores || transfer->refusals == 0 || ranges_have(&chain->denied, hole.end - 1))
-        return;
-    const uint64_t step = step_after(++transfer->failures[ns], hole);
-    ranges_remove(&chain->resting, (struct range){hole.begin, hole.end - step});
-}
-
-/* A span of lost pre-blocks also covers whole ones, such as those restored below one that failed. True if the hole ends with
- * some: they rest, and `fetch` chooses again. */
-static bool pass_whole(struct transfer *transfer, struct range hole)
+/* A span of lost pre-blocks also covers whole ones, such as those restored below one that failed. */
+static struct range whole_end(const struct transfer *transfer, struct range hole)
 {
     const namespace_t ns = tagged_namespace(hole.begin);
     const struct ranges held = stores_held(transfer->stores, ns);
@@ -307,11 +270,7 @@ static bool pass_whole(struct transfer *transfer, struct range hole)
            ranges_have(&spans, whole.begin - 1) && ranges_have(&held, whole.begin - 1) &&
            stores_lacking_epoch(transfer->stores, whole.begin - 1) == NULL)
         whole.begin--;
-    if (range_size(whole) == 0) return false;
-    ranges_add(&transfer->fetch.chains[ns].stalled, whole);
-    ranges_add(&transfer->fetch.chains[ns].resting, whole);
-    transfer->fetch.phase = FETCH_IDLE;
-    return true;
+    return whole;
 }
 
 static void step_fetch(struct transfer *transfer)
@@ -333,9 +292,7 @@ static void step_fetch(struct transfer *transfer)
             authority_set_add(&peers.reachable, peer);
     for (namespace_t ns = 0; ns <= epochs_last_namespace(transfer->stores->epochs); ns++)
         transfer->lacking[ns] = to_fetch(transfer, ns);
-    transfer->peers_count = peers.count;
     fetch_step(&transfer->fetch, transfer->lacking, &peers, clock_now_us());
-    note_failure(transfer);
     log_state(transfer);
 }
 
@@ -360,17 +317,12 @@ static void find_anchor(void *context, uint64_t index)
 {
     struct transfer *transfer = context;
     const struct digest *known = known_digest(transfer, index);
-    const namespace_t ns = tagged_namespace(index);
+    const struct range whole = whole_end(transfer, transfer->fetch.hole);
 
-    note_failure(transfer);
-    transfer->attempt = (struct range){0};
-    if (pass_whole(transfer, transfer->fetch.hole)) return;
-    if (!ranges_have(&transfer->fetch.chains[ns].resting, index + 1)) transfer->failures[ns] = 0;
-    transfer->attempt = transfer->fetch.hole;
-    transfer->refusals = 0;
-    transfer->restores = stores_lacking_epoch(transfer->stores, index) != NULL;
-    if (transfer->restores) /* the store checks each batch against its own rows */
-        fetch_set_anchor(&transfer->fetch, &(struct digest){{0}}, clock_now_us());
+    if (range_size(whole) > 0)
+        fetch_pass(&transfer->fetch, whole);
+    else if (stores_lacking_epoch(transfer->stores, index) != NULL)
+        fetch_without_anchor(&transfer->fetch); /* the store has the digest of each batch */
     else if (unlinked(transfer, index).count > 0)
         fetch_set_anchor(&transfer->fetch, NULL, clock_now_us());
     else if (known != NULL || !stores_read(transfer->stores, index + 1, false, &transfer->fetch))
@@ -414,7 +366,7 @@ static void take_run(void *context,
     struct transfer *transfer = context;
 
     transfer->run_epoch = transfer->epoch;
-    if (transfer->restores)
+    if (anchor == NULL)
         restore_run(transfer, run, asked.end);
     else
         past_take_run(transfer->stores->past, run, asked, anchor);
@@ -430,7 +382,6 @@ void transfer_run_done(struct transfer *transfer, const char *refusal)
                  refusal);
         mesh_charge(epoch->mesh, peer, MESH_BULK, FALSE_RUN_US);
     }
-    if (refusal == NULL) transfer->failures[tagged_namespace(transfer->fetch.hole.begin)] = 0;
     fetch_stored(&transfer->fetch, refusal == NULL, clock_now_us());
     step_fetch(transfer);
 }
@@ -501,7 +452,6 @@ void transfer_receive(struct transfer *transfer,
         (is_question ? supply_receive(&transfer->supply, peer, body)
                      : fetch_receive(&transfer->fetch, peer, body, clock_now_us()));
 
-    transfer->refusals += is_useful && body.data[0] == WIRE_NO_HISTORY;
     if (!is_useful) mesh_charge(epoch->mesh, peer, link, body.len / USELESS_BYTES_PER_US);
     if (is_question)
         step_supply(transfer);

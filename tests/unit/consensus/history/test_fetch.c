@@ -34,6 +34,8 @@ static struct {
     struct ranges lacking[NAMESPACES_MAX];
     bool is_valid; /* the run that is being stored */
     uint32_t refused;
+    bool has_digests;  /* of the batches, so the fetch needs no anchor */
+    struct range lost; /* no peer can read these */
 } world;
 
 static struct lineage *lineage;
@@ -67,7 +69,10 @@ static void find_anchor(void *context, uint64_t index)
 
     (void)context;
     preblock_digest(&digest, &headers[index]);
-    fetch_set_anchor(&world.fetch, &digest, world.now_us);
+    if (world.has_digests)
+        fetch_without_anchor(&world.fetch);
+    else
+        fetch_set_anchor(&world.fetch, &digest, world.now_us);
 }
 
 static void send_question(void *context, authority_t at, struct bytes body)
@@ -87,8 +92,12 @@ static void take_run(void *context,
 {
     static struct run run;
     struct error_line error;
+    struct digest own;
 
     (void)context;
+    assert_int_equal(anchor == NULL, world.has_digests);
+    preblock_digest(&own, &headers[asked.end - 1]);
+    if (anchor == NULL) anchor = &own;
     world.is_valid = run_check(&run, (struct bytes){bytes->data, bytes->len}, asked, anchor,
                                lineage, &error) == OK;
     world.refused += !world.is_valid;
@@ -109,7 +118,8 @@ static enum supply_read begin_read(void *context, uint64_t index)
     struct peer *peer = context;
 
     if (!range_has(peer->held, index)) return SUPPLY_NOT_HELD;
-    if (peer->conduct == UNREADABLE || peer->supply.count == peer->run_max)
+    if (peer->conduct == UNREADABLE || peer->supply.count == peer->run_max ||
+        range_has(world.lost, index))
         return SUPPLY_UNREADABLE;
     peer->reading = index;
     peer->read_us = world.now_us + peer->delay_us + (peer->supply.count == 0 ? peer->open_us : 0);
@@ -273,6 +283,23 @@ static void a_hole_is_denied_only_when_every_peer_says_so(void **state)
     }
 }
 
+static void without_anchors_a_loss_on_all_peers_holds_up_nothing_older(void **state)
+{
+    (void)state;
+    for (uint32_t has_digests = 0; has_digests <= 1; has_digests++) {
+        begin(HONEST);
+        world.has_digests = has_digests;
+        world.lost = (struct range){9, 21};
+        run_for(120);
+        assert_int_equal(ranges_size(world.lacking), has_digests ? 12 : 20);
+        assert_true(ranges_have(&world.fetch.chains[0].refused, 20));
+        assert_int_equal(ranges_size(&world.fetch.chains[0].denied), 0);
+        world.lost = (struct range){0};
+        run_for(60);
+        assert_int_equal(world.lacking->count, 0);
+    }
+}
+
 static void a_slow_peer_gets_only_its_share_of_time(void **state)
 {
     (void)state;
@@ -424,6 +451,7 @@ int main(void)
         cmocka_unit_test(false_runs_are_refused),
         cmocka_unit_test(a_handover_comes_with_its_certificate_and_nothing_else),
         cmocka_unit_test(a_hole_is_denied_only_when_every_peer_says_so),
+        cmocka_unit_test(without_anchors_a_loss_on_all_peers_holds_up_nothing_older),
         cmocka_unit_test(a_slow_peer_gets_only_its_share_of_time),
         cmocka_unit_test(a_trickle_counts_as_stalled),
         cmocka_unit_test(slow_reads_end_a_run_before_the_timeout),
