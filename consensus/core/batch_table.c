@@ -671,6 +671,11 @@ uint64_t batch_table_missing(const struct batch_table *table)
     return table->missing_pinned;
 }
 
+uint64_t batch_table_wanted(const struct batch_table *table)
+{
+    return table->lists[BATCH_LIST_MISSING].count + table->lists[BATCH_LIST_FETCHING].count;
+}
+
 void batch_table_check(const struct batch_table *table)
 {
     uint32_t counted = 0;

@@ -338,6 +338,9 @@ bool batch_table_is_full(const struct batch_table *table, authority_t author);
 /* Batches that a pre-block waits for now. */
 uint64_t batch_table_missing(const struct batch_table *table);
 
+/* All missing batches, pinned or not. */
+uint64_t batch_table_wanted(const struct batch_table *table);
+
 void batch_table_check(const struct batch_table *table);
 
 #endif

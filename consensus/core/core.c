@@ -409,6 +409,7 @@ void core_get_status(const struct core *core, struct core_status *ret_status)
     status->vote_lists = core->counts.lists;
     status->suspended = core->synchronizer.suspended_count;
     status->missing_batches = batch_table_missing(&core->batches);
+    status->wanted_batches = batch_table_wanted(&core->batches);
     status->unnamed_bytes = core->batches.unnamed_bytes[core->self];
     status->unordered_bytes = proposer_unordered_bytes(&core->proposer, core->dag, &core->batches);
     memcpy(status->refusals, core->counts.refusals, sizeof status->refusals);

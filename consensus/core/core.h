@@ -269,6 +269,7 @@ struct core_status {
     uint64_t vote_lists;         /* own ones signed since start */
     uint64_t suspended;          /* certificates waiting for parents now */
     uint64_t missing_batches;    /* batches that a pre-block waits for now */
+    uint64_t wanted_batches;     /* those, and the ones that a DAG header waits for */
     uint64_t unnamed_bytes;      /* own batches not yet named, bytes */
     uint64_t unordered_bytes;    /* own payload certified but not ordered, bytes */
     uint32_t lanes;

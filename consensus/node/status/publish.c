@@ -20,10 +20,9 @@ struct publisher {
     const struct node *node;
     bool serving; /* what the gRPC health service was told last */
     struct clock_watch clock;
+    struct halt_watch halt;
     uint64_t
-        handover_us;    /* when a handover without a certificate was first seen; 0: there is none */
-    uint64_t certified; /* the sum over the namespaces, at the last look */
-    uint64_t moved_us;  /* when that last grew, or the core waited for no batch */
+        handover_us; /* when a handover without a certificate was first seen; 0: there is none */
 };
 
 static const char *on_off(bool on)
@@ -87,9 +86,6 @@ static enum readiness_kind judge_signing(struct publisher *publisher, const stru
     return is_stuck ? READINESS_STUCK_HANDOVER : READINESS_READY;
 }
 
-/* A peer that has a batch supplies it much sooner. */
-#define HALTED_US 5000000u
-
 /* Only of a node that has found batch files lost at its start. */
 static bool is_halted_by_loss(struct publisher *publisher, const struct snapshot *snapshot)
 {
@@ -98,11 +94,7 @@ static bool is_halted_by_loss(struct publisher *publisher, const struct snapshot
 
     for (namespace_t ns = 0; ns < snapshot->namespaces_count; ns++)
         certified += snapshot->namespaces[ns].chain.certified;
-    if (snapshot->core.missing_batches == 0 || certified != publisher->certified ||
-        publisher->moved_us == 0)
-        publisher->moved_us = snapshot->taken_us;
-    publisher->certified = certified;
-    return snapshot->taken_us - publisher->moved_us >= HALTED_US;
+    return readiness_is_halted(&publisher->halt, &snapshot->core, certified, snapshot->taken_us);
 }
 
 /* Is it ready now? A node that lost its peers must not look well. The gRPC health service is told when that changed. */

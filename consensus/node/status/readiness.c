@@ -55,6 +55,24 @@ struct readiness readiness_judge(const struct core_status *status, bool begun, b
     return (struct readiness){READINESS_READY, 0};
 }
 
+static bool has_waited(struct progress *progress, uint64_t value, bool waits, uint64_t now_us)
+{
+    if (!waits || value != progress->value || progress->moved_us == 0)
+        *progress = (struct progress){value, now_us};
+    return now_us - progress->moved_us >= HALTED_US;
+}
+
+bool readiness_is_halted(struct halt_watch *watch,
+                         const struct core_status *status,
+                         uint64_t certified,
+                         uint64_t now_us)
+{
+    const bool rounds =
+        has_waited(&watch->rounds, status->quorum_round, status->wanted_batches > 0, now_us);
+
+    return has_waited(&watch->preblocks, certified, status->missing_batches > 0, now_us) || rounds;
+}
+
 const char *readiness_code(const struct readiness *readiness)
 {
     switch (readiness->kind) {

@@ -10,7 +10,7 @@
  *   old signer         its dsn-signer cannot sign for the epoch's namespaces
  *   stuck handover     the last pre-block of the epoch has waited for its certificate for seconds
  *   fetching history   it lacks earlier pre-blocks that it should keep, and is getting them
- *   lost batches       it has lost batch files, and has waited for an ordered batch for seconds
+ *   lost batches       it has lost batch files, and its rounds or pre-blocks have waited for a batch for seconds
  *
  * Only the first of these refuses submissions: the others can pass within a second, and what was
  * taken in meanwhile waits. */
@@ -60,6 +60,24 @@ int readiness_spare_members(const struct committee *committee, const struct auth
 /* `begun`: the node has acted on the core's READY. `reaches_quorum`: links are up to members of stake Q,
  * this one included. */
 struct readiness readiness_judge(const struct core_status *status, bool begun, bool reaches_quorum);
+
+/* A peer that has a batch supplies it much sooner. */
+#define HALTED_US 5000000u
+
+/* Begins zero-filled. */
+struct halt_watch {
+    struct progress {
+        uint64_t value;
+        uint64_t moved_us; /* when it last changed, or waited for no batch */
+    } rounds, preblocks;
+};
+
+/* Call it at every look. A lost batch halts the pre-blocks if it is ordered. It halts the rounds if it is in the last DAG headers,
+ * because their authors may not sign others. `certified`: the sum over the namespaces. */
+bool readiness_is_halted(struct halt_watch *watch,
+                         const struct core_status *status,
+                         uint64_t certified,
+                         uint64_t now_us);
 
 /* Why it is not ready: a code of an HTTP error and its line. `kind` is not READY. */
 #define READINESS_TEXT_BYTES 64u

@@ -104,6 +104,33 @@ static void spare_members_are_those_that_can_still_be_lost(void **state)
     assert_int_equal(spare_members(unequal, 5, 5), 0);
 }
 
+/* Looks once a second for ten seconds, while the round and the certified index grow by these steps. */
+static bool halts(struct core_status status, round_t rounds, uint64_t preblocks)
+{
+    struct halt_watch watch = {0};
+    bool is_halted = false;
+
+    for (uint64_t second = 1; second <= 10; second++) {
+        status.quorum_round += rounds;
+        is_halted = readiness_is_halted(&watch, &status, second * preblocks, second * 1000000);
+        assert_false(is_halted && second <= HALTED_US / 1000000);
+    }
+    return is_halted;
+}
+
+static void a_batch_can_halt_the_preblocks_or_the_rounds(void **state)
+{
+    const struct core_status ordered = {.missing_batches = 1, .wanted_batches = 1};
+    const struct core_status in_a_header = {.wanted_batches = 1};
+
+    (void)state;
+    assert_true(halts(ordered, 1, 0));
+    assert_false(halts(ordered, 1, 1));
+    assert_true(halts(in_a_header, 0, 0));
+    assert_false(halts(in_a_header, 1, 0));
+    assert_false(halts((struct core_status){0}, 0, 0));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -111,6 +138,7 @@ int main(void)
         cmocka_unit_test(node_that_reaches_no_quorum_is_not_ready),
         cmocka_unit_test(node_whose_rounds_are_behind_is_not_ready),
         cmocka_unit_test(node_whose_preblocks_are_behind_is_not_ready),
+        cmocka_unit_test(a_batch_can_halt_the_preblocks_or_the_rounds),
         cmocka_unit_test(spare_members_are_those_that_can_still_be_lost),
     };
 
