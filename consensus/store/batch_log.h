@@ -81,6 +81,11 @@ enum status batch_log_open(struct batch_log **ret_log,
                            char *ret_error,
                            const struct batch_log_options *options);
 
+/* Before batch_log_open: if the log has a folder `import`, appends the batches of the segment files there that it lacks, and
+ * deletes each file once that is durable. A damaged file gives what can be read, and is renamed instead. The errors of
+ * batch_log_open. */
+enum status batch_log_import(char *ret_error, const struct batch_log_options *options);
+
 /* Syncs what SYNC_PROCESS left unsynced and closes. NULL is fine. */
 void batch_log_close(struct batch_log *log);
 

@@ -1,5 +1,4 @@
 /* Reading the segment files at start: which records there are, and where a torn tail is cut off. */
-#include <dirent.h>
 #include <errno.h>
 #include <inttypes.h>
 #include <stdio.h>
@@ -255,46 +254,13 @@ static enum status recover_index(struct batch_log *log,
 
 /* ---- the directory --------------------------------------------------------------------------- */
 
-static int compare_numbers(const void *a, const void *b)
-{
-    const uint32_t left = *(const uint32_t *)a;
-    const uint32_t right = *(const uint32_t *)b;
-    return left < right ? -1 : left > right;
-}
-
-/* Numbers of the segment files, ascending, malloc'ed. */
-static enum status list_segments(uint32_t **ret_numbers, size_t *ret_count, const char *directory)
-{
-    DIR *stream = opendir(directory);
-    uint32_t *numbers = NULL;
-    size_t count = 0;
-
-    if (stream == NULL) return ERR_IO;
-    for (const struct dirent *entry = readdir(stream); entry != NULL; entry = readdir(stream)) {
-        unsigned number = 0;
-        int used = 0;
-        if (sscanf(entry->d_name, "%8u.log%n", &number, &used) != 1) continue;
-        if (used != 12 || entry->d_name[12] != '\0' || number == 0) continue;
-        if ((count & (count - 1)) == 0) {
-            numbers = realloc(numbers, (count == 0 ? 1 : count * 2) * sizeof *numbers);
-            CHECK(numbers != NULL);
-        }
-        numbers[count++] = number;
-    }
-    (void)closedir(stream);
-    if (count > 0) qsort(numbers, count, sizeof *numbers, compare_numbers);
-    *ret_numbers = numbers;
-    *ret_count = count;
-    return OK;
-}
-
 struct batch_log_stats batch_log_measure(const char *directory)
 {
     struct batch_log_stats stats = {0};
     uint32_t *numbers = NULL;
     size_t count = 0;
 
-    if (list_segments(&numbers, &count, directory) != OK) return stats;
+    if (segment_list(&numbers, &count, directory) != OK) return stats;
     for (; stats.segments < count; stats.segments++) {
         char *path = segment_path(directory, numbers[stats.segments]);
         struct stat found;
@@ -357,7 +323,7 @@ enum status batch_log_recover(struct batch_log *log,
     uint32_t *numbers = NULL;
     size_t count = 0;
 
-    if (list_segments(&numbers, &count, log->directory) != OK) {
+    if (segment_list(&numbers, &count, log->directory) != OK) {
         if (errno == ENOENT && log->only_checks) return OK;
         return store_refuse(ret_error, ERR_IO, "%s: %s", log->directory, strerror(errno));
     }

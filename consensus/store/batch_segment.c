@@ -1,5 +1,6 @@
 #include "consensus/store/batch_segment.h"
 
+#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
@@ -28,6 +29,38 @@ char *segment_path(const char *directory, uint32_t number)
     char *path = NULL;
     CHECK(asprintf(&path, "%s/%08u.log", directory, number) > 0);
     return path;
+}
+
+static int compare_numbers(const void *a, const void *b)
+{
+    const uint32_t left = *(const uint32_t *)a;
+    const uint32_t right = *(const uint32_t *)b;
+    return left < right ? -1 : left > right;
+}
+
+enum status segment_list(uint32_t **ret_numbers, size_t *ret_count, const char *directory)
+{
+    DIR *stream = opendir(directory);
+    uint32_t *numbers = NULL;
+    size_t count = 0;
+
+    if (stream == NULL) return ERR_IO;
+    for (const struct dirent *entry = readdir(stream); entry != NULL; entry = readdir(stream)) {
+        unsigned number = 0;
+        int used = 0;
+        if (sscanf(entry->d_name, "%8u.log%n", &number, &used) != 1) continue;
+        if (used != 12 || entry->d_name[12] != '\0' || number == 0) continue;
+        if ((count & (count - 1)) == 0) {
+            numbers = realloc(numbers, (count == 0 ? 1 : count * 2) * sizeof *numbers);
+            CHECK(numbers != NULL);
+        }
+        numbers[count++] = number;
+    }
+    (void)closedir(stream);
+    if (count > 0) qsort(numbers, count, sizeof *numbers, compare_numbers);
+    *ret_numbers = numbers;
+    *ret_count = count;
+    return OK;
 }
 
 /* ---- reading and writing --------------------------------------------------------------------- */

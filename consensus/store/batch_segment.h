@@ -53,6 +53,9 @@ uint64_t segment_record_bytes(uint32_t batch_bytes);
 /* The path of a segment, malloc'ed. */
 char *segment_path(const char *directory, uint32_t number);
 
+/* Numbers of the segment files, ascending, malloc'ed. ERR_IO with errno. */
+enum status segment_list(uint32_t **ret_numbers, size_t *ret_count, const char *directory);
+
 /* Deletes the file, durably when `sync`. Otherwise a power cut could keep only a later deletion, and leave a gap. ERR_IO. */
 enum status segment_remove(const char *directory, uint32_t number, bool sync);
 

@@ -4,13 +4,11 @@ ordering has halted, and recover when the files are restored."""
 
 import os
 import pathlib
-import shutil
 import sys
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[3]))
 from tests.lib.harness import check, main, step, until
 from tests.lib.living import LivingCluster
-from tests.lib.short import IS_SHORT
 
 ALL = (1, 2, 3, 4)
 
@@ -42,16 +40,16 @@ def two_preblocks(cluster):
     step("a pre-block that no peer can read does not hold up the older ones")
     until(lambda: "no peer can read them either" in cluster.nodes[4].log.read_text(), 60, cluster.nodes[4].tail)
 
-    cluster.terminate(1)
-    min(cluster.data(1).glob("batches/*")).write_bytes(whole)
-    cluster.start(1)
+    cluster.terminate(4)
+    (cluster.data(4) / "batches/import").mkdir()
+    (cluster.data(4) / "batches/import/00000001.log").write_bytes(whole)
+    cluster.start(4)
     for n in ALL:
         cluster.wait_complete(n)
-    step("the loss is not reported as an outage, and one member's restored file repairs all")
+    step("the loss is not reported as an outage, and one imported file repairs all members")
 
 
-def halts(cluster, attempt):
-    """False if no batch happened to be on its way from its certificate to a pre-block."""
+def lose_under_load(cluster, attempt):
     before = cluster.value(1, "preblock_index")
     load = cluster.submit(ALL, f"load-{attempt}", "--interval", "5ms", "--window", 64)
     until(lambda: cluster.value(1, "preblock_index") > before + 3, 60, "the load is being ordered")
@@ -60,39 +58,45 @@ def halts(cluster, attempt):
     for n in ALL:
         (cluster.data(n) / "batches").rename(cluster.directory / f"volume-{n}")
         cluster.start(n)
+
+
+def halts(cluster, attempt):
+    """False if no batch happened to be on its way from a DAG header to a pre-block."""
     before = max(cluster.value(n, "preblock_index") for n in ALL)
     load = cluster.submit([1], f"probe-{attempt}", "--interval", "200ms", "--window", 64, level="accepted")
 
     def is_halted():
-        return all("ordering waits for lost batches" in cluster.get(n, "/readyz")[1] for n in ALL)
+        return any("ordering waits for lost batches" in cluster.get(n, "/readyz")[1] for n in ALL)
 
-    until(lambda: is_halted() or cluster.value(1, "preblock_index") > before + 10, 120, lambda: f"{cluster.status(1)}")
+    def goes_on():
+        return all(cluster.value(n, "certified_index") > before + 10 for n in ALL)
+
+    until(lambda: is_halted() or goes_on(), 120, lambda: f"{[cluster.status(n) for n in ALL]}")
     load.process.kill()
-    return is_halted()
+    return not goes_on()
+
+
+def restore(cluster):
+    """All at once, so no member can fetch what another has written since the loss."""
+    cluster.terminate(*ALL)
+    for n in ALL:
+        (cluster.directory / f"volume-{n}").rename(cluster.data(n) / "batches/import")
+    cluster.start_all()
 
 
 def under_load(cluster):
     for attempt in range(5):
-        if halts(cluster, attempt):
-            break
-        cluster.terminate(*ALL)
+        lose_under_load(cluster, attempt)
+        has_halted = halts(cluster, attempt)
+        restore(cluster)
+        commit(cluster, f"after-{attempt}")
         for n in ALL:
-            shutil.rmtree(cluster.directory / f"volume-{n}")
-        cluster.start_all()
+            cluster.wait_complete(n)
+        if has_halted:
+            break
     else:
         check(False, "ordering never halted")
-    step("members are not ready while ordering waits for a batch that all have lost")
-    if IS_SHORT:  # ordering does not always resume below, and the cause is not known
-        return
-    for n in ALL:
-        cluster.terminate(n)
-        (cluster.data(n) / "batches").rename(cluster.directory / f"meanwhile-{n}")
-        (cluster.directory / f"volume-{n}").rename(cluster.data(n) / "batches")
-        cluster.start(n)
-        cluster.fetch(n, "/status")
-    cluster.wait_ready(seconds=120)
-    commit(cluster, "after")
-    step("ordering goes on when the files are back")
+    step("members are not ready while ordering waits for a batch that all have lost, and go on after an import")
 
 
 def test(args, directory, clusters):
