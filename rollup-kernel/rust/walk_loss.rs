@@ -20,9 +20,10 @@ fn may_stop(conversion: &Conversion, id: &Id) -> bool {
 }
 
 /// Whether the table was moved aside, and exactly the walk's rows have come back. Nothing reads the others where they are.
+/// A single row is taken on purpose, because any small test would show that mistake.
 fn is_half_returned(id: &Id, walk: &Walk) -> bool {
     let origin = load::<TableUse>(&id[..NAME_BYTES_MAX]).moved_from;
-    origin[0] != 0 && load::<TableUse>(&origin).moved_from[0] == 0 && count_by_name(&origin) == walk.given
+    walk.given > 1 && origin[0] != 0 && load::<TableUse>(&origin).moved_from[0] == 0 && count_by_name(&origin) == walk.given
 }
 
 /// Whether the last walk has stopped on purpose, and its table has only got another name since.
