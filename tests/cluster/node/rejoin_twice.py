@@ -22,7 +22,7 @@ def batches_are_a_mount_point(cluster):
     batches = cluster.data(4) / "batches"
     mounted = ["unshare", "--mount", "sh", "-c", 'mount --bind "$0" "$0" && exec "$@"', batches]
     if cluster.run("env", *mounted, "true", code=None).returncode != 0:
-        print("not tried: a mount point needs a mount namespace")
+        print("SKIPPED: a mount point needs a mount namespace")
         return
     cluster.terminate(4)
     check("is a mount point" not in cluster.nodes[4].log.read_text(), cluster.nodes[4].tail())
