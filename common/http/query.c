@@ -45,7 +45,7 @@ static bool has_value(const struct http_request *request, const char *name, cons
 }
 
 /* An answer has the field `finality`, and outcomes take `wait=final`, so users guess those names for `final`. True if such a
- * guess asks for another finality than the request gets. */
+ * guess asks for a final answer, and the request gets an optimistic one. */
 static bool guesses_finality(const struct http_request *request,
                              const char *name,
                              const char *value)
@@ -54,15 +54,13 @@ static bool guesses_finality(const struct http_request *request,
     const bool is_final =
         has_value(request, "final", "true") || has_value(request, "wait", "final");
 
-    if (star == NULL ||
+    if (is_final || star == NULL ||
         (!any_word(query, is_same, "final") && !any_word(star + 1, is_same, "final")))
         return false;
     if (strcasecmp(name, "wait") == 0)
-        return !is_final && value != NULL && any_word("final finalized", is_same, value);
-    if (!any_word("finality finalized is_final", is_same, name)) return false;
-    if (value == NULL) return !is_final; /* a name alone is a flag */
-    return value[0] != '\0' &&
-           !any_word(is_final ? "final finalized true 1" : "optimistic false 0", is_same, value);
+        return value != NULL && any_word("final finalized", is_same, value);
+    return any_word("finality finalized is_final", is_same, name) &&
+           (value == NULL || any_word("final finalized true yes on 1", is_same, value));
 }
 
 /* Replies and ends the iteration at the first parameter that the route refuses. */

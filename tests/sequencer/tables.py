@@ -182,14 +182,13 @@ def bad_requests(rollup: Rollup) -> None:
 def guesses_for_final(observer: str, sequencer: str) -> None:
     for url in observer, sequencer:
         for target in "/v1/state?path=/index", "/state/value?path=/index", "/state/subkeys?path=/state":
-            for guess in "finality=final", "Finality=Final", "finalized=true", "is_final", "is_final=1", "wait=final":
+            for guess in "finality=final", "Finality=Final", "finalized=true", "is_final", "is_final=yes", "wait=final":
                 reply = send(f"{url}{target}&{guess}")
                 check(reply.status == 400 and b"unknown query parameter" in reply.body, f"{target}&{guess}: {reply}")
-            for harmless in "finality=optimistic", "finalized=false", "is_final=0", "finality=", "wait=5", "tag=final":
+            for harmless in "finality=optimistic", "finality=latest", "is_final=no", "finality=", "wait=5", "tag=final":
                 check(send(f"{url}{target}&{harmless}").status == 200, f"{target}&{harmless}")
         for target, body, status in (("/v1/state?path=/index&final=true&finality=final&wait=final", None, 200),
-                                     ("/v1/state?path=/index&final=true&finality=optimistic", None, 400),
-                                     ("/v1/state?path=/index&final=true&is_final=0", None, 400),
+                                     ("/v1/state?path=/index&final=true&finality=optimistic", None, 200),
                                      ("/v1/state?path=/index&final=true&is_final=1&finality=", None, 200),
                                      ("/state/value?path=/index&wait=final&finality=final", None, 400),
                                      ("/state/final?path=/index&finality=final", None, 200),
@@ -199,7 +198,7 @@ def guesses_for_final(observer: str, sequencer: str) -> None:
                                      ("/v1/dry-run?finality=final", b"x", 400)):
             found, text, _ = request(url + target, body)
             check(found == status and (status != 400 or "unknown query" in text), f"{url}{target}: {found} {text}")
-    step("a guessed name for `final` is refused if the answer would have another finality")
+    step("a guessed name for `final` is refused if the answer would be optimistic")
 
 
 def final_reads_are_bounded(rollup: Rollup) -> None:
