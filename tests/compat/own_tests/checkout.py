@@ -81,8 +81,8 @@ class Checkout:
         for target in own:
             run(self.tree / "scripts/build.sh", self.definitions, TARGETS=target["files"][0])
             self.link(self.definitions, target["files"])
-        # The links to a shared library are no targets, and neither are the packages of tests/lib/pypi.py.
-        others = [*self.current.glob("clients/c/libdsn.so*"),
+        # These are no targets: the links to a shared library, the systemd units, and the packages of tests/lib/pypi.py.
+        others = [*self.current.glob("clients/c/libdsn.so*"), *self.current.glob("packaging/*.service"),
                   *(done.parent for done in self.current.glob("tests/*/done") if (done.parent / "pyvenv.cfg").exists())]
         self.link(self.current, [*today, *LIBRARY_SOURCES, *(os.path.relpath(path, self.current) for path in others)])
 
