@@ -9,15 +9,23 @@
 #include <unistd.h>
 
 #include "common/crypto/hash_pages.h"
+#include "common/format/format.h"
 #include "common/log.h"
 #include "consensus/store/batch_log_internal.h"
 
 struct import {
     struct batch_log *log;
     char *directory;
+    uint64_t epoch;
     struct batch_log_item items[BATCH_LOG_GROUP_MAX];
     size_t count;
     uint64_t taken;
+};
+
+/* What a file turned out to have. */
+struct contents {
+    bool is_whole;
+    uint64_t epoch;
 };
 
 /* NULL unless all of these bytes can be read. */
@@ -76,22 +84,35 @@ static enum status flush(struct import *import, char *ret_error)
     return status;
 }
 
-/* Appends every whole record that the log lacks. */
+/* A batch has only 16 bits of its epoch, so this is the nearest epoch that fits. */
+static uint64_t epoch_of(const struct import *import, const struct batch_id *id)
+{
+    const uint32_t ours = batch_author(batch_member(id), import->epoch);
+
+    return import->epoch + (uint64_t)(int16_t)((id->author - ours) >> 16);
+}
+
+/* Appends every whole record that the log lacks. Stops at one of another epoch. */
 static enum status take_records(struct import *import,
                                 char *ret_error,
-                                bool *ret_is_whole,
+                                struct contents *ret,
                                 struct segment *segment)
 {
     enum status status = OK;
 
-    *ret_is_whole = true;
+    ret->is_whole = true;
     for (uint64_t offset = SEGMENT_PAGE; status == OK && offset < segment->bytes;) {
         struct batch_log_item item;
 
         if (!read_item(&item, segment, offset)) {
-            *ret_is_whole = false;
+            ret->is_whole = false;
             offset += SEGMENT_PAGE;
             continue;
+        }
+        ret->epoch = epoch_of(import, &item.record.id);
+        if (ret->epoch != import->epoch) {
+            buffer_unref(item.buffer);
+            break;
         }
         offset += segment_record_bytes(item.record.bytes);
         if (can_read(import->log, &item.record.digest))
@@ -120,35 +141,45 @@ static enum status take_file(struct import *import, char *ret_error, uint32_t nu
 {
     char *path = segment_path(import->directory, number);
     struct segment segment;
-    bool is_whole = false;
+    struct contents contents = {.epoch = import->epoch};
     const enum status opened = segment_open(&segment, import->directory, number, false);
     enum status status = OK;
 
     if (opened == OK) {
-        status = take_records(import, ret_error, &is_whole, &segment);
+        status = take_records(import, ret_error, &contents, &segment);
         segment_close(&segment);
     }
-    if (status == OK && (opened == ERR_IO || !(is_whole ? unlink(path) == 0 : keep_damaged(path))))
+    if (contents.epoch != import->epoch)
+        log_warn("store: %s is not imported: it is of epoch %" PRIu64 ", expected %" PRIu64
+                 "; move it to batches/import of that epoch's store",
+                 path, contents.epoch, import->epoch);
+    else if (status == OK &&
+             (opened == ERR_IO || !(contents.is_whole ? unlink(path) == 0 : keep_damaged(path))))
         status = store_refuse(ret_error, ERR_IO, "%s: %s", path, strerror(errno));
     free(path);
     return status;
 }
 
-enum status batch_log_import(char *ret_error, const struct batch_log_options *options)
+enum status batch_log_import(char *ret_error,
+                             const struct batch_log_options *options,
+                             uint64_t epoch)
 {
     const struct batch_log_options durable = {.directory = options->directory,
                                               .sync = SYNC_ALWAYS,
                                               .segment_bytes = options->segment_bytes,
                                               .buffered = options->buffered};
-    struct import import = {0};
+    struct import import = {.epoch = epoch};
     uint32_t *numbers = NULL;
     size_t count = 0;
     enum status status = OK;
 
     CHECK(asprintf(&import.directory, "%s/import", options->directory) > 0);
-    if (access(import.directory, F_OK) == 0 &&
-        segment_list(&numbers, &count, import.directory) != OK)
+    const bool has_folder = access(import.directory, F_OK) == 0;
+    if (has_folder && segment_list(&numbers, &count, import.directory) != OK)
         status = store_refuse(ret_error, ERR_IO, "%s: %s", import.directory, strerror(errno));
+    else if (has_folder && count == 0)
+        log_warn("store: %s: nothing to import: expected files with names such as 00000001.log",
+                 import.directory);
     if (count > 0) {
         log_info("store: %s: importing %zu files", import.directory, count);
         status = batch_log_open(&import.log, ret_error, &durable);

@@ -82,9 +82,11 @@ enum status batch_log_open(struct batch_log **ret_log,
                            const struct batch_log_options *options);
 
 /* Before batch_log_open: if the log has a folder `import`, appends the batches of the segment files there that it lacks, and
- * deletes each file once that is durable. A damaged file gives what can be read, and is renamed instead. The errors of
- * batch_log_open. */
-enum status batch_log_import(char *ret_error, const struct batch_log_options *options);
+ * deletes each file once that is durable. A damaged file gives what can be read, and is renamed instead. A file of
+ * another epoch than the log's `epoch` stays as it is. The errors of batch_log_open. */
+enum status batch_log_import(char *ret_error,
+                             const struct batch_log_options *options,
+                             uint64_t epoch);
 
 /* Syncs what SYNC_PROCESS left unsynced and closes. NULL is fine. */
 void batch_log_close(struct batch_log *log);

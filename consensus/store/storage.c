@@ -269,7 +269,7 @@ static enum status storage_open_log(struct storage *storage,
         .executed = executed,
         .executed_count = storage_read_executed(storage, executed),
     };
-    enum status status = batch_log_import(ret_error, &log_options);
+    enum status status = batch_log_import(ret_error, &log_options, storage->committee->epoch);
     if (status == OK) status = batch_log_open(&storage->log, ret_error, &log_options);
     free(directory);
     free(executed);

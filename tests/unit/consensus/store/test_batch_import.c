@@ -40,7 +40,7 @@ static struct batch_log *import_and_open(struct world *world)
 {
     const struct batch_log_options options = batch_world_options(world);
 
-    if (batch_log_import(world->error, &options) != OK) fail_msg("%s", world->error);
+    if (batch_log_import(world->error, &options, 0) != OK) fail_msg("%s", world->error);
     return batch_world_open(world);
 }
 
@@ -109,6 +109,21 @@ static void an_import_replaces_a_corrupt_copy(void **state)
     world_close(world);
 }
 
+/* The store that needs it would never find its batches in this log. */
+static void a_file_of_another_epoch_stays_as_it_is(void **state)
+{
+    (void)state;
+    struct world *world = open_after_a_loss();
+    const struct batch_log_options options = batch_world_options(world);
+
+    assert_int_equal(batch_log_import(world->error, &options, 3), OK);
+    batch_log_close(batch_world_open(world));
+    assert_int_equal(batch_world_found.count, SINCE + 2);
+    batch_log_close(import_and_open(world));
+    assert_int_equal(batch_world_found.count, LOST + SINCE);
+    world_close(world);
+}
+
 /* No file may grow by a whole batch. */
 static void a_file_stays_until_its_batches_are_written(void **state)
 {
@@ -121,7 +136,7 @@ static void a_file_stays_until_its_batches_are_written(void **state)
     assert_true(signal(SIGXFSZ, SIG_IGN) != SIG_ERR);
     assert_int_equal(getrlimit(RLIMIT_FSIZE, &usual), 0);
     assert_int_equal(setrlimit(RLIMIT_FSIZE, &(struct rlimit){SEGMENT_PAGE, usual.rlim_max}), 0);
-    const enum status status = batch_log_import(world->error, &options);
+    const enum status status = batch_log_import(world->error, &options, 0);
     assert_int_equal(setrlimit(RLIMIT_FSIZE, &usual), 0);
     assert_int_equal(status, ERR_IO);
     assert_non_null(strstr(world->error, "import: cannot be imported: File too large"));
@@ -139,6 +154,7 @@ int main(void)
         cmocka_unit_test(both_sets_are_kept_and_no_imported_batch_is_our_own),
         cmocka_unit_test(a_damaged_file_gives_its_whole_batches_and_stays),
         cmocka_unit_test(an_import_replaces_a_corrupt_copy),
+        cmocka_unit_test(a_file_of_another_epoch_stays_as_it_is),
         cmocka_unit_test(a_file_stays_until_its_batches_are_written),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
