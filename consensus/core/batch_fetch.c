@@ -193,3 +193,15 @@ bool batch_table_note_absent(struct batch_table *table,
     if (entry->asked <= table->committee->count) entry->due_us = u64_min(entry->due_us, now_us);
     return true;
 }
+
+bool batch_table_lacks_own(const struct batch_table *table)
+{
+    static const enum batch_list lists[] = {BATCH_LIST_FETCHING, BATCH_LIST_MISSING};
+
+    for (size_t i = 0; i < sizeof lists / sizeof *lists; i++) {
+        for (uint32_t at = table->lists[lists[i]].first; at != BATCH_NONE;
+             at = table->entries[at].next)
+            if (table->entries[at].was_named) return true;
+    }
+    return false;
+}

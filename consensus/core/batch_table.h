@@ -341,6 +341,9 @@ uint64_t batch_table_missing(const struct batch_table *table);
 /* All missing batches, pinned or not. */
 uint64_t batch_table_wanted(const struct batch_table *table);
 
+/* True when a batch is missing that one of our own headers references. */
+bool batch_table_lacks_own(const struct batch_table *table);
+
 void batch_table_check(const struct batch_table *table);
 
 #endif

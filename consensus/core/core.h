@@ -298,6 +298,10 @@ struct chain_status {
 };
 struct chain_status core_chain_status(const struct core *core, namespace_t ns);
 
+/* True when an honest peer lacks the batch that the next pre-block waits for, or this node lacks one of its own headers'
+ * batches. It walks all missing batches. */
+bool core_suspects_loss(const struct core *core);
+
 /* A header that a vote list names; NULL when its round is too long ago. Valid until the next step. */
 const struct header *core_get_header(const struct core *core, const struct vertex_ref *ref);
 

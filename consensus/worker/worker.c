@@ -2,6 +2,7 @@
 
 #include <stdlib.h>
 
+#include "common/clock.h"
 #include "common/crypto/hash_pages.h"
 #include "common/log.h"
 #include "consensus/worker/frame.h"
@@ -32,6 +33,7 @@ struct worker {
     size_t appending_count;
     uint64_t number; /* of the newest own batch */
     bool is_closing;
+    struct log_change logged_minute; /* of the last repair that was given up */
     struct worker_counters counters;
 };
 
@@ -44,7 +46,9 @@ static void repair_give_up(void *context, const struct digest *digest)
 {
     struct worker *worker = context;
 
-    log_warn("worker: a stored batch is corrupt, and no peer has a copy");
+    /* Peers keep asking for the pre-blocks of batches that all have lost. */
+    if (log_changed(&worker->logged_minute, clock_now_us() / 60000000u))
+        log_warn("worker: a stored batch is corrupt, and no peer has a copy");
     worker->options.on_repaired(worker->options.context, digest, false);
 }
 

@@ -63,6 +63,11 @@ static bool is_skipping(const struct core *core)
     return core->restore.may_skip && is_said_by_validity(core, is_to_skip_to);
 }
 
+bool core_suspects_loss(const struct core *core)
+{
+    return is_said_by_validity(core, is_lacking) || batch_table_lacks_own(&core->batches);
+}
+
 /* Ordering records alone do not help this node. */
 static bool needs_preblocks(const struct core *core)
 {

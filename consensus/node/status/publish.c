@@ -86,15 +86,16 @@ static enum readiness_kind judge_signing(struct publisher *publisher, const stru
     return is_stuck ? READINESS_STUCK_HANDOVER : READINESS_READY;
 }
 
-/* Only of a node that has found batch files lost at its start. */
+/* A wait alone may be a slow link. A start notices only the loss of batches that are in stored pre-blocks. */
 static bool is_halted_by_loss(struct publisher *publisher, const struct snapshot *snapshot)
 {
-    if (publisher->node->history.stores.lost_found == 0) return false;
     uint64_t certified = 0;
 
     for (namespace_t ns = 0; ns < snapshot->namespaces_count; ns++)
         certified += snapshot->namespaces[ns].chain.certified;
-    return readiness_is_halted(&publisher->halt, &snapshot->core, certified, snapshot->taken_us);
+    return readiness_is_halted(&publisher->halt, &snapshot->core, certified, snapshot->taken_us) &&
+           (publisher->node->history.stores.lost_found > 0 ||
+            core_suspects_loss(snapshot->epoch->core));
 }
 
 /* Is it ready now? A node that lost its peers must not look well. The gRPC health service is told when that changed. */

@@ -10,7 +10,7 @@
  *   old signer         its dsn-signer cannot sign for the epoch's namespaces
  *   stuck handover     the last pre-block of the epoch has waited for its certificate for seconds
  *   fetching history   it lacks earlier pre-blocks that it should keep, and is getting them
- *   lost batches       it has lost batch files, and its rounds or pre-blocks have waited for a batch for seconds
+ *   lost batches       it or its peers have lost batches, and its rounds or pre-blocks have waited for one for seconds
  *
  * Only the first of these refuses submissions: the others can pass within a second, and what was
  * taken in meanwhile waits. */

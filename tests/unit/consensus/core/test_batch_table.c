@@ -22,6 +22,29 @@ static void own_batch_waits_to_be_named(void **state)
     fixture_close(&fixture);
 }
 
+/* Any member can reference a batch that does not exist, but we reference only what we have stored. */
+static void only_our_own_header_shows_that_a_batch_is_lost(void **state)
+{
+    const struct batch_stored claimed = stored_make(1, 0, 100), lost = stored_make(2, 0, 100);
+    struct fixture fixture;
+    uint64_t deadline_us;
+
+    (void)state;
+    fixture_open(&fixture, 4);
+    (void)name(&fixture, &claimed, 2, 3);
+    assert_false(batch_table_lacks_own(&fixture.table));
+    (void)store(&fixture, &claimed, 3);
+    const uint32_t number = name(&fixture, &lost, 0, 3);
+    assert_true(batch_table_lacks_own(&fixture.table));
+    assert_int_equal(batch_table_wanted(&fixture.table), 1);
+    assert_int_equal(batch_table_fetch_due(&fixture.table, &deadline_us, 1000000), number);
+    assert_true(batch_table_lacks_own(&fixture.table));
+    assert_int_equal(batch_table_wanted(&fixture.table), 1);
+    (void)store(&fixture, &lost, 3);
+    assert_false(batch_table_lacks_own(&fixture.table));
+    fixture_close(&fixture);
+}
+
 /* What a header says of a missing batch counts only until it is here, and so does what proved that. */
 static void a_batch_says_itself_what_it_is(void **state)
 {
@@ -620,6 +643,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(own_batch_waits_to_be_named),
+        cmocka_unit_test(only_our_own_header_shows_that_a_batch_is_lost),
         cmocka_unit_test(a_batch_says_itself_what_it_is),
         cmocka_unit_test(a_batch_that_somebody_guessed_is_ours),
         cmocka_unit_test(new_numbers_wait_for_the_lowest),
