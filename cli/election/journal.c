@@ -5,7 +5,7 @@
 #include "common/json_fields.h"
 #include "common/log.h"
 
-#define JOURNAL_VERSION   1
+#define JOURNAL_VERSION   2
 #define JOURNAL_BYTES_MAX (16u << 20)
 #define CHECK_BYTES       8u
 
@@ -135,8 +135,9 @@ static enum status check_transfers(const json_t *transfers,
 /* NULL, or what is wrong outside the transfers. */
 static const char *head_problem(const json_t *journal)
 {
-    if (json_integer_value(json_object_get(journal, "version")) != JOURNAL_VERSION)
-        return "version: expected 1";
+    const json_int_t version = json_integer_value(json_object_get(journal, "version"));
+
+    if (version < 1 || version > JOURNAL_VERSION) return "version: expected 1 or 2";
     if (mutez_of(json_text_of(journal, "tez")) == 0) return WRONG_AMOUNT;
     if (!json_is_integer(json_object_get(journal, "days")))
         return "days: expected a whole number, without quotes or a decimal point";
@@ -200,6 +201,7 @@ enum status journal_read(json_t **ret,
                               cause.text);
     }
     warn_of_unsent(journal, path);
+    CHECK(json_integer_set(json_object_get(journal, "version"), JOURNAL_VERSION) == 0);
     *ret = journal;
     return OK;
 }

@@ -1,13 +1,13 @@
 /* The journal of dsn election pay, in which the payer edits states.
  *
- *   {"version": 1, "tez": "900", "days": 30,
+ *   {"version": 2, "tez": "900", "days": 30,
  *    "transfers": [{"owner": "tz1...", "tez": "450", "state": "due", "check": "5f0c..."}]}
  *
  * Invariant: whatever mistake an edit has, an owner gets at most the planned amount, once. The exception is an "unknown"
  * transfer that the payer sets to "due" although L1 included it.
  *
- * `check` is the first 8 bytes of the hash of "OWNER TEZ STATE", as the command last wrote them. Release 0.4.0 wrote none, and
- * keeps the field. So it is optional, and the version stays 1. Without it, only the sum protects an amount. */
+ * `check` is the first 8 bytes of the hash of "OWNER TEZ STATE", as the command last wrote them. Version 1 has none, and the
+ * payer may delete one. Without it, only the sum protects an amount. The next write turns version 1 into 2. */
 #ifndef CLI_ELECTION_JOURNAL_H
 #define CLI_ELECTION_JOURNAL_H
 

@@ -114,7 +114,7 @@ static enum status send_due(const json_t *journal,
         error, ERR_IO,
         "%s: L1 may still include an unknown transfer, so wait an hour and look it "
         "up there; set its state to paid if it is there, and to due if not; then repeat this "
-        "command",
+        "command with --resume",
         path);
 }
 
@@ -151,6 +151,11 @@ static enum status run_pay(struct election_session *session, struct error_line *
         status = error_line_set(error, ERR_IO, "--journal-file: another command is using it");
     } else if (access(path, F_OK) == 0 || errno != ENOENT) {
         status = journal_read(&journal, path, mutez, flags->days, error);
+    } else if (flags->resume) {
+        status = error_line_set(
+            error, ERR_CONFIG,
+            "--journal-file: %s: no such file; --resume expects the journal of an earlier run",
+            path);
     } else {
         journal = journal_new(mutez, flags->days);
         status = plan(journal, session, error);
@@ -172,6 +177,7 @@ int dsn_election_pay(int argc, char **argv)
         ELECTION_FIELD(
             journal_file, NULL,
             "file that records this payment; with the same file, no transfer is sent twice"),
+        ELECTION_FLAG(resume, CONFIG_BOOL, "false", "fail if --journal-file does not exist"),
         ELECTION_FLAG(dry_run, CONFIG_BOOL, "false", "only show the transfers"),
     };
     static const struct config_program program = ELECTION_PROGRAM(

@@ -15,7 +15,7 @@ struct election_flags {
     struct config_list quotas, remove, namespace_rollups;
     uint32_t stake, minimum, namespaces, port_base, days;
     uint64_t period, pause;
-    bool local, wrapped, dry_run;
+    bool local, wrapped, dry_run, resume;
 };
 
 #define ELECTION_RANGE(name, kind, initial, min, max, help)                                  \

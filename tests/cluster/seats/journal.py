@@ -60,7 +60,8 @@ def mistakes_are_named(payer):
                                ('"paid"', '"paid", "state": "due"', "duplicate"),
                                ('"299.5"', "299.5", "in quotes"), ('"299.5"', '"299,5"', "in quotes"),
                                (DUE, DUE[1:], "owner: expected a tz"), (DUE, DUE[:-1], "owner: expected a tz"),
-                               ('"version": 1', '"version": 2', "version: expected 1"), (": 30,", ': "30",', "days: "),
+                               ('"version": ', '"version": 1', "version: expected 1 or 2"),
+                               (": 30,", ': "30",', "days: "),
                                ('"transfers"', '"transfer"', "transfers: expected a list")):
             payer.refuses(text.replace(old, new), said)
         payer.refuses(edited(text, lambda transfers: transfers.append(transfers[1])), "transfers[2]: owner")
@@ -94,7 +95,9 @@ def correct_edits_work(payer):
     payer.down.unlink()
     payer.expect(None, [], code=1, said="wait an hour")
     unknown = payer.journal.read_text()
-    check(json.loads(unknown)["transfers"][0] == json.loads(CHECKED)["transfers"][0], f"not golden: {unknown}")
+    written, golden = json.loads(unknown), json.loads(CHECKED)
+    golden["transfers"][1] = written["transfers"][1]
+    check(written == golden, f"not golden: {unknown}")
     payer.expect(unknown.replace("unknown", "paid"), [])
     payer.expect(unknown.replace("unknown", "due"), PLANNED)
     step("the manual's edits work, also in a journal of release 0.4.0")
@@ -108,6 +111,14 @@ def a_link_is_its_target(payer):
     payer.journal.unlink()
     payer.expect(None, [], "--journal-file", link, code=2, said="the link's target")
     step("a link neither repeats a transfer nor starts a new payment")
+
+
+def a_mistyped_name_pays_nobody(payer):
+    mistyped = payer.journal.with_name("jornal")
+    payer.expect(CHECKED, [], "--resume", "--journal-file", mistyped, code=2, said=f"{mistyped}: no such file")
+    check(not mistyped.exists(), "a second attempt would find a journal")
+    payer.expect(None, PLANNED, "--resume")
+    step("--resume starts no new payment")
 
 
 def random_mistakes(payer, seed):
@@ -132,6 +143,7 @@ def test(args, directory, clusters):
     mistakes_are_named(payer)
     correct_edits_work(payer)
     a_link_is_its_target(payer)
+    a_mistyped_name_pays_nobody(payer)
     for seed in range(short_or_full(60, 1000)):
         random_mistakes(payer, seed)
     step("after a random mistake, the command sends the planned transfer, less with a warning, or nothing")
