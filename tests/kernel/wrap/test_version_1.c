@@ -12,15 +12,29 @@ static struct blob guest, wrapped;
 static struct poster committee;
 static bool is_version_1;
 
+/* As `dsn kernel wrap --setup` writes it. */
+static void add_setup(struct blob *file, struct bytes setup)
+{
+    struct wrapped_options options;
+
+    machine_add_section(file, "setup", setup);
+    assert_true(wrapped_read_options(&options, blob_view(file)));
+    options.setup_at = (uint32_t)(file->len - setup.len);
+    options.setup_len = (uint32_t)setup.len;
+    memcpy(file->data + WRAPPED_OPTIONS_AT, &options, sizeof options);
+}
+
+/* The state is a setup, or NULL. */
 static int open_rollup(void **state)
 {
+    const struct bytes *setup = *state;
     struct blob packed = {0};
 
-    (void)state;
     twin_open();
     poster_open(&committee, 1, twin.address, TIMEOUT, 16);
     twin.poster = &committee;
     blob_add(&packed, wrapped.data, wrapped.len);
+    if (setup != NULL) add_setup(&packed, *setup);
     poster_pack(&committee, &packed);
     twin_originate(blob_view(&packed));
     blob_free(&packed);
@@ -177,16 +191,49 @@ static void a_list_held_the_rollup_for_a_run_per_message(void **state)
     assert_int_equal(run_list('b', 2000) > 2, is_version_1);
 }
 
+static const char two_sets_each[] = "\5/long\3\0\0\0old\5/long\1\0\0\0N"
+                                    "\10/emptied\3\0\0\0old\10/emptied\0\0\0\0"
+                                    "\6/short\1\0\0\0o\6/short\3\0\0\0new"
+                                    "\5/same\3\0\0\0old\5/same\3\0\0\0new";
+
+static void expect_text(const char *path, const char *text)
+{
+    const struct bytes value = machine_value(twin.rollup, path);
+
+    assert_int_equal(value.len, strlen(text));
+    assert_memory_equal(value.data, text, value.len);
+}
+
+/* `installed` was recorded on dsn-rollup, from the same instructions and the installer.wasm of the crate
+ * tezos-smart-rollup-installer 0.2.2 (SHA-256 1b65fd47fdee02ff63d56e442b5ecf2dfcf28ff7ae4cb6bda93b3a82f0f61b82). Like
+ * dsn-rollup, Octez never shortens a value on a write: see write_value_exn in its durable storage. */
+static void a_shorter_set_gave_other_storage_than_the_installer(void **state)
+{
+    static const struct {
+        const char *path, *installed, *in_version_1;
+    } rows[] = {{"/long", "Nld", "N"},
+                {"/emptied", "old", ""},
+                {"/short", "new", "new"},
+                {"/same", "new", "new"}};
+
+    (void)state;
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++)
+        expect_text(rows[i].path, is_version_1 ? rows[i].in_version_1 : rows[i].installed);
+}
+
 #define STORY(test) cmocka_unit_test_setup_teardown(test, open_rollup, close_rollup)
 
 static int run_stories(const char *name)
 {
+    struct bytes setup = {(const uint8_t *)two_sets_each, sizeof two_sets_each - 1};
     const struct CMUnitTest tests[] = {
         STORY(two_deposits_of_a_block_had_the_same_level_and_id),
         STORY(a_trap_lost_the_transactions_behind_it),
         STORY(leaving_set_the_level_back),
         STORY(a_guest_that_is_not_ahead_leaves_at_once),
         STORY(a_list_held_the_rollup_for_a_run_per_message),
+        cmocka_unit_test_prestate_setup_teardown(
+            a_shorter_set_gave_other_storage_than_the_installer, open_rollup, close_rollup, &setup),
     };
     struct wrapped_options options;
 
