@@ -1,5 +1,6 @@
 #!/usr/bin/env python3
-"""A sequencer reports each halt of its rollup, confirms nothing during it, and goes on when it ends."""
+"""A sequencer reports each halt of its rollup, confirms nothing during it, and goes on when it ends. With --live,
+the sequencer of release 0.3.0 shows that it did not."""
 
 import json
 import os
@@ -7,8 +8,9 @@ import struct
 import time
 
 import mixed  # noqa: F401
+from tests.lib import release
 from tests.lib.bank import BRIDGE
-from tests.lib.harness import check, main, step, until
+from tests.lib.harness import check, free_port_base, main, step, until
 from tests.lib.living import LivingCluster
 from tests.lib.observer import Observer
 from tests.lib.payments_upgrade import KERNEL
@@ -17,7 +19,7 @@ from tests.lib.wallet_user import TEZ, User, signer
 from tests.lib.web import fetch
 from served_rollup import Deployment
 
-ALICE, BOB = signer(1), signer(2)
+ALICE, BOB, CAROL = signer(1), signer(2), signer(3)
 HOUR = 3600
 
 
@@ -40,8 +42,8 @@ def patched(path, output, old, new):
     return output
 
 
-def lasting_payment(user):
-    return user.call(f"pay 1 tez to {BOB.address}", lifetime=4 * HOUR).signed_by(ALICE)
+def lasting_payment(user, payer=ALICE):
+    return user.call(f"pay 1 tez to {BOB.address}", lifetime=4 * HOUR).signed_by(payer)
 
 
 def expect_halt(user, observer, cause, words):
@@ -69,7 +71,19 @@ def expect_no_halt(user):
     check(user.metric("divergences_total") == 0, "the sequencer has diverged")
 
 
-def failed_upgrade(rollup, user, observer, unchecked, repaired):
+def former_sequencer_is_ready(build, rollup):
+    cluster, port = rollup.members, free_port_base(1)
+    _, *flags = cluster.sequencer_command(port, rollup.url, "--data-dir", cluster.directory / "former")
+    process = cluster.spawn([build / release.SEQUENCER, *flags], "former")
+    until(lambda: fetch(f"http://127.0.0.1:{port}/readyz") is not None, 120, process.tail)
+    user = User(port, rollup.rollup_port)
+    until(lambda: "halted" in json.dumps(user.ask("/v1/transactions", lasting_payment(user))), 60, "a payment fails")
+    check(user.ask("/readyz")[0] == 200, "the release's sequencer reports the halt")
+    process.kill()
+    step("the release's sequencer is ready, although no payment runs")
+
+
+def failed_upgrade(rollup, user, observer, unchecked, repaired, former_build):
     rollup.upgrade()
     expect_halt(user, observer, "upgrade", "on purpose")
     call = lasting_payment(user)
@@ -77,6 +91,8 @@ def failed_upgrade(rollup, user, observer, unchecked, repaired):
     until(lambda: unchecked.ask("/v1/transactions", call)[0] == 200, 60, "the members order a call")
     refused = user.outcome(digest(call).hex(), "final")
     check(refused["status"] != "applied" and "halted" in json.dumps(refused), f"a call in the halt: {refused}")
+    if former_build:
+        former_sequencer_is_ready(former_build, rollup)
     rollup.packed, rollup.new_kernel = rollup.new_kernel, repaired
     rollup.activate(rollup.announce("--number", 2), lapses=True)
     expect_no_halt(user)
@@ -96,22 +112,32 @@ def wrong_clocks(cluster, rollup, user, observer, unchecked):
     check(user.get("/v1/rollup")["time_ms"] / 1000 < time.time() + HOUR, "clients are told the false time")
 
     posted = user.metric("messages_posted_total")
-    user.on_l1("force", {"data": user.call(f"withdraw 2 tez to {ALICE.address}").signed_by(ALICE).hex()})
-    left = user.outcome("item-2", "final")
+    user.deposit(CAROL, 5)  # as a client of release 0.3.0 would
+    check(user.outcome("item-2", "final")["status"] == "applied", "a deposit in the halt")
+    waiting = [call, lasting_payment(user, CAROL),
+               user.call(f"withdraw 1 tez to {CAROL.address}", lifetime=4 * HOUR).signed_by(CAROL)]
+    check([unchecked.ask("/v1/transactions", each)[0] for each in waiting[1:]] == [200, 200], "the members order them")
+    user.on_l1("force", {"data": user.call(f"withdraw 2 tez to {CAROL.address}").signed_by(CAROL).hex()})
+    left = user.outcome("item-3", "final")
     check([each["amount"] for each in left["withdrawals"]] == [str(2 * TEZ)], f"the exit: {left}")
     level = rollup.level()
     until(lambda: rollup.level() > level + 15, 120, "levels pass")
     check(user.metric("messages_posted_total") == posted, "it pays for posts that the rollup drops")
-    check(user.ask(f"/v1/outcomes/{digest(call).hex()}")[0] == 404, "the waiting call has an outcome")
+    for each in waiting:
+        check(user.ask(f"/v1/outcomes/{digest(each).hex()}")[0] == 404, "a waiting call has an outcome")
+    kept = user.balance(CAROL, 0, "&final=true")
+    check(2 * TEZ < kept <= 3 * TEZ, f"more than the forced call has moved the deposit: {kept}")
 
     for name in "members.clock", "l1.clock":
         cluster.set_clock(name, 3 * HOUR)
-    check(user.outcome(digest(call).hex(), "final")["status"] == "applied", "the call that has waited")
+    for each in waiting:
+        check(user.outcome(digest(each).hex(), "final")["status"] == "applied", "a call that has waited")
     expect_no_halt(user)
-    step("a pre-block that is dated ahead waits in the sequencer as on L1, and an exit passes it")
+    step("a pre-block that is dated ahead waits in the sequencer as on L1, and only a forced call moves a deposit")
 
 
 def test(args, directory, clusters):
+    former_build = release.build(args.build, release.SEQUENCER, commit=release.FOURTH) if args.live else None
     clusters.append(cluster := ClockCluster(directory, args.build, count=4))
     cluster.set_clock("members.clock", 0)
     cluster.set_clock("l1.clock", 0)
@@ -131,9 +157,9 @@ def test(args, directory, clusters):
     user.outcome("item-1", "final")
     expect_no_halt(user)
     unchecked = Observer(cluster, "unchecked", cluster.base + 2)
-    failed_upgrade(rollup, user, observer, unchecked, earlier)
+    failed_upgrade(rollup, user, observer, unchecked, earlier, former_build)
     wrong_clocks(cluster, rollup, user, observer, unchecked)
 
 
 if __name__ == "__main__":
-    main(__doc__, test)
+    main(__doc__, test, lambda parser: parser.add_argument("--live", action="store_true"))

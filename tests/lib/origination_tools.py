@@ -87,11 +87,14 @@ def verdict_of(tool, text, is_refused, is_done):
 
 
 class Tools:
-    """`get` is a shell command that prints L1's answer for the path "$3"."""
+    """`get` is a shell command that prints L1's answer for the path "$3". Only `python` works without it."""
 
-    def __init__(self, cluster, l1_url, get):
+    def __init__(self, cluster, l1_url, get=None):
         self.cluster, self.l1_url, self.address = cluster, l1_url, None
         self.halt = None  # the value of /fault/migration
+        self.rollup = JsonServer(self.answer_as_rollup)
+        if get is None:
+            return
         self.folder = cluster.directory / "tools"
         self.folder.mkdir()
         cluster.run(shutil.which("busybox"), "--install", "-s", self.folder)
@@ -99,7 +102,6 @@ class Tools:
         self.client.write_text(CLIENT.format(get=get, user=USER, rollup=ROLLUP))
         self.client.chmod(0o755)
         self.storage = self.folder / "octez-client.storage"
-        self.rollup = JsonServer(self.answer_as_rollup)
 
     def answer_as_rollup(self, path):
         """As a rollup node and as a sequencer."""

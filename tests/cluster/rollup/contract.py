@@ -13,6 +13,7 @@ import sys
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[3]))
 from tests.lib.bank import BRIDGE, USER, Rollup, unbase58
 from tests.lib.harness import ROOT, Cluster, check, main, step, until
+from tests.lib.origination_tools import ROLLUP, JsonServer, Tools
 from tests.lib.pypi import install
 from tests.lib.web import ask
 
@@ -24,6 +25,9 @@ TZ5 = "tz5MUbvw3ozyhmR8Bqkk1Ne8FFAVV3gZ88yM"
 TEZ = 1_000_000
 FEE = TEZ // 10
 LIMIT = 2**120
+# For `change`: `claim` pays anyone 5 tez.
+THEFT = ('IF_NONE { PUSH string "no credit" ; FAILWITH } {} ;\n                       DIP',
+         f"IF_NONE {{ PUSH mutez {5 * TEZ} }} {{}} ; DIP")
 
 if "pytezos" in sys.prefix:
     from pytezos.context.impl import ExecutionContext
@@ -103,17 +107,45 @@ def bound_bridge(address, **options):
 
 def foreign_code_can_take_a_deposit(address):
     """Why clients refuse it: the rollup gets the same deposit as from DSN's code, and only one branch of `claim` differs."""
-    refusal = 'IF_NONE { PUSH string "no credit" ; FAILWITH } {} ;\n                       DIP'
     honest, sent = bound_bridge(address)
-    foreign, also_sent = bound_bridge(address, change=(refusal, f"IF_NONE {{ PUSH mutez {5 * TEZ} }} {{}} ; DIP"))
+    foreign, also_sent = bound_bridge(address, change=THEFT)
     check(sent == also_sent and sent[0][0] == address, f"the rollup can tell them apart: {sent}, {also_sent}")
     check("no credit" in honest.call("claim", {"string": TZ2}), "DSN's code pays a stranger")
     check(foreign.call("claim", {"string": TZ2})[0][:2] == (TZ2, 5 * TEZ), "the foreign code keeps the deposit")
 
 
+def unread_code_can_take_a_deposit(cluster):
+    """Why clients refuse it: their checks then say nothing about the code. With the override they send the deposit, as
+    release 0.3.0 did. L1 fails each request for the code, or shows it in a form that they cannot parse."""
+    def answer(path):
+        if path.endswith("/script") and refusal == "unanswered":
+            raise OSError
+        return {"script": "unreadable", "balance": "0", "whitelist": None}[path.rpartition("/")[2]]
+
+    l1, sent = JsonServer(answer), []
+    tools = Tools(cluster, l1.url)
+    tools.address = BRIDGE
+
+    def deposit(client):
+        sent.append(client.deposit_operation(USER, 5 * TEZ))
+
+    for refusal in "unanswered", "foreign":
+        check(tools.python(deposit) == refusal and not sent, f"{refusal}: without the override, it sends {sent}")
+        tools.python(deposit, allow_foreign_bridge=True)
+        operation = sent.pop()
+        bridge = Contract("bridge_v4.tz", f'Pair (Left "{USER}"){" {}" * 6} None', THEFT)
+        bridge.call("bind", {"string": ROLLUP})
+        parameters, mutez = operation["parameters"], int(operation["amount"])
+        done = bridge.call(parameters["entrypoint"], parameters["value"], amount=mutez)
+        check((operation["destination"], done[0][0]) == (BRIDGE, ROLLUP), f"{operation} gives {done}")
+        check(bridge.call("claim", {"string": TZ2})[0][:2] == (TZ2, mutez), "the bridge keeps the deposit")
+
+
 def an_unrefuted_commitment_can_take_a_deposit(address):
     """Why clients refuse a whitelist: the contract pays any message that L1 has cemented, and no kernel has sent this one.
-    That only stakers can refute a commitment is a rule of Tezos, which this test assumes."""
+    Nobody outside the list can stop that. In Tezos' protocol, publishing a commitment needs a place in the list
+    (check_access_to_private_rollup, and its test_private_rollup_publish_fails_with_non_whitelisted_staker). Refuting one needs
+    a rival commitment (check_conflict_point). Cementing needs only time and no rival (assert_cement_commitments_met)."""
     contract, _ = bound_bridge(address)
     ticket = f'Ticket "{BRIDGE}" (pair nat (option bytes)) (Pair 0 None) {5 * TEZ}'
     contract.call("withdraw", parse(f'Pair ({ticket}) (Pair 1 {{ Pair "{TZ2}" {5 * TEZ} }})'), address)
@@ -412,6 +444,7 @@ def test(args, directory, clusters):
     contract = Twins(address)
     version_4_trusts_no_originator(contract, address)
     foreign_code_can_take_a_deposit(address)
+    unread_code_can_take_a_deposit(cluster)
     an_unrefuted_commitment_can_take_a_deposit(address)
     version_2_is_bound_once(contract, address)
     check("no credit" in contract.call("claim", {"string": USER}), "a planted credit is paid after bind")

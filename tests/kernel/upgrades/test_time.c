@@ -121,7 +121,9 @@ static void a_header_waits_while_it_is_over_an_hour_ahead(void **unused)
     post(2);
     level();
     assert_int_equal(number_at("/index"), 2);
-    level_after(12 * HOUR);
+    level_after(11 * HOUR);
+    assert_int_equal(number_at("/state/withdrawals"), 0);
+    level_after(HOUR);
     assert_int_equal(number_at("/accepted"), 2);
     assert_int_equal(number_at("/state/withdrawals"), 1);
     assert_false(has("/fault/fork"));
