@@ -55,6 +55,9 @@ if get_option('b_sanitize') == 'none'
     'signer': ['test_signer.py', []],
     'old_signers': ['test_old_signers.py', []],
     'gaps': ['../cluster/epochs/gaps.py', ['--live']],
+    'earlier_names': ['../cluster/node/earlier_names.py', ['--live']],
+    'journal': ['../cluster/seats/journal.py', ['--live']],
+    'lost_batches': ['test_lost_batches.py', ['--live', '--release', 'de3e412f']],
     'short_refs': ['../cluster/node/short_refs.py', ['--mixed']],
     'versions': ['../cluster/epochs/versions.py', ['--live']],
   }
@@ -78,8 +81,11 @@ test('compat_payments', find_program('test_payments.py'), args: compat_args, sui
 test('failed_upgrade', find_program('test_failed_upgrade.py'), args: compat_args, suite: 'full', timeout: 900,
   depends: [dsn_node, dsn_tool, dsn_rollup, dsn_sequencer, cluster_submit, wallets_built['payments']])
 if get_option('b_sanitize') == 'none'
-  test('halts', find_program('test_halts.py'), args: compat_args, suite: 'compat', timeout: 900,
-    depends: [dsn_node, dsn_tool, dsn_rollup, dsn_sequencer, dsn_observer, bad_machine, kernel_vault, wallets_built['payments']])
+  halts_programs = [dsn_node, dsn_tool, dsn_rollup, dsn_sequencer, dsn_observer, bad_machine, kernel_vault,
+    wallets_built['payments']]
+  test('halts', find_program('test_halts.py'), args: compat_args, suite: 'compat', timeout: 900, depends: halts_programs)
+  test('compat_live_halts', find_program('test_halts.py'), args: compat_args + '--live', suite: 'full', timeout: 3600,
+    depends: halts_programs)
 endif
 cursors_programs = [dsn_node, dsn_tool, dsn_rollup, dsn_sequencer, dsn_observer, kernel_any_state]
 test('compat_table_cursors', find_program('test_table_cursors.py'), args: compat_args, depends: cursors_programs,

@@ -47,20 +47,25 @@ def fill(url):
     return json.loads(answer_of(url + "/v1/transactions", transaction))["preblock"]
 
 
-def scan_in_turns(dev, all_readers):
+def scan_in_turns(dev, all_readers, failing_readers):
     def page(query):
         return json.loads(until(lambda: fetch(f"{dev.url}/v1/tables/numbers?after={index}&{query}"), 120, query))
 
+    def read(reader, cursor):
+        return subprocess.run([*reader[0], f"http://127.0.0.1:{dev.base + 3}", cursor], cwd=reader[1],
+                              capture_output=True, text=True, check=False)
+
     index = fill(dev.ready().url)
     first = page("limit=3&final=true")
-    for command, folder in all_readers:
-        done = subprocess.run([*command, f"http://127.0.0.1:{dev.base + 3}", first["next"]], cwd=folder,
-                              capture_output=True, text=True, check=False)
+    for reader in all_readers:
+        done, folder = read(reader, first["next"]), reader[1]
         check(done.returncode == 0, f"the reader in {folder}: {done.stderr}")
         middle, cursor = json.loads(done.stdout)
         last = page(f"cursor={cursor}")
         before, after = ([row["key"]["id"] for row in each["rows"]] for each in (first, last))
         check(before + middle + after == list(range(ROWS)), f"the reader in {folder}: {before} {middle} {after}")
+    for reader in failing_readers:  # the last reader is of 0.4.0, and wrote its cursor as that release's server did
+        check("expected the cursor" in read(reader, cursor).stderr, f"the reader in {reader[1]} takes {cursor}")
     dev.stop()
 
 
@@ -72,7 +77,7 @@ def test(args, directory, clusters):
         clusters.append(Dev([build / release.DSN], directory / f"{commit}.log", "--data-dir", directory / f"{commit}",
                             "--nodes", 1, "--block-time", "100ms",
                             "--kernel", args.build / "tests/sequencer/kernel_any_state.wasm"))
-        scan_in_turns(clusters[-1], chosen)
+        scan_in_turns(clusters[-1], chosen, [] if commit else chosen[:2])
         step(f"{len(chosen)} readers continue a scan of the server of {commit or 'today'}")
 
 

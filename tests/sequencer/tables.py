@@ -181,6 +181,8 @@ def bad_requests(rollup: Rollup) -> None:
 
 def guesses_for_final(observer: str, sequencer: str) -> None:
     for url in observer, sequencer:
+        ignored = json.loads(send(f"{url}/v1/state?path=/index&tag=final").body)  # as release 0.4.0 ignored a guess
+        check(ignored["finality"] == "optimistic", f"an ignored parameter gives {ignored}")
         for target in "/v1/state?path=/index", "/state/value?path=/index", "/state/subkeys?path=/state":
             for guess in "finality=final", "Finality=Final", "finalized=true", "is_final", "is_final=yes", "wait=final":
                 reply = send(f"{url}{target}&{guess}")

@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 """Every setting that has two names, in every program: an error has the name that the user gave, and a file or an
-environment with both names loses no value silently."""
+environment with both names loses no value silently. With --live, the node of release 0.4.0 shows that it lost one."""
 
 import pathlib
 import sys
@@ -62,12 +62,27 @@ def both_names(cluster):
     step("no value is lost silently to the other name")
 
 
+def the_release_started_without_tokens(cluster, node):
+    (tokens := cluster.directory / "tokens").write_text("not a token file")
+    arguments = node, *cluster.node_arguments(1, "--init")[1:], "--config"
+    cluster.run(*arguments, cluster.save({"accepted_tokens": str(tokens)}), code=2)
+    both = cluster.save({"accepted_tokens": str(tokens), "token_file": ""})
+    cluster.nodes[1] = cluster.spawn([*arguments, both], "node")
+    cluster.wait_ready([1])
+    check(len(cluster.submit([1], "stranger", "--count", 1).finish()) == 1, "a client without a token is refused")
+    step("release 0.4.0 never read its tokens, and served a client without one")
+
+
 def test(args, directory, clusters):
     clusters.append(cluster := Cluster(directory, args.build, 1))
     cluster.make_committee()
+    if args.live:
+        former = release.build(args.build, release.NODE, commit=release.FIFTH) / release.NODE
+        the_release_started_without_tokens(cluster, former)
+        return
     errors_have_the_given_name(cluster)
     both_names(cluster)
 
 
 if __name__ == "__main__":
-    main(__doc__, test)
+    main(__doc__, test, lambda parser: parser.add_argument("--live", action="store_true"))

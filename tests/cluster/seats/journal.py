@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 """`dsn election pay` with a journal that the payer has edited. Whatever the mistake, an owner gets at most the planned
-amount, once. A script stands in for octez-client, and notes each transfer."""
+amount, once. A script stands in for octez-client, and notes each transfer. With --live, the command of release 0.4.0
+shows what it paid."""
 
 import json
 import pathlib
@@ -8,6 +9,7 @@ import random
 import sys
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[3]))
+from tests.lib import release
 from tests.lib.harness import ROOT, Cluster, check, main, step
 from tests.lib.short import short_or_full
 
@@ -17,8 +19,8 @@ PLANNED = [f"299.5 to {DUE}"]
 
 
 class Payer:
-    def __init__(self, cluster):
-        self.cluster = cluster
+    def __init__(self, cluster, dsn):
+        self.cluster, self.dsn = cluster, dsn
         self.journal, self.sent, self.down, self.client = (cluster.directory / name
                                                            for name in ("journal", "sent", "down", "octez-client"))
         self.client.write_text(f'#!/bin/sh\necho "$4 to $8" >>"{self.sent}"\n[ ! -e "{self.down}" ]\n')
@@ -31,7 +33,7 @@ class Payer:
         self.sent.write_text("")
         done = self.cluster.run_until(
             lambda done: "no member of epoch" not in done.stderr, "env", "DSN_TEZ=900",
-            f"DSN_JOURNAL_FILE={self.journal}", self.cluster.tool("dsn"), "election", "pay",
+            f"DSN_JOURNAL_FILE={self.journal}", self.dsn, "election", "pay",
             "--committee", self.cluster.committee, "--source", "team", "--octez-client", self.client, *flags)
         return done, self.sent.read_text().splitlines()
 
@@ -73,6 +75,14 @@ def mistakes_are_named(payer):
     payer.refuses(CHECKED.replace('"paid"', '"due"'), "recorded as paid")
     payer.refuses(CHECKED.replace('"paid"', '"unknown"'), "recorded as paid")
     step("each mistake is named, and nothing is sent")
+
+
+def the_release_paid_mistakes(payer):
+    payer.expect(PLAIN.replace("299.5", "2995"), [f"2995 to {DUE}"])
+    payer.expect(edited(PLAIN, lambda transfers: transfers.append(transfers[1])), 2 * PLANNED)
+    payer.expect(PLAIN.replace('"paid"', '"due"'), [f"600.5 to {PAID}", *PLANNED])
+    payer.expect(PLAIN.replace('"due"', '"Due"'), [], code=1)
+    step("release 0.4.0 paid too much, twice, or not at all")
 
 
 def correct_edits_work(payer):
@@ -139,7 +149,11 @@ def test(args, directory, clusters):
     clusters.append(cluster := Cluster(directory, args.build, 1))
     cluster.make_committee()
     cluster.start_all("--init")
-    payer = Payer(cluster)
+    if args.live:
+        former = release.build(args.build, release.DSN, commit=release.FIFTH) / release.DSN
+        the_release_paid_mistakes(Payer(cluster, former))
+        return
+    payer = Payer(cluster, cluster.tool("dsn"))
     mistakes_are_named(payer)
     correct_edits_work(payer)
     a_link_is_its_target(payer)
@@ -150,4 +164,4 @@ def test(args, directory, clusters):
 
 
 if __name__ == "__main__":
-    main(__doc__, test)
+    main(__doc__, test, lambda parser: parser.add_argument("--live", action="store_true"))

@@ -14,6 +14,7 @@ enum { BATCHES_MOUNTED = 1, META_MOUNTED = 2, ALL_MOUNTED = 3 };
 static struct fixture fixture;
 static unsigned mounted;
 static unsigned renames, failing; /* the calls so far, and the one that fails; 0: none */
+static unsigned halves;           /* crashes that left the database or the batches, but not both */
 static bool is_crash;             /* all later ones fail too, so nothing is moved back */
 
 static bool is_mount_point(const char *path)
@@ -93,6 +94,7 @@ static bool fail_at(unsigned call)
     if (status != OK) {
         const bool is_aside = count_files("lost") > 0;
 
+        halves += mounted == 0 && (count_files("meta/*") > 0) != (count_files("batches/*") > 0);
         assert_int_equal(status, ERR_IO);
         assert_int_not_equal(try_start(STORE_INIT), OK);
         /* If it opens, try_start has found it whole. */
@@ -118,6 +120,7 @@ static void no_failure_leaves_half_of_a_store(void **state)
             while (fail_at(call))
                 call += mounted == ALL_MOUNTED ? short_or_full(6, 1) : 1;
             assert_true(call > 4);
+            assert_int_equal(halves > 0, is_crash);
         }
 }
 

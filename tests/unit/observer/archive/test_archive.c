@@ -254,6 +254,8 @@ static void a_lost_file_is_noticed_without_a_reader(void **state)
         open_archive();
         assert_true(archive_is_damaged(archive));
         check_item(3);
+        assert_int_equal(archive_first(archive), 1);
+        assert_null(archive_get(archive, 2));
     }
     globfree(&blobs);
 }
