@@ -10,7 +10,7 @@ import mixed  # noqa: F401
 from tests.lib import release
 
 
-def upgrade_from(commit):
+def upgrade_from(commit, *options):
     build, program = (pathlib.Path(argument).resolve() for argument in sys.argv[1:])
     tree = release.source(build, commit)
     environment = release.kernel_environment(tree) | {"APPLICATION": str(tree / "tests/kernel/bank.c")}
@@ -19,10 +19,10 @@ def upgrade_from(commit):
         subprocess.run([tree / "scripts/build_kernel.sh", wasm, build / "rollup-kernel/libsodium"], env=environment,
                        check=True)
         subprocess.run([build / release.DSN, "kernel-compile", "--output", library, wasm], check=True)
-        subprocess.run([program, wasm, library], check=True)
+        subprocess.run([program, wasm, library, *options], check=True)
 
 
 upgrade_from(release.SECOND)
 upgrade_from(release.THIRD)
 upgrade_from(release.FOURTH)
-upgrade_from(release.FIFTH)
+upgrade_from(release.FIFTH, "--has-trial")

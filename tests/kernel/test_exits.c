@@ -323,6 +323,7 @@ static void a_trap_anywhere_skips_no_exit(void **state)
 /* ---- from an earlier release ----------------------------------------------------------------- */
 
 static struct rig_kernel today;
+static bool release_has_trial;
 
 static void begin_released(void)
 {
@@ -355,24 +356,25 @@ static void todays_kernel_sends_what_the_release_has_queued(void **state)
     end();
 }
 
-static void todays_kernel_does_not_go_back_to_the_release(void **state)
+static void todays_kernel_goes_back_only_to_a_release_with_a_trial(void **state)
 {
     (void)state;
     begin_released();
     for (uint64_t number = 1; number <= 2; number++) {
         const struct blob *file = number == 1 ? &today.wasm : &released.wasm;
+        const struct rig_kernel *runs = number == 2 && release_has_trial ? &released : &today;
 
         use_file(file->data, file->len);
         make_ready(number);
         levels(NOTICE);
         hand_over(chain.address);
-        level_with(native_attach, today.entry);
+        level_with(native_attach, runs->entry);
         change_committee();
         assert_int_equal(number_at("/index"), number);
-        assert_true(holds("/kernel/boot.wasm", today.wasm.data, today.wasm.len));
+        assert_true(holds("/kernel/boot.wasm", runs->wasm.data, runs->wasm.len));
         assert_false(has("/trial"));
     }
-    assert_int_equal(number_at("/fault/upgrade"), 2);
+    assert_int_equal(number_at("/fault/upgrade"), release_has_trial ? 0 : 2);
     expect_way_out();
     end();
 }
@@ -409,11 +411,12 @@ int main(int argc, char **argv)
     };
     const struct CMUnitTest from_release[] = {
         cmocka_unit_test(todays_kernel_sends_what_the_release_has_queued),
-        cmocka_unit_test(todays_kernel_does_not_go_back_to_the_release),
+        cmocka_unit_test(todays_kernel_goes_back_only_to_a_release_with_a_trial),
         cmocka_unit_test(todays_kernel_continues_the_notice_of_the_release),
     };
 
     if (argc < 3) return cmocka_run_group_tests(tests, NULL, NULL);
     rig_kernel_load(&released, argv[1], argv[2]);
+    release_has_trial = argc > 3 && strcmp(argv[3], "--has-trial") == 0;
     return cmocka_run_group_tests(from_release, NULL, NULL);
 }

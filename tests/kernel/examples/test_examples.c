@@ -291,10 +291,11 @@ static void unwanted_tokens_change_no_exit(void **state)
     end();
 }
 
-/* The user's orders are the last of a full book, which the earlier kernel did not list by account. */
+/* The user's orders are the last of the book. Release 0.3.0 did not list them by account, and let one account fill the book. */
 static void funds_of_an_earlier_release_exit_too(void **state)
 {
-    const uint32_t other = USER + 1, others = is_book ? BOOK_MAX - ORDERS_MAX : 0;
+    const uint32_t other = USER + 1;
+    uint32_t others = is_book ? BOOK_MAX - ORDERS_MAX : 0;
 
     (void)state;
     ignore_outcomes();
@@ -305,7 +306,8 @@ static void funds_of_an_earlier_release_exit_too(void **state)
         if (i % 500 == 499) run_preblock(1);
     }
     fill_account(FREE_TOKENS);
-    if (is_book) assert_int_equal(rows_of("orders"), BOOK_MAX);
+    if (is_book && rows_of("owned") > 0) others = ORDERS_MAX;
+    if (is_book) assert_int_equal(rows_of("orders"), others + ORDERS_MAX);
     upgrade(&kernel);
     force_whole_exit(FREE_TOKENS);
     if (is_book) {
