@@ -32,7 +32,7 @@ static void stall(struct fetch *fetch, bool answered, uint64_t now_us)
 {
     struct fetch_chain *chain = chain_of(fetch);
     const bool is_denied = answered && fetch->denials == fetch->refusals;
-    const bool goes_on = !fetch->has_anchor && fetch->refusals > 0 && !is_denied;
+    const bool goes_on = fetch->needs_no_anchor && fetch->refusals > 0 && !is_denied;
 
     ranges_add(&chain->stalled, fetch->hole);
     ranges_add(&chain->resting, goes_on ? step_down(chain, fetch->hole, now_us) : fetch->hole);
@@ -114,7 +114,7 @@ void fetch_set_anchor(struct fetch *fetch, const struct digest *anchor, uint64_t
 {
     CHECK(fetch->phase == FETCH_ANCHORING);
     fetch->phase = FETCH_CHOOSING;
-    fetch->has_anchor = true;
+    fetch->needs_no_anchor = false;
     if (anchor != NULL)
         fetch->anchor = *anchor;
     else
@@ -125,7 +125,7 @@ void fetch_without_anchor(struct fetch *fetch)
 {
     CHECK(fetch->phase == FETCH_ANCHORING);
     fetch->phase = FETCH_CHOOSING;
-    fetch->has_anchor = false;
+    fetch->needs_no_anchor = true;
 }
 
 void fetch_pass(struct fetch *fetch, struct range whole)
@@ -201,7 +201,7 @@ static void store_run(struct fetch *fetch)
     fetch->run = NULL;
     fetch->phase = FETCH_STORING;
     fetch->options.take_run(fetch->options.context, run, fetch->hole,
-                            fetch->has_anchor ? &fetch->anchor : NULL);
+                            fetch->needs_no_anchor ? NULL : &fetch->anchor);
 }
 
 /* A run begins with its newest pre-block, so its first items are a run too. False: not even one is whole. */

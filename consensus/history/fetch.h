@@ -63,7 +63,7 @@ struct fetch {
     /* The attempt at one hole. */
     struct range hole;
     struct digest anchor;
-    bool has_anchor;
+    bool needs_no_anchor;
     uint64_t begun_us;
     struct authority_set tried;
     uint32_t denials;
