@@ -5,11 +5,11 @@ wrap_twin_dep = declare_dependency(link_with: wrap_twin, dependencies: kernel_ri
 
 wrap_guests = []
 wrap_args = ['-DGOLDEN="' + meson.project_source_root() / 'tests/golden' + '"']
+wrap_clang = [find_program('clang'), '--target=wasm32-unknown-unknown', '-mcpu=mvp', '-mbulk-memory', '-O1', '-ffreestanding',
+  '-nostdlib', '-Wl,--no-entry,--strip-debug', '-I', meson.project_source_root(), '@INPUT@', '-o', '@OUTPUT@']
 foreach version : ['1', '2']
   wrap_guests += custom_target(output: 'guest_' + version + '.wasm', input: 'guest.c', depend_files: 'commands.h',
-    build_by_default: true,
-    command: [find_program('clang'), '--target=wasm32-unknown-unknown', '-mcpu=mvp', '-mbulk-memory', '-O1', '-ffreestanding',
-      '-nostdlib', '-Wl,--no-entry,--strip-debug', '-I', meson.project_source_root(), '-DVERSION=' + version, '@INPUT@', '-o', '@OUTPUT@'])
+    build_by_default: true, command: wrap_clang + ['-DVERSION=' + version])
   wrap_args += '-DGUEST_' + version + '="' + wrap_guests[-1].full_path() + '"'
 endforeach
 
@@ -25,6 +25,12 @@ test_wrap_generated = executable('test_wrap_generated', 'generate.c', 'test_gene
   dependencies: [wrap_twin_dep, inbox_rules_dep])
 test('kernel_wrap_generated', test_wrap_generated, args: ['1', '3'], suite: 'kernel', timeout: 300)
 test('kernel_wrap_generated_long', test_wrap_generated, args: ['4', '200'], suite: 'full', timeout: 1800)
+
+wrap_ledger = custom_target(output: 'ledger.wasm', input: 'ledger.c', depend_files: 'ledger.h',
+  command: wrap_clang + ['-isystem', meson.project_source_root() / 'rollup-kernel/kernel/shim'])
+test_wrap_undo = executable('test_wrap_undo', 'test_undo.c', dependencies: wrap_twin_dep)
+test('kernel_wrap_undo', test_wrap_undo, args: [wrap_ledger, '0', '15'], suite: 'kernel', timeout: 300)
+test('kernel_wrap_undo_long', test_wrap_undo, args: [wrap_ledger, '15', '600'], suite: 'full', timeout: 1800)
 
 wrap_compare = executable('wrap_compare', 'compare.c', dependencies: wrap_twin_dep)
 test('kernel_wrap_compare', wrap_compare,
