@@ -103,8 +103,8 @@ if [ "${output%.a}" != "$output" ]; then
     exit
 fi
 
-for name in ${wrapper:+clock delayed entry environment level life message_calls offer outbox pointers progress queue \
-    run_limits setup store_calls}; do
+for name in ${wrapper:+clock delayed entry environment level life message_calls offer outbox plan pointers progress queue \
+    root run_limits setup store_calls undo}; do
     compile "$kernel/wrapper/$name.c" "wrapper_$name.o" $warnings "$@"
 done
 if [ -z "$kernel_file$wrapper" ]; then

@@ -15,7 +15,7 @@
 #include "common/format/format.h"
 
 /* Of the options and of the wrapper's storage. A wrapper installs no successor with a lower one. */
-#define WRAPPED_VERSION 2u
+#define WRAPPED_VERSION 3u
 
 #define WRAPPED_START   "\0asm\1\0\0\0\0"
 #define WRAPPED_NAME    "\13dsn.wrapped"
@@ -65,13 +65,21 @@ static inline bool wrapped_read_options(struct wrapped_options *ret_options, str
 /* The wrapper's part of the memory. The guest's address 0 follows it. */
 #define WRAPPED_MEMORY_PAGES 28u
 
-/* Why a run of the guest ended. */
+/* Why a run of the guest ended. Tezos lacks the limits, so the wrapper undoes a level that reaches one. */
 enum wrapped_stop {
     WRAPPED_RETURNED,
     WRAPPED_TRAPPED,
     WRAPPED_STEP_LIMIT,
     WRAPPED_DEPTH_LIMIT,
+    WRAPPED_SIZE_LIMIT, /* of the memory or a table */
+    WRAPPED_CALL_LIMIT, /* a host call that the wrapper cannot answer as Tezos does */
 };
+
+/* Octez' interpreter has 60,000 frames. The wrapper's own functions, and the guest's that are not counted, need fewer than the rest. */
+#define WRAPPED_FRAMES_MAX 59960u
+
+/* Which part of the stack's limit has stopped the guest. */
+enum { WRAPPED_EXCESS_BYTES = 1 << 0, WRAPPED_EXCESS_FRAMES = 1 << 1 };
 
 /* ---- messages -------------------------------------------------------------------------------- */
 
@@ -82,7 +90,8 @@ enum wrapped_stop {
 #define WRAPPED_LIST_PREFIX       "\0\0dsn.list"
 #define WRAPPED_LIST_PREFIX_BYTES (sizeof WRAPPED_LIST_PREFIX - 1)
 
-/* A guest level holds at most so many messages and bytes. Each message counts with its kind byte and 2 bytes of length. */
+/* A guest level holds at most so many messages and bytes. Each message counts with its kind byte and 2 bytes of length. From version
+ * 3 on, a list of more messages has a level to itself. */
 #define WRAPPED_LEVEL_MESSAGES_MAX 256u
 #define WRAPPED_LEVEL_BYTES_MAX    400000u
 
@@ -91,7 +100,7 @@ struct wrapped_messages {
     struct bytes list; /* without its prefix; empty if the transaction is itself the message */
 };
 
-/* How a wrapper of `version` reads a transaction. From version 2 on, it drops one with more messages than a level holds. */
+/* How a wrapper of `version` reads a transaction. Version 2 drops one with more messages than a level holds. */
 static inline struct wrapped_messages wrapped_split(struct bytes transaction, uint32_t version)
 {
     const bool has_prefix =
@@ -160,10 +169,43 @@ enum wrapped_flag {
     /* What has happened in this level of the guest. */
     WRAPPED_LEVEL_READ = 1 << 16,  /* a transaction or a message from L1 */
     WRAPPED_LEVEL_ENDED = 1 << 17, /* the guest has read End of level */
-    WRAPPED_LEVEL_HIT_STEPS = 1 << 18,
-    WRAPPED_LEVEL_HIT_DEPTH = 1 << 19,
 
-    WRAPPED_NEEDS_STACK = 1 << 20, /* it has exceeded the stack since it last finished a message */
+    WRAPPED_OF_VERSION_2 = 7 << 18, /* what raised its limits */
+
+    WRAPPED_CAN_UNDO = 1 << 21,      /* `undo` is valid: in a level, or between two of one list */
+    WRAPPED_HAS_INSTALLED = 1 << 22, /* a kernel, since then */
+    WRAPPED_NEXT_IS_EMPTY = 1 << 23,
+    WRAPPED_HAS_SUSPECT = 1 << 24, /* the level before the empty one had read its transaction */
+};
+
+/* What a level of the guest takes. This decides its limits. */
+enum wrapped_kind {
+    WRAPPED_KIND_SHARED, /* several transactions or direct messages */
+    WRAPPED_KIND_PART,   /* several of those that a level had when it was undone */
+    WRAPPED_KIND_SINGLE,
+    WRAPPED_KIND_TRANSFER,
+    WRAPPED_KIND_EMPTY,
+    WRAPPED_KIND_TAKEN_OVER, /* an earlier version began it; it takes no further transaction */
+};
+
+enum wrapped_stack { WRAPPED_STACK_USUAL, WRAPPED_STACK_EXTRA, WRAPPED_STACK_ALL };
+
+struct wrapped_use {
+    uint64_t steps;
+    uint32_t stack; /* enum wrapped_stack */
+    uint32_t zero;
+};
+
+/* The fields of the progress and its options that an undo sets back. */
+struct wrapped_undo {
+    struct digest writes;
+    uint64_t steps;
+    uint64_t levels;
+    uint64_t outbox_end;
+    uint32_t flags; /* only those of Tezos' machine */
+    uint32_t level;
+    uint32_t next_id;
+    uint32_t next_at;
 };
 
 struct wrapped_progress {
@@ -176,7 +218,7 @@ struct wrapped_progress {
     uint64_t retired; /* entries up to this one were made for an earlier committee */
     uint64_t items;   /* of the log, that the guest has finished or that are held */
 
-    /* Totals since the adoption. */
+    /* Totals since the adoption. Runs and traps include those that were undone. */
     uint64_t levels;
     uint64_t runs;
     uint64_t traps; /* runs that did not return */
@@ -212,9 +254,8 @@ struct wrapped_progress {
     uint64_t held_end;
     uint32_t misses; /* consecutive levels in which the guest has read none of the messages */
 
-    /* What raises the limits of a run. */
-    uint32_t overruns; /* consecutive levels with messages that reached a limit */
-    uint32_t retries;  /* levels since the guest last read a message, while each reached a limit */
+    uint32_t overruns; /* consecutive transactions that were dropped at a limit */
+    uint32_t retries;  /* only version 2 uses it */
 
     /* L1's block time as items have shown it, or 0, and the item from which it is measured next. */
     uint32_t block_seconds;
@@ -226,8 +267,27 @@ struct wrapped_progress {
     uint64_t period_time;
     uint64_t period_sent;
     uint64_t expired;
+
+    /* Version 2 ends here. Totals since version 3. */
+    uint64_t undone;        /* levels */
+    uint64_t dropped;       /* records at WRAPPED_DROPPED_PATH */
+    uint64_t dropped_items; /* records at WRAPPED_DROPPED_ITEMS_PATH */
+
+    uint64_t outbox_end; /* messages, with those that can still be undone */
+    struct wrapped_undo undo;
+
+    /* Of the guest's level, or of its last one. The levels of one list count as one. */
+    uint32_t kind;           /* enum wrapped_kind */
+    uint32_t transactions;   /* that the guest has begun to read */
+    struct wrapped_use used; /* the steps count from the message after Info */
+
+    struct wrapped_use
+        stored; /* what the next transaction gets beyond its limits, for stored work */
+
+    /* Bit N: a level ends after N + 1 further transactions. */
+    uint8_t ends[WRAPPED_LEVEL_MESSAGES_MAX / 8];
 };
-_Static_assert(sizeof(struct wrapped_progress) == 312, "the size of /dsn/wrapper");
+_Static_assert(sizeof(struct wrapped_progress) == 488, "the size of /dsn/wrapper");
 
 #define WRAPPED_PROGRESS_BYTES_MIN 224u
 
@@ -247,6 +307,12 @@ static inline bool wrapped_read_progress(struct wrapped_progress *ret_progress, 
  * place N % WRAPPED_UNREAD_MAX. The count restarts with a new committee. */
 #define WRAPPED_UNREAD_PATH "/dsn/unread"
 #define WRAPPED_UNREAD_MAX  4096u
+
+/* From version 3 on, in the same form: those of them that had no effect. */
+#define WRAPPED_DROPPED_PATH "/dsn/dropped"
+
+/* And the dropped messages from L1. `index` is the item's number, and `transaction` the message's place in it. */
+#define WRAPPED_DROPPED_ITEMS_PATH "/dsn/dropped_items"
 
 struct wrapped_unread {
     uint64_t index; /* of the pre-block */

@@ -24,7 +24,7 @@
 #define DEBT_TICKS_MAX (200 * STEP_TICKS)
 
 /* What check_depth adds to a call in the extra stack. */
-#define EXTRA_STACK_STEPS 16u
+#define EXTRA_STACK_STEPS 20u
 
 /* A frame exists before its function can check the depth. */
 #define ONE_FRAME_BYTES_MAX (STACK_BYTES / 2)
@@ -317,17 +317,20 @@ static uint32_t copy_locals(struct emitter *out, struct wasm_reader *wasm, uint3
     return locals;
 }
 
-/* Tezos limits only the number of frames, so in the extra stack all frames of up to 768 bytes count the same. */
+/* The usual stack ends long before the frames do, so only a call in the extra stack looks at those. */
 static void check_depth(struct emitter *head, struct body *body)
 {
     const struct merge *merge = body->merge;
-    const uint32_t bytes = frame_bytes(&body->frame), room = body_scratch(body, SCRATCH_ROOM);
-    const uint32_t returned = bytes - (uint32_t)u64_max(bytes / 8, FRAME_FIXED_BYTES);
+    const int64_t frame = (int64_t)frame_bytes(&body->frame) << ROOM_SHIFT | 1;
+    const uint32_t room = body_scratch(body, SCRATCH_ROOM);
 
-    EMIT(head, OP_GLOBAL_GET, merge->room, OP_I32_CONST, bytes, OP_I32_SUB);
-    EMIT(head, OP_LOCAL_TEE, room, OP_I32_CONST, 0, OP_I32_LT_S, OP_IF, TYPE_NONE);
-    EMIT(head, OP_LOCAL_GET, room, OP_I32_CONST, returned, OP_I32_ADD, OP_LOCAL_TEE, room);
-    EMIT(head, OP_GLOBAL_GET, merge->room_min, OP_I32_LT_S, OP_GLOBAL_SET, merge->excess);
+    _Static_assert(WRAPPED_EXCESS_BYTES == 1 && WRAPPED_EXCESS_FRAMES == 1 << 1, "as set below");
+    EMIT(head, OP_GLOBAL_GET, merge->room, OP_I64_CONST, frame, OP_I64_SUB);
+    EMIT(head, OP_LOCAL_TEE, room, OP_I64_CONST, 0, OP_I64_LT_S, OP_IF, TYPE_NONE);
+    EMIT(head, OP_LOCAL_GET, room, OP_I32_WRAP, OP_I32_CONST, (1 << ROOM_SHIFT) - 1, OP_I32_AND);
+    EMIT(head, OP_I32_EQZ, OP_I32_CONST, 1, OP_I32_SHL);
+    EMIT(head, OP_LOCAL_GET, room, OP_GLOBAL_GET, merge->room_min, OP_I64_LT_S);
+    EMIT(head, OP_I32_OR, OP_GLOBAL_SET, merge->excess);
     EMIT(head, OP_GLOBAL_GET, merge->excess, OP_BR_IF, 1);
     EMIT(head, OP_GLOBAL_GET, merge->steps, OP_I64_CONST, EXTRA_STACK_STEPS, OP_I64_SUB);
     EMIT(head, OP_GLOBAL_SET, merge->steps, OP_END);
@@ -337,7 +340,7 @@ static void insert_head(struct body *body, size_t at, uint8_t result)
 {
     static const uint8_t types[SCRATCHES] = {TYPE_I64,     TYPE_I32,       TYPE_I32,
                                              TYPE_I32,     TYPE_I64,       TYPE_I64,
-                                             TYPE_FUNCREF, TYPE_EXTERNREF, TYPE_I32};
+                                             TYPE_FUNCREF, TYPE_EXTERNREF, TYPE_I64};
     uint8_t bytes[HEAD_BYTES_MAX];
     struct emitter head = {.writer = writer_make(bytes, sizeof bytes)};
 

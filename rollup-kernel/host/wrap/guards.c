@@ -164,15 +164,22 @@ static void guard_table_set(struct body *body, uint32_t table)
     EMIT(body->out, OP_LOCAL_GET, value);
 }
 
-/* The declared maximum refuses what is too large. That costs nothing, since a guest may ask for it and continue. */
+/* The guest's own maximum refuses what is too large, as on Tezos. That costs nothing, since a guest may ask for it and continue.
+ * Growth that only the engine would refuse stops the guest. */
 static void guard_table_grow(struct body *body, uint32_t table)
 {
+    const struct merge *merge = body->merge;
     const uint32_t count = body_scratch(body, SCRATCH_COUNT);
+    const uint32_t added = body_scratch(body, SCRATCH_FROM);
     struct emitter *out = body->out;
 
     EMIT(out, OP_LOCAL_SET, count, OP_I32_CONST, 0, OP_LOCAL_GET, count, OP_LOCAL_GET, count);
-    EMIT(out, OP_I32_CONST, merge_elements_max(body->merge, table), OP_TABLE_SIZE, table);
-    EMIT(out, OP_I32_SUB, OP_I32_GT_U, OP_SELECT, OP_LOCAL_SET, body_scratch(body, SCRATCH_FROM));
+    EMIT(out, OP_I32_CONST, merge->guest.tables[table].limits.max, OP_TABLE_SIZE, table);
+    EMIT(out, OP_I32_SUB, OP_I32_GT_U, OP_SELECT, OP_LOCAL_TEE, added);
+    EMIT(out, OP_I32_CONST, merge_elements_max(merge, table), OP_TABLE_SIZE, table);
+    EMIT(out, OP_I32_SUB, OP_I32_GT_U, OP_IF, TYPE_NONE);
+    EMIT(out, OP_I32_CONST, WRAPPED_SIZE_LIMIT, OP_GLOBAL_SET, merge->stop);
+    EMIT(out, OP_BR, body->depth + 1, OP_END);
     pay(body, SCRATCH_FROM, NEW_ELEMENT_STEPS);
     EMIT(out, OP_LOCAL_GET, count);
 }

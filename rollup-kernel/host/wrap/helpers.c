@@ -46,15 +46,15 @@ static void emit_run(struct merge *merge)
     const uint64_t pages = u64_minus(merge->guest.memory.min, PAGES_FREE);
     struct emitter *out = &merge->out;
 
-    EMIT(out, OP_LOCAL_GET, 1, OP_IF, TYPE_NONE, OP_I32_CONST, 0, OP_LOCAL_GET, 1, OP_I32_SUB);
-    EMIT(out, OP_GLOBAL_SET, merge->room_min, OP_END);
+    EMIT(out, OP_LOCAL_GET, 1, OP_IF, TYPE_NONE, OP_LOCAL_GET, 1, OP_I64_EXTEND_U);
+    EMIT(out, OP_I64_CONST, -(1 << ROOM_SHIFT), OP_I64_MUL, OP_GLOBAL_SET, merge->room_min, OP_END);
     EMIT(out, OP_LOCAL_GET, 0, OP_I64_CONST, (int64_t)(pages * PAGE_STEPS), OP_I64_SUB);
     EMIT(out, OP_GLOBAL_SET, merge->steps, OP_BLOCK, TYPE_NONE);
     leave_if_stopped(merge);
     if (merge->guest.start != MODULE_NONE) {
         EMIT(out, OP_CALL, merge->functions[merge->guest.start].index);
         leave_if_stopped(merge);
-        EMIT(out, OP_I32_CONST, merge_room(merge), OP_GLOBAL_SET, merge->room);
+        EMIT(out, OP_I64_CONST, merge_room(merge), OP_GLOBAL_SET, merge->room);
     }
     EMIT(out, OP_CALL, merge->functions[merge->entry].index);
     leave_if_stopped(merge);
@@ -63,9 +63,7 @@ static void emit_run(struct merge *merge)
     EMIT(out, OP_I32_CONST, WRAPPED_STEP_LIMIT);
     EMIT(out, OP_I64_CONST, STOP_BITS / 2, OP_GLOBAL_GET, merge->steps, OP_I64_LT_S, OP_BR_IF, 0);
     EMIT(out, OP_DROP, OP_GLOBAL_GET, merge->steps, OP_I64_CONST, STOP_BITS, OP_I64_SUB);
-    EMIT(out, OP_GLOBAL_SET, merge->steps);
-    EMIT(out, OP_I32_CONST, WRAPPED_DEPTH_LIMIT, OP_I32_CONST, WRAPPED_TRAPPED);
-    EMIT(out, OP_I32_CONST, 0, OP_GLOBAL_GET, merge->excess, OP_I32_LT_S, OP_SELECT);
+    EMIT(out, OP_GLOBAL_SET, merge->steps, OP_GLOBAL_GET, merge->stop);
 }
 
 static void emit_spend(struct merge *merge)
@@ -98,20 +96,31 @@ static void emit_bulk(struct merge *merge, bool is_copy)
     guard_stop(merge);
 }
 
+static void leave_if_beyond(struct merge *merge, uint32_t pages)
+{
+    EMIT(&merge->out, OP_LOCAL_GET, 0, OP_I32_CONST, pages);
+    EMIT(&merge->out, OP_GLOBAL_GET, merge->size, OP_I32_CONST, PAGE_SHIFT, OP_I32_SHR_U);
+    EMIT(&merge->out, OP_I32_SUB, OP_I32_GT_U, OP_BR_IF, 0);
+}
+
+/* The guest sees a failure only where it would on Tezos. Any other stops it. */
 static void emit_grow(struct merge *merge)
 {
     struct emitter *out = &merge->out;
 
-    EMIT(out, OP_BLOCK, TYPE_NONE, OP_LOCAL_GET, 0, OP_I32_CONST, merge_pages_max(merge));
-    EMIT(out, OP_GLOBAL_GET, merge->size, OP_I32_CONST, PAGE_SHIFT, OP_I32_SHR_U);
-    EMIT(out, OP_I32_SUB, OP_I32_GT_U, OP_BR_IF, 0);
+    EMIT(out, OP_BLOCK, TYPE_NONE);
+    leave_if_beyond(merge, (uint32_t)u64_min(merge->guest.memory.max, PAGES_MAX));
+    EMIT(out, OP_BLOCK, TYPE_NONE);
+    leave_if_beyond(merge, merge_pages_max(merge));
     guard_pay(merge, 0, PAGE_STEPS);
     leave_if_stopped(merge);
     EMIT(out, OP_LOCAL_GET, 0, OP_MEMORY_GROW, 0, OP_I32_CONST, 0, OP_I32_LT_S, OP_BR_IF, 0);
     EMIT(out, OP_GLOBAL_GET, merge->size, OP_I32_CONST, PAGE_SHIFT, OP_I32_SHR_U);
     EMIT(out, OP_GLOBAL_GET, merge->size, OP_LOCAL_GET, 0, OP_I32_CONST, PAGE_SHIFT, OP_I32_SHL);
     EMIT(out, OP_I32_ADD, OP_GLOBAL_SET, merge->size, OP_RETURN, OP_END);
-    EMIT(out, OP_I32_CONST, -1);
+    EMIT(out, OP_I32_CONST, WRAPPED_SIZE_LIMIT, OP_GLOBAL_SET, merge->stop);
+    guard_stop(merge);
+    EMIT(out, OP_END, OP_I32_CONST, -1);
 }
 
 void merge_emit_helper(struct merge *merge, enum helper helper)

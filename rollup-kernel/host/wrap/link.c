@@ -62,6 +62,7 @@ static void number_globals(struct merge *merge)
 
     merge->globals_count = guest->globals_count + merge->wrapper.globals_count;
     merge->steps = merge->globals_count++;
+    merge->stop = merge->globals_count++;
     merge->room = merge->globals_count++;
     merge->room_min = merge->globals_count++;
     merge->excess = merge->globals_count++;

@@ -3,7 +3,7 @@
  *   types      the guest's | the wrapper's | one for each helper
  *   functions  the host's | the guest's | the wrapper's | helpers | descriptors
  *   tables     the guest's | the table of targets
- *   globals    the guest's | the wrapper's | steps, room, room_min, excess, size | lengths of passive segments
+ *   globals    the guest's | the wrapper's | steps, stop, room, room_min, excess, size | lengths of passive segments
  *   segments   the guest's | the others */
 #ifndef HOST_WRAP_MERGE_H
 #define HOST_WRAP_MERGE_H
@@ -27,6 +27,13 @@
 /* For the estimated frames of the guest's functions, the one that exceeds the limit included. Our engine has 896 KiB of stack,
  * and Octez' Wasmer has 1 MiB. */
 #define STACK_BYTES (704u << 10)
+
+/* `room` has the bytes above these bits, and in them one more than the frames that are left. One subtraction then counts both. */
+#define ROOM_SHIFT 16
+_Static_assert(WRAPPED_FRAMES_MAX + 1 < 1 << ROOM_SHIFT, "the frames fit their bits");
+
+/* WebAssembly's own limit. */
+#define PAGES_MAX 65536u
 
 /* Set in `steps` at every stop. They make it negative. Only a count that was not negative is then far below zero. */
 #define STOP_BITS (INT64_MIN / 2)
@@ -72,11 +79,11 @@ struct merge {
     uint32_t first_helper_type;
     uint32_t globals_count;
     uint32_t steps;    /* i64: what the run has left; negative once the guest is stopped */
-    uint32_t room;     /* i32: bytes of stack that the next callee has */
-    uint32_t room_min; /* i32: minus the extra stack, or INT32_MAX without any */
-    uint32_t
-        excess; /* i32: -1 until `room` has been negative; then whether that has stopped the guest */
-    uint32_t size; /* i32: bytes of the guest's memory */
+    uint32_t stop;     /* i32: the enum wrapped_stop of a stop with steps left */
+    uint32_t room;     /* i64: the stack that the next callee has */
+    uint32_t room_min; /* i64: minus the extra stack, or INT64_MAX without any */
+    uint32_t excess;   /* i32: -1 until `room` has been negative; then the WRAPPED_EXCESS_* bits */
+    uint32_t size;     /* i32: bytes of the guest's memory */
 
     /* What the first pass over the guest's code has found. */
     uint32_t frame_max;
@@ -106,9 +113,9 @@ void merge_emit_descriptor(struct merge *merge, uint32_t slot);
 void merge_emit_module(struct merge *merge, const struct wrap_request *request);
 
 /* A leaf does not check the depth, so the largest frame is set aside. */
-static inline uint32_t merge_room(const struct merge *merge)
+static inline int64_t merge_room(const struct merge *merge)
 {
-    return STACK_BYTES - merge->frame_max;
+    return (int64_t)(STACK_BYTES - merge->frame_max) << ROOM_SHIFT | (WRAPPED_FRAMES_MAX + 1);
 }
 
 static inline uint32_t merge_pages_max(const struct merge *merge)

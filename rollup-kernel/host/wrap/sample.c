@@ -44,7 +44,7 @@ static enum pvm_result step(struct wrap_sample *sample, struct sampler *sampler)
 /* The guest has reached a limit, or has not read the message. Its next levels can take very long. */
 static bool needs_another_level(const struct sampler *sampler)
 {
-    return sampler->progress.retries > 0 || sampler->progress.misses > 0;
+    return sampler->progress.undone > 0 || sampler->progress.misses > 0;
 }
 
 /* Without a committee, L1 forces a direct message at once. Returns PVM_LEVEL_DONE unless the sample must end here. */

@@ -169,8 +169,9 @@ static void emit_globals(struct merge *merge)
     emit_globals_of(merge, &merge->guest);
     emit_globals_of(merge, &merge->wrapper);
     emit_variable(&merge->out, TYPE_I64, 0);
-    emit_variable(&merge->out, TYPE_I32, merge_room(merge));
-    emit_variable(&merge->out, TYPE_I32, INT32_MAX);
+    emit_variable(&merge->out, TYPE_I32, WRAPPED_TRAPPED);
+    emit_variable(&merge->out, TYPE_I64, merge_room(merge));
+    emit_variable(&merge->out, TYPE_I64, INT64_MAX);
     emit_variable(&merge->out, TYPE_I32, -1);
     emit_variable(&merge->out, TYPE_I32, merge->guest.memory.min << PAGE_SHIFT);
     emit_lengths(&merge->out, merge->guest.elements, merge->guest.elements_count);

@@ -42,7 +42,7 @@ static uint64_t find_level(void)
 }
 
 /* Start, Info and End count as read, because an access out of bounds loses the record of those reads. */
-static uint32_t find_unused_id(void)
+uint32_t clock_find_unused_id(void)
 {
     if (progress_has(WRAPPED_LEVEL_ENDED)) return progress.next_id;
     return (uint32_t)u64_max(progress.next_id, progress.first_id + PLACE_FIRST) + 1;
@@ -52,7 +52,7 @@ static uint32_t find_unused_id(void)
  * anchor. It then counts no levels, or the guest's would stand still until L1 had caught up. */
 void clock_begin_level(const struct queue_entry *entry)
 {
-    const uint32_t id = find_unused_id();
+    const uint32_t id = clock_find_unused_id();
     const uint32_t before = progress.level;
 
     progress.time = u64_max(progress.time, entry->time);
@@ -64,6 +64,14 @@ void clock_begin_level(const struct queue_entry *entry)
     progress.level =
         (uint32_t)u64_min(u64_max(find_level(), before + (id > FIRST_ID_MAX)), INT32_MAX);
     progress.first_id = progress.next_id = progress.level == before ? id : 0;
+}
+
+/* The time and the anchor stay. The same entry sets them to the same values again. */
+void clock_go_back(uint32_t level, uint32_t unused_id)
+{
+    progress.level = level;
+    progress.next_id = unused_id;
+    progress_set(WRAPPED_LEVEL_ENDED, true);
 }
 
 bool clock_is_ahead_of_l1(void)

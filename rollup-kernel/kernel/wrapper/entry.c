@@ -2,7 +2,7 @@
  *
  *   L1's inbox --+--> certified pre-blocks ---------------+--> queue.h --> level.h --> the guest --> outbox.h --> L1
  *                +--> delayed.h: transfers, direct ones --+                    |
- *                                                         clock.h, offer.h, run_limits.h, environment.h
+ *                                                         clock.h, offer.h, plan.h, run_limits.h, undo.h, environment.h
  *
  * A run does one of three things. The first one of a level reads the inbox. A later one runs the guest if the queue has an entry,
  * and otherwise applies pre-blocks to fill the queue. The guest therefore never runs while the inbox is unread or a step is open,

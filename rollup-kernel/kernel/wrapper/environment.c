@@ -2,6 +2,7 @@
 
 #include "rollup-kernel/kernel/host.h"
 #include "rollup-kernel/kernel/wrapper/progress.h"
+#include "rollup-kernel/kernel/wrapper/undo.h"
 
 #define BOOT     ENVIRONMENT_ROOT HOST_KERNEL_PATH
 #define READONLY ENVIRONMENT_ROOT "/readonly"
@@ -62,17 +63,43 @@ struct bytes environment_map(struct environment_path *memory, struct bytes path,
     return writer_view(&writer);
 }
 
+/* The reboot flag lasts only until the end of the run, and the host refuses writes below /readonly. */
+struct bytes environment_find_top(struct bytes path, struct bytes mapped)
+{
+    size_t len = 1;
+
+    while (len < path.len && path.data[len] != '/')
+        len++;
+    if (path.len == 0 || environment_is_reboot(path) || is_below(path, LITERAL("/readonly")))
+        return (struct bytes){mapped.data, 0};
+    return (struct bytes){mapped.data, mapped.len - path.len + len};
+}
+
+bool environment_is_reboot(struct bytes path)
+{
+    return path.len == sizeof ENVIRONMENT_REBOOT - 1 && is_below(path, LITERAL(ENVIRONMENT_REBOOT));
+}
+
+bool environment_wants_reboot(void)
+{
+    return progress_has(WRAPPED_RUN_WROTE_KERNEL) &&
+           store_value_size(LITERAL(ENVIRONMENT_ROOT ENVIRONMENT_REBOOT)) >= 0;
+}
+
 /* Any other kernel would lose the deposits and withdrawals that wait in the wrapper. */
-static void upgrade(void)
+void environment_upgrade(void)
 {
     uint8_t header[WRAPPED_HEADER_BYTES];
     struct wrapped_options options;
+    uint32_t calls = 0;
 
+    if (!progress_has(WRAPPED_RUN_WROTE_BOOT)) return;
     if (store_read(LITERAL(BOOT), 0, header, sizeof header) == sizeof header &&
         wrapped_read_options(&options, (struct bytes){header, sizeof header}) &&
-        options.version >= WRAPPED_VERSION) {
+        options.version >= WRAPPED_VERSION &&
+        undo_save(&calls, (struct bytes){(const uint8_t *)LITERAL(HOST_KERNEL_PATH)})) {
         CHECK(store_move(LITERAL(BOOT), LITERAL(HOST_KERNEL_PATH)) == 0);
-        progress_set(WRAPPED_IS_NEW_KERNEL, true);
+        progress_set(WRAPPED_IS_NEW_KERNEL | WRAPPED_HAS_INSTALLED, true);
     } else {
         debug_number("refused a kernel that lacks this or a later wrapper, in guest level",
                      progress.level);
@@ -80,16 +107,10 @@ static void upgrade(void)
     }
 }
 
-bool environment_end_run(bool has_crashed)
+void environment_clear(bool knows_run)
 {
-    bool wants_reboot = false;
-
-    if (progress_has(WRAPPED_RUN_WROTE_KERNEL)) {
-        wants_reboot = store_value_size(LITERAL(ENVIRONMENT_ROOT ENVIRONMENT_REBOOT)) >= 0;
+    if (!knows_run || progress_has(WRAPPED_RUN_WROTE_KERNEL))
         store_delete(LITERAL(ENVIRONMENT_ROOT ENVIRONMENT_REBOOT));
-    }
-    if (progress_has(WRAPPED_RUN_WROTE_BOOT)) upgrade();
-    if (has_crashed || progress_has(WRAPPED_RUN_SAW_BOOT)) store_delete(LITERAL(BOOT));
-    if (has_crashed || progress_has(WRAPPED_RUN_SAW_READONLY)) store_delete(LITERAL(READONLY));
-    return wants_reboot;
+    if (!knows_run || progress_has(WRAPPED_RUN_SAW_BOOT)) store_delete(LITERAL(BOOT));
+    if (!knows_run || progress_has(WRAPPED_RUN_SAW_READONLY)) store_delete(LITERAL(READONLY));
 }

@@ -21,8 +21,19 @@ struct environment_path {
 /* The path that the host gets for one of the guest: the same, or one in `memory`. `path` has at most PATH_BYTES_MAX bytes. */
 struct bytes environment_map(struct environment_path *memory, struct bytes path, bool is_write);
 
-/* After a run, and with `has_crashed` after one that lost the wrapper's variables. True if the guest has asked for a reboot.
- * Installs the kernel that the guest has written, or refuses it. */
-bool environment_end_run(bool has_crashed);
+/* What an undo must save before a write at the guest's `path`: the host's path of its top-level name, or nothing. */
+struct bytes environment_find_top(struct bytes path, struct bytes mapped);
+
+bool environment_is_reboot(struct bytes path);
+
+/* ---- after a run, in this order --------------------------------------------------------------- */
+
+bool environment_wants_reboot(void);
+
+/* Installs the kernel that the guest has written, or refuses it. */
+void environment_upgrade(void);
+
+/* Deletes what exists only during a run. The flags of the run say what that is, unless it was lost or undone. */
+void environment_clear(bool knows_run);
 
 #endif

@@ -15,13 +15,14 @@
 #define GUEST_EXPORT(name)
 #endif
 
-/* Calls the guest's start function, if it has one, and its kernel_run. Returns an enum wrapped_stop. At most once in a run. */
+/* Calls the guest's start function, if it has one, and its kernel_run. Returns an enum wrapped_stop, in which the stack's
+ * limit counts as a trap. At most once in a run. */
 GUEST_IMPORT(run) uint32_t guest_run(uint64_t steps, uint32_t extra_stack_bytes);
 
 /* Negative once the guest has exceeded its limit. */
 GUEST_IMPORT(steps_left) int64_t guest_steps_left(void);
 
-/* Negative unless the guest has exceeded the usual stack. */
+/* Negative unless the guest has exceeded the usual stack. Then the WRAPPED_EXCESS_* bits, if that has stopped it. */
 GUEST_IMPORT(stack_excess) int32_t guest_stack_excess(void);
 
 /* Subtracts steps, and stops the guest if the rest is negative. */

@@ -6,12 +6,14 @@
 #include "rollup-kernel/kernel/wrapper/environment.h"
 #include "rollup-kernel/kernel/wrapper/offer.h"
 #include "rollup-kernel/kernel/wrapper/outbox.h"
+#include "rollup-kernel/kernel/wrapper/plan.h"
 #include "rollup-kernel/kernel/wrapper/progress.h"
 #include "rollup-kernel/kernel/wrapper/queue.h"
 #include "rollup-kernel/kernel/wrapper/run_limits.h"
+#include "rollup-kernel/kernel/wrapper/undo.h"
 
-#define LEVEL_FLAGS \
-    (WRAPPED_LEVEL_READ | WRAPPED_LEVEL_ENDED | WRAPPED_LEVEL_HIT_STEPS | WRAPPED_LEVEL_HIT_DEPTH)
+/* Each level has its own reboots, so this bounds how long one list can take. */
+#define LIST_LEVELS_MAX 5u
 
 #define RUN_FLAGS                                                                               \
     (WRAPPED_IN_RUN | WRAPPED_RUN_CHANGED | WRAPPED_RUN_WROTE_KERNEL | WRAPPED_RUN_WROTE_BOOT | \
@@ -67,40 +69,61 @@ static void finish_entry(void)
     if (entry.item > 0) progress.items = entry.item;
     if (!offer_has_held_items()) progress.next_at = 0;
     queue_delete(++progress.done);
+    plan_forget();
 }
 
 /* False if the queue has no level. */
-static bool begin_level(void)
+static bool find_entry(void)
 {
     for (; level_is_waiting(); finish_entry()) {
         queue_read(&entry, progress.done + 1);
-        if (entry.messages == 0 ||
-            (progress_is_retired() && entry.item == 0 && !offer_has_held_items()))
-            continue;
-        clock_begin_level(&entry);
-        progress.outbox_before = outbox_count();
-        progress.reboots = 0;
-        progress_set(LEVEL_FLAGS, false);
-        progress_set(WRAPPED_IN_LEVEL, true);
-        return true;
+        const bool is_dropped = progress_is_retired() && entry.item == 0 && !offer_has_held_items();
+
+        if (progress_has(WRAPPED_CAN_UNDO) || (entry.messages > 0 && !is_dropped)) return true;
     }
     return false;
 }
 
+static void begin_level(void)
+{
+    if (!progress_has(WRAPPED_CAN_UNDO)) {
+        undo_begin();
+        plan_begin_level();
+    }
+    clock_begin_level(&entry);
+    progress.outbox_before = progress.outbox_end;
+    progress.reboots = 0;
+    progress_set(WRAPPED_LEVEL_READ | WRAPPED_LEVEL_ENDED, false);
+    progress_set(WRAPPED_IN_LEVEL, true);
+}
+
+/* A long list that goes on in the next level can still be undone as a whole. */
 static void end_level(void)
 {
     progress_set(WRAPPED_IN_LEVEL, false);
     progress.levels++;
-    if (progress_has(WRAPPED_LEVEL_READ))
-        progress.misses = 0;
-    else if (!progress_is_empty_level())
-        progress.misses++;
-    limits_end_level();
-    if (offer_end_level()) finish_entry();
+    if (progress_has(WRAPPED_LEVEL_ENDED) && offer_is_in_list()) return;
+    if (progress_has(WRAPPED_HAS_INSTALLED)) progress_set(WRAPPED_IS_NEW_KERNEL, true);
+    outbox_release(offer_is_item());
+    undo_forget();
+    if (plan_after_level() && offer_end_level()) finish_entry();
+}
+
+static void undo_level(bool has_crashed)
+{
+    const bool has_read_end = progress_has(WRAPPED_LEVEL_ENDED);
+
+    debug_number("undid the guest's level", progress.level);
+    progress_set(WRAPPED_IN_LEVEL, false);
+    undo_restore();
+    environment_clear(false);
+    queue_read(&entry, progress.done + 1); /* the place in its messages has gone back */
+    offer_open(&entry);
+    if (plan_after_undo(has_read_end, has_crashed) && offer_end_level()) finish_entry();
 }
 
 /* Version 1 began each level at id 0, so with a repeating number the ids go on above all of those. */
-void level_migrate(void)
+static void convert_version_1(const struct wrapped_options *before)
 {
     if (progress_has(WRAPPED_IN_LEVEL)) {
         queue_read(&entry, progress.done + 1);
@@ -109,9 +132,21 @@ void level_migrate(void)
     } else {
         progress.next_at = 0;
     }
-    if (progress.options.level_seconds == 0) return;
+    if (before->level_seconds == 0) return;
     progress.first_id = PLACE_FIRST + WRAPPED_LEVEL_MESSAGES_MAX + 1;
     progress.next_id += progress.first_id;
+}
+
+/* Nothing can undo what the guest has written under the earlier version, so the rest of its level gets Tezos' limits. */
+void level_take_over(const struct wrapped_options *before)
+{
+    if (before->version == 1) convert_version_1(before);
+    progress_set(WRAPPED_OF_VERSION_2, false);
+    progress.overruns = progress.retries = 0;
+    progress.outbox_end = storage_read_u64("/state/out");
+    if (!progress_has(WRAPPED_IN_LEVEL)) return;
+    progress.kind = WRAPPED_KIND_TAKEN_OVER;
+    undo_begin();
 }
 
 /* ---- reading --------------------------------------------------------------------------------- */
@@ -127,14 +162,25 @@ static struct bytes info_message(void)
     return writer_view(&writer);
 }
 
-/* Transactions share the reboots and the outbox of a level, so each finds at least half of both unused. */
+static bool has_half_of_reboots_and_outbox(void)
+{
+    return progress.reboots <= ENVIRONMENT_REBOOTS / 2 &&
+           progress.outbox_end - progress.outbox_before <= OUTBOX_MESSAGES_MAX / 2;
+}
+
+/* Transactions share the steps, the reboots and the outbox of a level, so each finds at least half of them unused. */
 static bool takes_transaction(void)
 {
-    if (!offer_has_message() || progress_is_empty_level()) return false;
-    if (!progress_has(WRAPPED_LEVEL_READ)) return true;
-    return (progress.options.flags & WRAPPED_ISOLATE) == 0 && !limits_is_run_long() &&
-           progress.reboots <= ENVIRONMENT_REBOOTS / 2 &&
-           outbox_count() - progress.outbox_before <= OUTBOX_MESSAGES_MAX / 2;
+    return offer_has_message() && plan_takes_transaction() &&
+           (progress.transactions == 0 ||
+            (has_half_of_reboots_and_outbox() && !limits_is_half_used()));
+}
+
+/* A list stays in one level if it can. One of more than 256 messages may need more reboots than a level has. */
+static bool takes_rest_of_list(uint32_t messages)
+{
+    return messages < WRAPPED_LEVEL_MESSAGES_MAX || has_half_of_reboots_and_outbox() ||
+           progress.levels - progress.undo.levels + 1 >= LIST_LEVELS_MAX;
 }
 
 struct bytes level_next_message(void)
@@ -149,15 +195,17 @@ struct bytes level_next_message(void)
     } else if (place >= PLACE_FIRST) {
         const bool is_in_list = offer_is_in_list();
 
-        is_offered = is_in_list || takes_transaction();
+        is_offered = is_in_list ? takes_rest_of_list(place - PLACE_FIRST) : takes_transaction();
         message = is_offered ? offer_take() : (struct bytes){(const uint8_t *)"\0\2", 2};
         progress_set(is_offered ? WRAPPED_LEVEL_READ : WRAPPED_LEVEL_ENDED, true);
-        if (!is_in_list) limits_renew(is_offered);
+        progress.transactions += is_offered && !is_in_list;
+        if (!is_offered || !is_in_list) limits_note_read();
     }
     progress.next_id++;
     progress_set(WRAPPED_RUN_CHANGED, true);
-    /* After an access out of bounds, the next level or a reboot goes on from the saved place. */
-    if (is_offered || progress_has(WRAPPED_RUN_WROTE_KERNEL)) progress_save();
+    /* After an access out of bounds, the next level, a reboot or an undo goes on from the saved place. */
+    if (is_offered || progress.transactions > 1 || progress_has(WRAPPED_RUN_WROTE_KERNEL))
+        progress_save();
     return message;
 }
 
@@ -169,6 +217,8 @@ static void count_run(enum wrapped_stop stop)
         [WRAPPED_TRAPPED] = "the guest trapped in its level",
         [WRAPPED_STEP_LIMIT] = "the guest reached the step limit in its level",
         [WRAPPED_DEPTH_LIMIT] = "the guest reached the recursion limit in its level",
+        [WRAPPED_SIZE_LIMIT] = "the guest reached the limit of its memory or a table in its level",
+        [WRAPPED_CALL_LIMIT] = "the guest exceeded a limit of a host call in its level",
     };
 
     progress.runs++;
@@ -177,30 +227,29 @@ static void count_run(enum wrapped_stop stop)
         progress_set(WRAPPED_UPGRADE_ERROR, false);
     } else {
         progress.traps++;
-        progress_add_write(&progress.traps, sizeof progress.traps);
+        progress_add_write("t", 1);
         debug_number(lines[stop], progress.level);
     }
     progress_fold();
 }
 
-/* Tezos' machine stops for ever at its limit of ticks. Here the step limit ends the level. So does a run inside a list that
- * takes a whole L1 level, or one list could take 256 of those. */
-static bool may_reboot(enum wrapped_stop stop, bool has_crashed)
+/* A trap leaves a state that Tezos reaches too, but it can lose other transactions that the guest has read. A list must not go on
+ * after a run that takes a whole L1 level, or it could take one for each message. */
+static bool must_undo(enum wrapped_stop stop, bool has_crashed, bool wants_reboot)
 {
     const bool is_costly = has_crashed || limits_has_used_extra_stack();
 
-    return stop != WRAPPED_STEP_LIMIT && !(is_costly && offer_is_in_list());
+    return stop > WRAPPED_TRAPPED || (stop == WRAPPED_TRAPPED && progress.transactions > 1) ||
+           (is_costly && wants_reboot && offer_is_in_list());
 }
 
 /* A run that has changed nothing would repeat until the last reboot, so those runs are left out. */
-static void end_run(enum wrapped_stop stop, bool has_crashed)
+static void keep_run(bool has_crashed, bool wants_reboot)
 {
-    count_run(stop);
-    const bool wants_reboot = environment_end_run(has_crashed) && may_reboot(stop, has_crashed);
-    const bool has_changed = progress_has(WRAPPED_RUN_CHANGED);
-
-    progress_set(RUN_FLAGS, false);
-    if (wants_reboot && has_changed && progress.reboots < ENVIRONMENT_REBOOTS) {
+    environment_upgrade();
+    environment_clear(!has_crashed);
+    if (wants_reboot && progress_has(WRAPPED_RUN_CHANGED) &&
+        progress.reboots < ENVIRONMENT_REBOOTS) {
         progress.reboots++;
         return;
     }
@@ -208,14 +257,23 @@ static void end_run(enum wrapped_stop stop, bool has_crashed)
     end_level();
 }
 
+static void end_run(enum wrapped_stop stop, bool has_crashed)
+{
+    const bool wants_reboot = environment_wants_reboot();
+
+    count_run(stop);
+    if (must_undo(stop, has_crashed, wants_reboot))
+        undo_level(has_crashed);
+    else
+        keep_run(has_crashed, wants_reboot);
+    progress_set(RUN_FLAGS, false);
+}
+
 void level_run(void)
 {
-    if (progress_has(WRAPPED_IN_LEVEL))
-        queue_read(&entry, progress.done + 1);
-    else if (!begin_level())
-        return;
+    if (!find_entry()) return;
     offer_open(&entry);
-    limits_open(offer_is_transfer());
+    if (!progress_has(WRAPPED_IN_LEVEL)) begin_level();
     if (progress_has(WRAPPED_IN_RUN)) {
         end_run(WRAPPED_TRAPPED, true);
         return;

@@ -3,7 +3,7 @@
 #ifndef KERNEL_WRAPPER_LEVEL_H
 #define KERNEL_WRAPPER_LEVEL_H
 
-#include "common/format/format.h"
+#include "common/wrapped/wrapped.h"
 
 /* True if the queue has an entry that the guest has not finished. */
 bool level_is_waiting(void);
@@ -14,8 +14,8 @@ void level_run(void);
 /* Writes the first mark of a committee's chain. */
 void level_start_chain(void);
 
-/* Converts the guest's position from version 1, whose options the progress still has. */
-void level_migrate(void);
+/* Converts the guest's position from a version before 3, which had these options. */
+void level_take_over(const struct wrapped_options *before);
 
 /* ---- while the guest runs --------------------------------------------------------------------- */
 

@@ -129,18 +129,28 @@ static void adopt(void)
     progress_save();
 }
 
-/* If Tezos could not load the new kernel, the old one runs here. */
+/* If Tezos could not load the new kernel, the old one runs here. An undo cannot bring a committee back, so the new kernel's options
+ * wait for the end of the guest's level, except for its step limit. */
 static void take_upgrade(void)
 {
-    if (progress.options.version == 1) level_migrate();
+    const struct wrapped_options before = progress.options;
+    const bool waits = progress_has(WRAPPED_CAN_UNDO);
+
     setup_read_options();
+    if (before.version < 3) level_take_over(&before);
     if (store_has(LITERAL("/readonly/kernel/env/upgrade_error")) > 0)
         progress_set(WRAPPED_UPGRADE_ERROR, true);
-    if (progress_is_leaving())
+    if (waits) {
+        const uint64_t steps = progress.options.steps;
+
+        progress.options = before;
+        progress.options.steps = steps;
+    } else if (progress_is_leaving()) {
         dismiss_committee();
-    else if ((progress.options.flags & WRAPPED_NEW_COMMITTEE) != 0 ||
-             !progress_has(WRAPPED_HAS_COMMITTEE))
+    } else if ((progress.options.flags & WRAPPED_NEW_COMMITTEE) != 0 ||
+               !progress_has(WRAPPED_HAS_COMMITTEE)) {
         (void)install_committee();
+    }
     progress_set(WRAPPED_IS_NEW_KERNEL, false);
     progress_save();
 }

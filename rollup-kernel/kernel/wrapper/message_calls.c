@@ -1,7 +1,6 @@
 /* The guest's host functions for its inbox, outbox, debug log and reveals. Checks are in the order of Tezos' host_funcs.ml. */
 #include "rollup-kernel/kernel/host.h"
 #include "rollup-kernel/kernel/wrapper/level.h"
-#include "rollup-kernel/kernel/wrapper/offer.h"
 #include "rollup-kernel/kernel/wrapper/outbox.h"
 #include "rollup-kernel/kernel/wrapper/pointers.h"
 #include "rollup-kernel/kernel/wrapper/progress.h"
@@ -42,7 +41,7 @@ int32_t guest_write_output(uint32_t from, uint32_t len)
     const int32_t error = take(&message, from, len);
 
     if (error != 0) return error;
-    if (!outbox_append(message, offer_is_item())) return GUEST_OUTBOX_FULL;
+    if (!outbox_append(message)) return GUEST_OUTBOX_FULL;
     progress_add_write("o", 1);
     progress_add_write(message.data, len);
     progress_note(WRAPPED_RUN_CHANGED);

@@ -4,9 +4,6 @@
 #include "rollup-kernel/kernel/storage.h"
 #include "rollup-kernel/kernel/wrapper/progress.h"
 
-/* After so many levels in which the guest has read nothing, the queue goes on. Its time would stand still otherwise. */
-#define MISSES_MAX 16u
-
 static struct queue_entry offered;
 static bool is_transfer;
 
@@ -37,6 +34,17 @@ bool offer_has_message(void)
     return progress.next_at < offered.bytes;
 }
 
+bool offer_has_several_transactions(void)
+{
+    for (uint32_t at = progress.next_at; at < offered.bytes;) {
+        const struct queue_message message = queue_read_message(at);
+
+        if (at > progress.next_at && !message.continues_list) return true;
+        at = message.next_at;
+    }
+    return false;
+}
+
 bool offer_is_in_list(void)
 {
     return offer_has_message() && queue_read_message(progress.next_at).continues_list;
@@ -50,29 +58,84 @@ struct bytes offer_take(void)
     return message.bytes;
 }
 
-static void record_unread(uint64_t index, const struct queue_message *message)
+/* ---- what the guest does not get -------------------------------------------------------------- */
+
+static void add_record(const char *path,
+                       uint32_t path_len,
+                       uint64_t *count,
+                       struct wrapped_unread record)
 {
-    const struct wrapped_unread unread = {index, message->batch, message->transaction};
+    const uint32_t at = (uint32_t)((*count)++ % WRAPPED_UNREAD_MAX * sizeof record);
+
+    store_write(path, path_len, at, &record, sizeof record);
+}
+
+static void record_unread(uint64_t index, const struct queue_message *message, bool is_dropped)
+{
+    const struct wrapped_unread record = {index, message->batch, message->transaction};
 
     if (!message->has_place || progress_is_retired()) return;
-    const uint32_t at = (uint32_t)(progress.unread++ % WRAPPED_UNREAD_MAX * sizeof unread);
-    store_write(LITERAL(WRAPPED_UNREAD_PATH), at, &unread, sizeof unread);
+    add_record(LITERAL(WRAPPED_UNREAD_PATH), &progress.unread, record);
+    if (is_dropped) add_record(LITERAL(WRAPPED_DROPPED_PATH), &progress.dropped, record);
 }
 
 void offer_forget_unread(void)
 {
     store_delete(LITERAL(WRAPPED_UNREAD_PATH));
-    progress.unread = 0;
+    store_delete(LITERAL(WRAPPED_DROPPED_PATH));
+    progress.unread = progress.dropped = 0;
+}
+
+static void skip_list(void)
+{
+    while (offer_is_in_list())
+        (void)offer_take();
+}
+
+/* Reads the offered entry again. Returns the first message of the transaction that has the next one, and how many are before it. */
+static struct queue_message find_transaction(uint32_t *ret_before)
+{
+    struct queue_message first = {0};
+
+    queue_read(&offered, progress.done + 1);
+    offer_open(&offered);
+    for (uint32_t at = 0, count = 0; at <= progress.next_at; count++) {
+        const struct queue_message message = queue_read_message(at);
+
+        if (!message.continues_list) {
+            first = message;
+            *ret_before = count;
+        }
+        at = message.next_at;
+    }
+    return first;
+}
+
+void offer_drop(void)
+{
+    uint32_t before = 0;
+    const struct queue_message first = find_transaction(&before);
+
+    if (offer_is_item()) {
+        debug_number("dropped a message that exceeds a limit, in item", offered.item);
+        add_record(LITERAL(WRAPPED_DROPPED_ITEMS_PATH), &progress.dropped_items,
+                   (struct wrapped_unread){offered.item, 0, before});
+    } else {
+        debug_number("dropped a transaction that exceeds a limit, in pre-block", offered.index);
+        record_unread(offered.index, &first, true);
+    }
+    (void)offer_take();
+    skip_list();
 }
 
 /* Tezos never gives the messages of one operation in two levels. */
 static void drop_rest_of_list(void)
 {
-    const struct queue_message message = queue_read_message(progress.next_at);
+    uint32_t before;
+    const struct queue_message first = find_transaction(&before);
 
-    record_unread(offered.index, &message);
-    while (offer_is_in_list())
-        (void)offer_take();
+    record_unread(offered.index, &first, false);
+    skip_list();
 }
 
 /* An item that becomes the first held one keeps its place. */
@@ -90,7 +153,7 @@ static void give_up_entry(void)
     for (uint32_t at = offer_has_held_items() ? 0 : progress.next_at; at < entry.bytes;) {
         const struct queue_message message = queue_read_message(at);
 
-        if (!message.continues_list) record_unread(entry.index, &message);
+        if (!message.continues_list) record_unread(entry.index, &message, true);
         at = message.next_at;
     }
 }
@@ -98,9 +161,8 @@ static void give_up_entry(void)
 bool offer_end_level(void)
 {
     if (offer_is_in_list()) drop_rest_of_list();
-    if (progress.retries > 0) return false;
     if (offer_has_message()) {
-        if (progress.misses < MISSES_MAX) return false;
+        if (progress.misses < OFFER_MISSES_MAX) return false;
         give_up_entry();
         return true;
     }

@@ -6,6 +6,9 @@
 
 #include "rollup-kernel/kernel/wrapper/queue.h"
 
+/* After so many levels in which the guest has read nothing, the queue goes on. Its time would stand still otherwise. */
+#define OFFER_MISSES_MAX 16u
+
 bool offer_has_held_items(void);
 
 /* Before the functions below, right after queue_read of the next entry. */
@@ -16,12 +19,18 @@ bool offer_is_transfer(void);
 
 bool offer_has_message(void);
 
+/* True if another transaction follows the next one. */
+bool offer_has_several_transactions(void);
+
 /* True if the guest has read a part of a list. */
 bool offer_is_in_list(void);
 
 struct bytes offer_take(void);
 
-/* After limits_end_level. True if the queue's entry gets no further level. */
+/* Passes over the next transaction, and records that it had no effect. */
+void offer_drop(void);
+
+/* After plan.h has ended a level. True if the queue's entry gets no further level. */
 bool offer_end_level(void);
 
 /* The records name pre-blocks by their index, which begins again in a new chain. */

@@ -6,31 +6,26 @@
 #include "rollup-kernel/kernel/storage.h"
 #include "rollup-kernel/kernel/wrapper/progress.h"
 
-/* The value of /state/out, which each of the guest's reads needs. */
-static struct {
-    bool is_known;
-    uint64_t count;
-} appended;
-
-uint64_t outbox_count(void)
+bool outbox_append(struct bytes message)
 {
-    if (!appended.is_known) appended.count = storage_read_u64("/state/out");
-    appended.is_known = true;
-    return appended.count;
-}
-
-bool outbox_append(struct bytes message, bool is_for_item)
-{
-    const uint64_t count = outbox_count();
     struct path path;
 
-    if (count - progress.outbox_before >= OUTBOX_MESSAGES_MAX) return false;
-    path_set_item(&path, "/out", count + 1);
+    if (progress.outbox_end - progress.outbox_before >= OUTBOX_MESSAGES_MAX) return false;
+    path_set_item(&path, "/out", ++progress.outbox_end);
     storage_write_at(&path, 0, message.data, (uint32_t)message.len);
-    storage_write_u64("/state/out", ++appended.count);
-    if (is_for_item && count + 1 - storage_read_u64("/out/sent") >= EXITS_BACKLOG_MESSAGES_MAX)
-        exits_excuse_message();
+    progress_save();
     return true;
+}
+
+void outbox_release(bool is_for_item)
+{
+    if (progress.outbox_end == progress.undo.outbox_end) return;
+    storage_write_u64("/state/out", progress.outbox_end);
+    if (!is_for_item) return;
+    const uint64_t limit = storage_read_u64("/out/sent") + EXITS_BACKLOG_MESSAGES_MAX;
+
+    for (uint64_t number = progress.undo.outbox_end + 1; number <= progress.outbox_end; number++)
+        if (number >= limit) exits_excuse_message();
 }
 
 static bool send(uint64_t number)
@@ -51,7 +46,7 @@ static bool send(uint64_t number)
 bool outbox_flush(void)
 {
     const bool is_ahead_of_l1 = bridge.timeout == 0; /* there the messages go nowhere */
-    const uint64_t count = outbox_count();
+    const uint64_t count = storage_read_u64("/state/out");
     const uint64_t before = storage_read_u64("/out/sent");
     uint64_t sent = before;
 

@@ -1,6 +1,6 @@
 /* The guest's messages to L1. Many guest levels fall into one L1 level, so the messages wait, and leave in order at L1's pace.
  *
- *   /state/out, /out/sent   u64: how many exist, and how many have left
+ *   /state/out, /out/sent   u64: how many can no longer be undone, and how many have left
  *   /out/N                  a message that waits
  *   /sent/N, /sent          struct wrapped_sent; u64: how many of those have been deleted
  *
@@ -13,10 +13,11 @@
 /* That Tezos takes in a level. */
 #define OUTBOX_MESSAGES_MAX 100u
 
-uint64_t outbox_count(void);
-
 /* False if the guest's level has all its messages. */
-bool outbox_append(struct bytes message, bool is_for_item);
+bool outbox_append(struct bytes message);
+
+/* Lets the messages since undo_begin leave. */
+void outbox_release(bool is_for_item);
 
 /* Sends as many as this L1 level still takes. True if none is left. After bridge_open. */
 bool outbox_flush(void);

@@ -1,5 +1,7 @@
 #include "rollup-kernel/kernel/wrapper/pointers.h"
 
+#include "rollup-kernel/kernel/wrapper/run_limits.h"
+
 #define WASM_PAGE_BYTES UINT64_C(65536)
 #define GUEST_BASE      (WRAPPED_MEMORY_PAGES * WASM_PAGE_BYTES)
 
@@ -23,7 +25,7 @@ int32_t guest_put(uint32_t to, uint32_t capacity, const void *answer, uint32_t l
     uint8_t *target = guest_memory(to, taken);
 
     if (capacity > INT32_MAX) {
-        guest_trap();
+        limits_refuse_call();
         return GUEST_STOPPED;
     }
     if (taken == 0) return 0;

@@ -26,7 +26,7 @@ enum guest_error {
 uint8_t *guest_memory(uint32_t at, uint32_t len);
 
 /* Writes at most `capacity` bytes of an answer, and returns how many, or an error. The rest of `capacity` may lie outside.
- * Tezos' machine fails for good at a capacity from 2^31 on; here that is a trap. */
+ * Tezos' machine fails for good at a capacity from 2^31 on; here that undoes the level. */
 int32_t guest_put(uint32_t to, uint32_t capacity, const void *answer, uint32_t len);
 
 #endif

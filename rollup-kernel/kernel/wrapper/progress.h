@@ -38,10 +38,9 @@ static inline bool progress_is_retired(void)
     return progress.done < progress.retired;
 }
 
-/* A guest that reached a limit after a message may have stored work. It does that work in levels without messages. */
-static inline bool progress_is_empty_level(void)
+static inline bool progress_is_shared(void)
 {
-    return progress.retries > 0 && progress.misses == 0;
+    return progress.kind == WRAPPED_KIND_SHARED || progress.kind == WRAPPED_KIND_PART;
 }
 
 /* Sets flags of the run. They are saved only once the guest has written below /kernel. Until then it has asked for no reboot and

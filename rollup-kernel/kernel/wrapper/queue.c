@@ -22,6 +22,8 @@ _Static_assert(sizeof(struct queue_entry) + WRAPPED_LEVEL_BYTES_MAX +
                        (size_t)WRAPPED_LEVEL_MESSAGES_MAX * PLACE_BYTES + HOST_STORE_BYTES_MAX <=
                    APPLY_ARENA_BYTES,
                "the arena takes an entry");
+_Static_assert(TRANSACTION_BYTES_MAX / 2 * (HEAD_BYTES + 1) <= WRAPPED_LEVEL_BYTES_MAX,
+               "an entry takes a list of empty messages");
 
 static struct {
     uint64_t end;
@@ -138,9 +140,8 @@ static void add_transaction(const struct dsn_item *item)
     struct reader list = reader_make(messages.list.data, messages.list.len);
     const bool is_list = list.left > 0;
 
-    if (messages.count == 0 || messages.count > WRAPPED_LEVEL_MESSAGES_MAX) {
-        debug_number("dropped a transaction that is no list of 1 to 256 messages, in pre-block",
-                     item->index);
+    if (messages.count == 0) {
+        debug_number("dropped a malformed list of messages in pre-block", item->index);
         return;
     }
     if (!has_room(messages.count, messages.count + (is_list ? list.left : HEAD_BYTES + item->len)))
@@ -150,7 +151,9 @@ static void add_transaction(const struct dsn_item *item)
     tail.open.predecessor = item->preblock->previous;
     for (uint32_t i = 0; i < messages.count; i++)
         add_message(MESSAGE_EXTERNAL, is_list ? read_listed(&list) : transaction,
-                    HEAD_HAS_PLACE | (i > 0 ? HEAD_CONTINUES_LIST : 0), item);
+                    (i < WRAPPED_LEVEL_MESSAGES_MAX ? HEAD_HAS_PLACE : 0) |
+                        (i > 0 ? HEAD_CONTINUES_LIST : 0),
+                    item);
 }
 
 /* An item is a level of its own, so that no transaction can make the guest lose a deposit. */

@@ -5,7 +5,8 @@
  *   /held/N              the entry of an item that the guest has not read
  *
  * The head is the length from the kind byte on. Bit 14 says that the place in the pre-block follows, and bit 15 that the message
- * continues a list. Items, and entries of version 1, have neither.
+ * continues a list. Items, and entries of version 1, have neither. A list of more than 256 messages is an entry by itself, in
+ * which only the first 256 have the place.
  *
  * The entries depend only on the pre-blocks, the items and the places at which L1 forced those. They do not depend on the
  * wrapper's options, because the guest can upgrade the wrapper while entries wait, and a sequencer's queue is shorter than L1's. */

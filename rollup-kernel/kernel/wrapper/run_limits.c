@@ -8,42 +8,59 @@
 #define CALL_STEPS 10000u
 #define BYTE_STEPS 64u /* covers hashing */
 
-/* How often the step limit doubles. With the default limit, a transfer gets nearly all that Tezos allows. */
-#define RETRY_DOUBLINGS    2u
-#define TRANSFER_DOUBLINGS 8u
+/* What a level of several transactions gets of the step limit, and what each of its parts gets. A transaction is in at most three
+ * parts before it is alone, so one that loops wastes less than two limits. */
+#define SHARED_DIVISOR 2u
+#define PART_DIVISOR   8u
 
-/* From so many on, a transfer or a guest that has exceeded its stack gets 5,600 KiB instead of 704. A frame counts at least 96
- * bytes, so that stays below the 60,000 frames of Octez' interpreter. */
-#define STACK_DOUBLINGS   4u
-#define EXTRA_STACK_BYTES ((5600u - 704u) << 10)
+/* Stored work up to this share of the step limit is no reason to try a transaction again. */
+#define STORED_DIVISOR 4u
 
-static uint64_t limit;
-static bool has_extra_stack;
+/* Room for Tezos' 60,000 frames, at 768 bytes each. */
+#define EXTRA_STACK_BYTES (60000u * 768u)
+
+/* A transaction whose step limit has this factor gets the extra stack too. */
+#define STACK_FACTOR 16u
 
 /* In this run. */
 static uint64_t granted;
 static uint64_t calls;
-static uint32_t transactions;
+static bool has_extra_stack;
+static bool is_refused;
+static bool
+    is_counting; /* the guest has come to its first transaction, or to End of level instead */
+static uint64_t counted_from;
 
-/* After N overruns, the factor is the largest power of two that divides N + 1. Every limit is thus reached in the end, while N
- * messages that loop cost only about N log N limits. */
-static uint32_t count_doublings(bool is_transfer)
+/* A guest may do its stored work only when it reads a user's message, so that no empty level finishes it. After N drops in a row,
+ * the factor is therefore the largest power of two that divides N + 1. Every limit is then reached in the end, while N transactions
+ * that loop cost only about N log N limits. */
+static uint64_t find_factor(void)
 {
-    const uint32_t for_overruns = (uint32_t)__builtin_ctzll((uint64_t)progress.overruns + 1);
-
-    return (uint32_t)u64_max(for_overruns, is_transfer ? TRANSFER_DOUBLINGS : 0);
+    return UINT64_C(1) << __builtin_ctzll((uint64_t)progress.overruns + 1);
 }
 
-void limits_open(bool is_transfer)
+static uint64_t find_shared_limit(void)
 {
-    const uint32_t doublings = RETRY_DOUBLINGS * progress.retries +
-                               (progress_is_empty_level() ? 0 : count_doublings(is_transfer));
+    return progress.options.steps /
+           (progress.kind == WRAPPED_KIND_PART ? PART_DIVISOR : SHARED_DIVISOR);
+}
 
-    limit = progress.options.steps;
-    for (uint32_t i = 0; i < doublings; i++)
-        limit = u64_min(2 * limit, WRAPPED_RUN_STEPS_MAX);
-    has_extra_stack =
-        (is_transfer || progress_has(WRAPPED_NEEDS_STACK)) && doublings >= STACK_DOUBLINGS;
+/* From now to the end of the run. */
+static uint64_t find_limit(void)
+{
+    if (is_counting && progress_is_shared())
+        return u64_minus(find_shared_limit(), progress.used.steps);
+    if (!is_counting || progress.kind != WRAPPED_KIND_SINGLE ||
+        progress.options.steps > WRAPPED_RUN_STEPS_MAX / find_factor())
+        return WRAPPED_RUN_STEPS_MAX;
+    return u64_min(progress.options.steps * find_factor() + progress.stored.steps,
+                   WRAPPED_RUN_STEPS_MAX);
+}
+
+static bool gets_extra_stack(void)
+{
+    if (progress.kind != WRAPPED_KIND_SINGLE) return !progress_is_shared();
+    return progress.stored.stack != WRAPPED_STACK_USUAL || find_factor() >= STACK_FACTOR;
 }
 
 static uint64_t count_steps(void)
@@ -58,67 +75,105 @@ bool limits_has_used_extra_stack(void)
     return has_extra_stack && guest_stack_excess() >= 0;
 }
 
-/* If a run does not come back or overflows the native stack, Octez interprets the rest of the L1 level, thousands of times more
- * slowly. So the run first takes the whole L1 level, and gives back the rest if neither can have happened. */
+/* On Tezos, work that nests without end traps, and the guest goes on. Where no transaction can be dropped instead, the wrapper's
+ * last frame therefore counts as Tezos' own. */
+static enum wrapped_stop refine(enum wrapped_stop stop)
+{
+    const int32_t excess = guest_stack_excess();
+
+    if (stop != WRAPPED_TRAPPED) return stop;
+    if (is_refused) return WRAPPED_CALL_LIMIT;
+    if (excess <= 0) return WRAPPED_TRAPPED;
+    if ((excess & WRAPPED_EXCESS_FRAMES) == 0) return WRAPPED_DEPTH_LIMIT;
+    progress.used.stack = WRAPPED_STACK_ALL;
+    return progress.kind == WRAPPED_KIND_EMPTY || progress.stored.stack == WRAPPED_STACK_ALL
+               ? WRAPPED_TRAPPED
+               : WRAPPED_DEPTH_LIMIT;
+}
+
+static void add_use(uint64_t steps, bool has_used_extra_stack)
+{
+    progress.used.steps += steps;
+    if (has_used_extra_stack && progress.used.stack == WRAPPED_STACK_USUAL)
+        progress.used.stack = WRAPPED_STACK_EXTRA;
+}
+
+/* A run that accesses memory out of bounds does not come back, so its price is saved first and corrected afterwards. It takes the
+ * whole L1 level, because Octez interprets the rest of that, thousands of times more slowly. So does a run that may have overflowed
+ * the native stack. */
 enum wrapped_stop limits_run_guest(void)
 {
     const uint64_t l1_work = progress.l1_work, total = progress.work;
+    const struct wrapped_use used = progress.used;
 
+    is_counting = progress.transactions > 0 || progress_has(WRAPPED_LEVEL_ENDED);
+    has_extra_stack = gets_extra_stack();
+    granted = find_limit();
     progress.l1_work = WORK_LEVEL_MAX;
     progress.work += WORK_LEVEL_MAX;
+    if (progress.kind == WRAPPED_KIND_EMPTY) add_use(progress.options.steps, true);
     progress_save();
-    granted = limit;
     const enum wrapped_stop stop =
-        (enum wrapped_stop)guest_run(limit, has_extra_stack ? EXTRA_STACK_BYTES : 0);
+        (enum wrapped_stop)guest_run(granted, has_extra_stack ? EXTRA_STACK_BYTES : 0);
     const uint64_t work = u64_max(count_steps() + calls * (WORK_HOST_CALL - CALL_STEPS),
                                   limits_has_used_extra_stack() ? WORK_LEVEL_MAX : 0);
 
     progress.l1_work = l1_work + work;
     progress.work = total + work;
-    if (stop == WRAPPED_STEP_LIMIT) progress_set(WRAPPED_LEVEL_HIT_STEPS, true);
-    if (stop == WRAPPED_DEPTH_LIMIT) progress_set(WRAPPED_LEVEL_HIT_DEPTH, true);
-    return stop;
+    progress.used = used;
+    add_use(is_counting ? count_steps() - counted_from : 0, limits_has_used_extra_stack());
+    return refine(stop);
 }
 
-/* After a message, a limit can be that message's fault. Without one, the guest has work in its storage. */
-void limits_end_level(void)
+/* The next level's stored work may be larger still. With twice the steps, a transaction is tried only a few times. */
+bool limits_allow_for_stored_work(void)
 {
-    const bool hit_steps = progress_has(WRAPPED_LEVEL_HIT_STEPS);
-    const bool hit_depth = progress_has(WRAPPED_LEVEL_HIT_DEPTH);
+    struct wrapped_use *stored = &progress.stored;
+    const bool needs_steps =
+        progress.used.steps > stored->steps + progress.options.steps / STORED_DIVISOR;
+    const bool needs_stack = progress.used.stack > stored->stack;
 
-    if (hit_depth) progress_set(WRAPPED_NEEDS_STACK, true);
-    if (!progress_has(WRAPPED_LEVEL_READ)) {
-        const bool can_rise =
-            (hit_steps && limit < WRAPPED_RUN_STEPS_MAX) || (hit_depth && !has_extra_stack);
+    if (needs_steps) stored->steps = 2 * progress.used.steps;
+    if (needs_stack) stored->stack = progress.used.stack;
+    return needs_steps || needs_stack;
+}
 
-        progress.retries = can_rise ? progress.retries + 1 : 0;
-    } else if (hit_steps || hit_depth) {
-        progress.overruns++;
-        progress.retries = 1;
-    } else {
-        progress.overruns = progress.retries = 0;
-        progress_set(WRAPPED_NEEDS_STACK, false);
-    }
+static bool charge(uint32_t count, uint32_t bytes)
+{
+    calls += count;
+    guest_spend((int64_t)CALL_STEPS * count + (int64_t)BYTE_STEPS * bytes);
+    return guest_steps_left() >= 0;
 }
 
 bool limits_charge_call(uint32_t bytes)
 {
-    calls++;
-    guest_spend(CALL_STEPS + (int64_t)BYTE_STEPS * bytes);
-    return guest_steps_left() >= 0;
+    return charge(1, bytes);
 }
 
-void limits_renew(bool is_transaction)
+bool limits_charge_calls(uint32_t count)
 {
-    const uint64_t limits = is_transaction ? 1 : u64_max(transactions, 1);
-    const uint64_t renewed = u64_min(count_steps() + limits * limit, WRAPPED_RUN_STEPS_MAX);
+    return charge(count, 0);
+}
 
-    transactions += is_transaction;
+void limits_refuse_call(void)
+{
+    is_refused = true;
+    guest_trap();
+}
+
+/* A guest may put off all execution until End of level, so a single transaction gets its whole limit again there. */
+void limits_note_read(void)
+{
+    if (is_counting && progress_is_shared()) return;
+    if (!is_counting) counted_from = count_steps();
+    is_counting = true;
+    const uint64_t renewed = u64_min(count_steps() + find_limit(), WRAPPED_RUN_STEPS_MAX);
+
     guest_spend((int64_t)granted - (int64_t)renewed);
     granted = renewed;
 }
 
-bool limits_is_run_long(void)
+bool limits_is_half_used(void)
 {
-    return count_steps() > u64_min(limit, WRAPPED_RUN_STEPS_MAX / 2);
+    return progress.used.steps + count_steps() - counted_from > find_shared_limit() / 2;
 }

@@ -1,30 +1,32 @@
-/* The limits on steps and stack, which Tezos lacks, and how they rise so that they stop no guest for good: docs/spec/wrapper.md#limits. */
+/* The limits of a run, by the kind of its level: docs/spec/wrapper.md#limits. */
 #ifndef KERNEL_WRAPPER_RUN_LIMITS_H
 #define KERNEL_WRAPPER_RUN_LIMITS_H
 
 #include "common/wrapped/wrapped.h"
 
-/* Finds the limits of the guest's level. Before the other functions, in each run. */
-void limits_open(bool is_transfer);
-
 /* Runs the guest, and charges the L1 level for it. */
 enum wrapped_stop limits_run_guest(void);
 
+/* In this run. */
 bool limits_has_used_extra_stack(void);
 
-/* Sets `progress.retries`, which is 0 unless the guest must get another level with higher limits. */
-void limits_end_level(void);
+/* After an empty level. If it has needed more than the next transaction had for stored work, raises that and returns true. */
+bool limits_allow_for_stored_work(void);
 
 /* ---- while the guest runs --------------------------------------------------------------------- */
 
-/* Takes the steps of a host call that moves so many bytes. False if the guest has none left. */
+/* These take the steps of a host call that moves so many bytes, and of calls that the wrapper adds. False if the guest has none
+ * left. */
 bool limits_charge_call(uint32_t bytes);
+bool limits_charge_calls(uint32_t count);
 
-/* Gives the guest its whole limit again, so that no transaction pays for those before it. At End of level the guest may
- * still have to apply all that it has read in this run, so it gets a limit for each. */
-void limits_renew(bool is_transaction);
+/* Stops the guest at a call that the wrapper cannot answer as Tezos does. */
+void limits_refuse_call(void);
 
-/* True if the run has taken more steps than its limit, or than half of what Tezos allows. */
-bool limits_is_run_long(void);
+/* When the guest reads a transaction or End of level. */
+void limits_note_read(void);
+
+/* True if a level of several transactions has used half of its steps. */
+bool limits_is_half_used(void);
 
 #endif

@@ -3,11 +3,12 @@
 #include "rollup-kernel/kernel/wrapper/environment.h"
 #include "rollup-kernel/kernel/wrapper/pointers.h"
 #include "rollup-kernel/kernel/wrapper/progress.h"
+#include "rollup-kernel/kernel/wrapper/root.h"
 #include "rollup-kernel/kernel/wrapper/run_limits.h"
+#include "rollup-kernel/kernel/wrapper/undo.h"
 
 enum use {
     USE_READ,
-    USE_LIST, /* reads the children, which at the root include the wrapper's */
     USE_WRITE,
 };
 
@@ -18,6 +19,16 @@ struct key {
     uint32_t len;
     struct environment_path memory;
 };
+
+/* False if the guest is stopped. */
+static bool prepare_write(struct bytes path, struct bytes mapped)
+{
+    const struct bytes top = environment_find_top(path, mapped);
+    uint32_t calls = 0;
+
+    if (top.len > 0 && !undo_save(&calls, top)) limits_refuse_call();
+    return limits_charge_calls(calls);
+}
 
 /* `bytes`: what else the call moves. */
 static bool find_key(struct key *key, uint32_t at, uint32_t len, enum use use, uint32_t bytes)
@@ -34,14 +45,17 @@ static bool find_key(struct key *key, uint32_t at, uint32_t len, enum use use, u
         key->error = GUEST_KEY_TOO_LARGE;
     else if (key->own.data == NULL)
         key->error = GUEST_MEMORY_ACCESS;
-    else if (len == 0 && use == USE_LIST)
-        key->error = GUEST_INVALID_KEY;
     if (key->error != 0) return false;
 
     const struct bytes mapped = environment_map(&key->memory, key->own, use == USE_WRITE);
     key->text = (const char *)mapped.data;
     key->len = (uint32_t)mapped.len;
-    return true;
+    if (mapped.len > PATH_BYTES_MAX)
+        limits_refuse_call();
+    else if (use == USE_READ || prepare_write(key->own, mapped))
+        return true;
+    key->error = GUEST_STOPPED;
+    return false;
 }
 
 /* The error of an invalid path comes before `error`. */
@@ -79,7 +93,8 @@ int64_t guest_store_list_size(uint32_t path, uint32_t len)
 {
     struct key key;
 
-    return find_key(&key, path, len, USE_LIST, 0) ? store_list_size(key.text, key.len) : key.error;
+    if (!find_key(&key, path, len, USE_READ, 0)) return key.error;
+    return len == 0 ? root_list_size() : store_list_size(key.text, key.len);
 }
 
 int32_t guest_store_get_nth_key(uint32_t path,
@@ -91,9 +106,10 @@ int32_t guest_store_get_nth_key(uint32_t path,
     char name[PATH_BYTES_MAX];
     struct key key;
 
-    if (!find_key(&key, path, len, USE_LIST, 0)) return key.error;
-    const int32_t got =
-        store_get_nth_key(key.text, key.len, u64_min(index, INT32_MAX), name, sizeof name);
+    if (!find_key(&key, path, len, USE_READ, 0)) return key.error;
+    const int32_t got = len == 0 ? root_get_nth_key(name, index)
+                                 : store_get_nth_key(key.text, key.len, u64_min(index, INT32_MAX),
+                                                     name, sizeof name);
     return got < 0 ? got : guest_put(to, capacity, name, (uint32_t)got);
 }
 
@@ -145,10 +161,8 @@ static int32_t record(int32_t result,
                       struct bytes data)
 {
     const uint32_t head[] = {(uint32_t)call, number};
-    const bool is_flag = key->own.len == sizeof ENVIRONMENT_REBOOT - 1 &&
-                         memcmp(key->own.data, LITERAL(ENVIRONMENT_REBOOT)) == 0;
 
-    if (result != 0 || (is_flag && call != 'm')) return result;
+    if (result != 0 || (environment_is_reboot(key->own) && call != 'm')) return result;
     progress_add_write(head, sizeof head);
     progress_add_write(key->own.data, (uint32_t)key->own.len);
     progress_add_write(data.data, (uint32_t)data.len);
@@ -214,10 +228,12 @@ int32_t guest_store_copy(uint32_t from, uint32_t from_len, uint32_t to, uint32_t
 {
     struct key source, target;
 
-    if (!find_key(&source, from, from_len, USE_LIST, 0)) return source.error;
+    if (!find_key(&source, from, from_len, USE_READ, 0)) return source.error;
     if (!find_key(&target, to, to_len, USE_WRITE, 0)) return refuse(&source, target.error);
-    return record(store_copy(source.text, source.len, target.text, target.len), 'c', &target, 0,
-                  source.own);
+    const int32_t result = from_len == 0
+                               ? root_copy(target.text, target.len)
+                               : store_copy(source.text, source.len, target.text, target.len);
+    return record(result, 'c', &target, 0, source.own);
 }
 
 int32_t guest_store_move(uint32_t from, uint32_t from_len, uint32_t to, uint32_t to_len)

@@ -1,0 +1,138 @@
+#include "rollup-kernel/kernel/wrapper/plan.h"
+
+#include "rollup-kernel/kernel/wrapper/offer.h"
+#include "rollup-kernel/kernel/wrapper/progress.h"
+#include "rollup-kernel/kernel/wrapper/run_limits.h"
+
+/* Two divisions lead from a full level to single transactions. */
+#define PARTS 16u
+_Static_assert(PARTS *PARTS >= WRAPPED_LEVEL_MESSAGES_MAX, "two divisions are enough");
+
+/* ---- the ends of levels, counted in transactions from the next one ---------------------------- */
+
+static bool ends_after(uint32_t count)
+{
+    return count - 1 < WRAPPED_LEVEL_MESSAGES_MAX &&
+           (progress.ends[(count - 1) / 8] >> (count - 1) % 8 & 1) != 0;
+}
+
+static void set_end(uint32_t count, bool is_end)
+{
+    CHECK(count - 1 < WRAPPED_LEVEL_MESSAGES_MAX);
+    uint8_t *byte = &progress.ends[(count - 1) / 8];
+    const uint32_t bit = 1u << (count - 1) % 8;
+
+    *byte = (uint8_t)(is_end ? *byte | bit : *byte & ~bit);
+}
+
+static bool has_ends(void)
+{
+    static const uint8_t none[sizeof progress.ends];
+
+    return memcmp(progress.ends, none, sizeof none) != 0;
+}
+
+static void pass(uint32_t transactions)
+{
+    if (!has_ends()) return;
+    for (uint32_t count = 1; count <= WRAPPED_LEVEL_MESSAGES_MAX; count++)
+        set_end(count, ends_after(count + transactions));
+}
+
+/* ---- levels ---------------------------------------------------------------------------------- */
+
+static enum wrapped_kind find_kind(void)
+{
+    if (progress_has(WRAPPED_NEXT_IS_EMPTY)) return WRAPPED_KIND_EMPTY;
+    if (offer_is_transfer()) return WRAPPED_KIND_TRANSFER;
+    if ((progress.options.flags & WRAPPED_ISOLATE) != 0 || ends_after(1) ||
+        !offer_has_several_transactions())
+        return WRAPPED_KIND_SINGLE;
+    return has_ends() ? WRAPPED_KIND_PART : WRAPPED_KIND_SHARED;
+}
+
+void plan_begin_level(void)
+{
+    progress.kind = find_kind();
+    progress.transactions = 0;
+    progress.used = (struct wrapped_use){0};
+    progress_set(WRAPPED_NEXT_IS_EMPTY, false);
+}
+
+bool plan_takes_transaction(void)
+{
+    if (progress_is_shared()) return !ends_after(progress.transactions);
+    return progress.transactions == 0 && progress.kind != WRAPPED_KIND_EMPTY &&
+           progress.kind != WRAPPED_KIND_TAKEN_OVER;
+}
+
+void plan_forget(void)
+{
+    memset(progress.ends, 0, sizeof progress.ends);
+    progress.stored = (struct wrapped_use){0};
+}
+
+static void finish_transactions(uint32_t count)
+{
+    pass(count);
+    progress.stored = (struct wrapped_use){0};
+    progress.misses = 0;
+}
+
+/* The empty level began in the same state as the one that was undone, so it shows what that needed without the transaction. */
+static bool judge_transaction(void)
+{
+    if (limits_allow_for_stored_work()) {
+        set_end(1, true);
+        return false;
+    }
+    if (progress_has(WRAPPED_HAS_SUSPECT)) {
+        offer_drop();
+        finish_transactions(1);
+        progress.overruns++;
+    } else {
+        progress.misses++;
+    }
+    return true;
+}
+
+bool plan_after_level(void)
+{
+    if (progress.kind == WRAPPED_KIND_EMPTY) return judge_transaction();
+    if (progress.transactions > 0 || progress_has(WRAPPED_LEVEL_READ)) {
+        finish_transactions(progress.transactions);
+        progress.overruns = 0;
+    } else {
+        progress.misses++;
+    }
+    return true;
+}
+
+/* Before End of level, the guest has most likely stopped in its last transaction. An access out of bounds takes an L1 level, so it
+ * must not recur in a part. */
+static void divide(bool has_read_end, bool has_crashed)
+{
+    const uint32_t count = progress.transactions;
+    uint32_t size = has_crashed ? 1 : (count + PARTS - 1) / PARTS;
+
+    if (!has_read_end && count > 1) size = count - 1;
+    for (uint32_t end = size; end < count; end += size)
+        set_end(end, true);
+    set_end(count, true);
+}
+
+bool plan_after_undo(bool has_read_end, bool has_crashed)
+{
+    if (progress.kind == WRAPPED_KIND_TAKEN_OVER) return true;
+    if (progress.kind == WRAPPED_KIND_EMPTY) {
+        progress.misses = OFFER_MISSES_MAX; /* another try would end the same way */
+        return true;
+    }
+    if (progress_is_shared() && progress.transactions > 0) {
+        divide(has_read_end, has_crashed);
+    } else {
+        progress_set(WRAPPED_NEXT_IS_EMPTY, true);
+        progress_set(WRAPPED_HAS_SUSPECT, progress.transactions > 0);
+    }
+    return false;
+}

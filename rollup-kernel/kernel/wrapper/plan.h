@@ -1,0 +1,28 @@
+/* Which transactions the guest's next level takes, and how the wrapper finds the one that has made it undo a level:
+ * docs/spec/wrapper.md#finding-the-cause.
+ *
+ *   several transactions --undone--> smaller levels --undone--> one transaction --undone--> an empty level
+ *                                                                    ^                          |
+ *                                                                    +--- it did stored work ---+--- else: drop
+ *
+ * A direct message or a transfer counts as a transaction here. */
+#ifndef KERNEL_WRAPPER_PLAN_H
+#define KERNEL_WRAPPER_PLAN_H
+
+#include "common/format/format.h"
+
+/* Sets `progress.kind`. After offer_open. */
+void plan_begin_level(void);
+
+/* False if the level must end here, whatever the guest has used. */
+bool plan_takes_transaction(void);
+
+/* One of these two ends each level. They return false if the guest gets the same transactions again in any case, and otherwise
+ * offer_end_level decides. */
+bool plan_after_level(void);
+bool plan_after_undo(bool has_read_end, bool has_crashed);
+
+/* When other transactions are next than those for which the plan was made. */
+void plan_forget(void);
+
+#endif

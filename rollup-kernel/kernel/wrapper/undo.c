@@ -1,0 +1,140 @@
+#include "rollup-kernel/kernel/wrapper/undo.h"
+
+#include "rollup-kernel/kernel/host.h"
+#include "rollup-kernel/kernel/storage.h"
+#include "rollup-kernel/kernel/wrapper/clock.h"
+#include "rollup-kernel/kernel/wrapper/pointers.h"
+#include "rollup-kernel/kernel/wrapper/progress.h"
+
+#define JOURNAL       WRAPPED_PREFIX "/undo"
+#define MACHINE_FLAGS (WRAPPED_STUCK | WRAPPED_UPGRADE_ERROR | WRAPPED_TOO_MANY_REBOOTS)
+
+/* The copy and its record, and at most three calls of restore_path. */
+#define SAVE_CALLS 5u
+
+/* Stored up to the end of its path. */
+struct record {
+    uint8_t existed;
+    uint8_t len;
+    char path[PATH_BYTES_MAX];
+};
+
+/* Paths that are known to be saved, each at the place of its hash. A later one replaces an earlier one. */
+static struct record known[256];
+
+static bool is_new; /* undo_begin was called in this run */
+static uint32_t journal_len;
+
+void undo_begin(void)
+{
+    progress.undo = (struct wrapped_undo){.writes = progress.writes,
+                                          .steps = progress.options.steps,
+                                          .levels = progress.levels,
+                                          .outbox_end = progress.outbox_end,
+                                          .flags = progress.flags & MACHINE_FLAGS,
+                                          .level = progress.level,
+                                          .next_id = clock_find_unused_id(),
+                                          .next_at = progress.next_at};
+    progress_set(WRAPPED_CAN_UNDO, true);
+    is_new = true;
+}
+
+static uint32_t record_bytes(const struct record *record)
+{
+    return (uint32_t)offsetof(struct record, path) + record->len;
+}
+
+static void find_copy(struct path *ret_copy, const struct record *record)
+{
+    struct digest digest;
+
+    path_set(ret_copy, "/undo");
+    if (ret_copy->len + record->len <= PATH_BYTES_MAX) {
+        memcpy(ret_copy->text + ret_copy->len, record->path, record->len);
+        ret_copy->len += record->len;
+        return;
+    }
+    crypto_hash_one(&digest, record->path, record->len);
+    path_add(ret_copy, WRAPPED_PREFIX);
+    path_add_digest(ret_copy, &digest);
+}
+
+static struct record *find_known(struct bytes path)
+{
+    uint32_t hash = 0;
+
+    for (size_t i = 0; i < path.len; i++)
+        hash = (hash + path.data[i]) * 0x9e3779b1u;
+    return &known[hash >> 24];
+}
+
+/* An invalid path needs no copy, because the write fails too. */
+static bool add_record(struct record *record, const struct path *copy)
+{
+    const int32_t result = store_copy(record->path, record->len, copy->text, copy->len);
+
+    if (result != 0 && result != GUEST_NOT_A_NODE) return result == GUEST_INVALID_KEY;
+    if (!is_new && journal_len == 0)
+        journal_len = storage_size(&(struct path){sizeof JOURNAL - 1, JOURNAL});
+    record->existed = result == 0;
+    journal_len += record_bytes(record);
+    return store_write(LITERAL(JOURNAL), journal_len - record_bytes(record), record,
+                       record_bytes(record)) == 0;
+}
+
+bool undo_save(uint32_t *calls, struct bytes path)
+{
+    struct record *record = find_known(path);
+    const bool may_have_copy = !is_new || record->len > 0;
+    struct path copy;
+
+    CHECK(path.len > 0 && path.len <= sizeof record->path);
+    if (record->len == path.len && memcmp(record->path, path.data, path.len) == 0) return true;
+    record->len = (uint8_t)path.len;
+    memcpy(record->path, path.data, path.len);
+    find_copy(&copy, record);
+    *calls += may_have_copy;
+    if (may_have_copy && store_has(copy.text, copy.len) > 0) return true;
+    *calls += SAVE_CALLS;
+    return add_record(record, &copy);
+}
+
+void undo_forget(void)
+{
+    if (!is_new || journal_len > 0) store_delete(LITERAL(JOURNAL));
+    progress_set(WRAPPED_CAN_UNDO | WRAPPED_HAS_INSTALLED, false);
+}
+
+/* A path that did not exist has no copy, so it can be saved again with what the guest has put there. Its first record counts. */
+static void restore_path(const struct record *record)
+{
+    struct path copy;
+
+    find_copy(&copy, record);
+    if (record->existed) {
+        store_move(copy.text, copy.len, record->path, record->len);
+    } else {
+        store_delete(record->path, record->len);
+        store_delete(copy.text, copy.len);
+    }
+}
+
+void undo_restore(void)
+{
+    const struct wrapped_undo *undo = &progress.undo;
+    struct record record;
+
+    for (uint32_t at = 0; store_read(LITERAL(JOURNAL), at, &record, sizeof record) > 0;
+         at += record_bytes(&record))
+        restore_path(&record);
+    for (; progress.outbox_end > undo->outbox_end; progress.outbox_end--)
+        storage_delete_item("/out", progress.outbox_end);
+    progress.writes = undo->writes;
+    progress.options.steps = undo->steps;
+    progress.levels = undo->levels;
+    progress.flags = (progress.flags & ~(uint32_t)MACHINE_FLAGS) | undo->flags;
+    progress.next_at = undo->next_at;
+    clock_go_back(undo->level, undo->next_id);
+    progress.undone++;
+    undo_forget();
+}
