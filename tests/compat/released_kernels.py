@@ -1,4 +1,4 @@
-"""Kernels of release 0.3.0 that several tests share."""
+"""Kernels of releases that several tests share."""
 
 import pathlib
 import tarfile
@@ -21,9 +21,9 @@ def vault(build: pathlib.Path) -> pathlib.Path:
     return pathlib.Path(release.kernel(build, release.FOURTH, source.parent, WALLETS="tz1"))
 
 
-def wrapped_guest() -> bytes:
+def wrapped_guest(commit: str = release.FOURTH) -> bytes:
     """The kernel of the release's recorded rollup, without its configuration. It accepts every signature."""
-    with tarfile.open(ROOT / "tests/golden" / release.FOURTH / "wrapped.tar.xz") as archive:
+    with tarfile.open(ROOT / "tests/golden" / commit / "wrapped.tar.xz") as archive:
         files = {each.name.rpartition("/")[2]: file.read() for each in archive
                  if "/preimages/" in each.name and (file := archive.extractfile(each))}
 

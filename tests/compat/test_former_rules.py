@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""test_former_rules.py BUILD vault|wrapper: shows on a kernel of release 0.3.0 what each changed rule prevents."""
+"""test_former_rules.py BUILD vault|wrapper|wrapper_2: shows on a kernel of a release what each changed rule prevents."""
 
 import pathlib
 import subprocess
@@ -8,6 +8,7 @@ import tempfile
 
 import mixed  # noqa: F401
 import released_kernels
+from tests.lib import release
 from tests.lib.wrapped import GUEST
 
 
@@ -16,10 +17,15 @@ def test_vault(build):
                     released_kernels.vault(build)], check=True)
 
 
-def test_wrapper(build):
+def test_wrapper(build, version=1, commit=release.FOURTH):
     with tempfile.NamedTemporaryFile(suffix=".wasm") as file:
-        pathlib.Path(file.name).write_bytes(released_kernels.wrapped_guest())
-        subprocess.run([build / "tests/kernel/wrap/test_wrap_version_1", build / GUEST, file.name], check=True)
+        pathlib.Path(file.name).write_bytes(released_kernels.wrapped_guest(commit))
+        subprocess.run([build / f"tests/kernel/wrap/test_wrap_version_{version}", build / GUEST, file.name], check=True)
 
 
-{"vault": test_vault, "wrapper": test_wrapper}[sys.argv[2]](pathlib.Path(sys.argv[1]).resolve())
+def test_wrapper_2(build):
+    test_wrapper(build, 2, release.FIFTH)
+
+
+TESTS = {"vault": test_vault, "wrapper": test_wrapper, "wrapper_2": test_wrapper_2}
+TESTS[sys.argv[2]](pathlib.Path(sys.argv[1]).resolve())

@@ -178,10 +178,11 @@ struct ending rollup_run(struct rollup *rollup, size_t number)
     if (ending.has_failed || after.traps > before.traps) ending.stop = WRAPPED_TRAPPED;
     if (strstr(rollup->debug, "step limit") != NULL) ending.stop = WRAPPED_STEP_LIMIT;
     if (strstr(rollup->debug, "recursion limit") != NULL) ending.stop = WRAPPED_DEPTH_LIMIT;
+    if (strstr(rollup->debug, "memory or a table") != NULL) ending.stop = WRAPPED_SIZE_LIMIT;
+    if (strstr(rollup->debug, "a host call") != NULL) ending.stop = WRAPPED_CALL_LIMIT;
     assert_int_equal(after.levels - before.levels,
-                     after.misses > 0
-                         ? after.misses - before.misses
-                         : (uint32_t)rollup->is_wrapped + (ending.stop >= WRAPPED_STEP_LIMIT));
+                     after.misses > 0 ? after.misses - before.misses : rollup->is_wrapped);
+    assert_int_equal(after.dropped_items - before.dropped_items, ending.stop > WRAPPED_TRAPPED);
     const bool has_value = durable_value(&value, pvm_durable(rollup->pvm), durable_path("/value"));
 
     if (has_value != (ending.stop == WRAPPED_RETURNED))

@@ -9,6 +9,7 @@
 /* In the place of a value: the bare guest traps, and the wrapped one stops, or also traps in the engine. */
 #define STOPS      INT64_C(-1001)
 #define FAILS      INT64_C(-1002)
+#define UNDONE     INT64_C(-1003) /* Tezos would stop for good */
 
 #define I(number)  " i32.const " #number " "
 #define L(number)  " i64.const " #number " "
@@ -26,10 +27,12 @@ struct row {
 
 static void expect_ending(const struct row *row, struct ending ending, bool is_wrapped)
 {
-    const bool traps = row->expected == STOPS || row->expected == FAILS;
+    const bool traps = row->expected == STOPS || row->expected == FAILS || row->expected == UNDONE;
     const bool fails = is_wrapped ? row->expected == FAILS : traps;
+    const enum wrapped_stop stop =
+        is_wrapped && row->expected == UNDONE ? WRAPPED_CALL_LIMIT : WRAPPED_TRAPPED;
 
-    if (ending.stop != (traps ? WRAPPED_TRAPPED : WRAPPED_RETURNED) || ending.has_failed != fails ||
+    if (ending.stop != (traps ? stop : WRAPPED_RETURNED) || ending.has_failed != fails ||
         (!traps && ending.value != row->expected))
         fail_msg("%s, %s: stop %d, engine's trap %d, value %lld", row->code,
                  is_wrapped ? "wrapped" : "bare", ending.stop, ending.has_failed,
@@ -62,7 +65,7 @@ static const struct row control_rows[] = {
     {STOPS, "call $trap_i32 i64.load offset=70000"},
     {STOPS, "call $trap_deeper" I(-1) "i64.load"},
     {STOPS, "call $trap_reference drop" L(1)},
-    {STOPS, I(1024) I(-1) "call $reveal_metadata drop" I(-1) "i64.load"},
+    {UNDONE, I(1024) I(-1) "call $reveal_metadata drop" I(-1) "i64.load"},
     {1, I(0) "call $choose"},
     {2, I(1) "call $choose"},
     {3, I(9) "call $choose"},
@@ -201,7 +204,6 @@ static void tables_and_references(void **state)
         {2, "ref.null func" I(2) "table.grow $second" WIDEN},
         {-1, "ref.null func" I(3) "table.grow $second" WIDEN},
         {-1, "ref.null func" I(-1) "table.grow $first" WIDEN},
-        {-1, "ref.null func" I(10000000) "table.grow $first" WIDEN},
         {40, I(1) "ref.func $twice" I(2) "table.fill $first" CALL(2)},
         {STOPS, I(2) "ref.null func" I(2) "table.fill $first" L(1)},
         {40, I(1) I(0) I(2) "table.copy $first $second" CALL(2)},
@@ -296,6 +298,26 @@ static void all_work_counts(void **state)
     free(declarations);
 }
 
+/* Tezos would give the guest these sizes, so it must not see a failure. */
+static void growth_beyond_the_engine_stops_the_guest(void **state)
+{
+    static const char *const cases[] = {
+        I(32738) "memory.grow" WIDEN, "ref.null func" I(9999999) "table.grow" WIDEN,
+        I(32739) "memory.grow" WIDEN, "ref.null func" I(10000000) "table.grow" WIDEN,
+        I(65535) "memory.grow" WIDEN, "ref.null func" I(-2) "table.grow" WIDEN,
+    };
+    struct rollup rollup;
+
+    (void)state;
+    open_wrapped(
+        &rollup,
+        assemble_cases("(memory (export \"memory\") 1) (table 1 funcref)", cases, COUNT(cases)),
+        WRAPPED_STEPS);
+    for (size_t i = 0; i < COUNT(cases); i++)
+        expect_stop(&rollup, i, i < 2 ? WRAPPED_RETURNED : WRAPPED_SIZE_LIMIT);
+    rollup_close(&rollup);
+}
+
 static void steps_are_close_to_instructions(void **state)
 {
     char *skips = format(TIMES(100000, I(0) "if %s end"), repeat("nop ", 5000));
@@ -304,7 +326,7 @@ static void steps_are_close_to_instructions(void **state)
                                  skips,
                                  "unreachable",
                                  TIMES(100000, "") "unreachable",
-                                 I(40000) "memory.grow" WIDEN};
+                                 I(65536) "memory.grow" WIDEN};
     uint64_t steps[COUNT(cases)];
     struct rollup rollup;
 
@@ -319,7 +341,7 @@ static void steps_are_close_to_instructions(void **state)
     /* A trap costs what was done before it. */
     assert_in_range(steps[3], 1, steps[0]);
     assert_in_range((steps[4] - steps[3]) / 100000, 16, 20);
-    /* The merged memory stays below 2 GiB, and a refusal is free. */
+    /* A refusal is free. */
     assert_int_equal(rollup_run(&rollup, 5).value, -1);
     assert_in_range(steps[5], steps[0], steps[0] + 1000);
     rollup_close(&rollup);
@@ -452,7 +474,8 @@ static void expect_frame(uint32_t expected, const char *code)
     struct module module;
 
     assert_null(module_read(&module, wrapped));
-    const int64_t found = STACK_BYTES - module.globals[module.globals_count - 4].value.constant;
+    const int64_t found =
+        STACK_BYTES - (module.globals[module.globals_count - 4].value.constant >> ROOM_SHIFT);
     if (found != expected)
         fail_msg("%.200s: %lld bytes, expected %u", code, (long long)found, expected);
     module_close(&module);
@@ -519,6 +542,7 @@ int main(void)
         cmocka_unit_test(memory),
         cmocka_unit_test(tables_and_references),
         cmocka_unit_test(all_work_counts),
+        cmocka_unit_test(growth_beyond_the_engine_stops_the_guest),
         cmocka_unit_test(steps_are_close_to_instructions),
         cmocka_unit_test(recursion_stops_before_the_stack_ends),
         cmocka_unit_test(a_frame_beyond_its_estimate_changes_no_result),

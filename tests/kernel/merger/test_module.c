@@ -163,7 +163,7 @@ static void the_header_points_at_the_setup_and_the_guest(void **state)
     release(last);
 }
 
-static void the_header_is_golden_and_version_1_is_read(void **state)
+static void the_header_is_golden_and_earlier_ones_are_read(void **state)
 {
     const struct bytes guest = assemble(KERNEL(""));
     const struct bytes wrapped = wrap_or_fail(
@@ -172,7 +172,7 @@ static void the_header_is_golden_and_version_1_is_read(void **state)
     size_t len;
 
     (void)state;
-    assert_true(file_read(golden, &len, sizeof golden, GOLDEN "/wrapped_header_v2.bin"));
+    assert_true(file_read(golden, &len, sizeof golden, GOLDEN "/wrapped_header_v3.bin"));
     assert_int_equal(len, WRAPPED_HEADER_BYTES);
     assert_memory_equal(wrapped.data, golden, len);
 
@@ -180,6 +180,9 @@ static void the_header_is_golden_and_version_1_is_read(void **state)
     assert_true(file_read(golden, &len, sizeof golden, GOLDEN "/wrapped_header_v1.bin"));
     assert_true(wrapped_read_options(&options, (struct bytes){golden, len}));
     assert_true(options.version == 1 && options.steps == 5000000000);
+    assert_true(file_read(golden, &len, sizeof golden, GOLDEN "/wrapped_header_v2.bin"));
+    assert_true(wrapped_read_options(&options, (struct bytes){golden, len}));
+    assert_true(options.version == 2 && options.steps == 5000000000);
     release(guest);
     release(wrapped);
 }
@@ -342,7 +345,7 @@ int main(int argc, char **argv)
         cmocka_unit_test(what_exceeds_a_limit_is_named),
         cmocka_unit_test(padded_numbers_and_custom_sections_change_nothing),
         cmocka_unit_test(the_header_points_at_the_setup_and_the_guest),
-        cmocka_unit_test(the_header_is_golden_and_version_1_is_read),
+        cmocka_unit_test(the_header_is_golden_and_earlier_ones_are_read),
         cmocka_unit_test(wrong_requests_are_refused),
         cmocka_unit_test(encodings_of_other_features_are_refused),
         cmocka_unit_test(a_guests_texts_do_not_mislead_packing),

@@ -8,8 +8,7 @@
 #define JOB_PATH   "/job"
 
 /* These are not compared. */
-#define RESULT_PATH  "/own/result"  /* i32 */
-#define IS_BARE_PATH "/own/is_bare" /* the machine has no step limit, so the guest must not loop */
+#define RESULT_PATH "/own/result" /* i32 */
 #define AT_START_PATH \
     "/own/at_start" /* a kernel that the guest installs before it reads a message */
 
@@ -46,16 +45,19 @@ enum command_kind {
     COMMAND_DEEP_LOOP, /* the depth of calls at which it loops */
     COMMAND_WORK,      /* rounds, depth of calls */
     COMMAND_STORE_JOB, /* rounds, depth, enum command_job; the guest then reboots */
+    COMMAND_NAMES, /* writes a value at top-level names: their count, the length of their paths, the value */
 };
 
 /* When the guest does the stored work, or what it does instead. */
 enum command_job {
     JOB_AT_START = 1, /* of a run */
     JOB_AT_INFO,
-    JOB_AT_MESSAGE, /* of a user */
-    JOB_AT_END,     /* of the inbox */
-    JOB_REBOOTS,    /* one for each round */
-    JOB_PAUSE,      /* it reads no user's message until the time `rounds` */
+    JOB_AT_MESSAGE,   /* of a user */
+    JOB_AT_END,       /* of the inbox */
+    JOB_REBOOTS,      /* one for each round */
+    JOB_PAUSE,        /* it reads no user's message until the time `rounds` */
+    JOB_CRASH_AT_END, /* deletes the job, and writes to the address `rounds` */
+    JOB_GROW_AT_END,  /* adds `rounds` pages to its memory */
 };
 
 enum command_call {

@@ -188,6 +188,8 @@ static void report(size_t differences)
            (size_t)progress.traps);
     printf("unread           %zu transactions, %zu items\n", (size_t)progress.unread,
            (size_t)(progress.held_end - progress.held_done));
+    printf("undone           %zu levels, which dropped %zu transactions and %zu messages of L1\n",
+           (size_t)progress.undone, (size_t)progress.dropped, (size_t)progress.dropped_items);
     printf("keys             %zu\n", twin.keys);
     printf("outbox messages  %zu\n", twin.bare_outbox.count);
     printf("differences      %zu\n", differences);

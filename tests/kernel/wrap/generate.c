@@ -18,11 +18,10 @@
 #define WINDOW_BYTES 2048u
 
 /* Programs use those from FIRST_PATH on. */
-enum { PATH_LOG, PATH_READS, PATH_IS_BARE, PATH_WINDOW, PATH_REBOOT, PATH_REQUESTS, FIRST_PATH };
+enum { PATH_LOG, PATH_READS, PATH_WINDOW, PATH_REBOOT, PATH_REQUESTS, FIRST_PATH };
 static const char *const paths[] = {
     GENERATE_LOG,
     GENERATE_READS,
-    GENERATE_IS_BARE,
     "/window",
     "/kernel/env/reboot",
     "\1\2\3\4",
@@ -529,10 +528,7 @@ static void write_stops(void)
     if_program(GENERATE_RECURSE);
     EMIT(CALL, RECURSE, END);
     if_program(GENERATE_LOOP);
-    path(PATH_IS_BARE);
-    EMIT(CALL, STORE_HAS, IF, VOID);
-    path(PATH_REBOOT);
-    EMIT(CALL, STORE_DELETE, UNREACHABLE, END, LOOP, VOID, BR, 0, END, END);
+    EMIT(LOOP, VOID, BR, 0, END, END);
 }
 
 static void write_kernel_run(void)

@@ -11,9 +11,8 @@
 /* Only programs from this one on call read_input themselves. */
 #define GENERATE_FIRST_READER 32u
 
-/* Further numbers, which are the same in every guest. A guest that finds GENERATE_IS_BARE traps where it would loop. */
+/* Further numbers, which are the same in every guest. */
 enum { GENERATE_TRAP = GENERATE_PROGRAMS, GENERATE_LOOP, GENERATE_RECURSE, GENERATE_NOTHING };
-#define GENERATE_IS_BARE "/own/is_bare"
 
 /* What kernel_run has read. */
 #define GENERATE_READS "/reads"

@@ -116,15 +116,16 @@ static void probe(void)
     trace(command.text, sizeof command.text);
 }
 
-/* The step limit ends the level, and sets the stuck flag. */
-static void loop(void)
+static void write_names(uint32_t count, uint32_t len, uint32_t value)
 {
-    if (store_has(PATH(IS_BARE_PATH)) > 0) {
-        store_delete(PATH(REBOOT_PATH));
-        __builtin_trap();
+    static char path[240] = "/";
+
+    __builtin_memset(path + 1, 'n', sizeof path - 1);
+    while (count-- > 0) {
+        for (uint32_t at = 1, rest = count; at <= 3; at++, rest /= 10)
+            path[at] = (char)('0' + rest % 10);
+        store_write(AT(path), len, 0, AT(&value), sizeof value);
     }
-    while (always)
-        always = 1;
 }
 
 __attribute__((noinline)) static void recurse(void)
@@ -163,6 +164,18 @@ static void do_job(enum command_job kind)
     job.kind = 0;
 }
 
+static void do_job_at_end(void)
+{
+    do_job(JOB_AT_END);
+    if (job.kind == JOB_CRASH_AT_END) {
+        store_delete(PATH(JOB_PATH));
+        *(volatile uint32_t *)(uintptr_t)job.rounds = 0;
+    }
+#ifdef __wasm__
+    if (job.kind == JOB_GROW_AT_END) always = __builtin_wasm_memory_grow(0, job.rounds) > 0;
+#endif
+}
+
 /* False if the job ends the run. */
 static bool load_job(void)
 {
@@ -189,11 +202,18 @@ static void call_indirect(uint32_t index, bool has_wrong_type)
         ((void (*)(void))function)();
 }
 
+static void call_for_result(const uint32_t *a)
+{
+    const int32_t result = call(a);
+
+    store_write(PATH(RESULT_PATH), 0, AT(&result), sizeof result);
+    store_write(PATH(RESULT_PATH "/text"), 0, AT(command.text), sizeof command.text);
+}
+
 /* False if the run is over. */
 static bool obey(void)
 {
     uint32_t *a = command.arguments;
-    int32_t result;
 
     for (uint32_t i = 0; i < 5; i++)
         if (command.in_text >> i & 1) a[i] += AT(command.text);
@@ -203,9 +223,7 @@ static bool obey(void)
         trace(command.text, sizeof command.text);
         break;
     case COMMAND_OWN_CALL:
-        result = call(a);
-        store_write(PATH(RESULT_PATH), 0, AT(&result), sizeof result);
-        store_write(PATH(RESULT_PATH "/text"), 0, AT(command.text), sizeof command.text);
+        call_for_result(a);
         break;
     case COMMAND_SEND:
         send(a[0]);
@@ -237,7 +255,7 @@ static bool obey(void)
         __builtin_memmove((void *)(uintptr_t)a[0], (void *)(uintptr_t)a[1], a[2]);
         break;
     case COMMAND_LOOP:
-        loop();
+        loop_at(1);
         break;
     case COMMAND_RECURSE:
         recurse();
@@ -256,6 +274,9 @@ static bool obey(void)
         save_job();
         if (job.kind == JOB_PAUSE) store_delete(PATH(REBOOT_PATH));
         return false;
+    case COMMAND_NAMES:
+        write_names(a[0], a[1], a[2]);
+        break;
     }
     save();
     return true;
@@ -306,7 +327,7 @@ void kernel_run(void)
         __builtin_memcpy(&command, message + 1, sizeof command);
         if (!obey()) return;
     }
-    do_job(JOB_AT_END);
+    do_job_at_end();
     if (state.forever != 0) ask_reboot();
     if (state.forever != COMMAND_REBOOT_BUSY) return;
     trace_number(0);

@@ -84,7 +84,7 @@ static void act(enum ledger_action action, const struct ledger_payment *payment)
     if (action == ACTION_SEND) write_output(payment, sizeof *payment);
     if (action == ACTION_MOVE) store_move(TEXT("/accounts"), TEXT("/moved"));
     if (action == ACTION_STORE_WORK && payment->has_work)
-        append(TEXT("/work/next"), &reverse, sizeof reverse);
+        append(TEXT("/jobs/next"), &reverse, sizeof reverse);
 }
 
 static void apply(const struct ledger_payment *payment)
@@ -124,10 +124,10 @@ static void make_work_due(void)
 {
     struct ledger_payment work;
 
-    for (uint32_t at = 0; store_read(TEXT("/work/next"), at, &work, sizeof work) > 0;
+    for (uint32_t at = 0; store_read(TEXT("/jobs/next"), at, &work, sizeof work) > 0;
          at += sizeof work)
-        append(TEXT("/work/due"), &work, sizeof work);
-    store_delete(TEXT("/work/next"));
+        append(TEXT("/jobs/due"), &work, sizeof work);
+    store_delete(TEXT("/jobs/next"));
 }
 
 /* Each of these two returns false to end the run. */
@@ -139,7 +139,7 @@ static bool take_internal(uint8_t tag)
     if (tag == START) make_work_due();
     if (tag == END) apply_waiting();
     if ((tag == INFO && shape.moment == MOMENT_INFO) || (tag == END && shape.moment == MOMENT_END))
-        apply_stored(TEXT("/work/due"));
+        apply_stored(TEXT("/jobs/due"));
     return !(tag == START && shape.moment == MOMENT_RUN) &&
            !(tag == END && shape.timing == TIMING_AFTER_REBOOT);
 }
@@ -164,7 +164,7 @@ void kernel_run(void)
     struct ledger_read read = {0};
 
     store_read(TEXT(LEDGER_SHAPE_PATH), 0, &shape, sizeof shape);
-    if (shape.moment == MOMENT_RUN) apply_stored(TEXT("/work/due"));
+    if (shape.moment == MOMENT_RUN) apply_stored(TEXT("/jobs/due"));
     apply_stored(TEXT("/inbox"));
     while ((read.len = (uint32_t)read_input(&info, read.message, sizeof read.message)) > 0) {
         const bool is_external = read.message[0] == 1;

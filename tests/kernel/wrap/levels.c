@@ -105,8 +105,10 @@ void levels_add_forcing(struct levels *model, const struct levels_forcing *forci
     model->forcings[model->forcings_count++] = *forcing;
 }
 
-void levels_add_ending(struct levels *model, struct levels_ending ending)
+void levels_set_ending(struct levels *model, size_t number, struct levels_ending ending)
 {
+    CHECK(number > model->given && number <= model->endings_count + 1);
+    model->endings_count = number - 1;
     model->endings = array_grow(model->endings, model->endings_count, sizeof ending);
     model->endings[model->endings_count++] = ending;
 }
@@ -146,9 +148,16 @@ static void set_anchor(struct levels *model, const struct level *item)
     model->sample_time = item->time;
 }
 
+static bool is_long_list(const struct levels_entry *entry)
+{
+    return entry->level.messages.count > LEVELS_MESSAGES_MAX;
+}
+
 /* Rounds a number of messages up to whole transactions. */
 static size_t round_up(const struct levels_entry *entry, size_t count)
 {
+    if (is_long_list(entry) && entry->taken + count > 0)
+        return entry->level.messages.count - entry->taken;
     while (entry->continues_list[entry->taken + count])
         count++;
     return count;
@@ -161,7 +170,7 @@ static size_t count_offered(struct levels *model, const struct levels_entry *ent
 
     if (cut == 0 || cut >= count) return count;
     model->cuts++;
-    return round_up(entry, cut);
+    return is_long_list(entry) && cut >= LEVELS_MESSAGES_MAX ? cut : round_up(entry, cut);
 }
 
 /* `level` has the Info. */
@@ -170,23 +179,26 @@ static void give_level(struct levels *model, struct level level, struct levels_e
     const struct levels_ending ending = model->given < model->endings_count
                                             ? model->endings[model->given]
                                             : (struct levels_ending){.messages = SIZE_MAX};
-    const bool is_empty = model->is_retry && model->misses == 0;
 
     level.messages.items = entry->level.messages.items + entry->taken;
-    level.messages.count = is_empty ? 0 : count_offered(model, entry, ending.messages);
+    level.messages.count = ending.is_empty ? 0 : count_offered(model, entry, ending.messages);
     set_clock(model, &level);
-    const bool is_in_list =
-        entry->continues_list[entry->taken +
-                              u64_min(u64_minus(ending.trapped_at, 2), level.messages.count)];
-    const size_t read =
-        u64_min(u64_minus(model->give(&level, is_in_list ? ending.trapped_at : SIZE_MAX), 2),
-                level.messages.count);
+    const size_t read = u64_min(u64_minus(model->give(&level), 2), level.messages.count);
 
     model->given++;
     model->next_id = level.first_id + (uint32_t)read + 3;
-    model->misses = read > 0 || is_empty ? 0 : model->misses + 1;
-    model->is_retry = ending.is_retried;
-    entry->taken += round_up(entry, read);
+    model->is_retry = ending.is_empty && !ending.drops;
+    if (!model->is_retry) model->misses = read > 0 || ending.drops ? 0 : model->misses + 1;
+    if (ending.drops)
+        entry->taken += round_up(entry, 1);
+    else
+        entry->taken +=
+            read == ending.messages && read >= LEVELS_MESSAGES_MAX ? read : round_up(entry, read);
+}
+
+static bool is_in_list(const struct levels_entry *entry)
+{
+    return round_up(entry, 0) > 0;
 }
 
 /* Each of the functions below gives no further transaction once the guest has ended `chain`. */
@@ -194,7 +206,7 @@ static void give_level(struct levels *model, struct level level, struct levels_e
 /* Items that the guest has not read come first. */
 static void give(struct levels *model, const struct chain *chain, struct levels_entry *entry)
 {
-    while (entry != &model->open || model->kernel.chain == chain ||
+    while (entry != &model->open || model->kernel.chain == chain || is_in_list(entry) ||
            model->items_read < model->items_given) {
         struct levels_entry *offered =
             model->items_read < model->items_given ? &model->items[model->items_read] : entry;
@@ -252,7 +264,7 @@ static void add_transaction(struct levels *model,
     struct level *open = &model->open.level;
     size_t bytes = 0;
 
-    if (messages->count == 0 || messages->count > LEVELS_MESSAGES_MAX) return;
+    if (messages->count == 0) return;
     for (size_t i = 0; i < messages->count; i++)
         bytes += 3 + messages->items[i].len;
     if (open->messages.count + messages->count > LEVELS_MESSAGES_MAX ||
@@ -263,7 +275,7 @@ static void add_transaction(struct levels *model,
     for (size_t i = 0; i < messages->count; i++) {
         const struct bytes message = blob_view(&messages->items[i]);
 
-        model->open.continues_list[open->messages.count] = i > 0;
+        if (i < LEVELS_MESSAGES_MAX) model->open.continues_list[open->messages.count] = i > 0;
         blob_add(blobs_add(&open->messages, "\1", 1), message.data, message.len);
     }
     model->open_bytes += bytes;

@@ -26,25 +26,25 @@ struct levels_forcing {
     uint64_t until;
 };
 
-/* How the wrapper has ended a level. */
+/* How the wrapper has ended a level that it has not undone. */
 struct levels_ending {
-    size_t messages;   /* before End of level; SIZE_MAX if the guest has not read that */
-    bool is_retried;   /* with higher limits */
-    size_t trapped_at; /* if its last run has trapped: the messages read, from Start of level on */
+    size_t
+        messages; /* before End of level; if the guest has not read that, 1 for one transaction or SIZE_MAX */
+    bool is_empty; /* it took the place of one that was undone */
+    bool drops;    /* the next transaction */
 };
 
 /* Messages that can share a level. */
 struct levels_entry {
     struct level level;
-    bool continues_list[LEVELS_MESSAGES_MAX + 1];
+    bool continues_list[LEVELS_MESSAGES_MAX + 1]; /* unless the entry is one longer list */
     size_t taken;
 };
 
 struct levels {
     const uint8_t *address;
-    /* Returns how many messages the guest has read, from Start of level on. It may call levels_install.
-     * A trap after `last_trap` messages ends the level, in spite of a reboot. */
-    size_t (*give)(const struct level *level, size_t last_trap);
+    /* Returns how many messages the guest has read, from Start of level on. It may call levels_install. */
+    size_t (*give)(const struct level *level);
     bool takes_plain; /* in the next L1 level, because the rollup waits to leave */
 
     struct levels_kernel kernel; /* `chain` is the one that the rollup follows, if any */
@@ -87,7 +87,9 @@ void levels_install(struct levels *model, const struct levels_kernel *kernel);
 void levels_read(struct levels *model, const struct level *l1, size_t first);
 
 void levels_add_forcing(struct levels *model, const struct levels_forcing *forcing);
-void levels_add_ending(struct levels *model, struct levels_ending ending);
+
+/* Of level `number`, from 1. It replaces that and any later one, which were undone. */
+void levels_set_ending(struct levels *model, size_t number, struct levels_ending ending);
 
 /* Gives every level that does not have to wait, assuming that the whole chain is posted. */
 void levels_catch_up(struct levels *model);

@@ -13,13 +13,14 @@ foreach version : ['1', '2']
   wrap_args += '-DGUEST_' + version + '="' + wrap_guests[-1].full_path() + '"'
 endforeach
 
-test_wrap = executable('test_wrap', 'story.c', 'test_delayed.c', 'test_hostile.c', 'test_life.c', 'test_order.c', 'test_unread.c',
-  c_args: wrap_args, dependencies: wrap_twin_dep)
+test_wrap = executable('test_wrap', 'story.c', 'test_delayed.c', 'test_hostile.c', 'test_life.c', 'test_limits.c', 'test_order.c',
+  'test_unread.c', c_args: wrap_args, dependencies: wrap_twin_dep)
 test('kernel_wrap', test_wrap, depends: wrap_guests, suite: 'kernel', timeout: 600)
 test('kernel_wrap_3s', test_wrap, env: short_blocks, depends: wrap_guests, suite: 'full', timeout: 600)
 
-# tests/compat/test_former_rules.py runs it.
+# tests/compat/test_former_rules.py runs these.
 test_wrap_version_1 = executable('test_wrap_version_1', 'test_version_1.c', dependencies: wrap_twin_dep)
+test_wrap_version_2 = executable('test_wrap_version_2', 'test_version_2.c', dependencies: wrap_twin_dep)
 
 test_wrap_generated = executable('test_wrap_generated', 'generate.c', 'test_generated.c', 'traffic.c',
   dependencies: [wrap_twin_dep, inbox_rules_dep])

@@ -43,12 +43,29 @@ void begin_with(const struct twin_kernel *kernel)
 {
     twin_originate(blob_view(&kernel->wrapped));
     twin_level();
-    durable_set(pvm_durable(twin.bare), durable_path(IS_BARE_PATH), durable_path(""));
 }
 
 void begin(void)
 {
     begin_with(wrap_guest(1, 0, &committee));
+}
+
+void begin_with_few_steps(uint32_t flags)
+{
+    const struct wrap_request request = {
+        .flags = flags, .steps = FEW_STEPS, .level_seconds = WRAPPED_LEVEL_SECONDS};
+
+    twin.has_fallback = true;
+    begin_with(twin_wrap(guest_file(1), &request, &committee));
+}
+
+void store_job(uint32_t rounds, uint32_t depth, enum command_job kind)
+{
+    const uint32_t job[] = {rounds, depth, kind};
+    const struct bytes value = {(const uint8_t *)job, sizeof job};
+
+    durable_set(pvm_durable(twin.rollup), durable_path(JOB_PATH), value);
+    durable_set(pvm_durable(twin.bare), durable_path(JOB_PATH), value);
 }
 
 struct command command(enum command_kind kind, uint32_t first, uint32_t second, uint32_t third)
@@ -119,6 +136,19 @@ void submit_text(const char *text)
     poster_add(twin.poster, text, strlen(text));
 }
 
+void submit_commands(const struct command *commands, size_t count)
+{
+    struct blob list = {0};
+
+    blob_add(&list, WRAPPED_LIST_PREFIX, WRAPPED_LIST_PREFIX_BYTES);
+    for (size_t i = 0; i < count; i++) {
+        blob_little(&list, sizeof *commands, 2);
+        blob_add(&list, &commands[i], sizeof *commands);
+    }
+    poster_add(twin.poster, list.data, list.len);
+    blob_free(&list);
+}
+
 void send_direct(struct command message)
 {
     twin_add_direct((struct bytes){(const uint8_t *)&message, sizeof message});
@@ -145,6 +175,23 @@ void run_levels(uint32_t count)
 {
     for (; count > 0; count--)
         twin_level();
+}
+
+void settle_preblock(void)
+{
+    twin_level();
+    certify();
+    twin_settle();
+    assert_int_equal(twin_number("/dsn/index"), committee.chain.count);
+}
+
+void expect_record(const char *path, uint64_t count, struct wrapped_unread last)
+{
+    const struct bytes value = machine_value(twin.rollup, path);
+
+    assert_int_equal(value.len, u64_min(count, WRAPPED_UNREAD_MAX) * sizeof last);
+    assert_memory_equal(value.data + (count - 1) % WRAPPED_UNREAD_MAX * sizeof last, &last,
+                        sizeof last);
 }
 
 struct guest_state guest_state(void)
@@ -174,6 +221,6 @@ int main(int argc, char **argv)
 {
     if (argc > 1) cmocka_set_test_filter(argv[1]);
     return run_order_tests() + run_hostile_tests() + run_delayed_tests() + run_life_tests() +
-               run_unread_tests() >
+               run_unread_tests() + run_limits_tests() >
            0;
 }

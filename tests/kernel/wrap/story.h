@@ -12,6 +12,10 @@
 /* The limit of a run, which is below the default so that a loop ends sooner. */
 #define STORY_STEPS UINT64_C(5000000000)
 
+/* A limit that few rounds of COMMAND_WORK reach, and rounds that take between half of it and all. */
+#define FEW_STEPS   UINT64_C(2000000)
+#define MOST_ROUNDS 60000u
+
 /* The first committee, which twin.poster begins as. */
 extern struct poster committee;
 
@@ -19,6 +23,7 @@ extern struct poster committee;
 int run_delayed_tests(void);
 int run_hostile_tests(void);
 int run_life_tests(void);
+int run_limits_tests(void);
 int run_order_tests(void);
 int run_unread_tests(void);
 
@@ -36,6 +41,10 @@ const struct twin_kernel *wrap_guest(int version, uint32_t flags, const struct p
 /* Originates the kernel, and runs its first level. */
 void begin_with(const struct twin_kernel *kernel);
 void begin(void);
+void begin_with_few_steps(uint32_t flags);
+
+/* In both machines, as if an earlier level had stored it. */
+void store_job(uint32_t rounds, uint32_t depth, enum command_job kind);
 
 struct command command(enum command_kind kind, uint32_t first, uint32_t second, uint32_t third);
 
@@ -57,6 +66,7 @@ int32_t own_result(void);
 /* These add to the next pre-block. `submit_text` adds no command. */
 void submit(struct command transaction);
 void submit_text(const char *text);
+void submit_commands(const struct command *commands, size_t count); /* as one list */
 
 /* These add to the next L1 level. */
 void send_direct(struct command message);
@@ -67,6 +77,12 @@ void certify(void);
 void certify_censored(void);
 
 void run_levels(uint32_t count);
+
+/* Certifies a pre-block that orders all messages of L1, and runs until the guest has finished it. */
+void settle_preblock(void);
+
+/* Of the wrapper's records of transactions at `path`. */
+void expect_record(const char *path, uint64_t count, struct wrapped_unread last);
 
 /* Runs until the rollup is idle, and compares it with the bare guest. */
 #define expect_same() (twin_settle(), assert_int_equal(twin_compare(), 0))

@@ -8,13 +8,11 @@
 static engine_entry *inner;
 static struct digest writes;
 static struct blob unfolded;
-static uint64_t traps;
 
 void substitute_reset(void)
 {
     writes = (struct digest){{0}};
     blob_free(&unfolded);
-    traps = 0;
 }
 
 static void add(const void *data, uint32_t len)
@@ -145,10 +143,7 @@ static int run(engine_entry *entry, struct engine_call *call)
     call->host = &host;
     const int end = inner->run(inner, call);
     call->host = &host_calls;
-    if (end != ENGINE_RETURNED) {
-        traps++;
-        add(&traps, sizeof traps);
-    }
+    if (end != ENGINE_RETURNED) add("t", 1);
     fold();
     return end;
 }

@@ -141,11 +141,12 @@ static void outbox_messages_leave_once_and_in_order(void **state)
     (void)state;
     begin();
     for (int i = 0; i < 10; i++) {
-        submit(command(COMMAND_SEND, 50, 0, 0));
-        submit(command(COMMAND_ASK_REBOOT, 0, 0, 0));
+        const struct command list[] = {
+            command(COMMAND_SEND, 50, 0, 0), command(COMMAND_ASK_REBOOT, 0, 0, 0),
+            command(COMMAND_SEND, 60, 0, 0), command(COMMAND_STORE, 0x1000000, 0, 0)};
+
         /* A trap ends its L1 level, and the first one must fill the outbox. */
-        if (i > 0) submit(command(COMMAND_STORE, 0x1000000, 0, 0));
-        submit(command(COMMAND_SEND, 60, 0, 0));
+        submit_commands(list, i > 0 ? 4 : 3);
         certify();
     }
     for (size_t level = 0; level <= 10; level++) {

@@ -2,9 +2,7 @@
 #include "tests/kernel/wrap/story.h"
 
 /* Added to the guest's memory, this address would wrap around to the start of the wrapper's. */
-#define WRAPS     (0u - WRAPPED_MEMORY_PAGES * 65536u)
-
-#define FEW_STEPS 20000000u
+#define WRAPS (0u - WRAPPED_MEMORY_PAGES * 65536u)
 
 static struct digest hash_dsn(void)
 {
@@ -17,14 +15,6 @@ static struct digest hash_dsn(void)
         durable_hash(&parts[i], pvm_durable(twin.rollup), durable_path(paths[i]));
     crypto_hash_one(&hash, parts, sizeof parts);
     return hash;
-}
-
-static void begin_with_few_steps(void)
-{
-    const struct wrap_request request = {.steps = FEW_STEPS,
-                                         .level_seconds = WRAPPED_LEVEL_SECONDS};
-
-    begin_with(twin_wrap(guest_file(1), &request, &committee));
 }
 
 /* Ends the pre-block. Then a level must run that shows the flags, and a deposit must arrive. */
@@ -46,44 +36,51 @@ static void expect_no_harm(void)
     assert_int_equal(twin_number("/dsn/index"), committee.chain.count);
 }
 
-/* Returns how often the machine itself trapped. */
-static uint64_t strike(struct command blow, bool asks_reboot)
+enum fate { KEPT, DROPPED };
+
+/* The blow is in a list, between other transactions. Returns how often the machine itself trapped. */
+static uint64_t strike(struct command blow, bool asks_reboot, enum fate fate)
 {
-    const uint64_t traps = pvm_traps(twin.rollup), stops = twin_progress().traps;
+    const uint64_t traps = pvm_traps(twin.rollup), dropped = twin_progress().dropped;
     const uint32_t externals = guest_state().externals;
+    const struct command list[] = {asks_reboot ? command(COMMAND_ASK_REBOOT, 0, 0, 0)
+                                               : call_write("/kernel/other"),
+                                   command(COMMAND_SEND, 2, 0, 0), blow};
 
     submit(command(COMMAND_PROBE, 0, 0, 0));
-    submit(asks_reboot ? command(COMMAND_ASK_REBOOT, 0, 0, 0) : call_write("/kernel/other"));
-    submit(command(COMMAND_SEND, 2, 0, 0));
-    submit(blow);
+    submit_commands(list, 3);
     submit(command(COMMAND_PROBE, 0, 0, 0));
     submit(command(COMMAND_SEND, 1, 0, 0));
     expect_no_harm();
-    assert_int_equal(guest_state().externals, externals + 7);
-    assert_int_equal(twin_progress().traps, stops + 1);
+    assert_int_equal(guest_state().externals, externals + (fate == KEPT ? 7 : 4));
+    assert_int_equal(twin_progress().dropped, dropped + (fate == DROPPED));
     return pvm_traps(twin.rollup) - traps;
 }
 
+/* It does so in the shared level, and again in the transaction's own. */
 static void only_an_access_out_of_bounds_traps_the_machine(void **state)
 {
+    const struct wrap_request request = {.steps = 10 * FEW_STEPS,
+                                         .level_seconds = WRAPPED_LEVEL_SECONDS};
     struct command metadata = command(COMMAND_CALL, 0, UINT32_MAX, 0);
 
     (void)state;
     metadata.call = CALL_METADATA;
-    begin_with_few_steps();
-    for (uint32_t reboots = 0; reboots <= 1; reboots++) {
-        assert_int_equal(strike(command(COMMAND_TRAP, 0, 0, 0), reboots), 0);
-        assert_int_equal(strike(command(COMMAND_DIVIDE, 1, 0, 0), reboots), 0);
-        assert_int_equal(strike(command(COMMAND_DIVIDE, 0x80000000, UINT32_MAX, 0), reboots), 0);
-        assert_int_equal(strike(command(COMMAND_RECURSE, 0, 0, 0), reboots), 0);
-        assert_int_equal(strike(command(COMMAND_LOOP, 0, 0, 0), reboots), 0);
-        assert_int_equal(strike(metadata, reboots), 0);
-        assert_int_equal(strike(command(COMMAND_STORE, 0x1000000, 0, 0), reboots), 1);
-        assert_int_equal(strike(command(COMMAND_STORE, WRAPS + 70000, 0, 0), reboots), 1);
-        assert_in_range(strike(command(COMMAND_FILL, WRAPS, 200000, 0), reboots), 0, 1);
-        assert_in_range(strike(command(COMMAND_FILL, 0, UINT32_MAX, 0), false), 0, 1);
-        assert_in_range(strike(command(COMMAND_COPY, WRAPS + 65536, 0, 60000), reboots), 0, 1);
-        assert_in_range(strike(command(COMMAND_COPY, 0, WRAPS + 65536, 16), reboots), 0, 1);
+    begin_with(twin_wrap(guest_file(1), &request, &committee));
+    for (uint32_t again = 0; again <= 1; again++) {
+        assert_int_equal(strike(command(COMMAND_TRAP, 0, 0, 0), again, KEPT), 0);
+        assert_int_equal(strike(command(COMMAND_DIVIDE, 1, 0, 0), again, KEPT), 0);
+        assert_int_equal(strike(command(COMMAND_DIVIDE, 0x80000000, UINT32_MAX, 0), again, KEPT),
+                         0);
+        assert_int_equal(strike(command(COMMAND_RECURSE, 0, 0, 0), again, DROPPED), 0);
+        assert_int_equal(strike(command(COMMAND_LOOP, 0, 0, 0), again, DROPPED), 0);
+        assert_int_equal(strike(metadata, again, DROPPED), 0);
+        assert_int_equal(strike(command(COMMAND_STORE, 0x1000000, 0, 0), again, KEPT), 2);
+        assert_int_equal(strike(command(COMMAND_STORE, WRAPS + 70000, 0, 0), again, KEPT), 2);
+        assert_int_equal(strike(command(COMMAND_FILL, WRAPS, 200000, 0), again, KEPT), 0);
+        assert_int_equal(strike(command(COMMAND_FILL, 0, UINT32_MAX, 0), false, KEPT), 0);
+        assert_int_equal(strike(command(COMMAND_COPY, WRAPS + 65536, 0, 60000), again, KEPT), 0);
+        assert_int_equal(strike(command(COMMAND_COPY, 0, WRAPS + 65536, 16), again, KEPT), 0);
     }
 }
 
@@ -93,7 +90,7 @@ static void a_trap_at_the_end_of_an_l1_level_loses_nothing(void **state)
     (void)state;
     begin();
     for (twin.reboots = 2; twin.reboots <= 4; twin.reboots++)
-        assert_int_equal(strike(command(COMMAND_STORE, 0x1000000, 0, 0), true), 1);
+        assert_int_equal(strike(command(COMMAND_STORE, 0x1000000, 0, 0), true, KEPT), 2);
 }
 
 static void endless_reboots_end_as_on_tezos(void **state)
@@ -208,6 +205,35 @@ static void the_guest_has_its_own_dsn_and_kernel(void **state)
     assert_true(rollup_has("/dsn/guest/dsn/wrapper") && rollup_has("/dsn/guest/kernel/other"));
 }
 
+/* The copy has the kernel's file, which differs, so the guest only looks into it. */
+static void the_root_has_only_the_names_of_the_guest(void **state)
+{
+    static const char *const copied[] = {"/all", "/all/dsn", "/all/dsn/own", "/all/kernel",
+                                         "/all/z"};
+
+    (void)state;
+    begin();
+    submit(call_write("/a"));
+    submit(call_write("/z"));
+    for (int has_dsn = 0; has_dsn <= 1; has_dsn++) {
+        submit(call_with_path(CALL_LIST_SIZE, "", 0, 0, 0));
+        for (uint32_t i = 0; i < 8; i++) {
+            struct command name = call_with_path(CALL_NTH_KEY, "", i, 0, 16);
+
+            name.in_text |= 1 << 3;
+            submit(name);
+        }
+        submit(call_with_paths(CALL_COPY, "", "/readonly/all"));
+        submit(call_with_paths(CALL_COPY, "", "/all"));
+        for (size_t i = 0; i < sizeof copied / sizeof copied[0]; i++)
+            submit(call_with_path(CALL_LIST_SIZE, copied[i], 0, 0, 0));
+        submit(call_with_path(CALL_DELETE, "/all", 0, 0, 0));
+        submit(call_write("/dsn/own"));
+        expect_no_harm();
+    }
+    assert_false(rollup_has("/dsn/root"));
+}
+
 static int32_t result_of(struct command call)
 {
     submit(own(call));
@@ -217,7 +243,7 @@ static int32_t result_of(struct command call)
 }
 
 /* The bare guest would differ, so nothing is compared. */
-static void the_guest_cannot_list_the_root_or_remove_the_wrapper(void **state)
+static void the_guest_cannot_remove_the_wrapper(void **state)
 {
     const struct command blows[] = {call_with_path(CALL_DELETE, "/kernel", 0, 0, 0),
                                     call_write("/kernel/boot.wasm"),
@@ -227,8 +253,6 @@ static void the_guest_cannot_list_the_root_or_remove_the_wrapper(void **state)
     (void)state;
     begin();
     const struct digest before = hash_dsn();
-    assert_int_equal(result_of(call_with_path(CALL_LIST_SIZE, "", 0, 0, 0)), DURABLE_INVALID_KEY);
-    assert_int_equal(result_of(call_with_paths(CALL_COPY, "", "/all")), DURABLE_INVALID_KEY);
     for (size_t i = 0; i < sizeof blows / sizeof blows[0]; i++) {
         assert_int_equal(result_of(blows[i]), 0);
         assert_int_equal(
@@ -275,7 +299,8 @@ int run_hostile_tests(void)
         STORY(an_l1_level_limits_the_guests_work),
         STORY(wild_arguments_get_the_errors_of_tezos),
         STORY(the_guest_has_its_own_dsn_and_kernel),
-        STORY(the_guest_cannot_list_the_root_or_remove_the_wrapper),
+        STORY(the_root_has_only_the_names_of_the_guest),
+        STORY(the_guest_cannot_remove_the_wrapper),
         STORY(the_hash_of_storage_follows_every_write),
     };
 

@@ -331,6 +331,50 @@ static void a_kernel_that_does_not_load_costs_no_deposit(void **state)
     }
 }
 
+/* The new kernel has begun to run, in an earlier L1 level too, when its level reaches a limit. */
+static void an_undo_takes_back_an_upgrade(void **state)
+{
+    const struct twin_kernel *first = wrap_guest(1, 0, &committee);
+    const struct twin_kernel *others[] = {wrap_guest(2, WRAPPED_NEW_COMMITTEE, &successor),
+                                          wrap_guest(2, WRAPPED_LEAVE, NULL)};
+
+    (void)state;
+    begin_with(first);
+    for (size_t i = 0; i < 2; i++) {
+        const struct command list[] = {install(others[i]),
+                                       command(COMMAND_STORE_JOB, 6, 0, JOB_REBOOTS),
+                                       command(COMMAND_RECURSE, 0, 0, 0)};
+
+        twin.reboots = 4;
+        submit_commands(list, 3);
+        submit_text("for the first committee");
+        deposit();
+        certify();
+        expect_nothing_lost();
+        expect_kernel(first);
+        assert_int_equal(guest_state().externals, i + 1);
+        assert_int_equal(twin_number("/dsn/index"), committee.chain.count);
+    }
+}
+
+/* A guest may migrate its storage right after it has installed a kernel. */
+static void a_new_step_limit_holds_at_once(void **state)
+{
+    (void)state;
+    begin_with_few_steps(0);
+    const struct twin_kernel *second = wrap_guest(2, 0, NULL);
+    struct command list[] = {install(second),
+                             command(COMMAND_STORE_JOB, 10 * MOST_ROUNDS, 0, JOB_AT_START),
+                             command(COMMAND_RECURSE, 0, 0, 0)};
+
+    submit_commands(list, 3);
+    expect_nothing_lost();
+    assert_int_equal(twin_progress().options.steps, FEW_STEPS);
+    submit_commands(list, 2);
+    expect_nothing_lost();
+    expect_kernel(second);
+}
+
 static void a_dead_committee_is_replaced_through_l1(void **state)
 {
     (void)state;
@@ -536,7 +580,7 @@ static void stop_inside_a_level(void)
 
 static void the_wrapper_writes_and_continues_the_golden_storage(void **state)
 {
-    struct blob golden = read_golden(GOLDEN "/wrapper_v2.txt");
+    struct blob golden = read_golden(GOLDEN "/wrapper_v3.txt");
 
     (void)state;
     stop_inside_a_level();
@@ -544,7 +588,7 @@ static void the_wrapper_writes_and_continues_the_golden_storage(void **state)
     blob_u8(&text, 0);
     if (!blob_equals(&golden, blob_view(&text))) {
         printf("%.*s", (int)text.len, (const char *)text.data);
-        fail_msg("the storage is not that of " GOLDEN "/wrapper_v2.txt");
+        fail_msg("the storage is not that of " GOLDEN "/wrapper_v3.txt");
     }
     load_storage((const char *)golden.data);
     expect_nothing_lost();
@@ -553,32 +597,49 @@ static void the_wrapper_writes_and_continues_the_golden_storage(void **state)
     blob_free(&golden);
 }
 
-/* The flag is what version 1 sets when its guest installs a kernel. The model does not know the gap in the ids. */
-static void the_wrapper_continues_the_storage_of_version_1(void **state)
+/* The flag is what an earlier version sets when its guest installs a kernel. Returns that version's progress. */
+static struct wrapped_progress take_over(const char *file)
 {
-    struct blob golden = read_golden(GOLDEN "/wrapper_v1.txt");
+    struct blob golden = read_golden(file);
 
-    (void)state;
     stop_inside_a_level();
     load_storage((const char *)golden.data);
+    blob_free(&golden);
     struct wrapped_progress old = twin_progress();
     old.flags |= WRAPPED_IS_NEW_KERNEL;
     put_file(twin.rollup, WRAPPED_PROGRESS_PATH,
-             (struct bytes){(const uint8_t *)&old, WRAPPED_PROGRESS_BYTES_MIN});
+             (struct bytes){(const uint8_t *)&old,
+                            machine_value(twin.rollup, WRAPPED_PROGRESS_PATH).len});
     twin_level();
+    return old;
+}
+
+/* The model does not know the gap in the ids. */
+static void the_wrapper_continues_the_storage_of_version_1(void **state)
+{
+    (void)state;
+    const struct wrapped_progress old = take_over(GOLDEN "/wrapper_v1.txt");
     assert_int_equal(twin_progress().level, old.level);
     assert_true(twin_progress().first_id > 2 + WRAPPED_LEVEL_MESSAGES_MAX);
     certify();
     twin_settle();
-    assert_int_equal(twin_progress().options.version, 2);
+    assert_int_equal(twin_progress().options.version, 3);
     assert_int_equal(guest_state().externals, 8);
     assert_int_equal(guest_state().transfers, 2);
     assert_int_equal(twin.outbox.count, 3);
-    blob_free(&golden);
 }
 
-/* It would not find the held items, and would misread the queue. */
-static void version_1_cannot_come_back(void **state)
+static void the_wrapper_continues_the_storage_of_version_2(void **state)
+{
+    (void)state;
+    (void)take_over(GOLDEN "/wrapper_v2.txt");
+    expect_nothing_lost();
+    assert_int_equal(twin_progress().options.version, 3);
+    assert_int_equal(twin.outbox.count, 3);
+}
+
+/* They would misread the queue, and could not undo the level that installs them. */
+static void earlier_versions_cannot_come_back(void **state)
 {
     const struct twin_kernel *kernel = wrap_guest(1, 0, &committee);
     struct blob old = {0};
@@ -586,8 +647,10 @@ static void version_1_cannot_come_back(void **state)
     (void)state;
     begin_with(kernel);
     blob_add(&old, kernel->wrapped.data, kernel->wrapped.len);
-    old.data[WRAPPED_OPTIONS_AT] = 1;
-    fail_to_upgrade(blob_view(&old));
+    for (uint8_t version = 1; version < WRAPPED_VERSION; version++) {
+        old.data[WRAPPED_OPTIONS_AT] = version;
+        fail_to_upgrade(blob_view(&old));
+    }
     blob_free(&old);
 }
 
@@ -605,7 +668,9 @@ int run_life_tests(void)
         LIFE(a_dead_committee_is_replaced_through_l1),
         LIFE(a_rollup_that_stops_leaving_has_no_committee),
         LIFE(a_rollup_that_has_left_does_not_follow_its_chain_again),
-        LIFE(version_1_cannot_come_back),
+        LIFE(earlier_versions_cannot_come_back),
+        LIFE(an_undo_takes_back_an_upgrade),
+        LIFE(a_new_step_limit_holds_at_once),
         LIFE(held_items_arrive_before_a_rollup_leaves),
         LIFE(a_rollup_leaves_when_l1_has_reached_its_level),
     };
@@ -613,6 +678,7 @@ int run_life_tests(void)
     const struct CMUnitTest golden[] = {
         LIFE(the_wrapper_writes_and_continues_the_golden_storage),
         LIFE(the_wrapper_continues_the_storage_of_version_1),
+        LIFE(the_wrapper_continues_the_storage_of_version_2),
     };
     const int failed = cmocka_run_group_tests_name("life", tests, NULL, NULL);
 

@@ -187,8 +187,8 @@ static void a_list_held_the_rollup_for_a_run_per_message(void **state)
 {
     (void)state;
     assert_int_equal(run_list('x', 2000), 1);
-    if (is_version_1) assert_int_equal(stored("/count"), 2000);
-    assert_int_equal(run_list('b', 2000) > 2, is_version_1);
+    assert_int_equal(stored("/count"), 2000);
+    assert_int_equal(run_list('b', 6000) > 5, is_version_1);
 }
 
 static const char two_sets_each[] = "\5/long\3\0\0\0old\5/long\1\0\0\0N"

@@ -41,32 +41,44 @@ static struct message next_message(enum inbox_route route, bool is_honest)
     return make_message(program, first, below(5));
 }
 
+/* The wrapper drops such a message, with its list. */
+static bool is_endless(const struct message *message)
+{
+    return message->bytes[1] == GENERATE_LOOP || message->bytes[1] == GENERATE_RECURSE;
+}
+
 static void send_one(enum inbox_route route, bool is_honest)
 {
     const struct message message = next_message(route, is_honest);
     const struct bytes payload = {message.bytes + 1, sizeof message - 1};
 
-    inbox_rules_operation(traffic.rules, route);
-    inbox_rules_sent(traffic.rules, &message, sizeof message);
+    if (!is_endless(&message)) {
+        inbox_rules_operation(traffic.rules, route);
+        inbox_rules_sent(traffic.rules, &message, sizeof message);
+    }
     if (route == INBOX_FROM_L1)
         twin_add_direct(payload);
     else
         poster_add(twin.poster, payload.data, payload.len);
 }
 
+/* An earlier message might trap, so only the first one may be endless. */
 static void send_list(uint32_t count, bool is_honest)
 {
-    const bool fits = count <= 256;
+    struct message message = next_message(INBOX_FROM_COMMITTEE, is_honest);
+    const bool is_kept = !is_endless(&message);
     struct blob list = {0};
 
     blob_add(&list, WRAPPED_LIST_PREFIX, WRAPPED_LIST_PREFIX_BYTES);
-    if (fits) inbox_rules_operation(traffic.rules, INBOX_FROM_COMMITTEE);
-    while (count-- > 0) {
-        const struct message message = next_message(INBOX_FROM_COMMITTEE, is_honest && fits);
-
-        if (fits) inbox_rules_sent(traffic.rules, &message, sizeof message);
+    if (is_kept) inbox_rules_operation(traffic.rules, INBOX_FROM_COMMITTEE);
+    for (;;) {
+        if (is_kept) inbox_rules_sent(traffic.rules, &message, sizeof message);
         blob_little(&list, sizeof message - 1, 2);
         blob_add(&list, message.bytes + 1, sizeof message - 1);
+        if (--count == 0) break;
+        do
+            message = next_message(INBOX_FROM_COMMITTEE, is_honest);
+        while (is_endless(&message));
     }
     poster_add(twin.poster, list.data, list.len);
     blob_free(&list);
@@ -133,7 +145,6 @@ size_t traffic_run(uint64_t seed, enum inbox_profile profile)
     traffic.random = seed;
     traffic.rules = inbox_rules_open(profile, (uint32_t)twin.rig.level - 1);
     twin_level();
-    durable_set(pvm_durable(twin.bare), durable_path(GENERATE_IS_BARE), durable_path(""));
     for (uint32_t i = 1; i <= PREBLOCKS; i++) {
         for (uint32_t left = below(12); left > 0; left--)
             send_any();

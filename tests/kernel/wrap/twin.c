@@ -12,7 +12,7 @@
 
 struct twin twin;
 
-static size_t give(const struct level *level, size_t last_trap);
+static size_t give(const struct level *level);
 
 void twin_open(void)
 {
@@ -136,29 +136,21 @@ static const struct twin_kernel *find_kernel(struct pvm *pvm)
     return NULL;
 }
 
-static void run_bare(const struct level *level, size_t last_trap)
+static void run_bare(const struct level *level)
 {
     machine_begin(twin.bare, level);
     while (goes_on(machine_step(twin.bare, &twin.bare_seconds, twin.has_same_hash), twin.bare)) {
-        struct durable *tree = pvm_durable(twin.bare);
-
-        if (twin.bare->next - level->first_id != last_trap ||
-            durable_has(tree, durable_path("/readonly/kernel/env/stuck")) <= 0)
-            continue;
-        durable_delete(tree, durable_path("/readonly/kernel/env/too_many_reboot"));
-        twin.bare->in_level = false;
-        break;
     }
     machine_add_outbox(&twin.bare_outbox, twin.bare);
     twin.bare_levels++;
 }
 
-static size_t give(const struct level *level, size_t last_trap)
+static size_t give(const struct level *level)
 {
     struct digest before, after;
 
     durable_hash(&before, pvm_durable(twin.bare), durable_path(KERNEL_PATH));
-    run_bare(level, last_trap);
+    run_bare(level);
     durable_hash(&after, pvm_durable(twin.bare), durable_path(KERNEL_PATH));
     const struct twin_kernel *kernel =
         digest_equal(&before, &after) ? NULL : find_kernel(twin.bare);
@@ -220,18 +212,17 @@ static void note_forcings(void)
     }
 }
 
-static void note_ending(void)
+static void note_ending(const struct wrapped_progress *before)
 {
     const struct wrapped_progress progress = twin_progress();
     const bool has_read_end = (progress.flags & WRAPPED_LEVEL_ENDED) != 0;
+    const size_t most = progress.kind == WRAPPED_KIND_SINGLE ? 1 : SIZE_MAX;
+    const struct levels_ending ending = {
+        .messages = has_read_end ? progress.next_id - progress.first_id - 3 : most,
+        .is_empty = progress.kind == WRAPPED_KIND_EMPTY,
+        .drops = progress.overruns > before->overruns};
 
-    if (progress.levels <= twin.model.endings_count) return;
-    levels_add_ending(
-        &twin.model,
-        (struct levels_ending){
-            has_read_end ? progress.next_id - progress.first_id - 3 : SIZE_MAX,
-            progress.retries > 0,
-            (progress.flags & WRAPPED_STUCK) != 0 ? progress.next_id - progress.first_id : 0});
+    if (progress.levels > before->levels) levels_set_ending(&twin.model, progress.levels, ending);
 }
 
 static void note_mark(void)
@@ -267,15 +258,15 @@ static void check_places(size_t before)
 static bool step_rollup(void)
 {
     const struct twin_kernel *adopted = twin.bare == NULL ? find_kernel(twin.rollup) : NULL;
-    const uint64_t runs = twin_progress().runs;
+    const struct wrapped_progress before = twin_progress();
     double seconds = 0;
 
     if (adopted != NULL) adopt(adopted);
     const bool is_again = goes_on(machine_step(twin.rollup, &seconds, false), twin.rollup);
-    *(twin_progress().runs != runs ? &twin.guest_seconds : &twin.other_seconds) += seconds;
+    *(twin_progress().runs != before.runs ? &twin.guest_seconds : &twin.other_seconds) += seconds;
     if (twin_progress().magic == WRAPPED_MAGIC) {
         note_forcings();
-        note_ending();
+        if (twin.bare != NULL && !twin.has_left) note_ending(&before);
         note_mark();
     }
     return is_again;
@@ -328,8 +319,10 @@ static struct digest hash_progress(void)
 {
     struct {
         struct digest state;
-        uint64_t runs, epoch;
-    } parts = {.runs = twin_progress().runs, .epoch = twin_number("/dsn/epoch")};
+        uint64_t runs, work, epoch;
+    } parts = {.runs = twin_progress().runs,
+               .work = twin_progress().work,
+               .epoch = twin_number("/dsn/epoch")};
     struct digest hash;
 
     durable_hash(&parts.state, pvm_durable(twin.rollup), durable_path("/dsn/state"));
@@ -349,7 +342,7 @@ bool twin_level(void)
     twin.model.takes_plain = (twin_progress().options.flags & WRAPPED_LEAVE) != 0 &&
                              twin_progress().level > (uint32_t)twin.next.number;
     if (twin.has_left)
-        run_bare(&twin.next, SIZE_MAX);
+        run_bare(&twin.next);
     else if (twin.bare != NULL)
         levels_read(&twin.model, &twin.next, 0);
     while (step_rollup()) {

@@ -1,0 +1,314 @@
+/* What a limit costs, and that none stops a guest for good. test_undo.c checks the state that it leaves. */
+#include "tests/kernel/wrap/story.h"
+
+#define L1_LEVEL_WORK UINT64_C(64000000000)
+#define OUTSIDE       0x1000000u
+
+static void submit_texts(int count)
+{
+    while (count-- > 0)
+        submit_text("another user's");
+}
+
+static void expect_dropped(uint64_t count, struct wrapped_unread last)
+{
+    expect_record(WRAPPED_DROPPED_PATH, count, last);
+    expect_record(WRAPPED_UNREAD_PATH, count, last);
+    assert_int_equal(twin_progress().dropped, count);
+}
+
+/* ---- the cost of a transaction that does not end ---------------------------------------------- */
+
+/* Version 2 took one step limit for it, and one more level. */
+static void a_loop_takes_less_than_two_limits(void **state)
+{
+    const uint64_t steps = 2000 * FEW_STEPS;
+    const struct command loops[] = {command(COMMAND_LOOP, 0, 0, 0),
+                                    command(COMMAND_STORE_JOB, UINT32_MAX, 0, JOB_AT_END)};
+
+    (void)state;
+    begin_with(twin_wrap(guest_file(1), &(struct wrap_request){.steps = steps / 10}, &committee));
+    for (uint32_t i = 0; i < 2; i++) {
+        const uint64_t work = twin_progress().work;
+
+        submit_texts(30);
+        submit(loops[i]);
+        submit_texts(30);
+        settle_preblock();
+        expect_dropped(i + 1, (struct wrapped_unread){i + 1, 0, 30});
+        assert_int_equal(guest_state().externals, 60 * (i + 1));
+        assert_in_range(twin_progress().work - work, steps / 10, 2 * steps / 10);
+    }
+    expect_same();
+}
+
+/* Without it, the guest has one run. Version 2 added two. */
+static void a_recursion_adds_four_runs(void **state)
+{
+    (void)state;
+    begin();
+    submit_texts(100);
+    submit(command(COMMAND_RECURSE, 0, 0, 0));
+    submit_texts(100);
+    certify();
+    twin_level();
+    assert_int_equal(guest_state().externals, 200);
+    assert_int_equal(twin_progress().runs, 1 + 4);
+    expect_same();
+}
+
+/* Each takes an L1 level. The guest reads all 200 before it comes to the access. */
+static void an_access_out_of_bounds_is_repeated_once(void **state)
+{
+    (void)state;
+    begin();
+    submit_texts(100);
+    submit(command(COMMAND_STORE_JOB, OUTSIDE, 0, JOB_CRASH_AT_END));
+    submit_texts(99);
+    certify();
+    expect_same();
+    assert_int_equal(pvm_traps(twin.rollup), 2);
+    assert_int_equal(guest_state().externals, 200);
+}
+
+static void loops_raise_the_limit_slowly(void **state)
+{
+    (void)state;
+    begin_with_few_steps(0);
+    for (int i = 0; i < 64; i++)
+        submit(command(COMMAND_LOOP, 0, 0, 0));
+    certify();
+    expect_same();
+    expect_dropped(64, (struct wrapped_unread){1, 0, 63});
+    assert_true(twin_progress().work < UINT64_C(64) * 7 * FEW_STEPS);
+}
+
+/* The wrapper's calls for the undo count too, or they would multiply the time that a limit takes. */
+static void the_undo_of_many_names_is_paid_in_steps(void **state)
+{
+    (void)state;
+    begin_with_few_steps(0);
+    submit(command(COMMAND_NAMES, 20, 4, 0));
+    submit(command(COMMAND_NAMES, 60, 5, 0));
+    certify();
+    expect_same();
+    expect_dropped(1, (struct wrapped_unread){1, 0, 1});
+}
+
+/* ---- what an undo restores -------------------------------------------------------------------- */
+
+/* The names exceed the wrapper's table of known ones, and two runs write each. */
+static void names_of_any_number_and_length_are_restored(void **state)
+{
+    static const uint32_t lengths[] = {4, 231, 232, 240};
+    struct command list[2 * 4 * 3 + 1];
+    size_t count = 0;
+
+    (void)state;
+    begin();
+    for (size_t i = 0; i < 4; i++)
+        submit(command(COMMAND_NAMES, 150, lengths[i], 1));
+    for (uint32_t run = 0; run < 2; run++) {
+        for (size_t i = 0; i < 4; i++) {
+            list[count++] = command(COMMAND_NAMES, 300, lengths[i], 2 + run);
+            list[count++] = command(COMMAND_ASK_REBOOT, 0, 0, 0);
+            list[count++] = command(COMMAND_RETURN, 0, 0, 0);
+        }
+    }
+    list[count++] = command(COMMAND_RECURSE, 0, 0, 0);
+    submit_commands(list, count);
+    certify();
+    expect_same();
+    expect_dropped(1, (struct wrapped_unread){1, 0, 4});
+    assert_int_equal(twin.keys, 1 + 4 * 150);
+    assert_false(rollup_has("/dsn/undo"));
+}
+
+static void no_message_leaves_before_its_level_has_ended(void **state)
+{
+    const struct command list[] = {command(COMMAND_SEND, 3, 0, 0),
+                                   command(COMMAND_STORE_JOB, 10, 0, JOB_REBOOTS),
+                                   command(COMMAND_RECURSE, 0, 0, 0)};
+
+    (void)state;
+    begin();
+    submit_commands(list, 3);
+    submit(command(COMMAND_SEND, 1, 0, 0));
+    certify();
+    twin.reboots = 4;
+    expect_same();
+    assert_int_equal(twin.outbox.count, 1);
+    assert_false(rollup_has("/dsn/out/2"));
+}
+
+/* The hash follows the digest of the writes, and the probe reads the stuck flag. */
+static void the_guest_sees_no_trace_of_an_undo(void **state)
+{
+    struct command hash = call_with_path(CALL_HASH, STATE_PATH, 32, 32, 0);
+
+    (void)state;
+    hash.in_text |= 1 << 2;
+    twin.has_same_hash = true;
+    begin_with(twin_wrap(guest_file(1), &(struct wrap_request){.steps = FEW_STEPS}, &committee));
+    for (uint32_t is_stuck = 0; is_stuck <= 1; is_stuck++) {
+        submit(command(is_stuck ? COMMAND_TRAP : COMMAND_RETURN, 0, 0, 0));
+        certify();
+        submit(command(COMMAND_PROBE, 0, 0, 0));
+        submit(command(COMMAND_LOOP, 0, 0, 0));
+        submit(hash);
+        certify();
+    }
+    expect_same();
+    assert_int_equal(twin_progress().dropped, 2);
+}
+
+/* ---- stored work and transfers ---------------------------------------------------------------- */
+
+static void stored_work_beyond_the_limits_costs_no_message(void **state)
+{
+    static const enum command_job moments[] = {JOB_AT_START, JOB_AT_INFO, JOB_AT_END};
+
+    (void)state;
+    begin_with_few_steps(0);
+    for (uint32_t i = 0; i < 6; i++) {
+        const bool is_deep = i % 2 == 1;
+
+        store_job(is_deep ? 0 : 100 * MOST_ROUNDS, is_deep ? 20000 : 0, moments[i / 2]);
+        submit(command(COMMAND_SEND, 1, 0, 0));
+        submit(command(COMMAND_SEND, 1, 0, 0));
+        settle_preblock();
+        assert_false(rollup_has(JOB_PATH));
+        assert_int_equal(guest_state().sent, 2 * (i + 1));
+        expect_same();
+    }
+    assert_int_equal(twin_progress().dropped, 0);
+}
+
+/* The bare guest's engine has less stack than Tezos, so the next three tests read the rollup alone. */
+
+static void stored_work_and_a_transfer_get_nearly_all_frames(void **state)
+{
+    (void)state;
+    begin_with_few_steps(0);
+    store_job(0, 59950, JOB_AT_START);
+    submit_texts(1);
+    settle_preblock();
+    assert_false(rollup_has(JOB_PATH));
+    assert_int_equal(twin_progress().traps, 1);
+
+    store_job(200 * MOST_ROUNDS, 59950, JOB_AT_MESSAGE);
+    send_deposit();
+    settle_preblock();
+    assert_false(rollup_has(JOB_PATH));
+    assert_int_equal(guest_state().transfers, 1);
+    assert_int_equal(twin_progress().traps, 1);
+}
+
+/* On Tezos such a guest applies its messages, and then traps in each level. */
+static void stored_work_that_nests_without_end_traps(void **state)
+{
+    (void)state;
+    begin_with_few_steps(0);
+    store_job(0, UINT32_MAX, JOB_AT_END);
+    submit_texts(2);
+    send_deposit();
+    settle_preblock();
+    assert_int_equal(guest_state().externals, 2);
+    assert_int_equal(guest_state().transfers, 1);
+}
+
+static void a_transfer_beyond_the_frames_is_dropped_and_recorded(void **state)
+{
+    (void)state;
+    begin_with_few_steps(0);
+    store_job(0, 59990, JOB_AT_MESSAGE);
+    send_deposit();
+    settle_preblock();
+    assert_int_equal(guest_state().transfers, 0);
+    expect_record(WRAPPED_DROPPED_ITEMS_PATH, 1, (struct wrapped_unread){1, 0, 0});
+}
+
+/* No empty level finishes this work, and without the factor every later transaction would be dropped. */
+static void work_that_waits_for_a_message_ends_too(void **state)
+{
+    (void)state;
+    begin_with_few_steps(0);
+    store_job(12 * MOST_ROUNDS, 0, JOB_AT_MESSAGE);
+    submit_texts(9);
+    settle_preblock();
+    expect_dropped(7, (struct wrapped_unread){1, 0, 6});
+    assert_int_equal(guest_state().externals, 2);
+
+    store_job(0, 20000, JOB_AT_MESSAGE);
+    submit_texts(17);
+    settle_preblock();
+    assert_int_equal(guest_state().externals, 2 + 2);
+    expect_same();
+}
+
+/* The work fails at a limit of the wrapper, so the wrapper keeps none of it. */
+static void items_wait_while_stored_work_cannot_end(void **state)
+{
+    (void)state;
+    begin_with_few_steps(0);
+    store_job(40000, 0, JOB_GROW_AT_END);
+    submit_texts(3);
+    send_deposit();
+    settle_preblock();
+    expect_dropped(3, (struct wrapped_unread){1, 0, 2});
+    assert_false(rollup_has(STATE_PATH));
+
+    durable_delete(pvm_durable(twin.rollup), durable_path(JOB_PATH));
+    submit_texts(1);
+    settle_preblock();
+    assert_int_equal(guest_state().transfers, 1);
+    assert_int_equal(guest_state().externals, 1);
+}
+
+static void only_a_run_that_uses_the_extra_stack_takes_an_l1_level(void **state)
+{
+    const struct command list[] = {command(COMMAND_WORK, 0, 8000, 0),
+                                   command(COMMAND_STORE_JOB, 0, 0, JOB_REBOOTS),
+                                   command(COMMAND_PROBE, 0, 0, 0)};
+
+    (void)state;
+    begin_with_few_steps(0);
+    for (uint64_t used = 0; used <= 1; used++) {
+        for (uint64_t i = 0; i < 15 + used; i++)
+            submit(command(COMMAND_RECURSE, 0, 0, 0));
+        submit(command(COMMAND_STORE_JOB, 10, 0, JOB_REBOOTS));
+        settle_preblock();
+        assert_int_equal(twin_progress().work / L1_LEVEL_WORK, used);
+    }
+
+    /* A list cannot go on after such a run. */
+    for (int i = 0; i < 15; i++)
+        submit(command(COMMAND_RECURSE, 0, 0, 0));
+    submit_commands(list, 3);
+    settle_preblock();
+    expect_dropped(15 + 16 + 16, (struct wrapped_unread){3, 0, 15});
+    expect_same();
+}
+
+int run_limits_tests(void)
+{
+    const struct CMUnitTest tests[] = {
+        STORY(a_loop_takes_less_than_two_limits),
+        STORY(a_recursion_adds_four_runs),
+        STORY(an_access_out_of_bounds_is_repeated_once),
+        STORY(loops_raise_the_limit_slowly),
+        STORY(the_undo_of_many_names_is_paid_in_steps),
+        STORY(names_of_any_number_and_length_are_restored),
+        STORY(no_message_leaves_before_its_level_has_ended),
+        STORY(the_guest_sees_no_trace_of_an_undo),
+        STORY(stored_work_beyond_the_limits_costs_no_message),
+        STORY(stored_work_and_a_transfer_get_nearly_all_frames),
+        STORY(stored_work_that_nests_without_end_traps),
+        STORY(a_transfer_beyond_the_frames_is_dropped_and_recorded),
+        STORY(work_that_waits_for_a_message_ends_too),
+        STORY(items_wait_while_stored_work_cannot_end),
+        STORY(only_a_run_that_uses_the_extra_stack_takes_an_l1_level),
+    };
+
+    return cmocka_run_group_tests_name("limits", tests, NULL, NULL);
+}
