@@ -375,6 +375,21 @@ static void a_new_step_limit_holds_at_once(void **state)
     expect_kernel(second);
 }
 
+/* The records name pre-blocks by their index, which begins again. */
+static void a_new_chain_has_no_dropped_transactions(void **state)
+{
+    (void)state;
+    begin();
+    submit(command(COMMAND_RECURSE, 0, 0, 0));
+    settle_preblock();
+    assert_true(rollup_has(WRAPPED_DROPPED_PATH));
+    submit(install(wrap_guest(1, WRAPPED_NEW_COMMITTEE, &successor)));
+    certify();
+    twin_settle();
+    assert_false(rollup_has(WRAPPED_DROPPED_PATH) || rollup_has(WRAPPED_UNREAD_PATH));
+    assert_int_equal(twin_progress().dropped, 0);
+}
+
 static void a_dead_committee_is_replaced_through_l1(void **state)
 {
     (void)state;
@@ -629,11 +644,13 @@ static void the_wrapper_continues_the_storage_of_version_1(void **state)
     assert_int_equal(twin.outbox.count, 3);
 }
 
+/* The level that version 2 has begun takes no further transaction, so its last one gets another. */
 static void the_wrapper_continues_the_storage_of_version_2(void **state)
 {
     (void)state;
     (void)take_over(GOLDEN "/wrapper_v2.txt");
     expect_nothing_lost();
+    assert_int_equal(twin.model.cuts, 1);
     assert_int_equal(twin_progress().options.version, 3);
     assert_int_equal(twin.outbox.count, 3);
 }
@@ -671,6 +688,7 @@ int run_life_tests(void)
         LIFE(earlier_versions_cannot_come_back),
         LIFE(an_undo_takes_back_an_upgrade),
         LIFE(a_new_step_limit_holds_at_once),
+        LIFE(a_new_chain_has_no_dropped_transactions),
         LIFE(held_items_arrive_before_a_rollup_leaves),
         LIFE(a_rollup_leaves_when_l1_has_reached_its_level),
     };

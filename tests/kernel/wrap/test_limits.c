@@ -95,6 +95,34 @@ static void the_undo_of_many_names_is_paid_in_steps(void **state)
     expect_dropped(1, (struct wrapped_unread){1, 0, 1});
 }
 
+static void a_shared_level_counts_the_steps_of_all_its_runs(void **state)
+{
+    const struct command work = command(COMMAND_WORK, MOST_ROUNDS / 4, 0, 0);
+    const struct command reboot = command(COMMAND_STORE_JOB, 0, 0, JOB_REBOOTS);
+
+    (void)state;
+    begin_with_few_steps(0);
+    submit_commands((struct command[]){work, reboot, work, reboot, work, reboot, work}, 7);
+    submit_texts(1);
+    certify();
+    expect_same();
+    assert_int_equal(twin_progress().undone, 1);
+    assert_int_equal(twin_progress().dropped, 0);
+}
+
+static void a_transaction_gets_its_limit_again_at_end_of_level(void **state)
+{
+    const struct command list[] = {command(COMMAND_STORE_JOB, MOST_ROUNDS, 0, JOB_AT_END),
+                                   command(COMMAND_WORK, MOST_ROUNDS, 0, 0)};
+
+    (void)state;
+    begin_with_few_steps(0);
+    submit_commands(list, 2);
+    certify();
+    expect_same();
+    assert_int_equal(guest_state().externals, 2);
+}
+
 /* ---- what an undo restores -------------------------------------------------------------------- */
 
 /* The names exceed the wrapper's table of known ones, and two runs write each. */
@@ -122,6 +150,35 @@ static void names_of_any_number_and_length_are_restored(void **state)
     expect_dropped(1, (struct wrapped_unread){1, 0, 4});
     assert_int_equal(twin.keys, 1 + 4 * 150);
     assert_false(rollup_has("/dsn/undo"));
+}
+
+/* Other names push each out of the table of known ones before its second write. */
+static void a_name_is_saved_once_in_a_run(void **state)
+{
+    const struct command list[] = {command(COMMAND_NAMES, 300, 4, 2),
+                                   command(COMMAND_NAMES, 300, 4, 3),
+                                   command(COMMAND_RECURSE, 0, 0, 0)};
+
+    (void)state;
+    begin();
+    submit(command(COMMAND_NAMES, 300, 4, 1));
+    certify();
+    submit_commands(list, 3);
+    certify();
+    expect_same();
+    assert_int_equal(twin_progress().dropped, 1);
+}
+
+/* The guest reads no further transaction, so nothing else saves the count of messages. */
+static void a_message_before_an_access_out_of_bounds_leaves(void **state)
+{
+    (void)state;
+    begin();
+    store_job(OUTSIDE, 0, JOB_CRASH_AT_END);
+    submit(command(COMMAND_SEND, 1, 0, 0));
+    certify();
+    expect_same();
+    assert_int_equal(twin.outbox.count, 1);
 }
 
 static void no_message_leaves_before_its_level_has_ended(void **state)
@@ -162,6 +219,26 @@ static void the_guest_sees_no_trace_of_an_undo(void **state)
     assert_int_equal(twin_progress().dropped, 2);
 }
 
+/* The bare guest would differ, so nothing is compared. */
+static void an_undo_restores_the_flags_of_the_level_before(void **state)
+{
+    const struct command causes[] = {command(COMMAND_REBOOT_IDLE, 0, 0, 0),
+                                     call_write("/kernel/boot.wasm")};
+    static const char *const flags[] = {"/readonly/kernel/env/too_many_reboot",
+                                        "/readonly/kernel/env/upgrade_error"};
+
+    (void)state;
+    begin();
+    for (size_t i = 0; i < 2; i++) {
+        submit(causes[i]);
+        certify();
+        submit(own(call_with_path(CALL_HAS, flags[i], 0, 0, 0)));
+        submit(command(COMMAND_RECURSE, 0, 0, 0));
+        settle_preblock();
+        assert_int_equal(own_result(), 1);
+    }
+}
+
 /* ---- stored work and transfers ---------------------------------------------------------------- */
 
 static void stored_work_beyond_the_limits_costs_no_message(void **state)
@@ -182,6 +259,30 @@ static void stored_work_beyond_the_limits_costs_no_message(void **state)
         expect_same();
     }
     assert_int_equal(twin_progress().dropped, 0);
+}
+
+/* The first transaction makes the stored work half as large again. The second would fit into what the first was given. */
+static void twice_the_stored_work_is_added_for_one_transaction(void **state)
+{
+    (void)state;
+    begin_with_few_steps(0);
+    store_job(20 * MOST_ROUNDS, 0, JOB_AT_END);
+    submit(command(COMMAND_STORE_JOB, 30 * MOST_ROUNDS, 0, JOB_AT_END));
+    submit(command(COMMAND_WORK, 10 * MOST_ROUNDS, 0, 0));
+    certify();
+    expect_same();
+    expect_dropped(1, (struct wrapped_unread){1, 0, 1});
+}
+
+/* The access loses the count of that level's steps, so the transaction gets more in any case. */
+static void an_empty_level_that_ends_out_of_bounds_drops_nothing(void **state)
+{
+    (void)state;
+    begin_with_few_steps(0);
+    store_job(OUTSIDE, 0, JOB_CRASH_AT_END);
+    submit(command(COMMAND_WORK, 2 * MOST_ROUNDS, 0, 0));
+    settle_preblock();
+    assert_int_equal(guest_state().externals, 1);
 }
 
 /* The bare guest's engine has less stack than Tezos, so the next three tests read the rollup alone. */
@@ -265,6 +366,20 @@ static void items_wait_while_stored_work_cannot_end(void **state)
     assert_int_equal(guest_state().externals, 1);
 }
 
+static void the_division_of_a_dropped_entry_is_forgotten(void **state)
+{
+    (void)state;
+    begin_with_few_steps(0);
+    store_job(40000, 0, JOB_GROW_AT_END);
+    submit_texts(3);
+    settle_preblock();
+    durable_delete(pvm_durable(twin.rollup), durable_path(JOB_PATH));
+    submit_texts(3);
+    settle_preblock();
+    assert_int_equal(guest_state().externals, 3);
+    assert_int_equal(guest_state().levels, 1);
+}
+
 static void only_a_run_that_uses_the_extra_stack_takes_an_l1_level(void **state)
 {
     const struct command list[] = {command(COMMAND_WORK, 0, 8000, 0),
@@ -298,15 +413,23 @@ int run_limits_tests(void)
         STORY(an_access_out_of_bounds_is_repeated_once),
         STORY(loops_raise_the_limit_slowly),
         STORY(the_undo_of_many_names_is_paid_in_steps),
+        STORY(a_shared_level_counts_the_steps_of_all_its_runs),
+        STORY(a_transaction_gets_its_limit_again_at_end_of_level),
         STORY(names_of_any_number_and_length_are_restored),
+        STORY(a_name_is_saved_once_in_a_run),
+        STORY(a_message_before_an_access_out_of_bounds_leaves),
         STORY(no_message_leaves_before_its_level_has_ended),
         STORY(the_guest_sees_no_trace_of_an_undo),
+        STORY(an_undo_restores_the_flags_of_the_level_before),
         STORY(stored_work_beyond_the_limits_costs_no_message),
+        STORY(twice_the_stored_work_is_added_for_one_transaction),
+        STORY(an_empty_level_that_ends_out_of_bounds_drops_nothing),
         STORY(stored_work_and_a_transfer_get_nearly_all_frames),
         STORY(stored_work_that_nests_without_end_traps),
         STORY(a_transfer_beyond_the_frames_is_dropped_and_recorded),
         STORY(work_that_waits_for_a_message_ends_too),
         STORY(items_wait_while_stored_work_cannot_end),
+        STORY(the_division_of_a_dropped_entry_is_forgotten),
         STORY(only_a_run_that_uses_the_extra_stack_takes_an_l1_level),
     };
 
