@@ -175,7 +175,7 @@ enum wrapped_flag {
     WRAPPED_CAN_UNDO = 1 << 21,      /* `undo` is valid: in a level, or between two of one list */
     WRAPPED_HAS_INSTALLED = 1 << 22, /* a kernel, since then */
     WRAPPED_NEXT_IS_EMPTY = 1 << 23,
-    WRAPPED_HAS_SUSPECT = 1 << 24, /* the level before the empty one had read its transaction */
+    WRAPPED_NEXT_IS_PROBE = 1 << 24,
 };
 
 /* What a level of the guest takes. This decides its limits. */
@@ -185,14 +185,13 @@ enum wrapped_kind {
     WRAPPED_KIND_SINGLE,
     WRAPPED_KIND_TRANSFER,
     WRAPPED_KIND_EMPTY,
+    WRAPPED_KIND_PROBE,      /* one empty external message; it is always undone */
     WRAPPED_KIND_TAKEN_OVER, /* an earlier version began it; it takes no further transaction */
 };
 
-enum wrapped_stack { WRAPPED_STACK_USUAL, WRAPPED_STACK_EXTRA, WRAPPED_STACK_ALL };
-
 struct wrapped_use {
     uint64_t steps;
-    uint32_t stack; /* enum wrapped_stack */
+    uint32_t extra_stack; /* 0 or 1 */
     uint32_t zero;
 };
 
@@ -254,8 +253,8 @@ struct wrapped_progress {
     uint64_t held_end;
     uint32_t misses; /* consecutive levels in which the guest has read none of the messages */
 
-    uint32_t overruns; /* consecutive transactions that were dropped at a limit */
-    uint32_t retries;  /* only version 2 uses it */
+    uint32_t drops_in_row; /* transactions that were dropped at a limit, since one was applied */
+    uint32_t retries;      /* only version 2 uses it */
 
     /* L1's block time as items have shown it, or 0, and the item from which it is measured next. */
     uint32_t block_seconds;
@@ -284,10 +283,12 @@ struct wrapped_progress {
     struct wrapped_use
         stored; /* what the next transaction gets beyond its limits, for stored work */
 
+    uint64_t base_steps; /* at most what a level costs apart from its transactions; 0: unknown */
+
     /* Bit N: a level ends after N + 1 further transactions. */
     uint8_t ends[WRAPPED_LEVEL_MESSAGES_MAX / 8];
 };
-_Static_assert(sizeof(struct wrapped_progress) == 488, "the size of /dsn/wrapper");
+_Static_assert(sizeof(struct wrapped_progress) == 496, "the size of /dsn/wrapper");
 
 #define WRAPPED_PROGRESS_BYTES_MIN 224u
 

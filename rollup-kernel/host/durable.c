@@ -219,7 +219,7 @@ static int32_t place(struct durable *durable, struct bytes from, struct bytes to
     /* Extents are remembered in the nodes, which changes nothing that anyone can see. */
     const struct extent extent = node_extent((struct node *)(uintptr_t)found);
     if (to.len + extent.path_bytes > DURABLE_REACH_BYTES_MAX ||
-        node_extent(durable->root).nodes + extent.nodes > DURABLE_NODES_MAX)
+        (!move && node_extent(durable->root).nodes + extent.nodes > DURABLE_NODES_MAX))
         return DURABLE_GENERIC;
     struct node *node =
         *find_slot(durable, from); /* the same, its parents ours: it can be shared */

@@ -21,7 +21,7 @@
 _Static_assert(STACK_BYTES_MAX / 16 < 60000, "deeper than Octez");
 
 /* For a run with `has_large_stack`, which gets a thread. wrap/README.md#depth has the reason for the size. */
-#define LARGE_STACK_BYTES  ((size_t)256 << 20)
+#define LARGE_STACK_BYTES  ((size_t)1 << 30)
 #define HOST_STACK_BYTES   ((size_t)8 << 20)
 
 #define FAILURE_BYTES      512u
@@ -373,9 +373,8 @@ static enum engine_end run_with_large_stack(const struct kernel_module *module,
     if (has_started) CHECK(pthread_join(thread, NULL) == 0);
     CHECK(pthread_attr_destroy(&attributes) == 0);
     kernel_module_close(job.module);
-    if (!has_started) return cannot_run(call, failure, "no memory for a stack of 256 MiB");
-    if (call->has_overflowed)
-        return cannot_run(call, failure, "it needs more than 256 MiB of stack");
+    if (!has_started) return cannot_run(call, failure, "no memory for a stack of 1 GiB");
+    if (call->has_overflowed) return cannot_run(call, failure, "it needs more than 1 GiB of stack");
     return job.end;
 }
 

@@ -29,7 +29,7 @@ bool segment_parse(struct segment *ret_segment, struct bytes body, uint64_t epoc
     ret_segment->count = bcs_read_length(&reader, SEGMENT_HEADERS_MAX);
     ret_segment->headers = reader.next;
     ret_segment->delayed = 0;
-    ret_segment->overruns = false;
+    ret_segment->drops_in_row = false;
     for (uint32_t i = 0; i < ret_segment->count; i++) {
         struct preblock header;
         preblock_decode(&header, &reader);
@@ -38,7 +38,7 @@ bool segment_parse(struct segment *ret_segment, struct bytes body, uint64_t epoc
         if (header.epoch != epoch || header.index - i != ret_segment->first) return false;
         ret_segment->last = header.index;
         if (i + 1 < ret_segment->count && preblock_is_handover(&header))
-            ret_segment->overruns = true;
+            ret_segment->drops_in_row = true;
         if (HAS_BRIDGE) ret_segment->delayed = u64_max(ret_segment->delayed, header.delayed);
     }
     ret_segment->quorum = reader;
@@ -115,7 +115,7 @@ enum segment_verdict segment_take(const struct segment *segment, const struct co
     } else {
         struct preblock next;
         header_at_decode(&next, segment, accepted->index + 1);
-        fork = !digest_equal(&next.previous, &accepted->digest) || segment->overruns ||
+        fork = !digest_equal(&next.previous, &accepted->digest) || segment->drops_in_row ||
                chain_is_closed(next.epoch);
     }
     if (!quorum_signs(&quorum, committee, SCOPE_PREBLOCK, &last)) return SEGMENT_USELESS;

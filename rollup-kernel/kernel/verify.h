@@ -21,7 +21,7 @@ struct segment {
     uint64_t first; /* index of the first header, at least 1 */
     uint64_t last;
     uint64_t delayed;     /* the highest of the headers */
-    bool overruns;        /* a header follows a handover */
+    bool drops_in_row;    /* a header follows a handover */
     struct reader quorum; /* not decoded */
 };
 

@@ -444,6 +444,10 @@ static void copies_into_themselves_end_no_process(void **state)
         if (code == 0) code = durable_move(tree, durable_path("/d"), durable_path("/c"));
     }
     assert_int_equal(code, DURABLE_GENERIC);
+
+    /* A move adds no nodes, so it works where a copy does not. */
+    assert_int_equal(durable_copy(tree, durable_path("/c"), durable_path("/e")), DURABLE_GENERIC);
+    assert_int_equal(durable_move(tree, durable_path("/c"), durable_path("/e")), 0);
     durable_close(before);
     durable_close(tree);
 }

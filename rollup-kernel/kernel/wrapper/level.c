@@ -106,7 +106,7 @@ static void end_level(void)
     if (progress_has(WRAPPED_HAS_INSTALLED)) progress_set(WRAPPED_IS_NEW_KERNEL, true);
     outbox_release(offer_is_item());
     undo_forget();
-    if (plan_after_level() && offer_end_level()) finish_entry();
+    if (plan_after_level()) finish_entry();
 }
 
 static void undo_level(bool has_crashed)
@@ -119,7 +119,7 @@ static void undo_level(bool has_crashed)
     environment_clear(false);
     queue_read(&entry, progress.done + 1); /* the place in its messages has gone back */
     offer_open(&entry);
-    if (plan_after_undo(has_read_end, has_crashed) && offer_end_level()) finish_entry();
+    if (plan_after_undo(has_read_end, has_crashed)) finish_entry();
 }
 
 /* Version 1 began each level at id 0, so with a repeating number the ids go on above all of those. */
@@ -142,7 +142,7 @@ void level_take_over(const struct wrapped_options *before)
 {
     if (before->version == 1) convert_version_1(before);
     progress_set(WRAPPED_OF_VERSION_2, false);
-    progress.overruns = progress.retries = 0;
+    progress.drops_in_row = progress.retries = 0;
     progress.outbox_end = storage_read_u64("/state/out");
     if (!progress_has(WRAPPED_IN_LEVEL)) return;
     progress.kind = WRAPPED_KIND_TAKEN_OVER;
@@ -192,6 +192,10 @@ struct bytes level_next_message(void)
     if (progress_has(WRAPPED_LEVEL_ENDED)) return (struct bytes){message.data, 0};
     if (place == PLACE_INFO) {
         message = info_message();
+    } else if (place == PLACE_FIRST && progress.kind == WRAPPED_KIND_PROBE) {
+        message = (struct bytes){(const uint8_t *)"\1", 1};
+        progress.transactions = 1;
+        limits_note_read();
     } else if (place >= PLACE_FIRST) {
         const bool is_in_list = offer_is_in_list();
 
@@ -204,7 +208,8 @@ struct bytes level_next_message(void)
     progress.next_id++;
     progress_set(WRAPPED_RUN_CHANGED, true);
     /* After an access out of bounds, the next level, a reboot or an undo goes on from the saved place. */
-    if (is_offered || progress.transactions > 1 || progress_has(WRAPPED_RUN_WROTE_KERNEL))
+    if (is_offered || (place >= PLACE_FIRST && progress_is_shared()) ||
+        progress_has(WRAPPED_RUN_WROTE_KERNEL))
         progress_save();
     return message;
 }
@@ -254,7 +259,10 @@ static void keep_run(bool has_crashed, bool wants_reboot)
         return;
     }
     progress_set(WRAPPED_TOO_MANY_REBOOTS, wants_reboot);
-    end_level();
+    if (progress.kind == WRAPPED_KIND_PROBE)
+        undo_level(has_crashed);
+    else
+        end_level();
 }
 
 static void end_run(enum wrapped_stop stop, bool has_crashed)
@@ -262,10 +270,12 @@ static void end_run(enum wrapped_stop stop, bool has_crashed)
     const bool wants_reboot = environment_wants_reboot();
 
     count_run(stop);
-    if (must_undo(stop, has_crashed, wants_reboot))
+    if (must_undo(stop, has_crashed, wants_reboot)) {
+        progress.used = (struct wrapped_use){0}; /* no higher limit would finish that work */
         undo_level(has_crashed);
-    else
+    } else {
         keep_run(has_crashed, wants_reboot);
+    }
     progress_set(RUN_FLAGS, false);
 }
 

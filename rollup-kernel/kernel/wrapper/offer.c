@@ -29,6 +29,11 @@ bool offer_is_transfer(void)
     return is_transfer;
 }
 
+bool offer_is_long_list(void)
+{
+    return offered.messages > WRAPPED_LEVEL_MESSAGES_MAX;
+}
+
 bool offer_has_message(void)
 {
     return progress.next_at < offered.bytes;

@@ -16,6 +16,7 @@ void offer_open(const struct queue_entry *entry);
 
 bool offer_is_item(void);
 bool offer_is_transfer(void);
+bool offer_is_long_list(void);
 
 bool offer_has_message(void);
 
@@ -30,7 +31,7 @@ struct bytes offer_take(void);
 /* Passes over the next transaction, and records that it had no effect. */
 void offer_drop(void);
 
-/* After plan.h has ended a level. True if the queue's entry gets no further level. */
+/* After a level, unless the guest gets the same transactions again in any case. True if the queue's entry gets no further level. */
 bool offer_end_level(void);
 
 /* The records name pre-blocks by their index, which begins again in a new chain. */

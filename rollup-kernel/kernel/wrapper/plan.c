@@ -44,6 +44,7 @@ static void pass(uint32_t transactions)
 static enum wrapped_kind find_kind(void)
 {
     if (progress_has(WRAPPED_NEXT_IS_EMPTY)) return WRAPPED_KIND_EMPTY;
+    if (progress_has(WRAPPED_NEXT_IS_PROBE)) return WRAPPED_KIND_PROBE;
     if (offer_is_transfer()) return WRAPPED_KIND_TRANSFER;
     if ((progress.options.flags & WRAPPED_ISOLATE) != 0 || ends_after(1) ||
         !offer_has_several_transactions())
@@ -56,14 +57,14 @@ void plan_begin_level(void)
     progress.kind = find_kind();
     progress.transactions = 0;
     progress.used = (struct wrapped_use){0};
-    progress_set(WRAPPED_NEXT_IS_EMPTY, false);
+    progress_set(WRAPPED_NEXT_IS_EMPTY | WRAPPED_NEXT_IS_PROBE, false);
 }
 
 bool plan_takes_transaction(void)
 {
     if (progress_is_shared()) return !ends_after(progress.transactions);
-    return progress.transactions == 0 && progress.kind != WRAPPED_KIND_EMPTY &&
-           progress.kind != WRAPPED_KIND_TAKEN_OVER;
+    return progress.transactions == 0 &&
+           (progress.kind == WRAPPED_KIND_SINGLE || progress.kind == WRAPPED_KIND_TRANSFER);
 }
 
 void plan_forget(void)
@@ -75,37 +76,26 @@ void plan_forget(void)
 static void finish_transactions(uint32_t count)
 {
     pass(count);
-    progress.stored = (struct wrapped_use){0};
+    limits_end_transactions();
     progress.misses = 0;
 }
 
-/* The empty level began in the same state as the one that was undone, so it shows what that needed without the transaction. */
-static bool judge_transaction(void)
-{
-    if (limits_allow_for_stored_work()) {
-        set_end(1, true);
-        return false;
-    }
-    if (progress_has(WRAPPED_HAS_SUSPECT)) {
-        offer_drop();
-        finish_transactions(1);
-        progress.overruns++;
-    } else {
-        progress.misses++;
-    }
-    return true;
-}
-
+/* An empty level began in the same state as the one that was undone, so it shows what that needed without the transaction. A level
+ * that was undone before its first transaction always turns out to have had stored work. */
 bool plan_after_level(void)
 {
-    if (progress.kind == WRAPPED_KIND_EMPTY) return judge_transaction();
+    limits_end_level();
+    if (progress.kind == WRAPPED_KIND_EMPTY) {
+        progress_set(WRAPPED_NEXT_IS_PROBE, !limits_allow_for_stored_work());
+        return false;
+    }
     if (progress.transactions > 0 || progress_has(WRAPPED_LEVEL_READ)) {
         finish_transactions(progress.transactions);
-        progress.overruns = 0;
+        progress.drops_in_row = 0;
     } else {
         progress.misses++;
     }
-    return true;
+    return offer_end_level();
 }
 
 /* Before End of level, the guest has most likely stopped in its last transaction. An access out of bounds takes an L1 level, so it
@@ -121,18 +111,26 @@ static void divide(bool has_read_end, bool has_crashed)
     set_end(count, true);
 }
 
+/* A guest may do its stored work only when it reads a user's message. */
+static bool end_probe(void)
+{
+    if (limits_allow_for_stored_work()) return false;
+    if (offer_has_message()) offer_drop();
+    finish_transactions(1);
+    progress.drops_in_row++;
+    return offer_end_level();
+}
+
 bool plan_after_undo(bool has_read_end, bool has_crashed)
 {
-    if (progress.kind == WRAPPED_KIND_TAKEN_OVER) return true;
-    if (progress.kind == WRAPPED_KIND_EMPTY) {
+    if (progress.kind == WRAPPED_KIND_PROBE) return end_probe();
+    if (progress.kind == WRAPPED_KIND_EMPTY)
         progress.misses = OFFER_MISSES_MAX; /* another try would end the same way */
-        return true;
-    }
-    if (progress_is_shared() && progress.transactions > 0) {
+    if (progress.kind == WRAPPED_KIND_EMPTY || progress.kind == WRAPPED_KIND_TAKEN_OVER)
+        return offer_end_level();
+    if (progress_is_shared() && progress.transactions > 0)
         divide(has_read_end, has_crashed);
-    } else {
+    else
         progress_set(WRAPPED_NEXT_IS_EMPTY, true);
-        progress_set(WRAPPED_HAS_SUSPECT, progress.transactions > 0);
-    }
     return false;
 }

@@ -1,9 +1,9 @@
 /* Which transactions the guest's next level takes, and how the wrapper finds the one that has made it undo a level:
  * docs/spec/wrapper.md#finding-the-cause.
  *
- *   several transactions --undone--> smaller levels --undone--> one transaction --undone--> an empty level
- *                                                                    ^                          |
- *                                                                    +--- it did stored work ---+--- else: drop
+ *   several transactions --undone--> smaller levels --undone--> one transaction --undone--> an empty level --> a probe --> drop
+ *                                                                    ^                          |               |
+ *                                                                    +------- stored work ------+---------------+
  *
  * A direct message or a transfer counts as a transaction here. */
 #ifndef KERNEL_WRAPPER_PLAN_H
@@ -17,8 +17,7 @@ void plan_begin_level(void);
 /* False if the level must end here, whatever the guest has used. */
 bool plan_takes_transaction(void);
 
-/* One of these two ends each level. They return false if the guest gets the same transactions again in any case, and otherwise
- * offer_end_level decides. */
+/* One of these two ends each level. True if the queue's entry gets no further one. */
 bool plan_after_level(void);
 bool plan_after_undo(bool has_read_end, bool has_crashed);
 

@@ -2,6 +2,7 @@
 
 #include "rollup-kernel/kernel/work.h"
 #include "rollup-kernel/kernel/wrapper/guest.h"
+#include "rollup-kernel/kernel/wrapper/offer.h"
 #include "rollup-kernel/kernel/wrapper/progress.h"
 
 /* A host call takes few ticks, which the limit of a run is about. The L1 level is charged a rollup node's time for it. */
@@ -16,8 +17,12 @@
 /* Stored work up to this share of the step limit is no reason to try a transaction again. */
 #define STORED_DIVISOR 4u
 
-/* Room for Tezos' 60,000 frames, at 768 bytes each. */
-#define EXTRA_STACK_BYTES (60000u * 768u)
+/* Room for Tezos' 60,000 frames, at 4 KiB each. */
+#define EXTRA_STACK_BYTES (60000u * 4096u)
+
+/* So many of the undo's host calls in a run take no steps. Further ones do, or a loop that writes ever new top-level names would take
+ * several times as long as its limit. */
+#define FREE_UNDO_CALLS 100000u
 
 /* A transaction whose step limit has this factor gets the extra stack too. */
 #define STACK_FACTOR 16u
@@ -25,42 +30,54 @@
 /* In this run. */
 static uint64_t granted;
 static uint64_t calls;
+static uint64_t free_calls;
 static bool has_extra_stack;
 static bool is_refused;
 static bool
     is_counting; /* the guest has come to its first transaction, or to End of level instead */
 static uint64_t counted_from;
 
-/* A guest may do its stored work only when it reads a user's message, so that no empty level finishes it. After N drops in a row,
+/* A guest may do its stored work only for a valid transaction, so that no probe finds it. After N drops in a row,
  * the factor is therefore the largest power of two that divides N + 1. Every limit is then reached in the end, while N transactions
  * that loop cost only about N log N limits. */
 static uint64_t find_factor(void)
 {
-    return UINT64_C(1) << __builtin_ctzll((uint64_t)progress.overruns + 1);
+    return UINT64_C(1) << __builtin_ctzll((uint64_t)progress.drops_in_row + 1);
 }
 
-static uint64_t find_shared_limit(void)
+static uint64_t find_share(void)
 {
     return progress.options.steps /
            (progress.kind == WRAPPED_KIND_PART ? PART_DIVISOR : SHARED_DIVISOR);
+}
+
+/* A long list gets no more steps in all than one of 256 messages, whose guest reboots for each. */
+static uint64_t find_single_limit(void)
+{
+    const uint64_t steps = progress.options.steps;
+    const uint64_t limit =
+        steps > WRAPPED_RUN_STEPS_MAX / find_factor()
+            ? WRAPPED_RUN_STEPS_MAX
+            : u64_min(steps * find_factor() + progress.stored.steps, WRAPPED_RUN_STEPS_MAX);
+
+    if (!offer_is_long_list()) return limit;
+    return u64_min(limit, u64_minus(WRAPPED_LEVEL_MESSAGES_MAX * limit, progress.used.steps));
 }
 
 /* From now to the end of the run. */
 static uint64_t find_limit(void)
 {
     if (is_counting && progress_is_shared())
-        return u64_minus(find_shared_limit(), progress.used.steps);
-    if (!is_counting || progress.kind != WRAPPED_KIND_SINGLE ||
-        progress.options.steps > WRAPPED_RUN_STEPS_MAX / find_factor())
-        return WRAPPED_RUN_STEPS_MAX;
-    return u64_min(progress.options.steps * find_factor() + progress.stored.steps,
-                   WRAPPED_RUN_STEPS_MAX);
+        return u64_minus(find_share() + progress.base_steps, progress.used.steps);
+    return is_counting && progress.kind == WRAPPED_KIND_SINGLE ? find_single_limit()
+                                                               : WRAPPED_RUN_STEPS_MAX;
 }
 
 static bool gets_extra_stack(void)
 {
-    if (progress.kind != WRAPPED_KIND_SINGLE) return !progress_is_shared();
-    return progress.stored.stack != WRAPPED_STACK_USUAL || find_factor() >= STACK_FACTOR;
+    if (progress.stored.extra_stack) return true;
+    return progress.kind == WRAPPED_KIND_SINGLE ? find_factor() >= STACK_FACTOR
+                                                : !progress_is_shared();
 }
 
 static uint64_t count_steps(void)
@@ -75,32 +92,30 @@ bool limits_has_used_extra_stack(void)
     return has_extra_stack && guest_stack_excess() >= 0;
 }
 
-/* On Tezos, work that nests without end traps, and the guest goes on. Where no transaction can be dropped instead, the wrapper's
- * last frame therefore counts as Tezos' own. */
+/* On Tezos, work that nests without end traps, and the guest goes on. An undo would bring stored work of that kind back for ever. So
+ * where stored work may be the cause, the wrapper's last frame counts as Tezos' own. */
 static enum wrapped_stop refine(enum wrapped_stop stop)
 {
     const int32_t excess = guest_stack_excess();
+    const bool may_be_stored = progress.kind == WRAPPED_KIND_EMPTY || progress.stored.extra_stack ||
+                               progress.kind == WRAPPED_KIND_PROBE || find_factor() >= STACK_FACTOR;
 
     if (stop != WRAPPED_TRAPPED) return stop;
     if (is_refused) return WRAPPED_CALL_LIMIT;
-    if (excess <= 0) return WRAPPED_TRAPPED;
-    if ((excess & WRAPPED_EXCESS_FRAMES) == 0) return WRAPPED_DEPTH_LIMIT;
-    progress.used.stack = WRAPPED_STACK_ALL;
-    return progress.kind == WRAPPED_KIND_EMPTY || progress.stored.stack == WRAPPED_STACK_ALL
-               ? WRAPPED_TRAPPED
-               : WRAPPED_DEPTH_LIMIT;
+    if (excess <= 0 || ((excess & WRAPPED_EXCESS_FRAMES) != 0 && may_be_stored))
+        return WRAPPED_TRAPPED;
+    return WRAPPED_DEPTH_LIMIT;
 }
 
 static void add_use(uint64_t steps, bool has_used_extra_stack)
 {
     progress.used.steps += steps;
-    if (has_used_extra_stack && progress.used.stack == WRAPPED_STACK_USUAL)
-        progress.used.stack = WRAPPED_STACK_EXTRA;
+    progress.used.extra_stack |= has_used_extra_stack;
 }
 
 /* A run that accesses memory out of bounds does not come back, so its price is saved first and corrected afterwards. It takes the
  * whole L1 level, because Octez interprets the rest of that, thousands of times more slowly. So does a run that may have overflowed
- * the native stack. */
+ * the native stack. An empty level or a probe that does not come back counts as stored work, since its use is unknown. */
 enum wrapped_stop limits_run_guest(void)
 {
     const uint64_t l1_work = progress.l1_work, total = progress.work;
@@ -112,11 +127,13 @@ enum wrapped_stop limits_run_guest(void)
     progress.l1_work = WORK_LEVEL_MAX;
     progress.work += WORK_LEVEL_MAX;
     if (progress.kind == WRAPPED_KIND_EMPTY) add_use(progress.options.steps, true);
+    if (progress.kind == WRAPPED_KIND_PROBE) add_use(0, true);
     progress_save();
     const enum wrapped_stop stop =
         (enum wrapped_stop)guest_run(granted, has_extra_stack ? EXTRA_STACK_BYTES : 0);
-    const uint64_t work = u64_max(count_steps() + calls * (WORK_HOST_CALL - CALL_STEPS),
-                                  limits_has_used_extra_stack() ? WORK_LEVEL_MAX : 0);
+    const uint64_t work =
+        u64_max(count_steps() + calls * (WORK_HOST_CALL - CALL_STEPS) + free_calls * WORK_HOST_CALL,
+                limits_has_used_extra_stack() ? WORK_LEVEL_MAX : 0);
 
     progress.l1_work = l1_work + work;
     progress.work = total + work;
@@ -131,11 +148,28 @@ bool limits_allow_for_stored_work(void)
     struct wrapped_use *stored = &progress.stored;
     const bool needs_steps =
         progress.used.steps > stored->steps + progress.options.steps / STORED_DIVISOR;
-    const bool needs_stack = progress.used.stack > stored->stack;
+    const bool needs_stack = progress.used.extra_stack && !stored->extra_stack;
 
     if (needs_steps) stored->steps = 2 * progress.used.steps;
-    if (needs_stack) stored->stack = progress.used.stack;
+    if (needs_stack) stored->extra_stack = true;
     return needs_steps || needs_stack;
+}
+
+/* A level of at most one transaction is the best measure of the fixed cost, and any cheaper level corrects it. */
+void limits_end_level(void)
+{
+    const uint64_t steps = u64_min(progress.used.steps, progress.options.steps);
+
+    if (!progress_is_shared() || progress.base_steps == 0 || steps < progress.base_steps)
+        progress.base_steps = steps;
+}
+
+/* Work that needs the extra stack in every level keeps it. */
+void limits_end_transactions(void)
+{
+    progress.stored.steps = 0;
+    if (!progress.used.extra_stack || progress_has(WRAPPED_STUCK))
+        progress.stored.extra_stack = false;
 }
 
 static bool charge(uint32_t count, uint32_t bytes)
@@ -153,6 +187,14 @@ bool limits_charge_call(uint32_t bytes)
 bool limits_charge_calls(uint32_t count)
 {
     return charge(count, 0);
+}
+
+bool limits_charge_undo(uint32_t count)
+{
+    const uint32_t free = (uint32_t)u64_min(count, FREE_UNDO_CALLS - free_calls);
+
+    free_calls += free;
+    return charge(count - free, 0);
 }
 
 void limits_refuse_call(void)
@@ -175,5 +217,5 @@ void limits_note_read(void)
 
 bool limits_is_half_used(void)
 {
-    return progress.used.steps + count_steps() - counted_from > find_shared_limit() / 2;
+    return progress.used.steps + count_steps() - counted_from > find_share() / 2;
 }

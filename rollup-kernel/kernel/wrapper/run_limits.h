@@ -10,8 +10,12 @@ enum wrapped_stop limits_run_guest(void);
 /* In this run. */
 bool limits_has_used_extra_stack(void);
 
-/* After an empty level. If it has needed more than the next transaction had for stored work, raises that and returns true. */
+/* After an empty level or a probe. If it has needed more than the next transaction had for stored work, raises that and returns true. */
 bool limits_allow_for_stored_work(void);
+
+/* After each level that is not undone; and after one that has applied or dropped a transaction. */
+void limits_end_level(void);
+void limits_end_transactions(void);
 
 /* ---- while the guest runs --------------------------------------------------------------------- */
 
@@ -19,6 +23,7 @@ bool limits_allow_for_stored_work(void);
  * left. */
 bool limits_charge_call(uint32_t bytes);
 bool limits_charge_calls(uint32_t count);
+bool limits_charge_undo(uint32_t count);
 
 /* Stops the guest at a call that the wrapper cannot answer as Tezos does. */
 void limits_refuse_call(void);

@@ -27,7 +27,7 @@ static bool prepare_write(struct bytes path, struct bytes mapped)
     uint32_t calls = 0;
 
     if (top.len > 0 && !undo_save(&calls, top)) limits_refuse_call();
-    return limits_charge_calls(calls);
+    return limits_charge_undo(calls);
 }
 
 /* `bytes`: what else the call moves. */

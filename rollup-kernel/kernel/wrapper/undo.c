@@ -112,7 +112,9 @@ static void restore_path(const struct record *record)
 
     find_copy(&copy, record);
     if (record->existed) {
-        store_move(copy.text, copy.len, record->path, record->len);
+        const int32_t result = store_move(copy.text, copy.len, record->path, record->len);
+
+        CHECK(result == 0 || result == GUEST_NOT_A_NODE);
     } else {
         store_delete(record->path, record->len);
         store_delete(copy.text, copy.len);

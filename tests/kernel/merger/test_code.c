@@ -455,7 +455,7 @@ static void the_end_of_the_large_stack_is_no_trap(void **state)
     assert_int_equal(kernel_module_new(&module, wasm, error, sizeof error), OK);
     engine_entry *entry = kernel_module_entry(module);
     assert_int_equal(entry->run(entry, &call), ENGINE_NODE_ENDS);
-    assert_string_equal(call.error, "cannot run the kernel: it needs more than 256 MiB of stack");
+    assert_string_equal(call.error, "cannot run the kernel: it needs more than 1 GiB of stack");
     kernel_module_close(module);
     release(wasm);
     free(text);

@@ -58,6 +58,10 @@ enum command_job {
     JOB_PAUSE,        /* it reads no user's message until the time `rounds` */
     JOB_CRASH_AT_END, /* deletes the job, and writes to the address `rounds` */
     JOB_GROW_AT_END,  /* adds `rounds` pages to its memory */
+    JOB_AT_EACH_END,
+    JOB_AT_TRANSFER,
+    JOB_AT_TEXT,            /* an external message that is not empty */
+    JOB_ONCE_AFTER_MESSAGE, /* counts the message and deletes the job, before it does the work */
 };
 
 enum command_call {

@@ -167,6 +167,7 @@ static void do_job(enum command_job kind)
 static void do_job_at_end(void)
 {
     do_job(JOB_AT_END);
+    if (job.kind == JOB_AT_EACH_END) work(job.rounds, job.depth);
     if (job.kind == JOB_CRASH_AT_END) {
         store_delete(PATH(JOB_PATH));
         *(volatile uint32_t *)(uintptr_t)job.rounds = 0;
@@ -314,14 +315,21 @@ void kernel_run(void)
     store_read(PATH(STATE_PATH), 0, AT(&state), sizeof state);
     while ((len = read_input(AT(place), AT(message), sizeof message)) > 0) {
         const bool is_info = message[0] == 0 && message[1] == 3;
+        const bool is_of_user = message[0] == 1 || message[1] == 0;
 
         if (is_info) do_job(JOB_AT_INFO);
-        if (message[0] == 1 || message[1] == 0) do_job(JOB_AT_MESSAGE);
+        if (is_of_user) do_job(JOB_AT_MESSAGE);
+        if (is_of_user && message[0] == 0) do_job(JOB_AT_TRANSFER);
+        if (message[0] == 1 && len > 1) do_job(JOB_AT_TEXT);
         trace(place, sizeof place);
         trace_number(len + (VERSION << 16));
         trace(message, (uint32_t)len);
         count(place[0], (uint32_t)len);
         save();
+        if (is_of_user && job.kind == JOB_ONCE_AFTER_MESSAGE) {
+            store_delete(PATH(JOB_PATH));
+            do_job(JOB_ONCE_AFTER_MESSAGE);
+        }
         if (is_info && job.kind == JOB_PAUSE && state.time < job.rounds) return;
         if (len != 1 + sizeof command || message[0] != 1 || message[1] != COMMAND_MARK) continue;
         __builtin_memcpy(&command, message + 1, sizeof command);

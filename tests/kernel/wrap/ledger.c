@@ -144,10 +144,12 @@ static bool take_internal(uint8_t tag)
            !(tag == END && shape.timing == TIMING_AFTER_REBOOT);
 }
 
-static bool take_payment(const uint8_t *bytes)
+static bool take_payment(const uint8_t *bytes, uint32_t len)
 {
     struct ledger_payment payment;
 
+    if (shape.moment == MOMENT_MESSAGE) apply_stored(TEXT("/jobs/due"));
+    if (len < sizeof payment) return true;
     __builtin_memcpy(&payment, bytes, sizeof payment);
     if (shape.timing == TIMING_NEXT_MESSAGE) apply_waiting();
     if (shape.timing == TIMING_AFTER_REBOOT)
@@ -172,8 +174,9 @@ void kernel_run(void)
         read.level = (uint32_t)info.level;
         read.id = (uint32_t)info.id;
         append(TEXT(LEDGER_READS_PATH), &read, sizeof read);
-        if (is_external || read.message[1] == 0 ? take_payment(read.message + 2 - is_external)
-                                                : take_internal(read.message[1]))
+        if (is_external || read.message[1] == 0
+                ? take_payment(read.message + 2 - is_external, read.len)
+                : take_internal(read.message[1]))
             continue;
         ask_reboot();
         return;

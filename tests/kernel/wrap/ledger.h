@@ -28,7 +28,7 @@ enum ledger_timing {
 };
 
 /* When it does stored work. */
-enum ledger_moment { MOMENT_RUN, MOMENT_INFO, MOMENT_END, MOMENTS };
+enum ledger_moment { MOMENT_RUN, MOMENT_INFO, MOMENT_MESSAGE, MOMENT_END, MOMENTS };
 
 enum ledger_action {
     ACTION_CREDIT,

@@ -30,8 +30,8 @@ test('kernel_wrap_generated_long', test_wrap_generated, args: ['4', '200'], suit
 wrap_ledger = custom_target(output: 'ledger.wasm', input: 'ledger.c', depend_files: 'ledger.h',
   command: wrap_clang + ['-isystem', meson.project_source_root() / 'rollup-kernel/kernel/shim'])
 test_wrap_undo = executable('test_wrap_undo', 'test_undo.c', dependencies: wrap_twin_dep)
-test('kernel_wrap_undo', test_wrap_undo, args: [wrap_ledger, '0', '15'], suite: 'kernel', timeout: 300)
-test('kernel_wrap_undo_long', test_wrap_undo, args: [wrap_ledger, '15', '600'], suite: 'full', timeout: 1800)
+test('kernel_wrap_undo', test_wrap_undo, args: [wrap_ledger, '0', '20'], suite: 'kernel', timeout: 300)
+test('kernel_wrap_undo_long', test_wrap_undo, args: [wrap_ledger, '20', '600'], suite: 'full', timeout: 1800)
 
 wrap_compare = executable('wrap_compare', 'compare.c', dependencies: wrap_twin_dep)
 test('kernel_wrap_compare', wrap_compare,

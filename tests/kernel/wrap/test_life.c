@@ -519,6 +519,7 @@ static void add_line(void *context, struct bytes path, struct bytes value)
         progress = twin_progress();
         progress.work = progress.l1_work = progress.options.setup_at = progress.options.guest_at =
             0; /* they depend on the compiler */
+        progress.used.steps = progress.base_steps = 0;
         value.data = (const uint8_t *)&progress;
     }
     CHECK(2 * value.len < sizeof hex);

@@ -42,8 +42,8 @@ static void a_loop_takes_less_than_two_limits(void **state)
     expect_same();
 }
 
-/* Without it, the guest has one run. Version 2 added two. */
-static void a_recursion_adds_four_runs(void **state)
+/* Version 2 took three runs. */
+static void a_recursion_takes_six_runs(void **state)
 {
     (void)state;
     begin();
@@ -53,7 +53,7 @@ static void a_recursion_adds_four_runs(void **state)
     certify();
     twin_level();
     assert_int_equal(guest_state().externals, 200);
-    assert_int_equal(twin_progress().runs, 1 + 4);
+    assert_int_equal(twin_progress().runs, 6);
     expect_same();
 }
 
@@ -80,16 +80,50 @@ static void loops_raise_the_limit_slowly(void **state)
     certify();
     expect_same();
     expect_dropped(64, (struct wrapped_unread){1, 0, 63});
-    assert_true(twin_progress().work < UINT64_C(64) * 7 * FEW_STEPS);
+    assert_true(twin_progress().work < UINT64_C(64) * 8 * FEW_STEPS);
 }
 
-/* The wrapper's calls for the undo count too, or they would multiply the time that a limit takes. */
-static void the_undo_of_many_names_is_paid_in_steps(void **state)
+/* Every level has work of half a limit and more. */
+static void a_fixed_cost_of_each_level_is_allowed_for(void **state)
 {
     (void)state;
+    begin_with(
+        twin_wrap(guest_file(1), &(struct wrap_request){.steps = 100 * FEW_STEPS}, &committee));
+    store_job(100 * MOST_ROUNDS, 0, JOB_AT_EACH_END);
+    submit_texts(1);
+    certify();
+    submit_texts(200);
+    certify();
+    expect_same();
+    assert_int_equal(twin_progress().runs, 2);
+}
+
+static void a_long_list_has_the_steps_of_256_messages(void **state)
+{
+    static struct command list[600];
+
+    (void)state;
     begin_with_few_steps(0);
-    submit(command(COMMAND_NAMES, 20, 4, 0));
-    submit(command(COMMAND_NAMES, 60, 5, 0));
+    for (size_t i = 0; i < 600; i++)
+        list[i] = command(COMMAND_STORE_JOB, MOST_ROUNDS, 0, JOB_AT_START);
+    submit_commands(list, 300);
+    submit_commands(list, 600);
+    certify();
+    expect_same();
+    expect_dropped(1, (struct wrapped_unread){1, 0, 1});
+}
+
+/* The first names cost what they did without an undo. Later ones pay for it, or they would multiply the time that a limit takes. */
+static void the_undo_of_very_many_names_is_paid_in_steps(void **state)
+{
+    struct command list[40];
+
+    (void)state;
+    begin_with(twin_wrap(guest_file(1), &(struct wrap_request){.steps = 700000000}, &committee));
+    for (uint32_t i = 0; i < 40; i++)
+        list[i] = command(COMMAND_NAMES, 1000, 4 + i, 0);
+    submit_commands(list, 20);
+    submit_commands(list, 40);
     certify();
     expect_same();
     expect_dropped(1, (struct wrapped_unread){1, 0, 1});
@@ -243,11 +277,12 @@ static void an_undo_restores_the_flags_of_the_level_before(void **state)
 
 static void stored_work_beyond_the_limits_costs_no_message(void **state)
 {
-    static const enum command_job moments[] = {JOB_AT_START, JOB_AT_INFO, JOB_AT_END};
+    static const enum command_job moments[] = {JOB_AT_START, JOB_AT_INFO, JOB_AT_MESSAGE,
+                                               JOB_AT_END};
 
     (void)state;
     begin_with_few_steps(0);
-    for (uint32_t i = 0; i < 6; i++) {
+    for (uint32_t i = 0; i < 8; i++) {
         const bool is_deep = i % 2 == 1;
 
         store_job(is_deep ? 0 : 100 * MOST_ROUNDS, is_deep ? 20000 : 0, moments[i / 2]);
@@ -322,25 +357,51 @@ static void a_transfer_beyond_the_frames_is_dropped_and_recorded(void **state)
 {
     (void)state;
     begin_with_few_steps(0);
-    store_job(0, 59990, JOB_AT_MESSAGE);
+    store_job(0, 59990, JOB_AT_TRANSFER);
     send_deposit();
     settle_preblock();
     assert_int_equal(guest_state().transfers, 0);
     expect_record(WRAPPED_DROPPED_ITEMS_PATH, 1, (struct wrapped_unread){1, 0, 0});
 }
 
-/* No empty level finishes this work, and without the factor every later transaction would be dropped. */
-static void work_that_waits_for_a_message_ends_too(void **state)
+/* As on Tezos, once. The guest has counted its message by then. */
+static void work_that_nests_at_a_message_traps(void **state)
 {
     (void)state;
     begin_with_few_steps(0);
-    store_job(12 * MOST_ROUNDS, 0, JOB_AT_MESSAGE);
+    store_job(0, UINT32_MAX, JOB_ONCE_AFTER_MESSAGE);
+    for (int i = 0; i < 3; i++)
+        send_deposit();
+    submit_texts(1);
+    settle_preblock();
+    assert_int_equal(guest_state().transfers, 3);
+    assert_int_equal(guest_state().externals, 1);
+}
+
+static void work_that_nests_deeply_in_each_level_keeps_its_stack(void **state)
+{
+    (void)state;
+    begin_with_few_steps(WRAPPED_ISOLATE);
+    store_job(0, 12000, JOB_AT_EACH_END);
+    submit_texts(5);
+    certify();
+    expect_same();
+    assert_int_equal(guest_state().externals, 5);
+    assert_int_equal(twin_progress().undone, 1);
+}
+
+/* No probe finds this work, and without the factor every later transaction would be dropped. */
+static void work_that_waits_for_a_valid_message_ends_too(void **state)
+{
+    (void)state;
+    begin_with_few_steps(0);
+    store_job(12 * MOST_ROUNDS, 0, JOB_AT_TEXT);
     submit_texts(9);
     settle_preblock();
     expect_dropped(7, (struct wrapped_unread){1, 0, 6});
     assert_int_equal(guest_state().externals, 2);
 
-    store_job(0, 20000, JOB_AT_MESSAGE);
+    store_job(0, 20000, JOB_AT_TEXT);
     submit_texts(17);
     settle_preblock();
     assert_int_equal(guest_state().externals, 2 + 2);
@@ -401,7 +462,7 @@ static void only_a_run_that_uses_the_extra_stack_takes_an_l1_level(void **state)
         submit(command(COMMAND_RECURSE, 0, 0, 0));
     submit_commands(list, 3);
     settle_preblock();
-    expect_dropped(15 + 16 + 16, (struct wrapped_unread){3, 0, 15});
+    expect_dropped(15 + 15 + 16, (struct wrapped_unread){3, 0, 15});
     expect_same();
 }
 
@@ -409,10 +470,14 @@ int run_limits_tests(void)
 {
     const struct CMUnitTest tests[] = {
         STORY(a_loop_takes_less_than_two_limits),
-        STORY(a_recursion_adds_four_runs),
+        STORY(a_recursion_takes_six_runs),
         STORY(an_access_out_of_bounds_is_repeated_once),
         STORY(loops_raise_the_limit_slowly),
-        STORY(the_undo_of_many_names_is_paid_in_steps),
+        STORY(a_fixed_cost_of_each_level_is_allowed_for),
+        STORY(a_long_list_has_the_steps_of_256_messages),
+        STORY(work_that_nests_at_a_message_traps),
+        STORY(work_that_nests_deeply_in_each_level_keeps_its_stack),
+        STORY(the_undo_of_very_many_names_is_paid_in_steps),
         STORY(a_shared_level_counts_the_steps_of_all_its_runs),
         STORY(a_transaction_gets_its_limit_again_at_end_of_level),
         STORY(names_of_any_number_and_length_are_restored),
@@ -427,7 +492,7 @@ int run_limits_tests(void)
         STORY(stored_work_and_a_transfer_get_nearly_all_frames),
         STORY(stored_work_that_nests_without_end_traps),
         STORY(a_transfer_beyond_the_frames_is_dropped_and_recorded),
-        STORY(work_that_waits_for_a_message_ends_too),
+        STORY(work_that_waits_for_a_valid_message_ends_too),
         STORY(items_wait_while_stored_work_cannot_end),
         STORY(the_division_of_a_dropped_entry_is_forgotten),
         STORY(only_a_run_that_uses_the_extra_stack_takes_an_l1_level),

@@ -402,6 +402,7 @@ static void move_the_step_limit_through_a_payment(void)
 
     CHECK(round_steps > 0);
     for (uint32_t rounds = STEPS / round_steps;; rounds -= SWEEP_STEPS / round_steps, tries++) {
+        (void)measure_work(0); /* the wrapper takes a level's fixed cost from the last such one */
         const struct sent *padded = &run.sent[run.count];
 
         submit(1, (struct ledger_strain){.hazard = HAZARD_STEPS, .size = rounds}, &no_strain);

@@ -219,10 +219,11 @@ static void note_ending(const struct wrapped_progress *before)
     const size_t most = progress.kind == WRAPPED_KIND_SINGLE ? 1 : SIZE_MAX;
     const struct levels_ending ending = {
         .messages = has_read_end ? progress.next_id - progress.first_id - 3 : most,
-        .is_empty = progress.kind == WRAPPED_KIND_EMPTY,
-        .drops = progress.overruns > before->overruns};
+        .is_empty = progress.kind == WRAPPED_KIND_EMPTY};
 
     if (progress.levels > before->levels) levels_set_ending(&twin.model, progress.levels, ending);
+    if (progress.drops_in_row > before->drops_in_row)
+        twin.model.endings[progress.levels - 1].drops = true;
 }
 
 static void note_mark(void)
