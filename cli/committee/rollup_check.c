@@ -99,13 +99,14 @@ static struct rollup_finding judge_progress(const struct rollup_case *rollup,
     if (applied == 0 && certified > 0)
         return found(rollup, "start a sequencer with this --namespace, or wait for its first post",
                      "the rollup has applied none of %" PRIu64 " pre-blocks", certified);
-    if (read->is_wrapped &&
-        read->progress.options.version == 1) /* it works, so the exit code is 0 */
-        return found(
-            rollup, NULL,
-            "%s has applied %" PRIu64 " pre-blocks to a wrapped kernel of version 1, which can "
-            "lose deposits and transactions: see docs/operate/upgrading.md#a-wrapped-rollup",
-            url, applied);
+    const uint32_t wrapper = read->progress.options.version;
+    if (read->is_wrapped && wrapper <= 2) /* it works, so the exit code is 0 */
+        return found(rollup, NULL,
+                     "%s has applied %" PRIu64 " pre-blocks to a wrapped kernel of version %u, "
+                     "%sunder which users can corrupt the guest's state: see "
+                     "docs/operate/upgrading.md#a-wrapped-rollup",
+                     url, applied, wrapper,
+                     wrapper == 1 ? "which can lose deposits and transactions, and " : "");
     return found(rollup, NULL, "%s has applied %" PRIu64 " pre-blocks%s", url, applied,
                  read->is_wrapped ? " to a wrapped kernel" : "");
 }

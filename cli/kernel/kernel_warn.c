@@ -8,14 +8,18 @@ void kernel_warn_of_wrapper(const char *program, struct bytes wasm)
 {
     struct wrapped_options options;
 
-    if (!wrapped_read_options(&options, wasm) || options.version > 1) return;
+    if (!wrapped_read_options(&options, wasm) || options.version > 2) return;
     (void)fflush(stdout);
     fprintf(stderr,
-            "%s: warning: wrapper version 1 can lose equal deposits of one L1 block, the messages "
-            "behind a trap, and a list that it splits between levels; work that the guest has "
-            "stored can stop it for good. Wrap the bare guest again with dsn kernel wrap, and "
-            "upgrade a running rollup to the result\n",
-            program);
+            "%s: warning: under wrapper version %u, users can corrupt the guest's state, by making "
+            "it stop at a limit between two writes. %sWrap the bare guest again with dsn kernel "
+            "wrap, and upgrade a running rollup to the result\n",
+            program, options.version,
+            options.version == 1
+                ? "That version can lose equal deposits of one L1 block, the messages behind a "
+                  "trap, and a list that it splits between levels; work that the guest has stored "
+                  "can stop it for good. "
+                : "");
 }
 
 void kernel_warn_if_invalid(const char *program, const char *path, struct bytes wasm)

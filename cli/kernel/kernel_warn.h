@@ -4,7 +4,7 @@
 
 #include "common/format/format.h"
 
-/* If it has an earlier wrapper, which can lose messages. */
+/* If it has an earlier wrapper, under which users can corrupt the guest's state. */
 void kernel_warn_of_wrapper(const char *program, struct bytes wasm);
 
 /* If the engine's validation refuses it. That is no error, because Octez has features that the engine lacks. */

@@ -5,6 +5,7 @@
 #include <signal.h>
 #include <stdlib.h>
 #include <sys/resource.h>
+#include <sys/time.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -13,6 +14,9 @@
 /* Compiling cannot be interrupted, and a guest decides how long it takes. */
 #define PACE_CPU_SECONDS 120u
 #define PACE_DATA_BYTES  ((rlim_t)4 << 30)
+
+/* Until it reads a transaction, a guest has Tezos' limit of steps, which takes about an hour. */
+#define RUN_CPU_SECONDS 5u
 
 /* A kernel from this size on takes long enough for a word about it. */
 #define SLOW_BYTES 500000u
@@ -36,9 +40,8 @@ static void print_inbox_differences(const struct wrap_request *request)
     else
         printf("  inbox: a level has one pre-block's transactions, one transfer, or direct "
                "messages. An idle network makes none.\n"
-               "  traps: after a trap or a limit, the unread messages get a new level. A guest "
-               "that collects a level before\n"
-               "    it acts loses those that it has read, so wrap such a guest with --isolate.\n");
+               "  traps: a level that traps after several transactions is undone, and they get a "
+               "new level in smaller groups.\n");
     if (request->level_seconds > 0)
         printf("  level numbers: they rise every %u s as on L1, so several levels can have the "
                "same.\n    A guest that expects consecutive numbers needs --level count.\n",
@@ -70,19 +73,25 @@ static void print_differences(const struct wrap_imports *imports,
     if (has_reveal) printf("  DAL: the guest gets no slots, and every page is empty.\n");
     printf("  limits: a run ends after %" PRIu64
            " steps for each transaction, or when it recurses too deeply.\n"
-           "    The limit rises for work that the guest has stored. Try its heaviest input, and "
-           "raise --steps if it needs more.\n",
+           "    Such a transaction is dropped without any effect. Try the guest's heaviest input, "
+           "and raise --steps if it needs more.\n",
            request->steps);
 }
 
 /* ---- the pace -------------------------------------------------------------------------------- */
+
+/* SIGPROF ends the process. */
+static void limit_run(void)
+{
+    (void)setitimer(ITIMER_PROF, &(struct itimerval){.it_value.tv_sec = RUN_CPU_SECONDS}, NULL);
+}
 
 static void print_sample(struct bytes wrapped)
 {
     struct wrap_sample sample;
     struct error_line error;
 
-    if (wrap_sample(&sample, wrapped, &error) != OK) {
+    if (wrap_sample(&sample, wrapped, limit_run, &error) != OK) {
         printf("pace: not measured: %s\n", error.text);
         return;
     }
@@ -129,6 +138,10 @@ static void print_pace(struct bytes wrapped)
     if (child == 0) measure_in_child(wrapped);
     if (child < 0 || waitpid(child, &status, 0) < 0)
         printf("pace: not measured: %s\n", strerror(errno));
+    else if (WIFSIGNALED(status) && WTERMSIG(status) == SIGPROF)
+        printf("pace: not measured: with one message, a run of the guest took more than %u s of "
+               "CPU, so it may loop\n",
+               RUN_CPU_SECONDS);
     else if (!WIFEXITED(status))
         printf("pace: not measured within %u s of CPU and %u GiB; a sequencer must compile the "
                "kernel too, so try dsn kernel compile\n",

@@ -21,8 +21,7 @@ struct wrap_flags {
     {"steps", CONFIG_U64, (at) + offsetof(struct wrap_flags, steps), "30000000000", 1,             \
      WRAP_STEPS_MAX, NULL, when "instructions of a guest's run, for each transaction", 0},         \
     {"isolate", CONFIG_BOOL, (at) + offsetof(struct wrap_flags, isolate), "false", 0, 0, NULL,     \
-     when "one transaction or direct message in each level, for a guest that collects a level "    \
-     "before it acts", 0}
+     when "one transaction or direct message in each level", 0}
 /* clang-format on */
 
 struct wrap_request wrap_flags_request(const struct wrap_flags *flags);

@@ -21,6 +21,7 @@ struct sampler {
     struct pvm *pvm;
     struct wrapped_progress progress;
     int32_t l1_level;
+    void (*before_run)(void);
 };
 
 /* One run of the wrapper. Adds what the guest did in it. */
@@ -28,9 +29,10 @@ static enum pvm_result step(struct wrap_sample *sample, struct sampler *sampler)
 {
     const struct wrapped_progress before = sampler->progress;
     struct wrapped_progress *now = &sampler->progress;
-    const enum pvm_result result = pvm_step(sampler->pvm);
     struct bytes value;
 
+    if (pvm_load(sampler->pvm) == PVM_AGAIN) sampler->before_run();
+    const enum pvm_result result = pvm_step(sampler->pvm);
     if (durable_value(&value, pvm_durable(sampler->pvm), durable_path(WRAPPED_PROGRESS_PATH)) &&
         value.len == sizeof *now)
         memcpy(now, value.data, sizeof *now);
@@ -73,12 +75,14 @@ static enum pvm_result sample_level(struct wrap_sample *ret_sample, struct sampl
 
 enum status wrap_sample(struct wrap_sample *ret_sample,
                         struct bytes wrapped,
+                        void (*before_run)(void),
                         struct error_line *error)
 {
     const struct pvm_options options = {.origination_level = 1, .slow_vm_fallback = true};
     struct engine *engine = engine_new(NULL);
     struct sampler sampler = {.pvm = pvm_new(&options, engine, pvm_originate(wrapped)),
-                              .l1_level = options.origination_level};
+                              .l1_level = options.origination_level,
+                              .before_run = before_run};
     enum status status = OK;
 
     engine_compile_in_memory(engine);

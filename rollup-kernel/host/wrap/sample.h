@@ -13,9 +13,11 @@ struct wrap_sample {
 };
 
 /* `wrapped` is neither packed nor made for leaving. Compiling it takes seconds for each megabyte. The guest gets empty
- * preimages. ERR_IO with a line if the kernel does not run. */
+ * preimages. ERR_IO with a line if the kernel does not run. A run can take Tezos' whole limit and cannot be interrupted, so
+ * `before_run` is called when the kernel is compiled and a run begins. */
 enum status wrap_sample(struct wrap_sample *ret_sample,
                         struct bytes wrapped,
+                        void (*before_run)(void),
                         struct error_line *error);
 
 /* The least time between pre-blocks at which Octez keeps up with such levels, in milliseconds. */

@@ -14,6 +14,9 @@ REBOOTS = """(if (call $read_input (i32.const 32) (i32.const 64) (i32.const 64))
   (then (drop (call $store_write (i32.const 0) (i32.const 18) (i32.const 0) (i32.const 0) (i32.const 0)))))"""
 
 
+LOOPS = "(loop (drop (call $read_input (i32.const 32) (i32.const 64) (i32.const 64))) (br 0))"
+
+
 def dsn(*words, code=0):
     done = subprocess.run([DSN, *words], cwd=home, capture_output=True, text=True, check=False)
     assert done.returncode == code, (words, done)
@@ -42,8 +45,10 @@ def report_says_what_applies():
     assert not any(word in said for word in ("preimage", "DAL", "store_get_hash", "outbox", "trapped")), said
     said = dsn("kernel", "wrap", guest("all.wasm", REBOOTS, *IMPORTS), "-o", "other.wasm", "--level", "count")
     has(said, "can stop the rollup", "DAL", "store_get_hash:", "375 times", "took 5 runs", "--batch-delay-max 70ms")
-    said = dsn("kernel", "wrap", guest("loop.wasm", "(loop br 0)"), "-o", "other.wasm", "--steps", "1000000")
-    has(said, "imports: nothing", "trapped or reached a limit", "after 1000000 steps", "raise --steps")
+    said = dsn("kernel", "wrap", guest("loop.wasm", LOOPS, "read_input"), "-o", "other.wasm", "--steps", "1000000")
+    has(said, "trapped or reached a limit", "after 1000000 steps", "dropped without any effect", "raise --steps")
+    said = dsn("kernel", "wrap", guest("loop.wasm", "(loop br 0)"), "-o", "other.wasm")
+    has(said, "imports: nothing", "took more than 5 s of CPU", "next: ")
 
 
 def wrapping_refuses():
@@ -84,18 +89,21 @@ def packing_needs_no_flag():
 
 
 def isolating_is_shown():
-    has(dsn("kernel", "wrap", "plain.wasm", "-o", "other.wasm", "--no-pace"), "get a new level", "with --isolate")
+    said = dsn("kernel", "wrap", "plain.wasm", "-o", "other.wasm", "--no-pace")
+    assert "is undone" in said and "--isolate" not in said, said
     has(dsn("kernel", "info", "other.wasm"), "isolate: no\n")
     has(dsn("kernel", "wrap", "plain.wasm", "-o", "other.wasm", "--no-pace", "--isolate"), "has one transaction")
-    has(dsn("kernel", "info", "other.wasm"), "isolate: yes\n", "wrapper version: 2\n")
+    has(dsn("kernel", "info", "other.wasm"), "isolate: yes\n", "wrapper version: 3\n")
 
 
-def the_first_wrapper_gets_a_warning():
-    (home / "old.wasm").write_bytes((home / "wrapped.wasm").read_bytes().replace(b"dsn.wrapped\2", b"dsn.wrapped\1", 1))
-    for name in "wrapped.wasm", "old.wasm":
-        for said in (dsn("pack-kernel", "--kernel", name, "--committee", "net/committee.json", "-o", "packed.wasm"),
-                     dsn("kernel", "info", "packed.wasm")):
-            assert ("can lose equal deposits" in said) == (name == "old.wasm"), said
+def earlier_wrappers_get_a_warning():
+    wrapped = (home / "wrapped.wasm").read_bytes()
+    for version in 1, 2, 3:
+        (home / "old.wasm").write_bytes(wrapped.replace(b"dsn.wrapped\3", b"dsn.wrapped%c" % version, 1))
+        packed = dsn("pack-kernel", "--kernel", "old.wasm", "--committee", "net/committee.json", "-o", "packed.wasm")
+        for said in packed, dsn("kernel", "info", "packed.wasm"):
+            assert ("can lose equal deposits" in said) == (version == 1), said
+            assert ("users can corrupt the guest's state" in said) == (version < 3), said
 
 
 def a_setup_has_pages_and_warnings():
@@ -127,4 +135,4 @@ with tempfile.TemporaryDirectory() as folder:
     a_setup_has_pages_and_warnings()
     a_kernel_that_does_not_load_is_named()
     isolating_is_shown()
-    the_first_wrapper_gets_a_warning()
+    earlier_wrappers_get_a_warning()
