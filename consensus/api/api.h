@@ -281,6 +281,9 @@ void api_set_pressure(struct api *api,
                       uint32_t self,
                       namespace_t ns);
 
+/* Lists of messages that a wrapper of this version would drop are refused. 0, as at first: none are. */
+void api_set_wrapper(struct api *api, uint32_t version, namespace_t ns);
+
 /* Until the first call the namespace has no quota. */
 void api_set_quota(struct api *api, const struct quota_view *view, namespace_t ns);
 

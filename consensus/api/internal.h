@@ -152,6 +152,7 @@ struct api_chain {
     struct digest id; /* above namespace 0 */
     struct api_pressure pressure;
     struct quota_view quota;
+    uint32_t wrapper;       /* api_set_wrapper */
     unsigned blocked_calls; /* in api->blocked */
     uint64_t waiting_bytes; /* of the messages of the unary ones */
     uint64_t oldest;

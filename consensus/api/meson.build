@@ -13,6 +13,7 @@ consensus_api = static_library('consensus_api',
   'guard.c',
   'health.c',
   'intake.c',
+  'lists.c',
   'compat/notice.c',
   'port.c',
   'post.c',
@@ -26,4 +27,5 @@ consensus_api = static_library('consensus_api',
   'window.c',
   include_directories: root, dependencies: [grpc, proto_messages, common_dep])
 consensus_api_dep = declare_dependency(link_with: consensus_api, include_directories: root,
-  dependencies: [consensus_pacing_dep, proto_queue, proto_verify, proto_wire, proto_messages, common_dep, threads])
+  dependencies: [consensus_pacing_dep, proto_queue, proto_submission, proto_verify, proto_wire, proto_messages,
+    common_dep, threads])

@@ -22,6 +22,7 @@ enum command_kind {
     COMMAND_HOLD,
     COMMAND_PRESSURE,
     COMMAND_QUOTA,
+    COMMAND_WRAPPER,
     COMMAND_PACE,
     COMMAND_ACCESS,
     COMMAND_STOP,
@@ -47,6 +48,7 @@ struct command {
     struct api_pace pace;
     struct api_pressure pressure;
     struct quota_view quota;
+    uint32_t wrapper;
     namespace_t ns;
     struct namespace_range served;
     struct api_door *door;
@@ -176,6 +178,9 @@ static void run_command(struct command *command)
         break;
     case COMMAND_QUOTA:
         api->chains[command->ns].quota = command->quota;
+        break;
+    case COMMAND_WRAPPER:
+        api->chains[command->ns].wrapper = command->wrapper;
         break;
     case COMMAND_PACE:
         intake_set_pace(api->intake, command->pace);
@@ -406,6 +411,15 @@ void api_set_pressure(struct api *api,
     CHECK(ns < NAMESPACES_MAX);
     struct command *command = make_command(api, COMMAND_PRESSURE);
     command->pressure = (struct api_pressure){*view, members, self};
+    command->ns = ns;
+    post(command);
+}
+
+void api_set_wrapper(struct api *api, uint32_t version, namespace_t ns)
+{
+    CHECK(ns < NAMESPACES_MAX);
+    struct command *command = make_command(api, COMMAND_WRAPPER);
+    command->wrapper = version;
     command->ns = ns;
     post(command);
 }

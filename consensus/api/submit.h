@@ -51,6 +51,11 @@ bool submit_take_message(struct submit *submit,
 /* Whether the quota and the rollup allow a message of `len` bytes now. */
 bool backpressure_admit(struct submit *submit, struct refusal *refusal, size_t len);
 
+/* ---- lists.c --------------------------------------------------------------------------------- */
+
+/* False if the namespace's wrapper would drop one of these transactions. */
+bool lists_admit(const struct submit *submit, struct refusal *ret_refusal, struct bytes canonical);
+
 /* ---- guard.c: all of it does nothing when the node is open to everybody ---------------------- */
 
 /* Finds out the client's address, if it will be asked for. */

@@ -177,13 +177,15 @@ static bool take_checked(struct submit *submit, struct refusal *refusal, struct 
             return refuse(refusal,
                           "a signed envelope, but this node keeps no list of submitters: send "
                           "the transaction as it is");
+        if (!lists_admit(submit, refusal, canonical)) return false;
         take_canonical(submit, canonical);
         return true;
     }
     uint8_t *memory = malloc(canonical.len);
     CHECK(memory != NULL);
     struct writer payloads = writer_make(memory, canonical.len);
-    bool good = guard_peel(&payloads, submit, refusal, canonical);
+    bool good = guard_peel(&payloads, submit, refusal, canonical) &&
+                lists_admit(submit, refusal, writer_view(&payloads));
     if (good) take_canonical(submit, writer_view(&payloads));
     free(memory);
     return good;
@@ -231,7 +233,8 @@ static bool take_message(struct submit *submit, struct refusal *refusal, grpc_by
     }
     grpc_byte_buffer_reader_destroy(&reader);
     CHECK(filled == len);
-    if (has_stray_envelope(submit, (struct bytes){room, len}))
+    if (has_stray_envelope(submit, (struct bytes){room, len}) ||
+        !lists_admit(submit, refusal, (struct bytes){room, len}))
         return take_slowly(submit, refusal, message);
     struct intake_place place;
     enum status status = intake_commit(call_intake(submit->call), &place, api->now_us, len,

@@ -3,17 +3,17 @@
 #include "common/wrapped/wrapped.h"
 #include "proto/submission/submission.h"
 
-/* Version 1 takes any number, and can need a run for each. This is just above the longest list of that release's EVM gateway. */
-#define VERSION_1_MESSAGES_MAX 1200u
+/* Versions 1 and 3 take any number, and can need a run for each. This is just above the longest list of the first EVM gateway. */
+#define MESSAGES_MAX 1200u
 
-static uint32_t messages_max(uint32_t wrapper)
+uint32_t submission_messages_max(uint32_t wrapper)
 {
-    return wrapper == 1 ? VERSION_1_MESSAGES_MAX : WRAPPED_LEVEL_MESSAGES_MAX;
+    return wrapper == 2 ? WRAPPED_LEVEL_MESSAGES_MAX : MESSAGES_MAX;
 }
 
-enum status submission_check_for_guest(struct bytes transaction,
-                                       uint32_t wrapper,
-                                       struct error_line *error)
+enum status submission_check_for_wrapper(struct bytes transaction,
+                                         uint32_t wrapper,
+                                         struct error_line *error)
 {
     if (wrapper == 0) return OK;
     const uint32_t count = wrapped_split(transaction, wrapper).count;
@@ -24,9 +24,26 @@ enum status submission_check_for_guest(struct bytes transaction,
             "malformed list: a wrapped kernel takes at most %u bytes, or a list of one or "
             "more such messages, each after its length as u16 LE",
             WRAPPED_MESSAGE_BYTES_MAX);
-    if (count > messages_max(wrapper))
+    if (wrapper == 2 && count > WRAPPED_LEVEL_MESSAGES_MAX)
+        return error_line_set(error, ERR_TOO_LARGE,
+                              "a list of %u messages; expected at most %u, because the rollup's "
+                              "wrapper has version 2",
+                              count, WRAPPED_LEVEL_MESSAGES_MAX);
+    return OK;
+}
+
+enum status submission_check_for_guest(struct bytes transaction,
+                                       uint32_t wrapper,
+                                       struct error_line *error)
+{
+    const enum status status = submission_check_for_wrapper(transaction, wrapper, error);
+
+    if (status != OK || wrapper == 0) return status;
+    const uint32_t count = wrapped_split(transaction, wrapper).count;
+
+    if (count > MESSAGES_MAX)
         return error_line_set(error, ERR_TOO_LARGE, "a list of %u messages; expected at most %u",
-                              count, messages_max(wrapper));
+                              count, MESSAGES_MAX);
     return OK;
 }
 
@@ -34,5 +51,5 @@ uint32_t submission_messages(struct bytes transaction, uint32_t wrapper)
 {
     const uint32_t count = wrapper == 0 ? 1 : wrapped_split(transaction, wrapper).count;
 
-    return count == 0 || count > messages_max(wrapper) ? 1 : count;
+    return count == 0 || count > submission_messages_max(wrapper) ? 1 : count;
 }

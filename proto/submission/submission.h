@@ -35,7 +35,15 @@ void submission_end_busy(const struct submission *submission, const char *text, 
 
 /* ---- transactions for a guest: `wrapper` is a version, or 0 for a kernel that is not wrapped -- */
 
-/* Fails for a transaction that the wrapper would drop, or that has too many messages. */
+/* Fails for a list that the wrapper would drop. */
+enum status submission_check_for_wrapper(struct bytes transaction,
+                                         uint32_t wrapper,
+                                         struct error_line *error);
+
+/* Of a list that a sequencer or an observer admits. */
+uint32_t submission_messages_max(uint32_t wrapper);
+
+/* Fails for a list that the wrapper would drop, or that has more messages than that. */
 enum status submission_check_for_guest(struct bytes transaction,
                                        uint32_t wrapper,
                                        struct error_line *error);

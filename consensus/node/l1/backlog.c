@@ -14,12 +14,35 @@ static void publish(struct backlog *backlog)
                          epoch->seat.self, backlog->namespace);
 }
 
+/* Rollups can share namespace 0, and another one may take what this one's wrapper drops. */
+static bool may_have_other_rollups(const struct backlog *backlog)
+{
+    const struct node_options *options = &backlog->runtime->options;
+    const struct address *node = &options->rollup_nodes[0];
+
+    if (backlog->namespace > 0) return false;
+    for (size_t i = 0; i < options->retain_for_count; i++)
+        if (!address_is_same(&options->retain_for[i], node)) return true;
+    return options->bridge_node.port != 0 && !address_is_same(&options->bridge_node, node);
+}
+
+static void publish_wrapper(struct backlog *backlog)
+{
+    const uint32_t wrapper =
+        may_have_other_rollups(backlog) ? 0 : rollup_watch_wrapper(backlog->watch);
+
+    if (wrapper == backlog->wrapper) return;
+    backlog->wrapper = wrapper;
+    api_set_wrapper(backlog->runtime->api, wrapper, backlog->namespace);
+}
+
 static void on_poll(void *context, const struct pressure_head *head)
 {
     struct backlog *backlog = context;
 
     if (head != NULL) pressure_note_head(backlog->pressure, head, clock_now_us());
     publish(backlog);
+    publish_wrapper(backlog);
 }
 
 void backlog_add(struct backlog *backlog, const struct preblock *header)

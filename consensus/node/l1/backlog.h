@@ -1,5 +1,5 @@
-/* A member's side of backpressure: measures the rollup's backlog and gives the result to the gRPC thread. Does nothing if the
- * member knows no rollup node. */
+/* A member's side of backpressure: measures the rollup's backlog and gives the result to the gRPC thread, with the version of
+ * the rollup's wrapper. Does nothing if the member knows no rollup node. */
 #ifndef CONSENSUS_NODE_L1_BACKLOG_H
 #define CONSENSUS_NODE_L1_BACKLOG_H
 
@@ -13,6 +13,7 @@ struct backlog {
     struct pressure *pressure; /* NULL: no rollup node */
     struct rollup_watch *watch;
     struct pressure_view view; /* the latest */
+    uint32_t wrapper;          /* as given to api_set_wrapper */
 };
 
 /* After the stores and the API are open. Port 0: no rollup node. A second call changes the node, and keeps the backlog. */

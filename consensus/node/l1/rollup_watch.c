@@ -22,6 +22,7 @@ struct rollup_watch {
     struct rollup_health health;
     struct pressure_head head; /* being read */
     int32_t level;             /* of the last complete head */
+    uint32_t wrapper;          /* its version there; 0: none */
     bool is_up;                /* the last poll succeeded */
     bool was_up;
     bool is_wrong; /* the last poll found no rollup of this committee and namespace */
@@ -73,6 +74,7 @@ static void on_state(void *context, const struct rollup_read *read)
     watch->head.format = read->values.format;
     watch->head.applied = u64_min(read->values.applied, TAGGED_NUMBER_MAX);
     pressure_take_wrapper(&watch->head, read->is_wrapped, read->values.cursor);
+    watch->wrapper = read->progress.options.version;
     finish(watch, &watch->head, NULL);
 }
 
@@ -152,6 +154,11 @@ bool rollup_watch_is_current(const struct rollup_watch *watch)
 {
     return watch->is_up && !watch->health.is_degraded &&
            watch->health.blocks_late <= ROLLUP_HEALTH_LATE_MAX;
+}
+
+uint32_t rollup_watch_wrapper(const struct rollup_watch *watch)
+{
+    return rollup_watch_is_current(watch) ? watch->wrapper : 0;
 }
 
 enum rollup_node_state rollup_watch_state(const struct rollup_watch *watch)

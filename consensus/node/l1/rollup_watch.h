@@ -35,6 +35,9 @@ void rollup_watch_close(struct rollup_watch *watch); /* NULL is fine */
 /* True if the last poll succeeded and the node follows L1. */
 bool rollup_watch_is_current(const struct rollup_watch *watch);
 
+/* The version of the rollup's wrapper. 0: it has none, or the watch is not current, so the rollup may have another kernel by now. */
+uint32_t rollup_watch_wrapper(const struct rollup_watch *watch);
+
 enum rollup_node_state rollup_watch_state(const struct rollup_watch *watch); /* NULL is fine */
 
 #endif

@@ -6,6 +6,7 @@
 #include <stdio.h>
 
 #include "clients/grpc/internal.h"
+#include "common/wrapped/wrapped.h"
 #include "consensus/api/epoch_ends.h"
 
 /* The same server with another client. */
@@ -181,6 +182,39 @@ static void a_stalled_rollup_refuses_only_its_own_submissions(void **state)
     close_world(&server);
 }
 
+static void submit_list(struct world *world, enum client_level level, uint32_t count, int code)
+{
+    static uint8_t memory[TRANSACTION_BYTES_MAX];
+    struct writer writer = writer_make(memory, sizeof memory);
+
+    writer_copy(&writer, WRAPPED_LIST_PREFIX, WRAPPED_LIST_PREFIX_BYTES);
+    for (uint32_t i = 0; i < count; i++)
+        writer_u16(&writer, 0);
+    assert_int_equal(
+        client_submit(world->transactions, level, memory, writer.len, PATIENCE_MS, NULL), OK);
+    expect_and_free(world, CLIENT_EVENT_SUBMITTED, code);
+}
+
+/* A list without messages is malformed. The two levels take different ways through the server. */
+static void a_wrapper_refuses_only_the_lists_that_it_would_drop(void **state)
+{
+    static const enum client_level levels[] = {CLIENT_LEVEL_PLAIN, CLIENT_LEVEL_COMMITTED};
+    struct world server = open_server(), one = join(&server, 1);
+
+    (void)state;
+    for (size_t i = 0; i < sizeof levels / sizeof levels[0]; i++) {
+        for (uint32_t version = 0; version <= 3; version++) {
+            api_set_wrapper(server.api, version, 1);
+            submit_list(&server, levels[i], 0, CLIENT_OK);
+            submit_list(&one, levels[i], 0, version >= 2 ? CLIENT_INVALID_ARGUMENT : CLIENT_OK);
+            submit_list(&one, levels[i], 256, CLIENT_OK);
+            submit_list(&one, levels[i], 1201, version == 2 ? CLIENT_INVALID_ARGUMENT : CLIENT_OK);
+        }
+    }
+    leave(&one);
+    close_world(&server);
+}
+
 static void one_namespace_cannot_take_all_calls_or_streams(void **state)
 {
     struct world server = open_server(), one = join(&server, 1);
@@ -231,6 +265,7 @@ int main(void)
         cmocka_unit_test(an_unknown_namespace_is_refused_by_name),
         cmocka_unit_test(a_server_that_ignores_the_namespace_is_detected),
         cmocka_unit_test(a_stalled_rollup_refuses_only_its_own_submissions),
+        cmocka_unit_test(a_wrapper_refuses_only_the_lists_that_it_would_drop),
         cmocka_unit_test(one_namespace_cannot_take_all_calls_or_streams),
         cmocka_unit_test(a_stream_gets_its_own_handovers_once_its_namespace_exists),
     };
