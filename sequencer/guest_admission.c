@@ -1,4 +1,4 @@
-/* What a submission to a wrapped rollup costs, whether its guest can take it, and whether the guest has read it. */
+/* What a submission to a wrapped rollup costs, whether its guest can take it, and what has become of it. */
 #include "sequencer/internal.h"
 
 /* The work of a message is known only once it has run, and a short one can take the guest seconds. */
@@ -24,15 +24,22 @@ uint32_t sequencer_wrapper(const struct sequencer *sequencer)
                              sequencer->rollup.state.wrapper);
 }
 
-/* On L1 a wrapper queues pre-blocks ahead of its guest, so version 1 can get some that follow its replacement. It splits lists over
- * levels and knows no prefix, so L1's state would differ from the optimistic one. */
+static bool is_on_l1(const struct sequencer *sequencer, uint32_t wrapper)
+{
+    return sequencer->rollup.state.wrapper == wrapper ||
+           sequencer->rollup.state.final_wrapper == wrapper;
+}
+
+/* On L1 a wrapper queues pre-blocks ahead of its guest, so it can get some that follow its replacement. Version 1 splits lists over
+ * levels and knows no prefix, and version 2 drops long lists. L1's state would then differ from the optimistic one. */
 static bool waits_for_upgrade(const struct sequencer *sequencer, struct bytes transaction)
 {
-    const struct rollup_state *state = &sequencer->rollup.state;
     const uint32_t wrapper = sequencer_wrapper(sequencer);
 
-    return wrapper > 1 && (state->wrapper == 1 || state->final_wrapper == 1) &&
-           wrapped_split(transaction, wrapper).list.len > 0;
+    if (wrapper > 1 && is_on_l1(sequencer, 1))
+        return wrapped_split(transaction, wrapper).list.len > 0;
+    return wrapper > 2 && is_on_l1(sequencer, 2) &&
+           submission_messages(transaction, wrapper) > submission_messages_max(2);
 }
 
 bool sequencer_refuse_for_guest(const struct sequencer *sequencer,
@@ -43,7 +50,8 @@ bool sequencer_refuse_for_guest(const struct sequencer *sequencer,
 
     if (waits_for_upgrade(sequencer, transaction))
         submission_end_busy(
-            submission, "a list of messages must wait until the wrapper's upgrade is final on L1",
+            submission,
+            "this list of messages must wait until the wrapper's upgrade is final on L1",
             GUEST_RETRY_MS);
     else if (submission_check_for_guest(transaction, sequencer_wrapper(sequencer), &error) != OK)
         submission->done(submission->context, SUBMITTED_REFUSED, NULL, error.text);
@@ -75,14 +83,33 @@ struct backpressure_guest sequencer_guest_load(const struct sequencer *sequencer
     return load;
 }
 
-enum guest_reading sequencer_guest_reading(const struct sequencer *sequencer,
-                                           const struct receipt *receipt)
+/* A wrapper installs no earlier version, so that of a state holds for the pre-blocks after it. */
+uint32_t sequencer_least_wrapper(const struct sequencer *sequencer, uint64_t index)
 {
+    const struct rollup_state *l1 = &sequencer->rollup.state;
+    const bool is_after_served = index > ahead_figures(sequencer->ahead).optimistic;
+
+    return (uint32_t)u64_max(is_after_served ? served_progress(sequencer).options.version : 0,
+                             index > l1->accepted ? l1->wrapper : 0);
+}
+
+struct guest_fate sequencer_guest_fate(const struct sequencer *sequencer,
+                                       const struct receipt *receipt,
+                                       uint32_t wrapper)
+{
+    const struct guest_inputs *inputs = sequencer->guest_inputs;
     struct wrapped_unread place;
     const char *reason;
 
     if (!ahead_has_applied(sequencer->ahead, receipt->index) ||
-        !guest_inputs_find(&place, sequencer->guest_inputs, receipt->index, receipt->position))
-        return GUEST_READING_UNKNOWN;
-    return guest_find_reading(ahead_state(sequencer->ahead, &reason), &place);
+        !guest_inputs_find(&place, inputs, receipt->index, receipt->position))
+        return (struct guest_fate){0};
+    const uint32_t least = guest_inputs_wrapper(inputs, place.index);
+
+    /* A transaction that was checked at its submission is no such list. After version 2, a later one may have taken it. */
+    if (wrapper == 0 && guest_inputs_is_refused(inputs, place.index, receipt->position))
+        return least >= 3 ? (struct guest_fate){.has_read = GUEST_NO, .is_dropped = GUEST_YES}
+                          : (struct guest_fate){0};
+    return guest_find_fate(ahead_state(sequencer->ahead, &reason), &place,
+                           (uint32_t)u64_max(wrapper, least));
 }

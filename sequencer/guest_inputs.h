@@ -13,10 +13,18 @@ struct guest_inputs;
 struct guest_inputs *guest_inputs_new(void);         /* never NULL */
 void guest_inputs_free(struct guest_inputs *inputs); /* NULL is fine */
 
-/* Returns its messages, as a wrapper of that version counts them. Pre-blocks may repeat, and come in any order. */
+/* Returns its messages, as a wrapper of that version counts them. Pre-blocks may repeat, and come in any order. The wrapper that runs it
+ * has at least the version `least_wrapper`. */
 uint64_t guest_inputs_add(struct guest_inputs *inputs,
                           const struct da_preblock *preblock,
-                          uint32_t wrapper);
+                          uint32_t wrapper,
+                          uint32_t least_wrapper);
+
+/* That `least_wrapper`; 0 if the pre-block is not kept. */
+uint32_t guest_inputs_wrapper(const struct guest_inputs *inputs, uint64_t index);
+
+/* True for a list that a wrapper of that version drops before its queue, and so without a record. */
+bool guest_inputs_is_refused(const struct guest_inputs *inputs, uint64_t index, uint32_t position);
 
 /* Of the kept pre-blocks. */
 uint64_t guest_inputs_messages_after(const struct guest_inputs *inputs, uint64_t index);

@@ -40,6 +40,9 @@ void sequencer_forward_own(void *sequencer,
                            struct bytes transaction,
                            const struct submission *submission);
 
+/* The wrapper that runs this pre-block has at least this version; 0: not known. */
+uint32_t sequencer_least_wrapper(const struct sequencer *sequencer, uint64_t index);
+
 /* True if it has ended the submission, because the guest cannot take the transaction, or cannot now. */
 bool sequencer_refuse_for_guest(const struct sequencer *sequencer,
                                 struct bytes transaction,

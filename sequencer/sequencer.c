@@ -120,6 +120,15 @@ static void log_halt(struct sequencer *sequencer)
         log_error("rollup: %s; see docs/operate/runbook.md#rolluphalted", halt.reason);
 }
 
+static void warn_of_wrapper(uint32_t version)
+{
+    if (version > 2) return;
+    log_warn("rollup: its wrapper has version %" PRIu32 ", %sunder which users can corrupt the "
+             "guest's state; upgrade it: docs/operate/upgrading.md#a-wrapped-rollup",
+             version,
+             version == 1 ? "which can lose deposits and acknowledged transactions, and " : "");
+}
+
 static void on_state(void *context,
                      enum status status,
                      const struct rollup_state *state,
@@ -145,9 +154,7 @@ static void on_state(void *context,
     if (!sequencer->rollup.has_state || state->applied != sequencer->rollup.state.applied)
         log_debug("rollup: level %" PRId32 ": accepted %" PRIu64 ", applied %" PRIu64, state->level,
                   state->accepted, state->applied);
-    if (state->wrapper == 1 && sequencer->rollup.state.wrapper == 0)
-        log_warn("rollup: its wrapper has version 1, which can lose deposits and acknowledged "
-                 "transactions; upgrade it: docs/operate/upgrading.md#a-wrapped-rollup");
+    if (state->wrapper > sequencer->rollup.state.wrapper) warn_of_wrapper(state->wrapper);
     take_state(&sequencer->rollup, state);
     log_halt(sequencer);
     if (state->is_ours)
@@ -266,7 +273,9 @@ static uint64_t count_messages(const struct sequencer *sequencer,
 {
     const uint32_t wrapper = sequencer_wrapper(sequencer);
 
-    return wrapper == 0 ? 0 : guest_inputs_add(sequencer->guest_inputs, preblock, wrapper);
+    if (wrapper == 0) return 0;
+    return guest_inputs_add(sequencer->guest_inputs, preblock, wrapper,
+                            sequencer_least_wrapper(sequencer, preblock->header.index));
 }
 
 static void on_preblock(void *context, const struct da_preblock *preblock)
@@ -281,7 +290,7 @@ static void on_preblock(void *context, const struct da_preblock *preblock)
         sequencer_alarm(sequencer, line.text);
 }
 
-/* An answer needs the places of its transactions for `has_read`. */
+/* An answer needs the places of its transactions for `has_read` and `dropped`. */
 static void on_early_preblock(void *sequencer, const struct da_preblock *preblock)
 {
     (void)count_messages(sequencer, preblock);

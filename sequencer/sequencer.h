@@ -108,9 +108,10 @@ bool sequencer_is_wrapped(const struct sequencer *sequencer);
 /* The version of the wrapper under which a transaction runs that is ordered now; 0: none, or not known yet. */
 uint32_t sequencer_wrapper(const struct sequencer *sequencer);
 
-/* In the served state. Only for a transaction that was submitted while sequencer_wrapper was at least 2. */
-enum guest_reading sequencer_guest_reading(const struct sequencer *sequencer,
-                                           const struct receipt *receipt);
+/* In the served state of a wrapped rollup. `wrapper` is sequencer_wrapper at the submission, or 0. */
+struct guest_fate sequencer_guest_fate(const struct sequencer *sequencer,
+                                       const struct receipt *receipt,
+                                       uint32_t wrapper);
 
 /* Why the rollup will apply no pre-block that is ordered now, on L1 or in the optimistic state; NULL if it will. */
 const char *sequencer_closed(const struct sequencer *sequencer);

@@ -36,6 +36,8 @@ export interface Receipt {
   preblock: number;
   /** Whether a wrapped kernel's guest has read all its messages. Absent where that is unknown. */
   hasRead?: boolean;
+  /** Whether a kernel's wrapper has dropped it, so that it had no effect. Absent where that is unknown. */
+  dropped?: boolean;
 }
 
 export interface Transaction {

@@ -143,7 +143,9 @@ export class Network {
     const hash = bytesToHex(digestOf(body));
     await server.ready(this.timeoutMs);
     try {
-      const read = ({ preblock, has_read: hasRead }) => ({ hash, preblock, ...(typeof hasRead === "boolean" && { hasRead }) });
+      const read = ({ preblock, has_read: hasRead, dropped }) => ({
+        hash, preblock, ...(typeof hasRead === "boolean" && { hasRead }), ...(typeof dropped === "boolean" && { dropped }),
+      });
       return await server.call("/v1/transactions", read, Math.max(end - Date.now(), 1000), body);
     } catch (failure) {
       if (failure.code === "consensus_down") throw failure; // no member took it

@@ -11,6 +11,9 @@
 #define SERVED_INJECTION "/local/batcher/injection"
 #define SERVED_MESSAGE   "/local/batcher/queue/"
 
+/* DSN's own, and also only for a wrapped rollup. */
+#define SERVED_GUEST_STATUS "/v1/guest-status/"
+
 /* The largest transaction in hex, with white space around each message. */
 #define SERVED_INJECTION_BYTES_MAX (2u * TRANSACTION_BYTES_MAX + 4096u)
 

@@ -8,6 +8,8 @@ import {reasonOf, result} from './outcomes.js';
 import {$, brief, clamp, make, say, wait, whole} from './text.js';
 import {now, shown} from './time.js';
 
+const DROPPED = 'The kernel’s wrapper dropped it, so it had no effect.';
+
 export let own = null;             // the last one that was sent from here: {text, sent, spot: its place, vertex: that names it}
 
 /* A place of a transaction, with the vertex that proposed it. Above namespace 0 that is not known, and the pre-block
@@ -73,12 +75,12 @@ export async function send(text) {
   $('own-outcome').replaceChildren();
   say('own', quoted + ' is on its way.');
   try {
-    const {hash, preblock, outcome} = await ask('transactions', {method: 'POST', body: text});
+    const {hash, preblock, outcome, dropped} = await ask('transactions', {method: 'POST', body: text});
     while (!(blocks.at(-1)?.index >= preblock)) await new Promise(done => setTimeout(done, 50));   // members know it first
     const {places: [spot]} = await ask(`transactions/${hash}?after=${preblock - 1}`);
     Object.assign(item, await locate(spot));
     if (item !== own) return;
-    $('own-outcome').replaceChildren(...outcome ? result(outcome) : []);
+    $('own-outcome').replaceChildren(...outcome ? result(outcome) : dropped ? [DROPPED] : []);
     $('own-link').href = '#/' + withQuery('tx/' + hash, {preblock, position: outcome?.position ?? spot.position});
     $('proof').onclick = () => copyProof($('proof'), hash, preblock);
     $('own-links').hidden = false;

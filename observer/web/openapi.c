@@ -21,6 +21,8 @@ static const struct parameter {
     {"limit", "items of a page", NULL, 100},
     {"position", "from this place in the pre-block on", NULL, INT32_MAX},
     {"position:evidence", "from this item on", NULL, INT32_MAX},
+    {"preblock:guest", "its index", "^[1-9][0-9]{0,17}$", 0},
+    {"position:guest", "of the transaction in its pre-block, from 0", NULL, INT32_MAX},
     {"data", "1: with the bytes", NULL, 1},
     {"linked", "1: with the headers up to the handover, if at most 10,000", NULL, 1},
     {"link_after", "adds `link`, a page of the headers after this pre-block", NULL, INT64_MAX},
@@ -58,7 +60,7 @@ static const struct parameter {
     {"block", "head (optimistic), finalized, cemented, a level or a hash", "^[A-Za-z0-9]+$", 0},
     {"key:durable", "a path as the guest names it; empty: the root", "^(/[A-Za-z0-9._-]+)*$", 0},
     {"message", "an id that an injection returned", "^scmsg[1-9A-HJ-NP-Za-km-z]{50}$", 0},
-    {"drop_duplicate", "true: omits what the guest has read from such a request",
+    {"drop_duplicate", "true: omits the messages that such a request has ordered before",
      "^(true|false|yes|no|)$", 0},
     {"order:injection", "has no effect", NULL, INT64_MAX},
 };
@@ -198,6 +200,12 @@ void openapi_add_to_all(json_t *description, const char *name)
     }
 }
 
+static bool needs_guest(const struct openapi_route *route)
+{
+    return served_is_node_path(route->http.path) ||
+           strncmp(route->http.path, SERVED_GUEST_STATUS, strlen(SERVED_GUEST_STATUS)) == 0;
+}
+
 json_t *openapi_make(const struct openapi_route *routes, size_t count, bool is_wrapped)
 {
     json_t *paths = json_object(),
@@ -207,8 +215,7 @@ json_t *openapi_make(const struct openapi_route *routes, size_t count, bool is_w
     for (size_t i = 0; i < count; i++) {
         const struct openapi_route *route = &routes[i];
         char path[256], method[8] = "";
-        if (route->summary == NULL || (!is_wrapped && served_is_node_path(route->http.path)))
-            continue;
+        if (route->summary == NULL || (!is_wrapped && needs_guest(route))) continue;
         CHECK(route->answer == NULL || json_object_get(schemas, route->answer) != NULL);
         for (size_t c = 0; c + 1 < sizeof method && route->http.method[c] != '\0'; c++)
             method[c] = (char)tolower(route->http.method[c]);

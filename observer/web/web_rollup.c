@@ -3,7 +3,6 @@
 
 #include "common/served/served.h"
 #include "common/tables/tables.h"
-#include "common/wrapped/wrapped.h"
 #include "observer/web/web_internal.h"
 
 #define OUTCOME_ID_BYTES_MAX 80u
@@ -61,11 +60,12 @@ void web_forward_octez(void *context, struct http_request *request)
 void web_post_injection(void *context, struct http_request *request)
 {
     const struct web *web = context;
+    const uint32_t wrapper = watch_sequencer(observer_watch(web->observer))->wrapper;
     uint32_t commas = 0; /* one for each further message */
 
     for (size_t i = 0; i < request->body.len; i++)
         commas += request->body.data[i] == ',';
-    if (commas < WRAPPED_LEVEL_MESSAGES_MAX) http_charge(request, commas);
+    if (commas < submission_messages_max(wrapper)) http_charge(request, commas);
     gateway_forward(web->gateway, request,
                     (struct gateway_options){.is_octez = true, .is_submission = true});
 }

@@ -54,6 +54,8 @@ void ahead_announce(struct ahead *ahead)
                         verified->check == MARKS_CHECK_NONE ? NULL : &final);
     if (ahead_has_applied(ahead, 0))
         in_flight_settle(ahead->recording.in_flight, optimistic_index(ahead->shared.optimistic));
+    if (ahead->shared.rollup->is_wrapped && ahead->shared.optimistic != NULL)
+        drops_note(&ahead->drops, optimistic_view(ahead->shared.optimistic), clock_now_us());
     if (ahead->on_progress != NULL) ahead->on_progress(ahead->progress_context);
 }
 
@@ -238,6 +240,7 @@ void ahead_start_machine(struct ahead *ahead, struct durable *durable, const str
     };
 
     memcpy(options.address, ahead->shared.rollup->address, sizeof options.address);
+    if (options.is_wrapped) drops_note(&ahead->drops, durable, clock_now_us());
     ahead->shared.optimistic = optimistic_open(&options, durable);
 }
 
@@ -440,6 +443,8 @@ struct ahead_figures ahead_figures(const struct ahead *ahead)
         .unready = unready(ahead),
         .divergences = ahead->finality.divergences,
         .rewinds = ahead->rewinds,
+        .dropped_transactions = ahead->drops.transactions.count,
+        .dropped_l1_messages = ahead->drops.from_l1.count,
         .early_preblocks = ahead->early.gate.needed,
         .state_copies = ahead->start.copies,
         .copy = copier_progress(ahead->start.copier),

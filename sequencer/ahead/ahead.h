@@ -124,6 +124,8 @@ struct ahead_figures {
     uint64_t bridge_waiting; /* items of the bridge's log that it has not applied */
     uint64_t divergences;
     uint64_t rewinds;
+    uint64_t dropped_transactions; /* by a wrapper */
+    uint64_t dropped_l1_messages;
     uint64_t early_preblocks; /* executed before their certificates */
     uint64_t state_copies;
     struct rollup_copy_progress copy; /* zeros unless one is unfinished */

@@ -138,22 +138,56 @@ bool guest_is_whole(const struct durable *state)
     return !has_levels(state, &progress) && transactions == 0 && marked_items == progress.items;
 }
 
-/* The records are in the order of their pre-blocks, so one of an earlier pre-block shows that none of this one is overwritten. */
-enum guest_reading guest_find_reading(const struct durable *state,
-                                      const struct wrapped_unread *place)
+static bool read_record(struct wrapped_unread *ret_record,
+                        struct reader ring,
+                        uint64_t count,
+                        uint64_t age)
 {
-    const struct wrapped_progress progress = guest_progress(state);
-    const struct reader ring = read_value(state, WRAPPED_UNREAD_PATH);
-    const uint64_t kept = u64_min(progress.unread, WRAPPED_UNREAD_MAX);
+    const uint64_t at = (count - age) % WRAPPED_UNREAD_MAX * sizeof *ret_record;
+
+    if (age > u64_min(count, WRAPPED_UNREAD_MAX) || at + sizeof *ret_record > ring.left)
+        return false;
+    memcpy(ret_record, ring.next + at, sizeof *ret_record);
+    return true;
+}
+
+bool guest_read_record(struct wrapped_unread *ret_record,
+                       const struct durable *state,
+                       struct guest_records records,
+                       uint64_t age)
+{
+    return read_record(ret_record, read_value(state, records.path), records.count, age);
+}
+
+/* The records are in the order of their pre-blocks, so one of an earlier pre-block shows that none of this one is overwritten. */
+static enum guest_answer has_record(const struct durable *state,
+                                    struct guest_records records,
+                                    const struct wrapped_unread *place)
+{
+    const struct reader ring = read_value(state, records.path);
     struct wrapped_unread record;
 
-    if (progress.options.version < 2 || ring.left < kept * sizeof record)
-        return GUEST_READING_UNKNOWN;
-    for (uint64_t age = 1; age <= kept; age++) {
-        memcpy(&record, ring.next + (progress.unread - age) % WRAPPED_UNREAD_MAX * sizeof record,
-               sizeof record);
-        if (record.index < place->index) return GUEST_HAS_READ;
-        if (memcmp(&record, place, sizeof record) == 0) return GUEST_HAS_NOT_READ;
+    for (uint64_t age = 1; age <= records.count; age++) {
+        if (!read_record(&record, ring, records.count, age)) return GUEST_UNKNOWN;
+        if (record.index < place->index) return GUEST_NO;
+        if (memcmp(&record, place, sizeof record) == 0) return GUEST_YES;
     }
-    return kept == progress.unread ? GUEST_HAS_READ : GUEST_READING_UNKNOWN;
+    return GUEST_NO;
+}
+
+struct guest_fate guest_find_fate(const struct durable *state,
+                                  const struct wrapped_unread *place,
+                                  uint32_t wrapper)
+{
+    const struct wrapped_progress progress = guest_progress(state);
+    const struct guest_records unread = {WRAPPED_UNREAD_PATH, progress.unread};
+    const struct guest_records dropped = {WRAPPED_DROPPED_PATH, progress.dropped};
+    const uint64_t version = u64_min(wrapper, progress.options.version);
+    const enum guest_answer is_unread =
+        version >= 2 ? has_record(state, unread, place) : GUEST_UNKNOWN;
+    struct guest_fate fate = {0};
+
+    if (is_unread != GUEST_UNKNOWN) fate.has_read = is_unread == GUEST_YES ? GUEST_NO : GUEST_YES;
+    if (version >= 3) fate.is_dropped = has_record(state, dropped, place);
+    return fate;
 }

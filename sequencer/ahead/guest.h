@@ -35,10 +35,29 @@ bool guest_has_work(const struct durable *state);
 /* The guest has finished all that the mark names, and begun nothing else. */
 bool guest_is_whole(const struct durable *state);
 
-enum guest_reading { GUEST_READING_UNKNOWN, GUEST_HAS_READ, GUEST_HAS_NOT_READ };
+enum guest_answer { GUEST_UNKNOWN, GUEST_YES, GUEST_NO };
 
-/* Whether the guest has read every message of a transaction, in a pre-block that it has finished under version 2 or later. */
-enum guest_reading guest_find_reading(const struct durable *state,
-                                      const struct wrapped_unread *place);
+/* All zeros if nothing is known. */
+struct guest_fate {
+    enum guest_answer has_read;   /* every message of the transaction; from version 2 on */
+    enum guest_answer is_dropped; /* without any effect; from version 3 on */
+};
+
+/* Of a transaction in a pre-block that the guest has finished, under a wrapper of at least that version. */
+struct guest_fate guest_find_fate(const struct durable *state,
+                                  const struct wrapped_unread *place,
+                                  uint32_t wrapper);
+
+/* One of the wrapper's rings of records, to which it has written `count`. */
+struct guest_records {
+    const char *path;
+    uint64_t count;
+};
+
+/* The newest record has age 1. False if the ring does not have that one. */
+bool guest_read_record(struct wrapped_unread *ret_record,
+                       const struct durable *state,
+                       struct guest_records records,
+                       uint64_t age);
 
 #endif

@@ -3,6 +3,7 @@
 #define SEQUENCER_AHEAD_INTERNAL_H
 
 #include "sequencer/ahead/copier.h"
+#include "sequencer/ahead/drops.h"
 #include "sequencer/ahead/finality.h"
 #include "sequencer/ahead/migration.h"
 #include "sequencer/ahead/recording.h"
@@ -41,6 +42,7 @@ struct ahead {
     struct finality finality;
     struct replay replay;
     struct migration_log migration;
+    struct drops drops;
     void (*on_progress)(void *context);
     void *progress_context;
     bool log_is_stale; /* it is being read for a machine that has stopped */

@@ -4,6 +4,7 @@ sequencer_ahead_sources = files(
   'border.c',
   'calls.c',
   'copier.c',
+  'drops.c',
   'early.c',
   'finality.c',
   'guest.c',

@@ -242,9 +242,9 @@ static void get_readyz(void *context, struct http_request *request)
 }
 
 /* Every figure once: its metric is dsn_sequencer_NAME, its field in /status is NAME. */
-#define FIGURES_MAX      64u
+#define FIGURES_MAX      72u
 #define ROLLUP_FIGURES   16u
-#define PROGRESS_FIGURES 20u
+#define PROGRESS_FIGURES 22u
 
 /* Backpressure, commitments and announced changes. */
 static size_t collect_rollup_figures(struct metric *ret, const struct sequencer_status *status)
@@ -303,6 +303,10 @@ static size_t collect_progress_figures(struct metric *ret, const struct sequence
          "Last pre-block in the optimistic state."},
         {"early_preblocks_total", "counter", (double)status->ahead.early_preblocks,
          "Pre-blocks of --own-node-url that were executed before their certificates."},
+        {"dropped_transactions_total", "counter", (double)status->ahead.dropped_transactions,
+         "Ordered transactions that the wrapper dropped without any effect."},
+        {"dropped_bridge_messages_total", "counter", (double)status->ahead.dropped_l1_messages,
+         "Transfers and direct messages that it dropped."},
         {"saved_index", "gauge", status->ahead.saved_index,
          "Newest pre-block on disk; -1: no state."},
         {"state_copies_total", "counter", (double)status->ahead.state_copies, "Full state copies."},
@@ -528,6 +532,7 @@ static const struct http_route routes[] = {
     {"POST", "/v1/dry-run", api_post_dry_run, TRANSACTION_BYTES_MAX,
      "after timeout_ms * final preblock"},
     {"POST", "/v1/call-status", api_post_call_status, TRANSACTION_BYTES_MAX, HTTP_ANY_QUERY},
+    {"GET", SERVED_GUEST_STATUS "*/*", api_get_guest_status, 0, "timeout_ms"},
     {"GET", "/v1/rollup", api_get_rollup, 0, HTTP_ANY_QUERY},
     {"GET", "/v1/outcomes", api_get_outcomes, 0,
      "account token event kind preblock after order limit timeout_ms"},

@@ -108,31 +108,35 @@ struct injection *injections_find(const struct injections *table, const struct d
     return digest_index_get(table->ids, id);
 }
 
-static void read_state(struct injection *injection, struct sequencer *sequencer)
+void injection_check(struct injection *injection, struct sequencer *sequencer)
 {
+    const struct ahead *ahead = sequencer_ahead(sequencer);
     const char *reason;
-    const struct wrapped_progress progress =
-        guest_progress(ahead_state(sequencer_ahead(sequencer), &reason));
+
+    if (injection->receipt.index == 0 || !ahead_has_applied(ahead, injection->receipt.index))
+        return;
+    const struct wrapped_progress progress = guest_progress(ahead_state(ahead, &reason));
+    const struct guest_fate fate =
+        sequencer_guest_fate(sequencer, &injection->receipt, injection->wrapper);
 
     if (!injection->has_run) injection->level = progress.level;
     injection->has_run = true;
-    if (injection->wrapper > 1) {
-        const enum guest_reading reading = sequencer_guest_reading(sequencer, &injection->receipt);
-
-        if (reading != GUEST_READING_UNKNOWN) injection->reading = reading;
-    } else if (progress.traps == injection->traps) {
-        /* Version 1 does not record what the guest has read, and any trap can drop other messages. */
-        injection->reading = GUEST_HAS_READ;
-    }
+    if (fate.has_read != GUEST_UNKNOWN) injection->fate.has_read = fate.has_read;
+    if (fate.is_dropped != GUEST_UNKNOWN) injection->fate.is_dropped = fate.is_dropped;
+    /* Version 1 does not record what the guest has read, and any trap can drop other messages. */
+    if (injection->wrapper == 1 && progress.traps == injection->traps)
+        injection->fate.has_read = GUEST_YES;
 }
 
-enum injection_stage injection_check(struct injection *injection, struct sequencer *sequencer)
+enum injection_stage injection_stage(const struct injection *injection,
+                                     uint32_t place,
+                                     bool is_closed)
 {
-    if (injection == NULL) return INJECTION_UNKNOWN;
+    CHECK(place < injection->count);
     if (injection->receipt.index == 0) return INJECTION_SUBMITTED;
-    if (ahead_has_applied(sequencer_ahead(sequencer), injection->receipt.index))
-        read_state(injection, sequencer);
-    else if (!injection->has_run && sequencer_closed(sequencer) == NULL)
-        return INJECTION_ORDERED;
-    return injection->reading == GUEST_HAS_READ ? INJECTION_READ : INJECTION_UNKNOWN;
+    if (!injection->has_run) return is_closed ? INJECTION_UNKNOWN : INJECTION_ORDERED;
+    if (injection->fate.is_dropped == GUEST_YES) return INJECTION_UNKNOWN;
+    return place + 1 < injection->count || injection->fate.has_read == GUEST_YES
+               ? INJECTION_INCLUDED
+               : INJECTION_UNKNOWN;
 }

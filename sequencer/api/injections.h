@@ -24,17 +24,17 @@ struct injection {
     struct digest hash;     /* of its transaction */
     struct receipt receipt; /* zeros until it is ordered */
     bool has_run;
-    enum guest_reading reading; /* the last that was known */
-    uint32_t level;             /* of the first state that was seen to have it */
+    struct guest_fate fate; /* the last that was known */
+    uint32_t level;         /* of the first state that was seen to have it */
     uint32_t count;
     struct injected messages[];
 };
 
 enum injection_stage {
-    INJECTION_UNKNOWN, /* also if the guest may not have read all of it */
+    INJECTION_UNKNOWN, /* also if the wrapper has dropped it, or the rollup will not run it */
     INJECTION_SUBMITTED,
     INJECTION_ORDERED,
-    INJECTION_READ,
+    INJECTION_INCLUDED,
 };
 
 struct injections *injections_new(size_t bytes_max); /* never NULL */
@@ -50,7 +50,15 @@ void injection_free(struct injection *injection); /* NULL is fine; also after th
 
 struct injection *injections_find(const struct injections *table, const struct digest *id);
 
-/* In the served state, because a rewind can change what the guest reads. NULL is unknown. */
-enum injection_stage injection_check(struct injection *injection, struct sequencer *sequencer);
+/* Takes what the served state says, because a rewind can change what the guest reads. */
+void injection_check(struct injection *injection, struct sequencer *sequencer);
+
+/* Of the message at `place`, after injection_check. `is_closed`: the rollup runs no further pre-block.
+ *
+ * As in Octez, a message is included once the guest was offered it. A trap can end a list anywhere, and the wrapper does not record
+ * where. So only the last message is known to be unread then, and it is included only if the guest has read them all. */
+enum injection_stage injection_stage(const struct injection *injection,
+                                     uint32_t place,
+                                     bool is_closed);
 
 #endif

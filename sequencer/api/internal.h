@@ -147,6 +147,14 @@ void api_get_rows(void *context, struct http_request *request);
 void api_post_transaction(void *context, struct http_request *request);
 void api_post_dry_run(void *context, struct http_request *request);
 
+/* guest_status.c. For a waiter_answer: the fields `has_run`, `has_read` and `dropped`, or NULL if the request should wait. `wrapper` is
+ * as for sequencer_guest_fate. */
+json_t *guest_status_json(const struct http_api *api,
+                          const struct receipt *receipt,
+                          uint32_t wrapper,
+                          bool is_last);
+void api_get_guest_status(void *context, struct http_request *request);
+
 /* call_routes.c */
 void api_post_call_status(void *context, struct http_request *request);
 

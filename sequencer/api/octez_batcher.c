@@ -99,7 +99,7 @@ static bool read_messages(struct injecting *injecting, const json_t *list, bool 
         }
         const struct digest id = injections_make_id(injecting->api->injections, content, !drops);
         json_array_append_new(injecting->ids, hash_json(BASE58_MESSAGE, &id));
-        if (find_message(injection, &id) == NULL)
+        if (!drops || find_message(injection, &id) == NULL)
             injection->messages[injection->count++] = (struct injected){id, content};
         next += content.len;
     }
@@ -109,6 +109,7 @@ static bool read_messages(struct injecting *injecting, const json_t *list, bool 
 static bool read_request(struct injecting *injecting)
 {
     struct http_request *request = injecting->request;
+    const uint32_t most = submission_messages_max(sequencer_wrapper(injecting->api->sequencer));
     struct error_line syntax;
     bool drops, is_read = false;
 
@@ -117,9 +118,9 @@ static bool read_request(struct injecting *injecting)
     if (!json_is_array(list))
         served_refuse(request, BAD_BODY "%s",
                       list == NULL ? syntax.text : "expected an array of messages in hex");
-    else if (json_array_size(list) > WRAPPED_LEVEL_MESSAGES_MAX)
+    else if (json_array_size(list) > most)
         http_fail(request, 500, "too_large", "a request of %zu messages; expected at most %u",
-                  json_array_size(list), WRAPPED_LEVEL_MESSAGES_MAX);
+                  json_array_size(list), most);
     else
         is_read = read_messages(injecting, list, drops);
     json_decref(list);
@@ -179,14 +180,22 @@ static void reply_ids(struct injecting *injecting)
 }
 
 /* The answer waits for the guest, so that the client's next read at `head` has the effect. */
+static bool waits_for_guest(const struct injecting *injecting)
+{
+    const struct http_api *api = injecting->api;
+
+    waits_until(api->waits, WAIT_APPLIED, injecting->index);
+    return injecting->index > 0 && !ahead_has_applied(api->ahead, injecting->index) &&
+           sequencer_closed(api->sequencer) == NULL;
+}
+
 static bool answer_ordered(void *owner, void *context, bool is_last)
 {
     const struct http_api *api = owner;
     struct injecting *injecting = context;
 
-    waits_until(api->waits, WAIT_APPLIED, injecting->index);
-    if (injection_check(injecting->injection, api->sequencer) == INJECTION_ORDERED && !is_last)
-        return false;
+    if (!is_last && waits_for_guest(injecting)) return false;
+    injection_check(injecting->injection, api->sequencer);
     injection_keep(injecting->injection);
     injecting->injection = NULL;
     reply_ids(injecting);
@@ -249,23 +258,24 @@ static void submit(struct injecting *injecting)
     free(transaction);
 }
 
-/* Drops the messages that the guest has read. False if a copy of another is under way, because that can still fail. */
+/* Drops the messages that are ordered, whatever became of them, as message_already_batched does in Octez' batcher.ml. False if a copy
+ * of another is under way, because that can still fail. */
 static bool drop_duplicates(struct injecting *injecting)
 {
-    const struct http_api *api = injecting->api;
     struct injection *injection = injecting->injection;
     uint32_t count = 0;
     bool is_settled = true;
 
     for (uint32_t i = 0; i < injection->count; i++) {
-        struct injection *earlier = injections_find(api->injections, &injection->messages[i].id);
-        const enum injection_stage stage = injection_check(earlier, api->sequencer);
+        const struct injection *earlier =
+            injections_find(injecting->api->injections, &injection->messages[i].id);
 
-        is_settled = is_settled && (stage == INJECTION_UNKNOWN || stage == INJECTION_READ);
-        if (stage == INJECTION_READ)
+        if (earlier != NULL && earlier->receipt.index > 0) {
             injecting->index = u64_max(injecting->index, earlier->receipt.index);
-        else
+        } else {
+            is_settled = is_settled && earlier == NULL;
             injection->messages[count++] = injection->messages[i];
+        }
     }
     injection->count = count;
     return is_settled;
@@ -278,12 +288,14 @@ static bool try_submit(void *owner, void *context, bool is_last)
     const bool is_settled = drop_duplicates(injecting);
 
     (void)owner;
-    if (injecting->injection->count == 0)
+    if (injecting->injection->count == 0) {
+        if (!is_last && waits_for_guest(injecting)) return false;
         reply_ids(injecting);
-    else if (is_last)
-        on_busy(injecting, "an earlier copy of a message has not reached the guest", RETRY_MS);
-    else if (is_settled)
+    } else if (is_last) {
+        on_busy(injecting, "an earlier copy of a message is not ordered yet", RETRY_MS);
+    } else if (is_settled) {
         submit(injecting);
+    }
     return is_settled || is_last;
 }
 
@@ -320,8 +332,8 @@ static json_t *status_json(const struct http_api *api,
     json_t *layer1 = json_pack("{s:o, s:i}", "operation_hash",
                                hash_json(BASE58_OPERATION, &injection->hash), "operation_index", 0);
     json_t *json = json_pack("{s:s, s:{s:s, s:o}, s:o}", "status",
-                             stage == INJECTION_READ ? "included" : "injected", "operation", "kind",
-                             "add_messages", "message", messages, "layer1", layer1);
+                             stage == INJECTION_INCLUDED ? "included" : "injected", "operation",
+                             "kind", "add_messages", "message", messages, "layer1", layer1);
     if (stage == INJECTION_ORDERED) return json;
     json_object_set_new(layer1, "block_hash", hash_json(BASE58_BLOCK, &receipt->digest));
     json_object_set_new(layer1, "level", json_integer(injection->level));
@@ -350,7 +362,10 @@ void octez_get_message(void *context, struct http_request *request)
     CHECK(message != NULL);
     json_t *json =
         json_pack("{s:o}", "content", json_hex(message->content.data, message->content.len));
-    json_object_update_new(json,
-                           status_json(api, injection, injection_check(injection, api->sequencer)));
+    injection_check(injection, api->sequencer);
+    const enum injection_stage stage =
+        injection_stage(injection, (uint32_t)(message - injection->messages),
+                        sequencer_closed(api->sequencer) != NULL);
+    json_object_update_new(json, status_json(api, injection, stage));
     http_reply_json(request, 200, json);
 }

@@ -208,14 +208,12 @@ static void read_l1(struct http_api *api,
                     const struct durable *state,
                     const struct lookup *lookup)
 {
-    char target[TEZOS_PATH_BYTES];
-
     if (is_list(lookup) && !is(lookup->block, "finalized") && !is(lookup->block, "head")) {
         http_fail(request, 500, "bad_request", "%s: expected the block head or finalized",
                   lookup->route);
     } else if (is_bounded(api, request, state, lookup)) {
-        (void)snprintf(target, sizeof target, "%s?key=%s", request->path, lookup->path);
-        octez_ask_node(api, request, target, has_other_names(lookup) ? amend_names : NULL);
+        octez_ask_storage(api, request, lookup->block, lookup->path,
+                          has_other_names(lookup) ? amend_names : NULL);
     }
 }
 
@@ -258,10 +256,12 @@ static json_t *level_of_progress(const struct http_api *api,
 
     (void)api;
     (void)request;
-    return rollup_read_hex(value, &len, sizeof value, answer) &&
-                   wrapped_read_progress(&progress, (struct bytes){value, len})
-               ? json_integer(progress.level)
-               : json_null();
+    if (!rollup_read_hex(value, &len, sizeof value, answer) ||
+        !wrapped_read_progress(&progress, (struct bytes){value, len}))
+        return json_null();
+    /* As for the storage, a level that can still be undone does not count. */
+    return json_integer((progress.flags & WRAPPED_CAN_UNDO) != 0 ? progress.undo.level
+                                                                 : progress.level);
 }
 
 void octez_get_level(void *context, struct http_request *request)

@@ -49,27 +49,17 @@ static json_t *find_outcome(const struct posted *posted)
     return json_null();
 }
 
-static json_t *has_read_json(const struct posted *posted)
-{
-    if (posted->wrapper < 2) return json_null();
-    const enum guest_reading reading = sequencer_guest_reading(posted->sequencer, &posted->receipt);
-
-    return reading == GUEST_READING_UNKNOWN ? json_null() : json_boolean(reading == GUEST_HAS_READ);
-}
-
-/* A guest has no outcomes, so the answer says only whether the served state has the transaction, and the guest has read it. */
+/* A guest has no outcomes, so the answer says only what the wrapper has done with the transaction. */
 static bool answer_for_guest(void *owner, void *context, bool is_last)
 {
     const struct http_api *api = owner;
     struct posted *posted = context;
-    const bool has_run = ahead_has_applied(api->ahead, posted->receipt.index);
+    json_t *status = guest_status_json(api, &posted->receipt, posted->wrapper, is_last);
 
-    waits_until(api->waits, WAIT_APPLIED, posted->receipt.index);
-    if (!has_run && !is_last && sequencer_closed(api->sequencer) == NULL) return false;
+    if (status == NULL) return false;
     json_t *answer = receipt_to_answer(posted->request->body, &posted->receipt);
     json_object_set_new(answer, "outcome", json_null());
-    json_object_set_new(answer, "has_run", json_boolean(has_run));
-    json_object_set_new(answer, "has_read", has_read_json(posted));
+    json_object_update_new(answer, status);
     http_reply_json(posted->request, 200, answer);
     free(posted);
     return true;

@@ -8,5 +8,6 @@ sequencer_rollup_sources = files(
   'log.c',
   'monitor.c',
   'state.c',
+  'undo.c',
   'values.c',
 )

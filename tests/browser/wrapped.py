@@ -43,6 +43,10 @@ def test(args, directory, clusters):
     see("rollup", "#view", "final to 1")
     browser.click("nav a[href='#/bridge']")
     see("bridge", "#view", "has its own contracts")
+    browser.open(f"http://127.0.0.1:{observer.port}")
+    see("network", "#latest", "kernel is wrapped")
+    browser.write("#text", "@")  # the guest recurses without end
+    see("dropped", "#own-outcome", "dropped it")
     errors = [line for line in browser.log() if line["level"] == "SEVERE"]
     check(not errors, f"the console: {errors}")
 

@@ -165,6 +165,7 @@ cluster_tests = {
   'wrapped_sequencer_faults': ['wrapped/sequencer_cases.py slow preimage divergence long_paths', 'full plain', 1200, wrapped_guest],
   'wrapped_sequencer_life': ['wrapped/sequencer_cases.py life pinned', 'full plain', 1200, wrapped_guest],
   'wrapped_sequencer_modes': ['wrapped/sequencer_cases.py backlog inbox dal reveal', 'full plain', 1200, wrapped_guest],
+  'wrapped_undo': ['wrapped/undo.py', 'cluster', 600, wrapped_guest],
 
   'libdsn_network': ['../clients_c/network.py', 'cluster plain', 400, [api_server, libdsn_probe]],
 }

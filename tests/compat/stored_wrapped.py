@@ -5,7 +5,7 @@ import re
 import recorded
 import stored_network
 from tests.lib import release
-from tests.lib.harness import check, step, until
+from tests.lib.harness import TRANSACTIONS, check, step, until
 from tests.lib.wrapped import WrappedRollup, external, listed
 
 # The guest's own /dsn and /kernel are moved by the wrapper, and the long value takes several pieces of a saved state.
@@ -53,8 +53,13 @@ def check_version_1(cluster, rollup):
     check(rollup.wait_answer("/v1/rollup", 200)["wrapper_version"] == 1, "the version of the release's wrapper")
     check(rollup.sequencer.log.read_text().count("can lose deposits") == 1, rollup.sequencer.tail())
     rollup.wait_answer("/v1/transactions", 400, "87381 messages; expected at most 1200", b"\1\0x" * 87381)
+    check_warnings(cluster, rollup, "version 1, which can lose .*users can corrupt")
+
+
+def check_warnings(cluster, rollup, words):
+    check(len(re.findall(f"WARN .*{words}", rollup.sequencer.log.read_text())) == 1, rollup.sequencer.tail())
     home = cluster.home(1)
-    cluster.run_until(lambda done: re.search("^ok +rollup .* of version 1, which can lose", done.stdout, re.M),
+    cluster.run_until(lambda done: re.search(f"^ok +rollup .* of {words}", done.stdout, re.M),
                       cluster.tool("dsn"), "doctor", "--committee", cluster.committee, "--key", home / "key",
                       "--network-key", home / "network-key", "--data-dir", cluster.data(1), "--bridge-node-url",
                       rollup.url)
@@ -68,25 +73,49 @@ def upgrade_ahead_of_l1(rollup, kernel):
     for number, message in enumerate(sent):
         answer = rollup.submit(message)
         check(answer["has_read"] is (True if number > 1 and answer["has_run"] else None), f"{number}: {answer}")
+        check(answer["dropped"] is (False if number > 1 and answer["has_run"] else None), f"{number}: {answer}")
         rollup.wait_answer(f"/v1/state?path=/count&after={answer['preblock']}", 200)
     for differs in listed(b"short"), b"\x40\0".ljust(66, b"x") * 100:
         status, refusal = rollup.ask("/v1/transactions", differs)
         check(status == 429 and "upgrade is final" in refusal["message"], f"{status} {refusal}")
     rollup.wait(lambda: rollup.figure("saved_index") == answer["preblock"], "the state is saved")
     rollup.start_sequencer()
-    rollup.wait(lambda: rollup.wait_answer("/v1/rollup", 200)["wrapper_version"] == 2, "it names today's wrapper")
+    rollup.wait(lambda: rollup.wait_answer("/v1/rollup", 200)["wrapper_version"] == 3, "it names today's wrapper")
     answer = rollup.submit(listed(b"t", b"never read"))
     check(answer["has_read"] is (False if answer["has_run"] else None), f"{answer}")
     return external(*sent, b"t")
 
 
+def to_member(cluster):
+    """A list of 257 messages without a zero byte, which an argument cannot have."""
+    return (cluster.tool("dsn"), "submit", "--endpoint", cluster.url(1, TRANSACTIONS), "--level", "committed", "--text",
+            ("\1\1" + "x" * 257) * 257)
+
+
 def upgrade_from_version_2(rollup, kernel):
-    """The release's wrapper takes a list first. Returns the messages."""
+    """The release's wrapper takes a list first, and nobody admits a long one until L1 has replaced it. Returns the
+    messages."""
+    cluster, long = rollup.cluster, listed(*[b""] * 257)
     check(rollup.wait_answer("/v1/rollup", 200)["wrapper_version"] == 2, "the version of the release's wrapper")
+    check_warnings(cluster, rollup, "version 2, under which users can corrupt")
+    rollup.wait_answer("/v1/transactions", 400, "257 messages; expected at most 256", long)
+    rollup.wait_answer("/local/batcher/injection", 500, "expected at most 256", [""] * 257)
+    cluster.run_until(lambda done: "wrapper has version 2" in done.stdout + done.stderr, *to_member(cluster))
     parts, upgrade = (b"one list", b"of two messages"), rollup.upgrade_message(kernel)
+    rollup.start_sequencer("--batcher-url", rollup.feeder_url, "--backlog-levels", 0)  # L1 gets nothing
+    rollup.wait_answer("/v1/rollup", 200)
     for message in listed(*parts), upgrade:
-        rollup.submit(message)
-    return external(*parts, upgrade)
+        answer = rollup.submit(message)
+        check(answer["dropped"] is None, f"{answer}")
+    rollup.wait_answer(f"/v1/state?path=/count&after={answer['preblock']}", 200)
+    rollup.wait_answer("/v1/transactions", 429, "upgrade is final", long)
+    rollup.wait_answer("/local/batcher/injection", 429, "upgrade is final", [""] * 257)
+    rollup.submit(listed(*parts))
+    rollup.start_sequencer()
+    rollup.wait(lambda: rollup.value("/kernel/boot.wasm", "finalized") == kernel.read_bytes(), "the upgrade is final")
+    cluster.run_until(lambda done: done.returncode == 0, *to_member(cluster))
+    rollup.wait_ready()
+    return external(*parts, upgrade, *parts, *[b"x" * 257] * 257)
 
 
 def check_opens(stage):
@@ -108,7 +137,8 @@ def check_opens(stage):
         rollup.expect(messages)
         rollup.settle(last)
 
-    cluster.start_all()  # they read no L1, so the transfer goes on waiting
+    # They report nothing of L1's log, so the transfer goes on waiting.
+    cluster.start_all("--rollup-node-url", rollup.url, "--backlog-levels", 0)
     is_version_1 = stage.commit == release.FOURTH
     if is_version_1:
         messages += inject_for_version_1(rollup)
@@ -118,7 +148,9 @@ def check_opens(stage):
     level = int.from_bytes(rollup.value("/level"), "little")
     kernel = rollup.wrap(version=2)
     messages += (upgrade_ahead_of_l1 if is_version_1 else upgrade_from_version_2)(rollup, kernel)
+    check(rollup.submit(listed(b"w/undone\0x", b"@"))["dropped"] is not False, "a list that recurses was kept")
     send(b"under today's wrapper", b"othird")
+    check(rollup.value("/undone") is None, "today's wrapper has kept half of a list")
     check(rollup.value("/kernel/boot.wasm") == kernel.read_bytes(), "the upgrade did not install today's wrapper")
     check(int.from_bytes(rollup.value("/level"), "little") >= level, "the guest's level number went back")
 

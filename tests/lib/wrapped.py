@@ -20,7 +20,7 @@ def external(*messages):
 
 
 def listed(*messages):
-    """One transaction, for version 2 of the wrapper."""
+    """One transaction, from version 2 of the wrapper on."""
     return b"\0\0dsn.list" + b"".join(len(message).to_bytes(2, "little") + message for message in messages)
 
 

@@ -25,6 +25,7 @@ class Receipt:
     hash: str  # BLAKE2b-256 of the transaction
     preblock: int  # the index of the one that it is in
     has_read: Optional[bool] = None  # whether a wrapped kernel's guest has read all its messages; None: unknown
+    dropped: Optional[bool] = None  # whether its wrapper has dropped it, so that it had no effect; None: unknown
 
 
 @dataclass(frozen=True)
@@ -147,7 +148,8 @@ class Network:
         server.ready(self.timeout)
         try:
             seconds = max(end - time.monotonic(), 1.0)
-            return server.call("/v1/transactions", lambda said: Receipt(name, int(said["preblock"]), said.get("has_read")),
+            return server.call("/v1/transactions",
+                               lambda said: Receipt(name, int(said["preblock"]), said.get("has_read"), said.get("dropped")),
                                seconds, transaction)
         except Unreachable as failure:
             raise Unsure(name, failure) from failure

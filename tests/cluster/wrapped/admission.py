@@ -14,8 +14,8 @@ from tests.lib.observer import Observer
 from tests.lib.web import ask, send
 from tests.lib.wrapped import GUEST, WrappedRollup, listed
 
-LONGEST = listed(*[b"b"] * 256)  # the guest reboots after each
-TOO_LONG = listed(*[b"b"] * 257)
+LONG = listed(*[b"b"] * 256)  # the guest reboots after each
+TOO_LONG = listed(*[b"b"] * 1201)
 BEHIND = "L1 levels to catch up"
 LIMITED = "--limit-address-tps", 1, "--trusted-proxy", "127.0.0.1"
 
@@ -37,19 +37,22 @@ def traps_cost_only_their_own_list(url: str) -> None:
 
     answer("/v1/state?path=/count")
     cut, honest = listed(b"trap", b"never read"), [b"honest %d" % n for n in range(35)]
-    sent = [each for n in range(5) for each in (b"trap", cut, *honest[n::5])]
+    deep = listed(b"undone", b"@")
+    sent = [each for n in range(5) for each in (b"trap", cut, deep, *honest[n::5])]
     with concurrent.futures.ThreadPoolExecutor(len(sent)) as pool:
         answers = list(pool.map(lambda each: answer("/v1/transactions", each), sent))
     for transaction, said in zip(sent, answers, strict=True):
-        check(said["has_read"] is (transaction != cut if said["has_run"] else None), f"{transaction!r}: {said}")
+        fate = (transaction not in (cut, deep), transaction == deep) if said["has_run"] else (None, None)
+        check((said["has_read"], said["dropped"]) == fate, f"{transaction!r}: {said}")
     state = f"/v1/state?after={max(said['preblock'] for said in answers)}&path="
     count = int.from_bytes(bytes.fromhex(answer(state + "/count")["value"]), "little")
     read = [bytes.fromhex(answer(f"{state}/messages/{n:06}")["value"])[1:] for n in range(count)]
     check(sorted(read) == sorted(honest + [b"trap"] * 10), f"the guest has read {read}")
+    check(answer("/status")["dropped_transactions_total"] == 5, f"{answer('/status')}")
 
 
 def refusals(rollup: WrappedRollup) -> None:
-    for transaction, line in ((TOO_LONG, "a list of 257 messages; expected at most 256"), (listed(), "malformed list"),
+    for transaction, line in ((TOO_LONG, "1201 messages; expected at most 1200"), (listed(), "malformed list"),
                               (b"\1\0x" * 87381, "87381 messages"), (listed(b"short")[:-1], "malformed list")):
         for path, body in routes(transaction).items():
             status, said = rollup.ask(path, body)
@@ -72,15 +75,15 @@ def floods(rollup: WrappedRollup) -> None:
     restart_l1("--block-time", "6s")  # after 13 levels without progress, the sequencer would refuse everything
     rollup.start_sequencer("--backlog-levels", 2, "--batcher-url", rollup.feeder_url)
     rollup.wait_answer("/v1/rollup", 200)
-    run(LONGEST)
-    run(LONGEST)
-    expect_refused(LONGEST)
+    run(LONG)
+    run(LONG)
+    expect_refused(LONG)
     run(b"!")
     expect_refused(b"short")
     restart_l1()
     rollup.start_sequencer("--backlog-levels", 2)
     rollup.wait_ready()
-    last = rollup.submit(LONGEST)["preblock"]
+    last = rollup.submit(LONG)["preblock"]
     rollup.wait(lambda: rollup.wait_answer("/v1/rollup", 200)["finalized"] == last, "L1 has caught up")
     check(rollup.figure("divergences_total") == 0, rollup.sequencer.tail())
 
@@ -111,7 +114,7 @@ def rate_limits(cluster: Cluster, rollup: WrappedRollup) -> None:
         level = rollup.level()
         rollup.wait(lambda: rollup.level() > level + 10, "the observer has time to ask")
         rollup.sequencer.kill()
-        return b"257 messages" in send(url, TOO_LONG, {"X-Forwarded-For": f"192.0.2.{next(clients)}"}).body
+        return b"1201 messages" in send(url, TOO_LONG, {"X-Forwarded-For": f"192.0.2.{next(clients)}"}).body
 
     until(refuses_alone, 120, observer.process.tail)
     expect_counted(url, transaction, next(clients))
@@ -126,7 +129,7 @@ def test(args: argparse.Namespace, directory: pathlib.Path, clusters: list[Clust
     rollup.start_sequencer()
     rollup.wait_ready()
     traps_cost_only_their_own_list(rollup.api)
-    step("the guest reads every honest transaction, and the answers name the lists that it has not read")
+    step("the guest reads every honest transaction, and the answers name the unread and the dropped lists")
     refusals(rollup)
     step("every route refuses what the wrapper would drop")
     rollup.settle(rollup.figure("certified_index"))

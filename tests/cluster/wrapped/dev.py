@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""`dsn dev` with a kernel that it wraps: the wrapper's options, a setup file, and external messages on L1."""
+"""`dsn dev` with a kernel that it wraps: the wrapper's options, a setup file, messages on L1, and long lists."""
 
 import argparse
 import functools
@@ -7,6 +7,7 @@ import json
 import os
 import pathlib
 import struct
+import subprocess
 import sys
 import time
 
@@ -36,6 +37,29 @@ def expect_messages(dev: Dev) -> None:
     """A transaction, and three direct messages in two items."""
     until(lambda: on_l1(dev, "/count") == struct.pack("<I", 4), 60, dev.process.tail)
     check(on_l1(dev, "/dsn/log").strip(b"\0") == b"\2", f"items: {on_l1(dev, '/dsn/log')!r}")
+
+
+def count(dev: Dev) -> int:
+    return int.from_bytes(on_l1(dev, "/count"), "little")
+
+
+def last_message(dev: Dev) -> bytes:
+    return on_l1(dev, f"/messages/{count(dev) - 1:06}")
+
+
+def long_lists(build: pathlib.Path, dev: Dev) -> None:
+    """An argument has no zero byte, so each message has 0x0101 bytes."""
+    def to_member(text: bytes) -> subprocess.CompletedProcess[bytes]:
+        return subprocess.run([build / "consensus/tools/dsn", "submit", "--text", text, "--endpoint",
+                               f"http://127.0.0.1:{dev.base + 12}"], capture_output=True, check=False,
+                              env=os.environ | {"DSN_LEVEL": "committed"})
+
+    before, transaction = count(dev), (b"\1\1" + b"x" * 257) * 300
+    finalize(dev.url, transaction)
+    check((taken := to_member(transaction)).returncode == 0, f"{taken.stdout + taken.stderr!r}")
+    until(lambda: count(dev) == before + 600, 60, lambda: f"the guest got {count(dev) - before} of 600 messages")
+    refused = until(lambda: (done := to_member(transaction[:-1])).returncode == 1 and done, 60, "it is refused")
+    check(b"malformed list" in refused.stdout + refused.stderr, f"{refused.stdout + refused.stderr!r}")
 
 
 def test(args: argparse.Namespace, directory: pathlib.Path, started: list[Dev]) -> None:
@@ -76,9 +100,12 @@ def test(args: argparse.Namespace, directory: pathlib.Path, started: list[Dev]) 
     check(options == (4 | 8, 123456789, 0), f"flags, steps and seconds: {options}")
     injection = f"http://127.0.0.1:{dev.base + 3}/local/batcher/injection"
     answer_of(injection, [frame + "0940"] * 16 + [frame + "0941"])  # the last recursion overflows the native stack
-    until(lambda: on_l1(dev, "/count") == struct.pack("<I", 4 + 17), 60, dev.process.tail)
-    dev.stop()
+    until(lambda: last_message(dev) == b"\1A" and count(dev) == 5, 60, dev.process.tail)
+    until(lambda: "from L1 without any effect, the last in item 3" in dev.process.log.read_text(), 60, dev.process.tail)
     step("a kernel with other options gets the same items, and endless recursion stops nothing")
+    long_lists(args.build, dev)
+    dev.stop()
+    step("a long list arrives through the observer and through a member, which refuses a malformed one")
 
     fails(start("--isolate"), 2, "--isolate: only with --kernel")
     fails(start("--steps", 5, "--kernel", args.build / "rollup-kernel/kernel.wasm"), 2, "--steps", "not DSN's")

@@ -74,11 +74,24 @@ def injections(client: Client, rollup: WrappedRollup) -> None:
     with concurrent.futures.ThreadPoolExecutor(4) as pool:
         check(list(pool.map(lambda _: client.inject(b"once", query=ONCE), range(4))) == [[ONCE_ID]] * 4, "the ids")
     Client(rollup.api).inject(b"new", b"once", b"new", query=ONCE)
-    _, unread = client.inject(b"trap", b"unread", query=ONCE)
-    client.expect(QUEUE + unread, {"content": b"unread".hex(), "status": "unknown"})
-    check(client.inject(b"unread", query=ONCE + "=true") == [unread], "the same id")
-    check(client.get(QUEUE + unread)["status"] == "included", "the second copy was not read")
-    check(rollup.messages()[len(sent):] == external(b"once", b"new", b"trap", b"unread"), f"{rollup.messages()}")
+    check(rollup.messages()[len(sent):] == external(b"once", b"new"), f"{rollup.messages()}")
+    check(len(client.inject(*[b""] * 300)) == 300 == len(rollup.messages()) - len(sent) - 2, "a long request")
+
+
+def repeats(client: Client, rollup: WrappedRollup) -> None:
+    """A message that was ordered is never ordered again, and each has its own status."""
+    before = len(rollup.messages())
+    for messages, statuses in (((b"paid", b"trap", b"unread"), ["included", "included", "unknown"]),
+                               ((b"undone", b"@"), ["unknown", "unknown"])):
+        ids = client.inject(*messages, query=ONCE)
+        check(client.inject(*messages, query=ONCE + "=true") == ids, "the same ids")
+        said = [client.get(QUEUE + each) for each in ids]
+        check(rollup.messages()[before:] == external(b"paid", b"trap"), f"{rollup.messages()[before:]}")
+        check([each["status"] for each in said] == statuses, f"{said}")
+        check([bytes.fromhex(each["content"]) for each in said] == list(messages), f"{said}")
+    check(rollup.figure("dropped_transactions_total") == 1, "the dropped request was ordered again")
+    client.inject(b"undone")
+    check(rollup.messages()[-1] == b"\1undone", "it cannot be sent again without drop_duplicate")
 
 
 def refusals(client: Client) -> None:
@@ -87,7 +100,7 @@ def refusals(client: Client) -> None:
     for query in "?order=x", ONCE + "=maybe":
         check_error(client.send(INJECTION + query, ["00"]), 400, "Failed to parse the query string")
     check_error(client.send(INJECTION, ["00", "00" * 4096]), 500, "Message 1 is too large")
-    check_error(client.send(INJECTION, ["00"] * 257), 500, "257 messages")
+    check_error(client.send(INJECTION, ["00"] * 1201), 500, "1201 messages")
     check_error(client.send(INJECTION, ["00" * 4095] * 64), 500, "do not fit one transaction")
     check_error(client.send(INJECTION, ["00" * 4095] * 70), 413, "too large")
     check_error(client.send(QUEUE + "scmsg1"), 400, "expected a message's id")
@@ -198,6 +211,7 @@ def test(args: argparse.Namespace, directory: pathlib.Path, clusters: list[Any])
     refusals(client)
     refusals(Client(rollup.api))
     injections(client, rollup)
+    repeats(client, rollup)
     step("the guest reads each injected message once")
     storage(client, rollup)
     counted_levels(client, rollup)

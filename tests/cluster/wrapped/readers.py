@@ -93,12 +93,13 @@ def through_the_observer(cluster, rollup):
     network, client = dsn.Network(url, namespace=1), dsn.Rollup(url)
     receipt = network.submit(write("/python", b"one"))
     until(lambda: network.submit(b"again").has_read is True, 60, "a receipt says that the guest has read it")
+    until(lambda: network.submit(b"@").dropped is True, 60, "a receipt says that the wrapper has dropped it")
     for final in False, True:
         check(client.state("/python", after=receipt.preblock, final=final).value == b"one", f"final: {final}")
     until(lambda: network.find(receipt.hash, wait=30).places[0].finalized, 60, "the observer says that it is final")
     info = client.info()
     check(info.wrapped and info.bridge is None and not info.outcomes and not info.wallets, f"{info}")
-    check(info.wrapper_version == 2, f"{info}")
+    check(info.wrapper_version == 3, f"{info}")
     try:
         said = client.deposit_operation(USER, 10**6)
     except dsn.Error as error:
@@ -109,6 +110,7 @@ def through_the_observer(cluster, rollup):
     script = pathlib.Path(__file__).with_name("client.mjs")
     command = "node", script, folder, url, 1, write("/js", b"two").hex(), "/js"
     said = json.loads(cluster.run_until(lambda done: '"hasRead":true' in done.stdout, *command).stdout)
+    check(said["dropped"] is False, f"{said}")
     check(said["wrapped"] and said["values"] == ["two", "two"] and "its own contracts" in said["deposit"], f"{said}")
 
     status, answer = observer.ask("/v1/transactions", b"after the guest")

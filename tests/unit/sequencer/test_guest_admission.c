@@ -1,6 +1,7 @@
 /* Goal: a wrapped rollup admits by messages and runs, and knows which transactions its guest has not read. */
 #include "tests/unit/unit.h"
 
+#include "sequencer/ahead/drops.h"
 #include "sequencer/internal.h"
 
 static struct bytes list_of(uint32_t count, bool has_prefix)
@@ -32,6 +33,10 @@ static void each_wrapper_has_its_own_lists(void **state)
         {2, 0, true, ERR_MALFORMED, 1},
         {2, 256, false, OK, 256},
         {2, 257, false, ERR_TOO_LARGE, 1},
+        {3, 0, true, ERR_MALFORMED, 1},
+        {3, 257, false, OK, 257},
+        {3, 1200, true, OK, 1200},
+        {3, 1201, true, ERR_TOO_LARGE, 1},
     };
     struct error_line error;
 
@@ -67,7 +72,7 @@ static uint64_t add_preblock(struct guest_inputs *inputs, uint64_t index)
     }
     preblock_manifest(&header.payload, digests, 3);
     assert_int_equal(da_preblock_make(&preblock, &header, &quorum, batches, 3), OK);
-    const uint64_t messages = guest_inputs_add(inputs, preblock, 2);
+    const uint64_t messages = guest_inputs_add(inputs, preblock, 2, 1);
     da_preblock_free(preblock);
     return messages;
 }
@@ -89,6 +94,8 @@ static void a_position_is_found_in_its_batch_while_the_pre_block_is_kept(void **
         assert_memory_equal(&place, &places[position], sizeof place);
     }
     assert_false(guest_inputs_find(&place, inputs, 7, 6));
+    assert_int_equal(guest_inputs_wrapper(inputs, 7), 1);
+    assert_int_equal(guest_inputs_wrapper(inputs, 7 + GUEST_INPUTS_KEPT), 0);
     (void)add_preblock(inputs, 7 + GUEST_INPUTS_KEPT);
     (void)add_preblock(inputs, 7);
     assert_false(guest_inputs_find(&place, inputs, 7, 0));
@@ -96,37 +103,105 @@ static void a_position_is_found_in_its_batch_while_the_pre_block_is_kept(void **
     guest_inputs_free(inputs);
 }
 
-/* Each pre-block from 1 on has two of the `unread` transactions: the first ones of batch 1. */
-static enum guest_reading reading(uint32_t version, uint32_t unread, uint64_t index, uint32_t batch)
+/* Each pre-block from 1 on has two records: the first transactions of batch 1. */
+static void set_ring(struct durable *state, const char *path, uint64_t count)
 {
     static struct wrapped_unread ring[WRAPPED_UNREAD_MAX];
-    const struct wrapped_progress progress = {
-        .magic = WRAPPED_MAGIC, .options.version = version, .unread = unread};
+
+    for (uint32_t i = 0; i < count; i++)
+        ring[i % WRAPPED_UNREAD_MAX] = (struct wrapped_unread){1 + i / 2, 1, i % 2};
+    durable_set(state, durable_path(path),
+                (struct bytes){(const uint8_t *)ring, u64_min(count * sizeof *ring, sizeof ring)});
+}
+
+static struct durable *state_with(struct wrapped_progress progress)
+{
     struct durable *state = durable_new();
 
-    for (uint32_t i = 0; i < unread; i++)
-        ring[i % WRAPPED_UNREAD_MAX] = (struct wrapped_unread){1 + i / 2, 1, i % 2};
+    progress.magic = WRAPPED_MAGIC;
     durable_set(state, durable_path(WRAPPED_PROGRESS_PATH),
                 (struct bytes){(const uint8_t *)&progress, sizeof progress});
-    durable_set(state, durable_path(WRAPPED_UNREAD_PATH),
-                (struct bytes){(const uint8_t *)ring, u64_min(unread * sizeof *ring, sizeof ring)});
-    const enum guest_reading found =
-        guest_find_reading(state, &(struct wrapped_unread){index, batch, 0});
+    set_ring(state, WRAPPED_UNREAD_PATH, progress.unread);
+    set_ring(state, WRAPPED_DROPPED_PATH, progress.dropped);
+    set_ring(state, WRAPPED_DROPPED_ITEMS_PATH, progress.dropped_items);
+    return state;
+}
+
+static enum guest_answer reading(uint32_t version, uint32_t unread, uint64_t index, uint32_t batch)
+{
+    struct durable *state =
+        state_with((struct wrapped_progress){.options.version = version, .unread = unread});
+    const struct guest_fate fate =
+        guest_find_fate(state, &(struct wrapped_unread){index, batch, 0}, version);
+
     durable_close(state);
-    return found;
+    assert_int_equal(fate.is_dropped, GUEST_UNKNOWN);
+    return fate.has_read;
 }
 
 static void a_transaction_was_read_only_if_no_record_of_it_can_be_missing(void **state)
 {
     (void)state;
-    assert_int_equal(reading(1, 0, 1, 1), GUEST_READING_UNKNOWN);
-    assert_int_equal(reading(2, 0, 1, 1), GUEST_HAS_READ);
-    assert_int_equal(reading(2, WRAPPED_UNREAD_MAX, 1, 0), GUEST_HAS_READ);
-    assert_int_equal(reading(2, WRAPPED_UNREAD_MAX, 1, 1), GUEST_HAS_NOT_READ);
-    assert_int_equal(reading(2, WRAPPED_UNREAD_MAX + 1, 1, 1), GUEST_READING_UNKNOWN);
-    assert_int_equal(reading(2, WRAPPED_UNREAD_MAX + 1, 2, 0), GUEST_HAS_READ);
-    assert_int_equal(reading(2, WRAPPED_UNREAD_MAX + 1, 1 + WRAPPED_UNREAD_MAX / 2, 1),
-                     GUEST_HAS_NOT_READ);
+    assert_int_equal(reading(1, 0, 1, 1), GUEST_UNKNOWN);
+    assert_int_equal(reading(2, 0, 1, 1), GUEST_YES);
+    assert_int_equal(reading(2, WRAPPED_UNREAD_MAX, 1, 0), GUEST_YES);
+    assert_int_equal(reading(2, WRAPPED_UNREAD_MAX, 1, 1), GUEST_NO);
+    assert_int_equal(reading(2, WRAPPED_UNREAD_MAX + 1, 1, 1), GUEST_UNKNOWN);
+    assert_int_equal(reading(2, WRAPPED_UNREAD_MAX + 1, 2, 0), GUEST_YES);
+    assert_int_equal(reading(2, WRAPPED_UNREAD_MAX + 1, 1 + WRAPPED_UNREAD_MAX / 2, 1), GUEST_NO);
+}
+
+static void only_version_3_says_what_was_dropped(void **unused)
+{
+    static const struct {
+        uint32_t wrapper; /* under which it ran */
+        uint64_t index;
+        struct guest_fate fate;
+    } cases[] = {
+        {3, 1, {GUEST_NO, GUEST_YES}},          {3, 2, {GUEST_NO, GUEST_NO}},
+        {3, 3, {GUEST_YES, GUEST_NO}},          {2, 2, {GUEST_NO, GUEST_UNKNOWN}},
+        {0, 3, {GUEST_UNKNOWN, GUEST_UNKNOWN}},
+    };
+    struct durable *state =
+        state_with((struct wrapped_progress){.options.version = 3, .unread = 4, .dropped = 2});
+
+    (void)unused;
+    for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+        const struct guest_fate fate = guest_find_fate(
+            state, &(struct wrapped_unread){cases[i].index, 1, 0}, cases[i].wrapper);
+
+        assert_int_equal(fate.has_read, cases[i].fate.has_read);
+        assert_int_equal(fate.is_dropped, cases[i].fate.is_dropped);
+    }
+    durable_close(state);
+}
+
+static void note(struct drops *drops, uint64_t transactions, uint64_t items, uint64_t now_us)
+{
+    struct durable *state =
+        state_with((struct wrapped_progress){.dropped = transactions, .dropped_items = items});
+
+    drops_note(drops, state, now_us);
+    durable_close(state);
+}
+
+static void each_drop_is_counted_once_and_logged_in_time(void **state)
+{
+    struct drops drops = {0};
+
+    (void)state;
+    note(&drops, 4, 1, 1);
+    assert_int_equal(drops.transactions.count + drops.from_l1.count, 0);
+    note(&drops, 5, 1, 1);
+    note(&drops, 4, 1, 2); /* a rewind */
+    note(&drops, 7, 3, DROPS_LOG_US);
+    assert_int_equal(drops.transactions.count, 3);
+    assert_int_equal(drops.transactions.logged, 1);
+    assert_int_equal(drops.transactions.last.index, 4);
+    assert_int_equal(drops.from_l1.logged, 2);
+    assert_int_equal(drops.from_l1.last.index, 2);
+    note(&drops, 7, 3, 1 + DROPS_LOG_US);
+    assert_int_equal(drops.transactions.logged, 3);
 }
 
 static enum submitted members_answer;
@@ -210,6 +285,8 @@ int main(void)
         cmocka_unit_test(each_wrapper_has_its_own_lists),
         cmocka_unit_test(a_position_is_found_in_its_batch_while_the_pre_block_is_kept),
         cmocka_unit_test(a_transaction_was_read_only_if_no_record_of_it_can_be_missing),
+        cmocka_unit_test(only_version_3_says_what_was_dropped),
+        cmocka_unit_test(each_drop_is_counted_once_and_logged_in_time),
         cmocka_unit_test(the_guest_may_be_behind_by_half_of_the_backlogs_levels),
     };
 
