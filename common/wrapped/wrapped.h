@@ -176,6 +176,7 @@ enum wrapped_flag {
     WRAPPED_HAS_INSTALLED = 1 << 22, /* a kernel, since then */
     WRAPPED_NEXT_IS_EMPTY = 1 << 23,
     WRAPPED_NEXT_IS_PROBE = 1 << 24,
+    WRAPPED_IS_HIDDEN = 1 << 25, /* the writes that can be undone are below /dsn/redo */
 };
 
 /* What a level of the guest takes. This decides its limits. */
@@ -185,7 +186,7 @@ enum wrapped_kind {
     WRAPPED_KIND_SINGLE,
     WRAPPED_KIND_TRANSFER,
     WRAPPED_KIND_EMPTY,
-    WRAPPED_KIND_PROBE,      /* one empty external message; it is always undone */
+    WRAPPED_KIND_PROBE,      /* one external message of zeros; it is always undone */
     WRAPPED_KIND_TAKEN_OVER, /* an earlier version began it; it takes no further transaction */
 };
 

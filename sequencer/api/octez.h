@@ -21,22 +21,8 @@ void octez_ask_node(struct http_api *api,
                     const char *target,
                     octez_amend *amend);
 
-/* Its first and its last step. The first returns false with the reply made. */
-bool octez_may_ask_node(const struct http_api *api, struct http_request *request);
-void octez_pass_on(struct http_request *request, const struct tezos_reply *reply);
-
 void octez_forward(void *context, struct http_request *request);
 void octez_get_address(void *context, struct http_request *request);
-
-/* ---- octez_undo.c ---------------------------------------------------------------------------- */
-
-/* As octez_ask_node, for the request's route of durable storage at `block` and the rollup's `path`. The answer lacks the writes of a
- * level that the wrapper can still undo. */
-void octez_ask_storage(struct http_api *api,
-                       struct http_request *request,
-                       const char *block,
-                       const char *path,
-                       octez_amend *amend);
 
 /* ---- octez_storage.c ------------------------------------------------------------------------- */
 

@@ -38,9 +38,12 @@ bool octez_may_serve(const struct http_api *api, struct http_request *request)
     return false;
 }
 
-/* An observer would take 401 and 403 for a refusal of its own token. */
-void octez_pass_on(struct http_request *request, const struct tezos_reply *reply)
+/* A failure also comes after the API is closed. An observer would take 401 and 403 for a refusal of its own token. */
+static void on_answer(void *context, const struct tezos_reply *reply)
 {
+    struct asked *asked = context;
+    struct http_request *request = asked->request;
+
     if (reply->code == 0)
         http_fail(request, 502, "rollup_failed", "the rollup node gave no complete answer");
     else if (reply->code == 401 || reply->code == 403)
@@ -48,29 +51,11 @@ void octez_pass_on(struct http_request *request, const struct tezos_reply *reply
     else if (reply->body.len > ANSWER_BYTES_MAX)
         http_fail(request, 500, "too_large", "the answer has %zu bytes, expected at most %u",
                   reply->body.len, ANSWER_BYTES_MAX);
-    else
-        served_pass_on(request, reply->code, reply->body);
-}
-
-/* A failure also comes after the API is closed. */
-static void on_answer(void *context, const struct tezos_reply *reply)
-{
-    struct asked *asked = context;
-    struct http_request *request = asked->request;
-
-    if (reply->json != NULL && reply->body.len <= ANSWER_BYTES_MAX && asked->amend != NULL)
+    else if (reply->json != NULL && asked->amend != NULL)
         http_reply_json(request, 200, asked->amend(asked->api, request, reply->json));
     else
-        octez_pass_on(request, reply);
+        served_pass_on(request, reply->code, reply->body);
     free(asked);
-}
-
-bool octez_may_ask_node(const struct http_api *api, struct http_request *request)
-{
-    if (sequencer_state(api->sequencer) != NULL) return request_may_ask_rollup(api, request);
-    http_fail(request, 503, "rollup_down",
-              "the rollup node is not known to serve this sequencer's rollup");
-    return false;
 }
 
 void octez_ask_node(struct http_api *api,
@@ -78,7 +63,12 @@ void octez_ask_node(struct http_api *api,
                     const char *target,
                     octez_amend *amend)
 {
-    if (!octez_may_ask_node(api, request)) return;
+    if (sequencer_state(api->sequencer) == NULL) {
+        http_fail(request, 503, "rollup_down",
+                  "the rollup node is not known to serve this sequencer's rollup");
+        return;
+    }
+    if (!request_may_ask_rollup(api, request)) return;
     struct asked *asked = malloc(sizeof *asked);
     CHECK(asked != NULL);
     *asked = (struct asked){api, request, amend};

@@ -208,12 +208,14 @@ static void read_l1(struct http_api *api,
                     const struct durable *state,
                     const struct lookup *lookup)
 {
+    char target[TEZOS_PATH_BYTES];
+
     if (is_list(lookup) && !is(lookup->block, "finalized") && !is(lookup->block, "head")) {
         http_fail(request, 500, "bad_request", "%s: expected the block head or finalized",
                   lookup->route);
     } else if (is_bounded(api, request, state, lookup)) {
-        octez_ask_storage(api, request, lookup->block, lookup->path,
-                          has_other_names(lookup) ? amend_names : NULL);
+        (void)snprintf(target, sizeof target, "%s?key=%s", request->path, lookup->path);
+        octez_ask_node(api, request, target, has_other_names(lookup) ? amend_names : NULL);
     }
 }
 

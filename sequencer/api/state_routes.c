@@ -17,31 +17,15 @@ static const char *path_of(const struct http_request *request)
     return strcmp(path, "/") == 0 ? "" : path;
 }
 
-static enum rollup_undo_place find_place(char ret_path[ROLLUP_PATH_BYTES], struct state_read *read)
-{
-    const char *path = path_of(read->request);
-    struct bytes journal = {NULL, 0};
-
-    if (path[0] == '\0') return ROLLUP_UNDO_ABSENT;
-    if (read->storage.whole == NULL && sequencer_is_wrapped(read->api->sequencer))
-        (void)rows_storage_value(&journal, &read->storage, ROLLUP_UNDO_PATH);
-    return rollup_undo_find(ret_path, journal, path);
-}
-
 static bool answer_value(struct state_read *read)
 {
     struct http_request *request = read->request;
-    char path[ROLLUP_PATH_BYTES];
     struct bytes value;
-    const enum rollup_undo_place place = find_place(path, read);
-    const enum status status =
-        place == ROLLUP_UNDO_AT_PATH ? rows_path_value(&value, &read->storage, path) : ERR_MISSING;
+    const enum status status = path_of(request)[0] == '\0'
+                                   ? ERR_MISSING
+                                   : rows_path_value(&value, &read->storage, path_of(request));
 
     if (read->storage.need != ROWS_NEED_NOTHING) return false;
-    if (place == ROLLUP_UNDO_HIDDEN) {
-        http_fail(request, 503, "no_state", ROLLUP_UNDO_TEXT);
-        return true;
-    }
     if (status != OK && status != ERR_MISSING) {
         state_read_fail(read, status);
         return true;

@@ -8,7 +8,6 @@
 #include "common/tezos/tezos.h"
 #include "sequencer/rollup/hex_stream.h"
 #include "sequencer/rollup/json_items.h"
-#include "sequencer/rollup/undo.h"
 
 /* Calls under way at once, and bounds of what is copied. */
 #define COPY_CALLS_MAX 4u
@@ -27,14 +26,11 @@
 #define PLACEHOLDER_NAME_BYTES DURABLE_PATH_BYTES_MAX
 #define HAS_PLACEHOLDER_PATH   WRAPPED_PREFIX "/placeholders"
 
-/* The same for the wrapper's copies. The wrapper deletes it with them. */
-#define UNDO_HAS_PLACEHOLDER_PATH ROLLUP_UNDO_PATH HAS_PLACEHOLDER_PATH
-
-#define VERSION_PATH              ROLLUP_CHECKPOINT_PATH "/version"
-#define PATHS_PATH                ROLLUP_CHECKPOINT_PATH "/paths"
-#define BYTES_PATH                ROLLUP_CHECKPOINT_PATH "/bytes"
-#define TASKS_PATH                ROLLUP_CHECKPOINT_PATH "/tasks"
-#define NAMES_PATH                "/names"
+#define VERSION_PATH           ROLLUP_CHECKPOINT_PATH "/version"
+#define PATHS_PATH             ROLLUP_CHECKPOINT_PATH "/paths"
+#define BYTES_PATH             ROLLUP_CHECKPOINT_PATH "/bytes"
+#define TASKS_PATH             ROLLUP_CHECKPOINT_PATH "/tasks"
+#define NAMES_PATH             "/names"
 
 /* What is under the root of our kernel's storage (docs/spec/kernel.md#durable-storage); of others the first alone. */
 static const char *const roots[] = {
@@ -164,12 +160,6 @@ static bool child_path(char ret[ROLLUP_PATH_BYTES], const struct task *task, con
 
 /* ---- placeholders ---------------------------------------------------------------------------- */
 
-static bool is_in_undo(struct bytes path)
-{
-    return path.len >= sizeof ROLLUP_UNDO_PATH &&
-           memcmp(path.data, ROLLUP_UNDO_PATH "/", sizeof ROLLUP_UNDO_PATH) == 0;
-}
-
 /* False unless the name is valid, and only makes too long a path. */
 static bool add_placeholder(struct task *task, const char *name)
 {
@@ -182,9 +172,7 @@ static bool add_placeholder(struct task *task, const char *name)
     (void)snprintf(text, sizeof text, "%s/%s/%0*d", task->path, name, PLACEHOLDER_NAME_BYTES, 0);
     if (durable_check_deep_path(durable_path(text)) != 0) return false;
     durable_set(copy->durable, durable_path(text), durable_path(""));
-    const char *mark =
-        is_in_undo(durable_path(text)) ? UNDO_HAS_PLACEHOLDER_PATH : HAS_PLACEHOLDER_PATH;
-    durable_set(copy->durable, durable_path(mark), durable_path(""));
+    durable_set(copy->durable, durable_path(HAS_PLACEHOLDER_PATH), durable_path(""));
     task->has_placeholder = true;
     copy->paths++;
     copy->bytes += strlen(text);
@@ -196,7 +184,7 @@ static void find_readable_placeholder(void *is_found, struct bytes path, struct 
     const size_t parent = u64_minus(path.len, 1 + PLACEHOLDER_NAME_BYTES);
 
     (void)value;
-    if (parent > 0 && parent <= DURABLE_PATH_BYTES_MAX && !is_in_undo(path) &&
+    if (parent > 0 && parent <= DURABLE_PATH_BYTES_MAX &&
         memchr(path.data + parent + 1, '/', PLACEHOLDER_NAME_BYTES) == NULL)
         *(bool *)is_found = true;
 }
@@ -207,26 +195,12 @@ static void ignore_path(void *context, struct bytes path)
     (void)path;
 }
 
-static uint64_t count_undone(const struct durable *state)
-{
-    struct wrapped_progress progress;
-    struct bytes value;
-
-    (void)durable_value(&value, state, durable_path(WRAPPED_PROGRESS_PATH));
-    (void)wrapped_read_progress(&progress, value);
-    return progress.undone;
-}
-
-/* After an undo, the guest may read a restored path and delete it within the same step, which no comparison shows. */
 bool rollup_copy_is_lacking(const struct durable *before, const struct durable *after)
 {
     bool is_found = false;
     const struct durable_diff diff = {find_readable_placeholder, ignore_path, ignore_path,
                                       &is_found};
 
-    if (durable_has(before, durable_path(UNDO_HAS_PLACEHOLDER_PATH)) > 0 &&
-        count_undone(after) > count_undone(before))
-        return true;
     if (durable_has(before, durable_path(HAS_PLACEHOLDER_PATH)) > 0)
         durable_compare(before, after, &diff);
     return is_found;

@@ -56,9 +56,8 @@ int rollup_copy_http_status(const struct rollup_copy *copy);
 /* Must hold for the option `checkpoint`. */
 bool rollup_copy_can_continue(const struct durable *checkpoint);
 
-/* By moving a subtree, a guest can make paths that are too long for itself and for the rollup node. So can the wrapper's
- * copies for an undo. A copy has a placeholder for each. True if the step from `before` to `after` may have moved one to a path that can
- * be read. */
+/* By moving a subtree, a guest can make paths that are too long for itself and for the rollup node. A copy has a placeholder
+ * for each. True if the step from `before` to `after` has moved one to a path that can be read. */
 bool rollup_copy_is_lacking(const struct durable *before, const struct durable *after);
 
 #endif

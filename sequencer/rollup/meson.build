@@ -8,6 +8,5 @@ sequencer_rollup_sources = files(
   'log.c',
   'monitor.c',
   'state.c',
-  'undo.c',
   'values.c',
 )

@@ -6,7 +6,6 @@
  *   view.h      what a sequencer currently knows of its rollup
  *   log.h       new entries of the bridge's lists
  *   copy.h      a copy of durable storage
- *   undo.h      a guest's storage without the level that can still be undone
  *   monitor.h   health, commitments and announced changes
  *   constants.h   Tezos' constants */
 #ifndef SEQUENCER_ROLLUP_ROLLUP_H
@@ -18,7 +17,6 @@
 #include "sequencer/rollup/log.h"
 #include "sequencer/rollup/monitor.h"
 #include "sequencer/rollup/state.h"
-#include "sequencer/rollup/undo.h"
 #include "sequencer/rollup/values.h"
 #include "sequencer/rollup/view.h"
 

@@ -19,6 +19,7 @@
 #include "rollup-kernel/kernel/wrapper/outbox.h"
 #include "rollup-kernel/kernel/wrapper/progress.h"
 #include "rollup-kernel/kernel/wrapper/queue.h"
+#include "rollup-kernel/kernel/wrapper/undo.h"
 
 #define INFO_BYTES (2u + sizeof(uint64_t) + sizeof(struct digest))
 
@@ -110,12 +111,17 @@ void kernel_run(void)
     if (len > 0) {
         read_inbox(info, len);
     } else if (level_is_waiting() && !progress_has(WRAPPED_HAS_DEFERRED)) {
-        if (!is_last_run()) level_run();
+        if (is_last_run())
+            undo_hide();
+        else
+            level_run();
     } else if (progress_has(WRAPPED_IS_STARTED)) {
         open_library();
         apply();
     }
+    if (progress_has(WRAPPED_IS_NEW_KERNEL)) undo_hide(); /* the level ends if it does not load */
     if (!wants_another_run()) {
+        undo_hide();
         store_delete(LITERAL(ENVIRONMENT_REBOOT));
         if (life_leave()) return;
     }

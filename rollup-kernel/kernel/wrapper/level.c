@@ -162,6 +162,9 @@ static struct bytes info_message(void)
     return writer_view(&writer);
 }
 
+/* A guest that ignores a message's length finds zeros in its buffer, and not the rest of Info. */
+static const uint8_t probe[1 + 64] = {MESSAGE_EXTERNAL};
+
 static bool has_half_of_reboots_and_outbox(void)
 {
     return progress.reboots <= ENVIRONMENT_REBOOTS / 2 &&
@@ -193,7 +196,7 @@ struct bytes level_next_message(void)
     if (place == PLACE_INFO) {
         message = info_message();
     } else if (place == PLACE_FIRST && progress.kind == WRAPPED_KIND_PROBE) {
-        message = (struct bytes){(const uint8_t *)"\1", 1};
+        message = (struct bytes){probe, sizeof probe};
         progress.transactions = 1;
         limits_note_read();
     } else if (place >= PLACE_FIRST) {
@@ -282,6 +285,7 @@ static void end_run(enum wrapped_stop stop, bool has_crashed)
 void level_run(void)
 {
     if (!find_entry()) return;
+    undo_show();
     offer_open(&entry);
     if (!progress_has(WRAPPED_IN_LEVEL)) begin_level();
     if (progress_has(WRAPPED_IN_RUN)) {

@@ -24,6 +24,10 @@ def stored_at(path: str) -> str:
     return "/dsn/guest" + path if path.startswith("/dsn/") else path
 
 
+def is_inside_the_level(rollup: WrappedRollup) -> bool:
+    return bool(rollup.value("/dsn/redo/a/b", "finalized") == b"new")
+
+
 def restart_l1(rollup: WrappedRollup, block_time: str) -> None:
     rollup.node.kill()
     rollup.start_node(rollup.preimages / "installer.wasm", "--block-time", block_time)
@@ -41,7 +45,7 @@ def status_after_run(observer: Observer, route: str) -> object:
 def the_sender_is_told(cluster: Cluster, rollup: WrappedRollup, observer: Observer) -> None:
     answer = rollup.submit(DROPPED)
     check(answer["dropped"] is (True if answer["has_run"] else None), f"{answer}")
-    until(lambda: rollup.value("/a/b", "finalized") == b"new", 60, "L1 has finalized a block inside the level")
+    until(lambda: is_inside_the_level(rollup), 60, "L1 has finalized a block inside the level")
     restart_l1(rollup, "3s")
 
     receipts = [(answer["receipt"], True)]
@@ -65,10 +69,11 @@ def final_reads(rollup: WrappedRollup) -> None:
         wanted = value and value.hex()
         said = rollup.wait_answer(f"/v1/state?path={stored_at(path)}&final=true", 200)["value"]
         check(said == wanted == json.loads(rollup.wait_answer(f"{octez}value?key={path}", 200)), f"{path}: {said}")
+        check(rollup.value(stored_at(path), "finalized") == value, f"the rollup node shows a write to {path}")
     for query, wanted_list in (("subkeys?key=/a", ["b"]), ("values?key=/a", [{"key": "b", "value": b"old".hex()}]),
                                ("subkeys?key=/fresh", [])):
         check(rollup.wait_answer(octez + query, 200) == wanted_list, query)
-    rollup.wait_answer(octez + "subkeys?key=", 503, "can be undone")
+    check("fresh" not in rollup.wait_answer(octez + "subkeys?key=", 200), "the root has a name of the level")
 
 
 def test(args: argparse.Namespace, directory: pathlib.Path, clusters: list[Cluster]) -> None:
@@ -94,7 +99,7 @@ def test(args: argparse.Namespace, directory: pathlib.Path, clusters: list[Clust
     other.url, other.node = rollup.url, rollup.node
     other.start_sequencer("--batcher-url", other.feeder_url)
     check({path: other.optimistic(stored_at(path)) for path in BEFORE} == BEFORE, "the copy has kept a write")
-    check(rollup.value("/a/b", "finalized") == b"new", "L1 had left the level, so this has shown nothing")
+    check(is_inside_the_level(rollup), "L1 had left the level, so this has shown nothing")
     restart_l1(rollup, "50ms")
     rollup.settle(last := rollup.figure("certified_index"))
     other.settle(last)

@@ -94,7 +94,7 @@ struct bytes assemble_cases(const char *declarations, const char *const *cases, 
         fprintf(calls_stream,
                 "(if (i32.eq (i32.load8_u (i32.const 1089)) (i32.const %zu))"
                 "  (then (call $store (call $case%zu)) return))\n",
-                i, i);
+                i + 1, i);
     }
     fclose(functions_stream);
     fclose(calls_stream);
@@ -156,10 +156,11 @@ static struct wrapped_progress read_progress(struct rollup *rollup)
     return progress;
 }
 
-/* A kernel that is not packed has no committee, so L1 forces a direct message at once. */
+/* The message is the case's number plus one, because the wrapper's probe has zeros. A kernel that is not packed has no
+ * committee, so L1 forces a direct message at once. */
 struct ending rollup_run(struct rollup *rollup, size_t number)
 {
-    const uint8_t direct[] = {[1 + PVM_ADDRESS_BYTES] = WRAPPED_TAG_DIRECT, (uint8_t)number};
+    const uint8_t direct[] = {[1 + PVM_ADDRESS_BYTES] = WRAPPED_TAG_DIRECT, (uint8_t)(number + 1)};
     const size_t skipped = rollup->is_wrapped ? 0 : sizeof direct - 1;
     const struct wrapped_progress before = read_progress(rollup);
     const uint64_t traps = pvm_traps(rollup->pvm);

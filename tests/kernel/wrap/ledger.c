@@ -144,13 +144,13 @@ static bool take_internal(uint8_t tag)
            !(tag == END && shape.timing == TIMING_AFTER_REBOOT);
 }
 
-static bool take_payment(const uint8_t *bytes, uint32_t len)
+static bool take_payment(const uint8_t *bytes)
 {
     struct ledger_payment payment;
 
     if (shape.moment == MOMENT_MESSAGE) apply_stored(TEXT("/jobs/due"));
-    if (len < sizeof payment) return true;
     __builtin_memcpy(&payment, bytes, sizeof payment);
+    if (payment.id == 0) return true;
     if (shape.timing == TIMING_NEXT_MESSAGE) apply_waiting();
     if (shape.timing == TIMING_AFTER_REBOOT)
         append(TEXT("/inbox"), &payment, sizeof payment);
@@ -174,9 +174,8 @@ void kernel_run(void)
         read.level = (uint32_t)info.level;
         read.id = (uint32_t)info.id;
         append(TEXT(LEDGER_READS_PATH), &read, sizeof read);
-        if (is_external || read.message[1] == 0
-                ? take_payment(read.message + 2 - is_external, read.len)
-                : take_internal(read.message[1]))
+        if (is_external || read.message[1] == 0 ? take_payment(read.message + 2 - is_external)
+                                                : take_internal(read.message[1]))
             continue;
         ask_reboot();
         return;

@@ -180,10 +180,11 @@ static void names_of_any_number_and_length_are_restored(void **state)
     list[count++] = command(COMMAND_RECURSE, 0, 0, 0);
     submit_commands(list, count);
     certify();
+    twin.reboots = 4;
     expect_same();
     expect_dropped(1, (struct wrapped_unread){1, 0, 4});
     assert_int_equal(twin.keys, 1 + 4 * 150);
-    assert_false(rollup_has("/dsn/undo"));
+    assert_false(rollup_has("/dsn/undo") || rollup_has("/dsn/redo"));
 }
 
 /* Other names push each out of the table of known ones before its second write. */

@@ -41,6 +41,7 @@ static struct {
     struct poster committee;
     struct pvm *bare;
     struct blobs outbox, bare_outbox;
+    struct blob shown; /* the guest's record of its reads, in the last L1 block */
     struct sent sent[PAYMENTS_MAX];
     uint32_t count, checked;
     uint32_t transactions; /* of the next pre-block */
@@ -128,12 +129,24 @@ static void close_run(void)
     poster_close(&run.committee);
 }
 
+/* An L1 block shows nothing that a later one takes back. The guest's record only grows, until settle deletes it. */
+static void expect_final_block(void)
+{
+    const struct bytes reads = machine_value(twin.rollup, LEDGER_READS_PATH);
+
+    EXPECT(reads.len >= run.shown.len &&
+               blob_equals(&run.shown, (struct bytes){reads.data, run.shown.len}),
+           "an L1 block has shown a level that was undone");
+    blob_add(&run.shown, reads.data + run.shown.len, reads.len - run.shown.len);
+}
+
 static bool run_l1_level(void)
 {
     const size_t before = run.outbox.count;
     const bool is_busy = twin_level();
 
     machine_add_outbox(&run.outbox, twin.rollup);
+    expect_final_block();
     return is_busy || run.outbox.count > before;
 }
 
@@ -267,6 +280,7 @@ static void settle(void)
     static const char *const logs[] = {LEDGER_READS_PATH, LEDGER_APPLIED_PATH};
     size_t keys;
 
+    twin.reboots = below(2) == 0 ? PVM_REBOOTS_MAX : 3 + below(10); /* of an L1 level */
     run_l1_level();
     poster_certify(twin.poster, twin.time * 1000, twin_number("/dsn/log"));
     run.transactions = 0;
@@ -282,6 +296,7 @@ static void settle(void)
     for (uint32_t i = run.checked; i < run.count; i++)
         check_fate(&run.sent[i], i + 1);
     run.checked = run.count;
+    blob_free(&run.shown);
     for (size_t i = 0; i < 2; i++) {
         durable_delete(pvm_durable(twin.rollup), durable_path(logs[i]));
         durable_delete(pvm_durable(run.bare), durable_path(logs[i]));

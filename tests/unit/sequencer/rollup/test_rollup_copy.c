@@ -9,7 +9,6 @@
 #include "sequencer/rollup/copy.h"
 #include "sequencer/rollup/hex_stream.h"
 #include "sequencer/rollup/json_items.h"
-#include "sequencer/rollup/undo.h"
 #include "tests/lib/short.h"
 
 #define TABLE     "/state/app/accounts"
@@ -278,84 +277,6 @@ static void expect_whole_copy(void)
     copied = NULL;
 }
 
-static void set_undone(struct durable *state, uint64_t undone)
-{
-    const struct wrapped_progress progress = {.magic = WRAPPED_MAGIC, .undone = undone};
-
-    durable_set(state, durable_path(WRAPPED_PROGRESS_PATH),
-                (struct bytes){(const uint8_t *)&progress, sizeof progress});
-}
-
-/* The guest's path has `len` bytes. After the undo, the guest deletes it in the same step. */
-static bool lacks_after_an_undo(int len)
-{
-    char path[ROLLUP_PATH_BYTES];
-
-    (void)snprintf(path, sizeof path, "/a/%0*d", len - 3, 1);
-    storage = durable_new();
-    set_undone(storage, 7);
-    durable_set_number(storage, durable_path(path), 1);
-    durable_set(storage, durable_path(ROLLUP_UNDO_PATH), durable_path("\1\2/a"));
-    durable_copy(storage, durable_path("/a"), durable_path(ROLLUP_UNDO_PATH "/a"));
-    durable_set_number(storage, durable_path(path), 2);
-    (void)start_wrapped(NULL, false);
-    for (size_t i = 0; i < calls_count; i++)
-        if (calls[i].open) answer(&calls[i]);
-    assert_non_null(copied);
-
-    struct durable *kept = durable_snapshot(copied), *undone = durable_snapshot(copied);
-    durable_delete(kept, durable_path(ROLLUP_UNDO_PATH));
-    assert_false(rollup_copy_is_lacking(copied, kept));
-    durable_move(undone, durable_path(ROLLUP_UNDO_PATH "/a"), durable_path("/a"));
-    const uint64_t restored = durable_number(undone, durable_path(path));
-    durable_delete(undone, durable_path(ROLLUP_UNDO_PATH));
-    durable_delete(undone, durable_path("/a"));
-    set_undone(undone, 8);
-    const bool is_lacking = rollup_copy_is_lacking(copied, undone);
-    assert_true(is_lacking || restored == 1);
-    durable_close(kept);
-    durable_close(undone);
-    durable_close(storage);
-    durable_close(copied);
-    copied = NULL;
-    return is_lacking;
-}
-
-static void test_an_undo_restores_the_value_or_the_copy_is_lacking(void **unused)
-{
-    (void)unused;
-    assert_false(lacks_after_an_undo(231));
-    assert_true(lacks_after_an_undo(232));
-}
-
-static void test_a_reader_gets_the_place_from_before_the_level(void **unused)
-{
-    static const char records[] = "\1\2/a\0\2/b\1\2/b\1\16/dsn/guest/dsn";
-    const struct bytes journal = {(const uint8_t *)records, sizeof records - 1};
-    char found[ROLLUP_PATH_BYTES], path[ROLLUP_PATH_BYTES], record[2 + ROLLUP_PATH_BYTES];
-
-    (void)unused;
-    assert_int_equal(rollup_undo_find(found, journal, "/a/x"), ROLLUP_UNDO_AT_PATH);
-    assert_string_equal(found, "/dsn/undo/a/x");
-    assert_int_equal(rollup_undo_find(found, journal, "/dsn/guest/dsn"), ROLLUP_UNDO_AT_PATH);
-    assert_string_equal(found, "/dsn/undo/dsn/guest/dsn");
-    assert_int_equal(rollup_undo_find(found, journal, "/ab"), ROLLUP_UNDO_AT_PATH);
-    assert_string_equal(found, "/ab");
-    assert_int_equal(rollup_undo_find(found, journal, "/b"), ROLLUP_UNDO_ABSENT);
-    assert_int_equal(rollup_undo_find(found, journal, ""), ROLLUP_UNDO_HIDDEN);
-    assert_int_equal(rollup_undo_find(found, durable_path(""), ""), ROLLUP_UNDO_AT_PATH);
-    assert_int_equal(rollup_undo_find(found, durable_path("\1\3/a"), "/c"), ROLLUP_UNDO_HIDDEN);
-    (void)snprintf(path, sizeof path, "/a/%0228d", 1);
-    assert_int_equal(rollup_undo_find(found, journal, path), ROLLUP_UNDO_AT_PATH);
-    (void)snprintf(path, sizeof path, "/a/%0229d", 1);
-    assert_int_equal(rollup_undo_find(found, journal, path), ROLLUP_UNDO_HIDDEN);
-
-    (void)snprintf(record, sizeof record, "\1%c/%0231d", 232, 1);
-    (void)snprintf(path, sizeof path, "/%0231d/x", 1);
-    assert_int_equal(rollup_undo_find(found, durable_path(record), path), ROLLUP_UNDO_AT_PATH);
-    assert_int_equal(strlen(found), strlen("/dsn/undo/dsn/") + 64 + strlen("/x"));
-}
-
 static void test_a_long_value_takes_one_more_request(void **unused)
 {
     const size_t len = JSON_ITEM_BYTES_MAX / 2 + 1;
@@ -527,8 +448,6 @@ int main(void)
         cmocka_unit_test(test_a_minute_of_spent_calls_takes_two_requests),
         cmocka_unit_test(test_a_wrapped_kernel_is_copied_whole),
         cmocka_unit_test(test_a_path_that_is_too_long_gets_a_placeholder),
-        cmocka_unit_test(test_an_undo_restores_the_value_or_the_copy_is_lacking),
-        cmocka_unit_test(test_a_reader_gets_the_place_from_before_the_level),
         cmocka_unit_test(test_a_long_value_takes_one_more_request),
         cmocka_unit_test(test_a_copy_continues_after_any_reply),
         cmocka_unit_test(test_a_checkpoint_of_version_1),
