@@ -71,6 +71,7 @@ void plan_forget(void)
 {
     memset(progress.ends, 0, sizeof progress.ends);
     progress.stored = (struct wrapped_use){0};
+    progress_set(WRAPPED_NEXT_IS_PROBE, false); /* the empty level may have ended the chain */
 }
 
 static void finish_transactions(uint32_t count)

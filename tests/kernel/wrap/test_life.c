@@ -400,6 +400,28 @@ static void a_new_chain_has_no_dropped_transactions(void **state)
     assert_int_equal(twin_progress().dropped, 0);
 }
 
+/* The guest installs the kernel at the start of a level, so the empty level after the undo ends the transaction's chain. */
+static void the_probe_of_an_ended_chain_drops_no_deposit(void **state)
+{
+    (void)state;
+    begin();
+    const struct twin_kernel *next = wrap_guest(1, WRAPPED_NEW_COMMITTEE, &successor);
+
+    put_file(twin.rollup, AT_START_PATH, blob_view(&next->wrapped));
+    put_file(twin.bare, AT_START_PATH, blob_view(&next->bare));
+    submit(command(COMMAND_RECURSE, 0, 0, 0));
+    certify();
+    twin_settle();
+    expect_kernel(next);
+    twin.poster = &successor;
+    deposit();
+    twin_settle();
+    certify();
+    twin_settle();
+    assert_int_equal(twin_progress().dropped_items, 0);
+    expect_nothing_lost();
+}
+
 static void a_dead_committee_is_replaced_through_l1(void **state)
 {
     (void)state;
@@ -551,6 +573,7 @@ int run_life_tests(void)
         LIFE(an_undo_takes_back_an_upgrade),
         LIFE(a_new_step_limit_holds_at_once),
         LIFE(a_new_chain_has_no_dropped_transactions),
+        LIFE(the_probe_of_an_ended_chain_drops_no_deposit),
         LIFE(held_items_arrive_before_a_rollup_leaves),
         LIFE(a_rollup_leaves_when_l1_has_reached_its_level),
     };
