@@ -327,7 +327,8 @@ static void on_ran(void *context, enum pvm_result result, const struct durable *
     const bool goes_on = !options->is_wrapped || guest_end_run(&optimistic->guest, pvm, result);
 
     if (options->is_wrapped && rollup_copy_is_lacking(before, pvm_durable(pvm))) {
-        fail(optimistic, "the guest or an undo has moved back a path that was too long to copy");
+        fail(optimistic,
+             "the guest or the wrapper has moved back a path that was too long to copy");
     } else if (!goes_on) {
         announce(optimistic);
     } else if (result == PVM_LEVEL_DONE) {

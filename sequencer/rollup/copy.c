@@ -26,11 +26,14 @@
 #define PLACEHOLDER_NAME_BYTES DURABLE_PATH_BYTES_MAX
 #define HAS_PLACEHOLDER_PATH   WRAPPED_PREFIX "/placeholders"
 
-#define VERSION_PATH           ROLLUP_CHECKPOINT_PATH "/version"
-#define PATHS_PATH             ROLLUP_CHECKPOINT_PATH "/paths"
-#define BYTES_PATH             ROLLUP_CHECKPOINT_PATH "/bytes"
-#define TASKS_PATH             ROLLUP_CHECKPOINT_PATH "/tasks"
-#define NAMES_PATH             "/names"
+/* Where a wrapper keeps the guest's writes while an L1 level has ended inside a guest level. */
+#define HIDDEN_PATH  WRAPPED_PREFIX "/redo"
+
+#define VERSION_PATH ROLLUP_CHECKPOINT_PATH "/version"
+#define PATHS_PATH   ROLLUP_CHECKPOINT_PATH "/paths"
+#define BYTES_PATH   ROLLUP_CHECKPOINT_PATH "/bytes"
+#define TASKS_PATH   ROLLUP_CHECKPOINT_PATH "/tasks"
+#define NAMES_PATH   "/names"
 
 /* What is under the root of our kernel's storage (docs/spec/kernel.md#durable-storage); of others the first alone. */
 static const char *const roots[] = {
@@ -189,6 +192,14 @@ static void find_readable_placeholder(void *is_found, struct bytes path, struct 
         *(bool *)is_found = true;
 }
 
+static void find_hidden_placeholder(void *is_found, struct bytes path, struct bytes value)
+{
+    const size_t len = sizeof HIDDEN_PATH - 1;
+
+    if (path.len > len && memcmp(path.data, HIDDEN_PATH "/", len + 1) == 0)
+        find_readable_placeholder(is_found, (struct bytes){path.data + len, path.len - len}, value);
+}
+
 static void ignore_path(void *context, struct bytes path)
 {
     (void)context;
@@ -200,9 +211,13 @@ bool rollup_copy_is_lacking(const struct durable *before, const struct durable *
     bool is_found = false;
     const struct durable_diff diff = {find_readable_placeholder, ignore_path, ignore_path,
                                       &is_found};
+    const struct durable_diff hidden = {find_hidden_placeholder, ignore_path, ignore_path,
+                                        &is_found};
 
-    if (durable_has(before, durable_path(HAS_PLACEHOLDER_PATH)) > 0)
-        durable_compare(before, after, &diff);
+    if (durable_has(before, durable_path(HAS_PLACEHOLDER_PATH)) <= 0) return false;
+    durable_compare(before, after, &diff);
+    /* The guest may have read and deleted such a path within the step, so `after` does not show it. */
+    if (durable_has(before, durable_path(HIDDEN_PATH)) > 0) durable_compare(after, before, &hidden);
     return is_found;
 }
 

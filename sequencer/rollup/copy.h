@@ -57,7 +57,8 @@ int rollup_copy_http_status(const struct rollup_copy *copy);
 bool rollup_copy_can_continue(const struct durable *checkpoint);
 
 /* By moving a subtree, a guest can make paths that are too long for itself and for the rollup node. A copy has a placeholder
- * for each. True if the step from `before` to `after` has moved one to a path that can be read. */
+ * for each. True if the step from `before` to `after` has moved one to a path that can be read. A wrapper does that
+ * when it shows the writes that it has hidden. */
 bool rollup_copy_is_lacking(const struct durable *before, const struct durable *after);
 
 #endif

@@ -251,6 +251,42 @@ static void test_a_path_that_is_too_long_gets_a_placeholder(void **unused)
     copied = NULL;
 }
 
+/* The block ends inside a guest level. In one step the wrapper shows the guest's path of `len` bytes, and the guest deletes it. */
+static bool lacks_hidden_path(int len)
+{
+    char path[ROLLUP_PATH_BYTES];
+
+    (void)snprintf(path, sizeof path, "/%0*d", len - 4, 1);
+    storage = durable_new();
+    durable_set_number(storage, durable_path("/a/bb"), 1);
+    durable_move(storage, durable_path("/a"), durable_path(path));
+    durable_copy(storage, durable_path(""), durable_path("/dsn/redo"));
+    calls_count = 0;
+    (void)rollup_copy_start(&(struct rollup_copy_options){
+        .block = "head", .kernel_state = &own, .is_wrapped = true, .done = on_done});
+    for (size_t i = 0; i < calls_count; i++)
+        if (calls[i].open) answer(&calls[i]);
+    assert_non_null(copied);
+
+    struct durable *after = durable_snapshot(copied);
+    durable_delete(after, durable_path("/dsn/redo"));
+    durable_delete(after, durable_path(path));
+    const bool is_lacking = rollup_copy_is_lacking(copied, after);
+    durable_close(after);
+    durable_close(storage);
+    durable_close(copied);
+    copied = NULL;
+    return is_lacking;
+}
+
+static void test_a_hidden_path_that_is_too_long_is_lacking(void **unused)
+{
+    (void)unused;
+    assert_false(lacks_hidden_path(231));
+    assert_true(lacks_hidden_path(232));
+    assert_true(lacks_hidden_path(240));
+}
+
 static struct rollup_copy *start_wrapped(const struct durable *checkpoint, bool skips_open_values)
 {
     calls_count = 0;
@@ -448,6 +484,7 @@ int main(void)
         cmocka_unit_test(test_a_minute_of_spent_calls_takes_two_requests),
         cmocka_unit_test(test_a_wrapped_kernel_is_copied_whole),
         cmocka_unit_test(test_a_path_that_is_too_long_gets_a_placeholder),
+        cmocka_unit_test(test_a_hidden_path_that_is_too_long_is_lacking),
         cmocka_unit_test(test_a_long_value_takes_one_more_request),
         cmocka_unit_test(test_a_copy_continues_after_any_reply),
         cmocka_unit_test(test_a_checkpoint_of_version_1),
