@@ -174,9 +174,7 @@ enum wrapped_flag {
 
     WRAPPED_CAN_UNDO = 1 << 21,      /* `undo` is valid: in a level, or between two of one list */
     WRAPPED_HAS_INSTALLED = 1 << 22, /* a kernel, since then */
-    WRAPPED_NEXT_IS_EMPTY = 1 << 23,
-    WRAPPED_NEXT_IS_PROBE = 1 << 24,
-    WRAPPED_IS_HIDDEN = 1 << 25, /* the writes that can be undone are below /dsn/redo */
+    WRAPPED_IS_HIDDEN = 1 << 23,     /* the writes that can be undone are below /dsn/redo */
 };
 
 /* What a level of the guest takes. This decides its limits. */
@@ -186,8 +184,9 @@ enum wrapped_kind {
     WRAPPED_KIND_SINGLE,
     WRAPPED_KIND_TRANSFER,
     WRAPPED_KIND_EMPTY,
-    WRAPPED_KIND_PROBE,      /* one external message of zeros; it is always undone */
-    WRAPPED_KIND_TAKEN_OVER, /* an earlier version began it; it takes no further transaction */
+    WRAPPED_KIND_SHORT_PROBE, /* one empty external message; both probes are always undone */
+    WRAPPED_KIND_FULL_PROBE,  /* one of zeros */
+    WRAPPED_KIND_TAKEN_OVER,  /* an earlier version began it; it takes no further transaction */
 };
 
 struct wrapped_use {
@@ -286,10 +285,13 @@ struct wrapped_progress {
 
     uint64_t base_steps; /* at most what a level costs apart from its transactions; 0: unknown */
 
+    uint32_t next_kind; /* an empty level or a probe that is due; otherwise 0 */
+    uint32_t zero;
+
     /* Bit N: a level ends after N + 1 further transactions. */
     uint8_t ends[WRAPPED_LEVEL_MESSAGES_MAX / 8];
 };
-_Static_assert(sizeof(struct wrapped_progress) == 496, "the size of /dsn/wrapper");
+_Static_assert(sizeof(struct wrapped_progress) == 504, "the size of /dsn/wrapper");
 
 #define WRAPPED_PROGRESS_BYTES_MIN 224u
 

@@ -109,9 +109,9 @@ static void end_level(void)
     if (plan_after_level()) finish_entry();
 }
 
-static void undo_level(bool has_crashed)
+static void undo_level(bool has_failed, bool has_crashed)
 {
-    const bool has_read_end = progress_has(WRAPPED_LEVEL_ENDED);
+    const struct plan_undone undone = {has_failed, has_crashed, progress_has(WRAPPED_LEVEL_ENDED)};
 
     debug_number("undid the guest's level", progress.level);
     progress_set(WRAPPED_IN_LEVEL, false);
@@ -119,7 +119,7 @@ static void undo_level(bool has_crashed)
     environment_clear(false);
     queue_read(&entry, progress.done + 1); /* the place in its messages has gone back */
     offer_open(&entry);
-    if (plan_after_undo(has_read_end, has_crashed)) finish_entry();
+    if (plan_after_undo(undone)) finish_entry();
 }
 
 /* Version 1 began each level at id 0, so with a repeating number the ids go on above all of those. */
@@ -195,8 +195,9 @@ struct bytes level_next_message(void)
     if (progress_has(WRAPPED_LEVEL_ENDED)) return (struct bytes){message.data, 0};
     if (place == PLACE_INFO) {
         message = info_message();
-    } else if (place == PLACE_FIRST && progress.kind == WRAPPED_KIND_PROBE) {
-        message = (struct bytes){probe, sizeof probe};
+    } else if (place == PLACE_FIRST && progress_is_probe()) {
+        message =
+            (struct bytes){probe, progress.kind == WRAPPED_KIND_FULL_PROBE ? sizeof probe : 1};
         progress.transactions = 1;
         limits_note_read();
     } else if (place >= PLACE_FIRST) {
@@ -262,8 +263,8 @@ static void keep_run(bool has_crashed, bool wants_reboot)
         return;
     }
     progress_set(WRAPPED_TOO_MANY_REBOOTS, wants_reboot);
-    if (progress.kind == WRAPPED_KIND_PROBE)
-        undo_level(has_crashed);
+    if (progress_is_probe())
+        undo_level(false, has_crashed);
     else
         end_level();
 }
@@ -273,12 +274,10 @@ static void end_run(enum wrapped_stop stop, bool has_crashed)
     const bool wants_reboot = environment_wants_reboot();
 
     count_run(stop);
-    if (must_undo(stop, has_crashed, wants_reboot)) {
-        progress.used = (struct wrapped_use){0}; /* no higher limit would finish that work */
-        undo_level(has_crashed);
-    } else {
+    if (must_undo(stop, has_crashed, wants_reboot))
+        undo_level(true, has_crashed);
+    else
         keep_run(has_crashed, wants_reboot);
-    }
     progress_set(RUN_FLAGS, false);
 }
 

@@ -43,8 +43,7 @@ static void pass(uint32_t transactions)
 
 static enum wrapped_kind find_kind(void)
 {
-    if (progress_has(WRAPPED_NEXT_IS_EMPTY)) return WRAPPED_KIND_EMPTY;
-    if (progress_has(WRAPPED_NEXT_IS_PROBE)) return WRAPPED_KIND_PROBE;
+    if (progress.next_kind != 0) return (enum wrapped_kind)progress.next_kind;
     if (offer_is_transfer()) return WRAPPED_KIND_TRANSFER;
     if ((progress.options.flags & WRAPPED_ISOLATE) != 0 || ends_after(1) ||
         !offer_has_several_transactions())
@@ -57,7 +56,7 @@ void plan_begin_level(void)
     progress.kind = find_kind();
     progress.transactions = 0;
     progress.used = (struct wrapped_use){0};
-    progress_set(WRAPPED_NEXT_IS_EMPTY | WRAPPED_NEXT_IS_PROBE, false);
+    progress.next_kind = 0;
 }
 
 bool plan_takes_transaction(void)
@@ -71,7 +70,7 @@ void plan_forget(void)
 {
     memset(progress.ends, 0, sizeof progress.ends);
     progress.stored = (struct wrapped_use){0};
-    progress_set(WRAPPED_NEXT_IS_PROBE, false); /* the empty level may have ended the chain */
+    progress.next_kind = 0; /* the empty level may have ended the chain */
 }
 
 static void finish_transactions(uint32_t count)
@@ -87,7 +86,7 @@ bool plan_after_level(void)
 {
     limits_end_level();
     if (progress.kind == WRAPPED_KIND_EMPTY) {
-        progress_set(WRAPPED_NEXT_IS_PROBE, !limits_allow_for_stored_work());
+        if (!limits_allow_for_stored_work()) progress.next_kind = WRAPPED_KIND_SHORT_PROBE;
         return false;
     }
     if (progress.transactions > 0 || progress_has(WRAPPED_LEVEL_READ)) {
@@ -101,37 +100,44 @@ bool plan_after_level(void)
 
 /* Before End of level, the guest has most likely stopped in its last transaction. An access out of bounds takes an L1 level, so it
  * must not recur in a part. */
-static void divide(bool has_read_end, bool has_crashed)
+static void divide(struct plan_undone undone)
 {
     const uint32_t count = progress.transactions;
-    uint32_t size = has_crashed ? 1 : (count + PARTS - 1) / PARTS;
+    uint32_t size = undone.has_crashed ? 1 : (count + PARTS - 1) / PARTS;
 
-    if (!has_read_end && count > 1) size = count - 1;
+    if (!undone.has_read_end && count > 1) size = count - 1;
     for (uint32_t end = size; end < count; end += size)
         set_end(end, true);
     set_end(count, true);
 }
 
-/* A guest may do its stored work only when it reads a user's message. */
-static bool end_probe(void)
+/* A guest may do its stored work only when it reads a user's message. But it may also loop because of a probe's own bytes, so a
+ * probe gets Tezos' limits only after one with other bytes has failed. */
+static bool end_probe(bool has_failed)
 {
-    if (limits_allow_for_stored_work()) return false;
+    const bool is_short = progress.kind == WRAPPED_KIND_SHORT_PROBE;
+
+    if (is_short && has_failed) {
+        progress.next_kind = WRAPPED_KIND_FULL_PROBE;
+        return false;
+    }
+    if (!is_short && !has_failed && limits_allow_for_stored_work()) return false;
     if (offer_has_message()) offer_drop();
     finish_transactions(1);
     progress.drops_in_row++;
     return offer_end_level();
 }
 
-bool plan_after_undo(bool has_read_end, bool has_crashed)
+bool plan_after_undo(struct plan_undone undone)
 {
-    if (progress.kind == WRAPPED_KIND_PROBE) return end_probe();
+    if (progress_is_probe()) return end_probe(undone.has_failed);
     if (progress.kind == WRAPPED_KIND_EMPTY)
         progress.misses = OFFER_MISSES_MAX; /* another try would end the same way */
     if (progress.kind == WRAPPED_KIND_EMPTY || progress.kind == WRAPPED_KIND_TAKEN_OVER)
         return offer_end_level();
     if (progress_is_shared() && progress.transactions > 0)
-        divide(has_read_end, has_crashed);
+        divide(undone);
     else
-        progress_set(WRAPPED_NEXT_IS_EMPTY, true);
+        progress.next_kind = WRAPPED_KIND_EMPTY;
     return false;
 }

@@ -1,7 +1,7 @@
 /* Which transactions the guest's next level takes, and how the wrapper finds the one that has made it undo a level:
  * docs/spec/wrapper.md#finding-the-cause.
  *
- *   several transactions --undone--> smaller levels --undone--> one transaction --undone--> an empty level --> a probe --> drop
+ *   several transactions --undone--> smaller levels --undone--> one transaction --undone--> an empty level --> probes --> drop
  *                                                                    ^                          |               |
  *                                                                    +------- stored work ------+---------------+
  *
@@ -11,6 +11,13 @@
 
 #include "common/format/format.h"
 
+/* How a level has ended that the wrapper has undone. */
+struct plan_undone {
+    bool has_failed; /* false for a probe that has come to its end */
+    bool has_crashed;
+    bool has_read_end;
+};
+
 /* Sets `progress.kind`. After offer_open. */
 void plan_begin_level(void);
 
@@ -19,7 +26,7 @@ bool plan_takes_transaction(void);
 
 /* One of these two ends each level. True if the queue's entry gets no further one. */
 bool plan_after_level(void);
-bool plan_after_undo(bool has_read_end, bool has_crashed);
+bool plan_after_undo(struct plan_undone undone);
 
 /* When other transactions are next than those for which the plan was made. */
 void plan_forget(void);

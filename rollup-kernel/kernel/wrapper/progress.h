@@ -43,6 +43,11 @@ static inline bool progress_is_shared(void)
     return progress.kind == WRAPPED_KIND_SHARED || progress.kind == WRAPPED_KIND_PART;
 }
 
+static inline bool progress_is_probe(void)
+{
+    return progress.kind == WRAPPED_KIND_SHORT_PROBE || progress.kind == WRAPPED_KIND_FULL_PROBE;
+}
+
 /* Sets flags of the run. They are saved only once the guest has written below /kernel. Until then it has asked for no reboot and
  * no upgrade, so a trap ends its level whatever they are. */
 void progress_note(uint32_t flags);

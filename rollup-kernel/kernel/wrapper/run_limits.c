@@ -9,8 +9,8 @@
 #define CALL_STEPS 10000u
 #define BYTE_STEPS 64u /* covers hashing */
 
-/* What a level of several transactions gets of the step limit, and what each of its parts gets. A transaction is in at most three
- * parts before it is alone, so one that loops wastes less than two limits. */
+/* What a level of several transactions gets of the step limit, and what each of its parts and a short probe get. A transaction is in
+ * at most three parts before it is alone, so one that loops wastes less than two limits. */
 #define SHARED_DIVISOR 2u
 #define PART_DIVISOR   8u
 
@@ -45,10 +45,15 @@ static uint64_t find_factor(void)
     return UINT64_C(1) << __builtin_ctzll((uint64_t)progress.drops_in_row + 1);
 }
 
+static bool has_share(void)
+{
+    return progress_is_shared() || progress.kind == WRAPPED_KIND_SHORT_PROBE;
+}
+
 static uint64_t find_share(void)
 {
     return progress.options.steps /
-           (progress.kind == WRAPPED_KIND_PART ? PART_DIVISOR : SHARED_DIVISOR);
+           (progress.kind == WRAPPED_KIND_SHARED ? SHARED_DIVISOR : PART_DIVISOR);
 }
 
 /* A long list gets no more steps in all than one of 256 messages, whose guest reboots for each. */
@@ -67,7 +72,7 @@ static uint64_t find_single_limit(void)
 /* From now to the end of the run. */
 static uint64_t find_limit(void)
 {
-    if (is_counting && progress_is_shared())
+    if (is_counting && has_share())
         return u64_minus(find_share() + progress.base_steps, progress.used.steps);
     return is_counting && progress.kind == WRAPPED_KIND_SINGLE ? find_single_limit()
                                                                : WRAPPED_RUN_STEPS_MAX;
@@ -76,8 +81,7 @@ static uint64_t find_limit(void)
 static bool gets_extra_stack(void)
 {
     if (progress.stored.extra_stack) return true;
-    return progress.kind == WRAPPED_KIND_SINGLE ? find_factor() >= STACK_FACTOR
-                                                : !progress_is_shared();
+    return progress.kind == WRAPPED_KIND_SINGLE ? find_factor() >= STACK_FACTOR : !has_share();
 }
 
 static uint64_t count_steps(void)
@@ -98,7 +102,8 @@ static enum wrapped_stop refine(enum wrapped_stop stop)
 {
     const int32_t excess = guest_stack_excess();
     const bool may_be_stored = progress.kind == WRAPPED_KIND_EMPTY || progress.stored.extra_stack ||
-                               progress.kind == WRAPPED_KIND_PROBE || find_factor() >= STACK_FACTOR;
+                               progress.kind == WRAPPED_KIND_FULL_PROBE ||
+                               find_factor() >= STACK_FACTOR;
 
     if (stop != WRAPPED_TRAPPED) return stop;
     if (is_refused) return WRAPPED_CALL_LIMIT;
@@ -127,7 +132,7 @@ enum wrapped_stop limits_run_guest(void)
     progress.l1_work = WORK_LEVEL_MAX;
     progress.work += WORK_LEVEL_MAX;
     if (progress.kind == WRAPPED_KIND_EMPTY) add_use(progress.options.steps, true);
-    if (progress.kind == WRAPPED_KIND_PROBE) add_use(0, true);
+    if (progress.kind == WRAPPED_KIND_FULL_PROBE) add_use(0, true);
     progress_save();
     const enum wrapped_stop stop =
         (enum wrapped_stop)guest_run(granted, has_extra_stack ? EXTRA_STACK_BYTES : 0);
@@ -155,10 +160,11 @@ bool limits_allow_for_stored_work(void)
     return needs_steps || needs_stack;
 }
 
-/* A level of at most one transaction is the best measure of the fixed cost, and any cheaper level corrects it. */
+/* A level of at most one transaction is the best measure of the fixed cost, and any cheaper level corrects it. It may have
+ * been a heavy transaction, so the cap keeps the cost of a loop behind that one below two limits. */
 void limits_end_level(void)
 {
-    const uint64_t steps = u64_min(progress.used.steps, progress.options.steps);
+    const uint64_t steps = u64_min(progress.used.steps, progress.options.steps / 8 * 3);
 
     if (!progress_is_shared() || progress.base_steps == 0 || steps < progress.base_steps)
         progress.base_steps = steps;
@@ -206,7 +212,7 @@ void limits_refuse_call(void)
 /* A guest may put off all execution until End of level, so a single transaction gets its whole limit again there. */
 void limits_note_read(void)
 {
-    if (is_counting && progress_is_shared()) return;
+    if (is_counting && has_share()) return;
     if (!is_counting) counted_from = count_steps();
     is_counting = true;
     const uint64_t renewed = u64_min(count_steps() + find_limit(), WRAPPED_RUN_STEPS_MAX);

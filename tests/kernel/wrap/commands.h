@@ -60,6 +60,7 @@ enum command_job {
     JOB_GROW_AT_END,  /* adds `rounds` pages to its memory */
     JOB_AT_EACH_END,
     JOB_AT_TRANSFER,
+    JOB_AT_ZEROS,           /* an external message that begins with 0 */
     JOB_AT_TEXT,            /* an external message that does not begin with 0 */
     JOB_ONCE_AFTER_MESSAGE, /* counts the message and deletes the job, before it does the work */
 };

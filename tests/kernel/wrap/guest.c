@@ -320,7 +320,7 @@ void kernel_run(void)
         if (is_info) do_job(JOB_AT_INFO);
         if (is_of_user) do_job(JOB_AT_MESSAGE);
         if (is_of_user && message[0] == 0) do_job(JOB_AT_TRANSFER);
-        if (message[0] == 1 && message[1] != 0) do_job(JOB_AT_TEXT);
+        if (message[0] == 1 && len > 1) do_job(message[1] != 0 ? JOB_AT_TEXT : JOB_AT_ZEROS);
         trace(place, sizeof place);
         trace_number(len + (VERSION << 16));
         trace(message, (uint32_t)len);

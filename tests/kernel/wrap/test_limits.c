@@ -42,6 +42,18 @@ static void a_loop_takes_less_than_two_limits(void **state)
     expect_same();
 }
 
+static void a_guest_that_loops_on_zeros_gets_no_full_probe(void **state)
+{
+    (void)state;
+    begin_with_few_steps(0);
+    store_job(100 * MOST_ROUNDS, 0, JOB_AT_ZEROS);
+    submit(command(COMMAND_LOOP, 0, 0, 0));
+    certify();
+    expect_same();
+    assert_int_equal(twin_progress().dropped, 1);
+    assert_true(twin_progress().work < 10 * FEW_STEPS);
+}
+
 /* Version 2 took three runs. */
 static void a_recursion_takes_six_runs(void **state)
 {
@@ -471,6 +483,7 @@ int run_limits_tests(void)
 {
     const struct CMUnitTest tests[] = {
         STORY(a_loop_takes_less_than_two_limits),
+        STORY(a_guest_that_loops_on_zeros_gets_no_full_probe),
         STORY(a_recursion_takes_six_runs),
         STORY(an_access_out_of_bounds_is_repeated_once),
         STORY(loops_raise_the_limit_slowly),
