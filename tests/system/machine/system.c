@@ -144,6 +144,7 @@ UNSUPPORTED(getppid);
 UNSUPPORTED(kill);
 UNSUPPORTED(memfd_create);
 UNSUPPORTED(prctl);
+UNSUPPORTED(setitimer);
 UNSUPPORTED(setpgid);
 UNSUPPORTED(setsid);
 UNSUPPORTED(syscall);
