@@ -105,8 +105,10 @@ class Deployment:
         self.address = self.operator.run("deploy_rollup").split()[-1]
         step(f"originated {self.address} in mode {self.mode}: a kernel of {self.kernel.stat().st_size} bytes")
 
-    def start(self, sequencers=1, member_flags=(), sequencer_flags=(), node_flags=()):
+    def start(self, sequencers=1, member_flags=(), sequencer_flags=(), node_flags=(), runs_any_kernel=False):
         flags = [*sequencer_flags, "--batching-keys", self.keys, "--sequencers", sequencers]
+        if not runs_any_kernel:
+            flags += "--kernel", self.kernel
         if self.mode == "reveal":
             flags += "--publisher-url", self.start_feeder()
         self.operator.start("run_node", *node_flags)
@@ -115,8 +117,7 @@ class Deployment:
             flags += "--publisher-url", self.for_clients(self.operator.publisher)
         self.cluster.start_all("--init", "--rollup-node-url", self.url, "--batching-keys", self.keys, *member_flags)
         for n in range(1, sequencers + 1):
-            self.sequencers |= self.start_sequencer(f"sequencer-{n}", self.url, "--kernel", self.kernel, "--node-id", n,
-                                                    *flags)
+            self.sequencers |= self.start_sequencer(f"sequencer-{n}", self.url, "--node-id", n, *flags)
         step(f"rollup node at {self.node.url}, sequencer at {', '.join(self.sequencers)}")
 
     def follow(self, url):

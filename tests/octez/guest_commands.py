@@ -8,7 +8,10 @@ from tests.lib.harness import ROOT
 GUEST = "tests/kernel/wrap/guest_1.wasm"
 MEMORY_BYTES = 2 * 65536
 HEADER = (ROOT / "tests/kernel/wrap/commands.h").read_text()
-KINDS, CALLS = (re.findall(rf"^    {prefix}_(\w+),", HEADER, re.MULTILINE) for prefix in ("COMMAND", "CALL"))
+KINDS, CALLS, JOBS = (re.findall(rf"^    {prefix}_(\w+)[, ]", HEADER, re.MULTILINE)
+                      for prefix in ("COMMAND", "CALL", "JOB"))
+# Added to the guest's memory, this address would wrap around to the start of the wrapper's.
+WRAPS = 2**32 - 28 * 65536
 
 
 def command(kind, *arguments, function=None):
@@ -33,6 +36,17 @@ def write(path):
     return call("WRITE", path, 0, b"value", 5)
 
 
-def one_level(messages):
-    """A transaction whose messages the guest gets in one level. A last message makes it long enough to be a list."""
-    return b"".join(struct.pack("<H", len(each)) + each for each in (*messages, bytes(4095)))
+def send(number):
+    """An outbox message that Octez can decode: a call of a contract that does not exist, with the number as bytes."""
+    transaction = struct.pack(">BII", 10, 4, number) + b"\1" + bytes(21) + struct.pack(">I7s", 7, b"default")
+    message = struct.pack(">BI", 0, len(transaction)) + transaction
+    return call("WRITE_OUTPUT", message, len(message))
+
+
+def store_job(kind, rounds, depth):
+    return command("STORE_JOB", rounds, depth, 1 + JOBS.index(kind))
+
+
+OUTSIDE = command("STORE", WRAPS + 70000)
+REBOOT = command("ASK_REBOOT"), command("RETURN")
+IGNORED = bytes(len(OUTSIDE))  # as long as a command

@@ -47,7 +47,7 @@ def wrapped(world):
     messages = b"hello", b"t", b"b", b"o\0\0\0\0\0", b"l", b"end"
     for message in messages:
         submit(world, url, message)
-    count = (len(messages) + len(direct)).to_bytes(4, "little").hex()
+    count = (len(messages) - 1 + len(direct)).to_bytes(4, "little").hex()  # the loop is dropped
     world.l1.wait(lambda: node.value("/count") == count, lambda: f"the guest has all messages: {node.value('/count')}")
     world.l1.wait(lambda: node.value("/dsn/sent/1"), "the outbox message has left")
 
@@ -61,5 +61,6 @@ def wrapped(world):
                      lambda path: get(f"{url}/v1/state?path={path}")["value"])
     check(real == ours, f"the storage differs: {sorted(real.items() ^ ours.items())[:4]}")
     check("01" + b"direct".hex() in real.values(), "the guest did not get the direct message")
+    check("01" + b"l".hex() not in real.values(), "the message that loops was not undone")
     check(get(url + "/status")["divergences_total"] == 0, "the optimistic state diverged")
     step(f"{len(real)} values of the guest equal the sequencer's")

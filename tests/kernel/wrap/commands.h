@@ -4,8 +4,9 @@
 
 #include <stdint.h>
 
-#define STATE_PATH "/state"
-#define JOB_PATH   "/job"
+#define STATE_PATH   "/state"
+#define JOB_PATH     "/job"
+#define LISTING_PATH "/listing"
 
 /* These are not compared. */
 #define RESULT_PATH "/own/result" /* i32 */
@@ -46,6 +47,7 @@ enum command_kind {
     COMMAND_WORK,      /* rounds, depth of calls */
     COMMAND_STORE_JOB, /* rounds, depth, enum command_job; the guest then reboots */
     COMMAND_NAMES, /* writes a value at top-level names: their count, the length of their paths, the value */
+    COMMAND_LIST_ROOT, /* writes the number of its names, and the sum of their bytes, to LISTING_PATH */
 };
 
 /* When the guest does the stored work, or what it does instead. */
@@ -63,6 +65,7 @@ enum command_job {
     JOB_AT_ZEROS,           /* an external message that begins with 0 */
     JOB_AT_TEXT,            /* an external message that does not begin with 0 */
     JOB_ONCE_AFTER_MESSAGE, /* counts the message and deletes the job, before it does the work */
+    JOB_NEST_AT_TRANSFER, /* `depth` calls, and below them `rounds` that each write a new top-level name of 239 bytes */
 };
 
 enum command_call {

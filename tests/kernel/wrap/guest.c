@@ -128,6 +128,19 @@ static void write_names(uint32_t count, uint32_t len, uint32_t value)
     }
 }
 
+/* The result does not depend on the order of the names, which Octez varies. */
+static void list_root(void)
+{
+    uint32_t listing[2] = {0};
+    int32_t len;
+
+    for (; (len = store_get_nth_key(0, 0, listing[0], AT(message), sizeof message)) > 0;
+         listing[0]++)
+        while (len > 0)
+            listing[1] += message[--len];
+    store_write(PATH(LISTING_PATH), 0, AT(listing), sizeof listing);
+}
+
 __attribute__((noinline)) static void recurse(void)
 {
     if (always) recurse();
@@ -148,6 +161,22 @@ __attribute__((noinline)) static void work(uint32_t rounds, uint32_t depth)
     do
         always = 1;
     while (rounds-- > 0);
+}
+
+/* The host call is in this function, so even the deepest frame makes one. */
+__attribute__((noinline)) static void nest(uint32_t depth)
+{
+    static char path[240] = "/";
+
+    if (depth >= job.depth) {
+        if (depth - job.depth == job.rounds) return;
+        __builtin_memset(path + 1, 'f', sizeof path - 1);
+        path[1] = (char)('a' + (depth - job.depth) / 26 % 26);
+        path[2] = (char)('a' + (depth - job.depth) % 26);
+        store_write(AT(path), sizeof path, 0, AT(&job.depth), sizeof job.depth);
+    }
+    nest(depth + 1);
+    always = 1;
 }
 
 static void save_job(void)
@@ -256,16 +285,14 @@ static bool obey(void)
         __builtin_memmove((void *)(uintptr_t)a[0], (void *)(uintptr_t)a[1], a[2]);
         break;
     case COMMAND_LOOP:
-        loop_at(1);
+    case COMMAND_DEEP_LOOP:
+        loop_at(command.kind == COMMAND_LOOP ? 1 : a[0]);
         break;
     case COMMAND_RECURSE:
         recurse();
         break;
     case COMMAND_INDIRECT:
         call_indirect(a[0], a[1] != 0);
-        break;
-    case COMMAND_DEEP_LOOP:
-        loop_at(a[0]);
         break;
     case COMMAND_WORK:
         work(a[0], a[1]);
@@ -277,6 +304,9 @@ static bool obey(void)
         return false;
     case COMMAND_NAMES:
         write_names(a[0], a[1], a[2]);
+        break;
+    case COMMAND_LIST_ROOT:
+        list_root();
         break;
     }
     save();
@@ -321,6 +351,7 @@ void kernel_run(void)
         if (is_of_user) do_job(JOB_AT_MESSAGE);
         if (is_of_user && message[0] == 0) do_job(JOB_AT_TRANSFER);
         if (message[0] == 1 && len > 1) do_job(message[1] != 0 ? JOB_AT_TEXT : JOB_AT_ZEROS);
+        if (is_of_user && message[0] == 0 && job.kind == JOB_NEST_AT_TRANSFER) nest(0);
         trace(place, sizeof place);
         trace_number(len + (VERSION << 16));
         trace(message, (uint32_t)len);
