@@ -26,6 +26,7 @@ from tokens import Assets, tokens
 from transfers import transfers
 from verified import dishonest, run_verified
 from wrapped import wrapped
+from wrapped_frames import wrapped_frames
 from wrapped_hostile import wrapped_hostile, wrapped_key_order, wrapped_refutation
 from wrapped_life import wrapped_dal, wrapped_life
 from wrapped_pace import wrapped_pace
@@ -333,7 +334,8 @@ def refutation(world):
 SCENARIOS = {each.__name__: each
              for each in (inbox, sustained, reveal, ipfs, dal, bridge, contracts, payments, tokens, transfers, upgrade,
                           bridge_74df9e1, bridge_0c1eeabe, payments_0c1eeabe, namespace, refutation, bonds, planted,
-                          seats, explorer, verified, dishonest, failed_migration, l1_faults,
+                          seats, explorer, verified, dishonest, failed_migration,
+                          l1_faults,
                           order_book, large_slots, ignored_slots, manual, inbox_rules, wrapped, wrapped_pace,
-                          wrapped_hostile, wrapped_key_order, wrapped_refutation,
+                          wrapped_hostile, wrapped_frames, wrapped_key_order, wrapped_refutation,
                           wrapped_life, wrapped_dal, evm, evm_transfers)}
