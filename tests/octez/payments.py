@@ -42,9 +42,9 @@ def sender(world, *flags):
     return send
 
 
-def start(world, kernel=KERNEL, node_flags=()):
+def start(world, kernel=KERNEL, node_flags=(), mode="inbox"):
     """Returns the client, and its function for L1 operations."""
-    world.prepare("inbox")
+    world.prepare(mode)
     said = world.operator.run("deploy_bridge")
     cost("origination of the bridge", said)
     contract = said.split()[-1]

@@ -12,7 +12,7 @@ from tests.lib.harness import check, step
 from tests.lib.quorum import Quorum
 from inbox_rules import inbox_rules
 from ipfs import ipfs
-from l1_faults import l1_faults
+from l1_faults import l1_faults, l1_faults_dal, l1_faults_wrapped
 from large_slots import ignored_slots, large_slots
 from liar import Liar
 from manual import manual
@@ -335,7 +335,7 @@ SCENARIOS = {each.__name__: each
              for each in (inbox, sustained, reveal, ipfs, dal, bridge, contracts, payments, tokens, transfers, upgrade,
                           bridge_74df9e1, bridge_0c1eeabe, payments_0c1eeabe, namespace, refutation, bonds, planted,
                           seats, explorer, verified, dishonest, failed_migration,
-                          l1_faults,
+                          l1_faults, l1_faults_dal, l1_faults_wrapped,
                           order_book, large_slots, ignored_slots, manual, inbox_rules, wrapped, wrapped_pace,
                           wrapped_hostile, wrapped_frames, wrapped_key_order, wrapped_refutation,
                           wrapped_life, wrapped_dal, evm, evm_transfers)}
