@@ -38,6 +38,30 @@ class SharedL1(Sandbox):
         pass
 
 
+def start_rollup(world: Any, *packing: str, kernel: pathlib.Path) -> Any:
+    """Returns the rollup node's process."""
+    world.prepare("reveal", fund=False)
+    world.operator.settings["ROLLUP_TYPE"] = "bytes"
+    world.originate(*packing, installer=True, kernel=kernel)
+    # The sandbox cements after 20 levels, so a node would collect garbage far more often than on Tezos.
+    world.start(member_flags=("--backlog-levels", 0, "--retain-for", world.url),
+                node_flags=("--history-mode", "archive"))
+    return world.l1.process("operator-run_node")
+
+
+def apply_backlog(world: Any, node: Any, transactions: list[bytes], index: str = "/index") -> float:
+    """Returns the node's CPU seconds. The sequencer waits until the members have ordered all transactions."""
+    (sequencer,) = world.sequencers.values()
+    sequencer.signal(signal.SIGSTOP)
+    last = max(order(world, transactions))
+    level = world.l1.level()
+    world.l1.wait(lambda: (get(world.url + "/global/block/head/level") or 0) >= level, "the node catches up", 600)
+    used = cpu_seconds(node)
+    sequencer.signal(signal.SIGCONT)
+    world.l1.wait(lambda: world.node.number(index) >= last, f"Octez applies pre-block {last}", levels=600)
+    return float(cpu_seconds(node) - used)
+
+
 def in_groups(hashes: list[bytes]) -> Iterator[bytes]:
     ranked = sorted(hashes)
     for first in range(0, len(ranked), GROUP_ACCOUNTS):
@@ -61,13 +85,7 @@ class Subject:
         self.world: Any = Deployment(directory, args, sandbox=lambda *_: SharedL1(l1, directory))
 
     def start(self) -> None:
-        world = self.world
-        world.prepare("reveal", fund=False)
-        world.originate("--application", "own", installer=True, kernel=self.kernel)
-        # The sandbox cements after 20 levels, so a node would collect garbage far more often than on Tezos.
-        world.start(member_flags=("--backlog-levels", 0, "--retain-for", world.url),
-                    node_flags=("--history-mode", "archive"))
-        self.node = world.l1.process("operator-run_node")
+        self.node = start_rollup(self.world, "--application", "own", kernel=self.kernel)
         texts = [dsn.address_text(account) for account in in_groups(self.accounts)]
         texts += [dsn.address_text(bytes(2) + random.randbytes(20)) for _ in range(-len(texts) % ACCOUNTS_PER_CALL)]
         minter = next(iter(self.signers.values()))
@@ -76,17 +94,7 @@ class Subject:
         step(f"{self.name}: each account has a balance")
 
     def apply(self, calls: list[tuple[dsn.TezosSigner, str]]) -> float:
-        """Returns the node's CPU seconds. The sequencer waits until the members have ordered all calls."""
-        world = self.world
-        (sequencer,) = world.sequencers.values()
-        sequencer.signal(signal.SIGSTOP)
-        last = max(order(world, sign(world, calls)))
-        level = world.l1.level()
-        world.l1.wait(lambda: (get(world.url + "/global/block/head/level") or 0) >= level, "the node catches up", 600)
-        used = cpu_seconds(self.node)
-        sequencer.signal(signal.SIGCONT)
-        world.l1.wait(lambda: world.node.number("/index") >= last, f"Octez applies pre-block {last}", levels=600)
-        return float(cpu_seconds(self.node) - used)
+        return apply_backlog(self.world, self.node, sign(self.world, calls))
 
     def measure(self) -> None:
         pairs = self.pairs[len(self.costs)]
