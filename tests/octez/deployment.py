@@ -113,7 +113,7 @@ class Deployment:
             flags += "--publisher-url", self.start_feeder()
         self.operator.start("run_node", *node_flags)
         if self.mode == "dal":
-            self.operator.start("run_publisher")
+            self.operator.start("run_publisher", *node_flags)
             flags += "--publisher-url", self.for_clients(self.operator.publisher)
         self.cluster.start_all("--init", "--rollup-node-url", self.url, "--batching-keys", self.keys, *member_flags)
         for n in range(1, sequencers + 1):

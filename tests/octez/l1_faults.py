@@ -240,7 +240,7 @@ def crash_publisher(world, chain, traffic):
     world.l1.stop(world.l1.process("operator-run_publisher"))
     for _ in range(OUTAGE_LEVELS):
         chain.bake()
-    world.operator.start("run_publisher")
+    world.operator.start("run_publisher", *ARCHIVE)
     levels = traffic.settle(chain)
     chain.bake_until(lambda: posts(world, world.l1.block("operations/3")), "the publisher publishes again")
     step(f"the publisher was killed and missed {OUTAGE_LEVELS} levels; the payments were final {levels} levels later")
