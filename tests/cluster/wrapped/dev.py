@@ -99,8 +99,9 @@ def test(args: argparse.Namespace, directory: pathlib.Path, started: list[Dev]) 
     options = struct.unpack_from("<IQI", on_l1(dev, "/dsn/wrapper"), 12)
     check(options == (4 | 8, 123456789, 0), f"flags, steps and seconds: {options}")
     injection = f"http://127.0.0.1:{dev.base + 3}/local/batcher/injection"
-    answer_of(injection, [frame + "0940"] * 16 + [frame + "0941"])  # the last recursion overflows the native stack
-    until(lambda: last_message(dev) == b"\1A" and count(dev) == 5, 60, dev.process.tail)
+    # The last recursion gets the extra stack, overflows the native one, and traps as on Tezos. The others are dropped.
+    answer_of(injection, [frame + "0940"] * 16 + [frame + "0941"])
+    until(lambda: last_message(dev) == b"\1A" and count(dev) == 6, 60, dev.process.tail)
     until(lambda: "from L1 without any effect, the last in item 3" in dev.process.log.read_text(), 60, dev.process.tail)
     step("a kernel with other options gets the same items, and endless recursion stops nothing")
     long_lists(args.build, dev)
