@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""test_former_rules.py BUILD vault|wrapper|wrapper_2: shows on a kernel of a release what each changed rule prevents."""
+"""test_former_rules.py BUILD vault|wrapper|wrapper_2: shows on a released kernel what each changed rule prevents."""
 
 import pathlib
 import subprocess
