@@ -458,10 +458,38 @@ static void a_transaction_runs_as_on_tezos_or_not_at_all(void **state)
     assert_int_equal(dropped_by[HAZARD_TRAP], 0);
 }
 
+/* Version 2 gave the guest that one level, as test_version_2.c shows. */
+static void a_trap_loses_the_other_payment_only_in_one_level(void **state)
+{
+    struct level level = {.number = 1};
+
+    (void)state;
+    open_run(TIMING_END);
+    struct durable *before = durable_snapshot(pvm_durable(run.bare));
+    const struct ledger_payment payments[] = {{.id = 1, .strain = make_strain(HAZARD_TRAP, 0)},
+                                              {.id = 2, .to = 1, .amount = 1}};
+
+    for (size_t i = 0; i < 2; i++)
+        blob_add(blobs_add(&level.messages, "\1", 1), &payments[i], sizeof payments[i]);
+    give_bare(&level);
+    assert_int_equal(machine_value(run.bare, LEDGER_READS_PATH).len,
+                     5 * sizeof(struct ledger_read));
+    assert_int_equal(machine_value(run.bare, LEDGER_APPLIED_PATH).len, 0);
+
+    pvm_close(run.bare);
+    run.bare = pvm_new(&(struct pvm_options){.slow_vm_fallback = true}, twin.engine, before);
+    submit(1, make_strain(HAZARD_TRAP, 0), NULL);
+    submit(1, no_strain, NULL);
+    settle();
+    assert_true(run.sent[1].is_applied);
+    close_run();
+}
+
 int main(int argc, char **argv)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_transaction_runs_as_on_tezos_or_not_at_all)};
+        cmocka_unit_test(a_transaction_runs_as_on_tezos_or_not_at_all),
+        cmocka_unit_test(a_trap_loses_the_other_payment_only_in_one_level)};
     struct error_line error;
 
     CHECK(argc >= 4);
