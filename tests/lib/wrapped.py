@@ -2,6 +2,8 @@
 
 import hashlib
 import json
+import subprocess
+import tempfile
 
 from tests.lib.harness import check, free_port_base, until
 from tests.lib.web import answer_of, ask
@@ -22,6 +24,17 @@ def external(*messages):
 def listed(*messages):
     """One transaction, from version 2 of the wrapper on."""
     return b"\0\0dsn.list" + b"".join(len(message).to_bytes(2, "little") + message for message in messages)
+
+
+def refuses_a_cut_list(build, endpoint):
+    """Whether the member at `endpoint` refuses a list that lacks its last byte."""
+    with tempfile.NamedTemporaryFile() as file:
+        size = file.write(listed(b"x" * 40)[:-1])
+        file.flush()
+        said = subprocess.run([build / "tests/cluster/cluster_submit", "--endpoint", endpoint, "--file", file.name,
+                               "--size", str(size), "--count", "1"], capture_output=True, check=False).stdout
+    check(said.startswith(b"ok") or b"INVALID_ARGUMENT" in said, f"{said!r}")
+    return not said.startswith(b"ok")
 
 
 def read_tree(subkeys, value, path=""):

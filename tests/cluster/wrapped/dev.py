@@ -15,7 +15,7 @@ sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[3]))
 from tests.lib.dev_network import Dev, fails, finalize, start_dev
 from tests.lib.harness import check, main, step, until
 from tests.lib.web import answer_of
-from tests.lib.wrapped import GUEST, preimage_name
+from tests.lib.wrapped import GUEST, preimage_name, refuses_a_cut_list
 
 PAGE = b"\0\0\0\0\2hi"
 SETUP = f"instructions:\n- {{reveal: {preimage_name(PAGE)}, to: /a}}\n- {{move: {{from: /a, to: /b}}, note: x}}\n"
@@ -58,8 +58,7 @@ def long_lists(build: pathlib.Path, dev: Dev) -> None:
     finalize(dev.url, transaction)
     check((taken := to_member(transaction)).returncode == 0, f"{taken.stdout + taken.stderr!r}")
     until(lambda: count(dev) == before + 600, 60, lambda: f"the guest got {count(dev) - before} of 600 messages")
-    refused = until(lambda: (done := to_member(transaction[:-1])).returncode == 1 and done, 60, "it is refused")
-    check(b"malformed list" in refused.stdout + refused.stderr, f"{refused.stdout + refused.stderr!r}")
+    until(lambda: refuses_a_cut_list(build, f"http://127.0.0.1:{dev.base + 12}"), 60, "a cut list is refused")
 
 
 def test(args: argparse.Namespace, directory: pathlib.Path, started: list[Dev]) -> None:

@@ -9,7 +9,7 @@ import sys
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[3]))
 from tests.lib.harness import TRANSACTIONS, Cluster, check, main, step, until
 from tests.lib.observer import Observer
-from tests.lib.wrapped import WrappedRollup, listed
+from tests.lib.wrapped import WrappedRollup, listed, refuses_a_cut_list
 
 MALFORMED = "malformed " * 500
 LONG_NAME = "/" + "n" * 235
@@ -50,7 +50,7 @@ def the_sender_is_told(cluster: Cluster, rollup: WrappedRollup, observer: Observ
 
     receipts = [(answer["receipt"], True)]
     for text, is_dropped in ("hello", False), (MALFORMED, True):
-        receipts.append((json.loads(cluster.run(*to_member(cluster, 1, text)).stdout), is_dropped))
+        receipts.append((json.loads(cluster.run(*to_member(cluster, 2, text)).stdout), is_dropped))
     for receipt, is_dropped in receipts:
         route = f"/v1/guest-status/{receipt['index']}/{receipt['position']}"
         said = status_after_run(observer, route)
@@ -88,7 +88,8 @@ def test(args: argparse.Namespace, directory: pathlib.Path, clusters: list[Clust
     rollup.start_sequencer()
     rollup.wait_ready()
     observer = Observer(cluster, "observer", cluster.base, "--sequencer-url", rollup.api)
-    cluster.run_until(lambda done: "malformed list" in done.stdout + done.stderr, *to_member(cluster, 2, MALFORMED))
+    until(lambda: refuses_a_cut_list(args.build, cluster.url(2, TRANSACTIONS)), 60, "member 2 knows the wrapper")
+    check(not refuses_a_cut_list(args.build, cluster.url(1, TRANSACTIONS)), "the member of two rollups refused it")
     rollup.submit(listed(*(f"w{path}\0".encode() + value for path, value in BEFORE.items() if value)))
     the_sender_is_told(cluster, rollup, observer)
     step("the answer, the status and the log say that the list was dropped")

@@ -215,6 +215,33 @@ static void a_wrapper_refuses_only_the_lists_that_it_would_drop(void **state)
     close_world(&server);
 }
 
+static void submit_long(struct world *world, uint8_t filler, size_t len, int code)
+{
+    static uint8_t memory[TRANSACTION_BYTES_MAX];
+
+    memset(memory, filler, len);
+    assert_int_equal(
+        client_submit(world->transactions, CLIENT_LEVEL_COMMITTED, memory, len, PATIENCE_MS, NULL),
+        OK);
+    expect_and_free(world, CLIENT_EVENT_SUBMITTED, code);
+}
+
+/* Bytes of 1 make a list without the prefix, whose messages have 0x0101 bytes. */
+static void namespace_0_takes_a_long_transaction_that_is_no_list(void **state)
+{
+    struct world server = open_server(), one = join(&server, 1);
+
+    (void)state;
+    api_set_wrapper(server.api, 2, 0);
+    api_set_wrapper(server.api, 2, 1);
+    submit_long(&server, 'x', 5000, CLIENT_OK);
+    submit_long(&one, 'x', 5000, CLIENT_INVALID_ARGUMENT);
+    submit_long(&server, 1, 257 * (2 + 0x0101), CLIENT_INVALID_ARGUMENT);
+    submit_list(&server, CLIENT_LEVEL_COMMITTED, 0, CLIENT_INVALID_ARGUMENT);
+    leave(&one);
+    close_world(&server);
+}
+
 static void one_namespace_cannot_take_all_calls_or_streams(void **state)
 {
     struct world server = open_server(), one = join(&server, 1);
@@ -266,6 +293,7 @@ int main(void)
         cmocka_unit_test(a_server_that_ignores_the_namespace_is_detected),
         cmocka_unit_test(a_stalled_rollup_refuses_only_its_own_submissions),
         cmocka_unit_test(a_wrapper_refuses_only_the_lists_that_it_would_drop),
+        cmocka_unit_test(namespace_0_takes_a_long_transaction_that_is_no_list),
         cmocka_unit_test(one_namespace_cannot_take_all_calls_or_streams),
         cmocka_unit_test(a_stream_gets_its_own_handovers_once_its_namespace_exists),
     };
