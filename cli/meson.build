@@ -65,6 +65,7 @@ dsn_sources = files(
   'committee/dsn_propose.c',
   'committee/dsn_status.c',
   'committee/lane_advice.c',
+  'committee/link_check.c',
   'committee/machine.c',
   'committee/petition.c',
   'committee/quota_check.c',

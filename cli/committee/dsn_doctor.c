@@ -10,6 +10,7 @@
 
 #include "cli/committee/bridge_check.h"
 #include "cli/committee/constants_check.h"
+#include "cli/committee/link_check.h"
 #include "cli/committee/machine.h"
 #include "cli/committee/quota_check.h"
 #include "cli/committee/roll_call.h"
@@ -375,32 +376,11 @@ static void check_files_limit(struct doctor *doctor)
         good("files", "a process may open %llu", (unsigned long long)files.rlim_max);
 }
 
-/* By how much the others are ahead, in the middle: one clock that is wrong says nothing about ours. */
-static bool compare_clocks(int64_t *ret_ms, const struct doctor *doctor)
-{
-    int64_t ahead_ms[AUTHORITIES_MAX];
-    size_t count = 0;
-
-    for (uint32_t i = 0; i < doctor->network.newest.committee.count; i++) {
-        const struct answer *answer = &doctor->answers[i];
-        const int64_t time_ms = json_integer_value(json_object_get(answer->json, "time_ms"));
-        size_t at = count;
-
-        if (i == doctor->self || time_ms == 0) continue;
-        const int64_t ahead = time_ms - (int64_t)((answer->asked_ms + answer->heard_ms) / 2);
-        for (; at > 0 && ahead_ms[at - 1] > ahead; at--)
-            ahead_ms[at] = ahead_ms[at - 1];
-        ahead_ms[at] = ahead;
-        count++;
-    }
-    if (count > 0) *ret_ms = ahead_ms[count / 2];
-    return count > 0;
-}
-
 static void check_clock(struct doctor *doctor)
 {
     int64_t ahead_ms = 0;
-    const bool is_compared = compare_clocks(&ahead_ms, doctor);
+    const bool is_compared = roll_call_compare_clocks(
+        &ahead_ms, doctor->answers, doctor->network.newest.committee.count, doctor->self);
     const char *const remedy = "start NTP: systemctl enable --now systemd-timesyncd, or chrony";
 
     if (llabs(ahead_ms) > CLOCK_MS_MAX)
@@ -542,6 +522,18 @@ static void check_members(struct doctor *doctor)
         if (i != doctor->self) check_member(doctor, (authority_t)i, &knocks[2 * i]);
     free(addresses);
     free(knocks);
+}
+
+/* A member works with such links, only more slowly. */
+static void check_links(const struct doctor *doctor)
+{
+    for (enum link_fault fault = 0; fault < LINK_FAULTS; fault++) {
+        const struct link_finding finding =
+            link_check(doctor->answers[doctor->self].json, &doctor->network.newest, fault);
+
+        if (finding.remedy != NULL)
+            note("links", "warning: %s; %s", finding.line.text, finding.remedy);
+    }
 }
 
 /* ---- rollups --------------------------------------------------------------------------------- */
@@ -690,6 +682,7 @@ int dsn_doctor(int argc, char **argv)
     check_clock(&doctor);
     if (doctor.self < AUTHORITIES_MAX) check_ports(&doctor);
     if (doctor.network.newest.committee.count > 0) check_members(&doctor);
+    if (doctor.self < AUTHORITIES_MAX) check_links(&doctor);
     if (doctor.network.newest.committee.count > 0) check_rollups(&doctor);
     check_quotas(&doctor);
     roll_call_free(doctor.answers);

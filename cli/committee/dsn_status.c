@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 #include "cli/committee/lane_advice.h"
+#include "cli/committee/link_check.h"
 #include "cli/committee/quota_check.h"
 #include "cli/committee/roll_call.h"
 #include "cli/connect.h"
@@ -85,6 +86,15 @@ static void print_cut_links(const struct answer *answers,
     }
 }
 
+static void print_poor_links(const struct committee_file *file, const json_t *json)
+{
+    for (enum link_fault fault = 0; fault < LINK_FAULTS; fault++) {
+        const struct link_finding finding = link_check(json, file, fault);
+
+        if (finding.remedy != NULL) printf("%-10s %s; %s\n", "", finding.line.text, finding.remedy);
+    }
+}
+
 /* Those that do not work. */
 static void print_rollup_nodes(const json_t *namespaces)
 {
@@ -142,6 +152,7 @@ static void print_table(const struct answer *answers, const struct committee_fil
             printf("%-10s not ready: %s\n", "", line.text);
         }
         print_cut_links(answers, file, json);
+        print_poor_links(file, json);
     }
     const struct error_line advice = lane_advice(answers, file);
     if (advice.text[0] != '\0') printf("\n%s\n", advice.text);

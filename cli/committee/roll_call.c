@@ -95,6 +95,30 @@ void roll_call_expect_name(struct answer *answer, const char *name)
     answer->json = NULL;
 }
 
+bool roll_call_compare_clocks(int64_t *ret_ms,
+                              const struct answer *answers,
+                              uint32_t members,
+                              authority_t self)
+{
+    int64_t ahead_ms[AUTHORITIES_MAX];
+    size_t count = 0;
+
+    for (uint32_t i = 0; i < members; i++) {
+        const struct answer *answer = &answers[i];
+        const int64_t time_ms = json_integer_value(json_object_get(answer->json, "time_ms"));
+        size_t at = count;
+
+        if (i == self || time_ms == 0) continue;
+        const int64_t ahead = time_ms - (int64_t)((answer->asked_ms + answer->heard_ms) / 2);
+        for (; at > 0 && ahead_ms[at - 1] > ahead; at--)
+            ahead_ms[at] = ahead_ms[at - 1];
+        ahead_ms[at] = ahead;
+        count++;
+    }
+    if (count > 0) *ret_ms = ahead_ms[count / 2];
+    return count > 0;
+}
+
 void roll_call_free(struct answer *answers)
 {
     for (uint32_t i = 0; i < AUTHORITIES_MAX; i++) {

@@ -48,7 +48,10 @@ static void *run(void *context)
     struct client *client = context;
     while (!client->closing || client->operations > 0) {
         (void)queue_run(client->queue, client_exports_deadline_us(client));
-        if (!client->closing) client_exports_tick(client, clock_now_us());
+        if (client->closing) continue;
+        const uint64_t now_us = clock_now_us();
+        client_exports_tick(client, now_us);
+        client_peers_tick(&client->peers, now_us);
     }
     return NULL;
 }

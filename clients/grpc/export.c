@@ -260,6 +260,7 @@ static void on_received(struct queue_tag *tag, bool ok)
 static void on_greeted(struct queue_tag *tag, bool ok)
 {
     struct client_export *export = QUEUE_ITEM(tag, struct client_export, greet_tag);
+    if (ok) client_peers_note(&export->client->peers, export->call);
     /* A call that fails at once has no metadata from a server. */
     if (ok && !export->status_came &&
         client_namespace_is_confirmed(export->client, &export->initial)) {

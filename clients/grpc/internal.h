@@ -10,6 +10,7 @@
 #include <pthread.h>
 
 #include "clients/grpc/client.h"
+#include "common/access/access.h"
 #include "common/format/format.h"
 #include "common/mailbox.h"
 #include "proto/proto.h"
@@ -24,6 +25,19 @@
 #define CLIENT_RECEIVE_BYTES_MAX (128 * 1024 * 1024)
 
 struct submission;
+
+struct client_peer {
+    struct rate_address host;
+    uint16_t port;
+};
+
+/* The servers that calls have reached. A new one replaces the oldest. */
+struct client_peers {
+    struct client_peer items[CLIENT_CHANNELS_MAX];
+    uint64_t count; /* ever noted */
+    bool has_distant;
+    uint64_t tend_us;
+};
 
 struct client {
     struct queue *queue;
@@ -51,6 +65,7 @@ struct client {
     struct submission *submissions_list; /* lists, for the end */
     struct client_stream *streams;
     struct client_export *exports;
+    struct client_peers peers;
 };
 
 struct client_channel {
@@ -121,6 +136,12 @@ void client_read_tip(struct client_event *event, const grpc_metadata_array *init
 grpc_call *client_make_call(struct client_channel *channel,
                             const char *method,
                             uint64_t timeout_ms);
+
+/* The call may have reached a server. If that one is new and far, its connections change to BBR. */
+void client_peers_note(struct client_peers *peers, grpc_call *call);
+
+/* Settles connections that were made anew, and refreshes the others. An idle client need not call it. */
+void client_peers_tick(struct client_peers *peers, uint64_t now_us);
 
 /* Everything is given up: the client closes. */
 void submissions_cancel(struct client *client);

@@ -166,8 +166,9 @@ static void send_next(struct client_stream *stream)
 
 static void on_greeted(struct queue_tag *tag, bool ok)
 {
-    (void)ok;
-    ended(QUEUE_ITEM(tag, struct client_stream, greet_tag));
+    struct client_stream *stream = QUEUE_ITEM(tag, struct client_stream, greet_tag);
+    if (ok) client_peers_note(&stream->client->peers, stream->call);
+    ended(stream);
 }
 
 static void on_half_closed(struct queue_tag *tag, bool ok)

@@ -116,8 +116,9 @@ static void on_sent(struct queue_tag *tag, bool ok)
 
 static void on_done(struct queue_tag *tag, bool ok)
 {
-    (void)ok;
-    ended(QUEUE_ITEM(tag, struct submission, done_tag));
+    struct submission *submission = QUEUE_ITEM(tag, struct submission, done_tag);
+    if (ok) client_peers_note(&submission->client->peers, submission->call);
+    ended(submission);
 }
 
 static void on_start(struct queue_tag *tag, bool unused)

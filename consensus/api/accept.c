@@ -22,6 +22,7 @@ static int bound = INT32_MAX;
 static _Atomic uint16_t ports[API_PORTS_MAX];
 static _Atomic uint32_t ports_count;
 static _Atomic uint64_t refused;
+static _Atomic bool has_distant; /* a connection may be far */
 
 uint32_t api_accept_bound(void)
 {
@@ -50,11 +51,12 @@ uint64_t api_accept_refused(void)
 
 static bool is_ours(int listener)
 {
-    struct sockaddr_storage address;
+    struct sockaddr_storage address = {0};
     socklen_t len = sizeof address;
     const void *any = &address;
 
     if (getsockname(listener, (struct sockaddr *)&address, &len) != 0) return false;
+    if (address.ss_family != AF_INET && address.ss_family != AF_INET6) return false;
     /* The port is at the same place for both families. */
     const uint16_t port = ntohs(((const struct sockaddr_in *)any)->sin_port);
     for (uint32_t i = 0; i < API_PORTS_MAX; i++) {
@@ -79,6 +81,20 @@ void api_accept_add(uint16_t port)
         if (is_listening(fd) && is_ours(fd)) congestion_begin(fd);
 }
 
+static bool is_our_connection(void *context, int fd)
+{
+    (void)context;
+    return is_ours(fd) && !is_listening(fd);
+}
+
+void api_accept_tick(uint64_t *due_us, uint64_t now_us)
+{
+    if (now_us < *due_us) return;
+    *due_us = now_us + CONGESTION_REFRESH_US;
+    if (atomic_exchange(&has_distant, false) && congestion_tend(is_our_connection, NULL))
+        has_distant = true;
+}
+
 int api_accept4(int listener, struct sockaddr *address, socklen_t *len, int flags)
 {
     socklen_t size = len != NULL ? *len : 0;
@@ -87,7 +103,7 @@ int api_accept4(int listener, struct sockaddr *address, socklen_t *len, int flag
         int fd = (int)syscall(SYS_accept4, listener, address, len, flags);
         if (fd < 0 || !is_ours(listener)) return fd;
         if (fd < bound) {
-            congestion_settle(fd);
+            if (congestion_settle(fd)) has_distant = true;
             return fd;
         }
         /* gRPC waits for the next edge once it is told that there is nothing: take them all. */

@@ -32,6 +32,9 @@ int api_accept_limit(void);
 #define API_PORTS_MAX 8u
 void api_accept_add(uint16_t port);
 
+/* Refreshes the congestion control of far connections if `*due_us` has come, and advances that. An idle server need not call it. */
+void api_accept_tick(uint64_t *due_us, uint64_t now_us);
+
 /* Connections closed because there were too many, so far. Any thread. */
 uint64_t api_accept_refused(void);
 

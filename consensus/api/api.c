@@ -53,6 +53,7 @@ static void turn(struct api *api, uint64_t deadline_us)
     api->now_us = clock_now_us();
     intake_tick(api->intake, api->now_us, clock_wall_us());
     proxy_tick(api->proxy, api->now_us);
+    api_accept_tick(&api->congestion_due_us, api->now_us);
     exports_tick(api);
     submit_tick(api);
     submit_resume(api);

@@ -201,6 +201,7 @@ struct api {
     struct link exports;
     unsigned exports_count;
     uint64_t exports_due_us; /* no stream has stalled before: a turn does not look at them all */
+    uint64_t congestion_due_us;
     struct notice notices[API_NOTICES_MAX];
     struct want wants[API_WANTS_MAX];
     bool wants_missed; /* some want found no entry */

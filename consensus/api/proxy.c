@@ -16,6 +16,7 @@
 #include <unistd.h>
 
 #include "common/config/config.h"
+#include "common/congestion.h"
 #include "common/log.h"
 #include "consensus/api/api.h"
 
@@ -54,6 +55,15 @@ struct proxy *proxy_new(struct api_tls *tls)
     return proxy;
 }
 
+static bool is_loopback(const struct sockaddr_in6 *bound)
+{
+    struct sockaddr_in ip4;
+
+    if (bound->sin6_family == AF_INET6) return IN6_IS_ADDR_LOOPBACK(&bound->sin6_addr);
+    memcpy(&ip4, bound, sizeof ip4);
+    return ntohl(ip4.sin_addr.s_addr) >> IN_CLASSA_NSHIFT == IN_LOOPBACKNET;
+}
+
 enum status proxy_listen(struct proxy *proxy,
                          enum proxy_port which,
                          const char *address,
@@ -75,6 +85,7 @@ enum status proxy_listen(struct proxy *proxy,
     if (status != OK) return status;
     CHECK(listen(*fd, SOMAXCONN) == 0);
     CHECK(getsockname(*fd, (struct sockaddr *)&bound, &len) == 0);
+    if (!is_loopback(&bound)) congestion_begin_far(*fd);
     proxy->backends[which] = *port;
     *port = ntohs(bound.sin6_port);
     return OK;

@@ -3,6 +3,8 @@
  * This process binds the public addresses and the child inherits the sockets, so connections wait while a child is
  * replaced. The child gets its rules and TLS key as files in memory, and dies with the thread that started it.
  *
+ * This process cannot reach the child's connections. So unless an address is loopback, they all get BBR, also the near ones.
+ *
  * Used by one thread at a time. */
 #ifndef CONSENSUS_API_PROXY_H
 #define CONSENSUS_API_PROXY_H

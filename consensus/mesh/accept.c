@@ -60,7 +60,7 @@ void mesh_tune_socket(struct mesh *mesh, int fd)
     (void)setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &one, sizeof one);
     if (name[0] == '\0') return;
     if (setsockopt(fd, IPPROTO_TCP, TCP_CONGESTION, name, (socklen_t)strlen(name) + 1) == 0) return;
-    log_warn("mesh: congestion control \"%s\": %s; using the system's", name, strerror(errno));
+    log_warn("mesh: congestion control \"%s\": %s; ignoring it", name, strerror(errno));
     name[0] = '\0';
 }
 

@@ -8,7 +8,6 @@
 #include <event2/event.h>
 
 #include "common/clock.h"
-#include "common/congestion.h"
 #include "common/log.h"
 
 static uint64_t random_u64(void)
@@ -50,7 +49,6 @@ static void become_up(struct mesh_connection *connection)
               SSL_get_cipher(connection->stream.ssl));
     connection->state = MESH_UP;
     connection->was_up = true;
-    if (connection->mesh->options.congestion[0] == '\0') congestion_settle(connection->stream.fd);
     if (!connection->pin.dialled) {
         TAILQ_REMOVE(&connection->mesh->pending, connection, entry);
         connection->mesh->pending_count--;

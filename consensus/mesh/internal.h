@@ -2,6 +2,7 @@
  *
  *   mesh.c        open, close, the functions of mesh.h, the deferred work (flush, sweep, tick)
  *   slot.c        one place per peer and kind: dials, retries, takes in the connection that is up
+ *   path.c        congestion control and packet loss of a link that is up
  *   lookup.c      where a peer is, by name
  *   gate.c        listens; finds the mesh that a connection is for
  *   accept.c      keeps the connections that nobody has vouched for yet
@@ -87,9 +88,10 @@ struct mesh_connection {
     struct event *delay_event; /* wakes the writer when the head of the queue is due; mostly NULL */
     struct event *rest_event;  /* reads again when there is a budget */
     bool write_armed;
-    uint64_t deadline_us;  /* to be up */
-    uint64_t refresh_us;   /* when congestion_refresh is next called */
-    uint32_t silent_ticks; /* since its last byte */
+    uint64_t deadline_us;        /* to be up */
+    uint64_t refresh_us;         /* when congestion_refresh is next called */
+    uint32_t silent_ticks;       /* since its last byte */
+    struct congestion_state tcp; /* at the last tick */
 
     uint64_t nonce;
     uint64_t its_nonce; /* of the other side's hello, once accepted */
@@ -135,6 +137,7 @@ struct mesh_slot {
     uint64_t ping_us; /* when the unanswered ping left; 0: none */
     uint64_t next_ping_us;
     uint32_t rtt_us;
+    uint64_t halving_us; /* of the recent counts in `status.path` */
     struct mesh_link_status status;
     char reason[MESH_REASON_BYTES]; /* last one logged; empty while all is well */
 };
@@ -199,6 +202,10 @@ void mesh_slot_lose(struct mesh_slot *slot,
 void mesh_slot_leave_lookup(struct mesh_slot *slot);
 /* Every tick: silence, pings, deadlines. */
 void mesh_slot_tick(struct mesh_slot *slot, uint64_t now_us);
+
+/* path.c */
+/* When the connection comes up, and at every tick. */
+void mesh_path_tick(struct mesh_connection *connection, uint64_t now_us);
 
 /* accept.c */
 /* Takes over a connection whose next bytes are TLS. */

@@ -42,6 +42,7 @@
 
 #include "common/buffer.h"
 #include "common/config/config.h"
+#include "common/congestion.h"
 #include "common/format/format.h"
 #include "common/membership/membership.h"
 
@@ -73,8 +74,10 @@ enum mesh_link { MESH_CONTROL = 0, MESH_BULK = 1 };
 #define MESH_WAKE_US              1000u /* that brings no more than such a piece */
 #define MESH_CONTROL_BYTES_PER_US 4u
 
-/* Longest name of a congestion control in Linux, with its final 0. */
-#define MESH_CONGESTION_BYTES 16u
+#define MESH_CONGESTION_BYTES     CONGESTION_NAME_BYTES
+
+/* The recent counts of packets are halved at this interval. */
+#define MESH_RECENT_US 120000000u
 
 /* One other member, at its index. */
 struct mesh_peer_options {
@@ -165,6 +168,16 @@ void mesh_charge(struct mesh *mesh, authority_t peer, enum mesh_link link, uint6
 void mesh_pause(struct mesh *mesh, authority_t peer, enum mesh_link link, bool pause);
 #define MESH_READ_BYTES_MAX (128u * 1024u)
 
+/* What TCP reports of a link. It is up to one tick old. */
+struct mesh_path_status {
+    char congestion[MESH_CONGESTION_BYTES]; /* "" while the link is down */
+    bool is_distant;
+    uint64_t packets; /* sent with data, since mesh_open */
+    uint64_t retransmissions;
+    uint64_t recent_packets;
+    uint64_t recent_lost; /* retransmissions, less those that proved needless */
+};
+
 struct mesh_link_status {
     bool up;
     uint64_t bytes_in; /* since mesh_open, over all connections; frames with their prefixes */
@@ -176,6 +189,7 @@ struct mesh_link_status {
     uint64_t shorts_missed; /* those that could not be expanded */
     uint64_t connections;   /* times the link came up */
     size_t queued_bytes;
+    struct mesh_path_status path;
 };
 
 struct mesh_peer_status {

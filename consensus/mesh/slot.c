@@ -205,6 +205,7 @@ void mesh_slot_adopt(struct mesh_slot *slot, struct mesh_connection *connection)
     slot->is_unproven = false;
     slot->status.connections++;
     slot->up_since_us = clock_now_us();
+    if (connection->state == MESH_UP) mesh_path_tick(connection, slot->up_since_us);
     slot->next_ping_us = slot->up_since_us;
     slot->ping_us = 0;
     slot->reason[0] = '\0';
@@ -221,6 +222,7 @@ void mesh_slot_lose(struct mesh_slot *slot,
 {
     if (slot->current == connection) {
         slot->current = NULL;
+        slot->status.path.congestion[0] = '\0';
         if (clock_now_us() - slot->up_since_us >= MESH_STABLE_US)
             slot->retry_us = MESH_RETRY_US_MIN;
     }
@@ -252,15 +254,9 @@ static void tick_current(struct mesh_slot *slot, uint64_t now_us)
     }
 }
 
-static void refresh_congestion(struct mesh_connection *connection, uint64_t now_us)
-{
-    if (now_us >= connection->refresh_us && congestion_refresh(connection->stream.fd))
-        connection->refresh_us = now_us + CONGESTION_REFRESH_US;
-}
-
 void mesh_slot_tick(struct mesh_slot *slot, uint64_t now_us)
 {
-    if (slot->current != NULL) refresh_congestion(slot->current, now_us);
+    if (slot->current != NULL) mesh_path_tick(slot->current, now_us);
     if (slot->current != NULL) tick_current(slot, now_us);
     if (slot->rival != NULL) tick_rival(slot, now_us);
     if (slot->dialling != NULL && now_us > slot->dialling->deadline_us) {

@@ -158,8 +158,8 @@ static const struct config_field fields[] = {
      "epochs",
      0},
     {"congestion", CONFIG_STRING, FIELD(congestion), "", 0, 0, NULL,
-     "TCP congestion control between members; empty: the system's, but reno replaces bbr if the "
-     "round trip is below 1 ms",
+     "TCP congestion control between members; empty: bbr if the round trip is at least 1 ms, "
+     "else the system's, with reno in place of bbr",
      0},
     {"precheck", CONFIG_CHOICE, FIELD(precheck), "auto", 0, 0, precheck_choices, "has no effect",
      0},

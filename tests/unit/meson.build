@@ -23,7 +23,8 @@ unit_tests = {
     'proposer'], core_world_dep, 120],
   'consensus/pacing': [['allowance', 'batch_maker', 'pacing'], [consensus_pacing_dep, common_dep], 30],
   'consensus/compat/migration': [['migration'], consensus_migration_dep, 60],
-  'consensus/mesh': [['mesh', 'mesh_hello', 'mesh_hostile', 'mesh_queue', 'mesh_short_refs', 'mesh_stream'], mesh_world_dep, 90],
+  'consensus/mesh': [['mesh', 'mesh_hello', 'mesh_hostile', 'mesh_path', 'mesh_queue', 'mesh_short_refs', 'mesh_stream'],
+    mesh_world_dep, 90],
   'consensus/store': [['batch_import', 'batch_index', 'batch_log', 'batch_move', 'batch_recover', 'disk_faults', 'lost',
     'storage', 'store', 'store_reclaim', 'store_tail', 'store_unreadable'],
     [storage_world_dep, proto_messages], 240],
@@ -228,6 +229,9 @@ test('resolve', executable('test_resolve', 'common/config/test_resolve.c', '../.
   dependencies: [common_dep, cmocka]), suite: 'unit', timeout: 60)
 
 test('lane_advice', executable('test_lane_advice', 'cli/test_lane_advice.c', '../../cli/committee/lane_advice.c',
+  dependencies: [common_dep, cmocka]), suite: 'unit', timeout: 60)
+
+test('link_check', executable('test_link_check', 'cli/test_link_check.c', '../../cli/committee/link_check.c',
   dependencies: [common_dep, cmocka]), suite: 'unit', timeout: 60)
 
 test('marks',

@@ -86,6 +86,20 @@ static json_t *json_number(uint64_t value)
     return json_integer((json_int_t)value);
 }
 
+static json_t *paths_json(const struct mesh_peer_status *peer)
+{
+    const struct mesh_path_status *control = &peer->links[MESH_CONTROL].path;
+    const struct mesh_path_status *bulk = &peer->links[MESH_BULK].path;
+
+    return json_pack("{s:b, s:s, s:s, s:o, s:o, s:o, s:o}", "is_distant",
+                     control->is_distant && bulk->is_distant, "control_congestion",
+                     control->congestion, "bulk_congestion", bulk->congestion,
+                     "control_retransmissions", json_number(control->retransmissions),
+                     "bulk_retransmissions", json_number(bulk->retransmissions), "recent_packets",
+                     json_number(control->recent_packets + bulk->recent_packets),
+                     "recent_lost_packets", json_number(control->recent_lost + bulk->recent_lost));
+}
+
 static json_t *peers_json(const struct snapshot *snapshot)
 {
     const struct epoch *epoch = snapshot->epoch;
@@ -94,13 +108,15 @@ static json_t *peers_json(const struct snapshot *snapshot)
     for (uint32_t i = 0; epoch != NULL && i < epoch->file.committee.count; i++) {
         const struct mesh_peer_status *peer = &snapshot->peers[i];
         if (i == epoch->seat.self) continue;
-        json_array_append_new(
-            peers,
+        json_t *json =
             json_pack("{s:i, s:s, s:s, s:b, s:o, s:o, s:o}", "id", (int)i + 1, "name",
                       epoch->file.entries[i].name, "version", snapshot->versions[i], "up",
                       (int)peer->up, "rtt_us", json_number(peer->rtt_us), "control_queued_bytes",
                       json_number(peer->links[MESH_CONTROL].queued_bytes), "bulk_queued_bytes",
-                      json_number(peer->links[MESH_BULK].queued_bytes)));
+                      json_number(peer->links[MESH_BULK].queued_bytes));
+
+        json_object_update_new(json, paths_json(peer));
+        json_array_append_new(peers, json);
     }
     return peers;
 }

@@ -267,6 +267,38 @@ static void write_peers(FILE *out, const struct snapshot *snapshot, const struct
     counter(out, "dsn_short_messages_missed_total", missed, "Those that were requested in full.");
 }
 
+enum link_metric { LINK_CONGESTION, LINK_PACKETS, LINK_RETRANSMISSIONS, LINK_METRICS };
+
+static void write_links(FILE *out, const struct snapshot *snapshot, const struct epoch *epoch)
+{
+    static const struct metric metrics[LINK_METRICS] = {
+        {"dsn_link_congestion", "gauge", 0,
+         "1 for the TCP congestion control of a link that is up."},
+        {"dsn_link_packets_total", "counter", 0, "TCP packets with data sent on the link."},
+        {"dsn_link_retransmissions_total", "counter", 0, "Those that were retransmissions."},
+    };
+
+    for (uint32_t m = 0; m < LINK_METRICS; m++) {
+        metrics_head(out, metrics[m].name, metrics[m].kind, metrics[m].help);
+        for (uint32_t i = 0; i < epoch->file.committee.count * MESH_LINKS; i++) {
+            const uint32_t peer = i / MESH_LINKS, link = i % MESH_LINKS;
+            const struct mesh_path_status *path = &snapshot->peers[peer].links[link].path;
+
+            if (peer == epoch->seat.self) continue;
+            if (m == LINK_CONGESTION && path->congestion[0] == '\0') continue;
+            fprintf(out, "%s{peer=\"%u\",link=\"%s\"", metrics[m].name, peer + 1,
+                    link == MESH_BULK ? "bulk" : "control");
+            if (m == LINK_CONGESTION)
+                fprintf(out, ",algorithm=\"%s\",distant=\"%d\"} 1\n", path->congestion,
+                        path->is_distant);
+            else
+                fprintf(out, "} %llu\n",
+                        (unsigned long long)(m == LINK_PACKETS ? path->packets
+                                                               : path->retransmissions));
+        }
+    }
+}
+
 static void write_backpressure(FILE *out, const struct snapshot *snapshot)
 {
     counter(out, "dsn_backlog_refusals_total", snapshot->api.refused_backlog,
@@ -375,6 +407,7 @@ void node_metrics(FILE *out,
         snapshot.epoch != NULL && snapshot.epoch->number == snapshot.newest_epoch;
     gauge(out, "dsn_member", is_member, "1 when the committee of that epoch has this node's keys.");
     if (is_member) write_peers(out, &snapshot, snapshot.epoch);
+    if (is_member) write_links(out, &snapshot, snapshot.epoch);
     snapshot_unlock_epochs(board);
     counter(out, "dsn_http_refused_total", access_guard_refusals(guard).tokens,
             "HTTP requests without the right token.");

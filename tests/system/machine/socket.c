@@ -105,6 +105,16 @@ static int socket_name(int fd, __SOCKADDR_ARG ret_address, socklen_t *len)
     return 0;
 }
 
+static int socket_peer_name(int fd, __SOCKADDR_ARG ret_address, socklen_t *len)
+{
+    const struct socket *socket = find(fd);
+
+    if (socket == NULL) return -1;
+    if (socket->peer == NULL) return fail_with(ENOTCONN);
+    give_address(ret_address, len, socket->peer);
+    return 0;
+}
+
 /* The real function only parses the host's address. */
 static int resolve(const char *name,
                    const char *port,
@@ -262,6 +272,7 @@ SIM_SEAM(bind, socket_bind);
 SIM_SEAM(connect, socket_connect);
 SIM_SEAM(getaddrinfo, resolve);
 SIM_SEAM(getnameinfo, describe_address);
+SIM_SEAM(getpeername, socket_peer_name);
 SIM_SEAM(getsockname, socket_name);
 SIM_SEAM(getsockopt, socket_get_option);
 SIM_SEAM(ioctl, socket_control);

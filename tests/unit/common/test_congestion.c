@@ -1,4 +1,4 @@
-/* Goal: a near link never has BBR, not for a moment, and any other has the system's. Method: loopback, and a socket that
+/* Goal: a near link never has BBR, not for a moment, and any other has it if the kernel offers it. Method: loopback, and a socket that
  * has no round trip at all. */
 #include "common/congestion.h"
 
@@ -100,14 +100,50 @@ static void only_bbr_on_a_link_with_room_is_restarted(void **state)
     close(dialling);
 }
 
+static const char *bbr_if_offered(void)
+{
+    const int fd = socket(AF_INET, SOCK_STREAM, 0);
+    const bool is_offered = setsockopt(fd, IPPROTO_TCP, TCP_CONGESTION, "bbr", 4) == 0;
+
+    close(fd);
+    return is_offered ? "bbr" : "reno";
+}
+
+static int reno_socket(void)
+{
+    const int fd = socket(AF_INET, SOCK_STREAM, 0);
+
+    assert_int_equal(setsockopt(fd, IPPROTO_TCP, TCP_CONGESTION, "reno", 5), 0);
+    return fd;
+}
+
 static void a_link_that_is_not_known_to_be_near_gets_bbr(void **state)
 {
-    const int fd = begun_socket();
+    const int fd = reno_socket();
 
     (void)state;
-    congestion_settle(fd);
-    assert_true(has_if_default_is_bbr(fd, "bbr"));
+    assert_true(congestion_settle(fd));
+    assert_true(has(fd, bbr_if_offered()));
     close(fd);
+}
+
+static bool is_same(void *context, int fd)
+{
+    return fd == *(const int *)context;
+}
+
+static void only_wanted_descriptors_are_tended(void **state)
+{
+    int wanted = reno_socket(), none = -1;
+    const int other = reno_socket();
+
+    (void)state;
+    assert_false(congestion_tend(is_same, &none));
+    assert_true(congestion_tend(is_same, &wanted));
+    assert_true(has(wanted, bbr_if_offered()));
+    assert_true(has(other, "reno"));
+    close(other);
+    close(wanted);
 }
 
 int main(void)
@@ -116,6 +152,7 @@ int main(void)
         cmocka_unit_test(both_ends_begin_without_timers),
         cmocka_unit_test(only_bbr_on_a_link_with_room_is_restarted),
         cmocka_unit_test(a_link_that_is_not_known_to_be_near_gets_bbr),
+        cmocka_unit_test(only_wanted_descriptors_are_tended),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -2,6 +2,8 @@
 
 #include <arpa/inet.h>
 #include <netinet/in.h>
+#include <netinet/tcp.h>
+#include <unistd.h>
 
 #include "common/clock.h"
 #include "common/format/crypto.h"
@@ -215,4 +217,15 @@ bool world_is_up(struct world *world, void *unused)
         }
     }
     return true;
+}
+
+bool world_has_tcp_info(void)
+{
+    const int fd = socket(AF_INET, SOCK_STREAM, 0);
+    uint8_t info[64];
+    socklen_t len = sizeof info;
+
+    assert_int_equal(getsockopt(fd, IPPROTO_TCP, TCP_INFO, info, &len), 0);
+    close(fd);
+    return len == sizeof info;
 }

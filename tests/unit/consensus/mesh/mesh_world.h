@@ -67,4 +67,7 @@ struct buffer *world_frame(uint8_t kind, uint32_t sequence, size_t len);
 
 uint64_t world_now_us(void);
 
+/* qemu-user cuts TCP_INFO to four bytes, so no link is known to be near, or to lose packets. */
+bool world_has_tcp_info(void);
+
 #endif

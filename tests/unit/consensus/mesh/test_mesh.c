@@ -485,18 +485,6 @@ static const char *congestion_at(const struct world *world, int member)
     return name;
 }
 
-/* qemu-user cuts TCP_INFO to four bytes, so no link is known to be near. */
-static bool system_reports_round_trips(void)
-{
-    const int fd = socket(AF_INET, SOCK_STREAM, 0);
-    uint8_t info[64];
-    socklen_t len = sizeof info;
-
-    assert_int_equal(getsockopt(fd, IPPROTO_TCP, TCP_INFO, info, &len), 0);
-    close(fd);
-    return len == sizeof info;
-}
-
 static void a_near_link_is_not_paced_unless_that_is_asked_for(void **state)
 {
     struct world world;
@@ -509,8 +497,8 @@ static void a_near_link_is_not_paced_unless_that_is_asked_for(void **state)
     world_start_all(&world);
     world_run(&world, world_is_up, NULL, DEADLINE_S);
     assert_string_equal(congestion_at(&world, 0), usual);
-    const bool changes = strcmp(usual, "bbr") == 0 && system_reports_round_trips();
-    assert_string_equal(congestion_at(&world, 1), changes ? "reno" : usual);
+    if (world_has_tcp_info())
+        assert_string_equal(congestion_at(&world, 1), strcmp(usual, "bbr") == 0 ? "reno" : usual);
     world_close(&world);
 }
 
