@@ -7,6 +7,7 @@ to a sequencer beside the first member until its outcome. The sequencer gets --o
 
 import argparse
 import contextlib
+import csv
 import functools
 import json
 import pathlib
@@ -28,6 +29,12 @@ from tests.lib.state_world import StateWorld
 # With twice as much, medians were up to 90 ms too high.
 LATE_MS_MAX = 8
 ATTEMPTS = 3
+TRANSACTION_BYTES = 512
+# The load lasts so much longer than the measurement, and the committee then gets as long to order the rest.
+TAIL_S = 5
+# The spammer's duration includes its start.
+SPAMMER_START_S = 0.1
+NO_RATIO = {"relay_p99_ms", "growth_ms", "unordered", "fetched_percent"}
 
 Figures = dict[str, float]
 
@@ -48,18 +55,46 @@ class World(StateWorld):
         return [*self.network.inside(n), *super().node_arguments(n, "--http-listen", http, *flags)]
 
 
-def last_object(process: Any) -> Figures:
-    check(process.wait(120) == 0, process.tail())
+def last_object(process: Any, code: int | None = 0) -> Figures:
+    check(code in (process.wait(120), None), process.tail())
     return dict(json.loads([line for line in process.log.read_text().splitlines() if line.startswith("{")][-1]))
 
 
+def growth_ms(transactions: pathlib.Path) -> float:
+    """The mean delay in the last third of a listener's time, less that in the first third."""
+    with transactions.open(encoding="ascii") as file:
+        rows = [(int(received), int(received) - int(sent)) for sent, received, *_ in csv.reader(file)]
+    check(rows, "no transaction was ordered during the measurement")
+    first, last = rows[0][0], rows[-1][0]
+    third = (last - first) / 3
+    return (statistics.fmean(delay for received, delay in rows if received >= last - third)
+            - statistics.fmean(delay for received, delay in rows if received <= first + third))
+
+
+def total(world: World, live: range, metric: str) -> float:
+    return float(sum(world.metric(n, metric) for n in live))
+
+
+def unordered(world: World, live: range, offered: float) -> float:
+    """How many transactions were due, and were refused, never sent, or not ordered soon after the load."""
+    deadline = time.monotonic() + TAIL_S
+    while True:
+        refused = offered - total(world, live, "narwhal_worker_transactions_total")
+        missing = max(refused, 0) + total(world, live, "dsn_bytes_in_flight") / TRANSACTION_BYTES
+        if missing == 0 or time.monotonic() > deadline:
+            return missing
+        time.sleep(0.5)
+
+
 def commit(args: argparse.Namespace, world: World, live: range) -> Figures:
-    tools, seconds = args.build / "consensus/tools", args.warm_up + args.duration
+    tools, seconds = args.build / "consensus/tools", args.warm_up + args.duration + TAIL_S
+    transactions = world.directory / "transactions.csv"
     listeners = [world.spawn([*world.network.inside(n), tools / "dsn-listener", "--endpoint", world.url(n, EXPORT),
-                              "--summary-json", "--warm-up", f"{args.warm_up}s", "--duration", f"{args.duration}s"],
-                             f"listener-{n}") for n in live]
-    world.spawn([tools / "dsn-spammer", "--endpoint", world.endpoints(TRANSACTIONS, *live), "--rate", args.rate,
-                 "--size", 512, "--connections", len(live), "--duration", f"{seconds + 5}s"], "spammer")
+                              "--summary-json", "--warm-up", f"{args.warm_up}s", "--duration", f"{args.duration}s",
+                              *(["--tx-output", transactions] if n == 1 else [])], f"listener-{n}") for n in live]
+    spammer = world.spawn([tools / "dsn-spammer", "--endpoint", world.endpoints(TRANSACTIONS, *live), "--json",
+                           "--rate", args.rate, "--size", TRANSACTION_BYTES, "--connections", len(live),
+                           "--duration", f"{seconds}s"], "spammer")
     time.sleep(args.warm_up)
     world.network.lateness()
     members = [world.nodes[n].child.pid for n in live]
@@ -68,7 +103,13 @@ def commit(args: argparse.Namespace, world: World, live: range) -> Figures:
     cores = (cpu_seconds(members) - before) / args.duration
     heard = [last_object(listener) for listener in listeners]
     names = {"tps": "tps", "mean_ms": "latency_ms", "p50_ms": "p50_ms", "p99_ms": "p99_ms"}
-    return {name: statistics.fmean(each[field] for each in heard) for name, field in names.items()} | {"cores": cores}
+    figures = {name: statistics.fmean(each[field] for each in heard) for name, field in names.items()}
+    late = {"relay_p99_ms": world.network.lateness()["p99_ms"]}
+    due = round(args.rate * (seconds - SPAMMER_START_S))
+    missing = unordered(world, live, max(due, last_object(spammer, None)["sent"]))
+    fetched = total(world, live, "dsn_batches_served_total") / total(world, live, "dsn_peer_batches_total")
+    return figures | {"cores": cores, "growth_ms": growth_ms(transactions), "unordered": missing,
+                      "fetched_percent": 100 * fetched} | late
 
 
 def outcome(args: argparse.Namespace, world: World, _live: range) -> Figures:
@@ -82,7 +123,7 @@ def outcome(args: argparse.Namespace, world: World, _live: range) -> Figures:
     check(not has_flag or world.figure("early_preblocks_total") > 0, "no pre-block ran before its certificate")
     times = [1000 * took for number, took in answers.seconds.items() if number >= args.payments * args.warm_up]
     return {"tps": len(times) / args.duration, "mean_ms": statistics.fmean(times), "p50_ms": statistics.median(times),
-            "p99_ms": statistics.quantiles(times, n=100)[98]}
+            "p99_ms": statistics.quantiles(times, n=100)[98], "relay_p99_ms": world.network.lateness()["p99_ms"]}
 
 
 MEASURES = {"commit": commit, "outcome": outcome}
@@ -91,14 +132,19 @@ MEASURES = {"commit": commit, "outcome": outcome}
 def run(args: argparse.Namespace, directory: pathlib.Path, build: pathlib.Path, measure: str, lanes: int) -> Figures:
     live = range(1, args.nodes - args.down + 1)
     with contextlib.ExitStack() as stack:
-        network = WideArea(args.build / "tests/bench/relay", args.delays, args.mbit, args.loss)
+        network = WideArea(args.build / "tests/bench/relay", args.delays, args.mbit, args.loss, args.burst)
         stack.callback(network.close)
         folder = pathlib.Path(tempfile.mkdtemp(dir=directory))
         world = stack.enter_context(contextlib.closing(World(folder, build, network, args.nodes)))
-        world.start_all("--init", "--congestion", args.congestion, *args.node_args.split())
+        if not args.congestion:
+            network.default_to_cubic()
+        world.start_all("--init", *(["--congestion", args.congestion] if args.congestion else []),
+                        *args.node_args.split())
+        used = network.algorithms(1, "not", "dst", ADDRESS.format(n=args.nodes + 1))
+        step("the first member's links use " + ", ".join(f"{name} ({count})" for name, count in used.items()))
         world.set_lanes(lanes)
         world.kill9(*range(live.stop, args.nodes + 1))
-        return MEASURES[measure](args, world, live) | {"relay_p99_ms": network.lateness()["p99_ms"]}
+        return MEASURES[measure](args, world, live)
 
 
 def punctual(attempt: Callable[[], Figures]) -> Figures:
@@ -114,7 +160,8 @@ def punctual(attempt: Callable[[], Figures]) -> Figures:
 
 
 def line(figures: Figures) -> str:
-    return ", ".join(f"{name} {value:,.{0 if value >= 100 else 2}f}" for name, value in figures.items())
+    return ", ".join(f"{name} {value:,.{0 if abs(value) >= 100 or name == 'unordered' else 2}f}"
+                     for name, value in figures.items())
 
 
 def medians(runs: list[Figures]) -> Figures:
@@ -124,6 +171,8 @@ def medians(runs: list[Figures]) -> Figures:
 def bench(args: argparse.Namespace, directory: pathlib.Path, _clusters: list[World]) -> None:
     check(min(args.rate, args.payments, args.duration, args.runs, args.mbit) > 0 and args.warm_up >= 0,
           "expected --rate, --payments, --duration, --runs and --mbit of at least 1, and --warm-up of at least 0")
+    check(0 <= args.loss < 100 and args.burst > 0, "expected a --loss from 0 to below 100, and a --burst of at least 1")
+    check(args.burst == 1 or args.loss > 0, "--burst: expected a --loss above 0, such as --loss 1")
     check(0 <= args.down <= (args.nodes - 1) // 3, f"--down: expected 0 to {(args.nodes - 1) // 3}")
     args.delays = delays_ms([args.regions[n % len(args.regions)] for n in range(args.nodes)])
     builds = {"this build": args.build} | ({"the other": ROOT / args.against} if args.against else {})
@@ -131,12 +180,12 @@ def bench(args: argparse.Namespace, directory: pathlib.Path, _clusters: list[Wor
     for measure in [args.measure] if args.measure else MEASURES:
         runs: dict[str, list[Figures]] = {name: [] for name in builds}
         for name in list(builds) * args.runs:
-            lanes = args.lanes if name == "this build" else 1
+            lanes = args.lanes if name == "this build" else args.against_lanes or args.lanes
             runs[name].append(punctual(functools.partial(run, args, directory, builds[name], measure, lanes)))
             step(f"{measure}, {name}: {line(runs[name][-1])}")
         summary += [f"{measure}, {name}: {line(medians(runs[name]))}" for name in builds]
         if args.against:
-            ratios = [{name: ours[name] / theirs[name] for name in ours if name != "relay_p99_ms"}
+            ratios = [{name: ours[name] / theirs[name] for name in ours if name not in NO_RATIO}
                       for ours, theirs in zip(*runs.values(), strict=True)]
             summary.append(f"{measure}, ratio: {line(medians(ratios))}")
     print(f"\nMedians of {args.runs} runs" if args.runs > 1 else "", *summary, sep="\n")
@@ -154,17 +203,21 @@ def options(parser: argparse.ArgumentParser) -> None:
     parser.add_argument("--nodes", type=int, default=7, choices=range(4, 51), metavar="4..50")
     parser.add_argument("--regions", type=regions, default=REGIONS, metavar="NAME,...",
                         help=f"the members take them in turn; default: {', '.join(REGIONS)}")
-    parser.add_argument("--lanes", type=int, default=1, choices=range(1, 5), help="of this build; the other has one")
+    parser.add_argument("--lanes", type=int, default=1, choices=range(1, 5), help="of the DAG")
     parser.add_argument("--down", type=int, default=0, help="kills so many of the last members before the load")
     parser.add_argument("--loss", type=float, default=0, metavar="PERCENT", help="of the packets between members")
+    parser.add_argument("--burst", type=int, default=1, metavar="PACKETS",
+                        help="consecutive packets of one link that each loss takes; --loss stays the lost share")
     parser.add_argument("--mbit", type=int, default=1000, help="of each member's link")
-    parser.add_argument("--congestion", default="cubic", help="of TCP between members, such as cubic or bbr")
+    parser.add_argument("--congestion", help="of TCP between members, such as cubic or bbr; default: the node's "
+                                             "choice, on hosts whose default is cubic")
     parser.add_argument("--rate", type=int, default=2000, help="transactions of 512 bytes a second, for commit")
     parser.add_argument("--payments", type=int, default=200, help="a second, for outcome")
     parser.add_argument("--warm-up", type=int, default=12, help="seconds before the measurement")
     parser.add_argument("--duration", type=int, default=15, help="seconds measured")
     parser.add_argument("--runs", type=int, default=1, help="of each measure and build")
     parser.add_argument("--against", metavar="BUILD", help="another build directory, which runs in alternation")
+    parser.add_argument("--against-lanes", type=int, choices=range(1, 5), help="of the other build; default: --lanes")
     parser.add_argument("--node-args", default="", help="more flags for every dsn-node")
 
 

@@ -1,5 +1,6 @@
 """Network namespaces with the delays between the simulator's regions, joined by tests/bench/relay.c."""
 
+import collections
 import json
 import os
 import pathlib
@@ -16,6 +17,8 @@ REGIONS = [name for _, name in ROWS]
 ROUND_TRIP_MS = [[int(each) for each in row.split(",")] for row, _ in ROWS]
 SAME_REGION_MS = 0.5
 ADDRESS = "10.99.0.{n}"
+SUBNET = "10.99.0.0/24"
+SYSCTLS = pathlib.Path("/proc/sys/net/ipv4")
 INSIDE = "DSN_BENCH_HAS_NAMESPACE"
 
 
@@ -47,12 +50,13 @@ def lower_bound_ms(delays: list[list[float]], live: int) -> float:
 class WideArea:
     """Member n has the address `ADDRESS`. This process is one more host, without a delay to any member."""
 
-    def __init__(self, relay: pathlib.Path, delays: list[list[float]], mbit: int, loss_percent: float) -> None:
+    def __init__(self, relay: pathlib.Path, delays: list[list[float]], mbit: int, loss_percent: float,
+                 burst: int = 1) -> None:
         self.holders = [self.start("unshare", "--net", "sh", "-c", "echo; exec cat") for _ in delays]
         for holder in self.holders:
             check(self.read_line(holder), "unshare cannot make a network namespace")
         pids = [holder.pid for holder in self.holders] + [os.getpid()]
-        self.relay = self.start(relay, mbit, round(10_000 * loss_percent), *pids)
+        self.relay = self.start(relay, "--burst", burst, mbit, round(10_000 * loss_percent), *pids)
         rows = [[*row, 0] for row in delays] + [[0] * len(pids)]
         self.lateness(" ".join(str(round(1000 * delay)) for row in rows for delay in row))
         for n, pid in enumerate(pids, 1):
@@ -72,6 +76,25 @@ class WideArea:
     def inside(self, n: int) -> list[str]:
         """The words that run a command on member n's host."""
         return ["nsenter", f"--net=/proc/{self.holders[n - 1].pid}/ns/net"]
+
+    def default_to_cubic(self) -> None:
+        """Connections between the hosts begin with CUBIC, and no host has BBR as its default.
+
+        A namespace may only take a default that the whole machine allows to every user. If CUBIC is not among those,
+        the default is Reno, and the route between the hosts names CUBIC."""
+        is_allowed = "cubic" in (SYSCTLS / "tcp_allowed_congestion_control").read_text().split()
+        script = f"echo {'cubic' if is_allowed else 'reno'} > {SYSCTLS}/tcp_congestion_control"
+        if not is_allowed:
+            script += f" && ip route change {SUBNET} dev wan congctl cubic"
+        for n in range(1, len(self.holders) + 1):
+            subprocess.run([*self.inside(n), "sh", "-c", script], check=True)
+
+    def algorithms(self, n: int, *ss_filter: object) -> collections.Counter[str]:
+        """The congestion controls of the connections on member n's host that match a filter of `ss`."""
+        known = (SYSCTLS / "tcp_available_congestion_control").read_text().split()
+        listing = subprocess.run([*self.inside(n), "ss", "-Htni", "state", "established", *map(str, ss_filter)],
+                                 capture_output=True, text=True, check=True).stdout
+        return collections.Counter(word for word in listing.split() if word in known)
 
     def lateness(self, line: str = "") -> dict[str, float]:
         """Of the packets since the last call."""

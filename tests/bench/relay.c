@@ -1,4 +1,5 @@
-/* relay MBIT LOST_PER_MILLION PID...: carries IP packets between network namespaces, with delays, for scripts/bench/regions.py.
+/* relay [--burst PACKETS] MBIT LOST_PER_MILLION PID...: carries IP packets between network namespaces, with delays, for
+ * scripts/bench/regions.py. Each loss takes PACKETS consecutive packets of one link; the lost share stays the same.
  *
  * It makes the TUN device `wan` in each process's namespace. Host i, counted from 0, gets the packets for x.x.x.(i + 1).
  * Stdin has the one-way delays in microseconds, a row for each sender. A link without a delay has no limit and no loss.
@@ -37,13 +38,15 @@ struct link {
     uint64_t delay_us;
     uint64_t taken;
     uint64_t given;
+    uint64_t burst_left; /* packets that it still loses */
     struct packet *packets[LINK_PACKETS];
 };
 
 struct relay {
     size_t hosts;
     uint64_t mbit;
-    uint64_t lost_per_million;
+    uint64_t burst;
+    double burst_chance; /* that a packet outside a burst begins one */
     struct link *links;
     struct pollfd inputs[HOSTS_MAX + 1]; /* the devices, and then stdin */
     uint64_t uplink_free_ns[HOSTS_MAX];
@@ -79,6 +82,14 @@ static int open_device(const char *pid)
     return device;
 }
 
+static bool loses(const struct relay *relay, struct link *link)
+{
+    if (link->burst_left == 0 && drand48() < relay->burst_chance) link->burst_left = relay->burst;
+    if (link->burst_left == 0) return false;
+    link->burst_left--;
+    return true;
+}
+
 /* False if the device has no further packet. */
 static bool take_packet(struct relay *relay, size_t from)
 {
@@ -98,7 +109,7 @@ static bool take_packet(struct relay *relay, size_t from)
         if (*free_ns < 1000 * packet.due_us) *free_ns = 1000 * packet.due_us;
         *free_ns += 8000 * packet.size / relay->mbit;
         packet.due_us = *free_ns / 1000 + link->delay_us;
-        if ((uint64_t)lrand48() % 1000000 < relay->lost_per_million) return true;
+        if (loses(relay, link)) return true;
     }
     struct packet *copy = malloc(sizeof *copy);
     require(copy != NULL, "malloc");
@@ -178,13 +189,23 @@ int main(int count, char **words)
     static struct relay relay;
     char number[32];
 
-    if (count < 4 || count > 3 + (int)HOSTS_MAX || strtoul(words[1], NULL, 10) == 0) {
-        fprintf(stderr, "usage: relay MBIT LOST_PER_MILLION PID... (at most %u)\n", HOSTS_MAX);
+    relay.burst = 1;
+    if (count > 2 && strcmp(words[1], "--burst") == 0) {
+        relay.burst = strtoul(words[2], NULL, 10);
+        count -= 2;
+        words += 2;
+    }
+    if (count < 4 || count > 3 + (int)HOSTS_MAX || strtoul(words[1], NULL, 10) == 0 ||
+        relay.burst == 0) {
+        fprintf(stderr,
+                "usage: relay [--burst PACKETS] MBIT LOST_PER_MILLION PID... (at most %u)\n",
+                HOSTS_MAX);
         return 2;
     }
     relay.hosts = (size_t)count - 3;
     relay.mbit = strtoul(words[1], NULL, 10);
-    relay.lost_per_million = strtoul(words[2], NULL, 10);
+    const double lost = strtod(words[2], NULL) / 1e6;
+    relay.burst_chance = lost / (lost + (1 - lost) * (double)relay.burst);
     relay.links = calloc(relay.hosts * relay.hosts, sizeof *relay.links);
     require(relay.links != NULL, "calloc");
     for (size_t i = 0; i < relay.hosts * relay.hosts; i++) {
@@ -197,6 +218,7 @@ int main(int count, char **words)
 
     /* The members share the CPUs, and must not delay the packets. Without the right to that, the reports show it. */
     sched_setscheduler(0, SCHED_FIFO, &(struct sched_param){.sched_priority = 1});
+    srand48((long)now_us());
     report(&relay);
     while (turn(&relay)) {
     }

@@ -13,6 +13,8 @@ greedy_node = executable('greedy_node', commit_source, '../../consensus/node/mai
 drop_certificates = executable('drop_certificates', 'programs/drop_certificates.c',
   include_directories: root, dependencies: [consensus_store_dep, common_dep])
 
+cluster_relay = executable('relay', '../bench/relay.c')
+
 slow_disk = shared_library('slow_disk', 'programs/slow_disk.c',
   include_directories: root, dependencies: [common_dep, meson.get_compiler('c').find_library('dl', required: false)])
 held_compiler = shared_library('held_compiler', 'programs/held_compiler.c', override_options: ['b_sanitize=none'],
@@ -51,6 +53,7 @@ cluster_tests = {
   'cluster_seats_guide': ['seats/guide.py', 'full release', 800],
 
   'cluster_faults': ['chaos/faults.py', 'full plain', 800],
+  'cluster_distant_links': ['node/distant_links.py', 'cluster release', 400, cluster_relay],
   'cluster_netns': ['chaos/netns.py --short', 'full release', 800],
   'cluster_power': ['chaos/power.py', 'cluster release', 800],
   'cluster_power_handovers': ['chaos/power_handovers.py', 'cluster release', 800],
