@@ -22,6 +22,7 @@ foreach file : ['Dockerfile', 'backup.sh', 'bridge.sh', 'operator.env.example', 
   install_data('../docker/operator' / file, install_dir: get_option('datadir') / 'dsn/operator')
 endforeach
 install_data('dsn.conf', install_dir: 'lib/sysusers.d')
+install_data('modules-load.conf', rename: 'dsn.conf', install_dir: 'lib/modules-load.d')
 
 installable = [libdsn, kernel_wasm, libdsn_kernel, application_testing]
 subdir('sdk')

@@ -36,6 +36,7 @@ CONTRACTS = ["KT18amZmM5W7qDWVt2pH6uj7sCEd3kbzLrHT", "KT1BEqzn5Wx8uJrZNvuS9DVHmL
 LOCAL = ON | {"kind": "local", "kernelConfigMap": "kernel"}
 EVERYTHING = {
     "ipv6": True,
+    "loadBbr": True,
     "retainBytes": "80GiB",
     "rollupNamespace": 3,
     "servicesSecret": "tokens",
@@ -77,6 +78,7 @@ WRONG = {
     "--rejoin": {"extraArgs": ["--rejoin=true"]},
     "proxy.tlsSecret": {"extraArgs": ["--tls-certificate", "/keys/tls.crt"]},
     "retainBytes": {"retainBytes": "much"},
+    "loadBbr": {"loadBbr": "yes"},
     "snapshot": {"rollupNode": {"octez": {"snapshot": "rollup.snapshot"}}},
     "outboxContracts": {"rollupNode": {"octez": {"outboxContracts": ["tz1"]}}},
     "rollupNamespace": {"rollupNamespace": 256},
@@ -222,6 +224,11 @@ def check_octez(cluster, objects):
     check(str(own).count("--metrics-addr") == 1, "Octez gets --metrics-addr twice")
 
 
+def check_bbr(objects):
+    privileged = [container for container in containers_of(objects) if container["securityContext"].get("privileged")]
+    check([container["name"] for container in privileged] == ["bbr", "bbr"], f"privileged containers: {privileged}")
+
+
 def check_monitor(cluster):
     """`make test-kubernetes` gives the plain configuration to a real Prometheus."""
     settings = ON | {"labels": {"release": "stack"}, "endpoint": {"interval": "7s"}}
@@ -238,13 +245,14 @@ def test(args, directory, _clusters):
     member = by_name((ROOT / "tests/golden/chart_member.yaml").read_text())
     check(render(cluster, {}) == member, "a member's release has changed")
     absent = dict.fromkeys(
-        ["node", "observer", "sequencer", "feeder", "rollupNode", "members", "podMonitor", "retainBytes"]
+        ["node", "observer", "sequencer", "feeder", "rollupNode", "members", "podMonitor", "retainBytes", "loadBbr"]
     )
     check(render(cluster, absent) == member, "with --reuse-values, a member's release has changed")
     check_member(cluster, member)
     everything = render(cluster, EVERYTHING)
     check_flags(cluster, everything)
     check_octez(cluster, everything)
+    check_bbr(everything)
     check_monitor(cluster)
 
     items = list(member.values())

@@ -69,6 +69,7 @@ def check_packages(cluster, packages):
                  "share/zsh/vendor-completions/_dsn", "share/fish/vendor_completions.d/dsn-node.fish",
                  "share/dsn/grpc-proxy.cfg", "share/man/man1/dsn-node.1.gz", "lib/systemd/system/dsn-node@.service"):
         check((cluster.usr / path).is_file(), f"{path} is missing")
+    check("tcp_bbr" in (cluster.usr / "lib/modules-load.d/dsn.conf").read_text().splitlines(), "BBR is not loaded")
     for page in (cluster.usr / "share/doc/dsn").rglob("*.md"):
         for target in re.findall(r"\]\(([^)#:]+)(?:#[\w-]+)?\)", page.read_text(encoding="utf-8")):
             check((page.parent / target).exists(), f"{page}: the link {target} leads nowhere")

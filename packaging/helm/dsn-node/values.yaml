@@ -15,6 +15,9 @@ member: ""
 portBase: 64010
 # For an IPv6 or dual-stack cluster: listen on both address families.
 ipv6: false
+# Set it if members are in different regions. An init container of members and observers then loads the host's module
+# tcp_bbr, and makes BBR the pod's default. It is privileged, which the Pod Security levels baseline and restricted refuse.
+loadBbr: false
 # The node deletes its oldest pre-blocks beyond this size, such as 80GiB. Leave a fifth of storage.size free, or half with
 # several rollups. Empty: it keeps everything, and stops when the volume is full.
 retainBytes: ""
@@ -72,7 +75,7 @@ tolerations: []
 node:
   enabled: true
 
-# The services also use image, imagePullSecrets, committeeConfigMap, ipv6, network, podAnnotations, nodeSelector and tolerations.
+# The services also use image, imagePullSecrets, committeeConfigMap, ipv6, loadBbr, network, podAnnotations, nodeSelector and tolerations.
 
 # The rollup's namespace in the committee. It is no Kubernetes namespace.
 rollupNamespace: 0

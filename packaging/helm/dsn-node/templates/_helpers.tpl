@@ -26,3 +26,17 @@ securityContext:
   readOnlyRootFilesystem: true
   capabilities: {drop: [ALL]}
 {{- end }}
+
+{{/* The kernel loads tcp_bbr when root names it. The default is the pod's own, and also reaches the proxy's container. */}}
+{{- define "dsn.loadBbr" -}}
+- name: bbr
+  image: {{ .Values.image | quote }}
+  securityContext: {privileged: true, runAsUser: 0, runAsNonRoot: false, readOnlyRootFilesystem: true}
+  command:
+    - sh
+    - -c
+    - echo bbr >/proc/sys/net/ipv4/tcp_congestion_control || echo "This host has no BBR. The pod starts without it."
+  resources:
+    requests: {cpu: 10m, memory: 16Mi}
+    limits: {memory: 64Mi}
+{{- end }}

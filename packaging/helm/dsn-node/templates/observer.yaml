@@ -28,6 +28,9 @@ spec:
           labelSelector:
             matchLabels: {{- include "dsn.part.selector" $part | nindent 14 }}
       initContainers:
+        {{- if .Values.loadBbr }}
+        {{- include "dsn.loadBbr" . | nindent 8 }}
+        {{- end }}
         - name: snapshot
           {{- include "dsn.container" . | nindent 10 }}
           # All replicas need the same history, so the others wait for replica 0 if it has any. They must not wait

@@ -55,6 +55,9 @@ spec:
       # Only a person knows whether an empty volume is the first. The answer is a file on that volume, which is
       # lost with it, and goes before the store is made.
       initContainers:
+        {{- if .Values.loadBbr }}
+        {{- include "dsn.loadBbr" . | nindent 8 }}
+        {{- end }}
         - name: store
           {{- include "dsn.container" . | nindent 10 }}
           command:
