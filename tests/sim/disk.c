@@ -2,9 +2,9 @@
 
 #include <stdlib.h>
 
-#define BATCH_ROTTEN 0x80u
-#define BATCH_LOST   0x40u
-#define BATCH_AUTHOR 0x3fu
+#define BATCH_ROTTEN 0x200u
+#define BATCH_LOST   0x100u
+#define BATCH_AUTHOR 0xffu
 #define BATCH_PRUNED BATCH_AUTHOR /* no member has this number */
 
 void disk_open(struct disk *disk)
@@ -145,9 +145,9 @@ void disk_copy(struct disk *ret_copy, const struct disk *disk)
     for (size_t i = 0; i < CORE_TABLES; i++)
         table_copy(&ret_copy->tables[i], &disk->tables[i]);
     if (disk->batches_capacity == 0) return;
-    ret_copy->batches = malloc(disk->batches_capacity);
+    ret_copy->batches = malloc(disk->batches_capacity * sizeof *disk->batches);
     CHECK(ret_copy->batches != NULL);
-    memcpy(ret_copy->batches, disk->batches, disk->batches_capacity);
+    memcpy(ret_copy->batches, disk->batches, disk->batches_capacity * sizeof *disk->batches);
     ret_copy->batches_capacity = disk->batches_capacity;
     list_lost_batches(ret_copy);
 }
@@ -176,7 +176,8 @@ void disk_wipe(struct disk *disk)
     disk->bytes_len = 0;
     disk->syncing = 0;
     disk->durable = disk->unit++;
-    if (disk->batches_capacity > 0) memset(disk->batches, 0, disk->batches_capacity);
+    if (disk->batches_capacity > 0)
+        memset(disk->batches, 0, disk->batches_capacity * sizeof *disk->batches);
 }
 
 void disk_drop_batch(struct disk *disk, uint64_t batch)
@@ -230,13 +231,14 @@ void disk_put_batch(struct disk *disk, uint64_t batch, authority_t author, autho
 {
     if (batch >= disk->batches_capacity) {
         size_t capacity = (size_t)batch * 2 + 256;
-        disk->batches = realloc(disk->batches, capacity);
+        disk->batches = realloc(disk->batches, capacity * sizeof *disk->batches);
         CHECK(disk->batches != NULL);
-        memset(disk->batches + disk->batches_capacity, 0, capacity - disk->batches_capacity);
+        memset(disk->batches + disk->batches_capacity, 0,
+               (capacity - disk->batches_capacity) * sizeof *disk->batches);
         disk->batches_capacity = capacity;
     }
     /* The rotten record stays in the log beside its repair, and still says that the batch is our own. */
     if (disk_batch_is_lost(disk, batch) && disk_batch_author(disk, batch) == self) author = self;
     if (!disk_has_batch(disk, batch) || author == self)
-        disk->batches[batch] = (uint8_t)(author + 1);
+        disk->batches[batch] = (uint16_t)(author + 1);
 }

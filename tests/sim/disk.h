@@ -45,10 +45,10 @@ struct disk {
     uint8_t *bytes; /* keys and values of the waiting operations */
     size_t bytes_len;
     size_t bytes_capacity;
-    uint64_t unit;    /* number of the unit being written */
-    uint64_t syncing; /* last unit of the sync in flight; 0: none */
-    uint64_t durable; /* last unit that is durable */
-    uint8_t *batches; /* by batch number: who it came from, plus one, and flags; 0: not held */
+    uint64_t unit;     /* number of the unit being written */
+    uint64_t syncing;  /* last unit of the sync in flight; 0: none */
+    uint64_t durable;  /* last unit that is durable */
+    uint16_t *batches; /* by batch number: who it came from, plus one, and flags; 0: not held */
     size_t batches_capacity;
     enum disk_keeps keeps;
     uint32_t dropped_tables; /* seeded bug: writes to these tables never happen */

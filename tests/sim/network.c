@@ -129,6 +129,22 @@ static uint64_t draw_delay(struct world *world, const struct link *link)
     return delay * link->slow;
 }
 
+void network_deliver(struct world *world,
+                     authority_t from,
+                     authority_t to,
+                     struct packet *packet,
+                     bool bulk,
+                     uint64_t at_us)
+{
+    queue_push(&world->queue, (struct sim_event){.time_us = at_us,
+                                                 .kind = bulk ? SIM_BULK : SIM_CONTROL,
+                                                 .node = (uint8_t)to,
+                                                 .peer = (uint8_t)from,
+                                                 .life = world->nodes[to].life,
+                                                 .value = world->network.links[from][to].seen,
+                                                 .packet = packet});
+}
+
 /* Puts one copy on its way. */
 #define STALL_US 10000000u
 
@@ -149,13 +165,7 @@ static void launch(struct world *world,
         if (!bulk && delay > STALL_US) link->burst_us = at_us;
         link->last_us[bulk] = at_us;
     }
-    queue_push(&world->queue, (struct sim_event){.time_us = at_us,
-                                                 .kind = bulk ? SIM_BULK : SIM_CONTROL,
-                                                 .node = (uint8_t)to,
-                                                 .peer = (uint8_t)from,
-                                                 .life = world->nodes[to].life,
-                                                 .value = world->network.links[from][to].seen,
-                                                 .packet = packet});
+    network_deliver(world, from, to, packet, bulk, at_us);
 }
 
 /* One list for each time at which votes of this one come. */
@@ -207,6 +217,7 @@ void network_send(struct world *world,
     world->network.sent++;
     if (!world->network.links[from][to].seen_up) return;
     if (world->model != NULL) delay = world->model->send(world, from, to, packet, bulk);
+    if (delay == ROUTE_MODEL) return;
     if (world->route != NULL && !bulk) delay = world->route(world, from, to, packet);
     if (delay == ROUTE_DROP || (delay == ROUTE_USUAL && is_lost(world, link, bulk))) {
         world->network.lost++;

@@ -42,6 +42,14 @@ void network_send(struct world *world,
                   struct packet *packet,
                   bool bulk);
 
+/* The packet arrives at `at_us`, on the connection that its sender has now. Takes over the reference. */
+void network_deliver(struct world *world,
+                     authority_t from,
+                     authority_t to,
+                     struct packet *packet,
+                     bool bulk,
+                     uint64_t at_us);
+
 /* True when an arriving message still belongs to a live connection. */
 bool network_accepts(const struct world *world, const struct sim_event *event);
 

@@ -43,13 +43,19 @@ static uint64_t instant_of(const struct sim_node *node, uint64_t clock_us)
     return (drifted * 1000000 + rate - 1) / rate + (node->drift_ppm != 0);
 }
 
+static bool is_traced(const struct sim_node *node)
+{
+    return node->index < SIM_FAULTY_NODES_MAX &&
+           (node->world->options.trace_nodes >> node->index & 1);
+}
+
 static void on_trace(void *context, const struct core_trace *trace)
 {
     struct sim_node *node = context;
     char text[256];
 
     world_note(node->world, (uint64_t)trace->kind << 56 ^ trace->round << 16 ^ trace->value);
-    if (!((uint64_t)node->world->options.trace_nodes >> node->index & 1)) return;
+    if (!is_traced(node)) return;
     struct core_trace shown = *trace;
     shown.now_us = node->world->now_us;
     core_trace_text(text, sizeof text, &shown);
@@ -60,7 +66,7 @@ void node_note_life(const struct sim_node *node, const char *what)
 {
     uint64_t now_us = node->world->now_us;
 
-    if (!((uint64_t)node->world->options.trace_nodes >> node->index & 1)) return;
+    if (!is_traced(node)) return;
     printf("node %u: %llu.%03llu ---- %s, life %u\n", node->index,
            (unsigned long long)(now_us / 1000), (unsigned long long)(now_us % 1000), what,
            node->life);

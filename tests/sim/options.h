@@ -7,7 +7,7 @@
 #include "common/format/base.h"
 #include "consensus/order/commit_rule.h"
 
-#define SIM_NODES_MAX      50u
+#define SIM_NODES_MAX      89u /* the most members of equal stake that the tools accept */
 #define SIM_NAMESPACES_MAX 8u
 
 /* Faults and adversaries name members by the bits of one word. */

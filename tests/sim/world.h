@@ -38,6 +38,9 @@ typedef uint64_t world_route(struct world *world,
                              authority_t to,
                              const struct packet *packet);
 
+/* Or, for a world's model: it delivers the packet itself, with network_deliver. */
+#define ROUTE_MODEL (UINT64_MAX - 2)
+
 /* And about each vote of a list that gets through: how much later it comes, in us, or ROUTE_DROP. The receiver gets the
  * lists that the voter would have signed with these votes so much later; no real network has as much power. */
 typedef uint64_t world_route_vote(authority_t to, round_t round, authority_t author);
@@ -49,11 +52,11 @@ typedef void world_edit_event(const struct sim_node *node, struct core_event *ev
 struct world_model {
     /* Takes every event of the queue, and passes those of a node to node_handle when its loop has the time. */
     void (*take)(struct world *world, const struct sim_event *event);
-    /* The delay of a packet that is sent now. */
+    /* The delay of a packet that is sent now, ROUTE_DROP or ROUTE_MODEL. */
     uint64_t (*send)(struct world *world,
                      authority_t from,
                      authority_t to,
-                     const struct packet *packet,
+                     struct packet *packet,
                      bool bulk);
     /* A write of records or of a batch begins. The node gets `done` when it is durable. */
     void (*write)(struct world *world, struct sim_event done);

@@ -10,7 +10,10 @@
 
 #include "consensus/pacing/allowance.h"
 #include "consensus/pacing/batch_maker.h"
+#include "tests/sim/deployment/tcp.h"
 #include "tests/sim/world.h"
+
+enum tcp_model { TCP_NONE, TCP_CUBIC, TCP_BBR };
 
 struct settings {
     uint64_t nodes;
@@ -28,6 +31,18 @@ struct settings {
     uint64_t disk;        /* MB/s that a machine writes */
     uint64_t header_bytes;
     uint64_t lanes;
+    uint64_t tcp;    /* enum tcp_model */
+    uint64_t loss;   /* packets in a million */
+    uint64_t burst;  /* packets */
+    uint64_t jitter; /* microseconds */
+    /* One member may have faults, and 0 means that it has not this one. */
+    uint64_t faulty;
+    uint64_t slow;     /* ms that its links are longer */
+    uint64_t fault_at; /* the second in which the rest begin */
+    uint64_t silent;
+    uint64_t cut;      /* links */
+    uint64_t withhold; /* one header of so many */
+    uint64_t away;     /* seconds */
     /* The yardstick of scripts/bench.py, in microseconds. */
     uint64_t check_us;
     uint64_t hash_mb_us;
@@ -38,6 +53,17 @@ struct settings {
 static inline uint64_t live_members(const struct settings *settings)
 {
     return settings->nodes - settings->down;
+}
+
+static inline bool has_fault(const struct settings *settings)
+{
+    return settings->slow + settings->silent + settings->cut + settings->withhold + settings->away >
+           0;
+}
+
+static inline bool is_faulty(const struct settings *settings, authority_t node)
+{
+    return has_fault(settings) && node == settings->faulty;
 }
 
 enum thread_role { LOOP, RECORDS, BATCHES, READS, GRPC, CLIENT, THREAD_ROLES };
@@ -61,6 +87,7 @@ enum job {
     JOB_APPEND,            /* likewise for the batches thread */
     JOB_APPENDED,
     JOB_SECOND, /* the loop's housekeeping */
+    JOB_TCP,    /* the deadline of stream `value`, which needs no thread */
 };
 
 struct thread {
@@ -98,7 +125,10 @@ struct host {
     struct thread threads[THREAD_ROLES];
     struct machine *machine;
     struct intake intake;
-    uint64_t link_us; /* until when its network interface is busy */
+    uint64_t link_us; /* without TCP: until when its network interface is busy */
+    struct tcp_interface interface;
+    struct tcp_path paths[SIM_NODES_MAX]; /* to each member */
+    uint64_t spent_us[SIM_NODES_MAX][2];  /* until when the read budget of each link is used up */
 
     /* An iteration of the loop reads and writes each socket once. */
     uint64_t turn_jobs; /* that remain of it */
@@ -113,13 +143,47 @@ struct host {
 #define LATENCY_STEP_US 100u
 #define LATENCY_STEPS   200000u
 
-/* Sums over all members, since the warm-up. */
+/* Counters that run from the start. The store and the slots are those of member 0. */
+struct readings {
+    round_t round;
+    uint64_t slow_slots;
+    uint64_t certificate_bytes;
+    uint64_t preblock_bytes;
+    uint64_t batch_bytes;
+    uint64_t fetches;
+    uint64_t loop_us[SIM_NODES_MAX];
+};
+
+/* Sums over all members, since the warm-up. The faulty member's listener does not count. */
 struct totals {
     uint64_t transactions;  /* that listeners received */
+    uint64_t timed;         /* of them: those that did not come through the faulty member */
+    uint64_t latency_us;    /* of those */
     uint64_t cpu_us;        /* without the clients' */
     uint64_t control_bytes; /* without short references */
     uint64_t writes;
-    uint64_t latencies[LATENCY_STEPS]; /* transactions; the last step has all that took longer */
+    uint64_t deferred; /* frames that waited for a link's read budget */
+    struct tcp_counts
+        sent[2]; /* control and bulk; without TCP only bytes, before short references */
+    struct authority_set excluded; /* at any time */
+    struct readings first;
+    uint64_t
+        latencies[LATENCY_STEPS]; /* timed transactions; the last step has all that took longer */
+};
+
+/* The quorum rounds of member 0 and of the member that was away. */
+struct standing {
+    uint64_t at_us;
+    round_t committee;
+    round_t own;
+};
+
+struct absence {
+    struct standing left;
+    struct standing back;
+    struct standing end; /* when it had caught up, or else the latest */
+    bool has_caught_up;
+    uint64_t delivered_us; /* when it also had the pre-blocks; 0: not yet */
 };
 
 struct deployment {
@@ -130,6 +194,9 @@ struct deployment {
     uint64_t spent_ns;        /* by the running job */
     uint64_t offered;         /* messages */
     uint64_t *first_messages; /* by batch */
+    struct stream *streams;   /* links.c */
+    struct random chance;     /* of losses and jitter */
+    struct absence absence;
     struct totals totals;
 };
 
@@ -172,6 +239,47 @@ void machines_close(struct deployment *deployment);
 void machines_run(struct deployment *deployment,
                   struct thread *thread,
                   const struct sim_event *job);
+
+/* ---- links.c ---- */
+
+void links_open(struct deployment *deployment);
+void links_close(struct deployment *deployment);
+
+/* For world_model. */
+uint64_t links_send(struct world *world,
+                    authority_t from,
+                    authority_t to,
+                    struct packet *packet,
+                    bool bulk);
+
+/* The member's loop has ended an iteration. */
+void links_end_turn(struct deployment *deployment, authority_t node);
+
+/* JOB_TCP. */
+void links_wake(struct deployment *deployment, uint64_t number);
+
+/* A message has arrived. True when its link is beyond its read budget: the event then comes again later. */
+bool links_defer(struct deployment *deployment, const struct sim_event *event);
+
+/* The running job reads the message. */
+void links_read(struct deployment *deployment, const struct sim_event *event);
+
+/* ---- faulty.c ---- */
+
+bool faulty_drops(const struct deployment *deployment,
+                  authority_t from,
+                  const struct packet *packet,
+                  bool bulk);
+
+/* Call it at every whole second, and often in between. */
+void faulty_tick(struct deployment *deployment);
+
+/* ---- report.c ---- */
+
+/* The warm-up has ended. */
+void report_begin(struct deployment *deployment);
+void report_tick(struct deployment *deployment);
+void report_print(struct deployment *deployment);
 
 /* ---- intake.c ---- */
 

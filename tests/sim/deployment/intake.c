@@ -1,7 +1,8 @@
 /* Clients, listeners and the gRPC thread, with the node's own batch maker and admission window.
  *
  * Like dsn-spammer, clients send a message every 2 ms, or sooner when it has 100 transactions, to one member after the
- * other. Latency runs from when a transaction was due until a member's listener has it. */
+ * other. Latency runs from when a transaction was due until a member's listener has it. A member that will be away
+ * has no clients. */
 #include <stdlib.h>
 
 #include "tests/sim/deployment/deployment.h"
@@ -39,6 +40,25 @@ static uint64_t due_us(const struct settings *settings, uint64_t message)
     return BEGIN_US + message * message_transactions(settings) * 1000000 / settings->rate;
 }
 
+static uint64_t serving_members(const struct settings *settings)
+{
+    return live_members(settings) - (settings->away > 0);
+}
+
+/* Who gets the message with this number. */
+static authority_t member_of(const struct settings *settings, uint64_t message)
+{
+    const uint64_t turn = message % serving_members(settings);
+
+    return (authority_t)(turn + (settings->away > 0 && turn >= settings->faulty));
+}
+
+/* The number among all of a member's own message `own`. */
+static uint64_t message_of(const struct settings *settings, authority_t node, uint64_t own)
+{
+    return own * serving_members(settings) + node - (settings->away > 0 && node > settings->faulty);
+}
+
 static void spend_on_message(struct deployment *deployment, uint64_t bytes)
 {
     cpus_spend_reference_ns(deployment, MESSAGE_NS + bytes * MESSAGE_KB_NS / 1000);
@@ -61,8 +81,7 @@ void intake_offer(struct deployment *deployment)
 {
     const struct settings *settings = &deployment->settings;
 
-    cpus_post(deployment, (authority_t)(deployment->offered++ % live_members(settings)), JOB_SEND,
-              0, 0);
+    cpus_post(deployment, member_of(settings, deployment->offered++), JOB_SEND, 0, 0);
     cpus_post(deployment, 0, JOB_OFFER, 0, due_us(settings, deployment->offered));
 }
 
@@ -168,14 +187,17 @@ static void count_latencies(struct deployment *deployment, uint64_t number)
     const struct sim_batch *batch = registry_batch(&deployment->world.registry, number);
     const uint64_t each = message_transactions(settings);
 
+    deployment->totals.transactions += batch->transactions;
+    if (is_faulty(settings, batch->author)) return;
     for (uint64_t i = 0; i < batch->transactions / each; i++) {
         const uint64_t message =
-            (deployment->first_messages[number] + i) * live_members(settings) + batch->author;
+            message_of(settings, batch->author, deployment->first_messages[number] + i);
         const uint64_t took_us = cpus_now_us(deployment) - due_us(settings, message);
 
         deployment->totals.latencies[u64_min(took_us / LATENCY_STEP_US, LATENCY_STEPS - 1)] += each;
+        deployment->totals.latency_us += took_us * each;
     }
-    deployment->totals.transactions += batch->transactions;
+    deployment->totals.timed += batch->transactions;
 }
 
 static void pass_preblock(struct deployment *deployment,
@@ -193,6 +215,7 @@ static void pass_preblock(struct deployment *deployment,
         cpus_post(deployment, node, job == JOB_READ ? JOB_EXPORT : JOB_LISTEN, index, 0);
         return;
     }
+    if (is_faulty(&deployment->settings, node)) return;
     for (uint32_t i = 0; i < record.batches_count; i++)
         count_latencies(deployment, batch_number(deployment, &record, i));
 }

@@ -1,63 +1,15 @@
-/* What a member's loop, disk and links cost. */
+/* What a member's loop and disk cost. */
 #include <stdlib.h>
 
 #include "consensus/core/short_refs.h"
 #include "tests/sim/deployment/deployment.h"
 
 /* Costs on the reference machine, fitted to the CPU time of each thread of dsn-node in scripts/bench.py. */
-#define STEP_NS         15000u /* a step of the core, */
-#define STEP_MEMBER_NS  2000u  /* and more for each member */
-#define SOCKET_WRITE_NS 45000u
-#define SOCKET_READ_NS  25000u
-#define SOCKET_KB_NS    1100u   /* the kernel's copies, on both sides */
-#define WRITE_NS        100000u /* to begin and to finish a synced write */
-#define RECORD_NS       10000u
-#define APPEND_KB_NS    100u
-
-/* ---- links ----------------------------------------------------------------------------------- */
-
-static uint64_t packet_bytes(struct world *world, const struct packet *packet, bool bulk)
-{
-    if (!bulk || packet->batch == UINT64_MAX) return packet->len;
-    return registry_batch(&world->registry, packet->batch)->bytes;
-}
-
-/* Control messages have a connection of their own, so they take bandwidth but do not queue behind batches. */
-static uint64_t on_send(struct world *world,
-                        authority_t from,
-                        authority_t to,
-                        const struct packet *packet,
-                        bool bulk)
-{
-    struct deployment *deployment = deployment_of(world);
-    const struct settings *settings = &deployment->settings;
-    struct host *member = &deployment->members[from];
-    const uint64_t bytes = packet_bytes(world, packet, bulk);
-    const uint64_t wire_us = settings->bandwidth > 0 ? 8 * bytes / settings->bandwidth : 0;
-
-    if (!member->has_written[to][bulk]) cpus_spend_reference_ns(deployment, SOCKET_WRITE_NS);
-    member->has_written[to][bulk] = true;
-    cpus_spend_reference_ns(deployment, bytes * SOCKET_KB_NS / 1000);
-    cpus_spend_ns(deployment, bytes * settings->encrypt_mb_us / 1000);
-    if (!bulk) deployment->totals.control_bytes += bytes;
-
-    const uint64_t now_us = cpus_now_us(deployment);
-    member->link_us = u64_max(member->link_us, now_us) + wire_us;
-    return (bulk ? member->link_us : now_us + wire_us) - world->now_us +
-           regions_delay_us(settings, from, to);
-}
-
-static void receive(struct deployment *deployment, const struct sim_event *event)
-{
-    const struct settings *settings = &deployment->settings;
-    const bool bulk = event->kind == SIM_BULK;
-    bool *has_read = &deployment->members[event->node].has_read[event->peer][bulk];
-
-    if (!*has_read) cpus_spend_reference_ns(deployment, SOCKET_READ_NS);
-    *has_read = true;
-    cpus_spend_ns(deployment, packet_bytes(&deployment->world, event->packet, bulk) *
-                                  (settings->encrypt_mb_us + settings->hash_mb_us) / 1000);
-}
+#define STEP_NS        15000u  /* a step of the core, */
+#define STEP_MEMBER_NS 2000u   /* and more for each member */
+#define WRITE_NS       100000u /* to begin and to finish a synced write */
+#define RECORD_NS      10000u
+#define APPEND_KB_NS   100u
 
 /* ---- the disk -------------------------------------------------------------------------------- */
 
@@ -164,12 +116,13 @@ static void keep_house(struct deployment *deployment, const struct thread *loop)
     struct sim_node *node = &deployment->world.nodes[loop->node];
     struct intake *intake = &deployment->members[loop->node].intake;
 
+    cpus_post(deployment, loop->node, JOB_SECOND, 0, deployment->world.now_us + 1000000);
+    if (!node->up) return;
     intake->allowance.share_rate = node->pacer.ordered_bytes / node->pacer.members;
     pacer_note_usage(&node->pacer,
                      (struct pacer_usage){node_now_us(node), loop->run_us, loop->wait_us});
     intake->maker.doublings = node->pacer.doublings;
     node_arm_timer(node);
-    cpus_post(deployment, loop->node, JOB_SECOND, 0, deployment->world.now_us + 1000000);
 }
 
 static void handle(struct deployment *deployment, const struct sim_event *event)
@@ -179,7 +132,7 @@ static void handle(struct deployment *deployment, const struct sim_event *event)
     const uint64_t steps = node->steps;
     uint64_t checks[2], signatures[2];
 
-    if (event->kind == SIM_CONTROL || event->kind == SIM_BULK) receive(deployment, event);
+    if (event->kind == SIM_CONTROL || event->kind == SIM_BULK) links_read(deployment, event);
     check_work_signatures(&checks[0], &signatures[0]);
     if (event->kind == SIM_CONTROL && deployment->world.options.short_links)
         short_links_receive(&deployment->world, event);
@@ -199,12 +152,7 @@ static void run_loop(struct deployment *deployment,
 {
     struct host *member = &deployment->members[loop->node];
 
-    if (member->turn_jobs == 0) {
-        member->turn_jobs = loop->jobs.count + 1;
-        memset(member->has_read, 0, sizeof member->has_read);
-        memset(member->has_written, 0, sizeof member->has_written);
-    }
-    member->turn_jobs--;
+    if (member->turn_jobs == 0) member->turn_jobs = loop->jobs.count + 1;
     if (job->kind != SIM_MODEL) {
         handle(deployment, job);
     } else if (job->peer == JOB_SECOND) {
@@ -216,6 +164,7 @@ static void run_loop(struct deployment *deployment,
         member->intake.posted--;
         node_submit(&deployment->world.nodes[loop->node], job->value);
     }
+    if (--member->turn_jobs == 0) links_end_turn(deployment, loop->node);
 }
 
 /* ---- jobs ------------------------------------------------------------------------------------ */
@@ -248,10 +197,14 @@ static void take(struct world *world, const struct sim_event *event)
 
     if (event->kind == SIM_CLIENT) return; /* the world's own clients stay out */
     if (event->kind == SIM_TIMER && event->time_us != world->nodes[event->node].timer_us) return;
+    if ((event->kind == SIM_CONTROL || event->kind == SIM_BULK) && links_defer(deployment, event))
+        return;
     if (event->kind != SIM_MODEL)
         cpus_add_job(deployment, &threads[LOOP], *event);
     else if (event->peer == JOB_END)
         cpus_end_job(deployment, &threads[event->value]);
+    else if (event->peer == JOB_TCP)
+        links_wake(deployment, event->value);
     else if (event->peer == JOB_OFFER)
         intake_offer(deployment);
     else
@@ -260,8 +213,8 @@ static void take(struct world *world, const struct sim_event *event)
 
 void machines_open(struct deployment *deployment)
 {
-    static const struct world_model model = {take,    on_send, on_write,     on_perform,
-                                             on_seal, on_hold, next_batch_us};
+    static const struct world_model model = {take,    links_send, on_write,     on_perform,
+                                             on_seal, on_hold,    next_batch_us};
     const struct settings *settings = &deployment->settings;
     struct sim_options options = sim_options_steady(1);
 
@@ -289,6 +242,7 @@ void machines_open(struct deployment *deployment)
             deployment->world.nodes[node].dead = true;
         }
     }
+    links_open(deployment);
     intake_open(deployment);
 }
 
@@ -299,6 +253,7 @@ void machines_close(struct deployment *deployment)
             queue_close(&deployment->members[node].threads[role].jobs);
         queue_close(&deployment->members[node].appends);
     }
+    links_close(deployment);
     free(deployment->first_messages);
     world_close(&deployment->world);
 }

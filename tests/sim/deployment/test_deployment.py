@@ -72,7 +72,7 @@ class Deployment(unittest.TestCase):
             self.assertGreater(result["tps"], share * limit, flags)
 
     def test_a_bad_flag_gets_one_line(self) -> None:
-        for flags in ("--nodes 51", "--rate x", "--rate", "--speed 1"):
+        for flags in ("--nodes 90", "--rate x", "--rate", "--speed 1"):
             done = run(flags)
             self.assertEqual((done.returncode, done.stderr.count("\n")), (2, 1), flags)
 
