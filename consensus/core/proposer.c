@@ -10,7 +10,7 @@ void proposer_place(struct proposer *proposer,
     /* Genesis is the quorum of round 0. */
     *proposer = (struct proposer){
         .parameters = parameters, .committee = committee, .self = self, .waiting = true};
-    proposer->lags = region_take(region, sizeof *proposer->lags * committee->count);
+    proposer->late = region_take(region, sizeof *proposer->late * committee->count);
 }
 
 void proposer_set_slower(struct proposer *proposer, uint32_t doublings)
@@ -100,18 +100,38 @@ void proposer_note_round(struct proposer *proposer, round_t round, uint64_t now_
     }
 }
 
+/* How long after the quorum a header or a certificate still counts as punctual. */
+static uint64_t tolerance_us(const struct proposer *proposer)
+{
+    const uint64_t delay_us = proposer_delay_us(proposer);
+
+    return u64_min(u64_max(delay_us / 2, proposer->patience_us), delay_us);
+}
+
 void proposer_note_certificate(struct proposer *proposer,
                                round_t round,
                                authority_t author,
                                uint64_t now_us)
 {
-    struct proposer_lag *lag = &proposer->lags[author];
-    uint64_t sample = 0;
+    const bool is_late =
+        round + PROPOSER_ROUNDS <= proposer->round ||
+        (round <= proposer->round &&
+         now_us - proposer->quorum_us[round % PROPOSER_ROUNDS] > tolerance_us(proposer));
 
     CHECK(author < proposer->committee->count);
-    if (round + PROPOSER_ROUNDS <= proposer->round) return;
-    if (round <= proposer->round) sample = now_us - proposer->quorum_us[round % PROPOSER_ROUNDS];
-    add_sample(lag, sample);
+    proposer->late[author] = proposer->late[author] << 1 | is_late;
+}
+
+bool proposer_is_often_late(const struct proposer *proposer, authority_t author)
+{
+    const uint32_t lanes = proposer->parameters->lanes;
+    uint32_t count = 0;
+
+    CHECK(author < proposer->committee->count);
+    for (uint64_t bits = proposer->late[author] << (64 - PROPOSER_LATE_WINDOW * lanes); bits != 0;
+         bits &= bits - 1)
+        count++;
+    return count >= PROPOSER_LATE_MIN * lanes;
 }
 
 void proposer_note_ordered(struct proposer *proposer, bool late)
@@ -162,32 +182,7 @@ static uint64_t delay_doubled(uint64_t value, uint64_t shift)
 
 uint64_t proposer_company_us(const struct proposer *proposer, bool has_quorum)
 {
-    const uint64_t delay_us = proposer_delay_us(proposer);
-
-    if (!has_quorum) return 4 * delay_us;
-    return u64_min(u64_max(delay_us / 2, proposer->patience_us), delay_us);
-}
-
-uint64_t proposer_wait_us(const struct proposer *proposer, const struct authority_set *excluded)
-{
-    const uint64_t delay_us = proposer_delay_us(proposer);
-    uint32_t samples[AUTHORITIES_MAX * PROPOSER_SAMPLES];
-    size_t count = 0;
-    uint64_t parts = PROPOSER_MARGIN_PARTS;
-    uint64_t wait;
-
-    for (authority_t a = 0; a < proposer->committee->count; a++) {
-        const struct proposer_lag *lag = &proposer->lags[a];
-
-        if (authority_set_has(excluded, a)) parts = PROPOSER_WIDE_MARGIN_PARTS;
-        if (a == proposer->self || authority_set_has(excluded, a)) continue;
-        for (size_t i = 0; i < lag->count && i < PROPOSER_SAMPLES; i++) {
-            samples[count++] = lag->samples_us[i];
-        }
-    }
-    wait = take_largest(samples, count, count / 20) + delay_us / parts;
-    wait = u64_min(u64_max(wait, proposer->patience_us), delay_us);
-    return u64_max(wait, proposer->parameters->anchor_wait_us_min);
+    return has_quorum ? tolerance_us(proposer) : 4 * proposer_delay_us(proposer);
 }
 
 /* Rounds since nothing was ordered for gc_depth rounds. */
@@ -232,8 +227,7 @@ static uint64_t idle_us(const struct proposer *proposer)
 
 bool proposer_is_due(const struct proposer *proposer,
                      uint64_t *ret_deadline_us,
-                     const struct proposer_facts *facts,
-                     const struct authority_set *excluded)
+                     const struct proposer_facts *facts)
 {
     const struct core_parameters *parameters = proposer->parameters;
     uint64_t stuck = stuck_rounds(proposer, facts->anchor_round);
@@ -245,7 +239,7 @@ bool proposer_is_due(const struct proposer *proposer,
     CHECK(proposer->waiting);
     if (!facts->joined) ready_us = u64_max(ready_us, proposer->proposed_us + spacing_us(proposer));
     if (!facts->all_in) {
-        uint64_t wait = proposer_wait_us(proposer, excluded);
+        uint64_t wait = proposer_delay_us(proposer);
 
         if (!facts->leader_in) wait = leader_wait_us(proposer, wait);
         if (!facts->leader_in && facts->slot) wait = stuck_wait_us(wait, stuck);

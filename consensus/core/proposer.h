@@ -8,8 +8,8 @@
  *   tick     idle_delay_us after the last own header, doubled with every PROPOSER_QUIET_ROUNDS own
  *            headers without work: an idle network costs nothing, on its disks neither
  *   wait     for the certificates of R of all authors in reach that have a slot, the leader
- *            first of all: p95 of the authors' lag behind the quorum, at most one message delay:
- *            a slow member costs the others no more. For a missing leader it doubles with each round r whose decider
+ *            first of all: one message delay, in which a lost packet is usually repaired. An author that is
+ *            often late is awaited only as the leader. For a missing leader it doubles with each round r whose decider
  *            was above r + 2, and after four doublings header_delay_us_max too; each other round
  *            halves it.
  *   pace     each own header uses up header_delay_us_min, of which PROPOSER_BURST are there in advance: the rounds of
@@ -40,17 +40,15 @@
 /* Rounds in which the wait for a leader doubles beyond that. */
 #define PROPOSER_STUCK_ROUNDS 12u
 
-/* Lag samples kept per author, and rounds whose quorum time is remembered for them. */
+/* Round trips that the estimate of a message delay rests on, and rounds whose quorum time is remembered. */
 #define PROPOSER_SAMPLES 16u
 #define PROPOSER_ROUNDS  16u
 
-/* The round timeout exceeds the lags by this part of a message delay. Between regions the lags hardly vary, so the timeout
- * would otherwise often expire just before the last certificate. A larger margin keeps a slow member from being excluded. */
-#define PROPOSER_MARGIN_PARTS 64u
-
-/* The same while a member is excluded. The fast rule then has fewer references to spare, so one missed certificate more often
- * makes a whole record wait. */
-#define PROPOSER_WIDE_MARGIN_PARTS 12u
+/* An author is not awaited while so many of its last certificates were late. Both numbers are multiplied by the lanes, because one
+ * lost packet delays a certificate of each lane. */
+#define PROPOSER_LATE_MIN    4u
+#define PROPOSER_LATE_WINDOW 16u
+_Static_assert(LANES_MAX <= 64 / PROPOSER_LATE_WINDOW, "a word has a bit for each certificate");
 
 /* Below 100, so that the parents' certificates set the pace of each lane. */
 #define PROPOSER_SPACING_PERCENT 90u
@@ -118,7 +116,7 @@ struct proposer {
     struct proposer_lag trips;           /* from an own header to the quorum of its round */
     uint64_t delay_us;                   /* half their median */
     uint64_t shortest_us;                /* the shortest of them */
-    struct proposer_lag *lags;           /* per author */
+    uint64_t *late;                      /* per author: a bit for each certificate, the newest lowest */
 };
 
 /* What a decision rests on, gathered by the caller. */
@@ -127,7 +125,7 @@ struct proposer_facts {
     round_t anchor_round; /* last one whose anchors are ordered */
     bool leader_in;       /* the leader of R is in, or decides nothing */
     bool slot;            /* it could decide the round that is open */
-    bool all_in;          /* every author not excluded is in */
+    bool all_in;          /* every awaited author is in */
     bool work;            /* something that only further rounds can finish */
     bool begun;           /* somebody made a header of R+1 */
     bool joined;          /* stake V did */
@@ -191,15 +189,15 @@ uint64_t proposer_retry_us(const struct proposer *proposer);
  * do not leave at once: it is another one at each voter, so few headers would have enough. */
 uint64_t proposer_company_us(const struct proposer *proposer, bool has_quorum);
 
-/* p95 of the lags of the authors not in `excluded` and the margin, `patience_us` at least, clamped as the wait is. */
-uint64_t proposer_wait_us(const struct proposer *proposer, const struct authority_set *excluded);
+/* True when the author's certificates often come more than half a message delay after the quorum, or a whole one under CPU
+ * contention. Waiting for such an author would slow every round. */
+bool proposer_is_often_late(const struct proposer *proposer, authority_t author);
 
 /* True when a header of R+1 should be made now; else `ret_deadline_us` says when to ask again at
  * the latest (UINT64_MAX: only after something changed). */
 bool proposer_is_due(const struct proposer *proposer,
                      uint64_t *ret_deadline_us,
-                     const struct proposer_facts *facts,
-                     const struct authority_set *excluded);
+                     const struct proposer_facts *facts);
 
 /* True while no new payload may be named because nothing was ordered for gc_depth rounds. */
 bool proposer_is_stuck(const struct proposer *proposer, round_t anchor_round);

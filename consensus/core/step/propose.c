@@ -312,8 +312,7 @@ uint64_t core_propose(struct core *core)
     deadline = core->proposer.wait_since_us + core_straggler_wait_us(core);
     if (core->now_us < deadline) return deadline;
     gather_facts(core, &facts);
-    if (!proposer_is_due(&core->proposer, &deadline, &facts,
-                         &orderer_schedule(core->orderer)->excluded)) {
+    if (!proposer_is_due(&core->proposer, &deadline, &facts)) {
         const uint64_t wait_us = beat_payload_wait_us(&core->beat, core->wall_ms);
 
         if (!facts.work) deadline = u64_min(deadline, core_ending_due_us(core));

@@ -59,6 +59,7 @@ struct authority_set core_awaited(const struct core *core)
 
     for (authority_t a = 0; a < core->committee->count; a++) {
         if (a == core->self || (core->synchronizer.peers[a].up &&
+                                !proposer_is_often_late(&core->proposer, a) &&
                                 !schedule_excludes(orderer_schedule(core->orderer), a)))
             authority_set_add(&awaited, a);
     }

@@ -369,7 +369,7 @@ bool core_may_sign(const struct core *core, round_t round);
 /* The peer has sent a header or vote list of its own. */
 void core_note_heard(struct core *core, authority_t peer, round_t round);
 
-/* Members whose vertices are waited for: in reach, and with a slot. */
+/* Members whose vertices are waited for: those that are connected, have a slot, and are not often late. */
 struct authority_set core_awaited(const struct core *core);
 
 /* Certificates of rounds above this one are needed here. */

@@ -9,8 +9,6 @@
 
 #define COUNT 7u
 
-static const struct authority_set nobody;
-
 struct fixture {
     struct committee committee;
     struct core_parameters parameters;
@@ -37,22 +35,6 @@ static void fixture_close(struct fixture *fixture)
     free(fixture->memory);
 }
 
-#define MARGIN_US      (core_parameters_default().header_delay_us_max / PROPOSER_MARGIN_PARTS)
-#define WIDE_MARGIN_US (core_parameters_default().header_delay_us_max / PROPOSER_WIDE_MARGIN_PARTS)
-
-/* Every author's certificates came so long after the quorum, less the margin, all the time, and messages take a second. */
-static void set_lags(struct fixture *fixture, uint32_t wait_us)
-{
-    const uint32_t lag_us = wait_us - (uint32_t)MARGIN_US;
-
-    fixture->proposer.delay_us = 1000000;
-    for (size_t a = 0; a < COUNT; a++) {
-        fixture->proposer.lags[a].count = PROPOSER_SAMPLES;
-        for (size_t i = 0; i < PROPOSER_SAMPLES; i++)
-            fixture->proposer.lags[a].samples_us[i] = lag_us;
-    }
-}
-
 static struct proposer_facts facts_at(uint64_t now_us)
 {
     return (struct proposer_facts){.now_us = now_us, .leader_in = true, .work = true};
@@ -64,9 +46,9 @@ static uint64_t due_us(const struct fixture *fixture, struct proposer_facts fact
     uint64_t deadline_us = 0;
 
     facts.now_us = 0;
-    if (proposer_is_due(&fixture->proposer, &deadline_us, &facts, &nobody)) return 0;
+    if (proposer_is_due(&fixture->proposer, &deadline_us, &facts)) return 0;
     facts.now_us = deadline_us;
-    assert_true(proposer_is_due(&fixture->proposer, &deadline_us, &facts, &nobody));
+    assert_true(proposer_is_due(&fixture->proposer, &deadline_us, &facts));
     return facts.now_us;
 }
 
@@ -80,13 +62,13 @@ static void who_is_overtaken_proposes_all_the_same(void **state)
 
     (void)state;
     fixture_open(&fixture);
-    set_lags(&fixture, 50000);
+    fixture.proposer.delay_us = 50000;
     proposer_note_round(&fixture.proposer, round, now_us);
     fixture.proposer.wait_since_us = now_us;
     for (;;) {
         struct proposer_facts facts = facts_at(now_us);
         facts.anchor_round = round;
-        if (proposer_is_due(&fixture.proposer, &deadline_us, &facts, &nobody)) break;
+        if (proposer_is_due(&fixture.proposer, &deadline_us, &facts)) break;
         assert_true(now_us < 1050000);
         now_us += 10000;
         proposer_note_round(&fixture.proposer, ++round, now_us);
@@ -102,21 +84,21 @@ static void the_wait_ends_when_all_are_in(void **state)
 
     (void)state;
     fixture_open(&fixture);
-    set_lags(&fixture, 50000);
+    fixture.proposer.delay_us = 50000;
     assert_int_equal(due_us(&fixture, facts), 50000);
     facts.all_in = true;
     assert_int_equal(due_us(&fixture, facts), 0);
     fixture_close(&fixture);
 }
 
-static void the_wait_is_bounded_whatever_the_lags(void **state)
+static void the_wait_stays_within_its_flags(void **state)
 {
     struct fixture fixture;
 
     (void)state;
     fixture_open(&fixture);
     assert_int_equal(due_us(&fixture, facts_at(0)), fixture.parameters.anchor_wait_us_min);
-    set_lags(&fixture, 9000000);
+    fixture.proposer.delay_us = 9000000;
     assert_int_equal(due_us(&fixture, facts_at(0)), fixture.parameters.header_delay_us_max);
     fixture_close(&fixture);
 }
@@ -127,13 +109,12 @@ static void a_slow_member_costs_one_message_delay(void **state)
 
     (void)state;
     fixture_open(&fixture);
-    set_lags(&fixture, 140000);
     for (round_t round = 1; round <= PROPOSER_SAMPLES; round++) {
         proposer_note_proposed(&fixture.proposer, round, true, round * 1000000);
         proposer_note_round(&fixture.proposer, round,
                             round * 1000000 + (round % 3 == 0 ? 900000 : 40000));
     }
-    assert_int_equal(proposer_wait_us(&fixture.proposer, &nobody), 20000);
+    assert_int_equal(proposer_delay_us(&fixture.proposer), 20000);
     fixture_close(&fixture);
 }
 
@@ -143,17 +124,15 @@ static void who_is_short_of_processors_waits_a_whole_delay(void **state)
 
     (void)state;
     fixture_open(&fixture);
-    set_lags(&fixture, 2000 + (uint32_t)MARGIN_US);
     fixture.proposer.delay_us = 3000;
     proposer_set_slower(&fixture.proposer, 0);
-    assert_int_equal(proposer_wait_us(&fixture.proposer, &nobody),
-                     2000 + 6000 / PROPOSER_MARGIN_PARTS);
+    assert_int_equal(due_us(&fixture, facts_at(0)), 6000);
     assert_int_equal(proposer_company_us(&fixture.proposer, true), 3000);
     proposer_set_slower(&fixture.proposer, 2);
-    assert_int_equal(proposer_wait_us(&fixture.proposer, &nobody), 24000);
+    assert_int_equal(due_us(&fixture, facts_at(0)), 24000);
     assert_int_equal(proposer_company_us(&fixture.proposer, true), 24000);
     fixture.parameters.header_delay_us_max = 20000;
-    assert_int_equal(proposer_wait_us(&fixture.proposer, &nobody), 20000);
+    assert_int_equal(due_us(&fixture, facts_at(0)), 20000);
     assert_int_equal(proposer_company_us(&fixture.proposer, true), 20000);
     fixture_close(&fixture);
 }
@@ -215,26 +194,53 @@ static void a_member_with_half_the_beat_has_its_rounds(void **state)
     }
 }
 
-/* One in twenty may be as late as it likes; the own samples and those of who is excluded do not count. */
-static void the_wait_is_the_95th_percentile(void **state)
+/* In each of `count` more rounds, the certificate of author 1 comes `lag_us` after the quorum. */
+static void certify_rounds(struct fixture *fixture, unsigned count, uint64_t lag_us)
+{
+    while (count-- > 0) {
+        const round_t round = fixture->proposer.round + 1;
+
+        proposer_note_certificate(&fixture->proposer, round, 2, round * 1000000);
+        proposer_note_round(&fixture->proposer, round, round * 1000000);
+        proposer_note_certificate(&fixture->proposer, round, 1, round * 1000000 + lag_us);
+    }
+}
+
+static void an_author_is_often_late_from_a_quarter_of_its_certificates(void **state)
 {
     struct fixture fixture;
-    struct authority_set excluded = {0};
+
+    (void)state;
+    for (uint32_t lanes = 1; lanes <= LANES_MAX; lanes++) {
+        fixture_open(&fixture);
+        fixture.parameters.lanes = lanes;
+        fixture.proposer.delay_us = 100000;
+        certify_rounds(&fixture, 100, 50000);
+        assert_false(proposer_is_often_late(&fixture.proposer, 1));
+        certify_rounds(&fixture, 4 * lanes - 1, 50001);
+        assert_false(proposer_is_often_late(&fixture.proposer, 1));
+        certify_rounds(&fixture, 1, 50001);
+        certify_rounds(&fixture, 12 * lanes, 0);
+        assert_true(proposer_is_often_late(&fixture.proposer, 1));
+        assert_false(proposer_is_often_late(&fixture.proposer, 2));
+        certify_rounds(&fixture, 1, 0);
+        assert_false(proposer_is_often_late(&fixture.proposer, 1));
+        fixture_close(&fixture);
+    }
+}
+
+/* The time of such a round's quorum has been overwritten by that of a newer round. */
+static void a_certificate_of_a_forgotten_round_is_late(void **state)
+{
+    struct fixture fixture;
 
     (void)state;
     fixture_open(&fixture);
-    set_lags(&fixture, 10000);
-    for (size_t i = 0; i < PROPOSER_SAMPLES; i++)
-        fixture.proposer.lags[0].samples_us[i] = 80000;
-    for (size_t i = 0; i < 4; i++) /* 4 of 96 */
-        fixture.proposer.lags[1].samples_us[i] = 90000;
-    assert_int_equal(proposer_wait_us(&fixture.proposer, &nobody), 10000);
-    fixture.proposer.lags[2].samples_us[0] = 70000; /* the fifth */
-    assert_int_equal(proposer_wait_us(&fixture.proposer, &nobody), 70000 + MARGIN_US);
-    authority_set_add(&excluded, 1);
-    authority_set_add(&excluded, 2);
-    assert_int_equal(proposer_wait_us(&fixture.proposer, &excluded),
-                     10000 - MARGIN_US + WIDE_MARGIN_US);
+    fixture.proposer.delay_us = 100000;
+    certify_rounds(&fixture, 100, 0);
+    for (unsigned i = 0; i < PROPOSER_LATE_MIN; i++)
+        proposer_note_certificate(&fixture.proposer, 100 - PROPOSER_ROUNDS, 3, 100000000);
+    assert_true(proposer_is_often_late(&fixture.proposer, 3));
     fixture_close(&fixture);
 }
 
@@ -252,7 +258,7 @@ static void leaders_that_decide_nothing_lengthen_the_wait_for_one(void **state)
 
     (void)state;
     fixture_open(&fixture);
-    set_lags(&fixture, 10000);
+    fixture.proposer.delay_us = 10000;
     order_rounds(&fixture, 3, true);
     assert_int_equal(due_us(&fixture, facts), 10000); /* it is in: only the others are waited for */
     facts.leader_in = false;
@@ -299,7 +305,7 @@ static void rounds_that_order_nothing_slow_down(void **state)
 
     (void)state;
     fixture_open(&fixture);
-    set_lags(&fixture, 10000);
+    fixture.proposer.delay_us = 10000;
     facts.anchor_round = 100;
     facts.slot = true;
     facts.leader_in = false;
@@ -335,10 +341,10 @@ static void nothing_is_due_beside_an_own_header_as_high(void **state)
     fixture_open(&fixture);
     facts.all_in = true;
     proposer_note_proposed(&fixture.proposer, 1, true, 0);
-    assert_false(proposer_is_due(&fixture.proposer, &deadline_us, &facts, &nobody));
+    assert_false(proposer_is_due(&fixture.proposer, &deadline_us, &facts));
     assert_int_equal(deadline_us, UINT64_MAX);
     proposer_note_round(&fixture.proposer, 1, 500000);
-    assert_true(proposer_is_due(&fixture.proposer, &deadline_us, &facts, &nobody));
+    assert_true(proposer_is_due(&fixture.proposer, &deadline_us, &facts));
     fixture_close(&fixture);
 }
 
@@ -476,8 +482,9 @@ int main(void)
         cmocka_unit_test(a_member_with_half_the_beat_has_its_rounds),
         cmocka_unit_test(who_is_overtaken_proposes_all_the_same),
         cmocka_unit_test(the_wait_ends_when_all_are_in),
-        cmocka_unit_test(the_wait_is_bounded_whatever_the_lags),
-        cmocka_unit_test(the_wait_is_the_95th_percentile),
+        cmocka_unit_test(the_wait_stays_within_its_flags),
+        cmocka_unit_test(an_author_is_often_late_from_a_quarter_of_its_certificates),
+        cmocka_unit_test(a_certificate_of_a_forgotten_round_is_late),
         cmocka_unit_test(leaders_that_decide_nothing_lengthen_the_wait_for_one),
         cmocka_unit_test(an_idle_node_proposes_at_the_tick),
         cmocka_unit_test(rounds_that_order_nothing_slow_down),
