@@ -74,6 +74,7 @@ static void place_modules(struct core *core,
     voter_place(&core->voter, region, committee);
     proposer_place(&core->proposer, region, committee, &core->options.parameters, options->self);
     synchronizer_place(&core->synchronizer, region, committee, options->self, seed);
+    prefetch_place(&core->prefetch, region, &core->synchronizer);
     place_chains(core, region, options);
     checkpointer_place(&core->checkpointer, region, committee, options->self);
     if (region->base == NULL) return;

@@ -116,7 +116,7 @@ struct proposer {
     struct proposer_lag trips;           /* from an own header to the quorum of its round */
     uint64_t delay_us;                   /* half their median */
     uint64_t shortest_us;                /* the shortest of them */
-    uint64_t *late;                      /* per author: a bit for each certificate, the newest lowest */
+    uint64_t *late; /* per author: a bit for each certificate, the newest lowest */
 };
 
 /* What a decision rests on, gathered by the caller. */

@@ -255,6 +255,7 @@ enum status synchronizer_take_chunk(struct synchronizer *synchronizer,
     chunk->beyond = false;
     if (ranged) note_range(synchronizer, peer);
     chunk->added = 0;
+    chunk->certificates = count;
     chunk->next = count;
     chunk->state = CHUNK_VERIFYING;
     return OK;

@@ -82,8 +82,9 @@ struct chunk {
     round_t first;   /* lowest round in it; 0: empty */
     round_t highest; /* of its last one */
     uint32_t count;
-    uint32_t next;  /* item to work on: downward while verifying, upward after that */
-    uint32_t added; /* items that entered or were suspended */
+    uint32_t certificates; /* `count`, which is kept when the chunk is done */
+    uint32_t next;         /* item to work on: downward while verifying, upward after that */
+    uint32_t added;        /* items that entered or were suspended */
     size_t len;
     uint8_t *bytes;           /* FRAME_BYTES_MAX */
     struct chunk_item *items; /* WIRE_ANSWER_CERTIFICATES_MAX */

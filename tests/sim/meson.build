@@ -61,8 +61,8 @@ sim_mains = {
     'regressions/lanes.c', 'regressions/rejoin.c'), []],
   'scenario_sparse': [['scenario_sparse.c', crypto_fast_source], consensus_history_dep],
 }
-foreach name : ['blows', 'closing', 'cost', 'fast_commit', 'handover', 'heal', 'hole', 'idle', 'latency', 'orphan', 'phantom',
-    'quota', 'recovery', 'return', 'short_refs', 'shunned', 'slow', 'small_disks', 'withheld']
+foreach name : ['blows', 'catch_up', 'closing', 'cost', 'fast_commit', 'handover', 'heal', 'hole', 'idle', 'latency', 'orphan',
+    'phantom', 'quota', 'recovery', 'return', 'short_refs', 'shunned', 'slow', 'small_disks', 'withheld']
   sim_mains += {'scenario_' + name: ['scenario_' + name + '.c', []]}
 endforeach
 sim_programs = {}
@@ -89,7 +89,7 @@ mutated_files = [
   'consensus/pacing/pacing.c', 'consensus/core/step/attesting.c',
   'consensus/succession/carry.c', 'consensus/succession/marks.c', 'consensus/succession/outcome.c',
   'consensus/succession/retirement.c', 'consensus/core/wire.c', 'consensus/core/synchronizer.c',
-  'consensus/worker/repairs.c',
+  'consensus/worker/repairs.c', 'consensus/core/prefetch.c', 'consensus/core/step/ranges.c',
   'common/election/ballot.c', 'common/election/entry.c', 'common/election/hearing.c', 'common/election/line.c',
   'common/election/step.c', 'common/election/tally.c',
   'tests/sim/check_order.c', 'tests/sim/check_progress.c', 'tests/sim/check_signing.c', 'tests/sim/disk.c',
@@ -277,6 +277,7 @@ sim_scenarios = {
   'sim_old_copies': ['blows', 'old-copies --every 200 --nodes 4', 'old-copies --every 200'],
   'sim_cost': ['cost', 'short', ''],
   'sim_one_slow_member': ['slow', '7', ''],
+  'sim_catch_up_with_faulty_suppliers': ['catch_up', 'silent short omitting forging', '--seeds 1 20'],
   'sim_heal': ['heal', 'short', ''],
 }
 foreach name, scenario : sim_is_plain ? sim_scenarios : {}

@@ -373,7 +373,7 @@ static void cut_peer(struct sim_node *node, authority_t peer, const char *reason
     const bool is_burst =
         burst_us > 0 && world->now_us < burst_us + 1000000 && strstr(reason, "asks for") != NULL;
 
-    if (world_is_honest(world, peer) && !is_burst)
+    if (world_is_honest(world, peer) && !is_burst && !authority_set_has(&world->forgers, peer))
         world_fail(world, FAILURE_SAFETY, "node %u cuts honest node %u", node->index, peer);
     network_set_down(world, node->index, peer, 0);
     queue_push(&world->queue, (struct sim_event){.time_us = world->now_us + 1000000,

@@ -2,7 +2,8 @@
  * though none of its vertices is ever a parent. Seven members, each with a batch in every beat; one has a disk, or links,
  * that take a multiple of the others' time. Counted is the mean time from sealing a batch until its member has the
  * pre-block. For the others the worst is one that is a little slow: it is waited for (docs/spec/batches.md).
- * Or its link from one other member is cut, and it has to ask for that one's batches; or they come late, and it must not. */
+ * Or its link from one other member is cut, and it has to ask for that one's batches; or they come late, and it must not.
+ * Or it is connected, but sends no control message. */
 #include <stdio.h>
 #include <stdlib.h>
 
@@ -19,7 +20,7 @@
 #define BACKLOG_US           300000u
 #define NEEDLESS_FETCHES_MAX 50u /* a tenth of one member's batches */
 
-enum stream { WHOLE, LATE, CUT };
+enum stream { WHOLE, LATE, CUT, SILENT };
 
 struct trouble {
     uint32_t disk; /* times as long */
@@ -74,6 +75,15 @@ static void run_beat(void)
     }
 }
 
+static uint64_t route_silent(struct world *unused,
+                             authority_t from,
+                             authority_t to,
+                             const struct packet *packet)
+{
+    (void)unused, (void)to, (void)packet;
+    return from == SLOW ? ROUTE_DROP : ROUTE_USUAL;
+}
+
 static void open_world(uint64_t delay_us, struct trouble trouble)
 {
     struct sim_options options = sim_options_steady(delay_us);
@@ -90,6 +100,7 @@ static void open_world(uint64_t delay_us, struct trouble trouble)
         world.network.links[SLOW][i].slow = world.network.links[i][SLOW].slow = trouble.links;
     world.network.links[SLOW][0].blocked = trouble.stream == CUT;
     world.network.links[SLOW][0].backlog_us = trouble.stream == LATE ? BACKLOG_US : 0;
+    if (trouble.stream == SILENT) world.route = route_silent;
     memset(clients, 0, sizeof clients);
 }
 
@@ -103,6 +114,7 @@ static struct latencies measure(uint64_t delay_us, struct trouble trouble)
     for (authority_t i = 0; i < NODES; i++) {
         const double ms = (double)clients[i].sum_us / 1000 / BEATS;
 
+        if (i == SLOW && trouble.stream == SILENT) continue;
         if (clients[i].committed < WARM_BEATS + BEATS)
             world_fail(&world, FAILURE_LIVENESS, "batches of member %u are not committed", i);
         if (i == SLOW)
@@ -121,7 +133,8 @@ static struct latencies measure(uint64_t delay_us, struct trouble trouble)
 /* With a number, only that case runs, counted from 1. */
 int main(int count, char **words)
 {
-    static const char *const streams[] = {[WHOLE] = "", [LATE] = ", one late", [CUT] = ", one cut"};
+    static const char *const streams[] = {
+        [WHOLE] = "", [LATE] = ", one late", [CUT] = ", one cut", [SILENT] = ", silent"};
     static const struct {
         uint32_t delay_ms;
         struct trouble trouble;
@@ -133,6 +146,7 @@ int main(int count, char **words)
         {50, {100, 1, WHOLE}, {900, 235}}, {50, {1, 2, WHOLE}, {700, 235}},
         {50, {1, 10, WHOLE}, {1800, 235}}, {1, {1, 1, CUT}, {250, 13}},
         {50, {1, 1, CUT}, {1000, 250}},    {1, {1, 1, LATE}, {400, 13}},
+        {50, {1, 1, SILENT}, {0, 235}},
     };
     const size_t only = count > 1 ? strtoul(words[1], NULL, 10) : 0;
 

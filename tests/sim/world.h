@@ -94,6 +94,7 @@ struct world {
     world_edit_event *edit_event;    /* may be NULL */
     const struct world_model *model; /* may be NULL */
     void *route_context;
+    struct authority_set forgers; /* honest cores in whose name a route sends bad signatures */
 };
 
 /* Builds the committee, draws the rest of the options and starts every node at time 0. `adjust`,

@@ -20,7 +20,7 @@ unit_tests = {
   'consensus/order': [['commit_rule', 'dag', 'executed', 'orderer', 'ordering_record', 'preblock_cutter', 'reports',
     'schedule'], dag_testing_dep, 120],
   'consensus/core': [['accounts', 'batch_table', 'batch_table_owed', 'certifier', 'checkpoint', 'core_genesis', 'core_hostile', 'core_proofs', 'pending',
-    'proposer'], core_world_dep, 120],
+    'prefetch', 'proposer'], core_world_dep, 120],
   'consensus/pacing': [['allowance', 'batch_maker', 'pacing'], [consensus_pacing_dep, common_dep], 30],
   'consensus/compat/migration': [['migration'], consensus_migration_dep, 60],
   'consensus/mesh': [['mesh', 'mesh_hello', 'mesh_hostile', 'mesh_path', 'mesh_queue', 'mesh_short_refs', 'mesh_stream'],

@@ -58,9 +58,9 @@ struct authority_set core_awaited(const struct core *core)
     struct authority_set awaited = {{0, 0}};
 
     for (authority_t a = 0; a < core->committee->count; a++) {
-        if (a == core->self || (core->synchronizer.peers[a].up &&
-                                !proposer_is_often_late(&core->proposer, a) &&
-                                !schedule_excludes(orderer_schedule(core->orderer), a)))
+        if (a == core->self ||
+            (core->synchronizer.peers[a].up && !proposer_is_often_late(&core->proposer, a) &&
+             !schedule_excludes(orderer_schedule(core->orderer), a)))
             authority_set_add(&awaited, a);
     }
     return awaited;

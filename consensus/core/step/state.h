@@ -40,6 +40,7 @@
 #include "consensus/core/core.h"
 #include "consensus/core/fullness.h"
 #include "consensus/core/pending.h"
+#include "consensus/core/prefetch.h"
 #include "consensus/core/proposer.h"
 #include "consensus/core/records.h"
 #include "consensus/core/synchronizer.h"
@@ -192,6 +193,7 @@ struct core {
     uint64_t fullness_due_us;
     round_t refunded_round; /* core_refund_overdue */
     struct synchronizer synchronizer;
+    struct prefetch prefetch;
     struct checkpointer checkpointer;
     struct chain *chains; /* by namespace */
     struct chain *chains_end;
@@ -607,11 +609,27 @@ void core_recv_want_preblock_certificate(struct core *core,
 void core_peer_up(struct core *core, authority_t peer);
 void core_peer_down(struct core *core, authority_t peer);
 
+void core_send_want(struct core *core,
+                    authority_t peer,
+                    const struct vertex_ref *refs,
+                    size_t count);
+
 /* Works on the chunk at hand, if any. */
 void core_work_chunk(struct core *core);
 
 /* Range requests, missing certificates, retransmission; returns when to come back. */
 uint64_t core_synchronize(struct core *core);
+
+/* ---- ranges.c -------------------------------------------------------------------------------- */
+
+/* True while slices from several peers continue the DAG. */
+bool core_is_prefetching(const struct core *core);
+
+/* The chunk that was worked through was not a complete answer. */
+void core_follow_cut_answer(struct core *core);
+
+/* Requests ranges or slices while this node is behind; returns when to come back. */
+uint64_t core_request_rounds(struct core *core);
 
 /* ---- signing.c ------------------------------------------------------------------------------- */
 

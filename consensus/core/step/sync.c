@@ -321,6 +321,7 @@ void core_recv_certificates(struct core *core, authority_t peer, struct reader *
         core_refuse(core, REFUSED_UNSOLICITED, peer);
         return;
     }
+    if (prefetch_take(&core->prefetch, peer, body, core->now_us)) return;
     status = synchronizer_take_chunk(&core->synchronizer, peer, body, ranged);
     if (status == OK) return;
     if (status == ERR_FULL) take_one_beside(core, peer, body);
@@ -344,10 +345,10 @@ static authority_t author_of(const struct core *core, round_t round, const struc
     return CORE_AUTHOR_UNKNOWN;
 }
 
-static void send_want(struct core *core,
-                      authority_t peer,
-                      const struct vertex_ref *refs,
-                      size_t count)
+void core_send_want(struct core *core,
+                    authority_t peer,
+                    const struct vertex_ref *refs,
+                    size_t count)
 {
     struct writer writer = core_writer(core, 8 + count * WIRE_VERTEX_BYTES);
 
@@ -378,7 +379,7 @@ static void want_parents(struct core *core,
         refs[count++] =
             (struct vertex_ref){.round = round, .author = author, .digest = header->parents[i]};
     }
-    if (count > 0) send_want(core, peer, refs, count);
+    if (count > 0) core_send_want(core, peer, refs, count);
 }
 
 /* A peer that is up, starting at `turn`: a signer when `signers` is given. */
@@ -407,23 +408,20 @@ static void refuse_chunk(struct core *core)
 
     core_refuse_signature(core, sender);
     synchronizer_answered(&core->synchronizer, sender, false, core->now_us);
+    prefetch_entered(&core->prefetch, false);
     core->synchronizer.want_turn = sender + 1u;
     peer = next_peer(core, core->synchronizer.want_turn, NULL);
-    if (count > 0 && peer != core->self) send_want(core, peer, refs, count);
+    if (count > 0 && peer != core->self) core_send_want(core, peer, refs, count);
 }
 
-/* In a large committee, the rounds that this node has can fill a whole answer to a range, and asking again would bring the same.
- * So it asks for the missing certificates of the next round by their authors. Peers look those up without the digest. */
-static void want_next_round(struct core *core, authority_t peer)
+static void end_chunk(struct core *core)
 {
-    const round_t round = u64_max(core_quorum_round(core), dag_gc_round(core->dag)) + 1;
-    struct vertex_ref refs[AUTHORITIES_MAX];
-    size_t count = 0;
+    const struct chunk *chunk = &core->synchronizer.chunk;
 
-    for (authority_t a = 0; a < core->committee->count; a++)
-        if (dag_certified(core->dag, round, a) == NULL)
-            refs[count++] = (struct vertex_ref){.round = round, .author = a};
-    if (count > 0) send_want(core, peer, refs, count);
+    if (chunk->ranged)
+        synchronizer_answered(&core->synchronizer, chunk->peer, chunk->added > 0, core->now_us);
+    prefetch_entered(&core->prefetch, true);
+    if (!chunk->last) core_follow_cut_answer(core);
 }
 
 void core_work_chunk(struct core *core)
@@ -445,14 +443,12 @@ void core_work_chunk(struct core *core)
         if (checking && status == OK) core_keep_checked(core, &certificate);
         if (status == OK && core_accept_certificate(core, &certificate, &digest, verified)) {
             chunk->added++;
+            if (!checking)
+                prefetch_note_added(&core->prefetch, certificate.header.round,
+                                    certificate.header.author);
         }
         if (status == ERR_SIGNATURE) refuse_chunk(core);
-        if (status == ERR_MISSING && chunk->ranged) {
-            synchronizer_answered(&core->synchronizer, chunk->peer, chunk->added > 0, core->now_us);
-        }
-        if (status == ERR_MISSING && !chunk->last && !chunk->beyond && chunk->first > 0 &&
-            chunk->added == 0)
-            want_next_round(core, chunk->peer);
+        if (status == ERR_MISSING) end_chunk(core);
     }
     core->more_work = core->more_work || chunk->state != CHUNK_EMPTY;
 }
@@ -550,25 +546,6 @@ static uint64_t want_for_candidates(struct core *core)
     return deadline;
 }
 
-static uint64_t request_range(struct core *core)
-{
-    struct synchronizer *sync = &core->synchronizer;
-    round_t round = core_quorum_round(core);
-    authority_t peer;
-
-    /* No room in the DAG's ring: ordering must go on first. */
-    if (round + CERTIFIER_ROUNDS >= dag_gc_round(core->dag) + DAG_ROUNDS) return UINT64_MAX;
-    while (synchronizer_request(sync, &peer, round, core_range_after(core), core->now_us)) {
-        struct writer writer = core_writer(core, 9);
-
-        wire_write_want_range(&writer, core_range_after(core));
-        core_send(core, peer, core_written(core, &writer));
-        synchronizer_note_question(sync, peer);
-        core_note(core, TRACE_SYNC, peer, round, sync->peers[peer].claimed, NULL);
-    }
-    return synchronizer_deadline(sync, core->now_us);
-}
-
 uint64_t core_synchronize(struct core *core)
 {
     uint64_t deadline = UINT64_MAX;
@@ -579,9 +556,11 @@ uint64_t core_synchronize(struct core *core)
     }
     core_ask_headers(core);
     deadline = u64_min(deadline, core->header_ask_at_us);
-    deadline = u64_min(deadline, want_missing(core));
-    deadline = u64_min(deadline, want_for_candidates(core));
-    deadline = u64_min(deadline, request_range(core));
+    deadline = u64_min(deadline, core_request_rounds(core));
+    if (!core_is_prefetching(core)) { /* else the slices bring the missing parents */
+        deadline = u64_min(deadline, want_missing(core));
+        deadline = u64_min(deadline, want_for_candidates(core));
+    }
     deadline = u64_min(deadline, core_restore_turn(core));
     for (struct chain *chain = core->chains; chain < core->chains_end; chain++)
         deadline = u64_min(deadline, repeat_attestation(core, chain));
