@@ -27,6 +27,7 @@ struct flags {
     char *commit_rule;
     uint64_t header_bytes;
     uint64_t lanes;
+    char *lane_windows;
     uint64_t namespaces;
     struct config_list quotas;
     char *rollup;
@@ -95,6 +96,11 @@ PROGRAM(
          "0",
          "lanes of the DAG in the next epoch, from 1 to 4; more lanes commit sooner between "
          "continents; upgrade all members and readers first; 0: unchanged"),
+    FLAG(lane_windows,
+         CONFIG_STRING,
+         "",
+         "scaled: the leader schedule's window and the admission window grow with the lanes; "
+         "upgrade all members and readers first; fixed: they do not; empty: unchanged"),
     FLAG(namespaces,
          CONFIG_U64,
          "0",
@@ -287,6 +293,22 @@ static enum status set_lanes(struct committee_file *next, uint64_t lanes, struct
     return OK;
 }
 
+/* After set_lanes. */
+static enum status set_lane_windows(struct committee_file *next,
+                                    const char *windows,
+                                    struct error_line *error)
+{
+    const bool scales = strcmp(windows, LANE_WINDOWS_SCALED) == 0;
+
+    if (!scales && windows[0] != '\0' && strcmp(windows, "fixed") != 0)
+        return error_line_set(error, ERR_CONFIG, "--lane-windows: expected scaled or fixed");
+    if (scales && next->lanes == 0)
+        return error_line_set(error, ERR_CONFIG,
+                              "--lane-windows: scaled needs more than one lane; give --lanes");
+    if (windows[0] != '\0' || next->lanes == 0) next->has_scaled_windows = scales;
+    return OK;
+}
+
 static enum status next(const struct flags *flags, struct error_line *error)
 {
     struct upgrade upgrade = {0};
@@ -310,6 +332,7 @@ static enum status next(const struct flags *flags, struct error_line *error)
     if (rule != NULL) petition.next.commit_rule = rule;
     if (flags->header_bytes > 0) petition.next.header_bytes = (uint32_t)flags->header_bytes;
     if (status == OK) status = set_lanes(&petition.next, flags->lanes, error);
+    if (status == OK) status = set_lane_windows(&petition.next, flags->lane_windows, error);
     if (status == OK)
         status = dsn_committee_edit(&petition.next, flags->namespaces, &flags->quotas,
                                     &flags->remove, error);

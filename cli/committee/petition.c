@@ -148,6 +148,23 @@ static void print_new_terms(const struct election_terms *terms, const struct pet
                "a false one can seat anybody\n");
 }
 
+static void print_lanes(const struct committee_file *now, const struct committee_file *next)
+{
+    if (next->lanes == 0 && now->lanes > 0) printf("lanes: 1\n");
+    if (next->lanes == 0) return;
+    if (next->lanes != now->lanes)
+        printf("lanes: %u (programs before release 0.4.0 cannot follow a committee with lanes)\n",
+               next->lanes);
+    if (next->has_scaled_windows != now->has_scaled_windows)
+        printf("lane windows: %s\n",
+               next->has_scaled_windows
+                   ? "scaled (programs before release 0.5.0 cannot follow this change)"
+                   : "fixed");
+    if (!next->has_scaled_windows && next->lanes != now->lanes)
+        printf("note: without --lane-windows scaled, one member that withholds headers can cancel "
+               "the gain of lanes\n");
+}
+
 void petition_print(const struct petition *petition)
 {
     const struct committee_file *now = &petition->network.newest, *next = &petition->next;
@@ -171,10 +188,7 @@ void petition_print(const struct petition *petition)
     if (committee_file_header_bytes(next) != committee_file_header_bytes(now))
         printf("header bytes: %u (programs of release 74df9e1 cannot follow this change)\n",
                committee_file_header_bytes(next));
-    if (next->lanes == 0 && now->lanes > 0) printf("lanes: 1\n");
-    if (next->lanes > 0 && next->lanes != now->lanes)
-        printf("lanes: %u (programs before release 0.4.0 cannot follow a committee with lanes)\n",
-               committee_file_lanes(next));
+    print_lanes(now, next);
     if (next->last_namespace != now->last_namespace)
         printf("namespaces: 0 to %u (programs of release 74df9e1 cannot follow this change)\n",
                next->last_namespace);
@@ -249,7 +263,7 @@ static enum status ask_for_keys(const struct authority_entry **ret_entry,
 
 /* ERR_CONFLICT when the node at `running` could not sign or listen as that member of the next committee. A node that does
  * not know KNOCK_TRIAL gives no answer, so for it only the names are checked. Such a node cannot run an epoch with `header_bytes`,
- * `namespaces`, `quotas` or `lanes`. */
+ * `namespaces`, `quotas`, `lanes` or `lane_windows`. */
 static enum status try_change(const struct petition *petition,
                               authority_t member,
                               const struct authority_entry *running,
@@ -283,6 +297,10 @@ static enum status try_change(const struct petition *petition,
     if (status == ERR_CONFLICT && strstr(error->text, "lanes: unknown field") != NULL)
         return error_line_set(error, ERR_CONFLICT,
                               "%s: its node does not support lanes, so upgrade it", entry->name);
+    if (status == ERR_CONFLICT && strstr(error->text, "lane_windows: unknown field") != NULL)
+        return error_line_set(error, ERR_CONFLICT,
+                              "%s: its node does not support scaled lane windows, so upgrade it",
+                              entry->name);
     if (status == ERR_CONFLICT && strstr(error->text, "quotas: unknown field") != NULL)
         return error_line_set(error, ERR_CONFLICT,
                               "%s: its node does not support quotas, so upgrade it", entry->name);

@@ -289,11 +289,23 @@ static enum status read_lanes(struct place *place, const json_t *lanes, struct c
     return OK;
 }
 
+static enum status read_lane_windows(struct place *place,
+                                     const json_t *windows,
+                                     struct committee_file *file)
+{
+    if (windows == NULL) return OK;
+    if (!json_is_string(windows) || strcmp(json_string_value(windows), LANE_WINDOWS_SCALED) != 0)
+        return fail(place, "lane_windows", "expected \"" LANE_WINDOWS_SCALED "\"");
+    if (file->lanes == 0) return fail(place, "lane_windows", "needs lanes");
+    file->has_scaled_windows = true;
+    return OK;
+}
+
 static enum status read_root(struct place *place, json_t *root, struct committee_file *file)
 {
-    static const char *const fields[] = {"commit_rule", "header_bytes", "lanes",
-                                         "namespaces",  "quotas",       "network",
-                                         "epoch",       "authorities",  NULL};
+    static const char *const fields[] = {
+        "commit_rule", "header_bytes", "lanes", "lane_windows", "namespaces",
+        "quotas",      "network",      "epoch", "authorities",  NULL};
     enum status status;
 
     if (!json_is_object(root)) return fail(place, "top level", "expected an object");
@@ -302,7 +314,7 @@ static enum status read_root(struct place *place, json_t *root, struct committee
         return fail(place, "network",
                     "missing; this is a file of the Narwhal-based DSN, which cannot be converted: "
                     "make new keys and a new file with dsn committee new, or join and propose");
-    if ((status = check_fields(place, root, fields, 5)) != OK) return status;
+    if ((status = check_fields(place, root, fields, 6)) != OK) return status;
     if ((status = read_hex(place, root, "network", file->committee.network)) != OK) return status;
 
     const json_t *epoch = json_object_get(root, "epoch");
@@ -323,6 +335,8 @@ static enum status read_root(struct place *place, json_t *root, struct committee
     file->header_bytes = (uint32_t)json_integer_value(header);
 
     if ((status = read_lanes(place, json_object_get(root, "lanes"), file)) != OK) return status;
+    status = read_lane_windows(place, json_object_get(root, "lane_windows"), file);
+    if (status != OK) return status;
 
     const json_t *namespaces = json_object_get(root, "namespaces");
     const json_int_t last_namespace =
@@ -486,6 +500,7 @@ static bool has_quotas(const struct committee_file *file)
 
 const char *committee_file_later_field(const struct committee_file *file)
 {
+    if (file->has_scaled_windows) return "lane_windows";
     if (file->lanes > 1) return "lanes";
     if (has_quotas(file)) return "quotas";
     if (file->last_namespace > 0) return "namespaces";
@@ -504,6 +519,8 @@ char *committee_file_text(const struct committee_file *file)
     if (file->header_bytes > HEADER_PAYLOAD_BYTES_MAX)
         json_object_set_new(root, "header_bytes", json_integer(file->header_bytes));
     if (file->lanes > 1) json_object_set_new(root, "lanes", json_integer(file->lanes));
+    if (file->has_scaled_windows)
+        json_object_set_new(root, "lane_windows", json_string(LANE_WINDOWS_SCALED));
     if (file->last_namespace > 0)
         json_object_set_new(root, "namespaces", json_integer(file->last_namespace + 1));
     if (has_quotas(file)) json_object_set_new(root, "quotas", quotas_json(file));

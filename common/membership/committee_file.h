@@ -10,7 +10,7 @@
  *         "http_address": "127.0.0.1:64014" }, ... ] }
  *
  * Each of these is required. A member may have an "offline_key" (motion.h), the file a "commit_rule" for all its nodes.
- * The file of a later epoch may have "header_bytes", "lanes", "namespaces", their count, and "quotas":
+ * The file of a later epoch may have "header_bytes", "lanes", "lane_windows", "namespaces", their count, and "quotas":
  *   [ { "namespace": 1, "held_bytes": N, "daily_bytes": N, "burst_bytes": N }, ... ]
  * The order of the list is the order of the indexes. */
 #ifndef COMMON_MEMBERSHIP_COMMITTEE_FILE_H
@@ -47,6 +47,7 @@ struct committee_file {
     const char *commit_rule; /* one of commit_rule_names; NULL: each node is told */
     uint32_t header_bytes;   /* raised limit on the payload of a DAG header; 0: not raised */
     uint32_t lanes;          /* 0: one */
+    bool has_scaled_windows; /* only with lanes */
     namespace_t last_namespace;
     struct quota quotas[NAMESPACES_MAX];
     struct authority_entry entries[AUTHORITIES_MAX];
@@ -61,6 +62,15 @@ static inline uint32_t committee_file_lanes(const struct committee_file *file)
 {
     return file->lanes > 1 ? file->lanes : 1;
 }
+
+/* By how much the leader schedule's window and the admission window are longer than with one lane. */
+static inline uint32_t committee_file_window_scale(const struct committee_file *file)
+{
+    return file->has_scaled_windows ? committee_file_lanes(file) : 1;
+}
+
+/* The only value of "lane_windows". */
+#define LANE_WINDOWS_SCALED "scaled"
 
 /* The only commit rule under which every lane has anchors in each round. */
 #define LANES_COMMIT_RULE "all-anchors"

@@ -47,6 +47,7 @@ static bool is_own(const struct committee_file *now,
 {
     if (now->committee.count != next->committee.count || now->commit_rule != next->commit_rule ||
         now->header_bytes != next->header_bytes || now->lanes != next->lanes ||
+        now->has_scaled_windows != next->has_scaled_windows ||
         now->last_namespace != next->last_namespace ||
         memcmp(now->quotas, next->quotas, sizeof now->quotas) != 0)
         return false;

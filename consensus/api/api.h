@@ -291,7 +291,7 @@ void api_set_quota(struct api *api, const struct quota_view *view, namespace_t n
 struct api_pace {
     uint64_t share_rate;   /* bytes ordered in that second, for each member in the mean */
     uint32_t doublings;    /* of the batch interval */
-    uint32_t header_bytes; /* of the newest epoch */
+    uint32_t header_bytes; /* of the newest epoch, in all lanes (lanes_trip_bytes) */
 };
 void api_set_pace(struct api *api, struct api_pace pace);
 

@@ -1,5 +1,7 @@
 #include "consensus/core/accounts.h"
 
+#include "common/format/lanes.h"
+
 #define DAY_US UINT64_C(86400000000)
 
 /* ---- buckets --------------------------------------------------------------------------------- */
@@ -43,7 +45,10 @@ static uint64_t page_bytes(uint32_t bytes)
 /* What an honest member can have admitted and not ordered. Also the size of `recent`. */
 static uint64_t window_bytes(const struct accounts *accounts)
 {
-    return 3 * (uint64_t)accounts->parameters->header_bytes + ACCOUNT_WINDOW_EXTRA_BYTES;
+    const struct core_parameters *parameters = accounts->parameters;
+
+    return 3 * (uint64_t)lanes_trip_bytes(parameters->header_bytes, parameters->window_scale) +
+           ACCOUNT_WINDOW_EXTRA_BYTES;
 }
 
 /* It is regained in a day. */

@@ -27,7 +27,7 @@
 #define ACCOUNT_STORED_BYTES_MIN (16u * 1024u * 1024u)
 #define ACCOUNT_STORED_BYTES_MAX (UNNAMED_BATCH_BYTES_MAX / 2u * 3u)
 
-/* An honest member's unordered batches beyond three headers: one message of a client, and a page for each batch. */
+/* An honest member's unordered batches beyond its admission window: one message of a client, and a page for each batch. */
 #define ACCOUNT_WINDOW_EXTRA_BYTES (6u * 1024u * 1024u)
 
 struct account {

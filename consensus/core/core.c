@@ -7,6 +7,7 @@ struct core_parameters core_parameters_default(void)
 {
     return (struct core_parameters){.rule = {.stride = 1, .fast = true, .every = true},
                                     .lanes = 1,
+                                    .window_scale = 1,
                                     .header_bytes = HEADER_PAYLOAD_BYTES_MAX,
                                     .header_delay_us_min = 6000,
                                     .beat_us = 16000,
@@ -36,6 +37,7 @@ static struct orderer_options order_options(const struct core_options *options)
     struct orderer_options order =
         orderer_options_default(options->committee, &options->parameters.rule);
 
+    order.window_scale = options->parameters.window_scale;
     order.genesis_round = options->genesis_round;
     order.last_namespace = options->last_namespace;
     return order;
@@ -420,6 +422,7 @@ void core_get_status(const struct core *core, struct core_status *ret_status)
     status->clock_author = core->counts.clock_author;
     status->clock_fast_ms = core->clock_fast_ms;
     status->lanes = core->options.parameters.lanes;
+    status->schedule_window = core->options.parameters.window_scale * SCHEDULE_WINDOW;
     status->trip_us = core->proposer.shortest_us;
     status->beat_ms = core->beat.length_ms;
     status->ready = core->ready;

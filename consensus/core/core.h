@@ -45,6 +45,7 @@ struct core_quota {
 struct core_parameters {
     struct commit_parameters rule;
     uint32_t lanes;        /* equal at all members of an epoch; more than 1 only with all anchors */
+    uint32_t window_scale; /* 1, or `lanes` in an epoch with scaled windows (docs/spec/lanes.md) */
     uint32_t header_bytes; /* limit on the payload of a header; equal at all members of an epoch */
     uint64_t header_delay_us_min; /* least mean time between two own headers */
     uint64_t beat_us;             /* payload is named once in so long (beat.h) */
@@ -273,6 +274,7 @@ struct core_status {
     uint64_t unnamed_bytes;      /* own batches not yet named, bytes */
     uint64_t unordered_bytes;    /* own payload certified but not ordered, bytes */
     uint32_t lanes;
+    uint32_t schedule_window; /* ordering records for which a fault counts */
     uint64_t
         trip_us; /* from an own header to the quorum of its round: the shortest of the last 16 */
     uint64_t beat_ms; /* as long as it is now */

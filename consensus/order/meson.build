@@ -6,6 +6,7 @@ consensus_order_sources = files(
   'dag_evidence.c',
   'dag_walk.c',
   'executed.c',
+  'fault_history.c',
   'orderer.c',
   'ordering_record.c',
   'preblock_cutter.c',

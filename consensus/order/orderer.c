@@ -20,6 +20,7 @@ struct orderer {
     uint8_t *record;     /* bytes of the last record made */
     size_t record_capacity;
     struct schedule schedule;
+    struct fault_history fault_history;
     struct reports reports[NAMESPACES_MAX];
     uint8_t reports_list[REPORTS_LIST_BYTES_MAX(AUTHORITIES_MAX)];
     struct closing closing;
@@ -34,6 +35,7 @@ struct orderer_options orderer_options_default(const struct committee *committee
         .rule = *rule,
         .gc_depth = GC_DEPTH,
         .window = SCHEDULE_WINDOW,
+        .window_scale = 1,
         .dag_rounds = DAG_ROUNDS,
     };
     return options;
@@ -81,6 +83,7 @@ void orderer_init(struct orderer **ret_orderer, void *memory, const struct order
     orderer->record = base + at + orderer_executed_bytes(options);
     orderer->record_capacity = orderer_record_capacity(options);
     schedule_init(&orderer->schedule, options->committee, options->window);
+    fault_history_init(&orderer->fault_history, options->window, options->window_scale);
     *ret_orderer = orderer;
 }
 
@@ -111,10 +114,16 @@ static void orderer_update_schedule(struct orderer *orderer,
                                     struct schedule_delta *delta,
                                     const struct ordering_record *record)
 {
-    for (uint32_t a = 0; a < orderer->options.committee->count; a++) {
-        delta->faults[a] = (uint16_t)(authority_set_has(&record->skipped, (authority_t)a) +
-                                      authority_set_has(&record->weak, (authority_t)a));
+    const struct slot_faults own = {record->skipped, record->weak};
+
+    for (authority_t a = 0; a < orderer->options.committee->count; a++) {
+        uint32_t faults = slot_faults_count(&own, a);
+
+        for (uint32_t i = 0; i < record->earlier.count; i++)
+            faults += slot_faults_count(&record->earlier.of[i], a);
+        delta->faults[a] = (uint16_t)faults;
     }
+    fault_history_take(&orderer->fault_history, record->round, &own, &record->earlier);
     schedule_record(&orderer->schedule, delta);
 }
 
@@ -245,6 +254,7 @@ void orderer_order(struct orderer *orderer,
     }
     /* What is ordered names a quorum of the round before. */
     if (encoder.vertices > 0) head.weak = orderer_find_weak(orderer, dag, head.round);
+    head.earlier = *fault_history_earlier(&orderer->fault_history, head.round);
     orderer_update_schedule(orderer, &delta, &head);
     if (encoder.vertices != 0) orderer_update_closing(orderer, dag, head.round);
     head.closing = orderer->closing;
@@ -328,6 +338,16 @@ static enum status orderer_replay_executed(struct orderer *orderer,
     return OK;
 }
 
+/* The first W records of a recovery are the only source of the faults that they repeat. */
+static bool orderer_agrees_on_earlier(const struct orderer *orderer,
+                                      const struct ordering_record *record)
+{
+    if (!schedule_is_complete(&orderer->schedule))
+        return record->earlier.count < orderer->options.window_scale;
+    return earlier_faults_equal(&record->earlier,
+                                fault_history_earlier(&orderer->fault_history, record->round));
+}
+
 enum status orderer_replay(struct orderer *orderer, struct dag *dag, struct bytes bytes)
 {
     struct ordering_record record;
@@ -337,6 +357,7 @@ enum status orderer_replay(struct orderer *orderer, struct dag *dag, struct byte
     if (orderer->round == orderer->options.genesis_round) orderer_resume(orderer, dag, &record);
     if (record.round != orderer->round + 1) return ERR_CORRUPT;
     if (!digest_equal(&record.previous, &orderer->digest)) return ERR_CORRUPT;
+    if (!orderer_agrees_on_earlier(orderer, &record)) return ERR_CORRUPT;
 
     struct schedule_delta delta = {0};
     status = orderer_replay_vertices(orderer, &delta, dag, &record);

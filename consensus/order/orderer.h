@@ -38,12 +38,13 @@ struct orderer_options {
     struct commit_parameters rule;
     uint32_t gc_depth;     /* GC_DEPTH; smaller only in tests */
     uint32_t window;       /* W: SCHEDULE_WINDOW; smaller only in tests; >= 2 gc_depth */
+    uint32_t window_scale; /* faults count for so many windows (fault_history.h) */
     uint32_t dag_rounds;   /* rounds of the DAG's ring: DAG_ROUNDS */
     round_t genesis_round; /* the DAG's; a multiple of `window` */
     namespace_t last_namespace;
 };
 
-/* GC_DEPTH, SCHEDULE_WINDOW, DAG_ROUNDS. */
+/* GC_DEPTH, SCHEDULE_WINDOW with a scale of 1, DAG_ROUNDS. */
 struct orderer_options orderer_options_default(const struct committee *committee,
                                                const struct commit_parameters *rule);
 

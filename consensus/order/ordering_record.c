@@ -49,14 +49,32 @@ void ordering_encoder_vertex(struct ordering_encoder *encoder,
     CHECK(!writer->failed);
 }
 
+static uint8_t ordering_version(const struct ordering_record *head)
+{
+    const bool has_list = head->reports_list.len > 0;
+
+    if (head->earlier.count > 0)
+        return has_list ? ORDERING_RECORD_VERSION_BOTH : ORDERING_RECORD_VERSION_EARLIER;
+    return has_list ? ORDERING_RECORD_VERSION_NAMESPACES : ORDERING_RECORD_VERSION;
+}
+
+static void ordering_write_earlier(struct writer *writer, const struct earlier_faults *earlier)
+{
+    CHECK(earlier->count < LANES_MAX);
+    bcs_write_length(writer, earlier->count);
+    for (uint32_t i = 0; i < earlier->count; i++) {
+        ordering_write_set(writer, &earlier->of[i].skipped);
+        ordering_write_set(writer, &earlier->of[i].weak);
+    }
+}
+
 static void ordering_write_head(struct ordering_encoder *encoder,
                                 const struct ordering_record *head)
 {
     struct writer writer = writer_make(encoder->writer.data, ORDERING_HEAD_BYTES);
 
     CHECK(head->round >= 1);
-    writer_u8(&writer, head->reports_list.len > 0 ? ORDERING_RECORD_VERSION_NAMESPACES
-                                                  : ORDERING_RECORD_VERSION);
+    writer_u8(&writer, ordering_version(head));
     writer_u64(&writer, head->round);
     writer_copy(&writer, head->previous.bytes, sizeof head->previous.bytes);
     writer_u64(&writer, head->created_at);
@@ -78,6 +96,7 @@ struct bytes ordering_encoder_finish(struct ordering_encoder *encoder,
     bcs_write_length(&encoder->writer, members);
     for (uint32_t i = 0; i < members; i++)
         executed_encode(&encoder->writer, &executed[i]);
+    if (head->earlier.count > 0) ordering_write_earlier(&encoder->writer, &head->earlier);
     if (head->reports_list.len > 0)
         writer_copy(&encoder->writer, head->reports_list.data, head->reports_list.len);
     reports_encode(&encoder->writer, &head->reports);
@@ -117,7 +136,7 @@ static void ordering_read_head(struct ordering_record *record, struct reader *re
 {
     const uint8_t version = reader_u8(reader);
 
-    if (version != ORDERING_RECORD_VERSION && version != ORDERING_RECORD_VERSION_NAMESPACES)
+    if (version < ORDERING_RECORD_VERSION || version > ORDERING_RECORD_VERSION_BOTH)
         reader_fail(reader);
     record->round = reader_u64(reader);
     ordering_read_digest(reader, &record->previous);
@@ -164,9 +183,22 @@ static bool ordering_read_groups(struct ordering_record *record, struct reader *
            (record->vertices_count == 0 || last->round == record->round);
 }
 
+static void ordering_read_earlier(struct earlier_faults *ret_earlier, struct reader *reader)
+{
+    ret_earlier->count = bcs_read_length(reader, LANES_MAX - 1);
+    for (uint32_t i = 0; i < ret_earlier->count; i++) {
+        ret_earlier->of[i].skipped = ordering_read_set(reader);
+        ret_earlier->of[i].weak = ordering_read_set(reader);
+    }
+    if (ret_earlier->count == 0 || slot_faults_are_empty(&ret_earlier->of[ret_earlier->count - 1]))
+        reader_fail(reader);
+}
+
 /* The last part of a record. */
 static bool ordering_read_tail(struct ordering_record *record, struct reader *reader)
 {
+    const uint8_t version = record->bytes.data[0];
+
     record->executed_count = bcs_read_length(reader, AUTHORITIES_MAX);
     record->executed = (struct bytes){reader->next, reader->left};
     for (uint32_t i = 0; i < record->executed_count && !reader->failed; i++) {
@@ -174,7 +206,8 @@ static bool ordering_read_tail(struct ordering_record *record, struct reader *re
         executed_decode(&executed, reader);
     }
     record->executed.len -= reader->left;
-    if (record->bytes.data[0] == ORDERING_RECORD_VERSION_NAMESPACES) {
+    if (version >= ORDERING_RECORD_VERSION_EARLIER) ordering_read_earlier(&record->earlier, reader);
+    if (version == ORDERING_RECORD_VERSION_NAMESPACES || version == ORDERING_RECORD_VERSION_BOTH) {
         record->reports_list = (struct bytes){reader->next, reader->left};
         reports_decode_list(&record->reports, reader, 0);
         record->reports_list.len -= reader->left;

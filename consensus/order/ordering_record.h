@@ -22,6 +22,9 @@
  *
  * Once a namespace above 0 has a report, the version is 4, and the list of such reports follows `executed`.
  *
+ * A record that repeats earlier faults (fault_history.h) has version 5, or 6 with that list. Directly after `executed`
+ * it has vec<skipped 16, weak 16>.
+ *
  * Records are equal on all nodes: nothing local (how or when a slot was decided, batch sizes) is in them. The index and
  * timestamp of the pre-blocks are not either, as the cut needs batch sizes, and ordering never waits for batches:
  * preblock_cutter.h makes them from the record. docs/spec/ordering.md. */
@@ -31,10 +34,13 @@
 #include "common/format/format.h"
 #include "consensus/order/closing.h"
 #include "consensus/order/executed.h"
+#include "consensus/order/fault_history.h"
 #include "consensus/order/reports.h"
 
 #define ORDERING_RECORD_VERSION            3u
 #define ORDERING_RECORD_VERSION_NAMESPACES 4u
+#define ORDERING_RECORD_VERSION_EARLIER    5u
+#define ORDERING_RECORD_VERSION_BOTH       6u
 #define ORDERING_HEAD_BYTES                (1u + 8u + 32u + 8u + 3u * 16u + 4u + 4u)
 #define ORDERING_VERTEX_BYTES              (8u + 2u + 32u + 1u) /* without its new batches */
 #define ORDERING_BATCH_BYTES               (32u + 4u + 8u)
@@ -42,7 +48,7 @@
 /* Bytes of the largest record of a committee of n when it orders vertices of `rounds` rounds. */
 #define ORDERING_RECORD_BYTES_MAX(n, rounds)                                    \
     (ORDERING_HEAD_BYTES + 1u + (n)*EXECUTED_BYTES_MAX + REPORTS_BYTES_MAX(n) + \
-     REPORTS_LIST_BYTES_MAX(n) + CLOSING_BYTES_MAX +                            \
+     REPORTS_LIST_BYTES_MAX(n) + CLOSING_BYTES_MAX + EARLIER_FAULTS_BYTES_MAX + \
      (size_t)(rounds) * (n) * (ORDERING_VERTEX_BYTES + HEADER_BATCHES_MAX * ORDERING_BATCH_BYTES))
 
 /* Rounds that one record orders vertices of, at the most: what is below is collected. */
@@ -63,7 +69,8 @@ struct ordering_record {
     struct bytes vertices;      /* encoded, with their new batches */
     uint32_t executed_count;    /* 0, or one for each member */
     struct bytes executed;      /* encoded */
-    struct bytes reports_list;  /* encoded; of the namespaces above 0 */
+    struct earlier_faults earlier;
+    struct bytes reports_list; /* encoded; of the namespaces above 0 */
     struct reports reports;
     struct closing closing;
     struct bytes bytes; /* the whole record */
@@ -100,7 +107,7 @@ bool ordering_record_next(struct ordering_cursor *cursor, struct ordering_vertex
 bool ordering_record_next_batch(struct ordering_cursor *cursor, struct batch_info *ret_batch);
 
 /* Encoding, used by the orderer: begin, then each vertex with its new batches, then finish, which
- * writes the head in front of them: of `head` what comes before the counts, and its reports. `executed`: as many as
+ * writes the head in front of them: of `head` what comes before the counts, and all after `executed`. `executed`: as many as
  * `members`, 0 for a record without. */
 struct ordering_encoder {
     struct writer writer;

@@ -5,6 +5,8 @@
  *
  *   faults(a)  slots of a that were skipped or weak (orderer.h)      count(a)  ordered vertices of a
  *
+ * With scaled windows, faults(a) includes the earlier faults that these records repeat (fault_history.h).
+ *
  * Candidates for exclusion are those with faults >= W / 20 (one slot in a hundred is faulty by chance) or, once W
  * records exist, count < W / 2. They are taken by (faults descending, count ascending, index ascending); each is
  * excluded if the stake excluded so far and its own fit together in F, and passed over if not. At least Q of stake is

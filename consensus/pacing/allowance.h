@@ -30,7 +30,8 @@
 /* One batch of the usual size. */
 #define ALLOWANCE_BYTES_MIN (256u * 1024u)
 
-/* The window holds at most the payload of so many DAG headers. More would only wait for a header. */
+/* The window holds at most the payload of so many DAG headers in each lane (lanes_trip_bytes). More would only wait for a
+ * header. */
 #define ALLOWANCE_HEADERS 3u
 
 struct allowance {

@@ -57,6 +57,7 @@ if get_option('b_sanitize') == 'none'
     'gaps': ['../cluster/epochs/gaps.py', ['--live']],
     'earlier_names': ['../cluster/node/earlier_names.py', ['--live']],
     'journal': ['../cluster/seats/journal.py', ['--live']],
+    'lane_windows': ['test_lane_windows.py', []],
     'lost_batches': ['test_lost_batches.py', ['--live', '--release', 'de3e412f']],
     'short_refs': ['../cluster/node/short_refs.py', ['--mixed']],
     'versions': ['../cluster/epochs/versions.py', ['--live']],

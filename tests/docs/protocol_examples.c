@@ -571,7 +571,7 @@ static void show_limits(const struct world *world)
     print_limit("A node's submitted batches that are not yet ordered", API_BATCHES_IN_FLIGHT_MAX,
                 "");
     print_limit("A node's submitted payload that is not yet ordered", ALLOWANCE_HEADERS,
-                " full DAG headers");
+                " full DAG headers, or [more with lanes](../spec/lanes.md#scaled-windows)");
     print_limit("Open gRPC calls on one port", API_CALLS_MAX, "");
     print_limit("Submissions that wait for space in the admission window", API_WAITING_CALLS_MAX,
                 "");

@@ -96,7 +96,7 @@ class Cluster(Nodes):
             self.run_until(lambda done: done.returncode == 0,
                            self.tool("dsn"), "committee", word, "--committee", committee, *flags)
 
-        operate("next", "--lanes", lanes, "--output", motion)
+        operate("next", "--lanes", lanes, "--lane-windows", "scaled", "--output", motion)
         for n in members:
             operate("sign", motion, "--offline-key", self.home(n) / "offline-key")
         operate("submit", motion)

@@ -217,6 +217,7 @@ sim_searches = {
   'sim_lanes_handover': ['sim', 3, 60, '--lanes 4 --nodes 4 --handover 1 --namespaces 2 --bridge 1 --signer 1'],
   'sim_lanes_quotas': ['sim', 1, 20, '--lanes 2 --quotas 1 --namespaces 2 --nodes 4 --rate 1200 --bytes 400000'],
   'sim_lanes_shallow': ['sim_shallow', 4, 100, '--lanes 3'],
+  'sim_lanes_fixed_windows': ['sim_shallow', 2, 50, '--lanes 3 --fixed-windows 1'],
   'sim_bridge': ['sim', 3, 20, '--bridge 1'],
   'sim_short_links': ['sim', 4, 60, '--short-links 1 --delay-min 1000 --delay-mean 5000 --seconds 10'],
 }

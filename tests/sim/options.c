@@ -216,6 +216,7 @@ static const struct number_option numbers[] = {
     NUMBER("--rate", batches_per_minute, 1, 60000),
     NUMBER("--bytes", batch_bytes, 1, 480000),
     NUMBER("--lanes", lanes, 1, LANES_MAX),
+    NUMBER("--fixed-windows", fixed_windows, 0, 1),
     NUMBER("--header-bytes", header_bytes, 0, HEADER_RAISED_BYTES_MAX),
 };
 
@@ -270,7 +271,7 @@ void sim_options_text(char *ret, size_t len, const struct sim_options *options)
         "--delay-min %llu "
         "--delay-mean %llu "
         "--sync %llu "
-        "--rate %u --bytes %u --header-bytes %u --lanes %u%s%s%s%s",
+        "--rate %u --bytes %u --header-bytes %u --lanes %u%s%s%s%s%s",
         (unsigned long long)options->seed, options->nodes, options->seconds, options->heal_seconds,
         options->stride, options->fast, options->every, options->unequal, options->prune,
         options->namespaces, options->bridge, options->handover,
@@ -279,5 +280,6 @@ void sim_options_text(char *ret, size_t len, const struct sim_options *options)
         (unsigned long long)options->sync_us_mean, options->batches_per_minute,
         options->batch_bytes, options->header_bytes, (unsigned)sim_options_lanes(options),
         options->signer ? " --signer 1" : "", options->short_links ? " --short-links 1" : "",
-        options->quotas ? " --quotas 1" : "", options->skip ? " --skip 1" : "");
+        options->quotas ? " --quotas 1" : "", options->skip ? " --skip 1" : "",
+        options->fixed_windows ? " --fixed-windows 1" : "");
 }

@@ -96,6 +96,7 @@ struct sim_options {
     uint32_t batches_per_minute; /* per node */
     uint32_t batch_bytes;
     uint32_t lanes;        /* 0: one. More make the rule all-anchors */
+    int fixed_windows;     /* no window grows with the lanes */
     uint32_t header_bytes; /* 0: the default */
     bool steady;           /* fixed delays, instant disk, no draws: latency measurements */
 };

@@ -1,5 +1,6 @@
 #include "tests/sim/quotas.h"
 
+#include "common/format/lanes.h"
 #include "common/quota.h"
 #include "consensus/core/step/state.h"
 #include "consensus/core/wire.h"
@@ -67,7 +68,9 @@ bool quotas_admit(const struct sim_node *node, const struct sim_batch *batch)
         .unordered_batches = named.batches,
     };
 
-    return request.unordered_bytes < (uint64_t)ALLOWANCE_HEADERS * node->parameters.header_bytes &&
+    return request.unordered_bytes <
+               (uint64_t)ALLOWANCE_HEADERS *
+                   lanes_trip_bytes(node->parameters.header_bytes, node->parameters.window_scale) &&
            quota_judge(&view, &request).retry_ms == 0;
 }
 

@@ -164,6 +164,7 @@ static void prepare_nodes(struct world *world, void (*adjust)(struct core_parame
                                                  .fast = world->options.fast > 0,
                                                  .every = world->options.every > 0};
     parameters.lanes = (uint32_t)sim_options_lanes(&world->options);
+    parameters.window_scale = world->options.fixed_windows ? 1 : parameters.lanes;
     if (world->options.header_bytes > 0) parameters.header_bytes = world->options.header_bytes;
     if (world->options.quotas) quotas_set(&parameters, world);
     if (adjust != NULL) adjust(&parameters);

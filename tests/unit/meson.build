@@ -132,6 +132,12 @@ foreach name, folder : {'catalog': 'consensus/history', 'fetch': 'consensus/hist
     suite: 'unit', timeout: 120)
 endforeach
 
+test('fault_history',
+  executable('test_fault_history', 'consensus/order/test_fault_history.c',
+    c_args: '-DGOLDEN="' + meson.project_source_root() / 'tests/golden' + '"',
+    dependencies: [dag_testing_dep, common_dep, cmocka]),
+  suite: 'unit', timeout: 120)
+
 foreach name : ['ballot', 'entry', 'hearing', 'l1_reading', 'line', 'tally', 'terms']
   test('election_' + name,
     executable('test_election_' + name, 'common/election/test_' + name + '.c', 'common/election/sample.c',

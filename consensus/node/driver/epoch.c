@@ -4,6 +4,7 @@
 #include <sys/mman.h>
 
 #include "common/clock.h"
+#include "common/format/lanes.h"
 #include "common/log.h"
 #include "common/timer.h"
 #include "consensus/node/disk.h"
@@ -114,6 +115,7 @@ static enum status open_core(struct epoch *epoch, struct store *store, char *ret
 
     options.parameters.rule = rules_commit_parameters(epoch);
     options.parameters.lanes = committee_file_lanes(&epoch->file);
+    options.parameters.window_scale = committee_file_window_scale(&epoch->file);
     options.parameters.idle_delay_us_max = elector_idle_delay_us_max(epoch->runtime->network);
     options.parameters.header_bytes = committee_file_header_bytes(&epoch->file);
     /* A round limit would only delay the day on which the disk of a node that keeps everything is full. */
@@ -316,12 +318,13 @@ static void adapt_interval(struct epoch *epoch)
     struct drivers *drivers = &epoch->driver->node->drivers;
     const struct pacer *pacer = &epoch->driver->journal->pacer;
     const uint64_t share_bytes = pacer->ordered_bytes / pacer->members;
+    const uint32_t trip_bytes = lanes_trip_bytes(committee_file_header_bytes(&epoch->file),
+                                                 committee_file_window_scale(&epoch->file));
 
     journal_measure(epoch->driver->journal);
     if (epoch->next != NULL) return;
     drivers->doublings = pacer->doublings;
-    api_set_pace(epoch->runtime->api, (struct api_pace){share_bytes, pacer->doublings,
-                                                        committee_file_header_bytes(&epoch->file)});
+    api_set_pace(epoch->runtime->api, (struct api_pace){share_bytes, pacer->doublings, trip_bytes});
 }
 
 void epoch_turn(struct epoch *epoch)

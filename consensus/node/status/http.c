@@ -222,6 +222,7 @@ static void get_status(void *context, struct http_request *request)
     put(json, "anchor_round", status->anchor_round);
     put(json, "gc_round", status->gc_round);
     put(json, "lanes", status->lanes);
+    put(json, "schedule_window", status->schedule_window);
     put(json, "round_trip_ms", (status->trip_us + 999) / 1000);
     put(json, "batch_interval_ms", status->beat_ms);
     put(json, "preblock_index", status->preblock_index);

@@ -27,13 +27,14 @@ def refuse_first_file(cluster):
     check("lanes" in said and "dsn committee next" in said, said)
 
 
-def check_parents(cluster, lanes):
+def check_parents(cluster, lanes, window):
     until(lambda: cluster.value(1, "anchor_round") > 3 * lanes, 60, "some rounds of each lane")
     vertices = json.loads(cluster.fetch(1, "/dag?from=1"))["vertices"]
     rounds = {vertex["digest"]: vertex["round"] for vertex in vertices}
     distances = {vertex["round"] - rounds[parent] for vertex in vertices for parent in vertex["parents"]
                  if parent in rounds}
     check(distances == {lanes} and cluster.value(1, "lanes") == lanes, f"parents are {distances} rounds below")
+    check(cluster.value(1, "schedule_window") == window, f"the schedule's window is not {window}")
 
 
 def check_observer(cluster, observer, lanes):
@@ -53,15 +54,19 @@ def test(args, directory, clusters):
     cluster.start_all("--init")
     refuse(cluster, "--lanes: expected 1 to 4", "--lanes", 5)
     refuse(cluster, "need the commit rule all-anchors", "--lanes", 2, "--commit-rule", "bullshark")
+    refuse(cluster, "--lane-windows: expected scaled or fixed", "--lanes", 2, "--lane-windows", 400)
+    refuse(cluster, "needs more than one lane", "--lane-windows", "scaled")
     listener = cluster.verify(2)
     observer = Observer(cluster, "observer").start()
     load = cluster.submit([1, 2], "load", "--interval", "20ms")
 
-    cluster.change("--lanes", 4)
-    check_parents(cluster, 4)
+    cluster.change("--lanes", 4, "--lane-windows", "scaled")
+    check_parents(cluster, 4, 400)
     check_observer(cluster, observer, 4)
     refuse(cluster, "need the commit rule all-anchors", "--commit-rule", "shoal")
     cluster.kill9(3)
+    repeated = cluster.value(1, "anchor_round") + 120
+    until(lambda: cluster.value(1, "anchor_round") > repeated, 120, "records repeat the faults of member 3")
     cluster.start(3)
     cluster.wait_ready([3])
     cluster.kill9(4)
@@ -70,9 +75,11 @@ def test(args, directory, clusters):
     cluster.wait_complete(4)
     step("four lanes, with a restart and a rejoin")
 
-    for lanes in 3, 1:
+    for lanes, window in (3, 300), (1, 100), (2, 100):
         cluster.change("--lanes", lanes)
-        check_parents(cluster, lanes)
+        check_parents(cluster, lanes, window)
+    said = cluster.operate("next", "--lane-windows", "scaled", "--output", cluster.new_file("motion", ""))
+    check("lane windows: scaled (programs before release 0.5.0" in said, said)
     promises = load.stop() + cluster.submit([4], "last", "--count", 1).finish()
     rejoined = cluster.verify(4, flags=("--certified",))
     for reader in listener, rejoined:

@@ -5,6 +5,7 @@
  * has no clients. */
 #include <stdlib.h>
 
+#include "common/format/lanes.h"
 #include "tests/sim/deployment/deployment.h"
 
 #define MESSAGES_A_SECOND        500u
@@ -68,11 +69,14 @@ void intake_open(struct deployment *deployment)
 {
     for (authority_t node = 0; node < deployment->settings.nodes; node++) {
         struct intake *intake = &deployment->members[node].intake;
+        const struct core_parameters *parameters = &deployment->world.nodes[node].parameters;
 
         CHECK(batch_maker_init(&intake->maker, BATCH_BYTES, BATCH_DELAY_US_MIN,
-                               deployment->world.nodes[node].parameters.beat_us) == OK);
+                               parameters->beat_us) == OK);
         batch_maker_set_clock(&intake->maker, 0, 1000 * WORLD_WALL_MS);
-        intake->allowance = allowance_make(ALLOWANCE_HEADERS * deployment->settings.header_bytes);
+        intake->allowance =
+            allowance_make(ALLOWANCE_HEADERS *
+                           lanes_trip_bytes(parameters->header_bytes, parameters->window_scale));
     }
     cpus_post(deployment, 0, JOB_OFFER, 0, BEGIN_US);
 }

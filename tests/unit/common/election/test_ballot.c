@@ -148,6 +148,7 @@ static bool change_field(uint32_t field)
     terms.period = PERIOD;
     if (field-- == 0) next.lanes = 0;
     if (field-- == 0) next.lanes++;
+    if (field-- == 0) next.has_scaled_windows = true;
     if (field-- == 0) next.header_bytes--;
     if (field-- == 0) next.quotas[1].daily_bytes++;
     if (field-- == 0) next.quotas[0].held_bytes = QUOTA_BYTES_MIN;
@@ -176,7 +177,7 @@ static void a_step_leaves_everything_else(void **state)
     (void)state;
     for (; change_field(field); field++)
         assert_refused("one seat, and of nothing else");
-    assert_int_equal(field, 20);
+    assert_int_equal(field, 21);
     assert_int_equal(judge_next(), OK);
 }
 

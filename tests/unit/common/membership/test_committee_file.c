@@ -243,6 +243,7 @@ static void lanes_need_all_anchors(void **state)
                      OK);
     assert_int_equal(committee_file_parse(&file, "golden", golden.text, golden.len, &problem), OK);
     assert_int_equal(committee_file_lanes(&file), 4);
+    assert_int_equal(committee_file_window_scale(&file), 1);
     char *text = committee_file_text(&file);
     assert_int_equal(strlen(text), golden.len);
     assert_memory_equal(text, golden.text, golden.len);
@@ -259,6 +260,36 @@ static void lanes_need_all_anchors(void **state)
     assert_int_equal(committee_file_parse(&file, "edited", text, strlen(text), &problem),
                      ERR_CONFIG);
     assert_non_null(strstr(problem.text, "commit_rule: expected all-anchors"));
+    free(text);
+    text_file_free(&golden);
+}
+
+static void windows_scale_only_with_lanes(void **state)
+{
+    struct error_line problem;
+    struct text_file golden;
+
+    (void)state;
+    assert_int_equal(text_file_read(&golden, GOLDEN "/committee_v7.json", 4096, false, &problem),
+                     OK);
+    assert_int_equal(committee_file_parse(&file, "golden", golden.text, golden.len, &problem), OK);
+    assert_int_equal(committee_file_window_scale(&file), 4);
+    assert_string_equal(committee_file_later_field(&file), "lane_windows");
+    char *text = committee_file_text(&file);
+    assert_string_equal(text, golden.text);
+    for (const char *const *value = (const char *[]){"\"fixed\" ", "true    ", NULL};
+         *value != NULL; value++) {
+        memcpy(text + (strstr(golden.text, "\"scaled\"") - golden.text), *value, strlen(*value));
+        assert_int_equal(committee_file_parse(&file, "edited", text, golden.len, &problem),
+                         ERR_CONFIG);
+        assert_non_null(strstr(problem.text, "lane_windows: expected \"scaled\""));
+    }
+    free(text);
+    file.lanes = 0;
+    text = committee_file_text(&file);
+    assert_int_equal(committee_file_parse(&file, "edited", text, strlen(text), &problem),
+                     ERR_CONFIG);
+    assert_non_null(strstr(problem.text, "lane_windows: needs lanes"));
     free(text);
     text_file_free(&golden);
 }
@@ -347,6 +378,7 @@ int main(void)
         cmocka_unit_test(text_that_is_not_json_is_malformed),
         cmocka_unit_test(a_stake_above_f_is_warned_of),
         cmocka_unit_test(lanes_need_all_anchors),
+        cmocka_unit_test(windows_scale_only_with_lanes),
         cmocka_unit_test(header_bytes_are_written_only_when_raised),
         cmocka_unit_test(namespaces_are_written_as_their_count),
         cmocka_unit_test(quotas_are_written_as_they_were_read),

@@ -117,6 +117,20 @@ static void motion_beyond_a_members_own_needs_a_quorum(void **state)
     }
 }
 
+static void a_member_alone_cannot_scale_the_windows(void **state)
+{
+    (void)state;
+    begin();
+    next.lanes = 4;
+    assert_int_equal(judge(7, offline_keys), OK);
+    hand_over();
+    for (int scales = 0; scales <= 1; scales++) {
+        next.entries[0].worker.port++;
+        next.has_scaled_windows = scales;
+        assert_int_equal(judge(1, offline_keys), scales ? ERR_QUORUM : OK);
+    }
+}
+
 static void motion_is_for_one_epoch_and_by_offline_keys(void **state)
 {
     (void)state;
@@ -189,6 +203,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(motion_beyond_a_members_own_needs_a_quorum),
+        cmocka_unit_test(a_member_alone_cannot_scale_the_windows),
         cmocka_unit_test(motion_is_for_one_epoch_and_by_offline_keys),
         cmocka_unit_test(motion_of_one_member_comes_only_so_often),
         cmocka_unit_test(motion_has_no_more_bytes_than_it_needs),

@@ -60,11 +60,37 @@ static void a_proposer_that_may_be_faulty_too_waits_until_the_round_is_overdue(v
     assert_false(may_vote(7, AUTHOR, true));
 }
 
+/* How many MiB of one author a voter accepts after a namespace was locked. */
+static uint32_t overdraft_mib(uint32_t header_bytes, uint32_t window_scale)
+{
+    const struct batch_entry entry = {.author = AUTHOR, .bytes = (256u << 10) - ACCOUNT_PAGE_BYTES};
+    uint32_t batches = 0;
+
+    parameters =
+        (struct core_parameters){.header_bytes = header_bytes, .window_scale = window_scale};
+    open_accounts(MEMBERS);
+    accounts_lock(&accounts, 0, 1);
+    for (; accounts_may_count(&accounts, &fixture.table, &entry); batches++)
+        accounts_execute(&accounts, &entry, &(struct ordering_record){.round = 2});
+    fixture_close(&fixture);
+    return (batches + 1) / 4;
+}
+
+static void the_overdraft_grows_with_the_admission_window(void **state)
+{
+    (void)state;
+    assert_int_equal(overdraft_mib(HEADER_PAYLOAD_BYTES_MAX, 1), 24);
+    assert_int_equal(overdraft_mib(HEADER_PAYLOAD_BYTES_MAX, 2), 36);
+    assert_int_equal(overdraft_mib(HEADER_PAYLOAD_BYTES_MAX, 4), 60);
+    assert_int_equal(overdraft_mib(HEADER_RAISED_BYTES_MAX, 4), 60);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_clock_that_is_set_back_fills_no_bucket),
         cmocka_unit_test(a_proposer_that_may_be_faulty_too_waits_until_the_round_is_overdue),
+        cmocka_unit_test(the_overdraft_grows_with_the_admission_window),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
