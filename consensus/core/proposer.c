@@ -113,25 +113,31 @@ void proposer_note_certificate(struct proposer *proposer,
                                authority_t author,
                                uint64_t now_us)
 {
+    const uint32_t window = PROPOSER_LATE_WINDOW * proposer->parameters->lanes;
     const bool is_late =
         round + PROPOSER_ROUNDS <= proposer->round ||
         (round <= proposer->round &&
          now_us - proposer->quorum_us[round % PROPOSER_ROUNDS] > tolerance_us(proposer));
 
     CHECK(author < proposer->committee->count);
-    proposer->late[author] = proposer->late[author] << 1 | is_late;
+    struct proposer_lateness *late = &proposer->late[author];
+    const bool was_late = late->bits >> (window - 1) & 1; /* the one that leaves the window */
+
+    late->bits = late->bits << 1 | is_late;
+    late->count = late->count + is_late - was_late;
+    proposer->late_total = proposer->late_total + is_late - was_late;
 }
 
 bool proposer_is_often_late(const struct proposer *proposer, authority_t author)
 {
-    const uint32_t lanes = proposer->parameters->lanes;
-    uint32_t count = 0;
+    const uint32_t others = proposer->committee->count - 1;
 
     CHECK(author < proposer->committee->count);
-    for (uint64_t bits = proposer->late[author] << (64 - PROPOSER_LATE_WINDOW * lanes); bits != 0;
-         bits &= bits - 1)
-        count++;
-    return count >= PROPOSER_LATE_MIN * lanes;
+    const uint32_t count = proposer->late[author].count;
+    const uint32_t usual =
+        others == 0 ? 0 : PROPOSER_LATE_FACTOR * (proposer->late_total - count) / others;
+
+    return count >= PROPOSER_LATE_MIN * proposer->parameters->lanes + usual;
 }
 
 void proposer_note_ordered(struct proposer *proposer, bool late)

@@ -50,6 +50,10 @@
 #define PROPOSER_LATE_WINDOW 16u
 _Static_assert(LANES_MAX <= 64 / PROPOSER_LATE_WINDOW, "a word has a bit for each certificate");
 
+/* That minimum grows by this multiple of the other authors' mean. Packet loss makes every author late at times, and waiting for
+ * them is then what keeps records on the fast rule. */
+#define PROPOSER_LATE_FACTOR 4u
+
 /* Below 100, so that the parents' certificates set the pace of each lane. */
 #define PROPOSER_SPACING_PERCENT 90u
 
@@ -89,6 +93,12 @@ struct proposer_lag {
     uint32_t count; /* samples taken, in all */
 };
 
+/* Which of an author's last certificates were late. */
+struct proposer_lateness {
+    uint64_t bits;  /* one for each, the newest lowest */
+    uint32_t count; /* of those set in the window */
+};
+
 /* The newest own header of a lane. */
 struct proposer_lane {
     round_t round;
@@ -116,7 +126,8 @@ struct proposer {
     struct proposer_lag trips;           /* from an own header to the quorum of its round */
     uint64_t delay_us;                   /* half their median */
     uint64_t shortest_us;                /* the shortest of them */
-    uint64_t *late; /* per author: a bit for each certificate, the newest lowest */
+    struct proposer_lateness *late;      /* per author */
+    uint32_t late_total;                 /* the sum of their counts */
 };
 
 /* What a decision rests on, gathered by the caller. */

@@ -229,6 +229,24 @@ static void an_author_is_often_late_from_a_quarter_of_its_certificates(void **st
     }
 }
 
+static void an_author_is_awaited_while_others_are_late_too(void **state)
+{
+    struct fixture fixture;
+
+    (void)state;
+    fixture_open(&fixture);
+    fixture.proposer.delay_us = 100000;
+    certify_rounds(&fixture, 7, 50001);
+    for (authority_t a = 0; a < COUNT; a++) {
+        assert_true(proposer_is_often_late(&fixture.proposer, 1));
+        if (a != 1) proposer_note_certificate(&fixture.proposer, 1, a, 7000000);
+    }
+    assert_false(proposer_is_often_late(&fixture.proposer, 1));
+    certify_rounds(&fixture, 1, 50001);
+    assert_true(proposer_is_often_late(&fixture.proposer, 1));
+    fixture_close(&fixture);
+}
+
 /* The time of such a round's quorum has been overwritten by that of a newer round. */
 static void a_certificate_of_a_forgotten_round_is_late(void **state)
 {
@@ -484,6 +502,7 @@ int main(void)
         cmocka_unit_test(the_wait_ends_when_all_are_in),
         cmocka_unit_test(the_wait_stays_within_its_flags),
         cmocka_unit_test(an_author_is_often_late_from_a_quarter_of_its_certificates),
+        cmocka_unit_test(an_author_is_awaited_while_others_are_late_too),
         cmocka_unit_test(a_certificate_of_a_forgotten_round_is_late),
         cmocka_unit_test(leaders_that_decide_nothing_lengthen_the_wait_for_one),
         cmocka_unit_test(an_idle_node_proposes_at_the_tick),
