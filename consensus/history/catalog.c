@@ -241,9 +241,10 @@ static struct range drop_forked_run(struct catalog *catalog,
 }
 
 /* The store's certified pre-blocks may still be true, so they stay. */
-static void drop_forked_end(struct catalog *catalog,
-                            const struct run *run,
-                            struct chain_ranges *ret_lost)
+static enum status drop_forked_end(struct catalog *catalog,
+                                   const struct run *run,
+                                   struct chain_ranges *ret_lost,
+                                   struct error_line *error)
 {
     const uint64_t below = run->range.begin - 1;
     struct closed_store *store = catalog->stores;
@@ -254,14 +255,13 @@ static void drop_forked_end(struct catalog *catalog,
         store = store->next;
     if (store == NULL || use_store(catalog, store, &unused) != OK ||
         !closed_store_contradicts(store, below, &run->previous))
-        return;
+        return OK;
     log_error(
         "history: %s: pre-block %s is not on the certified chain; only certified ones are served",
         store->directory, index_text(below).text);
     for (namespace_t ns = 0; ns < NAMESPACES_MAX; ns++)
         ret_lost->of[ns] = (struct range){store->ranges.of[ns].end, store->ranges.of[ns].end};
-    store->ends_certified = true;
-    closed_store_save_range(store);
+    return closed_store_drop_uncertified(store, error);
 }
 
 enum status catalog_drop_fork(struct catalog *catalog,
@@ -275,7 +275,8 @@ enum status catalog_drop_fork(struct catalog *catalog,
     struct closed_store **link = &catalog->stores, *store;
 
     ret_lost->of[ns] = copied;
-    if (range_size(copied) == 0) drop_forked_end(catalog, run, ret_lost);
+    if (range_size(copied) == 0 && drop_forked_end(catalog, run, ret_lost, error) != OK)
+        return ERR_IO;
     while ((store = *link) != NULL && !closed_store_has(store, below))
         link = &store->next;
     if (store == NULL || use_store(catalog, store, error) != OK ||

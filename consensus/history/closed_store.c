@@ -18,6 +18,8 @@
 
 #define FILES_BYTES          80u /* at most */
 
+#define CERTIFIED_ONLY       "meta/CERTIFIED_ONLY"
+
 /* Readers of old pre-blocks seldom want the same one. */
 #define CACHE_BYTES (1u << 20)
 
@@ -30,11 +32,13 @@ static const char *path_of(char ret[PATH_MAX], const struct closed_store *store,
 struct closed_store *closed_store_new(const char *directory, const struct committee *committee)
 {
     struct closed_store *store = calloc(1, sizeof *store);
+    char path[PATH_MAX];
 
     CHECK(store != NULL);
     store->directory = strdup(directory);
     CHECK(store->directory != NULL);
     store->committee = committee;
+    store->ends_certified = access(path_of(path, store, CERTIFIED_ONLY), F_OK) == 0;
     return store;
 }
 
@@ -98,15 +102,26 @@ bool closed_store_load_range(struct closed_store *store)
         file.len == encode_range(expected, store) && memcmp(file.text, expected, file.len) == 0;
     text_file_free(&file);
     if (!is_intact) store->ranges = (struct chain_ranges){0};
-    store->ends_certified = is_intact;
+    store->ends_certified |= is_intact;
     return is_intact;
 }
 
-/* So that the next start does not count on the store. */
-static void forget_range(const struct closed_store *store)
+static enum status save_certified_only(const struct closed_store *store, struct error_line *error)
 {
     char path[PATH_MAX];
 
+    if (access(path_of(path, store, CERTIFIED_ONLY), F_OK) == 0) return OK;
+    return file_replace(path, (struct bytes){(const uint8_t *)"", 0}, error);
+}
+
+/* So that the next start does not count on the store. Release 0.4.0 recorded a false end only by writing this file. */
+static void forget_range(const struct closed_store *store)
+{
+    struct error_line error;
+    char path[PATH_MAX];
+
+    if (store->ends_certified && save_certified_only(store, &error) != OK)
+        log_warn("history: %s", error.text);
     (void)unlink(path_of(path, store, "meta/RANGE"));
 }
 
@@ -289,13 +304,35 @@ bool closed_store_contradicts(struct closed_store *store,
     return !digest_equal(&stored, digest);
 }
 
-enum status closed_store_set_aside(struct closed_store *store, struct error_line *error)
+enum status closed_store_drop_uncertified(struct closed_store *store, struct error_line *error)
+{
+    store->ends_certified = true;
+    const enum status status = save_certified_only(store, error);
+
+    if (status == OK) closed_store_save_range(store);
+    return status;
+}
+
+/* Durably. False with errno. */
+static bool rename_meta(const struct closed_store *store, const char *name)
 {
     char from[PATH_MAX], to[PATH_MAX];
+    const int fd = open(store->directory, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 
+    if (fd < 0) return false;
+    const bool is_done =
+        rename(path_of(from, store, "meta"), path_of(to, store, name)) == 0 && fsync(fd) == 0;
+    const int cause = errno;
+    (void)close(fd);
+    errno = cause;
+    return is_done;
+}
+
+enum status closed_store_set_aside(struct closed_store *store, struct error_line *error)
+{
     closed_store_close(store);
-    if (rename(path_of(from, store, "meta"), path_of(to, store, "meta.forked")) == 0) return OK;
-    return error_line_set(error, ERR_IO, "%s: %s", to, strerror(errno));
+    if (rename_meta(store, "meta.forked")) return OK;
+    return error_line_set(error, ERR_IO, "%s/meta.forked: %s", store->directory, strerror(errno));
 }
 
 static int remove_one(const char *path, const struct stat *found, int kind, struct FTW *place)
@@ -323,14 +360,9 @@ void closed_store_finish_removal(const char *directory)
 
 void closed_store_remove(struct closed_store *store)
 {
-    char from[PATH_MAX], to[PATH_MAX];
-
     closed_store_close(store);
-    const int fd = open(store->directory, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    if (fd >= 0 && rename(path_of(from, store, "meta"), path_of(to, store, "meta.deleted")) == 0 &&
-        fsync(fd) == 0)
+    if (rename_meta(store, "meta.deleted"))
         closed_store_finish_removal(store->directory);
     else if (errno != ENOENT)
         log_warn("retention: %s: cannot be deleted: %s", store->directory, strerror(errno));
-    if (fd >= 0) (void)close(fd);
 }

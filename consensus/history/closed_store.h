@@ -9,7 +9,10 @@
  * pre-blocks has none.
  *
  * The file meta/BATCHES says how large the batch log was when it last had every batch, in the lines "version 1", "segments N"
- * and "bytes N". A start opens the store if the log's files do not match it. It is a cache too. */
+ * and "bytes N". A start opens the store if the log's files do not match it. It is a cache too.
+ *
+ * The empty file meta/CERTIFIED_ONLY says that the store's uncertified pre-blocks must not be served. It is not a cache:
+ * the node compares them with the certified chain only once, before it stores the run that follows them. */
 #ifndef CONSENSUS_HISTORY_CLOSED_STORE_H
 #define CONSENSUS_HISTORY_CLOSED_STORE_H
 
@@ -27,7 +30,7 @@ struct closed_store {
     uint64_t meta_bytes;                  /* allocated on disk */
     uint64_t log_bytes;
     struct batch_log_stats whole_log; /* at its last closing; zero-filled if it lacked a batch */
-    bool ends_certified;              /* by meta/RANGE, or because the rest is false */
+    bool ends_certified;              /* by meta/RANGE or meta/CERTIFIED_ONLY */
     bool is_trimmed;                  /* it is pruned up to its uncertified pre-blocks */
     struct storage *storage;          /* NULL: not open */
     struct storage_client *client;
@@ -88,7 +91,10 @@ bool closed_store_contradicts(struct closed_store *store,
                               uint64_t index,
                               const struct digest *digest);
 
-/* Renames meta to meta.forked, where no start looks. ERR_IO with a line. */
+/* Its uncertified pre-blocks are never served again, also after a restart. ERR_IO with a line. */
+enum status closed_store_drop_uncertified(struct closed_store *store, struct error_line *error);
+
+/* Durably renames meta to meta.forked, where no start looks. ERR_IO with a line. */
 enum status closed_store_set_aside(struct closed_store *store, struct error_line *error);
 
 /* Deletes its files. It first renames meta to meta.deleted, so that a crash leaves the whole store or none. */

@@ -305,6 +305,69 @@ static void a_false_uncertified_end_is_dropped_alone(void **state)
     assert_true(closed_store_load_range(store) && closed_store_has(store, 1));
 }
 
+/* Opens the store as a start does. */
+static uint64_t uncertified_after_a_restart(void)
+{
+    struct closed_store *store = closed_store_new(directory, epoch_committee(0));
+
+    (void)closed_store_load_range(store);
+    assert_int_equal(closed_store_open(store, &error), OK);
+    const uint64_t count = range_size(closed_store_uncertified(store, 0));
+    closed_store_free(store);
+    return count;
+}
+
+static enum status contradict_the_end(void)
+{
+    static struct run run = {.range = {3, 4}};
+
+    return catalog_drop_fork(catalog, &run, &(struct chain_ranges){0}, &error);
+}
+
+static void a_store_with_a_hole_remembers_its_false_end(void **state)
+{
+    struct closed_store *store = add_store_of_unfinished_epoch();
+
+    (void)state;
+    closed_store_close(store);
+    closed_store_save_range(store);
+    assert_int_equal(uncertified_after_a_restart(), 1);
+    assert_int_equal(closed_store_open(store, &error), OK);
+    stored_holes_add(&store->holes, 1, 2);
+    assert_int_equal(contradict_the_end(), OK);
+    closed_store_close(store);
+    assert_int_equal(uncertified_after_a_restart(), 0);
+}
+
+static void a_false_end_outlasts_the_cached_range(void **state)
+{
+    struct closed_store *store = add_store_of_unfinished_epoch();
+
+    (void)state;
+    assert_int_equal(contradict_the_end(), OK);
+    closed_store_close(store);
+    assert_int_equal(unlink(path_of("meta/RANGE")), 0);
+    assert_int_equal(uncertified_after_a_restart(), 0);
+}
+
+/* Release 0.4.0 recorded it only in meta/RANGE. */
+static void a_false_end_of_an_earlier_release_outlasts_a_failed_opening(void **state)
+{
+    struct closed_store *store = add_store_of_unfinished_epoch();
+    char current[PATH_MAX];
+
+    (void)state;
+    closed_store_close(store);
+    store->ends_certified = true;
+    closed_store_save_range(store);
+    snprintf(current, sizeof current, "%s", path_of("meta/CURRENT"));
+    assert_int_equal(rename(current, path_of("CURRENT")), 0);
+    assert_int_not_equal(closed_store_open(store, &error), OK);
+    assert_int_equal(access(path_of("meta/RANGE"), F_OK), -1);
+    assert_int_equal(rename(path_of("CURRENT"), current), 0);
+    assert_int_equal(uncertified_after_a_restart(), 0);
+}
+
 static void uncertified_preblocks_keep_a_store_until_they_are_fetched(void **state)
 {
     struct closed_store *store = add_store_of_unfinished_epoch();
@@ -473,6 +536,11 @@ int main(void)
                                         set_up, tear_down),
         cmocka_unit_test_setup_teardown(a_false_uncertified_end_is_dropped_alone, set_up,
                                         tear_down),
+        cmocka_unit_test_setup_teardown(a_store_with_a_hole_remembers_its_false_end, set_up,
+                                        tear_down),
+        cmocka_unit_test_setup_teardown(a_false_end_outlasts_the_cached_range, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(a_false_end_of_an_earlier_release_outlasts_a_failed_opening,
+                                        set_up, tear_down),
         cmocka_unit_test_setup_teardown(an_interrupted_removal_is_finished, set_up, tear_down),
         cmocka_unit_test_setup_teardown(another_network_refuses_the_runs, set_up, tear_down),
         cmocka_unit_test_setup_teardown(a_cached_range_is_used_only_when_intact, set_up, tear_down),
