@@ -353,3 +353,19 @@ void members_wait_complete(void)
                            status->lag_preblocks);
     }
 }
+
+void members_require_complete(uint64_t within)
+{
+    const uint64_t since = sim_now();
+
+    clients_hold_traffic(0);
+    for (const struct machine *machine; (machine = find_incomplete(since)) != NULL;) {
+        if (sim_now() > since + within)
+            sim_fail("progress: %s is not complete under traffic: %s; %" PRIu64
+                     " pre-blocks missing, %" PRIu64 " behind",
+                     machine->name, machine->status.reason, machine->status.missing_preblocks,
+                     machine->status.lag_preblocks);
+        sim_sleep(MONITOR_PERIOD);
+    }
+    world_note("all members are complete");
+}

@@ -87,4 +87,7 @@ struct machine *member_at(uint64_t position);
  * data. */
 void members_wait_complete(void);
 
+/* The same, but it never holds the traffic, and fails after this time. */
+void members_require_complete(uint64_t within);
+
 #endif

@@ -307,13 +307,18 @@ struct machine *operator_start_candidate(void)
 
 /* ---- one machine ----------------------------------------------------------------------------- */
 
-static void replace_disk(struct machine *machine)
+static void wipe_disk(struct machine *machine)
 {
     machine_stop(machine, &machine->node, SIGKILL, SIM_SECOND);
     CHECK(sim_disk_remove(machine->host, DATA_DIRECTORY));
     operator_copy_committee(machine->host, KEYS_DIRECTORY);
     machine->start_flag = "--rejoin";
     machine->wipes++;
+}
+
+static void replace_disk(struct machine *machine)
+{
+    wipe_disk(machine);
     members_wait_complete();
 }
 
@@ -321,6 +326,18 @@ void operator_rejoin(const struct step *step)
 {
     members_wait_complete();
     replace_disk(member_at(step_value(step, "member")));
+}
+
+void operator_rejoin_under_traffic(const struct step *step)
+{
+    const uint64_t within = step_value(step, "within_ms") * SIM_MS;
+
+    members_wait_complete();
+    wipe_disk(member_at(step_value(step, "member")));
+    if (within > 0)
+        members_require_complete(within);
+    else
+        members_wait_complete();
 }
 
 struct target {

@@ -63,6 +63,7 @@ bool step_parse(struct step *ret, const char *line)
     if (len == 0 || line[0] == '#' || is_word(line, len, "seed")) return false;
     add_kinds(&kinds, step_kinds);
     add_kinds(&kinds, history_step_kinds);
+    add_kinds(&kinds, scripted_step_kinds);
     add_kinds(&kinds, rollup_step_kinds);
     add_kinds(&kinds, election_step_kinds);
     while (i < kinds.count && !is_word(line, len, kinds.items[i]->name))

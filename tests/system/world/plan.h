@@ -51,7 +51,7 @@ struct step {
 
 /* steps.c, ../rollups/steps.c and ../elections/steps.c. The last of each has no name. */
 extern const struct step_kind step_kinds[], storage_step_kinds[], holder_step_kinds[],
-    history_step_kinds[], rollup_step_kinds[], election_step_kinds[];
+    history_step_kinds[], scripted_step_kinds[], rollup_step_kinds[], election_step_kinds[];
 
 uint64_t step_value(const struct step *step, const char *name);
 

@@ -82,6 +82,12 @@ const struct step_kind step_kinds[] = {
     {NULL, STEP_SETTING, 0, NULL, {{NULL}}},
 };
 
+/* No seed draws these, because whether they can succeed depends on the other steps. */
+const struct step_kind scripted_step_kinds[] = {
+    {"rejoin_under_traffic", STEP_BLOCKING, 0, operator_rejoin_under_traffic, {MEMBER, MAYBE("within_ms", 1, 600000, 0)}},
+    {NULL, STEP_SETTING, 0, NULL, {{NULL}}},
+};
+
 #define FEW        AT_LEAST("count", 1, 11), MAYBE("kib", 64, 1024, 90)
 #define MORE       MAYBE("count", 10, 500, 80), MAYBE("kib", 256, 4096, 55)
 #define HEAVY      AT_LEAST("every_ms", 25, 60), AT_LEAST("bytes", 16, 4000), MAYBE("namespace", 0, 31, 10), \

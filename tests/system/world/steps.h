@@ -45,7 +45,7 @@ void faults_isolate_all(uint64_t duration);
 /* operator.c */
 step_function operator_add_namespaces, operator_hand_over, operator_rekey, operator_move_ports,
     operator_move_machine, operator_add_member, operator_remove_member, operator_rejoin,
-    operator_rot, operator_change_retention;
+    operator_rejoin_under_traffic, operator_rot, operator_change_retention;
 
 /* tools.c */
 step_function tools_inspect, tools_stream, tools_destroy_old_keys;
