@@ -130,9 +130,13 @@ const struct dag_vertex *dag_get(const struct dag *dag, round_t round, authority
 
 const struct dag_vertex *dag_find(const struct dag *dag, round_t round, const struct digest *digest)
 {
+    if (dag_admit(dag, round) != OK) return NULL;
+
+    const struct dag_slot *slots = dag_slot_at(dag, round, 0);
     for (uint32_t author = 0; author < dag->n; author++) {
-        const struct dag_vertex *vertex = dag_get(dag, round, (authority_t)author);
-        if (vertex != NULL && digest_equal(&vertex->digest, digest)) return vertex;
+        if (slots[author].state == DAG_SLOT_PRESENT &&
+            digest_equal(&slots[author].vertex.digest, digest))
+            return dag_get(dag, round, (authority_t)author);
     }
     return NULL;
 }

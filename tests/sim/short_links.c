@@ -78,7 +78,9 @@ void short_links_receive(struct world *world, const struct sim_event *event)
     }
     links->missed += is_short && received.message.len == 0;
     if (received.message.len == 0) return;
-    full.packet = packet_new(received.message.data, received.message.len);
+    full.packet = !is_short && received.message.data == event->packet->data
+                      ? packet_ref(event->packet)
+                      : packet_new(received.message.data, received.message.len);
     if (is_short && full.packet->fingerprint != event->packet->fingerprint)
         world_fail(world, FAILURE_SAFETY, "node %u expanded a message that node %u did not send",
                    event->node, event->peer);
