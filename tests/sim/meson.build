@@ -46,7 +46,7 @@ sim_crypto_fast = static_library('sim_crypto_fast', crypto_fast_source, include_
 test('sim_parts',
   executable('test_sim_parts', 'test_sim_parts.c',
     '../../common/check.c', '../../common/clock.c', '../../common/log.c', '../../common/log_output.c',
-    crypto_fast_source, 'disk.c',
+    crypto_fast_source, 'deployment/mesh_rules.c', 'disk.c',
     'queue.c', 'random.c', 'table.c', include_directories: root, dependencies: [cmocka, threads]),
   suite: 'unit')
 
@@ -216,6 +216,8 @@ sim_searches = {
   'sim_lanes': ['sim', 6, 200, '--lanes 4'],
   'sim_lanes_handover': ['sim', 3, 60, '--lanes 4 --nodes 4 --handover 1 --namespaces 2 --bridge 1 --signer 1'],
   'sim_lanes_quotas': ['sim', 1, 20, '--lanes 2 --quotas 1 --namespaces 2 --nodes 4 --rate 1200 --bytes 400000'],
+  'sim_lanes_checkpoints': ['sim', 1, 20, '--lanes 4 --nodes 4 --signer 1 --prune 1 --skip 1 --namespaces 2 --seconds 60 '
+    + '--delay-min 1000 --delay-mean 10000 --faults crash,power,wipe,partition,loss'],
   'sim_lanes_shallow': ['sim_shallow', 4, 100, '--lanes 3'],
   'sim_lanes_fixed_windows': ['sim_shallow', 2, 50, '--lanes 3 --fixed-windows 1'],
   'sim_bridge': ['sim', 3, 20, '--bridge 1'],

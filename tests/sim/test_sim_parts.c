@@ -4,7 +4,9 @@
 #include "tests/unit/unit.h"
 
 #include "common/format/crypto.h"
+#include "tests/sim/deployment/mesh_rules.h"
 #include "tests/sim/disk.h"
+#include "tests/sim/options.h"
 #include "tests/sim/queue.h"
 
 static struct bytes key_of(uint8_t *memory, uint8_t number)
@@ -266,6 +268,31 @@ static void fast_signature_is_bound_to_key_scope_and_digest(void **state)
     assert_false(crypto_verify(SCOPE_HEADER, &digest, &public, &signature));
 }
 
+static void batch_keeps_the_author_of_the_largest_committee(void **state)
+{
+    struct disk disk;
+
+    (void)state;
+    disk_open(&disk);
+    disk_put_batch(&disk, 0, SIM_NODES_MAX - 1, 0);
+    assert_true(disk_has_batch(&disk, 0));
+    assert_int_equal(disk_batch_author(&disk, 0), SIM_NODES_MAX - 1);
+    disk_close(&disk);
+}
+
+static void control_link_is_read_at_4_mb_a_second_after_the_first(void **state)
+{
+    uint64_t control_us = 0, bulk_us = 0, read_us = 0;
+
+    (void)state;
+    for (uint64_t mb = 1; mb <= 12; mb++) {
+        read_us = mesh_rules_read_us(&control_us, 7, 1000000, false);
+        assert_int_equal(read_us == 7, mb < 4);
+        assert_int_equal(mesh_rules_read_us(&bulk_us, 7, 1000000, true), 7);
+    }
+    assert_in_range(read_us, 2000000, 2010000);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -278,6 +305,8 @@ int main(void)
         cmocka_unit_test(events_come_in_order_of_time_then_creation),
         cmocka_unit_test(fast_hash_does_not_depend_on_the_cut),
         cmocka_unit_test(fast_signature_is_bound_to_key_scope_and_digest),
+        cmocka_unit_test(batch_keeps_the_author_of_the_largest_committee),
+        cmocka_unit_test(control_link_is_read_at_4_mb_a_second_after_the_first),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -230,7 +230,7 @@ bool links_defer(struct deployment *deployment, const struct sim_event *event)
     uint64_t *spent_us = &deployment->members[event->node].spent_us[event->peer][bulk];
     struct sim_event later = *event;
 
-    if (event->flag) return false;
+    if (event->flag) return false; /* it has waited already */
     later.time_us = mesh_rules_read_us(spent_us, now_us, event->packet->len, bulk);
     if (later.time_us == now_us) return false;
     later.flag = true;
