@@ -2,6 +2,7 @@
 
 import hashlib
 import json
+import os
 import subprocess
 import tempfile
 
@@ -31,10 +32,11 @@ def refuses_a_cut_list(build, endpoint):
     with tempfile.NamedTemporaryFile() as file:
         size = file.write(listed(b"x" * 40)[:-1])
         file.flush()
-        said = subprocess.run([build / "tests/cluster/cluster_submit", "--endpoint", endpoint, "--file", file.name,
-                               "--size", str(size), "--count", "1"], capture_output=True, check=False).stdout
-    check(said.startswith(b"ok") or b"INVALID_ARGUMENT" in said, f"{said!r}")
-    return not said.startswith(b"ok")
+        done = subprocess.run([build / "tests/cluster/cluster_submit", "--endpoint", endpoint, "--file", file.name,
+                               "--size", str(size), "--count", "1"], capture_output=True, check=False,
+                              env=os.environ | {"DSN_LEVEL": "committed"})
+    check(done.stdout.startswith(b"ok") or b"INVALID_ARGUMENT" in done.stdout, f"{done.stdout + done.stderr!r}")
+    return not done.stdout.startswith(b"ok")
 
 
 def read_tree(subkeys, value, path=""):
