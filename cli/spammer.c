@@ -128,15 +128,18 @@ static void print_load(const struct load *load, uint64_t started_us, bool json)
     if (json)
         printf("{\"sent\": %" PRIu64 ", \"sent_bytes\": %" PRIu64 ", \"acknowledged\": %" PRIu64
                ", \"failed\": %" PRIu64 ", \"stream_errors\": %" PRIu64 ", \"late\": %" PRIu64
-               ", \"seconds\": %.3f, \"tps\": %.1f}\n",
+               ", \"dropped\": %" PRIu64 ", \"seconds\": %.3f, \"tps\": %.1f}\n",
                counters.sent, counters.sent_bytes, counters.acknowledged, counters.failed,
-               counters.stream_errors, counters.late, seconds, (double)counters.sent / seconds);
+               counters.stream_errors, counters.late, counters.dropped, seconds,
+               (double)counters.sent / seconds);
     else
         printf("sent %" PRIu64 " transactions (%" PRIu64
                " B) in %.1f s: %.0f tx/s; acknowledged %" PRIu64 ", failed %" PRIu64
                ", stream errors %" PRIu64 ", late ticks %" PRIu64 "\n",
                counters.sent, counters.sent_bytes, seconds, (double)counters.sent / seconds,
                counters.acknowledged, counters.failed, counters.stream_errors, counters.late);
+    if (counters.dropped > 0)
+        log_warn("spammer: dropped %" PRIu64 " transactions because of overload", counters.dropped);
     if (counters.stream_errors > 0) log_warn("spammer: last error: %s", load_last_error(load));
     fflush(stdout);
 }

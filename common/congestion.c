@@ -109,6 +109,11 @@ bool congestion_tend(bool (*is_wanted)(void *context, int fd), void *context)
     return has_far;
 }
 
+bool congestion_is_bbr(const char *algorithm)
+{
+    return strncmp(algorithm, "bbr", 3) == 0;
+}
+
 struct congestion_state congestion_inspect(int fd)
 {
     struct tcp_info info = {0};
@@ -120,8 +125,11 @@ struct congestion_state congestion_inspect(int fd)
                                      .sent = info.tcpi_data_segs_out,
                                      .retransmitted = info.tcpi_total_retrans,
                                      .needless = info.tcpi_dsack_dups,
+                                     .unsent_bytes = info.tcpi_notsent_bytes,
                                      .blocked_bytes = is_blocked ? info.tcpi_snd_mss : 0};
 
+    if (info.tcpi_rtt > 0)
+        state.rate = (uint64_t)info.tcpi_snd_cwnd * info.tcpi_snd_mss * 1000000 / info.tcpi_rtt;
     len = sizeof state.algorithm - 1;
     (void)getsockopt(fd, IPPROTO_TCP, TCP_CONGESTION, state.algorithm, &len);
     return state;

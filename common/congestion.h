@@ -41,6 +41,9 @@ bool congestion_tend(bool (*is_wanted)(void *context, int fd), void *context);
 /* The longest name of an algorithm in Linux, with its terminator. */
 #define CONGESTION_NAME_BYTES 16u
 
+/* Some kernels also have bbr2 or bbr3. */
+bool congestion_is_bbr(const char *algorithm);
+
 /* What the kernel knows of a connection. The counts are of packets with data, and wrap. */
 struct congestion_state {
     char algorithm[CONGESTION_NAME_BYTES];
@@ -48,6 +51,8 @@ struct congestion_state {
     uint32_t sent;
     uint32_t retransmitted;
     uint32_t needless; /* retransmissions of packets that the peer already had */
+    uint64_t rate;     /* bytes a second that the congestion window allows */
+    uint32_t unsent_bytes;
     /* Not 0: a packet of up to this payload is lost again and again, although later ones arrive. */
     uint32_t blocked_bytes;
 };

@@ -2,6 +2,8 @@
 
 #include <stdio.h>
 
+#include "common/congestion.h"
+
 /* Fewer lost packets say little about their share. A loss of 0.1 % already limits CUBIC between continents. */
 #define LOST_PACKETS_MIN 10
 #define LOST_PERCENT_MIN 0.05
@@ -17,9 +19,7 @@ static bool lacks_bbr(char *ret_detail, const json_t *peer)
     for (size_t i = 0; i < sizeof fields / sizeof fields[0]; i++) {
         const char *algorithm = json_string_value(json_object_get(peer, fields[i]));
 
-        /* Some kernels also have bbr2 or bbr3. */
-        if (algorithm == NULL || algorithm[0] == '\0' || strncmp(algorithm, "bbr", 3) == 0)
-            continue;
+        if (algorithm == NULL || algorithm[0] == '\0' || congestion_is_bbr(algorithm)) continue;
         (void)snprintf(ret_detail, DETAIL_BYTES, "%.16s", algorithm);
         return true;
     }

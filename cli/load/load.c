@@ -13,6 +13,9 @@
 #define TICK_US           2000u
 #define REOPEN_US         200000u
 
+/* How the text of a refusal by a member's throttle begins. */
+#define OVERLOAD "overload:"
+
 struct load_stream {
     struct load *load;
     uint32_t channel;
@@ -20,6 +23,7 @@ struct load_stream {
     bool writable;
     bool has_namespace; /* its server has confirmed it */
     bool lacks_namespace;
+    bool is_overloaded; /* its server said so, and it has not been opened again */
     uint64_t reopen_us;
     uint64_t sent; /* transactions since it was opened */
 };
@@ -116,6 +120,7 @@ static void reopen(struct load *load, struct load_stream *stream, uint64_t now)
     if (stream->stream != NULL || now < stream->reopen_us || load->finishing) return;
     stream->reopen_us = now + REOPEN_US;
     stream->sent = 0;
+    stream->is_overloaded = false;
     stream->writable = client_stream_open(&stream->stream, load->channels[stream->channel], kind,
                                           load->options.window_bytes, 0, stream) == OK;
     /* The first stream is empty, because a server of an earlier release would put the load into namespace 0. */
@@ -130,6 +135,8 @@ static void stream_done(struct load *load, const struct client_event *event)
     struct load_stream *stream = event->user;
 
     stream->lacks_namespace = client_lacks_namespace(event);
+    stream->is_overloaded = event->code == CLIENT_RESOURCE_EXHAUSTED &&
+                            strncmp(event->text, OVERLOAD, strlen(OVERLOAD)) == 0;
     if (event->code == CLIENT_OK) {
         stream->has_namespace = true;
         load->counters.acknowledged += stream->sent;
@@ -184,7 +191,8 @@ static uint64_t intended_ms(const struct load *load)
 
     if (load->options.rate == 0) return clock_wall_ms();
     const uint64_t due_us =
-        load->started_us + (uint64_t)((double)(load->counters.sent + 1) * 1e6 / rate);
+        load->started_us +
+        (uint64_t)((double)(load->counters.sent + load->counters.dropped + 1) * 1e6 / rate);
     return clock_wall_ms() - u64_minus(clock_now_us(), due_us) / 1000;
 }
 
@@ -225,7 +233,14 @@ static uint64_t due(const struct load *load, uint64_t now)
     uint64_t total;
     if (load->options.rate == 0) return UINT64_MAX;
     total = (uint64_t)((double)load->options.rate * (double)(now - load->started_us) / 1e6);
-    return u64_minus(total, load->counters.sent);
+    return u64_minus(total, load->counters.sent + load->counters.dropped);
+}
+
+static bool is_overloaded(const struct load *load)
+{
+    for (uint32_t i = 0; i < load->options.streams; i++)
+        if (load->streams[i].is_overloaded) return true;
+    return false;
 }
 
 /* One round over the streams, starting where the last one ended. */
@@ -248,7 +263,9 @@ static void send_due(struct load *load, uint64_t now)
         if (left != UINT64_MAX) left -= count;
         if (load->options.rate == 0 && load->counters.sent % 4096 < load->options.group) break;
     }
-    if (full == load->options.streams && load->options.rate > 0) load->counters.late++;
+    if (full < load->options.streams || load->options.rate == 0) return;
+    load->counters.late++;
+    if (is_overloaded(load)) load->counters.dropped += left;
 }
 
 void load_run(struct load *load, uint32_t ms)

@@ -33,7 +33,8 @@ struct load_counters {
     uint64_t acknowledged; /* transactions of streams that ended well */
     uint64_t failed;       /* transactions of streams that failed */
     uint64_t stream_errors;
-    uint64_t late; /* ticks at which something due was not taken */
+    uint64_t dropped; /* were due while no stream took them and a member reported overload */
+    uint64_t late;    /* ticks at which something due was not taken */
 };
 
 struct load;

@@ -32,6 +32,7 @@ static void publish_counters(struct api *api)
     counters->batches = intake.batches;
     counters->bytes_in_flight = intake.bytes_in_flight;
     counters->allowance = intake.allowance;
+    counters->throttle_rate = intake.throttle_rate;
     counters->tickets = intake.tickets;
     counters->exports = api->exports_count;
     uint64_t values[sizeof *counters / sizeof(uint64_t)];

@@ -38,7 +38,7 @@
  * Back-pressure: as many bytes may be in flight as are ordered soon (allowance.h), within the bounds below. Beyond that
  * streams are not read, and take turns with single calls when there is room. Of these at most API_WAITING_CALLS_MAX
  * wait, and no more bytes than one turn of the allowance takes; further ones are answered RESOURCE_EXHAUSTED with the
- * time to come again.
+ * time to come again. So is any message above the rate that lossy links carry (throttle.h).
  *
  * The posting functions are for the loop thread only; they copy what they are given, never block,
  * and must not be called after api_close. docs/reference/grpc.md. */
@@ -289,9 +289,10 @@ void api_set_quota(struct api *api, const struct quota_view *view, namespace_t n
 
 /* What the batch maker and the admission window learn from the loop, once a second. */
 struct api_pace {
-    uint64_t share_rate;   /* bytes ordered in that second, for each member in the mean */
-    uint32_t doublings;    /* of the batch interval */
-    uint32_t header_bytes; /* of the newest epoch, in all lanes (lanes_trip_bytes) */
+    uint64_t share_rate;    /* bytes ordered in that second, for each member in the mean */
+    uint32_t doublings;     /* of the batch interval */
+    uint32_t header_bytes;  /* of the newest epoch, in all lanes (lanes_trip_bytes) */
+    uint64_t throttle_rate; /* throttle_judge */
 };
 void api_set_pace(struct api *api, struct api_pace pace);
 
@@ -314,6 +315,7 @@ struct api_counters {
     uint64_t refused_quota_of[NAMESPACES_MAX];
     uint64_t bytes_in_flight;    /* now */
     uint64_t allowance;          /* now: bytes that may be in flight */
+    uint64_t throttle_rate;      /* now: bytes a second; 0: no limit */
     uint64_t tickets;            /* without an end, now */
     uint64_t exports;            /* streams open, now */
     uint64_t exports_held_bytes; /* read ahead of what they send, now */

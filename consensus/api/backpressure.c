@@ -1,4 +1,5 @@
-/* Applies the quota (common/quota.h) and the backpressure policy (common/rollup/pressure.h) to a received message. */
+/* Applies the quota (common/quota.h), the backpressure policy (common/rollup/pressure.h) and the throttle
+ * (consensus/pacing/throttle.h) to a received message. */
 #include <inttypes.h>
 #include <stdio.h>
 
@@ -43,6 +44,19 @@ static struct pressure_verdict judge_quota(const struct submit *submit,
                          : PRESSURE_REFUSE_BACKLOG;
     (void)snprintf(verdict.text, sizeof verdict.text, "%s", quota.text);
     return verdict;
+}
+
+/* It never delays: behind a delayed message, a stream's others would wait unseen for many seconds. */
+static struct pressure_verdict judge_throttle(const struct submit *submit, uint64_t bytes)
+{
+    const uint32_t wait_ms =
+        intake_throttle_ms(call_intake(submit->call), bytes, submit->call->api->now_us);
+
+    if (wait_ms == 0) return (struct pressure_verdict){.action = PRESSURE_ADMIT};
+    return (struct pressure_verdict){.action = PRESSURE_REFUSE_BACKLOG,
+                                     .retry_ms = wait_ms,
+                                     .text =
+                                         "overload: the links between the members carry no more"};
 }
 
 static bool refuse(const struct submit *submit, struct refusal *refusal, const char *text)
@@ -95,6 +109,7 @@ bool backpressure_admit(struct submit *submit, struct refusal *refusal, size_t l
         verdict = judge_quota(submit, bytes, delayed_ms);
         if (verdict.action == PRESSURE_REFUSE_BACKLOG) count_quota_refusal(submit);
     }
+    if (verdict.action == PRESSURE_ADMIT) verdict = judge_throttle(submit, bytes);
     if (verdict.action == PRESSURE_ADMIT) {
         submit->judged_us = 0;
         return true;

@@ -39,6 +39,7 @@ struct intakes {
     struct intake of[NAMESPACES_MAX];
     struct seal_order order;
     struct allowance allowance;
+    struct throttle_bucket throttle;
     uint64_t now_us; /* as it was told last */
     intake_post *post;
     void *context;
@@ -131,6 +132,12 @@ uint32_t intake_retry_ms(const struct intake *intake, uint64_t waiting_bytes)
     return allowance_time_ms(&intake->all->allowance, u64_minus(intake->all->order.in_flight.bytes,
                                                                 intake->all->allowance.bytes) +
                                                           waiting_bytes);
+}
+
+uint32_t intake_throttle_ms(const struct intake *intake, uint64_t len, uint64_t now_us)
+{
+    if (intake_unordered_bytes(intake) + len <= THROTTLE_EXEMPT_BYTES) return 0;
+    return throttle_wait_ms(&intake->all->throttle, now_us);
 }
 
 static struct ticket *ticket_slot(struct intake *intake, uint64_t number)
@@ -273,6 +280,7 @@ static void take_reserved(struct intake *intake,
     intake->reserved = 0;
     intake->all->counters.transactions += transactions;
     intake->all->counters.transaction_bytes += bytes;
+    throttle_spend(&intake->all->throttle, len, now_us);
     batch_maker_add(&intake->source->maker, now_us, len);
     seal_if_full(intake, len);
 }
@@ -378,6 +386,7 @@ void intake_hurry(struct intake *intake, uint64_t ticket)
 
 void intake_set_pace(struct intake *intake, struct api_pace pace)
 {
+    throttle_set_rate(&intake->all->throttle, pace.throttle_rate);
     intake->all->allowance.share_rate = pace.share_rate;
     intake->all->allowance.bytes_max = ALLOWANCE_HEADERS * pace.header_bytes;
     for (namespace_t ns = 0; ns < NAMESPACES_MAX; ns++)
@@ -485,6 +494,7 @@ struct intake_counters intake_get_counters(const struct intake *intake)
 {
     struct intake_counters counters = intake->all->counters;
     counters.bytes_in_flight = intake->all->order.in_flight.bytes;
+    counters.throttle_rate = intake->all->throttle.rate;
     counters.allowance = intake->all->allowance.bytes;
     return counters;
 }

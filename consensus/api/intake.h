@@ -62,6 +62,9 @@ size_t intake_entries_bytes_max(const struct intake *intake);
 /* When there will be room behind so many bytes that wait for it, at the present rate. */
 uint32_t intake_retry_ms(const struct intake *intake, uint64_t waiting_bytes);
 
+/* For how long the throttle (consensus/pacing/throttle.h) refuses a message of `len` bytes; 0: it does not. */
+uint32_t intake_throttle_ms(const struct intake *intake, uint64_t len, uint64_t now_us);
+
 /* Room for `len` bytes behind the open batch, to be filled before anything else is called; seals a
  * batch they would not fit. NULL when `len` is 0 or over intake_entries_bytes_max. */
 uint8_t *intake_reserve(struct intake *intake, size_t len);
@@ -135,6 +138,7 @@ struct intake_counters {
     uint64_t batches;
     uint64_t bytes_in_flight; /* now */
     uint64_t allowance;       /* now */
+    uint64_t throttle_rate;   /* now */
     uint64_t tickets;         /* now */
 };
 struct intake_counters intake_get_counters(const struct intake *intake);

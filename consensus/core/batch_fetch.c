@@ -17,6 +17,7 @@ static uint64_t entry_due(const struct batch_table *table, uint32_t number, uint
     uint64_t ordered_us = number == table->urgent ? table->urgent_due_us : UINT64_MAX;
 
     if (entry->pins > 0 && stream->lacking_us > now_us) ordered_us = 0;
+    if (table->has_lossy_links) ordered_us = u64_max(ordered_us, stream->moving_us);
     return u64_min(named_due(stream, entry), u64_max(ordered_us, stream->late_us));
 }
 
@@ -82,6 +83,7 @@ void batch_table_note_late(struct batch_table *table, authority_t author, uint64
 {
     CHECK(author < table->committee->count);
     table->streams[author].late_us = until_us;
+    if (table->has_lossy_links) table->streams[author].moving_us = until_us;
 }
 
 /* UINT64_MAX when none is urgent, or it is asked for already. */
@@ -146,6 +148,7 @@ uint32_t batch_table_fetch_due(struct batch_table *table,
     entry = &table->entries[number];
     entry->due_us =
         now_us + ((uint64_t)BATCH_FETCH_RETRY_US << u64_min(entry->asked, BATCH_FETCH_DOUBLINGS));
+    if (table->has_lossy_links) entry->due_us += BATCH_LOSSY_RETRY_US;
     entry->asked++;
     return number;
 }

@@ -18,6 +18,9 @@
  *   asked for after BATCH_URGENT_US; when an answer has brought one, its author's stream is *lacking*, and all
  *   its ordered ones are asked for at once. Neither while that stream is *late*, that is, brings what is ordered
  *   already: to ask for what it is about to bring would make it later still.
+ * - On lossy links, an answer would only queue behind other batches. So while a stream moves and has not passed a batch, no
+ *   rule asks for it before BATCH_PATIENCE_US after `due_us`, and each request waits BATCH_LOSSY_RETRY_US longer for its
+ *   answer. At that time it is asked for in any case, so a faulty author can delay it no longer than on other links.
  * - Beside this table, who names another's batch is asked for it while its header waits (core_want_adopted).
  * - *Pinned* entries (in PINNED, or missing) are never given up. Everything else may be evicted
  *   when the table is full (what is durable is found again in the batch log): first UNNAMED, then
@@ -53,6 +56,9 @@
 /* Time from the first asking for a missing batch to the second; it doubles so many times. */
 #define BATCH_FETCH_RETRY_US  200000u
 #define BATCH_FETCH_DOUBLINGS 3u
+
+/* Added to that time on lossy links. */
+#define BATCH_LOSSY_RETRY_US 800000u
 
 /* So many times only those are asked that signed for holding it, when there are any. */
 #define BATCH_ASKED_HOLDERS 3u
@@ -174,6 +180,7 @@ struct batch_table {
     uint64_t *owed_bytes;         /* per author: charged bytes of others in RENAME and NAMEABLE */
     struct batch_stream *streams; /* per author */
     struct batch_load *counted;   /* per author and namespace */
+    bool has_lossy_links;         /* of the present event */
     uint32_t missing_pinned;      /* missing batches that are pinned */
     uint32_t urgent;              /* the one that the next pre-block waits for, or BATCH_NONE */
     uint64_t urgent_due_us;       /* BATCH_URGENT_US after it became that */

@@ -344,6 +344,7 @@ static void begin(struct core *core, const struct core_event *event)
     core->batch_due_us = event->batch_due_us;
     beat_set_length(&core->beat, core->options.parameters.beat_us, event->slower);
     proposer_set_slower(&core->proposer, event->slower);
+    core->batches.has_lossy_links = event->has_lossy_links;
     action_list_clear(&core->actions);
     pending_begin_step(&core->pending);
     core->more_work = false;

@@ -110,8 +110,10 @@ struct core_event {
     struct digest
         wish; /* root of the change that this member would end the epoch with; zeros: none */
     struct digest
-        approved;     /* root of the decided change, if this member holds a valid motion for it */
-    uint32_t full;    /* a bit for each namespace that is over its quota here (fullness.h) */
+        approved;  /* root of the decided change, if this member holds a valid motion for it */
+    uint32_t full; /* a bit for each namespace that is over its quota here (fullness.h) */
+    bool
+        has_lossy_links; /* they carry little, so a late batch is not requested early (pacing/throttle.h) */
     bool may_skip;    /* if far behind, start from a checkpoint even though peers have the rounds */
     authority_t peer; /* MESSAGE, PEER_UP, PEER_DOWN: who */
     struct bytes message;              /* MESSAGE; alive until the step returns */

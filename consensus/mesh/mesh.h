@@ -154,6 +154,11 @@ size_t mesh_queued_bytes(const struct mesh *mesh, authority_t peer, enum mesh_li
  * how well a link keeps up. One system call. 0 when the link is down. */
 size_t mesh_unacked_bytes(const struct mesh *mesh, authority_t peer, enum mesh_link link);
 
+/* The kernel's state of the link now, whose counts begin with each connection. Zero when the link is down. */
+struct congestion_state mesh_inspect(const struct mesh *mesh,
+                                     authority_t peer,
+                                     enum mesh_link link);
+
 /* Closes a link because its peer misbehaved (`reason` is logged once per change) and dials or
  * accepts again after a back-off. on_down follows from the loop. Nothing happens when it is down.
  */

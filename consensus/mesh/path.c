@@ -52,3 +52,11 @@ void mesh_path_tick(struct mesh_connection *connection, uint64_t now_us)
                  slot->name, mesh_link_name(slot->kind), tcp.blocked_bytes);
     connection->tcp = tcp;
 }
+
+struct congestion_state mesh_inspect(const struct mesh *mesh, authority_t peer, enum mesh_link link)
+{
+    const struct mesh_connection *connection = mesh_slot_at(mesh, peer, link)->current;
+
+    return connection == NULL ? (struct congestion_state){0}
+                              : congestion_inspect(connection->stream.fd);
+}

@@ -61,6 +61,7 @@ void pacer_note_durable(struct pacer *pacer, uint64_t number, uint64_t now_us)
 void pacer_before_step(struct pacer *pacer, struct core_event *event, uint64_t next_batch_us)
 {
     event->slower = pacer->doublings;
+    event->has_lossy_links = pacer->throttle.has_lossy_links;
     event->batch_due_us = pacer_batches_before_step(pacer, event, next_batch_us);
 }
 

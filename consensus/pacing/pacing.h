@@ -17,6 +17,7 @@
 #include "consensus/pacing/batch_maker.h"
 #include "consensus/pacing/outbox.h"
 #include "consensus/pacing/seal_order.h"
+#include "consensus/pacing/throttle.h"
 
 /* The batch interval doubles at most so often. */
 #define PACER_DOUBLINGS_MAX 5u
@@ -60,6 +61,7 @@ struct pacer {
     uint32_t doublings;       /* of the batch interval */
 
     struct pacer_facts facts;
+    struct throttle throttle; /* the driver calls throttle_judge */
 
     /* interval.c: the last reading, and the payload ordered since. */
     struct pacer_usage usage;
@@ -94,7 +96,7 @@ struct pacer {
 /* Drops the actions that wait. */
 void pacer_close(struct pacer *pacer);
 
-/* Sets `slower` and `batch_due_us` of an event that is otherwise complete. `next_batch_us` is when the batch maker hands over
+/* Sets `slower`, `has_lossy_links` and `batch_due_us` of an event that is otherwise complete. `next_batch_us` is when the batch maker hands over
  * its next batch, or UINT64_MAX if it has none. */
 void pacer_before_step(struct pacer *pacer, struct core_event *event, uint64_t next_batch_us);
 

@@ -324,7 +324,8 @@ static void adapt_interval(struct epoch *epoch)
     journal_measure(epoch->driver->journal);
     if (epoch->next != NULL) return;
     drivers->doublings = pacer->doublings;
-    api_set_pace(epoch->runtime->api, (struct api_pace){share_bytes, pacer->doublings, trip_bytes});
+    api_set_pace(epoch->runtime->api, (struct api_pace){share_bytes, pacer->doublings, trip_bytes,
+                                                        links_throttle(epoch)});
 }
 
 void epoch_turn(struct epoch *epoch)

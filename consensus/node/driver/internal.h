@@ -17,6 +17,7 @@ struct driver {
     struct journal *journal;
     struct serve *serve;
     struct signer_line *signer; /* NULL: nothing was asked */
+    bool is_throttled;
 };
 
 /* Opens epoch->client, and dispatches its answers from then on. */
@@ -24,6 +25,9 @@ void answers_open(struct epoch *epoch);
 
 /* Opens epoch->mesh, and dispatches its frames from then on. */
 enum status links_open(struct epoch *epoch, char *ret_error);
+
+/* Once a second: throttle_judge for the mesh's bulk links. */
+uint64_t links_throttle(struct epoch *epoch);
 
 /* epoch_feed for a peer's message, which is dropped while too much waits for the disk. */
 void epoch_feed_message(struct epoch *epoch, authority_t peer, struct bytes message);

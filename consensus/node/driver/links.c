@@ -1,6 +1,8 @@
 /* Opens an epoch's mesh, and gives each frame to the part that handles its kind. */
 #include <stdlib.h>
 
+#include "common/clock.h"
+#include "common/log.h"
 #include "consensus/node/driver/internal.h"
 
 static void on_frame(void *context,
@@ -101,4 +103,37 @@ enum status links_open(struct epoch *epoch, char *ret_error)
     const enum status status = mesh_open(&epoch->mesh, &options, ret_error, NODE_ERROR_BYTES);
     free(peers);
     return status;
+}
+
+static struct throttle_link look_at_link(const struct mesh *mesh, authority_t peer)
+{
+    struct mesh_peer_status status;
+
+    mesh_get_peer(&status, mesh, peer);
+    const struct mesh_link_status *bulk = &status.links[MESH_BULK];
+    if (!bulk->up || !bulk->path.is_distant || congestion_is_bbr(bulk->path.congestion))
+        return (struct throttle_link){0};
+    const struct congestion_state tcp = mesh_inspect(mesh, peer, MESH_BULK);
+    return (struct throttle_link){.lacks_bbr = true,
+                                  .retransmissions = tcp.retransmitted,
+                                  .rate = tcp.rate,
+                                  .unsent_bytes = bulk->queued_bytes + tcp.unsent_bytes};
+}
+
+uint64_t links_throttle(struct epoch *epoch)
+{
+    struct driver *driver = epoch->driver;
+    struct throttle_link links[AUTHORITIES_MAX];
+
+    if (epoch->mesh == NULL) return 0;
+    for (authority_t peer = 0; peer < epoch->file.committee.count; peer++)
+        links[peer] = look_at_link(epoch->mesh, peer);
+    const uint64_t rate = throttle_judge(&driver->journal->pacer.throttle, &epoch->file.committee,
+                                         links, clock_now_us());
+    if (rate > 0 && !driver->is_throttled)
+        log_warn("node: distant links without BBR lose packets, so submissions above what they "
+                 "carry are refused; "
+                 "run modprobe tcp_bbr");
+    driver->is_throttled = rate > 0;
+    return rate;
 }

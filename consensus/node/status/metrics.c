@@ -194,6 +194,8 @@ static void write_api(FILE *out, const struct api_counters *api)
     gauge(out, "dsn_bytes_in_flight", (double)api->bytes_in_flight,
           "Submitted bytes that are not ordered.");
     gauge(out, "dsn_allowance_bytes", (double)api->allowance, "Admission window.");
+    gauge(out, "dsn_throttle_bytes_per_second", (double)api->throttle_rate,
+          "What the member admits because of lossy links; 0: no limit.");
     gauge(out, "dsn_exporter_clients", (double)api->exports, "Export streams.");
     gauge(out, "dsn_exporter_held_bytes", (double)api->exports_held_bytes,
           "Bytes read ahead for exports.");

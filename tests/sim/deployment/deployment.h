@@ -10,6 +10,7 @@
 
 #include "consensus/pacing/allowance.h"
 #include "consensus/pacing/batch_maker.h"
+#include "consensus/pacing/throttle.h"
 #include "tests/sim/deployment/tcp.h"
 #include "tests/sim/world.h"
 
@@ -113,6 +114,7 @@ struct machine {
 struct intake {
     struct batch_maker maker;
     struct allowance allowance;
+    struct throttle_bucket bucket;
     uint64_t received; /* messages */
     uint64_t admitted;
     uint64_t sealed;
@@ -157,6 +159,7 @@ struct readings {
 /* Sums over all members, since the warm-up. The faulty member's listener does not count. */
 struct totals {
     uint64_t transactions;  /* that listeners received */
+    uint64_t refused;       /* transactions */
     uint64_t timed;         /* of them: those that did not come through the faulty member */
     uint64_t latency_us;    /* of those */
     uint64_t cpu_us;        /* without the clients' */
@@ -257,6 +260,9 @@ void links_end_turn(struct deployment *deployment, authority_t node);
 
 /* JOB_TCP. */
 void links_wake(struct deployment *deployment, uint64_t number);
+
+/* Sets the rate that the member's throttle allows. */
+void links_throttle(struct deployment *deployment, authority_t node);
 
 /* A message has arrived. True when its link is beyond its read budget: the event then comes again later. */
 bool links_defer(struct deployment *deployment, const struct sim_event *event);

@@ -114,7 +114,18 @@ static void seal(struct deployment *deployment, authority_t node)
     cpus_post(deployment, node, JOB_SUBMIT, number, 0);
 }
 
-/* Seals what is due, and admits the messages that the window has room for. */
+/* A batch holds consecutive messages, so the open one ends here. */
+static void refuse_waiting(struct deployment *deployment, authority_t node)
+{
+    struct intake *intake = &deployment->members[node].intake;
+
+    seal(deployment, node);
+    deployment->totals.refused +=
+        (intake->received - intake->admitted) * message_transactions(&deployment->settings);
+    intake->sealed = intake->admitted = intake->received;
+}
+
+/* Seals what is due, and admits the messages that the window has room for. A throttled member refuses the rest. */
 static void admit(struct deployment *deployment, authority_t node)
 {
     struct intake *intake = &deployment->members[node].intake;
@@ -123,13 +134,17 @@ static void admit(struct deployment *deployment, authority_t node)
     const uint64_t now_us = deployment->world.now_us;
 
     if (batch_maker_is_due(maker, now_us)) seal(deployment, node);
-    while (intake->admitted < intake->received && intake->in_flight < intake->allowance.bytes) {
+    while (intake->admitted < intake->received && intake->in_flight < intake->allowance.bytes &&
+           throttle_wait_ms(&intake->bucket, now_us) == 0) {
+        throttle_spend(&intake->bucket, bytes, now_us);
         spend_on_message(deployment, bytes);
         if (batch_maker_would_overflow(maker, bytes)) seal(deployment, node);
         batch_maker_add(maker, now_us, bytes);
         intake->admitted++;
         if (batch_maker_is_due(maker, now_us)) seal(deployment, node);
     }
+    if (intake->admitted < intake->received && throttle_wait_ms(&intake->bucket, now_us) > 0)
+        refuse_waiting(deployment, node);
     if (maker->open_bytes == 0 || intake->timer_us == batch_maker_deadline_us(maker)) return;
     intake->timer_us = batch_maker_deadline_us(maker);
     cpus_post(deployment, node, JOB_BATCH_TIMER, 0, intake->timer_us);

@@ -147,6 +147,31 @@ static void arm(struct stream *stream)
               (uint64_t)(stream - stream->deployment->streams), stream->wake_us);
 }
 
+void links_throttle(struct deployment *deployment, authority_t node)
+{
+    struct intake *intake = &deployment->members[node].intake;
+    struct throttle_link links[SIM_NODES_MAX] = {0};
+
+    if (deployment->settings.tcp != TCP_CUBIC) return;
+    for (authority_t peer = 0; peer < deployment->settings.nodes; peer++) {
+        struct stream *stream = stream_of(deployment, node, peer, true);
+        const struct tcp *tcp = &stream->tcp;
+
+        if (!stays_open(stream)) continue;
+        const uint64_t trip_us = tcp->options.path->delay_us + tcp->options.path->back_us;
+        links[peer] = (struct throttle_link){
+            .lacks_bbr = trip_us >= CONGESTION_NEAR_RTT_US,
+            .retransmissions = tcp->retransmissions,
+            .rate = tcp->window * TCP_PAYLOAD_BYTES * 1000000 /
+                    u64_max(u64_max(tcp->smooth_us, trip_us), 1),
+            .unsent_bytes = stream->queued - tcp->sent,
+        };
+    }
+    throttle_set_rate(&intake->bucket, throttle_judge(&deployment->world.nodes[node].pacer.throttle,
+                                                      &deployment->world.committee, links,
+                                                      deployment->world.now_us));
+}
+
 void links_wake(struct deployment *deployment, uint64_t number)
 {
     struct stream *stream = &deployment->streams[number];

@@ -119,6 +119,7 @@ static void keep_house(struct deployment *deployment, const struct thread *loop)
     cpus_post(deployment, loop->node, JOB_SECOND, 0, deployment->world.now_us + 1000000);
     if (!node->up) return;
     intake->allowance.share_rate = node->pacer.ordered_bytes / node->pacer.members;
+    links_throttle(deployment, loop->node);
     pacer_note_usage(&node->pacer,
                      (struct pacer_usage){node_now_us(node), loop->run_us, loop->wait_us});
     intake->maker.doublings = node->pacer.doublings;

@@ -119,6 +119,7 @@ static void print_trouble(const struct deployment *deployment, const struct read
         excluded += authority_set_has(&totals->excluded, node);
     print_field("excluded", 0, (double)excluded);
     print_field("slow_slots", 0, (double)(last->slow_slots - totals->first.slow_slots));
+    print_field("refused_tps", 0, (double)totals->refused / (double)deployment->settings.seconds);
     print_field("fetched_batches", 0, (double)(last->fetches - totals->first.fetches));
     print_field("deferred_frames", 0, (double)totals->deferred);
     print_field("packets", 0, (double)(totals->sent[0].packets + totals->sent[1].packets));

@@ -130,6 +130,7 @@ static void send_again(struct tcp *tcp, size_t index)
 {
     struct tcp_hole *hole = &tcp->holes[index];
 
+    tcp->retransmissions++;
     tcp->marked -= hole->is_marked;
     if (!transmit(tcp, hole->len)) {
         *hole = (struct tcp_hole){

@@ -136,6 +136,7 @@ struct tcp {
     size_t holes_capacity;
     size_t marked; /* of the holes */
 
+    uint64_t retransmissions;
     uint64_t serial;
     uint64_t sent_us;     /* of the last packet, */
     uint64_t arrival_us;  /* and when the last one arrives */

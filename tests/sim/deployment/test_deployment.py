@@ -71,6 +71,15 @@ class Deployment(unittest.TestCase):
             result = predict(f"--bandwidth {mbit} --rate {400 * mbit} --warm-up 12 --duration 8 {flags}")
             self.assertGreater(result["tps"], share * limit, flags)
 
+    def test_an_overloaded_committee_without_bbr_refuses_early(self) -> None:
+        flags = "--regions 10 --bandwidth 1000 --tcp cubic --loss 10000 --warm-up 15 --duration 20"
+        result = predict(flags)
+        self.assertGreater(result["tps"], 700, result)
+        self.assertGreater(result["refused_tps"], 700, result)
+        self.assertLess(result["mean_ms"], 2500, result)
+        self.assertLess(result["fetched_batches"], 200, result)
+        self.assertEqual(predict(f"{flags} --rate 300")["refused_tps"], 0)
+
     def test_a_bad_flag_gets_one_line(self) -> None:
         for flags in ("--nodes 90", "--rate x", "--rate", "--speed 1"):
             done = run(flags)

@@ -59,6 +59,53 @@ static void a_refusal_has_a_reason_and_a_retry_time(void **state)
     close_world(&world);
 }
 
+static bool is_throttled(const struct api_counters *counters)
+{
+    return counters->throttle_rate > 0;
+}
+
+static bool is_not_throttled(const struct api_counters *counters)
+{
+    return !is_throttled(counters);
+}
+
+static bool has_ordered_one(const struct api_counters *counters)
+{
+    return counters->transactions == 1 && counters->tickets == 0;
+}
+
+/* The first message overdraws the rate by the longest debt. */
+static void the_throttle_ends_a_stream_and_spares_a_small_call(void **state)
+{
+    static const uint8_t zeros[10000];
+    struct world world = open_world(NULL);
+    struct api_pace pace = {.header_bytes = HEADER_PAYLOAD_BYTES_MAX, .throttle_rate = 1};
+    struct client_stream *stream;
+
+    (void)state;
+    api_set_pace(world.api, pace);
+    run_until(&world, is_throttled);
+    assert_int_equal(client_stream_open(&stream, world.transactions, CLIENT_STREAM_SINGLE, 1u << 20,
+                                        PATIENCE_MS, NULL),
+                     OK);
+    for (int i = 0; i < 2; i++)
+        assert_int_equal(client_stream_send(stream, zeros, sizeof zeros), OK);
+    struct client_event *event =
+        expect(&world, CLIENT_EVENT_STREAM_DONE, CLIENT_RESOURCE_EXHAUSTED);
+    assert_string_equal(event->text, "overload: the links between the members carry no more; the "
+                                     "stream's first 1 transactions were taken");
+    assert_in_range(event->retry_ms, 1, 10000);
+    client_event_free(world.client, event);
+    run_until(&world, has_ordered_one);
+    assert_int_equal(submit_until_judged(&world, 100), CLIENT_OK);
+
+    pace.throttle_rate = 0;
+    api_set_pace(world.api, pace);
+    run_until(&world, is_not_throttled);
+    assert_int_equal(submit_until_judged(&world, sizeof zeros), CLIENT_OK);
+    close_world(&world);
+}
+
 static void a_message_that_never_fits_the_quota_has_no_retry_time(void **state)
 {
     static const uint8_t zeros[QUOTA_BURST_BYTES_MIN / 2];
@@ -90,6 +137,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_large_transaction_waits_for_the_turn),
         cmocka_unit_test(a_refusal_has_a_reason_and_a_retry_time),
+        cmocka_unit_test(the_throttle_ends_a_stream_and_spares_a_small_call),
         cmocka_unit_test(a_message_that_never_fits_the_quota_has_no_retry_time),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

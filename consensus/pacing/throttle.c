@@ -1,0 +1,53 @@
+#include "consensus/pacing/throttle.h"
+
+static void observe(struct throttle_peer *peer, const struct throttle_link *link, uint64_t now_us)
+{
+    if (link->retransmissions > peer->retransmissions) peer->lossy_us = now_us + THROTTLE_MEMORY_US;
+    if (!link->lacks_bbr) peer->lossy_us = 0;
+    peer->retransmissions = link->retransmissions;
+    peer->rate = peer->rate == 0 ? link->rate : (peer->rate + link->rate) / 2;
+}
+
+uint64_t throttle_judge(struct throttle *throttle,
+                        const struct committee *committee,
+                        const struct throttle_link *links,
+                        uint64_t now_us)
+{
+    uint64_t rate = UINT64_MAX;
+    stake_t lossy = 0;
+
+    CHECK(committee->count <= AUTHORITIES_MAX);
+    for (uint32_t i = 0; i < committee->count; i++) {
+        struct throttle_peer *peer = &throttle->peers[i];
+
+        observe(peer, &links[i], now_us);
+        if (peer->lossy_us <= now_us) continue;
+        const uint64_t queue_bytes = peer->rate * THROTTLE_QUEUE_MS / 1000;
+
+        lossy += committee->members[i].stake;
+        if (links[i].unsent_bytes >= queue_bytes) throttle->queued_us = now_us + THROTTLE_MEMORY_US;
+        rate = u64_min(rate, u64_minus(peer->rate + queue_bytes, links[i].unsent_bytes));
+    }
+    throttle->has_lossy_links = lossy >= committee->validity;
+    if (!throttle->has_lossy_links || throttle->queued_us <= now_us) return 0;
+    return u64_max(rate, THROTTLE_RATE_MIN);
+}
+
+void throttle_set_rate(struct throttle_bucket *bucket, uint64_t rate)
+{
+    bucket->rate = rate;
+    if (rate == 0) bucket->spent_us = 0;
+}
+
+void throttle_spend(struct throttle_bucket *bucket, uint64_t bytes, uint64_t now_us)
+{
+    if (bucket->rate == 0) return;
+    const uint64_t from_us = u64_max(bucket->spent_us, u64_minus(now_us, 1000 * THROTTLE_BURST_MS));
+
+    bucket->spent_us = u64_min(from_us + bytes * 1000000 / bucket->rate, now_us + THROTTLE_DEBT_US);
+}
+
+uint32_t throttle_wait_ms(const struct throttle_bucket *bucket, uint64_t now_us)
+{
+    return (uint32_t)((u64_minus(bucket->spent_us, now_us) + 999) / 1000);
+}

@@ -1,0 +1,71 @@
+/* Limits what a member admits to what its lossy links carry.
+ *
+ * Without BBR, a distant link that loses 1 % of its packets carries about 50 kB/s. The admission window does not notice that
+ * in time: its smallest size takes seconds on such a link, and a quorum may be reached over faster ones. Batches then wait
+ * in the link's queue until the peer requests them, and the duplicates take what bandwidth there is.
+ *
+ * Invariant: while the throttle is on, the member admits in a second at most what leaves THROTTLE_QUEUE_MS of data in the queue
+ * of its slowest lossy link, or THROTTLE_RATE_MIN if that is more. It refuses the rest. A batch therefore arrives before
+ * its receiver's patience ends (batch_table.h).
+ *
+ * A link is *lossy* if it is distant, lacks BBR, and has retransmitted within THROTTLE_MEMORY_US. The throttle is on while
+ * the peers of the lossy links have stake V, and one of these links has had so long a queue within that time. So faulty
+ * peers, which can fake loss, cannot turn it on alone. While it is on, one of them can lower the rate to THROTTLE_RATE_MIN.
+ *
+ * Decisions only, no clock. */
+#ifndef CONSENSUS_PACING_THROTTLE_H
+#define CONSENSUS_PACING_THROTTLE_H
+
+#include "common/format/format.h"
+
+#define THROTTLE_QUEUE_MS  500u
+#define THROTTLE_MEMORY_US 30000000u
+#define THROTTLE_RATE_MIN  (16u * 1024u)
+
+/* Unused rate is saved up for so long. A refused client needs some time to come back. */
+#define THROTTLE_BURST_MS 500u
+
+/* A namespace may always have so much unordered, so that a busy one does not shut it out. */
+#define THROTTLE_EXEMPT_BYTES 4096u
+
+/* What was admitted beyond the rate is remembered for so long. Later, the link's queue shows it. */
+#define THROTTLE_DEBT_US 10000000u
+
+/* The bulk link to one peer. All zero if it is down. */
+struct throttle_link {
+    bool lacks_bbr;           /* and is distant */
+    uint64_t retransmissions; /* on this connection */
+    uint64_t rate;            /* bytes a second: the congestion window in each round trip */
+    uint64_t unsent_bytes;
+};
+
+/* Begins zero-filled. */
+struct throttle {
+    struct throttle_peer {
+        uint64_t retransmissions;
+        uint64_t lossy_us; /* until when the link counts as lossy */
+        uint64_t rate;     /* a moving average */
+    } peers[AUTHORITIES_MAX];
+    uint64_t queued_us;   /* until when a long queue is remembered */
+    bool has_lossy_links; /* their peers have stake V */
+};
+
+/* The bytes that the member may admit in the next second; 0: no limit. Call it once a second, with a link for each member. */
+uint64_t throttle_judge(struct throttle *throttle,
+                        const struct committee *committee,
+                        const struct throttle_link *links,
+                        uint64_t now_us);
+
+/* Enforces that rate. A message may overdraw it. Begins zero-filled, without a limit. */
+struct throttle_bucket {
+    uint64_t rate;
+    uint64_t spent_us; /* what was admitted is paid for by then */
+};
+
+void throttle_set_rate(struct throttle_bucket *bucket, uint64_t rate);
+void throttle_spend(struct throttle_bucket *bucket, uint64_t bytes, uint64_t now_us);
+
+/* After how many milliseconds the member admits again; 0: now. */
+uint32_t throttle_wait_ms(const struct throttle_bucket *bucket, uint64_t now_us);
+
+#endif

@@ -1,0 +1,127 @@
+/* Goal: the throttle keeps the slowest lossy link busy and its queue short, and leaves other networks alone. Method: seven
+ * members, and links that carry a fixed rate. */
+#include "consensus/pacing/throttle.h"
+
+#include "tests/unit/unit.h"
+
+#define MEMBERS 7u
+#define SECOND  1000000u
+#define SLOWEST 50000u
+
+struct network {
+    struct throttle throttle;
+    struct throttle_link links[MEMBERS];
+    uint32_t lossy; /* the first so many peers */
+    uint64_t now_us;
+    uint64_t admitted; /* in the last second */
+};
+
+/* Member 0 is the own one. The link to peer 1 is the slowest. */
+static struct network make_network(uint32_t lossy)
+{
+    struct network network = {.lossy = lossy};
+
+    for (uint32_t i = 1; i < MEMBERS; i++)
+        network.links[i] = (struct throttle_link){.lacks_bbr = true, .rate = i * SLOWEST};
+    return network;
+}
+
+/* Returns the last limit. */
+static uint64_t run(struct network *network, uint32_t seconds, uint64_t offered)
+{
+    static struct committee committee = {.count = MEMBERS, .validity = 3};
+    uint64_t limit = 0;
+
+    for (uint32_t i = 0; i < MEMBERS; i++)
+        committee.members[i].stake = 1;
+    while (seconds-- > 0) {
+        network->now_us += SECOND;
+        limit = throttle_judge(&network->throttle, &committee, network->links, network->now_us);
+        network->admitted = limit == 0 ? offered : u64_min(offered, limit);
+        for (uint32_t i = 1; i < MEMBERS; i++) {
+            struct throttle_link *link = &network->links[i];
+
+            link->unsent_bytes = u64_minus(link->unsent_bytes + network->admitted, link->rate);
+            link->retransmissions += i <= network->lossy;
+        }
+    }
+    return limit;
+}
+
+static void the_slowest_link_stays_busy_with_a_short_queue(void **state)
+{
+    struct network network = make_network(3);
+
+    (void)state;
+    (void)run(&network, 6, 3 * SLOWEST);
+    for (uint32_t second = 0; second < 100; second++) {
+        (void)run(&network, 1, 3 * SLOWEST);
+        assert_int_equal(network.admitted, SLOWEST);
+        assert_int_equal(network.links[1].unsent_bytes, SLOWEST * THROTTLE_QUEUE_MS / 1000);
+    }
+}
+
+static void it_ends_with_the_overload_or_the_loss_or_with_bbr(void **state)
+{
+    const uint32_t memory = THROTTLE_MEMORY_US / SECOND + 2;
+    struct network network = make_network(6);
+
+    (void)state;
+    assert_int_equal(run(&network, 10, SLOWEST), 0);
+    assert_true(network.throttle.has_lossy_links);
+    assert_int_not_equal(run(&network, 10, 3 * SLOWEST), 0);
+    assert_int_equal(run(&network, memory, SLOWEST / 2), 0);
+
+    assert_int_not_equal(run(&network, 10, 3 * SLOWEST), 0);
+    network.lossy = 0;
+    assert_int_equal(run(&network, memory, 3 * SLOWEST), 0);
+
+    network.lossy = 6;
+    assert_int_not_equal(run(&network, 10, 3 * SLOWEST), 0);
+    for (uint32_t i = 1; i < MEMBERS; i++)
+        network.links[i].lacks_bbr = false;
+    assert_int_equal(run(&network, 1, 3 * SLOWEST), 0);
+}
+
+static void faulty_peers_cannot_turn_it_on_or_stop_admission(void **state)
+{
+    struct network network = make_network(2);
+
+    (void)state;
+    network.links[1].rate = 1;
+    assert_int_equal(run(&network, 100, SLOWEST), 0);
+    assert_false(network.throttle.has_lossy_links);
+    network.lossy = 3;
+    assert_int_equal(run(&network, 100, SLOWEST), THROTTLE_RATE_MIN);
+}
+
+static void the_bucket_has_a_bounded_burst_and_debt(void **state)
+{
+    const uint64_t now_us = 100 * SECOND;
+    struct throttle_bucket bucket = {0};
+
+    (void)state;
+    throttle_spend(&bucket, 1u << 30, now_us);
+    assert_int_equal(throttle_wait_ms(&bucket, now_us), 0);
+    throttle_set_rate(&bucket, 100000);
+    throttle_spend(&bucket, 100 * THROTTLE_BURST_MS, now_us);
+    assert_int_equal(throttle_wait_ms(&bucket, now_us), 0);
+    throttle_spend(&bucket, 30000, now_us);
+    assert_int_equal(throttle_wait_ms(&bucket, now_us), 300);
+    throttle_spend(&bucket, 1u << 30, now_us);
+    assert_int_equal(throttle_wait_ms(&bucket, now_us), THROTTLE_DEBT_US / 1000);
+    throttle_set_rate(&bucket, 0);
+    assert_int_equal(throttle_wait_ms(&bucket, now_us), 0);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(the_slowest_link_stays_busy_with_a_short_queue),
+        cmocka_unit_test(it_ends_with_the_overload_or_the_loss_or_with_bbr),
+        cmocka_unit_test(faulty_peers_cannot_turn_it_on_or_stop_admission),
+        cmocka_unit_test(the_bucket_has_a_bounded_burst_and_debt),
+    };
+
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
