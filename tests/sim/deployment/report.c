@@ -83,7 +83,7 @@ static void print_commits(const struct deployment *deployment, round_t rounds)
                 (double)(totals->control_bytes - deployment->world.short_links.saved_bytes) /
                     member_rounds);
     print_field("writes_per_round", 2, (double)totals->writes / member_rounds);
-    print_field("interval_ms", 0, (double)((pacer->interval_us_min << pacer->doublings) / 1000));
+    print_field("interval_ms", 0, (double)(pacer->interval_us_min << pacer->doublings) / 1000);
     print_field("mean_ms", 1, (double)totals->latency_us / (double)totals->timed / 1000);
 }
 
