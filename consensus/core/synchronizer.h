@@ -39,6 +39,9 @@
 #define SYNC_REQUESTS     2u
 #define SYNC_SECOND_US    1000000u /* the second peer is asked when the first takes this long */
 
+/* Members that answer the POSITION of one that is far behind with certificates. */
+#define SYNC_POSITION_ANSWERS 6u
+
 /* How long a range must stay missing before an ambiguous answer counts as "pruned". Peers are asked again meanwhile. */
 #define SYNC_AMBIGUOUS_US (SYNC_TIMEOUT_US + 2u * SYNC_MARK_US)
 

@@ -27,7 +27,8 @@ static const char *const fault_names[FAULTS] = {"none",  "silent",   "slow",   "
 
 static struct world world;
 static enum fault faults[MEMBERS];
-static uint32_t slices[MEMBERS]; /* requested from each */
+static uint32_t slices[MEMBERS];   /* requested from each */
+static struct authority_set asked; /* for a range or by name */
 static bool is_editing;
 
 static round_t round_of(authority_t node)
@@ -93,7 +94,11 @@ static uint64_t route(struct world *unused,
 {
     (void)unused;
     if (from == RETURNING && is_slice_request(packet)) slices[to]++;
+    if (from == RETURNING && (packet->data[0] == WIRE_WANT || packet->data[0] == WIRE_WANT_RANGE))
+        authority_set_add(&asked, to);
     if (to != RETURNING || packet->data[0] != WIRE_CERTIFICATES || is_editing) return ROUTE_USUAL;
+    if (from > SYNC_POSITION_ANSWERS && !authority_set_has(&asked, from))
+        world_fail(&world, FAILURE_LIVENESS, "member %u answers a POSITION with a range", from);
     if (faults[from] == SLOW) return SYNC_TIMEOUT_US * 9 / 10;
     if (faults[from] != SILENT) send_edited(from, packet);
     return ROUTE_DROP;
@@ -123,6 +128,7 @@ static void play(uint64_t seed)
     options.batches_per_minute = 60;
     options.check_every = 0;
     memset(slices, 0, sizeof slices);
+    asked = (struct authority_set){{0, 0}};
     world_open(&world, &options, NULL);
     for (authority_t a = 0; a < MEMBERS; a++)
         if (faults[a] == FORGING) authority_set_add(&world.forgers, a);

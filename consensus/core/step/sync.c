@@ -3,8 +3,8 @@
 
 /* ---- sending our own state again ------------------------------------------------------------- */
 
-/* To the peer, or to all others when `peer` is self. Whoever is ahead answers with certificates. */
-static void send_position(struct core *core, authority_t peer)
+/* To the peer, or to all others when `peer` is self. Returns the round that it names. */
+static round_t tell_position(struct core *core, authority_t peer)
 {
     /* What is collected is not needed, though after a start from a checkpoint it was never here. */
     round_t round = u64_max(core_quorum_round(core), dag_gc_round(core->dag));
@@ -14,9 +14,17 @@ static void send_position(struct core *core, authority_t peer)
                                      .rejoining = core->rejoin.active};
     struct writer writer = core_writer(core, 32);
 
-    core->synchronizer.asked_max = u64_max(core->synchronizer.asked_max, round);
     wire_write_position(&writer, &position);
     core_send_or_broadcast(core, peer, core_written(core, &writer));
+    return round;
+}
+
+/* As a question: whoever is ahead may answer with certificates. */
+static void send_position(struct core *core, authority_t peer)
+{
+    const round_t round = tell_position(core, peer);
+
+    core->synchronizer.asked_max = u64_max(core->synchronizer.asked_max, round);
     synchronizer_note_question(&core->synchronizer, peer);
 }
 
@@ -248,6 +256,19 @@ void core_recv_want_preblock_certificate(struct core *core, authority_t peer, st
         send_preblock_certificate(core, chain, peer);
 }
 
+/* A peer that is far behind asks for ranges by itself, once it knows our round. So only the members that follow it in the
+ * committee send certificates: in a large committee, a full answer from everybody would delay what it asks for. */
+static void answer_position(struct core *core, authority_t peer, round_t round)
+{
+    const uint32_t count = core->committee->count;
+
+    if (round + core->synchronizer.ahead_rounds < core_quorum_round(core) &&
+        (core->self + count - peer) % count > SYNC_POSITION_ANSWERS)
+        (void)tell_position(core, peer);
+    else
+        serve_range(core, peer, u64_minus(round, 1));
+}
+
 void core_recv_position(struct core *core, authority_t peer, struct reader *reader)
 {
     struct sync_peer *known = &core->synchronizer.peers[peer];
@@ -266,9 +287,8 @@ void core_recv_position(struct core *core, authority_t peer, struct reader *read
         synchronizer_note_claim(&core->synchronizer, peer, position.quorum_round);
     }
     attestor_note_claim(&chain->attestor, peer, position.certified_index);
-    if (position.quorum_round < core_quorum_round(core)) {
-        serve_range(core, peer, u64_minus(position.quorum_round, 1));
-    }
+    if (position.quorum_round < core_quorum_round(core))
+        answer_position(core, peer, position.quorum_round);
     if (position.certified_index < chain->attestor.certified) {
         send_preblock_certificate(core, chain, peer);
     } else if (position.certified_index >
