@@ -148,7 +148,7 @@ void prefetch_update(struct prefetch *prefetch, round_t after, round_t target, u
     prefetch->next = u64_max(prefetch->next, needed);
     add_slices(prefetch, target);
     give_up_on_suppliers(prefetch, now_us);
-    if (can_go_on(prefetch)) return;
+    if (target > 0 && can_go_on(prefetch)) return;
     prefetch->active = false;
     prefetch->count = 0;
 }
@@ -287,10 +287,9 @@ bool prefetch_take(struct prefetch *prefetch, authority_t peer, struct bytes bod
     return false;
 }
 
-bool prefetch_continues(const struct prefetch *prefetch, round_t quorum_round)
+round_t prefetch_lowest_round(const struct prefetch *prefetch)
 {
-    return prefetch->count > 0 &&
-           round_of(prefetch, prefetch->slices[prefetch->first].begin) <= quorum_round + 1;
+    return prefetch->count == 0 ? 0 : round_of(prefetch, prefetch->slices[prefetch->first].begin);
 }
 
 const struct slice *prefetch_enter(struct prefetch *prefetch)

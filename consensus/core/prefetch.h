@@ -63,7 +63,7 @@ void prefetch_place(struct prefetch *prefetch,
 void prefetch_start(struct prefetch *prefetch, round_t after, size_t bytes, uint32_t certificates);
 
 /* Drops the slices up to round `after`, and adds new ones up to round `target`. Gives up on overdue suppliers. The prefetch ends
- * when no slice is left, or nobody can supply the lowest. */
+ * when `target` is 0, no slice is left, or nobody can supply the lowest. */
 void prefetch_update(struct prefetch *prefetch, round_t after, round_t target, uint64_t now_us);
 
 /* A slice to request now from its `peer`, or NULL. */
@@ -72,8 +72,8 @@ const struct slice *prefetch_request(struct prefetch *prefetch, uint64_t now_us)
 /* Takes a CERTIFICATES body (after its kind). False when it answers no slice. */
 bool prefetch_take(struct prefetch *prefetch, authority_t peer, struct bytes body, uint64_t now_us);
 
-/* True when the lowest slice begins at or below round `quorum_round` + 1. */
-bool prefetch_continues(const struct prefetch *prefetch, round_t quorum_round);
+/* The round in which the lowest slice begins; 0: there is none. */
+round_t prefetch_lowest_round(const struct prefetch *prefetch);
 
 /* The lowest slice if its answer is here, or NULL. Call prefetch_entered when it has been worked through. */
 const struct slice *prefetch_enter(struct prefetch *prefetch);

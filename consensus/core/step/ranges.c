@@ -17,19 +17,22 @@ static round_t reached_round(const struct core *core)
     return u64_max(core_quorum_round(core), dag_gc_round(core->dag));
 }
 
-bool core_is_prefetching(const struct core *core)
+static bool slices_continue_dag(const struct core *core)
 {
-    return prefetch_continues(&core->prefetch, reached_round(core));
+    const round_t lowest = prefetch_lowest_round(&core->prefetch);
+
+    return lowest > 0 && lowest <= reached_round(core) + 1;
 }
 
 /* In a large committee, the rounds that this node has can fill a whole answer to a range, and asking again would bring the same.
- * So it asks for what it lacks of the range, up to the next round, by round and author. Peers look those up without the digest. */
+ * So it asks for what it lacks up to the next round or the lowest slice, by round and author. Peers look those up without the digest. */
 static void want_lacking(struct core *core, authority_t peer)
 {
+    const round_t last = u64_max(reached_round(core) + 1, prefetch_lowest_round(&core->prefetch));
     struct vertex_ref refs[CORE_SERVE_NAMES];
     size_t count = 0;
 
-    for (round_t round = core_range_after(core) + 1; round <= reached_round(core) + 1; round++) {
+    for (round_t round = core_range_after(core) + 1; round <= last; round++) {
         for (authority_t a = 0; a < core->committee->count && count < CORE_SERVE_NAMES; a++) {
             if (dag_get(core->dag, round, a) == NULL &&
                 synchronizer_suspended(&core->synchronizer, round, a) == NULL)
@@ -62,7 +65,7 @@ void core_follow_cut_answer(struct core *core)
         prefetch_start(&core->prefetch, core_range_after(core), chunk->len, chunk->certificates);
         update_prefetch(core);
     }
-    if (chunk->added == 0 && !core_is_prefetching(core)) want_lacking(core, chunk->peer);
+    if (chunk->added == 0 && !slices_continue_dag(core)) want_lacking(core, chunk->peer);
 }
 
 static void request_slice(struct core *core, const struct slice *slice)
@@ -84,7 +87,7 @@ static void request_slice(struct core *core, const struct slice *slice)
 static void enter_slice(struct core *core)
 {
     if (core->synchronizer.chunk.state != CHUNK_EMPTY) return;
-    if (!core_is_prefetching(core) || !has_room_for_rounds(core)) return;
+    if (!slices_continue_dag(core) || !has_room_for_rounds(core)) return;
     const struct slice *slice = prefetch_enter(&core->prefetch);
 
     if (slice == NULL) return;
@@ -114,7 +117,7 @@ static uint64_t request_range(struct core *core)
     round_t round = core_quorum_round(core);
     authority_t peer;
 
-    if (!has_room_for_rounds(core) || core_is_prefetching(core)) return UINT64_MAX;
+    if (!has_room_for_rounds(core) || slices_continue_dag(core)) return UINT64_MAX;
     while (synchronizer_request(sync, &peer, round, core_range_after(core), core->now_us)) {
         struct writer writer = core_writer(core, 9);
 

@@ -622,9 +622,6 @@ uint64_t core_synchronize(struct core *core);
 
 /* ---- ranges.c -------------------------------------------------------------------------------- */
 
-/* True while slices from several peers continue the DAG. */
-bool core_is_prefetching(const struct core *core);
-
 /* The chunk that was worked through was not a complete answer. */
 void core_follow_cut_answer(struct core *core);
 

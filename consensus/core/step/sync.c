@@ -577,7 +577,7 @@ uint64_t core_synchronize(struct core *core)
     core_ask_headers(core);
     deadline = u64_min(deadline, core->header_ask_at_us);
     deadline = u64_min(deadline, core_request_rounds(core));
-    if (!core_is_prefetching(core)) { /* else the slices bring the missing parents */
+    if (!core->prefetch.active) { /* else slices and ranges bring the missing parents */
         deadline = u64_min(deadline, want_missing(core));
         deadline = u64_min(deadline, want_for_candidates(core));
     }

@@ -101,8 +101,7 @@ static void answers_enter_in_the_order_of_their_slices(void **state)
         prefetch_entered(&prefetch, true);
     }
     assert_null(prefetch_enter(&prefetch));
-    assert_false(prefetch_continues(&prefetch, begin_of(2) / MEMBERS - 2));
-    assert_true(prefetch_continues(&prefetch, begin_of(2) / MEMBERS - 1));
+    assert_int_equal(prefetch_lowest_round(&prefetch), begin_of(2) / MEMBERS);
 }
 
 static void other_answers_are_not_taken(void **state)
@@ -179,7 +178,7 @@ static void it_ends_when_nobody_can_supply_the_lowest_slice(void **state)
         }
     }
     assert_false(prefetch.active);
-    assert_false(prefetch_continues(&prefetch, TARGET));
+    assert_int_equal(prefetch_lowest_round(&prefetch), 0);
 }
 
 int main(void)
