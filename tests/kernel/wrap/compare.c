@@ -121,8 +121,11 @@ static void take_input(const char *word, const char *argument)
         twin_add_direct(blob_view(&bytes));
     } else if (strcmp(word, "end") == 0) {
         end_preblock(*argument == '\0' ? 1000 : read_number(argument));
+    } else if (strcmp(word, "settle") == 0) {
+        twin_settle();
+        twin_catch_up();
     } else {
-        refuse("expected tx, transfer, direct or end; settings come before these");
+        refuse("expected tx, transfer, direct, end or settle; settings come before these");
     }
     blob_free(&bytes);
 }

@@ -373,10 +373,15 @@ void twin_settle(void)
         printf("the rollup does not become idle\n");
 }
 
-size_t twin_compare(void)
+void twin_catch_up(void)
 {
     CHECK(twin.bare != NULL);
     if (!twin.has_left) levels_catch_up(&twin.model);
+}
+
+size_t twin_compare(void)
+{
+    twin_catch_up();
     return twin.faults +
            difference_of_storage(&twin.keys, pvm_durable(twin.bare), pvm_durable(twin.rollup),
                                  !twin.has_left) +

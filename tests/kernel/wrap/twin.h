@@ -87,7 +87,10 @@ bool twin_level(void);
 /* Runs L1 levels until the rollup is idle. */
 void twin_settle(void);
 
-/* Takes the bare guest through its levels. Returns the number of differences and other faults, and prints the first ones. */
+/* Takes the bare guest through its levels. */
+void twin_catch_up(void);
+
+/* Calls twin_catch_up. Returns the number of differences and other faults, and prints the first ones. */
 size_t twin_compare(void);
 
 /* All zero if the rollup has none. */
