@@ -56,7 +56,7 @@ module agreement {
   pure def advance(w: World, node: Node, received: Received, r: Round): Node = {
     pure val records = if (received.hasRestarted) node.store else node.memory
     pure val view = viewOf(w, received, cutoff(r))
-    pure val leaders = leadersOf(w.draws, excludedBy(records))
+    pure val leaders = leadersOf(w.draws, nonLeadersBy(records))
     pure val decision = decide(view, leaders, excludedBy(records), r)
     pure val record = recordOf(view, records, leaders.get(r), decision, r)
 
@@ -142,6 +142,8 @@ module agreement {
     val last = nodes[0].memory[min(round, WINDOW) - 1]
     last.weak.intersect(last.excluded) != Set()
   }
+  val faultRepeated = round > WINDOW and nodes[0].memory[WINDOW - 1].earlier.foldl(false, (found, f) =>
+    found or f.skipped != Set())
   val vertexCollected = round > GC_DEPTH and round <= WINDOW and
     not(world.certified.ofRound(round - GC_DEPTH).subseteq(orderedBy(nodes[0].memory)))
 }

@@ -7,6 +7,9 @@ module ordering {
   pure val GC_DEPTH = 2
   pure val WINDOW = 4
 
+  // Faults count for so many windows. The code has LANES with scaled windows (docs/spec/lanes.md), and else 1.
+  pure val SCALE = 1
+
   // At most one header is certified for a round and an author (signing.qnt), so this pair identifies a vertex.
   type Vertex = (Round, Member)
 
@@ -19,13 +22,17 @@ module ordering {
     top: Round,                               // no vertex is above this round
   }
 
+  type Faults = { skipped: Set[Member], weak: Set[Member] }
+
   // `groups` has the output of each slot, from the leader's on. A group is output sorted by (round, author).
+  // `earlier` has the faults of the records WINDOW, 2 * WINDOW, ... before, SCALE - 1 in all.
   type Record = {
     round: Round,
     groups: List[Set[Vertex]],
     skipped: Set[Member],
     weak: Set[Member],
     excluded: Set[Member],
+    earlier: List[Faults],
   }
 
   // The slots of a round, by what became of them.
@@ -62,34 +69,49 @@ module ordering {
 
   // ---- Leader schedule ----
 
-  pure def exclusions(window: List[Record]): Set[Member] = {
+  pure def faultsIn(record: Record): List[Faults] =
+    record.earlier.foldl([{ skipped: record.skipped, weak: record.weak }], (found, f) => found.append(f))
+
+  // What the record after these repeats.
+  pure def earlierAfter(records: List[Record]): List[Faults] =
+    range(0, SCALE - 1).foldl([], (found, i) =>
+      found.append(if (records.length() == WINDOW) faultsIn(records[0])[i] else { skipped: Set(), weak: Set() }))
+
+  // Adds the members that pass `test(faults, count)` to `start`, the worst first, as far as their stake stays within F.
+  pure def addWorst(window: List[Record], start: Set[Member], test: (int, int) => bool): Set[Member] = {
     pure val ordered = orderedBy(window)
     pure val count = MEMBERS.mapBy(a => ordered.filter(v => v._2 == a).size())
-    pure val faults = MEMBERS.mapBy(a => window.foldl(0, (sum, record) =>
-      sum + record.skipped.intersect(Set(a)).size() + record.weak.intersect(Set(a)).size()))
-    pure val candidates = MEMBERS.filter(a =>
-      faults.get(a) * 20 >= WINDOW or (window.length() == WINDOW and count.get(a) < WINDOW / 2))
+    pure val faults = MEMBERS.mapBy(a => window.foldl(0, (sum, record) => faultsIn(record).foldl(sum, (more, f) =>
+      more + f.skipped.intersect(Set(a)).size() + f.weak.intersect(Set(a)).size())))
+    pure val candidates = MEMBERS.filter(a => test(faults.get(a), count.get(a)))
     pure def isWorse(a, b) =
       if (faults.get(a) != faults.get(b)) faults.get(a) > faults.get(b)
       else if (count.get(a) != count.get(b)) count.get(a) < count.get(b)
       else a < b
     pure val rank = MEMBERS.mapBy(a => candidates.filter(b => isWorse(b, a)).size())
 
-    range(0, N).foldl(Set(), (excluded, i) => {
-      pure val more = excluded.union(candidates.filter(a => rank.get(a) == i))
-      if (exceedsF(more)) excluded else more
+    range(0, N).foldl(start, (chosen, i) => {
+      pure val more = chosen.union(candidates.filter(a => rank.get(a) == i))
+      if (exceedsF(more)) chosen else more
     })
   }
 
+  pure def exclusions(window: List[Record]): Set[Member] =
+    addWorst(window, Set(), (faults, count) => faults * 20 >= WINDOW or (window.length() == WINDOW and count < WINDOW / 2))
+
+  // With scaled windows, a member that has a fault keeps its slots, but leads no round.
+  pure def nonLeadersBy(records: List[Record]): Set[Member] =
+    if (SCALE == 1) excludedBy(records) else addWorst(records, excludedBy(records), (faults, _) => faults > 0)
+
   // `draw` stands for LE64(digest(committee digest | r)).
-  pure def leader(draw: int, excluded: Set[Member]): Member = {
-    pure val eligible = MEMBERS.exclude(excluded)
+  pure def leader(draw: int, nonLeaders: Set[Member]): Member = {
+    pure val eligible = MEMBERS.exclude(nonLeaders)
     pure val position = draw % max(1, stakeOf(eligible))
     MEMBERS.filter(a => stakeOf(eligible.filter(b => b <= a)) <= position).size()
   }
 
-  pure def leadersOf(draws: Round -> int, excluded: Set[Member]): Round -> Member =
-    draws.keys().mapBy(q => leader(draws.get(q), excluded))
+  pure def leadersOf(draws: Round -> int, nonLeaders: Set[Member]): Round -> Member =
+    draws.keys().mapBy(q => leader(draws.get(q), nonLeaders))
 
   // ---- Commit rule ----
 
@@ -145,7 +167,9 @@ module ordering {
       done.append(groupOf(view, anchor, before.union(verticesOf(done)), r))
     })
     pure val weak = if (anchors == Set()) Set() else weakSlots(view, records, before.union(verticesOf(groups)), r)
-    pure val record = { round: r, groups: groups, skipped: decision.skipped, weak: weak, excluded: Set() }
+    pure val record = {
+      round: r, groups: groups, skipped: decision.skipped, weak: weak, excluded: Set(), earlier: earlierAfter(records),
+    }
 
     { ...record, excluded: exclusions(lastRecords(records.append(record))) }
   }

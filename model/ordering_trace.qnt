@@ -18,7 +18,7 @@ module ordering_trace {
 
   def decisionOf(view: View, draws: Round -> int, r: Round): Decision = {
     val before = recordsBefore(r)
-    val decision = decide(view, leadersOf(draws, excludedBy(before)), excludedBy(before), r)
+    val decision = decide(view, leadersOf(draws, nonLeadersBy(before)), excludedBy(before), r)
     { ...decision, isDecided: decision.isDecided and hasOrdered(view, before, r) }
   }
 
@@ -38,7 +38,7 @@ module ordering_trace {
   action order(view: View, draws: Round -> int, r: Round, messages: Messages): bool = {
     val before = recordsBefore(r)
     val decision = decisionOf(view, draws, r)
-    val record = recordOf(view, before, leader(draws.get(r), excludedBy(before)), decision, r)
+    val record = recordOf(view, before, leader(draws.get(r), nonLeadersBy(before)), decision, r)
     val vertices = verticesOf(record.groups)
     val wishing = orderedBy(before).union(vertices).intersect(messages.wishes.keys())
     val after = closingAfter(closings.get(r - 1), {

@@ -83,6 +83,7 @@ void orderer_init(struct orderer **ret_orderer, void *memory, const struct order
     orderer->record = base + at + orderer_executed_bytes(options);
     orderer->record_capacity = orderer_record_capacity(options);
     schedule_init(&orderer->schedule, options->committee, options->window);
+    if (options->window_scale > 1) schedule_enable_demotion(&orderer->schedule);
     fault_history_init(&orderer->fault_history, options->window, options->window_scale);
     *ret_orderer = orderer;
 }

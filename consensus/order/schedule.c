@@ -30,14 +30,23 @@ static bool schedule_is_worse(const struct schedule *schedule, uint32_t a, uint3
     return a < b;
 }
 
-/* What the rule gives for the present sums. */
-static struct authority_set schedule_exclusions(const struct schedule *schedule)
+typedef bool schedule_test(const struct schedule *schedule, uint32_t authority);
+
+static bool schedule_is_demoted(const struct schedule *schedule, uint32_t authority)
+{
+    return schedule->demotes && schedule->faults[authority] > 0;
+}
+
+/* Adds the members that pass `test` to `set`, the worst first, as far as the set's stake stays within F. */
+static struct authority_set schedule_add_worst(const struct schedule *schedule,
+                                               struct authority_set set,
+                                               schedule_test *test)
 {
     uint32_t candidates[AUTHORITIES_MAX];
     uint32_t count = 0;
 
     for (uint32_t a = 0; a < schedule->committee->count; a++) {
-        if (!schedule_is_candidate(schedule, a)) continue;
+        if (authority_set_has(&set, (authority_t)a) || !test(schedule, a)) continue;
         uint32_t at = count++;
         while (at > 0 && schedule_is_worse(schedule, a, candidates[at - 1])) {
             candidates[at] = candidates[at - 1];
@@ -46,22 +55,28 @@ static struct authority_set schedule_exclusions(const struct schedule *schedule)
         candidates[at] = a;
     }
 
-    struct authority_set excluded = {{0}};
-    stake_t left = schedule_fault_stake(schedule);
+    stake_t left = schedule_fault_stake(schedule) - committee_stake(schedule->committee, &set);
     for (uint32_t i = 0; i < count; i++) {
         stake_t stake = schedule->committee->members[candidates[i]].stake;
         if (stake > left) continue;
         left -= stake;
-        authority_set_add(&excluded, (authority_t)candidates[i]);
+        authority_set_add(&set, (authority_t)candidates[i]);
     }
-    return excluded;
+    return set;
+}
+
+/* What the rule gives for the present sums. */
+static struct authority_set schedule_exclusions(const struct schedule *schedule)
+{
+    return schedule_add_worst(schedule, (struct authority_set){{0}}, schedule_is_candidate);
 }
 
 static void schedule_update(struct schedule *schedule)
 {
     schedule->excluded = schedule_exclusions(schedule);
+    schedule->non_leaders = schedule_add_worst(schedule, schedule->excluded, schedule_is_demoted);
     schedule->eligible =
-        schedule->committee->total - committee_stake(schedule->committee, &schedule->excluded);
+        schedule->committee->total - committee_stake(schedule->committee, &schedule->non_leaders);
     CHECK(schedule->eligible >= schedule->committee->quorum);
 }
 
@@ -75,6 +90,12 @@ void schedule_init(struct schedule *schedule, const struct committee *committee,
     schedule->committee = committee;
     schedule->window = window;
     schedule_update(schedule);
+}
+
+void schedule_enable_demotion(struct schedule *schedule)
+{
+    CHECK(schedule->records == 0);
+    schedule->demotes = true;
 }
 
 void schedule_resume(struct schedule *schedule, uint64_t records)
@@ -119,7 +140,7 @@ authority_t schedule_leader(const struct schedule *schedule, round_t round)
     struct reader reader = reader_make(hash.bytes, sizeof hash.bytes);
     stake_t position = reader_u64(&reader) % schedule->eligible;
     for (uint32_t a = 0; a < schedule->committee->count; a++) {
-        if (authority_set_has(&schedule->excluded, (authority_t)a)) continue;
+        if (authority_set_has(&schedule->non_leaders, (authority_t)a)) continue;
         stake_t stake = schedule->committee->members[a].stake;
         if (position < stake) return (authority_t)a;
         position -= stake;
@@ -136,7 +157,8 @@ bool schedule_excludes(const struct schedule *schedule, authority_t authority)
 void schedule_check(const struct schedule *schedule)
 {
     struct authority_set excluded = schedule_exclusions(schedule);
-    stake_t stake = committee_stake(schedule->committee, &excluded);
+    struct authority_set non_leaders = schedule_add_worst(schedule, excluded, schedule_is_demoted);
+    stake_t stake = committee_stake(schedule->committee, &non_leaders);
 
     for (uint32_t a = 0; a < schedule->committee->count; a++) {
         uint32_t faults = 0;
@@ -150,6 +172,7 @@ void schedule_check(const struct schedule *schedule)
     }
     CHECK(schedule->records >= schedule->resumed);
     CHECK(memcmp(&excluded, &schedule->excluded, sizeof excluded) == 0);
+    CHECK(memcmp(&non_leaders, &schedule->non_leaders, sizeof non_leaders) == 0);
     CHECK(stake <= schedule_fault_stake(schedule));
     CHECK(schedule->eligible == schedule->committee->total - stake);
 }

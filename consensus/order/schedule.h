@@ -5,7 +5,9 @@
  *
  *   faults(a)  slots of a that were skipped or weak (orderer.h)      count(a)  ordered vertices of a
  *
- * With scaled windows, faults(a) includes the earlier faults that these records repeat (fault_history.h).
+ * With scaled windows, faults(a) includes the earlier faults that these records repeat (fault_history.h), and one fault
+ * demotes a member: it keeps its slots, but leads no round. Else it could withhold the deciders of its own slots too.
+ * Members are demoted after the exclusions below, in the same order and within the same F.
  *
  * Candidates for exclusion are those with faults >= W / 20 (one slot in a hundred is faulty by chance) or, once W
  * records exist, count < W / 2. They are taken by (faults descending, count ascending, index ascending); each is
@@ -14,7 +16,7 @@
  *
  *   leader(r) = owner of stake position LE64(blake2b(committee digest || r as u64)) mod E,
  *
- * positions running in index order over the E units of stake that are not excluded. Integers only. An exclusion ends
+ * positions running in index order over the E units of stake that may lead. Integers only. An exclusion ends
  * when the records it rests on leave the window. Nothing is cached per round: after every record all later rounds are
  * evaluated anew (caching is one of the variants that fork). Source: docs/spec/ordering.md; Shoal, leader reputation. */
 #ifndef CONSENSUS_ORDER_SCHEDULE_H
@@ -28,8 +30,8 @@ struct schedule_delta {
     uint16_t ordered[AUTHORITIES_MAX]; /* vertices of this author */
 };
 
-/* Invariants (schedule_check): faults and counts are the sums of the deltas in the ring; excluded is
- * what the rule gives for them and holds stake <= F; eligible is the rest of the stake, >= Q. */
+/* Invariants (schedule_check): faults and counts are the sums of the deltas in the ring; excluded and
+ * non_leaders are what the rule gives for them and hold stake <= F; eligible is the rest of the stake, >= Q. */
 struct schedule {
     const struct committee *committee;
     uint32_t window;  /* W, 1 .. SCHEDULE_WINDOW */
@@ -38,12 +40,17 @@ struct schedule {
     uint32_t faults[AUTHORITIES_MAX];
     uint32_t counts[AUTHORITIES_MAX];
     struct authority_set excluded;
-    stake_t eligible; /* E */
+    bool demotes;
+    struct authority_set non_leaders; /* excluded or demoted */
+    stake_t eligible;                 /* E */
     struct schedule_delta ring[SCHEDULE_WINDOW];
 };
 
 /* `committee` outlives the schedule. `window` is SCHEDULE_WINDOW, or smaller in tests. */
 void schedule_init(struct schedule *schedule, const struct committee *committee, uint32_t window);
+
+/* Only on a fresh schedule. */
+void schedule_enable_demotion(struct schedule *schedule);
 
 /* Starts recovery in the middle: `records` were taken before those that are going to be replayed
  * with schedule_record. Only on a fresh schedule. */

@@ -13,7 +13,7 @@ ITF_TRACED(core_speak_of_end);
 ITF_TRACED(preblock_cutter_next);
 
 /* The first line has the values of the model's parameters. */
-static void begin_trace(const struct dag *dag)
+static void begin_trace(const struct orderer *orderer, const struct dag *dag)
 {
     const struct committee *committee = dag_committee(dag);
     static bool has_begun;
@@ -27,6 +27,8 @@ static void begin_trace(const struct dag *dag)
     itf_number(GC_DEPTH);
     itf_field("WINDOW");
     itf_number(SCHEDULE_WINDOW);
+    itf_field("SCALE");
+    itf_number(orderer_schedule(orderer)->demotes ? dag_lanes(dag) : 1);
     itf_field("LANES");
     itf_number(dag_lanes(dag));
     itf_field("STAKES");
@@ -196,7 +198,7 @@ bool traced_orderer_decide(const struct orderer *orderer,
     static uint64_t looks;
     const bool is_decided = real_orderer_decide(orderer, ret_decision, dag);
 
-    begin_trace(dag);
+    begin_trace(orderer, dag);
     if (is_decided || ++looks % UNDECIDED_SAMPLE != 0) return is_decided;
     itf_call("isDecided");
     print_view(dag, orderer_round(orderer) + 1);

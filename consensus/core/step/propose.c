@@ -233,6 +233,15 @@ static bool has_work(const struct core *core)
     return beat_payload_wait_us(&core->beat, core->wall_ms) == 0 && has_payload(core);
 }
 
+/* An author can omit a whole lane and be punctual in the others. Each wait for it would delay the deciders of that lane. */
+static bool has_left_lane(const struct core *core, round_t round, authority_t author)
+{
+    const round_t before = dag_parents_round(core->dag, round);
+
+    return core_lanes(core) > 1 && author != core->self && before > dag_gc_round(core->dag) &&
+           dag_get(core->dag, before, author) == NULL;
+}
+
 static void gather_facts(const struct core *core, struct proposer_facts *ret_facts)
 {
     round_t round = core_parents_round(core);
@@ -251,7 +260,8 @@ static void gather_facts(const struct core *core, struct proposer_facts *ret_fac
     ret_facts->all_in = ret_facts->leader_in;
     for (authority_t a = 0; a < core->committee->count && round > core->options.genesis_round;
          a++) {
-        if (authority_set_has(&awaited, a) && dag_get(core->dag, round, a) == NULL)
+        if (authority_set_has(&awaited, a) && dag_get(core->dag, round, a) == NULL &&
+            !has_left_lane(core, round, a))
             ret_facts->all_in = false;
     }
 }

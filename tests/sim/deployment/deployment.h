@@ -30,6 +30,7 @@ struct settings {
     uint64_t link_delay;  /* ms, one way, between members that are not in different regions */
     uint64_t bandwidth;   /* Mbit/s that a member sends; 0: no limit */
     uint64_t disk;        /* MB/s that a machine writes */
+    uint64_t fixed_windows;
     uint64_t header_bytes;
     uint64_t lanes;
     uint64_t tcp;    /* enum tcp_model */

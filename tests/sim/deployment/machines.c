@@ -222,6 +222,7 @@ void machines_open(struct deployment *deployment)
     options.seed = settings->seed;
     options.nodes = (uint32_t)settings->nodes;
     options.lanes = (uint32_t)settings->lanes;
+    options.fixed_windows = (int)settings->fixed_windows;
     options.header_bytes = (uint32_t)settings->header_bytes;
     options.check_every = 0;
     options.short_links = settings->nodes >= SHORT_REFS_MEMBERS_MIN;

@@ -44,6 +44,7 @@ static const struct flag flags[] = {
     {"--away", FIELD(away), 0, 0, 1200, "it stops, and starts again after so many seconds", NULL},
     {"--disk", FIELD(disk), 500, 1, 1000000, "MB/s that a machine writes", NULL},
     {"--lanes", FIELD(lanes), 1, 1, LANES_MAX, "lanes of the DAG", NULL},
+    {"--fixed-windows", FIELD(fixed_windows), 0, 0, 1, "1: no window grows with the lanes", NULL},
     {"--header-bytes", FIELD(header_bytes), HEADER_PAYLOAD_BYTES_MAX, HEADER_PAYLOAD_BYTES_MAX,
      HEADER_RAISED_BYTES_MAX, "limit on the payload of a DAG header", NULL},
     {"--check-us", FIELD(check_us), 84, 0, 100000, "yardstick: an Ed25519 check", NULL},

@@ -59,6 +59,20 @@ class Deployment(unittest.TestCase):
         self.assertLess(four["p50_ms"], 0.83 * one["p50_ms"])
         self.assertLess(four["p99_ms"], 0.83 * one["p99_ms"])
 
+    def test_four_lanes_stay_faster_than_one_when_a_member_withholds_headers(self) -> None:
+        """One of 4 is a whole lane. The schedule excludes the member at 21, and just tolerates it at 101. In one lane,
+        101 rounds last four times as long, so its p99 is that of a run with hardly any fault."""
+        for period in (4, 21, 101):
+            flags = f"--regions 10 --bandwidth 1000 --rate 200 --duration 26 --withhold {period}"
+            one, four = predict(flags), predict(f"{flags} --lanes 4")
+            self.assertLess(four["mean_ms"], 0.88 * one["mean_ms"], period)
+            if period < 100:
+                self.assertLess(four["p99_ms"], one["p99_ms"], period)
+
+    def test_scaled_windows_fill_long_links(self) -> None:
+        flags = "--regions 7 --bandwidth 1000 --rate 400000 --warm-up 10 --duration 4 --lanes 4"
+        self.assertGreater(predict(flags)["tps"], 0.85 * 7 * 1e9 / 8 / 6 / 512)
+
     def test_bandwidth_limits_throughput(self) -> None:
         limit = 7 * 100e6 / 8 / 6 / 512
         result = predict("--bandwidth 100 --link-delay 10 --rate 50000 --duration 4")

@@ -56,6 +56,41 @@ static void excluded_authors_lead_nothing(void **state)
     }
 }
 
+static void assert_never_lead(const struct schedule *schedule, const char *letters)
+{
+    struct authority_set leaders = {{0}};
+
+    for (round_t round = 1; round <= 200; round++)
+        authority_set_add(&leaders, schedule_leader(schedule, round));
+    for (authority_t a = 0; a < schedule->committee->count; a++)
+        assert_int_equal(authority_set_has(&leaders, a), strchr(letters, 'A' + a) == NULL);
+}
+
+static void one_fault_demotes_within_what_exclusions_leave_of_f(void **state)
+{
+    (void)state;
+    struct committee committee;
+    struct schedule schedule;
+    test_committee_make(&committee, 7, NULL, 1);
+    schedule_init(&schedule, &committee, SCHEDULE_WINDOW);
+    record(&schedule, 1, "B", 4);
+    assert_never_lead(&schedule, "");
+
+    schedule_init(&schedule, &committee, SCHEDULE_WINDOW);
+    schedule_enable_demotion(&schedule);
+    record(&schedule, 1, "B", 1);
+    assert_never_lead(&schedule, "B");
+    record(&schedule, 1, "G", 2);
+    assert_excluded(&schedule, "");
+    assert_never_lead(&schedule, "BG");
+    record(&schedule, 1, "D", 5);
+    assert_excluded(&schedule, "D");
+    assert_never_lead(&schedule, "DG");
+    for (uint32_t i = 0; i < SCHEDULE_WINDOW; i++)
+        record(&schedule, 1, "", 0);
+    assert_never_lead(&schedule, "");
+}
+
 static void the_worst_go_first_and_only_as_far_as_f(void **state)
 {
     (void)state;
@@ -180,6 +215,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(leaders_follow_stake),
         cmocka_unit_test(excluded_authors_lead_nothing),
+        cmocka_unit_test(one_fault_demotes_within_what_exclusions_leave_of_f),
         cmocka_unit_test(the_worst_go_first_and_only_as_far_as_f),
         cmocka_unit_test(five_faults_in_a_hundred_records_are_no_chance),
         cmocka_unit_test(who_does_not_fit_into_f_is_passed_over),
