@@ -35,7 +35,7 @@ ROOMS = [
     ("shared", "common/legacy", "legacy.h", "agreed"),
     ("shared", "common/config", "config.h fields.h", "agreed common"),
     ("shared", "common/db", "db.h", "agreed common common/config"),
-    ("shared", "common/membership", "membership.h motion_change.h", "agreed common common/config"),
+    ("shared", "common/membership", "membership.h loop_load.h motion_change.h", "agreed common common/config"),
     ("shared", "common/access", "access.h", "agreed common common/config"),
     ("shared", "common/http", "http.h", "agreed common common/config common/access"),
     ("shared", "common/tezos", "tezos.h", "agreed common common/config common/http"),

@@ -6,6 +6,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "cli/committee/lane_advice.h"
 #include "cli/committee/petition.h"
 #include "cli/committee/quota_flag.h"
 #include "cli/dsn.h"
@@ -398,6 +399,8 @@ static enum status submit(const struct flags *flags, struct error_line *error)
 
     if (status == OK) status = petition_read(&petition, flags->file, error);
     if (status == OK && flags->offline_key[0] != '\0') status = sign_last(flags, error);
+    if (status == OK && flags->offline_key[0] == '\0')
+        lane_advice_warn(petition.next.committee.count, committee_file_lanes(&petition.next));
     return status == OK ? check_and_submit(flags, error) : status;
 }
 

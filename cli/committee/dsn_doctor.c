@@ -20,6 +20,7 @@
 #include "cli/dsn.h"
 #include "common/config/fields.h"
 #include "common/crypto/hash_pages.h"
+#include "common/membership/loop_load.h"
 #include "consensus/node/check.h"
 #include "consensus/signer/signer.h"
 
@@ -223,6 +224,8 @@ static void check_committee(struct doctor *doctor)
     const bool is_told = network_ask(network, &error) == OK;
     good("committee", "epoch %llu, %u members%s", (unsigned long long)newest->epoch, newest->count,
          is_told ? "" : ", as far as is known here");
+    if (loop_load_warning(&error, newest->count, committee_file_lanes(&network->newest)))
+        note("committee", "%s", error.text);
 }
 
 /* Whether `wanted` is the key that was read at `path`, or lies beside it. */

@@ -5,6 +5,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "cli/committee/lane_advice.h"
 #include "cli/committee/quota_flag.h"
 #include "cli/dsn.h"
 #include "common/config/config.h"
@@ -78,6 +79,7 @@ void dsn_committee_print(const struct committee_file *file)
         printf("note: stake %llu is enough to tolerate as much\n",
                3 * (unsigned long long)committee->validity - 2);
     if (committee_file_warning(&warning, file)) printf("note: %s\n", warning.text);
+    lane_advice_warn(committee->count, committee_file_lanes(file));
     for (uint32_t i = 0; i < committee->count; i++)
         print_shared_host(file, i);
     print_offline_keys(file);
@@ -114,8 +116,11 @@ enum status dsn_committee_assemble(struct committee_file *file,
 
     free(text);
     if (status == OK) status = committee_file_save(file, path, error);
-    if (status == OK) dsn_committee_print(file);
-    return status;
+    if (status != OK) return status;
+    const struct error_line advice = lane_advice_unmeasured(file);
+    if (advice.text[0] != '\0') printf("note: %s\n", advice.text);
+    dsn_committee_print(file);
+    return OK;
 }
 
 /* ---- propose --------------------------------------------------------------------------------- */

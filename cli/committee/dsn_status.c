@@ -154,6 +154,7 @@ static void print_table(const struct answer *answers, const struct committee_fil
         print_cut_links(answers, file, json);
         print_poor_links(file, json);
     }
+    lane_advice_warn(file->committee.count, committee_file_lanes(file));
     const struct error_line advice = lane_advice(answers, file);
     if (advice.text[0] != '\0') printf("\n%s\n", advice.text);
 }

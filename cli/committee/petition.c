@@ -7,6 +7,7 @@
 #include <stdlib.h>
 #include <unistd.h>
 
+#include "cli/committee/lane_advice.h"
 #include "cli/committee/quota_flag.h"
 #include "cli/dsn.h"
 #include "cli/output.h"
@@ -119,8 +120,12 @@ bool petition_terms(struct election_terms *ret, const struct petition *petition)
 
 void petition_print_terms(const struct election_terms *terms, const struct committee_file *file)
 {
+    const struct authority_set elected = terms_elected(file);
+    uint32_t members_max = terms->seats;
     char contract[BASE58_TEXT_MAX];
 
+    for (authority_t i = 0; i < file->committee.count; i++)
+        members_max += !authority_set_has(&elected, i);
     base58_encode(contract, BASE58_CONTRACT, terms->contract);
     printf("ELECTION %s: %u seats of stake %u, minimum bond %u tez, period %u s\n", contract,
            terms->seats, terms->stake, terms->minimum_tez, terms->period_s);
@@ -130,6 +135,8 @@ void petition_print_terms(const struct election_terms *terms, const struct commi
         puts("guarded: the seats have less than a third of the stake");
     else
         puts("NOT GUARDED: whoever buys enough seats can halt or fork the network");
+    if (members_max > file->committee.count)
+        lane_advice_warn(members_max, committee_file_lanes(file));
     if (terms->wrapped > 0)
         printf("declared as wrapped: namespaces 0 to %u\n", terms->wrapped - 1u);
     if (terms->is_local)

@@ -10,6 +10,7 @@
 #include "common/format/format.h"
 #include "common/http/http.h"
 #include "common/log.h"
+#include "common/membership/loop_load.h"
 #include "consensus/pacing/pacing.h"
 #include "consensus/signer/signer.h"
 
@@ -290,7 +291,10 @@ static enum status apply_files(struct node_options *options,
     snprintf(path, sizeof path, "%s/" HANDOVERS_FILE, settings->data_dir);
     if (status == OK) status = network_read(options->network, path, error);
     if (status != OK) return status;
-    if (committee_file_warning(&warning, &options->network->newest)) log_warn("%s", warning.text);
+    const struct committee_file *newest = &options->network->newest;
+    if (committee_file_warning(&warning, newest)) log_warn("%s", warning.text);
+    if (loop_load_warning(&warning, newest->committee.count, committee_file_lanes(newest)))
+        log_warn("%s", warning.text);
     if (options->keyring.signer == NULL)
         status = read_key(&options->keyring.signing, error, "--key", settings->key);
     if (status == OK)

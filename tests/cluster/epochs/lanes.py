@@ -27,6 +27,26 @@ def refuse_first_file(cluster):
     check("lanes" in said and "dsn committee next" in said, said)
 
 
+def check_advice(cluster):
+    """No node of these committees starts."""
+    def new(members, host):
+        folder = cluster.directory / f"{members}-{host}"
+        stakes = ",".join(["9"] * min(members, 40))  # so that 60 members are a quorum
+        return folder, cluster.run(cluster.tool("dsn"), "committee", "new", "--dir", folder, "--nodes", members,
+                                   "--host", host, "--stakes", stakes).stdout
+
+    check("lanes" not in new(4, "127.0.0.1")[1], "members on one host need no lanes")
+    folder, said = new(60, "127.0.0.{n}")
+    check("--lanes 2;" in said and "L1 fees" in said and "event loop" not in said, said)
+    said = new(100, "127.0.0.{n}")[1]
+    check("warning: 100 members can overload" in said and "--lanes" not in said, said)
+    edited = folder / "lanes.json"
+    fields = json.loads((folder / "committee.json").read_text()) | {"commit_rule": "all-anchors", "lanes": 4}
+    edited.write_text(json.dumps(fields))
+    said = cluster.run(cluster.tool("dsn"), "committee", "show", edited).stdout
+    check("warning: 60 members with 4 lanes can overload" in said, said)
+
+
 def check_parents(cluster, lanes, window):
     until(lambda: cluster.value(1, "anchor_round") > 3 * lanes, 60, "some rounds of each lane")
     vertices = json.loads(cluster.fetch(1, "/dag?from=1"))["vertices"]
@@ -51,6 +71,7 @@ def test(args, directory, clusters):
     clusters.append(cluster)
     cluster.make_committee()
     refuse_first_file(cluster)
+    check_advice(cluster)
     cluster.start_all("--init")
     refuse(cluster, "--lanes: expected 1 to 4", "--lanes", 5)
     refuse(cluster, "need the commit rule all-anchors", "--lanes", 2, "--commit-rule", "bullshark")
