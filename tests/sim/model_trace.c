@@ -236,7 +236,7 @@ bool traced_core_may_promise(const struct core *core, round_t round)
 {
     const bool may = real_core_may_promise(core, round);
 
-    begin_trace(core->dag);
+    begin_trace(core->orderer, core->dag);
     itf_call("promises");
     itf_number(orderer_round(core->orderer));
     itf_number(round);
@@ -247,7 +247,7 @@ bool traced_core_may_promise(const struct core *core, round_t round)
 void traced_core_speak_of_end(struct core *core, struct header *header)
 {
     real_core_speak_of_end(core, header);
-    begin_trace(core->dag);
+    begin_trace(core->orderer, core->dag);
     itf_call("saysDrained");
     itf_number(orderer_round(core->orderer));
     itf_bool(batch_table_has_debts(&core->batches, core->orderer));
