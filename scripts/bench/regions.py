@@ -34,7 +34,7 @@ TRANSACTION_BYTES = 512
 TAIL_S = 5
 # The spammer's duration includes its start.
 SPAMMER_START_S = 0.1
-NO_RATIO = {"relay_p99_ms", "growth_ms", "unordered", "fetched_percent"}
+NO_RATIO = {"relay_p99_ms", "growth_ms", "unordered", "fetched_percent", "cpu_wait_percent"}
 
 Figures = dict[str, float]
 
@@ -86,6 +86,12 @@ def unordered(world: World, live: range, offered: float) -> float:
         time.sleep(0.5)
 
 
+def waited_seconds(pids: list[int]) -> float:
+    """How long the main threads have waited for a CPU, on average. 0 if the kernel does not count that."""
+    files = [pathlib.Path(f"/proc/{pid}/schedstat") for pid in pids]
+    return statistics.fmean(int(file.read_text().split()[1]) / 1e9 if file.exists() else 0 for file in files)
+
+
 def commit(args: argparse.Namespace, world: World, live: range) -> Figures:
     tools, seconds = args.build / "consensus/tools", args.warm_up + args.duration + TAIL_S
     transactions = world.directory / "transactions.csv"
@@ -98,9 +104,10 @@ def commit(args: argparse.Namespace, world: World, live: range) -> Figures:
     time.sleep(args.warm_up)
     world.network.lateness()
     members = [world.nodes[n].child.pid for n in live]
-    before = cpu_seconds(members)
+    before, waited = cpu_seconds(members), waited_seconds(members)
     time.sleep(args.duration)
     cores = (cpu_seconds(members) - before) / args.duration
+    waiting = (waited_seconds(members) - waited) / args.duration
     heard = [last_object(listener) for listener in listeners]
     names = {"tps": "tps", "mean_ms": "latency_ms", "p50_ms": "p50_ms", "p99_ms": "p99_ms"}
     figures = {name: statistics.fmean(each[field] for each in heard) for name, field in names.items()}
@@ -109,7 +116,7 @@ def commit(args: argparse.Namespace, world: World, live: range) -> Figures:
     missing = unordered(world, live, max(due, last_object(spammer, None)["sent"]))
     fetched = total(world, live, "dsn_batches_served_total") / total(world, live, "dsn_peer_batches_total")
     return figures | {"cores": cores, "growth_ms": growth_ms(transactions), "unordered": missing,
-                      "fetched_percent": 100 * fetched} | late
+                      "fetched_percent": 100 * fetched, "cpu_wait_percent": 100 * waiting} | late
 
 
 def outcome(args: argparse.Namespace, world: World, _live: range) -> Figures:
