@@ -93,6 +93,10 @@ static uint64_t route_after_restart(authority_t from, authority_t to, const stru
         hold(from, to, packet); /* a slow disk: answers from memory overtake it */
         return ROUTE_DROP;
     }
+    if (is_pruned && packet->data[0] == WIRE_WANT) {
+        (void)bcs_read_length(&reader, WIRE_WANT_REFS_MAX);
+        return reader_u64(&reader) <= low ? ROUTE_DROP : ROUTE_USUAL; /* the lowest name's round */
+    }
     if (!is_pruned || packet->data[0] != WIRE_WANT_RANGE || reader_u64(&reader) >= low)
         return ROUTE_USUAL;
     wire_write_want_range(&writer, low);
