@@ -24,7 +24,7 @@ variable_sources = []
 foreach file : ['core/accounts.c', 'core/batch_table.c', 'core/checkpoint.c', 'core/checkpointer.c', 'core/proposer.c',
     'core/step/batches.c', 'core/step/checkpoints.c', 'core/step/epoch.c', 'core/step/ordering.c',
     'core/step/recovery.c', 'core/step/restore.c', 'history/fetch.c', 'history/ranges.c', 'history/supply.c',
-    'order/orderer.c', 'store/batch_log.c', 'store/batch_retain.c', 'store/retain.c', 'store/sweep.c', 'mesh/mesh.c',
+    'order/fault_history.c', 'order/orderer.c', 'store/batch_log.c', 'store/batch_retain.c', 'store/retain.c', 'store/sweep.c', 'mesh/mesh.c',
     'compat/migration/old_store.c']
   variable_sources += files('../../../consensus' / file)
 endforeach
