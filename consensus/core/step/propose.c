@@ -233,12 +233,12 @@ static bool has_work(const struct core *core)
     return beat_payload_wait_us(&core->beat, core->wall_ms) == 0 && has_payload(core);
 }
 
-/* An author can omit a whole lane and be punctual in the others. Each wait for it would delay the deciders of that lane. */
+/* Such an author has fallen silent, or omits this lane and is punctual in the others. No late certificate shows either. */
 static bool has_left_lane(const struct core *core, round_t round, authority_t author)
 {
     const round_t before = dag_parents_round(core->dag, round);
 
-    return core_lanes(core) > 1 && author != core->self && before > dag_gc_round(core->dag) &&
+    return author != core->self && before > dag_gc_round(core->dag) &&
            dag_get(core->dag, before, author) == NULL;
 }
 
