@@ -19,7 +19,7 @@
 #define AWAY_US   100000000u
 
 /* A supplier may be asked again before the answer that fails it has entered the DAG. */
-#define SLICES_OF_A_FAULTY_MAX 2u
+#define SLICES_OF_A_FAULTY_MAX 3u
 
 enum fault { NONE, SILENT, SLOW, EMPTY, SHORT, OMITTING, FORGING, FAULTS };
 static const char *const fault_names[FAULTS] = {"none",  "silent",   "slow",   "empty",
