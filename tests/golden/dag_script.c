@@ -13,6 +13,7 @@ struct dag_script *dag_script_open(FILE *output)
     script->output = output;
     script->options.rule = (struct commit_parameters){.stride = 1, .fast = true, .every = true};
     script->options.gc_depth = GC_DEPTH;
+    script->options.window_scale = 1;
     script->options.window = SCHEDULE_WINDOW;
     script->options.dag_rounds = DAG_ROUNDS;
     return script;
