@@ -14,7 +14,7 @@ uint64_t throttle_judge(struct throttle *throttle,
                         uint64_t now_us)
 {
     uint64_t rate = UINT64_MAX;
-    stake_t lossy = 0;
+    stake_t lossy = 0, queued = 0;
 
     CHECK(committee->count <= AUTHORITIES_MAX);
     for (uint32_t i = 0; i < committee->count; i++) {
@@ -25,12 +25,14 @@ uint64_t throttle_judge(struct throttle *throttle,
         const uint64_t queue_bytes = peer->rate * THROTTLE_QUEUE_MS / 1000;
 
         lossy += committee->members[i].stake;
-        if (links[i].unsent_bytes >= queue_bytes) throttle->queued_us = now_us + THROTTLE_MEMORY_US;
+        if (links[i].unsent_bytes >= queue_bytes) peer->queued_us = now_us + THROTTLE_MEMORY_US;
+        if (peer->queued_us > now_us) queued += committee->members[i].stake;
         rate = u64_min(rate, u64_minus(peer->rate + queue_bytes, links[i].unsent_bytes));
     }
     throttle->has_lossy_links = lossy >= committee->validity;
-    if (!throttle->has_lossy_links || throttle->queued_us <= now_us) return 0;
-    return u64_max(rate, THROTTLE_RATE_MIN);
+    throttle->is_on =
+        throttle->has_lossy_links && (throttle->is_on ? queued > 0 : queued >= committee->validity);
+    return throttle->is_on ? u64_max(rate, THROTTLE_RATE_MIN) : 0;
 }
 
 void throttle_set_rate(struct throttle_bucket *bucket, uint64_t rate)

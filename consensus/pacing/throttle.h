@@ -8,9 +8,10 @@
  * of its slowest lossy link, or THROTTLE_RATE_MIN if that is more. It refuses the rest. A batch therefore arrives before
  * its receiver's patience ends (batch_table.h).
  *
- * A link is *lossy* if it is distant, lacks BBR, and has retransmitted within THROTTLE_MEMORY_US. The throttle is on while
- * the peers of the lossy links have stake V, and one of these links has had so long a queue within that time. So faulty
- * peers, which can fake loss, cannot turn it on alone. While it is on, one of them can lower the rate to THROTTLE_RATE_MIN.
+ * A link is *lossy* if it is distant, lacks BBR, and has retransmitted within THROTTLE_MEMORY_US. The throttle starts when
+ * lossy links to stake V have had so long a queue within that time. Nearly every distant link retransmits at times, so only the
+ * queue of an honest peer's link shows an overload. It stays on while the lossy links have stake V and one of them has had such a
+ * queue, because it empties the others. While it is on, one faulty peer can keep it on, and lower the rate to THROTTLE_RATE_MIN.
  *
  * Decisions only, no clock. */
 #ifndef CONSENSUS_PACING_THROTTLE_H
@@ -43,11 +44,12 @@ struct throttle_link {
 struct throttle {
     struct throttle_peer {
         uint64_t retransmissions;
-        uint64_t lossy_us; /* until when the link counts as lossy */
-        uint64_t rate;     /* a moving average */
+        uint64_t lossy_us;  /* until when the link counts as lossy */
+        uint64_t queued_us; /* until when its long queue is remembered */
+        uint64_t rate;      /* a moving average */
     } peers[AUTHORITIES_MAX];
-    uint64_t queued_us;   /* until when a long queue is remembered */
     bool has_lossy_links; /* their peers have stake V */
+    bool is_on;
 };
 
 /* The bytes that the member may admit in the next second; 0: no limit. Call it once a second, with a link for each member. */

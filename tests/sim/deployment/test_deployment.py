@@ -94,6 +94,10 @@ class Deployment(unittest.TestCase):
         self.assertLess(result["fetched_batches"], 200, result)
         self.assertEqual(predict(f"{flags} --rate 300")["refused_tps"], 0)
 
+    def test_one_slow_member_does_not_start_the_throttle(self) -> None:
+        flags = "--regions 10 --bandwidth 1000 --tcp cubic --loss 1000 --warm-up 15 --duration 15 --slow 1000"
+        self.assertEqual(predict(flags)["refused_tps"], 0)
+
     def test_a_bad_flag_gets_one_line(self) -> None:
         for flags in ("--nodes 90", "--rate x", "--rate", "--speed 1"):
             done = run(flags)

@@ -53,7 +53,7 @@ static void the_slowest_link_stays_busy_with_a_short_queue(void **state)
     struct network network = make_network(3);
 
     (void)state;
-    (void)run(&network, 6, 3 * SLOWEST);
+    (void)run(&network, 12, 4 * SLOWEST);
     for (uint32_t second = 0; second < 100; second++) {
         (void)run(&network, 1, 3 * SLOWEST);
         assert_int_equal(network.admitted, SLOWEST);
@@ -69,15 +69,15 @@ static void it_ends_with_the_overload_or_the_loss_or_with_bbr(void **state)
     (void)state;
     assert_int_equal(run(&network, 10, SLOWEST), 0);
     assert_true(network.throttle.has_lossy_links);
-    assert_int_not_equal(run(&network, 10, 3 * SLOWEST), 0);
+    assert_int_not_equal(run(&network, 10, 4 * SLOWEST), 0);
     assert_int_equal(run(&network, memory, SLOWEST / 2), 0);
 
-    assert_int_not_equal(run(&network, 10, 3 * SLOWEST), 0);
+    assert_int_not_equal(run(&network, 10, 4 * SLOWEST), 0);
     network.lossy = 0;
     assert_int_equal(run(&network, memory, 3 * SLOWEST), 0);
 
     network.lossy = 6;
-    assert_int_not_equal(run(&network, 10, 3 * SLOWEST), 0);
+    assert_int_not_equal(run(&network, 10, 4 * SLOWEST), 0);
     for (uint32_t i = 1; i < MEMBERS; i++)
         network.links[i].lacks_bbr = false;
     assert_int_equal(run(&network, 1, 3 * SLOWEST), 0);
@@ -91,8 +91,12 @@ static void faulty_peers_cannot_turn_it_on_or_stop_admission(void **state)
     network.links[1].rate = 1;
     assert_int_equal(run(&network, 100, SLOWEST), 0);
     assert_false(network.throttle.has_lossy_links);
-    network.lossy = 3;
-    assert_int_equal(run(&network, 100, SLOWEST), THROTTLE_RATE_MIN);
+
+    /* Honest links that lose packets, and carry the load all the same. */
+    network.lossy = 6;
+    network.links[2].rate = 1;
+    assert_int_equal(run(&network, 100, SLOWEST), 0);
+    assert_int_equal(run(&network, 100, 4 * SLOWEST), THROTTLE_RATE_MIN);
 }
 
 static void the_bucket_has_a_bounded_burst_and_debt(void **state)
