@@ -59,6 +59,7 @@ void prefetch_start(struct prefetch *prefetch, round_t after, size_t bytes, uint
     prefetch->bytes = bytes;
     prefetch->certificates = certificates;
     prefetch->answer_us = 0;
+    prefetch->measured = 0;
     for (authority_t a = 0; a < members_of(prefetch); a++)
         prefetch->suppliers[a] = (struct supplier){.free_us = prefetch->suppliers[a].free_us};
 }
@@ -153,7 +154,15 @@ void prefetch_update(struct prefetch *prefetch, round_t after, round_t target, u
     prefetch->count = 0;
 }
 
-/* The peer whose last answer came soonest, so that a slow one cannot keep this member behind. Each peer is tried once. */
+/* TCP starts slowly on an idle link. So once a queue's worth of peers has answered, a new one only replaces one that is slow. */
+static uint64_t expected_us(const struct prefetch *prefetch, const struct supplier *supplier)
+{
+    if (supplier->delay_us > 0 || prefetch->measured < prefetch->capacity)
+        return supplier->delay_us;
+    return u64_min(2 * prefetch->answer_us, SYNC_SECOND_US);
+}
+
+/* The peer that is expected to answer soonest, so that a slow one cannot keep this member behind. */
 static bool choose_supplier(const struct prefetch *prefetch,
                             authority_t *ret_peer,
                             const struct slice *slice,
@@ -166,9 +175,9 @@ static bool choose_supplier(const struct prefetch *prefetch,
             (authority_t)((prefetch->synchronizer->self + i) % members_of(prefetch));
         const struct supplier *supplier = &prefetch->suppliers[a];
 
-        if (supplier->delay_us >= best_us || supplier->free_us > now_us) continue;
+        if (expected_us(prefetch, supplier) >= best_us || supplier->free_us > now_us) continue;
         if (!can_supply(prefetch, a, slice) || is_busy(prefetch, a, slice)) continue;
-        best_us = supplier->delay_us;
+        best_us = expected_us(prefetch, supplier);
         *ret_peer = a;
     }
     return best_us != UINT64_MAX;
@@ -253,7 +262,8 @@ static void note_answer(struct prefetch *prefetch,
                         size_t len,
                         uint64_t delay_us)
 {
-    prefetch->suppliers[peer].delay_us = delay_us;
+    prefetch->measured += prefetch->suppliers[peer].delay_us == 0;
+    prefetch->suppliers[peer].delay_us = u64_max(delay_us, 1);
     prefetch->bytes = prefetch->bytes - prefetch->bytes / 4 + len;
     prefetch->certificates = prefetch->certificates - prefetch->certificates / 4 + answer->count;
     prefetch->answer_us =

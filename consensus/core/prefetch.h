@@ -53,6 +53,7 @@ struct prefetch {
     uint64_t next;                /* the position above all slices */
     uint64_t bytes, certificates; /* of recent answers, for the size of a slice */
     uint64_t answer_us;           /* their mean delay; 0: none yet */
+    uint32_t measured;            /* suppliers that have answered */
 };
 
 void prefetch_place(struct prefetch *prefetch,

@@ -169,6 +169,18 @@ static void the_fastest_supplier_that_omitted_nothing_is_asked(void **state)
     assert_null(next_request(PREFETCH_SPACING_US));
 }
 
+static void only_a_slow_supplier_is_replaced(void **state)
+{
+    (void)state;
+    for (uint32_t slice = 0; slice < PREFETCH_SLICES_MAX; slice++)
+        answer((authority_t)(slice + 1), slice, slice + 1 < PREFETCH_SLICES_MAX ? 200000 : 900000);
+    while (prefetch_enter(&prefetch) != NULL)
+        prefetch_entered(&prefetch, true);
+    for (authority_t a = 1; a < PREFETCH_SLICES_MAX; a++)
+        assert_int_equal(next_request(900000)->peer, a);
+    assert_int_equal(next_request(900000)->peer, PREFETCH_SLICES_MAX + 1);
+}
+
 static void it_ends_when_nobody_can_supply_the_lowest_slice(void **state)
 {
     (void)state;
@@ -192,6 +204,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(the_rest_of_a_full_answer_is_requested_again, start, stop),
         cmocka_unit_test_setup_teardown(the_fastest_supplier_that_omitted_nothing_is_asked, start,
                                         stop),
+        cmocka_unit_test_setup_teardown(only_a_slow_supplier_is_replaced, start, stop),
         cmocka_unit_test_setup_teardown(it_ends_when_nobody_can_supply_the_lowest_slice, start,
                                         stop),
     };
