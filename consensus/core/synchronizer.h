@@ -10,6 +10,7 @@
  *                above our own quorum round; one request per peer, two peers at the most, everybody
  *                in turn, whatever they claim. A request that is not answered in SYNC_TIMEOUT_US or
  *                adds nothing marks the peer for SYNC_MARK_US.
+ *                Where an answer holds too few rounds, slices from several peers take over (prefetch.h).
  *   owed         answers that a peer may still send, one for each question. Nothing else is looked at.
  *   chunk        one answer being worked through, over several steps if it is long:
  *                  1. from the top down: a certificate that no verified or implied one of the chunk

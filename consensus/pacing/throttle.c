@@ -30,8 +30,10 @@ uint64_t throttle_judge(struct throttle *throttle,
         rate = u64_min(rate, u64_minus(peer->rate + queue_bytes, links[i].unsent_bytes));
     }
     throttle->has_lossy_links = lossy >= committee->validity;
+    if (queued >= committee->validity) throttle->held_us = now_us + THROTTLE_HOLD_US;
     throttle->is_on =
-        throttle->has_lossy_links && (throttle->is_on ? queued > 0 : queued >= committee->validity);
+        throttle->has_lossy_links && (throttle->is_on ? queued > 0 && now_us < throttle->held_us
+                                                      : queued >= committee->validity);
     return throttle->is_on ? u64_max(rate, THROTTLE_RATE_MIN) : 0;
 }
 

@@ -11,7 +11,8 @@
  * A link is *lossy* if it is distant, lacks BBR, and has retransmitted within THROTTLE_MEMORY_US. The throttle starts when
  * lossy links to stake V have had so long a queue within that time. Nearly every distant link retransmits at times, so only the
  * queue of an honest peer's link shows an overload. It stays on while the lossy links have stake V and one of them has had such a
- * queue, because it empties the others. While it is on, one faulty peer can keep it on, and lower the rate to THROTTLE_RATE_MIN.
+ * queue, because it empties the others. That link may be a faulty peer's, so it keeps the throttle on for at most
+ * THROTTLE_HOLD_US. Meanwhile a faulty peer can lower the rate to THROTTLE_RATE_MIN.
  *
  * Decisions only, no clock. */
 #ifndef CONSENSUS_PACING_THROTTLE_H
@@ -21,6 +22,7 @@
 
 #define THROTTLE_QUEUE_MS  500u
 #define THROTTLE_MEMORY_US 30000000u
+#define THROTTLE_HOLD_US   120000000u
 #define THROTTLE_RATE_MIN  (16u * 1024u)
 
 /* Unused rate is saved up for so long. A refused client needs some time to come back. */
@@ -48,6 +50,7 @@ struct throttle {
         uint64_t queued_us; /* until when its long queue is remembered */
         uint64_t rate;      /* a moving average */
     } peers[AUTHORITIES_MAX];
+    uint64_t held_us;     /* until when one long queue keeps it on */
     bool has_lossy_links; /* their peers have stake V */
     bool is_on;
 };

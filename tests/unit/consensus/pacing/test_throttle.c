@@ -99,6 +99,19 @@ static void faulty_peers_cannot_turn_it_on_or_stop_admission(void **state)
     assert_int_equal(run(&network, 100, 4 * SLOWEST), THROTTLE_RATE_MIN);
 }
 
+static void a_faulty_peer_cannot_keep_it_on_after_the_overload(void **state)
+{
+    struct network network = make_network(6);
+
+    (void)state;
+    assert_int_not_equal(run(&network, 10, 4 * SLOWEST), 0);
+    network.links[1].rate = 1;
+    assert_int_equal(run(&network, 20 + (THROTTLE_MEMORY_US + THROTTLE_HOLD_US) / SECOND, SLOWEST),
+                     0);
+    assert_int_equal(run(&network, 100, SLOWEST), 0);
+    assert_int_not_equal(run(&network, 10, 4 * SLOWEST), 0);
+}
+
 static void the_bucket_has_a_bounded_burst_and_debt(void **state)
 {
     const uint64_t now_us = 100 * SECOND;
@@ -124,6 +137,7 @@ int main(void)
         cmocka_unit_test(the_slowest_link_stays_busy_with_a_short_queue),
         cmocka_unit_test(it_ends_with_the_overload_or_the_loss_or_with_bbr),
         cmocka_unit_test(faulty_peers_cannot_turn_it_on_or_stop_admission),
+        cmocka_unit_test(a_faulty_peer_cannot_keep_it_on_after_the_overload),
         cmocka_unit_test(the_bucket_has_a_bounded_burst_and_debt),
     };
 
