@@ -8,12 +8,39 @@ static void observe(struct throttle_peer *peer, const struct throttle_link *link
     peer->rate = peer->rate == 0 ? link->rate : (peer->rate + link->rate) / 2;
 }
 
+/* The lowest allowance such that links to stake V have none higher. One of those links is an honest peer's. */
+static uint64_t find_honest(const uint64_t *allowances, const struct committee *committee)
+{
+    uint64_t lowest = UINT64_MAX;
+
+    for (uint32_t i = 0; i < committee->count; i++) {
+        stake_t stake = 0;
+
+        for (uint32_t j = 0; j < committee->count; j++)
+            if (allowances[j] <= allowances[i]) stake += committee->members[j].stake;
+        if (stake >= committee->validity) lowest = u64_min(lowest, allowances[i]);
+    }
+    return lowest;
+}
+
+static void record_cut(struct throttle *throttle, uint64_t cut_ppm)
+{
+    throttle->cut_ppm =
+        ((THROTTLE_CUT_SECONDS - 1) * throttle->cut_ppm + cut_ppm) / THROTTLE_CUT_SECONDS;
+}
+
+static uint64_t choose_rate(struct throttle *throttle, uint64_t slowest, uint64_t honest)
+{
+    record_cut(throttle, 1000000 * (honest - slowest) / u64_max(honest, 1));
+    return u64_max(throttle->cut_ppm > THROTTLE_CUT_PPM_MAX ? honest : slowest, THROTTLE_RATE_MIN);
+}
+
 uint64_t throttle_judge(struct throttle *throttle,
                         const struct committee *committee,
                         const struct throttle_link *links,
                         uint64_t now_us)
 {
-    uint64_t rate = UINT64_MAX;
+    uint64_t allowances[AUTHORITIES_MAX], slowest = UINT64_MAX;
     stake_t lossy = 0, queued = 0;
 
     CHECK(committee->count <= AUTHORITIES_MAX);
@@ -21,20 +48,24 @@ uint64_t throttle_judge(struct throttle *throttle,
         struct throttle_peer *peer = &throttle->peers[i];
 
         observe(peer, &links[i], now_us);
+        allowances[i] = UINT64_MAX;
         if (peer->lossy_us <= now_us) continue;
         const uint64_t queue_bytes = peer->rate * THROTTLE_QUEUE_MS / 1000;
 
         lossy += committee->members[i].stake;
         if (links[i].unsent_bytes >= queue_bytes) peer->queued_us = now_us + THROTTLE_MEMORY_US;
         if (peer->queued_us > now_us) queued += committee->members[i].stake;
-        rate = u64_min(rate, u64_minus(peer->rate + queue_bytes, links[i].unsent_bytes));
+        allowances[i] = u64_minus(peer->rate + queue_bytes, links[i].unsent_bytes);
+        slowest = u64_min(slowest, allowances[i]);
     }
     throttle->has_lossy_links = lossy >= committee->validity;
     if (queued >= committee->validity) throttle->held_us = now_us + THROTTLE_HOLD_US;
     throttle->is_on =
         throttle->has_lossy_links && (throttle->is_on ? queued > 0 && now_us < throttle->held_us
                                                       : queued >= committee->validity);
-    return throttle->is_on ? u64_max(rate, THROTTLE_RATE_MIN) : 0;
+    if (throttle->is_on) return choose_rate(throttle, slowest, find_honest(allowances, committee));
+    record_cut(throttle, 0);
+    return 0;
 }
 
 void throttle_set_rate(struct throttle_bucket *bucket, uint64_t rate)

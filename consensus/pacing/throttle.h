@@ -4,15 +4,19 @@
  * in time: its smallest size takes seconds on such a link, and a quorum may be reached over faster ones. Batches then wait
  * in the link's queue until the peer requests them, and the duplicates take what bandwidth there is.
  *
- * Invariant: while the throttle is on, the member admits in a second at most what leaves THROTTLE_QUEUE_MS of data in the queue
- * of its slowest lossy link, or THROTTLE_RATE_MIN if that is more. It refuses the rest. A batch therefore arrives before
- * its receiver's patience ends (batch_table.h).
+ * A link's *allowance* is what the member can admit in a second, and leave THROTTLE_QUEUE_MS of data in that link's queue. While
+ * the throttle is on, the member admits the lowest allowance of its lossy links, or THROTTLE_RATE_MIN if that is more. It refuses
+ * the rest. A batch therefore arrives before its receiver's patience ends (batch_table.h).
+ *
+ * Invariant: whatever faulty peers do, the limit stays above a fifth of an honest link's allowance, on average over
+ * THROTTLE_CUT_SECONDS. When it would fall below that, the member admits that allowance, and the slower peers request batches.
+ * It does not do so from the start, because honest links differ too, and the requests then delay every transaction by seconds.
  *
  * A link is *lossy* if it is distant, lacks BBR, and has retransmitted within THROTTLE_MEMORY_US. The throttle starts when
  * lossy links to stake V have had so long a queue within that time. Nearly every distant link retransmits at times, so only the
  * queue of an honest peer's link shows an overload. It stays on while the lossy links have stake V and one of them has had such a
  * queue, because it empties the others. That link may be a faulty peer's, so it keeps the throttle on for at most
- * THROTTLE_HOLD_US. Meanwhile a faulty peer can lower the rate to THROTTLE_RATE_MIN.
+ * THROTTLE_HOLD_US.
  *
  * Decisions only, no clock. */
 #ifndef CONSENSUS_PACING_THROTTLE_H
@@ -24,6 +28,10 @@
 #define THROTTLE_MEMORY_US 30000000u
 #define THROTTLE_HOLD_US   120000000u
 #define THROTTLE_RATE_MIN  (16u * 1024u)
+
+/* The *cut* is the share of an honest link's allowance that the slowest link lacks. Between regions it is about half. */
+#define THROTTLE_CUT_SECONDS 20u
+#define THROTTLE_CUT_PPM_MAX 800000u
 
 /* Unused rate is saved up for so long. A refused client needs some time to come back. */
 #define THROTTLE_BURST_MS 500u
@@ -51,6 +59,7 @@ struct throttle {
         uint64_t rate;      /* a moving average */
     } peers[AUTHORITIES_MAX];
     uint64_t held_us;     /* until when one long queue keeps it on */
+    uint64_t cut_ppm;     /* a moving average */
     bool has_lossy_links; /* their peers have stake V */
     bool is_on;
 };

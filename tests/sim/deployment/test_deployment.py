@@ -98,6 +98,12 @@ class Deployment(unittest.TestCase):
         flags = "--regions 10 --bandwidth 1000 --tcp cubic --loss 1000 --warm-up 15 --duration 15 --slow 1000"
         self.assertEqual(predict(flags)["refused_tps"], 0)
 
+    def test_one_slow_member_does_not_set_the_rate_of_an_overloaded_committee(self) -> None:
+        """Without the throttle, this run orders 342 tx/s with a mean delay of 39 s."""
+        result = predict("--regions 10 --bandwidth 1000 --tcp cubic --loss 10000 --warm-up 30 --duration 60 --slow 1000")
+        self.assertGreater(result["tps"], 500, result)
+        self.assertLess(result["mean_ms"], 8000, result)
+
     def test_a_bad_flag_gets_one_line(self) -> None:
         for flags in ("--nodes 90", "--rate x", "--rate", "--speed 1"):
             done = run(flags)

@@ -96,7 +96,33 @@ static void faulty_peers_cannot_turn_it_on_or_stop_admission(void **state)
     network.lossy = 6;
     network.links[2].rate = 1;
     assert_int_equal(run(&network, 100, SLOWEST), 0);
-    assert_int_equal(run(&network, 100, 4 * SLOWEST), THROTTLE_RATE_MIN);
+    assert_int_equal(run(&network, 10, 4 * SLOWEST), THROTTLE_RATE_MIN);
+    assert_in_range(run(&network, 2 * THROTTLE_CUT_SECONDS, 4 * SLOWEST), 3 * SLOWEST, 5 * SLOWEST);
+}
+
+/* Two peers take turns to stall, or both crawl, for every share of the time. */
+static void faulty_peers_leave_a_fifth_of_the_allowance_of_an_honest_link(void **state)
+{
+    (void)state;
+    for (uint32_t stalled = 1; stalled <= 20; stalled++)
+        for (uint64_t crawl = 0; crawl < SLOWEST; crawl += SLOWEST / 5) {
+            struct network network = make_network(6);
+            uint64_t admitted = 0;
+
+            (void)run(&network, 5, 6 * SLOWEST);
+            for (uint32_t second = 0; second < 120; second++) {
+                for (uint32_t i = 1; i <= 2; i++) {
+                    const bool stalls = second % 20 < stalled && second % 2 == i % 2;
+
+                    network.links[i].rate = crawl > 0 ? crawl : 3 * SLOWEST;
+                    network.links[i].unsent_bytes = stalls ? 100 * SLOWEST : 0;
+                }
+                (void)run(&network, 1, 6 * SLOWEST);
+                admitted += second >= 60 ? network.admitted : 0;
+            }
+            assert_in_range(admitted / 60, 3 * SLOWEST * (1000 + THROTTLE_QUEUE_MS) / 1000 / 5,
+                            6 * SLOWEST);
+        }
 }
 
 static void a_faulty_peer_cannot_keep_it_on_after_the_overload(void **state)
@@ -137,6 +163,7 @@ int main(void)
         cmocka_unit_test(the_slowest_link_stays_busy_with_a_short_queue),
         cmocka_unit_test(it_ends_with_the_overload_or_the_loss_or_with_bbr),
         cmocka_unit_test(faulty_peers_cannot_turn_it_on_or_stop_admission),
+        cmocka_unit_test(faulty_peers_leave_a_fifth_of_the_allowance_of_an_honest_link),
         cmocka_unit_test(a_faulty_peer_cannot_keep_it_on_after_the_overload),
         cmocka_unit_test(the_bucket_has_a_bounded_burst_and_debt),
     };
