@@ -64,6 +64,7 @@ dsn_sources = files(
   'committee/dsn_keys.c',
   'committee/dsn_propose.c',
   'committee/dsn_status.c',
+  'committee/for_sale.c',
   'committee/lane_advice.c',
   'committee/link_check.c',
   'committee/machine.c',

@@ -10,6 +10,7 @@
 
 #include "cli/committee/bridge_check.h"
 #include "cli/committee/constants_check.h"
+#include "cli/committee/for_sale.h"
 #include "cli/committee/link_check.h"
 #include "cli/committee/machine.h"
 #include "cli/committee/quota_check.h"
@@ -580,6 +581,7 @@ static void check_rollup(struct doctor *doctor,
         .prefix = prefix,
         .or_no_prefix = or_no_prefix,
         .lacks_bridge = ns == 0 && doctor->settings.bridge_node_url[0] == '\0',
+        .is_for_sale = sale_of_network(&doctor->network, ns).verdict == SALE_OPEN,
         .status = doctor->self < AUTHORITIES_MAX ? doctor->answers[doctor->self].json : NULL,
         .timeout_us = doctor->settings.timeout,
     };

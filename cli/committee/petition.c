@@ -16,7 +16,9 @@
 #include "rollup-kernel/host/host.h"
 
 /* Between two questions whether the epoch has ended. */
-#define POLL_US 200000u
+#define POLL_US     200000u
+
+#define NOT_GUARDED "NOT GUARDED: whoever buys enough seats can halt or fork the network"
 
 enum status petition_update(struct petition *petition, struct error_line *error)
 {
@@ -134,7 +136,7 @@ void petition_print_terms(const struct election_terms *terms, const struct commi
     else if (terms_are_guarded(terms, file))
         puts("guarded: the seats have less than a third of the stake");
     else
-        puts("NOT GUARDED: whoever buys enough seats can halt or fork the network");
+        puts(NOT_GUARDED);
     if (members_max > file->committee.count)
         lane_advice_warn(members_max, committee_file_lanes(file));
     if (terms->wrapped > 0)
@@ -153,6 +155,18 @@ static void print_new_terms(const struct election_terms *terms, const struct pet
         memcmp(before.contract, terms->contract, sizeof before.contract) != 0)
         printf("NEW CONTRACT: each signer must check it with dsn election open --contract, because "
                "a false one can seat anybody\n");
+}
+
+/* The terms stay, so only the loss of appointed stake shows that the network becomes fully open. */
+static void print_lost_guard(const struct petition *petition)
+{
+    struct election_terms terms;
+    struct error_line unused;
+
+    if (terms_newest(&terms, petition->network.lineage, &unused) == OK && terms.seats > 0 &&
+        terms_are_guarded(&terms, &petition->network.newest) &&
+        !terms_are_guarded(&terms, &petition->next))
+        puts(NOT_GUARDED "; check that every rollup is wrapped");
 }
 
 static void print_lanes(const struct committee_file *now, const struct committee_file *next)
@@ -208,6 +222,7 @@ void petition_print(const struct petition *petition)
         print_new_terms(&terms, petition);
     else if (!digest_is_zero(&motion->change.upgrade.kernel))
         printf("NEW KERNEL %s for %s\n", hex, rollup);
+    if (!petition_terms(&terms, petition)) print_lost_guard(petition);
     quota_flag_print_missing(now, next);
     dsn_committee_print(next);
     hex_encode(hex, &motion->change.root, sizeof(struct digest));

@@ -5,6 +5,7 @@
 #include <stdio.h>
 
 #include "cli/ask.h"
+#include "cli/committee/for_sale.h"
 #include "common/tezos/tezos.h"
 
 #define NAME_THE_NODE                                                                         \
@@ -107,6 +108,12 @@ static struct rollup_finding judge_progress(const struct rollup_case *rollup,
                      "docs/operate/upgrading.md#a-wrapped-rollup",
                      url, applied, wrapper,
                      wrapper == 1 ? "which can lose deposits and transactions, and " : "");
+    if (!read->is_wrapped && rollup->is_for_sale)
+        return found(rollup, NULL,
+                     "%s has applied %" PRIu64 " pre-blocks; warning: the committee is for sale "
+                     "and the kernel is not wrapped, so " SALE_DANGER
+                     ": reduce the seats with dsn election open",
+                     url, applied);
     return found(rollup, NULL, "%s has applied %" PRIu64 " pre-blocks%s", url, applied,
                  read->is_wrapped ? " to a wrapped kernel" : "");
 }

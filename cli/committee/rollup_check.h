@@ -13,6 +13,7 @@ struct rollup_case {
     struct bytes prefix;  /* of the kernel's paths */
     bool or_no_prefix;    /* as in rollup_source */
     bool lacks_bridge;    /* the member reads no deposits of this namespace */
+    bool is_for_sale;     /* the committee, as for_sale.h judges it */
     const json_t *status; /* of the member's node; NULL: not known */
     uint64_t timeout_us;
 };

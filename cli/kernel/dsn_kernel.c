@@ -7,6 +7,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "cli/committee/for_sale.h"
 #include "cli/dsn.h"
 #include "cli/kernel/kernel_warn.h"
 #include "cli/output.h"
@@ -42,6 +43,7 @@ struct pack_settings {
     char *parameters;
     char *bridge;
     uint32_t bridge_timeout;
+    bool allow_open_committee;
     bool
         names_application; /* on the command line: its default does not hold for a wrapped kernel */
 };
@@ -88,6 +90,9 @@ static const struct config_field pack_fields[] = {
      "L1 levels within which the committee must order a deposit or forced transaction; below 600 "
      "for tests only",
      0},
+    {"allow_open_committee", CONFIG_BOOL, offsetof(struct pack_settings, allow_open_committee),
+     "false", 0, 0, NULL,
+     "pack although whoever buys the seats of the network's election could replace the kernel", 0},
 };
 
 static const struct config_program pack_program = {
@@ -343,6 +348,35 @@ static enum status set_committee(struct config *config,
     return status;
 }
 
+static void warn_of_sale(const char *first, const char *second)
+{
+    fprintf(stderr, "%s: warning: %s%s%s\n", pack_program.name, first,
+            second[0] != '\0' ? "; " : "", second);
+}
+
+static enum status check_sale(const struct pack_settings *settings,
+                              struct bytes wasm,
+                              struct error_line *error)
+{
+    const enum replacement replacement = replacement_of_kernel(wasm);
+
+    if (replacement == REPLACEMENT_NEVER) return OK;
+    const struct sale sale = sale_of_file(settings->committee, (namespace_t)settings->namespace);
+    if (sale.verdict == SALE_UNKNOWN)
+        warn_of_sale(sale.line.text, "");
+    else if (sale.verdict != SALE_OPEN && sale.is_declared_wrapped)
+        warn_of_sale("this kernel is not wrapped", SALE_DECLARED);
+    if (sale.verdict != SALE_OPEN) return OK;
+    if (replacement == REPLACEMENT_ALWAYS && !settings->allow_open_committee)
+        return error_line_set(error, ERR_CONFIG,
+                              "--committee: %.200s; " SALE_DANGER "; expected a --kernel of dsn "
+                              "kernel wrap, or --allow-open-committee",
+                              sale.line.text);
+    warn_of_sale(sale.line.text,
+                 replacement == REPLACEMENT_ALWAYS ? SALE_DANGER : SALE_DANGER_IF_ALLOWED);
+    return OK;
+}
+
 static enum status pack(const struct pack_settings *settings,
                         size_t *ret_len,
                         struct error_line *error)
@@ -380,6 +414,7 @@ static enum status pack(const struct pack_settings *settings,
         (void)error_line_set(error, ERR_CONFIG, "%s: cannot be packed: %s", path,
                              status == ERR_CONFLICT ? "it is packed already" : status_text(status));
     if (status == OK) status = check_application((struct bytes){wasm, len}, path, &config, error);
+    if (status == OK) status = check_sale(settings, (struct bytes){wasm, len}, error);
     if (status == OK)
         status =
             output_write(settings->output, OUTPUT_KERNEL, (struct bytes){packed, *ret_len}, error);

@@ -5,6 +5,7 @@
 #include <sys/stat.h>
 
 #include "cli/ask.h"
+#include "cli/committee/for_sale.h"
 #include "cli/connect.h"
 #include "cli/kernel/kernel_warn.h"
 #include "cli/kernel/next_kernel.h"
@@ -235,6 +236,15 @@ static const struct proposal_kind kind = {
 
 /* ---- commands -------------------------------------------------------------------------------- */
 
+/* Only a rollup that a quorum can upgrade gets an announcement. A refusal would not protect it, and could block its repair. */
+static void warn_of_sale(const struct config_program *program, const struct flags *flags)
+{
+    const struct sale sale = sale_of_file(flags->shared.committee, 0);
+
+    if (sale.verdict == SALE_OPEN)
+        fprintf(stderr, "%s: warning: %s; " SALE_DANGER "\n", program->name, sale.line.text);
+}
+
 static enum status sign(struct proposal *proposal, const void *context, struct error_line *error)
 {
     const struct flags *flags = context;
@@ -243,6 +253,7 @@ static enum status sign(struct proposal *proposal, const void *context, struct e
 
     if (status == OK && next_kernel_is_without_undo(view_of(&kernel)))
         fprintf(stderr, "%s: warning: " WITHOUT_UNDO_WARNING "\n", sign_program.name);
+    if (status == OK) warn_of_sale(&sign_program, flags);
     free(kernel.data);
     return status == OK ? proposal_sign(proposal, flags, error) : status;
 }
@@ -271,6 +282,7 @@ static enum status post(struct proposal *proposal, const void *context, struct e
     enum status status = read_proposed(&kernel, proposal, flags, error);
     if (status == OK) status = proposal_write(proposal, &writer, &flags->shared, error);
     if (status == OK) {
+        warn_of_sale(&post_program, flags);
         (void)root_of(&kernel, &messages);
         add_message(&messages, &writer);
         status = inject(flags, messages.list, error);

@@ -113,6 +113,7 @@ struct audit_file audit_decode(const json_t *hex);
 void audit_origination(struct audit *audit);
 void audit_whitelist(struct audit *audit);
 void audit_commitments(struct audit *audit);
+void audit_election(struct audit *audit);
 void audit_committee(struct audit *audit);
 void audit_bridge(struct audit *audit);
 void audit_kernels(struct audit *audit);

@@ -29,7 +29,8 @@ static const struct config_field fields[] = {
         struct audit_settings,
         committee,
         "",
-        "committee.json of the network that you expect; empty: the committee is only shown"),
+        "committee.json of the network that you expect; empty: the committee is only shown, and "
+        "its election is not checked"),
     {"rollup_node_url", CONFIG_STRING, FIELD(rollup_node_url), "", 0, 0, NULL,
      "rollup node that you trust, in archive mode; empty: the rollup's state is not checked", 0},
     PREFIX_FIELD(struct audit_settings, prefix),
@@ -185,6 +186,7 @@ static int run_checks(struct audit *audit)
     audit_origination(audit);
     audit_whitelist(audit);
     audit_commitments(audit);
+    audit_election(audit);
     if (audit->has_config)
         check_configured(audit);
     else

@@ -3,6 +3,7 @@
 #include <stdlib.h>
 
 #include "cli/bridge/halt.h"
+#include "cli/committee/for_sale.h"
 #include "cli/rollup/audit.h"
 #include "common/format/upgrade_records.h"
 
@@ -55,6 +56,53 @@ void audit_committee(struct audit *audit)
         audit_report_failure(audit, "committee");
     free(record.data);
     json_decref(hex);
+}
+
+/* Any of the given kernels may be running. */
+static enum replacement replacement_of_rollup(const struct audit *audit)
+{
+    enum replacement worst = REPLACEMENT_NEVER;
+
+    for (size_t i = 0; i < audit->kernels_count; i++) {
+        const enum replacement replacement = replacement_of_kernel(audit_bytes(&audit->kernels[i]));
+
+        if (replacement > worst) worst = replacement;
+    }
+    return worst;
+}
+
+/* The kernel does not store the terms, so only the handovers show them. */
+void audit_election(struct audit *audit)
+{
+    static const struct {
+        enum audit_verdict verdict;
+        const char *text;
+    } consequences[] = {
+        [REPLACEMENT_NEVER] = {AUDIT_NOTE, "the buyers could halt or fork the network, but not "
+                                           "replace the kernel"},
+        [REPLACEMENT_IF_ALLOWED] = {AUDIT_UNCHECKED, SALE_DANGER_IF_ALLOWED},
+        [REPLACEMENT_ALWAYS] = {AUDIT_WRONG, SALE_DANGER},
+    };
+
+    if (audit->network.lineage == NULL) {
+        if (audit->node_level == 0 || audit->values.epoch > 0)
+            audit_report(audit, AUDIT_NOTE, "election", NULL,
+                         "not checked without --committee whether the committee is for sale");
+        return;
+    }
+    const struct sale sale = sale_of_network(&audit->network, audit->config.namespace.number);
+    const enum replacement replacement = replacement_of_rollup(audit);
+
+    if (sale.verdict == SALE_UNKNOWN)
+        audit_report(audit, AUDIT_UNCHECKED, "election", NULL, "%s", sale.line.text);
+    else if (sale.verdict == SALE_OPEN)
+        audit_report(audit, consequences[replacement].verdict, "election", "--committee", "%s; %s",
+                     sale.line.text, consequences[replacement].text);
+    else if (sale.is_declared_wrapped && replacement != REPLACEMENT_NEVER)
+        audit_report(audit, AUDIT_NOTE, "election", "--committee",
+                     "the kernel is not wrapped; " SALE_DECLARED);
+    else if (sale.verdict == SALE_GUARDED)
+        audit_report(audit, AUDIT_OK, "election", "--committee", "%s", sale.line.text);
 }
 
 /* The notice that no quorum can lower, in a kernel of any release. */

@@ -49,6 +49,7 @@ cluster_tests = {
 
   'cluster_seats_commands': ['seats/commands.py', 'cluster release', 800],
   'cluster_seats_contract': ['seats/contract.py', 'cluster release', 800],
+  'cluster_seats_for_sale': ['seats/for_sale.py', 'cluster', 400, [wrapped_guest, kernel_token_library]],
   'cluster_seats_journal': ['seats/journal.py', 'cluster', 400],
   'cluster_seats_guide': ['seats/guide.py', 'full release', 800],
 
@@ -148,7 +149,7 @@ cluster_tests = {
   'cluster_contract': ['rollup/contract.py', 'cluster release', 800],
   'cluster_ipfs': ['rollup/ipfs.py', 'cluster plain waits', 800],
   'cluster_originations': ['rollup/originations.py', 'cluster plain', 400],
-  'cluster_verify_rollup': ['rollup/verify_rollup.py', 'cluster', 400, wrapped_guest],
+  'cluster_verify_rollup': ['rollup/verify_rollup.py', 'cluster', 400, [wrapped_guest, kernel_token_library]],
   'cluster_reveal': ['rollup/payload.py --mode reveal', 'cluster plain', 800],
   'cluster_dal': ['rollup/payload.py --mode dal', 'cluster release waits', 800],
   'cluster_prefix': ['rollup/prefix.py', 'cluster release', 400, kernel_token_library],

@@ -15,6 +15,22 @@ SEATS = 5
 PERIOD = 30
 
 
+def write_terms(cluster, seats, wrapped=0, version=2, **fields):
+    """Writes a handover with these terms beside the committee file. `fields` are set in the next committee's file."""
+    first = json.loads(cluster.committee.read_text())
+    terms = b"DSNSEATS" + struct.pack("<4B3IQ", version, seats, wrapped, 1, 1, 10_000, PERIOD, 0) + bytes(range(20))
+    file, signers = json.dumps(first | fields | {"epoch": 1}).encode(), proofs.Network()
+    signers.seeds = {n: bytes.fromhex((cluster.home(n + 1) / "key").read_text()) for n in range(cluster.count - 1)}
+    record = formats.vec([bytes.fromhex(each["key"] + each["network_key"]) + formats.uint(each["stake"], 4)
+                          for each in first["authorities"]])
+    body = terms + formats.digest(file) + bytes.fromhex(first["network"]) + formats.uint(1, 8) + record
+    header = signers.header(1, bytes(32), formats.page_tree(body)[1], 0)
+    change = b"".join(formats.uleb(len(part)) + part for part in (body, file))
+    path = pathlib.Path(f"{cluster.committee}.handovers")
+    path.write_bytes(header + signers.certify(header, signers.seeds) + change)
+    return path
+
+
 class Member(socketserver.ThreadingTCPServer):
     daemon_threads = True
 
@@ -45,17 +61,7 @@ class ScriptedSeats(Cluster):
         self.period = int(time.time()) // PERIOD + 1000  # never too old for the observer
 
     def open_election(self):
-        """Writes a handover with terms of two seats beside the committee file."""
-        terms = b"DSNSEATS" + struct.pack("<4B3IQ", 2, 2, 0, 1, 1, 10_000, PERIOD, 0) + bytes(range(20))
-        file, signers = json.dumps(dict(self.file, epoch=1)).encode(), proofs.Network()
-        signers.seeds = {n: bytes.fromhex((self.home(n + 1) / "key").read_text()) for n in range(5)}
-        record = formats.vec([bytes.fromhex(each["key"] + each["network_key"]) + formats.uint(each["stake"], 4)
-                              for each in self.file["authorities"]])
-        body = terms + formats.digest(file) + bytes.fromhex(self.file["network"]) + formats.uint(1, 8) + record
-        header = signers.header(1, bytes(32), formats.page_tree(body)[1], 0)
-        change = b"".join(formats.uleb(len(part)) + part for part in (body, file))
-        handover = header + signers.certify(header, signers.seeds) + change
-        pathlib.Path(f"{self.committee}.handovers").write_bytes(handover)
+        write_terms(self, 2)
 
     def report(self, answering=1, **changes):
         """An answer with two candidates, of which so many answer."""

@@ -11,6 +11,7 @@ sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[3]))
 from tests.lib.bank import BRIDGE, USER, unbase58
 from tests.lib.harness import Cluster, check, main
 from tests.lib.origination_tools import ROLLUP, JsonServer, recorded
+from tests.lib.scripted_seats import write_terms
 from tests.lib.verify_rollup import expect, with_section
 from tests.lib.wrapped import GUEST
 
@@ -21,6 +22,7 @@ CONTEXT = f"context/smart_rollups/smart_rollup/{ROLLUP}/"
 CONTRACT = f"context/contracts/{BRIDGE}/"
 NEED_NODE = "commitments committee backing halt"
 RECORD_BYTES = 41 + 4 * 68
+CUSTOM = "tests/kernel/kernel_token_library.wasm"
 
 
 def prim(name, *arguments):
@@ -267,6 +269,33 @@ def governance(world):
     world.expect("a timeout of years", wrong="notice")
 
 
+def committee_for_sale(world):
+    """Beside four appointed members, one seat is guarded and two are not."""
+    def line_of(report):
+        return next((line for line in report.splitlines() if line.split()[1] == "election"), "")
+
+    custom = world.pack("custom", "--bridge", BRIDGE, kernel=world.cluster.build / CUSTOM)
+    check(line_of(world.expect("no election")) == "", "a line about an election that does not exist")
+    for seats, wrapped, verdict in (0, 0, ""), (1, 0, "ok"), (1, 1, "note"), (2, 1, "WRONG"):
+        handovers = write_terms(world.cluster, seats, wrapped)
+        line = line_of(world.expect(f"{seats} seats", wrong="election" if verdict == "WRONG" else ""))
+        check(line[:9].strip() == verdict, f"{seats} seats: {line}")
+    check("for sale" in line and "replace" in line, line)
+    world.originate(custom)
+    world.expect("a custom kernel", "--min-notice", "0s", unchecked="election")
+    world.originate(world.folder / "guest")
+    line = line_of(world.expect("a wrapped kernel", has_node=False, unchecked="commitments committee guest"))
+    check(line.startswith("note") and "for sale" in line, line)
+    world.originate(world.folder / "guest")
+    world.expect("a guest that has installed a DSN kernel", "--upgrades", world.packed, has_node=False,
+                 wrong="election", unchecked="commitments committee guest")
+    write_terms(world.cluster, 2, 1, version=3)
+    world.expect("terms of a later release", unchecked="election")
+    handovers.unlink()
+    world.values["/epoch"], world.values["/authorities/1"] = struct.pack(">Q", 1), world.values["/authorities/0"]
+    check("--committee" in line_of(world.expect("a handover, and no --committee", "--committee", "")), "no note")
+
+
 def short_blocks(world):
     def expect_notice(why, levels, *flags, **verdicts):
         world.l1["context/constants"] = {"minimal_block_delay": "2"}
@@ -298,7 +327,7 @@ def test(args, directory, clusters):
     cluster.make_committee()
     world = World(cluster)
     for cases in (originations, later_kernels, announced_without_undo, by_l1_alone, bridges, stakers, governance,
-                  short_blocks, bad_input):
+                  committee_for_sale, short_blocks, bad_input):
         cases(world)
 
 
