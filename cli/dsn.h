@@ -85,6 +85,9 @@ enum status dsn_committee_place(struct authority_entry *entry,
                                 uint32_t port_base,
                                 struct error_line *error);
 
+/* The width of a column with the members' names, at least `least`. */
+int dsn_committee_name_width(const struct committee_file *file, int least);
+
 /* Members, quorum, what is odd, digests. */
 void dsn_committee_print(const struct committee_file *file);
 

@@ -35,6 +35,14 @@ static json_t *read_bonds(const json_t *list)
     return bonds;
 }
 
+/* For a moment after each snapshot, a member has not asked every candidate yet. The previous snapshot stays meanwhile. */
+static bool is_asking(const json_t *candidates)
+{
+    for (size_t i = 0; i < json_array_size(candidates); i++)
+        if (json_is_false(json_object_get(json_array_get(candidates, i), "asked"))) return true;
+    return false;
+}
+
 /* NULL: the answer has none. */
 static json_t *read_snapshot(json_t *answer)
 {
@@ -43,7 +51,8 @@ static json_t *read_snapshot(json_t *answer)
     const char *price;
 
     if (json_unpack(answer, "{s:I, s:I, s:s, s:o, s:o}", "period", &period, "l1_level", &level,
-                    "price_mutez", &price, "members", &members, "candidates", &candidates) != 0)
+                    "price_mutez", &price, "members", &members, "candidates", &candidates) != 0 ||
+        is_asking(candidates))
         return NULL;
     return json_pack("{s:I, s:I, s:s, s:o, s:o}", "period", period, "l1_level", level,
                      "price_mutez", price, "members", read_bonds(members), "candidates",

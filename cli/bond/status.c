@@ -3,9 +3,12 @@
 #include "cli/bond/contract.h"
 #include "cli/bridge/tez_text.h"
 
-static void print_bond(const char *name, const struct public_key *key, const struct bond *bond)
+static void print_bond(const char *name,
+                       int width,
+                       const struct public_key *key,
+                       const struct bond *bond)
 {
-    printf("%-12s %s  ", name, bond_hex(key, sizeof *key).text);
+    printf("%-*s %s  ", width, name, bond_hex(key, sizeof *key).text);
     if (bond->mutez == 0)
         puts(bond->exists ? "slashed" : "no bond");
     else
@@ -26,6 +29,7 @@ static enum status run_status(struct bond_command *command)
     if (status != OK) return status;
     if (!has_keys) bond_update_network(command);
     const size_t count = has_keys ? command->arguments.count : file->committee.count;
+    const int width = has_keys ? 12 : dsn_committee_name_width(file, 12);
     printf("epoch %" PRIu64 ", notice period %" PRIu64 " s\n", file->committee.epoch,
            command->notice_s);
     for (size_t i = 0; i < count; i++) {
@@ -38,7 +42,7 @@ static enum status run_status(struct bond_command *command)
             key = file->committee.members[i].key;
         if (status == OK) status = contract_read_bond(command, &bond, &key);
         if (status != OK) return status;
-        print_bond(has_keys ? "key" : file->entries[i].name, &key, &bond);
+        print_bond(has_keys ? "key" : file->entries[i].name, width, &key, &bond);
         lacking += bond.mutez < mutez_min || bond.free_at[0] != '\0';
     }
     if (lacking > 0)

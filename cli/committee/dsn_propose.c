@@ -56,19 +56,29 @@ static void print_offline_keys(const struct committee_file *file)
     printf("offline keys %s\n", hex);
 }
 
+int dsn_committee_name_width(const struct committee_file *file, int least)
+{
+    uint64_t width = (uint64_t)least;
+
+    for (authority_t i = 0; i < file->committee.count; i++)
+        width = u64_max(width, strlen(file->entries[i].name));
+    return (int)width;
+}
+
 void dsn_committee_print(const struct committee_file *file)
 {
+    const int width = dsn_committee_name_width(file, 20);
     const struct committee *committee = &file->committee;
     char hex[2 * sizeof committee->digest.bytes + 1];
     struct error_line warning;
 
     if (committee->epoch > 0) printf("epoch %llu\n", (unsigned long long)committee->epoch);
-    printf("%-4s %-20s %10s  %-16s %s\n", "", "name", "stake", "key", "address");
+    printf("%-4s %-*s %10s  %-16s %s\n", "", width, "name", "stake", "key", "address");
     for (uint32_t i = 0; i < committee->count; i++) {
         char address[ADDRESS_TEXT_BYTES_MAX];
         address_format(address, &file->entries[i].primary);
         hex_encode(hex, committee->members[i].key.bytes, 8);
-        printf("%-4u %-20s %10u  %-16s %s\n", i + 1, file->entries[i].name,
+        printf("%-4u %-*s %10u  %-16s %s\n", i + 1, width, file->entries[i].name,
                committee->members[i].stake, hex, address);
     }
     printf("stake %llu: a quorum is %llu; the network goes on while faulty members have at most "

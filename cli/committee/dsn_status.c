@@ -120,25 +120,28 @@ static void print_quotas(const json_t *json)
 
 static void print_table(const struct answer *answers, const struct committee_file *file)
 {
-    printf("%-10s %-5s %8s %8s %9s %9s %4s %5s %8s %5s %s\n", "node", "ready", "round", "anchor",
-           "pre-block", "certified", "lag", "peers", "disk MB", "epoch", "version");
+    const int width = dsn_committee_name_width(file, 10);
+
+    printf("%-*s %-5s %8s %8s %9s %9s %4s %5s %8s %5s %s\n", width, "node", "ready", "round",
+           "anchor", "pre-block", "certified", "lag", "peers", "disk MB", "epoch", "version");
     for (uint32_t i = 0; i < file->committee.count; i++) {
         const json_t *json = answers[i].json;
         if (json == NULL) {
-            printf("%-10s %s\n", file->entries[i].name, answers[i].failure);
+            printf("%-*s %s\n", width, file->entries[i].name, answers[i].failure);
             continue;
         }
         const char *reason = json_string_value(json_object_get(json, "reason"));
-        printf("%-10s %-5s %8" PRIu64 " %8" PRIu64 " %9" PRIu64 " %9" PRIu64 " %4" PRIu64
+        printf("%-*s %-5s %8" PRIu64 " %8" PRIu64 " %9" PRIu64 " %9" PRIu64 " %4" PRIu64
                " %5u %8.1f %5" PRIu64 " %s\n",
-               file->entries[i].name, json_is_true(json_object_get(json, "ready")) ? "yes" : "no",
-               number(json, "round"), number(json, "anchor_round"), number(json, "preblock_index"),
+               width, file->entries[i].name,
+               json_is_true(json_object_get(json, "ready")) ? "yes" : "no", number(json, "round"),
+               number(json, "anchor_round"), number(json, "preblock_index"),
                number(json, "certified_index"), number(json, "lag"), peers_up(json),
                (double)(number(json, "store_bytes") + number(json, "batch_log_bytes")) / 1e6,
                number(json, "epoch"), version_of(json).text);
         const json_t *namespaces = json_object_get(json, "namespaces");
         for (size_t ns = 1; ns < json_array_size(namespaces); ns++)
-            printf("%-10s namespace %-13zu %9" PRIu64 " %9" PRIu64 "\n", "", ns,
+            printf("%-*s namespace %-13zu %9" PRIu64 " %9" PRIu64 "\n", width, "", ns,
                    number(json_array_get(namespaces, ns), "preblock_index"),
                    number(json_array_get(namespaces, ns), "certified_index"));
         print_rollup_nodes(namespaces);

@@ -87,7 +87,7 @@ static enum status sign_entry(struct election_entry *ret,
     return OK;
 }
 
-/* As the members will check it. */
+/* As the members will check it. They ask only the primary port, but a member without its worker port gets no batches. */
 static enum status check_candidate(const struct election_session *session,
                                    const struct election_entry *entry,
                                    struct error_line *error)
@@ -100,7 +100,12 @@ static enum status check_candidate(const struct election_session *session,
 
     if (step_check_newcomer(entry, network, &session->terms, error) != OK) return ERR_CONFIG;
     entry_describe(&described, entry);
-    return petition_ask_member(&described, &knock, error) == OK ? OK : ERR_IO;
+    if (petition_ask_member(&described, &knock, error) != OK) return ERR_IO;
+    described.primary = described.worker;
+    if (petition_ask_member(&described, &knock, error) == OK) return OK;
+    const struct error_line why = *error;
+    return error_line_set(
+        error, ERR_IO, "%.300s, its worker port; check the firewall and --worker-listen", why.text);
 }
 
 static enum status apply_locally(const struct election_session *session,
@@ -204,8 +209,15 @@ static enum status run_apply(struct election_session *session, struct error_line
     const struct bond_hex hex = bond_hex(encoded, sizeof encoded);
     const enum status status = is_local ? apply_locally(session, &entry, hex.text, error)
                                         : apply_on_l1(session, &entry, hex.text, error);
-    if (status == OK) puts("stored on L1; members read it in the next period");
-    return status;
+    if (status != OK) return status;
+    printf("stored on L1; members read it in the next period, from %s\n",
+           election_next_period(&session->terms).text);
+    /* With a real L1, such a bond is refused. On dsn dev it shows what members make of it. */
+    const uint64_t mutez = is_local ? mutez_of(flags->tez) : 0;
+    if (mutez > 0 && mutez / 1000000 < session->terms.minimum_tez)
+        printf("note: it does not count as a candidate, because the minimum bond is %u tez\n",
+               session->terms.minimum_tez);
+    return OK;
 }
 
 int dsn_election_apply(int argc, char **argv)

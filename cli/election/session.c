@@ -1,6 +1,9 @@
 #include "cli/election/session.h"
 
+#include <time.h>
+
 #include "cli/bridge/origination.h"
+#include "common/clock.h"
 #include "common/json_fields.h"
 
 static enum status load_network(struct election_session *session, struct error_line *error)
@@ -42,6 +45,18 @@ enum status election_require_open(const struct election_session *session, struct
 {
     if (session->terms.seats > 0) return OK;
     return error_line_set(error, ERR_CONFIG, "--committee: this network has no open election");
+}
+
+struct election_time election_next_period(const struct election_terms *terms)
+{
+    const time_t seconds =
+        (time_t)((terms_period_at(terms, clock_wall_ms()) + 1) * terms->period_s);
+    struct election_time time;
+    struct tm parts;
+
+    CHECK(gmtime_r(&seconds, &parts) != NULL);
+    (void)strftime(time.text, sizeof time.text, "%Y-%m-%dT%H:%M:%SZ", &parts);
+    return time;
 }
 
 static enum status cannot_read(const char *address, struct error_line *error)

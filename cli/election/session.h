@@ -59,6 +59,12 @@ int election_run(const struct config_program *program,
 /* ERR_CONFIG unless the terms have seats. */
 enum status election_require_open(const struct election_session *session, struct error_line *error);
 
+/* When the next period of the terms begins, by this machine's clock, in UTC. */
+struct election_time {
+    char text[32];
+};
+struct election_time election_next_period(const struct election_terms *terms);
+
 /* ERR_CONFIG unless the address is a bonds_v2.tz of this network, whose notice fits the terms. ERR_IO. */
 enum status election_read_bonds(struct election_session *session,
                                 const char *address,

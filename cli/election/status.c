@@ -6,13 +6,20 @@
 
 #define PRINTED_BYTES_MAX 252u /* of a line */
 
-/* Each line has a fixed row, so that members must also agree on the order. A seat or a candidate has two rows. */
+/* Each line has a fixed row, so that members must also agree on the order. A seat has two rows, and a candidate three. */
 enum {
     ROW_PRICE,
     ROW_SEATS,
     ROW_CANDIDATES = ROW_SEATS + 2 * TERMS_SEATS_MAX,
-    ROW_STEP = ROW_CANDIDATES + 2 * LINE_BIDS_MAX,
+    ROW_IGNORED = ROW_CANDIDATES + 3 * LINE_BIDS_MAX,
+    ROW_STEP = ROW_IGNORED + LINE_BIDS_MAX,
     ROWS,
+};
+
+/* From the handovers. */
+struct former_members {
+    uint32_t count;
+    struct departure of[DEPARTURES_MAX];
 };
 
 static bool says(const json_t *object, const char *name)
@@ -25,13 +32,56 @@ static const json_t *item_of(const json_t *object, const char *name, size_t inde
     return json_array_get(json_object_get(object, name), index);
 }
 
+static uint64_t mutez_in(const json_t *object, const char *name)
+{
+    return strtoull(json_text_of(object, name), NULL, 10);
+}
+
 static struct tez tez_in(const json_t *object, const char *name)
 {
-    return tez_of(strtoull(json_text_of(object, name), NULL, 10));
+    return tez_of(mutez_in(object, name));
+}
+
+static bool is_about(const json_t *item, const struct departure *departure)
+{
+    return json_has_text(item, "key", bond_hex(&departure->key, sizeof departure->key).text);
+}
+
+static void make_candidate_lines(json_t *rows[3], const json_t *item, uint64_t price_mutez)
+{
+    const char *name = json_text_of(item, "name");
+
+    rows[0] = json_sprintf("candidate %s: %s tez, at %s", name, tez_in(item, "mutez").text,
+                           json_text_of(item, "address"));
+    if (json_is_false(json_object_get(item, "asked")))
+        rows[1] = json_sprintf("candidate %s: is being asked", name);
+    else if (!says(item, "answers"))
+        rows[1] = json_sprintf("candidate %s: has not answered", name);
+    if (mutez_in(item, "mutez") < price_mutez)
+        rows[2] = json_sprintf("candidate %s: its bond is below the price", name);
+}
+
+/* NULL for a former member's entry, because that member has its own line. */
+static json_t *make_ignored_line(const json_t *item, const struct former_members *former)
+{
+    const char *name = json_text_of(item, "name"), *reason = json_text_of(item, "reason");
+    const char *const subjects[] = {name, "entry"}; /* with which a reason may begin */
+
+    for (uint32_t i = 0; i < former->count; i++)
+        if (is_about(item, &former->of[i])) return NULL;
+    for (size_t i = 0; i < sizeof subjects / sizeof subjects[0]; i++) {
+        const size_t len = strlen(subjects[i]);
+
+        if (strncmp(reason, subjects[i], len) == 0 && strncmp(reason + len, ": ", 2) == 0)
+            reason += len + 2;
+    }
+    return json_sprintf("entry %s: does not count: %s", name, reason);
 }
 
 /* Sets the rows that the answer has, each to a JSON string. */
-static void make_lines(json_t *rows[ROWS], const json_t *answer)
+static void make_lines(json_t *rows[ROWS],
+                       const json_t *answer,
+                       const struct former_members *former)
 {
     const json_t *item;
 
@@ -46,15 +96,10 @@ static void make_lines(json_t *rows[ROWS], const json_t *answer)
                                strcmp(tez.text, "0") == 0 ? ", departed" : "");
         if (says(item, "silent")) pair[1] = json_sprintf("member %s: silent", name);
     }
-    for (size_t i = 0; i < LINE_BIDS_MAX && (item = item_of(answer, "candidates", i)) != NULL;
-         i++) {
-        const char *name = json_text_of(item, "name");
-        json_t **pair = &rows[ROW_CANDIDATES + 2 * i];
-
-        pair[0] = json_sprintf("candidate %s: %s tez, at %s", name, tez_in(item, "mutez").text,
-                               json_text_of(item, "address"));
-        if (!says(item, "answers")) pair[1] = json_sprintf("candidate %s: has not answered", name);
-    }
+    for (size_t i = 0; i < LINE_BIDS_MAX && (item = item_of(answer, "candidates", i)) != NULL; i++)
+        make_candidate_lines(&rows[ROW_CANDIDATES + 3 * i], item, mutez_in(answer, "price_mutez"));
+    for (size_t i = 0; i < LINE_BIDS_MAX && (item = item_of(answer, "ignored", i)) != NULL; i++)
+        rows[ROW_IGNORED + i] = make_ignored_line(item, former);
     item = item_of(answer, "steps", 0);
     const char *leaver = json_text_of(item, "leaver"), *newcomer = json_text_of(item, "newcomer");
     if (item != NULL)
@@ -64,13 +109,15 @@ static void make_lines(json_t *rows[ROWS], const json_t *answer)
 }
 
 /* Prints the lines in the order of their rows. False if there is none. */
-static bool print_agreed(json_t *const *answers, const struct committee *committee)
+static bool print_agreed(json_t *const *answers,
+                         const struct committee *committee,
+                         const struct former_members *former)
 {
     json_t *lines[AUTHORITIES_MAX][ROWS] = {0};
     bool has_printed = false;
 
     for (authority_t i = 0; i < committee->count; i++)
-        make_lines(lines[i], answers[i]);
+        make_lines(lines[i], answers[i], former);
     for (size_t row = 0; row < ROWS; row++) {
         for (authority_t i = 0; i < committee->count; i++) {
             json_t *line = lines[i][row];
@@ -90,6 +137,39 @@ static bool print_agreed(json_t *const *answers, const struct committee *committ
         }
     }
     return has_printed;
+}
+
+static bool gives_cause(const json_t *answer,
+                        const struct departure *departure,
+                        enum departure_cause cause)
+{
+    const json_t *item;
+
+    for (size_t i = 0; i < DEPARTURES_MAX && (item = item_of(answer, "former", i)) != NULL; i++)
+        if (is_about(item, departure))
+            return json_has_text(item, "cause", departure_cause_name(cause));
+    return false;
+}
+
+/* By its key, which dsn bond takes, and so that a script that looks for a member's name finds no former one. */
+static void print_former(json_t *const *answers,
+                         const struct committee *committee,
+                         const struct departure *departure)
+{
+    enum departure_cause agreed = departure->cause;
+
+    for (enum departure_cause cause = DEPARTURE_BOND;
+         agreed == DEPARTURE_BY_STEP && cause <= DEPARTURE_SILENT; cause++) {
+        stake_t stake = 0;
+
+        for (authority_t i = 0; i < committee->count; i++)
+            if (gives_cause(answers[i], departure, cause)) stake += committee->members[i].stake;
+        if (stake >= committee->validity) agreed = cause;
+    }
+    printf("former member %s: left in epoch %" PRIu64 ": %s%s\n",
+           bond_hex(&departure->key, sizeof departure->key).text, departure->epoch,
+           departure_cause_text(agreed),
+           agreed == DEPARTURE_BY_STEP ? "; too few members remember which" : "");
 }
 
 /* NULL unless the answer is of the newest epoch. Prints what the member says about itself, under its name. */
@@ -143,15 +223,22 @@ static enum status run_status(struct election_session *session, struct error_lin
     const struct committee_file *file = &session->petition.network.newest;
     const struct committee *committee = &file->committee;
     json_t *answers[AUTHORITIES_MAX] = {0};
+    struct former_members former;
     stake_t overdue = 0;
 
     if (election_require_open(session, error) != OK) return ERR_CONFIG;
     petition_print_terms(&session->terms, file);
+    printf("next period: %s; a new entry, deposit or notice counts from then\n",
+           election_next_period(&session->terms).text);
+    puts("to get a bond back: dsn bond notice, and after the notice period dsn bond withdraw");
+    former.count = departure_list(former.of, &session->petition.network);
     for (authority_t i = 0; i < committee->count; i++) {
         answers[i] = ask_member(file, i);
         if (says(answers[i], "overdue")) overdue += committee->members[i].stake;
     }
-    const bool is_agreed = print_agreed(answers, committee);
+    const bool is_agreed = print_agreed(answers, committee, &former);
+    for (uint32_t i = 0; i < former.count; i++)
+        print_former(answers, committee, &former.of[i]);
     for (authority_t i = 0; overdue >= committee->validity && i < committee->count; i++)
         if (!has_signed(answers, file, i)) printf("has not signed: %s\n", file->entries[i].name);
     for (authority_t i = 0; i < committee->count; i++)
@@ -166,8 +253,10 @@ int dsn_election_status(int argc, char **argv)
 {
     static const struct config_field fields[] = {ELECTION_COMMITTEE};
     static const struct config_program program = ELECTION_PROGRAM(
-        "status", "Shows the terms, the seats, the candidates and the price of a seat. Exits with "
-                  "code 1 if a step is overdue, and names the members that have not signed it.");
+        "status",
+        "Shows the terms, the next period, the price of a seat, the members and the candidates. "
+        "Says why an entry does not count, and why a member has left. Exits with "
+        "code 1 if a step is overdue, and names the members that have not signed it.");
 
     return election_run(&program, argc, argv, run_status);
 }

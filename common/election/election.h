@@ -9,11 +9,13 @@
  *   ballot.h       a member's signature on a step, and whether a motion of ballots is valid
  *   proposal.h     whether any motion is valid under the terms
  *   hearing.h      which members a node hears, and which are silent
- *   tally.h        the steps that a node signs in one period, and the ballots for them */
+ *   tally.h        the steps that a node signs in one period, and the ballots for them
+ *   departure.h    why a member has lost its seat */
 #ifndef COMMON_ELECTION_ELECTION_H
 #define COMMON_ELECTION_ELECTION_H
 
 #include "common/election/ballot.h"
+#include "common/election/departure.h"
 #include "common/election/entry.h"
 #include "common/election/hearing.h"
 #include "common/election/l1_reading.h"

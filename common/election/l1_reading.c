@@ -259,6 +259,31 @@ static enum status take_bond(struct l1_reading *reading,
     return ask_next_bond(reading);
 }
 
+/* Every state has constants. */
+static enum status ask_why_absent(struct l1_reading *reading)
+{
+    reading->stage = READING_ABSENCE;
+    (void)snprintf(reading->path, sizeof reading->path, BLOCKS "%.60s/context/constants",
+                   reading->block);
+    return OK;
+}
+
+static enum status take_absence(const struct l1_reading *reading,
+                                const struct tezos_reply *reply,
+                                struct error_line *error)
+{
+    if (reply->code == 404)
+        return error_line_set(error, ERR_IO,
+                              "the L1 node lacks the state of level %" PRId64
+                              ", where this period began, as after the import of a snapshot: "
+                              "expected it to keep a whole period",
+                              reading->level);
+    return error_line_set(error, ERR_NOT_FOUND,
+                          "the L1 node has no contract %s at level %" PRId64
+                          ", where this period began",
+                          reading->seats, reading->level);
+}
+
 enum status l1_reading_take(struct l1_reading *reading,
                             const struct tezos_reply *reply,
                             struct error_line *error)
@@ -267,11 +292,8 @@ enum status l1_reading_take(struct l1_reading *reading,
     if (reply->code == 0) return error_line_set(error, ERR_IO, "the L1 node does not answer");
     if (reading->stage == READING_SEARCH && reply->code != 200)
         return take_missing_header(reading, error);
-    if (reading->stage == READING_ENTRIES && reply->code == 404)
-        return error_line_set(error, ERR_NOT_FOUND,
-                              "the L1 node has no contract %s at level %" PRId64
-                              ", where this period began",
-                              reading->seats, reading->level);
+    if (reading->stage == READING_ENTRIES && reply->code == 404) return ask_why_absent(reading);
+    if (reading->stage == READING_ABSENCE) return take_absence(reading, reply, error);
     if (reply->code != 200 && reply->code != 404)
         return error_line_set(error, ERR_IO, "GET %s: status %d: expected 200", reading->path,
                               reply->code);

@@ -18,6 +18,7 @@ enum reading_stage {
     READING_BONDS,   /* the storage of bonds_v2.tz */
     READING_BOND,    /* of each candidate and elected member */
     READING_CONFIRM, /* the block must still exist, because a pruned block gives 404, as a missing bond does */
+    READING_ABSENCE, /* the entries gave 404, as a block without state does too */
     READING_DONE,
 };
 
@@ -47,7 +48,7 @@ void l1_reading_begin(struct l1_reading *ret,
 /* Takes the answer to `path`. Any error ends the reading, with a line that has no text of the node:
  *
  *   ERR_MISSING     the snapshot is not final yet
- *   ERR_NOT_FOUND   the node has no such contract of entries in that block
+ *   ERR_NOT_FOUND   the node has that block's state, but no such contract of entries in it
  *   ERR_CONFIG      the bonds are of another network, or their notice is too short
  *   ERR_IO          anything else */
 enum status l1_reading_take(struct l1_reading *reading,

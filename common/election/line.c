@@ -12,6 +12,22 @@ static int compare_bids(const void *one, const void *other)
     return memcmp(&a->entry.key, &b->entry.key, sizeof a->entry.key);
 }
 
+enum status line_check_bid(const struct election_bid *bid,
+                           const struct network *network,
+                           const struct election_terms *terms,
+                           struct error_line *error)
+{
+    if (bid->mutez == 0)
+        return error_line_set(error, ERR_CONFIG, "its bond is under notice, slashed or withdrawn");
+    if (bid->mutez < terms->minimum_tez * MUTEZ_PER_TEZ)
+        return error_line_set(error, ERR_CONFIG, "its bond is below the minimum of %u tez",
+                              terms->minimum_tez);
+    if (step_check_newcomer(&bid->entry, network, terms, error) != OK) return ERR_CONFIG;
+    if (entry_is_signed(&bid->entry, terms)) return OK;
+    return error_line_set(error, ERR_CONFIG,
+                          "expected its network key's signature for this contract and key");
+}
+
 static void rank_candidates(struct election_line *line,
                             const struct network *network,
                             const struct election_terms *terms,
@@ -21,9 +37,7 @@ static void rank_candidates(struct election_line *line,
 
     for (const struct election_bid *bid = snapshot->bids; bid < snapshot->bids + snapshot->count;
          bid++)
-        if (bid->mutez >= terms->minimum_tez * MUTEZ_PER_TEZ &&
-            step_check_newcomer(&bid->entry, network, terms, &unused) == OK &&
-            entry_is_signed(&bid->entry, terms))
+        if (line_check_bid(bid, network, terms, &unused) == OK)
             line->candidates[line->candidates_count++] = *bid;
     qsort(line->candidates, line->candidates_count, sizeof line->candidates[0], compare_bids);
 }

@@ -56,6 +56,12 @@ struct election_line {
     uint64_t price_mutez; /* the least bond that wins a seat by a bid */
 };
 
+/* OK if the bid makes a candidate. Otherwise ERR_CONFIG, with a line that tells the bidder why not. */
+enum status line_check_bid(const struct election_bid *bid,
+                           const struct network *network,
+                           const struct election_terms *terms,
+                           struct error_line *error);
+
 /* Errors of terms_check, and ERR_NOT_FOUND with a line if the terms have no seats. */
 enum status line_make(struct election_line *ret,
                       const struct network *network,

@@ -1,5 +1,6 @@
 common_election = static_library('common_election',
   'ballot.c',
+  'departure.c',
   'entry.c',
   'hearing.c',
   'l1_reading.c',

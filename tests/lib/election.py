@@ -116,7 +116,7 @@ class ElectionCluster(LivingCluster):
     def key(self, n):
         return formats.public_key(self.seed(n, "key"))
 
-    def open_election(self, seats, period, *flags, **terms):
+    def submit_terms(self, seats, period, *flags, **terms):
         self.l1.network = self.value(1, "committee")
         path = self.new_file("motion", "")
         self.operate("next", "--output", path, "--quotas", "all:daily=1000GB", *flags)
@@ -124,6 +124,9 @@ class ElectionCluster(LivingCluster):
         for n in self.members:
             self.operate("sign", path, *self.alone(n))
         self.operate("submit", path)
+
+    def open_election(self, seats, period, *flags, **terms):
+        self.submit_terms(seats, period, *flags, **terms)
         self.handed_over()
 
     def start_candidate(self, n):

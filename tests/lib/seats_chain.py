@@ -108,6 +108,7 @@ class Chain:
     def context(self):
         network, notice, bonds, ticket = self.bonds.storage["args"]
         found = {f"contracts/{BONDS}/storage": {"prim": "Pair", "args": [network, notice, {"int": "7"}, ticket]},
+                 "constants": {"minimal_block_delay": "1"},
                  f"contracts/{SEATS}/storage": self.seats and self.seats.storage}
         for key, bond in (each["args"] for each in bonds):
             found["big_maps/7/" + forge_script_expr(bytes.fromhex("050a00000020" + key["bytes"]))] = bond

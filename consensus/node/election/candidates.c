@@ -26,6 +26,7 @@ static uint32_t collect(struct candidates *candidates)
         struct bytes refusal;
 
         if (*call != NULL && knock_call_is_done(*call)) {
+            candidates->asked |= UINT64_C(1) << i;
             candidates->answering &= ~(UINT64_C(1) << i);
             if (knock_call_answer(*call, &refusal) && refusal.len == 0)
                 candidates->answering |= UINT64_C(1) << i;

@@ -7,6 +7,7 @@
 /* Begins zero-filled, for one line. */
 struct candidates {
     uint64_t answering;  /* bit i: candidate i of the line passed its last request */
+    uint64_t asked;      /* bit i: it has answered or failed at least once */
     bool were_all_asked; /* each has answered or failed at least once */
     uint32_t next;
     uint64_t again_ms;

@@ -39,6 +39,34 @@ static void note_reading(struct elector_epoch *now,
         status == OK ? UINT64_MAX : now_ms() + hearing_window_ms(&now->terms) / WINDOW_READINGS;
 }
 
+static bool is_listed(const struct election_line *line,
+                      const struct committee_file *file,
+                      const struct public_key *key)
+{
+    authority_t member;
+
+    for (uint32_t i = 0; i < line->candidates_count; i++)
+        if (memcmp(&line->candidates[i].entry.key, key, sizeof *key) == 0) return true;
+    return committee_file_find(&member, file, key) == OK &&
+           authority_set_has(&line->elected, member);
+}
+
+/* Once for each snapshot, because anybody can ask for the report, and a reason may cost a signature check. */
+static void note_ignored(struct elector_epoch *now, const struct network *network)
+{
+    const struct election_snapshot *snapshot = &now->reading.snapshot;
+
+    now->ignored_count = 0;
+    for (uint32_t i = 0; i < snapshot->count; i++) {
+        const struct election_bid *bid = &snapshot->bids[i];
+        struct ignored_entry ignored = {.key = bid->entry.key, .mutez = bid->mutez};
+
+        if (!is_listed(&now->line, &network->newest, &ignored.key) &&
+            line_check_bid(bid, network, &now->terms, &ignored.reason) != OK)
+            now->ignored[now->ignored_count++] = ignored;
+    }
+}
+
 /* A period that has had its step gets no tally, but the report still needs its line. */
 static enum status take_snapshot(struct elector *elector, struct error_line *error)
 {
@@ -52,6 +80,11 @@ static enum status take_snapshot(struct elector *elector, struct error_line *err
     now->has_line = true;
     now->level = now->reading.level;
     memcpy(now->bonds, snapshot->bonds, sizeof now->bonds);
+    note_ignored(now, network);
+    /* Once the committee has decided, only the periods up to then can explain its step. */
+    const struct epoch *epoch = epochs_present(elector->epochs);
+    if (epoch != NULL && !epoch->is_closing)
+        leavers_note_line(&elector->leavers, &now->reading, &now->line);
     status = tally_open(&now->ballots.tally, network, now->period, &now->line, error);
     if (status == OK) now->ballots.epoch = epochs_present(elector->epochs);
     return status == ERR_STALE ? OK : status;
@@ -231,11 +264,17 @@ void elector_begin_epoch(struct elector *elector)
     const struct network *network = elector->runtime->network;
     struct error_line error;
 
+    leavers_note_handover(&elector->leavers, network->lineage);
     end_epoch(&elector->now);
     const enum status status = terms_newest(&elector->now.terms, network->lineage, &error);
     if (status != OK && status != ERR_NOT_FOUND)
         log_warn("election: this member cannot vote: %s", error.text);
     hearing_begin(&elector->hearing, &network->newest.committee);
+}
+
+void elector_log_leaving(const struct elector *elector, const struct epoch *epoch)
+{
+    leavers_log_own(&elector->leavers, epoch);
 }
 
 void elector_close(struct elector *elector)

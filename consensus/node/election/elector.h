@@ -27,6 +27,9 @@ void elector_close(struct elector *elector);
 /* Call it as soon as the network's newest committee has changed. */
 void elector_begin_epoch(struct elector *elector);
 
+/* For the node's last epoch, once that has ended: tells an elected member's operator why, and what to do. */
+void elector_log_leaving(const struct elector *elector, const struct epoch *epoch);
+
 /* Once a second. True: there is a new motion, so the caller steps the core. */
 bool elector_turn(struct elector *elector);
 

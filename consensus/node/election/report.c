@@ -52,7 +52,36 @@ static json_t *candidates_json(const struct elector_epoch *now)
         address_format(address, &member.primary);
         json_object_set_new(candidate, "address", json_string(address));
         json_object_set_new(candidate, "answers", json_boolean(now->candidates.answering >> i & 1));
+        json_object_set_new(candidate, "asked", json_boolean(now->candidates.asked >> i & 1));
         json_array_append_new(list, candidate);
+    }
+    return list;
+}
+
+static json_t *ignored_json(const struct elector_epoch *now)
+{
+    json_t *list = json_array();
+
+    for (uint32_t i = 0; i < now->ignored_count; i++) {
+        json_t *entry = holder_json(&now->ignored[i].key, now->ignored[i].mutez);
+
+        json_object_set_new(entry, "reason", json_string(now->ignored[i].reason.text));
+        json_array_append_new(list, entry);
+    }
+    return list;
+}
+
+static json_t *former_json(const struct leavers *leavers)
+{
+    json_t *list = json_array();
+
+    for (const struct departure *at = leavers->known; at < leavers->known + leavers->count; at++) {
+        char hex[2 * sizeof at->key + 1];
+
+        hex_encode(hex, at->key.bytes, sizeof at->key);
+        json_array_append_new(list, json_pack("{s:s, s:I, s:s}", "key", hex, "epoch",
+                                              (json_int_t)at->epoch, "cause",
+                                              departure_cause_name(at->cause)));
     }
     return list;
 }
@@ -85,6 +114,7 @@ static void add_line(json_t *report,
     json_object_set_new(report, "price_mutez", amount_json(now->line.price_mutez));
     json_object_set_new(report, "members", members_json(elector, &file->committee));
     json_object_set_new(report, "candidates", candidates_json(now));
+    json_object_set_new(report, "ignored", ignored_json(now));
     json_object_set_new(report, "steps", steps);
 }
 
@@ -106,6 +136,7 @@ void elector_write_report(struct writer *writer, const struct elector *elector)
                   amount_json(terms->minimum_tez * UINT64_C(1000000)), "paused", now->is_paused,
                   "overdue", elector_status(elector).is_overdue, "problem",
                   now->failure != OK ? now->problem.text : NULL);
+    json_object_set_new(report, "former", former_json(&elector->leavers));
     if (now->has_line) add_line(report, elector, file);
     char *text = json_dumps(report, JSON_COMPACT);
     CHECK(text != NULL);

@@ -5,6 +5,14 @@
 #include "consensus/node/election/ballots.h"
 #include "consensus/node/election/candidates.h"
 #include "consensus/node/election/elector.h"
+#include "consensus/node/election/leavers.h"
+
+/* An entry of the snapshot that is no candidate, and no elected member's. */
+struct ignored_entry {
+    struct public_key key;
+    uint64_t mutez;
+    struct error_line reason;
+};
 
 /* Begins zero-filled in each epoch. Its times are of the monotonic clock. */
 struct elector_epoch {
@@ -28,6 +36,8 @@ struct elector_epoch {
     uint64_t bonds[AUTHORITIES_MAX];
     struct election_line line;
     struct candidates candidates;
+    uint32_t ignored_count;
+    struct ignored_entry ignored[LINE_BIDS_MAX];
 };
 
 struct elector {
@@ -35,6 +45,7 @@ struct elector {
     const struct epoch_list *epochs;
     struct motions *motions;
     struct election_hearing hearing;
+    struct leavers leavers;
     struct elector_epoch now;
 };
 

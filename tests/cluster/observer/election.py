@@ -37,6 +37,9 @@ def test(args, directory, clusters):
     seats.say(seats.report(answering=0), seats.report(members=[1]), honest, seats.report(answering=2, more="text"))
     until(lambda: shown()["snapshot"] == wanted, 30, shown)
     step("two members back the snapshot, and the first candidate's answer")
+    unasked = [each | {"answers": False, "asked": False} for each in honest["candidates"]]
+    seats.say(*[seats.report(period=seats.period + 1, candidates=unasked)] * 6)
+    check(shown()["snapshot"] == wanted, f"a candidate that nobody has asked yet has not answered: {shown()}")
     seats.say(*[seats.report(period=seats.period - 1, overdue=True)] * 2)
     until(lambda: shown()["overdue"], 30, shown)
     check(shown()["snapshot"]["period"] == seats.period, "an older snapshot replaces no newer one")

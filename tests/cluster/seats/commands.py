@@ -16,7 +16,7 @@ sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[3]))
 from tests.lib.bond_interpreter import ACCUSER, OWNER, enter_pytezos
 from tests.lib.bond_statements import TEZ, formats
 from tests.lib.committee_record import committee_record
-from tests.lib.harness import HTTP, PRIMARY, ROOT, check, main, step
+from tests.lib.harness import HTTP, PRIMARY, ROOT, WORKER, check, main, step
 from tests.lib.living import LivingCluster
 from tests.lib.origination_tools import recorded
 from tests.lib.rollup_double import BLOCK, serve_as_rollup
@@ -47,7 +47,7 @@ class Network(LivingCluster):
     def open(self, text, seats, *flags, code=0):
         return self.dsn(text, "election", "open", "--output", self.proposal, "--seats", seats, *flags, code=code)
 
-    def script(self, n):
+    def script(self, n, port=PRIMARY):
         """Machine n gives `answers[n, kind]` to a pre-TLS request."""
         answers = self.answers
 
@@ -64,7 +64,7 @@ class Network(LivingCluster):
             def handle_error(self, *_):
                 """A node has tried to open a link."""
 
-        server = Server(("127.0.0.1", self.port(n, PRIMARY)), Handler)
+        server = Server(("127.0.0.1", self.port(n, port)), Handler)
         threading.Thread(target=server.serve_forever, daemon=True).start()
 
 
@@ -154,6 +154,8 @@ def applying(net):
     chain, key, apply = net.chain, net.keys[7], ("election", "apply", "--dir", net.home(7))
     net.dsn("no node", *apply, code=1)
     net.script(7)
+    net.dsn("worker port", *apply, code=1)
+    net.script(7, WORKER)
     net.dsn("no member has", *apply[:3], net.home(5), code=2)
     net.dsn("files of dsn election join", *apply[:3], net.home(1), code=2)
     for text, code, bond in ("at least 5 tez", 1, (OWNER, 5 * TEZ - 1, None)), ("owner", 2, (ACCUSER, 5 * TEZ, None)):
@@ -215,6 +217,9 @@ def status(net):
     said = answers(1, lie | {"overdue": False}, true, *[late] * 4)
     check(said[-3:] == ["next step: nobody leaves, b joins", "has not signed: node-1", "has not signed: node-2"],
           f"{said}")
+    for asked, text in (False, "is being asked"), (True, "has not answered"):
+        waiting = true | {"candidates": [candidates[0] | {"answers": False, "asked": asked}]}
+        check(answers(0, *[waiting] * 6)[-1] == f"candidate b: {text}", f"asked: {asked}")
     answers(1, true, *[{"epoch": 3}] * 5)
     step("one member decides neither the status nor its exit code")
 

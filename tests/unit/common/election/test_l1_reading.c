@@ -12,6 +12,7 @@ static struct node {
     int oldest, final;
     const char *seats_ticketer, *bonds_ticketer, *notice;
     struct digest network;
+    bool lacks_state, lacks_seats; /* in the snapshot's block */
     unsigned requests, failing_from, failing_count;
     struct tezos_reply failure;
 } node;
@@ -96,6 +97,9 @@ static json_t *answer(const char *path)
     if (strstr(path, "/header") != NULL)
         return header(block[0] == 'h' ? node.final : (int)strtol(block, NULL, 10));
     assert_non_null(strstr(path, "/BRight/context/"));
+    if (node.lacks_state) return NULL;
+    if (strstr(path, "/context/constants") != NULL) return json_object();
+    if (strstr(path, reading.seats) != NULL && node.lacks_seats) return NULL;
     if (strstr(path, reading.seats) != NULL)
         return pair(atom("string", BONDS), pair(json_pack("[o, o, o]", element(8, ENTRY_BYTES),
                                                           element(9, 3), element(10, ENTRY_BYTES)),
@@ -209,6 +213,18 @@ static void bonds_need_this_network_and_a_long_notice(void **state)
     assert_non_null(strstr(error.text, "this network"));
 }
 
+/* A node that was imported from a snapshot has the headers of earlier blocks, but not their state. */
+static void missing_state_is_not_taken_for_a_missing_contract(void **state)
+{
+    (void)state;
+    node.lacks_seats = true;
+    assert_int_equal(read_all(), ERR_NOT_FOUND);
+    assert_non_null(strstr(error.text, "has no contract"));
+    node.lacks_state = true;
+    assert_int_equal(read_all(), ERR_IO);
+    assert_non_null(strstr(error.text, "lacks the state of level 9000000"));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -217,6 +233,7 @@ int main(void)
         cmocka_unit_test_setup(no_failed_request_changes_the_snapshot, begin),
         cmocka_unit_test_setup(storage_from_the_originator_counts_as_empty, begin),
         cmocka_unit_test_setup(bonds_need_this_network_and_a_long_notice, begin),
+        cmocka_unit_test_setup(missing_state_is_not_taken_for_a_missing_contract, begin),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -221,9 +221,63 @@ static void the_guard_agrees_with_the_next_committee(void **state)
     }
 }
 
+/* Members 4 and 5 are elected, and 5 has the lower bond. */
+static void assert_cause(authority_t leaver, const struct election_bid *newcomer, const char *name)
+{
+    struct departure departure;
+
+    assert_int_equal(line_make(&line, &sample_network, &terms, &snapshot, &error), OK);
+    const struct change *step = sample_step(leaver, newcomer != NULL ? &newcomer->entry : NULL, 7);
+    assert_true(departure_of_step(&departure, step, &sample_network.newest.committee, &line,
+                                  snapshot.bonds));
+    assert_int_equal(sample_id(&departure.key), leaver);
+    assert_string_equal(departure_cause_name(departure.cause), name);
+}
+
+static void a_step_has_the_cause_that_its_line_shows(void **state)
+{
+    (void)state;
+    begin(4, 2, 2);
+    const struct election_bid *enough = bid(10, 220), *too_little = bid(11, 219);
+    assert_cause(5, enough, "outbid");
+    assert_cause(5, too_little, "silent");
+    assert_cause(5, NULL, "silent");
+    assert_cause(4, enough, "silent");
+    snapshot.bonds[5] = 0;
+    assert_cause(5, enough, "bond");
+    assert_cause(5, NULL, "bond");
+}
+
+static void the_handovers_list_former_elected_members(void **state)
+{
+    struct departure found[DEPARTURES_MAX];
+
+    (void)state;
+    begin(5, 1, 2);
+    sample_hand_over(sample_step(STEP_NOBODY, sample_entry(10), 7));
+    assert_int_equal(departure_list(found, &sample_network), 0);
+    sample_hand_over(sample_step(5, NULL, 8));
+    file = sample_network.newest;
+    file.committee.count = 4; /* without the appointed member 4, and the elected member 10 */
+    sample_hand_over(sample_change(&file, (struct upgrade){0}));
+    assert_int_equal(departure_list(found, &sample_network), 2);
+    assert_int_equal(sample_id(&found[0].key), 10);
+    assert_int_equal(found[0].cause, DEPARTURE_BY_PROPOSAL);
+    assert_int_equal(found[0].epoch, sample_network.newest.committee.epoch);
+    assert_int_equal(sample_id(&found[1].key), 5);
+    assert_int_equal(found[1].cause, DEPARTURE_BY_STEP);
+
+    for (uint32_t id = 11; id < 12 + DEPARTURES_MAX; id++)
+        sample_hand_over(sample_step(id == 11 ? STEP_NOBODY : 4, sample_entry(id), id));
+    assert_int_equal(departure_list(found, &sample_network), DEPARTURES_MAX);
+    assert_int_equal(sample_id(&found[DEPARTURES_MAX - 1].key), 11);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_step_has_the_cause_that_its_line_shows),
+        cmocka_unit_test(the_handovers_list_former_elected_members),
         cmocka_unit_test(departures_come_first_then_silence_then_bids),
         cmocka_unit_test(a_bid_must_exceed_the_newest_lowest_bond_by_a_tenth),
         cmocka_unit_test(a_committee_of_four_replaces_but_never_removes),
