@@ -20,7 +20,7 @@ spammer_main = files('spammer.c')
 
 bonds_embedded = custom_target('bonds_embedded', input: '../rollup-kernel/contracts/bonds_v2.tz', output: 'bonds_embedded.c',
   command: [find_program('../scripts/embed.py'), '@OUTPUT@', 'cli/bond/contract.h', 'bonds=@INPUT@'])
-seats_embedded = custom_target('seats_embedded', input: '../rollup-kernel/contracts/seats.tz', output: 'seats_embedded.c',
+seats_embedded = custom_target('seats_embedded', input: '../rollup-kernel/contracts/seats_v2.tz', output: 'seats_embedded.c',
   command: [find_program('../scripts/embed.py'), '@OUTPUT@', 'cli/election/session.h', 'seats=@INPUT@'])
 dsn_sources = files(
   '../sequencer/rollup/copy.c',

@@ -34,6 +34,8 @@ static const struct {
      {.kind = CONTRACT_BONDS, .version = 2, .discards_storage = true}},
     {"3caddb025252c2b6adc275dafc27100f83c15492a01d72b6523a69d55e41aab3",
      {.kind = CONTRACT_SEATS, .version = 1, .discards_storage = true}},
+    {"e3e568bbfb7e6db163176dbde9f5b301b9577edb4ea79c8ca60545a645655749",
+     {.kind = CONTRACT_SEATS, .version = 2, .discards_storage = true}},
 };
 
 static json_t *get(bool *ret_has_answer, const struct l1_node *l1, const char *path)

@@ -147,14 +147,16 @@ void petition_print_terms(const struct election_terms *terms, const struct commi
 
 static void print_new_terms(const struct election_terms *terms, const struct petition *petition)
 {
-    struct election_terms before;
+    struct election_terms before = {.seats = 0};
     struct error_line unused;
 
     petition_print_terms(terms, &petition->next);
-    if (terms_newest(&before, petition->network.lineage, &unused) != OK ||
-        memcmp(before.contract, terms->contract, sizeof before.contract) != 0)
-        printf("NEW CONTRACT: each signer must check it with dsn election open --contract, because "
-               "a false one can seat anybody\n");
+    if (terms_newest(&before, petition->network.lineage, &unused) == OK &&
+        memcmp(before.contract, terms->contract, sizeof before.contract) == 0)
+        return;
+    printf("NEW CONTRACT: each signer must check it with dsn election open --contract, because "
+           "a false one can seat anybody\n");
+    if (before.seats > 0) puts("note: the present candidates must apply again");
 }
 
 /* The terms stay, so only the loss of appointed stake shows that the network becomes fully open. */

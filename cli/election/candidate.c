@@ -144,23 +144,43 @@ static enum status call_seats(struct election_session *session,
     return status;
 }
 
-/* An entry keeps its amount after its bond has left. Unless somebody drops it, the same tez could fill the whole map. */
-static enum status drop_stale_entry(struct election_session *session)
+static uint64_t amount_of(const json_t *element)
 {
-    for (size_t i = 0; json_array_size(session->entries) == LINE_BIDS_MAX && i < LINE_BIDS_MAX;
-         i++) {
-        const char *hex =
-            json_text_of(json_argument(json_array_get(session->entries, i), 0), "bytes");
+    return strtoull(json_text_of(json_argument(json_argument(element, 1), 0), "int"), NULL, 10);
+}
+
+/* An entry keeps its amount after its bond has left or fallen. Unless somebody drops it, the same tez could fill the whole
+ * map. `own` and `mutez` are the key and the bond that will apply. */
+static enum status drop_stale_entry(struct election_session *session,
+                                    const struct public_key *own,
+                                    uint64_t mutez,
+                                    struct error_line *error)
+{
+    bool has_room = false;
+    uint32_t fallen = 0;
+
+    if (json_array_size(session->entries) != LINE_BIDS_MAX) return OK;
+    for (size_t i = 0; i < LINE_BIDS_MAX; i++) {
+        const json_t *element = json_array_get(session->entries, i);
+        const char *hex = json_text_of(json_argument(element, 0), "bytes");
         struct public_key key;
         struct bond bond;
 
         if (!text_hex_decode(&key, sizeof key, text_view(hex))) continue;
         const enum status status = contract_read_bond(&session->l1, &bond, &key);
         if (status != OK) return status;
-        if (bond.mutez == 0 || bond.free_at[0] != '\0')
+        const bool has_fallen = bond.mutez < amount_of(element);
+        if (bond.mutez == 0 || bond.free_at[0] != '\0' || (has_fallen && session->version > 1))
             return call_seats(session, "drop", json_sprintf("0x%s", hex));
+        fallen += has_fallen;
+        if (amount_of(element) < mutez || memcmp(&key, own, sizeof key) == 0) has_room = true;
     }
-    return OK;
+    if (has_room || fallen == 0) return OK;
+    return error_line_set(error, ERR_IO,
+                          "%s is full, and %u entries count for more than their bonds, which "
+                          "version 1 of the contract cannot drop; ask the members to run dsn "
+                          "election open --new-contract",
+                          session->contract, fallen);
 }
 
 static enum status apply_on_l1(struct election_session *session,
@@ -185,7 +205,7 @@ static enum status apply_on_l1(struct election_session *session,
     if (strcmp(source, bond.owner) != 0)
         return error_line_set(error, ERR_CONFIG, "--source: expected the bond's owner, %s",
                               bond.owner);
-    status = drop_stale_entry(session);
+    status = drop_stale_entry(session, &entry->key, bond.mutez, error);
     if (status != OK) return status;
     return call_seats(
         session, "apply",

@@ -130,17 +130,19 @@ static enum status check_wrapped(const struct election_session *session,
 }
 
 /* octez-client refuses an alias that it knows, so a repeated command originates nothing. */
-static enum status originate(struct election_session *session, struct error_line *error)
+static enum status originate(struct election_session *session,
+                             const char *bonds,
+                             struct error_line *error)
 {
     const struct election_flags *flags = &session->flags;
     char alias[32], storage[128], address[OCTEZ_CLIENT_OUTPUT_BYTES] = "";
 
-    if (flags->bonds[0] == '\0' || flags->source[0] == '\0')
+    if (bonds[0] == '\0' || flags->source[0] == '\0')
         return error_line_set(error, ERR_CONFIG,
                               "expected --contract, or --bonds and --source to originate one");
-    enum status status = election_read_bonds(session, flags->bonds, error);
+    enum status status = election_read_bonds(session, bonds, error);
     if (status != OK) return status;
-    (void)snprintf(alias, sizeof alias, "dsn-seats-%.12s", session->bonds);
+    (void)snprintf(alias, sizeof alias, "dsn-seats-v2-%.12s", session->bonds);
     (void)snprintf(storage, sizeof storage, "Pair \"%.36s\" {} None", session->bonds);
     status = contract_originate_script(&session->l1, alias, embedded_seats(), storage);
     if (status == OK)
@@ -156,6 +158,36 @@ static enum status originate(struct election_session *session, struct error_line
     return make_proposal(session, error);
 }
 
+/* Reads the contracts of the terms. --bonds, if it is given, must name theirs. */
+static enum status check_contracts(struct election_session *session, struct error_line *error)
+{
+    const char *bonds = session->flags.bonds;
+    const enum status status = election_read_contracts(session, error);
+
+    if (status != OK || bonds[0] == '\0' || strcmp(bonds, session->bonds) == 0) return status;
+    return error_line_set(error, ERR_CONFIG, "--bonds: expected %s, which %s names", session->bonds,
+                          session->contract);
+}
+
+/* The new contract names the present bonds, because the elected members would lose their seats with others. */
+static enum status replace_contract(struct election_session *session, struct error_line *error)
+{
+    char bonds[BASE58_TEXT_MAX];
+    const enum status status = check_contracts(session, error);
+
+    memcpy(bonds, session->bonds, sizeof bonds);
+    return status == OK ? originate(session, bonds, error) : status;
+}
+
+static void print_contracts(const struct election_session *session)
+{
+    printf("bonds: %s, notice period %" PRIu64 " s\n", session->bonds, session->l1.notice_s);
+    if (session->version == 1)
+        printf("note: %s has version 1, in which 64 small bonds can keep all candidates out; "
+               "--new-contract replaces it\n",
+               session->contract);
+}
+
 static enum status run_open(struct election_session *session, struct error_line *error)
 {
     const struct election_flags *flags = &session->flags;
@@ -167,21 +199,22 @@ static enum status run_open(struct election_session *session, struct error_line 
 
     if (!text_read_decimal(&seats, text_view(flags->seats), 0) || seats > TERMS_SEATS_MAX)
         return error_line_set(error, ERR_CONFIG, "--seats: expected 0..%u", TERMS_SEATS_MAX);
+    if (flags->new_contract && (flags->contract[0] != '\0' || seats == 0))
+        return error_line_set(error, ERR_CONFIG,
+                              "--new-contract: not with --contract or --seats 0");
     const bool reads_l1 = seats > 0 && !(flags->local && flags->rollup_node_url[0] != '\0');
     enum status status = output_check("--output", flags->output, OUTPUT_MOTION, error);
 
     if (status == OK && seats == 0) status = election_require_open(session, error);
     if (status == OK) status = draft(session, (uint8_t)seats, error);
     if (status == OK) status = check_wrapped(session, before.wrapped, error);
-    if (status == OK && !has_contract) status = originate(session, error);
-    if (status == OK && reads_l1) status = election_read_contracts(session, error);
-    if (status == OK && reads_l1 && has_bonds && strcmp(flags->bonds, session->bonds) != 0)
-        return error_line_set(error, ERR_CONFIG, "--bonds: expected %s, which %s names",
-                              session->bonds, session->contract);
+    if (status == OK && !has_contract) status = originate(session, flags->bonds, error);
+    if (status == OK && has_contract && flags->new_contract)
+        status = replace_contract(session, error);
+    if (status == OK && reads_l1) status = check_contracts(session, error);
     if (status == OK) status = petition_write(&session->petition, flags->output, error);
     if (status != OK) return status;
-    if (reads_l1)
-        printf("bonds: %s, notice period %" PRIu64 " s\n", session->bonds, session->l1.notice_s);
+    if (reads_l1) print_contracts(session);
     petition_print(&session->petition);
     return OK;
 }
@@ -202,9 +235,13 @@ int dsn_election_open(int argc, char **argv)
                       "stake or more"),
         ELECTION_FLAG(local, CONFIG_BOOL, "false",
                       "for tests: allow private addresses, and short periods and notices"),
-        ELECTION_FIELD(contract, "", "KT1 address of a seats.tz; empty: unchanged, or a new one"),
-        ELECTION_FIELD(bonds, "", "KT1 address of the bond contract, which seats.tz must name"),
-        ELECTION_FIELD(source, "", "L1 account that originates a new seats.tz"),
+        ELECTION_FIELD(contract, "",
+                       "KT1 address of a seats_v2.tz or seats.tz; empty: unchanged, or a new one"),
+        ELECTION_FLAG(new_contract, CONFIG_BOOL, "false",
+                      "originate a seats_v2.tz for the present bonds, in place of the present "
+                      "contract; candidates must then apply again"),
+        ELECTION_FIELD(bonds, "", "KT1 address of the bond contract, which --contract must name"),
+        ELECTION_FIELD(source, "", "L1 account that originates a new seats_v2.tz"),
         ELECTION_CLIENT,
         ELECTION_FIELD(rollup_node_url, "",
                        "URL of a rollup node of namespace 0, to check --wrapped; with --local it "

@@ -65,7 +65,8 @@ static enum status cannot_read(const char *address, struct error_line *error)
                           "--octez-client cannot read %s: check its node and network", address);
 }
 
-static enum status check_code(const char *client,
+static enum status check_code(uint32_t *ret_version,
+                              const char *client,
                               const char *address,
                               enum contract_kind kind,
                               struct error_line *error)
@@ -74,9 +75,11 @@ static enum status check_code(const char *client,
         contract_code_read(&(struct l1_node){.octez_client = client}, address);
 
     if (code.kind == CONTRACT_UNREAD) return cannot_read(address, error);
-    if (code.kind == kind && code.discards_storage) return OK;
-    return error_line_set(error, ERR_CONFIG, "%s: expected the code of %s", address,
-                          kind == CONTRACT_SEATS ? "seats.tz" : "bonds_v2.tz");
+    if (code.kind != kind || !code.discards_storage)
+        return error_line_set(error, ERR_CONFIG, "%s: expected the code of %s", address,
+                              kind == CONTRACT_SEATS ? "seats.tz or seats_v2.tz" : "bonds_v2.tz");
+    *ret_version = code.version;
+    return OK;
 }
 
 enum status election_read_bonds(struct election_session *session,
@@ -89,7 +92,8 @@ enum status election_read_bonds(struct election_session *session,
         return error_line_set(error, ERR_CONFIG, "the bond contract %.80s: expected a KT1 address",
                               address);
     base58_encode(session->bonds, BASE58_CONTRACT, hash);
-    enum status status = check_code(session->flags.octez_client, address, CONTRACT_BONDS, error);
+    enum status status =
+        check_code(&(uint32_t){0}, session->flags.octez_client, address, CONTRACT_BONDS, error);
     if (status == OK) status = contract_check(&session->l1);
     return status == OK ? terms_check_notice(&session->terms, session->l1.notice_s, error) : status;
 }
@@ -99,10 +103,12 @@ enum status election_read_contracts(struct election_session *session, struct err
     const struct l1_node node = {.octez_client = session->flags.octez_client};
 
     base58_encode(session->contract, BASE58_CONTRACT, session->terms.contract);
-    enum status status = check_code(node.octez_client, session->contract, CONTRACT_SEATS, error);
+    enum status status =
+        check_code(&session->version, node.octez_client, session->contract, CONTRACT_SEATS, error);
     if (status != OK) return status;
     json_t *storage = l1_node_get(&node, "head/context/contracts/%s/storage", session->contract);
     const char *bonds = json_text_of(json_argument(storage, 0), "string");
+    json_decref(session->entries);
     session->entries = json_incref(json_argument(storage, 1));
     status = bonds[0] != '\0' ? election_read_bonds(session, bonds, error)
                               : cannot_read(session->contract, error);

@@ -15,7 +15,7 @@ struct election_flags {
     struct config_list quotas, remove, namespace_rollups;
     uint32_t stake, minimum, namespaces, port_base, days;
     uint64_t period, pause;
-    bool local, wrapped, dry_run, resume;
+    bool local, wrapped, dry_run, resume, new_contract;
 };
 
 #define ELECTION_RANGE(name, kind, initial, min, max, help)                                  \
@@ -42,12 +42,14 @@ struct election_session {
 
     /* After election_read_contracts. */
     char contract[BASE58_TEXT_MAX], bonds[BASE58_TEXT_MAX];
-    json_t *entries; /* the map of seats.tz, in Micheline */
+    uint32_t
+        version; /* 1: seats.tz; 2: seats_v2.tz, which can drop an entry whose bond has fallen */
+    json_t *entries; /* its map, in Micheline */
     struct bond_command
         l1; /* for cli/bond/contract.h; its `error` is the one that a command gets */
 };
 
-/* rollup-kernel/contracts/seats.tz */
+/* rollup-kernel/contracts/seats_v2.tz */
 struct bytes embedded_seats(void);
 
 /* Reads the flags, asks the members of --committee for handovers, and calls `run`. Returns the exit code. */
@@ -70,7 +72,7 @@ enum status election_read_bonds(struct election_session *session,
                                 const char *address,
                                 struct error_line *error);
 
-/* ERR_CONFIG unless the terms name a seats.tz, whose bonds pass election_read_bonds. ERR_IO. */
+/* ERR_CONFIG unless the terms name either version of seats.tz, whose bonds pass election_read_bonds. ERR_IO. */
 enum status election_read_contracts(struct election_session *session, struct error_line *error);
 
 #endif

@@ -52,6 +52,7 @@ cluster_tests = {
   'cluster_seats_for_sale': ['seats/for_sale.py', 'cluster', 400, [wrapped_guest, kernel_token_library]],
   'cluster_seats_journal': ['seats/journal.py', 'cluster', 400],
   'cluster_seats_position': ['seats/position.py', 'cluster plain waits', 900],
+  'cluster_seats_stale': ['seats/stale.py', 'cluster release', 800],
   'cluster_seats_guide': ['seats/guide.py', 'full release', 800],
 
   'cluster_faults': ['chaos/faults.py', 'full plain', 800],

@@ -1,6 +1,7 @@
-"""A stand-in for an L1 node and octez-client, which runs seats.tz and bonds_v2.tz in PyTezos' interpreter."""
+"""A stand-in for an L1 node and octez-client, which runs the election's contracts in PyTezos' interpreter."""
 
 import decimal
+import functools
 import http.server
 import json
 import sys
@@ -22,8 +23,8 @@ if "pytezos" in sys.prefix:
     from pytezos.michelson.stack import MichelsonStack
     from pytezos.michelson.types import BytesType, OptionType, PairType
 
-SOURCE = ROOT / "rollup-kernel/contracts/seats.tz"
-SEATS = "KT18amZmM5W7qDWVt2pH6uj7sCEd3kbzLrHT"
+SOURCES = {1: ROOT / "rollup-kernel/contracts/seats.tz", 2: ROOT / "rollup-kernel/contracts/seats_v2.tz"}
+SEATS, NEXT_SEATS = "KT18amZmM5W7qDWVt2pH6uj7sCEd3kbzLrHT", "KT1K6visx5YoQvLGqzUPBc2UFatapUfEFegk"
 
 CLIENT = """#!{python} -IS
 import socket, sys
@@ -34,6 +35,14 @@ head, _, answer = line.makefile().read().partition("\\n\\n")
 print(answer)
 sys.exit(" 200 " not in head)
 """
+
+
+@functools.cache
+def golden_code(version):
+    """As Octez showed version 1. Version 2 is from PyTezos' parser, with the fields in Octez' order."""
+    if version == 1:
+        return recorded()["seats with an entry"]["script"]["code"]
+    return json.loads((ROOT / "tests/golden/seats_v2.json").read_text())
 
 
 def started(address):
@@ -47,9 +56,17 @@ def bonds_with(bonds, network="00", notice=30 * 86400):
     return Contract(f"Pair 0x{network} {notice} {{{items}}} {started(BONDS)}")
 
 
+@functools.cache
+def expression_of(key):
+    return forge_script_expr(bytes.fromhex("050a00000020" + key))
+
+
 def view_bond(bonds, key):
-    storage = bonds.program.storage.from_micheline_value(bonds.storage).item
-    stack = MichelsonStack([PairType.from_comb([key, storage])])
+    """The view gets only that key's bond, because the interpreter is slow to read many."""
+    network, notice, items, ticket = bonds.storage["args"]
+    items = [item for item in items if item["args"][0]["bytes"] == bytes(key).hex()]
+    storage = bonds.program.storage.from_micheline_value({"prim": "Pair", "args": [network, notice, items, ticket]})
+    stack = MichelsonStack([PairType.from_comb([key, storage.item])])
     bonds.program.get_view("bond").args[3].execute(stack, [], ExecutionContext(address=BONDS))
     return stack.pop1()
 
@@ -57,11 +74,9 @@ def view_bond(bonds, key):
 class Seats(Contract):
     """The interpreter would ask a node for another contract's view, so VIEW is replaced by one that runs it."""
 
-    address = SEATS
-
-    def __init__(self, storage, bonds, code=None):
-        super().__init__(storage, code or SOURCE.read_text())
-        self.bonds = bonds
+    def __init__(self, storage, bonds, code=None, address=SEATS):
+        super().__init__(storage, code or SOURCES[2].read_text())
+        self.bonds, self.address = bonds, address
 
     def call(self, *call, **context):
         def execute(instruction, stack, *_):
@@ -84,11 +99,12 @@ class Chain:
     """It has a block each second. Every alias of an account is OWNER."""
 
     def __init__(self, directory):
-        self.bonds = self.seats = None
+        self.bonds = None
+        self.contracts = {}  # of seats, by address
         self.scripts = {BONDS: recorded()["bonds_v2 with a bond"]["script"]}
         self.genesis = int(time.time()) - 100
         self.history = [(0, {})]  # the answers below context/, from a level on
-        self.operations = 0
+        self.operations, self.aliases = 0, set()
         self.received = []  # (account, mutez)
         self.unconfirmed = set()  # the client fails after a transfer to these accounts
         self.later = 0  # seconds that are added to the contracts' NOW
@@ -97,6 +113,15 @@ class Chain:
         self.client = directory / "octez-client"
         self.client.write_text(CLIENT.format(python=sys.executable, port=self.url.rpartition(":")[2]))
         self.client.chmod(0o755)
+
+    @property
+    def seats(self):
+        return self.contracts[SEATS]
+
+    def install(self, address, storage, code):
+        """A contract of seats, which reads the present `bonds`."""
+        self.contracts[address] = Seats(storage, self.bonds, code, address)
+        self.scripts[address] = {"code": next(golden for golden in map(golden_code, SOURCES) if golden == parse(code))}
 
     def answer(self, request):
         with self.lock:
@@ -108,10 +133,10 @@ class Chain:
     def context(self):
         network, notice, bonds, ticket = self.bonds.storage["args"]
         found = {f"contracts/{BONDS}/storage": {"prim": "Pair", "args": [network, notice, {"int": "7"}, ticket]},
-                 "constants": {"minimal_block_delay": "1"},
-                 f"contracts/{SEATS}/storage": self.seats and self.seats.storage}
+                 "constants": {"minimal_block_delay": "1"}}
+        found |= {f"contracts/{address}/storage": seats.storage for address, seats in self.contracts.items()}
         for key, bond in (each["args"] for each in bonds):
-            found["big_maps/7/" + forge_script_expr(bytes.fromhex("050a00000020" + key["bytes"]))] = bond
+            found["big_maps/7/" + expression_of(key["bytes"])] = bond
         return found | {f"contracts/{address}/script": script for address, script in self.scripts.items()}
 
     def get(self, path):
@@ -133,7 +158,7 @@ class Chain:
             case ["show", "address", _]:
                 return f"Hash: {OWNER}"
             case ["show", "known", "contract", _]:
-                return SEATS
+                return [*self.contracts][-1]
             case ["get", "contract", "storage", "for", address]:
                 return micheline_to_michelson(self.context()[f"contracts/{address}/storage"])
             case ["run", "view", "bond", "on", "contract", address, "with", "input", key] if address == BONDS:
@@ -150,16 +175,16 @@ class Chain:
         if after["contract"].startswith("dsn-bonds"):
             self.bonds = Contract(after["--init"], code)
         else:
-            check(self.seats is None, "a second seats.tz")
-            self.seats = Seats(after["--init"], self.bonds, code)
-            self.scripts[SEATS] = recorded()["seats with an entry"]["script"]
-            check(parse(code) == self.scripts[SEATS]["code"], "the code is not the one that ran on Octez")
+            check(after["contract"] not in self.aliases, "a second contract of seats")
+            check(parse(code) == golden_code(2), "the code is not that of the golden file")
+            self.aliases.add(after["contract"])
+            self.install(NEXT_SEATS if self.contracts else SEATS, after["--init"], code)
         return "originated"
 
     def transfer(self, after):
         mutez = int(decimal.Decimal(after["transfer"]) * 10**6)
         sent = {after["to"]: mutez}
-        if contract := {BONDS: self.bonds, SEATS: self.seats}.get(after["to"]):
+        if contract := {BONDS: self.bonds, **self.contracts}.get(after["to"]):
             sent = contract.call(after["--entrypoint"], after["--arg"], mutez, now=int(time.time()) + self.later)
         if isinstance(sent, str):
             return None

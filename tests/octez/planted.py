@@ -194,11 +194,11 @@ def bond_contracts(thief, cluster):
     return new
 
 
-def seats_contracts(thief, bonds, key):
+def seats_contracts(thief, bonds, key, name):
     """The user has a bond for `key`."""
     entries = "{Elt 0xff (Pair 99000000 0x)}"
-    for contract in (thief.originate(code_of("seats"), f'Pair "{bonds}" {entries} None'),
-                     thief.by_factory("seats with an entry", "empty", f"""DROP ; {OWN_TICKET} ;
+    for contract in (thief.originate(code_of(name), f'Pair "{bonds}" {entries} None'),
+                     thief.by_factory(f"{name} with an entry", "empty", f"""DROP ; {OWN_TICKET} ;
                          PUSH (map bytes (pair mutez bytes)) {entries} ; PUSH address "{bonds}" ; PAIR 3""")):
         thief.call(contract, "apply", f"Pair 0x{key} 0x{'00' * 114}", source="user")
         check(entries_of(thief.l1, contract) == {key: 2 * TEZ}, "the planted entry stays")
@@ -221,8 +221,9 @@ def planted(world):
     step("version 4 discards planted storage, or takes no deposit")
     bonds = bond_contracts(thief, cluster)
     step("a planted bond takes a deposit from version 1 of the bonds, and none from version 2")
-    seats_contracts(thief, bonds, cluster.keys[1].public)
-    step("seats.tz discards planted entries")
+    for name in "seats", "seats_v2":
+        seats_contracts(thief, bonds, cluster.keys[1].public, name)
+        step(f"{name}.tz discards planted entries")
     if os.environ.get("RECORD_ORIGINATIONS"):
         GOLDEN.write_bytes(lzma.compress(json.dumps(thief.cases).encode()))
 

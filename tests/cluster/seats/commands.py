@@ -20,7 +20,7 @@ from tests.lib.harness import HTTP, PRIMARY, ROOT, WORKER, check, main, step
 from tests.lib.living import LivingCluster
 from tests.lib.origination_tools import recorded
 from tests.lib.rollup_double import BLOCK, serve_as_rollup
-from tests.lib.seats_chain import BONDS, SEATS, Chain, Seats, bonds_with, serve, started
+from tests.lib.seats_chain import BONDS, SEATS, SOURCES, Chain, bonds_with, serve, started
 
 KNOCK_TRIAL, KNOCK_SEATS = 4, 5
 QUOTA = "--quotas", "all:daily=5GB"
@@ -165,7 +165,7 @@ def applying(net):
     chain.bonds = bonds_with({key: (OWNER, 5 * TEZ, None), others[0]: (ACCUSER, 9 * TEZ, None),
                               others[1]: (ACCUSER, 9 * TEZ, "(Some 5)")}, net.digest)
     items = "; ".join(f"Elt 0x{other} (Pair {9 * TEZ} 0x)" for other in others)
-    chain.seats = Seats(f'Pair "{BONDS}" {{{items}}} {started(SEATS)}', chain.bonds)
+    chain.install(SEATS, f'Pair "{BONDS}" {{{items}}} {started(SEATS)}', SOURCES[2].read_text())
     net.dsn("stored on L1", *apply)
     check(set(chain.seats.entries()) ^ set(others) == {key, others[1]}, "a stale entry keeps a candidate out")
     step("apply needs a running node and a bond, and drops a stale entry")

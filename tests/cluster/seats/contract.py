@@ -1,13 +1,14 @@
 #!/usr/bin/env python3
-"""seats.tz in PyTezos' interpreter, with the view of bonds_v2.tz."""
+"""seats_v2.tz in PyTezos' interpreter, with the view of bonds_v2.tz. seats.tz differs only in `drop`."""
 
+import json
 import pathlib
 import sys
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[3]))
 from tests.lib.bond_interpreter import ACCUSER, OWNER, enter_pytezos
 from tests.lib.harness import check, main, step
-from tests.lib.seats_chain import BONDS, SEATS, Seats, bonds_with, started
+from tests.lib.seats_chain import BONDS, SEATS, SOURCES, Seats, bonds_with, golden_code, started
 
 ENTRY = "ab" * 114
 KEYS = [f"{n:064x}" for n in range(70)]
@@ -18,9 +19,9 @@ def apply(key, entry=ENTRY):
     return "apply", f"Pair 0x{key} 0x{entry}"
 
 
-def seats_with(bonds, amounts, ticket=None):
+def seats_with(bonds, amounts, ticket=None, version=2):
     items = "; ".join(f"Elt 0x{key} (Pair {amount} 0x)" for key, amount in sorted(amounts.items()))
-    return Seats(f'Pair "{BONDS}" {{{items}}} {ticket or started(SEATS)}', bonds)
+    return Seats(f'Pair "{BONDS}" {{{items}}} {ticket or started(SEATS)}', bonds, SOURCES[version].read_text())
 
 
 def applying(bonds):
@@ -59,14 +60,40 @@ def full_map(bonds):
     step("a 65th entry replaces the smallest, if it is larger")
 
 
-def dropping(bonds):
-    seats = seats_with(bonds, dict.fromkeys((LARGE, SLASHED, LEAVING, GONE), 5))
+def dropping(bonds, version):
+    seats = seats_with(bonds, dict.fromkeys((LARGE, SLASHED, LEAVING, GONE), 5), version=version)
     seats.expect("the bond is active", "drop", f"0x{LARGE}", sender=ACCUSER)
     seats.expect("takes no tez", "drop", f"0x{GONE}", 1)
     for key in SLASHED, LEAVING, GONE:
         seats.expect({}, "drop", f"0x{key}", sender=ACCUSER)
     check(seats.entries() == {LARGE: 5}, f"{seats.entries()}")
-    step("anybody drops an entry without an active bond")
+    step(f"version {version}: anybody drops an entry without an active bond")
+
+
+def dropping_a_fallen_bond(bonds):
+    seats = seats_with(bonds, dict.fromkeys((SMALL, EQUAL), 10))
+    for key in EQUAL, LARGE:  # the second has no entry
+        seats.expect("the bond is active", "drop", f"0x{key}", sender=ACCUSER)
+    seats.expect({}, "drop", f"0x{SMALL}", sender=ACCUSER)
+    check(seats.entries() == {EQUAL: 10}, f"{seats.entries()}")
+    step("anybody drops an entry whose bond is one mutez below its amount")
+
+
+def as_octez_writes(node):
+    if isinstance(node, dict) and "prim" in node:
+        return {name: as_octez_writes(node[name]) for name in ("prim", "args", "annots") if name in node}
+    return [as_octez_writes(each) for each in node] if isinstance(node, list) else node
+
+
+def golden_files(bonds):
+    """The tools know a contract by a hash of this JSON, so the order of its fields counts."""
+    codes = [seats_with(bonds, {}, version=version).script for version in SOURCES]
+    for version, code in zip(SOURCES, codes, strict=True):
+        check(json.dumps(as_octez_writes(code)) == json.dumps(golden_code(version)), f"version {version} has changed")
+        [branches] = (each["args"] for each in code[2]["args"][0][-6:] if each["prim"] == "IF_LEFT")
+        branches[1][1]["args"][1] = "what drop does with an active bond"
+    check(codes[0] == codes[1], "the versions differ in more than that")
+    step("both versions are those of their golden files, and differ only in drop")
 
 
 def test(args, directory, _):
@@ -75,7 +102,10 @@ def test(args, directory, _):
                         SLASHED: (OWNER, 0, None), LEAVING: (OWNER, 50, "(Some 5)")})
     applying(bonds)
     full_map(bonds)
-    dropping(bonds)
+    for version in SOURCES:
+        dropping(bonds, version)
+    dropping_a_fallen_bond(bonds)
+    golden_files(bonds)
 
 
 if __name__ == "__main__":
