@@ -44,6 +44,18 @@ enum status connect_channel(struct client_channel **ret,
                           names_given("--transactions-url").text, url);
 }
 
+bool connect_names_host(const struct config_list *urls, const char *host, bool *ret_tls)
+{
+    struct address address;
+
+    for (size_t i = 0; i < urls->count; i++)
+        if (address_parse_url(&address, ret_tls, urls->items[i]) == OK &&
+            strcmp(address.host, host) == 0)
+            return true;
+    *ret_tls = client_access_any_tls(urls);
+    return false;
+}
+
 enum status connect_failure(const struct server *server)
 {
     struct connect_flags flags = {.tls_ca = server->tls_ca, .token_file = server->token_file};

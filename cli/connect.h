@@ -46,4 +46,7 @@ enum status connect_channel(struct client_channel **ret,
 /* The status of an `ask` that returned NULL: ERR_CONFIG if the server's flags are wrong, else ERR_IO. `ask` has set the line. */
 enum status connect_failure(const struct server *server);
 
+/* Whether one of the URLs has this host. `ret_tls` is whether that URL has TLS, or else whether any has. */
+bool connect_names_host(const struct config_list *urls, const char *host, bool *ret_tls);
+
 #endif

@@ -298,6 +298,7 @@ static void on_notice(void *context, const struct follower_notice *notice)
                  notice->text);
         break;
     case FOLLOWER_SILENT:
+    case FOLLOWER_LATE:
         listener->is_rotating = listener->settings.endpoint.count > 1;
         break;
     case FOLLOWER_WRONG:

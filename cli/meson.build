@@ -50,6 +50,7 @@ dsn_sources = files(
   'call/dsn_outcome.c',
   'call/dsn_sign.c',
   'call/dsn_submit.c',
+  'call/submit_check.c',
   'call/outcome_text.c',
   'call/receiver_check.c',
   'call/sequencer_api.c',

@@ -7,6 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "cli/call/submit_check.h"
 #include "cli/connect.h"
 #include "cli/dsn.h"
 #include "cli/load/signer.h"
@@ -73,6 +74,7 @@ struct submit {
     struct client_channel *channel;
     uint32_t first; /* level of the first submission */
     uint64_t sent_ms;
+    struct bytes transaction;                                  /* the last that was sent */
     struct client_event *receipts[CLIENT_LEVEL_COMMITTED + 1]; /* by level */
 };
 
@@ -89,6 +91,7 @@ static enum status submit_one(struct submit *submit, uint32_t level)
         len = signer_wrap(submit->signer, envelope, (struct bytes){data, len});
         data = envelope;
     }
+    submit->transaction = (struct bytes){data, len};
     return client_submit(submit->channel, (enum client_level)level, data, len,
                          (uint32_t)(settings->timeout / 1000), (void *)(uintptr_t)level);
 }
@@ -127,14 +130,41 @@ static void add_time(json_t *json,
         json_object_set_new(json, name, json_integer((json_int_t)receipt->elapsed_us));
 }
 
+static struct connect_flags flags_of(const struct submit_settings *settings)
+{
+    return (struct connect_flags){.tls_ca = settings->tls_ca,
+                                  .token_file = settings->token_file,
+                                  .tls = strncmp(settings->endpoint, "https://", 8) == 0,
+                                  .committee = settings->committee,
+                                  .namespace = (namespace_t)settings->namespace};
+}
+
+static enum status check_receipt(const struct submit *submit,
+                                 const struct receipt *receipt,
+                                 struct error_line *error)
+{
+    const struct submit_settings *settings = submit->settings;
+    const struct submit_check check = {.client = submit->client,
+                                       .url = settings->endpoint,
+                                       .flags = flags_of(settings),
+                                       .transaction = submit->transaction,
+                                       .receipt = *receipt,
+                                       .timeout_us = settings->timeout};
+
+    return settings->level == CLIENT_LEVEL_COMMITTED ? submit_check_receipt(&check, error) : OK;
+}
+
 static int print_receipt(const struct submit *submit)
 {
     const struct client_event *own = submit->receipts[submit->settings->level];
     struct receipt receipt = own->receipt;
+    struct error_line error;
 
     if (own->code != CLIENT_OK)
         return dsn_failf(program.name, ERR_IO, "%s: %s: %s", submit->settings->endpoint,
                          client_code_text(own->code), own->text);
+    if (check_receipt(submit, &receipt, &error) != OK)
+        return dsn_failf(program.name, ERR_IO, "%s", error.text);
     receipt.level = (uint32_t)own->level;
     json_t *json = receipt_to_json(&receipt);
     json_object_set_new(json, "sent_ms", json_integer((json_int_t)submit->sent_ms));
@@ -150,11 +180,7 @@ static enum status open_client(struct submit *submit, struct error_line *error)
 {
     static struct signer signer;
     const struct submit_settings *settings = submit->settings;
-    const struct connect_flags flags = {.tls_ca = settings->tls_ca,
-                                        .token_file = settings->token_file,
-                                        .tls = strncmp(settings->endpoint, "https://", 8) == 0,
-                                        .committee = settings->committee,
-                                        .namespace = (namespace_t)settings->namespace};
+    const struct connect_flags flags = flags_of(settings);
     const enum status status = connect_client(&submit->client, &flags, error);
 
     if (status != OK) return status;

@@ -151,6 +151,7 @@ static void print_tally(FILE *stream, const struct tally *tally, const char *wha
 
 struct question {
     struct export *export;
+    stake_t seat;           /* the stake of an elected member; else 0 */
     struct http_call *call; /* NULL: none under way */
 };
 
@@ -172,6 +173,8 @@ struct export
     bool has_answer;
     uint32_t questions_open;
     struct question questions[AUTHORITIES_MAX];
+    struct member_claim claims[AUTHORITIES_MAX]; /* elected members' answers to those */
+    uint32_t claims_count;
     char target[PATH_MAX];   /* the output, with links resolved */
     struct file_draft draft; /* the output until it is whole; closed if that is no regular file */
     uint64_t received;       /* members_received at the last idle check */
@@ -238,9 +241,22 @@ static void on_export_ended(void *context, const struct stream_end *end)
 
 /* ---- export: where it ends ------------------------------------------------------------------- */
 
+static void take_answer(struct export *export, uint64_t index)
+{
+    export->end = u64_max(export->end, index);
+    export->has_answer = true;
+}
+
 static void end_question(struct export *export)
 {
-    if (--export->questions_open > 0 || !export->has_answer) return;
+    uint64_t backed;
+
+    if (--export->questions_open > 0) return;
+    if (member_claims_backed(&backed, export->claims, export->claims_count,
+                             export->network->newest.committee.validity))
+        take_answer(export, backed);
+    export->claims_count = 0;
+    if (!export->has_answer) return;
     export->knows_end = true;
     if (is_complete(export)) event_base_loopbreak(export->base);
 }
@@ -249,10 +265,7 @@ static void on_tip(void *context, const struct members_tip *tip)
 {
     struct export *export = context;
 
-    if (tip != NULL) {
-        export->end = u64_max(export->end, tip->highest);
-        export->has_answer = true;
-    }
+    if (tip != NULL) take_answer(export, tip->highest);
     end_question(export);
 }
 
@@ -272,27 +285,18 @@ static void on_status(void *context, const struct http_response *response)
     /* A member that is not ready may be far behind. */
     if (chain != NULL && index >= 0 && json_is_true(json_object_get(json, "ready")) &&
         !committee_hex_is_foreign(export->network->lineage, committee)) {
-        export->end = u64_max(export->end, (uint64_t)index);
-        export->has_answer = true;
+        if (question->seat > 0)
+            export->claims[export->claims_count++] =
+                (struct member_claim){(uint64_t)index, question->seat};
+        else
+            take_answer(export, (uint64_t)index);
     }
     json_decref(json);
     end_question(export);
 }
 
-static bool is_endpoint_host(const struct settings *settings, const char *host, bool *ret_tls)
-{
-    struct address address;
-
-    for (size_t i = 0; i < settings->endpoint.count; i++)
-        if (address_parse_url(&address, ret_tls, settings->endpoint.items[i]) == OK &&
-            strcmp(address.host, host) == 0)
-            return true;
-    *ret_tls = client_access_any_tls(&settings->endpoint);
-    return false;
-}
-
 /* Asks the endpoints and the members' HTTP ports. The highest answer counts, since one that is too high only fails the
- * export. */
+ * export. So that no elected member can fail it, theirs count only with stake F + 1. */
 static void ask_for_end(struct export *export)
 {
     const struct committee_file *file = &export->network->newest;
@@ -304,9 +308,10 @@ static void ask_for_end(struct export *export)
     const struct authority_set elected = terms_elected(file);
     for (uint32_t i = 0; i < file->committee.count; i++) {
         bool tls;
+        const bool is_elected = authority_set_has(&elected, (authority_t)i);
         const bool is_endpoint =
-            is_endpoint_host(export->settings, file->entries[i].http.host, &tls) &&
-            !authority_set_has(&elected, (authority_t)i);
+            connect_names_host(&export->settings->endpoint, file->entries[i].http.host, &tls) &&
+            !is_elected;
         const struct http_call_options options = {
             .address = file->entries[i].http,
             .tls = tls ? export->access->roots : NULL,
@@ -318,7 +323,9 @@ static void ask_for_end(struct export *export)
             .on_done = on_status,
             .context = &export->questions[i],
         };
-        export->questions[i] = (struct question){export, http_call_start(export->base, &options)};
+        export->questions[i] =
+            (struct question){export, is_elected ? file->committee.members[i].stake : 0,
+                              http_call_start(export->base, &options)};
         export->questions_open++;
     }
 }

@@ -107,7 +107,11 @@ struct dsn_receipt {
 /* Sends a transaction of 1 to 262,144 bytes and waits until it has reached `level`. The receipt is the signed word of one
  * member: follow the stream to that place to know.
  *
- * It goes to the next server only while none can have taken it. After DSN_UNCERTAIN sending it again may order it
+ * An elected member gets the transaction only if it is named, or if no appointed member answers and the committee can order
+ * without them. Its refusal needs other members' confirmation. Its receipt is returned only once a certified pre-block has
+ * the transaction, whatever `level` is.
+ *
+ * It goes to the next server only while no honest one can have taken it. After DSN_UNCERTAIN sending it again may order it
  * twice: an application for which that matters puts a number of its own into its transactions. DSN_INVALID,
  * DSN_REFUSED, DSN_BUSY, DSN_UNREACHABLE, DSN_UNCERTAIN. */
 enum dsn_result dsn_submit(struct dsn *client,

@@ -14,6 +14,7 @@
 /* Verified, and not asked for yet. */
 struct ready {
     struct dsn_preblock preblock;
+    struct preblock header;
     uint8_t *subdag;
     size_t len;
 };
@@ -48,6 +49,7 @@ static bool on_item(void *context, const struct verify_item *item, struct bytes 
         .preblock = {.index = item->preblock.index,
                      .timestamp_ms = item->preblock.timestamp,
                      .transactions = item->preblock.transactions},
+        .header = item->preblock,
         .subdag = malloc(subdag.len),
         .len = subdag.len,
     };
@@ -154,18 +156,26 @@ uint64_t dsn_oldest(const struct dsn_stream *stream)
     return stream->oldest;
 }
 
+struct receipt_check *stream_receipt_check(const struct dsn_stream *stream)
+{
+    return receipt_check_new(&stream->ready.header,
+                             (struct bytes){stream->subdag, stream->ready.len});
+}
+
 /* ---- life ------------------------------------------------------------------------------------ */
 
-enum dsn_result dsn_follow(struct dsn_stream **ret_stream,
-                           struct dsn *client,
-                           uint64_t after,
-                           struct dsn_error *error)
+enum dsn_result stream_open(struct dsn_stream **ret_stream,
+                            struct dsn *client,
+                            uint64_t after,
+                            bool is_for_receipts,
+                            struct dsn_error *error)
 {
     struct dsn_stream *stream = calloc(1, sizeof *stream);
 
     CHECK(stream != NULL);
     stream->dsn = client;
-    const enum dsn_result result = link_open(&stream->link, client, ROSTER_PREBLOCKS, error);
+    const enum dsn_result result =
+        link_open(&stream->link, client, ROSTER_PREBLOCKS, is_for_receipts, error);
     if (result != DSN_OK) {
         free(stream);
         return result;
@@ -179,12 +189,21 @@ enum dsn_result dsn_follow(struct dsn_stream **ret_stream,
                    .on_item = on_item,
                    .context = stream},
         .on_notice = on_notice,
+        .first_server = is_for_receipts ? client->confirmation.skip : 0,
         .has_slow_link = true,
         .reconnects_single = true,
     };
     stream->follower = follower_open(&options, clock_now_us());
     *ret_stream = stream;
     return DSN_OK;
+}
+
+enum dsn_result dsn_follow(struct dsn_stream **ret_stream,
+                           struct dsn *client,
+                           uint64_t after,
+                           struct dsn_error *error)
+{
+    return stream_open(ret_stream, client, after, false, error);
 }
 
 void dsn_trust_retired_keys(struct dsn_stream *stream)

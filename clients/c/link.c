@@ -45,9 +45,15 @@ void link_share(struct link *link, struct dsn *dsn)
     CHECK(pthread_mutex_unlock(&dsn->lock) == 0);
 }
 
+bool link_may_read(const struct dsn *dsn)
+{
+    return dsn->token[0] == '\0' || dsn->preblocks.count > 0 || dsn->transactions.count == 0;
+}
+
 enum dsn_result link_open(struct link *ret_link,
                           struct dsn *dsn,
                           enum roster_port port,
+                          bool is_for_receipts,
                           struct dsn_error *error)
 {
     struct link link = {0};
@@ -55,7 +61,8 @@ enum dsn_result link_open(struct link *ret_link,
 
     if (client_open(&link.client, 0) != OK)
         return fail(error, DSN_INVALID, "no thread or descriptor is to be had");
-    client_secure(link.client, dsn->roots, dsn->token);
+    client_secure(link.client, dsn->roots,
+                  !is_for_receipts || link_may_read(dsn) ? dsn->token : NULL);
     client_expect(link.client, &dsn->network.first.committee);
     link.lineage = lineage_new(&dsn->network.first.committee);
     lineage_set_namespace(link.lineage, lineage_namespace(dsn->network.lineage));
@@ -66,6 +73,7 @@ enum dsn_result link_open(struct link *ret_link,
         .urls = port == ROSTER_PREBLOCKS ? &dsn->preblocks : &dsn->transactions,
         .lineage = link.lineage,
         .first = &dsn->network.first,
+        .same_order = is_for_receipts ? dsn->link.roster : NULL,
         .tls = dsn->tls,
         .skips_handovers = true,
     };

@@ -88,7 +88,7 @@ enum dsn_result dsn_open_namespace(struct dsn **ret_client,
         result = read_urls(&dsn->transactions, or_empty(options->transaction_urls), error);
     if (result == DSN_OK) result = read_committee(dsn, options, (namespace_t)ns, error);
     if (result == DSN_OK) result = read_access(dsn, options, error);
-    if (result == DSN_OK) result = link_open(&dsn->link, dsn, ROSTER_TRANSACTIONS, error);
+    if (result == DSN_OK) result = link_open(&dsn->link, dsn, ROSTER_TRANSACTIONS, false, error);
     if (result != DSN_OK) {
         dsn_close(dsn);
         return result;
@@ -100,6 +100,7 @@ enum dsn_result dsn_open_namespace(struct dsn **ret_client,
 void dsn_close(struct dsn *client)
 {
     if (client == NULL) return;
+    dsn_stream_close(client->confirmation.stream);
     link_close(&client->link);
     network_close(&client->network);
     (void)pthread_mutex_destroy(&client->lock);

@@ -41,13 +41,6 @@ static struct client_event *wait_for_answer(struct client *client)
     return answer;
 }
 
-/* A token that is meant for named servers is not shown to members unasked. */
-static bool may_read(const struct dsn *client)
-{
-    return client->token[0] == '\0' || client->preblocks.count > 0 ||
-           client->transactions.count == 0;
-}
-
 /* Finds the handovers up to the receipt's epoch. Members tell them at their mesh ports; for who does not reach those, they
  * come with the receipt's pre-block. */
 static void learn_epoch(struct dsn *client, const struct receipt *receipt, uint64_t deadline_us)
@@ -58,7 +51,7 @@ static void learn_epoch(struct dsn *client, const struct receipt *receipt, uint6
 
     while (lineage_newest(link->lineage)->epoch < receipt->epoch && link_left_ms(deadline_us) > 0) {
         roster_ask(link->roster, ROSTER_ASK_US);
-        if (stream == NULL && receipt->index > 0 && may_read(client))
+        if (stream == NULL && receipt->index > 0 && link_may_read(client))
             (void)dsn_follow(&stream, client, receipt->index - 1, NULL);
         (void)poll(NULL, 0, LOOK_MS);
         if (stream != NULL) (void)dsn_next(stream, &preblock, 0, NULL);
@@ -83,21 +76,28 @@ static bool find_successors(struct dsn *client, uint64_t deadline_us)
     return lineage_newest(link->lineage) != known;
 }
 
-/* False: it is no promise of a member for this transaction. */
-static bool fill_receipt(struct dsn_receipt *ret,
-                         const struct dsn *client,
-                         const struct receipt *receipt,
-                         struct bytes transaction)
+static struct dsn_receipt public_receipt(const struct receipt *receipt, enum dsn_level level)
 {
-    struct dsn_receipt filled = {
-        .offset = receipt->offset, .preblock = receipt->index, .position = receipt->position};
+    struct dsn_receipt filled = {.offset = receipt->offset};
 
-    dsn_hash(filled.hash, transaction.data, transaction.len);
+    memcpy(filled.hash, receipt->hash.bytes, sizeof filled.hash);
     memcpy(filled.batch, receipt->digest.bytes, sizeof filled.batch);
-    if (!receipt_is_signed(receipt, client->link.lineage)) return false;
-    if (memcmp(filled.hash, receipt->hash.bytes, sizeof filled.hash) != 0) return false;
-    *ret = filled;
-    return true;
+    if (level == DSN_COMMITTED) {
+        filled.preblock = receipt->index;
+        filled.position = receipt->position;
+    }
+    return filled;
+}
+
+/* Whether a member has signed it for this transaction. */
+static bool is_promise(const struct receipt *receipt,
+                       const struct lineage *lineage,
+                       struct bytes transaction)
+{
+    struct digest hash;
+
+    crypto_hash_one(&hash, transaction.data, transaction.len);
+    return digest_equal(&hash, &receipt->hash) && receipt_is_signed(receipt, lineage);
 }
 
 /* A key promises nothing if it was retired before `epoch`, the newest at the submission, or before the pre-block. */
@@ -107,6 +107,41 @@ static bool is_retired(const struct receipt *receipt, const struct lineage *line
 
     return end != NULL && (end->last.epoch < epoch || end->last.namespace != receipt->namespace ||
                            receipt->index >= end->last.index);
+}
+
+/* Asks one server. True if another attempt may follow. */
+static bool attempt(struct dsn *client,
+                    struct retry *retry,
+                    struct receipt *ret_receipt,
+                    enum dsn_level level,
+                    uint64_t deadline_us)
+{
+    const struct link *link = &client->link;
+    struct client_channel *channel = retry_channel(retry);
+    const int left_ms = link_left_ms(deadline_us); /* to client_submit, 0 means no limit */
+
+    CHECK(client_submit(channel,
+                        retry->needs_check ? CLIENT_LEVEL_COMMITTED : (enum client_level)level,
+                        retry->transaction.data, retry->transaction.len,
+                        left_ms > 0 ? (uint32_t)left_ms : 1, NULL) == OK);
+    struct client_event *answer = wait_for_answer(link->client);
+    const bool is_taken = answer->code == CLIENT_OK;
+
+    *ret_receipt = answer->receipt;
+    if (is_taken && !retry->needs_check) {
+        /* The handovers up to the receipt's epoch may show that its server is elected. */
+        learn_epoch(client, ret_receipt, deadline_us);
+        (void)roster_count(link->roster);
+        retry->needs_check =
+            level == DSN_COMMITTED && roster_record(link->roster, retry->place)->is_elected;
+    }
+    const bool may_retry =
+        is_taken && retry->needs_check
+            ? retry_judge_receipt(
+                  retry, confirm_receipt(client, ret_receipt, retry->transaction, deadline_us))
+            : retry_judge(retry, answer);
+    client_event_free(link->client, answer);
+    return may_retry;
 }
 
 /* One round through the servers. */
@@ -119,19 +154,12 @@ static enum dsn_result try_servers(struct dsn *client,
 {
     const struct link *link = &client->link;
     const uint64_t epoch = lineage_newest(link->lineage)->epoch;
-    struct retry retry = {.roster = link->roster, .place = client->current};
+    struct retry retry = {
+        .roster = link->roster, .transaction = transaction, .place = client->current};
     struct receipt receipt;
-    bool may_retry;
 
-    do {
-        const int left_ms = link_left_ms(deadline_us); /* to client_submit, 0 means no limit */
-        CHECK(client_submit(retry_channel(&retry), (enum client_level)level, transaction.data,
-                            transaction.len, left_ms > 0 ? (uint32_t)left_ms : 1, NULL) == OK);
-        struct client_event *answer = wait_for_answer(link->client);
-        may_retry = retry_judge(&retry, answer);
-        receipt = answer->receipt;
-        client_event_free(link->client, answer);
-    } while (may_retry && link_left_ms(deadline_us) > 0);
+    while (attempt(client, &retry, &receipt, level, deadline_us) && link_left_ms(deadline_us) > 0)
+        continue;
     client->current = retry.place;
     client->retry_ms = retry.retry_ms;
     client->lacks_namespace = retry.code == CLIENT_NOT_FOUND;
@@ -140,14 +168,15 @@ static enum dsn_result try_servers(struct dsn *client,
         return fail(error, DSN_UNCERTAIN,
                     "%s: the receipt is of namespace %u; expected namespace %u", retry.url,
                     receipt.namespace, lineage_namespace(link->lineage));
-    learn_epoch(client, &receipt, deadline_us);
-    if (is_retired(&receipt, link->lineage, epoch))
+    if (!retry.needs_check && is_retired(&receipt, link->lineage, epoch))
         return fail(error, DSN_UNCERTAIN, "%s: the receipt is of a retired key", retry.url);
-    if (fill_receipt(ret_receipt, client, &receipt, transaction)) return DSN_OK;
-    return fail(error, DSN_UNCERTAIN, "%s: the receipt is %s", retry.url,
-                lineage_committee(link->lineage, receipt.epoch) == NULL
-                    ? "of an epoch that nobody tells of"
-                    : "not signed for this transaction");
+    if (!retry.needs_check && !is_promise(&receipt, link->lineage, transaction))
+        return fail(error, DSN_UNCERTAIN, "%s: the receipt is %s", retry.url,
+                    lineage_committee(link->lineage, receipt.epoch) == NULL
+                        ? "of an epoch that nobody tells of"
+                        : "not signed for this transaction");
+    *ret_receipt = public_receipt(&receipt, retry.needs_check ? level : DSN_COMMITTED);
+    return DSN_OK;
 }
 
 enum dsn_result dsn_submit(struct dsn *client,

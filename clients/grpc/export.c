@@ -73,7 +73,7 @@ static void forget_refusals(struct client_export *export)
     export->refusers = 0;
     export->lacking = 0;
     export->refused = 0;
-    export->oldest_id = 0;
+    memset(export->offers, 0, sizeof export->offers);
 }
 
 static bool is_final(const struct client_export *export, int code)
@@ -86,20 +86,48 @@ static bool is_final(const struct client_export *export, int code)
     return is_refusal(code) && is_refused(export);
 }
 
-/* Counts refusals in a row, and keeps the lowest id that a node has to offer instead. An id that is no
- * higher than what it was asked for is no offer. */
+/* Counts refusals in a row, and keeps the id that a node has to offer instead. An id that is no higher than what it was asked
+ * for is no offer. Once a node says that what comes next is pruned, only a sub-DAG from an elected member contradicts that. */
 static void note_refusal(struct client_export *export, const struct client_event *result)
 {
+    const bool is_elected = (export->route.elected >> export->current & 1) != 0;
+
     if (!is_refusal(result->code)) {
-        if (result->code != CLIENT_UNAVAILABLE) forget_refusals(export);
+        if (result->code != CLIENT_UNAVAILABLE && !(is_elected && export->lacking != 0))
+            forget_refusals(export);
         return;
     }
     export->refusers |= (uint64_t)1 << export->current;
     export->lacking |= (uint64_t)(result->code == CLIENT_OUT_OF_RANGE) << export->current;
     export->refused++;
-    if (result->oldest_id <= export->last_id + 1) return;
-    if (export->oldest_id == 0 || result->oldest_id < export->oldest_id)
-        export->oldest_id = result->oldest_id;
+    uint64_t *offer = &export->offers[export->current];
+    if (result->oldest_id > export->last_id + 1 && (*offer == 0 || result->oldest_id < *offer))
+        *offer = result->oldest_id;
+}
+
+static int compare_ids(const void *a, const void *b)
+{
+    const uint64_t left = *(const uint64_t *)a, right = *(const uint64_t *)b;
+
+    return (left > right) - (left < right);
+}
+
+/* The lowest offer. An elected member could lead a reader through the gap one id at a time, so their offers count only if there
+ * is no other, and then by their median. */
+static uint64_t best_offer(const struct client_export *export)
+{
+    uint64_t elected[EXPORT_PLACES] = {0}, lowest = 0;
+    size_t count = 0;
+
+    for (uint32_t i = 0; i < EXPORT_PLACES; i++) {
+        if (export->offers[i] == 0) continue;
+        if ((export->route.elected >> i & 1) != 0)
+            elected[count++] = export->offers[i];
+        else if (lowest == 0 || export->offers[i] < lowest)
+            lowest = export->offers[i];
+    }
+    qsort(elected, count, sizeof elected[0], compare_ids);
+    return lowest != 0 || count == 0 ? lowest : elected[(count - 1) / 2];
 }
 
 void export_set_route(struct client_export *export, const struct route *route)
@@ -126,6 +154,15 @@ static void next_channel(struct client_export *export)
     export->current = (export->current + 1) % EXPORT_PLACES;
 }
 
+static void leave_channel(struct client_export *export, bool skips_reserve)
+{
+    const uint64_t others = places_of(&export->route) & ~export->route.reserve;
+
+    next_channel(export);
+    while (skips_reserve && others != 0 && (others >> export->current & 1) == 0)
+        next_channel(export);
+}
+
 /* The connection is over and nothing of it is in gRPC's hands. */
 static void finish_connection(struct client_export *export)
 {
@@ -136,6 +173,7 @@ static void finish_connection(struct client_export *export)
     grpc_call_unref(export->call);
     export->call = NULL;
     if (export->ignores_namespace) result.code = CLIENT_NOT_FOUND;
+    const bool skips_reserve = export->skips_reserve && export->refusers == 0;
     note_refusal(export, &result);
     bool final = is_final(export, result.code);
     struct event *event =
@@ -145,7 +183,7 @@ static void finish_connection(struct client_export *export)
     if (final) {
         const uint64_t needed = places_of(&export->route) & ~export->route.optional;
 
-        event->event.oldest_id = export->oldest_id;
+        event->event.oldest_id = best_offer(export);
         event->event.is_pruned_by_all = export->lacking != 0 && (needed & ~export->lacking) == 0;
     }
     memcpy(event->event.text, result.text, sizeof result.text);
@@ -156,7 +194,7 @@ static void finish_connection(struct client_export *export)
     }
     export->cut_text[0] = '\0';
     export->state = final ? EXPORT_ENDED : EXPORT_HELD;
-    next_channel(export);
+    leave_channel(export, skips_reserve);
     client_event_post(export->client, event);
 }
 
@@ -310,6 +348,7 @@ void export_connect(struct client_export *export)
     export->state = EXPORT_RUNNING;
     export->status_came = false;
     export->ignores_namespace = false;
+    export->skips_reserve = false;
     export->pages = 0;
     export->call =
         client_make_call(export->route.channels[export->current], "/exporter.Exporter/Export", 0);

@@ -24,6 +24,8 @@ struct route {
     uint64_t given;    /* by the user: most of them can end it by any refusal */
     uint64_t present;  /* members: most of them can end it by not having what comes next */
     uint64_t optional; /* may never answer: past members, and a default URL that is no member's */
+    uint64_t elected;
+    uint64_t reserve; /* passed over when the reader leaves a server, unless some refuse */
 };
 
 /* Longest text of our own, bytes. */
@@ -52,12 +54,13 @@ struct client_export {
     struct client_export *next;
     struct client_export *previous;
     enum export_state state;
-    uint32_t generation_sent; /* of the position events are stamped with */
-    uint32_t current;         /* channel */
-    uint64_t refusers;        /* channels that give nothing to this reader, a bit for each */
-    uint32_t refused;         /* times that they said so */
-    uint64_t lacking;         /* those of them that do not have it */
-    uint64_t oldest_id;       /* lowest that one of them keeps, above `last_id` + 1; 0: not said */
+    uint32_t generation_sent;       /* of the position events are stamped with */
+    uint32_t current;               /* channel */
+    uint64_t refusers;              /* channels that give nothing to this reader, a bit for each */
+    uint32_t refused;               /* times that they said so */
+    uint64_t lacking;               /* those of them that do not have it */
+    uint64_t offers[EXPORT_PLACES]; /* the oldest id of each, above `last_id` + 1; 0: not said */
+    bool skips_reserve;             /* when this connection ends */
     uint64_t last_id;
     uint64_t retry_us;         /* WAITING: when */
     uint64_t pause_us;         /* of this round */

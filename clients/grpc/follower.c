@@ -3,6 +3,7 @@
 #include <stdlib.h>
 
 #include "clients/grpc/client.h"
+#include "common/clock.h"
 
 struct follower {
     struct follower_options options; /* `stream.from` advances with passed and skipped items */
@@ -12,6 +13,8 @@ struct follower {
     uint32_t held_count;
     struct client_event *end; /* EXPORT_DONE. It frees the export, so it must outlive `held`. */
     uint64_t silent_since_us;
+    uint64_t up_since_us;
+    uint64_t timestamp_ms; /* of the last item that was delivered */
     uint32_t server;
     uint32_t fresh_starts; /* see drops_buffered */
     bool is_up;
@@ -168,6 +171,7 @@ void follower_take(struct follower *follower, struct client_event *event, uint64
     } else {
         CHECK(event->kind == CLIENT_EVENT_EXPORT_UP);
         follower->is_up = true;
+        follower->up_since_us = now_us;
         follower->server = event->channel;
         client_event_free(follower->options.client, event);
     }
@@ -202,8 +206,35 @@ static void leave_wrong_server(struct follower *follower)
     change_server(follower, true);
 }
 
+static bool deliver(void *context, const struct verify_item *item, struct bytes subdag)
+{
+    struct follower *follower = context;
+
+    follower->timestamp_ms = item->preblock.timestamp;
+    return follower->options.stream.on_item(follower->options.stream.context, item, subdag);
+}
+
+/* Only when all that the server sent is delivered, so that a reader advances on any link. */
+static void leave_late_server(struct follower *follower, uint32_t server, uint64_t now_us)
+{
+    struct roster *roster = follower->options.roster;
+
+    if (!roster_record(roster, server)->is_elected || roster_count(roster) < 2 ||
+        now_us < follower->up_since_us + FOLLOWER_SILENCE_US || follower->options.is_audit ||
+        follower_taken(follower) > follower_last(follower))
+        return;
+    const bool is_late = clock_wall_ms() > follower->timestamp_ms + FOLLOWER_LATE_MS;
+    if (!is_late && !roster_is_reserve(roster, server)) return;
+    follower->up_since_us = now_us;
+    follower->is_leaving = follower->export != NULL;
+    change_server(follower, false);
+    if (is_late)
+        notify(follower, server,
+               (struct follower_notice){.kind = FOLLOWER_LATE, .index = follower_last(follower)});
+}
+
 /* Delivers the next item that a certificate covers, or else verifies the next that came. */
-static void step_backlog(struct follower *follower)
+static void step_backlog(struct follower *follower, uint64_t now_us)
 {
     char text[VERIFY_TEXT_BYTES];
     uint64_t index = follower_last(follower) + 1;
@@ -229,7 +260,10 @@ static void step_backlog(struct follower *follower)
         notify(follower, server,
                (struct follower_notice){.kind = FOLLOWER_RETIRED, .index = index});
     }
-    if (status == OK) return;
+    if (status == OK) {
+        leave_late_server(follower, server, now_us);
+        return;
+    }
     notify(follower, server,
            (struct follower_notice){.kind = FOLLOWER_WRONG, .index = index, .text = text});
     leave_wrong_server(follower);
@@ -243,7 +277,7 @@ bool follower_step(struct follower *follower, uint64_t now_us)
     if (follower_has_backlog(follower)) {
         if (follower->is_paused) return false;
         follower->silent_since_us = now_us;
-        step_backlog(follower);
+        step_backlog(follower, now_us);
         return true;
     }
     if (end == NULL) return false;
@@ -274,11 +308,16 @@ struct follower *follower_open(const struct follower_options *options, uint64_t 
     struct follower *follower = malloc(sizeof *follower);
 
     CHECK(follower != NULL);
-    *follower = (struct follower){.options = *options, .silent_since_us = now_us};
+    *follower =
+        (struct follower){.options = *options, .silent_since_us = now_us, .up_since_us = now_us};
     follower->options.stream.is_stepped = true;
     follower->options.stream.timeout_ms = options->is_audit ? 0 : CERTIFIED_TIMEOUT_MS;
     if (options->stream.committee != NULL) {
-        follower->certified = certified_open(&follower->options.stream);
+        struct certified_options stream = follower->options.stream;
+
+        stream.on_item = deliver;
+        stream.context = follower;
+        follower->certified = certified_open(&stream);
         certified_distrust_retired(follower->certified, !options->trusts_retired);
     }
     open_export(follower);

@@ -19,12 +19,17 @@
 /* The same for a slow link or a single server. Once a single server has answered, it is left only with `reconnects_single`. */
 #define FOLLOWER_LONG_SILENCE_US 30000000u
 
+/* An elected member could send each pre-block just in time, and so hold its reader ever further back. After
+ * FOLLOWER_SILENCE_US it is therefore left at a pre-block that is this old, and a member of the roster's reserve at any. */
+#define FOLLOWER_LATE_MS 3000u
+
 struct client_event;
 struct follower;
 
 enum follower_notice_kind {
     FOLLOWER_LOST,    /* the connection failed: `code`, `text` */
     FOLLOWER_SILENT,  /* the server is left because it sent nothing */
+    FOLLOWER_LATE,    /* an elected member is left because pre-block `index` came late */
     FOLLOWER_WRONG,   /* pre-block `index` is invalid, or on_item refused it: `text` */
     FOLLOWER_RETIRED, /* once: pre-block `index` waits for a handover */
     FOLLOWER_ENDED,   /* after the last item: the servers refuse with `code` and `text` */

@@ -10,10 +10,12 @@
 #include "common/election/election.h"
 #include "common/membership/membership.h"
 
-/* Members that are used of one committee, and that have a channel at a time. */
-#define CHOSEN_MAX 16u
-#define LEARNT_MAX (EXPORT_PLACES - CLIENT_EXPORT_CHANNELS_MAX)
+/* Members that are used of one committee: appointed ones, and all together. Then those that have a channel at a time. */
+#define APPOINTED_MAX 16u
+#define CHOSEN_MAX    24u
+#define LEARNT_MAX    (EXPORT_PLACES - CLIENT_EXPORT_CHANNELS_MAX)
 _Static_assert(LEARNT_MAX >= 2 * CHOSEN_MAX, "the two committees of an export keep their places");
+_Static_assert(CONFIG_LIST_MAX + LEARNT_MAX == ROSTER_PLACES_MAX, "every server has a place");
 
 #define URL_BYTES (sizeof "https://" + ADDRESS_TEXT_BYTES_MAX)
 
@@ -21,11 +23,12 @@ struct server {
     char url[URL_BYTES];
     struct client_channel *channel;
     uint64_t used; /* the last turn that chose it */
+    struct roster_record record;
 };
 
 struct roster {
     struct roster_options options;
-    struct server servers[CONFIG_LIST_MAX + LEARNT_MAX]; /* the named ones first */
+    struct server servers[ROSTER_PLACES_MAX]; /* the named ones first */
     uint32_t named;
     uint32_t count;
     uint64_t turn;                   /* one for each committee that was taken */
@@ -34,6 +37,8 @@ struct roster {
     const struct committee *parsed;  /* whose `file` it is */
     struct committee_file file;
     struct scout scout;
+    bool has_elected; /* these two are of the newest committee whose file is known */
+    bool is_open;
 };
 
 /* ---- members --------------------------------------------------------------------------------- */
@@ -71,30 +76,63 @@ static struct server *make_room(struct roster *roster)
     return oldest;
 }
 
-/* An elected member may have the address of a former appointed one, so it does not inherit that channel. */
-static void take_member(struct roster *roster,
-                        const struct committee_file *file,
-                        authority_t member)
+static void format_url(char ret[URL_BYTES],
+                       const struct roster *roster,
+                       const struct authority_entry *entry)
 {
-    const struct authority_entry *entry = &file->entries[member];
-    const struct authority_set elected = terms_elected(file);
-    const bool is_elected = authority_set_has(&elected, member);
     const struct roster_options *options = &roster->options;
-    struct server server = {.used = roster->turn};
     char text[ADDRESS_TEXT_BYTES_MAX];
 
     address_format(text,
                    options->port == ROSTER_PREBLOCKS ? &entry->exporter : &entry->transactions);
-    (void)snprintf(server.url, sizeof server.url, "%s://%s", options->tls ? "https" : "http", text);
+    (void)snprintf(ret, URL_BYTES, "%s://%s", options->tls ? "https" : "http", text);
+}
+
+/* An elected member may have the address of a former appointed one, so it does not inherit that channel. */
+static void take_member(struct roster *roster,
+                        const struct committee_file *file,
+                        authority_t member,
+                        bool is_elected)
+{
+    const stake_t stake = file->committee.members[member].stake;
+    struct server server = {.used = roster->turn, .record = {is_elected, stake}};
+
+    format_url(server.url, roster, &file->entries[member]);
     for (uint32_t i = 0; i < roster->count; i++) {
-        if (strcmp(roster->servers[i].url, server.url) != 0) continue;
-        if (i >= roster->named && roster->servers[i].channel->hides_token != is_elected) continue;
-        roster->servers[i].used = roster->turn;
+        struct server *known = &roster->servers[i];
+
+        if (strcmp(known->url, server.url) != 0) continue;
+        if (i >= roster->named && known->record.is_elected != is_elected) continue;
+        known->used = roster->turn;
+        known->record.stake = stake;
         return;
     }
-    if (client_channel_open(&server.channel, options->client, server.url) != OK) return;
+    if (client_channel_open(&server.channel, roster->options.client, server.url) != OK) return;
     server.channel->hides_token = is_elected;
     *make_room(roster) = server;
+}
+
+/* Finds out whether the newest committee is open, and which of its members the user has named. */
+static void take_election(struct roster *roster,
+                          const struct committee_file *file,
+                          const struct authority_set *elected)
+{
+    const struct committee *committee = &file->committee;
+    const stake_t elected_stake = committee_stake(committee, elected);
+    char url[URL_BYTES];
+
+    roster->has_elected = elected_stake > 0;
+    roster->is_open = committee->total - elected_stake < committee->validity;
+    for (struct server *named = roster->servers; named < roster->servers + roster->named; named++) {
+        named->record.is_elected = roster->is_open && roster->options.port == ROSTER_TRANSACTIONS;
+        named->record.stake = 0;
+        for (authority_t i = 0; i < committee->count && named->record.stake == 0; i++) {
+            format_url(url, roster, &file->entries[i]);
+            if (strcmp(url, named->url) != 0) continue;
+            named->record.is_elected = authority_set_has(elected, i);
+            named->record.stake = committee->members[i].stake;
+        }
+    }
 }
 
 static bool may_ask(const struct roster *roster, const struct committee *committee)
@@ -105,17 +143,44 @@ static bool may_ask(const struct roster *roster, const struct committee *committ
            roster->options.client->authorization == NULL;
 }
 
-/* The senders of one namespace prefer the same member, so that their transactions share batches. */
-static void prefer_member(struct roster *roster, const struct committee *committee)
+/* The senders of one namespace prefer the same member, so that their transactions share batches. It is an appointed one if
+ * there is any. */
+static void prefer_member(struct roster *roster,
+                          const struct committee *committee,
+                          const struct authority_set *elected)
 {
     const namespace_t ns = roster->options.client->namespace;
+    uint32_t appointed[AUTHORITIES_MAX], count = 0;
 
     if (ns == 0 || roster->options.port != ROSTER_TRANSACTIONS) return;
+    for (authority_t i = 0; i < committee->count; i++)
+        if (!authority_set_has(elected, i)) appointed[count++] = i;
+    const uint32_t member = count > 0 ? appointed[ns % count] : ns % committee->count;
     for (uint32_t i = 1; i < AUTHORITIES_MAX; i++) {
-        if (roster->order[i] != ns % committee->count) continue;
+        if (roster->order[i] != member) continue;
         roster->order[i] = roster->order[0];
-        roster->order[0] = ns % committee->count;
+        roster->order[0] = member;
     }
+}
+
+/* Takes at most `max` of the elected members, or of the appointed ones. Returns how many. */
+static uint32_t take_members(struct roster *roster,
+                             const struct committee_file *file,
+                             bool are_elected,
+                             uint32_t max)
+{
+    const struct authority_set elected = terms_elected(file);
+    uint32_t chosen = 0;
+
+    for (uint32_t i = 0; i < AUTHORITIES_MAX && chosen < max; i++) {
+        const authority_t member = (authority_t)roster->order[i];
+
+        if (member >= file->committee.count || authority_set_has(&elected, member) != are_elected)
+            continue;
+        take_member(roster, file, member, are_elected);
+        chosen++;
+    }
+    return chosen;
 }
 
 static void take_committee(struct roster *roster, const struct committee *committee)
@@ -123,23 +188,56 @@ static void take_committee(struct roster *roster, const struct committee *commit
     if (roster->options.skips_handovers)
         roster->options.client->known_epoch = newest_committee(roster)->epoch;
     if (committee == roster->taken) return;
-    const struct committee_file *file =
-        may_ask(roster, committee) ? file_of(roster, committee) : NULL;
+    const struct committee_file *file = file_of(roster, committee);
 
     roster->taken = committee;
     if (file == NULL) return;
+    const struct authority_set elected = terms_elected(file);
+    if (committee == newest_committee(roster)) take_election(roster, file, &elected);
+    if (!may_ask(roster, committee)) return;
     roster->turn++;
-    prefer_member(roster, committee);
-    for (uint32_t i = 0, chosen = 0; i < AUTHORITIES_MAX && chosen < CHOSEN_MAX; i++) {
-        if (roster->order[i] >= committee->count) continue;
-        take_member(roster, file, (authority_t)roster->order[i]);
-        chosen++;
-    }
+    prefer_member(roster, committee, &elected);
+    const uint32_t appointed = take_members(roster, file, false, APPOINTED_MAX);
+    if (roster->is_open || roster->options.port == ROSTER_PREBLOCKS)
+        (void)take_members(roster, file, true, CHOSEN_MAX - appointed);
 }
 
 static bool is_used(const struct roster *roster, uint32_t place, uint64_t since_turn)
 {
     return place < roster->named || roster->servers[place].used >= since_turn;
+}
+
+/* ---- elected members ------------------------------------------------------------------------- */
+
+struct roster_record *roster_record(struct roster *roster, uint32_t place)
+{
+    CHECK(place < ROSTER_PLACES_MAX);
+    return &roster->servers[place].record;
+}
+
+bool roster_has_elected(const struct roster *roster)
+{
+    return roster->has_elected;
+}
+
+bool roster_is_open(const struct roster *roster)
+{
+    return roster->is_open;
+}
+
+stake_t roster_validity(const struct roster *roster)
+{
+    return newest_committee(roster)->validity;
+}
+
+bool roster_is_unchosen(const struct roster *roster, uint32_t place)
+{
+    return place >= roster->named && roster->servers[place].record.is_elected;
+}
+
+bool roster_is_reserve(const struct roster *roster, uint32_t place)
+{
+    return !roster->is_open && roster_is_unchosen(roster, place);
 }
 
 /* ---- transactions ---------------------------------------------------------------------------- */
@@ -195,12 +293,24 @@ static struct route make_route(struct roster *roster, const struct committee *or
         if (!is_used(roster, i, since_turn)) continue;
         route.channels[i] = roster->servers[i].channel;
         route.given |= (uint64_t)!roster_is_extra(roster, i) << i;
+        route.elected |= (uint64_t)roster->servers[i].record.is_elected << i;
+        route.reserve |= (uint64_t)roster_is_reserve(roster, i) << i;
         route.present |= (uint64_t)(roster->servers[i].used == roster->turn) << i;
         if (roster->servers[i].used != roster->turn &&
             (roster_is_extra(roster, i) || roster->options.adds_first))
             route.optional |= (uint64_t)1 << i;
     }
     return route;
+}
+
+/* The place that is `skip` servers after the first, not counting the reserve. */
+static uint32_t first_place(const struct route *route, uint32_t skip)
+{
+    uint32_t places[EXPORT_PLACES], count = 0;
+
+    for (uint32_t i = 0; i < EXPORT_PLACES; i++)
+        if (route->channels[i] != NULL && (route->reserve >> i & 1) == 0) places[count++] = i;
+    return count > 0 ? places[skip % count] : 0;
 }
 
 struct client_export *roster_follow(struct roster *roster,
@@ -212,7 +322,7 @@ struct client_export *roster_follow(struct roster *roster,
         make_route(roster, committee_after(roster->options.lineage, from_id));
     struct client_export *export;
 
-    CHECK(export_open(&export, roster->options.client, &route, skip % roster->count, from_id,
+    CHECK(export_open(&export, roster->options.client, &route, first_place(&route, skip), from_id,
                       !roster->options.is_uncertified, user) == OK);
     return export;
 }
@@ -290,7 +400,10 @@ enum status roster_open(struct roster **ret,
     if (options->lineage != NULL && lineage_namespace(options->lineage) > 0)
         client_set_namespace(options->client, lineage_namespace(options->lineage));
     if (options->skips_handovers) options->client->skips_handovers = true;
-    shuffle(roster->order);
+    if (options->same_order != NULL)
+        memcpy(roster->order, options->same_order->order, sizeof roster->order);
+    else
+        shuffle(roster->order);
     const enum status status = take_named(roster, error);
     if (status == OK)
         *ret = roster;

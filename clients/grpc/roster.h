@@ -4,6 +4,9 @@
  *   transactions   named, then the newest members; above namespace 0 they begin with member (namespace mod n)
  *   an export      named, then the members that ordered what comes next (later ones do not have it), then the newest
  *
+ * Appointed members come before elected ones. Unless the committee is open, transactions go to no elected member that the user
+ * has not named.
+ *
  * A bearer token goes only where the user said: with a token and named servers nobody else is asked. Who names none has left
  * the choice to the committee, and so to its successors, but for elected members. A server keeps its place, the `channel` of
  * events, while it is used. For the program's thread. */
@@ -18,6 +21,9 @@ struct client_channel;
 struct client_export;
 struct roster;
 
+/* The named servers, and 48 members. */
+#define ROSTER_PLACES_MAX (CONFIG_LIST_MAX + 48u)
+
 enum roster_port { ROSTER_PREBLOCKS, ROSTER_TRANSACTIONS };
 
 /* All of it outlives the roster. */
@@ -27,6 +33,7 @@ struct roster_options {
     const struct config_list *urls;
     struct lineage *lineage;            /* NULL: only the named servers are asked */
     const struct committee_file *first; /* NULL: its addresses are not known */
+    const struct roster *same_order;    /* whose order of members it takes; NULL: a random one */
     bool tls;                           /* with members; implied by a URL with https */
     bool named_only;                    /* members are asked only for handovers */
     bool adds_first;                    /* the first committee is asked behind named servers too */
@@ -44,6 +51,34 @@ enum status roster_open(struct roster **ret,
 void roster_close(struct roster *roster); /* before the client; NULL is fine */
 
 const char *roster_url(const struct roster *roster, uint32_t place);
+
+/* ---- elected members ------------------------------------------------------------------------- */
+
+/* What is known of the server at a place. */
+struct roster_record {
+    /* It has an elected member's address. In an open committee, so may any named transaction port that has no member's. */
+    bool is_elected;
+    stake_t stake; /* 0: it has no member's address */
+
+    /* Written by retry.c. */
+    bool is_current;
+    uint32_t faults;
+    uint64_t avoided_until_us;
+};
+
+struct roster_record *roster_record(struct roster *roster, uint32_t place);
+
+/* These describe the newest committee. It is open if its appointed members have at most the stake F. Otherwise it cannot order
+ * without one of them, and one of them is honest, so a client never needs an elected member. */
+bool roster_has_elected(const struct roster *roster);
+bool roster_is_open(const struct roster *roster);
+stake_t roster_validity(const struct roster *roster); /* F + 1 */
+
+/* An elected member that the user has not named. */
+bool roster_is_unchosen(const struct roster *roster, uint32_t place);
+
+/* The same, unless the committee is open. It is asked for pre-blocks only when others fail. */
+bool roster_is_reserve(const struct roster *roster, uint32_t place);
 
 /* ---- transactions ---------------------------------------------------------------------------- */
 

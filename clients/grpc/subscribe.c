@@ -97,6 +97,7 @@ static void run_next_channel(struct queue_tag *tag, bool ok)
     export->last_id = command->resume_after;
     export->pause_us = RETRY_US_MIN; /* a wish is no failure */
     export->generation_sent = command->generation;
+    export->skips_reserve = true;
     if (export->state == EXPORT_RUNNING) export_cut(export, "the reader turned to the next node");
     free(command);
 }

@@ -63,6 +63,7 @@ cluster_tests = {
   'cluster_power_steps': ['chaos/power_steps.py', 'cluster release', 400],
 
   'election_entries': ['elections/entries.py', 'cluster', 800],
+  'election_refusals': ['elections/refusals.py', 'cluster plain', 800, libdsn_probe],
   'election_seats': ['elections/seats.py', 'full plain', 2400, libdsn_probe],
   'election_old_followers': ['elections/seats.py --release 1964893e', 'full release', 3600],
   'election_followers_de3e412f': ['elections/seats.py --release de3e412f', 'full release', 3600],

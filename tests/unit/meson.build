@@ -191,6 +191,17 @@ test('submitter',
     include_directories: root, dependencies: [proto_members, api_world_dep, verify_world_dep, cmocka]),
   suite: 'unit', timeout: 120)
 
+test('retry_elected',
+  executable('test_retry_elected', 'clients/grpc/test_retry_elected.c', link_args: '-Wl,--wrap=clock_now_us',
+    include_directories: root, dependencies: [proto_client, verify_world_dep, cmocka]),
+  suite: 'unit', timeout: 120)
+
+test('lying_members',
+  executable('test_lying_members', 'clients/grpc/test_lying_members.c', 'clients/grpc/lying_members.c', libdsn_sources,
+    link_args: '-Wl,--wrap=client_make_call,--wrap=clock_now_us',
+    include_directories: root, dependencies: [proto_members, consensus_api_dep, verify_world_dep, cmocka]),
+  suite: 'unit', timeout: 240)
+
 test('system_roots',
   executable('test_system_roots', 'common/access/test_system_roots.c', link_args: '-Wl,--wrap=X509_STORE_load_file',
     include_directories: root, dependencies: [api_world_dep, common_dep, cmocka]),
@@ -222,6 +233,7 @@ test('posting',
 
 test('follower',
   executable('test_follower', 'clients/grpc/test_follower.c', '../../clients/grpc/follower.c',
+    link_args: '-Wl,--wrap=clock_wall_ms',
     include_directories: root, dependencies: [verify_world_dep, cmocka]),
   suite: 'unit')
 

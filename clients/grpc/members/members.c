@@ -32,6 +32,7 @@ struct members {
     struct own_member own_members[MEMBERS_OWN_MAX];
     struct submitter *submitter;
     uint32_t rotations;
+    uint64_t delivered;
     struct lineage *lineage;
     struct lineage *own; /* the same, unless it is a network's */
     bool contents_only;
@@ -78,6 +79,8 @@ static bool on_item(void *context, const struct verify_item *item, struct bytes 
     struct members_stream *stream = context;
 
     if (is_own(stream) && item->handover != NULL) return true;
+    if (!is_own(stream))
+        stream->members->delivered = u64_max(stream->members->delivered, item->preblock.index);
     judge_silence(stream, &item->preblock);
     return stream->follow.on_item(stream->follow.context, item, subdag);
 }
@@ -87,6 +90,7 @@ static void on_notice(void *context, const struct follower_notice *notice)
     struct members_stream *stream = context;
     const unsigned long long index = notice->index;
 
+    if (stream->follow.is_auxiliary && notice->kind != FOLLOWER_WRONG) return;
     switch (notice->kind) {
     case FOLLOWER_LOST:
         stream->has_failed = true;
@@ -98,6 +102,11 @@ static void on_notice(void *context, const struct follower_notice *notice)
         if (stream->asked_ms != 0 || !follower_is_up(stream->follower)) break;
         stream->asked_ms = clock_wall_ms();
         stream->silent_url = notice->url;
+        break;
+    case FOLLOWER_LATE:
+        log_info("consensus: %s: pre-block %llu came late from this elected member; going to the "
+                 "next node",
+                 notice->url, index);
         break;
     case FOLLOWER_WRONG:
         stream->has_failed = true;
@@ -170,7 +179,8 @@ static void stream_take(struct members_stream *stream, struct client_event *even
 {
     const bool is_item = event->kind == CLIENT_EVENT_SUBDAG;
 
-    if ((is_item ||
+    if (!stream->follow.is_auxiliary &&
+        (is_item ||
          (event->kind == CLIENT_EVENT_EXPORT_UP && !stream->has_failed && !is_own(stream))) &&
         log_changed(&stream->up_logged, 1))
         log_info("consensus: following %spre-blocks after %llu from %s",
@@ -232,7 +242,7 @@ static struct members_stream *open_stream(struct members *members,
                    .on_item = on_item,
                    .context = stream},
         .on_notice = trusts_node ? on_own_notice : on_notice,
-        .first_server = members->rotations,
+        .first_server = members->rotations + follow->skip,
         .trusts_retired = members->trusts_retired || follow->trusts_retired,
     };
 
@@ -253,6 +263,20 @@ static struct members_stream *open_stream(struct members *members,
 struct members_stream *members_follow(struct members *members, const struct members_follow *follow)
 {
     return open_stream(members, members->primaries, follow);
+}
+
+bool members_has_auxiliary(const struct members *members)
+{
+    const struct members_stream *stream = members->streams;
+
+    while (stream != NULL && !stream->follow.is_auxiliary)
+        stream = stream->next;
+    return stream != NULL;
+}
+
+uint64_t members_delivered(const struct members *members)
+{
+    return members->delivered;
 }
 
 struct members_stream *members_follow_own(struct members *members,
@@ -338,7 +362,8 @@ bool members_is_up(const struct members *members)
 
     for (const struct members_stream *stream = members->streams; stream != NULL;
          stream = stream->next) {
-        if (!is_own(stream) && follower_is_up(stream->follower)) return true;
+        if (!is_own(stream) && !stream->follow.is_auxiliary && follower_is_up(stream->follower))
+            return true;
     }
     return false;
 }
@@ -450,7 +475,7 @@ enum status members_open(struct members **ret,
         members_close(members);
         return status;
     }
-    members->submitter = submitter_new(base, members->workers);
+    members->submitter = submitter_new(base, members, members->lineage, members->workers);
     if (has_own && members->workers != NULL) submitter_prefer_nearest(members->submitter);
     members->readable =
         event_new(base, client_fd(members->client), EV_READ | EV_PERSIST, on_readable, members);

@@ -69,6 +69,9 @@ struct members_follow {
     uint64_t from;                 /* exclusive */
     const struct digest *previous; /* of that pre-block, copied; NULL: not known */
     bool trusts_retired;           /* as in members_options, for this stream alone */
+    uint32_t skip;                 /* it begins so many nodes further in the list */
+    bool
+        is_auxiliary; /* it logs only wrong pre-blocks, has no on_ended, and is not in members_is_up */
 
     /* The next pre-block, an encoded exporter.SubDag. A verified certificate covers it: its own, or that of a later one at any
      * distance. The callee may pause or leave after any item. False: it cannot be used, and the node is left for the next. */
@@ -82,6 +85,12 @@ struct members_follow {
 
 struct members_stream *members_follow(struct members *members,
                                       const struct members_follow *follow); /* never NULL */
+
+/* Some auxiliary stream is open, or was left and has not ended yet. */
+bool members_has_auxiliary(const struct members *members);
+
+/* The highest index that a certified stream has delivered; 0: none. */
+uint64_t members_delivered(const struct members *members);
 
 /* The same from own member `number` alone, and without waiting for certificates: only that member vouches for an item. The
  * stream leaves out handovers, and ends at a wrong item. Never NULL. */
@@ -113,7 +122,8 @@ bool members_lack_namespace(const struct members *members);
 /* Some stream of certified pre-blocks is connected. */
 bool members_is_up(const struct members *members);
 
-/* What the ready servers claim. Nothing proves it. */
+/* What the ready servers claim. Nothing proves it. Elected members that the user has not named count only with an index that
+ * stake F + 1 of them reach. */
 struct members_tip {
     uint64_t highest;   /* the newest pre-block of any, certified or not */
     uint64_t certified; /* the median, which a minority cannot move beyond the others' claims */
@@ -130,8 +140,9 @@ const char *members_tip_refusal(const struct members *members);
 
 /* ---- transactions ---------------------------------------------------------------------------- */
 
-/* To one node after the other, as long as it is certain that none has taken it: it is never executed twice. Under
- * load it shares a call with others (submitter.h). */
+/* To one node after the other, by the rule of clients/grpc/retry.h. Under load it shares a call with others
+ * (submitter.h). An elected member's receipt comes only once its pre-block is certified. If that receipt is wrong in a detail,
+ * the one that comes has the true place, level 0 and no signature. */
 void members_submit(struct members *members,
                     const uint8_t *transaction,
                     size_t len,
@@ -142,6 +153,17 @@ typedef void members_on_receipt(void *context, const struct receipt *receipt);
 void members_watch_receipts(struct members *members, members_on_receipt *watch, void *context);
 
 /* ---- status ---------------------------------------------------------------------------------- */
+
+struct member_claim {
+    uint64_t index;
+    stake_t stake;
+};
+
+/* The highest index that claims with the stake `needed` reach. False: all of them together have less. */
+bool member_claims_backed(uint64_t *ret_index,
+                          const struct member_claim *claims,
+                          uint32_t count,
+                          stake_t needed);
 
 /* In a member's answer to GET /status, the object with a namespace's indexes. NULL: the member does not have it. */
 const struct json_t *member_status_chain(const struct json_t *status, namespace_t ns);

@@ -89,8 +89,9 @@ static void on_tick(evutil_socket_t fd, short what, void *context)
         struct client_channel *channel = roster_channel(nearest->workers, &place);
         struct client_stream *probe;
 
-        if (place >= PLACES_MAX || client_stream_open(&probe, channel, CLIENT_STREAM_BATCHED, 1,
-                                                      TIMEOUT_MS, &nearest->servers[place]) != OK)
+        if (place >= PLACES_MAX || roster_is_unchosen(nearest->workers, place) ||
+            client_stream_open(&probe, channel, CLIENT_STREAM_BATCHED, 1, TIMEOUT_MS,
+                               &nearest->servers[place]) != OK)
             continue;
         client_stream_finish(probe);
         nearest->open++;

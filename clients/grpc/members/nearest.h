@@ -1,5 +1,5 @@
 /* Finds the transaction port that is ready and answers soonest. Every few seconds it sends each server an empty stream of
- * submissions, which a member refuses while it is not ready. */
+ * submissions, which a member refuses while it is not ready. Elected members are probed only if the user named them. */
 #ifndef CLIENTS_GRPC_MEMBERS_NEAREST_H
 #define CLIENTS_GRPC_MEMBERS_NEAREST_H
 

@@ -4,8 +4,10 @@
 #include <stdlib.h>
 #include <sys/queue.h>
 
+#include "clients/grpc/members/confirmer.h"
 #include "clients/grpc/members/nearest.h"
 #include "common/clock.h"
+#include "common/log.h"
 
 /* For one node to answer a submission. Committing takes a second at the most when the network is well. */
 #define SUBMIT_TIMEOUT_MS 10000u
@@ -25,6 +27,7 @@ _Static_assert(SUBMIT_TIMEOUT_MS * 1000u / GAP_US_MAX < SUBMITTER_CALLS_MAX,
                "a silent member does not use up the calls");
 
 struct pending {
+    struct claim claim; /* first */
     STAILQ_ENTRY(pending) link;
     struct submission submission;
     struct retry retry;
@@ -37,10 +40,13 @@ struct call {
     LIST_ENTRY(call) link;
     STAILQ_HEAD(, pending) pendings;
     uint32_t count;
-    size_t bytes; /* encoded */
+    size_t bytes;   /* encoded */
+    uint64_t known; /* members_delivered, when it was sent */
 };
 
 struct submitter {
+    struct members *members;
+    struct confirmer *confirmer;
     struct roster *workers;
     uint32_t worker;         /* that is asked first */
     struct nearest *nearest; /* which may change that; or NULL */
@@ -52,7 +58,13 @@ struct submitter {
     uint64_t alone_until_us;
     members_on_receipt *watch;
     void *watch_context;
+    bool is_stopping;
 };
+
+static void log_server(const char *url, const char *text)
+{
+    log_warn("consensus: %s: %s", url, text);
+}
 
 static void pending_end(struct pending *pending,
                         enum submitted result,
@@ -105,15 +117,17 @@ static void call_send(struct submitter *submitter, struct call *call)
 {
     struct pending *first = STAILQ_FIRST(&call->pendings);
     struct client_channel *worker = retry_channel(&first->retry);
-    const enum client_level level =
-        first->submission.committed ? CLIENT_LEVEL_COMMITTED : CLIENT_LEVEL_DEFAULT;
+    const enum client_level level = first->submission.committed || first->retry.needs_check
+                                        ? CLIENT_LEVEL_COMMITTED
+                                        : CLIENT_LEVEL_DEFAULT;
     struct bytes transactions[SUBMIT_MANY_MAX];
     uint32_t count = 0;
 
     for (struct pending *one = first; one != NULL; one = STAILQ_NEXT(one, link)) {
-        one->retry.place = first->retry.place;
-        transactions[count++] = (struct bytes){one->data, one->len};
+        if (one != first) one->retry = first->retry; /* none of them has an answer yet */
+        transactions[count++] = one->retry.transaction = (struct bytes){one->data, one->len};
     }
+    call->known = members_delivered(submitter->members);
     const enum status status =
         count == 1
             ? client_submit(worker, level, first->data, first->len, SUBMIT_TIMEOUT_MS, call)
@@ -173,8 +187,9 @@ void submitter_submit(struct submitter *submitter,
     struct pending *pending = malloc(sizeof *pending + transaction.len);
 
     CHECK(pending != NULL);
-    *pending = (struct pending){
-        .submission = *submission, .retry.roster = submitter->workers, .len = transaction.len};
+    *pending = (struct pending){.submission = *submission,
+                                .retry = {.roster = submitter->workers, .log = log_server},
+                                .len = transaction.len};
     memcpy(pending->data, transaction.data, transaction.len);
     /* A loop, because the callback of a submission that fails may submit another. */
     while (submitter->gathering != NULL && !fits(submitter->gathering, pending))
@@ -194,10 +209,11 @@ void submitter_submit(struct submitter *submitter,
 
 /* ---- answers --------------------------------------------------------------------------------- */
 
-static void judge(struct submitter *submitter,
+/* After the retry rule has judged an answer. */
+static void go_on(struct submitter *submitter,
                   struct pending *pending,
-                  const struct client_event *event,
-                  const struct receipt *receipt)
+                  const struct receipt *receipt,
+                  bool is_foreign)
 {
     static const enum submitted results[] = {
         [RETRY_UNREACHABLE] = SUBMITTED_DOWN,    [RETRY_DENIED] = SUBMITTED_REFUSED,
@@ -206,26 +222,59 @@ static void judge(struct submitter *submitter,
     };
     struct retry *retry = &pending->retry;
 
-    if (retry_judge(retry, event)) {
+    if (!retry->is_over) {
         send_alone(submitter, pending);
     } else if (retry->outcome == RETRY_ACCEPTED) {
         /* A call that was on its way must not undo the choice of a nearer member. */
         if (submitter->nearest == NULL || retry->answers > 1) submitter->worker = retry->place;
         if (submitter->nearest != NULL && pending->submission.committed)
             nearest_note_commit(submitter->nearest, retry->place);
-        if (submitter->watch != NULL) submitter->watch(submitter->watch_context, receipt);
         pending_end(pending, SUBMITTED_OK, receipt, "");
     } else {
         /* A node of another network or namespace is the operator's mistake, not the sender's. */
-        const bool is_foreign = retry->outcome == RETRY_DENIED &&
-                                (event->is_foreign || retry->code == CLIENT_NOT_FOUND);
+        const bool is_misdirected =
+            retry->outcome == RETRY_DENIED && (is_foreign || retry->code == CLIENT_NOT_FOUND);
 
         if (retry->outcome == RETRY_UNCERTAIN) submitter->worker = retry->place + 1;
         if (retry->outcome == RETRY_UNCERTAIN && submitter->nearest != NULL)
             nearest_avoid(submitter->nearest, retry->place);
-        pending_end(pending, is_foreign ? SUBMITTED_DOWN : results[retry->outcome], NULL,
+        pending_end(pending, is_misdirected ? SUBMITTED_DOWN : results[retry->outcome], NULL,
                     retry->text[0] != '\0' ? retry->text : client_code_text(retry->code));
     }
+}
+
+static void on_verdict(void *context, struct claim *claim, enum receipt_verdict verdict)
+{
+    struct submitter *submitter = context;
+    struct pending *pending = (struct pending *)claim;
+
+    if (submitter->is_stopping) {
+        pending_end(pending, SUBMITTED_UNCERTAIN, NULL, "stopping");
+        return;
+    }
+    (void)retry_judge_receipt(&pending->retry, verdict);
+    go_on(submitter, pending, &claim->receipt, false);
+}
+
+static void judge(struct submitter *submitter,
+                  struct pending *pending,
+                  const struct client_event *event,
+                  const struct receipt *receipt)
+{
+    const struct call *call = event->user;
+
+    if (event->code == CLIENT_OK && submitter->watch != NULL)
+        submitter->watch(submitter->watch_context, receipt);
+    if (event->code != CLIENT_OK || !pending->retry.needs_check) {
+        (void)retry_judge(&pending->retry, event);
+        go_on(submitter, pending, receipt, event->is_foreign);
+        return;
+    }
+    pending->claim = (struct claim){.receipt = *receipt, .transaction = pending->retry.transaction};
+    if (receipt_check_is_possible(receipt, call->known))
+        confirmer_add(submitter->confirmer, &pending->claim);
+    else
+        on_verdict(submitter, &pending->claim, RECEIPT_FALSE);
 }
 
 /* With each of these codes the server has taken nothing. A limit or an envelope's key can be one transaction's. */
@@ -246,7 +295,8 @@ void submitter_take(struct submitter *submitter, const struct client_event *even
 
     LIST_REMOVE(call, link);
     submitter->calls_count--;
-    if (is_split && event->code == CLIENT_UNIMPLEMENTED)
+    if (is_split && event->code == CLIENT_UNIMPLEMENTED &&
+        !STAILQ_FIRST(&call->pendings)->retry.needs_check)
         submitter->alone_until_us = clock_now_us() + ALONE_US;
     for (uint32_t i = 0; (pending = call_take(call)) != NULL; i++) {
         if (is_split)
@@ -260,11 +310,16 @@ void submitter_take(struct submitter *submitter, const struct client_event *even
 
 /* ---- life ------------------------------------------------------------------------------------ */
 
-struct submitter *submitter_new(struct event_base *base, struct roster *workers)
+struct submitter *submitter_new(struct event_base *base,
+                                struct members *members,
+                                const struct lineage *lineage,
+                                struct roster *workers)
 {
     struct submitter *submitter = calloc(1, sizeof *submitter);
 
     CHECK(submitter != NULL);
+    submitter->members = members;
+    submitter->confirmer = confirmer_new(base, members, lineage, on_verdict, submitter);
     submitter->workers = workers;
     submitter->due = evtimer_new(base, on_due, submitter);
     CHECK(submitter->due != NULL);
@@ -291,6 +346,8 @@ void submitter_free(struct submitter *submitter)
         next = LIST_NEXT(call, link);
         call_fail(call, SUBMITTED_UNCERTAIN, "stopping");
     }
+    submitter->is_stopping = true;
+    confirmer_free(submitter->confirmer);
     nearest_free(submitter->nearest);
     event_free(submitter->due);
     free(submitter);

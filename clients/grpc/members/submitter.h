@@ -16,7 +16,11 @@
 
 struct submitter;
 
-struct submitter *submitter_new(struct event_base *base, struct roster *workers); /* never NULL */
+/* Never NULL. Elected members' receipts are checked against the pre-blocks of `members`. */
+struct submitter *submitter_new(struct event_base *base,
+                                struct members *members,
+                                const struct lineage *lineage,
+                                struct roster *workers);
 
 /* From now on it returns to the nearest member that is ready. Otherwise it stays with the last one that took a transaction. */
 void submitter_prefer_nearest(struct submitter *submitter);

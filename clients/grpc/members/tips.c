@@ -17,6 +17,11 @@ struct tips {
     uint32_t answers;
     uint64_t highest;
     uint64_t certified[QUESTIONS_MAX];
+    stake_t seat[QUESTIONS_MAX]; /* the stake of an elected member that is not named; else 0 */
+    stake_t validity;
+    uint32_t elected_answers;
+    struct member_claim elected_newest[QUESTIONS_MAX];
+    struct member_claim elected_certified[QUESTIONS_MAX];
     char refusal[CLIENT_TEXT_BYTES];
 };
 
@@ -59,6 +64,10 @@ bool tips_ask(struct tips *tips,
     for (uint32_t i = 0, place = 0; i < count; i++, place++) {
         struct client_channel *channel = roster_channel(roster, &place);
         struct client_export **question = &tips->questions[i];
+        if (roster_is_unchosen(roster, place)) {
+            tips->seat[i] = roster_record(roster, place)->stake;
+            tips->validity = roster_validity(roster);
+        }
         tips->open +=
             client_export_open(question, client, &channel, 1, INT64_MAX, true, question) == OK;
     }
@@ -75,14 +84,18 @@ static int compare(const void *a, const void *b)
 
 static void finish(struct tips *tips)
 {
+    struct members_tip tip = {0};
+    const bool is_backed = member_claims_backed(&tip.highest, tips->elected_newest,
+                                                tips->elected_answers, tips->validity) &&
+                           member_claims_backed(&tip.certified, tips->elected_certified,
+                                                tips->elected_answers, tips->validity);
+
     event_del(tips->timer);
-    if (tips->answers == 0) {
-        tips->done(tips->context, NULL);
-        return;
-    }
     qsort(tips->certified, tips->answers, sizeof tips->certified[0], compare);
-    const struct members_tip tip = {tips->highest, tips->certified[(tips->answers - 1) / 2]};
-    tips->done(tips->context, &tip);
+    tip.highest = u64_max(tip.highest, tips->highest);
+    if (tips->answers > 0)
+        tip.certified = u64_max(tip.certified, tips->certified[(tips->answers - 1) / 2]);
+    tips->done(tips->context, is_backed || tips->answers > 0 ? &tip : NULL);
 }
 
 const char *tips_refusal(const struct tips *tips)
@@ -97,10 +110,17 @@ bool tips_take(struct tips *tips, const struct client_event *event)
     for (uint32_t i = 0; tips->open > 0 && i < QUESTIONS_MAX; i++)
         if (event->user == &tips->questions[i]) question = &tips->questions[i];
     if (question == NULL) return false;
-    if (event->is_foreign || event->code == CLIENT_UNAUTHENTICATED ||
-        event->code == CLIENT_PERMISSION_DENIED)
+    const stake_t seat = tips->seat[question - tips->questions];
+    if (seat == 0 && (event->is_foreign || event->code == CLIENT_UNAUTHENTICATED ||
+                      event->code == CLIENT_PERMISSION_DENIED))
         memcpy(tips->refusal, event->text, sizeof tips->refusal);
-    if (event->has_tip) {
+    if (event->has_tip && seat > 0) {
+        CHECK(tips->elected_answers < QUESTIONS_MAX);
+        tips->elected_newest[tips->elected_answers] =
+            (struct member_claim){event->tip.newest, seat};
+        tips->elected_certified[tips->elected_answers++] =
+            (struct member_claim){event->tip.certified, seat};
+    } else if (event->has_tip) {
         CHECK(tips->answers < QUESTIONS_MAX); /* a closed export does not connect again */
         tips->highest = u64_max(tips->highest, event->tip.newest);
         tips->certified[tips->answers++] = event->tip.certified;

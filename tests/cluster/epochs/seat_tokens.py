@@ -46,6 +46,7 @@ def new_ports(cluster):
         member.pop("offline_key", None)
         ports.append([Port(kind) for kind in REQUESTS])
         member.update({f"{port.kind}_address": f"127.0.0.1:{port.server_address[1]}" for port in ports[-1]})
+    committee["authorities"][0]["stake"] = 3  # or it would get no transactions
     cluster.committee.write_text(json.dumps(committee))
     return ports
 

@@ -18,6 +18,9 @@ static struct world {
     uint32_t questions;
     uint64_t steered;
     uint64_t stop_at;
+    struct roster_record record; /* of every server */
+    bool is_reserve;
+    uint64_t wall_ms;
     char trace[256];
 } world;
 
@@ -87,6 +90,25 @@ uint32_t roster_count(struct roster *roster)
     return world.servers;
 }
 
+struct roster_record *roster_record(struct roster *roster, uint32_t place)
+{
+    (void)roster, (void)place;
+    return &world.record;
+}
+
+bool roster_is_reserve(const struct roster *roster, uint32_t place)
+{
+    (void)roster, (void)place;
+    return world.is_reserve;
+}
+
+/* NOLINTNEXTLINE(clang-diagnostic-reserved-identifier): the linker chooses this name. */
+uint64_t __wrap_clock_wall_ms(void);
+uint64_t __wrap_clock_wall_ms(void)
+{
+    return world.wall_ms;
+}
+
 void roster_ask(struct roster *roster, uint64_t period_us)
 {
     (void)roster, (void)period_us;
@@ -111,7 +133,7 @@ static bool on_item(void *context, const struct verify_item *item, struct bytes 
 
 static void on_notice(void *context, const struct follower_notice *notice)
 {
-    static const char *const names[] = {"lost", "silent", "wrong", "retired", "ended"};
+    static const char *const names[] = {"lost", "silent", "late", "wrong", "retired", "ended"};
     char what[32];
 
     (void)context;
@@ -433,6 +455,40 @@ static void only_a_page_with_a_new_handover_ends_the_silence(void **state)
     assert_trace("resume after 0, A silent 0");
 }
 
+/* Each item comes before the silence ends, and is `age_ms` old. */
+static void drip(uint64_t age_ms)
+{
+    up();
+    for (uint64_t index = 1; index <= 3; index++) {
+        elapse(9);
+        world.wall_ms = epoch_preblock(1).timestamp + index - 1 + age_ms;
+        item(index, epoch_run_item(index, index != 2));
+    }
+}
+
+static void an_elected_member_cannot_hold_its_reader_back(void **state)
+{
+    static const struct {
+        bool is_elected, is_reserve;
+        uint64_t age_ms;
+        const char *trace;
+    } cases[] = {
+        {false, false, 60000, "item 1, item 2, item 3"},
+        {true, false, FOLLOWER_LATE_MS, "item 1, item 2, item 3"},
+        {true, false, FOLLOWER_LATE_MS + 1, "item 1, item 2, item 3, resume after 3, A late 3"},
+        {true, true, 0, "item 1, item 2, item 3, resume after 3"},
+    };
+
+    for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+        begin(0, (struct follower_options){0});
+        world.record.is_elected = cases[i].is_elected;
+        world.is_reserve = cases[i].is_reserve;
+        drip(cases[i].age_ms);
+        assert_trace(cases[i].trace);
+        tear_down(state);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -443,6 +499,7 @@ int main(void)
         cmocka_unit_test_teardown(the_only_server_may_take_any_time_for_an_item, tear_down),
         cmocka_unit_test_teardown(the_only_server_is_reconnected_on_request, tear_down),
         cmocka_unit_test_teardown(a_liar_that_hangs_up_is_reported_only_as_a_liar, tear_down),
+        cmocka_unit_test(an_elected_member_cannot_hold_its_reader_back),
         cmocka_unit_test_teardown(a_pause_is_not_silence, tear_down),
         cmocka_unit_test_teardown(a_liar_is_named_and_left, tear_down),
         cmocka_unit_test_teardown(uncovered_items_are_dropped_with_their_server, tear_down),
