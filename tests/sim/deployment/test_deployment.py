@@ -100,7 +100,8 @@ class Deployment(unittest.TestCase):
 
     def test_one_slow_member_does_not_set_the_rate_of_an_overloaded_committee(self) -> None:
         """Without the throttle, this run orders 342 tx/s with a mean delay of 39 s."""
-        result = predict("--regions 10 --bandwidth 1000 --tcp cubic --loss 10000 --warm-up 30 --duration 60 --slow 1000")
+        flags = "--regions 10 --bandwidth 1000 --tcp cubic --loss 10000 --warm-up 30 --duration 60 --slow 1000"
+        result = predict(flags)
         self.assertGreater(result["tps"], 500, result)
         self.assertLess(result["mean_ms"], 8000, result)
 
