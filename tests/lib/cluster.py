@@ -96,7 +96,9 @@ class Cluster(Nodes):
             self.run_until(lambda done: done.returncode == 0,
                            self.tool("dsn"), "committee", word, "--committee", committee, *flags)
 
-        operate("next", "--lanes", lanes, "--lane-windows", "scaled", "--output", motion)
+        # A benchmark may run release 0.4.0, which has fixed windows only.
+        can_scale = "--lane-windows" in self.run(self.tool("dsn"), "committee", "next", "--help").stdout
+        operate("next", "--lanes", lanes, *(["--lane-windows", "scaled"] if can_scale else []), "--output", motion)
         for n in members:
             operate("sign", motion, "--offline-key", self.home(n) / "offline-key")
         operate("submit", motion)
