@@ -102,9 +102,10 @@ static void give_up_on_suppliers(struct prefetch *prefetch, uint64_t now_us)
         struct slice *slice = &prefetch->slices[slot_of(prefetch, i)];
 
         if (slice->state != SLICE_ASKED) continue;
-        if (now_us >= overdue_us(prefetch, slice))
-            prefetch->suppliers[slice->peer].has_failed = true;
-        if (!can_supply(prefetch, slice->peer, slice)) slice->state = SLICE_WANTED;
+        if (now_us < overdue_us(prefetch, slice) && can_supply(prefetch, slice->peer, slice))
+            continue;
+        prefetch->suppliers[slice->peer].has_failed = true;
+        slice->state = SLICE_WANTED;
     }
 }
 

@@ -4,8 +4,8 @@
  * active, it keeps a queue of consecutive slices, and each is requested from one peer. Answers wait in the queue until all lower
  * slices have entered the DAG, so that their parents are there.
  *
- * A supplier fails if it is too slow, cuts its answer short, sends an invalid one, or omits a certificate. It is not asked again
- * until the prefetch ends. Range sync runs whenever the lowest slice does not continue the DAG, so it fills the gap that an
+ * A supplier fails if it is too slow, disconnects, cuts its answer short, sends an invalid one, or omits a certificate. It is not
+ * asked again until the prefetch ends. Range sync runs whenever the lowest slice does not continue the DAG, so it fills the gap that an
  * omission leaves.
  *
  * The module keeps state; it sends nothing and verifies nothing. */

@@ -128,6 +128,17 @@ static void a_slice_is_overdue_after_twice_the_usual_delay(void **state)
     assert_int_equal(again->peer, PREFETCH_SLICES_MAX + 1);
 }
 
+/* Else two peers could pass the lowest slice between them for ever, by reconnecting before it is overdue. */
+static void a_supplier_that_disconnects_is_not_asked_again(void **state)
+{
+    (void)state;
+    peers[1].up = false;
+    assert_int_equal(next_request(PREFETCH_SPACING_US)->peer, PREFETCH_SLICES_MAX + 1);
+    peers[1].up = true;
+    peers[PREFETCH_SLICES_MAX + 1].up = false;
+    assert_int_equal(next_request(2 * PREFETCH_SPACING_US)->peer, PREFETCH_SLICES_MAX + 2);
+}
+
 /* Else a member behind a slow link would request the same slices for ever. */
 static void a_late_answer_is_used(void **state)
 {
@@ -199,6 +210,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(answers_enter_in_the_order_of_their_slices, start, stop),
         cmocka_unit_test_setup_teardown(other_answers_are_not_taken, start, stop),
         cmocka_unit_test_setup_teardown(a_slice_is_overdue_after_twice_the_usual_delay, start,
+                                        stop),
+        cmocka_unit_test_setup_teardown(a_supplier_that_disconnects_is_not_asked_again, start,
                                         stop),
         cmocka_unit_test_setup_teardown(a_late_answer_is_used, start, stop),
         cmocka_unit_test_setup_teardown(the_rest_of_a_full_answer_is_requested_again, start, stop),
