@@ -240,6 +240,20 @@ static struct range drop_forked_run(struct catalog *catalog,
     return range;
 }
 
+/* Whether the store, if there is one, has another pre-block just below the run. Nothing asks again once the run is stored, so
+ * an I/O error must not pass for agreement. */
+static enum status find_fork(bool *ret,
+                             struct catalog *catalog,
+                             struct closed_store *store,
+                             const struct run *run,
+                             struct error_line *error)
+{
+    const enum status opened = store == NULL ? ERR_NOT_FOUND : use_store(catalog, store, error);
+
+    *ret = opened == OK && closed_store_contradicts(store, run->range.begin - 1, &run->previous);
+    return opened == ERR_IO ? ERR_IO : OK;
+}
+
 /* The store's certified pre-blocks may still be true, so they stay. */
 static enum status drop_forked_end(struct catalog *catalog,
                                    const struct run *run,
@@ -248,14 +262,13 @@ static enum status drop_forked_end(struct catalog *catalog,
 {
     const uint64_t below = run->range.begin - 1;
     struct closed_store *store = catalog->stores;
-    struct error_line unused;
+    bool is_forked;
 
     while (store != NULL &&
            !range_has(closed_store_uncertified(store, tagged_namespace(below)), below))
         store = store->next;
-    if (store == NULL || use_store(catalog, store, &unused) != OK ||
-        !closed_store_contradicts(store, below, &run->previous))
-        return OK;
+    if (find_fork(&is_forked, catalog, store, run, error) != OK) return ERR_IO;
+    if (!is_forked) return OK;
     log_error(
         "history: %s: pre-block %s is not on the certified chain; only certified ones are served",
         store->directory, index_text(below).text);
@@ -273,15 +286,15 @@ enum status catalog_drop_fork(struct catalog *catalog,
     const namespace_t ns = tagged_namespace(below);
     const struct range copied = drop_forked_run(catalog, below, &run->previous);
     struct closed_store **link = &catalog->stores, *store;
+    bool is_forked;
 
     ret_lost->of[ns] = copied;
     if (range_size(copied) == 0 && drop_forked_end(catalog, run, ret_lost, error) != OK)
         return ERR_IO;
     while ((store = *link) != NULL && !closed_store_has(store, below))
         link = &store->next;
-    if (store == NULL || use_store(catalog, store, error) != OK ||
-        !closed_store_contradicts(store, below, &run->previous))
-        return OK;
+    if (find_fork(&is_forked, catalog, store, run, error) != OK) return ERR_IO;
+    if (!is_forked) return OK;
     log_error(
         "history: %s: pre-block %s is not on the certified chain; the store is kept as meta.forked",
         store->directory, index_text(below).text);

@@ -1,6 +1,7 @@
 /* Run files and the range of a closed store: their golden files, damage, repair and retention. */
 #include <limits.h>
 #include <stdlib.h>
+#include <sys/resource.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -305,6 +306,36 @@ static void a_false_uncertified_end_is_dropped_alone(void **state)
     assert_true(closed_store_load_range(store) && closed_store_has(store, 1));
 }
 
+/* The run contradicts the store, which at first cannot be opened for lack of descriptors. */
+static void expect_a_delayed_verdict(struct closed_store *store, uint64_t begin)
+{
+    static struct run run;
+    struct chain_ranges lost = {0};
+    struct rlimit limit;
+
+    run.range = (struct range){begin, begin + 1};
+    closed_store_close(store);
+    assert_int_equal(getrlimit(RLIMIT_NOFILE, &limit), 0);
+    assert_int_equal(setrlimit(RLIMIT_NOFILE, &(struct rlimit){6, limit.rlim_max}), 0);
+    const enum status status = catalog_drop_fork(catalog, &run, &lost, &error);
+    assert_int_equal(setrlimit(RLIMIT_NOFILE, &limit), 0);
+    assert_int_equal(status, ERR_IO);
+    assert_int_equal(catalog_drop_fork(catalog, &run, &lost, &error), OK);
+    assert_int_not_equal(lost.of[0].end, 0);
+}
+
+static void an_io_error_does_not_hide_a_false_store(void **state)
+{
+    (void)state;
+    expect_a_delayed_verdict(add_store(), 2);
+}
+
+static void an_io_error_does_not_hide_a_false_end(void **state)
+{
+    (void)state;
+    expect_a_delayed_verdict(add_store_of_unfinished_epoch(), 3);
+}
+
 /* Opens the store as a start does. */
 static uint64_t uncertified_after_a_restart(void)
 {
@@ -538,6 +569,8 @@ int main(void)
                                         tear_down),
         cmocka_unit_test_setup_teardown(a_store_with_a_hole_remembers_its_false_end, set_up,
                                         tear_down),
+        cmocka_unit_test_setup_teardown(an_io_error_does_not_hide_a_false_store, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(an_io_error_does_not_hide_a_false_end, set_up, tear_down),
         cmocka_unit_test_setup_teardown(a_false_end_outlasts_the_cached_range, set_up, tear_down),
         cmocka_unit_test_setup_teardown(a_false_end_of_an_earlier_release_outlasts_a_failed_opening,
                                         set_up, tear_down),
