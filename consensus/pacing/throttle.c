@@ -23,15 +23,13 @@ static uint64_t find_honest(const uint64_t *allowances, const struct committee *
     return lowest;
 }
 
-static void record_cut(struct throttle *throttle, uint64_t cut_ppm)
-{
-    throttle->cut_ppm =
-        ((THROTTLE_CUT_SECONDS - 1) * throttle->cut_ppm + cut_ppm) / THROTTLE_CUT_SECONDS;
-}
-
+/* The cut is measured while the throttle is off too, so that a peer that is always slow never sets the rate. */
 static uint64_t choose_rate(struct throttle *throttle, uint64_t slowest, uint64_t honest)
 {
-    record_cut(throttle, 1000000 * (honest - slowest) / u64_max(honest, 1));
+    const uint64_t cut_ppm = 1000000 * (honest - slowest) / u64_max(honest, 1);
+
+    throttle->cut_ppm =
+        ((THROTTLE_CUT_SECONDS - 1) * throttle->cut_ppm + cut_ppm) / THROTTLE_CUT_SECONDS;
     return u64_max(throttle->cut_ppm > THROTTLE_CUT_PPM_MAX ? honest : slowest, THROTTLE_RATE_MIN);
 }
 
@@ -63,9 +61,10 @@ uint64_t throttle_judge(struct throttle *throttle,
     throttle->is_on =
         throttle->has_lossy_links && (throttle->is_on ? queued > 0 && now_us < throttle->held_us
                                                       : queued >= committee->validity);
-    if (throttle->is_on) return choose_rate(throttle, slowest, find_honest(allowances, committee));
-    record_cut(throttle, 0);
-    return 0;
+    if (!throttle->has_lossy_links) return 0;
+    const uint64_t rate = choose_rate(throttle, slowest, find_honest(allowances, committee));
+
+    return throttle->is_on ? rate : 0;
 }
 
 void throttle_set_rate(struct throttle_bucket *bucket, uint64_t rate)

@@ -8,8 +8,9 @@
  * the throttle is on, the member admits the lowest allowance of its lossy links, or THROTTLE_RATE_MIN if that is more. It refuses
  * the rest. A batch therefore arrives before its receiver's patience ends (batch_table.h).
  *
- * Invariant: whatever faulty peers do, the limit stays above a fifth of an honest link's allowance, on average over
- * THROTTLE_CUT_SECONDS. When it would fall below that, the member admits that allowance, and the slower peers request batches.
+ * Invariant: faulty peers can hold the limit at THROTTLE_RATE_MIN for about half a minute, but over longer times it stays above a
+ * fifth of an honest link's allowance. When its average would fall below that, the member admits that link's allowance, and the
+ * slower peers request batches.
  * It does not do so from the start, because honest links differ too, and the requests then delay every transaction by seconds.
  *
  * A link is *lossy* if it is distant, lacks BBR, and has retransmitted within THROTTLE_MEMORY_US. The throttle starts when

@@ -94,8 +94,8 @@ class Deployment(unittest.TestCase):
         self.assertLess(result["fetched_batches"], 200, result)
         self.assertEqual(predict(f"{flags} --rate 300")["refused_tps"], 0)
 
-    def test_one_slow_member_does_not_start_the_throttle(self) -> None:
-        flags = "--regions 10 --bandwidth 1000 --tcp cubic --loss 1000 --warm-up 15 --duration 15 --slow 1000"
+    def test_one_slow_member_causes_no_refusal(self) -> None:
+        flags = "--regions 10 --bandwidth 1000 --tcp cubic --loss 1000 --warm-up 20 --duration 90 --slow 1000"
         self.assertEqual(predict(flags)["refused_tps"], 0)
 
     def test_one_slow_member_does_not_set_the_rate_of_an_overloaded_committee(self) -> None:

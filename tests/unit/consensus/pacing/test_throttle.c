@@ -11,6 +11,7 @@
 struct network {
     struct throttle throttle;
     struct throttle_link links[MEMBERS];
+    uint32_t extra_stake[MEMBERS];
     uint32_t lossy; /* the first so many peers */
     uint64_t now_us;
     uint64_t admitted; /* in the last second */
@@ -33,7 +34,7 @@ static uint64_t run(struct network *network, uint32_t seconds, uint64_t offered)
     uint64_t limit = 0;
 
     for (uint32_t i = 0; i < MEMBERS; i++)
-        committee.members[i].stake = 1;
+        committee.members[i].stake = 1 + network->extra_stake[i];
     while (seconds-- > 0) {
         network->now_us += SECOND;
         limit = throttle_judge(&network->throttle, &committee, network->links, network->now_us);
@@ -96,8 +97,34 @@ static void faulty_peers_cannot_turn_it_on_or_stop_admission(void **state)
     network.lossy = 6;
     network.links[2].rate = 1;
     assert_int_equal(run(&network, 100, SLOWEST), 0);
-    assert_int_equal(run(&network, 10, 4 * SLOWEST), THROTTLE_RATE_MIN);
-    assert_in_range(run(&network, 2 * THROTTLE_CUT_SECONDS, 4 * SLOWEST), 3 * SLOWEST, 5 * SLOWEST);
+    assert_in_range(run(&network, 10, 4 * SLOWEST), 3 * SLOWEST, 5 * SLOWEST);
+}
+
+static void a_peer_that_stalls_in_an_overload_sets_the_minimum_for_half_a_minute(void **state)
+{
+    struct network network = make_network(6);
+
+    (void)state;
+    network.links[1].rate = 2 * SLOWEST;
+    assert_int_not_equal(run(&network, 5, 6 * SLOWEST), 0);
+    network.links[1].rate = 0;
+    assert_int_equal(run(&network, 15, 6 * SLOWEST), THROTTLE_RATE_MIN);
+    assert_in_range(run(&network, 20, 6 * SLOWEST), 3 * SLOWEST, 5 * SLOWEST);
+
+    /* No link has any allowance. */
+    for (uint32_t i = 1; i < MEMBERS; i++)
+        network.links[i].unsent_bytes = 100 * SLOWEST;
+    assert_int_equal(run(&network, 1, 6 * SLOWEST), THROTTLE_RATE_MIN);
+}
+
+static void links_count_by_their_stake(void **state)
+{
+    struct network network = make_network(2);
+
+    (void)state;
+    network.extra_stake[2] = 1;
+    network.links[1].rate = 0;
+    assert_in_range(run(&network, 60, 4 * SLOWEST), 3 * SLOWEST / 2, 5 * SLOWEST / 2);
 }
 
 /* Two peers take turns to stall, or both crawl, for every share of the time. */
@@ -164,6 +191,8 @@ int main(void)
         cmocka_unit_test(it_ends_with_the_overload_or_the_loss_or_with_bbr),
         cmocka_unit_test(faulty_peers_cannot_turn_it_on_or_stop_admission),
         cmocka_unit_test(faulty_peers_leave_a_fifth_of_the_allowance_of_an_honest_link),
+        cmocka_unit_test(a_peer_that_stalls_in_an_overload_sets_the_minimum_for_half_a_minute),
+        cmocka_unit_test(links_count_by_their_stake),
         cmocka_unit_test(a_faulty_peer_cannot_keep_it_on_after_the_overload),
         cmocka_unit_test(the_bucket_has_a_bounded_burst_and_debt),
     };
