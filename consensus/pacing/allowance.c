@@ -20,7 +20,8 @@ static uint64_t growth(const struct allowance *allowance, uint64_t bound_us)
 
 static void end_period(struct allowance *allowance, uint64_t now_us)
 {
-    const uint64_t bound_us = allowance->way_us * 3 + ALLOWANCE_QUEUE_US;
+    const uint64_t bound_us =
+        allowance->way_us * 2 + u64_max(allowance->way_us, ALLOWANCE_QUEUE_US);
     const uint64_t share_bytes = allowance->share_rate / 1000 * (allowance->shortest_us / 1000);
 
     if (allowance->shortest_us > bound_us && allowance->bytes >= share_bytes * 3 / 4) {

@@ -4,13 +4,14 @@
  * from sealing a batch to its pre-block is watched, in periods. The shortest of a period tells a standing queue from a
  * hiccup (CoDel, RFC 8289); the shortest ever is what the way itself takes.
  *
- *     shortest > 3 x the way + ALLOWANCE_QUEUE_US       the allowance falls by a fifth
+ *     shortest > 2 x the way + the time in queues       the allowance falls by a fifth
  *     else, when it was used up                         it grows by the share of that bound that was left: a twentieth
  *                                                       to a half
  *
  * The window therefore settles at the ordered rate times that bound. Commits free it once a round, so the links stay busy only
  * if it holds a round's payload for the send queue, and another for batches that wait for a header. The shortest time ever
- * has neither of these two rounds in it, and is itself about a round and a half.
+ * has neither of these two rounds in it, and is itself about a round and a half. So the time in queues is the way once more, and at
+ * least ALLOWANCE_QUEUE_US.
  *
  * The queues are everybody's, so a member with less than three quarters of an equal share does not yield. Else it would
  * be pushed down to its least, take the others' queue for the way, and push them down in turn, until all queues are full.

@@ -38,7 +38,7 @@ static void a_longer_way_does_not_starve_the_node(void **state)
 
     (void)state;
     (void)settle(&allowance, 20000, 10 * MB);
-    assert_in_range(settle(&allowance, 800000, 10 * MB), 2000000, 2650000);
+    assert_in_range(settle(&allowance, 800000, 10 * MB), 1920000, 2520000);
 }
 
 /* Seven members, whose ways differ a little, fill one queue. */
