@@ -86,6 +86,7 @@ dsn_sources = files(
   'election/candidate.c',
   'election/journal.c',
   'election/open.c',
+  'election/seat_quota.c',
   'election/pause.c',
   'election/pay.c',
   'election/session.c',

@@ -54,7 +54,8 @@ static struct quota_verdict refusal(uint64_t retry_ms, bool is_exact, const char
 
 uint64_t quota_largest_bytes(const struct quota_view *view)
 {
-    return view->daily_bytes > 0 ? view->burst_bytes / 2 - BATCH_OVERHEAD_BYTES : UINT64_MAX;
+    return view->daily_bytes > 0 ? u64_minus(view->burst_bytes / 2, BATCH_OVERHEAD_BYTES)
+                                 : UINT64_MAX;
 }
 
 static struct quota_verdict judge_rate(const struct quota_view *view,

@@ -122,12 +122,9 @@ bool petition_terms(struct election_terms *ret, const struct petition *petition)
 
 void petition_print_terms(const struct election_terms *terms, const struct committee_file *file)
 {
-    const struct authority_set elected = terms_elected(file);
-    uint32_t members_max = terms->seats;
+    const uint32_t members_max = seat_quotas_members_max(terms, file);
     char contract[BASE58_TEXT_MAX];
 
-    for (authority_t i = 0; i < file->committee.count; i++)
-        members_max += !authority_set_has(&elected, i);
     base58_encode(contract, BASE58_CONTRACT, terms->contract);
     printf("ELECTION %s: %u seats of stake %u, minimum bond %u tez, period %u s\n", contract,
            terms->seats, terms->stake, terms->minimum_tez, terms->period_s);
@@ -137,6 +134,11 @@ void petition_print_terms(const struct election_terms *terms, const struct commi
         puts("guarded: the seats have less than a third of the stake");
     else
         puts(NOT_GUARDED);
+    if (terms->seats > 0 && terms->quota_kb > 0)
+        printf("seat quota: %u kB a day in each namespace\n", terms->quota_kb);
+    if (terms->seats > 0 && terms->quota_kb == 0)
+        puts("note: the seats have no quota of their own, so one can fill a rollup's backlog; "
+             "repeat dsn election open to give them one");
     if (members_max > file->committee.count)
         lane_advice_warn(members_max, committee_file_lanes(file));
     if (terms->wrapped > 0)

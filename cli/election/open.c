@@ -2,7 +2,7 @@
 #include "cli/ask.h"
 #include "cli/bridge/octez_client.h"
 #include "cli/committee/rollup_check.h"
-#include "cli/election/session.h"
+#include "cli/election/seat_quota.h"
 #include "cli/output.h"
 
 #define TEN_YEARS_S (UINT64_C(3653) * 86400)
@@ -43,6 +43,7 @@ static enum status draft(struct election_session *session, uint8_t seats, struct
 {
     const struct election_flags *flags = &session->flags;
     struct election_terms *terms = &session->terms;
+    const struct election_terms before = *terms;
     struct committee_file *next = &session->petition.next;
 
     if (flags->period % 1000000 != 0)
@@ -66,7 +67,8 @@ static enum status draft(struct election_session *session, uint8_t seats, struct
         return error_line_set(
             error, ERR_CONFIG,
             "no member would remain: first appoint some with dsn committee next --add");
-    status = make_proposal(session, error);
+    status = seats > 0 ? election_choose_quota(session, &before, error) : OK;
+    if (status == OK) status = make_proposal(session, error);
     if (status != OK || terms->seats == 0) return status;
     const stake_t total = session->petition.motion.change.next.total;
     if (2 * (stake_t)terms->stake >= total)
@@ -215,12 +217,14 @@ static enum status run_open(struct election_session *session, struct error_line 
     if (status == OK) status = petition_write(&session->petition, flags->output, error);
     if (status != OK) return status;
     if (reads_l1) print_contracts(session);
+    if (seats > 0) election_print_cost(session);
     petition_print(&session->petition);
     return OK;
 }
 
 int dsn_election_open(int argc, char **argv)
 {
+    static const char *const modes[] = {"same", "inbox", "reveal", "dal", NULL};
     static const struct config_field fields[] = {
         ELECTION_COMMITTEE,
         ELECTION_FIELD(output, NULL, "file to write"),
@@ -230,6 +234,13 @@ int dsn_election_open(int argc, char **argv)
         ELECTION_FLAG(minimum, CONFIG_U32, "0", "least bond in tez; 0: unchanged, at first 10000"),
         ELECTION_RANGE(period, CONFIG_DURATION, "0", 0, BOND_NOTICE_US_MAX,
                        "time in which one seat can change; 0: unchanged, at first 24h"),
+        ELECTION_FLAG(seat_quota, CONFIG_SIZE, "0",
+                      "bytes that a seat may order in a namespace in a day; 0: derived from --mode "
+                      "and --posting-accounts, or unchanged for all seats together"),
+        {"mode", CONFIG_CHOICE, offsetof(struct election_flags, mode), "same", 0, 0, modes,
+         "mode of the rollup that can post the least, for the seats' quota; at first inbox", 0},
+        ELECTION_RANGE(posting_accounts, CONFIG_U32, "0", 0, SETTINGS_PUBLISHERS_MAX,
+                       "that rollup's batching keys, or its publishers in mode dal; 0: one"),
         ELECTION_FLAG(wrapped, CONFIG_BOOL, "false",
                       "declare that every rollup is wrapped, so that seats may have a third of the "
                       "stake or more"),
@@ -248,7 +259,7 @@ int dsn_election_open(int argc, char **argv)
                        "is a dsn-rollup, and neither its kernel nor the contracts are checked"),
         ELECTION_FLAG(namespace_rollups, CONFIG_LIST, "", "rollup nodes of the other namespaces"),
         ELECTION_FLAG(namespaces, CONFIG_U32, "0", "as for dsn committee next"),
-        ELECTION_FLAG(quotas, CONFIG_LIST, "", "as for dsn committee next, such as all:daily=5GB"),
+        ELECTION_FLAG(quotas, CONFIG_LIST, "", "as for dsn committee next"),
         ELECTION_FLAG(remove, CONFIG_LIST, "", "names of the members to remove"),
     };
     static const struct config_program program =

@@ -13,8 +13,9 @@ struct election_flags {
     char *committee, *octez_client, *source, *contract, *bonds, *rollup_node_url, *output;
     char *seats, *ip, *dir, *data_dir, *tez, *journal_file;
     struct config_list quotas, remove, namespace_rollups;
-    uint32_t stake, minimum, namespaces, port_base, days;
-    uint64_t period, pause;
+    uint32_t stake, minimum, namespaces, port_base, days, posting_accounts;
+    uint32_t mode; /* 0: not given; else 1 + enum config_mode */
+    uint64_t period, pause, seat_quota;
     bool local, wrapped, dry_run, resume, new_contract;
 };
 

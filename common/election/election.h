@@ -2,6 +2,7 @@
  * The rules and the argument for them are in docs/spec/elections.md.
  *
  *   terms.h        what a quorum has decided about the election, and the conditions on that
+ *   seat_quota.h   what the elected members may order
  *   entry.h        what a candidate publishes on L1
  *   step.h         a change of one seat, and the guard
  *   l1_reading.h   the requests that read a snapshot of L1
@@ -21,6 +22,7 @@
 #include "common/election/l1_reading.h"
 #include "common/election/line.h"
 #include "common/election/proposal.h"
+#include "common/election/seat_quota.h"
 #include "common/election/step.h"
 #include "common/election/tally.h"
 #include "common/election/terms.h"

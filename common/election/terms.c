@@ -3,7 +3,6 @@
 #include <inttypes.h>
 
 #define TAG            "DSNSEATS"
-#define VERSION        2u
 
 #define NAME_PREFIX    "seat-"
 #define NAME_KEY_BYTES 16u
@@ -17,14 +16,19 @@ struct upgrade terms_encode(const struct election_terms *terms)
     struct writer writer = writer_make((uint8_t *)&upgrade, sizeof upgrade);
 
     writer_copy(&writer, TAG, strlen(TAG));
-    writer_u8(&writer, VERSION);
+    writer_u8(&writer, terms_version(terms));
     writer_u8(&writer, terms->seats);
     writer_u8(&writer, terms->wrapped);
     writer_u8(&writer, terms->is_local);
     writer_u32(&writer, terms->stake);
     writer_u32(&writer, terms->minimum_tez);
     writer_u32(&writer, terms->period_s);
-    writer_u64(&writer, terms->period);
+    if (terms_version(terms) == 2) {
+        writer_u64(&writer, terms->period);
+    } else {
+        writer_u32(&writer, (uint32_t)terms->period);
+        writer_u32(&writer, terms->quota_kb);
+    }
     writer_copy(&writer, terms->contract, sizeof terms->contract);
     CHECK(writer.len == writer.capacity);
     return upgrade;
@@ -46,9 +50,9 @@ enum status terms_decode(struct election_terms *ret,
         return error_line_set(error, ERR_NOT_FOUND, "the change has no election terms");
     (void)reader_view(&reader, strlen(TAG));
     const uint8_t version = reader_u8(&reader);
-    if (version != VERSION)
-        return error_line_set(error, ERR_VERSION, "election terms: version %u: expected %u",
-                              version, VERSION);
+    if (version < 2 || version > TERMS_VERSION)
+        return error_line_set(error, ERR_VERSION, "election terms: version %u: expected 2..%u",
+                              version, TERMS_VERSION);
     terms.seats = reader_u8(&reader);
     terms.wrapped = reader_u8(&reader);
     const uint8_t local = reader_u8(&reader);
@@ -56,7 +60,8 @@ enum status terms_decode(struct election_terms *ret,
     terms.stake = reader_u32(&reader);
     terms.minimum_tez = reader_u32(&reader);
     terms.period_s = reader_u32(&reader);
-    terms.period = reader_u64(&reader);
+    terms.period = version == 2 ? reader_u64(&reader) : reader_u32(&reader);
+    terms.quota_kb = version == 2 ? 0 : reader_u32(&reader);
     reader_copy(&reader, terms.contract, sizeof terms.contract);
     CHECK(reader_done(&reader));
 
@@ -70,6 +75,7 @@ enum status terms_decode(struct election_terms *ret,
         {"stake", terms.stake, 1, UINT32_MAX},
         {"minimum bond in tez", terms.minimum_tez, 1, UINT32_MAX},
         {"period in seconds", terms.period_s, terms.is_local ? 1 : TERMS_PERIOD_S_MIN, UINT32_MAX},
+        {"quota in kB", terms.quota_kb, version == 2 ? 0 : 1, UINT32_MAX},
     };
     for (size_t i = 0; i < sizeof ranges / sizeof ranges[0]; i++)
         if (ranges[i].value < ranges[i].min || ranges[i].value > ranges[i].max)
@@ -83,10 +89,17 @@ enum status terms_newest(struct election_terms *ret,
                          const struct lineage *lineage,
                          struct error_line *error)
 {
+    return terms_of_epoch(ret, lineage, lineage_newest(lineage)->epoch, error);
+}
+
+enum status terms_of_epoch(struct election_terms *ret,
+                           const struct lineage *lineage,
+                           uint64_t epoch,
+                           struct error_line *error)
+{
     const struct handover *handover;
 
-    for (uint64_t epoch = lineage_newest(lineage)->epoch;
-         (handover = lineage_end(lineage, epoch - 1)) != NULL; epoch--)
+    for (; (handover = lineage_end(lineage, epoch - 1)) != NULL; epoch--)
         if (has_tag(&handover->change.upgrade))
             return terms_decode(ret, &handover->change.upgrade, error);
     return error_line_set(error, ERR_NOT_FOUND, "this network has opened no election");
@@ -149,7 +162,7 @@ enum status terms_check(const struct election_terms *terms,
                               seated, terms->seats);
     if (terms->seats == 0) return OK;
     for (namespace_t ns = 0; ns <= file->last_namespace; ns++)
-        if (file->quotas[ns].daily_bytes == 0)
+        if (terms->quota_kb == 0 && file->quotas[ns].daily_bytes == 0)
             return error_line_set(
                 error, ERR_CONFIG,
                 "namespace %u: expected a quota with daily_bytes, because elected members "

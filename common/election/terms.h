@@ -1,7 +1,9 @@
 /* The terms of an election. They are in the fields of a change that otherwise name a kernel upgrade:
  *
- *   rollup address   "DSNSEATS" | version u8 (2) | seats u8 | wrapped u8 | local u8 | stake u32 | minimum u32
- *   kernel root      period length u32 | period u64 | hash of the L1 contract that holds the entries 20
+ *   rollup address   "DSNSEATS" | version u8 (3) | seats u8 | wrapped u8 | local u8 | stake u32 | minimum u32
+ *   kernel root      period length u32 | period u32 | quota u32 | hash of the L1 contract that holds the entries 20
+ *
+ * Version 2 has a period u64, and no quota.
  *
  * No rollup has such an address, so kernels take such a handover as a plain change of committee. A quorum signs terms by
  * hand with the period 0. Each step repeats them with its own period, so the newest terms also say when the last step was. */
@@ -11,6 +13,9 @@
 #include "common/membership/membership.h"
 
 #define TERMS_SEATS_MAX 32u
+
+/* The newest version, which is the first with a quota for the seats. */
+#define TERMS_VERSION 3u
 
 /* Unless the terms are local. It limits how fast former members add up, and how many handovers a network makes. */
 #define TERMS_PERIOD_S_MIN 86400u
@@ -24,8 +29,15 @@ struct election_terms {
     uint32_t stake;       /* of one seat */
     uint32_t minimum_tez; /* of a candidate's bond */
     uint32_t period_s;
+    uint32_t
+        quota_kb; /* that a seat may order in a namespace in a day; 0: the terms have version 2 */
     uint64_t period; /* of a step, counted from the Unix epoch; 0: the change is no step */
 };
+
+static inline uint8_t terms_version(const struct election_terms *terms)
+{
+    return terms->quota_kb > 0 ? TERMS_VERSION : 2;
+}
 
 struct upgrade terms_encode(const struct election_terms *terms);
 
@@ -40,6 +52,12 @@ enum status terms_newest(struct election_terms *ret,
                          const struct lineage *lineage,
                          struct error_line *error);
 
+/* The same for the terms that held during `epoch`. */
+enum status terms_of_epoch(struct election_terms *ret,
+                           const struct lineage *lineage,
+                           uint64_t epoch,
+                           struct error_line *error);
+
 /* The name that a member with this key gets by an election. */
 void terms_seat_name(char ret[AUTHORITY_NAME_BYTES_MAX], const struct public_key *key);
 
@@ -49,7 +67,7 @@ struct authority_set terms_elected(const struct committee_file *file);
 /* True if the elected members have at most the stake F, however many seats are taken. */
 bool terms_are_guarded(const struct election_terms *terms, const struct committee_file *file);
 
-/* Whether a committee may have these terms: the elected members fit the seats, every namespace has a daily quota, and the
+/* Whether a committee may have these terms: the elected members fit the seats and have a daily quota, and the
  * terms are guarded or every rollup is wrapped. ERR_CONFIG with a line. */
 enum status terms_check(const struct election_terms *terms,
                         const struct committee_file *file,

@@ -18,6 +18,10 @@
 #define SLOT_MUTEZ        504u
 #define CERTIFICATE_MUTEZ 500u
 
+/* Upper bounds for planning: an L1 operation without its messages, and the framing of messages as a part of their bytes. */
+#define OPERATION_MUTEZ 500u
+#define FRAMING_DIVISOR 50u
+
 /* In mode dal, a level with no more traffic than this goes through the inbox. */
 #define DAL_INBOX_BYTES_MAX 2048u
 
@@ -146,6 +150,28 @@ static uint64_t divide_up(uint64_t value, uint64_t unit)
 }
 
 /* ---- fees ------------------------------------------------------------------------------------ */
+
+uint64_t pressure_nominal_bytes(enum config_mode mode, uint32_t accounts)
+{
+    if (mode == CONFIG_MODE_REVEAL) return REVEAL_BYTES;
+    return (uint64_t)accounts *
+           (mode == CONFIG_MODE_DAL ? SLOTS_PER_PUBLISHER * SLOT_BYTES : KEY_BYTES);
+}
+
+/* The least traffic makes a sequencer post a certificate in each level. */
+uint64_t pressure_daily_mutez_max(enum config_mode mode, uint64_t bytes, uint32_t members)
+{
+    const uint64_t levels = u64_min(PRESSURE_LEVELS_A_DAY, bytes / HEADER_BYTES);
+    const uint64_t certificate = PREBLOCK_HEADER_BYTES + members * (1 + sizeof(struct signature));
+    uint64_t inbox_bytes = mode == CONFIG_MODE_INBOX ? bytes : 0, slots = 0;
+
+    if (mode == CONFIG_MODE_DAL) {
+        inbox_bytes = u64_min(bytes, levels * DAL_INBOX_BYTES_MAX);
+        slots = u64_min(levels, bytes / DAL_INBOX_BYTES_MAX) + bytes / SLOT_BYTES;
+    }
+    return levels * certificate + (levels + inbox_bytes / KEY_BYTES) * OPERATION_MUTEZ +
+           inbox_bytes + inbox_bytes / FRAMING_DIVISOR + slots * SLOT_MUTEZ;
+}
 
 static struct fees *current_fees(struct pressure *pressure, uint64_t now_us)
 {

@@ -58,6 +58,17 @@ void pressure_take_settings(struct pressure_head *head, const struct config_sett
 /* Sets `is_wrapped` and `is_guest_behind`, after `applied`. `cursor` is /state/cursor, or zeros. */
 void pressure_take_wrapper(struct pressure_head *head, bool is_wrapped, const uint8_t *cursor);
 
+/* ---- planning -------------------------------------------------------------------------------- */
+
+#define PRESSURE_LEVELS_A_DAY 14400u
+
+/* The nominal capacity of a level, with so many batching keys or DAL publishers. */
+uint64_t pressure_nominal_bytes(enum config_mode mode, uint32_t accounts);
+
+/* The most that it costs to post so many bytes in a day, however they are spread over pre-blocks and levels. `bytes` includes
+ * the headers of the pre-blocks. */
+uint64_t pressure_daily_mutez_max(enum config_mode mode, uint64_t bytes, uint32_t members);
+
 /* ---- measuring ------------------------------------------------------------------------------- */
 
 struct pressure;

@@ -107,6 +107,16 @@ void accounts_set_clock(struct accounts *accounts, uint64_t wall_ms, uint64_t st
     accounts->now_us = u64_max(1000 * wall_ms, accounts->record_us);
 }
 
+const struct core_quota *accounts_quota(const struct accounts *accounts,
+                                        authority_t author,
+                                        namespace_t ns)
+{
+    const struct core_parameters *parameters = accounts->parameters;
+
+    return authority_set_has(&parameters->seats.members, author) ? &parameters->seats.quotas[ns]
+                                                                 : &parameters->quotas[ns];
+}
+
 struct account *accounts_of(const struct accounts *accounts, authority_t author, namespace_t ns)
 {
     CHECK(author < accounts->committee->count);
@@ -214,7 +224,7 @@ void accounts_execute(struct accounts *accounts,
                       const struct ordering_record *record)
 {
     const namespace_t ns = entry->namespace;
-    const uint64_t daily_bytes = accounts->parameters->quotas[ns].daily_bytes;
+    const uint64_t daily_bytes = accounts_quota(accounts, entry->author, ns)->daily_bytes;
     const uint64_t bytes = page_bytes(entry->bytes);
     struct account *account = accounts_of(accounts, entry->author, ns);
 
@@ -231,7 +241,7 @@ void accounts_execute(struct accounts *accounts,
 
 uint64_t accounts_used_bytes(const struct accounts *accounts, authority_t author, namespace_t ns)
 {
-    const uint64_t daily_bytes = accounts->parameters->quotas[ns].daily_bytes;
+    const uint64_t daily_bytes = accounts_quota(accounts, author, ns)->daily_bytes;
     const uint64_t used_us = ordered_level_us(accounts, accounts_of(accounts, author, ns));
 
     return daily_bytes == 0 ? 0 : u64_min(used_us, UINT64_MAX / daily_bytes) * daily_bytes / DAY_US;
@@ -240,7 +250,7 @@ uint64_t accounts_used_bytes(const struct accounts *accounts, authority_t author
 void accounts_assume_used(struct accounts *accounts, authority_t author)
 {
     for (namespace_t ns = 0; ns <= accounts->last_namespace; ns++) {
-        const struct core_quota *quota = &accounts->parameters->quotas[ns];
+        const struct core_quota *quota = accounts_quota(accounts, author, ns);
 
         if (quota->daily_bytes == 0) continue;
         accounts_of(accounts, author, ns)->ordered_us =
@@ -253,7 +263,7 @@ static bool fits_burst(const struct accounts *accounts,
                        struct batch_load load,
                        uint64_t quarters)
 {
-    const struct core_quota *quota = &accounts->parameters->quotas[entry->namespace];
+    const struct core_quota *quota = accounts_quota(accounts, entry->author, entry->namespace);
 
     if (quota->daily_bytes == 0) return true;
     const struct account *account = accounts_of(accounts, entry->author, entry->namespace);
@@ -330,6 +340,38 @@ bool accounts_may_vote(const struct accounts *accounts,
             return false;
     }
     return true;
+}
+
+bool accounts_fits_caps(const struct accounts *accounts,
+                        const struct batch_table *batches,
+                        const struct header *header)
+{
+    const struct batch_entry *entries[HEADER_BATCHES_MAX];
+    uint32_t count = 0;
+
+    if (authority_set_is_empty(&batches->capped)) return true;
+    for (uint32_t i = 0; i < header->payload_count; i++) {
+        const struct batch_entry *entry = new_entry(batches, header, i);
+
+        if (entry == NULL || !batch_table_is_capped(batches, entry->author)) continue;
+        struct batch_load load = batch_table_counted(batches, entry->author, entry->namespace);
+
+        entries[count++] = entry;
+        for (uint32_t j = 0; j < count; j++)
+            if (entries[j]->author == entry->author && entries[j]->namespace == entry->namespace)
+                load = load_with(load, entries[j]->bytes);
+        if (!fits_burst(accounts, entry, load, 4)) return false;
+    }
+    return true;
+}
+
+bool accounts_may_ever_propose(const struct accounts *accounts, const struct batch_stored *batch)
+{
+    const struct core_quota *quota = accounts_quota(accounts, accounts->self, batch->namespace);
+
+    return !authority_set_has(&accounts->parameters->seats.capped, accounts->self) ||
+           time_of(batch->bytes + ACCOUNT_POSTED_BYTES, quota->daily_bytes) <=
+               3 * time_of(quota->burst_bytes / 4, quota->daily_bytes);
 }
 
 bool accounts_may_count(const struct accounts *accounts,

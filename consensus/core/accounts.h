@@ -10,6 +10,10 @@
  * (batch_table_count). A certified batch needs no room. The others decide which batches are written, and an ordered one
  * always is.
  *
+ * A *capped* member's `ordered` has no exception: not for a certified batch, nor in a round that lacks a quorum. Only its own
+ * headers can name its batches (batch_table.h). So honest voters of stake F + 1 have found room for each batch that is executed,
+ * and it orders less than 2 * burst_bytes + t * daily_bytes in t days.
+ *
  * `recent` is in bytes, and drains by rounds. Each other bucket is the time at which it will be empty again. Why honest members
  * never wait: docs/spec/batches.md, "Quotas". */
 #ifndef CONSENSUS_CORE_ACCOUNTS_H
@@ -63,6 +67,10 @@ void accounts_place(struct accounts *accounts,
 
 void accounts_set_clock(struct accounts *accounts, uint64_t wall_ms, uint64_t steady_us);
 
+const struct core_quota *accounts_quota(const struct accounts *accounts,
+                                        authority_t author,
+                                        namespace_t ns);
+
 struct account *accounts_of(const struct accounts *accounts, authority_t author, namespace_t ns);
 
 /* For a namespace's bit, every author's overdraft begins anew. */
@@ -97,6 +105,14 @@ bool accounts_may_vote(const struct accounts *accounts,
                        const struct batch_table *batches,
                        const struct header *header,
                        bool is_overdue);
+
+/* True when the header's batches of capped members fit their bursts. */
+bool accounts_fits_caps(const struct accounts *accounts,
+                        const struct batch_table *batches,
+                        const struct header *header);
+
+/* False for an own batch that accounts_may_propose never allows. It was admitted before this member was capped. */
+bool accounts_may_ever_propose(const struct accounts *accounts, const struct batch_stored *batch);
 
 /* True when a held batch that is not counted yet fits its author's quota. */
 bool accounts_may_count(const struct accounts *accounts,

@@ -10,6 +10,7 @@ void batch_table_place(struct batch_table *table,
     CHECK(self < committee->count);
     table->committee = committee;
     table->self = self;
+    table->capped = (struct authority_set){{0}};
     table->capacity = BATCH_ENTRIES_PER_AUTHOR * (committee->count < 2 ? 2 : committee->count);
     table->used_max = 0;
     table->missing_pinned = 0;
@@ -44,6 +45,11 @@ struct batch_entry *batch_table_entry(const struct batch_table *table, uint32_t 
 bool batch_entry_is_held(const struct batch_entry *entry)
 {
     return entry->list != BATCH_LIST_MISSING && entry->list != BATCH_LIST_FETCHING;
+}
+
+bool batch_table_is_capped(const struct batch_table *table, authority_t author)
+{
+    return authority_set_has(&table->capped, author);
 }
 
 bool batch_entry_is_proven(const struct batch_entry *entry)
@@ -383,8 +389,9 @@ enum status batch_table_store(struct batch_table *table,
 }
 
 /* Somebody may have been told that it will be executed. */
-static bool entry_is_promised(const struct batch_entry *entry)
+static bool is_promised(const struct batch_table *table, const struct batch_entry *entry)
 {
+    if (batch_table_is_capped(table, entry->author)) return entry->sealed;
     return entry->sealed || entry->certified > 0 || entry->proof.round > 0 || entry->debt;
 }
 
@@ -432,7 +439,7 @@ enum status batch_table_name(struct batch_table *table,
         batch_entry_move(table, number, BATCH_LIST_NAMED, false);
         break;
     case BATCH_LIST_NAMED:
-        if (!ours && entry_is_promised(entry)) break;
+        if (!ours && is_promised(table, entry)) break;
         entry->round = u64_max(entry->round, round);
         if (!ours && round > entry->stored + GC_DEPTH)
             entry_doubt(table, number, fetch_at_us);
@@ -442,7 +449,7 @@ enum status batch_table_name(struct batch_table *table,
     case BATCH_LIST_PINNED:
     case BATCH_LIST_MISSING:
     case BATCH_LIST_FETCHING:
-        if (ours || !entry_is_promised(entry)) entry->round = u64_max(entry->round, round);
+        if (ours || !is_promised(table, entry)) entry->round = u64_max(entry->round, round);
         break;
     case BATCH_LIST_FREE:
     case BATCH_LISTS:
@@ -462,6 +469,7 @@ void batch_table_prove(struct batch_table *table,
     struct batch_entry *entry = batch_table_entry(table, number);
 
     CHECK(ref->round > 0);
+    if (batch_table_is_capped(table, entry->author)) return;
     if (ref->round < entry->proof.round || (rows == TABLE_PROOFS && entry->proof.round > 0)) return;
     entry->proof = *ref;
     entry->proof_table = (uint8_t)rows;
@@ -634,7 +642,7 @@ round_t batch_table_owed(const struct batch_table *table, round_t round)
         if (entry->list == BATCH_LIST_FREE || entry->pins > 0) continue;
         if (entry->proof.round > 0) round = u64_min(round, entry->proof.round);
         if (entry->sealed) round = u64_min(round, entry->round);
-        if (entry_is_promised(entry) && batch_entry_is_held(entry))
+        if (is_promised(table, entry) && batch_entry_is_held(entry))
             round = u64_min(round, entry->stored);
     }
     return round;
@@ -645,7 +653,7 @@ void batch_table_mark_debts(struct batch_table *table)
     for (uint32_t i = 0; i < table->used_max; i++) {
         struct batch_entry *entry = &table->entries[i];
 
-        entry->debt = entry_is_promised(entry);
+        entry->debt = is_promised(table, entry) && !batch_table_is_capped(table, entry->author);
     }
 }
 

@@ -35,6 +35,8 @@
  * - What is *sealed* here our own clients wait for, and it is named until it is executed. Others' batches we owe
  *   when we have a *proof*: a stored header of the author, or a certificate, that names it. Somebody may have been
  *   told that it is certified, so its author, or each holder in turn, names it again.
+ * - A *capped* author (accounts.h) promises no client that a batch is certified. Its batches get no proof, so no other member
+ *   owes them, and no voter accepts them in another member's header.
  * - Acknowledgements tell who else has an own batch. The proposer reads how many bytes reached a quorum.
  *
  * Theory: docs/spec/batches.md. */
@@ -170,6 +172,7 @@ struct batch_stream {
 struct batch_table {
     const struct committee *committee;
     authority_t self;
+    struct authority_set capped;
     struct batch_entry *entries;
     struct digest_map map;
     uint32_t capacity;
@@ -239,6 +242,8 @@ void batch_table_prove(struct batch_table *table,
                        uint32_t entry,
                        const struct vertex_ref *ref,
                        enum core_table rows);
+
+bool batch_table_is_capped(const struct batch_table *table, authority_t author);
 
 /* True when its author named it for sure: we know a proof, or did it ourselves. */
 bool batch_entry_is_proven(const struct batch_entry *entry);

@@ -70,6 +70,7 @@ static void place_modules(struct core *core,
     void *orderer = region_take(region, orderer_bytes(&order));
 
     batch_table_place(&core->batches, region, committee, options->self, seed);
+    core->batches.capped = options->parameters.seats.capped;
     accounts_place(&core->accounts, region, committee, &core->options.parameters, options->self,
                    options->last_namespace);
     certifier_place(&core->certifier, region, committee);

@@ -41,6 +41,13 @@ struct core_quota {
     uint64_t burst_bytes;
 };
 
+/* The members that have other quotas than the rest. */
+struct core_seats {
+    struct authority_set members;
+    struct core_quota quotas[NAMESPACES_MAX];
+    struct authority_set capped; /* those of them whose quotas have no exception (accounts.h) */
+};
+
 /* All times in microseconds. Defaults: core_parameters_default(). */
 struct core_parameters {
     struct commit_parameters rule;
@@ -58,6 +65,7 @@ struct core_parameters {
     uint64_t batch_fetch_us; /* wait for a missing batch's stream; batch_table.h has the rules */
     uint64_t clock_tolerance_ms;              /* headers further in the future than this wait */
     struct core_quota quotas[NAMESPACES_MAX]; /* equal at all members of an epoch */
+    struct core_seats seats;                  /* the same */
     uint64_t
         disk_bytes; /* of this member's file system, for its round limit (fullness.h); 0: none */
 };
@@ -342,6 +350,8 @@ uint32_t core_refused_namespaces(const struct core *core);
 
 /* What this member may order in an average round, because its disk or others' are small; 0: no limit. */
 uint64_t core_round_limit_bytes(const struct core *core);
+
+struct core_quota core_own_quota(const struct core *core, namespace_t ns);
 
 /* What this member's executed batches have used of its burst, as of the last step. */
 uint64_t core_used_bytes(const struct core *core, namespace_t ns);

@@ -38,7 +38,7 @@ static void note_closing(struct node *node, struct epoch *epoch)
     if (epoch->is_closing || closing->decided == 0) return;
     epoch->is_closing = true;
     epoch->is_leaving = change != NULL && !stays(node, change);
-    if (epoch->end == NULL) quotas_expect(&node->quotas, change);
+    if (epoch->end == NULL) quotas_expect(&node->quotas, epoch, change);
     if (epoch->end == NULL)
         log_info("node: epoch %" PRIu64 " is closing since round %" PRIu64, epoch->number,
                  closing->decided);

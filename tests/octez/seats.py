@@ -40,7 +40,7 @@ class Election:
                               "--init", f'Pair "{self.bonds}" {{}} None', "--burn-cap", 3)
         cost("originate version 1", said)
         self.contract = re.search(r"New contract (KT1\w+)", said)[1]
-        self.propose("--quotas", "all:daily=5GB", "--bonds", self.bonds, "--contract", self.contract,
+        self.propose("--bonds", self.bonds, "--contract", self.contract,
                      "--period", f"{PERIOD_LEVELS * self.l1.block_time}s")
         self.expect_handover("the election opens", 1, 2, 3, 4)
 

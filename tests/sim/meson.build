@@ -62,7 +62,7 @@ sim_mains = {
   'scenario_sparse': [['scenario_sparse.c', crypto_fast_source], consensus_history_dep],
 }
 foreach name : ['blows', 'catch_up', 'closing', 'cost', 'fast_commit', 'handover', 'heal', 'hole', 'idle', 'latency', 'orphan',
-    'phantom', 'quota', 'recovery', 'return', 'short_refs', 'shunned', 'slow', 'small_disks', 'withheld']
+    'phantom', 'quota', 'recovery', 'return', 'seats', 'short_refs', 'shunned', 'slow', 'small_disks', 'withheld']
   sim_mains += {'scenario_' + name: ['scenario_' + name + '.c', []]}
 endforeach
 sim_programs = {}
@@ -84,7 +84,7 @@ mutated_files = [
   'consensus/order/orderer.c', 'consensus/core/step/recovery.c', 'consensus/core/step/rejoin.c',
   'consensus/order/reports.c', 'consensus/order/schedule.c', 'consensus/core/voter.c',
   'consensus/order/closing.c', 'consensus/order/preblock_cutter.c', 'consensus/core/step/epoch.c',
-  'consensus/core/batch_table.c', 'consensus/core/batch_fetch.c',
+  'consensus/core/batch_table.c', 'consensus/core/batch_fetch.c', 'consensus/core/step/quotas.c',
   'consensus/core/step/peer_checks.c', 'consensus/core/step/rounds.c', 'consensus/core/short_refs.c',
   'consensus/pacing/pacing.c', 'consensus/core/step/attesting.c',
   'consensus/succession/carry.c', 'consensus/succession/marks.c', 'consensus/succession/outcome.c',
@@ -213,6 +213,8 @@ sim_searches = {
   'sim_namespaces_handover': ['sim_shallow', 4, 60, '--namespaces 3 --handover 1 --bridge 1'],
   'sim_quotas': ['sim', 3, 40, '--quotas 1 --namespaces 2 --nodes 4 --rate 1200 --bytes 400000'],
   'sim_quotas_handover': ['sim', 1, 20, '--quotas 1 --namespaces 3 --handover 1 --bytes 400000'],
+  'sim_seats': ['sim', 4, 100, '--quotas 2 --namespaces 2'],
+  'sim_seats_handover': ['sim', 2, 40, '--quotas 2 --nodes 4 --handover 1'],
   'sim_lanes': ['sim', 6, 200, '--lanes 4'],
   'sim_lanes_handover': ['sim', 3, 60, '--lanes 4 --nodes 4 --handover 1 --namespaces 2 --bridge 1 --signer 1'],
   'sim_lanes_quotas': ['sim', 1, 20, '--lanes 2 --quotas 1 --namespaces 2 --nodes 4 --rate 1200 --bytes 400000'],
@@ -261,6 +263,7 @@ sim_scenarios = {
   'sim_one_member_attests_sparsely': ['sparse', 'short', ''],
   'sim_closing_with_faulty_members': ['closing', ''],
   'sim_quota': ['quota', ''],
+  'sim_capped_seats': ['seats', ''],
   'sim_small_disks': ['small_disks', ''],
   'sim_phantom': ['phantom', ''],
   'sim_short_refs': ['short_refs', ''],

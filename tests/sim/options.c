@@ -207,7 +207,7 @@ static const struct number_option numbers[] = {
     NUMBER("--signer", signer, 0, 1),
     NUMBER("--skip", skip, 0, 1),
     NUMBER("--short-links", short_links, 0, 1),
-    NUMBER("--quotas", quotas, 0, 1),
+    NUMBER("--quotas", quotas, 0, 2),
     NUMBER("--handover", handover, 0, 1),
     NUMBER("--check", check_every, 0, 1000000),
     NUMBER("--delay-min", delay_us_min, 1, 10000000),
@@ -280,6 +280,6 @@ void sim_options_text(char *ret, size_t len, const struct sim_options *options)
         (unsigned long long)options->sync_us_mean, options->batches_per_minute,
         options->batch_bytes, options->header_bytes, (unsigned)sim_options_lanes(options),
         options->signer ? " --signer 1" : "", options->short_links ? " --short-links 1" : "",
-        options->quotas ? " --quotas 1" : "", options->skip ? " --skip 1" : "",
-        options->fixed_windows ? " --fixed-windows 1" : "");
+        (const char *[]){"", " --quotas 1", " --quotas 2"}[options->quotas],
+        options->skip ? " --skip 1" : "", options->fixed_windows ? " --fixed-windows 1" : "");
 }

@@ -78,8 +78,8 @@ struct sim_options {
     int bridge;            /* L1 has a log that grows, and members report it */
     int signer;            /* cores are without their keys */
     int skip; /* members that are far behind start from a checkpoint, even if peers have the rounds */
-    int short_links;   /* honest members send each other short references */
-    int quotas;        /* a daily quota, and a namespace that is full at some members */
+    int short_links; /* honest members send each other short references */
+    int quotas; /* a daily quota, and a namespace that is full at some members; 2: some are capped too */
     int handover;      /* the epoch follows another one, and members come to wish for its end */
     int prune;         /* forget all that checkpoints allow; -1: drawn */
     uint32_t faults;   /* bit per enum sim_fault */

@@ -185,8 +185,8 @@ static inline void submit(authority_t index, namespace_t ns, uint32_t bytes)
     if (!node->up || !node->ready || bytes == 0) return;
     const struct quota_view view = {
         .state = core_refused_namespaces(node->core) >> ns & 1 ? QUOTA_CLOSED : QUOTA_OPEN,
-        .daily_bytes = node->parameters.quotas[ns].daily_bytes,
-        .burst_bytes = node->parameters.quotas[ns].burst_bytes,
+        .daily_bytes = core_own_quota(node->core, ns).daily_bytes,
+        .burst_bytes = core_own_quota(node->core, ns).burst_bytes,
         .used_bytes = core_used_bytes(node->core, ns),
     };
     for (uint64_t i = play.first_open; i < world.registry.batches_count; i++) {

@@ -16,6 +16,19 @@ void quotas_set(struct core_parameters *parameters, const struct world *world)
 {
     parameters->quotas[world_last_namespace(world)] =
         (struct core_quota){RATE_BYTES * UINT64_C(86400), BURST_BYTES};
+    if (world->options.quotas < 2) return;
+
+    /* Seeds differ in whether the burst or the rate binds, and in whether the largest batches fit at all. */
+    struct random random = random_make(world->options.seed, 49);
+    const uint64_t burst_bytes = world->options.batch_bytes * random_between(&random, 2, 40);
+    const uint64_t daily_bytes = 86400 * burst_bytes / random_between(&random, 2, 20);
+
+    for (uint32_t seat = 0; seat < (world->options.nodes - 1) / 3; seat++)
+        authority_set_add(&parameters->seats.members,
+                          (authority_t)random_below(&random, world->options.nodes));
+    parameters->seats.capped = parameters->seats.members;
+    for (namespace_t ns = 0; ns <= world_last_namespace(world); ns++)
+        parameters->seats.quotas[ns] = (struct core_quota){daily_bytes, burst_bytes};
 }
 
 uint64_t quotas_disk_bytes(const struct world *world, authority_t member)
@@ -58,8 +71,8 @@ bool quotas_admit(const struct sim_node *node, const struct sim_batch *batch)
     const struct batch_load named = batch_table_counted(table, node->index, ns);
     const struct quota_view view = {
         .state = core_refused_namespaces(node->core) >> ns & 1 ? QUOTA_CLOSED : QUOTA_OPEN,
-        .daily_bytes = node->parameters.quotas[ns].daily_bytes,
-        .burst_bytes = node->parameters.quotas[ns].burst_bytes,
+        .daily_bytes = core_own_quota(node->core, ns).daily_bytes,
+        .burst_bytes = core_own_quota(node->core, ns).burst_bytes,
         .used_bytes = core_used_bytes(node->core, ns),
     };
     const struct quota_request request = {

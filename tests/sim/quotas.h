@@ -1,5 +1,6 @@
 /* Quotas in random runs (--quotas 1). The last namespace has a daily quota. Namespace 0 is full at some members, which change
- * until the faults end, and Byzantine members claim whatever they like. */
+ * until the faults end, and Byzantine members claim whatever they like. With --quotas 2, a third of the members are capped,
+ * as the seats of a guarded network are. */
 #ifndef TESTS_SIM_QUOTAS_H
 #define TESTS_SIM_QUOTAS_H
 

@@ -16,6 +16,7 @@ FAILURES = {3: "crash", 4: "safety", 5: "liveness"}
 CHUNK = 40  # seeds of one process
 SIZES = [7, 7, 7, 4, 10, 7, 7, 13]  # chunk after chunk
 LANES = [1] * 9 + [4] * 5 + [2, 2, 3]  # 17, so that each meets all other settings
+QUOTAS = (1, 2, 1, 2) + (0,) * 9
 TRACE_LINES = 25
 ENDLESS = "does not end"
 DONE = re.compile(r"(\d+) runs, (\d+) simulated s")
@@ -135,7 +136,7 @@ def soak(args, totals):
                                   "--namespaces", (1, 1, 1, 3, 8)[chunk[0] // CHUNK % 5],
                                   "--seconds", args.seconds, "--bridge", int(chunk[0] // CHUNK % 3 == 0),
                                   "--handover", int(chunk[0] // CHUNK % 7 < 2), "--signer", int(chunk[0] // CHUNK % 11 == 0),
-                                  "--quotas", int(chunk[0] // CHUNK % 13 < 3),
+                                  "--quotas", QUOTAS[chunk[0] // CHUNK % len(QUOTAS)],
                                   "--lanes", args.lanes or LANES[chunk[0] // CHUNK % len(LANES)])
                 jobs[job] = chunk
             if not jobs:

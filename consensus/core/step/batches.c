@@ -177,6 +177,11 @@ void core_batch_stored(struct core *core, const struct core_event *event)
         accounts_store(&core->accounts, entry, &stored);
     if (number == BATCH_NONE && !is_open) return;
     if (number == BATCH_NONE && !stored.streamed && !stored.sealed) return;
+    if (number == BATCH_NONE && stored.sealed &&
+        !accounts_may_ever_propose(&core->accounts, &stored)) {
+        drop(core, &stored.info.digest);
+        return;
+    }
     status = batch_table_store(&core->batches, &number, &stored, core_quorum_round(core), due_us);
     if (status == ERR_FULL) {
         core_refuse(core, REFUSED_FULL, batch_member(&stored.info.id));

@@ -52,6 +52,7 @@ const struct closing *core_closing(const struct core *core)
 
 bool core_may_promise(const struct core *core, round_t round)
 {
+    if (batch_table_is_capped(&core->batches, core->self)) return false;
     return core_closing(core)->decided == 0 &&
            round <= orderer_round(core->orderer) + PROMISE_ROUNDS;
 }

@@ -133,6 +133,7 @@ static bool lacks_quorum(const struct core *core, round_t round, uint64_t for_us
 
 bool core_fits_quotas(const struct core *core, const struct header *header)
 {
+    if (!accounts_fits_caps(&core->accounts, &core->batches, header)) return false;
     return lacks_quorum(core, header->round, CORE_QUOTA_STALLED_US) ||
            accounts_may_vote(&core->accounts, &core->batches, header,
                              lacks_quorum(core, header->round, CORE_QUOTA_OVERDUE_US));
@@ -178,7 +179,7 @@ void core_account_batch(struct core *core, uint32_t number, const struct orderin
 
     accounts_execute(&core->accounts, entry, record);
     if (entry->author == core->self &&
-        core->options.parameters.quotas[entry->namespace].daily_bytes > 0)
+        accounts_quota(&core->accounts, core->self, entry->namespace)->daily_bytes > 0)
         core->meta_quota_dirty = true;
 }
 
@@ -200,6 +201,12 @@ enum status core_recover_accounts(struct core *core, struct bytes value)
     for (namespace_t ns = 0; ns <= core->options.last_namespace; ns++)
         accounts_of(&core->accounts, core->self, ns)->ordered_us = reader_u64(&reader);
     return reader_done(&reader) ? OK : ERR_CORRUPT;
+}
+
+struct core_quota core_own_quota(const struct core *core, namespace_t ns)
+{
+    CHECK(ns <= core->options.last_namespace);
+    return *accounts_quota(&core->accounts, core->self, ns);
 }
 
 uint64_t core_used_bytes(const struct core *core, namespace_t ns)

@@ -4,6 +4,7 @@
 #include <sys/mman.h>
 
 #include "common/clock.h"
+#include "common/election/seat_quota.h"
 #include "common/format/lanes.h"
 #include "common/log.h"
 #include "common/timer.h"
@@ -98,6 +99,22 @@ static struct preblock handover_before(const struct epoch *epoch, namespace_t ns
     return begin != NULL ? begin->last : (struct preblock){0};
 }
 
+static void set_quotas(struct core_parameters *parameters, const struct epoch *epoch)
+{
+    const struct seat_quotas seats =
+        seat_quotas_of_epoch(&epoch->file, epoch->runtime->network->lineage);
+
+    parameters->seats.members = seats.members;
+    if (seats.are_capped) parameters->seats.capped = seats.members;
+    for (namespace_t ns = 0; ns <= epoch->file.last_namespace; ns++) {
+        const struct quota *quota = &epoch->file.quotas[ns];
+
+        parameters->quotas[ns] = (struct core_quota){quota->daily_bytes, quota_burst_bytes(quota)};
+        parameters->seats.quotas[ns] =
+            (struct core_quota){seats.of[ns].daily_bytes, seats.of[ns].burst_bytes};
+    }
+}
+
 static enum status open_core(struct epoch *epoch, struct store *store, char *ret_error)
 {
     struct driver *driver = epoch->driver;
@@ -121,13 +138,9 @@ static enum status open_core(struct epoch *epoch, struct store *store, char *ret
     /* A round limit would only delay the day on which the disk of a node that keeps everything is full. */
     if (retention_has_limit(&epoch->runtime->options))
         options.parameters.disk_bytes = disk_size_bytes(epoch->runtime->options.data_directory);
-    for (namespace_t ns = 0; ns <= options.last_namespace; ns++) {
-        const struct quota *quota = &epoch->file.quotas[ns];
-
+    set_quotas(&options.parameters, epoch);
+    for (namespace_t ns = 0; ns <= options.last_namespace; ns++)
         options.after[ns] = handover_before(epoch, ns);
-        options.parameters.quotas[ns] =
-            (struct core_quota){quota->daily_bytes, quota_burst_bytes(quota)};
-    }
     if (epoch->begin == NULL) migrator_set_start(driver->node->history.migrator, &options);
     size_t bytes = core_bytes(&options);
     enum status status;

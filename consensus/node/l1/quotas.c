@@ -5,6 +5,7 @@
 #include <sys/statvfs.h>
 
 #include "common/clock.h"
+#include "common/election/seat_quota.h"
 #include "common/log.h"
 #include "consensus/node/preblocks/retention.h"
 
@@ -37,7 +38,9 @@ static void tell(struct quotas *quotas, namespace_t ns)
     struct held *held = &quotas->of[ns];
 
     if (epoch == NULL || epoch->core == NULL || ns > epoch->file.last_namespace) return;
-    const struct quota *quota = &epoch->file.quotas[ns];
+    const struct core_quota own = core_own_quota(epoch->core, ns);
+    const struct quota *quota =
+        &(struct quota){.daily_bytes = own.daily_bytes, .burst_bytes = own.burst_bytes};
     if (epoch->is_closing && held->next.daily_bytes > 0 &&
         (quota->daily_bytes == 0 || quota_burst_bytes(&held->next) < quota_burst_bytes(quota)))
         quota = &held->next;
@@ -66,18 +69,38 @@ void quotas_follow_core(struct quotas *quotas, const struct epoch *epoch)
         if ((changed >> ns & 1u) != 0) tell(quotas, ns);
 }
 
-void quotas_expect(struct quotas *quotas, const struct change *change)
+/* Leaves `ret` alone if this member is not in the next committee, or the change cannot be read. */
+static void find_next_quotas(struct quota ret[NAMESPACES_MAX],
+                             const struct epoch *epoch,
+                             const struct change *change)
 {
     struct committee_file *next = malloc(sizeof *next);
+    struct election_terms terms = {0};
     struct error_line unused;
+    authority_t self;
 
     CHECK(next != NULL);
-    const bool is_known = change != NULL && committee_file_of_change(next, change, &unused) == OK;
-    for (namespace_t ns = 0; ns < NAMESPACES_MAX; ns++) {
-        quotas->of[ns].next = is_known ? next->quotas[ns] : (struct quota){0};
-        tell(quotas, ns);
+    if (terms_decode(&terms, &change->upgrade, &unused) != OK)
+        (void)terms_of_epoch(&terms, epoch->runtime->network->lineage, epoch->number, &unused);
+    if (committee_file_of_change(next, change, &unused) == OK &&
+        committee_file_named(&self, next, epoch->file.entries[epoch->seat.self].name) == OK) {
+        const struct seat_quotas seats = seat_quotas_of_terms(&terms, next);
+
+        for (namespace_t ns = 0; ns <= next->last_namespace; ns++)
+            ret[ns] = seat_quotas_pick(&seats, next, self, ns);
     }
     free(next);
+}
+
+void quotas_expect(struct quotas *quotas, const struct epoch *epoch, const struct change *change)
+{
+    struct quota next[NAMESPACES_MAX] = {0};
+
+    if (change != NULL) find_next_quotas(next, epoch, change);
+    for (namespace_t ns = 0; ns < NAMESPACES_MAX; ns++) {
+        quotas->of[ns].next = next[ns];
+        tell(quotas, ns);
+    }
 }
 
 /* ---- held bytes ------------------------------------------------------------------------------ */

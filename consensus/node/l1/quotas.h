@@ -47,6 +47,6 @@ void quotas_add(struct quotas *quotas, const struct preblock_record *record);
 void quotas_follow_core(struct quotas *quotas, const struct epoch *epoch);
 
 /* The present epoch is closing. What is admitted from now on may be carried over, so it must fit the next quotas. */
-void quotas_expect(struct quotas *quotas, const struct change *change);
+void quotas_expect(struct quotas *quotas, const struct epoch *epoch, const struct change *change);
 
 #endif

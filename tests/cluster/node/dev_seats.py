@@ -4,7 +4,9 @@
 import functools
 import json
 import pathlib
+import subprocess
 import sys
+import time
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[3]))
 from tests.lib.dev_election import DevElection
@@ -36,6 +38,22 @@ def check_l1(url, contract):
     check(amounts(head["hash"]) == [10**10], "an earlier block stays as it was")
 
 
+def junk_refuses_no_user(election, name):
+    """Junk of twice the backlog's limit goes to the seat. It admits half of its burst of 48,910 bytes, and 272 a second."""
+    def submit(size):
+        done = subprocess.run([election.programs["dsn"], "submit", "-e", f"127.0.0.1:{election.ports[name] + 2}",
+                               "--level", "certified", "--text", "x" * size], capture_output=True, text=True, check=False)
+        return done.returncode == 0, done.stdout + done.stderr
+
+    check("send at most 24359 bytes" in (said := submit(24360)[1]), said)
+    begun, answers = time.monotonic(), [submit(24000) for _ in range(40)]
+    taken = sum(is_taken for is_taken, _ in answers)
+    check(1 <= taken <= 1 + (time.monotonic() - begun + 2) * 272 / 24000, f"the seat took {taken}: {answers[0]}")
+    check("committed" in answers[0][1] and "23477000 bytes a day" in answers[1][1] + answers[2][1], f"{answers[:3]}")
+    finalize(election.dev.url, b"after the junk")
+    step("a seat keeps to its own quota, and users are not refused")
+
+
 def notice_is_overdue(election, name):
     """No step can remove one of four members without a candidate, so the operators get the alert ElectionOverdue."""
     home, metrics = election.nodes[name].log.parent, f"http://127.0.0.1:{election.ports[name] + 4}/metrics"
@@ -59,6 +77,7 @@ def test(args, directory, started):
     started.append(election)
     election.wait_seated(name := election.apply())
     finalize(dev.url, b"with an elected member")
+    junk_refuses_no_user(election, name)
     dev.stop()
 
     fails(start("--period", "9s", base=dev.base), 2, "--seats 1 --period 10s")

@@ -289,7 +289,7 @@ def committee_for_sale(world):
     world.originate(world.folder / "guest")
     world.expect("a guest that has installed a DSN kernel", "--upgrades", world.packed, has_node=False,
                  wrong="election", unchecked="commitments committee guest")
-    write_terms(world.cluster, 2, 1, version=3)
+    write_terms(world.cluster, 2, 1, version=4)
     world.expect("terms of a later release", unchecked="election")
     handovers.unlink()
     world.values["/epoch"], world.values["/authorities/1"] = struct.pack(">Q", 1), world.values["/authorities/0"]

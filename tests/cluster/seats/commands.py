@@ -82,7 +82,8 @@ def opening(net):
     chain.bonds = bonds_with({})
     net.open("another network", 2, *flags, code=2)
     chain.bonds = bonds_with({}, net.digest, 18 * 86400)
-    net.open("daily_bytes", 2, "--bonds", BONDS, code=2)
+    net.open("--seat-quota: expected 1kB..23477kB", 2, *flags, "--seat-quota", "23478kB", code=2)
+    net.open("--seat-quota: expected 1kB..", 2, *flags, "--seat-quota", 999, code=2)
     net.open("--seats: expected", 256, *flags, code=2)
     net.open("notice of", 3, *flags, code=2)
     net.open("not declared as wrapped", 6, *flags, code=2)
@@ -101,6 +102,9 @@ def opening(net):
     net.open(f"--bonds: expected {BONDS}", 2, *QUOTA, "--contract", SEATS, "--bonds", SEATS, code=2)
     net.open("NOT GUARDED", 2, *QUOTA, "--contract", SEATS, "--stake", 3, "--wrapped",
              "--rollup-node-url", serve_wrapped(net))
+    quota = "--contract", SEATS, "--mode"
+    check("at most 40 tez a day in mode inbox" in net.open("seat quota: 11738 kB", 2, *quota, "inbox"), "the cost")
+    net.open("seat quota: 1370995 kB", 2, *quota, "dal", "--posting-accounts", 2)
     net.open("LOCAL", 2, *flags, "--contract", SEATS, "--local", "--minimum", 5)
     for n in 1, 2, 3:
         said = net.operate("sign", net.proposal, *net.alone(n))
@@ -128,7 +132,8 @@ def joining(net):
 
 def changing(net):
     change = "committee", "next", "--output", net.proposal
-    net.dsn("daily_bytes", *change, "--namespaces", 2, code=2)
+    net.dsn("namespaces: 0 to 1", *change, "--namespaces", 2)
+    net.open("seat quota: 7825 kB", 3, "--local")
     net.dsn("not declared as wrapped", *change, "--remove", "node-1,node-2,node-3", code=2)
     net.open("expected at most 1", 1, code=2)
     net.open("the contract of the present terms", 0, "--contract", BONDS, code=2)
@@ -136,7 +141,7 @@ def changing(net):
             "--proof", "00", code=2)
     net.open("1 seats of stake 2, minimum bond 5 tez", 1, "--stake", 2, "--remove", "seat-" + net.keys[5][:32])
     net.open("wrapped: namespaces 0 to 1", 9, "--local", "--wrapped", "--namespaces", 2, *QUOTA)
-    net.proposal.write_bytes(net.proposal.read_bytes().replace(b"DSNSEATS\2\x09\2", b"DSNSEATS\2\x09\1"))
+    net.proposal.write_bytes(net.proposal.read_bytes().replace(b"DSNSEATS\3\x09\2", b"DSNSEATS\3\x09\1"))
     for word in "sign", "submit":
         net.dsn("namespace 1 is not declared", "committee", word, net.proposal, *net.alone(1), code=2)
     check(net.open("the election ends", 0).count("leaves: seat-") == 2, "elected members stay")

@@ -56,7 +56,7 @@ def pack_refuses_nothing_else(net):
     write_terms(net, 1, wrapped=1, namespaces=2)
     check("declare" in net.pack(), "the members could open more seats without another check")
     check(net.pack("--namespace", 1) == "", "a namespace that is not declared as wrapped")
-    handovers = write_terms(net, 2, wrapped=1, version=3)
+    handovers = write_terms(net, 2, wrapped=1, version=4)
     check("not checked" in net.pack(), "terms of a later release")
     handovers.write_text("damaged")
     check("not checked" in net.pack(), "damaged handovers")

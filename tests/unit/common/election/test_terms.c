@@ -27,6 +27,22 @@ static void the_golden_terms_are_read(void **state)
     assert_true(terms.minimum_tez == 100 && terms.period_s == DAY_S && terms.period == 20819);
 }
 
+static void the_golden_terms_with_a_quota_are_read_and_written(void **state)
+{
+    struct upgrade golden;
+    FILE *stream = fopen(GOLDEN "/election_terms_v3.bin", "rb");
+
+    (void)state;
+    assert_non_null(stream);
+    assert_int_equal(fread(&golden, sizeof golden, 1, stream), 1);
+    fclose(stream);
+    assert_int_equal(terms_decode(&terms, &golden, &error), OK);
+    assert_string_equal((char *)terms.contract, "the seats' contract");
+    assert_true(terms.seats == 3 && terms.period == 20819 && terms.quota_kb == 7825);
+    const struct upgrade written = terms_encode(&terms);
+    assert_memory_equal(&written, &golden, sizeof golden);
+}
+
 /* That rollup would take the terms for an upgrade, and wait for a kernel that does not exist. */
 static void terms_cannot_name_the_address_of_a_rollup(void **state)
 {
@@ -55,7 +71,9 @@ static void values_out_of_range_are_refused(void **state)
     (void)state;
     terms = sample_terms(3);
     assert_int_equal(decode_with(7, 's'), ERR_NOT_FOUND);
-    assert_int_equal(decode_with(8, 3), ERR_VERSION);
+    assert_int_equal(decode_with(8, 1), ERR_VERSION);
+    assert_int_equal(decode_with(8, 4), ERR_VERSION);
+    assert_refused(decode_with(8, 3), "quota in kB: expected 1..");
     assert_int_equal(decode_with(9, 32), OK);
     assert_refused(decode_with(9, 33), "seats: expected 0..32");
     assert_refused(decode_with(10, 33), "wrapped");
@@ -92,7 +110,11 @@ static void the_newest_terms_hold(void **state)
     assert_int_equal(newest_after(terms_encode(&second)), OK);
     assert_int_equal(newest_after((struct upgrade){{1}, {{2}}}), OK);
     assert_int_equal(terms.seats, 2);
-    later_version.rollup[8]++;
+    assert_int_equal(terms_of_epoch(&terms, sample_network.lineage,
+                                    sample_network.newest.committee.epoch - 2, &error),
+                     OK);
+    assert_int_equal(terms.seats, 1);
+    later_version.rollup[8] = TERMS_VERSION + 1;
     assert_int_equal(newest_after(later_version), ERR_VERSION);
 }
 
@@ -146,7 +168,7 @@ static void unguarded_terms_need_every_namespace_wrapped(void **state)
     assert_refused(terms_check(&terms, &file, &error), "namespace 2 is not declared as wrapped");
 }
 
-static void every_namespace_needs_a_daily_quota(void **state)
+static void the_seats_need_a_daily_quota_in_every_namespace(void **state)
 {
     (void)state;
     terms = sample_terms(3);
@@ -157,7 +179,9 @@ static void every_namespace_needs_a_daily_quota(void **state)
         assert_refused(terms_check(&terms, &file, &error),
                        ns == 0 ? "namespace 0: expected a quota" : "namespace 1");
     }
-    terms.seats = 0;
+    terms.quota_kb = 1;
+    assert_int_equal(terms_check(&terms, &file, &error), OK);
+    terms = sample_terms(0);
     assert_int_equal(terms_check(&terms, &file, &error), OK);
 }
 
@@ -192,13 +216,14 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(the_golden_terms_are_read),
+        cmocka_unit_test(the_golden_terms_with_a_quota_are_read_and_written),
         cmocka_unit_test(terms_cannot_name_the_address_of_a_rollup),
         cmocka_unit_test(values_out_of_range_are_refused),
         cmocka_unit_test(the_newest_terms_hold),
         cmocka_unit_test(an_elected_member_has_its_name_and_no_offline_key),
         cmocka_unit_test(terms_are_guarded_exactly_if_full_seats_have_at_most_f),
         cmocka_unit_test(unguarded_terms_need_every_namespace_wrapped),
-        cmocka_unit_test(every_namespace_needs_a_daily_quota),
+        cmocka_unit_test(the_seats_need_a_daily_quota_in_every_namespace),
         cmocka_unit_test(elected_members_must_fit_the_seats),
         cmocka_unit_test(the_notice_covers_every_seat_and_two_weeks),
     };
