@@ -8,7 +8,7 @@
  * the throttle is on, the member admits the lowest allowance of its lossy links, or THROTTLE_RATE_MIN if that is more. It refuses
  * the rest. A batch therefore arrives before its receiver's patience ends (batch_table.h).
  *
- * Invariant: faulty peers can hold the limit at THROTTLE_RATE_MIN for about half a minute, but over longer times it stays above a
+ * Invariant: faulty peers can hold the limit at THROTTLE_RATE_MIN for about 90 s, but over longer times it stays above a
  * fifth of an honest link's allowance. When its average would fall below that, the member admits that link's allowance, and the
  * slower peers request batches.
  * It does not do so from the start, because honest links differ too, and the requests then delay every transaction by seconds.
@@ -30,8 +30,9 @@
 #define THROTTLE_HOLD_US   120000000u
 #define THROTTLE_RATE_MIN  (16u * 1024u)
 
-/* The *cut* is the share of an honest link's allowance that the slowest link lacks. Between regions it is about half. */
-#define THROTTLE_CUT_SECONDS 20u
+/* The *cut* is the share of an honest link's allowance that the slowest link lacks. Between regions it is about half.
+ * When an overload begins, an honest link can have no allowance for over half a minute, so the average is longer than that. */
+#define THROTTLE_CUT_SECONDS 60u
 #define THROTTLE_CUT_PPM_MAX 800000u
 
 /* Unused rate is saved up for so long. A refused client needs some time to come back. */

@@ -2,6 +2,7 @@
 """Checks the pacing rules on simulated deployments, and that the simulator obeys the limits of links and CPUs."""
 
 import json
+import statistics
 import subprocess
 import sys
 import unittest
@@ -86,21 +87,25 @@ class Deployment(unittest.TestCase):
             self.assertGreater(result["tps"], share * limit, flags)
 
     def test_an_overloaded_committee_without_bbr_refuses_early(self) -> None:
-        flags = "--regions 10 --bandwidth 1000 --tcp cubic --loss 10000 --warm-up 15 --duration 20"
-        result = predict(flags)
+        flags = "--regions 10 --bandwidth 1000 --tcp cubic --loss 10000"
+        # The first half minute differs much between seeds, because links fill before the throttle starts.
+        starts = [predict(f"{flags} --warm-up 15 --duration 20 --seed {seed}") for seed in range(1, 6)]
+        self.assertGreater(statistics.median(start["tps"] for start in starts), 700, starts)
+        self.assertLess(statistics.median(start["mean_ms"] for start in starts), 2500, starts)
+        result = predict(f"{flags} --warm-up 45 --duration 90")
         self.assertGreater(result["tps"], 700, result)
         self.assertGreater(result["refused_tps"], 700, result)
         self.assertLess(result["mean_ms"], 2500, result)
         self.assertLess(result["fetched_batches"], 200, result)
-        self.assertEqual(predict(f"{flags} --rate 300")["refused_tps"], 0)
+        self.assertEqual(predict(f"{flags} --warm-up 15 --duration 20 --rate 300")["refused_tps"], 0)
 
     def test_one_slow_member_causes_no_refusal(self) -> None:
         flags = "--regions 10 --bandwidth 1000 --tcp cubic --loss 1000 --warm-up 20 --duration 90 --slow 1000"
         self.assertEqual(predict(flags)["refused_tps"], 0)
 
     def test_one_slow_member_does_not_set_the_rate_of_an_overloaded_committee(self) -> None:
-        """Without the throttle, this run orders 342 tx/s with a mean delay of 39 s."""
-        flags = "--regions 10 --bandwidth 1000 --tcp cubic --loss 10000 --warm-up 30 --duration 60 --slow 1000"
+        """Without the throttle, the committee orders about 340 tx/s with a mean delay of 39 s and more."""
+        flags = "--regions 10 --bandwidth 1000 --tcp cubic --loss 10000 --warm-up 110 --duration 40 --slow 1000"
         result = predict(flags)
         self.assertGreater(result["tps"], 500, result)
         self.assertLess(result["mean_ms"], 8000, result)

@@ -100,7 +100,7 @@ static void faulty_peers_cannot_turn_it_on_or_stop_admission(void **state)
     assert_in_range(run(&network, 10, 4 * SLOWEST), 3 * SLOWEST, 5 * SLOWEST);
 }
 
-static void a_peer_that_stalls_in_an_overload_sets_the_minimum_for_half_a_minute(void **state)
+static void a_peer_that_stalls_in_an_overload_sets_the_minimum_for_90_seconds(void **state)
 {
     struct network network = make_network(6);
 
@@ -108,7 +108,7 @@ static void a_peer_that_stalls_in_an_overload_sets_the_minimum_for_half_a_minute
     network.links[1].rate = 2 * SLOWEST;
     assert_int_not_equal(run(&network, 5, 6 * SLOWEST), 0);
     network.links[1].rate = 0;
-    assert_int_equal(run(&network, 15, 6 * SLOWEST), THROTTLE_RATE_MIN);
+    assert_int_equal(run(&network, 80, 6 * SLOWEST), THROTTLE_RATE_MIN);
     assert_in_range(run(&network, 20, 6 * SLOWEST), 3 * SLOWEST, 5 * SLOWEST);
 
     /* No link has any allowance. */
@@ -124,7 +124,7 @@ static void links_count_by_their_stake(void **state)
     (void)state;
     network.extra_stake[2] = 1;
     network.links[1].rate = 0;
-    assert_in_range(run(&network, 60, 4 * SLOWEST), 3 * SLOWEST / 2, 5 * SLOWEST / 2);
+    assert_in_range(run(&network, 110, 4 * SLOWEST), 3 * SLOWEST / 2, 5 * SLOWEST / 2);
 }
 
 /* Two peers take turns to stall, or both crawl, for every share of the time. */
@@ -137,7 +137,7 @@ static void faulty_peers_leave_a_fifth_of_the_allowance_of_an_honest_link(void *
             uint64_t admitted = 0;
 
             (void)run(&network, 5, 6 * SLOWEST);
-            for (uint32_t second = 0; second < 120; second++) {
+            for (uint32_t second = 0; second < 300; second++) {
                 for (uint32_t i = 1; i <= 2; i++) {
                     const bool stalls = second % 20 < stalled && second % 2 == i % 2;
 
@@ -145,7 +145,7 @@ static void faulty_peers_leave_a_fifth_of_the_allowance_of_an_honest_link(void *
                     network.links[i].unsent_bytes = stalls ? 100 * SLOWEST : 0;
                 }
                 (void)run(&network, 1, 6 * SLOWEST);
-                admitted += second >= 60 ? network.admitted : 0;
+                admitted += second >= 240 ? network.admitted : 0;
             }
             assert_in_range(admitted / 60, 3 * SLOWEST * (1000 + THROTTLE_QUEUE_MS) / 1000 / 5,
                             6 * SLOWEST);
@@ -191,7 +191,7 @@ int main(void)
         cmocka_unit_test(it_ends_with_the_overload_or_the_loss_or_with_bbr),
         cmocka_unit_test(faulty_peers_cannot_turn_it_on_or_stop_admission),
         cmocka_unit_test(faulty_peers_leave_a_fifth_of_the_allowance_of_an_honest_link),
-        cmocka_unit_test(a_peer_that_stalls_in_an_overload_sets_the_minimum_for_half_a_minute),
+        cmocka_unit_test(a_peer_that_stalls_in_an_overload_sets_the_minimum_for_90_seconds),
         cmocka_unit_test(links_count_by_their_stake),
         cmocka_unit_test(a_faulty_peer_cannot_keep_it_on_after_the_overload),
         cmocka_unit_test(the_bucket_has_a_bounded_burst_and_debt),
