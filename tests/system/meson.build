@@ -5,7 +5,8 @@ subdir('links')
 subdir('world')
 subdir('rollups')
 subdir('elections')
-system_limits = static_library('system_limits', 'programs/limits.c', include_directories: root)
+subdir('seats')
+system_limits = static_library('system_limits', 'programs/limits.c', 'programs/shared.c', include_directories: root)
 system_engine = static_library('system_engine', 'programs/engine.c', include_directories: root,
   c_args: ['-DSIM_KERNEL_WASM="@0@"'.format(wallets_built['payments'].full_path()),
     '-DSIM_KERNEL_CODE="@0@"'.format(kernel_payments_library.full_path())])

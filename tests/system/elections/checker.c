@@ -43,7 +43,8 @@ static bool has_cause(uint32_t newcomer, uint32_t leaver, uint64_t level)
     if (newcomer != NOBODY && !is_candidate(&election.bidders[newcomer], level)) return false;
     if (leaver == NOBODY) return newcomer != NOBODY && lowest_tez(level) == 0;
     const uint64_t tez = l1_bond_tez(&election.bidders[leaver], level);
-    const bool may_be_silent = machines[leaver].is_retired || fault_time >= election_period() / 2;
+    const bool may_be_silent = machines[leaver].is_retired || machines[leaver].is_hostile ||
+                               fault_time >= election_period() / 2;
 
     return tez == 0 || may_be_silent ||
            (newcomer != NOBODY && tez == lowest_tez(level) &&
@@ -71,7 +72,8 @@ static void take_step(const struct committee *next, uint64_t period)
     if (leaver != NOBODY) election.bidders[leaver].is_seated = machines[leaver].is_member = false;
     if (newcomer != NOBODY) {
         election.bidders[newcomer].is_seated = election.bidders[newcomer].was_seated = true;
-        machines[newcomer].is_member = !machines[newcomer].is_retired;
+        machines[newcomer].is_member =
+            !machines[newcomer].is_retired && !machines[newcomer].is_hostile;
     }
     election.terms.period = period;
     election.changed = sim_now();
@@ -107,8 +109,8 @@ static bool is_step_owed(void)
     for (uint32_t i = 0; i < machines_count; i++) {
         const struct bidder *bidder = &election.bidders[i];
 
-        has_leaver |=
-            bidder->is_seated && (machines[i].is_retired || l1_bond_tez(bidder, level) == 0);
+        has_leaver |= bidder->is_seated && (machines[i].is_retired || bidder->is_idle ||
+                                            l1_bond_tez(bidder, level) == 0);
         if (is_candidate(bidder, level) && !machines[i].is_retired)
             best_tez = u64_max(best_tez, bidder->tez);
     }

@@ -17,6 +17,7 @@ struct bidder {
     uint64_t bid_level, notice_level;
     struct election_entry entry;
     bool is_seated, was_seated;
+    bool is_idle; /* it does too little work to keep a seat */
 };
 
 enum l1_fault { L1_DOWN, L1_SLOW, L1_FALSE };
@@ -37,6 +38,12 @@ static inline uint64_t election_period(void)
 {
     return election.terms.period_s * SIM_SECOND;
 }
+
+/* Completes the terms, and opens the election with them. */
+void election_open(struct election_terms terms);
+
+/* A new machine bids. */
+void election_bid(uint64_t tez, bool is_hostile);
 
 void l1_start(void);
 uint64_t l1_level(void);

@@ -10,23 +10,28 @@
 /* Machines that have left keep running, which takes time to simulate. */
 #define BIDDERS_MAX 5u
 
-static void open_election(const struct step *step)
+void election_open(struct election_terms terms)
 {
     struct error_line error;
 
-    if (election.terms.seats > 0) return;
-    election.terms =
-        (struct election_terms){.contract = {5},
-                                .seats = (uint8_t)u64_min(step_value(step, "seats"), 3),
-                                .wrapped = NAMESPACES_MAX,
-                                .is_local = true,
-                                .stake = 1,
-                                .minimum_tez = ELECTION_MINIMUM_TEZ,
-                                .period_s = (uint32_t)u64_min(step_value(step, "period_s"), 40)};
+    terms.contract[0] = 5;
+    terms.is_local = true;
+    terms.stake = 1;
+    terms.minimum_tez = ELECTION_MINIMUM_TEZ;
+    election.terms = terms;
     l1_start();
     operator_set_terms(terms_encode(&election.terms));
     CHECK(network_load(&election.network, OPERATOR_COMMITTEE, &error) == OK);
     world_start(election_follow, NULL);
+}
+
+static void open_election(const struct step *step)
+{
+    if (election.terms.seats > 0) return;
+    election_open(
+        (struct election_terms){.seats = (uint8_t)u64_min(step_value(step, "seats"), 3),
+                                .wrapped = NAMESPACES_MAX,
+                                .period_s = (uint32_t)u64_min(step_value(step, "period_s"), 40)});
 }
 
 /* ---- candidates ------------------------------------------------------------------------------ */
@@ -45,17 +50,20 @@ static struct election_entry entry_of(const struct machine *machine)
     return entry;
 }
 
-static void bid(const struct step *step)
+void election_bid(uint64_t tez, bool is_hostile)
 {
-    if (election.terms.seats == 0 || machines_count >= world.settings.members + BIDDERS_MAX) return;
-    const struct machine *machine = operator_start_candidate();
+    const struct machine *machine = operator_start_candidate(is_hostile);
     const struct election_entry entry = entry_of(machine);
 
-    election.bidders[machine->number] = (struct bidder){.tez = step_value(step, "tez"),
-                                                        .bid_level = l1_level() + 1,
-                                                        .notice_level = UINT64_MAX,
-                                                        .entry = entry};
+    election.bidders[machine->number] = (struct bidder){
+        .tez = tez, .bid_level = l1_level() + 1, .notice_level = UINT64_MAX, .entry = entry};
     election.changed = sim_now();
+}
+
+static void bid(const struct step *step)
+{
+    if (election.terms.seats > 0 && machines_count < world.settings.members + BIDDERS_MAX)
+        election_bid(step_value(step, "tez"), false);
 }
 
 /* NULL if nobody has bid. */

@@ -24,7 +24,7 @@ Fault = configparser.SectionProxy
 def edited_files(fault: Fault) -> dict[str, str]:
     """The text of each file that the fault changes, by its path."""
     texts: dict[str, str] = {}
-    unused = set(fault) - {"rule", "program", "checker", "plan"}
+    unused = set(fault) - {"rule", "program", "checker", "plan", "seeds_from"}
     file = ""
     for number in itertools.count(1):
         file_key, from_key, to_key = (key if number == 1 else f"{key} {number}" for key in ("file", "from", "to"))
@@ -85,7 +85,8 @@ def build_programs(build: Path, folder: Path, fault: Fault) -> None:
 def is_found(options: argparse.Namespace, fault: Fault) -> bool:
     with tempfile.TemporaryDirectory() as folder:
         build_programs(options.build, Path(folder), fault)
-        runs = ["--plan", ROOT / fault["plan"]] if "plan" in fault else ["--seed", options.seed, "--cpu", options.cpu]
+        seed = str(options.seed + fault.getint("seeds_from", 0))
+        runs = ["--plan", ROOT / fault["plan"]] if "plan" in fault else ["--seed", seed, "--cpu", options.cpu]
         output = subprocess.run([options.build / SYSTEM, "--programs", folder, *runs, "--shrink", "0us"],
                                 check=False, stdout=subprocess.PIPE, text=True).stdout
     failure = re.search(r"^(seed \d+): FAILED: (([^:\n]*).*)", output, re.MULTILINE)
@@ -107,7 +108,7 @@ def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("names", nargs="*", metavar="NAME", help=f"default: all of {', '.join(table.sections())}")
     parser.add_argument("--build", type=lambda path: Path(path).resolve(), default=ROOT / "build/release")
-    parser.add_argument("--seed", default="1", help="the first seed")
+    parser.add_argument("--seed", type=int, default=1, help="the first seed")
     parser.add_argument("--cpu", default="5m", help="the CPU time in which seeds must find a fault")
     parser.add_argument("--check", action="store_true", help="only check that each edit applies")
     parser.add_argument("--save", type=Path, metavar="DIR", help="only build DIR/NAME, for `system --programs`")

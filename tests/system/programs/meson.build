@@ -36,15 +36,32 @@ variable_objects = {
 }
 test('system_limits', find_program('check_limits.py'), args: variable_sources, suite: 'sim')
 
+variable_objects += {'hostile-node': variable_objects['dsn-node']}
+hostile_sources = files('hostile/member.c', 'hostile/reports.c', 'hostile/streams.c', 'hostile/submissions.c')
+hostile_seams = []
+foreach name : ['accounts_fits_caps', 'accounts_may_ever_propose', 'accounts_may_propose', 'accounts_may_vote',
+    'backpressure_admit', 'call_greet', 'call_receive', 'call_send', 'gate_open', 'http_reply_json', 'mesh_broadcast',
+    'mesh_send', 'receipt_sign', 'submit_take_message']
+  hostile_seams += '-Wl,--wrap=' + name
+endforeach
+
+# libdsn's constructor would set a variable while the world is loaded, when no process exists yet.
+system_libdsn = static_library('system_libdsn', libdsn_sources, c_args: '-Dconstructor=unused', include_directories: root,
+  implicit_include_directories: false, dependencies: [proto_client, proto_verify, common_dep])
+
 # name: [source of main, dependencies]
 system_program_table = {
   'dsn-node': [files('../../../consensus/node/main.c', 'invariants.c'),
     [consensus_node_dep, declare_dependency(link_args: '-Wl,--wrap=core_step')]],
+  'hostile-node': [files('../../../consensus/node/main.c', '../../cluster/programs/forge.c') + hostile_sources,
+    [consensus_node_dep, declare_dependency(link_args: hostile_seams)]],
   'dsn-signer': [files('../../../consensus/signer/main.c'), consensus_signer_dep],
   'dsn-sequencer': [files('../../../sequencer/main.c'), [mock_committee_dep, rollup_node_dep, sequencer_dep]],
   'dsn-feeder': [feeder_main, sequencer_dep],
-  'dsn-rollup': [rollup_main, rollup_node_dep],
-  'world': [system_world_sources, [consensus_node_dep, proto_client, rollup_host_dep]],
+  'dsn-rollup': [[rollup_main, files('l1_meter.c')],
+    [rollup_node_dep, declare_dependency(link_args: '-Wl,--wrap=batcher_next_block')]],
+  'world': [system_world_sources,
+    [consensus_node_dep, proto_client, proto_json, rollup_host_dep, declare_dependency(link_with: system_libdsn)]],
 }
 system_programs = [shared_module('dsn', objects: dsn_tool.extract_all_objects(recursive: false),
   dependencies: dsn_tool_needs, kwargs: system_program_settings)]

@@ -73,6 +73,7 @@ static const char *sequencer_command(const struct server *server)
     if (rollup->mode == MODE_REVEAL) flags = text(" --publisher-url %s", url_of(&rollup->feeder));
     if (settings->outcome_bytes > 0)
         flags = text("%s --outcome-bytes %" PRIu64, flags, settings->outcome_bytes);
+    if (settings->member_flags != NULL) flags = text("%s%s", flags, settings->member_flags);
     if (settings->own_members > 0) flags = text("%s%s", flags, own_members_flag((uint64_t)id - 1));
     operator_copy_committee(server->host, KEYS_DIRECTORY);
     return text("dsn-sequencer --rpc-addr 0.0.0.0 --committee %s --namespace %u --data-dir %s "

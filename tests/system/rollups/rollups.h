@@ -34,7 +34,8 @@ enum mode { MODE_INBOX, MODE_DAL, MODE_REVEAL, MODES };
 struct rollup_settings {
     uint64_t block_us, batching_keys, timeout_levels, cement_levels;
     uint64_t sequencers, outcome_bytes, backlog_levels;
-    uint64_t own_members; /* in each sequencer's --own-node-url, before its liar */
+    uint64_t own_members;     /* in each sequencer's --own-node-url, before its liar */
+    const char *member_flags; /* that name members to each sequencer, with a space first; or NULL */
     uint64_t wallets, wallet_interval, lifetime_s;
 };
 

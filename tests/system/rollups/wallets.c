@@ -4,6 +4,7 @@
 #include <sodium/crypto_sign_ed25519.h>
 #include <stdlib.h>
 
+#include "clients/grpc/client.h"
 #include "tests/system/rollups/checks.h"
 #include "tests/system/world/checkers/checkers.h"
 
@@ -100,14 +101,21 @@ static struct call *sign(struct order *order)
     return call;
 }
 
-struct call *wallets_sign_unsent(const struct payments *rollup)
+struct call *wallets_sign_payment(struct wallet *wallet)
 {
     struct order *order = sim_allocate(sizeof *order);
 
-    *order = (struct order){.wallet = wallets, .mutez = TEZ};
-    while (order->wallet->rollup != rollup)
-        order->wallet++;
-    struct call *call = sign(order);
+    *order = (struct order){.wallet = wallet, .mutez = TEZ};
+    return sign(order);
+}
+
+struct call *wallets_sign_unsent(const struct payments *rollup)
+{
+    struct wallet *wallet = wallets;
+
+    while (wallet->rollup != rollup)
+        wallet++;
+    struct call *call = wallets_sign_payment(wallet);
     call->is_unsent = true;
     return call;
 }
@@ -140,7 +148,8 @@ static void send_call(struct call *call)
                               address_text(&wallet->address),
                               hex_text(call->bytes.data, call->bytes.len)));
     } else if (sometimes(wallet, 30)) {
-        clients_send(member_at(random_u64(&wallet->random)), wallet->rollup->ns, call->bytes);
+        clients_send(member_at(random_u64(&wallet->random)), wallet->rollup->ns,
+                     CLIENT_LEVEL_ACCEPTED, call->bytes);
     } else if (sometimes(wallet, 15)) {
         send_by_json(call);
     } else {
@@ -223,6 +232,14 @@ static void place_order(struct wallet *wallet)
     world_start(carry_out, order);
 }
 
+void wallets_deposit(struct wallet *wallet, uint64_t mutez, size_t len)
+{
+    wallet->rollup->deposited += mutez;
+    (void)request_l1(wallet->rollup, "/l1/deposit",
+                     text("{\"source\": \"%s\", \"data\": \"%s\", \"mutez\": %" PRIu64 "}",
+                          address_text(&wallet->address), hex_text(&wallet->address, len), mutez));
+}
+
 /* The wallet spends without waiting for it, so that outcomes depend on where it is applied. A receiver that is too short
  * causes a refund. */
 static void deposit(struct wallet *wallet)
@@ -230,10 +247,7 @@ static void deposit(struct wallet *wallet)
     const uint64_t mutez = random_between(&wallet->random, TEZ, 15 * TEZ);
     const size_t len = sometimes(wallet, 10) ? 1 : sizeof wallet->address;
 
-    wallet->rollup->deposited += mutez;
-    (void)request_l1(wallet->rollup, "/l1/deposit",
-                     text("{\"source\": \"%s\", \"data\": \"%s\", \"mutez\": %" PRIu64 "}",
-                          address_text(&wallet->address), hex_text(&wallet->address, len), mutez));
+    wallets_deposit(wallet, mutez, len);
 }
 
 /* Asks again about one of the rollup's earlier calls, or sends it once more. */
@@ -285,20 +299,23 @@ static void run_wallet(void *argument)
     }
 }
 
+struct wallet *wallets_add(struct payments *rollup)
+{
+    struct wallet *wallet = &wallets[wallets_count++];
+
+    wallet->rollup = rollup;
+    wallet->random = sim_random(text("wallet %u", wallets_count));
+    crypto_key_pair(&wallet->public_key, &wallet->secret_key,
+                    (uint8_t[32]){'W', (uint8_t)wallets_count});
+    CHECK(crypto_generichash(wallet->address.bytes + 2, KEY_HASH_BYTES, wallet->public_key.bytes,
+                             sizeof wallet->public_key, NULL, 0) == 0);
+    return wallet;
+}
+
 void wallets_start(struct payments *rollup)
 {
-    for (uint64_t i = 0; i < rollup_settings.wallets; i++) {
-        struct wallet *wallet = &wallets[wallets_count++];
-
-        wallet->rollup = rollup;
-        wallet->random = sim_random(text("wallet %u", wallets_count));
-        crypto_key_pair(&wallet->public_key, &wallet->secret_key,
-                        (uint8_t[32]){'W', (uint8_t)wallets_count});
-        CHECK(crypto_generichash(wallet->address.bytes + 2, KEY_HASH_BYTES,
-                                 wallet->public_key.bytes, sizeof wallet->public_key, NULL,
-                                 0) == 0);
-        world_start(run_wallet, wallet);
-    }
+    for (uint64_t i = 0; i < rollup_settings.wallets; i++)
+        world_start(run_wallet, wallets_add(rollup));
 }
 
 /* ---- progress: once the faults end, every user gets an answer -------------------------------- */

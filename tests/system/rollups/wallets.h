@@ -45,6 +45,15 @@ struct call {
 
 void wallets_start(struct payments *rollup);
 
+/* A wallet that does nothing by itself. */
+struct wallet *wallets_add(struct payments *rollup);
+
+/* The receiver is the first `len` bytes of the wallet's address. */
+void wallets_deposit(struct wallet *wallet, uint64_t mutez, size_t len);
+
+/* Of one tez. The caller sends it. */
+struct call *wallets_sign_payment(struct wallet *wallet);
+
 /* A payment that only the caller gets. The rollup must have wallets. */
 struct call *wallets_sign_unsent(const struct payments *rollup);
 

@@ -15,11 +15,21 @@ from pathlib import Path
 from reach import report
 
 FIRST_SEED = 1_000_000
+
+# Seeds from these numbers on hold an election, and one that an adversary wins. The divisor is odd, so that these seeds
+# have all remainders modulo 8.
+OFFSETS = {0: 1_000_000_000, 1: 2_000_000_000, 2: 2_000_000_000}
+DIVISOR = 15
+
 TOTALS = re.compile(r"(\d+) simulated s in ([\d.]+) CPU s")
 
 
+def world_seed(seed: int) -> int:
+    return seed + OFFSETS.get(seed % DIVISOR, 0)
+
+
 def run_seed(program: Path, seed: int) -> "subprocess.CompletedProcess[str]":
-    return subprocess.run([program, "--seed", str(seed)], stdin=subprocess.DEVNULL, stdout=subprocess.PIPE,
+    return subprocess.run([program, "--seed", str(world_seed(seed))], stdin=subprocess.DEVNULL, stdout=subprocess.PIPE,
                           stderr=subprocess.STDOUT, text=True, check=False)
 
 
@@ -30,7 +40,7 @@ def soak(program: Path, seeds: range, jobs: int, state: Path) -> bool:
             totals = TOTALS.search(run.stdout)
             if run.returncode != 0 or totals is None:
                 pool.shutdown(cancel_futures=True)
-                print(f"{run.stdout}\nTo repeat it: {program} --seed {seed}")
+                print(f"{run.stdout}\nTo repeat it: {program} --seed {world_seed(seed)}")
                 return False
             simulated += float(totals[1])
             cpu += float(totals[2])

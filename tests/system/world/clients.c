@@ -92,6 +92,7 @@ static void close_export(struct reader_state *reader)
 static void open_exports(void)
 {
     for (const struct machine *machine = machines; machine < machines + machines_count; machine++) {
+        if (machine->is_hostile) continue;
         for (namespace_t ns = 0; ns < world.namespaces_count && machine->node.process != NULL;
              ns++) {
             struct reader_state *reader = connect_to(machine, ns);
@@ -199,10 +200,10 @@ const struct transaction *clients_submit(const struct machine *machine,
     return transaction;
 }
 
-void clients_send(const struct machine *machine, namespace_t ns, struct bytes content)
+void clients_send(const struct machine *machine, namespace_t ns, int level, struct bytes content)
 {
-    (void)client_submit(connect_to(machine, ns)->transactions, CLIENT_LEVEL_ACCEPTED, content.data,
-                        content.len, ANSWER_MS_MAX, NULL);
+    (void)client_submit(connect_to(machine, ns)->transactions, (enum client_level)level,
+                        content.data, content.len, ANSWER_MS_MAX, NULL);
 }
 
 static void take_answer(const struct client_event *event)

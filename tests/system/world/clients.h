@@ -33,7 +33,7 @@ const struct transaction *clients_submit(const struct machine *machine,
                                          size_t len);
 
 /* Submits any bytes, and ignores the answer. */
-void clients_send(const struct machine *machine, namespace_t ns, struct bytes content);
+void clients_send(const struct machine *machine, namespace_t ns, int level, struct bytes content);
 
 /* All that were submitted, by their numbers from 0. NULL after the last. */
 const struct transaction *clients_transaction(uint64_t number);

@@ -111,7 +111,8 @@ static const char *node_command(const struct machine *machine)
     char *line;
     FILE *out = open_memstream(&line, &(size_t){0});
 
-    fprintf(out, "dsn-node --config %s --data-dir %s", CONFIG_PATH, DATA_DIRECTORY);
+    fputs(machine->is_hostile ? "hostile-node" : "dsn-node", out);
+    fprintf(out, " --config %s --data-dir %s", CONFIG_PATH, DATA_DIRECTORY);
     fprintf(out, " --committee %s/committee.json", KEYS_DIRECTORY);
     fprintf(out, " --network-key %s/network-key", KEYS_DIRECTORY);
     fputs(machine->has_signer ? " --signer " SIGNER_SOCKET : " --key " KEYS_DIRECTORY "/key", out);
@@ -156,7 +157,7 @@ static void read_log(struct machine *machine, struct service *service)
 
         service->log_read = (size_t)(end - log) + 1;
         if (strstr(line, "starting again from it") != NULL) count_checkpoint_start(machine);
-        checkers_on_log(machine, line);
+        if (!machine->is_hostile) checkers_on_log(machine, line);
         free(line);
     }
 }
@@ -166,7 +167,7 @@ static void manage(struct machine *machine, struct service *service)
     if (service->process != NULL) {
         read_log(machine, service);
         if (sim_process_status(service->process) == SIM_RUNNING) return;
-        checkers_on_exit(machine, service);
+        if (!machine->is_hostile) checkers_on_exit(machine, service);
         world_note("%s on %s has ended with status %d", sim_process_name(service->process),
                    machine->name, sim_process_status(service->process));
         service->process = NULL;
@@ -240,7 +241,8 @@ static void run_monitor(void *argument)
     struct machine *machine = argument;
     struct sim_host *host = machine->host;
 
-    for (; !machine->is_retired; sim_sleep(MONITOR_PERIOD)) {
+    for (; !machine->is_retired && (!machine->is_hostile || machine->start_flag != NULL);
+         sim_sleep(MONITOR_PERIOD)) {
         const struct sim_process *asked = machine->node.process;
         json_t *json = asked == NULL ? NULL
                                      : http_get_json(sim_host_address(host),
@@ -260,7 +262,7 @@ static void run_scraper(void *argument)
 {
     const struct machine *machine = argument;
 
-    for (; !machine->is_retired; sim_sleep(SCRAPE_PERIOD)) {
+    for (; !machine->is_retired && !machine->is_hostile; sim_sleep(SCRAPE_PERIOD)) {
         char *metrics = machine->status.is_ready
                             ? http_get_text(sim_host_address(machine->host),
                                             machine->port_base + PORT_HTTP, "/metrics")

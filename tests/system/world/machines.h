@@ -44,6 +44,8 @@ struct machine {
     struct retention retention;
     uint32_t follows; /* a bit for each namespace whose rollup node the node is known to ask */
 
+    bool
+        is_hostile; /* it runs hostile-node; the world then neither reads nor checks it, and never calls it a member */
     bool is_member;
     bool is_leaving;         /* a motion that takes its seat may have been submitted */
     bool is_retired;         /* it was switched off for good */

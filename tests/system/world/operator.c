@@ -90,13 +90,16 @@ void operator_create_network(void)
 
 /* ---- handovers ------------------------------------------------------------------------------- */
 
-static void sign_by_quorum(void)
+static void sign_from(uint32_t first)
 {
-    const uint32_t count = members_count();
-
-    for (uint32_t i = (count - 1) / 3; i < count; i++)
+    for (uint32_t i = first; i < members_count(); i++)
         (void)command_insist(world.host, committee_command(text("sign %s --offline-key %s", MOTION,
                                                                 offline_key(member_at(i)))));
+}
+
+static void sign_by_quorum(void)
+{
+    sign_from((members_count() - 1) / 3);
 }
 
 static bool has_epoch_ended(void)
@@ -284,7 +287,7 @@ void operator_set_terms(struct upgrade terms)
     submit();
 }
 
-struct machine *operator_start_candidate(void)
+struct machine *operator_start_candidate(bool is_hostile)
 {
     struct machine *machine = join(NULL);
     char name[AUTHORITY_NAME_BYTES_MAX];
@@ -302,7 +305,29 @@ struct machine *operator_start_candidate(void)
     /* An elected member signs proposals with its signing key, and may lose its seat at any time. */
     CHECK(sim_disk_copy(world.host, offline_key(machine), machine->host, KEYS_DIRECTORY "/key"));
     machine->is_leaving = true;
+    machine->is_hostile = is_hostile;
     return start_waiting_node(machine);
+}
+
+/* Hostile members sign nothing, so all others must. */
+void operator_remove_founders(uint32_t kept)
+{
+    const char *names = "";
+
+    for (uint32_t i = kept; i < world.settings.members; i++) {
+        names = text("%s,node-%u", names, i);
+        machines[i].is_leaving = true;
+    }
+    (void)sim_disk_remove(world.host, MOTION);
+    (void)command_insist(world.host, committee_command("update"));
+    (void)command_insist(
+        world.host, committee_command(text("next --output " MOTION " --remove %s", names + 1)));
+    sign_from(0);
+    submit();
+    for (uint32_t i = kept; i < world.settings.members; i++)
+        machines[i].is_member = false;
+    for (uint32_t i = kept; i < world.settings.members; i++)
+        retire(&machines[i]);
 }
 
 /* ---- one machine ----------------------------------------------------------------------------- */

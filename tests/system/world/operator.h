@@ -25,6 +25,9 @@ struct secret_key operator_read_key(struct public_key *ret,
 void operator_set_terms(struct upgrade terms);
 
 /* A new machine whose node waits under the name of an elected member. */
-struct machine *operator_start_candidate(void);
+struct machine *operator_start_candidate(bool is_hostile);
+
+/* One handover that removes all founders but so many. */
+void operator_remove_founders(uint32_t kept);
 
 #endif

@@ -5,12 +5,13 @@
 
 #include "tests/system/machine/machine.h"
 
-#define KINDS_MAX   128u
+#define KINDS_MAX   192u
 #define STEPS_MIN   3u
 #define PERCENT_PPM 10000u
 
-/* All seeds from this one on hold an election. */
+/* All seeds from the first on hold an election, and from the second on an adversary wins it. */
 #define ELECTION_SEED_MIN 1000000000u
+#define HOSTILE_SEED_MIN  2000000000u
 
 /* Each seed leaves out this share of the kinds of step, so that the others come often enough to combine. */
 #define UNUSED_KINDS_PERCENT 50u
@@ -66,6 +67,7 @@ bool step_parse(struct step *ret, const char *line)
     add_kinds(&kinds, scripted_step_kinds);
     add_kinds(&kinds, rollup_step_kinds);
     add_kinds(&kinds, election_step_kinds);
+    add_kinds(&kinds, seat_step_kinds);
     while (i < kinds.count && !is_word(line, len, kinds.items[i]->name))
         i++;
     if (i == kinds.count) sim_fail("plan: %s: no such step", line);
@@ -199,8 +201,13 @@ void plan_draw(FILE *out, uint64_t seed, uint64_t steps_max)
     struct drawing drawing = {.out = out, .random = random_make(seed, 0)};
 
     drawing.favourite = random_u64(&drawing.random);
-    add_kinds(&drawing.kinds, step_kinds);
-    if (seed >= ELECTION_SEED_MIN) {
+    add_kinds(&drawing.kinds, seed >= HOSTILE_SEED_MIN ? seat_step_kinds : step_kinds);
+    if (seed >= HOSTILE_SEED_MIN) {
+        if (seed % 4 == 1) override_kinds(&drawing.kinds, open_seat_step_kinds);
+        if (seed % 8 == 6) override_kinds(&drawing.kinds, large_seat_step_kinds);
+        add_kinds(&drawing.kinds, adversary_step_kinds);
+        steps_max = (steps_max + 2) / 3;
+    } else if (seed >= ELECTION_SEED_MIN) {
         override_kinds(&drawing.kinds, election_step_kinds);
     } else if (seed % 4 == 3) {
         override_kinds(&drawing.kinds, rollup_step_kinds);

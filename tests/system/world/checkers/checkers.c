@@ -1,9 +1,10 @@
 #include "tests/system/world/checkers/checkers.h"
 
 static const struct checker *const checkers[] = {
-    &health_checker,    &election_checker,  &wallets_checker, &progress_checker,
-    &agreement_checker, &receipts_checker,  &ledger_checker,  &sequencers_checker,
-    &lies_checker,      &retention_checker, &disk_checker,
+    &health_checker,     &seats_checker,     &election_checker, &wallets_checker,
+    &progress_checker,   &agreement_checker, &receipts_checker, &ledger_checker,
+    &sequencers_checker, &users_checker,     &cost_checker,     &lies_checker,
+    &retention_checker,  &disk_checker,
 };
 
 #define CALL_EACH(function, ...)                                      \

@@ -40,6 +40,9 @@ extern const struct checker wallets_checker, ledger_checker, sequencers_checker,
 /* ../../elections/ */
 extern const struct checker election_checker;
 
+/* ../../seats/ */
+extern const struct checker seats_checker, users_checker, cost_checker;
+
 void checkers_on_preblock(const struct machine *machine,
                           namespace_t ns,
                           const struct subdag *subdag);

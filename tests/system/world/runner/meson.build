@@ -3,7 +3,7 @@ system = executable('system', commit_source, 'child.c', 'main.c', 'shrink.c', de
 
 test('system_seeds', system, args: ['--seed', '14', '--count', '2', '--steps', '5', '--shrink', '0us'],
   depends: system_programs, suite: 'sim', timeout: 300)
-foreach first : ['1', '7', '1000000000']
+foreach first : ['1', '7', '1000000000', '2000000000', '2000000006']
   test('system_seeds_from_' + first, system, args: ['--seed', first, '--count', '6'], depends: system_programs,
     suite: ['sim', 'full'], timeout: 1800)
 endforeach
@@ -17,6 +17,10 @@ foreach name : ['catch_up_exceeds_disk', 'catch_up_under_traffic', 'pruned_while
 endforeach
 foreach name : ['seats', 'dead_member', 'candidate_stops', 'late_motion', 'late_decision']
   test('system_election_' + name, system, args: ['--plan', files('../../elections/' + name + '.plan'), '--shrink', '0us'],
+    depends: system_programs, suite: 'sim', timeout: 900)
+endforeach
+foreach name : ['guarded', 'open']
+  test('system_seats_' + name, system, args: ['--plan', files('../../seats/' + name + '.plan'), '--shrink', '0us'],
     depends: system_programs, suite: 'sim', timeout: 900)
 endforeach
 test('system_shrink', find_program('test_shrink.py'), args: system, depends: system_programs, suite: 'sim', timeout: 120)

@@ -1,0 +1,1 @@
+system_world_sources += files('adversary.c', 'cost.c', 'network.c', 'steps.c', 'users.c')
