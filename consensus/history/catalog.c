@@ -215,43 +215,67 @@ static enum status use_store(struct catalog *catalog,
     return closed_store_open(store, error);
 }
 
-/* Sets aside the run file that has this pre-block with another digest, and returns its range. */
-static struct range drop_forked_run(struct catalog *catalog,
-                                    uint64_t index,
-                                    const struct digest *expected)
+static bool holds(const struct catalog *catalog, uint64_t index)
 {
+    for (const struct closed_store *store = catalog->stores; store != NULL; store = store->next)
+        if (closed_store_has(store, index)) return true;
+    return range_size(catalog_run_of(catalog, index)) > 0;
+}
+
+/* Whether a fork check fails, if reading the pre-block below the run gave `status`. Nothing checks again once a new run is
+ * stored, so an I/O error must not pass for agreement. A run that only replaces unreadable pre-blocks is exempt, because the one
+ * below is often unreadable too. */
+static enum status fork_check_status(const struct catalog *catalog,
+                                     const struct run *run,
+                                     enum status status)
+{
+    for (uint64_t index = run->range.begin; index < run->range.end && status == ERR_IO; index++)
+        if (!holds(catalog, index)) return ERR_IO;
+    return OK;
+}
+
+/* Sets aside the run file that has another pre-block just below the run. `ret` gets its range, or an empty one. */
+static enum status drop_forked_run(struct range *ret,
+                                   struct catalog *catalog,
+                                   const struct run *run,
+                                   struct error_line *error)
+{
+    const uint64_t index = run->range.begin - 1;
     const struct range range = catalog_run_of(catalog, index);
-    struct error_line unused;
     struct digest digest;
     struct rope *subdag;
 
-    if (range_size(range) == 0 || run_file_read(&subdag, catalog->directory, catalog->network,
-                                                range, index, true, &unused) != OK)
-        return (struct range){0};
+    *ret = (struct range){0};
+    if (range_size(range) == 0) return OK;
+    const enum status status =
+        run_file_read(&subdag, catalog->directory, catalog->network, range, index, true, error);
+    if (status != OK) return fork_check_status(catalog, run, status);
     const struct preblock header = run_item_header(subdag);
     rope_unref(subdag);
     preblock_digest(&digest, &header);
-    if (digest_equal(&digest, expected)) return (struct range){0};
+    if (digest_equal(&digest, &run->previous)) return OK;
     log_error(
         "history: pre-block %s is not on the certified chain; its run file is kept as .forked",
         index_text(index).text);
     drop_runs(catalog, find_run(catalog, index), (struct range){range.end - 1, range.end},
               run_file_set_aside);
-    return range;
+    *ret = range;
+    return OK;
 }
 
-/* Whether the store, if there is one, has another pre-block just below the run. Nothing asks again once the run is stored, so
- * an I/O error must not pass for agreement. */
+/* Whether the store, if there is one, has another pre-block just below the run. */
 static enum status find_fork(bool *ret,
                              struct catalog *catalog,
                              struct closed_store *store,
                              const struct run *run,
                              struct error_line *error)
 {
-    const enum status opened = store == NULL ? ERR_NOT_FOUND : use_store(catalog, store, error);
+    enum status status = store == NULL ? ERR_NOT_FOUND : use_store(catalog, store, error);
+    struct digest digest;
 
-    *ret = opened == OK && closed_store_contradicts(store, run->range.begin - 1, &run->previous);
-    return opened == ERR_IO ? ERR_IO : OK;
+    if (status == OK) status = closed_store_digest(&digest, store, run->range.begin - 1, error);
+    *ret = status == OK && !digest_equal(&digest, &run->previous);
+    return fork_check_status(catalog, run, status);
 }
 
 /* The store's certified pre-blocks may still be true, so they stay. */
@@ -284,10 +308,11 @@ enum status catalog_drop_fork(struct catalog *catalog,
 {
     const uint64_t below = run->range.begin - 1;
     const namespace_t ns = tagged_namespace(below);
-    const struct range copied = drop_forked_run(catalog, below, &run->previous);
     struct closed_store **link = &catalog->stores, *store;
+    struct range copied;
     bool is_forked;
 
+    if (drop_forked_run(&copied, catalog, run, error) != OK) return ERR_IO;
     ret_lost->of[ns] = copied;
     if (range_size(copied) == 0 && drop_forked_end(catalog, run, ret_lost, error) != OK)
         return ERR_IO;

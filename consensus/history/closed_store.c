@@ -287,21 +287,22 @@ enum status closed_store_prune(struct closed_store *store, uint64_t mark)
     return status;
 }
 
-bool closed_store_contradicts(struct closed_store *store,
-                              uint64_t index,
-                              const struct digest *digest)
+enum status closed_store_digest(struct digest *ret,
+                                struct closed_store *store,
+                                uint64_t index,
+                                struct error_line *error)
 {
     uint8_t memory[CORE_KEY_BYTES_MAX], *row = NULL;
     const struct bytes key = {memory, key_of_number(memory, index)};
     struct preblock_record record;
-    struct digest stored = *digest;
     size_t len;
+    enum status status = store_get(storage_store(store->storage), &row, &len, TABLE_PREBLOCKS, key);
 
-    if (store_get(storage_store(store->storage), &row, &len, TABLE_PREBLOCKS, key) == OK &&
-        preblock_record_open(&record, (struct bytes){row, len}) == OK)
-        preblock_digest(&stored, &record.header);
+    if (status == OK) status = preblock_record_open(&record, (struct bytes){row, len});
+    if (status == OK) preblock_digest(ret, &record.header);
     free(row);
-    return !digest_equal(&stored, digest);
+    if (status == OK) return OK;
+    return error_line_set(error, status, "%s: %s", store->directory, status_text(status));
 }
 
 enum status closed_store_drop_uncertified(struct closed_store *store, struct error_line *error)

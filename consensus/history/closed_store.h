@@ -86,10 +86,11 @@ enum status closed_store_read(struct rope **ret,
                               bool certified);
 enum status closed_store_prune(struct closed_store *store, uint64_t mark);
 
-/* Of an open one: true when it has this pre-block with another digest. */
-bool closed_store_contradicts(struct closed_store *store,
-                              uint64_t index,
-                              const struct digest *digest);
+/* Of an open one: the digest of this pre-block. Any failure has a line. */
+enum status closed_store_digest(struct digest *ret,
+                                struct closed_store *store,
+                                uint64_t index,
+                                struct error_line *error);
 
 /* Its uncertified pre-blocks are never served again, also after a restart. ERR_IO with a line. */
 enum status closed_store_drop_uncertified(struct closed_store *store, struct error_line *error);

@@ -306,20 +306,25 @@ static void a_false_uncertified_end_is_dropped_alone(void **state)
     assert_true(closed_store_load_range(store) && closed_store_has(store, 1));
 }
 
-/* The run contradicts the store, which at first cannot be opened for lack of descriptors. */
-static void expect_a_delayed_verdict(struct closed_store *store, uint64_t begin)
+static enum status check_without_descriptors(const struct run *run)
+{
+    struct rlimit limit;
+
+    assert_int_equal(getrlimit(RLIMIT_NOFILE, &limit), 0);
+    assert_int_equal(setrlimit(RLIMIT_NOFILE, &(struct rlimit){3, limit.rlim_max}), 0);
+    const enum status status = catalog_drop_fork(catalog, run, &(struct chain_ranges){0}, &error);
+    assert_int_equal(setrlimit(RLIMIT_NOFILE, &limit), 0);
+    return status;
+}
+
+/* A new run contradicts the pre-block below it, which at first cannot be read. */
+static void expect_a_delayed_verdict(uint64_t begin)
 {
     static struct run run;
     struct chain_ranges lost = {0};
-    struct rlimit limit;
 
-    run.range = (struct range){begin, begin + 1};
-    closed_store_close(store);
-    assert_int_equal(getrlimit(RLIMIT_NOFILE, &limit), 0);
-    assert_int_equal(setrlimit(RLIMIT_NOFILE, &(struct rlimit){6, limit.rlim_max}), 0);
-    const enum status status = catalog_drop_fork(catalog, &run, &lost, &error);
-    assert_int_equal(setrlimit(RLIMIT_NOFILE, &limit), 0);
-    assert_int_equal(status, ERR_IO);
+    run.range = (struct range){begin, 6};
+    assert_int_equal(check_without_descriptors(&run), ERR_IO);
     assert_int_equal(catalog_drop_fork(catalog, &run, &lost, &error), OK);
     assert_int_not_equal(lost.of[0].end, 0);
 }
@@ -327,13 +332,33 @@ static void expect_a_delayed_verdict(struct closed_store *store, uint64_t begin)
 static void an_io_error_does_not_hide_a_false_store(void **state)
 {
     (void)state;
-    expect_a_delayed_verdict(add_store(), 2);
+    (void)add_store();
+    expect_a_delayed_verdict(2);
 }
 
 static void an_io_error_does_not_hide_a_false_end(void **state)
 {
     (void)state;
-    expect_a_delayed_verdict(add_store_of_unfinished_epoch(), 3);
+    closed_store_close(add_store_of_unfinished_epoch());
+    expect_a_delayed_verdict(3);
+}
+
+static void an_io_error_does_not_hide_a_false_run(void **state)
+{
+    (void)state;
+    expect_a_delayed_verdict(5);
+}
+
+/* ERR_IO stops the node, and any client's read of an unreadable pre-block starts a repair. */
+static void an_io_error_does_not_prevent_a_repair(void **state)
+{
+    static struct run run = {.range = {2, 3}};
+
+    (void)state;
+    add_store()->ranges.of[0].end = 3;
+    assert_int_equal(check_without_descriptors(&run), OK);
+    run.range = (struct range){4, 5};
+    assert_int_equal(check_without_descriptors(&run), OK);
 }
 
 /* Opens the store as a start does. */
@@ -571,6 +596,8 @@ int main(void)
                                         tear_down),
         cmocka_unit_test_setup_teardown(an_io_error_does_not_hide_a_false_store, set_up, tear_down),
         cmocka_unit_test_setup_teardown(an_io_error_does_not_hide_a_false_end, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(an_io_error_does_not_hide_a_false_run, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(an_io_error_does_not_prevent_a_repair, set_up, tear_down),
         cmocka_unit_test_setup_teardown(a_false_end_outlasts_the_cached_range, set_up, tear_down),
         cmocka_unit_test_setup_teardown(a_false_end_of_an_earlier_release_outlasts_a_failed_opening,
                                         set_up, tear_down),
