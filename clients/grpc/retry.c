@@ -197,7 +197,11 @@ static bool judge_refusal(struct retry *retry,
         retry->earliest_ms = answer->retry_ms + 1;
     if (!is_proven && is_replay(retry, answer)) {
         avoid_last(retry, "calls an envelope a replay, which no other member can confirm");
-        return record_answer(retry, outcome, answer->code, answer->text, true);
+        if (!roster_is_unchosen(retry->roster, retry->place))
+            return record_answer(retry, outcome, answer->code, answer->text, true);
+        return record_answer(retry, RETRY_UNCERTAIN, CLIENT_UNAVAILABLE,
+                             "an elected member says that it has admitted this envelope before",
+                             true);
     }
     if (!is_proven && roster_is_unchosen(retry->roster, retry->place) &&
         outcome != retry->outcome) {

@@ -277,6 +277,14 @@ static void an_envelope_that_a_member_has_admitted_goes_to_no_other(void **state
     assert_string_equal(world.asked, "a");
     assert_int_equal(submit("Rooo"), RETRY_ACCEPTED);
     end();
+
+    /* The word of a member that the user has not chosen does not tell the user that the envelope was admitted. */
+    begin(4, 0, 0, 0);
+    world.transaction = writer_view(&writer);
+    assert_int_equal(submit("RRRR"), RETRY_UNCERTAIN);
+    assert_int_equal(world.retry.answers, 1);
+    assert_int_equal(world.retry.code, CLIENT_UNAVAILABLE);
+    end();
 }
 
 /* ---- seeds ----------------------------------------------------------------------------------- */
