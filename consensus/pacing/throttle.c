@@ -23,14 +23,14 @@ static uint64_t find_honest(const uint64_t *allowances, const struct committee *
     return lowest;
 }
 
-/* The cut is measured while the throttle is off too, so that a peer that is always slow never sets the rate. */
-static uint64_t choose_rate(struct throttle *throttle, uint64_t slowest, uint64_t honest)
+/* The cut is measured while the throttle is off too, and on links that are not lossy, because a slow link seldom loses a packet.
+ * Else a peer that is always slow would set the rate each time that the throttle starts. */
+static void record_cut(struct throttle *throttle, uint64_t lowest, uint64_t honest)
 {
-    const uint64_t cut_ppm = 1000000 * (honest - slowest) / u64_max(honest, 1);
+    const uint64_t cut_ppm = 1000000 * (honest - lowest) / u64_max(honest, 1);
 
     throttle->cut_ppm =
         ((THROTTLE_CUT_SECONDS - 1) * throttle->cut_ppm + cut_ppm) / THROTTLE_CUT_SECONDS;
-    return u64_max(throttle->cut_ppm > THROTTLE_CUT_PPM_MAX ? honest : slowest, THROTTLE_RATE_MIN);
 }
 
 uint64_t throttle_judge(struct throttle *throttle,
@@ -38,7 +38,7 @@ uint64_t throttle_judge(struct throttle *throttle,
                         const struct throttle_link *links,
                         uint64_t now_us)
 {
-    uint64_t allowances[AUTHORITIES_MAX], slowest = UINT64_MAX;
+    uint64_t allowances[AUTHORITIES_MAX], slowest = UINT64_MAX, lowest = UINT64_MAX;
     stake_t lossy = 0, queued = 0;
 
     CHECK(committee->count <= AUTHORITIES_MAX);
@@ -46,14 +46,16 @@ uint64_t throttle_judge(struct throttle *throttle,
         struct throttle_peer *peer = &throttle->peers[i];
 
         observe(peer, &links[i], now_us);
+        const uint64_t queue_bytes = peer->rate * THROTTLE_QUEUE_MS / 1000;
+        const uint64_t allowance = u64_minus(peer->rate + queue_bytes, links[i].unsent_bytes);
+
+        if (links[i].lacks_bbr) lowest = u64_min(lowest, allowance);
         allowances[i] = UINT64_MAX;
         if (peer->lossy_us <= now_us) continue;
-        const uint64_t queue_bytes = peer->rate * THROTTLE_QUEUE_MS / 1000;
-
         lossy += committee->members[i].stake;
         if (links[i].unsent_bytes >= queue_bytes) peer->queued_us = now_us + THROTTLE_MEMORY_US;
         if (peer->queued_us > now_us) queued += committee->members[i].stake;
-        allowances[i] = u64_minus(peer->rate + queue_bytes, links[i].unsent_bytes);
+        allowances[i] = allowance;
         slowest = u64_min(slowest, allowances[i]);
     }
     throttle->has_lossy_links = lossy >= committee->validity;
@@ -62,9 +64,11 @@ uint64_t throttle_judge(struct throttle *throttle,
         throttle->has_lossy_links && (throttle->is_on ? queued > 0 && now_us < throttle->held_us
                                                       : queued >= committee->validity);
     if (!throttle->has_lossy_links) return 0;
-    const uint64_t rate = choose_rate(throttle, slowest, find_honest(allowances, committee));
+    const uint64_t honest = find_honest(allowances, committee);
 
-    return throttle->is_on ? rate : 0;
+    record_cut(throttle, lowest, honest);
+    if (!throttle->is_on) return 0;
+    return u64_max(throttle->cut_ppm > THROTTLE_CUT_PPM_MAX ? honest : slowest, THROTTLE_RATE_MIN);
 }
 
 void throttle_set_rate(struct throttle_bucket *bucket, uint64_t rate)

@@ -41,6 +41,15 @@ static void a_longer_way_does_not_starve_the_node(void **state)
     assert_in_range(settle(&allowance, 800000, 10 * MB), 1920000, 2520000);
 }
 
+/* The window settles between four fifths of the bound and a twentieth above it. */
+static void a_short_way_is_not_added_to_the_time_in_queues(void **state)
+{
+    struct allowance allowance = allowance_make(64 * MB);
+
+    (void)state;
+    assert_in_range(settle(&allowance, 100000, 10 * MB), 240000, 315000);
+}
+
 /* Seven members, whose ways differ a little, fill one queue. */
 static void members_do_not_outbid_each_other(void **state)
 {
@@ -96,6 +105,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(queues_stay_short_whatever_the_network_orders),
         cmocka_unit_test(a_longer_way_does_not_starve_the_node),
+        cmocka_unit_test(a_short_way_is_not_added_to_the_time_in_queues),
         cmocka_unit_test(members_do_not_outbid_each_other),
         cmocka_unit_test(a_start_is_quick_while_the_way_is_free),
         cmocka_unit_test(what_is_not_used_does_not_grow),

@@ -117,6 +117,18 @@ static void a_peer_that_stalls_in_an_overload_sets_the_minimum_for_90_seconds(vo
     assert_int_equal(run(&network, 1, 6 * SLOWEST), THROTTLE_RATE_MIN);
 }
 
+/* A slow link sends few packets, so it can go for minutes without losing one. */
+static void a_slow_link_is_measured_between_its_losses(void **state)
+{
+    struct network network = make_network(5);
+
+    (void)state;
+    network.links[6].rate = 1;
+    assert_int_equal(run(&network, 100, SLOWEST), 0);
+    network.lossy = 6;
+    assert_in_range(run(&network, 10, 4 * SLOWEST), SLOWEST, 3 * SLOWEST);
+}
+
 static void links_count_by_their_stake(void **state)
 {
     struct network network = make_network(2);
@@ -192,6 +204,7 @@ int main(void)
         cmocka_unit_test(faulty_peers_cannot_turn_it_on_or_stop_admission),
         cmocka_unit_test(faulty_peers_leave_a_fifth_of_the_allowance_of_an_honest_link),
         cmocka_unit_test(a_peer_that_stalls_in_an_overload_sets_the_minimum_for_90_seconds),
+        cmocka_unit_test(a_slow_link_is_measured_between_its_losses),
         cmocka_unit_test(links_count_by_their_stake),
         cmocka_unit_test(a_faulty_peer_cannot_keep_it_on_after_the_overload),
         cmocka_unit_test(the_bucket_has_a_bounded_burst_and_debt),
