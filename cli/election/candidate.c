@@ -87,7 +87,7 @@ static enum status sign_entry(struct election_entry *ret,
     return OK;
 }
 
-/* As the members will check it. They ask only the primary port, but a member without its worker port gets no batches. */
+/* As the members will check it. */
 static enum status check_candidate(const struct election_session *session,
                                    const struct election_entry *entry,
                                    struct error_line *error)

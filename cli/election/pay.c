@@ -13,6 +13,10 @@
 #include "cli/election/session.h"
 #include "common/clock.h"
 #include "common/json_fields.h"
+#include "common/log.h"
+
+/* A busy member may miss one request. */
+#define ASKING_PASSES 3u
 
 static void add_to(json_t *sums, const char *name, json_int_t amount)
 {
@@ -20,8 +24,45 @@ static void add_to(json_t *sums, const char *name, json_int_t amount)
     CHECK(json_object_set_new(sums, name, json_integer(amount)) == 0);
 }
 
-/* Adds each elected key's milliseconds in the committee, within --days, to `seated`. */
+/* Fills `lists`, by member of the newest committee. A quorum must answer, because it has honest stake of F + 1. */
+static enum status ask_for_lapses(struct lapses *lists,
+                                  const struct committee_file *file,
+                                  struct error_line *error)
+{
+    const struct committee *committee = &file->committee;
+    const struct knock knock = {KNOCK_SEATS, committee->digest, text_view(LAPSES_REQUEST)};
+    struct authority_set answered = {{0}}, recording = {{0}};
+
+    for (uint32_t pass = 0; committee_stake(committee, &answered) < committee->quorum; pass++) {
+        if (pass == ASKING_PASSES)
+            return error_line_set(error, ERR_IO,
+                                  "members of stake %" PRIu64 " say which seats did no work: "
+                                  "expected stake %" PRIu64 "; nothing was sent, so repeat this",
+                                  committee_stake(committee, &answered), committee->quorum);
+        for (authority_t i = 0; i < committee->count; i++) {
+            struct error_line unused;
+            struct text_file text;
+
+            if (authority_set_has(&answered, i) ||
+                knock_ask(&text, &file->entries[i].primary, &knock) != OK)
+                continue;
+            authority_set_add(&answered, i);
+            if (lapses_parse(&lists[i], (struct bytes){(const uint8_t *)text.text, text.len},
+                             file->entries[i].name, &unused) == OK)
+                authority_set_add(&recording, i);
+            text_file_free(&text);
+        }
+    }
+    if (committee_stake(committee, &recording) < committee->validity)
+        log_warn("election: too few members record work, which release 0.4.0 does not, so all "
+                 "time in the committee is paid");
+    return OK;
+}
+
+/* Adds each elected key's milliseconds within --days: those in the committee to `seated`, and those in lapses to `lapsed`. */
 static enum status count_time(json_t *seated,
+                              json_t *lapsed,
+                              const struct lapses *lists,
                               const struct election_session *session,
                               struct error_line *error)
 {
@@ -38,23 +79,44 @@ static enum status count_time(json_t *seated,
 
         if (network_file(&file, network, epoch, error) != OK) return ERR_CONFIG;
         const struct authority_set elected = terms_elected(&file);
-        for (authority_t i = 0; i < file.committee.count; i++)
-            if (authority_set_has(&elected, i))
-                add_to(seated,
-                       bond_hex(&file.committee.members[i].key, sizeof(struct public_key)).text,
-                       (json_int_t)(end_ms - begin_ms));
+        for (authority_t i = 0; i < file.committee.count; i++) {
+            if (!authority_set_has(&elected, i)) continue;
+            const struct lapse span = {file.committee.members[i].key, begin_ms, end_ms};
+            const struct bond_hex key = bond_hex(&span.key, sizeof span.key);
+
+            add_to(seated, key.text, (json_int_t)(end_ms - begin_ms));
+            add_to(lapsed, key.text,
+                   (json_int_t)lapses_agreed_ms(lists, &network->newest.committee, &span));
+        }
         end_ms = begin_ms;
     }
     return OK;
 }
 
+/* Members notice a lapse only after a handover, and report it only up to their answer. A short rest is therefore unpaid too. */
+static json_int_t paid_ms(const char *key,
+                          json_int_t seated_ms,
+                          json_int_t lapsed_ms,
+                          const struct election_terms *terms)
+{
+    if (lapsed_ms == 0) return seated_ms;
+    if ((uint64_t)(seated_ms - lapsed_ms) < hearing_lapse_ms(terms)) lapsed_ms = seated_ms;
+    printf("no work: %lld of %lld s of key %s\n", lapsed_ms / 1000, seated_ms / 1000, key);
+    return seated_ms - lapsed_ms;
+}
+
+/* The share of unpaid time stays with the payer. Otherwise a single seat would get the whole sum for any work at all. */
 static enum status plan(json_t *journal, struct election_session *session, struct error_line *error)
 {
-    json_t *seated = json_object(), *owners = json_object(), *ms;
-    enum status status = count_time(seated, session, error);
+    const struct committee_file *newest = &session->petition.network.newest;
+    struct lapses *lists = calloc(newest->committee.count, sizeof *lists);
+    json_t *seated = json_object(), *lapsed = json_object(), *owners = json_object(), *ms;
     uint64_t total_ms = 0;
     const char *name;
 
+    CHECK(lists != NULL);
+    enum status status = ask_for_lapses(lists, newest, error);
+    if (status == OK) status = count_time(seated, lapsed, lists, session, error);
     if (status == OK && json_object_size(seated) > 0)
         status = election_read_contracts(session, error);
     json_object_foreach(seated, name, ms)
@@ -65,7 +127,9 @@ static enum status plan(json_t *journal, struct election_session *session, struc
         if (status == OK) status = bond_read_key(&session->l1, &key, name);
         if (status == OK) status = contract_read_bond(&session->l1, &bond, &key);
         if (status != OK || bond.mutez == 0) continue;
-        add_to(owners, bond.owner, json_integer_value(ms));
+        add_to(owners, bond.owner,
+               paid_ms(name, json_integer_value(ms),
+                       json_integer_value(json_object_get(lapsed, name)), &session->terms));
         total_ms += (uint64_t)json_integer_value(ms);
     }
     json_object_foreach(owners, name, ms)
@@ -75,10 +139,13 @@ static enum status plan(json_t *journal, struct election_session *session, struc
 
         if (mutez > 0) journal_add(journal, name, mutez);
     }
+    free(lists);
     json_decref(seated);
+    json_decref(lapsed);
     json_decref(owners);
     if (status != OK || json_array_size(json_object_get(journal, "transfers")) > 0) return status;
-    return error_line_set(error, ERR_IO, "nobody to pay: no key with a bond had a seat in --days");
+    return error_line_set(error, ERR_IO,
+                          "nobody to pay: no key with a bond had a seat in --days, and worked");
 }
 
 /* Stops at a failure, so that an L1 node that is down leaves only one transfer unknown. */
@@ -173,7 +240,7 @@ int dsn_election_pay(int argc, char **argv)
         ELECTION_FIELD(source, NULL, "L1 account that pays"),
         ELECTION_CLIENT,
         ELECTION_FIELD(tez, NULL, "the sum to divide"),
-        ELECTION_RANGE(days, CONFIG_U32, "30", 1, 365, "days to pay for, which end now"),
+        ELECTION_RANGE(days, CONFIG_U32, "30", 1, LAPSES_DAYS, "days to pay for, which end now"),
         ELECTION_FIELD(
             journal_file, NULL,
             "file that records this payment; with the same file, no transfer is sent twice"),
@@ -182,7 +249,8 @@ int dsn_election_pay(int argc, char **argv)
     };
     static const struct config_program program = ELECTION_PROGRAM(
         "pay", "Divides a sum among the owners of the elected members' bonds, by their time in the "
-               "committee. A bond that is slashed or withdrawn gets nothing.");
+               "committee. The share of time in which a member did no work is not sent. A bond "
+               "that is slashed or withdrawn gets nothing.");
 
     return election_run(&program, argc, argv, run_pay);
 }

@@ -6,12 +6,12 @@
 
 #define PRINTED_BYTES_MAX 252u /* of a line */
 
-/* Each line has a fixed row, so that members must also agree on the order. A seat has two rows, and a candidate three. */
+/* Each line has a fixed row, so that members must also agree on the order. A seat has four rows, and a candidate four. */
 enum {
     ROW_PRICE,
     ROW_SEATS,
-    ROW_CANDIDATES = ROW_SEATS + 2 * TERMS_SEATS_MAX,
-    ROW_IGNORED = ROW_CANDIDATES + 3 * LINE_BIDS_MAX,
+    ROW_CANDIDATES = ROW_SEATS + 4 * TERMS_SEATS_MAX,
+    ROW_IGNORED = ROW_CANDIDATES + 4 * LINE_BIDS_MAX,
     ROW_STEP = ROW_IGNORED + LINE_BIDS_MAX,
     ROWS,
 };
@@ -47,7 +47,23 @@ static bool is_about(const json_t *item, const struct departure *departure)
     return json_has_text(item, "key", bond_hex(&departure->key, sizeof departure->key).text);
 }
 
-static void make_candidate_lines(json_t *rows[3], const json_t *item, uint64_t price_mutez)
+/* Members may agree that a seat is failing, and differ on why. */
+static void make_member_lines(json_t *rows[4], const json_t *item)
+{
+    const char *name = json_text_of(item, "name");
+    const struct tez tez = tez_in(item, "mutez");
+
+    rows[0] = json_sprintf("member %s: %s tez%s", name, tez.text,
+                           strcmp(tez.text, "0") == 0 ? ", departed" : "");
+    if (says(item, "silent")) rows[1] = json_sprintf("member %s: silent", name);
+    if (json_text_of(item, "lacks")[0] != '\0')
+        rows[2] = json_sprintf("member %s: is losing its seat for lack of work", name);
+    for (enum lack lack = LACK_ROUNDS; lack < LACKS; lack++)
+        if (json_has_text(item, "lacks", lack_name(lack)))
+            rows[3] = json_sprintf("member %s: %s", name, lack_text(lack));
+}
+
+static void make_candidate_lines(json_t *rows[4], const json_t *item, uint64_t price_mutez)
 {
     const char *name = json_text_of(item, "name");
 
@@ -57,8 +73,10 @@ static void make_candidate_lines(json_t *rows[3], const json_t *item, uint64_t p
         rows[1] = json_sprintf("candidate %s: is being asked", name);
     else if (!says(item, "answers"))
         rows[1] = json_sprintf("candidate %s: has not answered", name);
+    if (says(item, "lacks_worker_port"))
+        rows[2] = json_sprintf("candidate %s: its worker port is unreachable", name);
     if (mutez_in(item, "mutez") < price_mutez)
-        rows[2] = json_sprintf("candidate %s: its bond is below the price", name);
+        rows[3] = json_sprintf("candidate %s: its bond is below the price", name);
 }
 
 /* NULL for a former member's entry, because that member has its own line. */
@@ -87,17 +105,10 @@ static void make_lines(json_t *rows[ROWS],
 
     if (json_text_of(answer, "price_mutez")[0] == '\0') return;
     rows[ROW_PRICE] = json_sprintf("price of a seat: %s tez", tez_in(answer, "price_mutez").text);
-    for (size_t i = 0; i < TERMS_SEATS_MAX && (item = item_of(answer, "members", i)) != NULL; i++) {
-        const char *name = json_text_of(item, "name");
-        const struct tez tez = tez_in(item, "mutez");
-        json_t **pair = &rows[ROW_SEATS + 2 * i];
-
-        pair[0] = json_sprintf("member %s: %s tez%s", name, tez.text,
-                               strcmp(tez.text, "0") == 0 ? ", departed" : "");
-        if (says(item, "silent")) pair[1] = json_sprintf("member %s: silent", name);
-    }
+    for (size_t i = 0; i < TERMS_SEATS_MAX && (item = item_of(answer, "members", i)) != NULL; i++)
+        make_member_lines(&rows[ROW_SEATS + 4 * i], item);
     for (size_t i = 0; i < LINE_BIDS_MAX && (item = item_of(answer, "candidates", i)) != NULL; i++)
-        make_candidate_lines(&rows[ROW_CANDIDATES + 3 * i], item, mutez_in(answer, "price_mutez"));
+        make_candidate_lines(&rows[ROW_CANDIDATES + 4 * i], item, mutez_in(answer, "price_mutez"));
     for (size_t i = 0; i < LINE_BIDS_MAX && (item = item_of(answer, "ignored", i)) != NULL; i++)
         rows[ROW_IGNORED + i] = make_ignored_line(item, former);
     item = item_of(answer, "steps", 0);

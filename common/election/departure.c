@@ -10,7 +10,8 @@ static const struct {
     [DEPARTURE_BY_STEP] = {"step", "it was outbid, silent or without an active bond"},
     [DEPARTURE_BOND] = {"bond", "its bond was under notice, slashed or withdrawn"},
     [DEPARTURE_OUTBID] = {"outbid", "it was outbid"},
-    [DEPARTURE_SILENT] = {"silent", "the members did not hear its node for a whole period"},
+    [DEPARTURE_SILENT] =
+        {"silent", "the members did not hear its node, or saw it do no work, for a whole period"},
     [DEPARTURE_BY_PROPOSAL] = {"proposal", "a quorum removed it by a proposal"},
 };
 

@@ -9,7 +9,8 @@
  *   line.h         the order in which steps come up, from a snapshot of L1
  *   ballot.h       a member's signature on a step, and whether a motion of ballots is valid
  *   proposal.h     whether any motion is valid under the terms
- *   hearing.h      which members a node hears, and which are silent
+ *   hearing.h      which members work, and which are silent
+ *   lapses.h       the times for which a member gets no pay
  *   tally.h        the steps that a node signs in one period, and the ballots for them
  *   departure.h    why a member has lost its seat */
 #ifndef COMMON_ELECTION_ELECTION_H
@@ -20,6 +21,7 @@
 #include "common/election/entry.h"
 #include "common/election/hearing.h"
 #include "common/election/l1_reading.h"
+#include "common/election/lapses.h"
 #include "common/election/line.h"
 #include "common/election/proposal.h"
 #include "common/election/seat_quota.h"

@@ -146,9 +146,9 @@ enum status step_encode(struct writer *writer,
 bool step_is_safe(const struct election_step *step,
                   const struct committee *committee,
                   const struct election_terms *terms,
-                  const struct authority_set *heard)
+                  const struct authority_set *reliable)
 {
-    struct authority_set staying = *heard;
+    struct authority_set staying = *reliable;
     stake_t total = committee->total + (step->newcomer != NULL ? terms->stake : 0);
 
     if (step->leaver != STEP_NOBODY) {

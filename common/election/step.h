@@ -33,10 +33,10 @@ enum status step_encode(struct writer *writer,
                         const struct election_terms *terms,
                         struct error_line *error);
 
-/* The guard: true if the members that are heard and stay are a quorum of the next committee, without the newcomer. */
+/* The guard: true if the `reliable` members that stay are a quorum of the next committee, without the newcomer. */
 bool step_is_safe(const struct election_step *step,
                   const struct committee *committee,
                   const struct election_terms *terms,
-                  const struct authority_set *heard);
+                  const struct authority_set *reliable);
 
 #endif

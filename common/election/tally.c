@@ -86,6 +86,7 @@ uint32_t tally_advance(struct election_tally *tally,
                        uint64_t wall_ms)
 {
     const uint32_t open = line_open_count(&tally->line, &tally->terms, wall_ms);
+    const struct authority_set reliable = hearing_reliable(hearing);
     struct election_step steps[TERMS_SEATS_MAX];
 
     CHECK(tally->network->newest.committee.epoch == tally->committee.epoch);
@@ -98,8 +99,7 @@ uint32_t tally_advance(struct election_tally *tally,
         for (const struct election_step *step = steps; step < steps + count; step++) {
             bool *was_tried = &tally->was_tried[step->leaver][candidate];
 
-            if (*was_tried ||
-                !step_is_safe(step, &tally->committee, &tally->terms, &hearing->heard))
+            if (*was_tried || !step_is_safe(step, &tally->committee, &tally->terms, &reliable))
                 continue;
             *was_tried = true;
             add_step(tally, step);

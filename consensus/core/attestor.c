@@ -17,6 +17,7 @@ void attestor_place(struct attestor *attestor,
     attestor->digests = region_take(region, sizeof *attestor->digests * ATTESTOR_RING);
     attestor->headers = region_take(region, sizeof *attestor->headers * ATTESTOR_RING);
     attestor->claims = region_take(region, sizeof *attestor->claims * committee->count);
+    attestor->agreements = region_take(region, sizeof *attestor->agreements * committee->count);
     attestor->newest.index = 0;
     attestor->ahead.index = 0;
 }
@@ -37,6 +38,21 @@ static const struct digest *digest_of(const struct attestor *attestor, uint64_t 
     return &attestor->digests[index % ATTESTOR_RING];
 }
 
+/* The ring may begin with the last epoch's handover, whose round is not of this epoch. */
+static void note_agreement(struct attestor *attestor,
+                           authority_t authority,
+                           uint64_t index,
+                           const struct digest *digest,
+                           const struct signature *signature)
+{
+    const struct preblock *header = &attestor->headers[index % ATTESTOR_RING];
+    const struct digest *own = digest_of(attestor, index);
+
+    if (own != NULL && header->epoch == attestor->committee->epoch &&
+        header->round > attestor->agreements[authority].round && digest_equal(own, digest))
+        attestor->agreements[authority] = (struct agreement){header->round, *digest, *signature};
+}
+
 void attestor_note_made(struct attestor *attestor, const struct preblock *header)
 {
     uint64_t place = header->index % ATTESTOR_RING;
@@ -46,6 +62,12 @@ void attestor_note_made(struct attestor *attestor, const struct preblock *header
     attestor->headers[place] = *header;
     preblock_digest(&attestor->digests[place], header);
     CHECK(digest_of(attestor, header->index) != NULL);
+    for (authority_t a = 0; a < attestor->committee->count; a++) {
+        const struct attestation_cell *cell = cell_of(attestor, header->index, a);
+
+        if (cell->index == header->index)
+            note_agreement(attestor, a, cell->index, &cell->digest, &cell->signature);
+    }
 }
 
 const struct attestation_cell *attestor_own(const struct attestor *attestor, uint64_t index)
@@ -61,6 +83,8 @@ enum status attestor_add(struct attestor *attestor,
 {
     struct attestation_cell *cell = cell_of(attestor, attestation->index, attestation->authority);
 
+    note_agreement(attestor, attestation->authority, attestation->index, &attestation->digest,
+                   &attestation->signature);
     if (attestation->index <= attestor->certified) return ERR_STALE;
     if (attestation->index > u64_max(attestor->made, attestor->certified) + ATTESTATION_WINDOW) {
         return ERR_AHEAD;

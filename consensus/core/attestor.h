@@ -46,9 +46,10 @@ struct attestor {
     uint64_t made;                  /* last pre-block made here */
     uint64_t certified;             /* last one with a certificate */
     struct attestation_cell *cells; /* ATTESTOR_RING x count; own cells hold what we signed */
-    struct digest *digests;   /* by index mod ATTESTOR_RING: our own, of (made - ring, made] */
-    struct preblock *headers; /* the same */
-    uint64_t *claims;         /* by authority: the highest index it has said that it made */
+    struct digest *digests;       /* by index mod ATTESTOR_RING: our own, of (made - ring, made] */
+    struct preblock *headers;     /* the same */
+    uint64_t *claims;             /* by authority: the highest index it has said that it made */
+    struct agreement *agreements; /* by authority */
     struct preblock_proof
         newest; /* the certificate of `certified`, index 0 when it is not in memory */
     struct preblock_proof ahead; /* verified, of an index above made */

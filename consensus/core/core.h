@@ -61,7 +61,8 @@ struct core_parameters {
     uint64_t anchor_wait_us_min; /* least adaptive wait for the certificates beyond the quorum */
     uint64_t idle_delay_us;      /* first idle round after the last header; doubles (proposer.h) */
     uint64_t idle_delay_us_max;  /* where that doubling ends; 0: nowhere */
-    uint64_t retry_delay_us;     /* first retransmission delay; doubles up to 5 s */
+    uint64_t covered_attestation_us; /* so often, attest even what a certificate covers; 0: never */
+    uint64_t retry_delay_us;         /* first retransmission delay; doubles up to 5 s */
     uint64_t batch_fetch_us; /* wait for a missing batch's stream; batch_table.h has the rules */
     uint64_t clock_tolerance_ms;              /* headers further in the future than this wait */
     struct core_quota quotas[NAMESPACES_MAX]; /* equal at all members of an epoch */
@@ -225,6 +226,12 @@ round_t core_quorum_round(const struct core *core);
 /* The highest round of a DAG header or vote that came from this member while that round was near ours. It rises for as
  * long as the member takes part, even if it is too slow for its vertices to be ordered. */
 round_t core_heard_round(const struct core *core, authority_t member);
+
+/* The round of the newest pre-block that was made since the start, in any namespace; 0: none. */
+round_t core_made_round(const struct core *core);
+
+/* The member's newest agreement in any namespace. Valid until the next step. */
+const struct agreement *core_agreement(const struct core *core, authority_t member);
 
 /* Where rounds take longer than beats: when the next own header is made, by the median of the last rounds. A batch
  * that is durable by then is a round sooner. UINT64_MAX: rounds are short, or none is under way. */

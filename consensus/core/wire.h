@@ -48,6 +48,7 @@
  *   control
  *   71 FULLNESS        full u64 | closed u64 | round u64   consensus/core/fullness.h
  *   72 BALLOT          root 32 | signature 64              common/election/ballot.h; not for the core
+ *   73 WARNING         lack u8 | seconds u32               consensus/node/election/warnings.h; not for the core
  *
  * The indexes of 4, 10, 27, 35 and 36 are tagged (common/format/namespace.h).
  *
@@ -101,6 +102,7 @@ enum wire_kind {
     WIRE_ALLOW = 70,
     WIRE_FULLNESS = 71,
     WIRE_BALLOT = 72,
+    WIRE_WARNING = 73,
 };
 
 /* Bytes of a CERTIFICATES answer at the most, and certificates in it. */
@@ -170,6 +172,14 @@ struct wire_attestation {
     uint64_t index;
     struct digest digest;
     authority_t authority;
+    struct signature signature;
+};
+
+/* A member's newest attestation of a pre-block that was made here too, in this epoch. It may have come after the
+ * certificate. Nobody has verified it. */
+struct agreement {
+    round_t round; /* of the pre-block; 0: none */
+    struct digest digest;
     struct signature signature;
 };
 

@@ -10,6 +10,8 @@ liar = executable('liar', 'programs/liar.c', 'programs/forge.c', include_directo
 withhold = executable('withhold', 'programs/withhold.c', include_directories: root, dependencies: [sequencer_dep])
 greedy_node = executable('greedy_node', commit_source, '../../consensus/node/main.c', 'programs/greedy_node.c', include_directories: root,
   dependencies: consensus_node_dep, link_args: '-Wl,--wrap=quota_judge,--wrap=accounts_may_propose,--wrap=tickets_accepted')
+false_attester = executable('false_attester', commit_source, '../../consensus/node/main.c', 'programs/false_attester.c',
+  include_directories: root, dependencies: consensus_node_dep, link_args: '-Wl,--wrap=wire_write_attestation')
 drop_certificates = executable('drop_certificates', 'programs/drop_certificates.c',
   include_directories: root, dependencies: [consensus_store_dep, common_dep])
 
@@ -65,6 +67,8 @@ cluster_tests = {
   'election_entries': ['elections/entries.py', 'cluster', 800],
   'election_refusals': ['elections/refusals.py', 'cluster plain', 800, libdsn_probe],
   'election_seats': ['elections/seats.py', 'full plain', 2400, libdsn_probe],
+  'election_work': ['elections/work.py', 'cluster release waits', 800],
+  'election_work_full': ['elections/work.py --all', 'full plain', 1600, false_attester],
   'election_old_followers': ['elections/seats.py --release 1964893e', 'full release', 3600],
   'election_followers_de3e412f': ['elections/seats.py --release de3e412f', 'full release', 3600],
 

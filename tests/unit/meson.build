@@ -57,7 +57,7 @@ foreach folder, tests : unit_tests
 endforeach
 
 # Whole clusters of up to 13 nodes: what they agree on is tested here, not libsodium.
-foreach name : ['core', 'core_owed']
+foreach name : ['core', 'core_work', 'core_owed']
   test(name,
     executable('test_' + name, 'consensus/core/test_' + name + '.c', crypto_fast_source,
       include_directories: root, dependencies: [core_world_dep, cmocka]),
@@ -138,7 +138,7 @@ test('fault_history',
     dependencies: [dag_testing_dep, common_dep, cmocka]),
   suite: 'unit', timeout: 120)
 
-foreach name : ['ballot', 'entry', 'hearing', 'l1_reading', 'line', 'seat_quota', 'tally', 'terms']
+foreach name : ['ballot', 'entry', 'hearing', 'l1_reading', 'lapses', 'line', 'seat_quota', 'tally', 'terms']
   test('election_' + name,
     executable('test_election_' + name, 'common/election/test_' + name + '.c', 'common/election/sample.c',
       c_args: '-DGOLDEN="' + meson.project_source_root() / 'tests/golden' + '"',

@@ -91,7 +91,7 @@ static void attest(struct core *core,
     }
     crypto_sign(&attestation.signature, SCOPE_PREBLOCK, digest, &core->options.key);
     (void)attestor_add(&chain->attestor, &attestation, true);
-    send_attestation(core, chain, core->self, index);
+    core_broadcast(core, attestation_message(core, chain, attestation));
 }
 
 /* It is sent also when the others' were enough here meanwhile: not everybody may have got those. */
@@ -105,18 +105,30 @@ void core_preblock_signed(struct core *core,
         try_certify_preblock(core, chain, attestation->index);
 }
 
-/* Every step tries, because no later pre-block may come to cover one that could not be signed when it was made. What a
- * kept certificate of a later index covers needs no signature of ours. */
+/* What a certificate covers, also a kept one of a later index, needs no signature of ours. But in an election, attestations
+ * are a member's proof of work, and a faulty peer could prevent them all by always sending the certificate first. */
+static bool needs_attestation(const struct core *core, const struct chain *chain)
+{
+    const struct attestor *attestor = &chain->attestor;
+
+    if (attestor->made > attestor->certified && attestor->ahead.index == 0) return true;
+    return core->options.parameters.covered_attestation_us > 0 && chain->made_round > 0 &&
+           core->now_us >= chain->covered_at_us &&
+           !preblock_is_handover(&attestor->headers[attestor->made % ATTESTOR_RING]);
+}
+
+/* Every step tries, because no later pre-block may come to cover one that could not be signed when it was made. */
 void core_attest_newest(struct core *core, struct chain *chain)
 {
     const struct attestor *attestor = &chain->attestor;
     const uint64_t index = attestor->made;
 
-    if (index <= attestor->certified || index <= chain->attested) return;
-    if (attestor->ahead.index != 0 || core->rejoin.active || core->halted) return;
+    if (index <= chain->attested || !needs_attestation(core, chain)) return;
+    if (core->rejoin.active || core->halted) return;
     if (preblock_is_handover(&attestor->headers[index % ATTESTOR_RING]) && !core_approves(core))
         return;
     chain->attested = index;
+    chain->covered_at_us = core->now_us + core->options.parameters.covered_attestation_us;
     attest(core, chain, index, &attestor->digests[index % ATTESTOR_RING]);
     try_certify_preblock(core, chain, index);
 }
@@ -127,6 +139,7 @@ void core_settle_preblock(struct core *core, struct chain *chain, const struct p
     enum status status;
 
     attestor_note_made(&chain->attestor, header);
+    chain->made_round = header->round;
     status = attestor_settle_ahead(&chain->attestor);
     if (status == ERR_CONFLICT) {
         core_alarm(core, "a certificate of another pre-block than ours");
@@ -137,6 +150,26 @@ void core_settle_preblock(struct core *core, struct chain *chain, const struct p
         return;
     }
     if (cut->last || header->index % CORE_ATTEST_EVERY == 0) core_attest_newest(core, chain);
+}
+
+round_t core_made_round(const struct core *core)
+{
+    round_t round = 0;
+
+    for (const struct chain *chain = core->chains; chain < core->chains_end; chain++)
+        round = u64_max(round, chain->made_round);
+    return round;
+}
+
+const struct agreement *core_agreement(const struct core *core, authority_t member)
+{
+    CHECK(member < core->committee->count);
+    const struct agreement *newest = &core->chains->attestor.agreements[member];
+
+    for (const struct chain *chain = core->chains; chain < core->chains_end; chain++)
+        if (chain->attestor.agreements[member].round > newest->round)
+            newest = &chain->attestor.agreements[member];
+    return newest;
 }
 
 /* ---- attestations and certificates of pre-blocks in ------------------------------------------ */

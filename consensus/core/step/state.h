@@ -151,9 +151,11 @@ struct core_restore {
 struct chain {
     struct preblock_chain head;
     struct attestor attestor;
-    uint64_t attested;     /* last pre-block signed, or given to the signer, since the start */
-    uint64_t report;       /* of the last event */
-    uint64_t attest_at_us; /* when the newest attestation is sent again */
+    uint64_t attested;      /* last pre-block signed, or given to the signer, since the start */
+    uint64_t covered_at_us; /* no attestation of a covered pre-block is made before */
+    round_t made_round;     /* of the last pre-block made since the start; 0: none */
+    uint64_t report;        /* of the last event */
+    uint64_t attest_at_us;  /* when the newest attestation is sent again */
     uint64_t attest_delay_us;
     uint64_t attest_index;     /* pre-block that the two times are about */
     uint64_t stored_made;      /* as in META_PREBLOCK */

@@ -133,7 +133,7 @@ static enum status open_core(struct epoch *epoch, struct store *store, char *ret
     options.parameters.rule = rules_commit_parameters(epoch);
     options.parameters.lanes = committee_file_lanes(&epoch->file);
     options.parameters.window_scale = committee_file_window_scale(&epoch->file);
-    options.parameters.idle_delay_us_max = elector_idle_delay_us_max(epoch->runtime->network);
+    elector_set_parameters(&options.parameters, epoch->runtime->network);
     options.parameters.header_bytes = committee_file_header_bytes(&epoch->file);
     /* A round limit would only delay the day on which the disk of a node that keeps everything is full. */
     if (retention_has_limit(&epoch->runtime->options))

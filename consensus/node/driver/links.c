@@ -29,6 +29,8 @@ static void on_frame(void *context,
             epoch_feed(epoch, &(struct core_event){.kind = CORE_EVENT_TIMER});
     } else if (body[0] == WIRE_BALLOT) {
         elector_receive(node->elector, epoch, peer, (struct bytes){body + 1, len - 1});
+    } else if (body[0] == WIRE_WARNING) {
+        elector_receive_warning(node->elector, epoch, peer, (struct bytes){body + 1, len - 1});
     } else if (body[0] == WIRE_ABOUT) {
         rules_compare(epoch, peer, (struct bytes){body + 1, len - 1});
     } else if (body[0] == WIRE_WANT_GAP) {

@@ -7,12 +7,14 @@
 #include "common/file.h"
 #include "common/log.h"
 #include "consensus/node/election/state.h"
+#include "consensus/node/status/readiness.h"
 
 #define L1_TIMEOUT_MS 10000u
 
-/* In each window of hearing: idle rounds, and attempts to read L1. */
-#define WINDOW_ROUNDS   3u
-#define WINDOW_READINGS 10u
+/* In each window of hearing: idle rounds, attestations of covered pre-blocks, and attempts to read L1. */
+#define WINDOW_ROUNDS       3u
+#define WINDOW_ATTESTATIONS 10u
+#define WINDOW_READINGS     10u
 
 /* Or one period, if that is shorter. A step usually takes seconds. */
 #define OVERDUE_MS (UINT64_C(15) * 60 * 1000)
@@ -141,14 +143,28 @@ static void read_snapshot(struct elector *elector, uint64_t wall_ms)
 
 static void hear_members(struct elector *elector, const struct epoch *epoch)
 {
+    struct hearing_view view = {.self = epoch->seat.self,
+                                .made_round = core_made_round(epoch->core)};
+    struct core_status status;
+
+    core_get_status(epoch->core, &status);
+    view.is_behind = readiness_lag_preblocks(&status) > LAG_PREBLOCKS_READY;
     for (authority_t member = 0; member < epoch->file.committee.count; member++) {
         const round_t round = core_heard_round(epoch->core, member);
+        const struct agreement *agreement = core_agreement(epoch->core, member);
 
         if (round > elector->now.heard_rounds[member])
             hearing_note(&elector->hearing, member, now_ms());
         elector->now.heard_rounds[member] = round;
+        if (member == view.self) continue;
+        hearing_note_attestation(&elector->hearing, member, agreement->round, &agreement->digest,
+                                 &agreement->signature);
+        if (mesh_is_up(epoch->mesh, member, MESH_CONTROL) &&
+            mesh_is_up(epoch->mesh, member, MESH_BULK))
+            authority_set_add(&view.linked, member);
     }
-    hearing_advance(&elector->hearing, &epoch->file.committee, &elector->now.terms, now_ms());
+    hearing_advance(&elector->hearing, &epoch->file.committee, &elector->now.terms, &view,
+                    now_ms());
 }
 
 static bool is_paused(const struct elector *elector, uint64_t wall_ms)
@@ -191,6 +207,8 @@ bool elector_turn(struct elector *elector)
     if (now->terms.seats == 0 || epoch == NULL || !epoch->ready) return false;
     const uint64_t wall_ms = clock_wall_ms(), window_ms = hearing_window_ms(&now->terms);
     hear_members(elector, epoch);
+    warnings_turn(&now->warnings, epoch, &elector->hearing, &now->elected, &now->terms);
+    lapse_file_turn(&elector->lapse_file, &elector->hearing, &now->elected, &now->terms, wall_ms);
     read_snapshot(elector, wall_ms);
     candidates_turn(&now->candidates, &now->line, elector->runtime->network, now_ms(), window_ms);
     now->is_paused = is_paused(elector, wall_ms);
@@ -209,6 +227,16 @@ void elector_receive(struct elector *elector,
                      struct bytes body)
 {
     if (epoch == elector->now.ballots.epoch) ballots_receive(&elector->now.ballots, peer, body);
+}
+
+void elector_receive_warning(struct elector *elector,
+                             const struct epoch *epoch,
+                             authority_t peer,
+                             struct bytes body)
+{
+    if (epoch == epochs_present(elector->epochs))
+        warnings_receive(&elector->now.warnings, peer, body,
+                         now_ms() + hearing_window_ms(&elector->now.terms));
 }
 
 struct elector_status elector_status(const struct elector *elector)
@@ -230,13 +258,14 @@ struct elector_status elector_status(const struct elector *elector)
 
 /* ---- life ------------------------------------------------------------------------------------ */
 
-uint64_t elector_idle_delay_us_max(const struct network *network)
+void elector_set_parameters(struct core_parameters *parameters, const struct network *network)
 {
     struct election_terms terms;
     struct error_line unused;
 
-    if (terms_newest(&terms, network->lineage, &unused) != OK || terms.seats == 0) return 0;
-    return hearing_window_ms(&terms) * 1000 / WINDOW_ROUNDS;
+    if (terms_newest(&terms, network->lineage, &unused) != OK || terms.seats == 0) return;
+    parameters->idle_delay_us_max = hearing_window_ms(&terms) * 1000 / WINDOW_ROUNDS;
+    parameters->covered_attestation_us = hearing_window_ms(&terms) * 1000 / WINDOW_ATTESTATIONS;
 }
 
 struct elector *elector_open(const struct runtime *runtime,
@@ -249,6 +278,7 @@ struct elector *elector_open(const struct runtime *runtime,
     elector->runtime = runtime;
     elector->epochs = epochs;
     elector->motions = motions;
+    lapse_file_open(&elector->lapse_file, runtime->options.data_directory);
     return elector;
 }
 
@@ -269,6 +299,8 @@ void elector_begin_epoch(struct elector *elector)
     const enum status status = terms_newest(&elector->now.terms, network->lineage, &error);
     if (status != OK && status != ERR_NOT_FOUND)
         log_warn("election: this member cannot vote: %s", error.text);
+    elector->now.elected = terms_elected(&network->newest);
+    lapse_file_flush(&elector->lapse_file);
     hearing_begin(&elector->hearing, &network->newest.committee);
 }
 
@@ -280,5 +312,6 @@ void elector_log_leaving(const struct elector *elector, const struct epoch *epoc
 void elector_close(struct elector *elector)
 {
     end_epoch(&elector->now);
+    lapse_file_flush(&elector->lapse_file);
     free(elector);
 }

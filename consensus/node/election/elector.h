@@ -1,7 +1,7 @@
 /* A member's part in an election, by the rules of common/election/. In each period it reads a snapshot of L1, asks the
  * candidates whether they run, signs ballots, and hands a step with a quorum's ballots to the motions.
  *
- * Nothing here blocks or is durable, and the core reads none of it, so ordering never waits for L1. Without terms that
+ * Only the lapses are durable, and the core reads nothing of this, so ordering never waits for L1. Without terms that
  * have seats, it does nothing. */
 #ifndef CONSENSUS_NODE_ELECTION_ELECTOR_H
 #define CONSENSUS_NODE_ELECTION_ELECTOR_H
@@ -16,8 +16,8 @@ struct elector_status {
     bool is_unable;  /* this member cannot vote in the present period */
 };
 
-/* core_parameters.idle_delay_us_max. Members hear each other only while they make rounds. */
-uint64_t elector_idle_delay_us_max(const struct network *network);
+/* Members see each other's work only in rounds and attestations, so an election needs both regularly. */
+void elector_set_parameters(struct core_parameters *parameters, const struct network *network);
 
 struct elector *elector_open(const struct runtime *runtime,
                              const struct epoch_list *epochs,
@@ -39,9 +39,15 @@ void elector_receive(struct elector *elector,
                      authority_t peer,
                      struct bytes body);
 
+/* The body of a WARNING. */
+void elector_receive_warning(struct elector *elector,
+                             const struct epoch *epoch,
+                             authority_t peer,
+                             struct bytes body);
+
 struct elector_status elector_status(const struct elector *elector);
 
-/* The answer to the pre-TLS request SEATS. */
-void elector_write_report(struct writer *writer, const struct elector *elector);
+/* The answer to the pre-TLS request SEATS with this body. */
+void elector_write_report(struct writer *writer, const struct elector *elector, struct bytes body);
 
 #endif

@@ -22,6 +22,17 @@ static json_t *holder_json(const struct public_key *key, uint64_t mutez)
     return json_pack("{s:s, s:s, s:o}", "name", name, "key", hex, "mutez", amount_json(mutez));
 }
 
+static void add_work(json_t *member, const struct election_hearing *hearing, authority_t index)
+{
+    json_object_set_new(member, "works", json_boolean(authority_set_has(&hearing->working, index)));
+    json_object_set_new(member, "silent_seconds",
+                        json_integer((json_int_t)(hearing->members[index].silence.ms / 1000)));
+    json_object_set_new(member, "lacks",
+                        authority_set_has(&hearing->failing, index)
+                            ? json_string(lack_name(hearing_lack(hearing, index)))
+                            : json_null());
+}
+
 static json_t *members_json(const struct elector *elector, const struct committee *committee)
 {
     json_t *list = json_array();
@@ -33,6 +44,7 @@ static json_t *members_json(const struct elector *elector, const struct committe
                             json_boolean(authority_set_has(&elector->hearing.heard, i)));
         json_object_set_new(member, "silent",
                             json_boolean(authority_set_has(&elector->hearing.silent, i)));
+        add_work(member, &elector->hearing, i);
         json_array_append_new(list, member);
     }
     return list;
@@ -53,6 +65,8 @@ static json_t *candidates_json(const struct elector_epoch *now)
         json_object_set_new(candidate, "address", json_string(address));
         json_object_set_new(candidate, "answers", json_boolean(now->candidates.answering >> i & 1));
         json_object_set_new(candidate, "asked", json_boolean(now->candidates.asked >> i & 1));
+        json_object_set_new(candidate, "lacks_worker_port",
+                            json_boolean(now->candidates.lacking_worker >> i & 1));
         json_array_append_new(list, candidate);
     }
     return list;
@@ -118,14 +132,15 @@ static void add_line(json_t *report,
     json_object_set_new(report, "steps", steps);
 }
 
-void elector_write_report(struct writer *writer, const struct elector *elector)
+/* NULL: there is no election. */
+static char *report_text(const struct elector *elector)
 {
     const struct committee_file *file = &elector->runtime->network->newest;
     const struct elector_epoch *now = &elector->now;
     const struct election_terms *terms = &now->terms;
     char contract[BASE58_TEXT_MAX];
 
-    if (terms->seats == 0 || epochs_present(elector->epochs) == NULL) return;
+    if (terms->seats == 0 || epochs_present(elector->epochs) == NULL) return NULL;
     base58_encode(contract, BASE58_CONTRACT, terms->contract);
     json_t *report =
         json_pack("{s:I, s:I, s:I, s:s, s:i, s:b, s:o, s:b, s:b, s:s?}", "epoch",
@@ -140,7 +155,17 @@ void elector_write_report(struct writer *writer, const struct elector *elector)
     if (now->has_line) add_line(report, elector, file);
     char *text = json_dumps(report, JSON_COMPACT);
     CHECK(text != NULL);
-    writer_copy(writer, text, strlen(text));
-    free(text);
     json_decref(report);
+    return text;
+}
+
+/* A payment can follow the election's end, so the lapses need no terms. */
+void elector_write_report(struct writer *writer, const struct elector *elector, struct bytes body)
+{
+    const bool wants_lapses =
+        body.len == strlen(LAPSES_REQUEST) && memcmp(body.data, LAPSES_REQUEST, body.len) == 0;
+    char *text = wants_lapses ? lapses_text(&elector->lapse_file.lapses) : report_text(elector);
+
+    if (text != NULL) writer_copy(writer, text, strlen(text));
+    free(text);
 }

@@ -5,7 +5,9 @@
 #include "consensus/node/election/ballots.h"
 #include "consensus/node/election/candidates.h"
 #include "consensus/node/election/elector.h"
+#include "consensus/node/election/lapse_file.h"
 #include "consensus/node/election/leavers.h"
+#include "consensus/node/election/warnings.h"
 
 /* An entry of the snapshot that is no candidate, and no elected member's. */
 struct ignored_entry {
@@ -17,7 +19,9 @@ struct ignored_entry {
 /* Begins zero-filled in each epoch. Its times are of the monotonic clock. */
 struct elector_epoch {
     struct election_terms terms; /* no seats: there is no election */
+    struct authority_set elected;
     round_t heard_rounds[AUTHORITIES_MAX];
+    struct warnings warnings;
     uint64_t due_ms; /* since when a step has had its cause; 0: none has */
     bool is_paused;
 
@@ -45,6 +49,7 @@ struct elector {
     const struct epoch_list *epochs;
     struct motions *motions;
     struct election_hearing hearing;
+    struct lapse_file lapse_file;
     struct leavers leavers;
     struct elector_epoch now;
 };

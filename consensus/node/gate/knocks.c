@@ -73,7 +73,7 @@ static bool answer_knock(void *context, struct writer *answer, const struct knoc
     else if (knock->kind == KNOCK_KEYS)
         status = check_keys(knocks, knock->body, &error);
     else if (knock->kind == KNOCK_SEATS)
-        elector_write_report(answer, knocks->elector);
+        elector_write_report(answer, knocks->elector, knock->body);
     else if (knock->kind == KNOCK_TRIAL)
         status = run_trial(knocks, knock->body, &error);
     else

@@ -48,15 +48,15 @@ class Network(LivingCluster):
         return self.dsn(text, "election", "open", "--output", self.proposal, "--seats", seats, *flags, code=code)
 
     def script(self, n, port=PRIMARY):
-        """Machine n gives `answers[n, kind]` to a pre-TLS request."""
+        """Machine n gives `answers[n, kind]` to a pre-TLS request, or nothing if that is None."""
         answers = self.answers
 
         class Handler(socketserver.StreamRequestHandler):
             def handle(self):
                 if head := self.rfile.read(40):
                     self.rfile.read(int.from_bytes(head[36:], "little"))
-                    answer = answers.get((n, head[3]), "").encode()
-                    self.wfile.write(len(answer).to_bytes(4, "little") + answer)
+                    if (answer := answers.get((n, head[3]), "")) is not None:
+                        self.wfile.write(len(answer.encode()).to_bytes(4, "little") + answer.encode())
 
         class Server(socketserver.ThreadingTCPServer):
             allow_reuse_address = daemon_threads = True
@@ -200,6 +200,30 @@ def paying(net):
     step("pay divides by time, and sends no transfer twice")
 
 
+def withholding(net):
+    """Founders have stake 3 and seats stake 1, so F + 1 is 5 and a quorum 10."""
+    def shares(*lapses, code=0, text="due: "):
+        for n in range(1, 7):
+            listed = [{"key": net.keys[seat], "from_ms": begin, "to_ms": end}
+                      for members, seat, begin, end in lapses if n in members]
+            net.answers[n, KNOCK_SEATS] = json.dumps({"version": 1, "lapses": listed})
+        said = net.dsn(text, "election", "pay", "--journal-file", net.directory / "unused", "--tez", 900, "--dry-run",
+                       code=code)
+        return {owner: float(tez) for tez, owner in re.findall(r"due: (\S+) tez to (\w+)", said)}
+
+    always = 0, 2**62
+    paid = shares(((1, 5), 6, *always), ((1, 5), 6, *always), ((1, 2, 3), 6, 0, 1000))
+    check(set(paid) == {OWNER, ACCUSER} and sum(paid.values()) > 899.99, f"stake F takes pay: {paid}")
+    paid = shares(((1, 2), 6, *always), text=f"s of key {net.keys[6]}")
+    check(set(paid) == {OWNER} and 450 <= paid[OWNER] < 900, f"a member without work is paid: {paid}")
+    shares(((1, 2), 5, *always), ((3, 4), 6, *always), code=1, text="nobody to pay")
+    net.answers[3, KNOCK_SEATS] = net.answers[4, KNOCK_SEATS] = None
+    net.dsn("expected stake 10", "election", "pay", "--journal-file", net.directory / "unused", "--tez", 900, code=1)
+    net.dsn("paid: ", "election", "pay", "--journal-file", net.directory / "journal", "--tez", 900)
+    check(len(net.chain.received) == 3, f"{net.chain.received}")
+    step("pay withholds the share of a lapse that stake F + 1 report")
+
+
 def status(net):
     def answers(code, *documents):
         for n, document in enumerate(documents, 1):
@@ -253,7 +277,7 @@ def test(args, directory, clusters):
     net.kill9(*net.members)
     for n in net.members:
         net.script(n)
-    for part in changing, applying, paying, status, tokens:
+    for part in changing, applying, paying, withholding, status, tokens:
         part(net)
 
 

@@ -20,7 +20,7 @@ from tests.lib.short import short_or_full
 
 PERIOD = next(seconds for seconds in itertools.count(100_000) if 0.4 < time.time() % seconds / seconds < 0.6)
 NEXT_PERIOD = time.strftime("%FT%TZ", time.gmtime((time.time() // PERIOD + 1) * PERIOD))
-FIRST, SECOND, CLOSED = 5, 6, 7  # the candidates' machines; nobody reaches the last one's worker port
+FIRST, SECOND, CLOSED = 5, 6, 7  # the candidates' machines; at first nobody reaches the last one's worker port
 
 
 class Network(ElectionCluster):
@@ -111,6 +111,8 @@ def a_member_learns_that_it_was_outbid(net):
 
 
 def a_member_learns_that_its_notice_has_counted(net):
+    net.kill9(CLOSED)
+    net.start(CLOSED, "--committee", net.directory / "operator.json")
     net.wait_ready([SECOND])
     net.renew(net.bid(SECOND, 0), net.bid(CLOSED, 500))
     net.wait_seat(CLOSED)
@@ -119,16 +121,8 @@ def a_member_learns_that_its_notice_has_counted(net):
     step("a member learns that it has left for its notice")
 
 
-def a_closed_worker_port_won_a_useless_seat(net):
-    """Release 0.4.0's `apply` stored this entry."""
-    net.wait_epoch([CLOSED])
-    net.submit([1], "ordered", "--count", 1, level="certified").finish()
-    status = net.status(CLOSED)
-    check(not status["ready"] and net.name(CLOSED) not in net.links(1), f"{status}")
-    step("a member with a closed worker port is not ready")
-
-
 def a_silent_member_learns_it_afterwards(net, period):
+    net.wait_epoch([CLOSED])
     net.kill9(CLOSED)
     net.renew(net.bid(CLOSED, 500), period=period)
     net.wait_seat(None)
@@ -152,7 +146,6 @@ def test(args, directory, clusters):
     a_member_learns_that_it_was_outbid(net)
     if short_or_full(False, True):
         a_member_learns_that_its_notice_has_counted(net)
-        a_closed_worker_port_won_a_useless_seat(net)
         a_silent_member_learns_it_afterwards(net, int(8 * args.slow))
 
 

@@ -16,28 +16,71 @@ void checks_fail(const struct model *model, int code, const char *what)
     _exit(code);
 }
 
+static uint64_t most_owed_ms(const struct model *model, uint32_t id)
+{
+    uint64_t most_ms = 0;
+
+    for (authority_t i = 0; i < model->count; i++)
+        most_ms = u64_max(most_ms, model->actors[model->ids[i]].owed_ms[id]);
+    return most_ms;
+}
+
 void checks_tick(struct model *model, uint64_t passed_ms)
 {
     const bool has_rounds = members_stake(model, true, true) >= committee->quorum;
-    stake_t audible = 0;
 
     if (members_stake(model, true, false) < committee->quorum) model->settled_ms = model->now_ms;
-    for (authority_t i = 0; i < model->count; i++) {
-        struct actor *actor = &model->actors[model->ids[i]];
+    for (authority_t i = 0; has_rounds && i < model->count; i++) {
+        struct actor *judge = &model->actors[model->ids[i]];
 
-        if (has_rounds && is_running(actor)) {
-            actor->present_ms = model->now_ms;
-            actor->absent_ms = 0;
+        if (!is_running(judge)) continue;
+        judge->present_ms = model->now_ms;
+        for (const uint32_t *id = model->ids; id < model->ids + model->count; id++) {
+            uint64_t *owed_ms = &judge->owed_ms[*id];
+
+            *owed_ms = is_running(&model->actors[*id]) ? u64_minus(*owed_ms, passed_ms)
+                                                       : u64_min(*owed_ms + passed_ms, PERIOD_MS);
+            if (*owed_ms == 0) judge->clear_ms[*id] = model->now_ms;
         }
-        if (actor->is_hostile || actor->present_ms + WINDOW_MS > model->now_ms)
-            audible += committee->members[i].stake;
     }
-    for (authority_t i = 0; i < model->count; i++) {
-        struct actor *actor = &model->actors[model->ids[i]];
+    for (const uint32_t *id = model->ids; id < model->ids + model->count; id++)
+        if (most_owed_ms(model, *id) == PERIOD_MS) model->actors[*id].silent_period = model->period;
+}
 
-        if (audible >= committee->quorum && actor->present_ms < model->now_ms)
-            actor->absent_ms += passed_ms;
-        if (actor->absent_ms >= PERIOD_MS) actor->silent_period = model->period;
+/* Every running member must have found by then that its vice is too little work. */
+static bool is_idler(const struct model *model, uint32_t id, uint64_t at_ms)
+{
+    const struct actor *actor = &model->actors[id];
+    const uint64_t since_ms = u64_max(actor->seated_ms, model->settled_ms);
+
+    if (actor->vice == VICE_NONE) return false;
+    if (actor->vice == VICE_NO_WORKER) return at_ms > since_ms + PERIOD_MS + WINDOW_MS;
+    if (actor->vice == VICE_PART_TIME) return at_ms > since_ms + 2 * PERIOD_MS;
+    return at_ms > u64_max(since_ms, model->busy_ms) + PERIOD_MS + 4 * WINDOW_MS;
+}
+
+/* Neither lag, nor idle time, nor the judge's own faults, nor hostile members count against an honest member. */
+void checks_hearing(const struct model *model, authority_t member)
+{
+    const struct actor *judge = &model->actors[model->ids[member]];
+    const struct election_hearing *hearing = &judge->hearing;
+
+    for (authority_t i = 0; i < model->count; i++) {
+        const uint32_t id = model->ids[i];
+        const bool is_silent = authority_set_has(&hearing->silent, i);
+
+        totals.idlers[model->actors[id].vice] += is_silent;
+        if (is_running(judge) && is_idler(model, id, model->now_ms) &&
+            !authority_set_has(
+                model->actors[id].vice == VICE_PART_TIME ? &hearing->failing : &hearing->silent, i))
+            checks_fail(model, 5, "a member that does no work is taken for a worker");
+        if (model->actors[id].is_hostile) continue;
+        if ((is_silent ? PERIOD_MS : hearing->members[i].silence.ms) > judge->owed_ms[id])
+            checks_fail(model, 4, "an honest member has more silence than it has missed");
+        if (authority_set_has(&hearing->lapsed, i) &&
+            (judge->owed_ms[id] < PERIOD_MS ||
+             hearing->members[i].lapse_from_ms < judge->clear_ms[id]))
+            checks_fail(model, 4, "an honest member loses pay for time in which it worked");
     }
 }
 
@@ -123,7 +166,10 @@ static bool is_dead(const struct model *model, uint32_t id)
 {
     const struct actor *actor = &model->actors[id];
 
-    return !actor->is_hostile && !is_running(actor) &&
+    if (actor->is_hostile)
+        return is_idler(model, id, model->now_ms) &&
+               (actor->vice <= VICE_PART_TIME || model->traffic == TRAFFIC_STEADY);
+    return !is_running(actor) &&
            model->now_ms > u64_max(actor->present_ms, model->settled_ms) + PERIOD_MS + WINDOW_MS;
 }
 
@@ -133,7 +179,9 @@ void checks_begin_period(struct model *model, bool is_calm)
 
     model->owed_place = NO_PLACE;
     for (authority_t i = 0; i < model->count; i++)
-        running |= (uint64_t)is_running(&model->actors[model->ids[i]]) << i;
+        running |= (uint64_t)(is_running(&model->actors[model->ids[i]]) &&
+                              2 * most_owed_ms(model, model->ids[i]) < PERIOD_MS)
+                   << i;
     for (uint32_t out = 0; is_calm && out <= model->count; out++) {
         const uint32_t leaver = out < model->count ? model->ids[out] : NO_ACTOR;
 
@@ -168,12 +216,15 @@ void checks_decision(struct model *model, const struct proposal *proposal)
         checks_fail(model, 4, "the newcomer has no bond, or had a seat before");
     for (authority_t i = 0; i < model->count; i++) {
         const struct actor *actor = &model->actors[model->ids[i]];
+        const bool may_work = actor->is_hostile
+                                  ? actor->vice != VICE_NO_WORKER &&
+                                        !is_idler(model, model->ids[i], proposal->first_ms)
+                                  : actor->present_ms + WINDOW_MS > proposal->first_ms;
 
-        heard |= (uint64_t)(actor->is_hostile || actor->present_ms + WINDOW_MS > proposal->first_ms)
-                 << i;
+        heard |= (uint64_t)may_work << i;
     }
     if (!keeps_quorum(model, leaver, newcomer, heard))
-        checks_fail(model, 4, "the next quorum needs the newcomer");
+        checks_fail(model, 4, "the next quorum needs the newcomer, or a member that does not work");
 
     const bool may_be_silent =
         leaver != NO_ACTOR &&

@@ -34,6 +34,7 @@ static struct actor *enlist(struct model *model, uint64_t tez_max)
     CHECK(id + 1 < ACTORS_MAX);
     model->actors[id].entry = *sample_entry(id);
     model->actors[id].mutez = 10 * random_between(&model->random, 9, tez_max / 10) * SAMPLE_TEZ;
+    model->actors[id].lag_ms = one_in(model, 2) ? 0 : random_below(&model->random, WINDOW_MS + 1);
     return &model->actors[id];
 }
 
@@ -44,6 +45,7 @@ static void enlist_hostile(struct model *model)
     struct actor *actor = enlist(model, 400);
 
     actor->is_hostile = true;
+    if (one_in(model, 2)) actor->vice = (enum vice)random_between(&model->random, 1, VICES - 1);
     actor->has_bad_entry = one_in(model, 4);
     if (!actor->has_bad_entry) return;
     if (one_in(model, 2))
@@ -87,6 +89,7 @@ static void show_hostile_actors(struct model *model)
                                     UINT64_MAX};
 
         actor->shown = choices[random_below(&model->random, 5)];
+        if (actor->vice != VICE_NONE) actor->shown = UINT64_MAX;
     }
 }
 
@@ -161,6 +164,10 @@ static void play_period(struct model *model, uint64_t rarity)
     const uint64_t begin_ms = ++model->period * PERIOD_MS;
 
     members_close_tallies(model);
+    if (one_in(model, 4))
+        model->traffic = one_in(model, 2)   ? TRAFFIC_STEADY
+                         : one_in(model, 2) ? TRAFFIC_RARE
+                                            : TRAFFIC_NONE;
     change_l1(model, rarity);
     assign_l1_nodes(model, is_calm);
     show_hostile_actors(model);
@@ -240,5 +247,8 @@ int main(int count, char **words)
     if (seeds >= 100 &&
         totals.added * totals.removed * totals.replaced * totals.hostile * totals.owed == 0)
         checks_fail(&model, 5, "one kind of step never happens");
+    for (enum vice vice = VICE_NO_WORKER; vice < VICES; vice++)
+        if (seeds >= 100 && totals.idlers[vice] == 0)
+            checks_fail(&model, 5, "one kind of idle member is never found silent");
     return 0;
 }

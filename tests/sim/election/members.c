@@ -51,6 +51,7 @@ void members_close_tallies(struct model *model)
 void members_begin_epoch(struct model *model)
 {
     members_close_tallies(model);
+    work_begin_epoch(model);
     model->proposals_count = 0;
     model->decided = NULL;
     model->count = (authority_t)committee->count;
@@ -59,7 +60,7 @@ void members_begin_epoch(struct model *model)
         struct actor *actor = &model->actors[model->ids[i]];
 
         if (!actor->was_seated) {
-            actor->hearing.advanced_ms = model->now_ms;
+            actor->hearing.advanced_ms = actor->seated_ms = model->now_ms;
             model->settled_ms = model->now_ms;
         }
         actor->was_seated = true;
@@ -69,7 +70,7 @@ void members_begin_epoch(struct model *model)
 
 /* ---- an honest member ------------------------------------------------------------------------ */
 
-static bool reaches(const struct model *model, uint32_t from, uint32_t to)
+bool members_reach(const struct model *model, uint32_t from, uint32_t to)
 {
     const struct actor *sender = &model->actors[from];
 
@@ -110,7 +111,8 @@ static uint64_t answering(const struct model *model, uint32_t id)
     for (uint32_t i = 0; i < line->candidates_count; i++) {
         const uint32_t candidate = sample_id(&line->candidates[i].entry.key);
 
-        if (candidate == FAKE_ID || reaches(model, candidate, id)) answers |= UINT64_C(1) << i;
+        if (candidate == FAKE_ID || members_reach(model, candidate, id))
+            answers |= UINT64_C(1) << i;
     }
     return answers;
 }
@@ -152,7 +154,7 @@ static void deliver(struct model *model,
         struct election_tally *tally = model->actors[model->ids[to]].tally;
         struct writer writer = writer_make(memory, sizeof memory);
 
-        if (tally == NULL || !reaches(model, model->ids[from], model->ids[to]) ||
+        if (tally == NULL || !members_reach(model, model->ids[from], model->ids[to]) ||
             tally_add(tally, from, ballot) != OK || proposal->is_complete ||
             !tally_motion(&writer, tally, &ballot->root))
             continue;
@@ -247,14 +249,12 @@ void members_tick(struct model *model)
 {
     const bool has_rounds = members_stake(model, true, true) >= committee->quorum;
 
+    work_order(model, has_rounds);
     for (authority_t to = 0; to < model->count; to++) {
-        struct actor *actor = &model->actors[model->ids[to]];
+        const struct actor *actor = &model->actors[model->ids[to]];
 
         if (actor->is_hostile || actor->is_down) continue;
-        for (authority_t from = 0; has_rounds && from < model->count; from++)
-            if (reaches(model, model->ids[from], model->ids[to]))
-                hearing_note(&actor->hearing, from, model->now_ms);
-        hearing_advance(&actor->hearing, committee, &model->terms, model->now_ms);
+        work_hear(model, to, has_rounds);
         if (model->decided == NULL) sign_steps(model, to);
     }
     if (has_rounds && model->decided == NULL) decide(model);

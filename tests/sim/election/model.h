@@ -4,6 +4,7 @@
  *
  *   main.c      the schedule: bids, departures, crashes, partitions, false L1 nodes, and the adversary
  *   members.c   the members' driver, and the decision
+ *   work.c      pre-blocks, attestations and links
  *   checks.c    the properties, from the true state alone */
 #ifndef TESTS_SIM_ELECTION_MODEL_H
 #define TESTS_SIM_ELECTION_MODEL_H
@@ -24,6 +25,21 @@
 
 enum l1_node { L1_TRUE, L1_DOWN, L1_FALSE };
 
+/* How a hostile actor avoids work. One with a vice shows itself to all members. */
+enum vice {
+    VICE_NONE,
+    VICE_NO_WORKER,
+    VICE_PART_TIME,
+    VICE_ONLY_VOTES,
+    VICE_FORGES,
+    VICE_REPLAYS,
+    VICES
+};
+
+enum traffic { TRAFFIC_STEADY, TRAFFIC_RARE, TRAFFIC_NONE };
+
+#define MADE_MAX 512u
+
 /* A member or a candidate. */
 struct actor {
     struct election_entry entry;
@@ -33,10 +49,13 @@ struct actor {
     bool was_seated;
     uint64_t mutez; /* on L1, in this period's snapshot */
     uint64_t shown; /* the members that hear a hostile one, and that it answers */
+    enum vice vice;
+    uint64_t lag_ms; /* of its attestations, from distance, a slow disk or withheld batches */
 
     bool is_down;
     bool is_cut_off;
     enum l1_node l1;
+    round_t made_round;
     struct election_hearing hearing;
     struct election_line line;
     struct election_tally *tally;
@@ -45,7 +64,10 @@ struct actor {
 
     /* For the checks. */
     uint64_t present_ms; /* when it last took part in a round */
-    uint64_t absent_ms;  /* since then, while any node could hear a quorum */
+    uint64_t seated_ms;
+    uint64_t owed_ms
+        [ACTORS_MAX]; /* by each actor: the time that it missed less the time that it ran, while this one took part in rounds */
+    uint64_t clear_ms[ACTORS_MAX]; /* when that was last 0 */
     uint64_t silent_period;
 };
 
@@ -74,6 +96,11 @@ struct model {
     authority_t count; /* of members */
     uint32_t ids[AUTHORITIES_MAX];
 
+    enum traffic traffic;
+    uint64_t made_count; /* of pre-blocks in this epoch */
+    round_t made[MADE_MAX];
+    uint64_t busy_ms; /* since then each tick has made one */
+
     uint32_t proposals_count;
     struct proposal proposals[PROPOSALS_MAX];
     const struct proposal *decided;
@@ -88,7 +115,7 @@ struct model {
 #define NO_PLACE UINT32_MAX
 
 struct totals {
-    uint64_t added, removed, replaced, hostile, owed;
+    uint64_t added, removed, replaced, hostile, owed, idlers[VICES];
 };
 extern struct totals totals;
 
@@ -99,6 +126,8 @@ static inline bool is_running(const struct actor *actor)
 
 /* The members that are running, those that are hostile, or both. */
 stake_t members_stake(const struct model *model, bool running, bool hostile);
+
+bool members_reach(const struct model *model, uint32_t from, uint32_t to);
 
 void members_start(struct model *model, uint32_t id);
 void members_stop(struct model *model, uint32_t id);
@@ -111,8 +140,13 @@ void members_close_tallies(struct model *model);
 void members_tick(struct model *model);
 void members_hand_over(struct model *model);
 
+void work_begin_epoch(struct model *model);
+void work_order(struct model *model, bool has_rounds);
+void work_hear(struct model *model, authority_t to, bool has_rounds);
+
 _Noreturn void checks_fail(const struct model *model, int code, const char *what);
 void checks_tick(struct model *model, uint64_t passed_ms);
+void checks_hearing(const struct model *model, authority_t member);
 void checks_line(const struct model *model, const struct election_line *line);
 void checks_decision(struct model *model, const struct proposal *proposal);
 

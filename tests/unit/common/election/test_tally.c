@@ -32,7 +32,7 @@ static int end(void **state)
 
 static uint32_t advance(uint64_t heard, uint64_t answering, uint64_t open_slots)
 {
-    const struct election_hearing hearing = {.heard = {{heard}}};
+    const struct election_hearing hearing = {.working = {{heard}}};
 
     return tally_advance(tally, &hearing, answering,
                          (UINT64_C(256) * PERIOD + open_slots) * 337500);
