@@ -210,3 +210,27 @@ enum status ask_values(struct rollup_read *ret_read,
     }
     return ret_read->status;
 }
+
+enum status ask_kernel(bool *ret_passes,
+                       bool (*test)(struct bytes wasm),
+                       const struct server *node,
+                       const char *block,
+                       struct error_line *error)
+{
+    char path[TEZOS_PATH_BYTES];
+    size_t len;
+
+    *ret_passes = false;
+    tezos_durable_path(path, TEZOS_VALUE, block, ROLLUP_KERNEL_PATH);
+    json_t *json = ask(node, path, NULL, error);
+    if (json == NULL) return ERR_IO;
+    const size_t capacity = json_string_length(json) / 2;
+    uint8_t *wasm = malloc(capacity + 1);
+    CHECK(wasm != NULL);
+    const bool is_hex = rollup_read_hex(wasm, &len, capacity, json);
+    json_decref(json);
+    *ret_passes = is_hex && test((struct bytes){wasm, len});
+    free(wasm);
+    if (is_hex) return OK;
+    return error_line_set(error, ERR_NOT_FOUND, "%s: the rollup has no kernel", node->flag);
+}

@@ -39,6 +39,13 @@ enum status ask_values(struct rollup_read *ret_read,
                        const char *block,
                        uint32_t keys);
 
+/* Applies `test` to the running kernel's file. ERR_IO or ERR_NOT_FOUND, with a line and `ret_passes` false. */
+enum status ask_kernel(bool *ret_passes,
+                       bool (*test)(struct bytes wasm),
+                       const struct server *node,
+                       const char *block,
+                       struct error_line *error);
+
 struct answer {
     int code;     /* the HTTP status; 0: none */
     json_t *json; /* of any status, or NULL; the caller frees it */

@@ -61,8 +61,9 @@ warnings="-Wall -Wextra -Wconversion -Wshadow -Wstrict-prototypes -Wmissing-prot
 small_field='' small_link='' small_passes=''
 if [ "${output%.a}$application$kernel_file$wrapper" = "$output" ]; then
     small_field="-include private/ed25519_ref10.h -include $kernel/shim/small_field.h"
-    small_link="-mllvm -disable-lsr -mllvm -inline-threshold=0"
-    small_passes="--flatten --rereloop -Oz -Oz --const-hoisting"
+    small_link="-mllvm -disable-lsr -mllvm -inline-threshold=0 -mllvm -disable-machine-sink
+        -mllvm -enable-pre=false -mllvm -enable-load-pre=false"
+    small_passes="--flatten --rereloop -Oz -Oz --const-hoisting --reorder-functions --reorder-locals"
 fi
 
 cache=$(command -v ccache || true) # most kernels share most objects

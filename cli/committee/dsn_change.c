@@ -364,7 +364,7 @@ static enum status check_and_submit(const struct flags *flags, struct error_line
 {
     uint32_t mover;
     enum status status =
-        motion_judge(&mover, &petition.motion, &petition.network, clock_wall_ms(), error);
+        election_judge_motion(&mover, &petition.motion, &petition.network, clock_wall_ms(), error);
 
     if (status == OK && !flags->force && !petition_terms(&(struct election_terms){0}, &petition))
         status = announced_check(&flags->source, &petition.motion.change.upgrade, error);
@@ -381,7 +381,7 @@ static enum status sign_last(const struct flags *flags, struct error_line *error
     stake_t stake = 0;
     uint32_t mover;
     const enum status status =
-        motion_judge(&mover, &petition.motion, &petition.network, clock_wall_ms(), error);
+        election_judge_motion(&mover, &petition.motion, &petition.network, clock_wall_ms(), error);
 
     if (status != ERR_QUORUM) return status; /* with ERR_QUORUM, every listed signature is valid */
     for (uint32_t i = 0; i < signatures->count; i++)

@@ -36,18 +36,47 @@ enum status petition_update(struct petition *petition, struct error_line *error)
 
 /* ---- the motion ------------------------------------------------------------------------------ */
 
+/* The change's own terms, or else the present ones. False if there are none. */
+static bool next_terms(struct election_terms *ret,
+                       const struct upgrade *upgrade,
+                       const struct network *network)
+{
+    struct error_line unused;
+    const enum status status = terms_decode(ret, upgrade, &unused);
+
+    return status == OK ||
+           (status == ERR_NOT_FOUND && terms_newest(ret, network->lineage, &unused) == OK);
+}
+
+/* The terms state how many members are elected, so a change of that number repeats them. */
+static struct upgrade fit_terms(struct petition *petition, const struct upgrade *upgrade)
+{
+    struct election_terms terms;
+    struct error_line unused;
+
+    if (!next_terms(&terms, upgrade, &petition->network)) return *upgrade;
+    const uint8_t taken = terms.taken;
+    const bool names_kernel = !digest_is_zero(&upgrade->kernel) &&
+                              terms_decode(&(struct election_terms){0}, upgrade, &unused) != OK;
+
+    terms_fit(&terms, &petition->next);
+    terms.period = 0;
+    return terms.taken == taken || names_kernel ? *upgrade : terms_encode(&terms);
+}
+
 enum status petition_make(struct petition *petition,
                           const struct upgrade *upgrade,
                           struct error_line *error)
 {
     struct writer writer = writer_make(petition->memory, sizeof petition->memory);
+    const struct upgrade fields = fit_terms(petition, upgrade);
 
     petition->next.committee.epoch = petition->network.newest.committee.epoch + 1;
     char *text = committee_file_text(&petition->next);
     const enum status status =
         committee_file_parse(&petition->next, "the next committee", text, strlen(text), error);
     if (status == OK) {
-        change_encode(&writer, &petition->next.committee, upgrade,
+        change_encode(&writer, &petition->next.committee, &fields,
                       (struct bytes){(uint8_t *)text, strlen(text)});
         struct reader reader = reader_make(writer.data, writer.len);
         change_decode(&petition->motion.change, &reader);
@@ -236,6 +265,8 @@ void petition_print(const struct petition *petition)
     printf("%s\n", motion->signatures.count == 0 ? " nobody yet"
                    : committee_verify_signers(&now->committee, &motion->signatures) == OK
                        ? ": a quorum"
+                   : election_is_quorum(&motion->signatures, &petition->network)
+                       ? ": a quorum of the appointed members"
                        : "");
     (void)fflush(stdout);
 }
@@ -287,15 +318,24 @@ static enum status ask_for_keys(const struct authority_entry **ret_entry,
     return status == ERR_IO ? petition_ask_member(&now->entries[before], &knock, &unused) : status;
 }
 
+/* Of the terms after the change, or of the present ones for zeros. 2 if there are none, because every node that has an
+ * election knows that version. */
+static uint8_t version_after(const struct upgrade *upgrade, const struct network *network)
+{
+    struct election_terms terms;
+
+    return next_terms(&terms, upgrade, network) ? terms_version(&terms) : 2;
+}
+
 /* ERR_CONFLICT when the node at `running` could not sign or listen as that member of the next committee. A node that does
  * not know KNOCK_TRIAL gives no answer, so for it only the names are checked. Such a node cannot run an epoch with `header_bytes`,
- * `namespaces`, `quotas`, `lanes` or `lane_windows`. */
+ * `namespaces`, `quotas`, `lanes` or `lane_windows`, or with election terms above version 2. */
 static enum status try_change(const struct petition *petition,
                               authority_t member,
                               const struct authority_entry *running,
                               struct error_line *error)
 {
-    static uint8_t body[1 + MOTION_BYTES_MAX];
+    static uint8_t body[1 + MOTION_BYTES_MAX + 1];
     const struct committee_file *now = &petition->network.newest, *next = &petition->next;
     const struct authority_entry *entry = &next->entries[member];
     const struct address *addresses[] = {&entry->primary, &entry->worker};
@@ -304,8 +344,10 @@ static enum status try_change(const struct petition *petition,
     socklen_t len;
     authority_t before;
     const bool needs_trial = committee_file_later_field(next) != NULL;
+    const uint8_t version = version_after(&petition->motion.change.upgrade, &petition->network);
+    const bool raises_version = version > version_after(&(struct upgrade){0}, &petition->network);
 
-    if (!needs_trial && committee_file_named(&before, now, entry->name) == OK &&
+    if (!needs_trial && !raises_version && committee_file_named(&before, now, entry->name) == OK &&
         committee_file_same(now, before, next, member))
         return OK;
     for (size_t i = 0; running != entry && i < 2; i++)
@@ -314,8 +356,15 @@ static enum status try_change(const struct petition *petition,
                                   entry->name, addresses[i]->host);
     writer_u8(&writer, running == entry);
     motion_encode(&writer, &petition->motion);
+    if (version > 2) writer_u8(&writer, version);
     const struct knock knock = {KNOCK_TRIAL, now->committee.digest, writer_view(&writer)};
     const enum status status = petition_ask_member(running, &knock, error);
+    if (version > 2 && status != OK &&
+        (status == ERR_IO || strstr(error->text, KNOCK_NO_MOTION) != NULL))
+        return error_line_set(error, ERR_CONFLICT,
+                              "%s: no node that supports election terms of version %u answers at "
+                              "its address, so upgrade it",
+                              entry->name, version);
     if (status == ERR_IO && needs_trial)
         return error_line_set(error, ERR_CONFLICT,
                               "%s: no node that supports %s answers at its address, so upgrade it",

@@ -18,7 +18,8 @@ struct petition {
 /* Asks the members for handovers, and keeps them beside committee.json if it may. Errors of network_ask. */
 enum status petition_update(struct petition *petition, struct error_line *error);
 
-/* The unsigned motion for `next` as the epoch after the newest. Errors of committee_file_parse and election_check_change. */
+/* The unsigned motion for `next` as the epoch after the newest, after terms_fit. Errors of committee_file_parse and
+ * election_check_change. */
 enum status petition_make(struct petition *petition,
                           const struct upgrade *upgrade,
                           struct error_line *error);

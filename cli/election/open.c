@@ -2,6 +2,7 @@
 #include "cli/ask.h"
 #include "cli/bridge/octez_client.h"
 #include "cli/committee/rollup_check.h"
+#include "cli/election/control.h"
 #include "cli/election/seat_quota.h"
 #include "cli/output.h"
 
@@ -218,6 +219,7 @@ static enum status run_open(struct election_session *session, struct error_line 
     if (status != OK) return status;
     if (reads_l1) print_contracts(session);
     if (seats > 0) election_print_cost(session);
+    if (seats > 0) election_print_control(session);
     petition_print(&session->petition);
     return OK;
 }
@@ -255,8 +257,8 @@ int dsn_election_open(int argc, char **argv)
         ELECTION_FIELD(source, "", "L1 account that originates a new seats_v2.tz"),
         ELECTION_CLIENT,
         ELECTION_FIELD(rollup_node_url, "",
-                       "URL of a rollup node of namespace 0, to check --wrapped; with --local it "
-                       "is a dsn-rollup, and neither its kernel nor the contracts are checked"),
+                       "URL of a rollup node of namespace 0, to check its kernel; with --local it "
+                       "is a dsn-rollup, and neither --wrapped nor the contracts are checked"),
         ELECTION_FLAG(namespace_rollups, CONFIG_LIST, "", "rollup nodes of the other namespaces"),
         ELECTION_FLAG(namespaces, CONFIG_U32, "0", "as for dsn committee next"),
         ELECTION_FLAG(quotas, CONFIG_LIST, "", "as for dsn committee next"),

@@ -6,6 +6,7 @@
 
 #include "cli/ask.h"
 #include "cli/connect.h"
+#include "cli/kernel/deciders.h"
 #include "cli/kernel/kernel_pages.h"
 #include "cli/kernel/migration_status.h"
 #include "cli/kernel/next_kernel.h"
@@ -118,19 +119,11 @@ static struct migration_status show_migration(const struct announced_source *sou
 
 static bool runs_kernel_with_trial(const struct announced_source *source)
 {
-    char path[TEZOS_PATH_BYTES];
+    const struct server node = node_of(source);
     struct error_line unused;
-    size_t len;
+    bool has_trial;
 
-    tezos_durable_path(path, TEZOS_VALUE, "finalized", ROLLUP_KERNEL_PATH);
-    json_t *json = ask_node(source, path, &unused);
-    const size_t capacity = json_string_length(json) / 2;
-    uint8_t *wasm = malloc(capacity + 1);
-    CHECK(wasm != NULL);
-    const bool has_trial =
-        rollup_read_hex(wasm, &len, capacity, json) && pack_runs_trial((struct bytes){wasm, len});
-    free(wasm);
-    json_decref(json);
+    (void)ask_kernel(&has_trial, pack_runs_trial, &node, "finalized", &unused);
     return has_trial;
 }
 
@@ -233,6 +226,8 @@ enum status announced_show(struct digest *ret_root,
     const struct announcement announced = values.upgrade;
     *ret_root = announced.root;
     const struct migration_status migration = show_migration(source);
+    const struct server node = node_of(source);
+    deciders_print(&node, source->prefix);
     printf("announcement %" PRIu64 "\n", announced.number);
     if (digest_is_zero(&announced.root))
         return error_line_set(

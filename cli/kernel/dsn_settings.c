@@ -43,6 +43,9 @@ static const struct config_field sign_fields[] = {
 
 static const struct config_field message_fields[] = {
     PROPOSAL_COMMITTEE_FIELD,
+    PROPOSAL_NODE_FIELDS("",
+                         "rollup node, to check that its kernel accepts a quorum of the appointed "
+                         "members in an election; empty: not checked"),
 };
 
 static const struct config_program propose_program = PROPOSAL_PROGRAM(

@@ -10,7 +10,6 @@
 #include "cli/kernel/kernel_warn.h"
 #include "cli/kernel/next_kernel.h"
 #include "cli/kernel/proposal.h"
-#include "common/access/access.h"
 #include "common/file.h"
 #include "common/json_hex.h"
 
@@ -21,9 +20,6 @@ struct flags {
     struct proposal_flags shared;
     char *kernel;
     bool without_undo;
-    char *rollup_node_url;
-    char *tls_ca;
-    char *token_file;
 };
 
 #define FIELD(member) offsetof(struct flags, member)
@@ -50,9 +46,7 @@ static const struct config_field post_fields[] = {
     {"kernel", CONFIG_STRING, FIELD(kernel), NULL, 0, 0, NULL, "the next kernel.wasm, or none", 0},
     WITHOUT_UNDO_FIELD(struct flags),
     PROPOSAL_EPOCH_FIELD,
-    {"rollup_node_url", CONFIG_STRING, FIELD(rollup_node_url), "http://127.0.0.1:8932", 0, 0, NULL,
-     "rollup node with a batcher", 0},
-    CLIENT_ACCESS_FIELDS(struct flags),
+    PROPOSAL_NODE_FIELDS("http://127.0.0.1:8932", "rollup node with a batcher"),
 };
 
 static const struct config_program propose_program = PROPOSAL_PROGRAM(
@@ -260,8 +254,7 @@ static enum status sign(struct proposal *proposal, const void *context, struct e
 
 static enum status inject(const struct flags *flags, json_t *list, struct error_line *error)
 {
-    const struct server node = {"--rollup-node-url", flags->rollup_node_url, flags->tls_ca,
-                                flags->token_file, 60000000};
+    const struct server node = proposal_node(&flags->shared);
     json_t *ids = ask(&node, "/local/batcher/injection", json_incref(list), error);
 
     if (ids == NULL) return connect_failure(&node);

@@ -6,7 +6,9 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "cli/kernel/deciders.h"
 #include "cli/output.h"
+#include "common/election/election.h"
 
 /* Far above a body and a hundred signatures. */
 #define FILE_BYTES_MAX (1u << 20)
@@ -80,6 +82,7 @@ static stake_t collect(struct quorum *ret_quorum,
         char number[16];
         snprintf(number, sizeof number, "%u", i + 1);
         const char *hex = json_string_value(json_object_get(proposal->signatures, number));
+        if (committee->members[i].stake == 0) continue;
         if (hex == NULL || !hex_decode(signature->bytes, sizeof signature->bytes, hex, strlen(hex)))
             continue;
         if (!crypto_verify(proposal->kind->scope, &digest, &committee->members[i].key, signature))
@@ -99,7 +102,13 @@ static const struct committee *find_committee(const struct lineage *lineage, con
     return end == epoch ? lineage_newest(lineage) : lineage_committee(lineage, number);
 }
 
-static enum status load_signers(struct committee *ret,
+struct signers {
+    struct committee all;
+    struct committee appointed;
+    bool has_appointed; /* with a smaller quorum */
+};
+
+static enum status load_signers(struct signers *ret,
                                 const struct proposal_flags *flags,
                                 struct error_line *error)
 {
@@ -108,10 +117,13 @@ static enum status load_signers(struct committee *ret,
     enum status status = network_load(&network, flags->committee, error);
     const struct committee *found = status == OK ? find_committee(network.lineage, epoch) : NULL;
 
-    if (found != NULL)
-        *ret = *found;
-    else if (status == OK)
+    if (found != NULL) {
+        ret->all = *found;
+        ret->has_appointed = terms_appointed(&ret->appointed, network.lineage, found->epoch) &&
+                             ret->appointed.quorum < found->quorum;
+    } else if (status == OK) {
         status = error_line_set(error, ERR_CONFIG, "--epoch: %s: no such one is known", epoch);
+    }
     network_close(&network);
     return status;
 }
@@ -164,7 +176,8 @@ enum status proposal_propose(struct proposal *proposal,
 enum status proposal_sign(struct proposal *proposal, const void *context, struct error_line *error)
 {
     const struct proposal_flags *flags = context;
-    static struct committee signers;
+    static struct signers signers;
+    const struct committee *all = &signers.all;
     uint8_t seed[KEY_SEED_BYTES];
     struct public_key key;
     struct secret_key secret;
@@ -177,12 +190,12 @@ enum status proposal_sign(struct proposal *proposal, const void *context, struct
     if (status == OK) status = key_file_read(seed, flags->key, error);
     if (status != OK) return status;
     crypto_key_pair(&key, &secret, seed);
-    while (member < signers.count && memcmp(&signers.members[member].key, &key, sizeof key) != 0)
+    while (member < all->count && memcmp(&all->members[member].key, &key, sizeof key) != 0)
         member++;
-    if (member == signers.count)
+    if (member == all->count)
         return error_line_set(error, ERR_CONFIG,
                               "--key: %s: no member has this key in epoch %" PRIu64, flags->key,
-                              signers.epoch);
+                              all->epoch);
     proposal_digest(&digest, proposal);
     crypto_sign(&signature, proposal->kind->scope, &digest, &secret);
     hex_encode(hex, signature.bytes, sizeof signature.bytes);
@@ -192,7 +205,49 @@ enum status proposal_sign(struct proposal *proposal, const void *context, struct
     status = proposal_save(proposal, proposal->path, error);
     if (status == OK)
         printf("signed by member %s, %zu in all\n", number, json_object_size(proposal->signatures));
+    if (status == OK && signers.has_appointed)
+        printf("needed: appointed members of stake %" PRIu64 ", or any of stake %" PRIu64
+               "; a kernel of a release before 0.5.0 accepts only the latter\n",
+               signers.appointed.quorum, all->quorum);
     return status;
+}
+
+struct server proposal_node(const struct proposal_flags *flags)
+{
+    return (struct server){"--rollup-node-url", flags->rollup_node_url, flags->tls_ca,
+                           flags->token_file, 60000000};
+}
+
+/* Every kernel accepts a quorum of all stake, so that comes first. */
+static enum status choose_quorum(struct quorum *ret_quorum,
+                                 const struct proposal *proposal,
+                                 const struct signers *signers,
+                                 const struct proposal_flags *flags,
+                                 struct error_line *error)
+{
+    const struct server node = proposal_node(flags);
+    const stake_t stake = collect(ret_quorum, proposal, &signers->all);
+    struct error_line lack, why;
+
+    if (stake >= signers->all.quorum) return OK;
+    (void)error_line_set(&lack, ERR_MISSING,
+                         "%s: signed by a stake of %" PRIu64 ", and %" PRIu64 " are needed",
+                         proposal->path, stake, signers->all.quorum);
+    *error = lack;
+    if (!signers->has_appointed) return ERR_MISSING;
+    if (collect(ret_quorum, proposal, &signers->appointed) < signers->appointed.quorum)
+        return error_line_set(error, ERR_MISSING, "%.300s, or %" PRIu64 " of appointed members",
+                              lack.text, signers->appointed.quorum);
+    if (flags->rollup_node_url[0] == '\0') {
+        fprintf(stderr,
+                "warning: only a quorum of the appointed members has signed; a kernel ignores that "
+                "if it is of a release before 0.5.0, or has not seen the election's terms; "
+                "--rollup-node-url checks it\n");
+        return OK;
+    }
+    const enum status status = deciders_check(&node, flags->prefix, signers->all.epoch, &why);
+    if (status == OK) return OK;
+    return error_line_set(error, status, "%.200s: %.200s", lack.text, why.text);
 }
 
 enum status proposal_write(const struct proposal *proposal,
@@ -200,16 +255,12 @@ enum status proposal_write(const struct proposal *proposal,
                            const struct proposal_flags *flags,
                            struct error_line *error)
 {
-    static struct committee signers;
+    static struct signers signers;
     static struct quorum quorum;
-    const enum status status = load_signers(&signers, flags, error);
+    enum status status = load_signers(&signers, flags, error);
 
+    if (status == OK) status = choose_quorum(&quorum, proposal, &signers, flags, error);
     if (status != OK) return status;
-    const stake_t stake = collect(&quorum, proposal, &signers);
-    if (stake < signers.quorum)
-        return error_line_set(error, ERR_MISSING,
-                              "%s: signed by a stake of %" PRIu64 ", and %" PRIu64 " are needed",
-                              proposal->path, (uint64_t)stake, (uint64_t)signers.quorum);
     writer_u8(writer, 0);
     writer_copy(writer, proposal->address, sizeof proposal->address);
     writer_u8(writer, proposal->kind->tag);

@@ -6,7 +6,9 @@
 
 #include <jansson.h>
 
+#include "cli/ask.h"
 #include "cli/dsn.h"
+#include "common/access/access.h"
 
 #define PROPOSAL_BODY_BYTES_MAX (4u + SETTINGS_BYTES_MAX)
 
@@ -21,6 +23,10 @@ struct proposal_flags {
     char *committee;
     char *epoch; /* whose committee signs; NULL or "": the newest */
     char *key;
+    char *rollup_node_url; /* "": none */
+    char *prefix;
+    char *tls_ca;
+    char *token_file;
 };
 
 #define PROPOSAL_FIELD(name, type, initial, min, help, letter)                                  \
@@ -43,6 +49,11 @@ struct proposal_flags {
                    "the rollup's epoch, if a handover is waiting there; empty: the newest epoch", \
                    0)
 #define PROPOSAL_KEY_FIELD PROPOSAL_FIELD(key, CONFIG_STRING, NULL, 0, "key file of the member", 0)
+#define PROPOSAL_NODE_FIELDS(initial, help)                                                \
+    PROPOSAL_FIELD(rollup_node_url, CONFIG_STRING, initial, 0, help, 0),                   \
+        PROPOSAL_FIELD(prefix, CONFIG_STRING, "", 0,                                       \
+                       "storage prefix of a custom kernel that links libdsn_kernel.a", 0), \
+        CLIENT_ACCESS_FIELDS(struct proposal_flags)
 
 /* `file` names the subcommand's argument; with a `count` of 0 it is NULL. */
 #define PROPOSAL_PROGRAM(command, text, table, file, count)                                \
@@ -88,7 +99,10 @@ proposal_step proposal_propose;
 /* The step that shows it, and adds a signature to its file. */
 proposal_step proposal_sign;
 
-/* The external message. ERR_MISSING without a quorum. */
+struct server proposal_node(const struct proposal_flags *flags);
+
+/* The external message. ERR_MISSING without a quorum. If only the appointed members' quorum has signed, it asks the rollup
+ * node whether the kernel accepts that, with the errors of deciders_check, or warns if there is no node. */
 enum status proposal_write(const struct proposal *proposal,
                            struct writer *writer,
                            const struct proposal_flags *flags,

@@ -1,5 +1,6 @@
 #include "common/election/proposal.h"
 
+#include <inttypes.h>
 #include <stdlib.h>
 
 /* Signers have no reason to check a contract when the election ends, and a later opening would not show it as new. */
@@ -39,6 +40,30 @@ enum status election_check_change(const struct change *change,
     return status;
 }
 
+bool election_is_quorum(const struct quorum *signers, const struct network *network)
+{
+    const struct committee *now = &network->newest.committee;
+    struct committee appointed;
+
+    return committee_verify_signers(now, signers) == OK ||
+           (terms_appointed(&appointed, network->lineage, now->epoch) &&
+            committee_verify_signers(&appointed, signers) == OK);
+}
+
+static enum status refuse_signers(const struct network *network, struct error_line *error)
+{
+    const struct committee *now = &network->newest.committee;
+    const struct error_line why = *error;
+    struct committee appointed;
+
+    if (!terms_appointed(&appointed, network->lineage, now->epoch) ||
+        appointed.quorum == now->quorum)
+        return ERR_QUORUM;
+    return error_line_set(error, ERR_QUORUM,
+                          "%.300s; appointed members of stake %" PRIu64 " are enough", why.text,
+                          appointed.quorum);
+}
+
 enum status election_judge_motion(uint32_t *ret_mover,
                                   const struct motion *motion,
                                   const struct network *network,
@@ -50,5 +75,11 @@ enum status election_judge_motion(uint32_t *ret_mover,
         return ballot_judge(motion, network, error);
     }
     const enum status status = motion_judge(ret_mover, motion, network, now_ms, error);
-    return status == OK ? election_check_change(&motion->change, network, error) : status;
+
+    if (status != OK && status != ERR_QUORUM) return status;
+    if (election_is_quorum(&motion->signatures, network))
+        *ret_mover = MOTION_OF_QUORUM;
+    else if (status == ERR_QUORUM)
+        return refuse_signers(network, error);
+    return election_check_change(&motion->change, network, error);
 }

@@ -14,7 +14,11 @@ enum status election_check_change(const struct change *change,
                                   const struct network *network,
                                   struct error_line *error);
 
-/* ballot_judge for a step. Otherwise motion_judge and election_check_change. */
+/* Whether these present members may sign any change by hand: they are a quorum of all stake, or of the appointed stake under
+ * guarded terms of version 3. It checks no signature. */
+bool election_is_quorum(const struct quorum *signers, const struct network *network);
+
+/* ballot_judge for a step. Otherwise motion_judge with election_is_quorum, and election_check_change. */
 enum status election_judge_motion(uint32_t *ret_mover,
                                   const struct motion *motion,
                                   const struct network *network,

@@ -88,7 +88,7 @@ static enum status remove_leaver(struct committee_file *file,
 
 static enum status apply(struct committee_file *file,
                          const struct election_step *step,
-                         const struct election_terms *terms,
+                         struct election_terms *terms,
                          struct error_line *error)
 {
     const struct election_entry *newcomer = step->newcomer;
@@ -104,6 +104,7 @@ static enum status apply(struct committee_file *file,
         committee->members[committee->count++] =
             (struct member){newcomer->key, newcomer->network_key, terms->stake};
     }
+    terms_fit(terms, file);
     committee->epoch++;
     if (committee_finish(committee) != OK)
         return error_line_set(
@@ -119,7 +120,7 @@ enum status step_encode(struct writer *writer,
                         const struct election_terms *terms,
                         struct error_line *error)
 {
-    const struct upgrade upgrade = terms_encode(terms);
+    struct election_terms next_terms = *terms;
 
     CHECK(terms->period > 0);
     if (step->leaver == STEP_NOBODY && step->newcomer == NULL)
@@ -131,8 +132,9 @@ enum status step_encode(struct writer *writer,
     struct committee_file *next = malloc(sizeof *next);
     CHECK(next != NULL);
     *next = network->newest;
-    status = apply(next, step, terms, error);
+    status = apply(next, step, &next_terms, error);
     if (status == OK) {
+        const struct upgrade upgrade = terms_encode(&next_terms);
         char *text = committee_file_text(next);
 
         change_encode(writer, &next->committee, &upgrade,

@@ -2,7 +2,9 @@
 
 #include <inttypes.h>
 
-#define TAG            "DSNSEATS"
+#include "common/format/seat_terms.h"
+
+#define TAG            SEAT_TERMS_TAG
 
 #define NAME_PREFIX    "seat-"
 #define NAME_KEY_BYTES 16u
@@ -19,7 +21,8 @@ struct upgrade terms_encode(const struct election_terms *terms)
     writer_u8(&writer, terms_version(terms));
     writer_u8(&writer, terms->seats);
     writer_u8(&writer, terms->wrapped);
-    writer_u8(&writer, terms->is_local);
+    writer_u8(&writer,
+              (uint8_t)((terms_version(terms) == 2 ? 0 : 2 * terms->taken) + terms->is_local));
     writer_u32(&writer, terms->stake);
     writer_u32(&writer, terms->minimum_tez);
     writer_u32(&writer, terms->period_s);
@@ -55,7 +58,9 @@ enum status terms_decode(struct election_terms *ret,
                               version, TERMS_VERSION);
     terms.seats = reader_u8(&reader);
     terms.wrapped = reader_u8(&reader);
-    const uint8_t local = reader_u8(&reader);
+    const uint8_t flags = reader_u8(&reader);
+    const uint8_t local = version == 2 ? flags : flags % 2;
+    terms.taken = version == 2 ? 0 : flags / 2;
     terms.is_local = local != 0;
     terms.stake = reader_u32(&reader);
     terms.minimum_tez = reader_u32(&reader);
@@ -70,6 +75,7 @@ enum status terms_decode(struct election_terms *ret,
         uint32_t value, min, max;
     } ranges[] = {
         {"seats", terms.seats, 0, TERMS_SEATS_MAX},
+        {"taken seats", terms.taken, 0, TERMS_SEATS_MAX},
         {"wrapped namespaces", terms.wrapped, 0, NAMESPACES_MAX},
         {"local", local, 0, 1},
         {"stake", terms.stake, 1, UINT32_MAX},
@@ -141,6 +147,62 @@ bool terms_are_guarded(const struct election_terms *terms, const struct committe
     return 2 * seats_stake(terms) < appointed_stake(file);
 }
 
+void terms_fit(struct election_terms *terms, struct committee_file *file)
+{
+    const struct authority_set elected = terms_elected(file);
+    struct member *members = file->committee.members;
+    size_t appointed = 0;
+
+    if (terms_version(terms) == 2) return;
+    for (authority_t i = 0; i < file->committee.count; i++) {
+        if (authority_set_has(&elected, i)) continue;
+        const struct member member = members[i];
+        const struct authority_entry entry = file->entries[i];
+
+        memmove(&members[appointed + 1], &members[appointed], (i - appointed) * sizeof member);
+        memmove(&file->entries[appointed + 1], &file->entries[appointed],
+                (i - appointed) * sizeof entry);
+        members[appointed] = member;
+        file->entries[appointed++] = entry;
+    }
+    terms->taken = (uint8_t)(file->committee.count - appointed);
+}
+
+bool terms_appointed(struct committee *ret, const struct lineage *lineage, uint64_t epoch)
+{
+    struct election_terms terms;
+    struct error_line unused;
+    struct seat_terms stored;
+
+    if (terms_of_epoch(&terms, lineage, epoch, &unused) != OK) return false;
+    const struct upgrade fields = terms_encode(&terms);
+
+    memcpy(&stored, fields.rollup + SEAT_TERMS_TAG_BYTES, sizeof stored);
+    *ret = *lineage_committee(lineage, epoch);
+    return stored.version == SEAT_TERMS_VERSION && seat_terms_appoint(ret, &stored);
+}
+
+/* Kernels tell elected from appointed members by this alone. */
+static enum status check_taken(const struct election_terms *terms,
+                               const struct committee_file *file,
+                               uint32_t seated,
+                               struct error_line *error)
+{
+    const struct authority_set elected = terms_elected(file);
+
+    if (seated != terms->taken)
+        return error_line_set(error, ERR_CONFIG,
+                              "%u elected members: expected %u, as the terms state; a change of "
+                              "that number needs new terms, so it cannot also name a kernel",
+                              seated, terms->taken);
+    for (authority_t i = 0; i + terms->taken < file->committee.count; i++)
+        if (authority_set_has(&elected, i))
+            return error_line_set(error, ERR_CONFIG,
+                                  "%s: expected every elected member after the appointed ones",
+                                  file->entries[i].name);
+    return OK;
+}
+
 enum status terms_check(const struct election_terms *terms,
                         const struct committee_file *file,
                         struct error_line *error)
@@ -160,6 +222,8 @@ enum status terms_check(const struct election_terms *terms,
         return error_line_set(error, ERR_CONFIG,
                               "%u elected members: expected at most %u, the number of seats",
                               seated, terms->seats);
+    if (terms_version(terms) > 2 && check_taken(terms, file, seated, error) != OK)
+        return ERR_CONFIG;
     if (terms->seats == 0) return OK;
     for (namespace_t ns = 0; ns <= file->last_namespace; ns++)
         if (terms->quota_kb == 0 && file->quotas[ns].daily_bytes == 0)

@@ -1,11 +1,11 @@
 /* The terms of an election. They are in the fields of a change that otherwise name a kernel upgrade:
  *
- *   rollup address   "DSNSEATS" | version u8 (3) | seats u8 | wrapped u8 | local u8 | stake u32 | minimum u32
+ *   rollup address   "DSNSEATS" | version u8 (3) | seats u8 | wrapped u8 | flags u8 | stake u32 | minimum u32
  *   kernel root      period length u32 | period u32 | quota u32 | hash of the L1 contract that holds the entries 20
  *
- * Version 2 has a period u64, and no quota.
+ * `flags` is 2 x taken + local. Version 2 has a period u64, no quota and no `taken`.
  *
- * No rollup has such an address, so kernels take such a handover as a plain change of committee. A quorum signs terms by
+ * No rollup has such an address, so no kernel takes such a handover for an upgrade. A quorum signs terms by
  * hand with the period 0. Each step repeats them with its own period, so the newest terms also say when the last step was. */
 #ifndef COMMON_ELECTION_TERMS_H
 #define COMMON_ELECTION_TERMS_H
@@ -25,6 +25,7 @@ struct election_terms {
     uint8_t seats; /* 0 ends the election */
     uint8_t
         wrapped; /* the quorum declares that the rollups of so many namespaces, from 0, are wrapped */
+    uint8_t taken;        /* how many members are elected, from version 3; they are the last ones */
     bool is_local;        /* for tests: allows private addresses, and short periods and notices */
     uint32_t stake;       /* of one seat */
     uint32_t minimum_tez; /* of a candidate's bond */
@@ -66,6 +67,13 @@ struct authority_set terms_elected(const struct committee_file *file);
 
 /* True if the elected members have at most the stake F, however many seats are taken. */
 bool terms_are_guarded(const struct election_terms *terms, const struct committee_file *file);
+
+/* From version 3: moves the elected members to the end of the file, and sets `taken`. The caller finishes the committee. */
+void terms_fit(struct election_terms *terms, struct committee_file *file);
+
+/* The committee of `epoch` as seat_terms_appoint makes it, whose quorum may also sign proposals, settings and announcements.
+ * False unless that epoch has guarded terms of version 3. */
+bool terms_appointed(struct committee *ret, const struct lineage *lineage, uint64_t epoch);
 
 /* Whether a committee may have these terms: the elected members fit the seats and have a daily quota, and the
  * terms are guarded or every rollup is wrapped. ERR_CONFIG with a line. */

@@ -87,7 +87,9 @@ static inline bool digest_equal(const struct digest *a, const struct digest *b)
 
 static inline bool digest_is_zero(const struct digest *digest)
 {
-    return digest_equal(digest, &(struct digest){{0}});
+    static const struct digest zeros = {{0}}; /* a literal would take more code in a kernel */
+
+    return digest_equal(digest, &zeros);
 }
 
 static inline uint64_t u64_min(uint64_t a, uint64_t b)

@@ -8,8 +8,9 @@
  *   HANDOVERS  answer: the one that ended that committee's epoch and later ones, as many as fit
  *   MOTION     body: one (motion.h). Answer: why it is refused, or nothing
  *   KEYS       body: key 32 | network key 32. Answer: why the node could not begin the next epoch with them, or nothing
- *   TRIAL      body: reached u8 | signed motion. `reached`: the node answers at its next primary address already. Answer:
- *              why it could not sign or listen after that change, or nothing
+ *   TRIAL      body: reached u8 | signed motion, and the version u8 of the next epoch's election terms if that is above 2.
+ *              `reached`: the node answers at its next primary address already. Answer: why it could not sign or listen
+ *              after that change, or nothing. To a body with a version, a node before 0.5.0 answers KNOCK_NO_MOTION
  *   SEATS      answer: the election as this member sees it, in JSON (docs/spec/elections.md); nothing if it holds none.
  *              With a body: common/election/lapses.h */
 #ifndef COMMON_MEMBERSHIP_KNOCK_H
@@ -23,6 +24,8 @@ enum knock_kind { KNOCK_LINK, KNOCK_HANDOVERS, KNOCK_MOTION, KNOCK_KEYS, KNOCK_T
 #define KNOCK_HEAD_BYTES 40u
 #define KNOCK_BYTES_MAX  (256u * 1024u) /* of a body, and of an answer */
 #define KNOCK_MS_MAX     3000           /* from dialling to the end of the answer */
+
+#define KNOCK_NO_MOTION  "it is no motion"
 
 struct knock {
     enum knock_kind kind;

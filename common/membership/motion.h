@@ -36,7 +36,8 @@ const struct public_key *motion_key(const struct committee_file *file, authority
 void motion_sign(struct motion *motion, authority_t member, const struct secret_key *key);
 
 /* Whether it may end the network's newest epoch at `now_ms`, and then whose it is. Else a line: ERR_EPOCH, ERR_CONFIG,
- * ERR_MALFORMED, ERR_TOO_LARGE, ERR_SIGNATURE, ERR_QUORUM or ERR_FULL. */
+ * ERR_MALFORMED, ERR_TOO_LARGE, ERR_SIGNATURE, ERR_QUORUM or ERR_FULL. ERR_QUORUM means that nobody has signed, or that the
+ * change and every signature are valid, and only signers are missing. */
 enum status motion_judge(uint32_t *ret_mover,
                          const struct motion *motion,
                          const struct network *network,

@@ -3,6 +3,7 @@
 #include <stdlib.h>
 
 #include "common/format/format.h"
+#include "common/format/seat_terms.h"
 #include "common/format/upgrade_records.h"
 #include "common/wrapped/wrapped.h"
 #include "rollup-kernel/host/compat/first_layout.h"
@@ -257,6 +258,11 @@ bool pack_runs_trial(struct bytes wasm)
     struct upgrade_declaration declaration;
 
     return upgrade_read_declaration(&declaration, wasm) && has_text(wasm, UPGRADE_PREVIOUS_PATH);
+}
+
+bool pack_counts_appointed(struct bytes wasm)
+{
+    return memmem(wasm.data, wasm.len, SEAT_TERMS_KEY, sizeof SEAT_TERMS_KEY) != NULL;
 }
 
 bool pack_read_root(struct digest *ret_root, struct bytes installer)

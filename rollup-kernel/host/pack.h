@@ -49,6 +49,9 @@ void pack_declaration(uint8_t **ret_declared, size_t *ret_len, struct bytes wasm
  * section of its successor. */
 bool pack_runs_trial(struct bytes wasm);
 
+/* True if the kernel accepts settings and announcements from the appointed members of a guarded election. */
+bool pack_counts_appointed(struct bytes wasm);
+
 /* The root of an installer's page tree. False for any other file. */
 bool pack_read_root(struct digest *ret_root, struct bytes installer);
 

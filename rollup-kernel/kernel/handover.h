@@ -13,6 +13,10 @@
 /* The committee of /epoch. */
 void handover_read_committee(struct committee *ret_committee);
 
+/* The present committee as seat_terms_appoint makes it, until the next call. It is unchanged unless the kernel knows guarded
+ * terms of this epoch. */
+const struct committee *handover_appointed(const struct committee *committee);
+
 /* Makes the next committee the present one. False when the pre-block must stay unapplied, also while the kernel that it
  * names is not ready; `memory` is for that one (upgrade.h). */
 bool handover_apply(uint8_t *memory,

@@ -62,6 +62,7 @@ kernel_sources = files(
 )
 kernel_headers = application_headers + common_wallet_sources + common_tables_sources + common_tables_headers + \
   common_wrapped_header + files(
+  '../../common/format/seat_terms.h',
   '../../common/format/upgrade_records.h',
   '../../scripts/kernel_meter.py',
   'apply.h',

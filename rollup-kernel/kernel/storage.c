@@ -9,6 +9,10 @@
 
 const char *storage_prefix = "";
 
+/* For the functions that take a path as text. A frame on the stack would add 20 bytes of code to each.
+ * storage_write must not use it, because dsn_charge calls that in the middle of any other. */
+static struct path scratch;
+
 void path_add(struct path *path, const char *text)
 {
     while (*text != '\0') {
@@ -60,10 +64,8 @@ bool storage_has(const struct path *path)
 
 bool storage_has_at(const char *text)
 {
-    struct path path;
-
-    path_set(&path, text);
-    return storage_has(&path);
+    path_set(&scratch, text);
+    return storage_has(&scratch);
 }
 
 uint32_t storage_size(const struct path *path)
@@ -96,10 +98,8 @@ uint32_t storage_read_at(const struct path *path,
 
 uint32_t storage_read(const char *text, void *ret_data, uint32_t capacity)
 {
-    struct path path;
-
-    path_set(&path, text);
-    return storage_read_at(&path, 0, ret_data, capacity);
+    path_set(&scratch, text);
+    return storage_read_at(&scratch, 0, ret_data, capacity);
 }
 
 void storage_write_at(const struct path *path, uint32_t offset, const void *data, uint32_t len)
@@ -138,18 +138,14 @@ void storage_delete(const struct path *path)
 
 void storage_delete_at(const char *text)
 {
-    struct path path;
-
-    path_set(&path, text);
-    storage_delete(&path);
+    path_set(&scratch, text);
+    storage_delete(&scratch);
 }
 
 void storage_delete_item(const char *list, uint64_t number)
 {
-    struct path path;
-
-    path_set_item(&path, list, number);
-    storage_delete(&path);
+    path_set_item(&scratch, list, number);
+    storage_delete(&scratch);
 }
 
 void storage_copy(const char *from, const char *to)
@@ -164,11 +160,9 @@ void storage_copy(const char *from, const char *to)
 
 void storage_move(const char *from, const struct path *to)
 {
-    struct path source;
-
-    path_set(&source, from);
+    path_set(&scratch, from);
     dsn_charge(WORK_HOST_CALL);
-    CHECK(store_move(source.text, source.len, to->text, to->len) == 0);
+    CHECK(store_move(scratch.text, scratch.len, to->text, to->len) == 0);
 }
 
 uint64_t storage_read_u64(const char *text)

@@ -3,6 +3,7 @@
 #include "common/format/format.h"
 #include "rollup-kernel/kernel/bridge.h"
 #include "rollup-kernel/kernel/chain.h"
+#include "rollup-kernel/kernel/handover.h"
 #include "rollup-kernel/kernel/inbox.h"
 #include "rollup-kernel/kernel/storage.h"
 
@@ -69,7 +70,11 @@ bool quorum_signs(struct reader *reader,
     quorum_decode(&quorum, reader);
     if (!reader_done(reader)) return false;
     verify_signatures += quorum.count;
-    return committee_verify_quorum(committee, (int)scope, digest, &quorum) == OK;
+    enum status status = committee_verify_quorum(committee, (int)scope, digest, &quorum);
+    if (status == ERR_QUORUM && scope != SCOPE_PREBLOCK) /* no signature was checked yet */
+        status =
+            committee_verify_quorum(handover_appointed(committee), (int)scope, digest, &quorum);
+    return status == OK;
 }
 
 bool decision_is_signed(struct reader *reader,

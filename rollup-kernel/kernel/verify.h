@@ -34,7 +34,8 @@ enum segment_verdict {
 /* The signatures of the quorums that this run has checked. */
 extern uint32_t verify_signatures;
 
-/* True when the rest of `reader` is a quorum that signs `digest`. */
+/* True when the rest of `reader` is a quorum that signs `digest`. For all but a pre-block, it may be a quorum of the appointed
+ * members (handover_appointed). */
 bool quorum_signs(struct reader *reader,
                   const struct committee *committee,
                   enum crypto_scope scope,

@@ -44,7 +44,8 @@ static const char *const roots[] = {
     "/format",  "/mode",        "/namespace",   TABLE_LIST_PATH, UPGRADE_TRIAL_PATH,
 };
 
-/* Below these every name is a value without children. */
+/* Below these every name is a value without children that a copy needs. The seat terms below /authorities/E only judge
+ * settings and announcements, which a sequencer's kernel never gets. */
 static const char *const lists[] = {"/blocks", "/pending", "/authorities", "/log", "/forced"};
 
 /* A directory goes through SUBKEYS, VALUES and CHILDREN, in which it yields a task for each name that needs one.

@@ -209,14 +209,18 @@ kernel_other = custom_target('kernel_other.wasm',
 kernel_other_library = custom_target('kernel_other.so', output: 'kernel_other.so', input: kernel_other, build_by_default: true,
   command: [dsn_tool, 'kernel-compile', '--output', '@OUTPUT@', '@INPUT@'])
 border = static_library('border', 'border.c', 'changes.c', 'bridge_model.c', 'trap.c', include_directories: root, c_args: kernel_bank_args)
-foreach name : ['bundle', 'handover', 'namespace', 'upgrade']
+foreach name : ['bundle', 'founders', 'handover', 'namespace', 'upgrade']
   foreach prefix, rig : {'kernel_': kernel_rig_dep, 'kernel_native_': kernel_native_rig_dep}
     program = executable('test_' + prefix + name, 'test_' + name + '.c', include_directories: root, link_whole: border,
       dependencies: rig,
       c_args: ['-DKERNEL_OTHER="' + kernel_other.full_path() + '"', '-DKERNEL_OTHER_LIBRARY="' + kernel_other_library.full_path() + '"',
+        '-DGOLDEN_SEAT_TERMS="' + meson.project_source_root() / 'tests/golden/seat_terms_v3.bin' + '"',
         '-DGOLDEN_CONFIG="' + meson.project_source_root() / 'tests/golden/kernel_config_v2.bin' + '"'])
     test(prefix + name, program, depends: [kernel_bank_library, kernel_other_library],
       suite: prefix == 'kernel_' ? 'kernel' : 'full', timeout: 300)
+    if prefix + name == 'kernel_founders'
+      test('kernel_founders_long', program, args: '600', depends: kernel_bank_library, suite: 'full', timeout: 900)
+    endif
     if prefix + name == 'kernel_upgrade'
       test('kernel_upgrade_3s', program, env: short_blocks, depends: [kernel_bank_library, kernel_other_library], suite: 'full',
         timeout: 300)

@@ -138,7 +138,7 @@ test('fault_history',
     dependencies: [dag_testing_dep, common_dep, cmocka]),
   suite: 'unit', timeout: 120)
 
-foreach name : ['ballot', 'entry', 'hearing', 'l1_reading', 'lapses', 'line', 'seat_quota', 'tally', 'terms']
+foreach name : ['ballot', 'entry', 'hearing', 'l1_reading', 'lapses', 'line', 'proposal', 'seat_quota', 'tally', 'terms']
   test('election_' + name,
     executable('test_election_' + name, 'common/election/test_' + name + '.c', 'common/election/sample.c',
       c_args: '-DGOLDEN="' + meson.project_source_root() / 'tests/golden' + '"',

@@ -277,15 +277,12 @@ static enum status take_new(struct motions *motions,
 }
 
 /* A quorum's signatures replace one member's: other nodes may have refused the member's motion by their limits. */
-static bool is_news(const struct motions *motions,
-                    const struct epoch *epoch,
-                    const struct motion *motion)
+static bool is_news(const struct motions *motions, const struct motion *motion)
 {
     const struct held_motion *held = find(motions, &motion->change.root);
 
-    return held == NULL ||
-           (held->mover < MOTION_OF_QUORUM &&
-            committee_verify_signers(&epoch->file.committee, &motion->signatures) == OK);
+    return held == NULL || (held->mover < MOTION_OF_QUORUM &&
+                            election_is_quorum(&motion->signatures, motions->runtime->network));
 }
 
 static enum status take(struct motions *motions,
@@ -300,7 +297,7 @@ static enum status take(struct motions *motions,
 
     motion_decode(&motion, &reader);
     if (!reader_done(&reader)) return error_line_set(error, ERR_MALFORMED, "it is no motion");
-    if (is_news(motions, epoch, &motion)) status = take_new(motions, epoch, &motion, error);
+    if (is_news(motions, &motion)) status = take_new(motions, epoch, &motion, error);
     if (status != OK) return status;
     authority_set_add(&find(motions, &motion.change.root)->holders, holder);
     return OK;

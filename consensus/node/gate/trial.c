@@ -5,6 +5,7 @@
 #include <unistd.h>
 
 #include "common/clock.h"
+#include "common/election/election.h"
 #include "consensus/signer/signer.h"
 
 static enum status try_address(const struct trial *trial,
@@ -122,8 +123,14 @@ enum status trial_run(const struct trial *trial, struct bytes body, struct error
     uint32_t mover;
 
     motion_decode(&motion, &reader);
-    if (!reader_done(&reader)) return error_line_set(error, ERR_MALFORMED, "it is no motion");
-    enum status status = motion_judge(&mover, &motion, trial->network, clock_wall_ms(), error);
+    const uint8_t version = reader.left > 0 ? reader_u8(&reader) : 0;
+    if (!reader_done(&reader)) return error_line_set(error, ERR_MALFORMED, KNOCK_NO_MOTION);
+    if (version > TERMS_VERSION)
+        return error_line_set(
+            error, ERR_VERSION,
+            "its node does not support election terms of version %u, so upgrade it", version);
+    enum status status =
+        election_judge_motion(&mover, &motion, trial->network, clock_wall_ms(), error);
     if (status == ERR_EPOCH) return OK; /* another change came first, as the submission will say */
     if (status != OK) return status;
 

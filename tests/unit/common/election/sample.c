@@ -97,7 +97,9 @@ void sample_begin(uint32_t appointed, uint32_t elected, const struct election_te
     file.header_bytes = HEADER_RAISED_BYTES_MAX;
     file.last_namespace = 1;
     file.quotas[0].daily_bytes = file.quotas[1].daily_bytes = QUOTA_BYTES_MIN;
-    sample_hand_over(sample_change(&file, terms_encode(terms)));
+    struct election_terms fitted = *terms;
+    terms_fit(&fitted, &file);
+    sample_hand_over(sample_change(&file, terms_encode(&fitted)));
 }
 
 static const struct change *read_change(const struct writer *writer)
