@@ -100,7 +100,7 @@ void election_follow(void *unused)
     }
 }
 
-static bool is_step_owed(void)
+bool election_owes_step(void)
 {
     const uint64_t level = l1_level();
     bool has_leaver = false;
@@ -121,9 +121,9 @@ static bool is_step_owed(void)
 void election_settle(void)
 {
     if (election.terms.seats == 0) return;
-    while (world.background_steps > 0 || is_step_owed() ||
+    while (world.background_steps > 0 || election_owes_step() ||
            sim_now() < u64_max(election.changed, world.faults_end) + 2 * election_period())
-        world_keep_waiting(is_step_owed() ? election.changed + election_period() : sim_now(),
+        world_keep_waiting(election_owes_step() ? election.changed + election_period() : sim_now(),
                            "a step of the election is owed");
 }
 

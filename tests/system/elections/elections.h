@@ -52,6 +52,8 @@ uint64_t l1_bond_tez(const struct bidder *bidder, uint64_t level);
 /* A task that keeps the world's members and epoch current. */
 void election_follow(void *unused);
 
+bool election_owes_step(void);
+
 /* Waits until no step is owed or under way. */
 void election_settle(void);
 

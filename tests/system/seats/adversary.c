@@ -67,16 +67,22 @@ static void run_briefly(void *argument)
     }
 }
 
-/* For good. The seats attest nothing, or run only briefly. Both still send headers and votes in each period. */
+/* The seats attest nothing, or run only briefly, until they have lost their seats. Both still send headers and votes in
+ * each period. Nobody owes attestations while nothing is ordered, so the users must not be held up by junk. */
 void adversary_idle(const struct step *step)
 {
     const bool is_brief = step_value(step, "briefly") > 0;
 
-    for (uint32_t i = 0; seats.are_taken && i < machines_count; i++) {
-        if (!machines[i].is_hostile || election.bidders[i].is_idle) continue;
-        election.bidders[i].is_idle = true;
-        election.changed = sim_now();
-        conduct.is_idle = !is_brief;
-        if (is_brief) world_start(run_briefly, &machines[i]);
+    if (!seats.are_taken || !seats.has_users) return;
+    while (world.background_steps > 0)
+        sim_sleep(SIM_SECOND);
+    cost_wait_for_l1();
+    conduct.is_idle = !is_brief;
+    election.changed = sim_now();
+    for (uint32_t i = 0; i < machines_count; i++) {
+        election.bidders[i].is_idle = machines[i].is_hostile;
+        if (is_brief && machines[i].is_hostile) world_start(run_briefly, &machines[i]);
     }
+    while (election_owes_step())
+        world_keep_waiting(election.changed + election_period(), "an idle member keeps its seat");
 }

@@ -14,7 +14,7 @@
 extern struct seats {
     bool are_taken; /* the steps of this folder do nothing before that */
     bool is_guarded;
-    bool has_junk;
+    bool has_users, has_junk;
     uint64_t restarts; /* of honest members */
 
     /* For all seats together, by the terms. */

@@ -37,7 +37,7 @@ const struct step_kind seat_step_kinds[] = {
     {"restart_in_turn", STEP_CLOSING, 100, seats_restart_in_turn, {IN_TURN}},
     {"wait", STEP_CLOSING, 100, world_wait, {AT_LEAST("ms", 8000, 15000)}},
     {"cost", STEP_CLOSING, 50, cost_measure, {JUNK}},
-    {"idle", STEP_CLOSING, 0, adversary_idle, {MAYBE("briefly", 1, 1, 50)}},
+    {"idle", STEP_CLOSING, 50, adversary_idle, {MAYBE("briefly", 1, 1, 50)}},
     {NULL, STEP_SETTING, 0, NULL, {{NULL}}},
 };
 

@@ -223,6 +223,7 @@ void users_start(void)
     if (wallet == NULL) return;
     for (const uint64_t since = sim_now(); ledger_balance(&rollups[0], &wallet->address) == 0;)
         world_keep_waiting(since, "the users' deposit does not arrive");
+    seats.has_users = true;
     world_start(run_sequencer_users, NULL);
     world_start(run_library_user, NULL);
 }
