@@ -83,12 +83,12 @@ static struct bytes reason_of(const struct outcome *outcome)
 }
 
 /* What else users could no longer reach. */
-static const char *find_loss(bool is_migrated)
+static const char *find_loss(void)
 {
     if (application.timer == NULL && match_has_rows(".timers"))
         return "timers are pending, but the application has no callback timer";
-    if (!is_migrated && trial_lacks_scheme())
-        return "the kernel accepts fewer kinds of wallet, but has no new layout";
+    if (trial_lacks_scheme())
+        return "the kernel accepts fewer kinds of wallet; keep all of them in WALLETS";
     return NULL;
 }
 
@@ -102,7 +102,7 @@ static bool finish(bool is_migrated)
     /* These changes can be intended, and without a way back a failure would close every exit. */
     if (mismatch.problem == NULL && trial_can_undo()) {
         mismatch = match_listed(is_migrated, progress.written);
-        loss = find_loss(is_migrated);
+        loss = find_loss();
     }
     if (mismatch.problem != NULL) return fail(mismatch.name, text_view(mismatch.problem));
     if (loss != NULL) return fail(NULL, text_view(loss));

@@ -204,19 +204,22 @@ static void going_back_to_an_older_layout_closes_no_exit(void **unused)
     end();
 }
 
-/* The vault has no wallets and no moved_from, so the test writes what another previous kernel would have left. */
+/* With and without a new layout. The vault has no wallets and no moved_from, so the test writes what another previous kernel
+ * would have left. */
 static void a_kernel_must_keep_wallets_and_old_values(void **unused)
 {
     static const char list[] =
         "dsn-tables 1\nempty|n: u8|\n" VAULT_TABLE "|user: u8|tez: tez, count: u64|old\n";
 
     (void)unused;
-    for (int lost = 0; lost <= 2; lost++) {
+    for (int i = 0; i < 6; i++) {
+        const int lost = i / 2;
+
         begin_with_funds();
-        ripen(FIRST);
+        ripen(i % 2 == 0 ? FIRST : NEXT_LAYOUT);
+        if (lost == 1) durable_set_number(storage(), durable_path("/state/app/old/02"), 1);
         start_trial();
         durable_set(storage(), durable_path("/tables"), text_view(list));
-        if (lost == 1) durable_set_number(storage(), durable_path("/state/app/old/02"), 1);
         if (lost == 2)
             (void)durable_write(storage(), durable_path(UPGRADE_TRIAL_PATH),
                                 offsetof(struct upgrade_trial, schemes), text_view("\1"));
