@@ -5,6 +5,7 @@
 #include <stdlib.h>
 
 #include "common/clock.h"
+#include "common/election/election.h"
 #include "common/http/http.h"
 
 /* Who begins to watch is told of so many rounds. So is who has fallen behind further than members remember the order:
@@ -219,13 +220,18 @@ static void on_answer(void *context, const struct http_response *response)
     json_decref(json);
 }
 
-/* The one asked before, or the next that can answer; false: nobody can. */
+/* The one asked before, or the next that can answer; false: nobody can. A false DAG hides the true one for the rest of the epoch,
+ * so elected members are asked only if the appointed ones may all be faulty. */
 static bool choose_member(struct graph *graph)
 {
-    const uint32_t count = graph->options.committee->committee.count;
+    const struct committee *committee = &graph->options.committee->committee;
+    const struct authority_set elected = terms_elected(graph->options.committee);
+    const bool is_open =
+        committee->total - committee_stake(committee, &elected) < committee->validity;
 
-    for (uint32_t i = 0; i < count; i++, graph->member++) {
-        graph->member %= count;
+    for (uint32_t i = 0; i < committee->count; i++, graph->member++) {
+        graph->member %= committee->count;
+        if (!is_open && authority_set_has(&elected, (authority_t)graph->member)) continue;
         const struct watch_member *member =
             watch_member(graph->options.watch, (authority_t)graph->member);
         if (member->is_up && member->is_ready) return true;

@@ -65,6 +65,7 @@ cluster_tests = {
   'cluster_power_steps': ['chaos/power_steps.py', 'cluster release', 400],
 
   'election_entries': ['elections/entries.py', 'cluster', 800],
+  'election_false_status': ['elections/false_status.py', 'cluster waits', 400],
   'election_founders': ['elections/founders.py', 'cluster plain waits', 900],
   'election_founders_de3e412f': ['elections/founders.py --release de3e412f', 'full release', 3600],
   'election_refusals': ['elections/refusals.py', 'cluster plain', 800, libdsn_probe],
