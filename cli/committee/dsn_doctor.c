@@ -21,6 +21,7 @@
 #include "cli/dsn.h"
 #include "common/config/fields.h"
 #include "common/crypto/hash_pages.h"
+#include "common/election/election.h"
 #include "common/membership/loop_load.h"
 #include "consensus/node/check.h"
 #include "consensus/signer/signer.h"
@@ -383,8 +384,8 @@ static void check_files_limit(struct doctor *doctor)
 static void check_clock(struct doctor *doctor)
 {
     int64_t ahead_ms = 0;
-    const bool is_compared = roll_call_compare_clocks(
-        &ahead_ms, doctor->answers, doctor->network.newest.committee.count, doctor->self);
+    const bool is_compared =
+        roll_call_compare_clocks(&ahead_ms, doctor->answers, &doctor->network.newest, doctor->self);
     const char *const remedy = "start NTP: systemctl enable --now systemd-timesyncd, or chrony";
 
     if (llabs(ahead_ms) > CLOCK_MS_MAX)
@@ -395,7 +396,8 @@ static void check_clock(struct doctor *doctor)
     else if (machine_keeps_clock())
         good("clock", "kept by NTP");
     else
-        wrong(doctor, "clock", remedy, "it is not synchronized, and no member reports its time");
+        wrong(doctor, "clock", remedy,
+              "it is not synchronized, and no appointed member reports its time");
 }
 
 /* ---- ports ----------------------------------------------------------------------------------- */
@@ -490,6 +492,7 @@ static void check_member(struct doctor *doctor, authority_t i, const int *knocks
     const struct authority_entry *entry = &doctor->network.newest.entries[i];
     const struct answer *answer = &doctor->answers[i];
     const struct address *const ports[] = {&entry->primary, &entry->worker};
+    const struct authority_set elected = terms_elected(&doctor->network.newest);
     const char *version = version_of(doctor, i);
 
     for (size_t port = 0; port < 2; port++) {
@@ -503,11 +506,13 @@ static void check_member(struct doctor *doctor, authority_t i, const int *knocks
     }
     if (version == NULL)
         good(entry->name, "can be reached; its version is not shown to us (%s)", answer->failure);
-    else if (strcmp(version, DSN_VERSION) != 0)
+    else if (strcmp(version, DSN_VERSION) == 0)
+        good(entry->name, "can be reached, version %s", version);
+    else if (authority_set_has(&elected, i))
+        note(entry->name, "can be reached, and names version %s; this is %s", version, DSN_VERSION);
+    else
         wrong(doctor, entry->name, "bring all members to one version, one after the other",
               "can be reached, and has version %s; this is %s", version, DSN_VERSION);
-    else
-        good(entry->name, "can be reached, version %s", version);
 }
 
 static void check_members(struct doctor *doctor)

@@ -4,8 +4,11 @@
 import http.server
 import json
 import pathlib
+import re
+import subprocess
 import sys
 import threading
+import time
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[3]))
 from tests.lib.harness import check, main, step, until
@@ -36,6 +39,17 @@ def status_and_dag(newest):
             "vertices": [{"round": newest, "author": 1, "digest": "a"}]}
 
 
+def the_doctor_blames_no_founder(seats, seat):
+    digest = seats.run(seats.tool("dsn"), "committee", "show", seats.committee).stdout.split()[-1]
+    seat.answer = {"committee": digest, "version": "9.9", "time_ms": 1000 * (int(time.time()) + 3600)}
+    said = subprocess.run([seats.tool("dsn"), "doctor", "--committee", seats.committee, "--key", seats.home(1) / "key",
+                           "--network-key", seats.home(1) / "network-key", "--data-dir", seats.data(1), "--timeout",
+                           "30s"], capture_output=True, text=True, check=False).stdout
+    check(re.search(r"^note +seat-\w+ .* version 9\.9", said, re.MULTILINE), f"the seat's version is a fault: {said}")
+    check("the other members'" not in said, f"the seat's clock counts: {said}")
+    step("dsn doctor finds no fault in what the seat says")
+
+
 def the_explorer_shows_a_founders_dag(seats, founders, seat):
     seat.answer = status_and_dag(10**9)
     observer = Observer(seats, "observer", seats.base)
@@ -54,8 +68,10 @@ def test(args, directory, clusters):
     seats = ScriptedSeats(directory, args.build)
     clusters.append(seats)
     *founders, seat = [Port(member) for member in seats.file["authorities"]]
+    seats.elected["worker_address"] = seats.elected["http_address"]  # any port that is open
     seats.committee.write_text(json.dumps(seats.file))
     seats.open_election()
+    the_doctor_blames_no_founder(seats, seat)
     the_explorer_shows_a_founders_dag(seats, founders, seat)
 
 
