@@ -69,7 +69,7 @@ uint64_t hearing_lapse_ms(const struct election_terms *terms);
 /* At the start and at each handover. A member that keeps its key keeps its times. */
 void hearing_begin(struct election_hearing *hearing, const struct committee *committee);
 
-/* The node has made or received a new DAG header or vote of this member, for a round near its own. */
+/* The node has made or received a new DAG header or vote of this member, for a higher round than before. */
 void hearing_note(struct election_hearing *hearing, authority_t member, uint64_t now_ms);
 
 /* The member has sent this signature for a pre-block that the node has made too, with this round and digest. Of an honest

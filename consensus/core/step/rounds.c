@@ -1,7 +1,8 @@
 /* This node's progress through the rounds: what it may sign, what it lacks, and whom it waits for. */
 #include "consensus/core/step/state.h"
 
-/* A member that is further from our round does not count as taking part. */
+/* A member that is further ahead of our round does not count as taking part. It may be any number behind, because neighbours
+ * make more rounds than this in a distant member's round trip. */
 #define HEARD_ROUNDS 50u
 
 round_t core_quorum_round(const struct core *core)
@@ -41,9 +42,7 @@ bool core_may_sign(const struct core *core, round_t round)
 
 void core_note_heard(struct core *core, authority_t peer, round_t round)
 {
-    const round_t own = core_quorum_round(core);
-
-    if (round <= own + HEARD_ROUNDS && own <= round + HEARD_ROUNDS)
+    if (round <= core_quorum_round(core) + HEARD_ROUNDS)
         core->heard_rounds[peer] = u64_max(core->heard_rounds[peer], round);
 }
 

@@ -115,9 +115,16 @@ static struct letter letter_take(struct world *world)
     return first;
 }
 
+static uint64_t arrival_us(const struct world *world, uint32_t from, uint32_t to)
+{
+    const bool is_far = u64_max(from, to) == world->options.nodes - 1;
+
+    return world->now_us + world->options.delay_us + (is_far ? world->options.far_delay_us : 0);
+}
+
 static void post_message(struct world *world, uint32_t from, uint32_t to, struct bytes body)
 {
-    struct letter letter = {.at_us = world->now_us + world->options.delay_us,
+    struct letter letter = {.at_us = arrival_us(world, from, to),
                             .kind = LETTER_MESSAGE,
                             .from = from,
                             .to = to,
@@ -137,7 +144,7 @@ static void post_batch(struct world *world,
                        const struct held_batch *batch,
                        bool streamed)
 {
-    struct letter letter = {.at_us = world->now_us + world->options.delay_us,
+    struct letter letter = {.at_us = arrival_us(world, from, to),
                             .kind = LETTER_BATCH,
                             .from = from,
                             .to = to,

@@ -15,6 +15,7 @@ struct world_options {
     uint32_t nodes;
     const uint32_t *stakes;       /* NULL: all 1 */
     uint64_t delay_us;            /* of every message */
+    uint64_t far_delay_us;        /* in addition, to and from the last node */
     const uint64_t *batch_due_us; /* read for each event; NULL: 0 */
     struct core_parameters parameters;
     round_t genesis_round;

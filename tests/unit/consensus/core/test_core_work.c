@@ -108,12 +108,41 @@ static void in_an_election_a_certificate_prevents_no_attestation(void **state)
     assert_true(attests_what_is_covered(1000000));
 }
 
+/* The others are neighbours, and make about 85 rounds in its round trip. */
+static void a_distant_member_is_heard_under_load(void **state)
+{
+    struct world_options options = world_options_default(NODES);
+
+    (void)state;
+    options.delay_us = 250;
+    options.far_delay_us = 350000;
+    options.parameters.covered_attestation_us = 6000000;
+    struct world *world = world_open(&options);
+    round_t heard = 0, attested = 0;
+
+    world_start_all(world);
+    const struct core *core = world_core(world, 0);
+    world_run(world, 2000000);
+    for (uint32_t second = 0; second < 4; second++) {
+        for (uint32_t i = 0; i < 100; i++) {
+            (void)world_submit(world, 1, 100);
+            world_run(world, 10000);
+        }
+        assert_in_range(core_heard_round(core, NODES - 1), heard + 1, core_quorum_round(core) - 60);
+        assert_true(core_agreement(core, NODES - 1)->round > attested);
+        heard = core_heard_round(core, NODES - 1);
+        attested = core_agreement(core, NODES - 1)->round;
+    }
+    world_close(world);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(an_attestation_after_the_certificate_counts_if_its_digest_is_ours),
         cmocka_unit_test(only_preblocks_of_this_epoch_count),
         cmocka_unit_test(in_an_election_a_certificate_prevents_no_attestation),
+        cmocka_unit_test(a_distant_member_is_heard_under_load),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
