@@ -248,6 +248,45 @@ static void a_lapse_covers_no_halt(void **state)
     assert_int_equal(hearing.members[LAST].lapse_from_ms, resumed_ms);
 }
 
+static void a_lapse_covers_no_pause_of_the_node(void **state)
+{
+    (void)state;
+    run(OTHERS, 600);
+    now_ms += 1000 * DAY_S;
+    const uint64_t resumed_ms = now_ms;
+    run(OTHERS, HOUR_S);
+    assert_int_equal(hearing.lapsed.words[0], 0x40);
+    assert_in_range(hearing.members[LAST].lapse_from_ms, resumed_ms, resumed_ms + 10000);
+}
+
+static void a_lapse_covers_no_idle_day_after_a_missed_preblock(void **state)
+{
+    (void)state;
+    attesters = OTHERS;
+    is_busy = true;
+    run(ALL, 10);
+    is_busy = false;
+    run(ALL, DAY_S);
+    assert_int_equal(silence_s(), 60);
+    const uint64_t stopped_ms = now_ms;
+    run(OTHERS, HOUR_S);
+    assert_int_equal(hearing.lapsed.words[0], 0x40);
+    assert_in_range(hearing.members[LAST].lapse_from_ms, stopped_ms, stopped_ms + 60000);
+}
+
+/* Rounds begin anew with each epoch. */
+static void an_attestation_of_the_last_epoch_is_no_work(void **state)
+{
+    (void)state;
+    is_busy = true;
+    run(ALL, HOUR_S);
+    hearing_begin(&hearing, committee);
+    view.made_round = 0;
+    attesters = OTHERS;
+    run(ALL, 300);
+    assert_int_equal(hearing.working.words[0], OTHERS);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -266,6 +305,9 @@ int main(void)
         cmocka_unit_test_setup(silence_follows_its_member_through_a_handover, begin),
         cmocka_unit_test_setup(half_an_hour_fails_and_an_hour_lapses, begin),
         cmocka_unit_test_setup(a_lapse_covers_no_halt, begin),
+        cmocka_unit_test_setup(a_lapse_covers_no_pause_of_the_node, begin),
+        cmocka_unit_test_setup(a_lapse_covers_no_idle_day_after_a_missed_preblock, begin),
+        cmocka_unit_test_setup(an_attestation_of_the_last_epoch_is_no_work, begin),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
