@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""The elected member of six scripted ones lies at its HTTP port, and at first it is the only one whose port is public."""
+"""The elected member of six scripted ones lies at its HTTP port. At first, the others' ports are private."""
 
 import http.server
 import json

@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
-"""Four founders and one seat. A candidate without its worker port is not elected, and a member without it loses its seat
-on an idle network. With --all, so do a member that runs a seventh of the time, and one that votes but attests nothing.
+"""Four founders and one seat. A candidate without its worker port is not elected, and a member without it loses its
+seat on an idle network. With --all, so do one that runs a seventh of the time, and one that votes but attests nothing.
 
 The founders pause the election while the test looks at a failing member, so no check depends on the machine's speed."""
 
