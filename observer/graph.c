@@ -225,13 +225,11 @@ static void on_answer(void *context, const struct http_response *response)
 static bool choose_member(struct graph *graph)
 {
     const struct committee *committee = &graph->options.committee->committee;
-    const struct authority_set elected = terms_elected(graph->options.committee);
-    const bool is_open =
-        committee->total - committee_stake(committee, &elected) < committee->validity;
+    const struct authority_set unneeded = terms_unneeded(graph->options.committee);
 
     for (uint32_t i = 0; i < committee->count; i++, graph->member++) {
         graph->member %= committee->count;
-        if (!is_open && authority_set_has(&elected, (authority_t)graph->member)) continue;
+        if (authority_set_has(&unneeded, (authority_t)graph->member)) continue;
         const struct watch_member *member =
             watch_member(graph->options.watch, (authority_t)graph->member);
         if (member->is_up && member->is_ready) return true;

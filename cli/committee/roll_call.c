@@ -100,7 +100,7 @@ bool roll_call_compare_clocks(int64_t *ret_ms,
                               const struct committee_file *file,
                               authority_t self)
 {
-    const struct authority_set elected = terms_elected(file);
+    const struct authority_set unneeded = terms_unneeded(file);
     int64_t ahead_ms[AUTHORITIES_MAX];
     size_t count = 0;
 
@@ -109,7 +109,7 @@ bool roll_call_compare_clocks(int64_t *ret_ms,
         const int64_t time_ms = json_integer_value(json_object_get(answer->json, "time_ms"));
         size_t at = count;
 
-        if (i == self || time_ms == 0 || authority_set_has(&elected, i)) continue;
+        if (i == self || time_ms == 0 || authority_set_has(&unneeded, i)) continue;
         const int64_t ahead = time_ms - (int64_t)((answer->asked_ms + answer->heard_ms) / 2);
         for (; at > 0 && ahead_ms[at - 1] > ahead; at--)
             ahead_ms[at] = ahead_ms[at - 1];

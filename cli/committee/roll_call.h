@@ -27,8 +27,8 @@ void roll_call_free(struct answer *answers);
 /* Drops the status if another member gave it, as can happen when two run on one machine. */
 void roll_call_expect_name(struct answer *answer, const char *name);
 
-/* By how much the other appointed members' clocks are ahead, in the median: one wrong clock says nothing about ours. An elected
- * member does not count, because it may be the only one that shows its status. False: none told. */
+/* By how much the other members' clocks are ahead, in the median: one wrong clock says nothing about ours. An elected member
+ * counts only in an open committee, because it may be the only one that shows its status. False: none told. */
 bool roll_call_compare_clocks(int64_t *ret_ms,
                               const struct answer *answers,
                               const struct committee_file *file,

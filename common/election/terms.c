@@ -137,6 +137,12 @@ static stake_t appointed_stake(const struct committee_file *file)
     return file->committee.total - committee_stake(&file->committee, &elected);
 }
 
+struct authority_set terms_unneeded(const struct committee_file *file)
+{
+    return appointed_stake(file) < file->committee.validity ? (struct authority_set){{0}}
+                                                            : terms_elected(file);
+}
+
 static stake_t seats_stake(const struct election_terms *terms)
 {
     return (stake_t)terms->seats * terms->stake;

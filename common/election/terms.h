@@ -65,6 +65,9 @@ void terms_seat_name(char ret[AUTHORITY_NAME_BYTES_MAX], const struct public_key
 /* The members that have that name and no offline key. All others are appointed. */
 struct authority_set terms_elected(const struct committee_file *file);
 
+/* The members whose unchecked word a program does not need: the elected ones, unless the appointed ones may all be faulty. */
+struct authority_set terms_unneeded(const struct committee_file *file);
+
 /* True if the elected members have at most the stake F, however many seats are taken. */
 bool terms_are_guarded(const struct election_terms *terms, const struct committee_file *file);
 

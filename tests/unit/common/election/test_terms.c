@@ -132,6 +132,16 @@ static void an_elected_member_has_its_name_and_no_offline_key(void **state)
     assert_int_equal(terms_elected(&file).words[0], 0x30);
 }
 
+static void elected_members_are_needed_if_the_appointed_may_all_be_faulty(void **state)
+{
+    (void)state;
+    terms = sample_terms(5);
+    sample_begin(2, 4, &terms);
+    assert_int_equal(terms_unneeded(&sample_network.newest).words[0], 0x3c);
+    sample_begin(2, 5, &terms);
+    assert_int_equal(terms_unneeded(&sample_network.newest).words[0], 0);
+}
+
 static void terms_are_guarded_exactly_if_full_seats_have_at_most_f(void **state)
 {
     (void)state;
@@ -221,6 +231,7 @@ int main(void)
         cmocka_unit_test(values_out_of_range_are_refused),
         cmocka_unit_test(the_newest_terms_hold),
         cmocka_unit_test(an_elected_member_has_its_name_and_no_offline_key),
+        cmocka_unit_test(elected_members_are_needed_if_the_appointed_may_all_be_faulty),
         cmocka_unit_test(terms_are_guarded_exactly_if_full_seats_have_at_most_f),
         cmocka_unit_test(unguarded_terms_need_every_namespace_wrapped),
         cmocka_unit_test(the_seats_need_a_daily_quota_in_every_namespace),
