@@ -396,6 +396,15 @@ bool accounts_may_propose(const struct accounts *accounts,
            fits_burst(accounts, entry, load_with(load, entry->bytes), 3);
 }
 
+bool accounts_may_propose_again(const struct accounts *accounts,
+                                const struct batch_table *batches,
+                                const struct batch_entry *entry)
+{
+    if (entry->is_counted || !batch_table_is_capped(batches, entry->author)) return true;
+    const struct batch_load load = batch_table_counted(batches, entry->author, entry->namespace);
+    return fits_burst(accounts, entry, load_with(load, entry->bytes), 4);
+}
+
 /* ---- stored bytes ---------------------------------------------------------------------------- */
 
 static bool has_room(const struct accounts *accounts,

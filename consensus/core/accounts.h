@@ -125,6 +125,12 @@ bool accounts_may_propose(const struct accounts *accounts,
                           const struct batch_table *batches,
                           const struct batch_entry *entry);
 
+/* For an own batch that was named before. Only a capped member's can wait, and only after a restart: an earlier release has
+ * named it whatever the cap, and no member would vote for a header with too many of them. */
+bool accounts_may_propose_again(const struct accounts *accounts,
+                                const struct batch_table *batches,
+                                const struct batch_entry *entry);
+
 /* Whether to write a batch of another member, and the charge once it is written. `entry` may be NULL. */
 bool accounts_may_store(const struct accounts *accounts,
                         const struct batch_entry *entry,

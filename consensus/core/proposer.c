@@ -311,7 +311,8 @@ static bool waits_for_quota(uint32_t *waiting,
                             const struct batch_table *batches,
                             const struct batch_entry *entry)
 {
-    if (accounts == NULL || !entry->sealed || entry->was_named) return false;
+    if (accounts == NULL || !entry->sealed) return false;
+    if (entry->was_named) return !accounts_may_propose_again(accounts, batches, entry);
     if (!accounts_may_propose(accounts, batches, entry)) *waiting |= 1u << entry->namespace;
     return (*waiting >> entry->namespace & 1u) != 0;
 }

@@ -112,6 +112,53 @@ static void play_carried(void)
     end();
 }
 
+static void cap_small(struct core_parameters *parameters)
+{
+    cap(parameters);
+    parameters->seats.quotas[LIMITED].burst_bytes = 4 * CLIENT_BYTES;
+}
+
+static void restart_seat(const struct core_parameters *parameters)
+{
+    node_crash(&world.nodes[seat]);
+    world.nodes[seat].parameters = *parameters;
+    node_start(&world.nodes[seat]);
+    run(1);
+}
+
+/* Release 0.4.0 knows no cap, so it names more than any member votes for. */
+static void play_upgraded(void)
+{
+    seat = 0;
+    begin_with("it has named too much before it was upgraded", cap_small, NULL, 0);
+    const struct core_parameters capped = world.nodes[seat].parameters;
+    struct core_parameters earlier = capped;
+
+    memset(&earlier.seats, 0, sizeof earlier.seats);
+    play.is_idle = true;
+    run(1);
+    restart_seat(&earlier);
+    node_submit(&world.nodes[seat], seal(seat, seat, LIMITED, 5 * CLIENT_BYTES));
+    for (int i = 0; i < 5; i++)
+        node_submit(&world.nodes[seat], seal(seat, seat, LIMITED, CLIENT_BYTES));
+    run(3);
+    expect(executed_bytes(seat) == 0, "bytes that are ordered before", executed_bytes(seat));
+    restart_seat(&capped);
+    run(20);
+    expect(executed_bytes(seat) == 5 * CLIENT_BYTES, "bytes that are ordered after",
+           executed_bytes(seat));
+    expect(world.nodes[seat].core->batches.lists[BATCH_LIST_NAMEABLE].first == BATCH_NONE,
+           "no batch waits for ever", 0);
+
+    const uint64_t before = executed_bytes(1);
+    node_crash(&world.nodes[BAD]);
+    node_submit(&world.nodes[1], seal(1, 1, LIMITED, CLIENT_BYTES));
+    run(3);
+    expect(executed_bytes(1) > before, "bytes of another member while the seat is needed",
+           executed_bytes(1));
+    end();
+}
+
 int main(void)
 {
     play.is_met = true;
@@ -121,5 +168,6 @@ int main(void)
     play_stalls();
     play_honest();
     play_carried();
+    play_upgraded();
     return play.is_met ? 0 : FAILURE_LIVENESS;
 }

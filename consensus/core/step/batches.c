@@ -177,11 +177,6 @@ void core_batch_stored(struct core *core, const struct core_event *event)
         accounts_store(&core->accounts, entry, &stored);
     if (number == BATCH_NONE && !is_open) return;
     if (number == BATCH_NONE && !stored.streamed && !stored.sealed) return;
-    if (number == BATCH_NONE && stored.sealed &&
-        !accounts_may_ever_propose(&core->accounts, &stored)) {
-        drop(core, &stored.info.digest);
-        return;
-    }
     status = batch_table_store(&core->batches, &number, &stored, core_quorum_round(core), due_us);
     if (status == ERR_FULL) {
         core_refuse(core, REFUSED_FULL, batch_member(&stored.info.id));
@@ -194,6 +189,8 @@ void core_batch_stored(struct core *core, const struct core_event *event)
     /* Found in the log at a start, for a header that was collected before it. */
     if (entry->list == BATCH_LIST_NAMED && entry->round <= dag_gc_round(core->dag))
         settle_collected(core, number);
+    if (stored.sealed && !accounts_may_ever_propose(&core->accounts, &stored))
+        core_batch_lost(core, &stored.info.digest);
 }
 
 /* A header that names it is never certified, because nobody can vote for it: an own batch must not be in the next
