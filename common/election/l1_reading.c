@@ -121,6 +121,24 @@ static enum status search(struct l1_reading *reading, struct error_line *error)
     return ask_storage(reading, READING_ENTRIES, reading->seats);
 }
 
+/* After the length of a period has changed, the present one can have begun before that of a step. In so early a block, the
+ * step's newcomer may have no bond yet. */
+static uint64_t beginning_of(uint64_t period,
+                             const struct election_terms *terms,
+                             const struct lineage *lineage)
+{
+    uint64_t seconds = period * terms->period_s;
+    const struct handover *handover;
+    struct election_terms earlier;
+    struct error_line unused;
+
+    for (uint64_t epoch = lineage_newest(lineage)->epoch;
+         (handover = lineage_end(lineage, epoch - 1)) != NULL; epoch--)
+        if (terms_decode(&earlier, &handover->change.upgrade, &unused) == OK)
+            seconds = u64_max(seconds, earlier.period * earlier.period_s);
+    return seconds;
+}
+
 void l1_reading_begin(struct l1_reading *ret,
                       const struct network *network,
                       const struct election_terms *terms,
@@ -128,6 +146,7 @@ void l1_reading_begin(struct l1_reading *ret,
 {
     *ret = (struct l1_reading){.path = BLOCKS "head~2/header",
                                .period = period,
+                               .beginning_s = beginning_of(period, terms, network->lineage),
                                .level = -1,
                                .network = network,
                                .terms = *terms};
@@ -139,7 +158,7 @@ void l1_reading_begin(struct l1_reading *ret,
 /* Tezos writes every time in one form, in which the order of texts is that of times. */
 static bool is_after_beginning(const struct l1_reading *reading, const char *timestamp)
 {
-    const time_t seconds = (time_t)(reading->period * reading->terms.period_s);
+    const time_t seconds = (time_t)reading->beginning_s;
     char beginning[64];
     struct tm parts;
 

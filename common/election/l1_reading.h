@@ -31,7 +31,8 @@ struct l1_reading {
 
     const struct network *network;
     struct election_terms terms;
-    int64_t later_level; /* the lowest that is known to be dated in the period or after it */
+    uint64_t beginning_s; /* of the period, or of a step's if that is later */
+    int64_t later_level;  /* the lowest that is known to be dated in the period or after it */
     char block[ROLLUP_HASH_BYTES]; /* of `level`; "": the node does not have it */
     char seats[BASE58_TEXT_MAX];
     char bonds[BASE58_TEXT_MAX];

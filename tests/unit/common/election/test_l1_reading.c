@@ -112,11 +112,11 @@ static json_t *answer(const char *path)
     return names_bond(path, 8) ? bond("800", atom("prim", "None")) : NULL;
 }
 
-static enum status read_all(void)
+static enum status read_period(uint64_t period)
 {
     enum status status = OK;
 
-    l1_reading_begin(&reading, &sample_network, &terms, PERIOD);
+    l1_reading_begin(&reading, &sample_network, &terms, period);
     for (node.requests = 0; status == OK && reading.stage != READING_DONE; node.requests++) {
         json_t *json = answer(reading.path);
         const struct tezos_reply reply = {.json = json, .code = json != NULL ? 200 : 404};
@@ -127,6 +127,11 @@ static enum status read_all(void)
         json_decref(json);
     }
     return status;
+}
+
+static enum status read_all(void)
+{
+    return read_period(PERIOD);
 }
 
 static void assert_true_snapshot(void)
@@ -225,6 +230,23 @@ static void missing_state_is_not_taken_for_a_missing_contract(void **state)
     assert_non_null(strstr(error.text, "lacks the state of level 9000000"));
 }
 
+/* The week began a day before the step. The newcomer had no bond yet, and would count as departed. */
+static void a_longer_period_reads_no_earlier_block_than_the_last_step(void **state)
+{
+    static struct committee_file file;
+
+    (void)state;
+    sample_hand_over(sample_step(STEP_NOBODY, sample_entry(7), PERIOD));
+    file = sample_network.newest;
+    terms.period_s *= 7;
+    node.notice = "7776000";
+    terms_fit(&terms, &file);
+    sample_hand_over(sample_change(&file, terms_encode(&terms)));
+    assert_int_equal(read_period(PERIOD / 7), OK);
+    assert_true_snapshot();
+    assert_int_equal(read_period(PERIOD / 7 + 1), ERR_MISSING);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -234,6 +256,7 @@ int main(void)
         cmocka_unit_test_setup(storage_from_the_originator_counts_as_empty, begin),
         cmocka_unit_test_setup(bonds_need_this_network_and_a_long_notice, begin),
         cmocka_unit_test_setup(missing_state_is_not_taken_for_a_missing_contract, begin),
+        cmocka_unit_test_setup(a_longer_period_reads_no_earlier_block_than_the_last_step, begin),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
