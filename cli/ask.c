@@ -211,6 +211,21 @@ enum status ask_values(struct rollup_read *ret_read,
     return ret_read->status;
 }
 
+enum status ask_is_node_of(const struct server *node,
+                           const uint8_t *rollup,
+                           struct error_line *error)
+{
+    char address[BASE58_TEXT_MAX];
+    json_t *json = ask(node, "/global/smart_rollup_address", NULL, error);
+
+    if (json == NULL) return ERR_IO;
+    base58_encode(address, BASE58_ROLLUP, rollup);
+    const bool is_its_node = json_is_string(json) && strcmp(json_string_value(json), address) == 0;
+    json_decref(json);
+    if (is_its_node) return OK;
+    return error_line_set(error, ERR_CONFIG, "%s: expected a node of %s", node->flag, address);
+}
+
 enum status ask_kernel(bool *ret_passes,
                        bool (*test)(struct bytes wasm),
                        const struct server *node,

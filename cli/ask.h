@@ -39,6 +39,11 @@ enum status ask_values(struct rollup_read *ret_read,
                        const char *block,
                        uint32_t keys);
 
+/* OK if it is a rollup node of the rollup with this hash. ERR_IO or ERR_CONFIG, with a line. */
+enum status ask_is_node_of(const struct server *node,
+                           const uint8_t *rollup,
+                           struct error_line *error);
+
 /* Applies `test` to the running kernel's file. ERR_IO or ERR_NOT_FOUND, with a line and `ret_passes` false. */
 enum status ask_kernel(bool *ret_passes,
                        bool (*test)(struct bytes wasm),

@@ -253,21 +253,14 @@ enum status announced_check(const struct announced_source *source,
                             const struct upgrade *named,
                             struct error_line *error)
 {
-    char rollup[BASE58_TEXT_MAX];
     struct digest root;
 
     if (digest_is_zero(&named->kernel)) return OK;
     const struct server node = node_of(source);
-    json_t *json = ask(&node, "/global/smart_rollup_address", NULL, error);
-    if (json == NULL) return connect_failure(&node);
-    base58_encode(rollup, BASE58_ROLLUP, named->rollup);
-    const bool is_its_node = json_is_string(json) && strcmp(json_string_value(json), rollup) == 0;
-    json_decref(json);
-    if (!is_its_node)
-        return error_line_set(error, ERR_CONFIG, "--rollup-node-url: expected a node of %s",
-                              rollup);
+    enum status status = ask_is_node_of(&node, named->rollup, error);
+    if (status != OK) return status == ERR_IO ? connect_failure(&node) : status;
 
-    const enum status status = announced_show(&root, source, "", error);
+    status = announced_show(&root, source, "", error);
     if (status != OK || digest_equal(&root, &named->kernel)) return status;
     return error_line_set(error, ERR_CONFIG, "the motion names another kernel than is announced");
 }

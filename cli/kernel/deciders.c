@@ -79,6 +79,10 @@ enum status deciders_check(const struct server *node,
     const enum status status = ask_epoch(&rollup, node, prefix, error);
 
     if (status != OK) return status;
+    if ((rollup.values.present & ROLLUP_EPOCH) == 0)
+        return error_line_set(error, ERR_MISSING,
+                              "no kernel of DSN has run at this prefix of the rollup's storage; a "
+                              "custom kernel needs --prefix");
     if (rollup.values.epoch == epoch)
         return ask_terms(&(struct seat_terms){0}, node, &rollup, error);
     return error_line_set(error, ERR_MISSING,

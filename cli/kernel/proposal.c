@@ -245,7 +245,8 @@ static enum status choose_quorum(struct quorum *ret_quorum,
                 "--rollup-node-url checks it\n");
         return OK;
     }
-    const enum status status = deciders_check(&node, flags->prefix, signers->all.epoch, &why);
+    enum status status = ask_is_node_of(&node, proposal->address, &why);
+    if (status == OK) status = deciders_check(&node, flags->prefix, signers->all.epoch, &why);
     if (status == OK) return OK;
     return error_line_set(error, status, "%.200s: %.200s", lack.text, why.text);
 }

@@ -11,6 +11,7 @@ sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[3]))
 from tests.lib import release
 from tests.lib.election import SEATS, ElectionCluster
 from tests.lib.harness import check, main, step, until
+from tests.lib.origination_tools import ROLLUP
 from tests.lib.pace import SLOW_ROUNDS
 from tests.lib.quorum import Quorum
 from tests.lib.rollup import Rollup
@@ -116,6 +117,11 @@ def three_keep_control(net):
     expect(net.needed(), "members of stake 4, or appointed members of stake 3")
     expect(net.settings((1, 2, 5), code=2), "or 3 of appointed members")
     expect(net.settings(THREE), "warning: only a quorum of the appointed members")
+    asking = "--rollup-node-url", net.node_url
+    expect(net.settings(THREE, *asking, "--prefix", "/other", code=2), "needs --prefix")
+    address, net.quorum.address = net.quorum.address, ROLLUP
+    expect(net.settings(THREE, *asking, code=2), f"expected a node of {ROLLUP}")
+    net.quorum.address = address
     net.change_settings((2, 3, 4))
     net.upgrade(THREE)
     net.change_settings(THREE)
