@@ -71,7 +71,7 @@ static enum replacement replacement_of_rollup(const struct audit *audit)
     return worst;
 }
 
-/* The kernel does not store the terms, so only the handovers show them. */
+/* A kernel may lack the terms, so only the handovers show them for certain. */
 void audit_election(struct audit *audit)
 {
     static const struct {
