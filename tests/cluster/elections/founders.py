@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
-"""Four founders, and one seat that signs nothing by hand. Three founders change the rollup's settings and kernel, end the
-election, and remove the fourth founder.
+"""Four founders, and one seat that signs nothing by hand. Three founders change the rollup's settings and kernel, end
+the election, and remove the fourth founder.
 
 With --release, the rollup's kernel, one founder and the seat are that release's, and the commands must say so."""
 
