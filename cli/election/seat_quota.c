@@ -1,7 +1,7 @@
 #include "cli/election/seat_quota.h"
 
 #include "cli/dsn.h"
-#include "common/rollup/pressure.h"
+#include "common/rollup/rollup.h"
 
 #define KB 1000u
 

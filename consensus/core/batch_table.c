@@ -42,16 +42,6 @@ struct batch_entry *batch_table_entry(const struct batch_table *table, uint32_t 
     return &table->entries[entry];
 }
 
-bool batch_entry_is_held(const struct batch_entry *entry)
-{
-    return entry->list != BATCH_LIST_MISSING && entry->list != BATCH_LIST_FETCHING;
-}
-
-bool batch_table_is_capped(const struct batch_table *table, authority_t author)
-{
-    return authority_set_has(&table->capped, author);
-}
-
 bool batch_entry_is_proven(const struct batch_entry *entry)
 {
     return (entry->sealed && entry->was_named) || entry->proof.round > 0;

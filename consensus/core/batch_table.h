@@ -205,7 +205,10 @@ uint32_t batch_table_find(const struct batch_table *table, const struct digest *
 struct batch_entry *batch_table_entry(const struct batch_table *table, uint32_t entry);
 
 /* True when the entry's batch is durable here. */
-bool batch_entry_is_held(const struct batch_entry *entry);
+static inline bool batch_entry_is_held(const struct batch_entry *entry)
+{
+    return entry->list != BATCH_LIST_MISSING && entry->list != BATCH_LIST_FETCHING;
+}
 
 struct batch_stored {
     struct batch_info info; /* as its bytes say */
@@ -243,7 +246,10 @@ void batch_table_prove(struct batch_table *table,
                        const struct vertex_ref *ref,
                        enum core_table rows);
 
-bool batch_table_is_capped(const struct batch_table *table, authority_t author);
+static inline bool batch_table_is_capped(const struct batch_table *table, authority_t author)
+{
+    return authority_set_has(&table->capped, author);
+}
 
 /* True when its author named it for sure: we know a proof, or did it ourselves. */
 bool batch_entry_is_proven(const struct batch_entry *entry);

@@ -4,7 +4,7 @@
 #include <sys/mman.h>
 
 #include "common/clock.h"
-#include "common/election/seat_quota.h"
+#include "common/election/election.h"
 #include "common/format/lanes.h"
 #include "common/log.h"
 #include "common/timer.h"

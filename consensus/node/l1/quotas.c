@@ -5,7 +5,7 @@
 #include <sys/statvfs.h>
 
 #include "common/clock.h"
-#include "common/election/seat_quota.h"
+#include "common/election/election.h"
 #include "common/log.h"
 #include "consensus/node/preblocks/retention.h"
 

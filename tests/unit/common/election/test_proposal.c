@@ -104,7 +104,7 @@ static void no_change_hides_a_seat_from_the_kernel(void **state)
 
     (void)state;
     begin(7, 1, 3, 1);
-    strcpy(next.entries[7].name, "promoted");
+    memcpy(next.entries[7].name, "promoted", sizeof "promoted");
     assert_refused(none, "0 elected members: expected 1");
     assert_refused(terms_encode(&terms), "0 elected members: expected 1");
 
