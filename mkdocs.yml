@@ -105,6 +105,7 @@ nav:
       - docs/spec/recovery.md
       - docs/spec/epochs.md
       - docs/spec/elections.md
+      - docs/spec/seats.md
       - docs/spec/verification.md
       - docs/spec/kernel.md
       - docs/spec/upgrades.md

@@ -10,7 +10,7 @@ foreach folder : ['consensus', 'consensus/compat', 'consensus/core', 'consensus/
     'rollup-kernel', 'rollup-kernel/host/wrap', 'rollup-kernel/kernel', 'scripts', 'sequencer/ahead', 'sequencer/plan',
     'tests', 'tests/bench', 'tests/cluster', 'tests/compat', 'tests/fuzz',
     'tests/kernel/wrap', 'tests/octez', 'tests/sim', 'tests/system', 'tests/system/rollups', 'tests/system/world', 'model',
-    'tests/sim/deployment', 'tests/system/mutations', 'examples/evm']
+    'tests/sim/deployment', 'tests/system/mutations', 'tests/system/seats', 'examples/evm']
   install_data('..' / folder / 'README.md', install_dir: get_option('datadir') / 'doc/dsn' / folder)
 endforeach
 install_data('../observer/screenshot.png', install_dir: get_option('datadir') / 'doc/dsn/observer')

@@ -1,5 +1,5 @@
 /* What the elected members may order, so that they can neither fill a rollup's backlog nor spend much of its operator's tez.
- * docs/spec/elections.md, "The quota of a seat". */
+ * docs/spec/seats.md, "The quota of a seat". */
 #ifndef COMMON_ELECTION_SEAT_QUOTA_H
 #define COMMON_ELECTION_SEAT_QUOTA_H
 
