@@ -1,9 +1,6 @@
 #include "cli/election/control.h"
 
-#include "cli/committee/rollup_check.h"
 #include "cli/kernel/deciders.h"
-
-#define ASK_US 10000000u
 
 static stake_t quorum_of(stake_t total)
 {
@@ -41,7 +38,8 @@ static bool print_rollup(namespace_t ns, const char *url, const char *now, const
     struct error_line error;
     bool has_rule;
 
-    if (deciders_ask_kernel(&has_rule, &(struct server){url, url, "", "", ASK_US}, &error) != OK) {
+    if (deciders_ask_kernel(&has_rule, &(struct server){url, url, "", "", ELECTION_ASK_US},
+                            &error) != OK) {
         printf("note: namespace %u: its kernel is not known: %s\n", ns, error.text);
         return false;
     }
@@ -54,25 +52,31 @@ static bool print_rollup(namespace_t ns, const char *url, const char *now, const
     return true;
 }
 
+const char *election_rollup_url(char buffer[ROLLUP_URL_BYTES],
+                                const struct election_flags *flags,
+                                namespace_t ns)
+{
+    struct address nodes[NAMESPACES_MAX] = {0};
+    struct error_line unused;
+
+    if (ns == 0 && flags->rollup_node_url[0] != '\0') return flags->rollup_node_url;
+    (void)config_read_rollup_nodes(nodes, &flags->namespace_rollups, &unused);
+    if (nodes[ns].port == 0) return NULL;
+    rollup_case_url(buffer, &(struct rollup_case){.namespace = ns, .node = nodes[ns]});
+    return buffer;
+}
+
 static void print_rollups(const struct election_session *session,
                           const char *now,
                           const char *earlier)
 {
-    const struct election_flags *flags = &session->flags;
-    struct address nodes[NAMESPACES_MAX] = {0};
-    struct error_line unused;
-    char url[ROLLUP_URL_BYTES];
+    char buffer[ROLLUP_URL_BYTES];
     bool knows_all = true;
 
-    (void)config_read_rollup_nodes(nodes, &flags->namespace_rollups, &unused);
     for (namespace_t ns = 0; ns <= session->petition.network.newest.last_namespace; ns++) {
-        const char *given = ns == 0 ? flags->rollup_node_url : "";
+        const char *url = election_rollup_url(buffer, &session->flags, ns);
 
-        if (given[0] == '\0' && nodes[ns].port != 0) {
-            rollup_case_url(url, &(struct rollup_case){.namespace = ns, .node = nodes[ns]});
-            given = url;
-        }
-        if (given[0] == '\0' || !print_rollup(ns, given, now, earlier)) knows_all = false;
+        if (url == NULL || !print_rollup(ns, url, now, earlier)) knows_all = false;
     }
     if (!knows_all)
         printf("note: for settings and upgrades, a kernel of a release before 0.5.0 needs %s once "

@@ -1,6 +1,8 @@
 #include "cli/election/seat_quota.h"
 
+#include "cli/ask.h"
 #include "cli/dsn.h"
+#include "cli/election/control.h"
 #include "common/rollup/rollup.h"
 
 #define KB 1000u
@@ -21,6 +23,33 @@ static bool has_quota_flag(const struct election_flags *flags)
     return flags->mode > 0 || flags->posting_accounts > 0 || flags->seat_quota > 0;
 }
 
+/* The rollup nodes are optional, so one that does not tell its mode refuses nothing. */
+static enum status check_mode(const struct election_session *session, struct error_line *error)
+{
+    const enum config_mode mode = mode_of(&session->flags);
+    char buffer[ROLLUP_URL_BYTES];
+    struct rollup_read rollup;
+
+    if (mode == CONFIG_MODE_INBOX) return OK;
+    for (namespace_t ns = 0; ns <= session->petition.network.newest.last_namespace; ns++) {
+        const char *url = election_rollup_url(buffer, &session->flags, ns);
+
+        if (url == NULL ||
+            ask_values(&rollup, &(struct server){url, url, "", "", ELECTION_ASK_US},
+                       &(struct rollup_source){0}, "head", ROLLUP_MODE) != OK ||
+            (rollup.values.present & ROLLUP_SETTINGS) == 0)
+            continue;
+        const enum config_mode actual = rollup.values.settings.mode;
+
+        if (pressure_nominal_bytes(actual, 1) < pressure_nominal_bytes(mode, 1))
+            return error_line_set(error, ERR_CONFIG,
+                                  "--mode: expected %s, the mode of namespace %u's rollup; with a "
+                                  "quota for a faster mode, the seats could fill its backlog",
+                                  dsn_modes[actual], ns);
+    }
+    return OK;
+}
+
 enum status election_choose_quota(struct election_session *session,
                                   const struct election_terms *before,
                                   struct error_line *error)
@@ -37,6 +66,7 @@ enum status election_choose_quota(struct election_session *session,
         terms->quota_kb = (uint32_t)u64_min(u64_max(kb, 1), UINT32_MAX);
         return OK;
     }
+    if (check_mode(session, error) != OK) return ERR_CONFIG;
     const uint32_t accounts = (uint32_t)u64_max(flags->posting_accounts, 1);
     const uint32_t percent = is_guarded ? GUARDED_PERCENT : OPEN_PERCENT;
     const uint64_t posted =

@@ -70,7 +70,7 @@ class Network(LivingCluster):
 
 def serve_wrapped(net):
     """A rollup node whose wrapper has every flag, among them that it has a committee."""
-    values = {"/hash": BLOCK, "/dsn/wrapper": b"DSNW".hex() + "ff" * 220,
+    values = {"/hash": BLOCK, "/dsn/wrapper": b"DSNW".hex() + "ff" * 220, "/dsn/mode": "00",
               "/dsn/authorities/0": committee_record(net.committee)}
     return serve(0, lambda request: json.dumps(next((values[end] for end in values if request.path.endswith(end)),
                                                     None)))
@@ -105,6 +105,7 @@ def opening(net):
     quota = "--contract", SEATS, "--mode"
     check("at most 40 tez a day in mode inbox" in net.open("seat quota: 11738 kB", 2, *quota, "inbox"), "the cost")
     net.open("seat quota: 1370995 kB", 2, *quota, "dal", "--posting-accounts", 2)
+    net.open("--mode: expected inbox", 2, *quota, "dal", "--rollup-node-url", serve_wrapped(net), code=2)
     net.open("LOCAL", 2, *flags, "--contract", SEATS, "--local", "--minimum", 5)
     for n in 1, 2, 3:
         said = net.operate("sign", net.proposal, *net.alone(n))
