@@ -20,6 +20,7 @@ struct bridge_settings {
     bool allow_foreign_bridge;
     bool allow_whitelist;
     bool allow_halted;
+    bool allow_pending_upgrade;
     struct receiver_flags receivers;
     char *tls_ca;
     char *token_file;

@@ -1,4 +1,6 @@
 /* What `dsn bridge deposit` refuses (docs/build/verify.md#what-every-deposit-checks). */
+#include <inttypes.h>
+
 #include "cli/bridge/bridge_session.h"
 #include "cli/bridge/halt.h"
 #include "cli/bridge/whitelist.h"
@@ -57,11 +59,83 @@ static void check_halt(struct session *session)
         session_require(session, status == OK, status, line.text);
 }
 
+/* Forced exits work under any settings, so these are no reason to refuse. */
+static void warn_of_settings(struct session *session)
+{
+    json_t *settings = session_ask_value(session, "/settings/next");
+    uint32_t level;
+
+    if (json_string_length(settings) > 2 * sizeof level &&
+        hex_decode((uint8_t *)&level, sizeof level, json_string_value(settings), 2 * sizeof level))
+        fprintf(stderr,
+                "dsn bridge: warning: new settings take effect at level %u; a staker whose node "
+                "cannot follow them cannot defend deposits\n",
+                level);
+    json_decref(settings);
+}
+
+/* An announcement stays after its kernel is activated. */
+static bool is_running(struct session *session, const struct digest *announced)
+{
+    char path[TEZOS_PATH_BYTES];
+    json_t *hex = session_ask(
+        session, tezos_durable_path(path, TEZOS_VALUE, "head", ROLLUP_KERNEL_PATH), NULL);
+    const bool is_same = rollup_is_kernel(hex, announced);
+
+    json_decref(hex);
+    return is_same;
+}
+
+/* The kernel keeps the level while it waits for exits, and then sets it to 0. */
+static bool has_notice_ended(struct session *session, const struct announcement *announced)
+{
+    int32_t level = 0;
+
+    if (announced->from == 0) return true;
+    json_t *json = session_ask(session, "/global/block/head/level", NULL);
+    session_require(session, rollup_read_level(&level, json), ERR_IO,
+                    "--rollup-node-url: expected the level of its head");
+    json_decref(json);
+    return announced->from <= (uint64_t)level;
+}
+
+static void check_upgrade(struct session *session)
+{
+    struct announcement announced;
+    char root[2 * sizeof announced.root + 1], when[80] = "at any time";
+    uint8_t lapses[sizeof(uint64_t)];
+    struct error_line line;
+
+    if (!session_read_value(session, &announced, sizeof announced, "/upgrade") ||
+        digest_is_zero(&announced.root) || is_running(session, &announced.root))
+        return;
+    hex_encode(root, announced.root.bytes, sizeof announced.root);
+    if (announced.from > 0) snprintf(when, sizeof when, "from level %" PRIu64, announced.from);
+    if (session_read_value(session, lapses, sizeof lapses, UPGRADE_LAPSE_PATH)) {
+        struct reader reader = reader_make(lapses, sizeof lapses);
+
+        snprintf(when + strlen(when), sizeof when - strlen(when), " until level %" PRIu64,
+                 reader_u64_be(&reader));
+    }
+    const bool has_ended = has_notice_ended(session, &announced);
+    if (session->status != OK) return;
+    (void)error_line_set(&line, OK,
+                         "the committee can activate kernel %s %s; a new kernel controls all "
+                         "deposits, and %s (dsn upgrade status)",
+                         root, when,
+                         has_ended ? "its notice has ended, so no new exit comes first"
+                                   : "only exits asked for during its notice come first");
+    refuse(session, &line, !has_ended || session->settings.allow_pending_upgrade,
+           "--allow-pending-upgrade");
+}
+
 void bridge_guard_deposit(struct session *session)
 {
     const struct l1_node l1 = {.octez_client = session->settings.octez_client};
 
     if (session->status == OK) check_halt(session);
+    if (session->status == OK) check_upgrade(session);
+    if (session->status == OK) warn_of_settings(session);
     if (session_is_local(session)) return;
     if (session->status == OK) check_contract(session, &l1);
     if (session->status == OK) check_whitelist(session, &l1);

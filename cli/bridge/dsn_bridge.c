@@ -53,6 +53,8 @@ static const struct config_field fields[] = {
      "deposit although only listed stakers can defend the rollup", 0},
     {"allow_halted", CONFIG_BOOL, FIELD(allow_halted), "false", 0, 0, NULL,
      "deposit although the rollup is halted", 0},
+    {"allow_pending_upgrade", CONFIG_BOOL, FIELD(allow_pending_upgrade), "false", 0, 0, NULL,
+     "deposit although the notice of a new kernel has ended", 0},
     RECEIVER_FIELDS(struct bridge_settings),
     CLIENT_ACCESS_FIELDS(struct bridge_settings),
 };
@@ -212,56 +214,6 @@ static bool read_address(struct session *session, uint8_t ret[L1_ADDRESS_BYTES],
                            "ADDRESS: expected tz1 to tz5, or KT1, with a valid checksum");
 }
 
-/* An announcement stays after its kernel is activated. */
-static bool is_running(struct session *session, const struct digest *announced)
-{
-    static uint8_t kernel[UPGRADE_BYTES_MAX];
-    char path[TEZOS_PATH_BYTES];
-    json_t *hex = session_ask(
-        session, tezos_durable_path(path, TEZOS_VALUE, "head", "/kernel/boot.wasm"), NULL);
-    size_t len;
-    struct digest root = {{0}};
-
-    if (rollup_read_hex(kernel, &len, sizeof kernel, hex) && len > 0)
-        page_tree(&root, kernel, len, NULL, NULL);
-    json_decref(hex);
-    return digest_equal(&root, announced);
-}
-
-/* A depositor who comes during a notice has less time to exit than the notice promises. */
-static void warn_of_changes(struct session *session)
-{
-    struct announcement announced;
-    char root[2 * sizeof announced.root + 1], when[80] = "at any time";
-    uint8_t lapses[sizeof(uint64_t)];
-    json_t *settings = session_ask_value(session, "/settings/next");
-    uint32_t level;
-
-    if (json_string_length(settings) > 2 * sizeof level &&
-        hex_decode((uint8_t *)&level, sizeof level, json_string_value(settings), 2 * sizeof level))
-        fprintf(stderr,
-                "dsn bridge: warning: new settings take effect at level %u; a staker whose node "
-                "cannot follow them cannot defend deposits\n",
-                level);
-    json_decref(settings);
-    if (!session_read_value(session, &announced, sizeof announced, "/upgrade") ||
-        digest_is_zero(&announced.root) || is_running(session, &announced.root))
-        return;
-    hex_encode(root, announced.root.bytes, sizeof announced.root);
-    if (announced.from > 0) snprintf(when, sizeof when, "from level %" PRIu64, announced.from);
-    if (session_read_value(session, lapses, sizeof lapses, UPGRADE_LAPSE_PATH)) {
-        struct reader reader = reader_make(lapses, sizeof lapses);
-
-        snprintf(when + strlen(when), sizeof when - strlen(when), " until level %" PRIu64,
-                 reader_u64_be(&reader));
-    }
-    fprintf(stderr,
-            "dsn bridge: warning: the committee can activate kernel %s %s; a new kernel controls "
-            "all deposits, and only exits asked for during its notice come first (dsn upgrade "
-            "status)\n",
-            root, when);
-}
-
 /* False if --source is neither an account nor the alias of one. */
 static bool read_source(uint8_t ret_source[L1_ACCOUNT_BYTES], const struct session *session)
 {
@@ -362,7 +314,6 @@ static void deposit(struct session *session, const char *const *arguments)
     funds.amount = read_amount(session, arguments[0], funds.is_token);
     const bool is_address = read_receiver(session, &receiver, arguments[1]);
     bridge_guard_deposit(session);
-    warn_of_changes(session);
     if (is_address) {
         search = begin_search(session, (struct bytes){receiver.bytes, sizeof receiver}, funds);
         hex_encode(address_hex, receiver.bytes, sizeof receiver);

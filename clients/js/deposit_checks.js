@@ -10,7 +10,8 @@ const HALT_PATH = "/fault/migration";
 /** @param {string} reason */
 const warn = (reason) => console.warn(`dsn: ${reason}`);
 
-/** @param {string} reason @param {RollupOptions} options @param {"allowForeignBridge" | "allowWhitelist" | "allowHalted"} option */
+/** @param {string} reason @param {RollupOptions} options
+ * @param {"allowForeignBridge" | "allowWhitelist" | "allowHalted" | "allowPendingUpgrade"} option */
 function refuse(reason, options, option) {
   if (!options[option]) throw new DsnError(`${reason}; the option ${option} deposits anyway`);
   warn(reason);
@@ -23,6 +24,22 @@ export async function checkHalt({ halt }, read, options) {
   if (halt) return refuse(halt.reason, options, "allowHalted");
   const fault = await read(HALT_PATH).catch((failure) => warn(`could not check whether the rollup is halted: ${failure.message}`));
   if (fault && fault.value !== null) refuse("the rollup is halted, and pays no exit", options, "allowHalted");
+}
+
+/** Forced exits work under any settings, so only a new kernel is a reason to refuse.
+ * @param {Info} info @param {RollupOptions} options */
+export function checkAnnouncements({ announcements }, options) {
+  if (!announcements) return warn("could not check whether a new kernel is announced: the sequencer does not say");
+  for (const { kind, kernel, state, notice_ends, seconds_left } of announcements) {
+    if (kind === "settings") {
+      warn("new settings are announced; a staker whose node cannot follow them cannot defend deposits");
+    } else if (state === "notice") {
+      warn(`kernel ${kernel} is announced, and would control all deposits; to leave first, ` +
+        `L1 must have your exit before level ${notice_ends}, in about ${seconds_left} s`);
+    } else {
+      refuse(`the notice of kernel ${kernel} has ended, so that kernel can take a new deposit before any exit`, options, "allowPendingUpgrade");
+    }
+  }
 }
 
 /** @param {Origination} origination @param {RollupOptions} options */

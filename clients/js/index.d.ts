@@ -343,6 +343,8 @@ export interface RollupOptions {
   allowWhitelist?: boolean;
   /** Deposits although the rollup is halted. */
   allowHalted?: boolean;
+  /** Deposits although the notice of a new kernel has ended, so that no exit would come before that kernel. */
+  allowPendingUpgrade?: boolean;
   /** The tz address that pays on the local L1, without `tezos`. */
   localSource?: string;
 }

@@ -5,7 +5,7 @@ import { addressBytes, addressText } from "./address.js";
 import { badArgument, bytesArgument, durationArgument, integerArgument, textArgument } from "./arguments.js";
 import { NEVER, encodeCall, isCall, normalized } from "./call.js";
 import { askCallStatus } from "./call_status.js";
-import { checkBridge, checkHalt, checkWhitelist } from "./deposit_checks.js";
+import { checkAnnouncements, checkBridge, checkHalt, checkWhitelist } from "./deposit_checks.js";
 import { RollupEndpoints, isFailure, isPermanent, serverWaitMs, withQuery } from "./endpoints.js";
 import { DsnError, Refused, Unreachable, Unsure } from "./errors.js";
 import { pause } from "./follow.js";
@@ -410,7 +410,10 @@ export class Rollup {
     const payer = name === "deposit" && (await l1.source());
     const source = payer && addressBytes(payer, "source");
     const info = await this.info();
-    if (name === "deposit") await checkHalt(info, (path) => this.state(path, { after: 0, waitMs: 0 }), this.#options);
+    if (name === "deposit") {
+      await checkHalt(info, (path) => this.state(path, { after: 0, waitMs: 0 }), this.#options);
+      checkAnnouncements(info, this.#options);
+    }
     const isOurs = async (/** @type {Outcome} */ item) => matches(item) && (!source || this.#isFrom(item, source, waitMs));
     const search = new ItemSearch(bridgeOf(info), this.#seenItem, await this.#findNode()); // this sequencer may be behind
     const { first } = search;

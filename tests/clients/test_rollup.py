@@ -341,6 +341,35 @@ class Bridge(Stubbed):
             self.assertEqual(rollup.deposit_operation(SIGNER.address, 10**6)["amount"], "1000000")
         self.assertIn("WARNING:dsn:it is halted", logged.output)
 
+    def announcing(self, kind, state):
+        shown = {"kind": kind, "kernel": "11" * 32, "state": state, "notice_ends": 9, "seconds_left": 0, "lapses": 99}
+        return [(200, INFO | {"announcements": [shown]})]
+
+    def test_no_deposit_follows_the_end_of_a_notice(self):
+        for state in "exits", "ready":
+            server = self.stub()
+            for deposit in (lambda rollup: rollup.deposit(SIGNER.address, 10**6),
+                            lambda rollup: rollup.deposit(SIGNER.address, 10**6, send=self.fail),
+                            lambda rollup: rollup.deposit_operation(SIGNER.address, 10**6),
+                            lambda rollup: rollup.deposit_token(SIGNER.address, TOKEN, 1),
+                            lambda rollup: rollup.deposit_token_operations(SIGNER.address, TOKEN, 1, source=CONTRACT)):
+                server.routes["/v1/rollup"] = self.announcing("kernel", "notice")
+                rollup = dsn.Rollup(server.url, allow_halted=True)
+                rollup.info()  # which is reused for calls
+                server.routes["/v1/rollup"] = self.announcing("kernel", state)
+                self.assertRaisesRegex(dsn.Error, "has ended.*allow_pending_upgrade", deposit, rollup)
+            rollup.force_operation(SIGNED)
+
+    def test_other_announcements_give_a_deposit_only_a_warning(self):
+        for answers, is_allowed, warning in ((self.announcing("kernel", "ready"), True, "has ended"),
+                                             (self.announcing("kernel", "notice"), False, "before level 9"),
+                                             (self.announcing("settings", "exits"), False, "new settings"),
+                                             ([(200, INFO)], False, "whether a new kernel is announced")):
+            rollup = dsn.Rollup(self.stub(rollup=answers).url, allow_pending_upgrade=is_allowed)
+            with self.assertLogs("dsn") as logged:
+                self.assertEqual(rollup.deposit_operation(SIGNER.address, 10**6)["amount"], "1000000")
+            self.assertIn(warning, "".join(logged.output))
+
     def test_no_token_goes_to_an_older_contract_or_kernel(self):
         server, sent = self.stub(), []
         server.routes[f"/chains/main/blocks/head/context/contracts/{CONTRACT}/entrypoints"] = [

@@ -7,7 +7,7 @@ from collections.abc import Callable
 from dataclasses import dataclass
 
 from dsn.errors import Error
-from dsn.outcome import Halt
+from dsn.outcome import Announcement, Halt
 from dsn.server import Server
 
 HALT_PATH = "/fault/migration"
@@ -31,6 +31,21 @@ class DepositChecks:
     timeout: float
     allow_whitelist: bool
     allow_halted: bool
+    allow_pending_upgrade: bool = False
+
+    def check_announcements(self, announcements: list[Announcement] | None) -> None:
+        """Forced exits work under any settings, so only a new kernel is a reason to refuse."""
+        if announcements is None:
+            warn("could not check whether a new kernel is announced: the sequencer does not say")
+        for each in announcements or []:
+            if each.kind == "settings":
+                warn("new settings are announced; a staker whose node cannot follow them cannot defend deposits")
+            elif each.state == "notice":
+                warn(f"kernel {each.kernel} is announced, and would control all deposits; to leave first, "
+                     f"L1 must have your exit before level {each.notice_ends}, in about {each.seconds_left} s")
+            else:
+                refuse(f"the notice of kernel {each.kernel} has ended, so that kernel can take a new deposit before "
+                       "any exit", self.allow_pending_upgrade, "allow_pending_upgrade")
 
     def check_halt(self, reported: Halt | None, read: Callable[[str], bytes | None]) -> None:
         """A sequencer of an earlier release reports no halt, but its state shows a failed upgrade."""

@@ -54,7 +54,8 @@ class Rollup:
     def __init__(self, *urls: str, token: str | None = None, timeout: float = 15.0,
                  rollup_node_url: str | None = None, tezos_url: str | None = None, address: str | None = None,
                  bridge: str | None = None, ethereum_url: str | None = None, any_receiver: bool = False,
-                 allow_foreign_bridge: bool = False, allow_whitelist: bool = False, allow_halted: bool = False) -> None:
+                 allow_foreign_bridge: bool = False, allow_whitelist: bool = False, allow_halted: bool = False,
+                 allow_pending_upgrade: bool = False) -> None:
         if not urls:
             raise ValueError("expected the URL of at least one observer or sequencer")
         for url in urls:
@@ -64,7 +65,7 @@ class Rollup:
         self._node = RollupNode(rollup_node_url, timeout, self._known_address) if rollup_node_url else None
         self._tezos = Server(tezos_url) if tezos_url else None
         self._originations = Originations(self._tezos, timeout, allow_foreign_bridge)
-        self._checks = DepositChecks(self._tezos, timeout, allow_whitelist, allow_halted)
+        self._checks = DepositChecks(self._tezos, timeout, allow_whitelist, allow_halted, allow_pending_upgrade)
         self._receivers = Receivers(any_receiver, self._tezos, ethereum_url, timeout, self._endpoints)
         self._tables = TableRoutes(self._read_state)
         self._contract = bridge
@@ -205,7 +206,7 @@ class Rollup:
     # ---- the bridge ----
 
     def deposit_operation(self, receiver: str, mutez: int) -> Operation:
-        info, _ = self._recent_info()
+        info = self.info()
         operation = self._deposit_operation(info, receiver, mutez)
         self._check_on_tezos(info)
         return operation
@@ -237,7 +238,7 @@ class Rollup:
         if send:
             enter = partial(send, self.deposit_operation(receiver, mutez))
         else:
-            operation = self._deposit_operation(self._recent_info()[0], receiver, mutez)
+            operation = self._deposit_operation(self.info(), receiver, mutez)
             source = source or bridge.LOCAL_SOURCE
             enter = partial(self._need_node().send_locally, operation, source)
         return self._enter(enter, self._deposit_matcher(wanted, source, wait), wait)
@@ -361,11 +362,13 @@ class Rollup:
             bridge.check_takes_tokens(self._tezos, bridge_of(info).contract, self._endpoints.timeout)
         if bridge_of(info).tokens is None:
             raise Error("this rollup's kernel or sequencer predates tokens, so the deposit could be locked")
-        self._check_halt(info)
+        self._check_exits(info)
         return info
 
-    def _check_halt(self, info: Info) -> None:
+    def _check_exits(self, info: Info) -> None:
+        """`info` must be new, because a notice may have ended since a reused one."""
         self._checks.check_halt(info.halt, lambda path: self.state(path, after=0, wait=0).value)
+        self._checks.check_announcements(info.announcements)
 
     def _check_on_tezos(self, info: Info) -> None:
         self._originations.require(bridge_of(info).contract)
@@ -393,7 +396,7 @@ class Rollup:
     def _deposit_operation(self, info: Info, receiver: str, mutez: int) -> Operation:
         self._receivers.check_deposit(info, receiver)
         operation = bridge.deposit_operation(bridge_of(info).contract, info.address, receiver, mutez)
-        self._check_halt(info)
+        self._check_exits(info)
         return operation
 
     def _sender(self, send: Send | None) -> Send:

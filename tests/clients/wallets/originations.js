@@ -22,7 +22,8 @@ async function rollupOf(t, l1, options = {}) {
       ...(at >= level && { script, balance: "0" }) };
     return (at >= oldest && answers[rest.at(-1) ?? ""]) || refuse(404, "not_found")(request);
   };
-  const { url } = await serve(t, { "/v1/rollup": () => ({ ...INFO, halt: l1.halt, bridge: { ...INFO.bridge, contract: l1.address } }),
+  const { url } = await serve(t, { "/v1/rollup": () => ({ ...INFO, halt: l1.halt, announcements: "announced" in l1 ? l1.announced : [],
+    bridge: { ...INFO.bridge, contract: l1.address } }),
     "/v1/state": () => ({ preblock: 3, finality: "final", value: l1.fault ?? null }), "*": answer });
   const tezos = new TezosToolkit(url);
   t.mock.method(tezos.wallet, "transfer", () => assert.fail("sent"));
@@ -63,6 +64,27 @@ test("a handover that waits gives a deposit only a warning", async (t) => {
   await assert.rejects((await during("clock")).deposit(sender, 1_000_000), /allowHalted/);
   await assert.rejects((await during("handover")).deposit(sender, 1_000_000), /sent/);
   assert.deepEqual(mock.calls.map((call) => call.arguments), [["dsn: it is halted"]]);
+});
+
+test("no deposit follows the end of a notice, and other announcements get a warning", async (t) => {
+  const { mock } = t.mock.method(console, "warn", () => {});
+  const shown = (kind, state) => [{ kind, kernel: "11", state, notice_ends: 9, seconds_left: 0, lapses: 99 }];
+  const honest = ORIGINATIONS["bridge_v4 with everything"];
+  for (const state of ["exits", "ready"]) {
+    const l1 = { ...honest, announced: shown("kernel", "notice") };
+    const rollup = await rollupOf(t, l1, { allowHalted: true });
+    await rollup.info(); // which is reused for calls
+    l1.announced = shown("kernel", state);
+    await assert.rejects(rollup.deposit(sender, 1_000_000), /has ended.*allowPendingUpgrade/);
+    await assert.rejects(rollup.depositToken(sender, `${CONTRACT}:0`, 1), /has ended.*allowPendingUpgrade/);
+    await assert.rejects(rollup.force("00"), /sent/);
+  }
+  for (const [announced, allowPendingUpgrade, warning] of [[shown("kernel", "ready"), true, /has ended/],
+    [shown("kernel", "notice"), false, /before level 9/], [shown("settings", "exits"), false, /new settings/],
+    [null, false, /whether a new kernel is announced/]]) {
+    await assert.rejects((await rollupOf(t, { ...honest, announced }, { allowPendingUpgrade })).deposit(sender, 1_000_000), /sent/);
+    assert.match(mock.calls.at(-1).arguments[0], warning);
+  }
 });
 
 test("a failed request for the code is repeated, and is never taken for foreign code", async (t) => {

@@ -165,15 +165,27 @@ def warns(dsn, cluster):
     running = cluster.run(cluster.tool("dsn"), "upgrade", "propose", *proposal).stdout.split()[-1]
     routes[VALUE + "/kernel/boot.wasm"] = kernel.read_bytes().hex()
     other = "11" * 32
-    cases = (0, "00" * 32, None), (0, running, None), (70, other, "from level 70"), (0, other, "at any time")
-    for level, root, warning in cases:
+    routes["/global/block/head/level"], allow = 69, "--allow-pending-upgrade"
+    for level, root, warning in (0, "00" * 32, None), (0, running, None), (70, other, "from level 70"):
         routes[VALUE + "/upgrade"] = struct.pack("<QQ", 1, level).hex() + root
         said = dsn("a", "deposit", 1, "61")
         check(f"{root} {warning}" in said if warning else said == "1 tez deposited", said)
+    for level, warning in (69, "from level 69"), (0, "at any time"):
+        routes[VALUE + "/upgrade"] = struct.pack("<QQ", 1, level).hex() + other
+        (cluster.directory / "transfer").unlink()
+        for token in (), (f"{BRIDGE}:0",):
+            said = dsn("a", "deposit", 1, "61", *token, "--allow-halted", code=2)
+            check("notice has ended" in said and allow in said, f"a deposit that no exit protects: {said}")
+        check(not (cluster.directory / "transfer").exists(), "a refused deposit was sent")
+        said = dsn("a", "deposit", 1, "61", allow)
+        check(f"{other} {warning}" in said and "1 tez deposited" in said, said)
     routes[VALUE + "/upgrade/lapses"] = f"{100900:016x}"
-    check("at any time until level 100900" in dsn("a", "deposit", 1, "61"), "the level of the lapse")
+    check("at any time until level 100900" in dsn("a", "deposit", 1, "61", allow), "the level of the lapse")
+    del routes[VALUE + "/upgrade"]
     routes[VALUE + "/settings/next"] = struct.pack("<I", 300).hex() + "00" * 54
-    check("new settings take effect at level 300" in dsn("a", "deposit", 1, "61"), "pending settings")
+    for head in 69, 300:
+        routes["/global/block/head/level"] = head
+        check("new settings take effect at level 300" in dsn("a", "deposit", 1, "61"), "pending settings")
     step("warnings")
 
 
