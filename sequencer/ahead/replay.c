@@ -5,8 +5,8 @@
 
 #include "common/clock.h"
 
-/* A member that is down may be the only one with the pre-blocks. It may also never return, and no state is saved during a gap. */
-#define HOLDER_WAIT_MINUTES 60u
+/* Only the operator can end the wait for a member that never returns, and no state is saved during a gap. */
+#define REMINDER_US (3600 * UINT64_C(1000000))
 
 static uint64_t read_number(const struct durable *durable, const char *path)
 {
@@ -70,11 +70,20 @@ static void end_replay(struct replay *replay, const char *failure)
     shared_announce(replay->shared);
 }
 
-static void note_interruption(struct replay *replay, const char *reason)
+static void note_interruption(struct replay *replay, const char *reason, bool is_pruned_by_some)
 {
-    if (!replay->is_interrupted)
-        log_warn("outcomes: the replay is interrupted: %s; trying again at each L1 level", reason);
-    replay->is_interrupted = true;
+    if (clock_now_us() < replay->reminder_us && (!is_pruned_by_some || replay->is_pruned_by_some))
+        return;
+    replay->reminder_us = clock_now_us() + REMINDER_US;
+    replay->is_pruned_by_some = is_pruned_by_some;
+    if (is_pruned_by_some)
+        log_warn("outcomes: members have pruned pre-block %" PRIu64
+                 "; waiting for those that do not answer",
+                 optimistic_given(replay->machine) + 1);
+    log_warn("outcomes: the replay is interrupted: %s; trying again at each L1 level; to abandon "
+             "it and lose the gap's outcomes, stop the sequencer and delete the folder optimistic "
+             "in its data directory",
+             reason);
 }
 
 /* ---- the second machine ---------------------------------------------------------------------- */
@@ -138,7 +147,7 @@ static void on_failed(void *context, const char *reason)
         end_replay(replay, reason);
         return;
     }
-    note_interruption(replay, reason);
+    note_interruption(replay, reason, false);
     close_machine(replay);
 }
 
@@ -147,18 +156,11 @@ static void on_ended(void *context, const struct stream_end *end)
 {
     struct replay *replay = context;
 
-    if (end->oldest > 0 && replay->give_up_us == 0) {
-        replay->give_up_us = clock_now_us() + HOLDER_WAIT_MINUTES * UINT64_C(60000000);
-        if (!end->is_pruned_by_all)
-            log_warn("outcomes: members have pruned pre-block %" PRIu64
-                     "; waiting %u minutes for those that do not answer",
-                     optimistic_given(replay->machine) + 1, HOLDER_WAIT_MINUTES);
-    }
-    if (end->is_pruned_by_all || (end->oldest > 0 && clock_now_us() >= replay->give_up_us)) {
+    if (end->is_pruned_by_all) {
         end_replay(replay, end->reason);
         return;
     }
-    note_interruption(replay, end->reason);
+    note_interruption(replay, end->reason, end->oldest > 0);
     close_stream(replay);
 }
 
@@ -172,7 +174,6 @@ static void on_preblock(void *context, struct da_preblock *preblock)
 {
     struct replay *replay = context;
 
-    replay->give_up_us = 0;
     optimistic_add(replay->machine, preblock);
     if (optimistic_given(replay->machine) == replay->until) close_stream(replay);
     pace(replay);

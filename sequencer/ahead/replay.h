@@ -3,7 +3,7 @@
  * The state of the machine that the copy replaced is kept. When a finalized block at or after the gap's end is verified, a second
  * machine runs from that state up to the block. Its outcomes count only if it arrives at the block's results.
  *
- * Giving the gap up loses its outcomes. So the replay does that only if another attempt must fail too, or after a long wait. */
+ * Giving the gap up loses its outcomes. So the replay does that only if another attempt must fail too. */
 #ifndef SEQUENCER_AHEAD_REPLAY_H
 #define SEQUENCER_AHEAD_REPLAY_H
 
@@ -22,8 +22,8 @@ struct replay {
     struct durable *target; /* the verified block after that pre-block, */
     struct durable *sample; /* and more of its values; or NULL */
     struct durable *news;   /* what `state` lacks of the bridge's lists */
-    bool is_interrupted;    /* and that was logged */
-    uint64_t give_up_us;    /* if the members that answer still lack the next pre-block; or 0 */
+    uint64_t reminder_us;   /* before which an interruption is not logged again, */
+    bool is_pruned_by_some; /* unless it is the first with this cause */
     bool is_asked;
     uint64_t index_before;
     struct timers_summary timers_before;

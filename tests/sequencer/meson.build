@@ -47,7 +47,8 @@ test('sequencer_results', find_program('results.py'),
   depends: [dsn_sequencer, dsn_rollup, dsn_node, dsn_tool, kernel_outcomes, kernel_calls], suite: 'full', timeout: 900)
 test('sequencer_overload', find_program('overload.py'), args: ['--build', meson.project_build_root()],
   depends: [dsn_sequencer, dsn_rollup, dsn_node, dsn_tool, kernel_calls], suite: 'full', timeout: 900)
-foreach name, parts : {'absent_holder': ['absent_holder'], 'refusals': ['refusing_members', 'locked_stores']}
+foreach name, parts : {'absent_holder': ['absent_holder'], 'abandoned_replay': ['abandoned_replay'],
+    'refusals': ['refusing_members', 'locked_stores']}
   test('sequencer_' + name, find_program('results.py'),
     args: ['--build', meson.project_build_root(), '--slow', sequencer_slow, '--parts', parts],
     depends: [dsn_sequencer, dsn_rollup, dsn_node, dsn_tool, kernel_outcomes], suite: ['cluster', 'plain', 'waits'], timeout: 600)

@@ -148,8 +148,8 @@ def refusing_members(world, payments):
     return payments
 
 
-def absent_holder(world, payments):
-    step("the only member that keeps the pre-blocks is down")
+def wait_for_absent_holder(world, payments):
+    """Returns a user, all payments, of which the last two are in the gap, and the member that is down."""
     pruners, holder = (1, 2, 3), 4
     world.kill9(*pruners)
     for n in pruners:
@@ -168,8 +168,31 @@ def absent_holder(world, payments):
         world.start(n)
     world.start_sequencer("--primary-node-url", ",".join(world.url(n, EXPORT) for n in (*pruners, holder)))
     until(lambda: "for those that do not answer" in world.sequencer.log.read_text(), 120, world.sequencer.tail)
+    return user, payments, holder
+
+
+def absent_holder(world, payments):
+    step("the only member that keeps the pre-blocks is down")
+    user, payments, holder = wait_for_absent_holder(world, payments)
     world.start(holder)
     expect_no_gap(user, payments)
+
+
+def abandoned_replay(world, payments):
+    step("that member never returns, and the operator does what the log says")
+    user, payments, _ = wait_for_absent_holder(world, payments)
+    advice = f"stop the sequencer and delete the folder {world.store.name} "
+    until(lambda: advice in world.sequencer.log.read_text(), 60, world.sequencer.tail)
+    wait_for_readiness(user, 200)
+    later, lost = pay(user), f"/v1/outcomes/{payments[-2][1]['id']}"
+    check(user.ask(lost)[0] == 503, f"during the wait: {user.ask(lost)}")
+    world.stop_sequencer()
+    shutil.rmtree(world.store)
+    user = world.restart()
+    expect_history(user, [*payments[:-2], later, last := pay(user)])
+    check(user.ask(lost)[0] == 404, f"after the wait: {user.ask(lost)}")
+    check(user.get("/v1/rollup")["complete_from"] > payments[-1][1]["preblock"], "the loss is announced")
+    world.reach(last[1]["preblock"], "saved_index")
 
 
 def locked_stores(world, payments):
@@ -250,7 +273,7 @@ def divergence(world, kernel, final_check):
         check(all(user.outcome(each["id"]) == each for each in good), "earlier outcomes stay")
 
 
-PARTS = {part.__name__: part for part in (absent_holder, refusing_members, locked_stores)}
+PARTS = {part.__name__: part for part in (absent_holder, abandoned_replay, refusing_members, locked_stores)}
 
 
 def test(args, directory, clusters):

@@ -2,6 +2,10 @@
  * gives the replay the state of a kernel that ran that chain as its target. */
 #include "tests/unit/unit.h"
 
+#include <sys/syscall.h>
+#include <time.h>
+#include <unistd.h>
+
 #include "sequencer/ahead/replay.h"
 #include "tests/kernel/rig.h"
 
@@ -17,6 +21,18 @@ static struct test_world {
     struct ahead_shared shared;
     struct replay replay;
 } world;
+
+static _Atomic time_t skipped_seconds;
+
+/* Replaces the C library's, so that a test can let time pass. */
+/* NOLINTNEXTLINE(readability-inconsistent-declaration-parameter-name) */
+int clock_gettime(clockid_t clock, struct timespec *ret_time)
+{
+    const int result = (int)syscall(SYS_clock_gettime, clock, ret_time);
+
+    if (result == 0 && clock == CLOCK_MONOTONIC) ret_time->tv_sec += skipped_seconds;
+    return result;
+}
 
 static struct consensus_stream *open_stream(struct consensus *members,
                                             const struct consensus_follow *follow)
@@ -204,25 +220,22 @@ static void test_a_holder_that_is_down_is_waited_for(void **unused)
 {
     (void)unused;
     take_head();
-    refuse_as_pruned(false);
-    refuse_as_pruned(false);
-    expect_open_gap();
-    world.replay.give_up_us = 1;
-    give_up_to(1);
-    refuse_as_pruned(false); /* a pre-block has begun the wait again */
-    expect_open_gap();
+    for (uint32_t day = 0; day < 30; day++) {
+        refuse_as_pruned(false);
+        expect_open_gap();
+        skipped_seconds += 86400;
+    }
     give_up_to(PREBLOCKS);
     expect_complete_from(1);
 }
 
-static void test_the_wait_for_a_holder_ends(void **unused)
+static void test_the_wait_ends_when_the_last_member_has_pruned_too(void **unused)
 {
     (void)unused;
     take_head();
     refuse_as_pruned(false);
     expect_open_gap();
-    world.replay.give_up_us = 1;
-    refuse_as_pruned(false);
+    refuse_as_pruned(true);
     expect_complete_from(PREBLOCKS + 1);
 }
 
@@ -245,7 +258,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(test_pruned_preblocks_end_the_gap, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_a_holder_that_is_down_is_waited_for, set_up,
                                         tear_down),
-        cmocka_unit_test_setup_teardown(test_the_wait_for_a_holder_ends, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(test_the_wait_ends_when_the_last_member_has_pruned_too,
+                                        set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_another_chain_ends_the_gap, set_up, tear_down),
     };
 
