@@ -116,6 +116,7 @@ dsn_sources = files(
   'rollup/dsn_verify_rollup.c',
   'rollup/first_kernel.c',
   'rollup/governance.c',
+  'rollup/kernel_roles.c',
   'rollup/later_kernels.c',
   'rollup/stakers.c',
   'snapshot/archive_copy.c',

@@ -5,6 +5,7 @@
 #include <sys/stat.h>
 
 #include "cli/ask.h"
+#include "cli/bridge/halt.h"
 #include "cli/committee/for_sale.h"
 #include "cli/connect.h"
 #include "cli/kernel/kernel_warn.h"
@@ -20,6 +21,7 @@ struct flags {
     struct proposal_flags shared;
     char *kernel;
     bool without_undo;
+    bool force;
 };
 
 #define FIELD(member) offsetof(struct flags, member)
@@ -30,6 +32,9 @@ static const struct config_field propose_fields[] = {
      "the new kernel.wasm; none: cancel the last announcement", 0},
     WITHOUT_UNDO_FIELD(struct flags),
     PROPOSAL_OUTPUT_FIELD,
+    PROPOSAL_NODE_FIELDS("",
+                         "rollup node that shows whether the rollup would activate the kernel; "
+                         "empty: only dsn upgrade post checks that"),
 };
 
 static const struct config_field sign_fields[] = {
@@ -47,6 +52,8 @@ static const struct config_field post_fields[] = {
     WITHOUT_UNDO_FIELD(struct flags),
     PROPOSAL_EPOCH_FIELD,
     PROPOSAL_NODE_FIELDS("http://127.0.0.1:8932", "rollup node with a batcher"),
+    {"force", CONFIG_BOOL, FIELD(force), "false", 0, 0, NULL,
+     "post a kernel although the rollup would not activate it", 0},
 };
 
 static const struct config_program propose_program = PROPOSAL_PROGRAM(
@@ -208,12 +215,62 @@ static enum status read_proposed(struct kernel *ret_kernel,
         flags->without_undo ? ", or was proposed without " WITHOUT_UNDO_FLAG : "");
 }
 
+/* False, with a line, if no node of that rollup says. */
+static bool ask_needs_section(bool *ret_needs,
+                              const struct flags *flags,
+                              const char *rollup,
+                              struct error_line *error)
+{
+    const struct server node = proposal_node(&flags->shared);
+
+    (void)error_line_set(error, OK, "that needs --rollup-node-url of this rollup");
+    if (node.url[0] == '\0') return false;
+    json_t *address = ask(&node, "/global/smart_rollup_address", NULL, error);
+    const bool is_its_node =
+        json_is_string(address) && strcmp(json_string_value(address), rollup) == 0;
+    json_decref(address);
+    if (!is_its_node || ask_kernel(ret_needs, pack_runs_trial, &node, "head", error) != OK)
+        return false;
+    if (!*ret_needs) return true;
+    const enum status status = halt_check(&node, "head", flags->shared.prefix, error);
+    *ret_needs = status == OK;
+    return status != ERR_IO;
+}
+
+/* Such an announcement stops deposits once its notice ends, and dsn verify-rollup needs its file for ever. A rollup whose
+ * kernel runs no trial takes the same file, so without a node this only warns. */
+static enum status check_is_taken(const struct config_program *program,
+                                  const struct kernel *kernel,
+                                  const struct flags *flags,
+                                  const char *rollup,
+                                  struct error_line *error)
+{
+    struct error_line reason;
+    bool needs_section = false;
+
+    if (kernel->data == NULL || flags->force || next_kernel_has_section(view_of(kernel))) return OK;
+    if (!ask_needs_section(&needs_section, flags, rollup, &reason)) {
+        fprintf(stderr,
+                "%s: warning: %s lacks the section dsn-upgrade, which an application's kernel "
+                "requires since release 0.4.0; not checked whether this rollup does: %s\n",
+                program->name, flags->kernel, reason.text);
+        return OK;
+    }
+    if (!needs_section) return OK;
+    return error_line_set(error, ERR_CONFIG,
+                          "--kernel: %s: could not undo a failed upgrade, so the rollup would not "
+                          "activate it; " WITHOUT_UNDO_ADVICE,
+                          flags->kernel);
+}
+
 static enum status write_body(struct writer *writer, const void *context, struct error_line *error)
 {
     const struct flags *flags = context;
     struct kernel kernel;
-    const enum status status = read_kernel(&kernel, flags, error);
+    enum status status = read_kernel(&kernel, flags, error);
 
+    if (status == OK)
+        status = check_is_taken(&propose_program, &kernel, flags, flags->shared.rollup, error);
     if (status == OK) {
         const struct digest root = root_of(&kernel, NULL);
 
@@ -274,6 +331,8 @@ static enum status post(struct proposal *proposal, const void *context, struct e
 
     enum status status = read_proposed(&kernel, proposal, flags, error);
     if (status == OK) status = proposal_write(proposal, &writer, &flags->shared, error);
+    if (status == OK)
+        status = check_is_taken(&post_program, &kernel, flags, proposal->rollup, error);
     if (status == OK) {
         warn_of_sale(&post_program, flags);
         (void)root_of(&kernel, &messages);

@@ -5,7 +5,7 @@
 #include "common/format/upgrade_records.h"
 #include "rollup-kernel/host/host.h"
 
-static bool has_section(struct bytes wasm)
+bool next_kernel_has_section(struct bytes wasm)
 {
     struct upgrade_declaration declaration;
 
@@ -17,7 +17,7 @@ void next_kernel_declare(uint8_t **data, size_t *len)
     const struct bytes wasm = {*data, *len};
     uint8_t *declared;
 
-    if (!module_is_kernel(wasm) || pack_is_wrapped(wasm) || has_section(wasm)) return;
+    if (!module_is_kernel(wasm) || pack_is_wrapped(wasm) || next_kernel_has_section(wasm)) return;
     pack_declaration(&declared, len, wasm);
     free(*data);
     *data = declared;
@@ -25,7 +25,7 @@ void next_kernel_declare(uint8_t **data, size_t *len)
 
 bool next_kernel_is_without_undo(struct bytes wasm)
 {
-    return has_section(wasm) && !pack_runs_trial(wasm);
+    return next_kernel_has_section(wasm) && !pack_runs_trial(wasm);
 }
 
 enum status next_kernel_check_size(struct bytes wasm, const char *path, struct error_line *error)

@@ -24,6 +24,9 @@
     "take all deposits without a usable notice; if it cannot use the state or does not pay "    \
     "withdrawals, the funds of users who have not left can be locked permanently"
 
+/* A kernel that runs a trial leaves out a successor without it, unless the rollup is halted. */
+bool next_kernel_has_section(struct bytes wasm);
+
 /* Adds the section to `*data`, which is from malloc. It changes no file that has one, is wrapped or is no kernel. */
 void next_kernel_declare(uint8_t **data, size_t *len);
 

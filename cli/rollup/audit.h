@@ -42,6 +42,7 @@ struct audit_file {
     uint8_t *data; /* from malloc */
     size_t len;
     struct digest root;
+    bool may_run; /* it runs or can be activated, or nothing shows that it cannot */
 };
 
 /* Large. */
@@ -108,6 +109,15 @@ bool audit_read_values(struct audit *audit, struct rollup_values *ret_values, in
 
 /* The bytes of a string in hex, with their root. Empty for any other value. */
 struct audit_file audit_decode(const json_t *hex);
+
+/* The given kernel with that root, or NULL. */
+struct audit_file *audit_find_kernel(struct audit *audit, const struct digest *root);
+
+/* False, with a `failure`, unless the rollup node shows the kernel of that level. */
+bool audit_read_running(struct audit *audit, struct digest *ret_root, int32_t level);
+
+/* Sets each kernel's role, and reports nothing. It runs after audit_origination, which may add a kernel. */
+void audit_sort_kernels(struct audit *audit);
 
 /* The checks, in the order in which they run. Those from audit_bridge on need a configuration with a contract. */
 void audit_origination(struct audit *audit);

@@ -69,11 +69,12 @@ static bool is_bound(const struct audit *audit, const json_t *storage, struct co
             is_address(json_argument(ticket, 0), 1, audit->config.bridge.contract));
 }
 
-/* NULL if every kernel supports that version of the contract. */
+/* NULL if every kernel that may run supports that version of the contract. */
 static const char *too_old_kernel(const struct audit *audit, uint32_t version)
 {
     for (size_t i = 0; i < audit->kernels_count; i++)
-        if (pack_bridge_version(audit_bytes(&audit->kernels[i])) < version)
+        if (audit->kernels[i].may_run &&
+            pack_bridge_version(audit_bytes(&audit->kernels[i])) < version)
             return audit->kernels[i].path;
     return NULL;
 }

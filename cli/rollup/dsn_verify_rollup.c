@@ -184,6 +184,7 @@ static void check_configured(struct audit *audit)
 static int run_checks(struct audit *audit)
 {
     audit_origination(audit);
+    audit_sort_kernels(audit);
     audit_whitelist(audit);
     audit_commitments(audit);
     audit_election(audit);

@@ -58,7 +58,6 @@ void audit_committee(struct audit *audit)
     json_decref(hex);
 }
 
-/* Any of the given kernels may be running. */
 static enum replacement replacement_of_rollup(const struct audit *audit)
 {
     enum replacement worst = REPLACEMENT_NEVER;
@@ -66,7 +65,7 @@ static enum replacement replacement_of_rollup(const struct audit *audit)
     for (size_t i = 0; i < audit->kernels_count; i++) {
         const enum replacement replacement = replacement_of_kernel(audit_bytes(&audit->kernels[i]));
 
-        if (replacement > worst) worst = replacement;
+        if (audit->kernels[i].may_run && replacement > worst) worst = replacement;
     }
     return worst;
 }
@@ -119,7 +118,8 @@ static bool find_stretching(struct audit *audit, bool *ret_stretches)
 
     *ret_stretches = true;
     for (size_t i = 0; i < audit->kernels_count; i++)
-        if (!pack_runs_trial(audit_bytes(&audit->kernels[i]))) *ret_stretches = false;
+        if (audit->kernels[i].may_run && !pack_runs_trial(audit_bytes(&audit->kernels[i])))
+            *ret_stretches = false;
     if (audit->node_level == 0) return true;
     (void)snprintf(path, sizeof path, "durable/wasm_2_0_0/value?key=%.100s" L1_TIME_PATH,
                    audit->settings.prefix);

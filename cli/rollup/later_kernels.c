@@ -1,6 +1,4 @@
 /* Whether only the given kernels have run, and whether another is announced. audit.h has the argument. */
-#include <stdlib.h>
-
 #include "cli/kernel/next_kernel.h"
 #include "cli/rollup/audit.h"
 
@@ -15,17 +13,10 @@
 /* How often the end of one notice is followed to a later level. After that, the notice counts as passed. */
 #define POSTPONEMENTS_MAX 100u
 
-static const struct audit_file *find_kernel(const struct audit *audit, const struct digest *root)
-{
-    for (size_t i = 0; i < audit->kernels_count; i++)
-        if (digest_equal(&audit->kernels[i].root, root)) return &audit->kernels[i];
-    return NULL;
-}
-
 /* A root of zeros cancels an announcement. */
-static bool is_unknown(const struct audit *audit, const struct digest *root)
+static bool is_unknown(struct audit *audit, const struct digest *root)
 {
-    return !digest_is_zero(root) && find_kernel(audit, root) == NULL;
+    return !digest_is_zero(root) && audit_find_kernel(audit, root) == NULL;
 }
 
 /* ---- by L1's inbox --------------------------------------------------------------------------- */
@@ -36,7 +27,7 @@ struct scan {
     struct digest unknown;
 };
 
-static void scan_message(struct scan *scan, const struct audit *audit, const json_t *hex)
+static void scan_message(struct scan *scan, struct audit *audit, const json_t *hex)
 {
     uint8_t message[2 * INBOX_MESSAGE_BYTES_MAX];
     struct digest root;
@@ -186,30 +177,27 @@ static void report_no_undo(struct audit *audit, const char *check)
 /* A running kernel that has a trial refuses a successor without the section, and check_running reports any other. */
 static void check_announced(struct audit *audit, const struct audit_file *given)
 {
-    audit_report(audit, AUDIT_NOTE, "upgrade", TRUSTS_NODE, "%s is announced", given->path);
+    audit_report(audit, AUDIT_NOTE, "upgrade", TRUSTS_NODE, "%s is announced%s", given->path,
+                 given->may_run ? "" : ", but only a halted rollup would activate it");
     if (next_kernel_is_without_undo(audit_bytes(given))) report_no_undo(audit, "upgrade");
 }
 
 /* Returns the running kernel's root, or zeros. */
 static struct digest check_running(struct audit *audit)
 {
-    json_t *hex = audit_ask_node(audit, audit->node_level,
-                                 "durable/wasm_2_0_0/value?key=" ROLLUP_KERNEL_PATH);
-    const struct audit_file running = audit_decode(hex);
-    const struct audit_file *given = find_kernel(audit, &running.root);
+    struct digest root = {{0}};
+    const bool is_read = audit_read_running(audit, &root, audit->node_level);
+    const struct audit_file *given = audit_find_kernel(audit, &root);
 
-    json_decref(hex);
-    free(running.data);
-    if (running.len == 0)
+    if (!is_read)
         audit_report_failure(audit, "running");
     else if (given != NULL)
         audit_report(audit, AUDIT_OK, "running", TRUSTS_NODE, "%s", given->path);
     else
         audit_report(audit, AUDIT_WRONG, "running", TRUSTS_NODE,
-                     "kernel %s; expected --kernel or one of --upgrades",
-                     audit_hex(&running.root).text);
+                     "kernel %s; expected --kernel or one of --upgrades", audit_hex(&root).text);
     if (given != NULL && !pack_runs_trial(audit_bytes(given))) report_no_undo(audit, "running");
-    return running.root;
+    return root;
 }
 
 void audit_pending(struct audit *audit)
@@ -222,7 +210,7 @@ void audit_pending(struct audit *audit)
     }
     if (!audit_needs_node(audit, "upgrade")) return;
     const struct digest running = check_running(audit);
-    const struct audit_file *given = find_kernel(audit, root);
+    const struct audit_file *given = audit_find_kernel(audit, root);
 
     if (digest_is_zero(root) || digest_equal(root, &running))
         audit_report(audit, AUDIT_OK, "upgrade", TRUSTS_NODE, "none is announced");

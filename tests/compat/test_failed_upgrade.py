@@ -16,7 +16,7 @@ def refuse_plain_kernel(cluster, rollup):
     quorum = Quorum(cluster, rollup.url)
     plain = "--kernel", cluster.build / "rollup-kernel/kernel.wasm"
     quorum.decide("upgrade", (*plain, "--number", 2), plain)
-    quorum.upgrade("post", *plain, *quorum.file)
+    quorum.upgrade("post", "--force", *plain, *quorum.file)
     rollup.wait(lambda: "will not be activated" in quorum.upgrade("status", code=2), "status refuses the plain kernel")
 
 

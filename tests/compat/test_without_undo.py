@@ -44,12 +44,12 @@ class Vault(Deployment):
         command = self.members.tool("dsn"), "upgrade", "status", "--rollup-node-url", self.url
         return self.members.run_until(lambda done: text in done.stdout + done.stderr, *command)
 
-    def announce_file(self, kernel, *flags):
+    def announce_file(self, kernel, *flags, posting=()):
         """Returns the flags of its handover."""
         self.announcements += 1
         named = "--kernel", kernel, *flags
         root = self.quorum.decide("upgrade", (*named, "--number", self.announcements), named).split()[-1]
-        self.quorum.upgrade("post", *named, *self.quorum.file)
+        self.quorum.upgrade("post", *named, *posting, *self.quorum.file)
         self.status_says(f"kernel {root}\nripe")
         return "--rollup", self.quorum.address, "--kernel", root
 
@@ -94,7 +94,10 @@ def rehearse_others(rollup, build, released, directory):
 
 def refuse_without_flag(rollup, kernel):
     rollup.expect(2, "rehearse", "--kernel", kernel, says=["would refuse", FLAG])
-    named = rollup.announce_file(kernel)
+    rollup.expect(2, "propose", "--rollup", rollup.quorum.address, "--until", 9, "--kernel", kernel,
+                  "--output", rollup.quorum.file[-1], says=["would not activate", FLAG])
+    named = rollup.announce_file(kernel, posting=["--force"])
+    rollup.expect(2, "post", "--kernel", kernel, *rollup.quorum.file, says=["would not activate", FLAG])
     rollup.expect(2, "status", says=["will not be activated", FLAG])
     rollup.quorum.is_refused(named, FLAG)
     rollup.members.change(*named, submitting=["--force"])

@@ -16,7 +16,7 @@ class Quorum:
 
     def dsn(self, *words, code=0):
         done = self.cluster.run(self.cluster.tool("dsn"), *words, code=code)
-        return (done.stdout + done.stderr).strip()
+        return (done.stderr + done.stdout).strip()
 
     def decide(self, what, proposing, signing=()):
         said = self.dsn(what, "propose", "--rollup", self.address, "--until", 1000000,

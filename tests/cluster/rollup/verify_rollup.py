@@ -23,6 +23,8 @@ CONTRACT = f"context/contracts/{BRIDGE}/"
 NEED_NODE = "commitments committee backing halt"
 RECORD_BYTES = 41 + 4 * 68
 CUSTOM = "tests/kernel/kernel_token_library.wasm"
+OTHER_ROLLUP = "sr16gW4duQ14BRJ1Yj4HzGxgxUsZXhU8j2S2"
+PLAIN = "rollup-kernel/kernel.wasm"
 
 
 def prim(name, *arguments):
@@ -79,6 +81,7 @@ class World:
     def reset(self):
         self.kernel, self.final, self.lag, self.oldest = self.packed, FINAL, 0, 0
         self.root, self.announced = self.next_root, range(0)  # the levels in which /upgrade names that root
+        self.injections = 0
         self.postponed = 0  # levels, by which the notice grows in its last level
         self.script = copy.deepcopy(self.honest_script)
         self.origination = {"kind": "smart_rollup_originate", "pvm_kind": "wasm_2_0_0", "kernel": self.installer.hex(),
@@ -115,6 +118,9 @@ class World:
     def answer_as_node(self, path):
         if path == "/global/smart_rollup_address":
             return ROLLUP
+        if path == "/local/batcher/injection":
+            self.injections += 1
+            return []
         block, _, rest = path.removeprefix("/global/block/").partition("/")
         level = int(block) if block.isdecimal() else self.final - self.lag
         if level < self.oldest:
@@ -197,6 +203,58 @@ def announced_without_undo(world):
     world.expect("its announcement was cancelled", "--upgrades", no_trial)
 
 
+def a_kernel_that_never_ran(world):
+    """The plain kernel lacks the bridge, and the section that an application's kernel requires."""
+    plain = world.cluster.build / PLAIN
+    root = world.root_of(plain)
+    for why, end in ("has lapsed", FIRST + NOTICE + 9), ("is past its notice", FINAL + 1):
+        world.root, world.announced = root, range(FIRST, end)
+        report = world.expect(f"the plain kernel {why}", "--upgrades", plain)
+        check(("only a halted rollup" in report) == (end > FINAL), report)
+    world.expect("without a rollup node", "--upgrades", plain, has_node=False, unchecked=NEED_NODE + " kernels upgrade")
+    world.root, world.announced = root, range(FINAL - 5, FINAL + 1)
+    world.originate(world.write("earlier", world.packed.read_bytes().replace(b"dsn-upgrade", b"old-release")))
+    world.expect("a kernel of an earlier release would activate it", "--upgrades", plain, "--min-notice", "0s",
+                 wrong="binding")
+
+
+def a_kernel_that_would_be_left_out(world):
+    plain, proposal = world.cluster.build / PLAIN, world.folder / "left_out.json"
+    node, committee = ("--rollup-node-url", world.node_url), ("--committee", world.cluster.committee)
+
+    def propose(*flags, kernel=plain, rollup=ROLLUP, code=0):
+        proposal.unlink(missing_ok=True)
+        said = world.dsn("upgrade", "propose", "--rollup", rollup, "--until", 1, "--kernel", kernel, "--output",
+                         proposal, *flags, code=code).stderr
+        check(proposal.exists() == (code == 0), f"{flags}: {said}")
+        return said
+
+    def post(*flags, code=0):
+        world.injections = 0
+        said = world.dsn("upgrade", "post", *committee, "--kernel", plain, proposal, *node, *flags, code=code).stderr
+        check(world.injections == (code == 0), f"{flags}: {world.injections} injections: {said}")
+        return said
+
+    check("would not activate" in propose(*node, code=2), "propose takes the plain kernel")
+    for kernel, *flags in (plain, "--without-undo"), (world.next,), ("none",):
+        check(propose(*node, *flags, kernel=kernel) == propose(*flags, kernel=kernel) == "", f"{kernel}: a warning")
+    check("not checked" in propose(*node, rollup=OTHER_ROLLUP), "no warning for another rollup's node")
+    check("not checked" in propose(), "no warning without a node")
+    for n in 1, 2, 3:
+        world.dsn("upgrade", "sign", *committee, "--kernel", plain, "--key", world.cluster.home(n) / "key", proposal)
+    check("would not activate" in post(code=2), "post takes the plain kernel")
+    post("--force")
+    takers = {"/fault/migration": b"the rollup is halted"}, {"/kernel/boot.wasm": plain.read_bytes()}
+    for values in takers:
+        world.values |= values
+        check(post() == "", f"post warns with {values.keys()}")
+        world.reset()
+    for values in takers:
+        world.values |= values
+        check(propose(*node) == "", f"propose warns with {values.keys()}")
+        world.reset()
+
+
 def by_l1_alone(world):
     def posted(address):
         return [{"message": ["", "00", f"00{address.hex()}04{'00' * 12}{world.root}"]}]
@@ -224,7 +282,14 @@ def bridges(world):
         world.origination["parameters_ty"] = value
         world.expect(f"the type {value}", wrong=wrong)
     old = world.write("old", world.built.read_bytes().replace(b"bridge_v3 token", b"bridge_v3 tokeN"))
-    world.expect("a kernel without tokens", "--upgrades", old, wrong="binding")
+    world.root, world.announced = world.root_of(old), range(FINAL - 5, FINAL + 1)
+    world.expect("a kernel without tokens is announced", "--upgrades", old, wrong="binding")
+    world.values["/kernel/boot.wasm"] = old.read_bytes()
+    world.expect("it runs", "--upgrades", old, wrong="binding")
+    world.expect("it may run", "--upgrades", old, has_node=False, wrong="binding",
+                 unchecked=NEED_NODE + " kernels upgrade")
+    world.root, world.announced = world.root_of(old), range(FIRST, FIRST + NOTICE + 9)
+    world.expect("its announcement has lapsed", "--upgrades", old)
     world.context["ticket_balance"] = "4"
     world.expect("missing tickets", wrong="backing")
 
@@ -306,8 +371,9 @@ def short_blocks(world):
     for stored in 2, 6:
         world.values["/time"] = struct.pack("<QII", 1, FINAL, stored)
         expect_notice(f"a kernel that has measured {stored} s", 3 * NOTICE)
-    old = world.write("old", world.built.read_bytes().replace(b"dsn-upgrade", b"old-release"))
-    for levels, wrong, flags in (3 * NOTICE, "", ()), (NOTICE, "notice", ("--upgrades", old)):
+    old = world.write("old", world.built.read_bytes().replace(b"/trial", b"/other"))
+    for levels, wrong, flags in ((3 * NOTICE, "", ()), (3 * NOTICE, "", ("--upgrades", world.cluster.build / PLAIN)),
+                                 (NOTICE, "notice", ("--upgrades", old))):
         world.final = FIRST + 3
         expect_notice("without a rollup node", levels, *flags, has_node=False, wrong=wrong, unchecked=NEED_NODE)
 
@@ -317,7 +383,7 @@ def bad_input(world):
                                (2, "expected a DSN kernel", "--kernel", world.write("empty", b"")),
                                (2, "missing", "--upgrades", world.folder / "missing"),
                                (2, "expected an address", "--rollup", BRIDGE),
-                               (1, "lacks this rollup", "--rollup", "sr16gW4duQ14BRJ1Yj4HzGxgxUsZXhU8j2S2")):
+                               (1, "lacks this rollup", "--rollup", OTHER_ROLLUP)):
         done = world.dsn("verify-rollup", *world.flags(), *flags, code=code)
         check(text in done.stderr.splitlines()[-1] and not done.stdout, f"{flags}: {done}")
 
@@ -326,7 +392,8 @@ def test(args, directory, clusters):
     clusters.append(cluster := Cluster(directory, args.build, count=4))
     cluster.make_committee()
     world = World(cluster)
-    for cases in (originations, later_kernels, announced_without_undo, by_l1_alone, bridges, stakers, governance,
+    for cases in (originations, later_kernels, announced_without_undo, a_kernel_that_never_ran,
+                  a_kernel_that_would_be_left_out, by_l1_alone, bridges, stakers, governance,
                   committee_for_sale, short_blocks, bad_input):
         cases(world)
 
