@@ -118,6 +118,7 @@ dsn_sources = files(
   'rollup/governance.c',
   'rollup/kernel_roles.c',
   'rollup/later_kernels.c',
+  'rollup/replaced_kernels.c',
   'rollup/stakers.c',
   'snapshot/archive_copy.c',
   'snapshot/dsn_snapshot.c',

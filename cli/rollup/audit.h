@@ -20,6 +20,7 @@ struct audit_settings {
     char *rollup;
     char *kernel;
     struct config_list upgrades;
+    struct config_list may_return;
     char *installer;
     char *committee;
     char *rollup_node_url;
@@ -42,7 +43,9 @@ struct audit_file {
     uint8_t *data; /* from malloc */
     size_t len;
     struct digest root;
-    bool may_run; /* it runs or can be activated, or nothing shows that it cannot */
+    bool may_run;        /* it runs or can be activated, or nothing shows that it cannot */
+    bool is_past_notice; /* it has run, or could have */
+    bool is_replaced;    /* and another one took over later */
 };
 
 /* Large. */
@@ -116,8 +119,24 @@ struct audit_file *audit_find_kernel(struct audit *audit, const struct digest *r
 /* False, with a `failure`, unless the rollup node shows the kernel of that level. */
 bool audit_read_running(struct audit *audit, struct digest *ret_root, int32_t level);
 
-/* Sets each kernel's role, and reports nothing. It runs after audit_origination, which may add a kernel. */
+/* Sets each kernel's `may_run`, and reports nothing. It runs after audit_origination, which may add a kernel. */
 void audit_sort_kernels(struct audit *audit);
+
+/* The levels between two samples of the rollup node's history. 0, with a `failure`, if there would be too many. */
+int64_t audit_sample_step(struct audit *audit);
+
+/* Whether the announcement that was seen at that level lasted its notice. False if the rollup node does not say. */
+bool audit_follow_notice(struct audit *audit,
+                         bool *ret_passes,
+                         struct announcement seen,
+                         int32_t level);
+
+/* Marks the kernels that the rollup has left behind. False, with a `failure`, if it may have missed one. */
+bool audit_find_replaced(struct audit *audit);
+bool audit_is_replaced(struct audit *audit, const struct audit_file *kernel);
+
+/* True if --may-return names it. */
+bool audit_may_return(const struct audit *audit, const struct audit_file *kernel);
 
 /* The checks, in the order in which they run. Those from audit_bridge on need a configuration with a contract. */
 void audit_origination(struct audit *audit);

@@ -21,6 +21,10 @@ static const struct config_field fields[] = {
      "the rollup's first kernel, packed or as built, whose code you trust", 0},
     {"upgrades", CONFIG_LIST, FIELD(upgrades), "", 0, 0, NULL,
      "later and announced kernels whose code you trust", 0},
+    {"may_return", CONFIG_LIST, FIELD(may_return), "", 0, 0, NULL,
+     "files among --kernel and --upgrades that may run again, although another kernel has replaced "
+     "them",
+     0},
     {"installer", CONFIG_STRING, FIELD(installer), "", 0, 0, NULL,
      "installer.wasm that you made yourself with the originator's build of DSN; empty: only this "
      "build's installer passes",
@@ -72,6 +76,24 @@ static enum status add_kernel(struct audit *audit, const char *path, struct erro
                           "%s: expected a DSN kernel of this release or an earlier one", path);
 }
 
+static enum status check_may_return(const struct audit *audit, struct error_line *error)
+{
+    const struct config_list *paths = &audit->settings.may_return;
+
+    for (size_t i = 0; i < paths->count; i++) {
+        size_t given = 0;
+
+        while (given < audit->kernels_count &&
+               strcmp(audit->kernels[given].path, paths->items[i]) != 0)
+            given++;
+        if (given == audit->kernels_count)
+            return error_line_set(error, ERR_CONFIG,
+                                  "--may-return: %s: expected a name as in --kernel or --upgrades",
+                                  paths->items[i]);
+    }
+    return OK;
+}
+
 static enum status read_inputs(struct audit *audit, struct error_line *error)
 {
     const struct audit_settings *settings = &audit->settings;
@@ -81,6 +103,7 @@ static enum status read_inputs(struct audit *audit, struct error_line *error)
     enum status status = add_kernel(audit, settings->kernel, error);
     for (size_t i = 0; status == OK && i < settings->upgrades.count; i++)
         status = add_kernel(audit, settings->upgrades.items[i], error);
+    if (status == OK) status = check_may_return(audit, error);
     if (status == OK && settings->installer[0] != '\0')
         status = kernel_file_read(&audit->installer.data, &audit->installer.len,
                                   settings->installer, error);

@@ -94,23 +94,37 @@ static bool scan_inbox(struct audit *audit)
 
 /* ---- by the rollup node's earlier states ----------------------------------------------------- */
 
+bool audit_follow_notice(struct audit *audit,
+                         bool *ret_passes,
+                         struct announcement seen,
+                         int32_t level)
+{
+    struct rollup_values values = {.upgrade = seen};
+    uint64_t ends = (uint64_t)level;
+
+    /* Shorter blocks and migrations postpone the end of a notice. */
+    *ret_passes = false;
+    for (uint32_t i = 0; values.upgrade.from > ends && i < POSTPONEMENTS_MAX; i++) {
+        ends = values.upgrade.from;
+        if (ends > (uint64_t)audit->node_level) return true;
+        if (!audit_read_values(audit, &values, (int32_t)ends - 1)) return false;
+        if (values.upgrade.number != seen.number) return true;
+    }
+    *ret_passes = true;
+    return true;
+}
+
 /* Reports only AUDIT_WRONG. After its notice a kernel can come and go within one level, so one that got so far counts as run. */
 static enum audit_verdict sample(struct audit *audit, int32_t level)
 {
     struct rollup_values values;
+    bool passes;
 
     if (!audit_read_values(audit, &values, level)) return AUDIT_UNCHECKED;
     const struct announcement seen = values.upgrade;
     if (!is_unknown(audit, &seen.root)) return AUDIT_OK;
-
-    /* Shorter blocks and migrations postpone the end of a notice. */
-    uint64_t ends = (uint64_t)level;
-    for (uint32_t i = 0; values.upgrade.from > ends && i < POSTPONEMENTS_MAX; i++) {
-        ends = values.upgrade.from;
-        if (ends > (uint64_t)audit->node_level) return AUDIT_OK;
-        if (!audit_read_values(audit, &values, (int32_t)ends - 1)) return AUDIT_UNCHECKED;
-        if (values.upgrade.number != seen.number) return AUDIT_OK;
-    }
+    if (!audit_follow_notice(audit, &passes, seen, level)) return AUDIT_UNCHECKED;
+    if (!passes) return AUDIT_OK;
     audit_report(audit, AUDIT_WRONG, "kernels", TRUSTS_NODE,
                  "kernel %s, announced by level %d, passed its notice and may have run; expected "
                  "it among --upgrades",
@@ -119,15 +133,20 @@ static enum audit_verdict sample(struct audit *audit, int32_t level)
 }
 
 /* The samples are closer than a notice, so they meet every announcement that lasted one. */
-static enum audit_verdict sample_history(struct audit *audit)
+int64_t audit_sample_step(struct audit *audit)
 {
     const int64_t step = (int64_t)SAMPLE_TIMEOUTS * audit->config.bridge.timeout;
-    enum audit_verdict verdict = AUDIT_OK;
 
-    if (audit->node_level - audit->first_level >= step * SAMPLES_MAX) {
-        (void)error_line_set(&audit->failure, OK, "the notice is too short for so many levels");
-        return AUDIT_UNCHECKED;
-    }
+    if (audit->node_level - audit->first_level < step * SAMPLES_MAX) return step;
+    (void)error_line_set(&audit->failure, OK, "the notice is too short for so many levels");
+    return 0;
+}
+
+static enum audit_verdict sample_history(struct audit *audit)
+{
+    const int64_t step = audit_sample_step(audit);
+    enum audit_verdict verdict = step > 0 ? AUDIT_OK : AUDIT_UNCHECKED;
+
     for (int64_t level = audit->first_level + step;
          verdict == AUDIT_OK && level <= audit->node_level; level += step)
         verdict = sample(audit, (int32_t)level);
@@ -200,6 +219,30 @@ static struct digest check_running(struct audit *audit)
     return root;
 }
 
+static void check_returns(struct audit *audit, const struct digest *running)
+{
+    const bool is_known = audit_find_replaced(audit);
+    const struct digest *roots[] = {running, &audit->values.upgrade.root};
+    const size_t count = digest_equal(roots[0], roots[1]) ? 1 : 2;
+
+    for (size_t i = 0; i < count; i++) {
+        const struct audit_file *given = audit_find_kernel(audit, roots[i]);
+        const char *what = i == 0 ? "runs" : "is announced";
+
+        if (given == NULL || !given->may_run || audit_may_return(audit, given)) continue;
+        if (audit_is_replaced(audit, given))
+            audit_report(audit, AUDIT_WRONG, "return", TRUSTS_NODE,
+                         "%s %s, although another kernel has replaced it, maybe for a fault; if "
+                         "you still trust it, name it in --may-return",
+                         given->path, what);
+        else if (!is_known)
+            audit_report(
+                audit, AUDIT_UNCHECKED, "return", NULL,
+                "%s %s; only an archive rollup node shows whether it was replaced before: %s",
+                given->path, what, audit->failure.text);
+    }
+}
+
 void audit_pending(struct audit *audit)
 {
     const struct digest *root = &audit->values.upgrade.root;
@@ -221,6 +264,7 @@ void audit_pending(struct audit *audit)
                      "kernel %s is announced, and would control all deposits; expected it among "
                      "--upgrades",
                      audit_hex(root).text);
+    if (audit->settings.upgrades.count > 0) check_returns(audit, &running);
     if ((audit->values.present & ROLLUP_NEXT_SETTINGS) != 0)
         audit_report(audit, AUDIT_NOTE, "settings", TRUSTS_NODE,
                      "new ones can take effect from level %u, and stakers must follow them",

@@ -81,6 +81,7 @@ class World:
     def reset(self):
         self.kernel, self.final, self.lag, self.oldest = self.packed, FINAL, 0, 0
         self.root, self.announced = self.next_root, range(0)  # the levels in which /upgrade names that root
+        self.history = {}  # by level, in order: the values that change there
         self.injections = 0
         self.postponed = 0  # levels, by which the notice grows in its last level
         self.script = copy.deepcopy(self.honest_script)
@@ -130,7 +131,9 @@ class World:
             ends = self.announced.start + NOTICE
             return struct.pack("<QQ", 1, ends + self.postponed * (level >= ends - 1)).hex() + self.root
         if key:
-            return self.values[key].hex() if key in self.values else None
+            past = [values[key] for start, values in self.history.items() if start <= level and key in values]
+            value = past[-1] if past else self.values.get(key)
+            return None if value is None else value.hex()
         return {"level": level, "hash": "B1", "state_hash": "srs1true"}[rest]
 
     def flags(self, has_node=True):
@@ -201,6 +204,57 @@ def announced_without_undo(world):
         check(("cannot undo" in report) == (kernel == no_trial), report)
     world.root, world.announced = world.root_of(no_trial), range(FIRST, FIRST + NOTICE - 1)
     world.expect("its announcement was cancelled", "--upgrades", no_trial)
+
+
+def returns(world):
+    """The user must give every past kernel, also one that was replaced for a fault."""
+    first, second = world.packed, world.next
+    third = world.write("third", with_section(world.built.read_bytes(), b"third"))
+    roots = {kernel: bytes.fromhex(world.root_of(kernel)) for kernel in (first, second, third, world.built)}
+
+    def play(*steps):
+        """Each step announces a kernel. After the notice it `runs`, `lapses`, is `undone` or stays `ripe`."""
+        level, running = FIRST + 1, first
+        for number, (kernel, end) in enumerate(steps, 1):
+            def announcement(ends, root=roots[kernel], number=number):
+                return {"/upgrade": struct.pack("<QQ", number, ends) + root}
+
+            def boot(kernel, trial=None):
+                return {"/kernel/boot.wasm": kernel.read_bytes(), "/trial": trial}
+
+            ripe, over = level + NOTICE, level + 2 * NOTICE
+            world.history |= {level: announcement(ripe), ripe: announcement(0)}
+            ended = announcement(0, bytes(32))
+            world.history |= {"runs": {ripe + 1: boot(kernel)}, "lapses": {over: ended}, "ripe": {},
+                              "undone": {ripe + 1: boot(kernel, bytes(56)), over: boot(running) | ended}}[end]
+            level, running = over + 1, kernel if end == "runs" else running
+        world.final = level + 1
+
+    for order in f"{second},{third}", f"{third},{second}":
+        for steps in (((second, "runs"), (third, "ripe")), ((second, "runs"), (third, "runs")),
+                      ((second, "lapses"), (second, "ripe")), ((second, "undone"), (third, "ripe")),
+                      ((second, "undone"), (second, "runs")), ((second, "runs"), (second, "ripe"))):
+            play(*steps)
+            world.expect(f"no return in {steps}", "--upgrades", order)
+    given = "--upgrades", f"{second},{third}"
+    for steps in (((second, "runs"), (first, "ripe")), ((second, "runs"), (first, "runs")),
+                  ((second, "runs"), (third, "runs"), (second, "ripe")),
+                  ((second, "runs"), (third, "runs"), (second, "runs")),
+                  ((second, "lapses"), (third, "runs"), (second, "ripe"))):
+        for allowed, wrong in ("", "return"), (third, "return"), (steps[-1][0], ""):
+            play(*steps)
+            world.expect(f"a return in {steps}", *given, "--may-return", allowed, wrong=wrong)
+    play((second, "runs"), (first, "lapses"))
+    world.expect("a return that has lapsed", *given)
+    for wrong, *steps in (("", (world.built, "runs"), (second, "ripe")),
+                          ("return", (second, "runs"), (world.built, "ripe"))):
+        play(*steps)
+        world.kernel = world.built
+        world.expect(f"the first kernel as built in {steps}", *given, wrong=wrong)
+    for last, wrong in (third, ""), (first, "return"):
+        play((second, "runs"), (last, "ripe"))
+        world.oldest = FINAL - 50
+        world.expect("a rollup node that prunes", *given, wrong=wrong, unchecked="kernels return")
 
 
 def a_kernel_that_never_ran(world):
@@ -382,6 +436,7 @@ def bad_input(world):
     for code, text, *flags in ((2, "is an installer", "--kernel", world.folder / "pages/installer.wasm"),
                                (2, "expected a DSN kernel", "--kernel", world.write("empty", b"")),
                                (2, "missing", "--upgrades", world.folder / "missing"),
+                               (2, "--may-return", "--may-return", world.next),
                                (2, "expected an address", "--rollup", BRIDGE),
                                (1, "lacks this rollup", "--rollup", OTHER_ROLLUP)):
         done = world.dsn("verify-rollup", *world.flags(), *flags, code=code)
@@ -392,7 +447,7 @@ def test(args, directory, clusters):
     clusters.append(cluster := Cluster(directory, args.build, count=4))
     cluster.make_committee()
     world = World(cluster)
-    for cases in (originations, later_kernels, announced_without_undo, a_kernel_that_never_ran,
+    for cases in (originations, later_kernels, announced_without_undo, returns, a_kernel_that_never_ran,
                   a_kernel_that_would_be_left_out, by_l1_alone, bridges, stakers, governance,
                   committee_for_sale, short_blocks, bad_input):
         cases(world)
