@@ -3,7 +3,7 @@
  *
  *   1. The origination is the first kernel, or DSN's installer of it, which leaves nothing else in storage.
  *   2. Such a kernel gives way only to one that was announced in L1's inbox, and stood at /upgrade for a whole notice. So if
- *      every such announcement names a given kernel, no other has run.
+ *      every such announcement names a given kernel, or one that the running kernel refuses, no other has run.
  *   3. L1 does not run kernels, so its commitments must equal the state that a rollup node has computed.
  *
  * The present state cannot replace step 2: another kernel could have planted a balance, removed its traces and put the first
@@ -125,11 +125,15 @@ void audit_sort_kernels(struct audit *audit);
 /* The levels between two samples of the rollup node's history. 0, with a `failure`, if there would be too many. */
 int64_t audit_sample_step(struct audit *audit);
 
-/* Whether the announcement that was seen at that level lasted its notice. False if the rollup node does not say. */
+/* Follows the announcement that was seen at that level. `ret_passed` is a level at the end of its notice or later, in which it
+ * still stood, or 0 if it did not get so far. False if the rollup node does not say. */
 bool audit_follow_notice(struct audit *audit,
-                         bool *ret_passes,
+                         int32_t *ret_passed,
                          struct announcement seen,
                          int32_t level);
+
+/* True if the state of that level has the announced file, and shows that the rollup would not activate it. */
+bool audit_was_left_out(struct audit *audit, const struct digest *root, int32_t level);
 
 /* Marks the kernels that the rollup has left behind. False, with a `failure`, if it may have missed one. */
 bool audit_find_replaced(struct audit *audit);

@@ -95,7 +95,7 @@ static bool scan_inbox(struct audit *audit)
 /* ---- by the rollup node's earlier states ----------------------------------------------------- */
 
 bool audit_follow_notice(struct audit *audit,
-                         bool *ret_passes,
+                         int32_t *ret_passed,
                          struct announcement seen,
                          int32_t level)
 {
@@ -103,28 +103,33 @@ bool audit_follow_notice(struct audit *audit,
     uint64_t ends = (uint64_t)level;
 
     /* Shorter blocks and migrations postpone the end of a notice. */
-    *ret_passes = false;
+    *ret_passed = 0;
     for (uint32_t i = 0; values.upgrade.from > ends && i < POSTPONEMENTS_MAX; i++) {
         ends = values.upgrade.from;
         if (ends > (uint64_t)audit->node_level) return true;
-        if (!audit_read_values(audit, &values, (int32_t)ends - 1)) return false;
+        level = (int32_t)ends - 1;
+        if (!audit_read_values(audit, &values, level)) return false;
         if (values.upgrade.number != seen.number) return true;
     }
-    *ret_passes = true;
+    *ret_passed = level;
     return true;
 }
 
-/* Reports only AUDIT_WRONG. After its notice a kernel can come and go within one level, so one that got so far counts as run. */
-static enum audit_verdict sample(struct audit *audit, int32_t level)
+/* Reports only AUDIT_WRONG. After its notice a kernel can come and go within one level, so one that got so far counts as run, unless it could not be activated. `left_out` is the number of the last such announcement. */
+static enum audit_verdict sample(struct audit *audit, uint64_t *left_out, int32_t level)
 {
     struct rollup_values values;
-    bool passes;
+    int32_t passed;
 
     if (!audit_read_values(audit, &values, level)) return AUDIT_UNCHECKED;
     const struct announcement seen = values.upgrade;
-    if (!is_unknown(audit, &seen.root)) return AUDIT_OK;
-    if (!audit_follow_notice(audit, &passes, seen, level)) return AUDIT_UNCHECKED;
-    if (!passes) return AUDIT_OK;
+    if (!is_unknown(audit, &seen.root) || seen.number == *left_out) return AUDIT_OK;
+    if (!audit_follow_notice(audit, &passed, seen, level)) return AUDIT_UNCHECKED;
+    if (passed == 0) return AUDIT_OK;
+    if (audit_was_left_out(audit, &seen.root, passed)) {
+        *left_out = seen.number;
+        return AUDIT_OK;
+    }
     audit_report(audit, AUDIT_WRONG, "kernels", TRUSTS_NODE,
                  "kernel %s, announced by level %d, passed its notice and may have run; expected "
                  "it among --upgrades",
@@ -146,10 +151,11 @@ static enum audit_verdict sample_history(struct audit *audit)
 {
     const int64_t step = audit_sample_step(audit);
     enum audit_verdict verdict = step > 0 ? AUDIT_OK : AUDIT_UNCHECKED;
+    uint64_t left_out = 0;
 
     for (int64_t level = audit->first_level + step;
          verdict == AUDIT_OK && level <= audit->node_level; level += step)
-        verdict = sample(audit, (int32_t)level);
+        verdict = sample(audit, &left_out, (int32_t)level);
     return verdict;
 }
 
@@ -169,7 +175,7 @@ static void check_history(struct audit *audit)
     const enum audit_verdict verdict = sample_history(audit);
     if (verdict == AUDIT_OK)
         audit_report(audit, AUDIT_OK, "kernels", TRUSTS_NODE,
-                     "no other kernel than those given has passed a notice");
+                     "no other kernel than those given can have been activated");
     if (verdict == AUDIT_UNCHECKED)
         audit_report(audit, AUDIT_UNCHECKED, "kernels", NULL,
                      "%s; that needs an archive rollup node: %s", by_l1.text, audit->failure.text);

@@ -63,8 +63,11 @@ static bool sample(struct walk *walk, struct audit *audit, int32_t level)
     walk->announced = values.upgrade;
 
     struct audit_file *next = first_entry(audit, &values.upgrade.root);
-    return next == NULL || next->is_past_notice ||
-           audit_follow_notice(audit, &next->is_past_notice, values.upgrade, level);
+    int32_t passed;
+    if (next == NULL || next->is_past_notice) return true;
+    if (!audit_follow_notice(audit, &passed, values.upgrade, level)) return false;
+    next->is_past_notice = passed > 0;
+    return true;
 }
 
 bool audit_find_replaced(struct audit *audit)

@@ -9,6 +9,7 @@ import sys
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[3]))
 from tests.lib.bank import BRIDGE, USER, unbase58
+from tests.lib.formats import digest, page_tree
 from tests.lib.harness import Cluster, check, main
 from tests.lib.origination_tools import ROLLUP, JsonServer, recorded
 from tests.lib.scripted_seats import write_terms
@@ -272,6 +273,31 @@ def a_kernel_that_never_ran(world):
                  wrong="binding")
 
 
+def a_kernel_that_never_ran_needs_no_file(world):
+    """The rollup node's past state has its pages. A later state could be a lie of that kernel."""
+    plain, last = world.cluster.build / PLAIN, FIRST + NOTICE - 1
+    earlier = world.packed.read_bytes().replace(b"dsn-upgrade", b"old-release")
+
+    def announce(kernel, stored_from=last):
+        pages, root = page_tree(kernel.read_bytes())
+        world.root, world.announced = root.hex(), range(FIRST, FIRST + 2 * NOTICE)
+        world.history = {stored_from: {f"/pages/{2**64 - 5}/{digest(page).hex()}": page for page in pages}}
+
+    announce(plain)
+    world.expect("the plain kernel has lapsed")
+    announce(world.next)
+    world.expect("a kernel with the section", wrong="kernels")
+    announce(plain, stored_from=last + 1)
+    world.expect("pages that came after the notice", wrong="kernels")
+    for path in "/trial", "/fault/migration":
+        announce(plain)
+        world.history |= {FIRST: {path: b"1"}, last + 1: {path: None}}
+        world.expect(f"the rollup had {path}", wrong="kernels")
+    announce(plain)
+    world.originate(world.write("earlier", earlier))
+    world.expect("a kernel of an earlier release ran", "--min-notice", "0s", wrong="kernels")
+
+
 def a_kernel_that_would_be_left_out(world):
     plain, proposal = world.cluster.build / PLAIN, world.folder / "left_out.json"
     node, committee = ("--rollup-node-url", world.node_url), ("--committee", world.cluster.committee)
@@ -448,8 +474,8 @@ def test(args, directory, clusters):
     cluster.make_committee()
     world = World(cluster)
     for cases in (originations, later_kernels, announced_without_undo, returns, a_kernel_that_never_ran,
-                  a_kernel_that_would_be_left_out, by_l1_alone, bridges, stakers, governance,
-                  committee_for_sale, short_blocks, bad_input):
+                  a_kernel_that_never_ran_needs_no_file, a_kernel_that_would_be_left_out, by_l1_alone, bridges, stakers,
+                  governance, committee_for_sale, short_blocks, bad_input):
         cases(world)
 
 
