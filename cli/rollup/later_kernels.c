@@ -115,7 +115,8 @@ bool audit_follow_notice(struct audit *audit,
     return true;
 }
 
-/* Reports only AUDIT_WRONG. After its notice a kernel can come and go within one level, so one that got so far counts as run, unless it could not be activated. `left_out` is the number of the last such announcement. */
+/* Reports only AUDIT_WRONG. After its notice a kernel can come and go within one level, so one that got so far counts as run,
+ * unless it could not be activated. `left_out` is the number of the last such announcement. */
 static enum audit_verdict sample(struct audit *audit, uint64_t *left_out, int32_t level)
 {
     struct rollup_values values;
@@ -243,7 +244,7 @@ static void check_returns(struct audit *audit, const struct digest *running)
                          given->path, what);
         else if (!is_known)
             audit_report(
-                audit, AUDIT_UNCHECKED, "return", NULL,
+                audit, AUDIT_NOTE, "return", TRUSTS_NODE,
                 "%s %s; only an archive rollup node shows whether it was replaced before: %s",
                 given->path, what, audit->failure.text);
     }

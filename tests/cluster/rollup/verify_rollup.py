@@ -255,7 +255,8 @@ def returns(world):
     for last, wrong in (third, ""), (first, "return"):
         play((second, "runs"), (last, "ripe"))
         world.oldest = FINAL - 50
-        world.expect("a rollup node that prunes", *given, wrong=wrong, unchecked="kernels return")
+        report = world.expect("a rollup node that prunes", *given, wrong=wrong, unchecked="kernels")
+        check("only an archive rollup node shows whether it was replaced" in report, report)
 
 
 def a_kernel_that_never_ran(world):
