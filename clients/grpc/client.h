@@ -113,7 +113,7 @@ struct client_event {
     /* EXPORT_DONE: what comes next is kept by none of the channels' nodes, and this is the lowest id
      * above it that one of them keeps; 0: not said */
     uint64_t oldest_id;
-    bool is_pruned_by_all; /* EXPORT_DONE: each member and named node has said so itself */
+    bool is_pruned_by_all; /* EXPORT_DONE: each server but the reserve has said so itself */
     bool sent; /* SUBMITTED: the whole request went out, so the server may have taken it */
     uint64_t elapsed_us;     /* SUBMITTED: from client_submit to the answer */
     enum client_level level; /* SUBMITTED: reached */

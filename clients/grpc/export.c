@@ -181,7 +181,8 @@ static void finish_connection(struct client_export *export)
     event->event.code = result.code;
     event->event.is_foreign = result.is_foreign;
     if (final) {
-        const uint64_t needed = places_of(&export->route) & ~export->route.optional;
+        const struct route *route = &export->route;
+        const uint64_t needed = places_of(route) & ~route->optional & ~route->reserve;
 
         event->event.oldest_id = best_offer(export);
         event->event.is_pruned_by_all = export->lacking != 0 && (needed & ~export->lacking) == 0;

@@ -29,6 +29,7 @@ static struct world {
     bool has_news;
     struct members_tip tip;
     uint64_t oldest;
+    bool is_pruned_by_all;
 } world;
 
 static void open_libdsn(void)
@@ -205,6 +206,7 @@ static void on_ended(void *context, const struct stream_end *end)
     (void)context;
     world.has_news = true;
     world.oldest = end->oldest;
+    world.is_pruned_by_all = end->is_pruned_by_all;
 }
 
 static void follow_until_news(void)
@@ -290,6 +292,7 @@ static void one_elected_member_cannot_hide_where_the_history_begins(void **state
         follow_until_news();
         assert_true(lying_members_lies() > 0);
         assert_int_equal(world.oldest, LYING_PRUNED_LAST);
+        assert_true(world.is_pruned_by_all);
         end();
     }
 }
