@@ -39,10 +39,11 @@ def check_l1(url, contract):
 
 
 def junk_refuses_no_user(election, name):
-    """Junk of twice the backlog's limit goes to the seat. It admits half of its burst of 48,910 bytes, and 272 a second."""
+    """The seat gets twice the backlog's limit in junk. It admits half its burst of 48,910 bytes, and 272 a second."""
     def submit(size):
         done = subprocess.run([election.programs["dsn"], "submit", "-e", f"127.0.0.1:{election.ports[name] + 2}",
-                               "--level", "certified", "--text", "x" * size], capture_output=True, text=True, check=False)
+                               "--level", "certified", "--text", "x" * size],
+                              capture_output=True, text=True, check=False)
         return done.returncode == 0, done.stdout + done.stderr
 
     check("send at most 24359 bytes" in (said := submit(24360)[1]), said)
