@@ -59,6 +59,7 @@ dsn_sources = files(
   'commands.c',
   'committee/bridge_check.c',
   'committee/constants_check.c',
+  'committee/doctor_rollups.c',
   'committee/dsn_change.c',
   'committee/dsn_committee.c',
   'committee/dsn_doctor.c',

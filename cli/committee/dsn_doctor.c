@@ -1,21 +1,17 @@
 /* dsn doctor: what else an operator would check by hand, before a node's first start and when something is wrong. */
 #include <errno.h>
 #include <limits.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <strings.h>
 #include <sys/resource.h>
 #include <unistd.h>
 
-#include "cli/committee/bridge_check.h"
-#include "cli/committee/constants_check.h"
-#include "cli/committee/for_sale.h"
+#include "cli/committee/doctor.h"
 #include "cli/committee/link_check.h"
 #include "cli/committee/machine.h"
 #include "cli/committee/quota_check.h"
 #include "cli/committee/roll_call.h"
-#include "cli/committee/rollup_check.h"
 #include "cli/committee/space_check.h"
 #include "cli/connect.h"
 #include "cli/dsn.h"
@@ -30,25 +26,6 @@
 #define WRITE_US_MAX 10000u
 #define FILES_MIN    8192u
 #define CLOCK_MS_MAX 500u
-
-struct doctor_settings {
-    char *committee;
-    char *key;
-    char *signer;
-    char *network_key;
-    char *data_dir;
-    struct address listen[5];
-    struct config_list retain_for;
-    char *bridge_node_url;
-    char *bridge_log;
-    char *rollup_node_url;
-    struct config_list namespace_rollups;
-    char *l1_node_url;
-    uint64_t timeout;
-    bool tls;
-    char *tls_ca;
-    char *node_token_file;
-};
 
 #define FIELD(member) offsetof(struct doctor_settings, member)
 
@@ -107,70 +84,6 @@ static const struct config_program program = {
     .fields_count = sizeof fields / sizeof fields[0],
     .host = &settings_program,
 };
-
-struct doctor {
-    struct doctor_settings settings;
-    struct network network;
-    struct client_access access;
-    struct check_report node;
-    struct answer answers[AUTHORITIES_MAX];
-    authority_t self; /* AUTHORITIES_MAX: not known */
-    bool has_findings;
-};
-
-/* ---- what is said ---------------------------------------------------------------------------- */
-
-/* Members' words, too: without what could drive a terminal. */
-static void say(const char *verdict, const char *what, const char *format, va_list arguments)
-{
-    char text[sizeof(struct error_line)];
-    struct error_line line;
-
-    vsnprintf(text, sizeof text, format, arguments);
-    (void)error_line_set(&line, OK, "%s", text);
-    printf("%-6s %-10s %s\n", verdict, what, line.text);
-}
-
-static void good(const char *what, const char *format, ...) __attribute__((format(printf, 2, 3)));
-static void good(const char *what, const char *format, ...)
-{
-    va_list arguments;
-
-    va_start(arguments, format);
-    say("ok", what, format, arguments);
-    va_end(arguments);
-}
-
-static void note(const char *what, const char *format, ...) __attribute__((format(printf, 2, 3)));
-static void note(const char *what, const char *format, ...)
-{
-    va_list arguments;
-
-    va_start(arguments, format);
-    say("note", what, format, arguments);
-    va_end(arguments);
-}
-
-/* `remedy`: what to do. */
-static void wrong(struct doctor *doctor,
-                  const char *what,
-                  const char *remedy,
-                  const char *format,
-                  ...) __attribute__((format(printf, 4, 5)));
-static void wrong(struct doctor *doctor,
-                  const char *what,
-                  const char *remedy,
-                  const char *format,
-                  ...)
-{
-    va_list arguments;
-
-    va_start(arguments, format);
-    say("WRONG", what, format, arguments);
-    va_end(arguments);
-    printf("%-17s -> %s\n", "", remedy);
-    doctor->has_findings = true;
-}
 
 /* ---- files ----------------------------------------------------------------------------------- */
 
@@ -545,109 +458,6 @@ static void check_links(const struct doctor *doctor)
     }
 }
 
-/* ---- rollups --------------------------------------------------------------------------------- */
-
-static void report(struct doctor *doctor, const char *what, const struct rollup_finding *finding)
-{
-    if (finding->remedy == NULL)
-        good(what, "%s", finding->line.text);
-    else
-        wrong(doctor, what, finding->remedy, "%s", finding->line.text);
-}
-
-static void check_bridge(struct doctor *doctor, const struct rollup_case *rollup)
-{
-    struct bridge_finding found[BRIDGE_FINDINGS_MAX];
-    const size_t count =
-        bridge_check(found, rollup, doctor->settings.l1_node_url, doctor->settings.tls_ca);
-
-    for (size_t i = 0; i < count; i++) {
-        const struct rollup_finding *finding = &found[i].finding;
-
-        if (!found[i].is_note)
-            report(doctor, found[i].what, finding);
-        else if (finding->remedy == NULL)
-            note(found[i].what, "%s", finding->line.text);
-        else
-            note(found[i].what, "warning: %s; %s", finding->line.text, finding->remedy);
-    }
-}
-
-static void check_rollup(struct doctor *doctor,
-                         namespace_t ns,
-                         const struct address *node,
-                         struct bytes prefix,
-                         bool or_no_prefix)
-{
-    const struct rollup_case rollup = {
-        .first = &doctor->network.first.committee,
-        .namespace = ns,
-        .node = *node,
-        .prefix = prefix,
-        .or_no_prefix = or_no_prefix,
-        .lacks_bridge = ns == 0 && doctor->settings.bridge_node_url[0] == '\0',
-        .is_for_sale = sale_of_network(&doctor->network, ns).verdict == SALE_OPEN,
-        .status = doctor->self < AUTHORITIES_MAX ? doctor->answers[doctor->self].json : NULL,
-        .timeout_us = doctor->settings.timeout,
-    };
-    const struct rollup_finding finding = rollup_check(&rollup);
-    struct constants_findings constants;
-
-    report(doctor, "rollup", &finding);
-    check_bridge(doctor, &rollup);
-    constants_check(&constants, &rollup, doctor->settings.l1_node_url, doctor->settings.tls_ca);
-    for (size_t i = 0; i < constants.count; i++)
-        report(doctor, "tezos", &constants.items[i]);
-}
-
-/* Three flags name the rollup nodes of namespace 0. Each different URL is asked once. */
-static void check_first_namespace(struct doctor *doctor)
-{
-    const struct doctor_settings *settings = &doctor->settings;
-    const char *log = settings->bridge_log, *slash = strrchr(log, '/');
-    const char *const flags[] = {"--bridge-node-url", "--rollup-node-url", "--retain-for"};
-    const char *urls[2 + CONFIG_LIST_MAX] = {settings->bridge_node_url, settings->rollup_node_url};
-    struct bytes prefix = {(const uint8_t *)log, slash == NULL ? 0 : (size_t)(slash - log)};
-    struct address node = {.port = 0};
-    struct error_line error;
-    bool tls, is_named = false;
-
-    memcpy(urls + 2, settings->retain_for.items, settings->retain_for.count * sizeof urls[0]);
-    for (size_t i = 0; i < 2 + settings->retain_for.count; i++) {
-        size_t first = 0;
-
-        while (strcmp(urls[first], urls[i]) != 0)
-            first++;
-        if (first < i || urls[i][0] == '\0') continue;
-        is_named = true;
-        if (address_read_flag(&node, &tls, flags[u64_min(i, 2)], urls[i], &error) == OK)
-            check_rollup(doctor, 0, &node, prefix, i >= 2); /* retention also tries the root */
-        else
-            wrong(doctor, "rollup", "correct the setting", "%s", error.text);
-    }
-    if (!is_named) check_rollup(doctor, 0, &node, prefix, false);
-}
-
-static void check_rollups(struct doctor *doctor)
-{
-    struct address nodes[NAMESPACES_MAX] = {0};
-    struct error_line error;
-
-    check_first_namespace(doctor);
-    if (config_read_rollup_nodes(nodes, &doctor->settings.namespace_rollups, &error) != OK) {
-        wrong(doctor, "rollup", "correct the setting", "%s", error.text);
-        return;
-    }
-    for (namespace_t ns = 1; ns < NAMESPACES_MAX; ns++) {
-        if (ns <= doctor->network.newest.last_namespace)
-            check_rollup(doctor, ns, &nodes[ns], (struct bytes){(const uint8_t *)"", 0}, false);
-        else if (nodes[ns].port != 0)
-            wrong(doctor, "rollup", "a quorum adds it with dsn committee next --namespaces",
-                  "namespace %u: a rollup node is named, but the committee has no such namespace",
-                  ns);
-    }
-}
-
 /* A daily quota that refuses one client's excess works as the committee has set it. */
 static void check_quotas(struct doctor *doctor)
 {
@@ -693,7 +503,7 @@ int dsn_doctor(int argc, char **argv)
     if (doctor.self < AUTHORITIES_MAX) check_ports(&doctor);
     if (doctor.network.newest.committee.count > 0) check_members(&doctor);
     if (doctor.self < AUTHORITIES_MAX) check_links(&doctor);
-    if (doctor.network.newest.committee.count > 0) check_rollups(&doctor);
+    if (doctor.network.newest.committee.count > 0) doctor_check_rollups(&doctor);
     check_quotas(&doctor);
     roll_call_free(doctor.answers);
     network_close(&doctor.network);

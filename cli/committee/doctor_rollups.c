@@ -1,0 +1,107 @@
+#include "cli/committee/bridge_check.h"
+#include "cli/committee/constants_check.h"
+#include "cli/committee/doctor.h"
+#include "cli/committee/for_sale.h"
+#include "cli/committee/rollup_check.h"
+#include "common/config/fields.h"
+
+static void report(struct doctor *doctor, const char *what, const struct rollup_finding *finding)
+{
+    if (finding->remedy == NULL)
+        good(what, "%s", finding->line.text);
+    else
+        wrong(doctor, what, finding->remedy, "%s", finding->line.text);
+}
+
+static void check_bridge(struct doctor *doctor, const struct rollup_case *rollup)
+{
+    struct bridge_finding found[BRIDGE_FINDINGS_MAX];
+    const size_t count =
+        bridge_check(found, rollup, doctor->settings.l1_node_url, doctor->settings.tls_ca);
+
+    for (size_t i = 0; i < count; i++) {
+        const struct rollup_finding *finding = &found[i].finding;
+
+        if (!found[i].is_note)
+            report(doctor, found[i].what, finding);
+        else if (finding->remedy == NULL)
+            note(found[i].what, "%s", finding->line.text);
+        else
+            note(found[i].what, "warning: %s; %s", finding->line.text, finding->remedy);
+    }
+}
+
+static void check_rollup(struct doctor *doctor,
+                         namespace_t ns,
+                         const struct address *node,
+                         struct bytes prefix,
+                         bool or_no_prefix)
+{
+    const struct rollup_case rollup = {
+        .first = &doctor->network.first.committee,
+        .namespace = ns,
+        .node = *node,
+        .prefix = prefix,
+        .or_no_prefix = or_no_prefix,
+        .lacks_bridge = ns == 0 && doctor->settings.bridge_node_url[0] == '\0',
+        .is_for_sale = sale_of_network(&doctor->network, ns).verdict == SALE_OPEN,
+        .status = doctor->self < AUTHORITIES_MAX ? doctor->answers[doctor->self].json : NULL,
+        .timeout_us = doctor->settings.timeout,
+    };
+    const struct rollup_finding finding = rollup_check(&rollup);
+    struct constants_findings constants;
+
+    report(doctor, "rollup", &finding);
+    check_bridge(doctor, &rollup);
+    constants_check(&constants, &rollup, doctor->settings.l1_node_url, doctor->settings.tls_ca);
+    for (size_t i = 0; i < constants.count; i++)
+        report(doctor, "tezos", &constants.items[i]);
+}
+
+/* Three flags name the rollup nodes of namespace 0. Each different URL is asked once. */
+static void check_first_namespace(struct doctor *doctor)
+{
+    const struct doctor_settings *settings = &doctor->settings;
+    const char *log = settings->bridge_log, *slash = strrchr(log, '/');
+    const char *const flags[] = {"--bridge-node-url", "--rollup-node-url", "--retain-for"};
+    const char *urls[2 + CONFIG_LIST_MAX] = {settings->bridge_node_url, settings->rollup_node_url};
+    struct bytes prefix = {(const uint8_t *)log, slash == NULL ? 0 : (size_t)(slash - log)};
+    struct address node = {.port = 0};
+    struct error_line error;
+    bool tls, is_named = false;
+
+    memcpy(urls + 2, settings->retain_for.items, settings->retain_for.count * sizeof urls[0]);
+    for (size_t i = 0; i < 2 + settings->retain_for.count; i++) {
+        size_t first = 0;
+
+        while (strcmp(urls[first], urls[i]) != 0)
+            first++;
+        if (first < i || urls[i][0] == '\0') continue;
+        is_named = true;
+        if (address_read_flag(&node, &tls, flags[u64_min(i, 2)], urls[i], &error) == OK)
+            check_rollup(doctor, 0, &node, prefix, i >= 2); /* retention also tries the root */
+        else
+            wrong(doctor, "rollup", "correct the setting", "%s", error.text);
+    }
+    if (!is_named) check_rollup(doctor, 0, &node, prefix, false);
+}
+
+void doctor_check_rollups(struct doctor *doctor)
+{
+    struct address nodes[NAMESPACES_MAX] = {0};
+    struct error_line error;
+
+    check_first_namespace(doctor);
+    if (config_read_rollup_nodes(nodes, &doctor->settings.namespace_rollups, &error) != OK) {
+        wrong(doctor, "rollup", "correct the setting", "%s", error.text);
+        return;
+    }
+    for (namespace_t ns = 1; ns < NAMESPACES_MAX; ns++) {
+        if (ns <= doctor->network.newest.last_namespace)
+            check_rollup(doctor, ns, &nodes[ns], (struct bytes){(const uint8_t *)"", 0}, false);
+        else if (nodes[ns].port != 0)
+            wrong(doctor, "rollup", "a quorum adds it with dsn committee next --namespaces",
+                  "namespace %u: a rollup node is named, but the committee has no such namespace",
+                  ns);
+    }
+}
