@@ -48,7 +48,8 @@ static inline void say(const char *verdict, const char *what, const char *format
     printf("%-6s %-10s %s\n", verdict, what, line.text);
 }
 
-static inline void good(const char *what, const char *format, ...) __attribute__((format(printf, 2, 3)));
+static inline void good(const char *what, const char *format, ...)
+    __attribute__((format(printf, 2, 3)));
 static inline void good(const char *what, const char *format, ...)
 {
     va_list arguments;
@@ -58,7 +59,8 @@ static inline void good(const char *what, const char *format, ...)
     va_end(arguments);
 }
 
-static inline void note(const char *what, const char *format, ...) __attribute__((format(printf, 2, 3)));
+static inline void note(const char *what, const char *format, ...)
+    __attribute__((format(printf, 2, 3)));
 static inline void note(const char *what, const char *format, ...)
 {
     va_list arguments;
@@ -70,15 +72,15 @@ static inline void note(const char *what, const char *format, ...)
 
 /* `remedy`: what to do. */
 static inline void wrong(struct doctor *doctor,
-                  const char *what,
-                  const char *remedy,
-                  const char *format,
-                  ...) __attribute__((format(printf, 4, 5)));
+                         const char *what,
+                         const char *remedy,
+                         const char *format,
+                         ...) __attribute__((format(printf, 4, 5)));
 static inline void wrong(struct doctor *doctor,
-                  const char *what,
-                  const char *remedy,
-                  const char *format,
-                  ...)
+                         const char *what,
+                         const char *remedy,
+                         const char *format,
+                         ...)
 {
     va_list arguments;
 

@@ -23,9 +23,9 @@
 #include "consensus/signer/signer.h"
 
 /* Bounds of what is well. */
-#define WRITE_US_MAX 10000u
-#define FILES_MIN    8192u
-#define CLOCK_MS_MAX 500u
+#define WRITE_US_MAX  10000u
+#define FILES_MIN     8192u
+#define CLOCK_MS_MAX  500u
 
 #define FIELD(member) offsetof(struct doctor_settings, member)
 

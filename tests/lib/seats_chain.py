@@ -39,10 +39,8 @@ sys.exit(" 200 " not in head)
 
 @functools.cache
 def golden_code(version):
-    """As Octez showed version 1. Version 2 is from PyTezos' parser, with the fields in Octez' order."""
-    if version == 1:
-        return recorded()["seats with an entry"]["script"]["code"]
-    return json.loads((ROOT / "tests/golden/seats_v2.json").read_text())
+    """As Octez showed it."""
+    return recorded()[f"{'seats' if version == 1 else 'seats_v2'} with an entry"]["script"]["code"]
 
 
 def started(address):

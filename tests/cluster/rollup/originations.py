@@ -118,9 +118,8 @@ def failed_requests(tools, l1, cases):
 
 def test(args, directory, clusters):
     cases = recorded()
-    # seats_v2.tz has not run on Octez yet. tests/cluster/seats/contract.py compares it with its own golden file.
     for path in (ROOT / "rollup-kernel/contracts").glob("*.tz"):
-        check(source_hash(path.name) in [case["source"] for case in cases.values()] or path.name == "seats_v2.tz",
+        check(source_hash(path.name) in [case["source"] for case in cases.values()],
               f"{path.name} is new or changed: the tools need its fingerprint, and the golden file a new recording")
     cluster, l1 = BondedCluster(directory, args.build), RecordedL1(cases)
     clusters.append(cluster)
