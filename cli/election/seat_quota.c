@@ -36,7 +36,7 @@ static enum status check_mode(const struct election_session *session, struct err
 
         if (url == NULL ||
             ask_values(&rollup, &(struct server){url, url, "", "", ELECTION_ASK_US},
-                       &(struct rollup_source){0}, "head", ROLLUP_MODE) != OK ||
+                       &(struct rollup_source){0}, "head", ROLLUP_SETTINGS) != OK ||
             (rollup.values.present & ROLLUP_SETTINGS) == 0)
             continue;
         const enum config_mode actual = rollup.values.settings.mode;

@@ -19,7 +19,7 @@ from tests.lib.committee_record import committee_record
 from tests.lib.harness import HTTP, PRIMARY, ROOT, WORKER, check, main, step
 from tests.lib.living import LivingCluster
 from tests.lib.origination_tools import recorded
-from tests.lib.rollup_double import BLOCK, serve_as_rollup
+from tests.lib.rollup_double import BLOCK, serve_as_rollup, settings
 from tests.lib.seats_chain import BONDS, SEATS, SOURCES, Chain, bonds_with, serve, started
 
 KNOCK_TRIAL, KNOCK_SEATS = 4, 5
@@ -68,10 +68,10 @@ class Network(LivingCluster):
         threading.Thread(target=server.serve_forever, daemon=True).start()
 
 
-def serve_wrapped(net):
+def serve_wrapped(net, mode=0):
     """A rollup node whose wrapper has every flag, among them that it has a committee."""
-    values = {"/hash": BLOCK, "/dsn/wrapper": b"DSNW".hex() + "ff" * 220, "/dsn/mode": "00",
-              "/dsn/authorities/0": committee_record(net.committee)}
+    values = {"/hash": BLOCK, "/dsn/wrapper": b"DSNW".hex() + "ff" * 220, "/dsn/mode": f"{mode:02x}",
+              "/dsn/settings": settings(mode), "/dsn/authorities/0": committee_record(net.committee)}
     return serve(0, lambda request: json.dumps(next((values[end] for end in values if request.path.endswith(end)),
                                                     None)))
 
@@ -106,6 +106,7 @@ def opening(net):
     check("at most 40 tez a day in mode inbox" in net.open("seat quota: 11738 kB", 2, *quota, "inbox"), "the cost")
     net.open("seat quota: 1370995 kB", 2, *quota, "dal", "--posting-accounts", 2)
     net.open("--mode: expected inbox", 2, *quota, "dal", "--rollup-node-url", serve_wrapped(net), code=2)
+    net.open("--mode: expected dal", 2, *quota, "reveal", "--rollup-node-url", serve_wrapped(net, 2), code=2)
     net.open("LOCAL", 2, *flags, "--contract", SEATS, "--local", "--minimum", 5)
     for n in 1, 2, 3:
         said = net.operate("sign", net.proposal, *net.alone(n))
