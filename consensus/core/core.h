@@ -223,8 +223,8 @@ uint64_t core_deadline_us(const struct core *core);
 /* The highest round with a certificate quorum in the DAG. */
 round_t core_quorum_round(const struct core *core);
 
-/* The highest round of a DAG header or vote that came from this member, unless it was far ahead of ours. It rises for as
- * long as the member takes part, even if it is too slow for its vertices to be ordered. */
+/* The highest round of a DAG header or vote that came from this member, unless it was far ahead of ours or long before
+ * our start. It rises for as long as the member takes part, even if it is too slow for its vertices to be ordered. */
 round_t core_heard_round(const struct core *core, authority_t member);
 
 /* The round of the newest pre-block that was made since the start, in any namespace; 0: none. */

@@ -469,6 +469,7 @@ void core_start(struct core *core)
 {
     CHECK(!core->started);
     core->started = true;
+    core->start_round = core_quorum_round(core);
     if (orderer_replay_end(core->orderer) != OK) core_alarm(core, "ordering records do not agree");
     if (orderer_round(core->orderer) != core->stored.ordering_last) {
         core_alarm(core, "the last ordering record is missing");

@@ -2,7 +2,8 @@
 #include "consensus/core/step/state.h"
 
 /* A member that is further ahead of our round does not count as taking part. It may be any number behind, because neighbours
- * make more rounds than this in a distant member's round trip. */
+ * make more rounds than this in a distant member's round trip. But a header from so long before our start may be one that a
+ * stalled member repeats. */
 #define HEARD_ROUNDS 50u
 
 round_t core_quorum_round(const struct core *core)
@@ -42,7 +43,8 @@ bool core_may_sign(const struct core *core, round_t round)
 
 void core_note_heard(struct core *core, authority_t peer, round_t round)
 {
-    if (round <= core_quorum_round(core) + HEARD_ROUNDS)
+    if (round <= core_quorum_round(core) + HEARD_ROUNDS &&
+        core->start_round <= round + HEARD_ROUNDS)
         core->heard_rounds[peer] = u64_max(core->heard_rounds[peer], round);
 }
 

@@ -209,6 +209,7 @@ struct core {
     struct header proposal;   /* waits for the signer; round 0: none */
     struct certificate proof; /* of the highest round verified here; round 0: none */
 
+    round_t start_round;                    /* core_quorum_round at the start */
     round_t heard_rounds[AUTHORITIES_MAX];  /* core_heard_round */
     uint8_t evidence_rows[AUTHORITIES_MAX]; /* written since the start, by author */
 

@@ -136,6 +136,26 @@ static void a_distant_member_is_heard_under_load(void **state)
     world_close(world);
 }
 
+/* A member that cannot catch up repeats its last header, and a restarted node does not remember that it has had it. */
+static void a_restart_does_not_make_an_old_header_count(void **state)
+{
+    struct world *world = open_world();
+    const struct header old = header_make(world, 2);
+
+    (void)state;
+    while (quorum_round(world, 0) < 60)
+        (void)make_preblock(world);
+    world_stop(world, 0);
+    world_start(world, 0, false);
+    (void)send_header(world, 0, &old, HOSTILE);
+    assert_int_equal(core_heard_round(world_core(world, 0), HOSTILE), 0);
+
+    const struct header recent = header_make(world, quorum_round(world, 0) - 1);
+    (void)send_header(world, 0, &recent, HOSTILE);
+    assert_int_equal(core_heard_round(world_core(world, 0), HOSTILE), recent.round);
+    world_close(world);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -143,6 +163,7 @@ int main(void)
         cmocka_unit_test(only_preblocks_of_this_epoch_count),
         cmocka_unit_test(in_an_election_a_certificate_prevents_no_attestation),
         cmocka_unit_test(a_distant_member_is_heard_under_load),
+        cmocka_unit_test(a_restart_does_not_make_an_old_header_count),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
