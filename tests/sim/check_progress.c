@@ -159,6 +159,18 @@ bool check_progress_is_excused(struct world *world)
     return world->now_us - checkers->awaited_us < PROPOSER_DELAY_US_MAX;
 }
 
+bool check_progress_is_limited(const struct world *world)
+{
+    for (authority_t i = 0; i < world->options.nodes; i++) {
+        const struct sim_node *node = &world->nodes[i];
+
+        if (is_expected(node) && node->up && node->core->batches.unnamed_bytes[i] > 0 &&
+            accounts_is_at_own_limit(&node->core->accounts, &node->core->batches))
+            return true;
+    }
+    return false;
+}
+
 static bool has_stalled_member(const struct world *world)
 {
     for (authority_t i = 0; i < world->options.nodes; i++)

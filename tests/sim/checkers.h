@@ -167,6 +167,9 @@ round_t check_progress_awaited_round(const struct sim_node *node);
  * (docs/spec/certification.md#when-ordering-stalls). This holds for at most PROPOSER_DELAY_US_MAX in each round. */
 bool check_progress_is_excused(struct world *world);
 
+/* True while the round limit for small disks holds back a member's batches (docs/spec/batches.md). */
+bool check_progress_is_limited(const struct world *world);
+
 void checkers_close(struct checkers *checkers);
 
 #endif

@@ -338,8 +338,12 @@ void world_recover(struct world *world, uint64_t load_us)
     world_run(world, healed_us + load_us);
     world->clients.stopped = true;
     if (world->options.handover) deadline += CLOSING_US_MAX;
+    /* The clients leave a backlog whatever the round limit is, so it gets as much time again. */
+    const uint64_t limited_until = deadline + (uint64_t)world->options.heal_seconds * 1000000;
     while (!check_progress_reached(world)) {
-        if (check_progress_is_excused(world)) deadline += PROGRESS_EVERY_US;
+        if (check_progress_is_excused(world) ||
+            (deadline < limited_until && check_progress_is_limited(world)))
+            deadline += PROGRESS_EVERY_US;
         if (world->now_us >= deadline) {
             check_progress_fail(world);
         }

@@ -179,6 +179,24 @@ static void wait_for_dead_decider_has_a_limit(struct world *world)
     expect(world, !check_progress_is_excused(world), "no excuse after the limit");
 }
 
+/* These disks allow 32 KiB in a round, at which the batches take about 7 s. */
+static void round_limit_delays_recovery(struct world *world)
+{
+    for (authority_t i = 0; i < world->options.nodes; i++) {
+        node_crash(&world->nodes[i]);
+        world->nodes[i].parameters.disk_bytes = 300000000;
+        node_start(&world->nodes[i]);
+    }
+    run_to_round(&world->nodes[0], 20);
+    world->clients.stopped = true;
+    world->options.batch_bytes = 200000;
+    for (int i = 0; i < 45; i++)
+        node_submit(&world->nodes[0], clients_seal(world, 0));
+    world->options.heal_seconds = 5;
+    world_recover(world, 0);
+    expect(world, world->checkers.recovered_us > 5 * SECOND_US, "recovery to wait for the limit");
+}
+
 const struct regression false_alarms[] = {
     {"corrupt-batch-keeps-its-number", corrupt_batch_keeps_its_number},
     {"repaired-batch-keeps-its-number", repaired_batch_keeps_its_number},
@@ -189,5 +207,6 @@ const struct regression false_alarms[] = {
     {"pruned-before-its-acknowledgement", pruned_before_its_acknowledgement},
     {"dead-decider-delays-recovery", dead_decider_delays_recovery},
     {"wait-for-dead-decider-has-a-limit", wait_for_dead_decider_has_a_limit},
+    {"round-limit-delays-recovery", round_limit_delays_recovery},
     {NULL, NULL},
 };
