@@ -6,6 +6,6 @@ const globals = require('globals');
 
 export default [
   require('@eslint/js').configs.recommended,
-  {files: ['observer/page/**', 'examples/*/page/**'], languageOptions: {globals: globals.browser}},
-  {ignores: ['observer/page/**', 'examples/*/page/**'], languageOptions: {globals: globals.node}},
+  {files: ['observer/page/**', 'examples/*/page/**', 'scripts/docs/**'], languageOptions: {globals: globals.browser}},
+  {ignores: ['observer/page/**', 'examples/*/page/**', 'scripts/docs/**'], languageOptions: {globals: globals.node}},
 ];

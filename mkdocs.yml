@@ -12,11 +12,13 @@ theme:
     - {media: "(prefers-color-scheme: dark)", scheme: slate, toggle: {icon: material/weather-sunny, name: Light mode}}
 extra_css: [assets/site.css]
 extra:
-  polyfills: [assets/iframe-worker.js]
+  polyfills: [assets/iframe-worker.js, assets/search.js]
 
 plugins:
   - search:
-      separator: '[\s,;:!=\[\]()"`/-]+|\.(?!\d)'
+      # A flag is one word, without its leading dashes. scripts/docs/search.js treats a query likewise.
+      separator: '(?:[\s,;:!?=\[\](){}<>"''`/|$#@]|&(?:[lg]t|amp|quot);|\.(?!\d))+-*|^-+'
+      pipeline: []  # no stop words: `--after` and `get` are names
   - offline
 
 markdown_extensions:

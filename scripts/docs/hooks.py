@@ -62,7 +62,8 @@ def on_files(files: Files, config: MkDocsConfig) -> Files:
         result.append(File(str(path.relative_to(ROOT)), str(ROOT), config.site_dir, False, inclusion=inclusion))
     for name, pattern in THIRD_PARTY.items():
         result.append(File.generated(config, name, abs_src_path=str(next(TOOLS.glob(pattern)))))
-    result.append(File.generated(config, "assets/site.css", abs_src_path=str(ROOT / "scripts/docs/site.css")))
+    for name in ("site.css", "search.js"):
+        result.append(File.generated(config, f"assets/{name}", abs_src_path=str(ROOT / "scripts/docs" / name)))
     return Files(result)
 
 

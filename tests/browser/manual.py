@@ -1,8 +1,9 @@
 #!/usr/bin/env python3
-"""The manual's site in Chromium, from file:// URLs: every diagram is drawn, the search finds a page, a phone needs no
-sideways scrolling, and nothing is requested from the network."""
+"""The manual's site in Chromium, from file:// URLs: every diagram is drawn, the search finds sections, flags, commands
+and functions, a phone needs no sideways scrolling, and nothing is requested from the network."""
 
 import pathlib
+import re
 import sys
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2]))
@@ -16,6 +17,14 @@ OPEN_SHADOWS = """{
 }"""
 DRAWN = """return [...document.querySelectorAll("div.mermaid")]
     .filter(diagram => diagram.shadowRoot?.querySelector("svg")?.getBoundingClientRect().height > 50).length"""
+
+# What a user types, and a text that one of the first five pages must have.
+QUERIES = {query: query for query in (
+    "--rejoin", "--data-dir", "--wakeup-interval", "--after", "dsn dev --kernel", "dsn committee rekey", "dsn table",
+    "dsn verify-proof")}
+QUERIES |= {"--wakeup-int": "--wakeup-interval", "dsn_timer_set()": "dsn_timer_set", "rollup.dry_run": "dry_run"}
+FIRST_PAGES = """return [...document.querySelectorAll(".md-search-result__item > a:first-child")]
+    .slice(0, 5).map(link => decodeURIComponent(link.pathname))"""
 
 
 def stayed_offline(browser):
@@ -35,10 +44,29 @@ def diagrams(browser, site):
     step("every diagram is drawn")
 
 
+def retype(browser: Browser, query: str) -> None:
+    browser.press_with("Control", "a")
+    browser.press("Backspace")
+    until(lambda: not browser.run(FIRST_PAGES), 60, "an empty query has no results")
+    # Only the last key starts a search, so no result belongs to a part of the query.
+    browser.command("Input.insertText", text=query[:-1])
+    browser.press(query[-1])
+
+
+def finds(browser: Browser, query: str, text: str) -> None:
+    retype(browser, query)
+    pages = until(lambda: browser.run(FIRST_PAGES), 20, f"the search for {query} has a result")
+    check(any(text in re.sub("<[^>]*>", "", pathlib.Path(page).read_text()) for page in pages),
+          f"the search for {query} finds only {pages}")
+
+
 def search(browser, site):
     browser.open((site / "docs/build/rollup.html").as_uri())
     browser.click(".md-search__input")
-    browser.press(*"dead disk")
+    for query, text in QUERIES.items():
+        finds(browser, query, text)
+    step("the search finds flags, commands and functions")
+    retype(browser, "dead disk")
     link = ".md-search-result__link[href$='#replacing-a-dead-disk']"
     until(lambda: browser.run("return !!document.querySelector(arguments[0])", link), 60, "the search has a result")
     browser.click(link)

@@ -12,7 +12,7 @@ from tests.lib.harness import Failure, Process, check, until
 
 ELEMENT = "element-6066-11e4-a52e-4f735466cecf"  # the protocol's name for a reference to an element
 KEYS = {"Escape": "\ue00c", "Enter": "\ue007", "Tab": "\ue004", "ArrowLeft": "\ue012", "ArrowUp": "\ue013",
-        "ArrowRight": "\ue014", "ArrowDown": "\ue015", "Control": "\ue009"}
+        "ArrowRight": "\ue014", "ArrowDown": "\ue015", "Control": "\ue009", "Backspace": "\ue003"}
 # It ends with the pipe to chromedriver, and that one with us: nothing stays behind, however the test ends. It asks nobody
 # but the page's server.
 FLAGS = ["--headless=new", "--remote-debugging-pipe", "--hide-scrollbars", "--disable-gpu", "--disable-dev-shm-usage",

@@ -1,0 +1,33 @@
+// Lets the site's search take flags, commands and functions as they are typed. The theme passes a query to lunr, which
+// reads a leading "-" as "exclude", an inner one as a space, and "name:" as a field.
+{
+  const [SETUP, QUERY] = [0, 2]; // the theme's SearchMessageType
+  const FLAG_OR_COMMAND = /--\w[\w-]*|\bdsn(-\w+)?( [a-z][\w-]*){1,2}/g;
+  const QUALIFIED_OR_QUOTED = /\w(::|\.)[a-z_]|"/i;
+
+  /** @param {string} typed */
+  const toLunr = (typed) => {
+    const words = typed.match(/[\p{L}\p{N}_]+(?:(?:-|\.(?=\d))[\p{L}\p{N}_]+)*/gu) ?? [];
+    // The theme and lunr each remove one level of escapes.
+    const terms = words.map((word) => word.replaceAll("-", "\\\\\\-"));
+    if (!typed.match(FLAG_OR_COMMAND) && !typed.match(QUALIFIED_OR_QUOTED)) return terms.join(" ");
+
+    // All words must occur. The last one may be unfinished, so it also matches as a prefix, with less weight.
+    const last = terms.pop();
+    return last ? [...terms.map((term) => `+${term}`), `+${last}*`, `${last}^1000`].join(" ") : "";
+  };
+
+  /** Ranks `--after` and `dsn table` above the same words in a sentence.
+   * @param {{config: {fields: object}, docs: {text: string, code?: string}[]}} index */
+  const addCodeField = (index) => {
+    index.config.fields = { ...index.config.fields, code: { boost: 10 } };
+    for (const section of index.docs) section.code = section.text.match(FLAG_OR_COMMAND)?.join(" ");
+  };
+
+  const post = Worker.prototype.postMessage;
+  /** @param {{type: number, data: any}} message */
+  Worker.prototype.postMessage = function (message) {
+    if (message.type === SETUP) addCodeField(message.data);
+    post.call(this, message.type === QUERY ? { ...message, data: toLunr(message.data) } : message);
+  };
+}
