@@ -1,5 +1,6 @@
 #!/usr/bin/env python3
-"""Every pip and npm line of docs/build/clients.md, in an empty project. Its first example runs against `dsn dev`."""
+"""Every pip and npm line of docs/build/clients.md, in an empty project. After the user's next npm commands, its first
+example runs against `dsn dev`."""
 
 import json
 import pathlib
@@ -38,7 +39,11 @@ def install_and_run(cluster, dev, tool, line):
                                 "git -c user.name=test -c user.email=test@example.org commit -q -m test")
     command = line.replace("~/dsn", str(clone)).replace("/usr/share/dsn", str(cluster.build / "packaging/sdk"))
     cluster.run(*enter, "sh", "-c", command.replace("https://example.org/dsn.git", clone.as_uri()))
+    if tool == "npm":
+        cluster.run(*enter, "npm", "install", "--prefer-offline", "@scure/base@1.2.6")
     shutil.rmtree(clone)
+    if tool == "npm" and "git+" not in line:
+        cluster.run(*enter, "npm", "ci", "--prefer-offline")
     said = cluster.run(*enter, interpreter, example).stdout
     check(re.search("^proven: .*hello from", said, re.MULTILINE), f"after {line}: {said}")
     if tool == "pip":
@@ -69,7 +74,7 @@ def test(args, directory, clusters):
     dev = Dev([cluster.tool("dsn")], directory / "dev.log", "--data-dir", directory / "net", "--nodes", 1)
     clusters += [cluster, dev]
     dev.ready()
-    for line, tool in short_or_full([lines[0], lines[2]], lines):  # the archives of both clients
+    for line, tool in short_or_full([lines[0], *lines[2:4]], lines):  # both archives, and npm from a clone
         install_and_run(cluster, dev, tool, line)
 
 
