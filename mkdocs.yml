@@ -39,8 +39,10 @@ validation:
 
 nav:
   - Home: README.md
-  - Evaluate:
+  - Start:
       - docs/start.md
+      - docs/operate/install.md
+  - Evaluate:
       - docs/concepts.md
       - docs/security.md
       - docs/performance.md
@@ -66,7 +68,6 @@ nav:
       - docs/build/bridge.md
       - docs/build/verify.md
   - Run a committee:
-      - docs/operate/install.md
       - docs/operate/kubernetes.md
       - docs/operate/committee.md
       - docs/operate/node.md
@@ -81,7 +82,6 @@ nav:
       - docs/operate/observer.md
   - Keep it running:
       - docs/operate/upgrading.md
-      - docs/operate/first-release.md
       - docs/operate/runbook.md
   - Reference:
       - docs/reference/http.md
@@ -92,9 +92,9 @@ nav:
       - docs/reference/local-rollup.md
       - docs/reference/metrics.md
       - docs/reference/command.md
+      - docs/reference/dev.md
       - docs/reference/flags.md
       - docs/reference/configuration.md
-      - docs/reference/versions.md
       - CHANGELOG.md
   - Specification:
       - docs/spec/formats.md
@@ -116,7 +116,11 @@ nav:
       - docs/spec/wrapper.md
       - docs/spec/posting.md
       - docs/spec/vectors.md
-      - docs/spec/old-formats.md
   - Change DSN:
       - docs/develop/architecture.md
       - docs/develop/testing.md
+      - docs/develop/names.md
+  - Earlier releases:
+      - docs/reference/versions.md
+      - docs/operate/first-release.md
+      - docs/spec/old-formats.md

@@ -2,6 +2,7 @@
 
 The site has the repository's layout, with README.md as its first page, so no link needs rewriting."""
 
+import json
 import pathlib
 import re
 import textwrap
@@ -23,6 +24,9 @@ THIRD_PARTY = {
     "licenses/iframe-worker.txt": "node_modules/iframe-worker/LICENSE",
     "licenses/mkdocs-material.txt": "lib/python3.*/site-packages/mkdocs_material-*/licenses/LICENSE",
 }
+# Mermaid would shrink a diagram to the page's width. With this directive and site.css, it scrolls instead.
+DIAGRAMS = ("flowchart", "sequence", "state")
+FIXED_WIDTH = "%%{init: " + json.dumps({kind: {"useMaxWidth": False} for kind in DIAGRAMS}) + "}%%\n"
 LINK = re.compile(r"\]\(([^)#:]+)(?:#[\w-]+)?\)")
 
 
@@ -80,5 +84,6 @@ def on_page_content(html: str, page: Page, **_: object) -> str:
     """Unescapes the pipes in a table's code, as GitHub does, and loads Mermaid only where there is a diagram."""
     html = re.sub(r"(?s)<table>.*?</table>", lambda table: table[0].replace("\\|", "|"), html)
     if 'class="mermaid"' in html:
+        html = html.replace('class="mermaid"><code>', 'class="mermaid"><code>' + FIXED_WIDTH)
         html += f'<script src="{get_relative_url(MERMAID, page.url)}"></script>'
     return html

@@ -1,6 +1,6 @@
 # As their authors do it: in a folder of its own, with make.
 if get_option('b_sanitize') == 'none'
-  foreach name : ['guide', 'epochs', 'game', 'kernel', 'rust', 'payments_rust', 'sdk']
+  foreach name : ['start', 'guide', 'epochs', 'game', 'kernel', 'rust', 'payments_rust', 'sdk']
     test('application_' + name, find_program(name == 'sdk' ? 'kernel.py' : name + '.py'),
       args: ['--build', meson.project_build_root()] + (name == 'sdk' ? ['--language', 'rust'] : []),
       depends: [application_testing, dsn_tool, dsn_node, dsn_observer, dsn_sequencer, libsodium_source, libdsn_kernel],

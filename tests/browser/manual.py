@@ -18,6 +18,12 @@ OPEN_SHADOWS = """{
 DRAWN = """return [...document.querySelectorAll("div.mermaid")]
     .filter(diagram => diagram.shadowRoot?.querySelector("svg")?.getBoundingClientRect().height > 50).length"""
 
+# The height of the smallest text in the diagrams, as shown, and whether each diagram's right end can be reached.
+READABLE = """const diagrams = [...document.querySelectorAll("div.mermaid")];
+    const texts = diagrams.flatMap(diagram => [...diagram.shadowRoot.querySelectorAll("text, p")]);
+    for (const diagram of diagrams) diagram.scrollLeft = diagram.scrollWidth;
+    return [Math.min(...texts.map(text => text.getBoundingClientRect().height).filter(Boolean)),
+            diagrams.every(diagram => diagram.shadowRoot.querySelector("svg").getBoundingClientRect().right <= 390)]"""
 # What a user types, and a text that one of the first five pages must have.
 QUERIES = {query: query for query in (
     "--rejoin", "--data-dir", "--wakeup-interval", "--after", "dsn dev --kernel", "dsn committee rekey", "dsn table",
@@ -33,6 +39,10 @@ def stayed_offline(browser):
     check(not errors, f"the console: {errors}")
 
 
+def fits_a_phone(browser: Browser, page: pathlib.Path) -> None:
+    check(browser.run("return document.documentElement.scrollWidth") <= 390, f"{page} is wider than a phone")
+
+
 def diagrams(browser, site):
     counts = {page: page.read_text().count('<pre class="mermaid">') for page in sorted(site.rglob("*.html"))}
     check(sum(counts.values()) >= 6, "the manual has lost a diagram")
@@ -40,8 +50,12 @@ def diagrams(browser, site):
         if count:
             browser.open(page.as_uri())
             until(lambda count=count: browser.run(DRAWN) == count, 60, f"the diagrams of {page} are drawn")
+            height, is_reachable = browser.run(READABLE)
+            check(height >= 11, f"a diagram of {page} has text of {height} pixels")
+            check(is_reachable, f"a diagram of {page} does not scroll")
+            fits_a_phone(browser, page)
             stayed_offline(browser)
-    step("every diagram is drawn")
+    step("every diagram is drawn, and can be read on a phone")
 
 
 def retype(browser: Browser, query: str) -> None:
@@ -76,11 +90,9 @@ def search(browser, site):
 
 
 def phone(browser, site):
-    browser.command("Emulation.setDeviceMetricsOverride", width=390, height=800, deviceScaleFactor=1, mobile=False)
-    for page in ("index.html", "docs/reference/flags.html"):
+    for page in ("docs/start.html", "docs/reference/flags.html"):
         browser.open((site / page).as_uri())
-        width = browser.run("return document.documentElement.scrollWidth")
-        check(width <= 390, f"{page} is wider than a phone")
+        fits_a_phone(browser, site / page)
     step("pages fit a phone")
 
 
@@ -93,8 +105,9 @@ def test(args, directory, clusters):
         browser.command("Network.emulateNetworkConditions", offline=True, latency=0, downloadThroughput=0,
                         uploadThroughput=0)
         browser.command("Page.addScriptToEvaluateOnNewDocument", source=OPEN_SHADOWS)
-        diagrams(browser, site)
         search(browser, site)
+        browser.command("Emulation.setDeviceMetricsOverride", width=390, height=800, deviceScaleFactor=1, mobile=False)
+        diagrams(browser, site)
         phone(browser, site)
     finally:
         browser.close()

@@ -29,7 +29,8 @@ ABOUT_RELEASES = ("CHANGELOG.md", "docs/operate/upgrading.md", "docs/reference/v
 OLD_FORMAT_HEADING = re.compile(r"\b(old|older|earlier|legacy)\b", re.IGNORECASE)
 METRIC = re.compile(r"\b((?:narwhal|dsn|process)_[a-z][a-z0-9_]*[a-z0-9])")
 # Words of that shape that are no metrics.
-NOT_METRICS = {"dsn_next", "dsn_open_namespace", "dsn_retry_after_ms", "dsn_some_name", "dsn_trust_retired_keys"}
+NOT_METRICS = {"dsn_allow_upgrades", "dsn_next", "dsn_open_namespace", "dsn_retry_after_ms", "dsn_some_name",
+               "dsn_trust_retired_keys"}
 PATH = re.compile(rf"`((?:{'|'.join(FOLDERS)}|docs)/[\w./-]*)`")
 findings = []
 
