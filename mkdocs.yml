@@ -96,6 +96,12 @@ nav:
       - docs/reference/flags.md
       - docs/reference/configuration.md
       - CHANGELOG.md
+  - SDKs and clients:
+      - docs/api/c.md
+      - docs/api/rust.md
+      - docs/api/python.md
+      - docs/api/javascript.md
+      - docs/api/libdsn.md
   - Specification:
       - docs/spec/formats.md
       - docs/spec/wallets.md

@@ -7,6 +7,7 @@ import pathlib
 import re
 import textwrap
 
+from declarations import declarations
 from markdown import Extension, Markdown
 from mkdocs.config.defaults import MkDocsConfig
 from mkdocs.structure.files import File, Files, InclusionLevel
@@ -27,6 +28,8 @@ THIRD_PARTY = {
 # Mermaid would shrink a diagram to the page's width. With this directive and site.css, it scrolls instead.
 DIAGRAMS = ("flowchart", "sequence", "state")
 FIXED_WIDTH = "%%{init: " + json.dumps({kind: {"useMaxWidth": False} for kind in DIAGRAMS}) + "}%%\n"
+# On a page of docs/api, such a line is followed by the file's declarations, or by those of the types that it lists.
+SOURCE = re.compile(r"(?m)^From `([\w./-]+)`(.*)\.$")
 LINK = re.compile(r"\]\(([^)#:]+)(?:#[\w-]+)?\)")
 
 
@@ -71,10 +74,17 @@ def on_files(files: Files, config: MkDocsConfig) -> Files:
     return Files(result)
 
 
+def with_declarations(line: re.Match[str]) -> str:
+    return f"{line[0]}\n\n" + declarations(ROOT / line[1], re.findall("`(.*?)`", line[2]))
+
+
 def on_page_markdown(markdown: str, page: Page, **_: object) -> str:
     """Keeps contributors' pages out of the search, and adapts what Python-Markdown reads otherwise than GitHub."""
     if not is_manual(ROOT / page.file.src_uri):
         page.meta["search"] = {"exclude": True}
+    if page.file.src_uri.startswith("docs/api/"):
+        page.meta["hide"] = ["navigation"]  # the sources' comments have 132 columns
+        return SOURCE.sub(with_declarations, markdown)
     # Code in a numbered list needs eight spaces, and a comment must not touch a table.
     markdown = re.sub(r"(?<=\n\n) {7}\S.*\n( {7}.*\n)*", lambda code: textwrap.indent(code[0], " "), markdown)
     return re.sub(r"(?m)^<!-- (begin .*|end) -->$", "", markdown)

@@ -28,7 +28,9 @@ READABLE = """const diagrams = [...document.querySelectorAll("div.mermaid")];
 QUERIES = {query: query for query in (
     "--rejoin", "--data-dir", "--wakeup-interval", "--after", "dsn dev --kernel", "dsn committee rekey", "dsn table",
     "dsn verify-proof")}
-QUERIES |= {"--wakeup-int": "--wakeup-interval", "dsn_timer_set()": "dsn_timer_set", "rollup.dry_run": "dry_run"}
+QUERIES |= {"--wakeup-int": "--wakeup-interval", "dsn_timer_set()": "dsn_timer_set", "rollup.dry_run": "dry_run",
+            "table_range(": "table_range", "test_wallet_call": "test_wallet_call", "verifyProof": "verifyProof",
+            "dsn::timer::cancel": "pub fn cancel"}
 FIRST_PAGES = """return [...document.querySelectorAll(".md-search-result__item > a:first-child")]
     .slice(0, 5).map(link => decodeURIComponent(link.pathname))"""
 
@@ -90,7 +92,7 @@ def search(browser, site):
 
 
 def phone(browser, site):
-    for page in ("docs/start.html", "docs/reference/flags.html"):
+    for page in ("docs/start.html", "docs/reference/flags.html", "docs/api/c.html"):
         browser.open((site / page).as_uri())
         fits_a_phone(browser, site / page)
     step("pages fit a phone")

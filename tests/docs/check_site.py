@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
-"""The site of `make docs` builds, has every page of the manual, and names no file on the network. A copy of the pages
-with a broken link, a missing heading or a page outside the navigation does not build."""
+"""The site of `make docs` builds, has every page of the manual, and names no file on the network. Its reference has
+every public function. A copy of the pages with a broken link, a missing heading or a page outside the navigation
+does not build."""
 
 import pathlib
 import re
@@ -10,6 +11,7 @@ import sys
 import tempfile
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2]))
+from tests.docs.public_functions import missing
 from tests.lib.harness import ROOT, check, step
 
 
@@ -29,6 +31,12 @@ def builds(site):
     step("the site has every page, and loads only its own files")
 
 
+def has_every_function(site: pathlib.Path) -> None:
+    lost = list(missing(site / "docs/api"))
+    check(not lost, f"these are on no page; name their files in docs/api: {lost}")
+    step("the reference has every public function")
+
+
 def refuses(site, copy):
     """The site lists the files that it was built from."""
     for path in [*ROOT.glob("*.md"), ROOT / "mkdocs.yml", *(ROOT / "scripts/docs").glob("*.*")]:
@@ -39,6 +47,9 @@ def refuses(site, copy):
         if (ROOT / name).is_file():
             (copy / name).parent.mkdir(parents=True, exist_ok=True)
             shutil.copy(ROOT / name, copy / name)
+    for folder in ("clients", "common", "rollup-kernel", "tests/application"):  # the reference's sources
+        shutil.copytree(ROOT / folder, copy / folder, dirs_exist_ok=True,
+                        ignore=shutil.ignore_patterns("*.c", "node_modules", "target", "build"))
     (copy / "build").symlink_to(ROOT / "build")
     (copy / "scripts/docs/install.sh").write_text("#!/bin/sh\n")
     (copy / "docs" / "unlisted.md").write_text("# New\n\n[A page](absent.md), [a heading](start.md#absent-title)\n")
@@ -51,4 +62,5 @@ def refuses(site, copy):
 
 with tempfile.TemporaryDirectory() as directory:
     builds(pathlib.Path(directory, "site"))
+    has_every_function(pathlib.Path(directory, "site"))
     refuses(pathlib.Path(directory, "site"), pathlib.Path(directory, "copy"))
