@@ -58,6 +58,7 @@ nav:
   - Write an application:
       - docs/build/rollup.md
       - docs/build/rust.md
+      - docs/build/poll.md
       - docs/build/calls.md
       - docs/build/kernel.md
       - docs/build/migration.md

@@ -6,6 +6,11 @@ if get_option('b_sanitize') == 'none'
       depends: [application_testing, dsn_tool, dsn_node, dsn_observer, dsn_sequencer, libsodium_source, libdsn_kernel],
       suite: name in ['epochs', 'game', 'payments_rust'] ? 'full' : 'cluster', timeout: 600)
   endforeach
+  foreach language, suite : {'c': 'cluster', 'rust': 'full'}
+    test('application_poll_' + language, find_program('poll.py'),
+      args: ['--build', meson.project_build_root(), '--language', language], suite: suite, timeout: 600,
+      depends: [dsn_tool, dsn_node, dsn_observer, dsn_sequencer, libsodium_source])
+  endforeach
 endif
 
 if get_option('b_sanitize') == 'none'
