@@ -222,14 +222,12 @@ static bool ask_needs_section(bool *ret_needs,
                               struct error_line *error)
 {
     const struct server node = proposal_node(&flags->shared);
+    uint8_t address[L1_HASH_BYTES];
 
     (void)error_line_set(error, OK, "that needs --rollup-node-url of this rollup");
-    if (node.url[0] == '\0') return false;
-    json_t *address = ask(&node, "/global/smart_rollup_address", NULL, error);
-    const bool is_its_node =
-        json_is_string(address) && strcmp(json_string_value(address), rollup) == 0;
-    json_decref(address);
-    if (!is_its_node || ask_kernel(ret_needs, pack_runs_trial, &node, "head", error) != OK)
+    if (node.url[0] == '\0' || base58_decode(address, BASE58_ROLLUP, rollup) != OK ||
+        ask_is_node_of(&node, address, error) != OK ||
+        ask_kernel(ret_needs, pack_runs_trial, &node, "head", error) != OK)
         return false;
     if (!*ret_needs) return true;
     const enum status status = halt_check(&node, "head", flags->shared.prefix, error);
