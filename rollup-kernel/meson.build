@@ -22,7 +22,7 @@ kernel_wasm = custom_target('kernel.wasm',
   install: true, install_dir: get_option('datadir') / 'dsn',
   depends: libsodium_source,
   depend_files: [kernel_sources, kernel_headers, common_format_sources],
-  command: [build_kernel, '@OUTPUT@', libsodium_directory])
+  command: [build_kernel, '--mode', 'plain', '@OUTPUT@', libsodium_directory])
 
 # What checks and orders the inbox, for kernels of others.
 libdsn_kernel = custom_target('libdsn_kernel.a',
@@ -31,7 +31,7 @@ libdsn_kernel = custom_target('libdsn_kernel.a',
   install: true, install_dir: get_option('datadir') / 'dsn',
   depends: libsodium_source,
   depend_files: [kernel_sources, kernel_headers, common_format_sources],
-  command: [build_kernel, '@OUTPUT@', libsodium_directory])
+  command: [build_kernel, '--mode', 'library', '@OUTPUT@', libsodium_directory])
 install_data('kernel/dsn_kernel.h', 'contracts/bridge.tz', 'contracts/bridge_v2.tz', 'contracts/bridge_v3.tz', 'contracts/bridge_v4.tz',
   install_dir: get_option('datadir') / 'dsn')
 
@@ -41,15 +41,14 @@ installer_wasm = custom_target('installer.wasm',
   depends: libsodium_source,
   depend_files: [kernel_sources, kernel_headers, common_format_sources],
   env: {'KERNEL': meson.current_source_dir() / 'kernel/apps/installer.c'},
-  command: [build_kernel, '@OUTPUT@', libsodium_directory])
+  command: [build_kernel, '--mode', 'custom', '@OUTPUT@', libsodium_directory])
 
 # What `dsn kernel wrap` merges with a guest.
 wrapper_wasm = custom_target('wrapper.wasm',
   output: 'wrapper.wasm',
   depends: libsodium_source,
   depend_files: [kernel_sources, kernel_headers, wrapper_files, common_format_sources],
-  env: {'GUEST_WRAPPER': '1'},
-  command: [build_kernel, '@OUTPUT@', libsodium_directory])
+  command: [build_kernel, '--mode', 'wrapper', '@OUTPUT@', libsodium_directory])
 
 # The WebAssembly engine, as a private library of the installed programs.
 wasmtime_files = custom_target('wasmtime',

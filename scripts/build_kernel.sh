@@ -1,13 +1,17 @@
 #!/bin/sh
-# build_kernel.sh OUTPUT.wasm LIBSODIUM_DIRECTORY [clang options]: compiles the rollup kernel to wasm32.
-# build_kernel.sh OUTPUT.a LIBSODIUM_DIRECTORY: what checks and orders the inbox, for other kernels (dsn_kernel.h).
+# build_kernel.sh [--mode MODE] OUTPUT LIBSODIUM_DIRECTORY [clang options]: compiles the rollup kernel to wasm32.
+# build_kernel.sh --sources: lists the sources of all modes, except the curves (kernel_curves.sh).
 #
-# With APPLICATION=FILE.c the kernel is built for that application alone (rollup-kernel/application/application.h); it may
-# also be a library, FILE.a. WALLETS and STEP_LIMIT are as in its Makefile. With OBJECTS=DIRECTORY what did not change since the last time is not compiled again.
+#   MODE          is the default with    OUTPUT is
+#   library       OUTPUT.a               what checks and orders the inbox, for other kernels (dsn_kernel.h)
+#   wrapper       GUEST_WRAPPER=1        the module that `dsn kernel wrap` merges with a guest (rollup-kernel/kernel/wrapper)
+#   application   APPLICATION=FILE.c     the kernel of that application (rollup-kernel/application/application.h)
+#   custom        KERNEL=FILE.c          that file's kernel, over the library's sources
+#   plain         none of these          the kernel with the applications `log` and `counter`
 #
-# With KERNEL=FILE.c the kernel is that file, over the same sources.
+# APPLICATION may also be a library, FILE.a. WALLETS and STEP_LIMIT are as in its Makefile.
 #
-# With GUEST_WRAPPER=1 the output is the module that `dsn kernel wrap` merges with a guest (rollup-kernel/kernel/wrapper).
+# With OBJECTS=DIRECTORY what did not change since the last time is not compiled again.
 #
 # With KERNEL_WRAPPER=FILE.c that file stands between kernel and applications: it defines application_log and
 # application_counter, and the real ones are inner_application_log and inner_application_counter (tests).
@@ -21,16 +25,76 @@
 # every WebAssembly feature after the MVP switched off. rollup-kernel/README.md tells what each option is for.
 set -eu
 
-[ $# -ge 2 ] || { echo "usage: build_kernel.sh OUTPUT LIBSODIUM_DIRECTORY [clang options]" >&2; exit 2; }
+kernel=rollup-kernel/kernel
+sources_in() { # FOLDER NAME...
+    folder=$1
+    shift
+    for name; do printf '%s ' "$folder/$name.c"; done
+}
+format="$(sources_in common/format batch bcs bytes codec committee micheline page preblock signed_call)
+    common/wallet/token.c"
+calls=$(sources_in common/wallet address base58 call outcome receiver text)
+core=$(sources_in $kernel apply blake2b bridge bundle chain config crypto dsn_kernel handover inbox module pages scalar \
+    settings sha512 slots storage exits pace results upgrade upgrade_failure verify withdrawal_message withdrawals work)
+loop=$(sources_in $kernel/apps calls outbox run state)
+builtin=$(sources_in $kernel/apps counter log)
+wrapper=$(sources_in $kernel/wrapper clock delayed entry environment level life message_calls offer outbox plan pointers \
+    progress queue root run_limits setup store_calls undo)
+runtime=$(sources_in $kernel/runtime calls entry fault fees heap journal layout migration records report runtime sandbox \
+    spent timers trial)
+tables="$(sources_in common/tables page reader schema) $kernel/apps/tables.c
+    $(sources_in $kernel/tables ids moved bulk match requests tables tree)"
+if [ "${1:-}" = --sources ]; then
+    # The last three have options or a place in the link of their own.
+    printf '%s\n' $format $calls $core $loop $builtin $wrapper $runtime $tables \
+        $kernel/memory.c $kernel/runtime/variables.c $kernel/tables/cache.c
+    exit
+fi
+
+refuse() {
+    echo "$1" >&2
+    exit 2
+}
+mode=
+if [ "${1:-}" = --mode ] && [ $# -ge 2 ]; then
+    mode=$2
+    shift 2
+    [ "$mode" = application ] || APPLICATION=
+    [ "$mode" = custom ] || KERNEL=
+fi
+[ $# -ge 2 ] || refuse "usage: build_kernel.sh [--mode MODE] OUTPUT LIBSODIUM_DIRECTORY [clang options]"
 output=$(realpath "$1")
 sodium=$(realpath "$2")/src/libsodium
 shift 2
 application=${APPLICATION:+$(realpath "$APPLICATION")}
 kernel_file=${KERNEL:+$(realpath "$KERNEL")}
-wrapper=${GUEST_WRAPPER:-}
+[ "${output%.a}" = "$output" ] || : "${mode:=library}"
+[ -z "${GUEST_WRAPPER:-}" ] || : "${mode:=wrapper}"
+[ -z "$application" ] || : "${mode:=application}"
+[ -z "$kernel_file" ] || : "${mode:=custom}"
+: "${mode:=plain}"
+
+# The order of the sources decides the kernel's bytes. `format` and the curves come before these, without `defines`, so
+# that all modes share their objects.
+[ -z "$kernel_file" ] || loop= # such a kernel has its own
+case $mode in
+plain) sources="$core $loop" defines= ;;
+custom)
+    sources=$core defines=
+    [ -n "$kernel_file" ] || refuse "--mode custom: expected KERNEL=FILE.c"
+    ;;
+library) sources=$core defines=-DAPPLICATION_OWN ;;
+wrapper) sources="$core $wrapper" defines="-DWRAPPER -DAPPLICATION_OWN" ;;
+application)
+    format="$format $calls" sources="$core $loop $runtime $tables"
+    defines="-DAPPLICATION_SANDBOX ${STEP_LIMIT:+-DSANDBOX_STEPS_MAX=$STEP_LIMIT} -DAPPLICATION_OWN"
+    [ -n "$application" ] || refuse "--mode application: expected APPLICATION=FILE.c or FILE.a"
+    ;;
+*) refuse "--mode $mode: expected plain, custom, application, library or wrapper" ;;
+esac
+
 kept=${OBJECTS:+$(realpath "$OBJECTS")}
 cd "$(dirname "$0")/.."
-kernel=rollup-kernel/kernel
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 kept=${kept:-$work}
@@ -38,7 +102,7 @@ newest=$(ls -td scripts/build_kernel.sh scripts/kernel_* common/format/* common/
 
 built=
 if [ -n "${BUILT_KERNELS:-}" ]; then
-    settings="${output##*.},$application,$kernel_file,$wrapper,${KERNEL_WRAPPER:-},${WALLETS:-},${STEP_LIMIT:-},$*"
+    settings="$mode,$application,$kernel_file,${KERNEL_WRAPPER:-},${WALLETS:-},${STEP_LIMIT:-},$*"
     built=$BUILT_KERNELS/$(echo "$settings" | sha256sum | cut -c -64)
     if [ -n "$(find "$built" -newer "$newest" 2>&-)" ]; then
         cp "$built" "$output"
@@ -59,7 +123,7 @@ warnings="-Wall -Wextra -Wconversion -Wshadow -Wstrict-prototypes -Wmissing-prot
 
 # Only the plain kernel trades speed for size: it must fit into one origination.
 small_field='' small_link='' small_passes=''
-if [ "${output%.a}$application$kernel_file$wrapper" = "$output" ]; then
+if [ $mode = plain ]; then
     small_field="-include private/ed25519_ref10.h -include $kernel/shim/small_field.h"
     small_link="-mllvm -disable-lsr -mllvm -inline-threshold=0 -mllvm -disable-machine-sink
         -mllvm -enable-pre=false -mllvm -enable-load-pre=false"
@@ -74,24 +138,24 @@ compile() { # SOURCE OBJECT options...
     [ -n "$(find "$object" -newer "$newest" 2>&-)" ] || $cache clang $common "$@" -c "$source" -o "$object"
     objects="$objects $object"
 }
-for name in batch bcs bytes codec committee micheline page preblock signed_call; do
-    compile "common/format/$name.c" "format_$name.o" $warnings "$@"
-done
-for name in token ${application:+address base58 call outcome receiver text}; do
-    compile "common/wallet/$name.c" "wallet_$name.o" $warnings "$@"
-done
+compile_each() { # SOURCES options...
+    list=$1
+    shift
+    for each in $list; do
+        speed=
+        [ $each != common/tables/page.c ] || speed=-O2 # every lookup scans hundreds of entries
+        compile $each "$(echo "${each%.c}" | sed "s,^$kernel/,,; s,/,_,g").o" $warnings $speed "$@"
+    done
+}
+[ $mode != application ] || rm -f "$kept"/runtime_*.o # STEP_LIMIT may have changed
+compile_each "$format" "$@"
 . scripts/kernel_curves.sh
-[ "${output%.a}$application$wrapper" = "$output" ] || set -- -DAPPLICATION_OWN "$@"
-[ -z "$wrapper" ] || set -- -DWRAPPER "$@"
-[ -z "$application" ] || set -- -DAPPLICATION_SANDBOX ${STEP_LIMIT:+"-DSANDBOX_STEPS_MAX=$STEP_LIMIT"} "$@"
-for name in apply blake2b bridge bundle chain config crypto dsn_kernel handover inbox module pages scalar settings sha512 slots storage \
-    exits pace results upgrade upgrade_failure verify withdrawal_message withdrawals work; do
-    compile "$kernel/$name.c" "kernel_$name.o" $warnings "$@"
-done
+set -- $defines "$@"
+compile_each "$sources" "$@"
 
 # The library is one object, in which only the interface has a name, so that a kernel may call its own functions as it
 # likes. Many bring memcpy and its kin: ours give way to them.
-if [ "${output%.a}" != "$output" ]; then
+if [ $mode = library ]; then
     llvm-link $objects -o "$work/linked.bc"
     interface=dsn_open,dsn_allow_upgrades,dsn_message,dsn_next,dsn_stop,dsn_charge,dsn_withdraw,dsn_refund_address
     interface=$interface,dsn_allow_tokens,dsn_deposited_token,dsn_withdraw_token,dsn_keep_results,dsn_add_result
@@ -104,26 +168,6 @@ if [ "${output%.a}" != "$output" ]; then
     exit
 fi
 
-for name in ${wrapper:+clock delayed entry environment level life message_calls offer outbox plan pointers progress queue \
-    root run_limits setup store_calls undo}; do
-    compile "$kernel/wrapper/$name.c" "wrapper_$name.o" $warnings "$@"
-done
-if [ -z "$kernel_file$wrapper" ]; then
-    for name in calls outbox run state; do
-        compile "$kernel/apps/$name.c" "apps_$name.o" $warnings "$@"
-    done
-fi
-[ -z "$application" ] || rm -f "$kept"/runtime_*.o # STEP_LIMIT may have changed
-for name in ${application:+calls entry fault fees heap journal layout migration records report runtime sandbox spent timers trial}; do
-    compile "$kernel/runtime/$name.c" "runtime_$name.o" $warnings "$@"
-done
-if [ -n "$application" ]; then
-    compile common/tables/page.c common_page.o $warnings -O2 "$@" # every lookup scans hundreds of entries
-    for name in common/tables/reader common/tables/schema $kernel/apps/tables $kernel/tables/ids $kernel/tables/moved \
-        $kernel/tables/bulk $kernel/tables/match $kernel/tables/requests $kernel/tables/tables $kernel/tables/tree; do
-        compile "$name.c" "$(echo "$name" | tr / _).o" $warnings "$@"
-    done
-fi
 inner=
 if [ -n "${KERNEL_WRAPPER:-}" ]; then
     inner="-Dapplication_log=inner_application_log -Dapplication_counter=inner_application_counter"
@@ -134,7 +178,7 @@ if [ -n "$kernel_file" ]; then
     compile "$kernel_file" kernel.o $warnings "$@"
 fi
 memory="-z stack-size=65536 --initial-memory=1638400 --max-memory=1638400"
-if [ -n "$application" ]; then
+if [ $mode = application ]; then
     # The linker puts the variables of bitcode last, so the application must be machine code to stay between the marks.
     compile "$kernel/runtime/variables.c" variables_begin.o -fno-lto
     if [ "${application%.a}" = "$application" ]; then
@@ -149,17 +193,15 @@ if [ -n "$application" ]; then
     compile "$kernel/runtime/variables.c" variables_end.o -fno-lto -DSIDE='"end"'
     memory="-z stack-size=98304 --export=__heap_base --export=sandbox.layout --export=sandbox.data_begin
         --export=sandbox.data_end --export=sandbox.zeros_begin --export=sandbox.zeros_end"
-elif [ -n "$wrapper" ]; then
+elif [ $mode = wrapper ]; then
     pages=$(sed -n 's/^#define WRAPPED_MEMORY_PAGES \([0-9]*\)u$/\1/p' common/wrapped/wrapped.h)
     memory="-z stack-size=65536 --initial-memory=$((pages * 65536))"
-elif [ -z "$kernel_file" ]; then
-    for name in counter log; do
-        compile "$kernel/apps/$name.c" "apps_$name.o" $warnings $inner "$@"
-    done
+elif [ $mode = plain ]; then
+    compile_each "$builtin" $inner "$@"
 fi
 
 # An application without tables needs little memory for their pages.
-if [ -n "$application" ]; then
+if [ $mode = application ]; then
     small=$(llvm-nm --quiet --undefined-only $objects 2>/dev/null | grep -q ' dsn_table_' || echo -DTABLES_SMALL_CACHE)
     theirs=$objects objects=$ours
     compile "$kernel/tables/cache.c" runtime_cache.o $warnings $small "$@"
@@ -167,7 +209,7 @@ if [ -n "$application" ]; then
 fi
 
 # The arena is linked last, so that all other addresses are below 1 MiB and take a byte less in the code.
-arena=$kept/kernel_dsn_kernel.o
+arena=$kept/dsn_kernel.o
 ours="${ours%%"$arena"*}${ours#*"$arena"} $arena"
 
 # An application may use any name: where one of ours is the same, ours becomes private.
@@ -238,7 +280,7 @@ is_mvp "$work/linked.wasm" 2>/dev/null || lower_to_mvp "$work/linked.wasm"
 wasm-opt -Oz --mvp-features --enable-nontrapping-float-to-int --low-memory-unused --converge $small_passes \
     "$work/linked.wasm" -o "$work/kernel.wasm"
 # The step counter prices stack frames, so nothing may inline functions after it.
-if [ -n "$application" ]; then
+if [ $mode = application ]; then
     python3 scripts/kernel_meter.py "$work/kernel.wasm"
     wasm-opt --mvp-features --enable-nontrapping-float-to-int --remove-unused-module-elements --remove-unused-names \
         --dce --vacuum "$work/kernel.wasm" -o "$work/kernel.wasm"

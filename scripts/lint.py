@@ -3,7 +3,7 @@
 
   rooms       whoever is outside a room includes only its door, and only doors that the room's row names
   names       inside a room no file repeats the room's name; include guards carry the path; own header first
-  dead files  a room's meson.build names every .c file of the room
+  dead files  a room's meson.build, or scripts/build_kernel.sh, names every .c file of the room
   calls       functions that overrun, truncate in silence or start a shell
   size        functions of at most 70 lines, files of at most 700 (scripts/check/lint_long.txt: may only shrink)
   text        no tabs, no trailing blanks, no leftover markers, no // comments, no paths of one machine;
@@ -154,6 +154,7 @@ def check_rooms(sources):
     """The table: a row names only what stands above it. The folders: a meson.build that names every .c file."""
     print(f"{'floor':<10} {'room':<21} {'door':<13} may include")
     above = set()
+    in_kernels = subprocess.check_output(["scripts/build_kernel.sh", "--sources"], text=True).split()
     for row in ROOMS:
         floor, room, door, below = row
         print(f"{floor:<10} {room:<21} {door:<13} {below or 'nothing'}")
@@ -166,7 +167,7 @@ def check_rooms(sources):
             report(room, 1, "a room without a meson.build")
             continue
         built = read(f"{room}/meson.build")
-        for path in sources:
+        for path in sorted({*sources} - {*in_kernels}):
             if path.endswith(".c") and room_of(path) == row and f"'{path[len(room) + 1:]}'" not in built:
                 report(path, 1, f"a dead file: {room}/meson.build does not name it")
 

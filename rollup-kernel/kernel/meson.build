@@ -1,65 +1,13 @@
-# The kernel, built to wasm32 by ../meson.build, and natively by tests.
-kernel_sources = files(
-  'apply.c',
-  'apps/calls.c',
-  'apps/counter.c',
-  'apps/installer.c',
-  'apps/log.c',
-  'apps/outbox.c',
-  'apps/run.c',
-  'apps/state.c',
-  'apps/tables.c',
-  'blake2b.c',
-  'bridge.c',
-  'bundle.c',
-  'chain.c',
-  'config.c',
-  'crypto.c',
-  'dsn_kernel.c',
-  'exits.c',
-  'handover.c',
-  'inbox.c',
-  'memory.c',
-  'module.c',
-  'pace.c',
-  'pages.c',
-  'results.c',
-  'runtime/calls.c',
-  'runtime/entry.c',
-  'runtime/fault.c',
-  'runtime/fees.c',
-  'runtime/heap.c',
-  'runtime/journal.c',
-  'runtime/layout.c',
-  'runtime/migration.c',
-  'runtime/records.c',
-  'runtime/report.c',
-  'runtime/runtime.c',
-  'runtime/sandbox.c',
-  'runtime/spent.c',
-  'runtime/timers.c',
-  'runtime/trial.c',
-  'runtime/variables.c',
-  'scalar.c',
-  'sha512.c',
-  'settings.c',
-  'slots.c',
-  'storage.c',
-  'tables/bulk.c',
-  'tables/cache.c',
-  'tables/ids.c',
-  'tables/match.c',
-  'tables/moved.c',
-  'tables/requests.c',
-  'tables/tables.c',
-  'tables/tree.c',
-  'upgrade.c',
-  'upgrade_failure.c',
-  'verify.c',
-  'withdrawal_message.c',
-  'withdrawals.c',
-  'work.c',
-)
+# What the kernels depend on. The script that builds them, in ../meson.build, has the list of their sources.
+kernel_sources = files('apps/installer.c')
+kernel_wrapper_sources = []
+foreach source : run_command(files('../../scripts/build_kernel.sh'), '--sources', check: true).stdout().split()
+  if source.contains('/wrapper/')
+    kernel_wrapper_sources += files('../..' / source)
+  else
+    kernel_sources += files('../..' / source)
+  endif
+endforeach
 kernel_headers = application_headers + common_wallet_sources + common_tables_sources + common_tables_headers + \
   common_wrapped_header + files(
   '../../common/format/seat_terms.h',
@@ -100,6 +48,7 @@ kernel_headers = application_headers + common_wallet_sources + common_tables_sou
   'runtime/spent.h',
   'runtime/timers.h',
   'runtime/trial.h',
+  'settings.h',
   'shim/small_field.h',
   'slots.h',
   'storage.h',
@@ -121,40 +70,22 @@ kernel_headers = application_headers + common_wallet_sources + common_tables_sou
 )
 
 # Built only to wasm32.
-wrapper_files = files(
-  'wrapper/clock.c',
+wrapper_files = kernel_wrapper_sources + files(
   'wrapper/clock.h',
-  'wrapper/delayed.c',
   'wrapper/delayed.h',
-  'wrapper/entry.c',
-  'wrapper/environment.c',
   'wrapper/environment.h',
   'wrapper/guest.h',
-  'wrapper/level.c',
   'wrapper/level.h',
-  'wrapper/life.c',
   'wrapper/life.h',
-  'wrapper/message_calls.c',
-  'wrapper/offer.c',
   'wrapper/offer.h',
-  'wrapper/outbox.c',
   'wrapper/outbox.h',
-  'wrapper/plan.c',
   'wrapper/plan.h',
-  'wrapper/pointers.c',
   'wrapper/pointers.h',
-  'wrapper/progress.c',
   'wrapper/progress.h',
-  'wrapper/queue.c',
   'wrapper/queue.h',
-  'wrapper/root.c',
   'wrapper/root.h',
-  'wrapper/run_limits.c',
   'wrapper/run_limits.h',
-  'wrapper/setup.c',
   'wrapper/setup.h',
-  'wrapper/store_calls.c',
-  'wrapper/undo.c',
   'wrapper/undo.h',
 )
 
