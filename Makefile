@@ -27,7 +27,7 @@ help-all: ## every target
 setup: ## install missing tools, with apt or from conda-forge (DSN_TOOLS=apt|conda|system)
 	@./scripts/setup.sh
 
-programs: ## build only the programs, without installing test tools
+programs: ## build only the programs, into build/release/bin, without installing test tools
 	@./scripts/setup.sh build
 	@./scripts/build.sh $(BUILD) -Dtests=false
 

@@ -50,8 +50,14 @@ foreach folder : ['common', 'proto', 'clients/grpc',
     'devnet/l1', 'devnet/committee', 'rollup-kernel', 'sequencer', 'observer', 'cli', 'consensus/tools', 'clients/c', 'packaging']
   subdir(folder)
 endforeach
-alias_target('programs', dsn_tool, dsn_node, dsn_signer, dsn_sequencer, dsn_feeder, dsn_observer, dsn_rollup, dsn_listener,
-  dsn_spammer, libdsn)
+programs = [dsn_tool, dsn_node, dsn_signer, dsn_sequencer, dsn_feeder, dsn_observer, dsn_rollup, dsn_listener, dsn_spammer]
+alias_target('programs', programs, libdsn)
+
+# bin/ is for PATH. Its links are made now, so that a program is there whichever target has built it.
+run_command('mkdir', '-p', meson.project_build_root() / 'bin', check: true)
+foreach program : programs
+  run_command('ln', '-sfr', program.full_path(), meson.project_build_root() / 'bin', check: true)
+endforeach
 
 if get_option('tests')
   cmocka = dependency('cmocka')
