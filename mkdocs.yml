@@ -118,6 +118,7 @@ nav:
       - docs/spec/verification.md
       - docs/spec/kernel.md
       - docs/spec/upgrades.md
+      - docs/spec/governance.md
       - docs/spec/tables.md
       - docs/spec/guest-inbox.md
       - docs/spec/wrapper.md

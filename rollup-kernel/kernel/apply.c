@@ -10,6 +10,7 @@
 #include "rollup-kernel/kernel/results.h"
 #include "rollup-kernel/kernel/runtime/timers.h"
 #include "rollup-kernel/kernel/storage.h"
+#include "rollup-kernel/kernel/successor.h"
 #include "rollup-kernel/kernel/upgrade.h"
 #include "rollup-kernel/kernel/work.h"
 #include "rollup-kernel/kernel/wrapper_hooks.h"
@@ -36,6 +37,10 @@ enum run_marker { RUN_NORMAL = 0, RUN_ALONE = 1, RUN_FAILING = 2 };
 #define FAILS_TRAPPED_ITEMS false
 #define HAS_TIMERS          false
 #endif
+
+/* successor.h. A governed rollup needs the last header for a replacement. */
+#define HAS_OPEN_PREBLOCK (HAS_GOVERNANCE && successor_base.is_open)
+#define KEEPS_HEADER      (HAS_BRIDGE || IS_GOVERNED)
 
 /* One run. */
 struct applier {
@@ -141,7 +146,7 @@ bool apply_wanted(void)
     const uint64_t applied = apply_index();
 
     return applied < chain_accepted.index || slots_may_wait() || upgrade_is_due(applied) ||
-           storage_has_at("/run") || (HAS_BRIDGE && bridge_has_forcing());
+           storage_has_at("/run") || (HAS_BRIDGE && bridge_has_forcing()) || HAS_OPEN_PREBLOCK;
 }
 
 /* The `transaction` of a forcing that lies so many transactions behind the cursor. */
@@ -150,7 +155,7 @@ static uint32_t forcing_position(const struct cursor *cursor, uint32_t ahead)
     const uint32_t transaction = cursor->transaction + ahead;
 
     return HAS_TIMERS && cursor->count == 0 && transaction == 0 &&
-                   timers_have_begun(cursor->index + 1)
+                   timers_have_begun(successor_base.index + cursor->index + 1)
                ? FORCING_AFTER_TIMERS
                : transaction;
 }
@@ -191,7 +196,7 @@ static void step_commit(void)
     struct path path;
 
     cursor_write("/stage/cursor", &applier.cursor);
-    if (HAS_BRIDGE) bridge_save();
+    if (KEEPS_HEADER) bridge_save();
     if (HAS_RESULTS) results_save(applier.cursor.index);
     if (applier.careful) run_mark(RUN_NORMAL);
     path_set(&path, "/state");
@@ -399,7 +404,8 @@ static bool is_forced(uint32_t ahead)
 /* The header whose time the next item sees. */
 static const struct preblock *seen_header(void)
 {
-    return is_forced(0) ? bridge_header() : &applier.preblock;
+    if (is_forced(0) || HAS_OPEN_PREBLOCK) return bridge_header();
+    return HAS_GOVERNANCE ? successor_show(&applier.preblock) : &applier.preblock;
 }
 
 bool apply_timer_follows(void)
@@ -430,6 +436,10 @@ static void finish_event(void)
         applier.cursor.count++;
         if (applier.careful) step_commit();
         read_transaction();
+    } else if (applier.event == DSN_END_PREBLOCK && HAS_OPEN_PREBLOCK) {
+        successor_end_open();
+        step_commit();
+        applier.careful = false;
     } else if (applier.event == DSN_END_PREBLOCK) {
         end_preblock();
     } else if (is_item(applier.event)) {
@@ -454,6 +464,10 @@ static enum dsn_event find_event(void)
     struct slots *slots = &applier.slots;
 
     if (HAS_TIMERS && applier.in_timers) return APPLY_TIMER;
+    if (HAS_OPEN_PREBLOCK) {
+        if (applier.ending) return DSN_IDLE;
+        return HAS_TIMERS && timers_are_due(bridge_header()) ? APPLY_TIMER : DSN_END_PREBLOCK;
+    }
     for (;;) {
         if (is_forced(0)) {
             leave_batch();
@@ -473,7 +487,7 @@ static enum dsn_event find_event(void)
             load_header();
             const bool has_item = HAS_BRIDGE && bridge_done() < applier.preblock.delayed;
             if (HAS_BRIDGE && applier.is_paused && !has_item) return DSN_IDLE;
-            if (HAS_TIMERS && timers_are_due(&applier.preblock)) return APPLY_TIMER;
+            if (HAS_TIMERS && timers_are_due(seen_header())) return APPLY_TIMER;
             if (has_item) return DSN_FORCED;
             if (IS_WRAPPER && wrapper_holds(&applier.preblock)) return DSN_IDLE;
             if (load_manifest()) {
@@ -504,7 +518,7 @@ void apply_count_trap(void)
 
 uint64_t apply_next_index(void)
 {
-    return applier.cursor.index + 1;
+    return applier.cursor.index + !HAS_OPEN_PREBLOCK;
 }
 
 uint32_t apply_position(void)
@@ -523,7 +537,8 @@ static bool begin_event(struct dsn_item *ret_item)
     applier.fail = false;
     if (applier.careful || (applier.event != DSN_TRANSACTION && !(HAS_TIMERS && applier.in_timers)))
         step_begin();
-    if (HAS_BRIDGE && !is_forced(0)) bridge_set_header(&applier.preblock);
+    const struct preblock *header = seen_header();
+    if (KEEPS_HEADER) bridge_set_header(header);
     dsn_charge(is_item(applier.event)
                    ? WORK_BRIDGE_ITEM
                    : WORK_ITEM + WORK_ITEM_BYTE * (uint32_t)applier.transaction.len);
@@ -534,7 +549,7 @@ static bool begin_event(struct dsn_item *ret_item)
         .batch = applier.cursor.batch,
         .transaction = applier.cursor.transaction,
         .is_last = applier.ending || applier.careful || applier.next.len == 0 || is_forced(1),
-        .preblock = is_timer(applier.event) ? seen_header() : &applier.preblock,
+        .preblock = header,
     };
     if (is_item(applier.event)) {
         const enum dsn_event kind = skip ? DSN_IDLE : bridge_read(ret_item, applier.batch);

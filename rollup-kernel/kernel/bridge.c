@@ -9,13 +9,6 @@
 
 #define ITEM_BYTES_MAX (IS_WRAPPER ? WRAPPED_ITEM_BYTES_MAX : HOST_MESSAGE_BYTES_MAX)
 
-/* Behind the Micheline of a transfer. */
-struct route {
-    uint8_t sender[L1_HASH_BYTES];
-    uint8_t source[L1_ACCOUNT_BYTES];
-    uint8_t destination[L1_HASH_BYTES];
-};
-
 /* /state/bridge, as it is stored. */
 static struct {
     uint64_t items;
@@ -45,28 +38,48 @@ static void read_forcing(void)
         storage_read_at(&path, 0, &forcing, sizeof forcing);
 }
 
+void bridge_load_header(namespace_t ns)
+{
+    memset(&done, 0, sizeof done);
+    storage_read("/state/bridge", &done, DONE_BYTES);
+    done.header.namespace = ns;
+}
+
 void bridge_open(namespace_t ns)
 {
     allows_tokens = false;
     bridge_is_set = storage_read("/bridge", &bridge, sizeof bridge) > 0;
     if (!bridge_is_set) return;
-    memset(&done, 0, sizeof done);
-    storage_read("/state/bridge", &done, DONE_BYTES);
-    done.header.namespace = ns;
+    bridge_load_header(ns);
     read_forcing();
+}
+
+/* Only version 1 begins a deposit with `Right (Pair`. */
+bool bridge_acknowledges(void)
+{
+    const uint64_t items = storage_read_u64("/log");
+    uint8_t head[sizeof(int32_t) + L1_ACCOUNT_BYTES + 2 * sizeof(uint16_t)];
+    struct path path;
+
+    for (uint64_t age = 0; age < u64_min(items, BRIDGE_ITEMS_KEPT); age++) {
+        path_set_item(&path, "/log", items - age);
+        struct reader value = reader_make(head, storage_read_at(&path, 0, head, sizeof head));
+        reader_view(&value, sizeof(int32_t) + L1_ACCOUNT_BYTES);
+        if (bridge_accept(&value, MICHELINE_RIGHT)) return !bridge_accept(&value, MICHELINE_PAIR);
+    }
+    return true;
 }
 
 bool bridge_take(struct bytes transfer, const uint8_t *rollup, int32_t level)
 {
+    struct bytes value;
     struct path path;
 
-    if (transfer.len < sizeof(struct route)) return false;
-    const uint32_t len = (uint32_t)(transfer.len - sizeof(struct route));
-    const struct route *route = (const struct route *)(transfer.data + len);
-    if (memcmp(route->destination, rollup, L1_HASH_BYTES) != 0) return false;
-    if (memcmp(route->sender, bridge.contract, L1_HASH_BYTES) != 0) return false;
+    if (!transfer_read(&value, transfer, bridge.contract, rollup)) return false;
+    const uint32_t len = (uint32_t)value.len;
+    const struct transfer_route *route = (const struct transfer_route *)(value.data + len);
+    struct reader reader = reader_make(value.data, len);
 
-    struct reader reader = reader_make(transfer.data, len);
     micheline_expect(&reader, MICHELINE_RIGHT);
     micheline_expect(&reader, MICHELINE_RIGHT);
     const uint64_t paid = micheline_read_nat(&reader);

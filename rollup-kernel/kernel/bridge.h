@@ -35,6 +35,26 @@ struct forcing {
 /* In place of 0, if timers of the next pre-block had begun to run, but none of its transactions. The items follow all those timers. */
 #define FORCING_AFTER_TIMERS UINT32_MAX
 
+/* Behind the Micheline of a transfer. */
+struct transfer_route {
+    uint8_t sender[L1_HASH_BYTES];
+    uint8_t source[L1_ACCOUNT_BYTES];
+    uint8_t destination[L1_HASH_BYTES];
+};
+
+/* The Micheline of a transfer, if this contract has sent it to this rollup. */
+static inline bool transfer_read(struct bytes *ret_value,
+                                 struct bytes transfer,
+                                 const uint8_t *contract,
+                                 const uint8_t *rollup)
+{
+    if (transfer.len < sizeof(struct transfer_route)) return false;
+    *ret_value = (struct bytes){transfer.data, transfer.len - sizeof(struct transfer_route)};
+    const struct transfer_route *route = (const void *)(transfer.data + ret_value->len);
+    return memcmp(route->destination, rollup, L1_HASH_BYTES) == 0 &&
+           memcmp(route->sender, contract, L1_HASH_BYTES) == 0;
+}
+
 /* What /bridge holds. */
 extern struct config_bridge bridge;
 extern bool bridge_is_set;
@@ -48,6 +68,13 @@ extern bool bridge_is_set;
 
 /* First in each run. All else is for a kernel that HAS_BRIDGE. */
 void bridge_open(namespace_t ns);
+
+/* A governed rollup keeps bridge_header even without a bridge. */
+void bridge_load_header(namespace_t ns);
+
+/* False for version 1 of the contract, which tells the rollup of no payment. Only the form of a deposit shows the version. If the
+ * log has none left, the answer is the one that protects the exits, and anybody can correct it by a deposit. */
+bool bridge_acknowledges(void);
 
 /* ---- the first run ---------------------------------------------------------------------------- */
 
@@ -68,7 +95,7 @@ bool bridge_is_forced(uint64_t index, uint32_t batch, uint32_t transaction);
 /* The header that items are applied under: the last one that the application saw, all zero before the first. Time never goes
  * back that way, and does not depend on which headers happen to be accepted. */
 void bridge_set_header(const struct preblock *preblock);
-const struct preblock *bridge_header(void); /* all zero without a bridge */
+const struct preblock *bridge_header(void); /* all zero without a bridge or a governance */
 
 /* In a step: the next item, read into `memory` of an inbox message's size. DSN_DEPOSIT or DSN_FORCED.
  * DSN_AGAIN for a token that is refunded because the kernel allows none, and DSN_IDLE for anything else. */

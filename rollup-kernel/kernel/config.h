@@ -43,8 +43,7 @@ _Static_assert(sizeof(struct config_namespace) == CONFIG_NAMESPACE_BYTES, "it ha
 
 /* Fails the reader when the bytes are no settings. */
 void config_settings_decode(struct config_settings *ret_settings, struct reader *reader);
-void config_settings_encode(struct writer *writer,
-                            const struct config_settings *settings); /* not in the kernel */
+void config_settings_encode(struct writer *writer, const struct config_settings *settings);
 
 static inline bool config_has_slot(const struct config_settings *settings, uint8_t slot)
 {
@@ -107,7 +106,7 @@ struct config {
     struct config_settings settings;
     bool has_governance;
     bool has_bridge;
-    uint8_t governance[CONFIG_CONTRACT_BYTES]; /* KT1 hash; reserved in version 1 */
+    uint8_t governance[CONFIG_CONTRACT_BYTES]; /* KT1 hash */
     struct config_bridge bridge;
     uint32_t application_len; /* at least 1 */
     uint8_t application[CONFIG_APPLICATION_BYTES_MAX];

@@ -5,6 +5,7 @@
 #include "rollup-kernel/kernel/bridge.h"
 #include "rollup-kernel/kernel/chain.h"
 #include "rollup-kernel/kernel/config.h"
+#include "rollup-kernel/kernel/governance.h"
 #include "rollup-kernel/kernel/host.h"
 #include "rollup-kernel/kernel/inbox.h"
 #include "rollup-kernel/kernel/pace.h"
@@ -62,42 +63,48 @@ static bool has_application(uint8_t number)
 #endif
 }
 
+void kernel_start_chain(const struct config_view *config)
+{
+    struct accepted accepted = {0};
+    struct path path;
+
+    path_set_item(&path, "/authorities", config->epoch);
+    storage_write_at(&path, 0, config->record.data, (uint32_t)config->record.len);
+    storage_write_u64("/epoch", config->epoch);
+    crypto_hash_one(&accepted.digest, config->record.data, config->record.len);
+    if (config->namespace.len > 0) {
+        storage_write("/namespace", config->namespace.data, CONFIG_NAMESPACE_BYTES);
+        memcpy(&accepted.digest, config->namespace.data, sizeof accepted.digest);
+    }
+    apply_install(&accepted.digest);
+    accepted_write(&accepted);
+}
+
 /* First run of all: the packed configuration becomes the state. */
 static bool install(uint32_t len)
 {
     struct config_view config;
-    struct accepted accepted = {0};
-    struct path path;
 
     if (config_parse(&config, (struct bytes){kernel_arena, len}) != OK) return false;
     if (!has_application(config.application.data[0])) return false;
-    path_set_item(&path, "/authorities", config.epoch);
-    storage_write_at(&path, 0, config.record.data, (uint32_t)config.record.len);
-    storage_write_u64("/epoch", config.epoch);
     storage_write("/settings", config.settings.data, (uint32_t)config.settings.len);
     storage_write("/mode", config.settings.data, 1);
     if (config.bridge.len > 0)
         storage_write("/bridge", config.bridge.data, (uint32_t)config.bridge.len);
     storage_write("/application", config.application.data, (uint32_t)config.application.len);
-    crypto_hash_one(&accepted.digest, config.record.data, config.record.len);
-    if (config.namespace.len > 0) {
-        storage_write("/namespace", config.namespace.data, CONFIG_NAMESPACE_BYTES);
-        memcpy(&accepted.digest, config.namespace.data, sizeof accepted.digest);
-    }
-    apply_install(&accepted.digest);
 #ifdef APPLICATION_SANDBOX
     layout_install();
 #endif
-    accepted_write(&accepted); /* last: this says that all is there */
+    kernel_start_chain(&config); /* last: /accepted says that all is there */
     return true;
 }
 
-#ifdef WRAPPER
 struct bytes kernel_packed_config(void)
 {
     return (struct bytes){kernel_arena, config_read()};
 }
 
+#ifdef WRAPPER
 bool kernel_install(struct bytes body)
 {
     CHECK(body.data == kernel_arena);
@@ -129,6 +136,7 @@ bool dsn_open(const char *prefix)
     chain_load();
     if (has_application(CONFIG_APPLICATION_OWN)) bridge_open(chain_namespace.number);
     if (HAS_PACE) pace_open();
+    if (HAS_GOVERNANCE) governance_open();
     state_format();
     upgrade_open(false);
     inbox_open(kernel_arena);

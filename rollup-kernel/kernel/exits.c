@@ -19,7 +19,8 @@ struct exits {
     uint64_t withdrawals; /* that existed when those were applied, and */
     uint64_t messages;    /* the application's own messages */
 
-    uint64_t settled;  /* withdrawals that are known to be paid or expired */
+    uint64_t
+        settled; /* withdrawals that are known to be paid, or under version 1 of the contract expired */
     uint64_t deadline; /* the level at which every message counts as expired, with blocks of 6 s */
 };
 
@@ -51,9 +52,14 @@ static enum exits_progress advance(struct exits *exits, int32_t level)
         exits->phase = PHASE_PAYING;
     }
     const uint64_t expiry = config_again_levels(&bridge);
-    if ((uint64_t)level >= exits->deadline - expiry + pace_levels(expiry)) return EXITS_DONE;
-    if (exits->messages > 0) return EXITS_PENDING; /* nobody acknowledges these */
-    exits->settled = withdrawals_skip_settled(exits->settled, exits->withdrawals, level);
+    const bool have_expired = (uint64_t)level >= exits->deadline - expiry + pace_levels(expiry);
+
+    if (!have_expired && exits->messages > 0) return EXITS_PENDING; /* nobody acknowledges these */
+    if (exits->settled >= exits->withdrawals) return EXITS_DONE;
+    const bool counts_expiry = !bridge_acknowledges();
+    if (have_expired && counts_expiry) return EXITS_DONE;
+    exits->settled =
+        withdrawals_skip_settled(exits->settled, exits->withdrawals, counts_expiry, level);
     return exits->settled >= exits->withdrawals ? EXITS_DONE : EXITS_PENDING;
 }
 

@@ -1,7 +1,10 @@
 /* Holds back a change that could take the deposits, until the exits that were asked for during its notice are complete.
  * docs/spec/upgrades.md, "Exits come first", has the argument.
  *
- *   notice ends --APPLYING--> the log is applied --SENDING--> all is in the outbox --PAYING--> paid or expired: DONE
+ *   notice ends --APPLYING--> the log is applied --SENDING--> all is in the outbox --PAYING--> all is paid: DONE
+ *
+ * Only the contract's acknowledgement shows that a withdrawal is paid, because the kernel cannot see when L1 cements. A message
+ * that nobody acknowledges counts once it has expired: the application's own, and any under version 1 of the contract.
  *
  * Each phase fixes what it waits for when it begins, so later traffic cannot prolong it. Only for a kernel that HAS_BRIDGE. */
 #ifndef KERNEL_EXITS_H

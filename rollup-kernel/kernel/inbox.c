@@ -9,9 +9,11 @@
 #include "rollup-kernel/kernel/host.h"
 #include "rollup-kernel/kernel/pace.h"
 #include "rollup-kernel/kernel/pages.h"
+#include "rollup-kernel/kernel/runtime/layout.h"
 #include "rollup-kernel/kernel/settings.h"
 #include "rollup-kernel/kernel/slots.h"
 #include "rollup-kernel/kernel/storage.h"
+#include "rollup-kernel/kernel/successor.h"
 #include "rollup-kernel/kernel/upgrade.h"
 #include "rollup-kernel/kernel/verify.h"
 #include "rollup-kernel/kernel/withdrawals.h"
@@ -274,6 +276,9 @@ static void take_deferred(void)
 
 static void begin_level(int32_t level)
 {
+    if (HAS_GOVERNANCE && !IS_WRAPPER && (!HAS_LAYOUT || layout_status() == LAYOUT_CURRENT))
+        governance_adopt();
+    if (HAS_GOVERNANCE && successor_begin_level(level)) inbox_open(inbox.arena);
     inbox.any = true;
     inbox.deferred.level = level;
     storage_delete_at("/runs");
@@ -317,8 +322,13 @@ bool inbox_take(int32_t level, const uint8_t *message, uint32_t len)
     if (!inbox.any) begin_level(level);
     if (len > 2 && message[0] == MESSAGE_INTERNAL && message[1] == INTERNAL_SLOTS)
         slots_take((struct bytes){message + 2, len - 2});
-    if (HAS_BRIDGE && len > 2 && message[0] == MESSAGE_INTERNAL && message[1] == INTERNAL_TRANSFER)
-        return bridge_take((struct bytes){message + 2, len - 2}, inbox.address, level);
+    if (len > 2 && message[0] == MESSAGE_INTERNAL && message[1] == INTERNAL_TRANSFER) {
+        const struct bytes transfer = {message + 2, len - 2};
+
+        /* The bridge comes first, because anybody can send bytes through it. */
+        return (HAS_BRIDGE && bridge_take(transfer, inbox.address, level)) ||
+               (HAS_GOVERNANCE && governance_take(transfer, level));
+    }
     if (len <= FRAME_BYTES || message[0] != MESSAGE_EXTERNAL || message[1] != FRAME_TARGETTED)
         return false;
     if (memcmp(message + 2, inbox.address, sizeof inbox.address) != 0) return false;

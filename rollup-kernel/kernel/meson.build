@@ -10,6 +10,7 @@ foreach source : run_command(files('../../scripts/build_kernel.sh'), '--sources'
 endforeach
 kernel_headers = application_headers + common_wallet_sources + common_tables_sources + common_tables_headers + \
   common_wrapped_header + files(
+  '../../common/format/governance.h',
   '../../common/format/seat_terms.h',
   '../../common/format/upgrade_records.h',
   '../../scripts/kernel_meter.py',
@@ -26,6 +27,7 @@ kernel_headers = application_headers + common_wallet_sources + common_tables_sou
   'config.h',
   'dsn_kernel.h',
   'exits.h',
+  'governance.h',
   'handover.h',
   'host.h',
   'inbox.h',
@@ -52,6 +54,7 @@ kernel_headers = application_headers + common_wallet_sources + common_tables_sou
   'shim/small_field.h',
   'slots.h',
   'storage.h',
+  'successor.h',
   'tables/bulk.h',
   'tables/cache.h',
   'tables/ids.h',

@@ -72,6 +72,15 @@ void results_mark(uint64_t index, uint64_t items, struct bytes position)
     crypto_hash(&results.mark, parts, 2);
 }
 
+void results_start_chain(uint64_t items)
+{
+    struct results stored = {0};
+
+    if (storage_read(RESULTS_PATH, &stored, sizeof stored) == 0) return;
+    stored = (struct results){.items = items, .mark = stored.running, .running = stored.running};
+    storage_write(RESULTS_PATH, &stored, sizeof stored);
+}
+
 void results_save(uint64_t applied)
 {
     results.applied = applied;

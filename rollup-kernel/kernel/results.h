@@ -49,6 +49,9 @@ void results_fold(struct digest *running);
 /* `position` is the cursor, which counts traps and faults. */
 void results_mark(uint64_t index, uint64_t items, struct bytes position);
 
+/* Between steps: marks index 0 of another chain. */
+void results_start_chain(uint64_t items);
+
 /* Before each step is committed. */
 void results_save(uint64_t applied);
 

@@ -3,6 +3,7 @@
 #include "common/format/format.h"
 #include "rollup-kernel/kernel/bridge.h"
 #include "rollup-kernel/kernel/exits.h"
+#include "rollup-kernel/kernel/governance.h"
 #include "rollup-kernel/kernel/pace.h"
 #include "rollup-kernel/kernel/runtime/layout.h"
 #include "rollup-kernel/kernel/storage.h"
@@ -27,6 +28,15 @@ uint64_t settings_notice(const struct config_settings *settings)
     return pace_levels(u64_max(settings->notice, HAS_BRIDGE ? config_upgrade_levels(&bridge) : 0));
 }
 
+uint64_t settings_replacement_levels(void)
+{
+    struct config_settings settings;
+
+    settings_read(&settings);
+    return pace_levels(HAS_BRIDGE ? 2 * (uint64_t)bridge.timeout
+                                  : u64_min(settings.notice, SETTINGS_NOTICE));
+}
+
 /* A value in one piece: whoever writes a shorter one would leave the end of the one before. */
 static void replace(const char *text, struct bytes value)
 {
@@ -43,6 +53,19 @@ static void install(struct bytes settings)
     storage_delete_at("/slots");
     storage_write("/mode", settings.data, 1);
     debug_number("settings", settings.data[0]);
+}
+
+void settings_return_to_inbox(void)
+{
+    uint8_t bytes[SETTINGS_BYTES_MAX];
+    struct writer writer = writer_make(bytes, sizeof bytes);
+    struct config_settings now;
+
+    settings_read(&now);
+    config_settings_encode(&writer, &(struct config_settings){.mode = CONFIG_MODE_INBOX,
+                                                              .notice = now.notice,
+                                                              .number = now.number});
+    install(writer_view(&writer));
 }
 
 /* Returns the level at which the notice ends now. */
@@ -115,8 +138,10 @@ void settings_take(struct bytes body, const struct committee *committee, int32_t
     config_settings_decode(&next, &reader);
     const struct bytes settings = {begin, (size_t)(reader.next - begin)};
     if (reader.failed || next.mode > CONFIG_MODE_DAL || until < (uint32_t)level) return;
-    if (HAS_BRIDGE && next.mode == CONFIG_MODE_REVEAL && !(IS_WRAPPER && wrapper_allows_reveal()))
-        return; /* one page withheld would lock every deposit in */
+    if ((HAS_BRIDGE || IS_GOVERNED) && next.mode == CONFIG_MODE_REVEAL &&
+        !(IS_WRAPPER && wrapper_allows_reveal()))
+        return; /* one page withheld would lock every deposit in, and stop every replacement */
+    if (IS_GOVERNED && next.notice != now.notice) return;
     if (next.number != last_number(&now) + 1) return;
     if (!decision_is_signed(&reader, body.data, committee, TAG_SETTINGS, SCOPE_SETTINGS)) return;
     if (!needs_more(&next, &now)) {

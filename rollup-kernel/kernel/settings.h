@@ -19,6 +19,12 @@ void settings_read(struct config_settings *ret_settings);
  * staker's node), so with a bridge no quorum can make this shorter than the time that users need to exit. */
 uint64_t settings_notice(const struct config_settings *settings);
 
+/* Levels that a replacement of the committee waits (successor.h): 2T, or without a bridge the notice, up to a day. */
+uint64_t settings_replacement_levels(void);
+
+/* For a new committee, which has none of the old one's publishers. Settings that wait are cancelled. */
+void settings_return_to_inbox(void);
+
 /* First in a level: what has waited for its notice, and with a bridge for the exits (exits.h), comes into force. */
 void settings_begin_level(int32_t level);
 

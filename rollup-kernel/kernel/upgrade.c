@@ -2,6 +2,7 @@
 
 #include "rollup-kernel/kernel/bridge.h"
 #include "rollup-kernel/kernel/exits.h"
+#include "rollup-kernel/kernel/governance.h"
 #include "rollup-kernel/kernel/host.h"
 #include "rollup-kernel/kernel/inbox.h"
 #include "rollup-kernel/kernel/module.h"
@@ -41,6 +42,13 @@ static void replace(void)
     storage_replace(&path, &announced, sizeof announced);
 }
 
+void upgrade_cancel(void)
+{
+    if (HAS_GOVERNANCE && digest_is_zero(&announced.root)) return;
+    announced = (struct announcement){.number = announced.number};
+    replace();
+}
+
 static void note_fault(void)
 {
     storage_write_u64("/fault/upgrade", announced.number);
@@ -77,8 +85,7 @@ void upgrade_begin_level(int32_t level)
         storage_write_u64(UPGRADE_LAPSE_PATH,
                           u64_max(announced.from, now + 1) + pace_levels(UPGRADE_LAPSE_LEVELS));
     } else if (lapses <= now) {
-        announced = (struct announcement){.number = announced.number};
-        replace();
+        upgrade_cancel();
         return;
     }
     if (!is_due || exits != EXITS_DONE) return;
@@ -94,19 +101,24 @@ static uint64_t notice_levels(void)
     return settings_notice(&settings);
 }
 
+void upgrade_announce(const uint8_t *root, int32_t level)
+{
+    if (HAS_GOVERNANCE && !allowed) return;
+    announced.number++;
+    announced.from = (uint32_t)level + notice_levels();
+    memcpy(announced.root.bytes, root, sizeof announced.root);
+    replace();
+}
+
 void upgrade_take(struct bytes body, const struct committee *committee, int32_t level)
 {
     struct reader reader = reader_make(body.data, body.len);
 
-    if (!allowed || reader_u64(&reader) != announced.number + 1) return;
+    if (!allowed || IS_GOVERNED || reader_u64(&reader) != announced.number + 1) return;
     if (reader_u32(&reader) < (uint32_t)level) return;
     const struct bytes root = reader_view(&reader, sizeof announced.root);
     if (!decision_is_signed(&reader, body.data, committee, UPGRADE_TAG, SCOPE_UPGRADE)) return;
-
-    announced.number++;
-    announced.from = (uint32_t)level + notice_levels();
-    memcpy(announced.root.bytes, root.data, root.len);
-    replace();
+    upgrade_announce(root.data, level);
 }
 
 void upgrade_store_pages(void)

@@ -24,6 +24,10 @@ void upgrade_begin_level(int32_t level);
 void upgrade_take(struct bytes body, const struct committee *committee, int32_t level);
 void upgrade_store_pages(void);
 
+/* For a governance (governance.h), under which messages 04 are passed over. `root` has 32 bytes. */
+void upgrade_announce(const uint8_t *root, int32_t level);
+void upgrade_cancel(void);
+
 /* For the handover `index`; `memory` takes UPGRADE_BYTES_MAX. False when it has to wait. */
 bool upgrade_stage(uint8_t *memory, uint64_t index, const struct upgrade *named);
 

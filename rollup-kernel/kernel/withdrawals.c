@@ -196,14 +196,17 @@ static bool has_expired(const struct withdrawals_message *message, int32_t level
     return (uint32_t)(level - message->level) >= pace_levels(config_again_levels(&bridge));
 }
 
-uint64_t withdrawals_skip_settled(uint64_t settled, uint64_t sent, int32_t level)
+uint64_t withdrawals_skip_settled(uint64_t settled,
+                                  uint64_t sent,
+                                  bool counts_expiry,
+                                  int32_t level)
 {
     struct withdrawals_message message;
     struct path path;
 
     for (uint32_t i = 0; i < WITHDRAWALS_SETTLED_PER_LEVEL && settled < sent; i++) {
         if (!find_message(&message, &path, settled + 1)) break;
-        if (!has_expired(&message, level) && !is_paid(settled + 1)) break;
+        if (!(counts_expiry && has_expired(&message, level)) && !is_paid(settled + 1)) break;
         settled += message.count;
     }
     return settled;

@@ -48,8 +48,11 @@ void withdrawals_fund(const struct funds *funds);
 /* In a step: dsn_withdraw for tez or a token. */
 bool withdrawals_add(const uint8_t address[L1_ADDRESS_BYTES], const struct funds *funds);
 
-/* Adds to `settled` the withdrawals of the next messages that L1 has paid or let expire, until it reaches `sent`. */
-uint64_t withdrawals_skip_settled(uint64_t settled, uint64_t sent, int32_t level);
+/* Adds to `settled` the withdrawals of the next messages that L1 has paid, or that may count as expired, until it reaches `sent`. */
+uint64_t withdrawals_skip_settled(uint64_t settled,
+                                  uint64_t sent,
+                                  bool counts_expiry,
+                                  int32_t level);
 
 /* It must exist. */
 struct withdrawal_record withdrawals_read(uint64_t number);

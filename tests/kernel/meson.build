@@ -9,7 +9,7 @@ kernel_rig_dep = declare_dependency(link_with: [kernel_rig_base, kernel_rig],
 kernel_native_sources = ['native.c']
 foreach name : ['apply', 'apps/calls', 'apps/counter', 'apps/log', 'apps/outbox', 'apps/run', 'apps/state', 'blake2b', 'bridge',
     'bundle', 'chain', 'dsn_kernel', 'handover', 'inbox', 'pages', 'settings', 'slots', 'storage', 'upgrade', 'verify',
-    'exits', 'pace', 'results', 'upgrade_failure', 'withdrawal_message', 'withdrawals', 'work']
+    'exits', 'governance', 'pace', 'results', 'successor', 'upgrade_failure', 'withdrawal_message', 'withdrawals', 'work']
   kernel_native_sources += '../../rollup-kernel/kernel/' + name + '.c'
 endforeach
 kernel_native = static_library('kernel_native', kernel_native_sources, c_args: '-Dcheck_failed=kernel_check_failed',

@@ -12,6 +12,7 @@
 #include "rollup-kernel/kernel/runtime/records.h"
 #include "rollup-kernel/kernel/runtime/trial.h"
 #include "rollup-kernel/kernel/storage.h"
+#include "rollup-kernel/kernel/successor.h"
 #include "rollup-kernel/kernel/tables/tables.h"
 #include "rollup-kernel/kernel/upgrade.h"
 #include "rollup-kernel/kernel/wallets/wallets.h"
@@ -61,8 +62,9 @@ static void apply(enum dsn_event event, const struct dsn_item *item)
         .funds = bridge_deposited(),
         .context = {item->preblock, item->batch, item->transaction, item->source},
     };
-    const struct records_place place = {event == APPLY_TIMER ? item->index : apply_next_index(),
-                                        apply_position(), item->number};
+    const uint64_t index =
+        event == APPLY_TIMER ? item->index - successor_base.index : apply_next_index();
+    const struct records_place place = {index, apply_position(), item->number};
 
     if (runtime_is_fault(records_apply(&given, place)) && !apply_has_trapped()) apply_count_trap();
     if (event == APPLY_TIMER ? !apply_timer_follows() : item->is_last) runtime_save();
@@ -89,6 +91,7 @@ static bool migrate(void)
             continue;
         runtime_close();
     }
+    if (layout_status() == LAYOUT_CURRENT) governance_adopt();
     return work_end();
 }
 

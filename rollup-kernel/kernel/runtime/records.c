@@ -7,6 +7,7 @@
 #include "rollup-kernel/kernel/runtime/report.h"
 #include "rollup-kernel/kernel/runtime/timers.h"
 #include "rollup-kernel/kernel/storage.h"
+#include "rollup-kernel/kernel/successor.h"
 #include "rollup-kernel/kernel/wallets/wallets.h"
 
 #define QUERY_HEAD_BYTES 9u
@@ -123,7 +124,7 @@ void records_answer_query(uint64_t index, uint8_t *memory)
         .kind = OUTCOME_TRANSACTION,
         .mode = mode == OUTCOME_MODE_ADMIT ? RUNTIME_ADMIT : RUNTIME_DRY_RUN,
         .data = {reader.next, reader.left},
-        .context = {.preblock = &preblock},
+        .context = {.preblock = successor_show(&preblock)},
     };
     if (reader.failed || item.data.len == 0) return;
 

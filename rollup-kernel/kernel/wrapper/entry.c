@@ -9,6 +9,7 @@
  * and its traps cannot cost a message or leave DSN's storage half written. */
 #include "rollup-kernel/kernel/apply.h"
 #include "rollup-kernel/kernel/bridge.h"
+#include "rollup-kernel/kernel/governance.h"
 #include "rollup-kernel/kernel/host.h"
 #include "rollup-kernel/kernel/inbox.h"
 #include "rollup-kernel/kernel/work.h"
@@ -63,6 +64,9 @@ static void take_message(struct host_message_info first, uint32_t len)
     const bool is_info = len == INFO_BYTES && message[0] == 0 && message[1] == 3;
 
     if (is_info) begin_l1_level((uint32_t)first.id);
+    if (len > 2 && message[0] == 0 && message[1] == 0 &&
+        governance_take((struct bytes){message + 2, len - 2}, first.level))
+        return;
     if (delayed_take((struct bytes){message, len}) || !progress_has(WRAPPED_IS_STARTED)) return;
     /* The library needs one message to know that a level has begun. */
     if (is_info || !life_is_closed()) (void)dsn_message(first.level, message, len);

@@ -2,7 +2,9 @@
 
 #include "rollup-kernel/kernel/apply.h"
 #include "rollup-kernel/kernel/bridge.h"
+#include "rollup-kernel/kernel/chain.h"
 #include "rollup-kernel/kernel/host.h"
+#include "rollup-kernel/kernel/successor.h"
 #include "rollup-kernel/kernel/wrapper/clock.h"
 #include "rollup-kernel/kernel/wrapper/environment.h"
 #include "rollup-kernel/kernel/wrapper/level.h"
@@ -16,8 +18,7 @@
 #define GUEST_KERNEL ENVIRONMENT_ROOT "/kernel"
 #define GUEST_PREFIX ENVIRONMENT_ROOT WRAPPED_PREFIX
 
-/* The chains that the rollup has followed, and their place while its guest is bare again. */
-#define CHAINS      "/chains"
+/* Where the chains that the rollup has followed are, while its guest is bare again. */
 #define LEFT_CHAINS "/kernel/dsn_chains"
 
 /* ---- committees ------------------------------------------------------------------------------ */
@@ -42,22 +43,18 @@ static void install_no_committee(void)
     level_start_chain();
 }
 
-/* The log, the queue and the outbox stay. A forcing that is not done names a place in the old chain, and is made again. */
-static void forget_chain(void)
+void wrapper_start_chain(void)
 {
-    static const char *const paths[] = {
-        "/accepted", "/pending",  "/certified", "/pages", "/authorities", "/namespace",
-        "/settings", "/deferred", "/slots",     "/run",   "/fault",       "/application",
-    };
-    uint64_t items_and_forcings[2] = {0};
-
-    for (size_t i = 0; i < sizeof paths / sizeof paths[0]; i++)
-        storage_delete_at(paths[i]);
-    storage_read("/state/bridge", items_and_forcings, sizeof items_and_forcings);
-    storage_write_u64("/forced", items_and_forcings[1]);
     queue_drop_open();
     progress.retired = queue_end();
     progress_set(WRAPPED_HAS_DEFERRED, false);
+    progress_set(WRAPPED_HAS_COMMITTEE, true);
+    level_start_chain();
+}
+
+bool wrapper_is_leaving(void)
+{
+    return progress_is_leaving();
 }
 
 /* Follows the chain that the kernel was packed for, from its first pre-block. No chain is taken twice, because the guest would
@@ -67,25 +64,25 @@ static bool install_committee(void)
     const struct bytes body = kernel_packed_config();
     struct config_view config;
     struct digest chain;
-    struct path path;
 
     if (config_parse(&config, body) != OK || config.bridge.len == 0 ||
         config.application.data[0] != CONFIG_APPLICATION_OWN)
         return false;
     crypto_hash(&chain, config.namespace.len > 0 ? &config.namespace : &config.record, 1);
-    path_set(&path, CHAINS);
-    path_add_digest(&path, &chain);
-    if (storage_has(&path)) {
+    if (successor_has_followed(&chain)) {
         debug_number("refused a chain that it has followed before, of epoch", config.epoch);
         return false;
     }
 
-    storage_write_at(&path, 0, "", 0);
-    forget_chain();
+    successor_forget_chain();
+    storage_delete_at("/settings");
+    storage_delete_at("/application");
+    storage_delete_at("/fault");
     CHECK(kernel_install(body));
-    level_start_chain();
-    progress_set(WRAPPED_HAS_COMMITTEE, true);
     progress_set(WRAPPED_ALLOWS_REVEAL, config.settings.data[0] == CONFIG_MODE_REVEAL);
+    chain_load();
+    successor_note_chain();
+    wrapper_start_chain();
     debug_number("committee of epoch", config.epoch);
     return true;
 }
@@ -117,7 +114,7 @@ bool wrapper_holds(const struct preblock *preblock)
 static void adopt(void)
 {
     store_move(LITERAL(WRAPPED_PREFIX), LITERAL(GUEST_PREFIX));
-    store_move(LITERAL(LEFT_CHAINS), LITERAL(WRAPPED_PREFIX CHAINS));
+    store_move(LITERAL(LEFT_CHAINS), LITERAL(WRAPPED_PREFIX CHAINS_PATH));
     CHECK(store_copy(LITERAL("/kernel"), LITERAL(GUEST_KERNEL)) == 0);
     store_delete(LITERAL(ENVIRONMENT_ROOT HOST_KERNEL_PATH));
     store_delete(LITERAL(ENVIRONMENT_ROOT ENVIRONMENT_REBOOT));
@@ -127,6 +124,12 @@ static void adopt(void)
     setup_read_options();
     setup_apply();
     progress_save();
+}
+
+static void adopt_governance(void)
+{
+    CHECK(dsn_open(WRAPPED_PREFIX));
+    governance_adopt();
 }
 
 /* If Tezos could not load the new kernel, the old one runs here. An undo cannot bring a committee back, so the new kernel's options
@@ -151,6 +154,7 @@ static void take_upgrade(void)
                !progress_has(WRAPPED_HAS_COMMITTEE)) {
         (void)install_committee();
     }
+    if (!waits && progress_has(WRAPPED_IS_STARTED)) adopt_governance();
     progress_set(WRAPPED_IS_NEW_KERNEL, false);
     progress_save();
 }
@@ -166,6 +170,7 @@ void life_start(uint32_t first_id)
 {
     clock_start(first_id);
     if (!install_committee()) install_no_committee();
+    adopt_governance();
     progress_set(WRAPPED_IS_STARTED, true);
 }
 
@@ -182,7 +187,7 @@ bool life_leave(void)
     setup_copy_out(LITERAL(ENVIRONMENT_ROOT HOST_KERNEL_PATH), progress.options.guest_at,
                    progress.options.guest_len);
     CHECK(store_move(LITERAL(GUEST_KERNEL), LITERAL("/kernel")) == 0);
-    store_move(LITERAL(WRAPPED_PREFIX CHAINS), LITERAL(LEFT_CHAINS));
+    store_move(LITERAL(WRAPPED_PREFIX CHAINS_PATH), LITERAL(LEFT_CHAINS));
     if (store_move(LITERAL(GUEST_PREFIX), LITERAL(WRAPPED_PREFIX)) != 0)
         store_delete(LITERAL(WRAPPED_PREFIX));
     debug_number("left DSN in level", progress.l1_level);
