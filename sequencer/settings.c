@@ -86,6 +86,8 @@ static const struct config_field fields[] = {
      "with --mock-rollup: parameters for the application in an unpacked --kernel, in hex, at most "
      "63 bytes",
      0},
+    {"governance", CONFIG_STRING, FIELD(governance), "", 0, 0, NULL,
+     "with --mock-rollup: KT1 address that governs an unpacked --kernel; empty: none", 0},
     {"setup", CONFIG_STRING, FIELD(setup), "", 0, 0, NULL,
      "setup file with the initial storage, for a --kernel that --mock-rollup wraps", 0},
     {"mock_level", CONFIG_CHOICE, FIELD(wrapping.level), "clock", 0, 0, wrap_levels,

@@ -35,6 +35,7 @@ struct settings {
     struct config_list kernel_state;
     char *preimages;
     char *parameters;
+    char *governance;
     char *setup;
     struct wrap_flags wrapping;
     char *data_dir;

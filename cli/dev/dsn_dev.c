@@ -36,6 +36,7 @@ struct dev {
     struct workspace workspace;
     struct service services[WORKSPACE_NODES_MAX + 2]; /* nodes, sequencer, observer */
     size_t count;
+    size_t dispensable;   /* the first so many may end: a governance can replace the committee */
     uint64_t deadline_us; /* of the start */
 };
 
@@ -62,7 +63,7 @@ static enum status pause_and_check(struct dev *dev, struct error_line *error)
     (void)usleep(POLL_US);
     if (is_stopping) return error_line_set(error, ERR_IO, "interrupted");
     for (size_t i = 0; i < dev->count; i++)
-        if (!child_is_running(&dev->services[i].child))
+        if (!child_is_running(&dev->services[i].child) && i >= dev->dispensable)
             return child_explain(&dev->services[i].child, error);
     return OK;
 }
@@ -346,6 +347,7 @@ static enum status serve(struct dev *dev, struct error_line *error)
     if (status == OK) status = wait_for_state(dev, observer, error);
     if (status != OK) return status;
     child_forward_log(&sequencer->child, stderr, " WARN --"); /* about --setup or --kernel */
+    if (dev->plan.governance[0] != '\0') dev->dispensable = dev->workspace.nodes;
     announce(dev, observer);
     /* The sequencer's log tells an author whether a changed kernel was loaded. */
     while ((status = pause_and_check(dev, error)) == OK)

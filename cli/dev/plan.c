@@ -28,6 +28,8 @@ static const struct config_field fields[] = {
     WITHOUT_UNDO_FIELD(struct plan),
     {"parameters", CONFIG_STRING, AT(parameters), "", 0, 0, NULL,
      "parameters for the application in --kernel, in hex, at most 63 bytes", 0},
+    {"governance", CONFIG_STRING, AT(governance), "", 0, 0, NULL,
+     "KT1 address that may announce kernels and replace the committee; empty: none", 0},
     {"kernel_state", CONFIG_LIST, AT(kernel_state), "", 0, 0, NULL,
      "storage paths of a --kernel that links libdsn_kernel.a, the library's prefix first", 0},
     {"setup", CONFIG_STRING, AT(setup), "", 0, 0, NULL,
@@ -135,6 +137,8 @@ enum status plan_check_flags(const struct plan *plan, char *const *argv, struct 
     if (plan->upgrade_to[0] == '\0' && plan->without_undo)
         return error_line_set(error, ERR_CONFIG, WITHOUT_UNDO_FLAG ": only with --upgrade-to");
     if (plan->upgrade_to[0] == '\0') return OK;
+    if (plan->governance[0] != '\0')
+        return error_line_set(error, ERR_CONFIG, "--upgrade-to: not with --governance");
     if (access(plan->upgrade_to, R_OK) != 0)
         return error_line_set(error, ERR_CONFIG, "--upgrade-to: %s: %s", plan->upgrade_to,
                               strerror(errno));
@@ -360,6 +364,7 @@ struct address plan_sequencer(struct child *ret,
     child_add(ret, "--kernel=%s", plan->kernel);
     child_add(ret, "--parameters=%s", plan->parameters);
     if (plan->upgrade_to[0] != '\0') child_add(ret, "--next-kernel=%s", plan->upgrade_to);
+    if (plan->governance[0] != '\0') child_add(ret, "--governance=%s", plan->governance);
     if (plan->setup[0] != '\0') child_add(ret, "--setup=%s", plan->setup);
     child_add(ret, "--mock-level=%s", wrap_levels[plan->wrapping.level]);
     child_add(ret, "--mock-steps=%" PRIu64, plan->wrapping.steps);

@@ -18,6 +18,7 @@ struct plan {
     char *upgrade_to;
     bool without_undo;
     char *parameters;
+    char *governance;
     char *setup;
     char *preimages;
     struct wrap_flags wrapping;

@@ -5,6 +5,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "common/format/governance.h"
 #include "common/wrapped/wrapped.h"
 #include "devnet/l1/outbox_message.h"
 
@@ -521,6 +522,15 @@ static uint32_t version_for(struct bytes kernel)
                : 1;
 }
 
+/* A new rollup begins with the first committee again, and without announcements. */
+static bool is_decision(const struct operation *transfer)
+{
+    const size_t len = u64_minus(transfer->len, 2 + 2 * L1_HASH_BYTES + L1_ACCOUNT_BYTES);
+    struct bytes body;
+
+    return governance_decode(&body, (struct bytes){transfer->data + 2, len}) != GOVERNANCE_NONE;
+}
+
 enum status ledger_open(struct ledger **ret_ledger,
                         const struct ledger_options *options,
                         const struct rollup_identity *rollup,
@@ -552,7 +562,8 @@ enum status ledger_open(struct ledger **ret_ledger,
     }
     notice_wrapper(ledger, head);
     while (journal != NULL && fread(&operation, sizeof operation, 1, journal) == 1)
-        if (operation.kind == TRANSFER && operation.len <= sizeof operation.data)
+        if (operation.kind == TRANSFER && operation.len <= sizeof operation.data &&
+            !is_decision(&operation))
             (void)enqueue(ledger, &operation);
     ledger->journal = journal;
     *ret_ledger = ledger;

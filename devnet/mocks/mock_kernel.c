@@ -145,6 +145,10 @@ enum status mock_kernel_pack(bool *ret_is_wrapped,
         status = mock_kernel_refuse_wrapping(source->setup, &source->wrapping, error);
     const struct bytes wasm = {data, len};
     if (status == OK) status = set_application(&config, wasm, source->parameters, error);
+    config.has_governance = source->governance[0] != '\0';
+    if (status == OK && config.has_governance &&
+        base58_decode(config.governance, BASE58_CONTRACT, source->governance) != OK)
+        status = error_line_set(error, ERR_CONFIG, "--governance: expected a KT1 address");
     if (status == OK) status = write_packed(packed, wasm, &config, error);
     if (status == OK) *ret_is_wrapped = pack_is_wrapped(wasm);
     free(data);

@@ -23,6 +23,7 @@ enum status mock_kernel_refuse_wrapping(const char *setup,
 struct mock_kernel_source {
     const char *kernel;     /* as it was built; NULL: that of this build, which is written once */
     const char *parameters; /* of its application, in hex */
+    const char *governance; /* KT1 address, or "" */
     const char *setup;      /* file with the first values of a kernel that is wrapped here, or "" */
     const char *preimages;  /* directory of the pages that it reveals, or "" */
     struct wrap_flags wrapping;

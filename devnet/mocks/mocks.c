@@ -88,6 +88,7 @@ static enum status pack(struct mocks *mocks, struct error_line *error)
         pack_namespace(&mocks->run.network->first.committee, (namespace_t)settings->namespace);
     const struct mock_kernel_source source = {mocks->is_built ? settings->kernel : NULL,
                                               settings->parameters,
+                                              settings->governance,
                                               settings->setup,
                                               settings->preimages,
                                               settings->wrapping,
@@ -108,6 +109,8 @@ enum status mocks_pack_kernel(struct mocks *mocks,
     if (!mocks->is_built &&
         mock_kernel_refuse_wrapping(settings->setup, &settings->wrapping, error) != OK)
         return ERR_CONFIG;
+    if (!mocks->is_built && settings->governance[0] != '\0')
+        return error_line_set(error, ERR_CONFIG, "--governance: only with an unpacked --kernel");
     const bool packs = mocks->is_built || (settings->kernel[0] == '\0' && mocks_are_used(mocks));
 
     (void)snprintf(mocks->packed, sizeof mocks->packed, "%s/kernel.wasm", mocks->run.directory);
