@@ -211,6 +211,39 @@ enum status ask_values(struct rollup_read *ret_read,
     return ret_read->status;
 }
 
+enum status ask_stored(struct writer *value,
+                       const struct server *node,
+                       const char *block,
+                       const char *prefix,
+                       const char *key,
+                       struct error_line *error)
+{
+    char path[TEZOS_PATH_BYTES];
+    size_t len = 0;
+    json_t *json = ask(node, tezos_durable_path(path, TEZOS_VALUE, block, "%.100s%s", prefix, key),
+                       NULL, error);
+
+    if (json == NULL) return ERR_IO;
+    const bool exists = json_is_string(json);
+    const bool fits =
+        rollup_read_hex(value->data + value->len, &len, value->capacity - value->len, json);
+    json_decref(json);
+    value->len += len;
+    return fits ? OK : exists ? ERR_MALFORMED : ERR_MISSING;
+}
+
+enum status ask_address(uint8_t ret_rollup[L1_HASH_BYTES],
+                        const struct server *node,
+                        struct error_line *error)
+{
+    json_t *json = ask(node, "/global/smart_rollup_address", NULL, error);
+
+    if (json == NULL) return ERR_IO;
+    const bool is_address = rollup_read_address(ret_rollup, json);
+    json_decref(json);
+    return is_address ? OK : error_line_set(error, ERR_IO, "%s: names no rollup", node->flag);
+}
+
 enum status ask_is_node_of(const struct server *node,
                            const uint8_t *rollup,
                            struct error_line *error)

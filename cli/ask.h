@@ -39,6 +39,19 @@ enum status ask_values(struct rollup_read *ret_read,
                        const char *block,
                        uint32_t keys);
 
+/* Appends a value of the rollup's storage. ERR_IO with a line. Without one: ERR_MISSING, or ERR_MALFORMED if it does not fit. */
+enum status ask_stored(struct writer *value,
+                       const struct server *node,
+                       const char *block,
+                       const char *prefix,
+                       const char *key,
+                       struct error_line *error);
+
+/* The hash of the node's rollup. ERR_IO with a line. */
+enum status ask_address(uint8_t ret_rollup[L1_HASH_BYTES],
+                        const struct server *node,
+                        struct error_line *error);
+
 /* OK if it is a rollup node of the rollup with this hash. ERR_IO or ERR_CONFIG, with a line. */
 enum status ask_is_node_of(const struct server *node,
                            const uint8_t *rollup,

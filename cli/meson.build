@@ -96,6 +96,7 @@ dsn_sources = files(
   'escaped.c',
   'kernel/announced.c',
   'kernel/deciders.c',
+  'kernel/decision.c',
   'kernel/dsn_kernel.c',
   'kernel/dsn_kernel_info.c',
   'kernel/dsn_kernel_wrap.c',

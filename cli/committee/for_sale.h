@@ -33,7 +33,7 @@ enum replacement {
     REPLACEMENT_ALWAYS,
 };
 
-enum replacement replacement_of_kernel(struct bytes wasm);
+enum replacement replacement_of_kernel(struct bytes wasm, bool is_governed);
 
 #define SALE_DANGER            "the buyers could replace the kernel and take all deposits"
 #define SALE_DANGER_IF_ALLOWED "if this custom kernel calls dsn_allow_upgrades, " SALE_DANGER

@@ -15,6 +15,8 @@
 #include "common/tezos/tezos.h"
 #include "rollup-kernel/host/host.h"
 
+static struct deciders deciders;
+
 static struct server node_of(const struct announced_source *source)
 {
     return (struct server){"--rollup-node-url", source->rollup_node_url, source->tls_ca,
@@ -51,24 +53,14 @@ static enum status read_announcement(struct rollup_values *ret_values,
     return read.status == ERR_IO ? connect_failure(&node) : read.status;
 }
 
-/* Appends a value. ERR_IO with a line; ERR_MISSING or ERR_MALFORMED (too long) without. */
 static enum status read_value(struct writer *value,
                               const struct announced_source *source,
                               const char *key,
                               struct error_line *error)
 {
-    uint8_t bytes[PAGE_BYTES_MAX];
-    char path[TEZOS_PATH_BYTES];
+    const struct server node = node_of(source);
 
-    tezos_durable_path(path, TEZOS_VALUE, "finalized", "%.100s%s", source->prefix, key);
-    json_t *json = ask_node(source, path, error);
-    if (json == NULL) return ERR_IO;
-    const size_t len = json_string_length(json) / 2;
-    const bool good =
-        len <= sizeof bytes && hex_decode(bytes, len, json_string_value(json), 2 * len);
-    json_decref(json);
-    if (good) writer_copy(value, bytes, len);
-    return len == 0 ? ERR_MISSING : good && !value->failed ? OK : ERR_MALFORMED;
+    return ask_stored(value, &node, "finalized", source->prefix, key, error);
 }
 
 static enum status read_page(struct writer *page,
@@ -171,6 +163,8 @@ static enum status read_kernel(const struct announced_source *source,
     if (status != OK || !module_is_kernel(writer_view(&wasm)))
         return error_line_set(error, ERR_MISSING, "that is no kernel, and will not be activated");
     printf("complete, %zu bytes\n", wasm.len);
+    const struct error_line change = deciders_change(writer_view(&wasm), deciders.is_governed);
+    if (change.text[0] != '\0') printf("warning: %s\n", change.text);
     if (output[0] != '\0') status = output_write(output, OUTPUT_KERNEL, writer_view(&wasm), error);
     if (status == OK) status = check_namespace(values->namespace, writer_view(&wasm), error);
     return status == OK ? check_trial(source, migration, writer_view(&wasm), error) : status;
@@ -219,15 +213,17 @@ enum status announced_show(struct digest *ret_root,
                            struct error_line *error)
 {
     struct rollup_values values;
+    const struct server node = node_of(source);
     char root[2 * sizeof *ret_root + 1];
+    struct error_line unused;
     enum status status = read_announcement(&values, source, error);
 
+    if (status != ERR_IO && deciders_ask(&deciders, &node, "head", source->prefix, &unused) == OK)
+        deciders_print(&deciders, &node);
     if (status != OK) return status;
     const struct announcement announced = values.upgrade;
     *ret_root = announced.root;
     const struct migration_status migration = show_migration(source);
-    const struct server node = node_of(source);
-    deciders_print(&node, source->prefix);
     printf("announcement %" PRIu64 "\n", announced.number);
     if (digest_is_zero(&announced.root))
         return error_line_set(

@@ -43,6 +43,7 @@ struct pack_settings {
     char *parameters;
     char *bridge;
     uint32_t bridge_timeout;
+    char *governance;
     bool allow_open_committee;
     bool
         names_application; /* on the command line: its default does not hold for a wrapped kernel */
@@ -89,6 +90,10 @@ static const struct config_field pack_fields[] = {
      NULL,
      "L1 levels within which the committee must order a deposit or forced transaction; below 600 "
      "for tests only",
+     0},
+    {"governance", CONFIG_STRING, offsetof(struct pack_settings, governance), "", 0, 0, NULL,
+     "KT1 address of the contract that announces kernels in place of the quorum, and can replace "
+     "the committee; empty: none, or in an upgrade the present one",
      0},
     {"allow_open_committee", CONFIG_BOOL, offsetof(struct pack_settings, allow_open_committee),
      "false", 0, 0, NULL,
@@ -199,6 +204,27 @@ static enum status set_kernel(struct config *config,
     const enum status status = set_application(config, settings, error);
 
     return status == OK ? set_bridge(config, settings, error) : status;
+}
+
+static enum status set_governance(struct config *config,
+                                  const char *address,
+                                  struct bytes wasm,
+                                  struct error_line *error)
+{
+    const char *fault = NULL;
+
+    config->has_governance = address[0] != '\0';
+    if (!config->has_governance) return OK;
+    if (base58_decode(config->governance, BASE58_CONTRACT, address) != OK)
+        fault = "expected a KT1 address";
+    else if (!pack_obeys_governance(wasm))
+        fault = "the plain kernel and those of earlier releases would ignore it; expected a "
+                "--kernel that is built for an application, or wrapped, with this release";
+    else if (memcmp(config->governance, config->bridge.contract, L1_HASH_BYTES) == 0)
+        fault = "is the bridge, which sends no decisions; expected a contract such as a multisig";
+    else if (config->settings.mode == CONFIG_MODE_REVEAL && !pack_is_wrapped(wasm))
+        fault = "not with --mode reveal, where one withheld page stops every replacement";
+    return fault == NULL ? OK : error_line_set(error, ERR_CONFIG, "--governance: %s", fault);
 }
 
 /* "7" or "0-34". */
@@ -358,7 +384,8 @@ static enum status check_sale(const struct pack_settings *settings,
                               struct bytes wasm,
                               struct error_line *error)
 {
-    const enum replacement replacement = replacement_of_kernel(wasm);
+    const enum replacement replacement =
+        replacement_of_kernel(wasm, settings->governance[0] != '\0');
 
     if (replacement == REPLACEMENT_NEVER) return OK;
     const struct sale sale = sale_of_file(settings->committee, (namespace_t)settings->namespace);
@@ -370,7 +397,7 @@ static enum status check_sale(const struct pack_settings *settings,
     if (replacement == REPLACEMENT_ALWAYS && !settings->allow_open_committee)
         return error_line_set(error, ERR_CONFIG,
                               "--committee: %.200s; " SALE_DANGER "; expected a --kernel of dsn "
-                              "kernel wrap, or --allow-open-committee",
+                              "kernel wrap, --governance, or --allow-open-committee",
                               sale.line.text);
     warn_of_sale(sale.line.text,
                  replacement == REPLACEMENT_ALWAYS ? SALE_DANGER : SALE_DANGER_IF_ALLOWED);
@@ -396,6 +423,8 @@ static enum status pack(const struct pack_settings *settings,
     if (path[0] == '\0') find_kernel(path, sizeof path);
     if (status == OK) status = kernel_file_read(&wasm, &len, path, error);
     if (status == OK) status = set_kernel(&config, settings, (struct bytes){wasm, len}, error);
+    if (status == OK)
+        status = set_governance(&config, settings->governance, (struct bytes){wasm, len}, error);
     if (status != OK) {
         free(wasm);
         return status;

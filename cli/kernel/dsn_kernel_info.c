@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "cli/dsn.h"
+#include "cli/kernel/deciders.h"
 #include "cli/kernel/kernel_pages.h"
 #include "cli/kernel/kernel_warn.h"
 #include "cli/kernel/next_kernel.h"
@@ -47,17 +48,17 @@ static enum status read_page(struct writer *page,
 
 static void print_config(const struct config *config, struct bytes wasm)
 {
-    char network[2 * sizeof config->committee.network + 1], bridge[BASE58_TEXT_MAX] = "none";
+    char network[2 * sizeof config->committee.network + 1];
     const bool has_contract = config->has_bridge && !pack_is_wrapped(wasm);
 
     hex_encode(network, config->committee.network, sizeof config->committee.network);
     printf("network: %s\nnamespace: %u\n", network, config->namespace.number);
     printf("epoch: %" PRIu64 "\nmembers: %u\n", config->committee.epoch, config->committee.count);
     printf("mode: %s\n", dsn_modes[config->settings.mode]);
-    if (has_contract) base58_encode(bridge, BASE58_CONTRACT, config->bridge.contract);
-    printf("bridge: %s\n", bridge);
+    printf("bridge: %s\n", has_contract ? contract_text(config->bridge.contract).text : "none");
     if (has_contract) printf("newest bridge version: %u\n", pack_bridge_version(wasm));
     if (pack_is_wrapped(wasm)) printf("bridge timeout: %u\n", config->bridge.timeout);
+    if (config->has_governance) printf("governance: %s\n", contract_text(config->governance).text);
 }
 
 static const char *yes_no(bool is_true)

@@ -2,6 +2,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 
+#include "cli/kernel/deciders.h"
 #include "cli/kernel/proposal.h"
 
 #define TAG_SETTINGS 5u
@@ -34,6 +35,9 @@ static const struct config_field propose_fields[] = {
      "minimum",
      0},
     PROPOSAL_OUTPUT_FIELD,
+    PROPOSAL_NODE_FIELDS(
+        "",
+        "rollup node, to check that a governed rollup allows the change; empty: not checked"),
 };
 
 static const struct config_field sign_fields[] = {
@@ -43,9 +47,10 @@ static const struct config_field sign_fields[] = {
 
 static const struct config_field message_fields[] = {
     PROPOSAL_COMMITTEE_FIELD,
-    PROPOSAL_NODE_FIELDS("",
-                         "rollup node, to check that its kernel accepts a quorum of the appointed "
-                         "members in an election; empty: not checked"),
+    PROPOSAL_NODE_FIELDS(
+        "",
+        "rollup node, to check that its kernel accepts a quorum of the appointed "
+        "members in an election, and that a governed rollup allows the change; empty: not checked"),
 };
 
 static const struct config_program propose_program = PROPOSAL_PROGRAM(
@@ -108,6 +113,28 @@ static void print(const struct proposal *proposal)
     printf("\n");
 }
 
+static enum status check_is_allowed(const struct config_settings *next,
+                                    const struct flags *flags,
+                                    struct error_line *error)
+{
+    static struct deciders deciders;
+    const struct server node = proposal_node(&flags->shared);
+    const struct config_settings *now = &deciders.rollup.values.settings;
+
+    if (node.url[0] == '\0' ||
+        deciders_ask(&deciders, &node, "head", flags->shared.prefix, error) != OK ||
+        !deciders.is_governed)
+        return OK;
+    if (next->notice != now->notice)
+        return error_line_set(
+            error, ERR_CONFIG,
+            "a governed rollup ignores settings that change the notice; expected --notice %u",
+            now->notice);
+    if (next->mode != CONFIG_MODE_REVEAL || deciders.rollup.is_wrapped) return OK;
+    return error_line_set(error, ERR_CONFIG,
+                          "a governed rollup ignores settings with --mode reveal");
+}
+
 static enum status write_body(struct writer *writer, const void *context, struct error_line *error)
 {
     const struct flags *flags = context;
@@ -121,7 +148,7 @@ static enum status write_body(struct writer *writer, const void *context, struct
     settings.notice = flags->notice;
     writer_u32(writer, flags->shared.until);
     config_settings_encode(writer, &settings);
-    return OK;
+    return check_is_allowed(&settings, flags, error);
 }
 
 static const struct proposal_kind kind = {
@@ -135,8 +162,13 @@ static enum status message(struct proposal *proposal, const void *context, struc
     uint8_t bytes[INBOX_MESSAGE_BYTES_MAX];
     char hex[2 * sizeof bytes + 1];
     struct writer writer = writer_make(bytes, sizeof bytes);
-    const enum status status = proposal_write(proposal, &writer, &flags->shared, error);
+    struct reader reader =
+        reader_make(proposal->body + sizeof(uint32_t), proposal->body_len - sizeof(uint32_t));
+    struct config_settings settings;
 
+    config_settings_decode(&settings, &reader);
+    enum status status = check_is_allowed(&settings, flags, error);
+    if (status == OK) status = proposal_write(proposal, &writer, &flags->shared, error);
     if (status != OK) return status;
     hex_encode(hex, bytes, writer.len);
     printf("%s\n", hex);

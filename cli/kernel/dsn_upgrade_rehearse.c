@@ -5,6 +5,7 @@
 #include <stdlib.h>
 
 #include "cli/dsn.h"
+#include "cli/kernel/deciders.h"
 #include "cli/kernel/local_trial.h"
 #include "cli/kernel/migration_status.h"
 #include "cli/kernel/next_kernel.h"
@@ -98,19 +99,10 @@ static enum status ask_rollup(struct local_trial *trial,
                               const char *block,
                               struct error_line *error)
 {
-    char path[TEZOS_PATH_BYTES];
-    size_t len;
-    json_t *json = ask(node, "/global/smart_rollup_address", NULL, error);
+    struct writer schemes = writer_make(&trial->schemes, sizeof trial->schemes);
 
-    if (json == NULL) return ERR_IO;
-    const bool is_address = rollup_read_address(trial->address, json);
-    json_decref(json);
-    if (!is_address) return error_line_set(error, ERR_IO, "%s: names no rollup", node->flag);
-    json = ask(node, tezos_durable_path(path, TEZOS_VALUE, block, "/wallets"), NULL, error);
-    if (json == NULL) return ERR_IO;
-    (void)rollup_read_hex(&trial->schemes, &len, sizeof trial->schemes, json);
-    json_decref(json);
-    return OK;
+    if (ask_address(trial->address, node, error) != OK) return ERR_IO;
+    return ask_stored(&schemes, node, block, "", "/wallets", error) == ERR_IO ? ERR_IO : OK;
 }
 
 /* ---- the rehearsal --------------------------------------------------------------------------- */
@@ -142,6 +134,10 @@ static enum status check_succession(const struct local_trial *trial, struct erro
                               "the running kernel would refuse --kernel, which could not undo a "
                               "failed upgrade; " WITHOUT_UNDO_ADVICE);
     if (next_kernel_is_without_undo(trial->kernel)) printf("warning: " WITHOUT_UNDO_WARNING "\n");
+    const struct error_line change = deciders_change(
+        trial->kernel, pack_obeys_governance(running) &&
+                           durable_has(trial->before, durable_path(GOVERNANCE_PATH)) > 0);
+    if (change.text[0] != '\0') printf("warning: %s\n", change.text);
     return OK;
 }
 

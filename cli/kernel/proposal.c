@@ -144,7 +144,7 @@ int proposal_command(void *flags,
     if (code != CONFIG_RUN) return code;
     if (files.count == 1)
         status = proposal_load(&proposal, files.items[0], &error);
-    else if (program->arguments != NULL)
+    else if (program->arguments != NULL && program->arguments[0] != '[')
         status = error_line_set(&error, ERR_CONFIG, "expected %s", program->arguments);
     if (status == OK) status = step(&proposal, flags, &error);
     json_decref(proposal.signatures);

@@ -55,7 +55,7 @@ struct proposal_flags {
                        "storage prefix of a custom kernel that links libdsn_kernel.a", 0), \
         CLIENT_ACCESS_FIELDS(struct proposal_flags)
 
-/* `file` names the subcommand's argument; with a `count` of 0 it is NULL. */
+/* `file` names the subcommand's argument; with a `count` of 0 it is NULL. One in brackets is optional. */
 #define PROPOSAL_PROGRAM(command, text, table, file, count)                                \
     {                                                                                      \
         .name = (command), .arguments = (file), .arguments_max = (count), .about = (text), \

@@ -63,7 +63,8 @@ static enum replacement replacement_of_rollup(const struct audit *audit)
     enum replacement worst = REPLACEMENT_NEVER;
 
     for (size_t i = 0; i < audit->kernels_count; i++) {
-        const enum replacement replacement = replacement_of_kernel(audit_bytes(&audit->kernels[i]));
+        const enum replacement replacement =
+            replacement_of_kernel(audit_bytes(&audit->kernels[i]), false);
 
         if (audit->kernels[i].may_run && replacement > worst) worst = replacement;
     }

@@ -3,6 +3,7 @@
 #include <stdlib.h>
 
 #include "common/format/format.h"
+#include "common/format/governance.h"
 #include "common/format/seat_terms.h"
 #include "common/format/upgrade_records.h"
 #include "common/wrapped/wrapped.h"
@@ -263,6 +264,12 @@ bool pack_runs_trial(struct bytes wasm)
 bool pack_counts_appointed(struct bytes wasm)
 {
     return memmem(wasm.data, wasm.len, SEAT_TERMS_KEY, sizeof SEAT_TERMS_KEY) != NULL;
+}
+
+bool pack_obeys_governance(struct bytes wasm)
+{
+    return memmem(wasm.data, wasm.len, SUCCESSOR_PATH "/base", sizeof SUCCESSOR_PATH "/base") !=
+           NULL;
 }
 
 bool pack_read_root(struct digest *ret_root, struct bytes installer)

@@ -52,6 +52,9 @@ bool pack_runs_trial(struct bytes wasm);
 /* True if the kernel accepts settings and announcements from the appointed members of a guarded election. */
 bool pack_counts_appointed(struct bytes wasm);
 
+/* True if the kernel, wrapped or not, obeys a governance. The plain kernel and those of earlier releases ignore it. */
+bool pack_obeys_governance(struct bytes wasm);
+
 /* The root of an installer's page tree. False for any other file. */
 bool pack_read_root(struct digest *ret_root, struct bytes installer);
 
