@@ -36,6 +36,7 @@ struct settings {
     char *preimages;
     char *parameters;
     char *governance;
+    uint32_t mock_bridge_timeout;
     char *setup;
     struct wrap_flags wrapping;
     char *data_dir;

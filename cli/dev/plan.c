@@ -30,6 +30,9 @@ static const struct config_field fields[] = {
      "parameters for the application in --kernel, in hex, at most 63 bytes", 0},
     {"governance", CONFIG_STRING, AT(governance), "", 0, 0, NULL,
      "KT1 address that may announce kernels and replace the committee; empty: none", 0},
+    {"bridge_timeout", CONFIG_U32, AT(bridge_timeout), "7200", 1, 25200, NULL,
+     "as for dsn kernel pack, in levels of 6 s; a replacement of the committee waits twice as long",
+     0},
     {"kernel_state", CONFIG_LIST, AT(kernel_state), "", 0, 0, NULL,
      "storage paths of a --kernel that links libdsn_kernel.a, the library's prefix first", 0},
     {"setup", CONFIG_STRING, AT(setup), "", 0, 0, NULL,
@@ -365,6 +368,7 @@ struct address plan_sequencer(struct child *ret,
     child_add(ret, "--parameters=%s", plan->parameters);
     if (plan->upgrade_to[0] != '\0') child_add(ret, "--next-kernel=%s", plan->upgrade_to);
     if (plan->governance[0] != '\0') child_add(ret, "--governance=%s", plan->governance);
+    child_add(ret, "--mock-bridge-timeout=%u", plan->bridge_timeout);
     if (plan->setup[0] != '\0') child_add(ret, "--setup=%s", plan->setup);
     child_add(ret, "--mock-level=%s", wrap_levels[plan->wrapping.level]);
     child_add(ret, "--mock-steps=%" PRIu64, plan->wrapping.steps);

@@ -19,6 +19,7 @@ struct plan {
     bool without_undo;
     char *parameters;
     char *governance;
+    uint32_t bridge_timeout;
     char *setup;
     char *preimages;
     struct wrap_flags wrapping;

@@ -107,7 +107,6 @@ static enum status set_application(struct config *config,
         return error_line_set(error, ERR_CONFIG, "--parameters: expected hex of at most %zu bytes",
                               sizeof config->application - 1);
     config->has_bridge = true; /* any address will do: the mock is its own L1 */
-    config->bridge.timeout = BRIDGE_TIMEOUT;
     if (pack_is_stock_kernel(wasm)) {
         config->has_bridge = false;
         config->application[0] = CONFIG_APPLICATION_LOG;
@@ -145,6 +144,7 @@ enum status mock_kernel_pack(bool *ret_is_wrapped,
         status = mock_kernel_refuse_wrapping(source->setup, &source->wrapping, error);
     const struct bytes wasm = {data, len};
     if (status == OK) status = set_application(&config, wasm, source->parameters, error);
+    config.bridge.timeout = source->bridge_timeout;
     config.has_governance = source->governance[0] != '\0';
     if (status == OK && config.has_governance &&
         base58_decode(config.governance, BASE58_CONTRACT, source->governance) != OK)

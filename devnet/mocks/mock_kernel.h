@@ -24,8 +24,9 @@ struct mock_kernel_source {
     const char *kernel;     /* as it was built; NULL: that of this build, which is written once */
     const char *parameters; /* of its application, in hex */
     const char *governance; /* KT1 address, or "" */
-    const char *setup;      /* file with the first values of a kernel that is wrapped here, or "" */
-    const char *preimages;  /* directory of the pages that it reveals, or "" */
+    uint32_t bridge_timeout;
+    const char *setup;     /* file with the first values of a kernel that is wrapped here, or "" */
+    const char *preimages; /* directory of the pages that it reveals, or "" */
     struct wrap_flags wrapping;
     bool is_custom; /* it links libdsn_kernel.a */
 };

@@ -89,6 +89,7 @@ static enum status pack(struct mocks *mocks, struct error_line *error)
     const struct mock_kernel_source source = {mocks->is_built ? settings->kernel : NULL,
                                               settings->parameters,
                                               settings->governance,
+                                              settings->mock_bridge_timeout,
                                               settings->setup,
                                               settings->preimages,
                                               settings->wrapping,
