@@ -84,6 +84,7 @@ nav:
   - Keep it running:
       - docs/operate/upgrading.md
       - docs/operate/runbook.md
+      - docs/operate/lost-committee.md
   - Reference:
       - docs/reference/http.md
       - docs/reference/grpc.md

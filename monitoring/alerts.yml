@@ -368,3 +368,10 @@ groups:
         annotations:
           summary: "An announced kernel can be activated in {{ $value }} levels."
           runbook: docs/operate/runbook.md#kernelupgradepending
+
+      - alert: CommitteeReplacementPending
+        expr: dsn_sequencer_replacement_pending_levels >= 0
+        labels: {severity: page}
+        annotations:
+          summary: "The rollup's governance replaces its committee in {{ $value }} levels."
+          runbook: docs/operate/runbook.md#committeereplacementpending

@@ -6,7 +6,7 @@
 #include <stdlib.h>
 
 #include "common/clock.h"
-#include "common/format/format.h"
+#include "common/format/governance.h"
 #include "sequencer/internal.h"
 
 /* The POST is made after 1 / this of a level. Octez injects with a dedicated batching key halfway
@@ -71,7 +71,7 @@ static bool is_open(struct sequencer *sequencer, const struct rollup_state *stat
     const bool is_closed = state->closed[0] != '\0';
 
     /* Without a state, take_wrapper would let a new chain follow the one that the modules know. */
-    if (is_closed && rollup->has_state && !rollup->is_wrapped) return true;
+    if (is_closed && rollup->has_state && !rollup_view_may_change_chain(rollup)) return true;
     if (is_closed && rollup_view_is_behind(rollup)) return false; /* its old blocks say nothing */
     if (is_closed && strcmp(rollup->closed, state->closed) != 0)
         log_error("rollup: %s; this sequencer posts nothing, serves no state and refuses "
@@ -87,7 +87,7 @@ static bool is_open(struct sequencer *sequencer, const struct rollup_state *stat
 /* All modules take the prefix from the view, and have done nothing with it before the first state. */
 static void take_wrapper(struct sequencer *sequencer)
 {
-    if (sequencer->rollup.has_state) {
+    if (sequencer->rollup.state.is_ours) {
         sequencer_alarm(sequencer, "the rollup's kernel is now wrapped, and begins a new chain");
         return;
     }
@@ -172,7 +172,20 @@ static void read_state(struct sequencer *sequencer)
                                          .prefix = {(const uint8_t *)prefix, strlen(prefix)}};
 
     rollup_state_read(sequencer->rollup.client, on_state, sequencer, sequencer->rollup.head_level,
-                      sequencer->head_hash, &source, sequencer->rollup.is_wrapped);
+                      sequencer->head_hash, &source, sequencer->rollup.is_wrapped,
+                      sequencer->rollup.is_governed);
+}
+
+static void on_governance(void *context, const json_t *json, const char *failure)
+{
+    struct sequencer *sequencer = context;
+
+    if (sequencer->rollup.stopped) return;
+    sequencer->rollup.is_governed = json_is_string(json);
+    if (failure != NULL)
+        on_state(sequencer, ERR_IO, NULL, failure);
+    else
+        read_state(sequencer);
 }
 
 /* Without an answer the previous one holds. */
@@ -180,6 +193,7 @@ static void on_health(void *context, const json_t *json, const char *failure)
 {
     struct sequencer *sequencer = context;
     const bool was_behind = sequencer->was_behind;
+    char path[ROLLUP_PATH_BYTES];
 
     if (sequencer->rollup.stopped) return;
     if (failure == NULL) sequencer->rollup.health = rollup_health_read(json);
@@ -193,7 +207,12 @@ static void on_health(void *context, const json_t *json, const char *failure)
                  "; nothing is posted until it has caught up",
                  sequencer->rollup.head_level, sequencer->rollup.l1_level);
     if (was_behind && !behind) log_info("rollup: the node has caught up with L1");
-    read_state(sequencer);
+    (void)snprintf(path, sizeof path, "%s" GOVERNANCE_PATH, sequencer->rollup.prefix);
+    if (rollup_view_may_change_chain(&sequencer->rollup))
+        read_state(sequencer);
+    else /* first, because it decides what another chain in the state means */
+        rollup_get_value(sequencer->rollup.client, on_governance, sequencer, sequencer->head_hash,
+                         path);
 }
 
 /* False after an alarm. */

@@ -3,6 +3,8 @@
 #include "common/format/format.h"
 #include "sequencer/internal.h"
 
+#define RETIRING_US UINT64_C(3600000000)
+
 struct consensus *sequencer_consensus(struct sequencer *sequencer)
 {
     return sequencer->options.consensus;
@@ -43,10 +45,26 @@ bool sequencer_is_wrapped(const struct sequencer *sequencer)
     return sequencer->rollup.is_wrapped;
 }
 
+bool sequencer_may_change_chain(const struct sequencer *sequencer)
+{
+    return rollup_view_may_change_chain(&sequencer->rollup);
+}
+
 const char *sequencer_closed(const struct sequencer *sequencer)
 {
     return sequencer->rollup.closed[0] != '\0' ? sequencer->rollup.closed
                                                : ahead_closed(sequencer->ahead);
+}
+
+bool sequencer_is_retiring(const struct sequencer *sequencer)
+{
+    const struct rollup_announcements known =
+        rollup_monitor_figures(sequencer->monitor, sequencer->rollup.head_level).announcements;
+
+    return known.successor.due > 0 &&
+           !digest_equal(&known.successor.chain_id, chain_digest(sequencer->chain, 0)) &&
+           known.successor.due <=
+               known.level + u64_min(known.half_wait, RETIRING_US / sequencer->level_us);
 }
 
 const uint8_t *sequencer_address(const struct sequencer *sequencer)

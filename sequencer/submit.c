@@ -9,6 +9,9 @@
 /* The operator pays for each of these transactions, and anyone can ask for them. */
 #define CLOCK_INTERVAL_US 30000000u
 
+#define RETIRING_TEXT \
+    "the rollup's governance is about to replace this committee; submit to the new one"
+
 /* A call in flight, until its member answers. */
 struct forwarded_call {
     struct in_flight *in_flight;
@@ -23,6 +26,7 @@ static const char *find_obstacle(const struct sequencer *sequencer)
     const struct halt halt = halt_find(&sequencer->rollup, sequencer->chain);
 
     if (closed != NULL) return closed;
+    if (sequencer_is_retiring(sequencer)) return RETIRING_TEXT;
     return halt.reason != NULL ? halt.reason : posting_blocked(sequencer->posting);
 }
 

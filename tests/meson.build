@@ -15,6 +15,11 @@ subdir('payments')
 subdir('sequencer')
 subdir('octez')
 subdir('compat')
+# Here, because it shares a kernel with compat.
+test('sequencer_replacement', find_program('sequencer/replacement.py'),
+  args: ['--build', meson.project_build_root(), '--slow', cluster_slow],
+  depends: [dsn_sequencer, dsn_rollup, dsn_node, dsn_tool, timed_payments],
+  suite: ['cluster', 'plain', 'waits'], timeout: 800)
 subdir('packaging')
 subdir('bench')
 

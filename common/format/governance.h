@@ -18,6 +18,9 @@ enum governance_tag { GOVERNANCE_NONE, GOVERNANCE_KERNEL, GOVERNANCE_COMMITTEE }
 /* While a replacement waits: the level from which it is due, u64 LE, and the body of decision 02. */
 #define SUCCESSOR_PATH "/successor"
 
+/* After a replacement. It begins with what the kernel adds to a pre-block's index for the application, u64 LE. */
+#define SUCCESSOR_BASE_PATH "/state/base"
+
 /* Has an empty value for each chain that the rollup has followed, named by successor_chain_key. */
 #define CHAINS_PATH "/chains"
 

@@ -43,6 +43,7 @@ import {setUnit} from './units.js';
  * @property {?import('./units.js').Unit} [unit]
  * @property {?{exits_work: boolean}} [halt]
  * @property {?{kind: string, state: string, notice_ends: ?number}[]} [announcements]
+ * @property {?{contract: string, replacement: ?{level: number, refuses_submissions: boolean}}} [governance]
  * @property {?{contract: string, items: number, applied: number, locked: string, withdrawals: number,
  *   tokens: ?{token: string, locked: string}[]}} bridge
  */

@@ -42,6 +42,14 @@ async function newest(path, filter, count) {
 const horizon = ({complete_from: from}) =>
   from !== null && from > 1 ? note(`The sequencer may lack outcomes from before pre-block ${whole(from)}.`) : '';
 
+/** @param {Rollup} rollup */
+function replacementNote({governance}) {
+  if (!governance?.replacement) return '';
+  const {level, refuses_submissions: refuses} = governance.replacement;
+  return make('p', {className: 'alert'}, `The governance replaces the committee at L1 level ${whole(level)}. That drops every transaction ` +
+    `that L1 has not applied by then.${refuses ? ' The sequencer takes no more.' : ''}`);
+}
+
 /**
  * For the network's view. Empty without a rollup.
  * @type {View}
@@ -49,7 +57,7 @@ const horizon = ({complete_from: from}) =>
 export async function latestView() {
   const {rollup, trouble} = await askRollup();
   if (!rollup) return [];
-  return [section('Latest outcomes', note('Rollup ', mono(rollup.address), copyButton(rollup.address)),
+  return [section('Latest outcomes', note('Rollup ', mono(rollup.address), copyButton(rollup.address)), replacementNote(rollup),
     ...trouble ? [note(trouble)] : await newest('outcomes', {}, 5))];
 }
 
@@ -66,11 +74,12 @@ export async function outcomesView({query}) {
       [inUnit(call), ' for a call, ', inUnit(byte), ' for each byte, and ', inUnit(steps), ' for a million steps'] : null],
     ['Announced', rollup.announcements?.map(({kind, state, notice_ends: level}) =>
       `new ${kind}: ${state === 'notice' ? `${notice} ${whole(level ?? 0)}` : 'the notice has ended'}`).join('; ') || null],
+    ['Governance', rollup.governance ? [mono(rollup.governance.contract), copyButton(rollup.governance.contract)] : null],
   ]);
-  if (trouble) return [heading('Rollup', rollup.address), facts, note(trouble)];
+  if (trouble) return [heading('Rollup', rollup.address), replacementNote(rollup), facts, note(trouble)];
   const filters = choices({'All': 'outcomes', 'Transactions': 'outcomes?kind=transaction', 'Deposits': 'outcomes?kind=deposit',
     'Forced transactions': 'outcomes?kind=forced'}, withQuery('outcomes', {kind}));
-  return [heading('Rollup', rollup.address), facts,
+  return [heading('Rollup', rollup.address), replacementNote(rollup), facts,
     section('Outcomes', filters, ...await newest('outcomes', {kind, after: query.get('after')}, PAGE), horizon(rollup))];
 }
 

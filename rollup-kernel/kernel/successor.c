@@ -143,7 +143,7 @@ static void replace(void)
         wrapper_start_chain();
     } else {
         storage_read(BEGUN_PATH, &successor_base, sizeof successor_base);
-        storage_write("/state/base", &successor_base, sizeof successor_base);
+        storage_write(SUCCESSOR_BASE_PATH, &successor_base, sizeof successor_base);
         results_start_chain(bridge_done());
     }
     storage_delete_at(SUCCESSOR_PATH);
@@ -154,7 +154,7 @@ void successor_open(void)
 {
     successor_base = (struct successor_base){0};
     if (!governance_is_set) return;
-    storage_read("/state/base", &successor_base, sizeof successor_base);
+    storage_read(SUCCESSOR_BASE_PATH, &successor_base, sizeof successor_base);
     if (storage_has_at(BEGUN_PATH)) replace();
 }
 

@@ -4,7 +4,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "common/format/format.h"
+#include "common/format/governance.h"
 #include "common/wallet/wallet.h"
 #include "sequencer/ahead/border.h"
 #include "sequencer/ahead/migration.h"
@@ -382,7 +382,8 @@ static void on_step(evutil_socket_t fd, short what, void *context)
 /* Removes what would make the kernel count L1 levels or read DAL slots. */
 static void detach_from_l1(struct durable *durable, const char *prefix)
 {
-    static const char *const names[] = {"/certified", "/deferred", "/slots", "/settings/next"};
+    static const char *const names[] = {"/certified", "/deferred", "/slots", "/settings/next",
+                                        SUCCESSOR_PATH};
 
     border_forget(durable, prefix);
     durable_delete(durable, durable_path(OPTIMISTIC_FALLBACK_PATH));

@@ -3,6 +3,8 @@
 #include <inttypes.h>
 #include <stdio.h>
 
+#include "common/format/governance.h"
+
 /* The kernel's copies of /state, which a run that traps leaves behind. */
 static const char *const copies[] = {"/stage/outcomes", "/undo/outcomes"};
 
@@ -50,6 +52,11 @@ struct timers_summary reports_timers(const struct durable *durable)
     summary.count = reader_u64(&reader);
     summary.caught_up = reader_u64(&reader);
     summary.has_given_up = reader_u64(&reader);
+
+    /* The kernel stores the index that the application sees, which goes on across a replacement of the committee. */
+    (void)durable_value(&value, durable, durable_path(SUCCESSOR_BASE_PATH));
+    reader = reader_make(value.data, value.len);
+    summary.preblock = u64_minus(summary.preblock, reader_u64(&reader));
     return summary;
 }
 

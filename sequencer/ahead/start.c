@@ -172,7 +172,8 @@ static void begin_copy(struct ahead *ahead)
         set_reason(ahead, "loading the saved part of a copy");
         return;
     }
-    if (ahead->shared.rollup->is_wrapped && !ahead->shared.rollup->state.is_final_ours) {
+    if (rollup_view_may_change_chain(ahead->shared.rollup) &&
+        !ahead->shared.rollup->state.is_final_ours) {
         set_reason(ahead, AHEAD_NOT_FINAL_TEXT);
         return;
     }

@@ -242,8 +242,8 @@ static void get_readyz(void *context, struct http_request *request)
 }
 
 /* Every figure once: its metric is dsn_sequencer_NAME, its field in /status is NAME. */
-#define FIGURES_MAX      72u
-#define ROLLUP_FIGURES   16u
+#define FIGURES_MAX      74u
+#define ROLLUP_FIGURES   18u
 #define PROGRESS_FIGURES 22u
 
 /* Backpressure, commitments and announced changes. */
@@ -280,6 +280,10 @@ static size_t collect_rollup_figures(struct metric *ret, const struct sequencer_
          "Levels until announced settings take effect; -1: none."},
         {"upgrade_pending_levels", "gauge", status->monitor.upgrade_wait,
          "Levels until an announced kernel can be activated; -1: none."},
+        {"governed", "gauge", status->monitor.announcements.governance != NULL,
+         "1 if the rollup has a governance."},
+        {"replacement_pending_levels", "gauge", status->monitor.replacement_wait,
+         "Levels until the governance replaces the committee; -1: none."},
         {"unmet_constants", "gauge", status->constants.unmet_count,
          "Constants of Tezos with a value that DSN cannot follow."},
     };
@@ -507,6 +511,7 @@ static void get_status(void *context, struct http_request *request)
         json_array_append_new(unmet, json_string(status.constants.unmet[i]));
     json_object_set_new(object, "constants", unmet);
     json_object_set_new(object, "halt", halt_json(&status.halt));
+    json_object_set_new(object, "governance", governance_json(api, &status));
     json_object_set_new(object, "unready",
                         status.unready == NULL ? json_null() : json_string(status.unready));
     http_reply_json(request, 200, object);

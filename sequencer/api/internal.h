@@ -138,6 +138,7 @@ void api_get_state(void *context, struct http_request *request);
 void api_get_optimistic(void *context, struct http_request *request);
 void api_get_final(void *context, struct http_request *request);
 void api_get_rollup(void *context, struct http_request *request);
+json_t *governance_json(const struct http_api *api, const struct sequencer_status *status);
 
 /* table_routes.c */
 void api_get_tables(void *context, struct http_request *request);

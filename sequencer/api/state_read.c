@@ -198,7 +198,7 @@ bool state_read_final(struct http_api *api,
 
     /* The pre-block that an answer names would be one of another chain, or a number of the guest. */
     const char *closed = sequencer_closed(api->sequencer);
-    if ((closed != NULL || sequencer_is_wrapped(api->sequencer)) &&
+    if ((closed != NULL || sequencer_may_change_chain(api->sequencer)) &&
         (head == NULL || !head->is_final_ours)) {
         if (closed == NULL && !is_last) return false;
         http_fail(request, 503, "no_state", "%s", closed != NULL ? closed : AHEAD_NOT_FINAL_TEXT);

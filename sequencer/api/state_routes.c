@@ -192,6 +192,25 @@ static json_t *announcements_json(const struct sequencer_status *status)
     return list;
 }
 
+json_t *governance_json(const struct http_api *api, const struct sequencer_status *status)
+{
+    const struct rollup_announcements *known = &status->monitor.announcements;
+    const struct rollup_successor *next = &known->successor;
+    char contract[BASE58_TEXT_MAX];
+
+    if (known->governance == NULL) return json_null();
+    base58_encode(contract, BASE58_CONTRACT, known->governance);
+    json_t *replacement =
+        next->due == 0
+            ? NULL
+            : json_pack("{s:o, s:o, s:I, s:b}", "chain",
+                        json_hex(&next->chain_id, sizeof next->chain_id), "level",
+                        level_json(next->due), "seconds_left",
+                        (json_int_t)(status->monitor.replacement_wait * status->level_seconds),
+                        "refuses_submissions", sequencer_is_retiring(api->sequencer));
+    return json_pack("{s:s, s:o?}", "contract", contract, "replacement", replacement);
+}
+
 static json_t *surcharges_json(const struct outcome_features *features)
 {
     const struct dsn_surcharges all =
@@ -264,6 +283,7 @@ void api_get_rollup(void *context, struct http_request *request)
     json_object_set_new(answer, "call_versions", call_versions_json(features));
     json_object_set_new(answer, "unit", unit_json(features));
     json_object_set_new(answer, "halt", halt_json(&status.halt));
+    json_object_set_new(answer, "governance", governance_json(api, &status));
     if (is_wrapped) {
         json_object_set_new(answer, "wrapped", json_true());
         json_object_set_new(answer, "wrapper_version",

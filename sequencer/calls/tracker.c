@@ -6,6 +6,7 @@
 
 #include "common/clock.h"
 #include "common/db/db.h"
+#include "common/format/governance.h"
 #include "common/log.h"
 #include "common/tables/tables.h"
 #include "sequencer/calls/inputs.h"
@@ -411,6 +412,8 @@ struct call_probe call_tracker_probe(struct bytes transaction,
     durable_delete(copy, durable_path(IDS_PATH));
     durable_delete(copy, durable_path(FORGOTTEN_PATH));
     durable_delete(copy, durable_path(CALLS_SUMMARY_PATH));
+    durable_delete(
+        copy, durable_path(SUCCESSOR_BASE_PATH)); /* or the kernel would take no earlier time */
     const struct outcome *outcome = runner.run(runner.context, copy, OUTCOME_MODE_ADMIT,
                                                (uint64_t)(call.expires - 1) * 1000, transaction);
     if (outcome != NULL &&

@@ -450,8 +450,9 @@ void outcomes_add(struct outcomes *outcomes, const struct outcome *outcome, bool
     struct outcome_row old;
     bool has_old;
 
-    if (ignores_run(outcomes)) return;
-    pass_ends(outcomes, u64_minus(outcome->preblock, 1));
+    /* Index 0 stands for the last pre-block of a replaced committee, which has no place in this chain. */
+    if (ignores_run(outcomes) || outcome->preblock == 0) return;
+    pass_ends(outcomes, outcome->preblock - 1);
     if (outcome->kind == OUTCOME_TIMER)
         outcomes->next_timer = place_timer(outcome->preblock, outcome->position + 1);
     if (outcome->kind == OUTCOME_END_BLOCK) {

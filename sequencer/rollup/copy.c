@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "common/format/governance.h"
 #include "common/format/upgrade_records.h"
 #include "common/tezos/tezos.h"
 #include "sequencer/rollup/hex_stream.h"
@@ -37,11 +38,12 @@
 
 /* What is under the root of our kernel's storage (docs/spec/kernel.md#durable-storage); of others the first alone. */
 static const char *const roots[] = {
-    "/kernel",  "/accepted",    "/index",       "/digest",       "/head",
-    "/pending", "/pages",       "/authorities", "/epoch",        "/settings",
-    "/state",   "/application", "/run",         "/blocks",       "/counter",
-    "/fault",   "/bridge",      "/log",         "/forced",       "/boot",
-    "/format",  "/mode",        "/namespace",   TABLE_LIST_PATH, UPGRADE_TRIAL_PATH,
+    "/kernel",       "/accepted",    "/index",       "/digest",       "/head",
+    "/pending",      "/pages",       "/authorities", "/epoch",        "/settings",
+    "/state",        "/application", "/run",         "/blocks",       "/counter",
+    "/fault",        "/bridge",      "/log",         "/forced",       "/boot",
+    "/format",       "/mode",        "/namespace",   TABLE_LIST_PATH, UPGRADE_TRIAL_PATH,
+    GOVERNANCE_PATH,
 };
 
 /* Below these every name is a value without children that a copy needs. The seat terms below /authorities/E only judge

@@ -1,9 +1,15 @@
 #include "sequencer/rollup/monitor.h"
 
 #include <event2/event.h>
+#include <inttypes.h>
 #include <stdlib.h>
 
+#include "common/log.h"
 #include "sequencer/rollup/state.h"
+
+#define KEYS                                                                             \
+    (ROLLUP_NEXT_SETTINGS | ROLLUP_UPGRADE | ROLLUP_UPGRADE_LAPSES | ROLLUP_GOVERNANCE | \
+     ROLLUP_SUCCESSOR | ROLLUP_BRIDGE_TERMS | ROLLUP_SETTINGS | ROLLUP_TIME)
 
 static const struct timeval period = {.tv_sec = 3};
 static const struct timeval first_period = {.tv_usec = 100000}; /* until the node is up */
@@ -15,11 +21,9 @@ struct rollup_monitor {
     struct event *timer;
     uint32_t requests; /* in progress */
 
-    int32_t published;      /* inbox level of the last commitment of the node's operator; 0: none */
-    int32_t cemented;       /* 0: unknown */
-    uint32_t settings_from; /* 0: no settings are pending */
-    struct announcement upgrade;
-    uint64_t upgrade_lapses;
+    int32_t published; /* inbox level of the last commitment of the node's operator; 0: none */
+    int32_t cemented;  /* 0: unknown */
+    struct rollup_values values;
     bool has_announcements; /* they were answered once */
     bool upgrade_is_pending;
     uint64_t upgrade_running; /* number of the last announcement whose kernel was seen running */
@@ -68,8 +72,8 @@ static void on_kernel(void *context, const json_t *json, const char *failure)
 
     monitor->has_announcements = true;
     monitor->upgrade_is_pending =
-        !request_ended(monitor, failure) || !rollup_is_kernel(json, &monitor->upgrade.root);
-    if (!monitor->upgrade_is_pending) monitor->upgrade_running = monitor->upgrade.number;
+        !request_ended(monitor, failure) || !rollup_is_kernel(json, &monitor->values.upgrade.root);
+    if (!monitor->upgrade_is_pending) monitor->upgrade_running = monitor->values.upgrade.number;
 }
 
 /* /upgrade remains after the activation. Once its notice period is over, only the running kernel shows whether it is pending. */
@@ -82,9 +86,13 @@ static void on_announcements(void *context, const struct rollup_read *read)
     if (read->status != OK) return;
     const bool is_announced =
         !digest_is_zero(&upgrade->root) && upgrade->number != monitor->upgrade_running;
-    monitor->settings_from = read->values.settings_from;
-    monitor->upgrade = *upgrade;
-    monitor->upgrade_lapses = is_announced ? read->values.upgrade_lapses : 0;
+    const uint64_t due = read->values.successor.due;
+    if (due > 0 && due != monitor->values.successor.due)
+        log_warn("rollup: its governance replaces the committee at level %" PRIu64
+                 "; see docs/operate/lost-committee.md",
+                 due);
+    monitor->values = read->values;
+    if (!is_announced) monitor->values.upgrade_lapses = 0;
     if (is_announced && upgrade->from == 0) {
         monitor->requests++;
         rollup_get_value(monitor->client, on_kernel, monitor, "head", ROLLUP_KERNEL_PATH);
@@ -107,8 +115,7 @@ static void on_timer(evutil_socket_t fd, short what, void *context)
     /* /global/last_cemented_commitment is missing before Octez 25, and may be null after a snapshot import. */
     get(monitor, on_cemented, "/global/block/cemented/level");
     monitor->requests++;
-    rollup_get_values(monitor->client, on_announcements, monitor, &monitor->source, "head",
-                      ROLLUP_NEXT_SETTINGS | ROLLUP_UPGRADE | ROLLUP_UPGRADE_LAPSES);
+    rollup_get_values(monitor->client, on_announcements, monitor, &monitor->source, "head", KEYS);
 }
 
 struct rollup_monitor *rollup_monitor_open(struct event_base *base,
@@ -143,20 +150,26 @@ struct rollup_monitor_figures rollup_monitor_figures(const struct rollup_monitor
                                                      int32_t level)
 {
     const uint64_t now = (uint64_t)level + (uint64_t)monitor->health->blocks_late;
-
+    const struct rollup_values *values = &monitor->values;
+    const uint32_t timeout = values->bridge_terms.timeout;
     const struct rollup_announcements announcements = {
         .is_known = monitor->has_announcements,
         .level = now,
-        .settings_from = monitor->settings_from,
-        .upgrade = monitor->upgrade_is_pending ? monitor->upgrade : (struct announcement){0},
-        .upgrade_lapses = monitor->upgrade_lapses,
+        .settings_from = values->settings_from,
+        .upgrade = monitor->upgrade_is_pending ? values->upgrade : (struct announcement){0},
+        .upgrade_lapses = values->upgrade_lapses,
+        .governance = (values->present & ROLLUP_GOVERNANCE) != 0 ? values->governance : NULL,
+        .successor = values->successor,
+        .half_wait =
+            l1_time_scale(&values->time, timeout > 0 ? timeout : values->settings.notice / 2),
     };
 
     return (struct rollup_monitor_figures){
         .announcements = announcements,
         .published_age = levels_between(monitor->published > 0, (uint64_t)monitor->published, now),
         .cemented_age = levels_between(monitor->cemented > 0, (uint64_t)monitor->cemented, now),
-        .settings_wait = levels_between(monitor->settings_from > 0, now, monitor->settings_from),
-        .upgrade_wait = levels_between(monitor->upgrade_is_pending, now, monitor->upgrade.from),
+        .settings_wait = levels_between(values->settings_from > 0, now, values->settings_from),
+        .upgrade_wait = levels_between(monitor->upgrade_is_pending, now, values->upgrade.from),
+        .replacement_wait = levels_between(values->successor.due > 0, now, values->successor.due),
     };
 }

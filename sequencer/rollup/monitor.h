@@ -4,7 +4,7 @@
 #ifndef SEQUENCER_ROLLUP_MONITOR_H
 #define SEQUENCER_ROLLUP_MONITOR_H
 
-#include "common/tezos/tezos.h"
+#include "common/rollup/values.h"
 #include "rollup-kernel/host/host.h"
 #include "sequencer/rollup/client.h"
 
@@ -19,13 +19,16 @@ struct rollup_monitor *rollup_monitor_open(struct event_base *base,
 /* After the client is closed. */
 void rollup_monitor_close(struct rollup_monitor *monitor);
 
-/* What the committee has announced, and the rollup has not applied yet. */
+/* What the committee or the governance has announced, and the rollup has not applied yet. */
 struct rollup_announcements {
     bool is_known;               /* the rollup node has answered */
     uint64_t level;              /* of L1 */
     uint32_t settings_from;      /* 0: no settings are pending */
     struct announcement upgrade; /* its root is zero if no kernel is pending */
     uint64_t upgrade_lapses;     /* 0: the running kernel lets no announcement lapse */
+    const uint8_t *governance;   /* its KT1 hash, or NULL */
+    struct rollup_successor successor;
+    uint64_t half_wait; /* of a replacement, in levels */
 };
 
 /* In levels; -1: there is none. */
@@ -35,6 +38,7 @@ struct rollup_monitor_figures {
     double cemented_age;
     double settings_wait;
     double upgrade_wait;
+    double replacement_wait;
 };
 
 /* `level` is the rollup node's head. */

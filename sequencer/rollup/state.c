@@ -22,6 +22,7 @@ struct read {
     rollup_state_done *done;
     void *context;
     bool was_wrapped;
+    bool may_change_chain;
     bool is_bare;
     size_t left;
     enum status status;
@@ -67,7 +68,7 @@ static void find_closure(struct read *read, const struct rollup_read *head)
     else if ((head->progress.flags & (WRAPPED_IS_STARTED | WRAPPED_HAS_COMMITTEE)) ==
              WRAPPED_IS_STARTED)
         (void)snprintf(state->closed, sizeof state->closed, "the rollup has no committee");
-    else if (head->is_wrapped && head->status == ERR_CONFIG)
+    else if ((head->is_wrapped || read->may_change_chain) && head->status == ERR_CONFIG)
         (void)snprintf(state->closed, sizeof state->closed,
                        "the rollup follows another committee: %.200s", head->error.text);
 }
@@ -136,9 +137,10 @@ static void on_finalized(void *context, const struct rollup_read *finalized)
 {
     struct read *read = context;
 
-    read->state.is_final_ours =
-        read->was_wrapped && finalized->is_wrapped && finalized->status == OK;
-    if (read->was_wrapped && !read->state.is_final_ours && finalized->status != ERR_IO) {
+    read->state.is_final_ours = read->may_change_chain &&
+                                finalized->is_wrapped == read->was_wrapped &&
+                                finalized->status == OK;
+    if (read->may_change_chain && !read->state.is_final_ours && finalized->status != ERR_IO) {
         read_end(read, OK, NULL); /* it is from before the adoption, or of another committee */
         return;
     }
@@ -154,7 +156,8 @@ void rollup_state_read(struct rollup_client *client,
                        int32_t level,
                        const char *hash,
                        const struct rollup_source *source,
-                       bool was_wrapped)
+                       bool was_wrapped,
+                       bool is_governed)
 {
     const struct rollup_source unchecked = {.prefix = source->prefix};
     struct read *read = calloc(1, sizeof *read);
@@ -167,8 +170,9 @@ void rollup_state_read(struct rollup_client *client,
     read->done = done;
     read->context = context;
     read->was_wrapped = was_wrapped;
+    read->may_change_chain = was_wrapped || is_governed;
     read->left = 2;
     rollup_get_values(client, on_head, read, source, hash, HEAD_KEYS);
-    rollup_get_values(client, on_finalized, read, was_wrapped ? source : &unchecked, "finalized",
-                      ROLLUP_APPLIED | ROLLUP_ITEMS);
+    rollup_get_values(client, on_finalized, read, read->may_change_chain ? source : &unchecked,
+                      "finalized", ROLLUP_APPLIED | ROLLUP_ITEMS);
 }

@@ -57,8 +57,8 @@ static inline uint64_t rollup_state_consumed(const struct rollup_state *state)
 #define ROLLUP_PATH_BYTES (DURABLE_PATH_BYTES_MAX + 1u)
 
 /* OK comes with a state, which is not `installed` before the kernel's first run. Otherwise `state` is NULL and `failure` is a
- * line; ERR_CONFIG means that the rollup is of another network or namespace. A guest can change that at any time, so a rollup
- * that is wrapped, or `was_wrapped` at an earlier head, is `closed` instead. */
+ * line; ERR_CONFIG means that the rollup is of another network or namespace. A guest or a governance can change that, so a rollup
+ * that is wrapped, `was_wrapped` at an earlier head, or `is_governed`, is `closed` instead. */
 typedef void rollup_state_done(void *context,
                                enum status status,
                                const struct rollup_state *state,
@@ -69,6 +69,7 @@ void rollup_state_read(struct rollup_client *client,
                        int32_t level,
                        const char *hash,
                        const struct rollup_source *source,
-                       bool was_wrapped);
+                       bool was_wrapped,
+                       bool is_governed);
 
 #endif

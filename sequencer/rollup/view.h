@@ -10,6 +10,7 @@ struct rollup_view {
     struct rollup_client *client;
     const char *prefix; /* of the kernel's paths */
     bool is_wrapped;    /* set before the first state, and then for good */
+    bool is_governed;   /* for good, from the first head that shows it */
     bool has_address;
     uint8_t address[L1_HASH_BYTES];
     int32_t head_level;  /* of the newest head, which may be unread */
@@ -30,6 +31,12 @@ static inline bool rollup_view_is_behind(const struct rollup_view *view)
 {
     return view->health.is_degraded || view->health.blocks_late > ROLLUP_HEALTH_LATE_MAX ||
            (int64_t)view->l1_level - view->head_level > ROLLUP_HEALTH_LATE_MAX;
+}
+
+/* True if the rollup may follow another chain in one block than in the next. */
+static inline bool rollup_view_may_change_chain(const struct rollup_view *view)
+{
+    return view->is_wrapped || view->is_governed;
 }
 
 static inline bool rollup_view_takes_posts(const struct rollup_view *view)

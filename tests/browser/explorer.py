@@ -304,6 +304,17 @@ def a_halt_is_on_every_view(visit: Visit, sequencer: ScriptedSequencer) -> None:
     step("a halt is on every view, until it ends")
 
 
+def a_replacement_is_shown(visit: Visit, sequencer: ScriptedSequencer) -> None:
+    contract = "KT1RJ6PbjHpwc3M5rw5s2Nbmefwbuwbdxton"
+    governance = {"contract": contract, "replacement": {"level": 14409, "refuses_submissions": True}}
+    sequencer.rollup = (200, {**ROLLUP, "governance": governance})
+    for path, text in ("", "Latest outcomes"), ("outcomes", contract):
+        visit.open(path, text, "replaces the committee at L1 level 14,409", "takes no more")
+        visit.keep(f"replacement-{path}")
+    sequencer.rollup = (200, ROLLUP)
+    step("the governance and its replacement of the committee are shown")
+
+
 def on_a_dark_phone(visit: Visit, outcomes: dict[str, Outcome]) -> None:
     visit.browser.command("Emulation.setEmulatedMedia", features=[{"name": "prefers-color-scheme", "value": "dark"}])
     visit.browser.command("Emulation.setDeviceMetricsOverride", **PHONE)
@@ -340,6 +351,7 @@ def test(args: argparse.Namespace, directory: pathlib.Path, clusters: list[Any])
     the_state_can_be_browsed(visit, sequencer)
     a_withdrawal_is_paid_only_when_the_bridge_says_so(visit)
     a_halt_is_on_every_view(visit, sequencer)
+    a_replacement_is_shown(visit, sequencer)
     untrusted_text_stays_text(visit, outcomes["hostile"])
     on_a_dark_phone(visit, outcomes)
     errors = [line for line in browser.log() if line["level"] == "SEVERE"]

@@ -158,6 +158,7 @@ cluster_tests = {
   'cluster_bridge_tool': ['rollup/bridge_tool.py', 'cluster', 800],
   'cluster_contract': ['rollup/contract.py', 'cluster release', 800],
   'cluster_ipfs': ['rollup/ipfs.py', 'cluster plain waits', 800],
+  'cluster_lost_committee': ['rollup/lost_committee.py', 'cluster plain', 800, wallets_built['payments']],
   'cluster_originations': ['rollup/originations.py', 'cluster plain', 400],
   'cluster_verify_rollup': ['rollup/verify_rollup.py', 'cluster', 400, [wrapped_guest, kernel_token_library]],
   'cluster_reveal': ['rollup/payload.py --mode reveal', 'cluster plain', 800],

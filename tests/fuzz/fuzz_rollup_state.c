@@ -155,7 +155,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     bool ended = false;
 
     rollup_state_read(NULL, on_state, &ended, 7, hash, &(struct rollup_source){.committee = NULL},
-                      false);
+                      false, false);
     answer_all(data, size);
     CHECK(ended);
     ended = false;

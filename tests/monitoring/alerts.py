@@ -38,6 +38,7 @@ GOOD = {
     "dsn_sequencer_settings_pending_levels": -1, "dsn_sequencer_upgrade_pending_levels": -1, "dsn_sequencer_rollup_up": 1,
     "dsn_feeder_ready": 1, "dsn_feeder_requests_waiting": 0, "dsn_observer_members_up": 1, "dsn_observer_last_index": "+60",
     "dsn_observer_accused_keys": 0, "dsn_quota_refusals_total": 2, "dsn_sequencer_rollup_halted": 0,
+    "dsn_sequencer_replacement_pending_levels": -1,
 }
 
 
@@ -97,6 +98,7 @@ FAULTS = {
     "CommitmentDisputed": {"dsn_sequencer_disputes": 1},
     "SettingsChangePending": {"dsn_sequencer_settings_pending_levels": 14400},
     "KernelUpgradePending": {"dsn_sequencer_upgrade_pending_levels": 0},
+    "CommitteeReplacementPending": {"dsn_sequencer_replacement_pending_levels": 14400},
 }
 OTHER_CAUSES = {
     "SubmissionsRefused": {"dsn_sequencer_backlog_refusals_total": "+1"},

@@ -143,12 +143,48 @@ static void test_one_run_displaces_a_timer_before_a_recorded_end(void **unused)
     assert_string_equal(follow_text(&stream), "timer-5-0 oa5 timer-5-1 or5 end-5 oa5 ");
 }
 
+/* The first run ends the last pre-block of a replaced committee, which was the application's 70th. Pre-block 1 runs its timer, and
+ * ends in a later run. */
+static void test_timers_keep_their_places_after_a_replacement(void **unused)
+{
+    const uint64_t base[2] = {70, 0};
+    const struct timers_summary stored = {.preblock = 71, .count = 1};
+    struct durable *state = durable_new();
+
+    (void)unused;
+    outcomes_close(outcomes);
+    outcomes = outcomes_new(NULL, UINT64_MAX);
+    (void)outcomes_start(outcomes, &(struct outcomes_start){.identity = {{1}}});
+    outcomes_begin_run(outcomes, 0, 0);
+    add(OUTCOME_TIMER, 0, 0);
+    add(OUTCOME_TIMER, 0, 1);
+    add(OUTCOME_END_BLOCK, 0, 0);
+    end_run(0, 0);
+    assert_int_equal(view.header->rows, 0);
+
+    struct outcome_reader stream = {.cursor = outcomes_cursor_after(&view, 0), .take = take_text};
+    outcomes_begin_run(outcomes, 0, 0);
+    add(OUTCOME_TIMER, 1, 0);
+    outcomes_end_run(outcomes, 0);
+    durable_set(state, durable_path("/state/base"),
+                (struct bytes){(const uint8_t *)base, sizeof base});
+    durable_set(state, durable_path(TIMERS_PATH),
+                (struct bytes){(const uint8_t *)&stored, sizeof stored});
+    const struct timers_summary before = reports_timers(state);
+    outcomes_begin_run(outcomes, 0, 0);
+    outcomes_note_timers(outcomes, &before);
+    end_run(1, 0);
+    assert_string_equal(follow_text(&stream), "timer-1-0 oa1 ");
+    durable_close(state);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_timers_begin_their_pre_block),
         cmocka_unit_test(test_a_trap_keeps_the_outcomes_of_earlier_pre_blocks),
         cmocka_unit_test(test_one_run_displaces_a_timer_before_a_recorded_end),
+        cmocka_unit_test(test_timers_keep_their_places_after_a_replacement),
     };
 
     outcomes = outcomes_new(NULL, OUTCOMES_MEMORY_BYTES_MAX);
