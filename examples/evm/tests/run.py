@@ -13,6 +13,7 @@ from fees import fees
 from former import former
 from history import history
 from limits import limits
+from lost import lost
 from releases import stored, stored_de3e412f, upgraded
 from start import start
 from tools import foundry, hardhat
@@ -91,7 +92,7 @@ def guide(world):
 
 PARTS = {each.__name__: each for each in (unit, foundry, libraries, hardhat, differential, rpc, wallets, limits, start,
                                           guide, fees, failures, history, stored, stored_de3e412f, upgraded,
-                                          former, election)}
+                                          former, election, lost)}
 
 
 def part(name):

@@ -172,7 +172,7 @@ fn order(sender: u8, bytes: &[u8]) -> Vec<u8> {
 
 #[test]
 fn only_the_admin_upgrades_and_only_after_the_notice() {
-    const NOTICE: i64 = 21 * 24 * 3600;
+    const NOTICE: i64 = 23 * 24 * 3600;
     let installed_after = |levels: &[(i64, Vec<u8>)]| {
         let machine = Machine::new();
         for (seconds, message) in levels {

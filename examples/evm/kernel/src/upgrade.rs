@@ -5,8 +5,8 @@ use evm_chain::config::number;
 use evm_chain::storage::UPGRADE_PATH;
 
 /// An exit takes about 15 days: 12 hours until L1 forces it, and two weeks until L1 has cemented its outbox message.
-/// The committee can also hide the announcement from the chain for 12 hours.
-const NOTICE_SECONDS: u64 = 21 * 24 * 3600;
+/// The committee can also hide the announcement from the chain for 12 hours. That leaves users at least seven days.
+const NOTICE_SECONDS: u64 = 23 * 24 * 3600;
 
 /// It replaces an earlier announcement, and begins a whole notice.
 pub fn announce(host: &impl Host, root: &[u8; 33], now: u64) -> Result<(), String> {
