@@ -129,6 +129,7 @@ static void replace(void)
 {
     const struct bytes body = load_next();
 
+    storage_delete_at("/incoming"); /* of a run that trapped */
     successor_forget_chain();
     settings_return_to_inbox();
     kernel_start_chain(&(struct config_view){

@@ -14,7 +14,7 @@ from tests.lib.wrapped import GUEST
 
 def test_vault(build):
     subprocess.run([build / "tests/kernel/upgrades/test_kernel_upgrades", build / released_kernels.VAULT,
-                    released_kernels.vault(build)], check=True)
+                    "--release", released_kernels.vault(build)], check=True)
 
 
 def test_wrapper(build, version=1, commit=release.FOURTH):

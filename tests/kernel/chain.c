@@ -196,7 +196,9 @@ void chain_config(struct blob *ret_body,
         blob_u8(ret_body, chain->namespace);
     }
     blob_add(ret_body, chain->record.data, chain->record.len);
-    blob_u8(ret_body, 0);
+    blob_u8(ret_body, chain->is_governed);
+    for (int i = 0; i < 20 && chain->is_governed; i++)
+        blob_u8(ret_body, CHAIN_GOVERNANCE);
     blob_u8(ret_body, chain->timeout > 0);
     for (int i = 0; i < 20 && chain->timeout > 0; i++)
         blob_u8(ret_body, CHAIN_BRIDGE);
@@ -204,6 +206,15 @@ void chain_config(struct blob *ret_body,
     chain_settings(ret_body, mode);
     blob_length(ret_body, (uint32_t)len);
     blob_add(ret_body, application, len);
+}
+
+void chain_decision(struct blob *ret_decision, const struct chain *chain)
+{
+    *ret_decision = (struct blob){0};
+    blob_add(ret_decision, "DSNGOV\2", 7);
+    blob_add(ret_decision, chain->genesis, 32);
+    blob_u8(ret_decision, chain->namespace);
+    blob_add(ret_decision, chain->record.data, chain->record.len);
 }
 
 void batch_add(struct chain_batch *batch, const void *transaction, size_t len)

@@ -14,6 +14,7 @@
 #define CHAIN_BATCHES_MAX   150
 #define CHAIN_ADDRESS_BYTES 20
 #define CHAIN_BRIDGE        0xb7
+#define CHAIN_GOVERNANCE    0x60
 
 /* Growing bytes. */
 struct blob {
@@ -73,6 +74,7 @@ struct chain {
     uint64_t interval_ms; /* between pre-blocks */
     uint64_t delayed;     /* of those that are appended from now on */
     uint32_t timeout;     /* of the bridge, whose bytes are all CHAIN_BRIDGE; 0: there is none */
+    bool is_governed;     /* by a contract whose bytes are all CHAIN_GOVERNANCE */
     uint32_t count;
     uint32_t capacity;
     struct chain_preblock *preblocks; /* [0] is index 1 */
@@ -106,6 +108,9 @@ void chain_config(struct blob *ret_body,
                   unsigned mode,
                   const void *application,
                   size_t len);
+
+/* The bytes by which a governance makes a rollup follow this chain. */
+void chain_decision(struct blob *ret_decision, const struct chain *chain);
 
 /* A transaction for the batch under construction. */
 void batch_add(struct chain_batch *batch, const void *transaction, size_t len);

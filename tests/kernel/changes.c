@@ -109,12 +109,17 @@ void set_notice_by(uint64_t number, uint32_t notice)
 
 void from_bridge(struct blob *micheline)
 {
+    from_contract(CHAIN_BRIDGE, micheline);
+}
+
+void from_contract(uint8_t sender, struct blob *micheline)
+{
     struct blob message = {0};
 
     blob_add(&message, "\0\0", 2);
     blob_add(&message, micheline->data, micheline->len);
     for (int i = 0; i < 20; i++)
-        blob_u8(&message, CHAIN_BRIDGE);
+        blob_u8(&message, sender);
     blob_add(&message, (uint8_t[21]){0}, 21);
     blob_add(&message, chain.address, sizeof chain.address);
     rig_internal(&rig, &message);

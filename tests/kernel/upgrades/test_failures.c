@@ -1,11 +1,8 @@
 /* Goal: a failed upgrade leaves the rollup as a handover without a kernel does, on L1 and in a sequencer. Method: each kind of
  * faulty kernel, also with a trap at each host call, and after a kernel that leaves no way back. */
-#include <event2/event.h>
 #include <stdio.h>
 
 #include "sequencer/ahead/border.h"
-#include "sequencer/ahead/optimistic.h"
-#include "sequencer/ahead/runner.h"
 #include "tests/kernel/native.h"
 #include "tests/kernel/trap.h"
 #include "tests/kernel/upgrades/world.h"
@@ -60,12 +57,6 @@ static void expect_exit(void)
     assert_int_equal(number_at("/state/locked"), 0);
 }
 
-static void set_slow(bool is_slow)
-{
-    durable_delete(storage(), durable_path(VAULT_SLOW_PATH));
-    if (is_slow) durable_set_number(storage(), durable_path(VAULT_SLOW_PATH), 1);
-}
-
 /* The new kernel has no work left in the level of the handover. */
 static void start_trial(void)
 {
@@ -76,66 +67,14 @@ static void start_trial(void)
     assert_true(is_upgraded() && has(UPGRADE_PREVIOUS_PATH));
 }
 
-/* ---- a sequencer ----------------------------------------------------------------------------- */
-
-static void on_applied(void *context, uint64_t index)
-{
-    (void)context;
-    (void)index;
-}
-
-static void on_failed(void *context, const char *reason)
-{
-    (void)context;
-    fail_msg("%s", reason);
-}
-
-static void give(struct optimistic *machine, const struct chain_preblock *source)
-{
-    static const struct quorum none;
-    struct reader reader = reader_make(source->header, sizeof source->header);
-    struct bytes payload = {source->batches[0].bytes.data, source->batches[0].bytes.len};
-    struct da_preblock *preblock;
-    struct preblock header;
-    enum page_kind kind;
-
-    preblock_decode(&header, &reader);
-    if (preblock_is_handover(&header)) {
-        assert_int_equal(
-            page_parse(&kind, &payload, source->pages[0].bytes.data, source->pages[0].bytes.len),
-            OK);
-        assert_int_equal(da_handover_make(&preblock, &header, &none, payload), OK);
-    } else {
-        assert_int_equal(da_preblock_make(&preblock, &header, &none, &payload, 1), OK);
-    }
-    optimistic_add(machine, preblock);
-}
-
-/* The machine starts from `first`, and has `finalized` to pass the handover. */
 static void expect_sequencer_follows(const struct durable *first, const struct durable *finalized)
 {
-    struct event_base *base = event_base_new();
-    struct optimistic_options options = {.base = base,
-                                         .engine = engine,
-                                         .runner = runner_open(base, "machine", 1),
-                                         .prefix = "",
-                                         .on_applied = on_applied,
-                                         .on_failed = on_failed};
+    struct durable *view = follow(first, finalized);
 
-    memcpy(options.address, chain.address, sizeof options.address);
-    struct optimistic *machine = optimistic_open(&options, durable_snapshot(first));
-    while (optimistic_given(machine) < chain.count)
-        give(machine, &chain.preblocks[optimistic_given(machine)]);
-    while (!optimistic_is_idle(machine)) {
-        assert_int_equal(event_base_loop(base, EVLOOP_ONCE), 0);
-        if (optimistic_border(machine) > 0) assert_true(optimistic_upgrade(machine, finalized));
-    }
-    expect_as_in(optimistic_view(machine), "/state");
-    expect_as_in(optimistic_view(machine), KERNEL);
-    if (finalized == storage()) expect_as_in(optimistic_view(machine), "/fault");
-    optimistic_close(machine);
-    runner_close(options.runner);
-    event_base_free(base);
+    expect_as_in(view, "/state");
+    expect_as_in(view, KERNEL);
+    if (finalized == storage()) expect_as_in(view, "/fault");
+    durable_close(view);
 }
 
 /* ---- the tests ------------------------------------------------------------------------------- */
@@ -204,7 +143,7 @@ static void going_back_to_an_older_layout_closes_no_exit(void **unused)
     end();
 }
 
-/* With and without a new layout. The vault has no wallets and no moved_from, so the test writes what another previous kernel
+/* With and without a new layout. The vault has one kind of wallet and no moved_from, so the test writes what another previous kernel
  * would have left. */
 static void a_kernel_must_keep_wallets_and_old_values(void **unused)
 {
@@ -222,7 +161,7 @@ static void a_kernel_must_keep_wallets_and_old_values(void **unused)
         durable_set(storage(), durable_path("/tables"), text_view(list));
         if (lost == 2)
             (void)durable_write(storage(), durable_path(UPGRADE_TRIAL_PATH),
-                                offsetof(struct upgrade_trial, schemes), text_view("\1"));
+                                offsetof(struct upgrade_trial, schemes), text_view("\2"));
         level();
         if (lost > 0)
             expect_text(UPGRADE_FAILURE_PATH, lost == 1 ? "moved_from" : "fewer kinds of wallet");
@@ -449,7 +388,7 @@ static void an_obsolete_table_halts_no_rollup(void **unused)
 /* Later kernels and programs must read these bytes. */
 static void the_records_have_their_formats(void **unused)
 {
-    uint8_t record[48 + 16] = {1, [8] = 1};
+    uint8_t record[48 + 16] = {1, [8] = 1, [52] = 1};
     const struct bytes file = file_of(FIRST);
     static const char section[] = "\0\24\13dsn-upgrade\1\0\0\0\60LAY",
                       reason[16] = "init: on purpose";

@@ -1,7 +1,8 @@
 /* Keeps each user's deposits until the user exits. `clock` is the latest time that a transaction saw, and `overdue` counts those
- * that saw a time at which the timer was due. */
+ * that saw a time at which a timer was due. The other counters are of what no kernel may do, or of timers. */
 #include "tests/kernel/upgrades/vault.h"
 
+#include "rollup-kernel/application/calls.h"
 #include "rollup-kernel/application/migration.h"
 #include "rollup-kernel/application/timers.h"
 #include "rollup-kernel/kernel/host.h"
@@ -29,41 +30,84 @@ static void init(struct bytes parameters)
     if (behaves(VAULT_INIT_TRAPS)) (void)*(volatile uint8_t *)UINT32_MAX;
 }
 
+static void count(const char *name, bool has_happened)
+{
+    if (has_happened) state_put_u64(name, NO_KEY, state_get_u64(name, NO_KEY) + 1);
+}
+
+static void see(const struct preblock *preblock)
+{
+    count("index_fell", preblock->index < state_get_u64("index", NO_KEY));
+    count("time_fell", preblock->timestamp < state_get_u64("time", NO_KEY));
+    state_put_u64("index", NO_KEY, preblock->index);
+    state_put_u64("time", NO_KEY, preblock->timestamp);
+}
+
+static void end_block(const struct preblock *preblock)
+{
+    see(preblock);
+    count("misplaced", preblock->index != state_get_u64("ended", NO_KEY) + 1);
+    state_put_u64("ended", NO_KEY, preblock->index);
+}
+
 static void deposit(struct bytes to, uint64_t mutez, const struct application_context *context)
 {
     const uint8_t user = to.data[0];
     struct account account;
 
-    (void)context;
+    see(context->preblock);
     (void)table_get(&accounts, &user, &account);
     account.mutez += mutez;
     account.count++;
     table_put(&accounts, &user, &account);
 }
 
+static void pay_out(uint8_t user)
+{
+    struct account account;
+
+    if (!table_get(&accounts, &user, &account)) return;
+    (void)withdraw((const uint8_t[L1_ADDRESS_BYTES]){[2] = user}, account.mutez);
+    (void)table_delete(&accounts, &user);
+}
+
+static void call(const struct dsn_call *signed_call, const struct application_context *context)
+{
+    see(context->preblock);
+    pay_out((uint8_t)(signed_call->action.data[0] - 'a'));
+}
+
 static void apply(struct bytes transaction, const struct application_context *context)
 {
     const uint64_t now = context->preblock->timestamp, due = state_get_u64("due", NO_KEY);
     const uint8_t user = transaction.data[1];
-    struct account account;
 
+    see(context->preblock);
     state_put_u64("clock", NO_KEY, u64_max(now, state_get_u64("clock", NO_KEY)));
-    if (due != 0 && due <= now)
-        state_put_u64("overdue", NO_KEY, state_get_u64("overdue", NO_KEY) + 1);
+    count("overdue", due != 0 && due <= now);
+    if (context->source == NULL) {
+        count("misplaced", context->preblock->index != state_get_u64("ended", NO_KEY) + 1);
+        count("repeated", state_get_u64("ran", transaction) > 0);
+        state_put_u64("ran", transaction, 1);
+    }
     if (transaction.data[0] == VAULT_SET_TIMER && due == 0) {
-        state_put_u64("due", NO_KEY, now + 60000);
-        (void)dsn_timer_set(now + 60000, NULL, 0);
+        const uint64_t time = now + 60000 + user * UINT64_C(86400000);
+
+        state_put_u64("due", NO_KEY, time);
+        for (uint32_t i = 0; i < VAULT_TIMERS; i++)
+            count("timers_set", dsn_timer_set(time, NULL, 0) > 0);
     }
     if (transaction.data[0] == VAULT_WRITE_NOTE) table_put(&notes, &user, &now);
-    if (transaction.data[0] != VAULT_EXIT || !table_get(&accounts, &user, &account)) return;
-    (void)withdraw((const uint8_t[L1_ADDRESS_BYTES]){[2] = user}, account.mutez);
-    (void)table_delete(&accounts, &user);
+    if (transaction.data[0] == VAULT_EXIT) pay_out(user);
 }
 
 static void timer(const struct dsn_timer *due, const struct application_context *context)
 {
     (void)due;
-    state_put_u64("due", NO_KEY, 0);
+    see(context->preblock);
+    count("timers_run", true);
+    if (state_get_u64("timers_run", NO_KEY) == state_get_u64("timers_set", NO_KEY))
+        state_put_u64("due", NO_KEY, 0);
     state_put_u64("rang", NO_KEY, context->preblock->timestamp);
 }
 
@@ -77,6 +121,7 @@ static bool migrate(struct dsn_migration *migration)
     if (behaves(VAULT_DROPS_NOTES)) dsn_table_drop(&notes);
     if (!behaves(VAULT_MIGRATION_FAILS)) return is_last;
     dsn_table_drop(&accounts);
+    (void)dsn_timer_set(0, NULL, 0);
     (void)withdraw((const uint8_t[L1_ADDRESS_BYTES]){0}, 1);
     dsn_require(!is_last, "on purpose");
     return false;
@@ -85,7 +130,9 @@ static bool migrate(struct dsn_migration *migration)
 const struct application application = {
     .init = init,
     .apply = apply,
+    .call = call,
     .deposit = deposit,
+    .end_block = end_block,
     .tables = TABLES(&accounts, &notes),
     .timer = timer,
     .layout = VAULT_LAYOUT,

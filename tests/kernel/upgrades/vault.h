@@ -16,10 +16,12 @@ enum {
     VAULT_DROPS_NOTES = 'd',
 };
 
-/* A transaction is one of these letters and a user. A deposit's receiver is the user alone. */
+/* A transaction is one of these letters and a user, or a timer's days; an ordered one also has a serial number. A deposit's receiver is the user
+ * alone. A wallet call is the exit of the user whose number is its first letter's place in the alphabet. */
 enum { VAULT_EXIT = 'e', VAULT_SET_TIMER = 't', VAULT_WRITE_NOTE = 'w', VAULT_NOTHING = 'n' };
 
 #define VAULT_MIGRATION_CALLS 4u
+#define VAULT_TIMERS          3u /* that one transaction sets */
 
 /* While it exists, a level has the work for one item or one call of `migrate`. */
 #define VAULT_SLOW_PATH "/readonly/slow"

@@ -1,15 +1,19 @@
 #include "tests/kernel/upgrades/world.h"
 
+#include <sodium/crypto_generichash.h>
+#include <sodium/crypto_sign_ed25519.h>
 #include <stdlib.h>
 
+#include "common/wallet/wallet.h"
 #include "tests/kernel/bridge_model.h"
 
 #define MAGIC   "\0asm\1\0\0\0"
 #define EXPORTS "\7\22\2\12kernel_run\0\0\1m\2\0"
 
 struct engine *engine;
-static struct blob files[VERSIONS];
-static uint64_t announcements;
+static struct blob files[ALL_VERSIONS];
+static uint64_t announcements, serial;
+static bool acknowledges;
 
 /* ---- the kernels ----------------------------------------------------------------------------- */
 
@@ -52,10 +56,40 @@ void world_load(const char *vault_path)
     engine_compile_in_memory(engine);
 }
 
+static void pack(enum version packed, enum version code)
+{
+    struct blob *file = &files[packed], body;
+    struct chain named;
+
+    chain_open(&named, 1, 4);
+    named.is_governed = true;
+    chain_config(&body, &named, 0, &(uint8_t){MODEL_OWN}, 1);
+    blob_add(file, files[code].data, files[code].len);
+    blob_u8(file, 0);
+    blob_length(file, (uint32_t)(7 + body.len + 4));
+    blob_add(file, "\6config", 7);
+    blob_add(file, body.data, body.len);
+    blob_little(file, body.len, 4);
+    blob_free(&body);
+    chain_close(&named);
+}
+
+void world_load_more(const char *other_wallet_path)
+{
+    struct blob *file = &files[OTHER_WALLET];
+    struct error_line error;
+
+    CHECK(kernel_file_read(&file->data, &file->len, other_wallet_path, &error) == OK);
+    replace(OTHER_WALLET, "0LAY", "1LAY");
+    pack(GOVERNED, FIRST);
+    pack(GOVERNED_FAILS, MIGRATION_FAILS);
+}
+
 void world_unload(void)
 {
     engine_close(engine);
-    for (size_t i = 0; i < VERSIONS; i++)
+    close_chains();
+    for (size_t i = 0; i < ALL_VERSIONS; i++)
         blob_free(&files[i]);
 }
 
@@ -68,18 +102,30 @@ struct bytes file_of(enum version version)
 
 void world_begin(uint32_t block_seconds)
 {
-    struct pvm_options options = {.slow_vm_fallback = true};
+    world_begin_with((struct world_options){.block_seconds = block_seconds});
+}
 
+void world_begin_with(struct world_options wanted)
+{
+    struct pvm_options options = {.slow_vm_fallback = true};
+    const char *mutation = getenv("KERNEL_MUTATION"); /* mutations.py */
+
+    close_chains();
     chain_open(&chain, 1, 4);
-    chain.timeout = BRIDGE_TIMEOUT;
+    chain_set_namespace(&chain, wanted.ns);
+    chain.timeout = wanted.lacks_bridge ? 0 : BRIDGE_TIMEOUT;
+    chain.is_governed = wanted.is_governed;
+    acknowledges = wanted.acknowledges;
     rig_open_own(&rig, &chain, NULL, &(uint8_t){MODEL_OWN}, 1,
                  &(struct rig_kernel){.wasm = files[FIRST]});
-    rig.block_seconds = block_seconds;
+    rig.block_seconds = wanted.block_seconds;
     memcpy(options.address, chain.address, sizeof options.address);
     struct durable *originated = durable_snapshot(storage());
     pvm_close(rig.pvm);
     rig.pvm = pvm_new(&options, engine, originated);
-    announcements = 0;
+    if (mutation != NULL)
+        durable_set(storage(), durable_path("/readonly/mutation"),
+                    (struct bytes){&(uint8_t){(uint8_t)strtoul(mutation, NULL, 10)}, 1});
     level();
 }
 
@@ -112,6 +158,12 @@ struct announcement announcement(void)
     return announced;
 }
 
+void set_slow(bool is_slow)
+{
+    durable_delete(storage(), durable_path(VAULT_SLOW_PATH));
+    if (is_slow) durable_set_number(storage(), durable_path(VAULT_SLOW_PATH), 1);
+}
+
 static void add_item(struct bytes data, uint64_t mutez)
 {
     struct bridge_item item = {.mutez = mutez};
@@ -125,7 +177,17 @@ static void add_item(struct bytes data, uint64_t mutez)
 
 void deposit(uint8_t user, uint64_t mutez)
 {
-    add_item((struct bytes){&user, 1}, mutez);
+    struct blob micheline = {0};
+
+    if (!acknowledges) {
+        add_item((struct bytes){&user, 1}, mutez);
+        return;
+    }
+    blob_add(&micheline, "\5\10\5\5\7\7\12\0\0\0\26", 11); /* Right (Left (Pair REFUND */
+    blob_add(&micheline, (uint8_t[22]){[2] = user}, 22);
+    blob_add(&micheline, (uint8_t[]){7, 7, 10, 0, 0, 0, 1, user}, 8);
+    bridge_model_ticket(&micheline, mutez);
+    from_bridge(&micheline);
 }
 
 void force(char letter, uint8_t user)
@@ -133,18 +195,65 @@ void force(char letter, uint8_t user)
     add_item((struct bytes){(uint8_t[]){(uint8_t)letter, user}, 2}, 0);
 }
 
+void force_exit_by_wallet(uint8_t user)
+{
+    uint8_t key[32], secret[64], signature[64], digest[32], bytes[WALLET_PAYLOAD_BYTES_MAX];
+    char rollup[BASE58_TEXT_MAX];
+    struct writer writer = writer_make(bytes, sizeof bytes);
+    const struct wallet_call call = {.scheme = WALLET_TZ1,
+                                     .signer = {key, sizeof key},
+                                     .expires = WALLET_NEVER_EXPIRES,
+                                     .signature = {signature, sizeof signature},
+                                     .action = {&(uint8_t){(uint8_t)('a' + user)}, 1}};
+
+    crypto_sign_ed25519_seed_keypair(key, secret, (const uint8_t[32]){user});
+    base58_encode(rollup, BASE58_ROLLUP, chain.address);
+    wallet_call_write_payload(&writer, &call, rollup);
+    crypto_generichash(digest, sizeof digest, bytes, writer.len, NULL, 0);
+    crypto_sign_ed25519_detached(signature, NULL, digest, sizeof digest, secret);
+    writer.len = 0;
+    wallet_call_encode(&writer, &call);
+    add_item(writer_view(&writer), 0);
+}
+
 static void date_next(int64_t ahead)
 {
-    chain.interval_ms = (uint64_t)(rig.time - RIG_START + ahead) * 1000 / (chain.count + 1);
+    const int64_t date = rig.time - RIG_START + ahead;
+
+    chain.interval_ms = date < 0 ? 0 : (uint64_t)date * 1000 / (chain.count + 1);
+}
+
+static void order_batches(char letter, uint8_t days, int64_t ahead, uint32_t count)
+{
+    struct chain_batch batches[2] = {0};
+
+    for (uint32_t i = 0; i < count; i++) {
+        uint8_t transaction[2 + sizeof serial] = {(uint8_t)letter, days};
+
+        serial++;
+        memcpy(transaction + 2, &serial, sizeof serial);
+        batch_add(&batches[i], transaction, sizeof transaction);
+    }
+    date_next(ahead);
+    post(chain_append(&chain, batches, count, 0)->index);
 }
 
 void order(char letter, int64_t ahead)
 {
-    struct chain_batch batch = {0};
+    order_batches(letter, 0, ahead, 1);
+}
 
-    batch_add(&batch, (char[]){letter, 0}, 2);
-    date_next(ahead);
-    post(chain_append(&chain, &batch, 1, 0)->index);
+void withhold_second_batch(void)
+{
+    struct blob *page = &rig.blobs[rig.count - 2]; /* the last one is the list of batches */
+
+    blob_free(page);
+    blob_add(page, "x", 1);
+}
+
+void order_timers(uint8_t days, int64_t ahead)
+{
+    order_batches(VAULT_SET_TIMER, days, ahead, 2);
 }
 
 void propose(enum version version)
@@ -176,7 +285,8 @@ void level(void)
     assert_int_equal(pvm_finish(rig.pvm), PVM_LEVEL_DONE);
     while (rig.count > 0)
         blob_free(&rig.blobs[--rig.count]);
-    if (number_at("/epoch") > chain.epoch) change_committee();
+    announcements = announcement().number;
+    if (!take_successor() && number_at("/epoch") > chain.epoch) change_committee();
 }
 
 void level_after(int64_t seconds)
@@ -207,15 +317,18 @@ static int compare_with_release(const char *vault_path, const char *released_pat
     return failed;
 }
 
-/* VAULT.wasm, and for the hostile quorum alone the first seed and their number. Or VAULT.wasm, and that of release 0.3.0. */
+/* VAULT.wasm and OTHER_WALLET.wasm, and for the adversary alone the first seed and their number. Or VAULT.wasm, `--release` and
+ * the vault of release 0.3.0. */
 int main(int argc, char **argv)
 {
-    if (argc == 3) return compare_with_release(argv[1], argv[2]);
-    CHECK(argc == 2 || argc == 4);
+    if (argc == 4) return compare_with_release(argv[1], argv[3]);
+    CHECK(argc == 3 || argc == 5);
     world_load(argv[1]);
+    world_load_more(argv[2]);
     const int failed =
-        argc == 4 ? run_quorum_test(strtoull(argv[2], NULL, 10), strtoull(argv[3], NULL, 10))
-                  : run_failure_tests() + run_time_tests() + run_quorum_test(1, 30);
+        argc == 5 ? run_quorum_test(strtoull(argv[3], NULL, 10), strtoull(argv[4], NULL, 10))
+                  : run_failure_tests() + run_time_tests() + run_governance_tests() +
+                        run_quorum_test(1, 60);
     world_unload();
     return failed;
 }

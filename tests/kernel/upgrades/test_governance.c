@@ -1,0 +1,411 @@
+/* Goal: each rule of docs/spec/governance.md holds at its edge. Method: one story for each, where test_quorum.c has random ones. */
+#include <stdio.h>
+
+#include "tests/kernel/native.h"
+#include "tests/kernel/trap.h"
+#include "tests/kernel/upgrades/tezos.h"
+
+#define KERNEL "/kernel/boot.wasm"
+#define WAIT   ((int32_t)(2 * BRIDGE_TIMEOUT))
+
+static const struct world_options governed = {
+    .block_seconds = 6, .is_governed = true, .acknowledges = true};
+
+static void begin_with_funds(struct world_options options)
+{
+    tezos = (struct tezos){.acknowledges = options.acknowledges, .is_diligent = true};
+    world_begin_with(options);
+    deposit(0, 100);
+    deposit(1, 200);
+    level();
+    level_after(DAY);
+}
+
+static void run_level_number(int32_t number)
+{
+    rig.level = number;
+    level();
+}
+
+static bool is_replaced(void)
+{
+    return successor.members == 0;
+}
+
+static bool is_ripe(void)
+{
+    const struct announcement announced = announcement();
+
+    return announced.from == 0 && !digest_is_zero(&announced.root);
+}
+
+/* With an L1 that does what `tezos` says. Stops early at a ripe kernel. */
+static void pass_days(int days)
+{
+    uint64_t random = 0;
+
+    for (; days > 0 && !is_ripe(); days--) {
+        tezos_act(&random, rig.time + DAY);
+        level_after(DAY);
+        tezos_take_outbox();
+    }
+}
+
+static void replace_now(uint64_t seed)
+{
+    govern_successor(seed, 0);
+    level();
+    level_after(DAY);
+    assert_true(is_replaced());
+}
+
+static void ripen_by_governance(enum version version)
+{
+    govern_kernel(version);
+    level();
+    pass_days(10);
+    assert_true(is_ripe());
+}
+
+/* Of two batches that set timers, the first is applied. */
+static void withhold_half(void)
+{
+    order_timers(0, 0);
+    withhold_second_batch();
+}
+
+static void expect_orderly_application(uint64_t ended)
+{
+    assert_int_equal(number_at("/state/app/ended"), ended);
+    assert_false(has("/state/app/misplaced") || has("/state/app/index_fell") ||
+                 has("/state/app/time_fell") || has("/state/app/repeated") ||
+                 has("/state/app/overdue"));
+}
+
+static void a_hostile_committee_is_replaced_after_2t(void **unused)
+{
+    (void)unused;
+    begin_with_funds(governed);
+    propose(THIEF);
+    change_notice(INT32_MAX);
+    withhold_half();
+    name_kernel();
+    govern_successor(2, 0);
+    const int32_t decided = rig.level;
+    level();
+    assert_false(has("/upgrade") || has("/settings/next"));
+    assert_int_equal(number_at("/accepted"), 2);
+    run_level_number(decided + WAIT - 1);
+    assert_false(is_replaced());
+    level();
+    assert_true(is_replaced());
+    expect_orderly_application(1);
+
+    rig.chain = &former;
+    post(1);
+    post(2);
+    rig.chain = &chain;
+    level();
+    assert_int_equal(number_at("/accepted"), 0);
+    ripen_by_governance(NEXT_LAYOUT);
+    name_kernel();
+    level();
+    assert_true(is_upgraded() && !has(UPGRADE_TRIAL_PATH) && has("/governance"));
+    expect_orderly_application(2);
+    assert_int_equal(number_at("/state/app/timers_run"), VAULT_TIMERS);
+    end();
+}
+
+static void an_exit_in_the_last_level_of_a_notice_is_paid_first(void **unused)
+{
+    (void)unused;
+    begin_with_funds(governed);
+    govern_kernel(THIEF);
+    level();
+    force(VAULT_EXIT, 1);
+    run_level_number((int32_t)announcement().from - 1);
+    name_kernel();
+    tezos.is_stalled = true;
+    pass_days(100);
+    assert_false(is_upgraded() || tezos.withdrawals[1].is_paid);
+
+    /* L1 cements all at once, and so drops every copy but the last. */
+    tezos.is_stalled = false;
+    pass_days(50);
+    assert_true(tezos.expired > 0 && tezos.withdrawals[1].is_paid && is_upgraded());
+    end();
+}
+
+static void replacements_delay_no_exit_and_cancel_the_kernel(void **unused)
+{
+    (void)unused;
+    begin_with_funds(governed);
+    govern_kernel(THIEF);
+    govern_successor(2, 0);
+    level();
+    force(VAULT_EXIT, 1);
+    const int32_t asked = rig.level;
+    level();
+    chain.delayed = number_at("/log") + 1; /* no header of this committee is accepted */
+    run_level_number(asked + WAIT - 1);
+    assert_true(is_replaced() && number_at("/state/withdrawals") == 1);
+    assert_true(digest_is_zero((struct digest[]){announcement().root}) && !has(PAGES));
+    end();
+}
+
+/* The kernel cannot see the contract, so it assumes acknowledgements until a deposit shows that none come. */
+static void a_deposit_shows_a_bridge_without_acknowledgements(void **unused)
+{
+    (void)unused;
+    begin_with_funds((struct world_options){.block_seconds = 6});
+    force(VAULT_EXIT, 1);
+    propose(NEXT_LAYOUT);
+    level();
+    durable_delete(storage(), durable_path("/log/1")); /* as after 4,096 later items */
+    durable_delete(storage(), durable_path("/log/2"));
+    pass_days(60);
+    assert_false(is_ripe());
+    deposit(0, 1);
+    pass_days(2);
+    assert_true(is_ripe());
+    end();
+}
+
+static void settings_wait_for_the_payment_too(void **unused)
+{
+    (void)unused;
+    begin_with_funds((struct world_options){.block_seconds = 6, .acknowledges = true});
+    force(VAULT_EXIT, 1);
+    change_notice(0);
+    tezos.is_stalled = true;
+    level();
+    pass_days(60);
+    assert_true(has("/settings/next"));
+    tezos.is_stalled = false;
+    pass_days(50);
+    assert_false(has("/settings/next"));
+    end();
+}
+
+static void wrong_decisions_change_nothing(void **unused)
+{
+    enum { STRANGER, BRIDGE, CUT, LONGER, NO_STAKE, OTHER_ID, NAMESPACE, OWN, FORMER, TAG, ROOT, CASES };
+
+    (void)unused;
+    for (int wrong = 0; wrong < 2 * CASES; wrong++) {
+        struct world_options options = governed;
+        struct blob decision;
+        struct chain other;
+
+        options.ns = wrong >= CASES;
+        begin_with_funds(options);
+        replace_now(2);
+        govern_successor(3, 0);
+        level();
+        const struct digest waiting = hash_at("/successor");
+        const int kind = wrong % CASES;
+        chain_open(&other, 4, 4);
+        chain_set_namespace(&other, kind == NO_STAKE);
+        chain_decision(&decision, kind == OWN ? &chain : kind == FORMER ? &former : &other);
+        if (kind == CUT) decision.len--;
+        if (kind == LONGER) blob_u8(&decision, 0);
+        if (kind == NO_STAKE) decision.data[decision.len - 4] = 0;
+        if (kind == OTHER_ID) decision.data[7] ^= 1;
+        if (kind == NAMESPACE) decision.data[7 + 32] = NAMESPACES_MAX;
+        if (kind == TAG || kind == ROOT) decision.data[6] = kind == TAG ? 3 : 1;
+        govern_as(kind == STRANGER ? 1 : kind == BRIDGE ? CHAIN_BRIDGE : CHAIN_GOVERNANCE, &decision);
+        level();
+        const struct digest now = hash_at("/successor");
+        if (!digest_equal(&now, &waiting) || has("/upgrade")) fail_msg("case %d", wrong);
+        govern_no_successor();
+        level();
+        assert_false(has("/successor"));
+        chain_close(&other);
+        end();
+    }
+}
+
+/* The rollup has had a handover, so its first committee is not the present one. */
+static void only_a_passed_trial_adopts_and_it_ends_what_the_quorum_began(void **unused)
+{
+    (void)unused;
+    world_begin(6);
+    govern_successor(2, 0);
+    ripen(GOVERNED_FAILS);
+    name_kernel();
+    level();
+    level();
+    assert_true(has(UPGRADE_FAILURE_PATH) && !has("/governance") && !has("/successor"));
+
+    ripen(GOVERNED);
+    name_kernel();
+    set_slow(true);
+    level();
+    assert_true(has(UPGRADE_TRIAL_PATH) && !has("/governance"));
+    propose(THIEF);
+    change_notice(INT32_MAX);
+    level();
+    assert_true(has("/governance") && !has("/settings/next") && !has(PAGES));
+    govern_chain(&chain);
+    pass_days(10);
+    assert_false(is_ripe() || has("/successor"));
+    end();
+}
+
+static void a_replacement_waits_for_one_trial_and_for_no_halt(void **unused)
+{
+    (void)unused;
+    begin_with_funds(governed);
+    ripen_by_governance(NEXT_LAYOUT);
+    govern_successor(2, 0);
+    name_kernel();
+    set_slow(true);
+    level();
+    level_after(DAY);
+    assert_true(has(UPGRADE_TRIAL_PATH) && !is_replaced() && !is_ripe());
+    set_slow(false);
+    level();
+    level();
+    assert_true(is_replaced() && is_upgraded());
+
+    durable_set(storage(), durable_path(KERNEL), file_of(MIGRATION_FAILS));
+    durable_delete(storage(), durable_path("/format"));
+    order(VAULT_NOTHING, 0);
+    durable_set_number(storage(), durable_path("/accepted"), 0);
+    level();
+    assert_true(has(MIGRATION_FAULT_PATH));
+    replace_now(3);
+    assert_true(has(MIGRATION_FAULT_PATH));
+    end();
+}
+
+/* The new network has made its first pre-block during the wait. */
+static void the_application_sees_one_chain(void **unused)
+{
+    (void)unused;
+    for (int lacks_bridge = 0; lacks_bridge <= 1; lacks_bridge++) {
+        struct world_options options = governed;
+        struct digest ahead;
+
+        options.lacks_bridge = lacks_bridge;
+        world_begin_with(options);
+        level_after(WEEK);
+        order(VAULT_SET_TIMER, 0);
+        level();
+        level_after(HOUR);
+        withhold_half();
+        set_slow(true);
+        govern_successor(2, 1);
+        level();
+        assert_int_equal(number_at("/state/app/timers_run"), 1);
+        level_after(DAY);
+        assert_true(is_replaced());
+        assert_true(holds("/state/base", (uint64_t[]){2, 1}, 16));
+        struct durable *copy = durable_snapshot(storage());
+        set_slow(false);
+        order(VAULT_NOTHING, -2 * DAY);
+        level();
+        expect_orderly_application(3);
+        assert_int_equal(number_at("/state/app/timers_run"), VAULT_TIMERS);
+        assert_int_equal(number_at("/index"), 1);
+
+        struct durable *view = follow(copy, storage());
+        durable_hash(&ahead, view, durable_path("/state"));
+        assert_true(digest_equal(&ahead, (struct digest[]){hash_at("/state")}));
+        durable_close(view);
+        durable_close(copy);
+        end();
+    }
+}
+
+static void run_watched_level(void)
+{
+    engine_entry *entry;
+    const char *error;
+
+    assert_int_equal(engine_find(&entry, &error, engine, value_at(KERNEL)), OK);
+    trap_follow(rig.pvm, entry);
+    rig_begin(&rig);
+    assert_int_equal(pvm_finish(rig.pvm), PVM_LEVEL_DONE);
+}
+
+static void a_trap_anywhere_changes_no_replacement(void **unused)
+{
+    static const char *const paths[] = {"/state",     "/accepted", "/authorities", "/chains", "/settings",
+                                        "/namespace", "/pending",  "/successor",   "/forced"};
+    struct digest expected[sizeof paths / sizeof paths[0]];
+    uint64_t gap = 0;
+
+    (void)unused;
+    begin_with_funds(governed);
+    order(VAULT_NOTHING, 0);
+    withhold_half();
+    govern_successor(2, 1);
+    level();
+    struct durable *before = durable_snapshot(storage());
+    rig.level += WAIT;
+    for (size_t traps = 1, turn = 0; traps > 0 || turn == 1; gap += turn++ > 0) {
+        pvm_reset(rig.pvm, durable_snapshot(before));
+        trap_arm(0, &gap, turn > 0);
+        run_watched_level();
+        traps = trap_done()->count;
+        trap_arm(0, NULL, 0);
+        run_watched_level();
+        for (size_t i = 0; i < sizeof paths / sizeof paths[0]; i++) {
+            const struct digest found = hash_at(paths[i]);
+
+            if (turn == 0) expected[i] = found;
+            if (!digest_equal(&found, &expected[i])) fail_msg("%s after %d calls", paths[i], (int)gap);
+        }
+        expect_orderly_application(2);
+    }
+    assert_true(gap > 80);
+    durable_close(before);
+    end();
+}
+
+/* Later kernels and programs must read these bytes. */
+static void the_records_have_their_formats(void **unused)
+{
+    static uint8_t golden[1000];
+    struct blob stored = {0};
+    FILE *file = fopen(GOLDEN_GOVERNANCE, "rb");
+    char path[80] = "/chains/";
+
+    (void)unused;
+    world_begin_with(governed);
+    order(VAULT_NOTHING, 0);
+    govern_successor(2, 1);
+    level();
+    blob_add(&stored, value_at("/governance").data, value_at("/governance").len);
+    blob_add(&stored, value_at("/successor").data, value_at("/successor").len);
+    level_after(DAY);
+    blob_add(&stored, value_at("/state/base").data, value_at("/state/base").len);
+    hex_encode(path + strlen(path), former.genesis, sizeof former.genesis);
+    assert_true(holds(path, "", 0));
+    assert_non_null(file);
+    assert_int_equal(fread(golden, 1, sizeof golden, file), stored.len);
+    assert_memory_equal(golden, stored.data, stored.len);
+    (void)fclose(file);
+    blob_free(&stored);
+    end();
+}
+
+int run_governance_tests(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_hostile_committee_is_replaced_after_2t),
+        cmocka_unit_test(an_exit_in_the_last_level_of_a_notice_is_paid_first),
+        cmocka_unit_test(replacements_delay_no_exit_and_cancel_the_kernel),
+        cmocka_unit_test(a_deposit_shows_a_bridge_without_acknowledgements),
+        cmocka_unit_test(settings_wait_for_the_payment_too),
+        cmocka_unit_test(wrong_decisions_change_nothing),
+        cmocka_unit_test(only_a_passed_trial_adopts_and_it_ends_what_the_quorum_began),
+        cmocka_unit_test(a_replacement_waits_for_one_trial_and_for_no_halt),
+        cmocka_unit_test(the_application_sees_one_chain),
+        cmocka_unit_test(a_trap_anywhere_changes_no_replacement),
+        cmocka_unit_test(the_records_have_their_formats),
+    };
+
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
