@@ -144,6 +144,20 @@ static void save_batches_and_pages(void)
 }
 
 /* A committee as `dsn committee new` makes one, from fixed seeds. */
+static void save_decision(const char *name, const struct committee *committee, struct bytes record)
+{
+    static uint8_t bytes[64 + COMMITTEE_RECORD_BYTES_MAX];
+    struct writer writer = writer_make(bytes, sizeof bytes);
+
+    writer_copy(&writer, "\5\10\5\5\12", 5);
+    writer_u32_be(&writer, (uint32_t)(7 + sizeof committee->digest + 1 + record.len));
+    writer_copy(&writer, "DSNGOV\2", 7);
+    writer_copy(&writer, &committee->digest, sizeof committee->digest);
+    writer_u8(&writer, committee->count % 2);
+    writer_copy(&writer, record.data, record.len);
+    corpus_save_writer("decision", name, &writer);
+}
+
 static void save_committees(void)
 {
     static struct committee_file file;
@@ -174,6 +188,7 @@ static void save_committees(void)
         struct writer writer = writer_make(memory, sizeof memory);
         committee_encode(&writer, committee);
         corpus_save_writer("committee", name, &writer);
+        save_decision(name, committee, writer_view(&writer));
         char *text = committee_file_text(&file);
         corpus_save_text("committee_json", name, text);
         free(text);

@@ -18,6 +18,7 @@ fuzz_drivers = {
   'committee_json': common_dep,
   'config': common_dep,
   'core': [consensus_core_dep, common_dep],
+  'decision': common_dep,
   'election': common_election_dep,
   'envelope': common_dep,
   'executed': [consensus_node_dep, verify_world_dep],

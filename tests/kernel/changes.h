@@ -26,7 +26,8 @@ void hand_over(const uint8_t *rollup);
 void change_notice(uint32_t notice);
 void set_notice_by(uint64_t number, uint32_t notice);
 void from_bridge(struct blob *micheline); /* takes the blob */
-void from_contract(uint8_t sender, struct blob *micheline); /* each byte of whose hash is `sender` */
+void from_contract(uint8_t sender,
+                   struct blob *micheline); /* each byte of whose hash is `sender` */
 
 /* Announces, and runs levels. Without a bridge, the kernel is ripe in the next one. */
 void make_ready(uint64_t number);

@@ -35,15 +35,18 @@ static void give(struct optimistic *machine, const struct chain_preblock *source
     } else {
         CHECK(source->batches_count <= 2);
         for (uint32_t i = 0; i < source->batches_count; i++)
-            payload[i] = (struct bytes){source->batches[i].bytes.data, source->batches[i].bytes.len};
-        assert_int_equal(da_preblock_make(&preblock, &header, &none, payload, source->batches_count), OK);
+            payload[i] =
+                (struct bytes){source->batches[i].bytes.data, source->batches[i].bytes.len};
+        assert_int_equal(
+            da_preblock_make(&preblock, &header, &none, payload, source->batches_count), OK);
     }
     optimistic_add(machine, preblock);
 }
 
 static void keep_log(void *news, struct bytes path, struct bytes value)
 {
-    if (memcmp(path.data, "/log", 4) == 0 || (path.len >= 7 && memcmp(path.data, "/forced", 7) == 0))
+    if (memcmp(path.data, "/log", 4) == 0 ||
+        (path.len >= 7 && memcmp(path.data, "/forced", 7) == 0))
         durable_set(news, path, value);
 }
 

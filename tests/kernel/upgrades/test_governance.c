@@ -8,8 +8,9 @@
 #define KERNEL "/kernel/boot.wasm"
 #define WAIT   ((int32_t)(2 * BRIDGE_TIMEOUT))
 
-static const struct world_options governed = {
-    .block_seconds = 6, .is_governed = true, .acknowledges = true};
+static const struct world_options governed = {.block_seconds = 6,
+                                              .is_governed = true,
+                                              .acknowledges = true};
 
 static void begin_with_funds(struct world_options options)
 {
@@ -189,7 +190,20 @@ static void settings_wait_for_the_payment_too(void **unused)
 
 static void wrong_decisions_change_nothing(void **unused)
 {
-    enum { STRANGER, BRIDGE, CUT, LONGER, NO_STAKE, OTHER_ID, NAMESPACE, OWN, FORMER, TAG, ROOT, CASES };
+    enum {
+        STRANGER,
+        BRIDGE,
+        CUT,
+        LONGER,
+        NO_STAKE,
+        OTHER_ID,
+        NAMESPACE,
+        OWN,
+        FORMER,
+        TAG,
+        ROOT,
+        CASES
+    };
 
     (void)unused;
     for (int wrong = 0; wrong < 2 * CASES; wrong++) {
@@ -213,7 +227,10 @@ static void wrong_decisions_change_nothing(void **unused)
         if (kind == OTHER_ID) decision.data[7] ^= 1;
         if (kind == NAMESPACE) decision.data[7 + 32] = NAMESPACES_MAX;
         if (kind == TAG || kind == ROOT) decision.data[6] = kind == TAG ? 3 : 1;
-        govern_as(kind == STRANGER ? 1 : kind == BRIDGE ? CHAIN_BRIDGE : CHAIN_GOVERNANCE, &decision);
+        govern_as(kind == STRANGER ? 1
+                  : kind == BRIDGE ? CHAIN_BRIDGE
+                                   : CHAIN_GOVERNANCE,
+                  &decision);
         level();
         const struct digest now = hash_at("/successor");
         if (!digest_equal(&now, &waiting) || has("/upgrade")) fail_msg("case %d", wrong);
@@ -331,8 +348,9 @@ static void run_watched_level(void)
 
 static void a_trap_anywhere_changes_no_replacement(void **unused)
 {
-    static const char *const paths[] = {"/state",     "/accepted", "/authorities", "/chains", "/settings",
-                                        "/namespace", "/pending",  "/successor",   "/forced"};
+    static const char *const paths[] = {"/state",   "/accepted",  "/authorities",
+                                        "/chains",  "/settings",  "/namespace",
+                                        "/pending", "/successor", "/forced"};
     struct digest expected[sizeof paths / sizeof paths[0]];
     uint64_t gap = 0;
 
@@ -355,7 +373,8 @@ static void a_trap_anywhere_changes_no_replacement(void **unused)
             const struct digest found = hash_at(paths[i]);
 
             if (turn == 0) expected[i] = found;
-            if (!digest_equal(&found, &expected[i])) fail_msg("%s after %d calls", paths[i], (int)gap);
+            if (!digest_equal(&found, &expected[i]))
+                fail_msg("%s after %d calls", paths[i], (int)gap);
         }
         expect_orderly_application(2);
     }

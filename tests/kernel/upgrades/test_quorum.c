@@ -48,8 +48,8 @@ static struct {
 static uint64_t first_seed, seeds;
 
 static struct {
-    uint32_t upgrades, failures, exits_in_notice, replacements, open_preblocks, adoptions, long_undos,
-        expired;
+    uint32_t upgrades, failures, exits_in_notice, replacements, open_preblocks, adoptions,
+        long_undos, expired;
 } seen;
 
 static uint32_t below(uint32_t bound)
@@ -114,7 +114,8 @@ static void check_funds(void)
     }
     for (uint8_t user = 0; user < USERS; user++)
         deposited += story.users[user].deposited;
-    if (first_field("/state/bridge") == story.items && tezos.sent == number_at("/state/withdrawals"))
+    if (first_field("/state/bridge") == story.items &&
+        tezos.sent == number_at("/state/withdrawals"))
         require(number_at("/state/locked") + withdrawn == deposited, "funds are conserved");
 }
 
@@ -196,7 +197,8 @@ static void check_sequencer(void)
     (void)reader_u64(&bridge);
     if (has(UPGRADE_TRIAL_PATH) && below(3) == 0) copy_state();
     if (story.calm_levels == 0 || number_at("/index") < chain.count ||
-        reader_u64(&bridge) < number_at("/forced") || border_is_undecided(storage()) || below(3) > 0)
+        reader_u64(&bridge) < number_at("/forced") || border_is_undecided(storage()) ||
+        below(3) > 0)
         return;
     struct durable *view = follow(story.copy, storage());
     durable_hash(&ahead, view, durable_path("/state"));
@@ -475,11 +477,12 @@ static void exits_are_paid_whatever_is_decided(void **unused)
     (void)unused;
     for (uint64_t seed = first_seed; seed < first_seed + seeds; seed++)
         run_seed(seed);
-    print_message("%u kernels started, %u upgrades failed, %u exits in a notice, %u messages expired\n"
-                  "%u replacements, %u of them with a pre-block still to end, %u adoptions\n"
-                  "%u undos over several levels, with timers and a sequencer\n",
-                  seen.upgrades, seen.failures, seen.exits_in_notice, seen.expired, seen.replacements,
-                  seen.open_preblocks, seen.adoptions, seen.long_undos);
+    print_message(
+        "%u kernels started, %u upgrades failed, %u exits in a notice, %u messages expired\n"
+        "%u replacements, %u of them with a pre-block still to end, %u adoptions\n"
+        "%u undos over several levels, with timers and a sequencer\n",
+        seen.upgrades, seen.failures, seen.exits_in_notice, seen.expired, seen.replacements,
+        seen.open_preblocks, seen.adoptions, seen.long_undos);
     assert_true(seeds < 60 || (seen.upgrades > 0 && seen.failures > 0 && seen.exits_in_notice > 0 &&
                                seen.expired > 0 && seen.open_preblocks > 0 && seen.long_undos > 0));
 }

@@ -11,7 +11,8 @@ extern struct tezos {
     bool acknowledges;
     bool is_stalled;  /* L1 cements nothing, and afterwards all at once */
     int64_t lateness; /* seconds beyond the two weeks */
-    bool is_diligent; /* somebody executes and asks again whenever that is possible, and not only at random */
+    bool
+        is_diligent; /* somebody executes and asks again whenever that is possible, and not only at random */
 
     int64_t cemented; /* the time of the last cemented level */
     uint64_t sent;    /* withdrawals that were in the outbox */

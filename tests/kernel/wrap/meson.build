@@ -13,8 +13,8 @@ foreach version : ['1', '2']
   wrap_args += '-DGUEST_' + version + '="' + wrap_guests[-1].full_path() + '"'
 endforeach
 
-test_wrap = executable('test_wrap', 'story.c', 'test_delayed.c', 'test_hostile.c', 'test_life.c', 'test_limits.c', 'test_order.c',
-  'test_stored.c', 'test_unread.c', c_args: wrap_args, dependencies: wrap_twin_dep)
+test_wrap = executable('test_wrap', 'story.c', 'test_delayed.c', 'test_governed.c', 'test_hostile.c', 'test_life.c', 'test_limits.c',
+  'test_order.c', 'test_stored.c', 'test_unread.c', c_args: wrap_args, dependencies: wrap_twin_dep)
 test('kernel_wrap', test_wrap, depends: wrap_guests, suite: 'kernel', timeout: 600)
 test('kernel_wrap_3s', test_wrap, env: short_blocks, depends: wrap_guests, suite: 'full', timeout: 600)
 

@@ -21,6 +21,7 @@ extern struct poster committee;
 
 /* The tests of each file. */
 int run_delayed_tests(void);
+int run_governed_tests(void);
 int run_hostile_tests(void);
 int run_life_tests(void);
 int run_limits_tests(void);
