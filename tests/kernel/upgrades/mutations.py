@@ -3,6 +3,7 @@
 
 The vault's kernels are built once, from a copy of the sources in which a byte of the storage chooses the fault."""
 
+import configparser
 import os
 import pathlib
 import re
@@ -12,9 +13,9 @@ import sys
 import tempfile
 
 from tests.lib.harness import ROOT
-from tests.sim import mutate
 
 HERE = "tests/kernel/upgrades"
+TABLE = ROOT / HERE / "mutations.ini"
 SEEDS = 300
 SWITCH = """#include "rollup-kernel/kernel/host.h"
 static inline int read_mutation(void)
@@ -31,10 +32,12 @@ static inline int read_mutation(void)
 def build_vaults(copy, table, sodium):
     for folder in ("common", "rollup-kernel/application", "rollup-kernel/kernel", "scripts", "tests/kernel"):
         shutil.copytree(ROOT / folder, copy / folder)
-    edits = [(name, number, edit) for number, name in enumerate(table.sections(), 1) for edit in mutate.edits(table[name])]
-    for file in {edit[0] for _, _, edit in edits}:
-        text = mutate.mutate((copy / file).read_text(), [each for each in edits if each[2][0] == file])
-        (copy / file).write_text(SWITCH + text)
+    files = sorted({file for name in table.sections() for key, file in table[name].items() if key.startswith("file")})
+    subprocess.run([ROOT / "tests/sim/mutate.py", TABLE, ROOT, copy, *files], check=True)
+    for file in files:
+        (copy / file.replace("/", "_")).replace(copy / file)
+    (copy / "tests/sim").mkdir()
+    (copy / "tests/sim/mutation.h").write_text(SWITCH)
     for wallets in ("tz1", "tz2"):
         settings = {"APPLICATION": copy / HERE / "vault.c", "WALLETS": wallets, "BUILT_KERNELS": "", "WERROR": ""}
         subprocess.run([copy / "scripts/build_kernel.sh", copy / f"{wallets}.wasm", sodium, "-w", "-include",
@@ -43,7 +46,8 @@ def build_vaults(copy, table, sodium):
 
 
 def main(program, sodium, first="1"):
-    table = mutate.read_table(ROOT / HERE / "mutations.ini")
+    table = configparser.ConfigParser(interpolation=None)
+    table.read(TABLE)
     missed = []
     with tempfile.TemporaryDirectory() as copy:
         vaults = list(build_vaults(pathlib.Path(copy), table, sodium))
