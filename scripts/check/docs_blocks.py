@@ -81,7 +81,9 @@ def wanted_blocks(page: str, text: str, programs: dict[str, list[str]]) -> dict[
     unused = ({*programs} | ({SHARED} & {*outputs})) - {prefix for prefix, _ in blocks}
     if unused:
         sys.exit(f"docs_blocks: {page}: no block for {', '.join(sorted(unused))}")
-    return {name: output if output.startswith("|") else f"```\n{output}```\n" for name, output in outputs.items()}
+    languages = {prefix: "c" for prefix, command in programs.items() if command[-1].endswith(".c")}
+    return {name: output if output.startswith("|") else f"```{languages.get(name, '')}\n{output}```\n"
+            for name, output in outputs.items()}
 
 
 def check(page, programs, write):
