@@ -7,7 +7,8 @@
 /* A line for each entry of the list of tables. */
 void table_text_print_list(const json_t *tables);
 
-/* A line for each row. `table` is their entry in the list of tables, which has the fields' order and types. */
+/* A line for each row. `table` is their entry in the list of tables, which has the fields' order and types. Only in a terminal, a time is
+ * a date and the address of zeros is "none", because scripts read the same columns. */
 void table_text_print_rows(const json_t *table, const json_t *rows);
 
 #endif

@@ -18,6 +18,7 @@ import {make} from './text.js';
 
 const ROWS_OF_ACCOUNT = 10;        // of each table
 const DATE_MS_MAX = 8.64e15;
+const ZERO_ADDRESS = 'tz1Ke2h7sDdakHJQh8WX4Z372du1KChsksyU';      // of a field that the application never set
 
 /**
  * A sequencer of an earlier release has no such route.
@@ -42,7 +43,7 @@ function show(type, value, isShort = true) {
   const text = String(value);
   if (type === 'tez') return tez(text);
   if (type === 'time') return Number(value) > 0 && Number(value) <= DATE_MS_MAX ? dateAndTime(Number(value)) : text;
-  if (type === 'address') return accountLink(text, isShort);
+  if (type === 'address') return text === ZERO_ADDRESS ? make('span', {title: text}, 'none') : accountLink(text, isShort);
   if (type === 'token') return tokenLink(text, isShort);
   if (type.startsWith('bytes')) return Object.assign(mono(isShort && text.length > 64 ? shorten(text) : text), {title: text});
   return /^[ui]\d/.test(type) ? text.replace(/\d+/, digits => BigInt(digits).toLocaleString('en')) : untrusted(text);

@@ -53,11 +53,12 @@ def table(name: str, key: dict[str, str], value: dict[str, str], *rows: tuple[ob
         for row in rows]}
 
 
+NOBODY = ALICE  # her address is all zeros
 TABLES = [
     table("balance", {"account": "address"}, {"balance": "tez"}, (ALICE, "4000000"), (BOB, "1500000")),
     table("token", {"account": "address", "token": "token"}, {"amount": "u128"}, (ALICE, FA2, str(2**120 - 1))),
     table("orders", {"price": "tez", "id": "u32"}, {"owner": "address", "size": "i64.2", "until": "time"},
-          *((str(250_000 * n), n, BOB, "-1234.50", 1798718400000) for n in range(1, 31))),
+          *((str(250_000 * n), n, NOBODY if n == 2 else BOB, "-1234.50", 1798718400000) for n in range(1, 31))),
     table("W" * 24, {"account": "address", markup("column"): "text160"}, {"note": "text36", "until": "time"},
           (ALICE, markup("cell"), BOB, str(2**64 - 1))),
 ]
@@ -243,7 +244,7 @@ def the_state_can_be_browsed(visit: Visit, sequencer: ScriptedSequencer) -> None
     visit.sees("#view", "price: tez, id: u32", "30", "index")
     visit.keep("state")
     browser.click("#tables a[href='#/table/orders']")
-    visit.sees(".rows", "0.25 tez", "-1,234.50", "2026")
+    check("tz1Ke2h" not in visit.sees(".rows", "0.25 tez", "-1,234.50", "2026", "none"), "zeros are an account")
     check(len(prices()) == 25, f"the first page: {prices()}")
     visit.keep("table")
     browser.click("#view a[href*='cursor=']")

@@ -6,7 +6,9 @@ answer with a sorted list."""
 import argparse
 import http.client
 import json
+import os
 import pathlib
+import pty
 import random
 import socket
 import struct
@@ -404,6 +406,25 @@ def dsn_table(dsn: Command) -> None:
     step("dsn table lists tables, and prints rows in columns and across pages")
 
 
+def dsn_table_in_a_terminal(dsn: Command) -> None:
+    zeros, never = "tz1Ke2h7sDdakHJQh8WX4Z372du1KChsksyU", 2**64 - 1
+    lots = {bytes([n]): bytes(21) + bytes([n // 3]) + ms.to_bytes(8, "big") + zeros.encode()
+            for n, ms in enumerate([0, 1798943435028, never, 1])}
+    dsn.rollup.write({"/tables": LIST + b"lot|id: u8|bidder: address, ends: time, note: text36\n",
+                      **table_writes("lot", table_values(lots, 1, 66, random.Random(1)))})
+    piped = [line.split() for line in dsn.run("table", "lot").stdout.splitlines()[1:]]
+    check([row[1:3] for row in piped[:3]] == [[zeros, "0"], [zeros, "1798943435028"], [zeros, str(never)]], f"{piped}")
+    screen, terminal = pty.openpty()
+    dsn.run("table", "lot", stdout=terminal)
+    os.close(terminal)
+    with open(screen, encoding="utf-8") as lines:
+        shown = [" ".join(lines.readline().split()) for _ in range(5)][1:]
+    check(shown == [f"0 none 0 {zeros}", f"1 none 2027-01-03 02:30:35.028 UTC {zeros}", f"2 none {never} {zeros}",
+                    f"3 {piped[3][1]} 1970-01-01 00:00:00.001 UTC {zeros}"], f"{shown}")
+    dsn.rollup.write({"/tables": None, "/state/tables": None})
+    step("only a terminal gets dates, and none for an address of zeros")
+
+
 def test(args: argparse.Namespace, directory: pathlib.Path, clusters: list[Any]) -> None:
     dev = Dev([args.build / "consensus/tools/dsn"], directory / "dev.log", "--data-dir", directory / "dev",
               "--nodes", "1", "--block-time", "100ms",
@@ -420,6 +441,7 @@ def test(args: argparse.Namespace, directory: pathlib.Path, clusters: list[Any])
     long_lists(rollup, dev.base, dev.base + 2)
     dsn_state(Command(rollup, args.build))
     dsn_table(Command(rollup, args.build))
+    dsn_table_in_a_terminal(Command(rollup, args.build))
     damage_is_an_error(rollup)
     dev.stop()
 
