@@ -8,6 +8,7 @@
 #include "cli/committee/quota_check.h"
 #include "cli/committee/roll_call.h"
 #include "cli/connect.h"
+#include "cli/dev/workspace.h"
 #include "cli/dsn.h"
 #include "common/access/access.h"
 #include "common/config/config.h"
@@ -23,7 +24,10 @@ struct status_settings {
 };
 
 static const struct config_field fields[] = {
-    COMMITTEE_FIELD(struct status_settings, committee),
+    COMMITTEE_FIELD_WITH(struct status_settings,
+                         committee,
+                         "",
+                         "committee.json of the network; empty: that of dsn dev in this directory"),
     {"json", CONFIG_BOOL, offsetof(struct status_settings, json), "false", 0, 0, NULL,
      "print each node's answer as one JSON object per line", 0},
     {"timeout", CONFIG_DURATION, offsetof(struct status_settings, timeout), "2s", 1000, 60000000,
@@ -208,6 +212,15 @@ static void call_present(struct answer *answers,
     } while (network->newest.committee.epoch != known);
 }
 
+static enum status load_network(struct network *ret, const char *path, struct error_line *error)
+{
+    if (path[0] == '\0') path = workspace_find_committee();
+    if (path != NULL) return network_load(ret, path, error);
+    return error_line_set(error, ERR_CONFIG,
+                          "--committee: required, unless this directory has the network of dsn dev "
+                          "or of make run");
+}
+
 int dsn_status(int argc, char **argv)
 {
     static struct network network; /* large */
@@ -221,7 +234,7 @@ int dsn_status(int argc, char **argv)
     const struct connect_flags flags = {
         .tls_ca = settings.tls_ca, .token_file = settings.token_file, .tls = settings.tls};
     if (connect_access(&access, &flags, &error) != OK ||
-        network_load(&network, settings.committee, &error) != OK) {
+        load_network(&network, settings.committee, &error) != OK) {
         client_access_clear(&access);
         network_close(&network);
         config_free(&settings, &program);

@@ -255,6 +255,25 @@ enum status workspace_complete(struct workspace *workspace, struct error_line *e
     return OK;
 }
 
+const char *workspace_find_committee(void)
+{
+    static const struct {
+        const char *folder, *committee;
+    } usual[] = {{"dsn-dev", "dsn-dev/committee.json"}, {"build/run", "build/run/committee.json"}};
+    const char *found = NULL;
+
+    for (size_t i = 0; i < sizeof usual / sizeof usual[0]; i++) {
+        const int fd = open(usual[i].folder, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+
+        if (fd < 0) continue;
+        if (faccessat(fd, MARKER, F_OK, 0) == 0 &&
+            (found == NULL || flock(fd, LOCK_SH | LOCK_NB) != 0))
+            found = usual[i].committee;
+        (void)close(fd);
+    }
+    return found;
+}
+
 void workspace_close(struct workspace *workspace)
 {
     (void)close(workspace->fd);

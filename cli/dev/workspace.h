@@ -40,6 +40,10 @@ enum status workspace_set_ports(struct workspace *workspace,
 /* Call it when every node has a store. */
 enum status workspace_complete(struct workspace *workspace, struct error_line *error);
 
+/* The committee.json of a complete workspace in this directory, where `dsn dev` or an application's `make run` keeps it by default. Of
+ * two, one that runs comes first. NULL: there is none. */
+const char *workspace_find_committee(void);
+
 void workspace_close(struct workspace *workspace);
 
 #endif
