@@ -27,7 +27,7 @@ CHECKS_PER_1000 = 30
 ROOMS = [
     ("agreed", "common/format", "format.h lanes.h seat_terms.h upgrade_records.h", ""),
     ("agreed", "common/wallet", "wallet.h", "common/format"),
-    ("agreed", "common/tables", "tables.h", "common/format common/wallet"),
+    ("agreed", "common/tables", "tables.h record.h", "common/format common/wallet"),
     ("agreed", "common/wrapped", "wrapped.h", "common/format"),
     ("shared", "common", "*.h", "agreed"),
     ("shared", "common/crypto", "hash_pages.h", "agreed"),

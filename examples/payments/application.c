@@ -22,13 +22,15 @@
 #define NOT_AN_EXIT      "expected \"withdraw all tez [and TOKEN]... to ADDRESS\""
 #define NOT_PAYABLE      "the receiver is the bridge, or of a kind that L1 may not accept yet"
 
+DSN_RECORD(holding, (account, address), (token, token));
+
 /* Only a rollup that began with the example of release 0.2.0 needs `moved_from`. */
 static const struct dsn_table balances = {.name = "balance",
                                           .key = "account: address",
                                           .value = "balance: tez",
                                           .moved_from = "balance"};
 static const struct dsn_table holdings = {.name = "token",
-                                          .key = "account: address, token: token",
+                                          .key = DSN_FIELDS(holding),
                                           .value = "amount: u128",
                                           .moved_from = "token"};
 
@@ -165,11 +167,6 @@ static void send_tez(const struct dsn_address *from, struct bytes action, bool i
 }
 
 /* ---- tokens ---- */
-
-struct holding {
-    struct dsn_address account;
-    struct dsn_token token;
-};
 
 static void credit_token(struct holding holding, dsn_amount amount)
 {

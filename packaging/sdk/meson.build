@@ -11,11 +11,14 @@ install_subdir('../../examples/evm', install_dir: sdk_directory / 'examples',
   exclude_files: ['scripts/bench.py', 'scripts/rust.sh', 'scripts/tools.sh', 'scripts/unit.sh'],
   exclude_directories: ['build', 'target', 'tests', 'contracts/node_modules', 'contracts/out', 'contracts/cache', 'contracts/broadcast'])
 install_data('../../scripts/build_kernel.sh', '../../scripts/kernel_curves.sh', '../../scripts/kernel_meter.py',
-  '../../scripts/kernel_multiples.py', '../../scripts/kernel_refusal.py', '../../scripts/kernel_rustc.sh',
+  '../../scripts/kernel_multiples.py', '../../scripts/kernel_refusal.py', '../../scripts/kernel_row_types.py',
+  '../../scripts/kernel_rustc.sh',
   install_dir: sdk_directory / 'scripts')
 install_data('../../scripts/setup/conda-build.txt', install_dir: sdk_directory)
 install_data('../../tests/application/calls.h', '../../tests/application/testing.h', '../../tests/application/variables.h',
   install_dir: sdk_directory / 'tests/application')
+install_subdir('../../tests/application/checked', install_dir: sdk_directory / 'tests/application',
+  exclude_files: ['place.c', 'rows.c'])
 # The include paths of release 5b4c319.
 foreach name : ['base', 'batch', 'bcs', 'bytes', 'codec', 'committee', 'crypto', 'limits', 'page', 'preblock', 'types']
   install_data('../../common' / name + '.h', install_dir: sdk_directory / 'common')

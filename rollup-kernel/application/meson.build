@@ -14,6 +14,7 @@ runtime_native_sources += common_tables_sources + files('../kernel/apps/tables.c
 
 # Authors link this into their applications' tests, so it is built without DSN's own tests too.
 application_testing = static_library('application_testing', '../../tests/application/testing.c',
+  '../../tests/application/checked/place.c', '../../tests/application/checked/rows.c',
   '../../tests/application/calls.c', runtime_native_sources, common_wallet_sources,
   '../kernel/apps/calls.c', '../kernel/apps/outbox.c', '../kernel/apps/state.c', '../kernel/storage.c',
   '../kernel/bridge.c', '../kernel/withdrawal_message.c', '../kernel/withdrawals.c', '../kernel/work.c',

@@ -1,11 +1,10 @@
 /* Ordered tables. Many rows share a page of storage, so a rollup node spends less time on them than on state_get and state_put.
  *
- *     static const struct dsn_table balances = {.name = "balance", .key = "account: address", .value = "balance: tez"};
- *     static const struct dsn_table orders = {
- *         .name = "order", .key = "price: u64.6, id: u64", .value = "owner: address, quantity: u32"};
+ *     DSN_RECORD(order_key, (price, u64, 6), (id, u64));
+ *     DSN_RECORD(order, (owner, address), (quantity, u32));
  *
- *     struct order_key { uint64_t price, id; };
- *     struct order { struct dsn_address owner; uint32_t quantity; };
+ *     static const struct dsn_table orders = {.name = "order", .key = DSN_FIELDS(order_key), .value = DSN_FIELDS(order)};
+ *     static const struct dsn_table balances = {.name = "balance", .key = "account: address", .value = "balance: tez"};
  *
  *     const struct application application = {.call = call, .tables = TABLES(&balances, &orders), .accounts = &balances};
  *
@@ -16,8 +15,9 @@
  *     struct order order;
  *     for (bool found = table_seek(&orders, TABLE_AT_LEAST, &key, &order); found; found = table_next(&orders, &key, &order))
  *
- * A key or a value is a list of fields. The functions take a pointer to a C struct with these fields in this order, or to the only
- * field. Rows are sorted by the key's first field, then by its second, and so on.
+ * A key or a value is a list of fields, such as "price: u64.6, id: u64". The functions take a pointer to a C struct with these fields
+ * in this order, or to the only field. DSN_RECORD makes the struct and the text from one list. Rows are sorted by the key's first
+ * field, then by its second, and so on.
  *
  *   type                 in C                  readers show
  *   u8, u16, u32, u64    uint8_t to uint64_t   a number
@@ -34,12 +34,27 @@
  * All bytes of a text count, so fill the rest with zeros. Keep larger or growing values with state_put, under the row's key.
  *
  * A wrong declaration, a table that is not in `application.tables`, and a variable of the wrong size fail the callback with a reason.
+ * `make test` also compares each member of a variable with its field (docs/build/rollup.md#tables).
+ *
  * Tables and the names of state_put are separate. The steps of each function are fixed (docs/build/kernel.md#work-limits), and no
  * choice of keys makes it slow. A later kernel may rename fields. To change their sizes, it needs migration.h. */
 #ifndef ROLLUP_KERNEL_APPLICATION_TABLES_H
 #define ROLLUP_KERNEL_APPLICATION_TABLES_H
 
+#include "common/tables/record.h"
 #include "rollup-kernel/application/tokens.h"
+
+/* Defines `struct NAME` with 1 to 16 fields, each as (NAME, TYPE). Decimals and sizes come third, in decimal digits or as a macro for
+ * them: (price, u64, 6) is "price: u64.6", and (note, text, 20) is "note: text20". Use it outside of functions. */
+#define DSN_RECORD(name, ...)                                          \
+    struct name {                                                      \
+        DSN_RECORD_EACH(DSN_RECORD_MEMBER, , __VA_ARGS__)              \
+    };                                                                 \
+    __attribute__((unused)) static const char dsn_fields_of_##name[] = \
+        DSN_RECORD_EACH(DSN_RECORD_TEXT, ", ", __VA_ARGS__)
+
+/* The fields of a DSN_RECORD, for a table's `key` or `value`. */
+#define DSN_FIELDS(name) dsn_fields_of_##name
 
 struct dsn_table {
     /* 1 to 24 letters, digits, `_` and `-`, as are the names of fields. Names that begin with `.` are the kernel's. */

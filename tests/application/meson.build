@@ -29,4 +29,11 @@ if get_option('b_sanitize') == 'none'
     depends: [application_testing, dsn_tool], suite: 'cluster', timeout: 600)
 endif
 
+if get_option('b_sanitize') == 'none'
+  foreach name : ['chosen', 'generated']
+    test('application_rows_' + name, find_program('rows' / name + '.py'), args: ['--build', meson.project_build_root()],
+      depends: application_testing, suite: 'kernel', timeout: 900)
+  endforeach
+endif
+
 test('application_rust_parity', find_program('rust_parity.py'), suite: 'lint')

@@ -18,6 +18,7 @@
 #include "rollup-kernel/kernel/tables/tables.h"
 #include "rollup-kernel/kernel/withdrawals.h"
 #include "tests/application/calls.h"
+#include "tests/application/checked/place.h"
 #include "tests/application/sandbox.h"
 
 #define PARAMETERS_MAX 63u
@@ -151,12 +152,14 @@ void check_failed(const char *file, int line, const char *condition)
 {
     static char trapped[300];
     char earlier[sizeof trapped];
+    const struct dsn_test_place place = dsn_test_blame(file, line);
 
     memcpy(earlier, trapped, sizeof earlier);
-    snprintf(trapped, sizeof trapped, "%s:%d: the last trap: %s\n", file, line, condition);
+    snprintf(trapped, sizeof trapped, "%s:%d: the last trap: %s\n", place.file, place.line,
+             condition);
     fault_set_at(file, line, condition);
     sandbox_trap();
-    fprintf(stderr, "%s%s:%d: check failed: %s\n", earlier, file, line, condition);
+    fprintf(stderr, "%s%s:%d: check failed: %s\n", earlier, place.file, place.line, condition);
     exit(EXIT_FAILURE);
 }
 

@@ -11,23 +11,15 @@
 
 /* ---- C structs ------------------------------------------------------------------------------- */
 
-/* Numbers are aligned to their size, in wasm32 as on the machines that run native tests. */
-static uint32_t align(uint32_t offset, const struct table_field *field)
-{
-    const uint32_t alignment = table_type_is_number(field->type) ? field->bytes : 1;
-
-    return (offset + alignment - 1) & ~(alignment - 1);
-}
-
 static uint32_t size_of(const struct known_table *table, const struct table_fields *fields)
 {
     uint32_t size = 0;
 
     if (table->declared.is_packed) return fields->bytes;
     for (uint32_t i = 0; i < fields->count; i++)
-        size = align(size, &fields->items[i]) + fields->items[i].bytes;
+        size = table_field_align(size, &fields->items[i]) + fields->items[i].bytes;
     for (uint32_t i = 0; i < fields->count; i++)
-        size = align(size, &fields->items[i]);
+        size = table_field_align(size, &fields->items[i]);
     return size;
 }
 
@@ -55,7 +47,7 @@ static void pack(uint8_t *ret_stored,
         if (table->declared.is_packed) {
             memcpy(ret_stored, variable + offset, field->bytes);
         } else {
-            offset = align(offset, field);
+            offset = table_field_align(offset, field);
             convert(ret_stored, variable + offset, field);
             if (field->type == TABLE_TYPE_SIGNED) ret_stored[0] ^= 0x80;
         }
@@ -80,7 +72,7 @@ static void unpack(uint8_t *ret_variable,
     memset(ret_variable, 0, size_of(table, fields));
     for (const struct table_field *field = fields->items; field < fields->items + fields->count;
          field++) {
-        offset = align(offset, field);
+        offset = table_field_align(offset, field);
         convert(ret_variable + offset, stored, field);
         stored += field->bytes;
         offset += field->bytes;

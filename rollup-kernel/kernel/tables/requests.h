@@ -3,6 +3,7 @@
 #ifndef KERNEL_TABLES_REQUESTS_H
 #define KERNEL_TABLES_REQUESTS_H
 
+#include "common/tables/tables.h"
 #include "rollup-kernel/application/tables.h"
 #include "rollup-kernel/kernel/runtime/boundary.h"
 #include "rollup-kernel/kernel/storage.h"
@@ -26,6 +27,15 @@ struct table_request {
 
     uint64_t answer; /* the count, or 1 if the row was found */
 };
+
+/* Where a C struct has this field, at `offset` or after it. Numbers are aligned to their size, in wasm32 as on the machines that run
+ * native tests. */
+static inline uint32_t table_field_align(uint32_t offset, const struct table_field *field)
+{
+    const uint32_t alignment = table_type_is_number(field->type) ? field->bytes : 1;
+
+    return (offset + alignment - 1) & ~(alignment - 1);
+}
 
 /* NULL, or why the callback must fail. */
 SANDBOX_BOUNDARY(table) const char *dsn_tables_request(struct table_request *request);
