@@ -78,16 +78,21 @@ static const struct dsn_test_member *member_at(const struct dsn_test_type *type,
     return NULL;
 }
 
-/* Only `bytes` can be meant to hold a whole struct. */
-static void check_padding(const struct comparison *comparison, uint32_t size)
+/* A field of `bytes` can be meant to hold a whole struct. In a key, the application must then keep the padding at zero. `key` is
+ * NULL unless the table is about to read one. */
+static void check_padding(const struct comparison *comparison, const uint8_t *key, uint32_t size)
 {
     for (uint32_t offset = 0; offset < size; offset++) {
         const struct table_field *field = comparison->field_at[offset];
 
-        if (field != NULL && member_at(comparison->type, offset) == NULL)
-            report(comparison, field->type != TABLE_TYPE_BYTES,
-                   "the field %.*s covers padding of the struct", (int)field->name.len,
-                   field->name.data);
+        if (field == NULL || member_at(comparison->type, offset) != NULL) continue;
+        const uint32_t start = comparison->offsets[field - comparison->fields->items];
+        const bool may_hold_struct =
+            field->type == TABLE_TYPE_BYTES && member_at(comparison->type, start) != NULL;
+
+        report(comparison, !may_hold_struct || (key != NULL && key[offset] != 0),
+               "the field %.*s covers padding of the struct", (int)field->name.len,
+               field->name.data);
     }
 }
 
@@ -207,7 +212,7 @@ static void check(const struct dsn_table *declared, struct dsn_test_variable var
         size = table_field_align(size, &fields->items[i]);
     if (size != variable.size) return;
 
-    check_padding(&comparison, size);
+    check_padding(&comparison, use == KEY_IN ? variable.address : NULL, size);
     if (is_packed) return; /* every byte is stored as it is */
     if (use == KEY_IN || use == VALUE_IN) check_content(&comparison, variable.address, size);
     check_members(&comparison);

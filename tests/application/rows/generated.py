@@ -169,4 +169,4 @@ def test(args: argparse.Namespace, directory: pathlib.Path, _: list[object]) -> 
 
 
 main(__doc__, test,
-     lambda parser: parser.add_argument("--seeds", type=int, nargs="+", default=range(1, 2 if IS_SHORT else 21)))
+     lambda parser: parser.add_argument("--seeds", type=int, nargs="+", default=[3] if IS_SHORT else range(1, 21)))
