@@ -89,7 +89,7 @@ static const struct config_field fields[] = {
     {"governance", CONFIG_STRING, FIELD(governance), "", 0, 0, NULL,
      "with --mock-rollup: KT1 address that governs an unpacked --kernel; empty: none", 0},
     {"mock_bridge_timeout", CONFIG_U32, FIELD(mock_bridge_timeout), "7200", 1, 25200, NULL,
-     "with --mock-rollup: the bridge's timeout for an unpacked --kernel, in levels of 6 s", 0},
+     "with --mock-rollup: the bridge's timeout for an unpacked --kernel, in L1 levels", 0},
     {"setup", CONFIG_STRING, FIELD(setup), "", 0, 0, NULL,
      "setup file with the initial storage, for a --kernel that --mock-rollup wraps", 0},
     {"mock_level", CONFIG_CHOICE, FIELD(wrapping.level), "clock", 0, 0, wrap_levels,

@@ -31,7 +31,7 @@ static const struct config_field fields[] = {
     {"governance", CONFIG_STRING, AT(governance), "", 0, 0, NULL,
      "KT1 address that may announce kernels and replace the committee; empty: none", 0},
     {"bridge_timeout", CONFIG_U32, AT(bridge_timeout), "7200", 1, 25200, NULL,
-     "as for dsn kernel pack, in levels of 6 s; a replacement of the committee waits twice as long",
+     "as for dsn kernel pack, in L1 levels; a replacement of the committee waits twice as long",
      0},
     {"kernel_state", CONFIG_LIST, AT(kernel_state), "", 0, 0, NULL,
      "storage paths of a --kernel that links libdsn_kernel.a, the library's prefix first", 0},

@@ -124,4 +124,13 @@ void durable_compare(const struct durable *from,
 /* A path out of a C string. */
 struct bytes durable_path(const char *text);
 
+/* A reader of the value, which is empty if there is none. It is valid until the tree changes. */
+static inline struct reader durable_reader(const struct durable *durable, const char *path)
+{
+    struct bytes value;
+
+    (void)durable_value(&value, durable, durable_path(path));
+    return reader_make(value.data, value.len);
+}
+
 #endif

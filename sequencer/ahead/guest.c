@@ -2,17 +2,10 @@
 
 #include <stdio.h>
 
+#include "common/format/governance.h"
 #include "common/log.h"
 
 #define SETTINGS_PATH WRAPPED_PREFIX "/settings"
-
-static struct reader read_value(const struct durable *state, const char *path)
-{
-    struct bytes value;
-
-    (void)durable_value(&value, state, durable_path(path));
-    return reader_make(value.data, value.len);
-}
 
 struct wrapped_progress guest_progress(const struct durable *state)
 {
@@ -44,12 +37,12 @@ static void log_output(void *context, struct bytes text)
 
 static size_t count_chains(const struct durable *state)
 {
-    return durable_list_size(state, durable_path(WRAPPED_PREFIX "/chains"));
+    return durable_list_size(state, durable_path(WRAPPED_PREFIX CHAINS_PATH));
 }
 
 void guest_start(struct guest *guest, struct pvm_options *machine, struct durable *state)
 {
-    struct reader settings = read_value(state, SETTINGS_PATH);
+    struct reader settings = durable_reader(state, SETTINGS_PATH);
 
     guest->chains = count_chains(state);
     guest->is_closed = false;
@@ -112,7 +105,7 @@ uint64_t guest_steps(const struct durable *state)
 
 static bool has_levels(const struct durable *state, const struct wrapped_progress *progress)
 {
-    struct reader tail = read_value(state, WRAPPED_PREFIX "/state/app/tail");
+    struct reader tail = durable_reader(state, WRAPPED_PREFIX "/state/app/tail");
 
     return progress->done < reader_u64(&tail);
 }
@@ -128,8 +121,8 @@ bool guest_has_work(const struct durable *state)
 bool guest_is_whole(const struct durable *state)
 {
     const struct wrapped_progress progress = guest_progress(state);
-    struct reader cursor = read_value(state, WRAPPED_PREFIX "/state/cursor");
-    struct reader results = read_value(state, WRAPPED_PREFIX "/state/results");
+    struct reader cursor = durable_reader(state, WRAPPED_PREFIX "/state/cursor");
+    struct reader results = durable_reader(state, WRAPPED_PREFIX "/state/results");
 
     (void)reader_view(&cursor, sizeof(uint64_t) + 2 * sizeof(uint32_t));
     const uint32_t transactions = reader_u32_be(&cursor); /* of the next pre-block */
@@ -156,7 +149,7 @@ bool guest_read_record(struct wrapped_unread *ret_record,
                        struct guest_records records,
                        uint64_t age)
 {
-    return read_record(ret_record, read_value(state, records.path), records.count, age);
+    return read_record(ret_record, durable_reader(state, records.path), records.count, age);
 }
 
 /* The records are in the order of their pre-blocks, so one of an earlier pre-block shows that none of this one is overwritten. */
@@ -164,7 +157,7 @@ static enum guest_answer has_record(const struct durable *state,
                                     struct guest_records records,
                                     const struct wrapped_unread *place)
 {
-    const struct reader ring = read_value(state, records.path);
+    const struct reader ring = durable_reader(state, records.path);
     struct wrapped_unread record;
 
     for (uint64_t age = 1; age <= records.count; age++) {

@@ -32,20 +32,16 @@ void reports_list_call(struct durable *list, const struct digest *hash)
 
 uint64_t reports_index(const struct durable *durable)
 {
-    struct bytes value;
+    struct reader reader = durable_reader(durable, "/state/cursor");
 
-    (void)durable_value(&value, durable, durable_path("/state/cursor"));
-    struct reader reader = reader_make(value.data, value.len);
     return reader_u64_be(&reader);
 }
 
 struct timers_summary reports_timers(const struct durable *durable)
 {
     struct timers_summary summary;
-    struct bytes value;
+    struct reader reader = durable_reader(durable, TIMERS_PATH);
 
-    (void)durable_value(&value, durable, durable_path(TIMERS_PATH));
-    struct reader reader = reader_make(value.data, value.len);
     summary.earliest = reader_u64(&reader);
     summary.last_id = reader_u64(&reader);
     summary.preblock = reader_u64(&reader);
@@ -54,8 +50,7 @@ struct timers_summary reports_timers(const struct durable *durable)
     summary.has_given_up = reader_u64(&reader);
 
     /* The kernel stores the index that the application sees, which goes on across a replacement of the committee. */
-    (void)durable_value(&value, durable, durable_path(SUCCESSOR_BASE_PATH));
-    reader = reader_make(value.data, value.len);
+    reader = durable_reader(durable, SUCCESSOR_BASE_PATH);
     summary.preblock = u64_minus(summary.preblock, reader_u64(&reader));
     return summary;
 }

@@ -83,14 +83,6 @@ void call_tracker_discard(struct call_tracker *tracker)
 
 /* ---- the kernel's state ---------------------------------------------------------------------- */
 
-static struct reader read_value(const struct durable *state, const char *path)
-{
-    struct bytes value;
-
-    (void)durable_value(&value, state, durable_path(path));
-    return reader_make(value.data, value.len);
-}
-
 static struct calls_summary read_summary(const struct durable *state)
 {
     struct bytes value;
@@ -106,8 +98,8 @@ uint64_t call_kernel_clock(const struct durable *state)
 
 static struct spent_progress progress_of(const struct durable *state)
 {
-    struct reader cursor = read_value(state, "/state/cursor");
-    struct reader bridge = read_value(state, "/state/bridge");
+    struct reader cursor = durable_reader(state, "/state/cursor");
+    struct reader bridge = durable_reader(state, "/state/bridge");
     const uint64_t index = reader_u64_be(&cursor);
 
     (void)reader_view(&cursor, 2 * sizeof(uint32_t)); /* the batch, and the transaction in it */

@@ -14,7 +14,7 @@ from tests.lib.harness import ROOT, Process, check, free_port_base, step, until
 from tests.lib.web import answer_of, ask
 
 GOVERNANCE = "KT1RhQpaVtZFWFyYrEEX5cMDCWEKqWXx7694"  # also the admin of the EVM example
-DEV_FLAGS = ("--governance", GOVERNANCE, "--bridge-timeout", 15)
+DEV_FLAGS = ("--governance", GOVERNANCE, "--bridge-timeout", 90)
 CLOSED = "the rollup follows another committee"
 RETIRING = "about to replace this committee"
 
@@ -86,7 +86,7 @@ class Runbook:
 
     def replace_committee(self) -> None:
         """Steps 1 to 3."""
-        self.follow("committee new")
+        self.follow("dsn committee new")
         for n in range(1, 5):
             self.start("dsn-node", N=str(n))
         self.follow("dsn status")

@@ -18,7 +18,7 @@ from tests.lib.wallet_user import TEZ, User, signer
 from tests.lib.web import answer_of, ask, fetch
 
 ALICE, BOB = signer(1), signer(2)
-TIMEOUT_LEVELS = 15  # the wait is twice that, and six times as long with blocks of a second or less
+TIMEOUT_LEVELS = 90  # the wait is twice that
 
 
 class World:
@@ -73,7 +73,7 @@ def the_wait(world: World, old: User) -> None:
     check(old.submit(old.payment(ALICE, 1, BOB))["status"] == "applied", "the first half of the wait")
     check("replaces the committee at level" in (world.old.directory / "sequencer.log").read_text(), "no warning")
     until(lambda: pending(old)["refuses_submissions"], 30, "the second half")
-    check(0 <= old.metric("replacement_pending_levels") <= 6 * TIMEOUT_LEVELS, "it refuses too early")
+    check(0 <= old.metric("replacement_pending_levels") <= TIMEOUT_LEVELS, "it refuses too early")
     call = old.payment(ALICE, 1, BOB)
     refused = world.old.run(world.old.tool("dsn"), "call", "--signed", call.hex(), "--timeout", "2s",
                             "--sequencer-url", f"127.0.0.1:{old.port}", code=None)

@@ -10,7 +10,7 @@ from typing import Any
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[3]))
 from tests.lib.dev_network import fails, start_dev
-from tests.lib.harness import check, main, step
+from tests.lib.harness import check, main, step, until
 from tests.lib.lost_committee import CLOSED, DEV_FLAGS, GOVERNANCE, Runbook
 from tests.lib.wallet_user import TEZ, User, signer
 from tests.lib.web import answer_of
@@ -63,7 +63,8 @@ def test(args: argparse.Namespace, directory: pathlib.Path, started: list[Any]) 
     dev = start_dev(args.build, directory, started, *kernel, *DEV_FLAGS).ready()
     user = User(dev.base, dev.base + 3)
     user.outcome(user.submit(user.payment(ALICE, 1, BOB))["id"], "final")
-    check(user.get("/v1/rollup")["governance"] == {"contract": GOVERNANCE, "replacement": None}, "it is replayed")
+    shown = until(lambda: user.get("/v1/rollup")["governance"], 30, "the governance is shown")
+    check(shown == {"contract": GOVERNANCE, "replacement": None}, "the decision is replayed")
     step("a reset forgets the decision")
 
 
