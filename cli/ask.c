@@ -220,11 +220,11 @@ enum status ask_stored(struct writer *value,
 {
     char path[TEZOS_PATH_BYTES];
     size_t len = 0;
-    json_t *json = ask(node, tezos_durable_path(path, TEZOS_VALUE, block, "%.100s%s", prefix, key),
+    json_t *json = ask(node, tezos_durable_path(path, TEZOS_VALUE, block, "%.150s%s", prefix, key),
                        NULL, error);
 
     if (json == NULL) return ERR_IO;
-    const bool exists = json_is_string(json);
+    const bool exists = !json_is_null(json);
     const bool fits =
         rollup_read_hex(value->data + value->len, &len, value->capacity - value->len, json);
     json_decref(json);

@@ -19,16 +19,8 @@ static enum status read_value(struct writer *writer,
                               const char *key,
                               struct error_line *error)
 {
-    char path[TEZOS_PATH_BYTES];
-    uint8_t value[2 * INBOX_MESSAGE_BYTES_MAX];
-    size_t len;
-
-    tezos_durable_path(path, TEZOS_VALUE, block, "%.100s%s", search->prefix, key);
-    json_t *hex = ask(&search->node, path, NULL, error);
-    if (hex == NULL) return ERR_IO;
-    if (rollup_read_hex(value, &len, sizeof value, hex)) writer_copy(writer, value, len);
-    json_decref(hex);
-    return OK;
+    return ask_stored(writer, &search->node, block, search->prefix, key, error) == ERR_IO ? ERR_IO
+                                                                                          : OK;
 }
 
 static enum status count_items(uint64_t *ret_count,

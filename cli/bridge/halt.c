@@ -7,14 +7,10 @@ enum status halt_check(const struct server *node,
                        const char *prefix,
                        struct error_line *error)
 {
-    char path[TEZOS_PATH_BYTES];
+    struct writer none = writer_make((uint8_t[1]){0}, 0);
+    const enum status status = ask_stored(&none, node, block, prefix, MIGRATION_FAULT_PATH, error);
 
-    tezos_durable_path(path, TEZOS_VALUE, block, "%.100s" MIGRATION_FAULT_PATH, prefix);
-    json_t *fault = ask(node, path, NULL, error);
-    if (fault == NULL) return ERR_IO;
-    const bool is_halted = !json_is_null(fault);
-    json_decref(fault);
-    if (!is_halted) return OK;
+    if (status == ERR_IO || status == ERR_MISSING) return status == ERR_IO ? ERR_IO : OK;
     return error_line_set(error, ERR_CONFIG,
                           "the rollup is halted, and pays no exit (dsn upgrade status says why)");
 }

@@ -1,7 +1,7 @@
 /* Whether strangers can buy the power to replace a rollup's kernel (docs/spec/elections.md#terms).
  *
- * Terms that are not guarded only declare that every rollup is wrapped, and nodes cannot check that. So each command that has
- * both a network and a kernel checks it here. All of this is as of the newest known handover, and asks no member. */
+ * Terms that are not guarded only declare that every rollup is wrapped or governed, and nodes cannot check that. So each command
+ * that has both a network and a kernel checks it here. All of this is as of the newest known handover, and asks no member. */
 #ifndef CLI_COMMITTEE_FOR_SALE_H
 #define CLI_COMMITTEE_FOR_SALE_H
 

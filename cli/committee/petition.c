@@ -199,7 +199,7 @@ static void print_lost_guard(const struct petition *petition)
     if (terms_newest(&terms, petition->network.lineage, &unused) == OK && terms.seats > 0 &&
         terms_are_guarded(&terms, &petition->network.newest) &&
         !terms_are_guarded(&terms, &petition->next))
-        puts(NOT_GUARDED "; check that every rollup is wrapped");
+        puts(NOT_GUARDED "; check that every rollup is wrapped or governed");
 }
 
 static void print_lanes(const struct committee_file *now, const struct committee_file *next)

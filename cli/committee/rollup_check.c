@@ -6,6 +6,7 @@
 
 #include "cli/ask.h"
 #include "cli/committee/for_sale.h"
+#include "cli/kernel/deciders.h"
 #include "common/tezos/tezos.h"
 
 #define NAME_THE_NODE                                                                         \
@@ -108,7 +109,8 @@ static struct rollup_finding judge_progress(const struct rollup_case *rollup,
                      "docs/operate/upgrading.md#a-wrapped-rollup",
                      url, applied, wrapper,
                      wrapper == 1 ? "which can lose deposits and transactions, and " : "");
-    if (!read->is_wrapped && rollup->is_for_sale)
+    if (rollup->is_for_sale &&
+        !deciders_exclude_quorum(&(struct server){url, url, "", "", rollup->timeout_us}, read))
         return found(rollup, NULL,
                      "%s has applied %" PRIu64 " pre-blocks; warning: the committee is for sale "
                      "and the kernel is not wrapped, so " SALE_DANGER
@@ -130,7 +132,9 @@ static struct rollup_finding judge(const struct rollup_case *rollup, const char 
     const struct rollup_health health = rollup_health_read(json);
 
     if (json != NULL)
-        (void)ask_values(&read, &server, &source, "head", ROLLUP_APPLIED | ROLLUP_BRIDGE);
+        (void)ask_values(&read, &server, &source, "head",
+                         ROLLUP_APPLIED | ROLLUP_BRIDGE |
+                             (rollup->is_for_sale ? ROLLUP_GOVERNANCE : 0));
     json_decref(json);
     if (read.status == ERR_IO)
         return found(rollup, "start the rollup node, or correct its URL", "%s", read.error.text);

@@ -4,6 +4,7 @@
 #include "cli/committee/rollup_check.h"
 #include "cli/election/control.h"
 #include "cli/election/seat_quota.h"
+#include "cli/kernel/deciders.h"
 #include "cli/output.h"
 
 #define TEN_YEARS_S (UINT64_C(3653) * 86400)
@@ -91,16 +92,17 @@ static enum status ask_if_wrapped(const struct rollup_case *rollup, struct error
     char url[ROLLUP_URL_BYTES];
     const struct rollup_source source = {.committee = rollup->first,
                                          .namespace = rollup->namespace};
+    const struct server node = {url, url, "", "", 60000000};
     struct rollup_read read;
 
     rollup_case_url(url, rollup);
-    if (ask_values(&read, &(struct server){url, url, "", "", 60000000}, &source, "head",
-                   ROLLUP_APPLIED) == OK &&
-        read.is_wrapped)
+    if (ask_values(&read, &node, &source, "head", ROLLUP_APPLIED | ROLLUP_GOVERNANCE) == OK &&
+        deciders_exclude_quorum(&node, &read))
         return OK;
     return error_line_set(error, read.status == ERR_IO ? ERR_IO : ERR_CONFIG,
                           "--wrapped: namespace %u: %.300s", rollup->namespace,
-                          read.status == OK ? "its kernel is not wrapped" : read.error.text);
+                          read.status == OK ? "its kernel is not wrapped, and obeys no governance"
+                                            : read.error.text);
 }
 
 /* A namespace needs no rollup node if it is among the `declared` ones of the present terms, or does not exist yet. */
@@ -244,7 +246,8 @@ int dsn_election_open(int argc, char **argv)
         ELECTION_RANGE(posting_accounts, CONFIG_U32, "0", 0, SETTINGS_PUBLISHERS_MAX,
                        "that rollup's batching keys, or its publishers in mode dal; 0: one"),
         ELECTION_FLAG(wrapped, CONFIG_BOOL, "false",
-                      "declare that every rollup is wrapped, so that seats may have a third of the "
+                      "declare that every rollup is wrapped or governed, so that seats may have a "
+                      "third of the "
                       "stake or more"),
         ELECTION_FLAG(local, CONFIG_BOOL, "false",
                       "for tests: allow private addresses, and short periods and notices"),

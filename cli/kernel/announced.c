@@ -163,8 +163,8 @@ static enum status read_kernel(const struct announced_source *source,
     if (status != OK || !module_is_kernel(writer_view(&wasm)))
         return error_line_set(error, ERR_MISSING, "that is no kernel, and will not be activated");
     printf("complete, %zu bytes\n", wasm.len);
-    const struct error_line change = deciders_change(writer_view(&wasm), deciders.is_governed);
-    if (change.text[0] != '\0') printf("warning: %s\n", change.text);
+    if (deciders_describe_upgrade(error, writer_view(&wasm), deciders.is_governed))
+        printf("warning: %s\n", error->text);
     if (output[0] != '\0') status = output_write(output, OUTPUT_KERNEL, writer_view(&wasm), error);
     if (status == OK) status = check_namespace(values->namespace, writer_view(&wasm), error);
     return status == OK ? check_trial(source, migration, writer_view(&wasm), error) : status;
@@ -187,6 +187,29 @@ static void show_progress(const struct rollup_values *values)
     if (values->upgrade_lapses > 0)
         printf("lapses at level %" PRIu64 "%s\n", values->upgrade_lapses,
                notice_ends == 0 ? "" : " or later");
+}
+
+/* `key` has the progress of rollup-kernel/kernel/exits.c. Anybody can run the commands, for anybody's withdrawal. */
+static void show_exits(const struct announced_source *source, const char *key, const char *what)
+{
+    struct {
+        uint64_t phase, items, preblock, withdrawals, messages, settled, deadline;
+    } exits = {0};
+    struct writer value = writer_make(&exits, sizeof exits);
+    struct error_line unused;
+    char paid[64];
+
+    if (read_value(&value, source, key, &unused) != OK || exits.deadline == 0) return;
+    const uint64_t next = exits.settled + 1;
+    (void)snprintf(paid, sizeof paid, "/withdrawals/%" PRIu64 "/paid", next);
+    if (next <= exits.withdrawals && read_value(&value, source, paid, &unused) == ERR_MISSING)
+        printf("%s for withdrawal %" PRIu64 ", the first unpaid one of %" PRIu64
+               ". Anybody can pay "
+               "it with dsn bridge execute; if its message has expired, first run dsn bridge "
+               "resend %" PRIu64 "\n",
+               what, next, exits.withdrawals, next);
+    if (exits.messages > 0)
+        printf("%s until the application's own messages to L1 have expired\n", what);
 }
 
 static enum status check_time_left(const struct announced_source *source,
@@ -224,6 +247,7 @@ enum status announced_show(struct digest *ret_root,
     const struct announcement announced = values.upgrade;
     *ret_root = announced.root;
     const struct migration_status migration = show_migration(source);
+    show_exits(source, "/settings/next/exits", "new settings wait");
     printf("announcement %" PRIu64 "\n", announced.number);
     if (digest_is_zero(&announced.root))
         return error_line_set(
@@ -234,6 +258,7 @@ enum status announced_show(struct digest *ret_root,
     hex_encode(root, announced.root.bytes, sizeof announced.root);
     printf("kernel %s\n", root);
     show_progress(&values);
+    if (announced.from > 0) show_exits(source, "/upgrade/exits", "the kernel waits");
     if (announced.from == 0) show_if_running(source, &announced.root);
     status = read_kernel(source, &values, &migration, output, error);
     if (status != OK) return status;

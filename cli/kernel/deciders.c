@@ -21,20 +21,19 @@ struct contract_text contract_text(const uint8_t hash[L1_HASH_BYTES])
     return contract;
 }
 
-/* The value is valid until the next call, and empty if there is none. False, with a line, without an answer. */
-static bool read_value(struct reader *ret_value,
-                       const struct deciders *deciders,
-                       const struct server *node,
-                       const char *key,
-                       struct error_line *error)
+/* A value at or below /authorities/E. Errors of ask_stored. */
+static enum status ask_of_epoch(struct writer *value,
+                                const struct server *node,
+                                const struct rollup_read *rollup,
+                                const char *key,
+                                struct error_line *error)
 {
-    static uint8_t bytes[CONFIG_BYTES_MAX];
-    struct writer value = writer_make(bytes, sizeof bytes);
-    const enum status status =
-        ask_stored(&value, node, deciders->rollup.block, deciders->prefix, key, error);
+    const struct bytes prefix = rollup->source.prefix;
+    char path[TEZOS_PATH_BYTES];
 
-    *ret_value = reader_make(bytes, value.len);
-    return status != ERR_IO;
+    (void)snprintf(path, sizeof path, "%.*s/authorities/%" PRIu64, (int)u64_min(prefix.len, 100),
+                   (const char *)prefix.data, rollup->values.epoch);
+    return ask_stored(value, node, rollup->block, path, key, error);
 }
 
 enum status deciders_ask(struct deciders *ret,
@@ -44,87 +43,95 @@ enum status deciders_ask(struct deciders *ret,
                          struct error_line *error)
 {
     const struct rollup_source source = {.prefix = text_view(prefix)};
-    struct reader value;
-    char key[40];
 
-    memset(ret, 0, sizeof *ret);
+    ret->is_governed = false;
     if (ask_values(&ret->rollup, node, &source, block,
                    ROLLUP_EPOCH | ROLLUP_SETTINGS | ROLLUP_BRIDGE | ROLLUP_NAMESPACE |
-                       ROLLUP_UPGRADE) != OK)
+                       ROLLUP_UPGRADE | ROLLUP_GOVERNANCE | ROLLUP_SUCCESSOR) != OK)
         *error = ret->rollup.error;
-    ret->prefix = ret->rollup.is_wrapped ? WRAPPED_PREFIX : prefix;
-    if (ret->rollup.status != OK) return ret->rollup.status;
-    (void)snprintf(key, sizeof key, "/authorities/%" PRIu64, ret->rollup.values.epoch);
-    if (!read_value(&value, ret, node, key, error)) return ERR_IO;
-    if (committee_decode(&ret->committee, &value) != OK) ret->committee.count = 0;
-
-    /* The governance stays stored if a kernel of an earlier release takes over. */
-    if (!read_value(&value, ret, node, GOVERNANCE_PATH, error)) return ERR_IO;
-    if (value.left != L1_HASH_BYTES) return OK;
-    const enum status status =
-        ask_kernel(&ret->is_governed, pack_obeys_governance, node, block, error);
-    if (!ret->is_governed) return status;
-    ret->governance = contract_text(value.next);
-    if (!read_value(&value, ret, node, SUCCESSOR_PATH, error)) return ERR_IO;
-    const uint64_t due = reader_u64(&value);
-    if (successor_decode(&ret->successor, &value)) ret->due = due;
-    return OK;
+    if ((ret->rollup.values.present & ROLLUP_GOVERNANCE) == 0) return ret->rollup.status;
+    return ask_kernel(&ret->is_governed, pack_obeys_governance, node, block, error);
 }
 
-struct error_line deciders_replacement(const struct deciders *deciders)
+bool deciders_exclude_quorum(const struct server *node, const struct rollup_read *rollup)
 {
-    const struct successor *next = &deciders->successor;
-    char chain[2 * sizeof next->chain_id + 1];
-    struct error_line line;
+    struct error_line unused;
+    bool is_excluded = rollup->is_wrapped;
 
-    hex_encode(chain, &next->chain_id, sizeof next->chain_id);
-    (void)error_line_set(
-        &line, OK,
-        "from level %" PRIu64 ", %u members of chain %s, namespace %u, replace the "
-        "committee; that drops the pre-blocks not yet applied, and cancels an announced kernel",
-        deciders->due, next->committee.count, chain, next->ns);
-    return line;
+    if (!is_excluded && (rollup->values.present & ROLLUP_GOVERNANCE) != 0)
+        (void)ask_kernel(&is_excluded, pack_obeys_governance, node, rollup->block, &unused);
+    return is_excluded;
 }
 
-struct error_line deciders_change(struct bytes wasm, bool is_governed)
+bool deciders_ask_committee(struct committee *ret_committee,
+                            const struct server *node,
+                            const struct rollup_read *rollup,
+                            struct error_line *error)
 {
-    static struct config config; /* large */
-    struct error_line line = {""};
+    uint8_t bytes[COMMITTEE_RECORD_BYTES_MAX];
+    struct writer record = writer_make(bytes, sizeof bytes);
 
-    if (is_governed && !pack_obeys_governance(wasm))
-        (void)error_line_set(&line, OK,
-                             "the new kernel ignores the governance, as those of earlier "
-                             "releases do, so it returns the power over kernels to the quorum");
-    else if (pack_obeys_governance(wasm) && pack_read_config(&config, wasm) == OK &&
-             config.has_governance)
-        (void)error_line_set(&line, OK,
-                             "once the new kernel has passed its trial, only the governance %s "
-                             "announces kernels, and it can replace the committee",
-                             contract_text(config.governance).text);
-    return line;
+    (void)error_line_set(error, OK, "%s: it shows no committee of the rollup's epoch", node->flag);
+    (void)ask_of_epoch(&record, node, rollup, "", error);
+    struct reader reader = reader_make(bytes, record.len);
+    return committee_decode(ret_committee, &reader) == OK;
+}
+
+#define IGNORES                                                                                 \
+    "ignores the governance, as those of earlier releases do, and so returns the power to the " \
+    "quorum"
+
+bool deciders_describe(struct error_line *ret_line, const struct deciders *deciders)
+{
+    const struct rollup_values *values = &deciders->rollup.values;
+    const struct contract_text governance = contract_text(values->governance);
+    char chain[2 * sizeof(struct digest) + 1];
+
+    hex_encode(chain, &values->successor.chain_id, sizeof(struct digest));
+    if (!deciders->is_governed)
+        (void)error_line_set(ret_line, OK, "%s, but the running kernel " IGNORES, governance.text);
+    else if (values->successor.due == 0)
+        (void)error_line_set(ret_line, OK, "%s; no replacement of the committee waits",
+                             governance.text);
+    else
+        (void)error_line_set(
+            ret_line, OK,
+            "%s replaces the committee from level %" PRIu64 " by that of chain %s, which "
+            "drops the pre-blocks that are not applied, and cancels an announced kernel",
+            governance.text, values->successor.due, chain);
+    return (values->present & ROLLUP_GOVERNANCE) != 0;
+}
+
+bool deciders_describe_upgrade(struct error_line *ret_line, struct bytes wasm, bool is_governed)
+{
+    uint8_t contract[L1_HASH_BYTES];
+
+    (void)error_line_set(ret_line, OK, "the new kernel " IGNORES);
+    if (!pack_read_governance(contract, wasm)) return is_governed && !pack_obeys_governance(wasm);
+    (void)error_line_set(ret_line, OK,
+                         "once the new kernel has passed its trial, only the governance %s "
+                         "announces kernels, and it can replace the committee",
+                         contract_text(contract).text);
+    return true;
 }
 
 /* The terms stay stored if a kernel of an earlier release takes over, so they do not show which kernel runs. */
 static enum status ask_terms(struct seat_terms *ret_terms,
                              const struct server *node,
-                             const struct deciders *deciders,
+                             const struct rollup_read *rollup,
                              struct error_line *error)
 {
-    struct reader value;
-    char key[64];
+    struct writer terms = writer_make(ret_terms, sizeof *ret_terms);
     bool has_rule;
 
-    (void)snprintf(key, sizeof key, "/authorities/%" PRIu64 SEAT_TERMS_KEY,
-                   deciders->rollup.values.epoch);
-    if (!read_value(&value, deciders, node, key, error)) return ERR_IO;
-    reader_copy(&value, ret_terms, sizeof *ret_terms);
+    if (ask_of_epoch(&terms, node, rollup, SEAT_TERMS_KEY, error) == ERR_IO) return ERR_IO;
     const enum status status = deciders_ask_kernel(&has_rule, node, error);
     if (status != OK) return status;
     if (!has_rule)
         return error_line_set(error, ERR_MISSING,
                               "the rollup's kernel is of a release before 0.5.0, and counts the "
                               "elected members too");
-    if (reader_done(&value)) return OK;
+    if (terms.len == sizeof *ret_terms) return OK;
     return error_line_set(error, ERR_MISSING,
                           "the rollup's kernel has not seen the election's terms; it learns them "
                           "from the next step, or when the members repeat dsn election open");
@@ -135,33 +142,34 @@ enum status deciders_check(const struct server *node,
                            uint64_t epoch,
                            struct error_line *error)
 {
-    static struct deciders deciders;
-    const enum status status = deciders_ask(&deciders, node, "head", prefix, error);
-    const struct rollup_values *values = &deciders.rollup.values;
+    const struct rollup_source source = {.prefix = text_view(prefix)};
+    struct rollup_read rollup;
 
-    if (status != OK) return status;
-    if ((values->present & ROLLUP_EPOCH) == 0)
+    if (ask_values(&rollup, node, &source, "head", ROLLUP_EPOCH) != OK)
+        return error_line_set(error, rollup.status, "%s", rollup.error.text);
+    if ((rollup.values.present & ROLLUP_EPOCH) == 0)
         return error_line_set(error, ERR_MISSING,
                               "no kernel of DSN has run at this prefix of the rollup's storage; a "
                               "custom kernel needs --prefix");
-    if (values->epoch == epoch) return ask_terms(&(struct seat_terms){0}, node, &deciders, error);
+    if (rollup.values.epoch == epoch)
+        return ask_terms(&(struct seat_terms){0}, node, &rollup, error);
     return error_line_set(error, ERR_MISSING,
                           "the rollup is in epoch %" PRIu64
                           ", and the signers are those of epoch %" PRIu64,
-                          values->epoch, epoch);
+                          rollup.values.epoch, epoch);
 }
 
 void deciders_print(const struct deciders *deciders, const struct server *node)
 {
     static struct committee committee;
-    struct error_line unused;
+    struct error_line line;
     struct seat_terms terms;
 
-    if (deciders->is_governed) printf("governance %s\n", deciders->governance.text);
-    if (deciders->due > 0) printf("replacement: %s\n", deciders_replacement(deciders).text);
-    if (deciders->committee.count == 0 || deciders->rollup.is_wrapped) return;
-    committee = deciders->committee;
-    const enum status status = ask_terms(&terms, node, deciders, &unused);
+    if (deciders_describe(&line, deciders)) printf("governance %s\n", line.text);
+    if (deciders->rollup.is_wrapped ||
+        !deciders_ask_committee(&committee, node, &deciders->rollup, &line))
+        return;
+    const enum status status = ask_terms(&terms, node, &deciders->rollup, &line);
     if (status != OK && status != ERR_MISSING) return;
 
     const stake_t quorum = committee.quorum;

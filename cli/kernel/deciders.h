@@ -5,7 +5,6 @@
 #define CLI_KERNEL_DECIDERS_H
 
 #include "cli/ask.h"
-#include "common/format/governance.h"
 
 struct contract_text {
     char text[BASE58_TEXT_MAX];
@@ -13,29 +12,31 @@ struct contract_text {
 
 struct contract_text contract_text(const uint8_t hash[L1_HASH_BYTES]);
 
-/* Large. */
 struct deciders {
-    struct rollup_read rollup;  /* with the epoch, settings, bridge, namespace and announcement */
-    const char *prefix;         /* that was used */
-    struct committee committee; /* of that epoch; empty if the node shows none */
-    bool is_governed; /* and the running kernel obeys. All that follows is zero otherwise. */
-    struct contract_text governance;
-    uint64_t due; /* the level of the replacement that waits, or 0 */
-    struct successor successor;
+    struct rollup_read rollup; /* with the epoch, settings, bridge, announcement and successor */
+    bool is_governed;          /* it has a governance, and the running kernel obeys that */
 };
 
-/* Errors of ask_values. */
+/* Errors of ask_values and ask_kernel. */
 enum status deciders_ask(struct deciders *ret_deciders,
                          const struct server *node,
                          const char *block,
                          const char *prefix,
                          struct error_line *error);
 
-/* Describes the replacement that waits. */
-struct error_line deciders_replacement(const struct deciders *deciders);
+/* True if the rollup is wrapped or governed, so that no quorum chooses its kernel. The read has ROLLUP_GOVERNANCE. */
+bool deciders_exclude_quorum(const struct server *node, const struct rollup_read *rollup);
 
-/* What an upgrade to this kernel does to the governance, or "". */
-struct error_line deciders_change(struct bytes wasm, bool is_governed);
+/* The committee of the rollup's epoch. False if the node shows none. */
+bool deciders_ask_committee(struct committee *ret_committee,
+                            const struct server *node,
+                            const struct rollup_read *rollup,
+                            struct error_line *error);
+
+/* These give a line for a person, and are false if there is nothing to say: about the governance and a replacement that
+ * waits, and about what an upgrade to `wasm` changes in that. */
+bool deciders_describe(struct error_line *ret_line, const struct deciders *deciders);
+bool deciders_describe_upgrade(struct error_line *ret_line, struct bytes wasm, bool is_governed);
 
 /* Whether the running kernel has the appointed members' rule. ERR_IO or ERR_NOT_FOUND, with a line. */
 enum status deciders_ask_kernel(bool *ret_has_rule,

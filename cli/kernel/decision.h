@@ -8,22 +8,21 @@
 
 struct decision_flags {
     char *governance;
-    char *committee_next; /* a file, or "none" */
+    char *committee_next; /* a file, "none" to cancel, or "" for a kernel */
     uint32_t namespace;
     char *rollup_type;
 };
 
-/* A root of zeros cancels the announcement. */
-enum status decision_print_kernel(const struct deciders *deciders,
-                                  const struct proposal_flags *shared,
+/* Fails if the rollup would not take this kind of decision from that contract. */
+enum status decision_check_sender(const struct deciders *deciders,
                                   const struct decision_flags *flags,
-                                  struct digest root,
                                   struct error_line *error);
 
-/* Refuses a committee that the kernel would ignore, or whose members could be slashed. */
-enum status decision_print_committee(const struct deciders *deciders,
-                                     const struct proposal_flags *shared,
-                                     const struct decision_flags *flags,
-                                     struct error_line *error);
+/* Without `committee_next` it announces `root`, or with zeros cancels the announcement. */
+enum status decision_print(const struct deciders *deciders,
+                           const struct proposal_flags *shared,
+                           const struct decision_flags *flags,
+                           struct digest root,
+                           struct error_line *error);
 
 #endif

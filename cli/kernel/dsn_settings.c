@@ -117,7 +117,7 @@ static enum status check_is_allowed(const struct config_settings *next,
                                     const struct flags *flags,
                                     struct error_line *error)
 {
-    static struct deciders deciders;
+    struct deciders deciders;
     const struct server node = proposal_node(&flags->shared);
     const struct config_settings *now = &deciders.rollup.values.settings;
 

@@ -33,26 +33,15 @@ static const struct config_field propose_fields[] = {
     {"kernel", CONFIG_STRING, FIELD(kernel), "", 0, 0, NULL,
      "the new kernel.wasm; none: cancel the last announcement", 0},
     WITHOUT_UNDO_FIELD(struct flags),
-    PROPOSAL_FIELD(output,
-                   CONFIG_STRING,
-                   "",
-                   0,
-                   "file to write; required without --governance",
-                   'o'),
+    PROPOSAL_FIELD(output, CONFIG_STRING, "", 0, "file to write; required for a quorum", 'o'),
     {"governance", CONFIG_STRING, FIELD(decision.governance), "", 0, 0, NULL,
-     "KT1 address of the rollup's governance: print the transfer that it must send; needs "
-     "--rollup-node-url, and neither --number nor --until",
-     0},
+     "the rollup's governance (KT1...), whose transfer to print; needs --rollup-node-url", 0},
     {"committee_next", CONFIG_STRING, FIELD(decision.committee_next), "", 0, 0, NULL,
-     "in place of --kernel: committee.json of the network with which the governance replaces the "
-     "committee; none: cancel the replacement",
-     0},
+     "in place of --kernel: committee.json that replaces the committee; none: cancel that", 0},
     {"namespace", CONFIG_U32, FIELD(decision.namespace), "0", 0, NAMESPACES_MAX - 1, NULL,
-     "the rollup's namespace in that network", 0},
+     "the rollup's namespace in --committee-next", 0},
     {"rollup_type", CONFIG_STRING, FIELD(decision.rollup_type), "", 0, 0, NULL,
-     "Michelson type that the governed rollup was originated with; empty: that of a bridge of "
-     "version 2 or later, or without a bridge bytes; a wrapped rollup needs it",
-     0},
+     "the rollup's Michelson type; empty: that of bridge version 2 or later, or else bytes", 0},
     PROPOSAL_NODE_FIELDS("",
                          "rollup node that shows whether the rollup would activate the kernel; "
                          "empty: only dsn upgrade post checks that"),
@@ -68,12 +57,7 @@ static const struct config_field sign_fields[] = {
 };
 
 static const struct config_field post_fields[] = {
-    PROPOSAL_FIELD(committee,
-                   CONFIG_STRING,
-                   "",
-                   0,
-                   "committee.json of the network; required with UPGRADE.json",
-                   0),
+    PROPOSAL_FIELD(committee, CONFIG_STRING, "", 0, "committee.json, for UPGRADE.json", 0),
     {"kernel", CONFIG_STRING, FIELD(kernel), NULL, 0, 0, NULL, "the next kernel.wasm, or none", 0},
     WITHOUT_UNDO_FIELD(struct flags),
     PROPOSAL_EPOCH_FIELD,
@@ -82,14 +66,13 @@ static const struct config_field post_fields[] = {
      "post a kernel although the rollup would not activate it", 0},
 };
 
-static const struct config_program propose_program =
-    PROPOSAL_PROGRAM("dsn upgrade propose",
-                     "Writes the announcement of a new kernel, which a quorum of members must "
-                     "sign. With --governance, it prints the transfer by which that contract "
-                     "announces a kernel or replaces the committee.",
-                     propose_fields,
-                     NULL,
-                     0);
+static const struct config_program propose_program = PROPOSAL_PROGRAM(
+    "dsn upgrade propose",
+    "Writes the announcement of a new kernel, which a quorum of members must sign. With "
+    "--governance, prints the transfer that announces it, or that replaces the committee.",
+    propose_fields,
+    NULL,
+    0);
 static const struct config_program sign_program = PROPOSAL_PROGRAM(
     "dsn upgrade sign",
     "Adds a member's signature to the announcement, if it names the given kernel. Never "
@@ -99,8 +82,8 @@ static const struct config_program sign_program = PROPOSAL_PROGRAM(
     1);
 static const struct config_program post_program = PROPOSAL_PROGRAM(
     "dsn upgrade post",
-    "Posts a signed announcement and the kernel's pages to L1. Without a file, it posts only the "
-    "pages of the kernel that is announced, as by a governance. Repeating it only costs fees.",
+    "Posts a signed announcement and the kernel's pages to L1. Without a file, posts only the "
+    "pages of the kernel that is announced. Repeating it only costs fees.",
     post_fields,
     "[UPGRADE.json]",
     1);
@@ -244,6 +227,23 @@ static enum status read_proposed(struct kernel *ret_kernel,
         flags->without_undo ? ", or was proposed without " WITHOUT_UNDO_FLAG : "");
 }
 
+/* What the rollup node has said. */
+static struct deciders deciders;
+
+static enum status ask_deciders(const struct flags *flags,
+                                const char *rollup,
+                                struct error_line *error)
+{
+    const struct server node = proposal_node(&flags->shared);
+    uint8_t address[L1_HASH_BYTES];
+
+    if (node.url[0] == '\0' || base58_decode(address, BASE58_ROLLUP, rollup) != OK)
+        return error_line_set(error, ERR_CONFIG, "that needs --rollup-node-url of this rollup");
+    const enum status status = ask_is_node_of(&node, address, error);
+    return status == OK ? deciders_ask(&deciders, &node, "head", flags->shared.prefix, error)
+                        : status;
+}
+
 /* False, with a line, if no node of that rollup says. */
 static bool ask_needs_section(bool *ret_needs,
                               const struct flags *flags,
@@ -251,11 +251,8 @@ static bool ask_needs_section(bool *ret_needs,
                               struct error_line *error)
 {
     const struct server node = proposal_node(&flags->shared);
-    uint8_t address[L1_HASH_BYTES];
 
-    (void)error_line_set(error, OK, "that needs --rollup-node-url of this rollup");
-    if (node.url[0] == '\0' || base58_decode(address, BASE58_ROLLUP, rollup) != OK ||
-        ask_is_node_of(&node, address, error) != OK ||
+    if (ask_deciders(flags, rollup, error) != OK ||
         ask_kernel(ret_needs, pack_runs_trial, &node, "head", error) != OK)
         return false;
     if (!*ret_needs) return true;
@@ -290,67 +287,37 @@ static enum status check_is_taken(const struct config_program *program,
                           flags->kernel);
 }
 
-/* Empty if no node of the rollup has answered. */
-static struct deciders deciders;
-
-static enum status ask_deciders(const struct flags *flags,
-                                const char *rollup,
-                                struct error_line *error)
+static void warn_of_change(const struct config_program *program, const struct kernel *kernel)
 {
-    const struct server node = proposal_node(&flags->shared);
-    uint8_t address[L1_HASH_BYTES];
+    struct error_line line;
 
-    if (node.url[0] == '\0')
-        return error_line_set(error, ERR_CONFIG, "--rollup-node-url: required");
-    if (base58_decode(address, BASE58_ROLLUP, rollup) != OK)
-        return error_line_set(error, ERR_CONFIG, "--rollup: expected sr1...");
-    const enum status status = ask_is_node_of(&node, address, error);
-    return status == OK ? deciders_ask(&deciders, &node, "head", flags->shared.prefix, error)
-                        : status;
+    if (kernel->data != NULL &&
+        deciders_describe_upgrade(&line, view_of(kernel), deciders.is_governed))
+        fprintf(stderr, "%s: warning: %s\n", program->name, line.text);
 }
 
-static enum status check_is_ungoverned(const struct flags *flags,
-                                       const char *rollup,
-                                       struct error_line *error)
+/* An upgrade may be packed without --bridge, so dsn kernel pack cannot compare its governance with that. */
+static enum status check_announcement(const struct config_program *program,
+                                      const struct kernel *kernel,
+                                      const struct flags *flags,
+                                      const char *rollup,
+                                      struct error_line *error)
 {
-    if (ask_deciders(flags, rollup, error) != OK || !deciders.is_governed) return OK;
-    return error_line_set(error, ERR_CONFIG,
-                          "this rollup ignores a quorum's announcements, because it has a "
-                          "governance; expected dsn upgrade propose --governance %s",
-                          deciders.governance.text);
-}
+    uint8_t contract[L1_HASH_BYTES];
+    const struct rollup_values *values = &deciders.rollup.values;
+    const bool is_of_quorum = program == &post_program || flags->decision.governance[0] == '\0';
 
-static void warn_of_governance(const struct config_program *program, const struct kernel *kernel)
-{
-    const struct error_line change = deciders_change(view_of(kernel), deciders.is_governed);
-
-    if (kernel->data != NULL && change.text[0] != '\0')
-        fprintf(stderr, "%s: warning: %s\n", program->name, change.text);
-}
-
-/* An upgrade may be packed without --bridge, so dsn kernel pack cannot check this. */
-static bool is_governed_by_bridge(const struct kernel *kernel)
-{
-    static struct config config; /* large */
-
-    return pack_read_config(&config, view_of(kernel)) == OK && config.has_governance &&
-           memcmp(config.governance, deciders.rollup.values.bridge, L1_HASH_BYTES) == 0;
-}
-
-static enum status check_kernel(const struct config_program *program,
-                                const struct kernel *kernel,
-                                const struct flags *flags,
-                                const char *rollup,
-                                struct error_line *error)
-{
-    if (kernel->data != NULL && is_governed_by_bridge(kernel))
-        return error_line_set(
-            error, ERR_CONFIG,
-            "--kernel: %s: its governance is the rollup's bridge, which sends no decisions",
-            flags->kernel);
-    const enum status status = check_is_taken(program, kernel, flags, rollup, error);
-    if (status == OK) warn_of_governance(program, kernel);
-    return status;
+    if (is_of_quorum && ask_deciders(flags, rollup, error) == OK && deciders.is_governed)
+        return error_line_set(error, ERR_CONFIG,
+                              "a governed rollup ignores a quorum's announcements; expected dsn "
+                              "upgrade propose --governance %s",
+                              contract_text(values->governance).text);
+    if (kernel->data != NULL && pack_read_governance(contract, view_of(kernel)) &&
+        (values->present & ROLLUP_BRIDGE) != 0 &&
+        memcmp(contract, values->bridge, L1_HASH_BYTES) == 0)
+        return error_line_set(error, ERR_CONFIG, "--kernel: its governance is the rollup's bridge");
+    warn_of_change(program, kernel);
+    return check_is_taken(program, kernel, flags, rollup, error);
 }
 
 static enum status write_body(struct writer *writer, const void *context, struct error_line *error)
@@ -359,9 +326,8 @@ static enum status write_body(struct writer *writer, const void *context, struct
     struct kernel kernel;
     enum status status = read_kernel(&kernel, flags, error);
 
-    if (status == OK) status = check_is_ungoverned(flags, flags->shared.rollup, error);
     if (status == OK)
-        status = check_kernel(&propose_program, &kernel, flags, flags->shared.rollup, error);
+        status = check_announcement(&propose_program, &kernel, flags, flags->shared.rollup, error);
     if (status == OK) {
         const struct digest root = root_of(&kernel, NULL);
 
@@ -387,18 +353,25 @@ static void warn_of_sale(const struct config_program *program, const struct flag
         fprintf(stderr, "%s: warning: %s; " SALE_DANGER "\n", program->name, sale.line.text);
 }
 
-static enum status decide_kernel(const struct flags *flags, struct error_line *error)
+static void warn_of_undo(const struct config_program *program, const struct kernel *kernel)
 {
-    struct kernel kernel;
-    enum status status = read_kernel(&kernel, flags, error);
+    if (next_kernel_is_without_undo(view_of(kernel)))
+        fprintf(stderr, "%s: warning: " WITHOUT_UNDO_WARNING "\n", program->name);
+}
 
+static enum status decide(const struct flags *flags, bool has_kernel, struct error_line *error)
+{
+    struct kernel kernel = {0};
+    enum status status = ask_deciders(flags, flags->shared.rollup, error);
+
+    if (status == OK) status = decision_check_sender(&deciders, &flags->decision, error);
+    if (status == OK && has_kernel) status = read_kernel(&kernel, flags, error);
     if (status == OK)
-        status = check_kernel(&propose_program, &kernel, flags, flags->shared.rollup, error);
-    if (status == OK && next_kernel_is_without_undo(view_of(&kernel)))
-        fprintf(stderr, "%s: warning: " WITHOUT_UNDO_WARNING "\n", propose_program.name);
+        status = check_announcement(&propose_program, &kernel, flags, flags->shared.rollup, error);
+    if (status == OK) warn_of_undo(&propose_program, &kernel);
     if (status == OK)
-        status = decision_print_kernel(&deciders, &flags->shared, &flags->decision,
-                                       root_of(&kernel, NULL), error);
+        status = decision_print(&deciders, &flags->shared, &flags->decision, root_of(&kernel, NULL),
+                                error);
     free(kernel.data);
     return status;
 }
@@ -406,32 +379,16 @@ static enum status decide_kernel(const struct flags *flags, struct error_line *e
 static enum status propose(struct proposal *proposal, const void *context, struct error_line *error)
 {
     const struct flags *flags = context;
-    const bool has_kernel = flags->kernel[0] != '\0',
-               replaces = flags->decision.committee_next[0] != '\0';
+    const bool has_kernel = flags->kernel[0] != '\0';
 
-    if (has_kernel == replaces)
-        return error_line_set(error, ERR_CONFIG,
-                              has_kernel ? "--committee-next: not with --kernel"
-                                         : "--kernel: required");
-    if (flags->decision.governance[0] == '\0' && (replaces || flags->shared.output[0] == '\0'))
-        return error_line_set(error, ERR_CONFIG, "%s: required",
-                              replaces ? "--governance" : "--output");
-    if (flags->decision.governance[0] == '\0') return proposal_propose(proposal, flags, error);
-
-    const enum status status = ask_deciders(flags, flags->shared.rollup, error);
-    if (status != OK) return status;
-    if (!deciders.is_governed || strcmp(deciders.governance.text, flags->decision.governance) != 0)
-        return error_line_set(
-            error, ERR_CONFIG, "--governance: the rollup would ignore this sender, because %s%s",
-            deciders.is_governed ? "its governance is "
-                                 : "it has no governance; see dsn kernel pack --governance",
-            deciders.governance.text);
-    if (replaces)
-        return decision_print_committee(&deciders, &flags->shared, &flags->decision, error);
-    if (!deciders.rollup.is_wrapped) return decide_kernel(flags, error);
-    return error_line_set(
-        error, ERR_CONFIG,
-        "--kernel: the rollup's kernel is wrapped, so only its guest can upgrade it");
+    if (has_kernel == (flags->decision.committee_next[0] != '\0'))
+        return error_line_set(error, ERR_CONFIG, "--kernel: %s",
+                              has_kernel ? "not with --committee-next" : "required");
+    if (flags->decision.governance[0] != '\0') return decide(flags, has_kernel, error);
+    if (has_kernel && flags->shared.output[0] != '\0')
+        return proposal_propose(proposal, flags, error);
+    return error_line_set(error, ERR_CONFIG, "--%s: required",
+                          has_kernel ? "output" : "governance");
 }
 
 static enum status sign(struct proposal *proposal, const void *context, struct error_line *error)
@@ -440,10 +397,11 @@ static enum status sign(struct proposal *proposal, const void *context, struct e
     struct kernel kernel;
     const enum status status = read_proposed(&kernel, proposal, flags, error);
 
-    if (status == OK && next_kernel_is_without_undo(view_of(&kernel)))
-        fprintf(stderr, "%s: warning: " WITHOUT_UNDO_WARNING "\n", sign_program.name);
-    if (status == OK) warn_of_governance(&sign_program, &kernel);
-    if (status == OK) warn_of_sale(&sign_program, flags);
+    if (status == OK) {
+        warn_of_undo(&sign_program, &kernel);
+        warn_of_change(&sign_program, &kernel);
+        warn_of_sale(&sign_program, flags);
+    }
     free(kernel.data);
     return status == OK ? proposal_sign(proposal, flags, error) : status;
 }
@@ -467,18 +425,18 @@ static enum status post_pages(const struct flags *flags, struct error_line *erro
     struct proposal announced = {.path = "the rollup's announcement"};
     const struct digest *root = &deciders.rollup.values.upgrade.root;
     struct kernel kernel;
-    enum status status = ask_address(announced.address, &node, error);
 
-    if (status == OK) status = deciders_ask(&deciders, &node, "head", flags->shared.prefix, error);
-    if (status != OK) return status;
+    if (ask_address(announced.address, &node, error) != OK ||
+        deciders_ask(&deciders, &node, "head", flags->shared.prefix, error) != OK)
+        return connect_failure(&node);
     if (digest_is_zero(root))
-        return error_line_set(error, ERR_CONFIG,
-                              "expected UPGRADE.json, because no kernel is announced; a governance "
-                              "must first send the transfer of dsn upgrade propose");
+        return error_line_set(
+            error, ERR_CONFIG,
+            "no kernel is announced; expected UPGRADE.json, or first the governance's transfer");
     struct messages messages = {announced.address, json_array()};
     memcpy(announced.body + ROOT_AT, root, sizeof *root);
-    status = read_proposed(&kernel, &announced, flags, error);
-    (void)root_of(&kernel, &messages);
+    enum status status = read_proposed(&kernel, &announced, flags, error);
+    if (status == OK) (void)root_of(&kernel, &messages);
     if (status == OK) status = inject(flags, messages.list, error);
     free(kernel.data);
     json_decref(messages.list);
@@ -489,9 +447,12 @@ static enum status post(struct proposal *proposal, const void *context, struct e
 {
     const struct flags *flags = context;
 
-    if (proposal->path == NULL) return post_pages(flags, error);
-    if (flags->shared.committee[0] == '\0')
-        return error_line_set(error, ERR_CONFIG, "--committee: required");
+    if (proposal->path == NULL && flags->shared.committee[0] == '\0')
+        return post_pages(flags, error);
+    if (proposal->path == NULL || flags->shared.committee[0] == '\0')
+        return error_line_set(error, ERR_CONFIG,
+                              proposal->path == NULL ? "expected UPGRADE.json"
+                                                     : "--committee: required");
     struct messages messages = {proposal->address, json_array()};
     uint8_t bytes[INBOX_MESSAGE_BYTES_MAX];
     struct writer writer = writer_make(bytes, sizeof bytes);
@@ -499,8 +460,8 @@ static enum status post(struct proposal *proposal, const void *context, struct e
 
     enum status status = read_proposed(&kernel, proposal, flags, error);
     if (status == OK) status = proposal_write(proposal, &writer, &flags->shared, error);
-    if (status == OK) status = check_is_ungoverned(flags, proposal->rollup, error);
-    if (status == OK) status = check_kernel(&post_program, &kernel, flags, proposal->rollup, error);
+    if (status == OK)
+        status = check_announcement(&post_program, &kernel, flags, proposal->rollup, error);
     if (status == OK) {
         warn_of_sale(&post_program, flags);
         (void)root_of(&kernel, &messages);

@@ -12,6 +12,7 @@
 #include "cli/kernel/table_changes.h"
 #include "common/access/access.h"
 #include "common/config/fields.h"
+#include "common/format/governance.h"
 #include "common/format/upgrade_records.h"
 #include "sequencer/rollup/rollup.h"
 
@@ -134,10 +135,10 @@ static enum status check_succession(const struct local_trial *trial, struct erro
                               "the running kernel would refuse --kernel, which could not undo a "
                               "failed upgrade; " WITHOUT_UNDO_ADVICE);
     if (next_kernel_is_without_undo(trial->kernel)) printf("warning: " WITHOUT_UNDO_WARNING "\n");
-    const struct error_line change = deciders_change(
-        trial->kernel, pack_obeys_governance(running) &&
-                           durable_has(trial->before, durable_path(GOVERNANCE_PATH)) > 0);
-    if (change.text[0] != '\0') printf("warning: %s\n", change.text);
+    const bool is_governed = durable_has(trial->before, durable_path(GOVERNANCE_PATH)) > 0 &&
+                             pack_obeys_governance(running);
+    if (deciders_describe_upgrade(error, trial->kernel, is_governed))
+        printf("warning: %s\n", error->text);
     return OK;
 }
 

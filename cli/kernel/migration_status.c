@@ -5,7 +5,6 @@
 
 #include "cli/kernel/next_kernel.h"
 #include "common/format/upgrade_records.h"
-#include "common/tezos/tezos.h"
 
 /* As rollup-kernel/kernel/upgrade.c stores it for a kernel that lacks the section. */
 #define UNDECLARED_REASON "the kernel could not undo a failed upgrade"
@@ -21,15 +20,11 @@ static enum status read_value(struct value *ret_value,
                               const char *key,
                               struct error_line *error)
 {
-    char path[TEZOS_PATH_BYTES];
+    struct writer value = writer_make(ret_value->bytes, sizeof ret_value->bytes);
+    const enum status status = ask_stored(&value, node, block, "", key, error);
 
-    tezos_durable_path(path, TEZOS_VALUE, block, "%s", key);
-    json_t *json = ask(node, path, NULL, error);
-    if (json == NULL) return ERR_IO;
-    if (!rollup_read_hex(ret_value->bytes, &ret_value->len, sizeof ret_value->bytes, json))
-        ret_value->len = 0;
-    json_decref(json);
-    return OK;
+    ret_value->len = value.len;
+    return status == ERR_IO ? ERR_IO : OK;
 }
 
 static void describe(struct migration_status *status, const struct value *fault)

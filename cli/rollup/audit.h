@@ -2,8 +2,9 @@
  * show that the rollup's state comes from those kernels alone:
  *
  *   1. The origination is the first kernel, or DSN's installer of it, which leaves nothing else in storage.
- *   2. Such a kernel gives way only to one that was announced in L1's inbox, and stood at /upgrade for a whole notice. So if
- *      every such announcement names a given kernel, or one that the running kernel refuses, no other has run.
+ *   2. Such a kernel gives way only to one that was announced in L1's inbox, by a quorum or the
+ *      governance, and stood at /upgrade for a whole notice. So if every such announcement names a given kernel, or one that
+ *      the running kernel refuses, no other has run.
  *   3. L1 does not run kernels, so its commitments must equal the state that a rollup node has computed.
  *
  * The present state cannot replace step 2: another kernel could have planted a balance, removed its traces and put the first
@@ -11,7 +12,7 @@
 #ifndef CLI_ROLLUP_AUDIT_H
 #define CLI_ROLLUP_AUDIT_H
 
-#include "cli/ask.h"
+#include "cli/kernel/deciders.h"
 #include "common/membership/membership.h"
 #include "rollup-kernel/host/host.h"
 
@@ -68,6 +69,7 @@ struct audit {
     int32_t node_level; /* the rollup node's final level; 0: `no_node` says why it is not used */
     struct error_line no_node;
     struct rollup_values values; /* at that level */
+    struct deciders deciders;    /* the same */
 
     struct error_line failure; /* of the last request that failed */
     uint32_t counts[AUDIT_VERDICTS];
@@ -147,6 +149,7 @@ void audit_origination(struct audit *audit);
 void audit_whitelist(struct audit *audit);
 void audit_commitments(struct audit *audit);
 void audit_election(struct audit *audit);
+void audit_governance(struct audit *audit);
 void audit_committee(struct audit *audit);
 void audit_bridge(struct audit *audit);
 void audit_kernels(struct audit *audit);

@@ -138,6 +138,7 @@ static int32_t find_node_level(struct audit *audit)
     const struct server node = audit_node(audit);
     json_t *json = ask(&node, "/global/block/finalized/level", NULL, &audit->failure);
     int32_t level = 0;
+    char block[16];
 
     if (json == NULL) return 0;
     const bool is_read = rollup_read_level(&level, json);
@@ -156,7 +157,12 @@ static int32_t find_node_level(struct audit *audit)
                              "--rollup-node-url: it follows another chain than --l1-node-url");
     json_decref(ours);
     json_decref(theirs);
-    return is_same && audit_read_values(audit, &audit->values, level) ? level : 0;
+    if (!is_same || !audit_read_values(audit, &audit->values, level)) return 0;
+    (void)snprintf(block, sizeof block, "%d", level);
+    return deciders_ask(&audit->deciders, &node, block, audit->settings.prefix, &audit->failure) ==
+                   OK
+               ? level
+               : 0;
 }
 
 /* Only wrong flags are an error. Without the node, the checks that need it say so. */
@@ -183,6 +189,7 @@ static void check_configured(struct audit *audit)
     const struct config *config = &audit->config;
     char parameters[2 * sizeof config->application + 1];
 
+    audit_governance(audit);
     audit_committee(audit);
     if (pack_is_wrapped(audit_bytes(&audit->kernels[0]))) {
         audit_report(audit, AUDIT_UNCHECKED, "guest", NULL,

@@ -1,6 +1,5 @@
-/* Who orders the rollup's transactions, how long users have to leave, and whether they can leave now. */
+/* Who governs the rollup and orders its transactions, how long users have to leave, and whether they can leave now. */
 #include <inttypes.h>
-#include <stdlib.h>
 
 #include "cli/bridge/halt.h"
 #include "cli/committee/for_sale.h"
@@ -13,7 +12,8 @@
 static void judge_committee(struct audit *audit,
                             const struct committee *committee,
                             const char *which,
-                            const char *trusts)
+                            const char *trusts,
+                            bool is_compared)
 {
     const struct lineage *lineage = audit->network.lineage;
     const struct committee *known =
@@ -24,6 +24,9 @@ static void judge_committee(struct audit *audit,
     if (lineage == NULL) {
         verdict = AUDIT_NOTE;
         remark = "not compared without --committee";
+    } else if (!is_compared) {
+        verdict = AUDIT_NOTE;
+        remark = "of another network than --committee, but the governance can replace it";
     } else if (known == NULL) {
         verdict = AUDIT_UNCHECKED;
         remark = "--committee lacks that epoch: dsn committee update";
@@ -36,26 +39,46 @@ static void judge_committee(struct audit *audit,
                  committee->count, audit_hex(&committee->digest).text, remark);
 }
 
+/* Without a rollup node, as of the origination. */
+static bool is_governed(const struct audit *audit)
+{
+    if (audit->node_level > 0) return audit->deciders.is_governed;
+    return audit->config.has_governance && pack_obeys_governance(audit_bytes(&audit->kernels[0]));
+}
+
+void audit_governance(struct audit *audit)
+{
+    const struct audit_file *next = audit_find_kernel(audit, &audit->values.upgrade.root);
+    struct error_line line;
+
+    if (deciders_describe(&line, &audit->deciders))
+        audit_report(audit, AUDIT_NOTE, "governance", TRUSTS_NODE, "%s", line.text);
+    else if (audit->node_level == 0 && is_governed(audit))
+        audit_report(audit, AUDIT_NOTE, "governance", "the origination", "at first %s",
+                     contract_text(audit->config.governance).text);
+    if (next != NULL && next->may_run &&
+        deciders_describe_upgrade(&line, audit_bytes(next), is_governed(audit)))
+        audit_report(audit, AUDIT_NOTE, "governance", TRUSTS_NODE, "%s: %s", next->path, line.text);
+}
+
+/* A committee only orders, so one that a governance has replaced does not matter to a new deposit. */
 void audit_committee(struct audit *audit)
 {
     static struct committee current; /* large */
-    const bool is_wrapped = pack_is_wrapped(audit_bytes(&audit->kernels[0]));
-    char path[TEZOS_PATH_BYTES];
+    const struct committee *first = &audit->config.committee;
+    const struct server node = audit_node(audit);
+    const bool may_be_replaced =
+        is_governed(audit) || (audit->deciders.rollup.values.present & ROLLUP_GOVERNANCE) != 0;
 
-    judge_committee(audit, &audit->config.committee, "at first", "the origination");
+    judge_committee(audit, first, "at first", "the origination",
+                    !may_be_replaced ||
+                        memcmp(first->network, audit->network.first.committee.network,
+                               sizeof first->network) == 0);
     if (!audit_needs_node(audit, "committee")) return;
-    (void)snprintf(path, sizeof path, "durable/wasm_2_0_0/value?key=%.100s/authorities/%" PRIu64,
-                   is_wrapped ? WRAPPED_PREFIX : audit->settings.prefix, audit->values.epoch);
-    json_t *hex = audit_ask_node(audit, audit->node_level, path);
-    const struct audit_file record = audit_decode(hex);
-    struct reader reader = reader_make(record.data, record.len);
-
-    if (committee_decode(&current, &reader) == OK)
-        judge_committee(audit, &current, "now", TRUSTS_NODE);
+    if (deciders_ask_committee(&current, &node, &audit->deciders.rollup, &audit->failure))
+        judge_committee(audit, &current, "now", TRUSTS_NODE, true);
     else
         audit_report_failure(audit, "committee");
-    free(record.data);
-    json_decref(hex);
 }
 
 static enum replacement replacement_of_rollup(const struct audit *audit)
@@ -64,7 +87,7 @@ static enum replacement replacement_of_rollup(const struct audit *audit)
 
     for (size_t i = 0; i < audit->kernels_count; i++) {
         const enum replacement replacement =
-            replacement_of_kernel(audit_bytes(&audit->kernels[i]), false);
+            replacement_of_kernel(audit_bytes(&audit->kernels[i]), is_governed(audit));
 
         if (audit->kernels[i].may_run && replacement > worst) worst = replacement;
     }
@@ -90,7 +113,10 @@ void audit_election(struct audit *audit)
                          "not checked without --committee whether the committee is for sale");
         return;
     }
-    const struct sale sale = sale_of_network(&audit->network, audit->config.namespace.number);
+    const struct sale sale =
+        sale_of_network(&audit->network, is_governed(audit) && audit->node_level > 0
+                                             ? audit->deciders.rollup.values.namespace
+                                             : audit->config.namespace.number);
     const enum replacement replacement = replacement_of_rollup(audit);
 
     if (sale.verdict == SALE_UNKNOWN)

@@ -1,6 +1,8 @@
 /* Whether only the given kernels have run, and whether another is announced. audit.h has the argument. */
 #include "cli/kernel/next_kernel.h"
 #include "cli/rollup/audit.h"
+#include "common/format/governance.h"
+#include "common/json_fields.h"
 
 #define SETTINGS_TAG 5u
 
@@ -21,9 +23,11 @@ static bool is_unknown(struct audit *audit, const struct digest *root)
 
 /* ---- by L1's inbox --------------------------------------------------------------------------- */
 
-/* Signatures are not checked, because the committee that signed may be a secret one. */
+/* Signatures are not checked, because the committee that signed may be a secret one. Nor is a decision's sender, because
+ * upgrades change the governance. */
 struct scan {
-    bool has_change; /* an announcement, or settings */
+    bool needs_receipts; /* only they show the transfers of a governance */
+    bool has_change;     /* an announcement, a decision, or settings */
     struct digest unknown;
 };
 
@@ -48,10 +52,32 @@ static void scan_message(struct scan *scan, struct audit *audit, const json_t *h
     if (is_unknown(audit, &root)) scan->unknown = root;
 }
 
+static void scan_transfer(struct scan *scan, struct audit *audit, const json_t *transfer)
+{
+    const json_t *value = json_object_get(json_object_get(transfer, "parameters"), "value");
+    uint8_t bytes[INBOX_MESSAGE_BYTES_MAX];
+    const size_t at = sizeof GOVERNANCE_MAGIC - 1;
+    struct digest root;
+    size_t len;
+
+    while (json_has_text(value, "prim", "Left") || json_has_text(value, "prim", "Right"))
+        value = json_argument(value, 0);
+    if (strncmp(json_text_of(transfer, "destination"), audit->settings.rollup,
+                strlen(audit->settings.rollup)) != 0 ||
+        !rollup_read_hex(bytes, &len, sizeof bytes, json_object_get(value, "bytes")) || len <= at ||
+        memcmp(bytes, GOVERNANCE_MAGIC, at) != 0)
+        return;
+    scan->has_change = true;
+    if (bytes[at] != GOVERNANCE_KERNEL || len != at + 1 + sizeof root) return;
+    memcpy(&root, bytes + at + 1, sizeof root);
+    if (is_unknown(audit, &root)) scan->unknown = root;
+}
+
 static bool scan_block(struct scan *scan, struct audit *audit, int32_t level)
 {
-    json_t *operations = audit_ask_l1(audit, level, "operations/3?metadata=never");
-    const bool is_read = json_is_array(operations);
+    json_t *operations = audit_ask_l1(
+        audit, level, scan->needs_receipts ? "operations/3" : "operations/3?metadata=never");
+    bool is_read = json_is_array(operations);
     const json_t *operation, *content, *message;
     size_t i, j, k;
 
@@ -59,10 +85,14 @@ static bool scan_block(struct scan *scan, struct audit *audit, int32_t level)
     {
         json_array_foreach(json_object_get(operation, "contents"), j, content)
         {
+            const json_t *receipt = json_object_get(content, "metadata");
+
             json_array_foreach(json_object_get(content, "message"), k, message)
-            {
                 scan_message(scan, audit, message);
-            }
+            json_array_foreach(json_object_get(receipt, "internal_operation_results"), k, message)
+                scan_transfer(scan, audit, message);
+            if (scan->needs_receipts && !json_is_object(receipt))
+                is_read = false; /* pruned, or too large */
         }
     }
     json_decref(operations);
@@ -75,6 +105,9 @@ static bool scan_inbox(struct audit *audit)
     const uint32_t levels = (uint32_t)(audit->final_level - audit->first_level) + 1;
     struct scan scan = {.has_change = false};
 
+    for (size_t i = 0; i < audit->kernels_count; i++)
+        scan.needs_receipts |=
+            pack_read_governance((uint8_t[L1_HASH_BYTES]){0}, audit_bytes(&audit->kernels[i]));
     if (levels > audit->settings.scan_levels) {
         (void)error_line_set(&audit->failure, OK, "the rollup's %u levels exceed --scan-levels",
                              levels);
@@ -109,7 +142,9 @@ bool audit_follow_notice(struct audit *audit,
         if (ends > (uint64_t)audit->node_level) return true;
         level = (int32_t)ends - 1;
         if (!audit_read_values(audit, &values, level)) return false;
-        if (values.upgrade.number != seen.number) return true;
+        /* A replacement or a new governance cancels it under the same number. */
+        if (values.upgrade.number != seen.number || digest_is_zero(&values.upgrade.root))
+            return true;
     }
     *ret_passed = level;
     return true;

@@ -3,14 +3,14 @@
 #include <stdlib.h>
 
 #include "common/config/config.h"
+#include "common/format/governance.h"
 #include "common/wallet/wallet.h"
 
-/* The longest value is that of /settings/next. */
-#define VALUE_BYTES_MAX (sizeof(uint32_t) + SETTINGS_BYTES_MAX)
-_Static_assert(VALUE_BYTES_MAX >= UPGRADE_REASON_BYTES_MAX, "the reason for a halt fits");
+/* The longest value is that of /successor, which came in one message. */
+#define VALUE_BYTES_MAX INBOX_MESSAGE_BYTES_MAX
 
 /* A kernel that uses the library of an earlier release may have values of its own there. */
-#define LATER_KEYS (ROLLUP_TIME | ROLLUP_HALT)
+#define LATER_KEYS (ROLLUP_TIME | ROLLUP_HALT | ROLLUP_GOVERNANCE | ROLLUP_SUCCESSOR)
 
 enum encoding {
     BYTES,    /* as the field has them */
@@ -54,6 +54,9 @@ static const struct row {
     {ROLLUP_MODE, MODE, "/mode", 0, 0},
     {ROLLUP_TIME, BYTES, L1_TIME_PATH, FIELD(time)},
     {ROLLUP_HALT, TEXT, MIGRATION_FAULT_PATH, FIELD(halt)},
+    {ROLLUP_GOVERNANCE, BYTES, GOVERNANCE_PATH, FIELD(governance)},
+    {ROLLUP_SUCCESSOR, LEADING, SUCCESSOR_PATH, FIELD(successor)},
+    {ROLLUP_BRIDGE_TERMS, LEADING, "/bridge", FIELD(bridge_terms)},
 };
 
 static const struct row *row_of(enum rollup_key key)

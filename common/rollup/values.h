@@ -28,8 +28,17 @@ enum rollup_key {
     ROLLUP_MODE = 1 << 17, /* the first kernels have it in place of the settings */
     ROLLUP_TIME = 1 << 18,
     ROLLUP_HALT = 1 << 19,
+    ROLLUP_GOVERNANCE = 1 << 20,
+    ROLLUP_SUCCESSOR = 1 << 21,
+    ROLLUP_BRIDGE_TERMS = 1 << 22,
 };
-#define ROLLUP_KEYS 20u
+#define ROLLUP_KEYS 23u
+
+/* How /successor begins. */
+struct rollup_successor {
+    uint64_t due; /* level of the replacement; 0: none waits */
+    struct digest chain_id;
+};
 
 /* /state/cursor: index u64 | batch u32 | transaction u32 | count u32 | skipped u32 | faulty u32 | digest. */
 #define ROLLUP_CURSOR_BYTES 60u
@@ -57,6 +66,12 @@ struct rollup_values {
     namespace_t namespace;
     struct l1_time time;
     char halt[UPGRADE_REASON_BYTES_MAX + 1]; /* why a failed upgrade has halted the rollup */
+    uint8_t governance[L1_HASH_BYTES];
+    struct rollup_successor successor;
+    struct {
+        uint8_t contract[L1_HASH_BYTES];
+        uint32_t timeout;
+    } bridge_terms;
 };
 
 /* Below the kernel's prefix. */

@@ -272,6 +272,15 @@ bool pack_obeys_governance(struct bytes wasm)
            NULL;
 }
 
+bool pack_read_governance(uint8_t ret_contract[CONFIG_CONTRACT_BYTES], struct bytes wasm)
+{
+    static struct config config; /* large */
+
+    if (pack_read_config(&config, wasm) != OK || !config.has_governance) return false;
+    memcpy(ret_contract, config.governance, sizeof config.governance);
+    return pack_obeys_governance(wasm);
+}
+
 bool pack_read_root(struct digest *ret_root, struct bytes installer)
 {
     struct bytes section;

@@ -55,6 +55,9 @@ bool pack_counts_appointed(struct bytes wasm);
 /* True if the kernel, wrapped or not, obeys a governance. The plain kernel and those of earlier releases ignore it. */
 bool pack_obeys_governance(struct bytes wasm);
 
+/* The KT1 hash that such a kernel is packed with. False without one. */
+bool pack_read_governance(uint8_t ret_contract[CONFIG_CONTRACT_BYTES], struct bytes wasm);
+
 /* The root of an installer's page tree. False for any other file. */
 bool pack_read_root(struct digest *ret_root, struct bytes installer);
 

@@ -25,6 +25,7 @@ NEED_NODE = "commitments committee backing halt"
 RECORD_BYTES = 41 + 4 * 68
 CUSTOM = "tests/kernel/kernel_token_library.wasm"
 OTHER_ROLLUP = "sr16gW4duQ14BRJ1Yj4HzGxgxUsZXhU8j2S2"
+GOVERNANCE = "KT1BEqzn5Wx8uJrZNvuS9DVHmLvG9td3fDLi"
 PLAIN = "rollup-kernel/kernel.wasm"
 
 
@@ -442,6 +443,56 @@ def committee_for_sale(world):
     check("--committee" in line_of(world.expect("a handover, and no --committee", "--committee", "")), "no note")
 
 
+def a_governance(world):
+    def govern(values=None):
+        world.originate(packed)
+        world.values |= {"/governance": unbase58(GOVERNANCE)} | (values or {})
+
+    packed = world.pack("governed", "--bridge", BRIDGE, "--governance", GOVERNANCE)
+    earlier = world.write("ungoverned", world.built.read_bytes().replace(b"/successor/base", b"/something/else"))
+    govern()
+    check(f"{GOVERNANCE}; no replacement" in world.expect("a governance"), "it is not shown")
+    govern({"/successor": struct.pack("<Q", 77) + bytes(33)})
+    check("replaces the committee from level 77" in world.expect("a replacement waits"), "it is not shown")
+    govern()
+    world.announced = range(FIRST, FIRST + NOTICE - 2)
+    world.history = {FIRST + NOTICE - 2: {"/upgrade": struct.pack("<QQ", 1, 0) + bytes(32)}}
+    world.expect("a replacement has cancelled an unknown kernel during its notice")
+
+    world.dsn("committee", "new", "--nodes", 4, "--dir", world.folder / "new")
+    new = "--committee", world.folder / "new/committee.json"
+    replaced = {"/authorities/0": config_of(world.pack("successor", *new).read_bytes())[1:1 + RECORD_BYTES]}
+    for values, flags, wrong in (replaced, new, ""), (replaced, (), "committee"), ({}, new, "committee"):
+        govern(values)
+        world.expect(f"replaced: {bool(values)}, and {flags}", *flags, wrong=wrong)
+    world.values |= replaced
+    world.expect("another committee without a governance", *new, wrong="committee")
+
+    handovers = write_terms(world.cluster, 2, 1)
+    govern()
+    world.expect("an open committee")
+    govern()
+    world.root, world.announced = world.root_of(earlier), range(FINAL - 5, FINAL + 1)
+    reports = [world.expect("an earlier release is announced", "--upgrades", earlier, wrong="election")]
+    govern({"/kernel/boot.wasm": earlier.read_bytes()})
+    reports.append(world.expect("it runs", "--upgrades", earlier, wrong="election"))
+    check(all("returns the power to the quorum" in report for report in reports), reports)
+    handovers.unlink()
+
+    def sent(destination):
+        value = prim("Left", {"bytes": b"DSNGOV\1".hex() + world.root})
+        transfer = {"destination": destination, "parameters": {"value": value}}
+        return {"metadata": {"internal_operation_results": [transfer]}}
+
+    for why, content, flags, unchecked in (("a decision for another rollup", sent(OTHER_ROLLUP), (), ""),
+                                           ("one of a given kernel", sent(ROLLUP), ("--upgrades", world.next), "upgrade"),
+                                           ("one of an unknown kernel", sent(ROLLUP), (), "upgrade kernels"),
+                                           ("a transfer without its receipt", {}, (), "upgrade kernels")):
+        govern()
+        world.final, world.blocks[FIRST + 3] = FIRST + 3, [content]
+        world.expect(why, *flags, has_node=False, unchecked=f"{NEED_NODE} {unchecked}")
+
+
 def short_blocks(world):
     def expect_notice(why, levels, *flags, **verdicts):
         world.l1["context/constants"] = {"minimal_block_delay": "2"}
@@ -476,7 +527,7 @@ def test(args, directory, clusters):
     world = World(cluster)
     for cases in (originations, later_kernels, announced_without_undo, returns, a_kernel_that_never_ran,
                   a_kernel_that_never_ran_needs_no_file, a_kernel_that_would_be_left_out, by_l1_alone, bridges, stakers,
-                  governance, committee_for_sale, short_blocks, bad_input):
+                  governance, committee_for_sale, a_governance, short_blocks, bad_input):
         cases(world)
 
 
