@@ -78,6 +78,7 @@ nav:
       - docs/operate/elections.md
   - Run a rollup:
       - docs/operate/tezos.md
+      - docs/operate/governance.md
       - docs/operate/sequencer.md
       - docs/operate/state-copy.md
       - docs/operate/observer.md

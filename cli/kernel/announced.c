@@ -204,8 +204,8 @@ static void show_exits(const struct announced_source *source, const char *key, c
     (void)snprintf(paid, sizeof paid, "/withdrawals/%" PRIu64 "/paid", next);
     if (next <= exits.withdrawals && read_value(&value, source, paid, &unused) == ERR_MISSING)
         printf("%s for withdrawal %" PRIu64 ", the first unpaid one of %" PRIu64
-               ". Anybody can pay "
-               "it with dsn bridge execute; if its message has expired, first run dsn bridge "
+               ". Under bridge version 2 or later, anybody ends "
+               "that with dsn bridge execute; if its message has expired, first run dsn bridge "
                "resend %" PRIu64 "\n",
                what, next, exits.withdrawals, next);
     if (exits.messages > 0)

@@ -3,7 +3,6 @@
 #include <stdio.h>
 
 #include "common/format/governance.h"
-#include "common/membership/namespace_start.h"
 
 #define BRIDGE_TYPE "or bytes (or (pair address bytes (ticket (pair nat (option bytes)))) nat)"
 

@@ -220,7 +220,8 @@ static enum status set_governance(struct config *config,
     else if (!pack_obeys_governance(wasm))
         fault = "the plain kernel and those of earlier releases would ignore it; expected a "
                 "--kernel that is built for an application, or wrapped, with this release";
-    else if (config->has_bridge && memcmp(config->governance, config->bridge.contract, L1_HASH_BYTES) == 0)
+    else if (config->has_bridge &&
+             memcmp(config->governance, config->bridge.contract, L1_HASH_BYTES) == 0)
         fault = "is the bridge, which sends no decisions; expected a contract such as a multisig";
     else if (config->settings.mode == CONFIG_MODE_REVEAL && !pack_is_wrapped(wasm))
         fault = "not with --mode reveal, where one withheld page stops every replacement";

@@ -12,7 +12,6 @@
 #include "cli/kernel/table_changes.h"
 #include "common/access/access.h"
 #include "common/config/fields.h"
-#include "common/format/governance.h"
 #include "common/format/upgrade_records.h"
 #include "sequencer/rollup/rollup.h"
 
@@ -135,10 +134,6 @@ static enum status check_succession(const struct local_trial *trial, struct erro
                               "the running kernel would refuse --kernel, which could not undo a "
                               "failed upgrade; " WITHOUT_UNDO_ADVICE);
     if (next_kernel_is_without_undo(trial->kernel)) printf("warning: " WITHOUT_UNDO_WARNING "\n");
-    const bool is_governed = durable_has(trial->before, durable_path(GOVERNANCE_PATH)) > 0 &&
-                             pack_obeys_governance(running);
-    if (deciders_describe_upgrade(error, trial->kernel, is_governed))
-        printf("warning: %s\n", error->text);
     return OK;
 }
 
@@ -184,6 +179,7 @@ static enum status rehearse(const struct flags *flags, struct bytes wasm, struct
     struct local_trial trial = {.kernel = wasm};
     struct durable *before = NULL, *after = NULL;
     char block[ROLLUP_HASH_BYTES];
+    struct deciders deciders;
     uint32_t levels;
     enum status status = check_file(wasm, flags->kernel, error);
 
@@ -196,6 +192,9 @@ static enum status rehearse(const struct flags *flags, struct bytes wasm, struct
     }
     trial.before = before;
     if (status == OK) status = check_succession(&trial, error);
+    if (status == OK) status = deciders_ask(&deciders, &node, block, "", error);
+    if (status == OK && deciders_describe_upgrade(error, wasm, deciders.is_governed))
+        printf("warning: %s\n", error->text);
     if (status == OK) status = local_trial_run(&after, &levels, &trial, error);
     if (status == OK) {
         print_migration(before, after, levels);

@@ -157,6 +157,7 @@ cluster_tests = {
   'cluster_bridge_operator': ['rollup/bridge_operator.py', 'cluster', 800, wrapped_guest],
   'cluster_bridge_tool': ['rollup/bridge_tool.py', 'cluster', 800],
   'cluster_contract': ['rollup/contract.py', 'cluster release', 800],
+  'cluster_governance_commands': ['rollup/governance_commands.py', 'cluster plain', 800, wrapped_guest],
   'cluster_ipfs': ['rollup/ipfs.py', 'cluster plain waits', 800],
   'cluster_originations': ['rollup/originations.py', 'cluster plain', 400],
   'cluster_verify_rollup': ['rollup/verify_rollup.py', 'cluster', 400, [wrapped_guest, kernel_token_library]],

@@ -485,8 +485,8 @@ def a_governance(world):
         return {"metadata": {"internal_operation_results": [transfer]}}
 
     for why, content, flags, unchecked in (("a decision for another rollup", sent(OTHER_ROLLUP), (), ""),
-                                           ("one of a given kernel", sent(ROLLUP), ("--upgrades", world.next), "upgrade"),
-                                           ("one of an unknown kernel", sent(ROLLUP), (), "upgrade kernels"),
+                                           ("a given kernel", sent(ROLLUP), ("--upgrades", world.next), "upgrade"),
+                                           ("an unknown kernel", sent(ROLLUP), (), "upgrade kernels"),
                                            ("a transfer without its receipt", {}, (), "upgrade kernels")):
         govern()
         world.final, world.blocks[FIRST + 3] = FIRST + 3, [content]
