@@ -19,15 +19,12 @@
 
 void ahead_stop_machine(struct ahead *ahead, const char *reason)
 {
-    snprintf(ahead->copy_reason, sizeof ahead->copy_reason, "%s", reason);
+    ahead_search_again(ahead, reason);
     consensus_close_stream(ahead->shared.options.consensus, ahead->follow_stream);
     ahead->follow_stream = NULL;
     early_stop(&ahead->early);
     optimistic_close(ahead->shared.optimistic);
     ahead->shared.optimistic = NULL;
-    resume_end(&ahead->start.resume);
-    rollup_copy_cancel(ahead->start.query);
-    ahead->start.query = NULL;
     ahead->log_is_stale = true;
     finality_reset(&ahead->finality);
     replay_stop(&ahead->replay);
@@ -82,7 +79,7 @@ static void drop_optimistic(struct ahead *ahead, const char *reason)
 /* A saved state that fails before it was served is no divergence. True when there was one. */
 static bool reject_if_resuming(struct ahead *ahead, const char *reason)
 {
-    if (!resume_is_active(&ahead->start.resume)) return false;
+    if (!ahead_is_resuming(ahead)) return false;
     ahead_reject_saved(ahead, reason);
     return true;
 }
@@ -143,7 +140,7 @@ static void on_view(void *context)
 /* As reject_if_resuming, for a cause that may pass: the saved state stays for a replay. */
 static bool drop_if_resuming(struct ahead *ahead, const char *reason)
 {
-    if (!resume_is_active(&ahead->start.resume)) return false;
+    if (!ahead_is_resuming(ahead)) return false;
     log_warn("optimistic: the saved state is not used: %s", reason);
     drop_optimistic(ahead, reason);
     return true;
@@ -158,7 +155,7 @@ static void on_optimistic_failed(void *context, const char *reason)
               RETRY_US / 1000000u);
     finality_note_divergence(&ahead->finality, reason);
     drop_optimistic(ahead, reason);
-    ahead->copy_retry_us = clock_now_us() + RETRY_US;
+    ahead->start.retry_us = clock_now_us() + RETRY_US;
 }
 
 /* Clients date their forced calls by this clock, so a date counts only once L1 would take it. */
@@ -196,7 +193,7 @@ static void on_follow_ended(void *context, const struct stream_end *end)
 
     if (drop_if_resuming(ahead, end->reason)) return;
     drop_optimistic(ahead, end->reason);
-    ahead->copy_retry_us = clock_now_us() + RETRY_US;
+    ahead->start.retry_us = clock_now_us() + RETRY_US;
 }
 
 void ahead_follow(struct ahead *ahead)
@@ -204,7 +201,7 @@ void ahead_follow(struct ahead *ahead)
     const struct resume *resume = &ahead->start.resume;
     const uint64_t given = optimistic_given(ahead->shared.optimistic);
     /* Only the members can confirm a saved pre-block that the rollup has not applied. */
-    const bool confirm = resume_is_active(resume) && given == resume->index &&
+    const bool confirm = ahead_is_resuming(ahead) && given == resume->index &&
                          given > ahead->shared.rollup->state.applied;
     const struct consensus_follow follow = {
         .from = u64_min(given - confirm, early_certified_limit(&ahead->early)),
@@ -242,6 +239,7 @@ void ahead_start_machine(struct ahead *ahead, struct durable *durable, const str
     memcpy(options.address, ahead->shared.rollup->address, sizeof options.address);
     if (options.is_wrapped) drops_note(&ahead->drops, durable, clock_now_us());
     ahead->shared.optimistic = optimistic_open(&options, durable);
+    ahead->start.stage = SEARCH_FOUND; /* unless the caller begins to resume */
 }
 
 /* The kernel of a finalized block after the handover that waits. */
@@ -348,7 +346,7 @@ static void check(struct ahead *ahead)
 static void wait_for_outcomes(struct ahead *ahead)
 {
     ahead_stop_machine(ahead, CLOSED_TEXT);
-    ahead->start.tried_saved = false;
+    ahead_retry_saved(ahead);
     outcomes_probe(ahead->shared.outcomes);
 }
 
@@ -357,7 +355,7 @@ void ahead_take_head(struct ahead *ahead)
     if (outcomes_is_closed(ahead->shared.outcomes)) wait_for_outcomes(ahead);
     outcomes_retry(ahead->shared.outcomes);
     anchor_take_head(&ahead->anchor);
-    ahead_find_state(ahead);
+    ahead_search(ahead);
     note_time(ahead, chain_latest_time_ms(ahead->shared.options.chain));
     if (ahead->shared.optimistic != NULL) optimistic_take_head(ahead->shared.optimistic);
     if (ahead->shared.optimistic != NULL) check(ahead);
@@ -368,7 +366,7 @@ void ahead_take_head(struct ahead *ahead)
     if (ahead->shared.optimistic != NULL)
         read_log(ahead);
     else
-        ahead_find_state(ahead);
+        ahead_search(ahead);
     ahead_announce(ahead);
 }
 
@@ -407,7 +405,7 @@ static const char *lack(const struct ahead *ahead)
     if (progress != NULL) return progress;
     return ahead->shared.optimistic != NULL && anchor_is_waiting(&ahead->anchor)
                ? "asking the members whether the stored outcomes belong to their chain"
-               : ahead->copy_reason;
+               : ahead->start.reason;
 }
 
 const struct durable *ahead_state(const struct ahead *ahead, const char **ret_reason)

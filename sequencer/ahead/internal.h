@@ -13,16 +13,34 @@
 /* What failed for a reason that levels do not mend (history that is gone, another kernel) is tried again after so long. */
 #define RETRY_US 30000000u
 
+/* The search for a state to run the machine on. ahead_search takes the next step.
+ *
+ *   LOADING -> SAVED -> RESUMING -> FOUND
+ *                |         |          ^
+ *                +------> COPY <------+
+ *
+ * A store of outcomes that closes leads back to SAVED. A copy that has begun goes on in that stage. One also begins beside a slow
+ * RESUMING, and the first to finish leads to FOUND. */
+enum search_stage {
+    SEARCH_LOADING,  /* the saved state is being read from the disk */
+    SEARCH_SAVED,    /* it has not been tried yet, if there is one */
+    SEARCH_RESUMING, /* the machine runs on it, and resume.h decides whether it may be served */
+    SEARCH_COPY,     /* there is no machine, and its state must come from the rollup node */
+    SEARCH_FOUND,    /* the machine runs on a state that was copied or confirmed */
+};
+
 struct ahead_start {
+    enum search_stage stage;
+    char reason[256];          /* why the search has not ended */
     struct state_saver *saver; /* NULL: no data directory */
-    bool loading;
-    bool tried_saved;
     struct resume resume;
     struct event *poll;
     struct event *compiler_poll;
     struct rollup_copy *query; /* of a few values, for the running machine */
-    struct rollup_copy *copy;  /* of the kernel, for the next machine */
-    struct copier *copier;     /* of its state */
+    bool is_copying;
+    uint64_t retry_us;        /* no copy begins before */
+    struct rollup_copy *copy; /* of the kernel, for the next machine */
+    struct copier *copier;    /* of its state */
     uint64_t copied_index;
     char block[ROLLUP_HASH_BYTES];
     uint64_t copy_us; /* when it began */
@@ -45,10 +63,7 @@ struct ahead {
     struct drops drops;
     void (*on_progress)(void *context);
     void *progress_context;
-    bool log_is_stale; /* it is being read for a machine that has stopped */
-    bool copying;
-    uint64_t copy_retry_us; /* no copy before */
-    char copy_reason[256];
+    bool log_is_stale;      /* it is being read for a machine that has stopped */
     bool reading_log;       /* of the bridge, */
     uint64_t log_finalized; /* since this pre-block was known to be final */
     uint64_t rewinds;
@@ -71,14 +86,24 @@ void ahead_keep_for_replay(struct ahead *ahead);
 /* Advances the finality of outcomes, and tells the watcher. */
 void ahead_announce(struct ahead *ahead);
 
-/* Resumes or copies, unless a state is served. */
-void ahead_find_state(struct ahead *ahead);
+/* One step of the search, at each head. */
+void ahead_search(struct ahead *ahead);
+
+/* The machine stops. After ahead_retry_saved, the next one may start from the saved state. */
+void ahead_search_again(struct ahead *ahead, const char *reason);
+void ahead_retry_saved(struct ahead *ahead);
+
+static inline bool ahead_is_resuming(const struct ahead *ahead)
+{
+    return ahead->start.stage == SEARCH_RESUMING;
+}
+
 double ahead_saved_index(const struct ahead *ahead); /* -1: nothing is saved */
 
 static inline bool ahead_serves_state(const struct ahead *ahead)
 {
     return ahead->shared.optimistic != NULL && optimistic_has_view(ahead->shared.optimistic) &&
-           !resume_is_active(&ahead->start.resume) && !anchor_is_waiting(&ahead->anchor) &&
+           !ahead_is_resuming(ahead) && !anchor_is_waiting(&ahead->anchor) &&
            !outcomes_is_closed(ahead->shared.outcomes) && !ahead->early.is_contradicted;
 }
 

@@ -12,7 +12,7 @@ static const struct timeval resume_poll = {0, 10000};
 
 static void set_reason(struct ahead *ahead, const char *reason)
 {
-    snprintf(ahead->copy_reason, sizeof ahead->copy_reason, "%s", reason);
+    snprintf(ahead->start.reason, sizeof ahead->start.reason, "%s", reason);
 }
 
 struct rollup_copy *ahead_fetch_kernel(struct ahead *ahead,
@@ -68,7 +68,7 @@ enum status ahead_load_kernel(const char **ret_reason,
 static void end_copy(struct ahead *ahead, const char *reason)
 {
     ahead->start.copy = NULL;
-    ahead->copying = false;
+    ahead->start.is_copying = false;
     set_reason(ahead, reason);
 }
 
@@ -87,7 +87,7 @@ static void on_copied(void *context, struct durable *durable, const char *failur
     if (failure != NULL) {
         log_warn("optimistic: %s", failure);
         end_copy(ahead, failure);
-        ahead->copy_retry_us = clock_now_us() + copier_pause_us(ahead->start.copier);
+        ahead->start.retry_us = clock_now_us() + copier_pause_us(ahead->start.copier);
         return;
     }
     end_copy(ahead, "");
@@ -124,7 +124,7 @@ static void on_kernel(void *context, struct durable *durable, const char *failur
     } else if ((status = ahead_load_kernel(&cause, ahead, durable)) == ENGINE_COMPILING) {
         end_copy(ahead, cause);
     } else if (status != OK) {
-        char reason[sizeof ahead->copy_reason];
+        char reason[sizeof ahead->start.reason];
 
         if (ahead->shared.options.kernel_is_pinned)
             snprintf(reason, sizeof reason, "%s: --kernel, --next-kernel", cause);
@@ -132,8 +132,8 @@ static void on_kernel(void *context, struct durable *durable, const char *failur
             snprintf(reason, sizeof reason, "the rollup's kernel cannot run: %s", cause);
         if (status != ERR_IO) copier_discard(ahead->start.copier); /* a newer block may do */
         end_copy(ahead, reason);
-        log_warn("optimistic: %s", ahead->copy_reason);
-        ahead->copy_retry_us = clock_now_us() + RETRY_US;
+        log_warn("optimistic: %s", ahead->start.reason);
+        ahead->start.retry_us = clock_now_us() + RETRY_US;
     } else {
         const struct rollup_copy_options request =
             shared_copy_options(&ahead->shared, on_copied, ahead, ahead->start.block);
@@ -150,7 +150,7 @@ static void on_finalized(void *context, const json_t *json, const char *failure)
     struct ahead *ahead = context;
     struct ahead_start *start = &ahead->start;
 
-    if (ahead->shared.rollup->stopped || !ahead->copying || start->copy != NULL ||
+    if (ahead->shared.rollup->stopped || !ahead->start.is_copying || start->copy != NULL ||
         copier_is_running(start->copier))
         return;
     if (failure == NULL && rollup_read_hash(start->block, json))
@@ -164,7 +164,7 @@ static void begin_copy(struct ahead *ahead)
 {
     struct ahead_start *start = &ahead->start;
 
-    if (ahead->copying || clock_now_us() < ahead->copy_retry_us ||
+    if (ahead->start.is_copying || clock_now_us() < ahead->start.retry_us ||
         engine_is_compiling(ahead->shared.engine))
         return;
     if (copier_is_loading(start->copier)) {
@@ -178,7 +178,7 @@ static void begin_copy(struct ahead *ahead)
     const struct state_identity identity = shared_identity(&ahead->shared);
     const char *unfinished = copier_block(start->copier, &identity);
 
-    ahead->copying = true;
+    ahead->start.is_copying = true;
     if (unfinished == NULL &&
         (ahead->shared.rollup->state.items > 0 || ahead->shared.rollup->is_wrapped)) {
         rollup_get(ahead->shared.rollup->client, on_finalized, ahead,
@@ -195,7 +195,7 @@ static void tend_copy(struct ahead *ahead)
 {
     const struct ahead_start *start = &ahead->start;
 
-    if (ahead->copying)
+    if (ahead->start.is_copying)
         copier_take_head(start->copier);
     else if (ahead_serves_state(ahead) &&
              (start->saver == NULL || ahead_saved_index(ahead) >= (double)start->copied_index))
@@ -238,6 +238,7 @@ static void on_expected(void *context, struct durable *durable, const char *fail
         log_info("optimistic: resumed from the state saved at pre-block %" PRIu64,
                  start->resume.index);
         resume_end(&start->resume);
+        start->stage = SEARCH_FOUND;
         anchor_confirm(&ahead->anchor);
         cancel_copy(ahead);
         ahead_announce(ahead);
@@ -258,7 +259,7 @@ static void on_resume_poll(evutil_socket_t fd, short what, void *context)
 
     (void)fd;
     (void)what;
-    if (!resume_is_active(&start->resume)) return;
+    if (!ahead_is_resuming(ahead)) return;
     if (start->query == NULL && resume_has_caught_up(&start->resume, ahead->shared.optimistic,
                                                      &ahead->shared.rollup->state))
         start->query = shared_start_copy(&ahead->shared, on_expected, ahead, "finalized",
@@ -300,20 +301,21 @@ static enum status load_saved_kernels(const char **ret_reason,
                                                : status;
 }
 
-/* False while its kernel is being compiled. */
-static bool begin_resume(struct ahead *ahead, const struct saved_state *saved)
+/* Stays in SEARCH_SAVED while its kernel is being compiled. */
+static void begin_resume(struct ahead *ahead, const struct saved_state *saved)
 {
     const struct state_identity identity = shared_identity(&ahead->shared);
     const char *reason;
     enum status status;
 
+    ahead->start.stage = SEARCH_COPY;
     if (!digest_equal(&saved->identity.network, &identity.network)) {
         reject_foreign(ahead, &saved->identity.network, &identity.network);
     } else if (memcmp(&saved->identity, &identity, sizeof identity) != 0) {
         ahead_reject_saved(ahead, "it belongs to another rollup or --kernel-state");
     } else if ((status = load_saved_kernels(&reason, ahead, saved)) == ENGINE_COMPILING) {
         set_reason(ahead, reason);
-        return false;
+        ahead->start.stage = SEARCH_SAVED;
     } else if (status != OK) {
         log_warn("optimistic: the saved state is not used: %s",
                  ahead->shared.options.kernel_is_pinned ? "--kernel does not name its kernel"
@@ -324,10 +326,10 @@ static bool begin_resume(struct ahead *ahead, const struct saved_state *saved)
         recording_start(&ahead->recording, true);
         resume_begin(&ahead->start.resume, ahead->shared.optimistic, ahead->shared.rollup->prefix,
                      clock_now_us());
+        ahead->start.stage = SEARCH_RESUMING;
         set_reason(ahead, "the saved state is catching up with the rollup");
         ahead_follow(ahead);
     }
-    return true;
 }
 
 static void keep_resuming(struct ahead *ahead)
@@ -336,7 +338,7 @@ static void keep_resuming(struct ahead *ahead)
 
     if (!ahead_check_saved(ahead, state->applied, &state->applied_digest)) return;
     event_add(ahead->start.poll, &resume_poll);
-    if (ahead->copying || engine_is_compiling(ahead->shared.engine) ||
+    if (ahead->start.is_copying || engine_is_compiling(ahead->shared.engine) ||
         !resume_is_slow(&ahead->start.resume, ahead->shared.optimistic, state, clock_now_us()))
         return;
     log_warn("optimistic: the saved state is at pre-block %" PRIu64 " and the rollup at %" PRIu64
@@ -345,31 +347,59 @@ static void keep_resuming(struct ahead *ahead)
     begin_copy(ahead);
 }
 
-void ahead_find_state(struct ahead *ahead)
+/* Stays in SEARCH_SAVED while it must wait. */
+static void try_saved(struct ahead *ahead)
+{
+    const struct saved_state *saved = state_saver_state(ahead->start.saver);
+
+    if (saved == NULL)
+        ahead->start.stage = SEARCH_COPY;
+    else if (rollup_view_is_behind(ahead->shared.rollup))
+        set_reason(ahead, "the rollup node is behind L1"); /* its old blocks would contradict it */
+    else
+        begin_resume(ahead, saved);
+}
+
+/* ---- the search ------------------------------------------------------------------------------ */
+
+/* A stage that ends leads to the next one in the same step. */
+void ahead_search(struct ahead *ahead)
+{
+    const struct ahead_start *start = &ahead->start;
+
+    CHECK((ahead->shared.optimistic != NULL) ==
+          (start->stage == SEARCH_RESUMING || start->stage == SEARCH_FOUND));
+    CHECK(resume_is_active(&start->resume) == (start->stage == SEARCH_RESUMING));
+    if (outcomes_is_closed(ahead->shared.outcomes)) return;
+    if (start->stage == SEARCH_SAVED) try_saved(ahead);
+    if (start->stage == SEARCH_LOADING || start->stage == SEARCH_SAVED) return;
+    tend_copy(ahead);
+    if (start->stage == SEARCH_RESUMING) keep_resuming(ahead);
+    if (start->stage == SEARCH_COPY) begin_copy(ahead);
+}
+
+void ahead_search_again(struct ahead *ahead, const char *reason)
 {
     struct ahead_start *start = &ahead->start;
-    const struct saved_state *saved = state_saver_state(start->saver);
 
-    if (start->loading || outcomes_is_closed(ahead->shared.outcomes)) return;
-    if (!start->tried_saved && saved != NULL) {
-        if (rollup_view_is_behind(
-                ahead->shared.rollup)) { /* its old blocks would contradict the saved state */
-            set_reason(ahead, "the rollup node is behind L1");
-            return;
-        }
-        if (!begin_resume(ahead, saved)) return;
-    }
-    start->tried_saved = true;
-    tend_copy(ahead);
-    if (resume_is_active(&start->resume)) keep_resuming(ahead);
-    if (ahead->shared.optimistic == NULL) begin_copy(ahead);
+    set_reason(ahead, reason);
+    resume_end(&start->resume);
+    rollup_copy_cancel(start->query);
+    start->query = NULL;
+    if (start->stage == SEARCH_RESUMING || start->stage == SEARCH_FOUND) start->stage = SEARCH_COPY;
+}
+
+void ahead_retry_saved(struct ahead *ahead)
+{
+    CHECK(ahead->shared.optimistic == NULL);
+    if (ahead->start.stage != SEARCH_LOADING) ahead->start.stage = SEARCH_SAVED;
 }
 
 static void on_loaded(void *context)
 {
     struct ahead *ahead = context;
 
-    ahead->start.loading = false;
+    ahead->start.stage = SEARCH_SAVED;
     set_reason(ahead, "the rollup was not reached yet");
     if (ahead->shared.rollup->has_state && !ahead->shared.rollup->stopped) ahead_take_head(ahead);
 }
@@ -471,8 +501,8 @@ struct ahead *ahead_open(const struct ahead_options *options)
     CHECK(start->poll != NULL && start->compiler_poll != NULL);
     start->copier = copier_open(&(struct copier_options){
         options->base, options->rollup, options->copy_directory, on_copy_loaded, ahead});
-    if (ahead->shared.options.state_directory == NULL) return ahead;
-    start->loading = true;
+    start->stage = options->state_directory == NULL ? SEARCH_SAVED : SEARCH_LOADING;
+    if (start->stage == SEARCH_SAVED) return ahead;
     set_reason(ahead, "loading the saved state");
     start->saver = state_saver_open(&(struct state_saver_options){
         .base = ahead->shared.options.base,
