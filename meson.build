@@ -47,7 +47,8 @@ foreach folder : ['common', 'proto', 'clients/grpc',
     'consensus/order', 'consensus/core', 'consensus/pacing', 'consensus/succession', 'consensus/mesh', 'consensus/store',
     'consensus/api', 'consensus/worker', 'consensus/compat/gaps', 'consensus/history', 'consensus/compat/migration',
     'consensus/signer', 'consensus/node',
-    'devnet/l1', 'devnet/committee', 'rollup-kernel', 'sequencer', 'observer', 'cli', 'consensus/tools', 'clients/c', 'packaging']
+    'devnet/l1', 'devnet/committee', 'devnet/mocks',
+    'rollup-kernel', 'sequencer', 'observer', 'cli', 'consensus/tools', 'clients/c', 'packaging']
   subdir(folder)
 endforeach
 alias_target('programs', dsn_tool, dsn_node, dsn_signer, dsn_sequencer, dsn_feeder, dsn_observer, dsn_rollup, dsn_listener,

@@ -83,7 +83,8 @@ ROOMS = [
     ("programs", "sequencer/ahead", "ahead.h", "agreed shared rollup-kernel/host sequencer/plan sequencer/source sequencer/rollup sequencer/chain sequencer/outcomes sequencer/calls"),
     ("programs", "sequencer/feeder", "feeder.h", "agreed shared rollup-kernel/host sequencer/source sequencer/rollup"),
     ("programs", "devnet/committee", "*.h", "agreed shared rollup-kernel/host sequencer/plan sequencer/source"),
-    ("programs", "sequencer", "-", "agreed shared clients/grpc/members rollup-kernel/host devnet/l1 devnet/committee sequencer/source sequencer/rollup sequencer/chain sequencer/posting sequencer/ahead sequencer/rows"),
+    ("programs", "sequencer", "sequencer.h settings.h kernel_flag.h scratch.h", "agreed shared clients/grpc/members rollup-kernel/host sequencer/source sequencer/rollup sequencer/chain sequencer/posting sequencer/ahead sequencer/rows"),
+    ("programs", "devnet/mocks", "mocks.h", "agreed shared rollup-kernel/host devnet/l1 devnet/committee sequencer"),
 ]
 FREESTANDING_ROOMS = ("common/format", "common/wallet", "common/wrapped", "consensus/order", "consensus/core", "consensus/succession",
                       "common/tables", "rollup-kernel/application", "rollup-kernel/kernel")
@@ -192,9 +193,11 @@ def check_file(path, room, lines):
             other = room_of(included)
             if not os.path.exists(included) or not other:
                 report(path, number, f'"{included}" is not a path from the root into a room')
+            elif (path, included) == ("sequencer/main.c", "devnet/mocks/mocks.h"):
+                pass  # the program stands above both its library and the imitations
             elif other != room and not {other[0], other[1]} & set(below.split()):
                 report(path, number, f'{folder} may not include {other[1]} ("{included}")')
-            elif included.startswith("devnet/") and not path.startswith("devnet/") and path != "sequencer/main.c":
+            elif included.startswith("devnet/") and not path.startswith("devnet/"):
                 report(path, number, f'only sequencer/main.c may include an imitation ("{included}")')
             elif other != room and not {"*.h", included[len(other[1]) + 1:]} & set(other[2].split()):
                 report(path, number, f'"{included}" is inside {other[1]}, whose door is {other[2]}')

@@ -16,11 +16,10 @@
 #include "common/key_tables/key_tables.h"
 #include "common/log.h"
 #include "common/service/service.h"
-#include "devnet/committee/mock_consensus.h"
-#include "devnet/committee/mock_kernel.h"
-#include "devnet/l1/local_rollup.h"
+#include "devnet/mocks/mocks.h"
 #include "rollup-kernel/host/host.h"
 #include "sequencer/api/http_api.h"
+#include "sequencer/kernel_flag.h"
 #include "sequencer/scratch.h"
 #include "sequencer/sequencer.h"
 #include "sequencer/settings.h"
@@ -38,9 +37,8 @@ struct program {
     struct http_api *api;
     struct server_access access;        /* to us */
     struct client_access client_access; /* of us to others */
-    struct local_rollup *rollup;
-    bool rollup_failed;
-    char directory[1024]; /* of the mocks, and of compiled kernels */
+    struct mocks *mocks;
+    char directory[MOCKS_DIRECTORY_BYTES]; /* of the mocks, and of compiled kernels */
     char kernel_cache[1024 + 16];
     char state_directory[1024 + 16];
     char copy_directory[1024 + 16];
@@ -48,23 +46,7 @@ struct program {
     char calls_directory[1024 + 16];
     int scratch_lock; /* if `temporary` */
     bool temporary;   /* it is removed at the end */
-    char kernel[2048];
-    bool is_built;             /* and not packed: --kernel is under construction */
-    bool is_wrapped;           /* that one */
-    struct mock_kernel *watch; /* of it */
-    struct engine *compiler;   /* of its next version, or NULL */
-    bool again;                /* there is a new one */
-    bool is_reloaded;          /* this run began with a new one */
 };
-
-/* The mock's log line says why. */
-static void on_rollup_failed(void *context)
-{
-    struct program *program = context;
-
-    program->rollup_failed = true;
-    event_base_loopbreak(program->base);
-}
 
 static enum status parse_publisher(struct sequencer_options *options,
                                    const char *url,
@@ -84,41 +66,6 @@ static bool is_set(const char *text)
     return text[0] != '\0';
 }
 
-/* The packed kernel must have been made for this committee and namespace. */
-static enum status check_kernel(const char *path,
-                                const struct committee *committee,
-                                namespace_t ns,
-                                struct error_line *error)
-{
-    static struct config config;
-    struct error_line unread;
-    uint8_t *data;
-    size_t len;
-
-    enum status status = kernel_file_read(&data, &len, path, &unread);
-    if (status != OK) return error_line_set(error, file_blame(status), "--kernel: %s", unread.text);
-    status = pack_read_config(&config, (struct bytes){data, len});
-    free(data);
-    if (status != OK)
-        return error_line_set(error, ERR_CONFIG, "--kernel: %s: %s", path,
-                              status == ERR_NOT_FOUND ? "not packed (dsn kernel pack)"
-                                                      : status_text(status));
-    if (config.namespace.number != ns)
-        return error_line_set(error, ERR_CONFIG,
-                              "--kernel: %s: packed for namespace %u; expected namespace %u", path,
-                              config.namespace.number, ns);
-    const struct digest id = namespace_chain_id(&committee->digest, ns);
-    const bool is_same_chain = ns == 0 ? config.committee.epoch == committee->epoch
-                                       : digest_equal(&config.namespace.chain_id, &id);
-    const struct network_name found = network_name_of(&config.committee),
-                              own = network_name_of(committee);
-    struct error_line line = {"it is of another epoch"};
-    if (ns > 0) line = (struct error_line){"it has another chain id"};
-    if (network_name_check(&found, &own, "it", &line) == OK && is_same_chain) return OK;
-    return error_line_set(error, ERR_CONFIG, "--kernel: %s: packed for another committee: %s", path,
-                          line.text);
-}
-
 /* The directory of the mocks: the one asked for, or a temporary one. */
 static enum status open_directory(struct program *program, struct error_line *error)
 {
@@ -132,7 +79,7 @@ static enum status open_directory(struct program *program, struct error_line *er
         return error_line_set(error, file_blame(ERR_IO), "--data-dir: %s: %s", program->directory,
                               strerror(errno));
     }
-    if (!settings->mock_consensus && !settings->mock_rollup && !is_set(settings->kernel) &&
+    if (!mocks_are_used(program->mocks) && !is_set(settings->kernel) &&
         !is_set(settings->next_kernel))
         return OK;
     program->scratch_lock = scratch_open(program->directory, sizeof program->directory);
@@ -167,21 +114,15 @@ static enum status open_consensus(struct program *program, struct error_line *er
         .access = &program->client_access,
     };
 
-    if (settings->mock_consensus && settings->namespace > 0)
-        return error_line_set(
-            error, ERR_CONFIG,
-            "--namespace: unknown namespace %u; --mock-consensus has only namespace 0",
-            settings->namespace);
-    if (settings->mock_consensus && settings->own_node_url.count > 0)
-        return error_line_set(error, ERR_CONFIG, "--own-node-url: --mock-consensus has no members");
-    if (settings->mock_consensus) {
+    enum status status = mocks_open_committee(program->mocks, &program->consensus, error);
+    if (status != OK) return status;
+    if (program->consensus != NULL) {
         program->start = &program->network.first.committee;
-        return mock_consensus_open(&program->consensus, &program->network.first, program->base,
-                                   program->directory, error);
+        return OK;
     }
     if (!is_set(settings->committee))
         return error_line_set(error, ERR_CONFIG, "--committee: required without --mock-consensus");
-    enum status status =
+    status =
         handovers_load_network(&program->network, settings->committee, settings->namespace, error);
     if (status != OK) return file_blame(status);
     status = open_namespace(program, error);
@@ -189,129 +130,42 @@ static enum status open_consensus(struct program *program, struct error_line *er
     return consensus_client_open(&program->consensus, program->base, &options, error);
 }
 
-static enum status find_kernel(struct engine *engine,
-                               const char *flag,
-                               const char *kernel,
-                               struct error_line *error)
-{
-    struct error_line unread;
-    uint8_t *data;
-    size_t len;
-    engine_entry *entry;
-    const char *reason;
-
-    enum status status = kernel_file_read(&data, &len, kernel, &unread);
-    if (status != OK) return error_line_set(error, file_blame(status), "%s: %s", flag, unread.text);
-    status = engine_find(&entry, &reason, engine, (struct bytes){data, len});
-    if (status != OK) (void)error_line_set(error, status, "%s: %s: %s", flag, kernel, reason);
-    free(data);
-    return status;
-}
-
-/* Before the sequencer serves, so that a kernel that cannot run ends the start. */
-static enum status compile_kernel(struct program *program,
-                                  const char *flag,
-                                  const char *kernel,
-                                  struct error_line *error)
-{
-    struct engine *engine = engine_new(program->kernel_cache);
-    const enum status status = find_kernel(engine, flag, kernel, error);
-
-    engine_close(engine);
-    return status;
-}
-
-static enum status pack_mock_kernel(struct program *program, struct error_line *error)
-{
-    const struct settings *settings = &program->settings;
-    const struct config_namespace ns =
-        pack_namespace(&program->network.first.committee, (namespace_t)settings->namespace);
-    const struct mock_kernel_source source = {program->is_built ? settings->kernel : NULL,
-                                              settings->parameters,
-                                              settings->setup,
-                                              settings->preimages,
-                                              settings->wrapping,
-                                              settings->kernel_state.count > 0};
-
-    return mock_kernel_pack(&program->is_wrapped, program->kernel, &source, program->start, ns,
-                            error);
-}
-
 /* Which packed kernel belongs here, if any; the mocks need one. */
 static enum status open_kernel(struct program *program, struct error_line *error)
 {
     const struct settings *settings = &program->settings;
-    const struct committee *committee = &program->network.first.committee;
-    const namespace_t ns = (namespace_t)settings->namespace;
+    const char *cache = program->kernel_cache, *kernel = "";
     enum status status = OK;
 
     if (is_set(program->directory))
         snprintf(program->kernel_cache, sizeof program->kernel_cache, "%s/kernels",
                  program->directory);
     if (is_set(settings->next_kernel))
-        status = compile_kernel(program, "--next-kernel", settings->next_kernel, error);
-    if (status != OK) return status;
-    program->is_built = settings->mock_rollup && mock_kernel_is_built(settings->kernel);
-    if (!program->is_built &&
-        mock_kernel_refuse_wrapping(settings->setup, &settings->wrapping, error) != OK)
-        return ERR_CONFIG;
-    if (is_set(settings->kernel) && !program->is_built) {
-        snprintf(program->kernel, sizeof program->kernel, "%s", settings->kernel);
-    } else {
-        if (!settings->mock_consensus && !settings->mock_rollup) return OK;
-        snprintf(program->kernel, sizeof program->kernel, "%s/kernel.wasm", program->directory);
-        status = pack_mock_kernel(program, error);
-    }
-    if (status == OK) status = check_kernel(program->kernel, committee, ns, error);
-    return status == OK ? compile_kernel(program, "--kernel", program->kernel, error) : status;
+        status = kernel_flag_compile(cache, "--next-kernel", settings->next_kernel, error);
+    if (status == OK) status = mocks_pack_kernel(program->mocks, &kernel, program->start, error);
+    if (status != OK || !is_set(kernel)) return status;
+    status = kernel_flag_check(kernel, &program->network.first.committee,
+                               (namespace_t)settings->namespace, error);
+    return status == OK ? kernel_flag_compile(cache, "--kernel", kernel, error) : status;
 }
 
-static enum status open_mock_rollup(struct program *program,
-                                    struct sequencer_options *options,
-                                    struct error_line *error)
+/* Only with --data-dir does anything outlast the process. */
+static void name_stores(struct program *program, struct sequencer_options *options)
 {
-    const struct settings *settings = &program->settings;
-    char directory[sizeof program->directory + 16];
-    char journal[sizeof directory];
-    char address[BASE58_TEXT_MAX];
-    struct local_rollup_options mock = {
-        .node = {.data_directory = directory,
-                 .kernel = program->kernel,
-                 .kernel_cache = program->kernel_cache,
-                 .preimages = is_set(settings->preimages) ? settings->preimages : NULL,
-                 .logs_debug = program->is_wrapped,
-                 .slow_vm_fallback = program->is_wrapped, /* for a guest's extra stack */
-                 .ledger.cement_levels = ROLLUP_FINALITY,
-                 .batching_keys = settings->batching_keys},
-        .address = {"127.0.0.1", (uint16_t)settings->mock_rollup_port},
-        .any_host = settings->allow_any_host,
-        .block_time_us = settings->block_time,
-        .committee_path = settings->mock_consensus ? NULL : settings->committee,
-        .asks_members = program->is_reloaded, /* a start must not wait for them */
-        .network = options->committee->digest,
-        .on_failed = on_rollup_failed,
-        .context = program,
-    };
-
-    snprintf(directory, sizeof directory, "%s/rollup", program->directory);
-    if (program->is_built) { /* another kernel, but the same rollup to who signs for it */
-        /* Calls are signed for an address, so each namespace needs its own. */
-        const struct digest id =
-            namespace_chain_id(&options->committee->digest, options->namespace);
-
-        scratch_delete_tree(directory);
-        base58_encode(address, BASE58_ROLLUP, id.bytes);
-        mock.node.rollup_address = address;
-        snprintf(journal, sizeof journal, "%s/transfers.log", program->directory);
-        mock.node.ledger.journal = journal;
-    }
-    enum status status = local_rollup_open(&program->rollup, program->base, &mock, error);
-    if (status != OK) return status;
-    options->rollup_node = mock.address;
-    options->rollup_node.port = local_rollup_port(program->rollup);
-    options->batcher = options->publisher = options->rollup_node;
-    options->publisher_path = "/publisher/1"; /* its separate node for DAL slots */
-    return OK;
+    if (program->kernel_cache[0] != '\0') options->kernel_cache = program->kernel_cache;
+    if (!is_set(program->settings.data_dir)) return;
+    snprintf(program->state_directory, sizeof program->state_directory, "%s/optimistic",
+             program->directory);
+    (void)snprintf(program->copy_directory, sizeof program->copy_directory, "%s/optimistic.part",
+                   program->directory);
+    snprintf(program->outcome_directory, sizeof program->outcome_directory, "%s/outcomes",
+             program->directory);
+    (void)snprintf(program->calls_directory, sizeof program->calls_directory, "%s/calls",
+                   program->directory);
+    options->state_directory = program->state_directory;
+    options->copy_directory = program->copy_directory;
+    options->outcome_directory = program->outcome_directory;
+    options->calls_directory = program->calls_directory;
 }
 
 static enum status open_rollup(struct program *program,
@@ -321,7 +175,7 @@ static enum status open_rollup(struct program *program,
     const struct settings *settings = &program->settings;
     bool tls;
 
-    if (settings->mock_rollup) return open_mock_rollup(program, options, error);
+    if (settings->mock_rollup) return mocks_open_rollup(program->mocks, options, error);
     enum status status = address_read_flag(&options->rollup_node, &tls, "--rollup-node-url",
                                            settings->rollup_node_url, error);
     if (status == OK && tls) options->rollup_node_tls = program->client_access.roots;
@@ -426,6 +280,8 @@ static enum status open_program(void *context, struct event_base *base, struct e
                               settings->node_id, settings->sequencers);
     if (settings->sequencers == 1) options.self = 0;
     program->base = base;
+    mocks_begin(program->mocks, (struct mocks_run){base, program->directory, program->kernel_cache,
+                                                   &program->network});
     enum status status = service_read_address(&address, names_given("--http-listen").text,
                                               settings->rpc_addr, settings->rpc_port, error);
     if (status == OK) status = open_access(program, &address, error);
@@ -435,29 +291,13 @@ static enum status open_program(void *context, struct event_base *base, struct e
         status = preimages_open(&program->preimages, settings->preimages, NULL, error);
     if (status == OK) status = open_consensus(program, error);
     if (status == OK) status = open_kernel(program, error);
+    name_stores(program, &options);
     if (status == OK) status = open_rollup(program, &options, error);
     if (status == OK) status = open_l1(program, &options, error);
     if (status != OK) return status;
-    if (program->is_wrapped) options.kernel_is_pinned = false; /* its author tries upgrades */
     options.consensus = program->consensus;
     options.balance = program->balance;
     options.preimages = program->preimages;
-    if (program->kernel_cache[0] != '\0') options.kernel_cache = program->kernel_cache;
-    snprintf(program->state_directory, sizeof program->state_directory, "%s/optimistic",
-             program->directory);
-    (void)snprintf(program->copy_directory, sizeof program->copy_directory, "%s/optimistic.part",
-                   program->directory);
-    snprintf(program->outcome_directory, sizeof program->outcome_directory, "%s/outcomes",
-             program->directory);
-    (void)snprintf(program->calls_directory, sizeof program->calls_directory, "%s/calls",
-                   program->directory);
-    /* A kernel under construction gets a new rollup at each start. */
-    if (is_set(settings->data_dir) && !program->is_built) {
-        options.state_directory = program->state_directory;
-        options.copy_directory = program->copy_directory;
-        options.outcome_directory = program->outcome_directory;
-        options.calls_directory = program->calls_directory;
-    }
     program->sequencer = sequencer_open(program->base, &options);
     const struct http_api_options api = {settings->allow_any_host, settings->legacy_replies,
                                          settings->max_subkeys};
@@ -466,43 +306,17 @@ static enum status open_program(void *context, struct event_base *base, struct e
     return status == OK ? OK : ERR_IO;
 }
 
-/* The old kernel serves until the new one is in the cache, where the next start finds it. */
-static bool on_new_kernel(void *context)
-{
-    struct program *program = context;
-    struct error_line error;
-
-    if (program->compiler == NULL) program->compiler = engine_new(program->kernel_cache);
-    if (engine_is_compiling(program->compiler)) return false;
-    engine_use_thread(program->compiler);
-    enum status status = pack_mock_kernel(program, &error);
-    if (status == OK) status = find_kernel(program->compiler, "--kernel", program->kernel, &error);
-    if (status == ENGINE_COMPILING) return false;
-    engine_close(program->compiler);
-    program->compiler = NULL;
-    if (status != OK) {
-        log_error("%s; going on with the one before it", error.text);
-        return true;
-    }
-    log_info("sequencer: a new kernel gets all transactions again");
-    program->again = true;
-    event_base_loopbreak(program->base);
-    return true;
-}
-
 static void close_program(void *context)
 {
     struct program *program = context;
 
-    mock_kernel_close(program->watch);
-    engine_close(program->compiler);
     http_api_close(program->api);
     server_access_close(&program->access);
     sequencer_close(program->sequencer);
     balance_close(program->balance);
     preimages_close(program->preimages);
     consensus_close(program->consensus);
-    local_rollup_close(program->rollup);
+    mocks_close(program->mocks);
     client_access_clear(&program->client_access);
     if (program->temporary) scratch_close(program->scratch_lock, program->directory);
 }
@@ -512,12 +326,11 @@ static int run(void *context)
     struct program *program = context;
     const struct service_reload reload = {.access = &program->access};
 
-    if (program->is_built)
-        program->watch =
-            mock_kernel_watch(program->base, program->settings.kernel, on_new_kernel, program);
+    mocks_serve(program->mocks);
     service_serve(program->base, &reload, "sequencer: API on port %u", http_api_port(program->api));
-    if (program->rollup_failed || sequencer_has_stopped(program->sequencer)) return EXIT_FAILURE;
-    if (!program->again) log_info("sequencer: stopped");
+    const enum mocks_end end = mocks_end(program->mocks);
+    if (end == MOCKS_END_FAILED || sequencer_has_stopped(program->sequencer)) return EXIT_FAILURE;
+    if (end == MOCKS_END_NONE) log_info("sequencer: stopped");
     return EXIT_SUCCESS;
 }
 
@@ -533,14 +346,14 @@ int main(int argc, char **argv)
     hangup_choose(service_has_access_files(&settings.access));
     crypto_set_recall(key_tables_recall,
                       NULL); /* the loop checks a certificate for each pre-block */
+    struct mocks *mocks = mocks_new(&settings);
     do {
-        const bool is_reloaded = program.again;
-
         memset(&program, 0, sizeof program);
-        program.is_reloaded = is_reloaded;
         program.settings = settings;
+        program.mocks = mocks;
         code = service_run(&service, &program);
-    } while (code == EXIT_SUCCESS && program.again);
+    } while (code == EXIT_SUCCESS && mocks_end(mocks) == MOCKS_END_RELOAD);
+    mocks_free(mocks);
     config_free(&settings, &settings_program);
     return code;
 }

@@ -45,6 +45,7 @@ sequencer_lib = static_library('sequencer',
   'guest_inputs.c',
   'halt.c',
   'held.c',
+  'kernel_flag.c',
   'sequencer.c',
   'scratch.c',
   'settings.c',
@@ -69,7 +70,10 @@ sequencer_dep = declare_dependency(link_with: [sequencer_lib, common_key_tables]
 mock_committee = static_library('mock_committee', mock_committee_sources, include_directories: root,
   dependencies: sequencer_dep)
 mock_committee_dep = declare_dependency(link_with: mock_committee, dependencies: sequencer_dep)
+mocks = static_library('mocks', mocks_sources, include_directories: root,
+  dependencies: [mock_committee_dep, rollup_node_dep])
+mocks_dep = declare_dependency(link_with: mocks, dependencies: [mock_committee_dep, rollup_node_dep])
 dsn_sequencer = executable('dsn-sequencer', commit_source, 'main.c', include_directories: root,
-  dependencies: [mock_committee_dep, rollup_node_dep, sequencer_dep], install: true)
+  dependencies: [mocks_dep, sequencer_dep], install: true)
 dsn_feeder = executable('dsn-feeder', commit_source, feeder_main, include_directories: root,
   dependencies: sequencer_dep, install: true)

@@ -56,7 +56,7 @@ system_program_table = {
   'hostile-node': [files('../../../consensus/node/main.c', '../../cluster/programs/forge.c') + hostile_sources,
     [consensus_node_dep, declare_dependency(link_args: hostile_seams)]],
   'dsn-signer': [files('../../../consensus/signer/main.c'), consensus_signer_dep],
-  'dsn-sequencer': [files('../../../sequencer/main.c'), [mock_committee_dep, rollup_node_dep, sequencer_dep]],
+  'dsn-sequencer': [files('../../../sequencer/main.c'), [mocks_dep, sequencer_dep]],
   'dsn-feeder': [feeder_main, sequencer_dep],
   'dsn-rollup': [[rollup_main, files('l1_meter.c')],
     [rollup_node_dep, declare_dependency(link_args: '-Wl,--wrap=batcher_next_block')]],

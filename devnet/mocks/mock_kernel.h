@@ -3,8 +3,8 @@
  * or one that knows nothing of DSN, which is wrapped first.
  * That one is originated anew at each start, and whenever its file has changed: it applies the certified transactions, and
  * what came through its bridge, from the first on. */
-#ifndef DEVNET_COMMITTEE_MOCK_KERNEL_H
-#define DEVNET_COMMITTEE_MOCK_KERNEL_H
+#ifndef DEVNET_MOCKS_MOCK_KERNEL_H
+#define DEVNET_MOCKS_MOCK_KERNEL_H
 
 #include "common/config/config.h"
 #include "rollup-kernel/host/host.h"

@@ -1,4 +1,4 @@
-#include "devnet/committee/mock_kernel.h"
+#include "devnet/mocks/mock_kernel.h"
 
 #include <event2/event.h>
 #include <stdio.h>

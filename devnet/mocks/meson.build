@@ -1,0 +1,5 @@
+# What joins the imitations to dsn-sequencer. sequencer/meson.build makes the library.
+mocks_sources = files(
+  'mock_kernel.c',
+  'mocks.c',
+)
