@@ -2,6 +2,8 @@
 
 #include <time.h>
 
+static const _Atomic uint64_t *wall_offset_us;
+
 static uint64_t read_ns(clockid_t clock)
 {
     struct timespec now = {0};
@@ -22,10 +24,15 @@ uint64_t clock_now_us(void)
 
 uint64_t clock_wall_us(void)
 {
-    return read_ns(CLOCK_REALTIME) / 1000u;
+    return read_ns(CLOCK_REALTIME) / 1000u + (wall_offset_us == NULL ? 0 : *wall_offset_us);
 }
 
 uint64_t clock_wall_ms(void)
 {
-    return read_ns(CLOCK_REALTIME) / 1000000u;
+    return clock_wall_us() / 1000u;
+}
+
+void clock_shift_wall(const _Atomic uint64_t *offset_us)
+{
+    wall_offset_us = offset_us;
 }

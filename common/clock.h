@@ -12,4 +12,7 @@ uint64_t clock_now_us(void);
 uint64_t clock_wall_us(void);
 uint64_t clock_wall_ms(void);
 
+/* From now on wall time is later by this number, which may change. Only for dev_clock.h. */
+void clock_shift_wall(const _Atomic uint64_t *offset_us);
+
 #endif

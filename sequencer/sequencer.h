@@ -53,6 +53,7 @@ struct sequencer_options {
     const char *calls_directory;   /* the same for spent calls */
     uint64_t outcome_bytes_max;
     struct wakeups_settings wakeups;
+    uint32_t replays; /* as in struct cursor_history */
 };
 
 /* Begins to work. Never NULL. */
@@ -93,6 +94,7 @@ void sequencer_submit(struct sequencer *sequencer,
 void sequencer_advance_clock(struct sequencer *sequencer, const struct wallet_call *like);
 
 const struct committee *sequencer_committee(const struct sequencer *sequencer);
+uint32_t sequencer_replays(const struct sequencer *sequencer);
 namespace_t sequencer_namespace(const struct sequencer *sequencer);
 struct rollup_client *sequencer_rollup(struct sequencer *sequencer);
 

@@ -13,6 +13,11 @@ const struct committee *sequencer_committee(const struct sequencer *sequencer)
     return sequencer->options.committee;
 }
 
+uint32_t sequencer_replays(const struct sequencer *sequencer)
+{
+    return sequencer->options.replays;
+}
+
 namespace_t sequencer_namespace(const struct sequencer *sequencer)
 {
     return sequencer->options.namespace;

@@ -11,6 +11,7 @@
 #include "common/config/names.h"
 #include "common/config/value.h"
 #include "common/config/variables.h"
+#include "common/dev_clock.h"
 #include "common/file.h"
 #include "common/log.h"
 #include "common/version.h"
@@ -544,6 +545,8 @@ int config_start(void *values,
     log_set_json(loader.common.log_format == 1);
     log_take_signals();
     variables_warn_unknown(program);
+    if (!dev_clock_follow())
+        log_warn("config: " DEV_CLOCK_VARIABLE ": %s; using this machine's time", strerror(errno));
     warn_of_replaced_flags(&loader);
     warn_of_both_names(&loader);
     event_set_log_callback(log_libevent); /* by itself it would wait for stderr */

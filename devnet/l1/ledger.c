@@ -1,11 +1,13 @@
 #include "devnet/l1/ledger.h"
 
 #include <errno.h>
+#include <limits.h>
 #include <stdlib.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #include "common/wrapped/wrapped.h"
+#include "devnet/l1/journal_times.h"
 #include "devnet/l1/outbox_message.h"
 
 #define OUTBOX CONTRACT_ROOT "/outbox"
@@ -45,6 +47,7 @@ struct ledger {
     bool has_bridge;
     struct contract contract;
     FILE *journal; /* operations as they are in memory */
+    char journal_path[PATH_MAX];
     size_t count;
     struct operation *operations[LEDGER_OPERATIONS_MAX];
     struct operation automatic[LEDGER_EXECUTIONS_MAX]; /* of the last block */
@@ -192,7 +195,8 @@ static const char *enqueue(struct ledger *ledger, const struct operation *operat
     if (ledger->count == LEDGER_OPERATIONS_MAX) return "too many operations wait";
     if (ledger->journal != NULL && operation->kind == TRANSFER &&
         (fwrite(operation, sizeof *operation, 1, ledger->journal) != 1 ||
-         fflush(ledger->journal) != 0))
+         fflush(ledger->journal) != 0 ||
+         !journal_times_note(ledger->journal_path, sizeof *operation)))
         return "the journal cannot be written";
     struct operation *copy = malloc(sizeof *copy);
     CHECK(copy != NULL);
@@ -555,8 +559,15 @@ enum status ledger_open(struct ledger **ret_ledger,
         if (operation.kind == TRANSFER && operation.len <= sizeof operation.data)
             (void)enqueue(ledger, &operation);
     ledger->journal = journal;
+    if (journal != NULL) (void)snprintf(ledger->journal_path, PATH_MAX, "%s", options->journal);
     *ret_ledger = ledger;
     return OK;
+}
+
+enum status ledger_cut_journal(const char *journal, uint64_t time_ms, struct error_line *error)
+{
+    if (journal_times_cut(journal, sizeof(struct operation), time_ms)) return OK;
+    return error_line_set(error, ERR_IO, "%s: %s", journal, strerror(errno));
 }
 
 void ledger_close(struct ledger *ledger)

@@ -37,6 +37,9 @@ enum status ledger_open(struct ledger **ret_ledger,
                         struct error_line *error);
 void ledger_close(struct ledger *ledger); /* NULL is fine */
 
+/* Drops the transfers that were sent after this time from a journal that no ledger has open. ERR_IO with a line. */
+enum status ledger_cut_journal(const char *journal, uint64_t time_ms, struct error_line *error);
+
 /* Operations, tried on what `head` and those before them make. Each returns why it is refused, or NULL. ledger_transfer is any
  * contract's, as the whole inbox message. ledger_call makes that message from the parameter, in binary Micheline. */
 const char *ledger_deposit(struct ledger *ledger,

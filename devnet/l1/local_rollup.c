@@ -136,9 +136,11 @@ enum status local_rollup_open(struct local_rollup **ret_rollup,
         local_rollup_close(rollup);
         return status;
     }
-    if (options->committee_path != NULL && options->node.ledger.journal != NULL)
-        rollup_node_skip_past_upgrades(rollup->node, options->committee_path,
-                                       options->asks_members);
+    const struct past_upgrades_options past = {
+        options->committee_path, options->asks_members, options->upgrades,
+        options->node.prefix != NULL ? options->node.prefix : ""};
+    if (past.committee_path != NULL && past.directory != NULL)
+        rollup_node_replay_upgrades(rollup->node, &past);
     rpc_set_seats(rollup->rpc, rollup->seats);
     rollup->tick = event_new(base, -1, EV_PERSIST, on_tick, rollup);
     rollup->step = event_new(base, -1, 0, on_step, rollup);

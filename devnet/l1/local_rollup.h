@@ -14,7 +14,8 @@ struct local_rollup_options {
     bool any_host;          /* as in struct http_server_options */
     uint64_t block_time_us;
     const char *committee_path; /* for seats_open; NULL: no election is simulated */
-    bool asks_members;          /* for past_upgrades_find */
+    bool asks_members;          /* as in past_upgrades_options, */
+    const char *upgrades;       /* and its directory; NULL: the rollup gets no history again */
     struct digest network;
     void (*on_failed)(
         void *context); /* after a line in the log: it makes no more levels; or NULL */

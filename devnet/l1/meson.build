@@ -5,6 +5,7 @@ rollup_node_sources = files(
   'contract_storage.c',
   'dal.c',
   'faults.c',
+  'journal_times.c',
   'kernel_log.c',
   'ledger.c',
   'local_rollup.c',
@@ -21,5 +22,6 @@ rollup_node_sources = files(
   'rpc_health.c',
   'rpc_ledger.c',
   'seats.c',
+  'time_skip.c',
 )
 rollup_main = files('main.c')

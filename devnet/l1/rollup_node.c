@@ -9,12 +9,11 @@
 #include "common/log.h"
 #include "common/wrapped/wrapped.h"
 #include "devnet/l1/kernel_log.h"
-#include "devnet/l1/past_upgrades.h"
 #include "rollup-kernel/host/host.h"
 
 #define PROTOCOL "u025_025"
 
-/* Invariants: blocks are of consecutive levels, oldest first, at least one once open; the machine's
+/* Invariants: blocks are of rising levels, oldest first, at least one once open; the machine's
  * tree is the head's when no level is open; finalized <= head, and it never falls. */
 struct rollup_node {
     struct rollup_identity identity;
@@ -35,7 +34,10 @@ struct rollup_node {
     bool in_level;
     bool may_inject;
     bool skips_timelock;
-    uint64_t past_upgrade; /* the last handover whose kernel is left out; 0: none remains */
+    struct past_upgrades *past_upgrades;
+    const char *prefix;
+    struct time_skip skip;
+    int32_t level;         /* at hand */
     bool is_waiting;       /* for a page */
     uint32_t due;          /* L1 blocks that the node has not begun to process */
     uint32_t degraded_for; /* L1 blocks */
@@ -303,6 +305,7 @@ static enum status open_parts(struct rollup_node *node,
         }
     }
     node->logs_debug = options->logs_debug;
+    node->prefix = options->prefix != NULL ? options->prefix : "";
     node->slow_vm_fallback = options->slow_vm_fallback;
     node->exit_on_missing_page = options->exit_on_missing_page;
     node->reveal_us = options->reveal_us;
@@ -343,6 +346,7 @@ void rollup_node_close(struct rollup_node *node)
     batcher_close(node->batcher);
     preimages_close(node->preimages);
     ledger_close(node->ledger);
+    past_upgrades_close(node->past_upgrades);
     dal_close(node->dal);
     for (size_t i = 0; i < node->count; i++) {
         rollup_block_close(node->blocks[i]);
@@ -413,24 +417,16 @@ void rollup_node_skip_timelock(struct rollup_node *node)
     node->skips_timelock = true;
 }
 
-void rollup_node_skip_past_upgrades(struct rollup_node *node,
-                                    const char *committee_path,
-                                    bool asks_members)
+void rollup_node_replay_upgrades(struct rollup_node *node,
+                                 const struct past_upgrades_options *options)
 {
-    node->past_upgrade = past_upgrades_find(committee_path, asks_members, &node->identity,
-                                            rollup_node_head(node)->state);
+    node->past_upgrades =
+        past_upgrades_open(options, &node->identity, rollup_node_head(node)->state);
 }
 
-/* Writes what the kernel writes when the timelock has ended. */
-static void end_timelock(struct durable *state)
+bool rollup_node_advance(struct rollup_node *node, uint64_t seconds)
 {
-    static const uint8_t ripe[sizeof(uint64_t)];
-    struct bytes value;
-
-    if (durable_value(&value, state, durable_path("/upgrade")) &&
-        value.len == sizeof(struct announcement))
-        (void)durable_write(state, durable_path("/upgrade"), offsetof(struct announcement, from),
-                            (struct bytes){ripe, sizeof ripe});
+    return time_skip_add(&node->skip, rollup_node_head(node)->level, seconds);
 }
 
 static void begin_level(struct rollup_node *node)
@@ -440,7 +436,10 @@ static void begin_level(struct rollup_node *node)
     node->due--;
     maybe_reorg(node);
     const struct rollup_block *head = rollup_node_head(node);
-    struct pvm_level level = {.level = head->level + 1, .predecessor_timestamp = head->timestamp};
+    const int32_t skipped = time_skip_take(&node->skip, head->state, node->prefix);
+    node->timestamp += skipped;
+    struct pvm_level level = {.level = head->level + skipped + 1,
+                              .predecessor_timestamp = head->timestamp + skipped};
     memcpy(level.predecessor, head->hash.bytes, sizeof level.predecessor);
     if (head->level == ROLLUP_ORIGINATION_LEVEL) {
         level.migration = PROTOCOL;
@@ -453,9 +452,9 @@ static void begin_level(struct rollup_node *node)
     level.slots_count = slots_of(&level.slots, node, level.level);
     level.transfers_count = ledger_next_block(&level.transfers, node->ledger,
                                               pvm_durable(node->pvm), head, node->finalized);
-    if (node->skips_timelock) end_timelock(pvm_durable(node->pvm));
-    if (node->past_upgrade > 0 && !past_upgrades_skip(pvm_durable(node->pvm), node->past_upgrade))
-        node->past_upgrade = 0;
+    if (node->skips_timelock) time_skip_timelock(pvm_durable(node->pvm));
+    past_upgrades_prepare(node->past_upgrades, pvm_durable(node->pvm));
+    node->level = level.level;
     pvm_begin(node->pvm, &level, messages, count);
     node->in_level = true;
 }
@@ -514,8 +513,9 @@ static enum rollup_step make_block(struct rollup_node *node, struct error_line *
     struct digest state;
 
     CHECK(block != NULL);
-    block->level = head->level + 1;
+    block->level = node->level;
     block->timestamp = node->timestamp;
+    const bool follows_skip = block->level > head->level + 1;
     block->messages = (uint32_t)pvm_messages(&messages, node->pvm);
     block->state = durable_snapshot(pvm_durable(node->pvm));
     copy_outbox(&block->outbox, node->pvm);
@@ -537,6 +537,7 @@ static enum rollup_step make_block(struct rollup_node *node, struct error_line *
     if (node->finalized < block->level - ROLLUP_FINALITY)
         node->finalized = block->level - ROLLUP_FINALITY;
     if (node->floor < node->finalized) node->floor = node->finalized;
+    if (follows_skip) node->floor = block->level; /* undoing it would undo the skip */
     batcher_included(node->batcher, block->level);
     if (node->due == 0) {
         node->may_inject = true;
@@ -638,9 +639,10 @@ const struct rollup_block *rollup_node_head(const struct rollup_node *node)
 
 const struct rollup_block *rollup_node_level(const struct rollup_node *node, int32_t level)
 {
-    int64_t at = (int64_t)level - node->blocks[0]->level;
-
-    return at >= 0 && at < (int64_t)node->count ? node->blocks[at] : NULL;
+    if (level > rollup_node_head(node)->level) return NULL;
+    for (size_t i = node->count; i-- > 0;)
+        if (node->blocks[i]->level <= level) return node->blocks[i];
+    return NULL;
 }
 
 const struct rollup_block *rollup_node_block(const struct rollup_node *node, const char *id)

@@ -18,7 +18,9 @@
 #include "devnet/l1/batcher.h"
 #include "devnet/l1/dal.h"
 #include "devnet/l1/ledger.h"
+#include "devnet/l1/past_upgrades.h"
 #include "devnet/l1/rollup_store.h"
+#include "devnet/l1/time_skip.h"
 #include "rollup-kernel/host/host.h"
 
 /* Blocks between the head and the finalized one (Tenderbake). */
@@ -39,6 +41,7 @@ struct rollup_node_options {
     const char *preimages_endpoint; /* NULL: none */
     const char *kernel_debug_log;   /* file that is appended to; NULL: none */
     bool logs_debug;                /* puts the same text into the program's log */
+    const char *prefix; /* of the library's paths in a custom kernel, or NULL; outlives the node */
     struct ledger_options ledger;
     uint32_t batching_keys;
     uint32_t injection_ttl; /* batcher_options */
@@ -91,9 +94,11 @@ enum status rollup_node_reorg(struct rollup_node *node, uint32_t levels, struct 
 void rollup_node_skip_timelock(struct rollup_node *node);
 
 /* For a new rollup that gets an old history: past_upgrades.h. */
-void rollup_node_skip_past_upgrades(struct rollup_node *node,
-                                    const char *committee_path,
-                                    bool asks_members);
+void rollup_node_replay_upgrades(struct rollup_node *node,
+                                 const struct past_upgrades_options *options);
+
+/* As time_skip_add. */
+bool rollup_node_advance(struct rollup_node *node, uint64_t seconds);
 
 /* What goes wrong on purpose: to be read, or set with faults_set. */
 struct faults *rollup_node_faults(struct rollup_node *node);
@@ -107,7 +112,7 @@ const struct rollup_identity *rollup_node_identity(const struct rollup_node *nod
 const struct rollup_block *rollup_node_block(const struct rollup_node *node, const char *id);
 const struct rollup_block *rollup_node_head(const struct rollup_node *node);
 
-/* The block at a level, NULL when it is not kept. */
+/* The block at a level, NULL when it is not kept. A level that was skipped has the block before it. */
 const struct rollup_block *rollup_node_level(const struct rollup_node *node, int32_t level);
 
 /* The level of the last block that cannot be undone any more. */

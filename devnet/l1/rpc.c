@@ -363,6 +363,7 @@ static const struct http_route routes[] = {
     {"GET", "/admin/faults", rpc_get_faults, 0, HTTP_ANY_QUERY},
     {"POST", "/admin/faults", rpc_post_faults, FAULTS_TEXT_BYTES_MAX + 1, HTTP_ANY_QUERY},
     {"POST", "/admin/reorg", rpc_post_reorg, 0, "levels *"},
+    {"POST", "/admin/advance", rpc_post_advance, 16, "seconds *"},
     {"POST", "/admin/skip_timelock", rpc_post_skip_timelock, 16, HTTP_ANY_QUERY},
 };
 

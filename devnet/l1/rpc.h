@@ -17,6 +17,7 @@
  *   GET  /admin/faults                           {"faults": list, "counts": {...}}
  *   POST /admin/faults                           the body is a new list; empty: none
  *   POST /admin/reorg?levels=                    undoes 1 or 2 blocks now -> header of the head
+ *   POST /admin/advance?seconds=                 rollup_node_advance -> header of the head before
  *
  * Errors of the protocol's kind are status 500 with [{kind, id, ...}], as octez has them. */
 #ifndef DEVNET_L1_RPC_H

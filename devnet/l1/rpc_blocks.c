@@ -230,5 +230,6 @@ void rpc_get_outbox(void *context, struct http_request *request)
     }
     const struct rollup_block *at =
         level > block->level ? NULL : rollup_node_level(rpc->node, (int32_t)level);
-    http_reply_json(request, 200, at == NULL ? json_array() : outbox_json(at));
+    http_reply_json(request, 200,
+                    at == NULL || at->level != level ? json_array() : outbox_json(at));
 }

@@ -180,3 +180,18 @@ void rpc_post_skip_timelock(void *context, struct http_request *request)
     rollup_node_skip_timelock(rpc->node);
     http_reply_json(request, 200, json_object());
 }
+
+void rpc_post_advance(void *context, struct http_request *request)
+{
+    struct rpc *rpc = context;
+    const char *text = http_query(request, "seconds");
+    uint64_t seconds;
+
+    if (!rpc_is_local(request)) return;
+    if (text == NULL || !text_read_decimal(&seconds, text_view(text), 0) ||
+        !rollup_node_advance(rpc->node, seconds))
+        http_fail(request, 400, "bad_request",
+                  "seconds: expected a number that keeps the level below %d", TIME_SKIP_LEVEL_MAX);
+    else
+        http_reply_json(request, 200, rpc_header(rpc->node, rollup_node_head(rpc->node)));
+}

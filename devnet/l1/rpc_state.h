@@ -104,6 +104,7 @@ bool rpc_is_local(struct http_request *request);
 void rpc_get_faults(void *context, struct http_request *request);
 void rpc_post_faults(void *context, struct http_request *request);
 void rpc_post_reorg(void *context, struct http_request *request);
+void rpc_post_advance(void *context, struct http_request *request);
 void rpc_post_skip_timelock(void *context, struct http_request *request);
 
 #endif

@@ -2,4 +2,5 @@
 mocks_sources = files(
   'mock_kernel.c',
   'mocks.c',
+  'replays.c',
 )

@@ -4,14 +4,19 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "common/dev_files.h"
 #include "common/log.h"
 #include "devnet/committee/mock_consensus.h"
 #include "devnet/l1/local_rollup.h"
 #include "devnet/mocks/mock_kernel.h"
+#include "devnet/mocks/replays.h"
 #include "sequencer/kernel_flag.h"
 #include "sequencer/scratch.h"
 
 #define PATH_BYTES (MOCKS_DIRECTORY_BYTES + 32u)
+
+/* A level here is a second, and an outbox message lasts as many days as on Tezos. */
+#define OUTBOX_LEVELS (6 * LEDGER_OUTBOX_LEVELS)
 
 struct mocks {
     const struct settings *settings;
@@ -154,12 +159,31 @@ static void keep_nothing(struct sequencer_options *options)
     options->calls_directory = NULL;
 }
 
+/* After `dsn rewind`, the rollup and the sequencer's stores are ahead of the committee. */
+static enum status follow_rewind(const struct mocks *mocks,
+                                 const struct rollup_node_options *node,
+                                 const struct sequencer_options *options,
+                                 struct error_line *error)
+{
+    const char *const stale[] = {node->data_directory, options->state_directory,
+                                 options->copy_directory, options->outcome_directory,
+                                 options->calls_directory};
+    char journal[PATH_BYTES];
+    uint64_t time_ms;
+
+    if (!replays_is_rewound(&time_ms, mocks->run.directory)) return OK;
+    for (size_t i = 0; i < sizeof stale / sizeof stale[0]; i++)
+        if (stale[i] != NULL) scratch_delete_tree(stale[i]);
+    (void)snprintf(journal, sizeof journal, "%s/" DEV_FILE_TRANSFERS, mocks->run.directory);
+    return ledger_cut_journal(journal, time_ms, error);
+}
+
 enum status mocks_open_rollup(struct mocks *mocks,
                               struct sequencer_options *options,
                               struct error_line *error)
 {
     const struct settings *settings = mocks->settings;
-    char directory[PATH_BYTES], journal[PATH_BYTES], address[BASE58_TEXT_MAX];
+    char directory[PATH_BYTES], journal[PATH_BYTES], upgrades[PATH_BYTES], address[BASE58_TEXT_MAX];
     struct local_rollup_options mock = {
         .node = {.data_directory = directory,
                  .kernel = mocks->kernel,
@@ -167,7 +191,10 @@ enum status mocks_open_rollup(struct mocks *mocks,
                  .preimages = settings->preimages[0] != '\0' ? settings->preimages : NULL,
                  .logs_debug = mocks->is_wrapped,
                  .slow_vm_fallback = mocks->is_wrapped, /* for a guest's extra stack */
+                 .prefix =
+                     settings->kernel_state.count > 0 ? settings->kernel_state.items[0] : NULL,
                  .ledger.cement_levels = ROLLUP_FINALITY,
+                 .ledger.outbox_levels = OUTBOX_LEVELS,
                  .batching_keys = settings->batching_keys},
         .address = {"127.0.0.1", (uint16_t)settings->mock_rollup_port},
         .any_host = settings->allow_any_host,
@@ -181,6 +208,10 @@ enum status mocks_open_rollup(struct mocks *mocks,
 
     CHECK(settings->mock_rollup);
     (void)snprintf(directory, sizeof directory, "%s/rollup", mocks->run.directory);
+    enum status status = follow_rewind(mocks, &mock.node, options, error);
+    if (status == OK)
+        status = replays_note(&options->replays, mocks->run.directory, mocks->kernel, error);
+    if (status != OK) return status;
     if (mocks->is_built) {
         /* Calls are signed for an address, so it stays when the kernel changes, and each namespace has its own. */
         const struct digest id =
@@ -189,11 +220,13 @@ enum status mocks_open_rollup(struct mocks *mocks,
         scratch_delete_tree(directory);
         base58_encode(address, BASE58_ROLLUP, id.bytes);
         mock.node.rollup_address = address;
-        (void)snprintf(journal, sizeof journal, "%s/transfers.log", mocks->run.directory);
+        (void)snprintf(journal, sizeof journal, "%s/" DEV_FILE_TRANSFERS, mocks->run.directory);
         mock.node.ledger.journal = journal;
+        (void)snprintf(upgrades, sizeof upgrades, "%s/upgrades", mocks->run.directory);
+        mock.upgrades = upgrades;
         keep_nothing(options);
     }
-    const enum status status = local_rollup_open(&mocks->rollup, mocks->run.base, &mock, error);
+    status = local_rollup_open(&mocks->rollup, mocks->run.base, &mock, error);
     if (status != OK) return status;
     options->rollup_node = mock.address;
     options->rollup_node.port = local_rollup_port(mocks->rollup);

@@ -13,7 +13,8 @@ static struct cursor_history history_of(const struct sequencer *sequencer,
     CHECK(sequencer_address(sequencer) != NULL);
     return (struct cursor_history){.chain = chain_digest(chain, 0),
                                    .rollup = {sequencer_address(sequencer), DA_ADDRESS_BYTES},
-                                   .last = early != NULL ? early : chain_digest(chain, index)};
+                                   .last = early != NULL ? early : chain_digest(chain, index),
+                                   .replays = sequencer_replays(sequencer)};
 }
 
 void cursor_text(char ret_text[CURSOR_TEXT_MAX],

@@ -210,11 +210,17 @@ static bool answer_outcomes(void *owner, void *context, bool is_last)
     reader.cursor = is_stream ? outcomes_cursor_now(&view)
                               : outcomes_cursor_after(&view, is_descending ? UINT64_MAX : 0);
     if (after == NULL || after[0] == '\0') after = http_query(request, "after");
+    struct outcome_cursor given;
+    const bool is_replayed = is_stream && after != NULL &&
+                             cursor_parse(&given, api->sequencer, after) == CURSOR_REPLAYED;
+
+    /* After a rewind, the stream continues where the history ends now. */
+    if (is_replayed && is_last && cursor_is_unknown(api->sequencer, &given)) after = NULL;
     const enum request_progress progress =
         read_cursor(&reader.cursor, api, request, after, is_descending, is_last);
     if (progress != REQUEST_READY) return progress == REQUEST_FAILED;
     if (is_stream)
-        outcome_streams_add(api->streams, request, &reader);
+        outcome_streams_add(api->streams, request, &reader, is_replayed);
     else
         reply_list(api, request, &reader, is_descending);
     return true;

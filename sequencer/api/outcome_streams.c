@@ -72,16 +72,19 @@ static bool add_outcome(void *context, const struct outcome_row *row, enum outco
     return sse_backlog(stream->sse) < TURN_BYTES;
 }
 
+static void add_gap(struct stream *stream)
+{
+    stream->gap_told = ahead_outcomes(stream->streams->ahead).header->complete_from;
+    add_event(stream, "gap", json_pack("{s:I}", "complete_from", (json_int_t)stream->gap_told));
+}
+
 /* True if there may be more. */
 static bool add_events(struct stream *stream)
 {
     const struct outcomes_view view = ahead_outcomes(stream->streams->ahead);
-    const uint64_t complete_from = view.header->complete_from;
 
-    if (stream->gap_told != complete_from && outcomes_has_gap(&stream->reader, &view)) {
-        stream->gap_told = complete_from;
-        add_event(stream, "gap", json_pack("{s:I}", "complete_from", (json_int_t)complete_from));
-    }
+    if (stream->gap_told != view.header->complete_from && outcomes_has_gap(&stream->reader, &view))
+        add_gap(stream);
     return outcomes_follow(&stream->reader, &view);
 }
 
@@ -140,7 +143,8 @@ void outcome_streams_close(struct outcome_streams *streams)
 /* The server limits the number of streams, and closes those beyond it. */
 void outcome_streams_add(struct outcome_streams *streams,
                          struct http_request *request,
-                         const struct outcome_reader *reader)
+                         const struct outcome_reader *reader,
+                         bool is_replayed)
 {
     struct stream *stream = calloc(1, sizeof *stream);
     const struct sse_options options = {.base = streams->base,
@@ -161,6 +165,7 @@ void outcome_streams_add(struct outcome_streams *streams,
     LIST_INSERT_HEAD(&streams->list, stream, link);
     streams->count++;
     add_event(stream, "head", outcome_head_json(streams->ahead));
+    if (is_replayed) add_gap(stream);
     sse_wake(stream->sse);
 }
 

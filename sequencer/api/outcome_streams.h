@@ -10,10 +10,11 @@ struct outcome_streams;
 struct outcome_streams *outcome_streams_new(struct event_base *base, struct sequencer *sequencer);
 void outcome_streams_close(struct outcome_streams *streams);
 
-/* Replies to the request. Copies the reader's filter and cursor. */
+/* Replies to the request. Copies the reader's filter and cursor. `is_replayed`: the client has seen results that were replaced, and gets `gap`. */
 void outcome_streams_add(struct outcome_streams *streams,
                          struct http_request *request,
-                         const struct outcome_reader *reader);
+                         const struct outcome_reader *reader,
+                         bool is_replayed);
 uint32_t outcome_streams_count(const struct outcome_streams *streams);
 
 /* There may be new outcomes. The streams are served from the loop. */

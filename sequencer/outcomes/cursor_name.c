@@ -25,11 +25,14 @@ static uint64_t name_of(const struct cursor_history *history,
                         uint64_t mark)
 {
     char places[OUTCOME_CURSOR_TEXT_MAX];
-    char suffix[24];
+    char suffix[40];
     struct digest sum;
 
     outcome_cursor_text(places, cursor);
-    (void)snprintf(suffix, sizeof suffix, ".%" PRIu64, mark);
+    if (history->replays == 0)
+        (void)snprintf(suffix, sizeof suffix, ".%" PRIu64, mark);
+    else
+        (void)snprintf(suffix, sizeof suffix, ".%" PRIu64 ".%" PRIu32, mark, history->replays);
     const struct bytes parts[] = {{history->chain->bytes, sizeof history->chain->bytes},
                                   history->rollup,
                                   text_view(places),
@@ -93,7 +96,14 @@ enum cursor_origin cursor_name_check(const struct cursor_history *history,
     if (name == 0) return CURSOR_UNNAMED;
     const uint64_t mark = name / SUMS;
     const uint64_t own = mark_of(history);
-    return name == name_of(history, cursor, mark) && (mark == 0 || own == 0 || mark == own)
-               ? CURSOR_OURS
-               : CURSOR_FOREIGN;
+    if (name == name_of(history, cursor, mark) && (mark == 0 || own == 0 || mark == own))
+        return CURSOR_OURS;
+
+    /* The mark is not compared, because the chain itself may have been rewound. */
+    struct cursor_history earlier = *history;
+    while (earlier.replays > u64_minus(history->replays, CURSOR_REPLAYS_MAX)) {
+        earlier.replays--;
+        if (name == name_of(&earlier, cursor, mark)) return CURSOR_REPLAYED;
+    }
+    return CURSOR_FOREIGN;
 }

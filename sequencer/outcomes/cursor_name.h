@@ -17,10 +17,15 @@
 #define CURSOR_ZEROS_MAX 62u
 #define CURSOR_TEXT_MAX  (OUTCOME_CURSOR_TEXT_MAX + CURSOR_ZEROS_MAX)
 
+/* Each one lets a foreign cursor pass with a chance of 1 in 10,000. */
+#define CURSOR_REPLAYS_MAX 256u
+
 struct cursor_history {
     const struct digest *chain;
     struct bytes rollup;       /* its address */
     const struct digest *last; /* of the pre-block `seen` of the cursor; NULL: unknown */
+    uint32_t
+        replays; /* how often a simulated rollup has replaced its results; the sum covers it unless it is 0 */
 };
 
 void cursor_name_write(char ret_text[CURSOR_TEXT_MAX],
@@ -29,9 +34,10 @@ void cursor_name_write(char ret_text[CURSOR_TEXT_MAX],
 
 enum cursor_origin {
     CURSOR_MALFORMED,
-    CURSOR_UNNAMED, /* it has only the places */
-    CURSOR_OURS,    /* as far as the history can tell */
-    CURSOR_FOREIGN, /* or damaged */
+    CURSOR_UNNAMED,  /* it has only the places */
+    CURSOR_OURS,     /* as far as the history can tell */
+    CURSOR_REPLAYED, /* ours, but from before one of the last CURSOR_REPLAYS_MAX replays */
+    CURSOR_FOREIGN,  /* or damaged */
 };
 
 /* `cursor` is what outcome_cursor_parse has read from `text`. */

@@ -156,7 +156,9 @@ UNSUPPORTED(fts64_close);
 UNSUPPORTED(fts64_open);
 UNSUPPORTED(fts64_read);
 UNSUPPORTED(fts64_set);
+UNSUPPORTED(msync);
 UNSUPPORTED(sendfile64);
+UNSUPPORTED(truncate64);
 
 SIM_SEAM(crypto_shorthash_keygen, draw_hash_key);
 SIM_SEAM(dlsym, find_symbol);

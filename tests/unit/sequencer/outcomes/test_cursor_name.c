@@ -13,8 +13,8 @@ static const char *golden_path;
 static struct digest chain;
 static struct digest last;
 static uint8_t rollup[20];
-static const struct cursor_history known = {&chain, {rollup, sizeof rollup}, &last};
-static const struct cursor_history unknown = {&chain, {rollup, sizeof rollup}, NULL};
+static const struct cursor_history known = {&chain, {rollup, sizeof rollup}, &last, 0};
+static const struct cursor_history unknown = {&chain, {rollup, sizeof rollup}, NULL, 0};
 
 static enum cursor_origin origin_of(const struct cursor_history *history, const char *text)
 {
@@ -58,9 +58,9 @@ static void test_golden_cursors_are_written_and_read(void **unused)
 static void test_other_histories_are_told_apart(void **unused)
 {
     struct digest other;
-    const struct cursor_history others[] = {{&chain, {rollup, sizeof rollup}, &other},
-                                            {&other, {rollup, sizeof rollup}, NULL},
-                                            {&chain, {other.bytes, sizeof rollup}, &last}};
+    const struct cursor_history others[] = {{&chain, {rollup, sizeof rollup}, &other, 0},
+                                            {&other, {rollup, sizeof rollup}, NULL, 0},
+                                            {&chain, {other.bytes, sizeof rollup}, &last, 0}};
     uint32_t misses[3] = {0};
     char text[CURSOR_TEXT_MAX];
 
@@ -80,6 +80,24 @@ static void test_other_histories_are_told_apart(void **unused)
     assert_in_range(misses[2], 0, 8);
 }
 
+static void test_a_cursor_from_before_a_replay_is_known(void **unused)
+{
+    const struct outcome_cursor cursor = {place_last(3), place_end(7), 0};
+    struct cursor_history replayed = unknown;
+    char before[CURSOR_TEXT_MAX], after[CURSOR_TEXT_MAX];
+
+    (void)unused;
+    cursor_name_write(before, &known, &cursor);
+    replayed.replays = CURSOR_REPLAYS_MAX;
+    cursor_name_write(after, &replayed, &cursor);
+    assert_int_equal(origin_of(&replayed, before), CURSOR_REPLAYED);
+    assert_int_equal(origin_of(&replayed, after), CURSOR_OURS);
+    assert_int_equal(origin_of(&known, after), CURSOR_FOREIGN);
+    replayed.replays++;
+    assert_int_equal(origin_of(&replayed, before), CURSOR_FOREIGN);
+    assert_int_equal(origin_of(&replayed, after), CURSOR_REPLAYED);
+}
+
 static void test_too_many_zeros_are_no_name(void **unused)
 {
     static const char places[] = "25.1.0.28.4.0.0";
@@ -96,6 +114,7 @@ int main(int argc, char **argv)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_golden_cursors_are_written_and_read),
         cmocka_unit_test(test_other_histories_are_told_apart),
+        cmocka_unit_test(test_a_cursor_from_before_a_replay_is_known),
         cmocka_unit_test(test_too_many_zeros_are_no_name),
     };
 
