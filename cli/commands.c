@@ -9,6 +9,8 @@ const struct command commands[] = {
     {{NULL, NULL}, NULL, "building a rollup"},
     {{"new-app", NULL}, dsn_new_app, "create a folder for a new rollup application"},
     {{"dev", NULL}, dsn_dev, "run a whole development network on this machine"},
+    {{"advance", NULL}, dsn_advance, "move the time of dsn dev forward"},
+    {{"rewind", NULL}, dsn_rewind, "return dsn dev to an earlier pre-block"},
     {{"kernel", "wrap"}, dsn_kernel_wrap, "put an unmodified Tezos kernel behind DSN"},
     {{"kernel", "pack"}, dsn_pack_kernel, "append the committee and settings to a kernel"},
     {{"kernel", "info"}, dsn_kernel_info, "show what a kernel was packed with"},

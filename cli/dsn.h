@@ -10,6 +10,8 @@
 #include "rollup-kernel/host/host.h"
 
 int dsn_dev(int argc, char **argv);
+int dsn_advance(int argc, char **argv);
+int dsn_rewind(int argc, char **argv);
 int dsn_keygen(int argc, char **argv);
 int dsn_committee_new(int argc, char **argv);
 int dsn_committee_join(int argc, char **argv);

@@ -74,7 +74,7 @@ ROOMS = [
     ("programs", "sequencer/plan", "plan.h", "agreed shared rollup-kernel/host"),
     ("programs", "sequencer/source", "source.h", "agreed shared clients/grpc/members sequencer/plan"),
     ("programs", "sequencer/rollup", "rollup.h", "agreed shared rollup-kernel/host"),
-    ("programs", "cli", "-", "agreed shared clients/grpc clients/grpc/members consensus/node consensus/signer observer/archive rollup-kernel/host sequencer/rollup"),
+    ("programs", "cli", "-", "agreed shared clients/grpc clients/grpc/members consensus/history consensus/node consensus/signer observer/archive rollup-kernel/host sequencer/rollup"),
     ("programs", "sequencer/chain", "chain.h", "agreed shared sequencer/plan sequencer/rollup"),
     ("programs", "sequencer/posting", "posting.h", "agreed shared sequencer/source sequencer/rollup sequencer/chain"),
     ("programs", "sequencer/outcomes", "outcomes.h", "agreed shared"),

@@ -139,12 +139,12 @@ enum status child_explain(struct child *child, struct error_line *error)
                           last[0] != '\0' ? ": " : "", last, child->log_path);
 }
 
-void child_forward_log(struct child *child, FILE *stream, const char *text)
+void child_forward_log(struct child *child, bool (*is_shown)(const char *line))
 {
     char line[LOG_LINE_BYTES_MAX + 1];
 
     while (read_line(child, line))
-        if (stream != NULL && strstr(line, text) != NULL) (void)fputs(line, stream);
+        if (is_shown == NULL || is_shown(line)) (void)fputs(line, stderr);
 }
 
 void child_signal(const struct child *child, int number)

@@ -39,8 +39,8 @@ bool child_is_running(struct child *child);
 /* For a child that has ended: a line with the cause. ERR_CONFIG if it refused its input, else ERR_IO. */
 enum status child_explain(struct child *child, struct error_line *error);
 
-/* Copies the new lines of its log that contain `text` to `stream`; NULL discards them. */
-void child_forward_log(struct child *child, FILE *stream, const char *text);
+/* Copies the new lines of its log to stderr: those that `is_shown` accepts, or with NULL all. */
+void child_forward_log(struct child *child, bool (*is_shown)(const char *line));
 
 /* Does nothing to a child that has ended. */
 void child_signal(const struct child *child, int number);

@@ -1,4 +1,5 @@
 /* dsn dev: starts the programs of plan.h in order, and stops all of them when one ends. */
+#include <errno.h>
 #include <inttypes.h>
 #include <signal.h>
 #include <stdlib.h>
@@ -6,10 +7,15 @@
 
 #include "cli/ask.h"
 #include "cli/committee/petition.h"
+#include "cli/dev/accounts.h"
+#include "cli/dev/advance.h"
+#include "cli/dev/control.h"
 #include "cli/dev/election.h"
 #include "cli/dev/next_steps.h"
 #include "cli/dev/plan.h"
 #include "cli/dev/rehearsal.h"
+#include "cli/dev/report.h"
+#include "cli/dev/rewind.h"
 #include "cli/dsn.h"
 #include "common/clock.h"
 #include "common/log.h"
@@ -37,6 +43,12 @@ struct dev {
     struct service services[WORKSPACE_NODES_MAX + 2]; /* nodes, sequencer, observer */
     size_t count;
     uint64_t deadline_us; /* of the start */
+    char urls[3][ADDRESS_TEXT_BYTES_MAX];
+    struct running running;
+    struct report *report;
+    int control;  /* listens; -1: not yet */
+    int rewinder; /* the connection of the dsn rewind that is being served, or -1 */
+    uint64_t rewound_to;
 };
 
 static volatile sig_atomic_t is_stopping;
@@ -159,7 +171,7 @@ static enum status run_command(struct dev *dev, struct child *child, struct erro
     while (status == OK && child_is_running(child))
         status = pause_and_check(dev, error);
     if (status == OK && child->wait_status != 0) status = child_explain(child, error);
-    if (status == OK && child->shows_output) child_forward_log(child, stderr, "");
+    if (status == OK && child->shows_output) child_forward_log(child, NULL);
     child_close(child);
     return status;
 }
@@ -236,9 +248,13 @@ static void fetch_handovers(const struct workspace *workspace)
 static enum status start_committee(struct dev *dev, struct error_line *error)
 {
     struct workspace *workspace = &dev->workspace;
-    enum status status = workspace->is_new
-                             ? create_committee(dev, error)
-                             : workspace_set_ports(workspace, dev->plan.port_base, error);
+    const bool is_rewound = rewind_is_prepared(workspace);
+    enum status status = is_rewound ? rewind_apply(workspace, error) : OK;
+
+    if (status != OK) return status;
+    workspace->has_no_stores = workspace->is_new || is_rewound;
+    status = workspace->is_new ? create_committee(dev, error)
+                               : workspace_set_ports(workspace, dev->plan.port_base, error);
 
     if (status != OK) return status;
     for (uint32_t node = 1; node <= workspace->nodes; node++) {
@@ -247,31 +263,9 @@ static enum status start_committee(struct dev *dev, struct error_line *error)
         service->http = plan_node(&service->child, &dev->plan, workspace, node);
     }
     status = start_services(dev, 0, error);
+    if (status == OK && is_rewound) status = rewind_finish(workspace, error);
     if (status == OK && !workspace->is_new) fetch_handovers(workspace);
     return status == OK ? workspace_complete(workspace, error) : status;
-}
-
-/* Only the URL goes to stdout, so that a script can wait for that line. */
-static void announce(const struct dev *dev, const struct service *observer)
-{
-    char text[ADDRESS_TEXT_BYTES_MAX];
-    const struct server server = {observer->child.name, text, "", "", ASK_TIMEOUT_US};
-    struct error_line ignored; /* without an answer, the next steps are those of any kernel */
-
-    address_format(text, &observer->http);
-    json_t *rollup = ask(&server, "/v1/rollup", NULL, &ignored);
-    json_t *tables = ask(&server, "/v1/tables", NULL, &ignored);
-
-    log_info("dev: %s a committee of %u in %s; sequencer on port %u, rollup node on port %u; "
-             "Ctrl-C stops them",
-             dev->workspace.is_new ? "created" : "resumed", dev->workspace.nodes,
-             dev->workspace.path, dev->plan.sequencer_port, dev->plan.rollup_port);
-    next_steps_log(&dev->plan, text, rollup, tables);
-    dev_election_log_steps(&dev->plan, &dev->workspace);
-    json_decref(rollup);
-    json_decref(tables);
-    printf("http://%s\n", text);
-    (void)fflush(stdout);
 }
 
 static enum status run_for_rehearsal(void *dev, struct child *child, struct error_line *error)
@@ -279,30 +273,16 @@ static enum status run_for_rehearsal(void *dev, struct child *child, struct erro
     return run_command(dev, child, error);
 }
 
-static enum status pause_for_rehearsal(void *dev, struct error_line *error)
+static enum status pause_silently(void *dev, struct error_line *error)
 {
     return pause_and_check(dev, error);
 }
 
-/* 0 without an answer. */
-static uint64_t last_preblock(const struct service *observer)
-{
-    struct error_line ignored;
-    json_t *status = probe(observer, "/v1/status", &ignored).json;
-    const json_int_t last =
-        json_integer_value(json_object_get(json_object_get(status, "archive"), "last"));
-
-    json_decref(status);
-    return (uint64_t)last;
-}
-
-static enum status rehearse(struct dev *dev,
-                            const struct service *observer,
-                            struct error_line *error)
+static enum status rehearse(struct dev *dev, struct error_line *error)
 {
     const struct rehearsal rehearsal = {
-        &dev->plan,        &dev->workspace,     last_preblock(observer),
-        run_for_rehearsal, pause_for_rehearsal, dev};
+        &dev->plan,        &dev->workspace, running_last_preblock(&dev->running),
+        run_for_rehearsal, pause_silently,  dev};
 
     return rehearsal_run(&rehearsal, error);
 }
@@ -320,7 +300,7 @@ static enum status wait_for_state(struct dev *dev,
 
     if (status != OK) return status;
     (void)snprintf(path, sizeof path, STATE_PROBE "&timeout_ms=500&after=%" PRIu64,
-                   last_preblock(observer));
+                   running_last_preblock(&dev->running));
     while (status == OK && ask_code(observer, path, &reason) != 200) {
         if (strcmp(reason.text, before.text) != 0) stall_us = clock_now_us() + STALL_US;
         before = reason;
@@ -333,7 +313,136 @@ static enum status wait_for_state(struct dev *dev,
     return status;
 }
 
-/* Returns only on a failure or a signal. */
+/* ---- the network is ready -------------------------------------------------------------------- */
+
+static bool is_warning(const char *line)
+{
+    return strstr(line, " WARN ") != NULL || strstr(line, " ERROR ") != NULL;
+}
+
+/* About --setup or --kernel. */
+static bool is_about_a_flag(const char *line)
+{
+    return strstr(line, " WARN --") != NULL;
+}
+
+/* What the kernel has written, and the begin and the end of a reload. The rest stays in sequencer.log. */
+static bool is_for_the_author(const char *line)
+{
+    return is_warning(line) || log_is_on(LOG_LEVEL_DEBUG) ||
+           (strstr(line, " INFO kernel: ") != NULL &&
+            strstr(line, " INFO kernel: compil") == NULL) ||
+           strstr(line, " INFO migration: ") != NULL ||
+           strstr(line, " INFO sequencer: a new kernel ") != NULL ||
+           strstr(line, " INFO sequencer: API on port ") != NULL;
+}
+
+static bool is_never(const char *line)
+{
+    (void)line;
+    return false;
+}
+
+static enum status pause_and_report(void *context, struct error_line *error)
+{
+    struct dev *dev = context;
+    const enum status status = pause_and_check(dev, error);
+
+    if (status != OK) return status;
+    child_forward_log(&dev->services[dev->workspace.nodes].child,
+                      dev->plan.kernel[0] != '\0' ? is_for_the_author : is_never);
+    report_step(dev->report);
+    return OK;
+}
+
+static void describe_running(struct dev *dev, const struct service *observer)
+{
+    plan_urls(dev->urls[0], dev->urls[1], &dev->plan);
+    address_format(dev->urls[2], &observer->http);
+    dev->running = (struct running){&dev->plan,
+                                    &dev->workspace,
+                                    {"rollup node", dev->urls[0], "", "", ASK_TIMEOUT_US},
+                                    {"sequencer", dev->urls[1], "", "", ASK_TIMEOUT_US},
+                                    {"observer", dev->urls[2], "", "", ASK_TIMEOUT_US},
+                                    pause_silently,
+                                    dev};
+}
+
+static enum status fund(const struct dev *dev, const json_t *rollup, struct error_line *error)
+{
+    if (!dev->plan.is_funded) return OK;
+    if (accounts_can_fund(rollup)) return accounts_fund(&dev->running, rollup, error);
+    log_warn("dev: --funded: no account is funded; expected an application that takes calls of tz1 "
+             "or ethereum wallets");
+    return OK;
+}
+
+/* Only the URL goes to stdout, so that a script can wait for that line. */
+static enum status announce(struct dev *dev, struct error_line *error)
+{
+    const struct server *observer = &dev->running.observer;
+    struct error_line ignored; /* without an answer, the next steps are those of any kernel */
+    json_t *rollup = ask(observer, "/v1/rollup", NULL, &ignored);
+    json_t *tables = ask(observer, "/v1/tables", NULL, &ignored);
+    const bool is_first = dev->rewinder < 0;
+
+    if (is_first)
+        log_info("dev: %s a committee of %u in %s; sequencer on port %u, rollup node on port %u; "
+                 "Ctrl-C stops them",
+                 dev->workspace.is_new ? "created" : "resumed", dev->workspace.nodes,
+                 dev->workspace.path, dev->plan.sequencer_port, dev->plan.rollup_port);
+    dev->report = report_new(&dev->running);
+    report_step(dev->report);
+    const enum status status = is_first || dev->rewound_to == 0 ? fund(dev, rollup, error) : OK;
+
+    if (status == OK && is_first) {
+        next_steps_log(&dev->plan, observer->url, rollup, tables);
+        dev_election_log_steps(&dev->plan, &dev->workspace);
+        dev->control = control_listen(dev->plan.rollup_port);
+        if (dev->control < 0)
+            log_warn("dev: dsn advance and dsn rewind will not work: %s", strerror(errno));
+        printf("http://%s\n", observer->url);
+        (void)fflush(stdout);
+    }
+    json_decref(rollup);
+    json_decref(tables);
+    return status;
+}
+
+static void answer_rewinder(struct dev *dev)
+{
+    struct error_line line;
+    char time[ADVANCE_TIME_BYTES];
+
+    (void)error_line_set(&line, OK, "returned to pre-block %" PRIu64 "; the time is %s",
+                         dev->rewound_to, advance_time_text(time));
+    log_info("dev: %s", line.text);
+    control_answer(dev->rewinder, OK, &line);
+    dev->rewinder = -1;
+}
+
+/* A rewind that is prepared gets its answer when the network is ready again. */
+static void take_request(struct dev *dev)
+{
+    struct control_request request;
+    struct error_line line;
+    const int connection = control_accept(&request, dev->control);
+
+    if (connection < 0) return;
+    const enum status status = request.kind == CONTROL_REWIND
+                                   ? rewind_prepare(&dev->running, request.number, &line)
+                                   : advance_run(&dev->running, request.number, &line);
+
+    if (status == OK && request.kind == CONTROL_REWIND) {
+        dev->rewinder = connection;
+        dev->rewound_to = request.number;
+        return;
+    }
+    report_step(dev->report);
+    control_answer(connection, status, &line);
+}
+
+/* OK: a rewind is prepared. */
 static enum status serve(struct dev *dev, struct error_line *error)
 {
     struct service *sequencer = &dev->services[dev->count++];
@@ -341,15 +450,31 @@ static enum status serve(struct dev *dev, struct error_line *error)
 
     sequencer->http = plan_sequencer(&sequencer->child, &dev->plan, &dev->workspace);
     observer->http = plan_observer(&observer->child, &dev->plan, &dev->workspace);
+    describe_running(dev, observer);
     enum status status = start_services(dev, dev->workspace.nodes, error);
-    if (status == OK && dev->plan.upgrade_to[0] != '\0') status = rehearse(dev, observer, error);
+    if (status == OK && dev->plan.upgrade_to[0] != '\0') status = rehearse(dev, error);
     if (status == OK) status = wait_for_state(dev, observer, error);
     if (status != OK) return status;
-    child_forward_log(&sequencer->child, stderr, " WARN --"); /* about --setup or --kernel */
-    announce(dev, observer);
-    /* The sequencer's log tells an author whether a changed kernel was loaded. */
-    while ((status = pause_and_check(dev, error)) == OK)
-        child_forward_log(&sequencer->child, dev->plan.kernel[0] != '\0' ? stderr : NULL, "");
+    child_forward_log(&sequencer->child, is_about_a_flag);
+    status = announce(dev, error);
+    if (status == OK && dev->rewinder >= 0) answer_rewinder(dev);
+    dev->running.pause = pause_and_report;
+    while (status == OK && dev->rewinder < 0 && (status = pause_and_report(dev, error)) == OK)
+        take_request(dev);
+    report_free(dev->report);
+    return status;
+}
+
+/* From the start of the members to their stop. Returns as `serve`. */
+static enum status run_network(struct dev *dev, struct error_line *error)
+{
+    dev->deadline_us = clock_now_us() + dev->plan.timeout;
+    enum status status = start_committee(dev, error);
+    if (status == OK) status = add_namespace(dev, error);
+    if (status == OK) status = open_election(dev, error);
+    if (status == OK) status = serve(dev, error);
+    stop_services(dev, dev->workspace.nodes);
+    stop_services(dev, 0);
     return status;
 }
 
@@ -362,16 +487,12 @@ static enum status run(struct dev *dev, char *const *argv, struct error_line *er
     if (status == OK)
         status = workspace_open(&dev->workspace, dev->plan.data_dir, dev->plan.nodes, error);
     if (status != OK) return status;
-    dev->deadline_us = clock_now_us() + dev->plan.timeout;
     status = dev_election_settle(&dev->plan, &dev->workspace, error);
     if (status == OK) status = plan_check_ports(&dev->plan, dev->workspace.nodes, error);
-    if (status == OK) status = start_committee(dev, error);
-    if (status == OK) status = add_namespace(dev, error);
-    if (status == OK) status = open_election(dev, error);
-    if (status == OK) status = serve(dev, error);
+    if (status == OK) status = advance_open_clock(&dev->plan, &dev->workspace, error);
+    while (status == OK && (status = run_network(dev, error)) == OK && !is_stopping)
+        status = workspace_reload(&dev->workspace, error);
     if (is_stopping) status = OK;
-    stop_services(dev, dev->workspace.nodes);
-    stop_services(dev, 0);
     workspace_close(&dev->workspace);
     return status;
 }
@@ -391,6 +512,7 @@ int dsn_dev(int argc, char **argv)
     static struct dev dev; /* large */
     struct error_line error = {""};
 
+    dev.control = dev.rewinder = -1;
     ignore_submit_level();
     const int code = config_start(&dev.plan, NULL, &plan_program, argc, argv);
 

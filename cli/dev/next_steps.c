@@ -1,5 +1,6 @@
 #include "cli/dev/next_steps.h"
 
+#include "cli/dev/accounts.h"
 #include "common/log.h"
 
 /* Of the simulated L1, where every address exists. */
@@ -50,7 +51,10 @@ void next_steps_log(const struct plan *plan,
     if (has_guest)
         log_info("dev: the kernel runs wrapped; its debug output appears here when L1 has run it");
     log_info("dev: to watch:    open http://%s in a browser", observer);
-    if (takes_tz1_calls(rollup)) {
+    if (takes_tz1_calls(rollup) && plan->is_funded && accounts_can_fund(rollup)) {
+        log_info("dev: to call:     dsn call --sign-key \"%s/alice.key\" --action 'WORDS'%s",
+                 plan->data_dir, sequencer_flag);
+    } else if (takes_tz1_calls(rollup)) {
         log_info("dev: to sign:     dsn keygen -o alice.key; "
                  "ALICE=$(dsn account --sign-key alice.key)");
         if (json_is_object(bridge))
@@ -73,6 +77,12 @@ void next_steps_log(const struct plan *plan,
         log_info("dev: to read:     dsn table%s", sequencer_flag);
     else
         log_info("dev: to read:     dsn state --list /%s", sequencer_flag);
+    if (plan->kernel[0] != '\0' && plan->seats == 0)
+        log_info("dev: time:        dsn advance 1d%s, or back with dsn rewind PREBLOCK%s",
+                 node_flag, node_flag);
+    if (!plan->is_funded && accounts_can_fund(rollup))
+        log_info("dev: for accounts that have funds at once, start with --funded, or with make run "
+                 "FUNDED=1");
     if (plan->kernel[0] == '\0')
         log_info("dev: to build:    dsn new-app NAME, or dsn dev --kernel FILE for a kernel that "
                  "you have");

@@ -23,6 +23,11 @@ static const struct config_field fields[] = {
      "your unpacked kernel.wasm, which gets all transactions again at each start and whenever the "
      "file changes; one that is not DSN's is wrapped; empty: the built-in kernel",
      'k'},
+    {"funded", CONFIG_BOOL, AT(is_funded), "false", 0, 0, NULL,
+     "start with three tz1 and three Ethereum accounts, if the application takes them; each gets "
+     "1000 tez "
+     "by a deposit",
+     0},
     {"upgrade_to", CONFIG_STRING, AT(upgrade_to), "", 0, 0, NULL,
      "new kernel.wasm to which a copy of the network upgrades from --kernel", 0},
     WITHOUT_UNDO_FIELD(struct plan),
@@ -67,9 +72,10 @@ static const struct config_field fields[] = {
 
 const struct config_program plan_program = {
     .name = "dsn dev",
-    .about = "Runs a development network on this machine: a committee, a local rollup node, a "
-             "sequencer and an observer. Prints the URL of its web page and API when it is ready, "
-             "and runs until Ctrl-C.",
+    .about =
+        "Runs a development network on this machine: a committee, a local rollup node, a "
+        "sequencer and an observer. Prints the URL of its web page and API when it is ready, "
+        "then a line for each outcome, and runs until Ctrl-C. See also dsn advance and dsn rewind.",
     .fields = fields,
     .fields_count = sizeof fields / sizeof fields[0],
 };
@@ -296,17 +302,41 @@ void plan_urls(char ret_rollup_node[ADDRESS_TEXT_BYTES_MAX],
 }
 
 /* Each namespace has its own data directories. */
+static void name_directory(char *ret,
+                           size_t capacity,
+                           const struct plan *plan,
+                           const struct workspace *workspace,
+                           const char *folder)
+{
+    if (plan->namespace == 0)
+        (void)snprintf(ret, capacity, "%s/%s", workspace->path, folder);
+    else
+        (void)snprintf(ret, capacity, "%s/%s-%u", workspace->path, folder, plan->namespace);
+}
+
+static const char *sequencer_folder(const struct plan *plan)
+{
+    return plan->kernel[0] != '\0' ? PLAN_OWN_SEQUENCER_FOLDER : PLAN_SEQUENCER_FOLDER;
+}
+
+void plan_sequencer_directory(char *ret,
+                              size_t capacity,
+                              const struct plan *plan,
+                              const struct workspace *workspace)
+{
+    name_directory(ret, capacity, plan, workspace, sequencer_folder(plan));
+}
+
 static void add_namespace_flags(struct child *child,
                                 const struct plan *plan,
                                 const struct workspace *workspace,
                                 const char *folder)
 {
-    if (plan->namespace == 0) {
-        child_add(child, "--data-dir=%s/%s", workspace->path, folder);
-        return;
-    }
-    child_add(child, "--data-dir=%s/%s-%u", workspace->path, folder, plan->namespace);
-    child_add(child, "--namespace=%u", plan->namespace);
+    char directory[PATH_MAX];
+
+    name_directory(directory, sizeof directory, plan, workspace, folder);
+    child_add(child, "--data-dir=%s", directory);
+    if (plan->namespace > 0) child_add(child, "--namespace=%u", plan->namespace);
 }
 
 struct address plan_node(struct child *ret,
@@ -332,7 +362,7 @@ struct address plan_node(struct child *ret,
         child_add(ret, "--bridge-log=%s/log", plan->kernel_state.items[0]);
     if (plan->allow_any_host) child_add(ret, "--allow-any-host");
     if (plan->seats > 0) child_add(ret, "--l1-node-url=http://" LOOPBACK ":%u", plan->rollup_port);
-    if (workspace->is_new)
+    if (workspace->has_no_stores)
         child_add(ret, "--init");
     else if (access(data, F_OK) != 0)
         child_add(ret, "--rejoin");
@@ -345,9 +375,7 @@ struct address plan_sequencer(struct child *ret,
 {
     child_init(ret, "sequencer", "sequencer/dsn-sequencer", workspace->path);
     child_add(ret, "--committee=%s", workspace->committee_path);
-    /* A user's kernel leaves the built-in kernel's rollup as it is. */
-    add_namespace_flags(ret, plan, workspace,
-                        plan->kernel[0] != '\0' ? "sequencer-own" : "sequencer");
+    add_namespace_flags(ret, plan, workspace, sequencer_folder(plan));
     child_add(ret, "--primary-node-url=http://" LOOPBACK ":%u", node_port(plan, 1, PORT_EXPORT));
     child_add(ret, "--worker-node-url=http://" LOOPBACK ":%u",
               node_port(plan, 1, PORT_TRANSACTIONS));

@@ -12,11 +12,16 @@
 /* An election needs a quota. No development network reaches this one. */
 #define PLAN_QUOTAS_FLAG "--quotas=all:daily=10000GB"
 
+/* In the workspace. A user's kernel leaves the built-in kernel's rollup as it is. */
+#define PLAN_SEQUENCER_FOLDER     "sequencer"
+#define PLAN_OWN_SEQUENCER_FOLDER "sequencer-own"
+
 struct plan {
     char *data_dir;
     char *kernel;
     char *upgrade_to;
     bool without_undo;
+    bool is_funded;
     char *parameters;
     char *setup;
     char *preimages;
@@ -76,6 +81,11 @@ void plan_trial(struct child *ret, const struct plan *plan, const struct workspa
 void plan_urls(char ret_rollup_node[ADDRESS_TEXT_BYTES_MAX],
                char ret_sequencer[ADDRESS_TEXT_BYTES_MAX],
                const struct plan *plan);
+
+void plan_sequencer_directory(char *ret,
+                              size_t capacity,
+                              const struct plan *plan,
+                              const struct workspace *workspace);
 
 struct address plan_node(struct child *ret,
                          const struct plan *plan,

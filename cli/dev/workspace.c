@@ -64,21 +64,25 @@ static int remove_entry(const char *path, const struct stat *stat, int kind, str
     return remove(path);
 }
 
+bool workspace_delete_tree(const char *path)
+{
+    return nftw(path, remove_entry, 16, FTW_DEPTH | FTW_PHYS) == 0 || errno == ENOENT;
+}
+
 static bool remove_committee(const struct workspace *workspace)
 {
     char path[sizeof workspace->committee_path];
 
     for (uint32_t node = 1; node <= WORKSPACE_NODES_MAX; node++) {
         (void)snprintf(path, sizeof path, "%s/node-%u", workspace->path, node);
-        if (nftw(path, remove_entry, 16, FTW_DEPTH | FTW_PHYS) != 0 && errno != ENOENT)
-            return false;
+        if (!workspace_delete_tree(path)) return false;
     }
     return unlink(workspace->committee_path) == 0 || errno == ENOENT;
 }
 
 static enum status prepare_new(struct workspace *workspace, struct error_line *error)
 {
-    workspace->is_new = true;
+    workspace->is_new = workspace->has_no_stores = true;
     if (workspace->nodes == 0) workspace->nodes = NODES_DEFAULT;
     if (has_file(workspace, MARKER_INCOMPLETE))
         return remove_committee(workspace) ? OK : fail(workspace, error);
@@ -114,7 +118,7 @@ enum status workspace_open(struct workspace *workspace,
 {
     workspace->path = path;
     workspace->nodes = nodes;
-    workspace->is_new = false;
+    workspace->is_new = workspace->has_no_stores = false;
     if (path[0] == '\0' || strlen(path) > WORKSPACE_PATH_BYTES_MAX)
         return error_line_set(error, ERR_CONFIG, "--data-dir: expected a path of 1 to %u bytes",
                               WORKSPACE_PATH_BYTES_MAX);
@@ -130,12 +134,14 @@ enum status workspace_open(struct workspace *workspace,
     return status;
 }
 
-static bool copy_file(const FTSENT *entry, const char *target)
+bool workspace_copy_file(const char *source, const char *target)
 {
-    const int from = open(entry->fts_path, O_RDONLY | O_CLOEXEC);
-    const int to = from < 0 ? -1
-                            : open(target, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC,
-                                   entry->fts_statp->st_mode & 0777);
+    const int from = open(source, O_RDONLY | O_CLOEXEC);
+    struct stat about;
+    const int to =
+        from < 0 || fstat(from, &about) != 0
+            ? -1
+            : open(target, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, about.st_mode & 0777);
     ssize_t sent = to < 0 ? -1 : 1;
 
     while (sent > 0)
@@ -159,7 +165,7 @@ static bool copy_entry(FTS *walk, FTSENT *entry, const char *path, const char *f
     errno = entry->fts_errno != 0 ? entry->fts_errno : ENAMETOOLONG;
     if (entry->fts_errno != 0 || len >= (int)sizeof target) return false;
     if (entry->fts_info == FTS_D) return mkdir(target, 0700) == 0;
-    return entry->fts_info != FTS_F || copy_file(entry, target);
+    return entry->fts_info != FTS_F || workspace_copy_file(entry->fts_path, target);
 }
 
 static enum status copy_into(const struct workspace *workspace,
@@ -253,6 +259,12 @@ enum status workspace_complete(struct workspace *workspace, struct error_line *e
         fsync(workspace->fd) != 0)
         return fail(workspace, error);
     return OK;
+}
+
+enum status workspace_reload(struct workspace *workspace, struct error_line *error)
+{
+    workspace->is_new = false;
+    return load(workspace, error);
 }
 
 void workspace_close(struct workspace *workspace)

@@ -18,6 +18,7 @@ struct workspace {
     const char *path;
     int fd; /* holds the lock; children inherit it, so the lock lasts until the last one has ended */
     bool is_new;
+    bool has_no_stores; /* it is new, or was rewound */
     uint32_t nodes;
     char committee_path[WORKSPACE_PATH_BYTES_MAX + 32];
     struct committee_file committee; /* unless it is new */
@@ -39,6 +40,13 @@ enum status workspace_set_ports(struct workspace *workspace,
 
 /* Call it when every node has a store. */
 enum status workspace_complete(struct workspace *workspace, struct error_line *error);
+
+/* Before the members of a complete workspace start again. ERR_CONFIG with a line. */
+enum status workspace_reload(struct workspace *workspace, struct error_line *error);
+
+/* Both return false with errno. A path that does not exist counts as deleted, and a copy's target must not exist. */
+bool workspace_delete_tree(const char *path);
+bool workspace_copy_file(const char *source, const char *target);
 
 void workspace_close(struct workspace *workspace);
 

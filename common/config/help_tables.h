@@ -20,7 +20,7 @@ static const struct help_group {
     {"consensus tuning",
      {"commit_rule", "*_delay_m??", "anchor_*", "idle_delay", "retry_delay", "batch_*",
       "congestion"}},
-    {"development and tests", {"mock_*", "link_delay", "faults"}},
+    {"development and tests", {"mock_*", "link_delay", "faults", "funded"}},
 };
 
 /* What a text or a list stands for, by the first row with a matching pattern. Without one it is TEXT. Completion offers files
@@ -77,6 +77,9 @@ static const struct help_example {
     {"dsn-spammer", "--rate 2000 --size 512 --duration 10s"},
     {"dsn dev", "--data-dir net"},
     {"dsn dev", "--kernel build/kernel.wasm --block-time 200ms"},
+    {"dsn dev", "--kernel build/kernel.wasm --funded"},
+    {"dsn advance", "1d"},
+    {"dsn rewind", "12"},
     {"dsn keygen", "--output alice.key"},
     {"dsn bond originate", "--committee committee.json --source alice"},
     {"dsn bond prove", "--committee committee.json --contract KT1... --owner tz1... --key "

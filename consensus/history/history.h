@@ -16,6 +16,7 @@
 #include "consensus/history/fetch.h"
 #include "consensus/history/past.h"
 #include "consensus/history/ranges.h"
+#include "consensus/history/run_file.h"
 #include "consensus/history/serve.h"
 #include "consensus/history/supply.h"
 

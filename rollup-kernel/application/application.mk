@@ -5,6 +5,7 @@
 #   make test   its tests, natively; those in C under sanitizers
 #   make run    a rollup of its own, http://127.0.0.1:$(PORT), with the state ahead of L1. Each `make` beside it puts the new
 #               application in: it gets all transactions again, from the first on. `make clean` forgets them
+#   make run FUNDED=1   the same, with accounts that have funds, such as build/run/alice.key
 #   make run UPGRADE_FROM=old.wasm   a copy of that rollup, which gets its transactions under that kernel and then upgrades
 #
 # Its node, which plays L1 and the bridge for `dsn bridge`, is on $(ROLLUP_PORT).
@@ -91,9 +92,10 @@ endif
 run: build/kernel.wasm
 ifdef PORT_BASE
 	@$(call program,consensus/tools/dsn) dev --kernel $(if $(UPGRADE_FROM),$(UPGRADE_FROM) --upgrade-to) $< \
-		--parameters "$(PARAMETERS)" --data-dir build/run \
+		--parameters "$(PARAMETERS)" --data-dir build/run $(if $(filter-out 0,$(FUNDED)),--funded) \
 		--port-base $(PORT_BASE) --sequencer-port $(PORT) --rollup-port $(ROLLUP_PORT)
 else
+	$(if $(FUNDED),$(error FUNDED needs PORT_BASE, such as 64000))
 	$(if $(UPGRADE_FROM),$(error UPGRADE_FROM needs PORT_BASE, such as 64000))
 	@$(call program,sequencer/dsn-sequencer) --mock-consensus --mock-rollup --kernel $< --parameters "$(PARAMETERS)" \
 		--data-dir build/run --rpc-port $(PORT) --mock-rollup-port $(ROLLUP_PORT)

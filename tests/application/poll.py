@@ -24,6 +24,8 @@ def test(args: argparse.Namespace, directory: pathlib.Path, worlds: list[Termina
     output = terminal.type("make")
     check("warning" not in output, output)
     follow(terminal, args.build, PAGE)
+    said = terminal.log.read_text()
+    check("applied timer 1" in said and "  debug: closes at" in said, said)
 
 
 main(__doc__, test, lambda parser: parser.add_argument("--language", choices=FILES, required=True))

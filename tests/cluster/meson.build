@@ -114,6 +114,8 @@ cluster_tests = {
   'cluster_config': ['node/config.py', 'cluster plain', 800],
   'cluster_earlier_names': ['node/earlier_names.py', 'cluster plain', 400],
   'cluster_dev': ['node/dev.py', 'cluster plain', 800, [wallets_built['payments'], kernel_token_library]],
+  'cluster_dev_history': ['node/dev_history.py', 'cluster plain', 600,
+    [wallets_built['payments'], kernel_calls, kernel_upgrading_library, wrapped_guest]],
   'cluster_dev_seats': ['node/dev_seats.py', 'cluster plain waits', 900],
   'cluster_doctor': ['node/doctor.py', 'cluster release', 800],
   'cluster_doctor_verdicts': ['node/doctor_verdicts.py', 'cluster', 800],

@@ -261,6 +261,10 @@ kernel_token_library = custom_target('kernel_token_library.wasm',
   depend_files: [kernel_sources, kernel_headers, common_format_sources, files('token_library.c')],
   env: {'KERNEL': meson.current_source_dir() / 'token_library.c'},
   command: [build_kernel, '@OUTPUT@', libsodium_directory, '-DAPPLICATION_OWN'])
+kernel_upgrading_library = custom_target(output: 'kernel_upgrading_library.wasm', depends: libsodium_source,
+  depend_files: [kernel_sources, kernel_headers, common_format_sources, files('token_library.c')],
+  env: {'KERNEL': meson.current_source_dir() / 'token_library.c'},
+  command: [build_kernel, '@OUTPUT@', libsodium_directory, '-DAPPLICATION_OWN', '-DALLOWS_UPGRADES'])
 kernel_token_compiled = custom_target('kernel_token_library.so', output: 'kernel_token_library.so', input: kernel_token_library,
   build_by_default: true, command: [dsn_tool, 'kernel-compile', '--output', '@OUTPUT@', '@INPUT@'])
 test('kernel_tokens',

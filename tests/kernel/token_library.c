@@ -25,6 +25,9 @@ void kernel_run(void)
 
     store_write(AT("/kernel/env/reboot"), 0, "", 0);
     CHECK(dsn_open("/dsn"));
+#ifdef ALLOWS_UPGRADES
+    dsn_allow_upgrades();
+#endif
     if (store_has(AT("/allow")) > 0) dsn_allow_tokens();
     if (store_has(AT("/allow")) > 0) dsn_keep_results();
     while ((len = read_input(&info, message, sizeof message)) > 0)

@@ -1,0 +1,116 @@
+#include "cli/dev/advance.h"
+
+#include <errno.h>
+#include <inttypes.h>
+#include <time.h>
+
+#include "common/clock.h"
+#include "common/dev_clock.h"
+#include "common/log.h"
+
+#define SECOND_US       UINT64_C(1000000)
+#define OFFSET_DAYS_MAX 3650u
+
+/* A timer that keeps setting another can be due for ever. */
+#define TIMERS_WAIT_US (30 * SECOND_US)
+
+enum status advance_open_clock(const struct plan *plan,
+                               const struct workspace *workspace,
+                               struct error_line *error)
+{
+    char path[PATH_MAX];
+
+    (void)snprintf(path, sizeof path, "%s/clock", workspace->path);
+    if (!dev_clock_lead(path))
+        return error_line_set(error, ERR_IO, "%s: %s", path,
+                              errno == EINVAL ? "expected the clock of a dsn dev of this release"
+                                              : strerror(errno));
+    if (plan->seats == 0 || dev_clock_offset_us() == 0) return OK;
+    return error_line_set(error, ERR_CONFIG,
+                          "--seats: the time of %s was advanced, which candidates' nodes cannot "
+                          "follow; use another --data-dir",
+                          workspace->path);
+}
+
+const char *advance_time_text(char ret[ADVANCE_TIME_BYTES])
+{
+    const time_t now = (time_t)(clock_wall_ms() / 1000);
+    struct tm parts;
+
+    CHECK(strftime(ret, ADVANCE_TIME_BYTES, "%F %T UTC", gmtime_r(&now, &parts)) > 0);
+    return ret;
+}
+
+/* Takes the header of a block. 0 without one. */
+static uint64_t level_of(json_t *header)
+{
+    const json_int_t level = json_integer_value(json_object_get(header, "level"));
+
+    json_decref(header);
+    return (uint64_t)level;
+}
+
+static enum status advance_l1(const struct running *running,
+                              uint64_t seconds,
+                              struct error_line *error)
+{
+    const uint64_t deadline_us = clock_now_us() + running->plan->timeout;
+    char path[64];
+
+    (void)snprintf(path, sizeof path, "/admin/advance?seconds=%" PRIu64, seconds);
+    const uint64_t before = level_of(ask(&running->node, path, json_object(), error));
+    enum status status = before > 0 ? OK : ERR_IO;
+
+    while (status == OK &&
+           level_of(ask(&running->node, "/global/block/head", NULL, error)) <= before + seconds)
+        status =
+            clock_now_us() < deadline_us
+                ? running->pause(running->context, error)
+                : error_line_set(error, ERR_IO, "the simulated L1 made no block within --timeout");
+    return status;
+}
+
+/* In the sequencer's state. */
+static bool has_due_timer(const struct running *running, uint64_t time_ms)
+{
+    struct error_line ignored;
+    uint8_t record[64];
+    size_t len = 0;
+    json_t *answer = ask(&running->sequencer, "/v1/state?path=/state/timers", NULL, &ignored);
+
+    (void)rollup_read_hex(record, &len, sizeof record, json_object_get(answer, "value"));
+    json_decref(answer);
+    struct reader reader = reader_make(record, len);
+    const uint64_t earliest_ms = reader_u64(&reader);
+
+    return earliest_ms != 0 && earliest_ms <= time_ms;
+}
+
+enum status advance_run(const struct running *running, uint64_t seconds, struct error_line *line)
+{
+    char duration[32], time[ADVANCE_TIME_BYTES];
+
+    if (running->plan->seats > 0)
+        return error_line_set(line, ERR_CONFIG,
+                              "the network has an election, whose candidates' nodes cannot follow");
+    if (seconds > u64_minus(OFFSET_DAYS_MAX * UINT64_C(86400), dev_clock_offset_us() / SECOND_US))
+        return error_line_set(line, ERR_CONFIG,
+                              "DURATION: the network may be at most %u days ahead of this machine",
+                              OFFSET_DAYS_MAX);
+
+    /* L1 goes first, because a kernel holds back pre-blocks that are dated an hour after L1's time. */
+    enum status status = advance_l1(running, seconds, line);
+    if (status != OK) return status;
+    if (!dev_clock_set_offset(dev_clock_offset_us() + seconds * SECOND_US))
+        return error_line_set(line, ERR_IO, "%s/clock: %s", running->workspace->path,
+                              strerror(errno));
+    const uint64_t time_ms = clock_wall_ms(), deadline_us = clock_now_us() + TIMERS_WAIT_US;
+    bool is_due;
+
+    config_format_duration(duration, seconds * SECOND_US);
+    log_info("dev: advanced by %s to %s", duration, advance_time_text(time));
+    while ((is_due = has_due_timer(running, time_ms)) && clock_now_us() < deadline_us)
+        if ((status = running->pause(running->context, line)) != OK) return status;
+    return error_line_set(line, OK, "advanced by %s to %s%s", duration, time,
+                          is_due ? "; timers are still due" : "");
+}

@@ -1,0 +1,19 @@
+/* The time of a development network (common/dev_clock.h). */
+#ifndef CLI_DEV_ADVANCE_H
+#define CLI_DEV_ADVANCE_H
+
+#include "cli/dev/running.h"
+
+/* Before any child starts. ERR_CONFIG or ERR_IO with a line. */
+enum status advance_open_clock(const struct plan *plan,
+                               const struct workspace *workspace,
+                               struct error_line *error);
+
+/* Returns when the due timers have run. Always with a line. */
+enum status advance_run(const struct running *running, uint64_t seconds, struct error_line *line);
+
+/* "2027-01-05 13:04:59 UTC", the network's time now. */
+#define ADVANCE_TIME_BYTES 32u
+const char *advance_time_text(char ret[ADVANCE_TIME_BYTES]);
+
+#endif

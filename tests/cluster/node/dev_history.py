@@ -1,0 +1,209 @@
+#!/usr/bin/env python3
+"""`dsn dev` for an author: funded accounts, outcome lines, reloads, `dsn advance`, `dsn rewind`, and upgrades."""
+
+import argparse
+import json
+import os
+import pathlib
+import re
+import shutil
+import struct
+import subprocess
+import sys
+import time
+import urllib.request
+
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[3]))
+from tests.lib.dev_network import Dev, fails, finalize
+from tests.lib.harness import ROOT, check, free_port_base, main, step, until
+from tests.lib.web import answer_of, fetch
+from tests.lib.wrapped import GUEST
+
+ALICE = "tz1NUF28DSQwKkiW9Rva6dSEcKqd9fpLPMsE"
+OTHER = "tz1KqTpEZ7Yob7QbPE4Hy4Wo8fHG8LhKxZSx"
+DAY = 86400
+SECTION = b"\0\2\1x"  # an empty custom section, which makes another file of a kernel
+
+
+class Author:
+    """One network of one member, and a shell beside it."""
+
+    def __init__(self, build: pathlib.Path, directory: pathlib.Path, started: list[Dev]) -> None:
+        self.build, self.directory, self.started = build, directory, started
+        self.base = free_port_base(50)
+        self.url, self.node = (f"http://127.0.0.1:{self.base + port}" for port in (0, 3))
+        self.kernel = directory / "kernel.wasm"
+        self.payments = (build / "tests/kernel/wallets/payments.wasm").read_bytes()
+
+    def launch(self, *flags: object) -> Dev:
+        self.started.append(Dev([self.build / "consensus/tools/dsn"], self.directory / f"{len(self.started)}.log",
+                                "--nodes", 1, "--block-time", "200ms", "--data-dir", self.directory / "net",
+                                "--kernel", self.kernel, *flags, base=self.base))
+        return self.started[-1]
+
+    def put(self, kernel: bytes) -> None:
+        (draft := self.directory / "draft.wasm").write_bytes(kernel)
+        draft.replace(self.kernel)
+
+    def run(self, command: str, code: int = 0) -> str:
+        path = f"{self.build}/consensus/tools:{os.environ['PATH']}"
+        environment = dict(os.environ, PATH=path, DSN_SEQUENCER_URL=self.url, DSN_ROLLUP_NODE_URL=self.node)
+        done = subprocess.run(["bash", "-ec", command], cwd=self.directory, capture_output=True, text=True, check=False,
+                              env=environment)
+        check(done.returncode == code, f"{done}: {self.started[-1].process.tail()}")
+        return done.stdout + done.stderr
+
+    def call(self, action: str, flags: str = "", code: int = 0) -> str:
+        return self.run(f"dsn call --sign-key net/alice.key --action '{action}' --timeout 1m {flags}", code)
+
+    def log(self) -> str:
+        return str(self.started[-1].process.log.read_text())
+
+    def shows(self, pattern: str) -> None:
+        until(lambda: re.search(pattern, self.log()), 60, lambda: f"{pattern!r} is in {self.log()}")
+
+    def rollup(self, field: str) -> int:
+        return int(json.loads(answer_of(self.url + "/v1/rollup"))[field])
+
+    def on_l1(self, path: str) -> bytes:
+        url = f"{self.node}/global/block/head/durable/wasm_2_0_0/value?key={path}"
+        return bytes.fromhex(json.loads(answer_of(url)) or "")
+
+    def cursor(self) -> str:
+        return str(json.loads(answer_of(self.url + "/v1/outcomes?after=0"))["cursor"])
+
+    def has_gap(self, cursor: str) -> bool:
+        """In a stream that resumes there, before the outcome of the next call."""
+        headers = {"Accept": "text/event-stream", "Last-Event-ID": cursor}
+        request = urllib.request.Request(self.url + "/v1/outcomes", headers=headers)
+        with urllib.request.urlopen(request, timeout=120) as stream:
+            self.call(f"pay 1 tez to {ALICE}")
+            names = (line.decode().strip() for line in stream if line.startswith((b"event: gap", b"event: optimistic")))
+            return next(names) == "event: gap"
+
+
+def funds_and_outcomes(author: Author) -> None:
+    author.put(author.payments)
+    author.launch("--funded").ready()
+    check("  1000 tez\n" in author.run(f"dsn table balance {ALICE}"), "Alice has funds when the URL is printed")
+    author.call(f"pay 600 tez to {OTHER}", "--final")
+    author.shows(rf'pre-block \d+: applied "pay 600 tez to {OTHER}" by {ALICE}\n')
+    author.call(f"pay 600 tez to {OTHER}", code=1)
+    author.shows(r'pre-block \d+: failed "pay 600 tez .*: \w')
+    check(all(" dev: " in line for line in author.log().splitlines()), f"internal lines: {author.log()}")
+    step("the accounts have funds, and each outcome has a line")
+
+
+def reloads(author: Author) -> None:
+    cursor = author.cursor()
+    author.put(author.payments + SECTION)
+    author.shows(r"replayed 2 transactions and 3 other outcomes: 1 failed, 0 changed their result\n")
+    check(author.has_gap(cursor), "a stream from before the reload gets gap")
+    check(not author.has_gap(author.cursor()), "a later one does not")
+    author.put((author.build / "tests/kernel/kernel_calls.wasm").read_bytes())
+    author.shows(r"replayed 4 transactions.*: [1-9]\d* failed, [1-9]\d* changed their result.*\n.* dev:   pre-block ")
+    author.put(author.payments)
+    until(lambda: author.log().count("replayed ") == 3, 60, author.log)
+    step("a reload is summed up, and open streams notice it")
+
+
+def advances_and_rewinds(author: Author) -> None:
+    kept, balances = author.rollup("preblock"), author.run("dsn table balance")
+    signed = author.call(f"pay 1 tez to {OTHER}", "--sign-only").strip()
+    author.run(f"dsn bridge deposit 7 {OTHER} --source {OTHER}; dsn advance 1d")
+    check(author.rollup("time_ms") / 1000 > time.time() + DAY - 600, "the sequencer's time")
+    check("expired" in author.run(f"dsn call --signed {signed}", 1), "a call of yesterday")
+    author.run("dsn outcome item-4 --final --timeout 1m")
+    check(author.on_l1("/forced") == b"", "the deposit was ordered, and not forced")
+    author.call(f"withdraw 1 tez to {OTHER}", "--final")
+    until(lambda: "executable" in author.run("dsn bridge withdrawals"), 60, "the withdrawal can be executed")
+    author.run("dsn advance 11d")
+    check("executable" not in author.run("dsn bridge withdrawals"), "L1 lets a withdrawal's message expire")
+    step("dsn advance expires calls and withdrawals")
+
+    cursor = author.cursor()
+    for command, code, words in (("rewind 999", 2, "expected at most"), ("rewind", 2, "PREBLOCK"),
+                                 ("advance 1.5s", 2, "whole"), ("advance 3650d", 2, "at most 3650 days"),
+                                 (f"advance 1d --rollup-node-url 127.0.0.1:{author.base + 4}", 1, "no dsn dev")):
+        check(words in author.run("dsn " + command, code), command)
+    author.run(f"dsn rewind {kept}")
+    check(author.run("dsn table balance") == balances, "the state of that pre-block")
+    check(author.rollup("time_ms") / 1000 < time.time() + 600, "and its time")
+    check(author.has_gap(cursor), "a stream from beyond the new end gets gap")
+    author.call(f"pay 2 tez to {OTHER}", "--final")
+    check(author.on_l1("/log") == struct.pack(">Q", 3), "the later deposit is gone")
+    step("dsn rewind returns to a pre-block, and the network goes on")
+
+
+def repeats_an_upgrade(author: Author) -> None:
+    (author.directory / "new.wasm").write_bytes(new := author.payments + SECTION)
+    rollup = json.loads(answer_of(author.node + "/global/smart_rollup_address"))
+    committee = "--committee net/committee.json"
+    said = author.run(f"dsn upgrade propose --rollup {rollup} --number 1 --until 9000000 --kernel new.wasm "
+                      "--output up.json; "
+                      f"dsn upgrade sign {committee} --key net/node-1/key --kernel new.wasm up.json; "
+                      f"dsn upgrade post {committee} --kernel new.wasm up.json")
+    until(lambda: author.on_l1("/upgrade"), 60, "the announcement is on L1")
+    author.run("dsn advance 6d; ! dsn upgrade status")
+    author.run("dsn advance 2d")
+    until(lambda: author.run("dsn upgrade status >/dev/null 2>&1 || echo waits") == "", 60, "the timelock ends")
+    step("dsn advance ends the notice of a week")
+
+    root = re.findall(r"[0-9a-f]{64}", said)[0]
+    author.run(f"dsn committee next {committee} --rollup {rollup} --kernel {root} --output motion; "
+               f"dsn committee sign {committee} --offline-key net/node-1/offline-key motion; "
+               f"dsn committee submit {committee} --force motion")
+    until(lambda: author.on_l1("/kernel/boot.wasm") == new, 60, "the new kernel runs")
+    author.call(f"pay 3 tez to {OTHER}", "--final")
+    last, balances = author.rollup("preblock"), author.run("dsn table balance")
+    author.started[-1].stop()
+    author.launch("--funded").ready()
+    check(author.run("dsn table balance") == balances, "the same state, without further funds")
+    author.call(f"pay 4 tez to {OTHER}", "--final")
+    check("only from pre-block" not in author.log(), author.log())
+    check(author.on_l1("/kernel/boot.wasm") == new, f"the upgrade is repeated: {author.log()}")
+    author.started[-1].stop()
+    step("a resumed network repeats its upgrade")
+
+    author.put((author.build / "tests/kernel/kernel_upgrading_library.wasm").read_bytes())
+    author.launch("--kernel-state", "/dsn").ready()
+    until(lambda: int.from_bytes(author.on_l1("/dsn/index"), "big") > last, 60, author.log)
+    until(lambda: fetch(f"{author.url}/v1/state?path=/index&timeout_ms=500&after={last}"), 60, author.log)
+    author.started[-1].stop()
+    step("a custom kernel that allows upgrades does not halt at the past one")
+
+
+def wrapped(author: Author) -> None:
+    author.put((author.build / GUEST).read_bytes())
+    author.launch().ready()
+    _, (first, _) = finalize(author.url, b"today")
+    author.run("dsn advance 1d")
+    finalize(author.url, b"tomorrow")
+    check(struct.unpack_from("<Q", author.on_l1("/dsn/wrapper"), 152)[0] > time.time() + DAY - 600, "the guest's time")
+    author.run(f"dsn rewind {first}")
+    finalize(author.url, b"again")
+    check(author.on_l1("/count") == struct.pack("<I", 2), "the guest has the first and the last message")
+    author.started[-1].stop()
+    step("a wrapped kernel follows both commands")
+
+    replays = author.directory / "net/sequencer-own/replays"
+    shutil.copy(ROOT / "tests/golden/dev_clock_v1.bin", author.directory / "net/clock")  # three days
+    shutil.copy(ROOT / "tests/golden/dev_replays_v1.bin", replays)  # five changes
+    author.launch().ready()
+    check(abs(author.rollup("time_ms") / 1000 - time.time() - 3 * DAY) < 600, "the time of a resumed network")
+    check(replays.read_bytes()[:8] == struct.pack("<II", 1, 6), "another kernel counts as a change")
+    author.started[-1].stop()
+    fails(author.launch("--seats", 1), 2, "--seats", "was advanced")
+    step("the stored clock and count of replays are read")
+
+
+def test(args: argparse.Namespace, directory: pathlib.Path, started: list[Dev]) -> None:
+    author = Author(args.build, directory, started)
+    for part in funds_and_outcomes, reloads, advances_and_rewinds, repeats_an_upgrade:
+        part(author)
+    (directory / "guest").mkdir()
+    wrapped(Author(args.build, directory / "guest", started))
+
+
+if __name__ == "__main__":
+    main(__doc__, test)
