@@ -4,7 +4,7 @@
 #ifndef SEQUENCER_ROLLUP_MONITOR_H
 #define SEQUENCER_ROLLUP_MONITOR_H
 
-#include "common/rollup/values.h"
+#include "common/rollup/rollup.h"
 #include "rollup-kernel/host/host.h"
 #include "sequencer/rollup/client.h"
 

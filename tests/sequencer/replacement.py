@@ -29,12 +29,13 @@ class World:
             clusters[-1].make_committee()
         self.old, self.new = clusters
         self.port = self.old.base + 3
-        self.node, kernel = f"http://127.0.0.1:{self.port}", directory / "packed.wasm"
-        self.dsn("kernel", "pack", "--kernel", args.build / "tests/compat/timed_payments.wasm", "--committee",
-                 self.old.committee, "--application", "own", "--bridge", BRIDGE, "--bridge-timeout", TIMEOUT_LEVELS,
-                 "--governance", GOVERNANCE, "--output", kernel)
-        self.old.spawn(self.old.rollup_command(kernel, directory / "rollup", self.port, "--block-time", "200ms",
-                                               "--bridge-version", 3), "rollup")
+        self.node = f"http://127.0.0.1:{self.port}"
+        for cluster in clusters:
+            self.dsn("kernel", "pack", "--kernel", args.build / "tests/compat/timed_payments.wasm", "--committee",
+                     cluster.committee, "--application", "own", "--bridge", BRIDGE, "--bridge-timeout", TIMEOUT_LEVELS,
+                     "--governance", GOVERNANCE, "--output", cluster.directory / "packed.wasm")
+        self.old.spawn(self.old.rollup_command(directory / "old/packed.wasm", directory / "rollup", self.port,
+                                               "--block-time", "200ms", "--bridge-version", 3), "rollup")
         for cluster in clusters:
             cluster.start_all("--init", "--bridge-node-url", self.node)
 
@@ -111,7 +112,8 @@ def test(args: argparse.Namespace, directory: pathlib.Path, clusters: list[Clust
     world.decide(old.rollup["address"], world.new.committee)
     until(lambda: pending(old), 30, "the replacement is shown")
     world.dsn("submit", "--transactions-url", world.new.url(1, TRANSACTIONS), "--text", "early")
-    new_url = world.start_sequencer(world.new)
+    new_url = world.start_sequencer(world.new, "--kernel", directory / "new/packed.wasm",
+                                    "--next-kernel", directory / "old/packed.wasm")
     until(lambda: CLOSED in ask(new_url + "/readyz")[1], 60, "the new sequencer waits")
     last = world.index()
     until(lambda: CLOSED in ask(old_url + "/readyz")[1], 60, "the old sequencer stops")

@@ -4,6 +4,7 @@
 
 #include <event2/event.h>
 
+#include "common/format/governance.h"
 #include "sequencer/ahead/optimistic.h"
 #include "sequencer/ahead/resume.h"
 #include "tests/kernel/rig.h"
@@ -79,7 +80,10 @@ static void open_world(enum config_mode mode)
                                          .on_failed = on_failed,
                                          .after_run = after_run};
     memcpy(options.address, chain.address, sizeof options.address);
-    optimistic = optimistic_open(&options, durable_snapshot(pvm_durable(rig.pvm)));
+    struct durable *copy = durable_snapshot(pvm_durable(rig.pvm));
+    durable_set(copy, durable_path(SUCCESSOR_PATH), text_view("due on L1"));
+    optimistic = optimistic_open(&options, copy);
+    assert_int_equal(durable_has(optimistic_view(optimistic), durable_path(SUCCESSOR_PATH)), 0);
     failures = 0;
 }
 
