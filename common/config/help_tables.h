@@ -10,7 +10,8 @@ static const struct help_group {
     const char *heading;
     const char *patterns[HELP_PATTERNS_MAX];
 } help_groups[] = {
-    {"listening addresses", {"*_listen", "grpc_proxy", "*_addr", "rpc_port", "sequencer_port", "rollup_port"}},
+    {"listening addresses",
+     {"*_listen", "grpc_proxy", "*_addr", "rpc_port", "sequencer_port", "rollup_port"}},
     {"connections to other programs", {"*_url", "bridge_log", "ipfs_api", "ipfs_gateway"}},
     {"retention", {"retain*", "keep*"}},
     {"L1 capacity and fees", {"backlog_*", "*fee_*", "batching_keys"}},
@@ -46,7 +47,8 @@ static const struct help_value {
     {.name = "HOST", .patterns = {"*_addr", "*host"}},
     {.name = "SUBNET", .patterns = {"trusted_proxy"}},
     {.name = "ADDRESS",
-     .patterns = {"rollup", "rollup_address", "bridge", "contract", "bonds", "owner", "governance"}},
+     .patterns = {"rollup", "rollup_address", "bridge", "contract", "bonds", "owner",
+                  "governance"}},
     {.name = "ACCOUNT", .patterns = {"source", "publishers", "fee_accounts"}},
     {.name = "HEX", .patterns = {"parameters", "signed", "status", "test_censor"}},
     {.name = "PATH", .patterns = {"prefix", "bridge_log", "kernel_state"}},

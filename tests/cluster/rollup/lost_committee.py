@@ -53,7 +53,8 @@ def test(args: argparse.Namespace, directory: pathlib.Path, started: list[Any]) 
     check([bool(place["finalized"]) for place in places] == [True, False, False], f"{places}")
     proof = answer_of(f"{dev.url}/v1/transactions/{paid['id']}/proof")
     verified = subprocess.run([args.build / "consensus/tools/dsn", "verify-proof", "--committee",
-                               directory / "a b/net/committee.json", "-"], input=proof, capture_output=True, check=False)
+                               directory / "a b/net/committee.json", "-"],
+                              input=proof, capture_output=True, check=False)
     check(verified.returncode == 0, f"{verified}: {json.loads(proof)}")
     check(all("evm-gateway" in block for block in runbook.unused), f"not executed: {runbook.unused}")
     step("the old observer proves the old payment, and calls no dropped one final")
