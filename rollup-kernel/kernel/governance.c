@@ -18,7 +18,7 @@ void governance_open(void)
     successor_open();
 }
 
-/* Whoever decided until now may have announced a kernel or a notice after this kernel was chosen. */
+/* Whoever decided until now may have announced a kernel, a notice or a committee after this kernel was chosen. */
 void governance_adopt(void)
 {
     struct config_view config;
@@ -28,6 +28,7 @@ void governance_adopt(void)
     memcpy(contract, config.governance.data, sizeof contract);
     upgrade_cancel();
     storage_delete_at("/settings/next");
+    storage_delete_at(SUCCESSOR_PATH);
     successor_note_chain();
     storage_write(GOVERNANCE_PATH, contract, sizeof contract);
     governance_is_set = true;

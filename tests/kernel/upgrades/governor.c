@@ -23,11 +23,16 @@ static void govern_root(const uint8_t root[32])
     govern_as(CHAIN_GOVERNANCE, &decision);
 }
 
-void govern_kernel(enum version version)
+void govern_file(struct bytes file)
 {
-    use_file(file_of(version).data, file_of(version).len);
+    use_file(file.data, file.len);
     govern_root(next_root);
     post_pages(0);
+}
+
+void govern_kernel(enum version version)
+{
+    govern_file(file_of(version));
 }
 
 void govern_no_kernel(void)

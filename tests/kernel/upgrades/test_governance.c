@@ -269,6 +269,32 @@ static void only_a_passed_trial_adopts_and_it_ends_what_the_quorum_began(void **
     end();
 }
 
+/* The former one times its decision, so that the next has no level in which to cancel it. */
+static void a_former_governance_replaces_no_committee(void **unused)
+{
+    uint8_t contract[L1_HASH_BYTES];
+    struct blob file = {0};
+
+    (void)unused;
+    memset(contract, CHAIN_GOVERNANCE, sizeof contract);
+    blob_add(&file, file_of(GOVERNED).data, file_of(GOVERNED).len);
+    memset(memmem(file.data, file.len, contract, sizeof contract), 1, sizeof contract);
+    begin_with_funds(governed);
+    govern_file((struct bytes){file.data, file.len});
+    level();
+    pass_days(10);
+    govern_successor(2, 0);
+    const int32_t decided = rig.level;
+    level();
+    name_kernel();
+    run_level_number(decided + WAIT - 1);
+    assert_true(is_upgraded() && value_at("/governance").data[0] == 1);
+    level();
+    assert_false(is_replaced() || has("/successor"));
+    blob_free(&file);
+    end();
+}
+
 static void a_replacement_waits_for_one_trial_and_for_no_halt(void **unused)
 {
     (void)unused;
@@ -420,6 +446,7 @@ int run_governance_tests(void)
         cmocka_unit_test(settings_wait_for_the_payment_too),
         cmocka_unit_test(wrong_decisions_change_nothing),
         cmocka_unit_test(only_a_passed_trial_adopts_and_it_ends_what_the_quorum_began),
+        cmocka_unit_test(a_former_governance_replaces_no_committee),
         cmocka_unit_test(a_replacement_waits_for_one_trial_and_for_no_halt),
         cmocka_unit_test(the_application_sees_one_chain),
         cmocka_unit_test(a_trap_anywhere_changes_no_replacement),

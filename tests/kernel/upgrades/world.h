@@ -81,6 +81,7 @@ void force_exit_by_wallet(uint8_t user);
 /* Sends these bytes inside a `Left`, and takes them. */
 void govern_as(uint8_t sender, struct blob *decision);
 
+void govern_file(struct bytes file);
 void govern_kernel(enum version version);
 void govern_no_kernel(void);
 
