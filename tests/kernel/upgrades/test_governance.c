@@ -295,6 +295,21 @@ static void a_former_governance_replaces_no_committee(void **unused)
     end();
 }
 
+/* Without a bridge the quorum can choose that mode until the adoption. */
+static void an_adoption_ends_the_mode_reveal(void **unused)
+{
+    (void)unused;
+    world_begin_with((struct world_options){.block_seconds = 6, .lacks_bridge = true});
+    ripen(GOVERNED);
+    durable_write(storage(), durable_path("/settings"), 0,
+                  (struct bytes){&(uint8_t){CONFIG_MODE_REVEAL}, 1});
+    name_kernel();
+    level();
+    assert_true(has("/governance"));
+    assert_int_equal(value_at("/settings").data[0], CONFIG_MODE_INBOX);
+    end();
+}
+
 static void a_replacement_waits_for_one_trial_and_for_no_halt(void **unused)
 {
     (void)unused;
@@ -447,6 +462,7 @@ int run_governance_tests(void)
         cmocka_unit_test(wrong_decisions_change_nothing),
         cmocka_unit_test(only_a_passed_trial_adopts_and_it_ends_what_the_quorum_began),
         cmocka_unit_test(a_former_governance_replaces_no_committee),
+        cmocka_unit_test(an_adoption_ends_the_mode_reveal),
         cmocka_unit_test(a_replacement_waits_for_one_trial_and_for_no_halt),
         cmocka_unit_test(the_application_sees_one_chain),
         cmocka_unit_test(a_trap_anywhere_changes_no_replacement),
