@@ -99,8 +99,8 @@ endif
 if get_option('b_sanitize') == 'none'
   test('without_undo', find_program('test_without_undo.py'), args: compat_args, suite: 'compat', timeout: 900,
     depends: [dsn_node, dsn_tool, dsn_rollup, dsn_sequencer, dsn_observer, bad_machine, kernel_vault, kernel_token_library])
-  foreach name, needed : {'vault': [test_upgrades, kernel_vault], 'wrapper': [test_wrap_version_1, wrapped_guest],
-      'wrapper_2': [test_wrap_version_2, wrapped_guest]}
+  foreach name, needed : {'vault': [test_upgrades, kernel_vault], 'adoption': [test_upgrades, kernel_vault],
+      'wrapper': [test_wrap_version_1, wrapped_guest], 'wrapper_2': [test_wrap_version_2, wrapped_guest]}
     test('former_rules_' + name, find_program('test_former_rules.py'), args: [meson.project_build_root(), name],
       depends: needed, suite: 'compat', timeout: 600)
   endforeach

@@ -10,7 +10,7 @@ VAULT = "tests/kernel/upgrades/kernel_vault.wasm"  # today's
 CONFIG = b"\6config"
 
 
-def vault(build: pathlib.Path) -> pathlib.Path:
+def vault(build: pathlib.Path, commit: str = release.FOURTH) -> pathlib.Path:
     """tests/kernel/upgrades/vault.c, built once with the release's SDK."""
     header, code = ((ROOT / "tests/kernel/upgrades" / name).read_text() for name in ("vault.h", "vault.c"))
     text = code.replace('#include "tests/kernel/upgrades/vault.h"', header)
@@ -18,7 +18,7 @@ def vault(build: pathlib.Path) -> pathlib.Path:
     with release.locked(source):
         if not source.exists() or source.read_text() != text:
             source.write_text(text)
-    return pathlib.Path(release.kernel(build, release.FOURTH, source.parent, WALLETS="tz1"))
+    return pathlib.Path(release.kernel(build, commit, source.parent, WALLETS="tz1"))
 
 
 def wrapped_guest(commit: str = release.FOURTH) -> bytes:

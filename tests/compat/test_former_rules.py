@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""test_former_rules.py BUILD vault|wrapper|wrapper_2: shows on a released kernel what each changed rule prevents."""
+"""test_former_rules.py BUILD NAME: shows on a released kernel what each changed rule prevents. TESTS has the names."""
 
 import pathlib
 import subprocess
@@ -17,6 +17,11 @@ def test_vault(build):
                     "--release", released_kernels.vault(build)], check=True)
 
 
+def test_adoption(build: pathlib.Path) -> None:
+    subprocess.run([build / "tests/kernel/upgrades/test_kernel_upgrades", build / released_kernels.VAULT,
+                    "--adoption", released_kernels.vault(build, release.FIFTH)], check=True)
+
+
 def test_wrapper(build, version=1, commit=release.FOURTH):
     with tempfile.NamedTemporaryFile(suffix=".wasm") as file:
         pathlib.Path(file.name).write_bytes(released_kernels.wrapped_guest(commit))
@@ -27,5 +32,5 @@ def test_wrapper_2(build):
     test_wrapper(build, 2, release.FIFTH)
 
 
-TESTS = {"vault": test_vault, "wrapper": test_wrapper, "wrapper_2": test_wrapper_2}
+TESTS = {"vault": test_vault, "adoption": test_adoption, "wrapper": test_wrapper, "wrapper_2": test_wrapper_2}
 TESTS[sys.argv[2]](pathlib.Path(sys.argv[1]).resolve())

@@ -83,6 +83,17 @@ static void expect_orderly_application(uint64_t ended)
                  has("/state/app/overdue"));
 }
 
+static void expect_same_state_in_sequencer(struct durable *first)
+{
+    struct durable *view = follow(first, storage());
+    struct digest ahead;
+
+    durable_hash(&ahead, view, durable_path("/state"));
+    assert_true(digest_equal(&ahead, (struct digest[]){hash_at("/state")}));
+    durable_close(view);
+    durable_close(first);
+}
+
 static void a_hostile_committee_is_replaced_after_2t(void **unused)
 {
     (void)unused;
@@ -343,7 +354,6 @@ static void the_application_sees_one_chain(void **unused)
     (void)unused;
     for (int lacks_bridge = 0; lacks_bridge <= 1; lacks_bridge++) {
         struct world_options options = governed;
-        struct digest ahead;
 
         options.lacks_bridge = lacks_bridge;
         world_begin_with(options);
@@ -366,14 +376,38 @@ static void the_application_sees_one_chain(void **unused)
         expect_orderly_application(3);
         assert_int_equal(number_at("/state/app/timers_run"), VAULT_TIMERS);
         assert_int_equal(number_at("/index"), 1);
-
-        struct durable *view = follow(copy, storage());
-        durable_hash(&ahead, view, durable_path("/state"));
-        assert_true(digest_equal(&ahead, (struct digest[]){hash_at("/state")}));
-        durable_close(view);
-        durable_close(copy);
+        expect_same_state_in_sequencer(copy);
         end();
     }
+}
+
+static void timers_and_an_end_that_trap_hold_no_exit_back(void **unused)
+{
+    (void)unused;
+    begin_with_funds(governed);
+    order(VAULT_SET_TIMER, 0);
+    force(VAULT_EXIT, 1);
+    govern_successor(2, 0);
+    level();
+    level_after(HOUR);
+    withhold_half();
+    set_slow(true);
+    level();
+    durable_set_number(storage(), durable_path("/state/app/traps"), 1);
+    level_after(DAY);
+    assert_true(is_replaced() && holds("/state/base", (uint64_t[]){2, 1}, 16));
+    struct durable *copy = durable_snapshot(storage());
+    set_slow(false);
+    level();
+    assert_true(holds("/state/base", (uint64_t[]){2, 0}, 16));
+    assert_int_equal(number_at("/state/withdrawals"), 1);
+    order(VAULT_NOTHING, 0);
+    level();
+    assert_int_equal(number_at("/index"), 1);
+    assert_int_equal(number_at("/state/app/ended"), 1);
+    assert_int_equal(number_at("/state/app/timers_run"), 1);
+    expect_same_state_in_sequencer(copy);
+    end();
 }
 
 static void run_watched_level(void)
@@ -465,8 +499,105 @@ int run_governance_tests(void)
         cmocka_unit_test(an_adoption_ends_the_mode_reveal),
         cmocka_unit_test(a_replacement_waits_for_one_trial_and_for_no_halt),
         cmocka_unit_test(the_application_sees_one_chain),
+        cmocka_unit_test(timers_and_an_end_that_trap_hold_no_exit_back),
         cmocka_unit_test(a_trap_anywhere_changes_no_replacement),
         cmocka_unit_test(the_records_have_their_formats),
+    };
+
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
+
+/* ---- with the vault of release 0.4.0 as FIRST ------------------------------------------------- */
+
+static void activate(void)
+{
+    assert_true(is_ripe());
+    name_kernel();
+    level();
+    assert_true(is_upgraded() && !has(UPGRADE_TRIAL_PATH));
+}
+
+static void upgrade_by_quorum(enum version version)
+{
+    propose(version);
+    level();
+    tezos_take_outbox();
+    pass_days(60);
+    activate();
+}
+
+/* The release's kernel has the payment of an exit acknowledged, and ignores a decision. Pre-block 2 is the handover. */
+static void adopt_and_replace(bool acknowledges)
+{
+    begin_with_funds((struct world_options){.block_seconds = 6, .acknowledges = acknowledges});
+    force(VAULT_EXIT, 0);
+    order(VAULT_NOTHING, 0);
+    govern_successor(2, 0);
+    level();
+    upgrade_by_quorum(GOVERNED);
+    assert_true(tezos.withdrawals[1].is_paid && has("/governance") && !has("/successor"));
+
+    propose(THIEF);
+    govern_chain(&chain);
+    withhold_half();
+    level();
+    assert_false(has(PAGES) || has("/successor"));
+    replace_now(3);
+    struct durable *copy = durable_snapshot(storage());
+    order(VAULT_NOTHING, 0);
+    level();
+    expect_orderly_application(4);
+    expect_same_state_in_sequencer(copy);
+}
+
+static void a_released_rollup_adopts_a_governance_and_outlives_its_committee(void **unused)
+{
+    (void)unused;
+    for (int acknowledges = 0; acknowledges <= 1; acknowledges++) {
+        adopt_and_replace(acknowledges);
+        govern_kernel(NEXT_LAYOUT);
+        force(VAULT_EXIT, 1);
+        level();
+        pass_days(60);
+        assert_true(tezos.withdrawals[2].is_paid && tezos.withdrawals[2].mutez == 200);
+        activate();
+        expect_orderly_application(5);
+        end();
+    }
+}
+
+static void the_released_kernel_suspends_the_governance(void **unused)
+{
+    (void)unused;
+    adopt_and_replace(true);
+    ripen_by_governance(FIRST);
+    govern_successor(4, 0);
+    activate();
+    govern_no_successor();
+    govern_kernel(THIEF);
+    order(VAULT_NOTHING, 0);
+    force(VAULT_EXIT, 1);
+    level();
+    level_after(2 * DAY);
+    assert_false(is_replaced() || announcement().from > 0);
+    assert_int_equal(number_at("/state/withdrawals"), 2);
+    assert_true(has("/state/app/index_fell"));
+    assert_int_equal(number_at("/state/app/index"), number_at("/index"));
+
+    upgrade_by_quorum(NEXT_LAYOUT); /* which is not packed */
+    level();
+    assert_true(is_replaced());
+    propose(THIEF);
+    level();
+    assert_false(has(PAGES));
+    end();
+}
+
+int run_adoption_tests(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_released_rollup_adopts_a_governance_and_outlives_its_committee),
+        cmocka_unit_test(the_released_kernel_suspends_the_governance),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

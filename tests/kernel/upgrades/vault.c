@@ -43,8 +43,14 @@ static void see(const struct preblock *preblock)
     state_put_u64("time", NO_KEY, preblock->timestamp);
 }
 
+static void trap_if_asked(void)
+{
+    if (state_get_u64("traps", NO_KEY) > 0) (void)*(volatile uint8_t *)UINT32_MAX;
+}
+
 static void end_block(const struct preblock *preblock)
 {
+    trap_if_asked();
     see(preblock);
     count("misplaced", preblock->index != state_get_u64("ended", NO_KEY) + 1);
     state_put_u64("ended", NO_KEY, preblock->index);
@@ -104,6 +110,7 @@ static void apply(struct bytes transaction, const struct application_context *co
 static void timer(const struct dsn_timer *due, const struct application_context *context)
 {
     (void)due;
+    trap_if_asked();
     see(context->preblock);
     count("timers_run", true);
     if (state_get_u64("timers_run", NO_KEY) == state_get_u64("timers_set", NO_KEY))

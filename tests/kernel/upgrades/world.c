@@ -317,10 +317,26 @@ static int compare_with_release(const char *vault_path, const char *released_pat
     return failed;
 }
 
-/* VAULT.wasm and OTHER_WALLET.wasm, and for the adversary alone the first seed and their number. Or VAULT.wasm, `--release` and
- * the vault of release 0.3.0. */
+static int begin_with_release(const char *vault_path, const char *released_path)
+{
+    struct blob *first = &files[FIRST];
+    struct error_line error;
+
+    world_load(vault_path);
+    pack(GOVERNED, FIRST);
+    blob_free(first);
+    CHECK(kernel_file_read(&first->data, &first->len, released_path, &error) == OK);
+    const int failed = run_adoption_tests();
+    world_unload();
+    return failed;
+}
+
+/* VAULT.wasm and OTHER_WALLET.wasm, and for the adversary alone the first seed and their number. Or VAULT.wasm, and then
+ * `--release` and the vault of release 0.3.0, or `--adoption` and that of 0.4.0. */
 int main(int argc, char **argv)
 {
+    if (argc == 4 && strcmp(argv[2], "--adoption") == 0)
+        return begin_with_release(argv[1], argv[3]);
     if (argc == 4) return compare_with_release(argv[1], argv[3]);
     CHECK(argc == 3 || argc == 5);
     world_load(argv[1]);
