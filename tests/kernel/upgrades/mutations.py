@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""mutations.py PROGRAM LIBSODIUM_DIRECTORY [FIRST_SEED]: random seeds of test_quorum.c must find each fault of mutations.ini.
+"""mutations.py PROGRAM LIBSODIUM_DIRECTORY [FIRST_SEED]: test_quorum.c must find each fault of mutations.ini.
 
 The vault's kernels are built once, from a copy of the sources in which a byte of the storage chooses the fault."""
 
@@ -53,7 +53,8 @@ def main(program, sodium, first="1"):
         vaults = list(build_vaults(pathlib.Path(copy), table, sodium))
         subprocess.run([program, *vaults, first, "5"], check=True)
         for number, name in enumerate(table.sections(), 1):
-            run = subprocess.run([program, *vaults, first, str(SEEDS)], env=os.environ | {"KERNEL_MUTATION": str(number)},
+            run = subprocess.run([program, *vaults, first, str(SEEDS)],
+                                 env=os.environ | {"KERNEL_MUTATION": str(number)},
                                  stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, check=False)
             failure = re.search(r"seed \d+, level \d+: not true: (.*)", run.stdout)
             print(f"{name}: {failure[0] if failure else run.stdout[-400:]}", flush=True)
