@@ -239,6 +239,7 @@ void ahead_start_machine(struct ahead *ahead, struct durable *durable, const str
     memcpy(options.address, ahead->shared.rollup->address, sizeof options.address);
     if (options.is_wrapped) drops_note(&ahead->drops, durable, clock_now_us());
     ahead->shared.optimistic = optimistic_open(&options, durable);
+    ahead->start.stage = SEARCH_FOUND; /* unless the caller begins to resume */
 }
 
 /* The kernel of a finalized block after the handover that waits. */
