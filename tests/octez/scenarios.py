@@ -8,6 +8,7 @@ from contracts import contracts
 from deployment import RollupNode
 from examples.evm.tests.octez import evm, evm_transfers
 from explorer import explorer
+from governance import governance
 from tests.lib.harness import check, step
 from tests.lib.quorum import Quorum
 from inbox_rules import inbox_rules
@@ -334,7 +335,7 @@ def refutation(world):
 SCENARIOS = {each.__name__: each
              for each in (inbox, sustained, reveal, ipfs, dal, bridge, contracts, payments, tokens, transfers, upgrade,
                           bridge_74df9e1, bridge_0c1eeabe, payments_0c1eeabe, namespace, refutation, bonds, planted,
-                          seats, explorer, verified, dishonest, failed_migration,
+                          seats, explorer, verified, dishonest, failed_migration, governance,
                           l1_faults, l1_faults_dal, l1_faults_wrapped,
                           order_book, large_slots, ignored_slots, manual, inbox_rules, wrapped, wrapped_pace,
                           wrapped_hostile, wrapped_frames, wrapped_key_order, wrapped_refutation,
