@@ -3,6 +3,7 @@
 #include <stdlib.h>
 
 #include "common/format/format.h"
+#include "common/format/governance.h"
 #include "common/format/seat_terms.h"
 #include "common/format/upgrade_records.h"
 #include "common/wrapped/wrapped.h"
@@ -263,6 +264,21 @@ bool pack_runs_trial(struct bytes wasm)
 bool pack_counts_appointed(struct bytes wasm)
 {
     return memmem(wasm.data, wasm.len, SEAT_TERMS_KEY, sizeof SEAT_TERMS_KEY) != NULL;
+}
+
+bool pack_obeys_governance(struct bytes wasm)
+{
+    return memmem(wasm.data, wasm.len, SUCCESSOR_PATH "/base", sizeof SUCCESSOR_PATH "/base") !=
+           NULL;
+}
+
+bool pack_read_governance(uint8_t ret_contract[CONFIG_CONTRACT_BYTES], struct bytes wasm)
+{
+    static struct config config; /* large */
+
+    if (pack_read_config(&config, wasm) != OK || !config.has_governance) return false;
+    memcpy(ret_contract, config.governance, sizeof config.governance);
+    return pack_obeys_governance(wasm);
 }
 
 bool pack_read_root(struct digest *ret_root, struct bytes installer)
