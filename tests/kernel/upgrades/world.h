@@ -81,6 +81,7 @@ void force_exit_by_wallet(uint8_t user);
 /* Sends these bytes inside a `Left`, and takes them. */
 void govern_as(uint8_t sender, struct blob *decision);
 
+void govern_file(struct bytes file);
 void govern_kernel(enum version version);
 void govern_no_kernel(void);
 
@@ -112,6 +113,7 @@ void ripen(enum version version);
 int run_failure_tests(void);
 int run_time_tests(void);
 int run_governance_tests(void);
+int run_adoption_tests(void); /* FIRST is the vault of release 0.4.0 */
 int run_release_tests(bool has_released_vault);
 int run_quorum_test(uint64_t first, uint64_t count);
 
