@@ -53,6 +53,7 @@ nav:
   - Use the EVM:
       - docs/build/evm.md
       - docs/build/evm-fees.md
+      - docs/operate/evm.md
       - docs/reference/evm-chain.md
       - docs/reference/evm-gateway.md
   - Write an application:

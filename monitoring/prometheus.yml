@@ -5,7 +5,7 @@
 global:
   scrape_interval: 10s
   evaluation_interval: 10s
-rule_files: [alerts.yml]
+rule_files: [alerts.yml, evm-alerts.yml]
 scrape_configs:
   - job_name: dsn-node
     static_configs:
@@ -15,3 +15,4 @@ scrape_configs:
       - targets: [sequencer:8080]
   # - job_name: dsn-feeder      port 8090
   # - job_name: dsn-observer    port 64000
+  # - job_name: evm-gateway     port 8545

@@ -25,7 +25,7 @@ update = cmp -s "$(CARGO_TARGET_DIR)/$(1)" $(2) || { cp "$(CARGO_TARGET_DIR)/$(1
 
 .PHONY: all run clean
 all:
-	@$(choose_rust) cargo build --locked --profile kernel --target wasm32-unknown-unknown -p evm-kernel
+	@$(choose_rust) cargo rustc --locked --profile kernel --target wasm32-unknown-unknown -p evm-kernel --crate-type cdylib
 	@$(choose_rust) cargo build --locked --release -p evm-gateway
 	@mkdir -p build
 	@$(call update,wasm32-unknown-unknown/kernel/evm_kernel.wasm,build/kernel.wasm)

@@ -29,8 +29,9 @@ start "$dsn" dev --kernel build/kernel.wasm --setup "$setup" --data-dir "$data/n
     --sequencer-port "$sequencer_port" --rollup-port "$rollup_port"
 explorer=$url
 read -ra gateway_flags <<<"${GATEWAY_FLAGS:-}"
-start build/evm-gateway --sequencer "http://127.0.0.1:$sequencer_port" --listen "127.0.0.1:$rpc_port" --data "$data/gateway" \
-    --rpc.allow-unprotected-txs "${gateway_flags[@]}"
+# `dsn dev` begins the chain anew for a changed kernel, and its L1 costs nothing.
+start build/evm-gateway --sequencer-url "http://127.0.0.1:$sequencer_port" --http-listen "127.0.0.1:$rpc_port" \
+    --data-dir "$data/gateway" --delete-contradicted-blocks --empty-blocks 5 --rpc.allow-unprotected-txs "${gateway_flags[@]}"
 scripts/standard-contracts.sh "$url" || true # it has said why, and the chain is of use without them
 
 request='{"jsonrpc": "2.0", "id": 1, "method": "eth_chainId"}'

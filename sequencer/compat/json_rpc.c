@@ -68,6 +68,7 @@ struct read {
     uint64_t to;
     uint64_t bytes;
     json_t *preblocks;
+    bool has_places;
     bool ended;
 };
 
@@ -255,6 +256,7 @@ static json_t *preblock_json(struct read *read, const struct da_preblock *preblo
     const struct preblock *header = &preblock->header;
     char hex[2 * sizeof(struct digest) + 1];
     json_t *list = json_array();
+    json_t *starts = json_array();
     size_t manifest_len = 0;
     size_t len;
 
@@ -266,12 +268,19 @@ static json_t *preblock_json(struct read *read, const struct da_preblock *preblo
         struct digest digest;
         memcpy(digest.bytes, manifest + at, sizeof digest.bytes);
         CHECK(da_tree_read(batch, &len, sizeof batch, preblock, &digest) == OK);
+        json_array_append_new(starts, json_integer((json_int_t)json_array_size(list)));
         add_transactions(list, read, batch, len);
     }
     hex_encode(hex, preblock->digest.bytes, sizeof preblock->digest.bytes);
-    return json_pack("{s:I, s:s, s:I, s:I, s:o}", "index", (json_int_t)header->index, "digest", hex,
-                     "round", (json_int_t)header->round, "timestamp", (json_int_t)header->timestamp,
-                     "transactions", list);
+    json_t *json = json_pack("{s:I, s:s, s:I, s:I, s:o}", "index", (json_int_t)header->index,
+                             "digest", hex, "round", (json_int_t)header->round, "timestamp",
+                             (json_int_t)header->timestamp, "transactions", list);
+    if (read->has_places) {
+        json_object_set_new(json, "delayed", json_integer((json_int_t)header->delayed));
+        json_object_set(json, "batch_starts", starts);
+    }
+    json_decref(starts);
+    return json;
 }
 
 static void on_read_preblock(void *context, struct da_preblock *preblock)
@@ -327,7 +336,11 @@ static void on_read_timer(evutil_socket_t fd, short what, void *context)
     if (rpc->reads_count >= READS_MAX) read_open(rpc->reads[READS_MAX - 1]);
 }
 
-static void read_start(struct json_rpc *rpc, struct call *call, uint64_t from, uint64_t to)
+static void read_start(struct json_rpc *rpc,
+                       struct call *call,
+                       uint64_t from,
+                       uint64_t to,
+                       bool has_places)
 {
     if (rpc->reads_count == READS_HELD_MAX) {
         call_fail(call, RPC_BUSY, "64 reads are under way or waiting; repeat this one later");
@@ -335,7 +348,8 @@ static void read_start(struct json_rpc *rpc, struct call *call, uint64_t from, u
     }
     struct read *read = calloc(1, sizeof *read);
     CHECK(read != NULL);
-    *read = (struct read){.rpc = rpc, .call = call, .from = from, .to = to};
+    *read =
+        (struct read){.rpc = rpc, .call = call, .from = from, .to = to, .has_places = has_places};
     read->preblocks = json_array();
     read->timer = event_new(rpc->base, -1, 0, on_read_timer, read);
     CHECK(read->timer != NULL);
@@ -363,7 +377,8 @@ static void read_preblocks(struct json_rpc *rpc, struct call *call, const json_t
         return;
     }
     read_start(rpc, call, (uint64_t)json_integer_value(from),
-               u64_min((uint64_t)json_integer_value(to), status.tip));
+               u64_min((uint64_t)json_integer_value(to), status.tip),
+               json_is_true(json_object_get(parameters, "places")));
 }
 
 /* ---- sequencer_info -------------------------------------------------------------------------- */

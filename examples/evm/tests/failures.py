@@ -8,7 +8,7 @@ from standard import standard
 from examples.evm.tests import evm
 from examples.evm.tests.evm import ADDRESSES, KEYS
 from tests.lib.harness import Cluster, check, free_port_base, step, until
-from tests.lib.web import answer_of, ask
+from tests.lib.web import answer_of, ask, send
 
 TEZOS_ACCOUNT = "tz1KqTpEZ7Yob7QbPE4Hy4Wo8fHG8LhKxZSx"
 HISTORY_PRUNED = 4444
@@ -16,13 +16,13 @@ NOTICE_SECONDS = 4
 
 
 class Story:
-    def __init__(self, project, cluster, is_long):
+    def __init__(self, project, cluster, is_long, **config):
         self.project, self.cluster, self.is_long, self.nonce = project, cluster, is_long, 0
         cluster.make_committee()
         cluster.start_all("--init")
         self.rollup = evm.EvmRollup(cluster)
         self.rollup.setup = evm.setup_text(evm.SETUP.read_text().partition("  # The senders of")[0],
-                                           upgrade_notice=NOTICE_SECONDS)
+                                           upgrade_notice=NOTICE_SECONDS, **config)
         self.rollup.originate("--bridge-timeout", 1)
         self.rollup.start_sequencer()
         self.rpc = self.rollup.gateway("--empty-blocks", 0)
@@ -136,14 +136,16 @@ def restart(story):
     stuck = story.payment(receiver, 8)
     error = rpc.ask("eth_sendRawTransactionSync", stuck, 300).get("error", {})
     check((error.get("code"), error.get("data")) == (4, story.project.run("cast", "keccak", stuck)), str(error))
+    until(lambda: b"could not submit" in send(rpc.url + "/readyz").body, 120, "it is not ready without a quorum")
     story.cluster.start(3)
     rpc.receipt(error["data"])
-    step("without a quorum the sync send times out, and its transaction runs when a quorum is back")
+    until(lambda: ask(rpc.url + "/readyz")[0] == 200, 60, "the gateway is ready again")
+    step("without a quorum the sync send times out and the gateway is not ready; the transaction runs later")
 
 
 def prune(story):
     first = story.rpc.transact(story.payment(ADDRESSES[4], 1))
-    short = story.rollup.gateway("--history-blocks", 6)
+    short = story.rollup.gateway("--history-blocks", 6, "--empty-blocks", 5)
     for _ in range(5):
         last = short.transact(story.payment(ADDRESSES[4], 1))
     until(lambda: short.height() >= int(last["blockNumber"], 16) + 5, 60, "five empty blocks follow")

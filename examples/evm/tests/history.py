@@ -79,21 +79,33 @@ def overrun(world, network, new_gateway):
     return last
 
 
-def overrun_with_deposit(world, network, new_gateway, last):
-    """The deposit is in no pre-block."""
-    first = network.rpc
-    answer_of(network.l1 + "/l1/transfer", evm.DEPOSIT)
-    until(lambda: first.balance("0x" + "11" * 20), 120, "the deposit arrives")
+def overrun_with_l1(world, network, new_gateway, last):
+    """Deposits, new settings and direct messages are in no pre-block."""
+    first, sign = network.rpc, world.project.sign
+    stopped = new_gateway()
+    for count in 1, 2:
+        answer_of(network.l1 + "/l1/transfer", evm.DEPOSIT)
+        until(lambda count=count: first.balance("0x" + "11" * 20) == count * evm.TEZ, 120, "the deposit arrives")
+        if count == 1:
+            until(lambda: stopped.height() == first.height(), 120, stopped.process.tail)
+            stopped.process.signal(signal.SIGSTOP)
+    settings = first("gateway_getFees")["settings"][:-8] + f"{70_000:08x}"
+    evm.send_as_admin(network.l1, bytes.fromhex(settings[2:]))
+    until(lambda: first("gateway_getFees")["settings"] == settings, 120, "the settings change")
+    direct = sign(KEYS[3], 0, ADDRESSES[0], value=1)
+    world.project.run(world.build.resolve() / "consensus/tools/dsn", "bridge", "force", "--rollup-node-url", network.l1,
+                      direct[2:])
+    first.receipt(world.project.digest(direct))
     shout = first("eth_getBlockByNumber", hex(last), True)["transactions"][-1]["to"]
     for number in range(2):
-        receipt = first.transact(world.project.sign(KEYS[0], SHOUTS + 1 + number, shout, gas=loads.GAS))
+        receipt = first.transact(sign(KEYS[0], SHOUTS + 1 + number, shout, gas=loads.GAS))
     wait_deleted(network, (last := int(receipt["blockNumber"], 16)) - 1)
-    late = new_gateway()
-    until(lambda: "name a gateway that has them in --peer" in late.process.log.read_text(), 600, late.process.tail)
-    check(late.ask("eth_getBlockByNumber", "0x1", False)["error"]["code"] == 4444, "the gateway invents a block")
-    wait_whole(late.start("--peer", first.url), last)
-    check(hashes(late, last) == hashes(first, last), "the copy has other blocks")
-    step("a gap with a deposit stays until the gateway has a peer")
+    stopped.process.signal(signal.SIGCONT)
+    for gateway in stopped, new_gateway(), new_gateway(port=network.base):
+        wait_whole(gateway, last)
+        check(hashes(gateway, last) == hashes(first, last), "the rebuilt blocks differ")
+        check(DELETED in gateway.process.log.read_text(), gateway.process.tail())
+    step("a stopped gateway and two new ones have rebuilt deposits, settings and a direct message without a peer")
 
 
 def history(world):
@@ -116,5 +128,4 @@ def history(world):
         check(f"from {network.rpc.url}" in copy.process.log.read_text(), copy.process.tail())
         check(hashes(copy, last) == hashes(network.rpc, last), "the copy has other blocks")
         step("another new gateway has copied it from the first")
-        if world.args.long:
-            overrun_with_deposit(world, network, new_gateway, last)
+        overrun_with_l1(world, network, new_gateway, last)

@@ -7,13 +7,16 @@ import shutil
 import subprocess
 import sys
 
+from costs import costs
 from election import election
 from failures import failures
 from fees import fees
 from former import former
 from history import history
+from keeping import keeping
 from limits import limits
 from releases import stored, stored_de3e412f, upgraded
+from secure import secure
 from start import start
 from tools import foundry, hardhat
 
@@ -90,8 +93,8 @@ def guide(world):
 
 
 PARTS = {each.__name__: each for each in (unit, foundry, libraries, hardhat, differential, rpc, wallets, limits, start,
-                                          guide, fees, failures, history, stored, stored_de3e412f, upgraded,
-                                          former, election)}
+                                          guide, fees, costs, failures, history, keeping, secure, stored,
+                                          stored_de3e412f, upgraded, former, election)}
 
 
 def part(name):
@@ -102,7 +105,7 @@ def part(name):
 
 def options(parser):
     parser.add_argument("parts", nargs="*", type=part, help=f"of {' '.join(PARTS)}; default: all but election")
-    parser.add_argument("--long", action="store_true", help="adds election, and the slow cases of history and failures")
+    parser.add_argument("--long", action="store_true", help="adds election, and the slow cases of failures")
     parser.add_argument("--seeds", nargs="+", type=int, default=[1], help="of the differential test")
     parser.add_argument("--rounds", type=int, default=25, help="of 20 transactions, for each seed; at least 5")
 

@@ -266,10 +266,15 @@ impl Connection {
     /// without this a client's share would grow with its connections.
     pub async fn next_round(&self, client: IpAddr) -> tokio::sync::MutexGuard<'_, ()> {
         let room = self.room().await;
+        self.yield_turn(client).await;
+        room
+    }
+
+    /// `next_round` for work on an answer that already counts as unsent.
+    pub async fn yield_turn(&self, client: IpAddr) {
         let client = self.clients.client(client);
         let _place = client.round.acquire().await;
         tokio::task::yield_now().await;
-        room
     }
 
     /// Each queue serves in order of arrival. A connection or client has only as many places in the next as slots.

@@ -1,16 +1,22 @@
-//! An HTTP client of one server: the sequencer, or another gateway.
+//! An HTTP client of one server: the sequencer, a rollup node, or another gateway.
 
 use crate::error::{Code, Error, Result};
 use http_body_util::{BodyExt, Full, Limited};
 use hyper::body::Bytes;
 use hyper::header::{AUTHORIZATION, HeaderValue};
 use hyper::{Method, Request, StatusCode};
+use hyper_rustls::{HttpsConnector, HttpsConnectorBuilder};
 use hyper_util::client::legacy::Client;
 use hyper_util::client::legacy::connect::HttpConnector;
 use hyper_util::rt::TokioExecutor;
+use rustls::pki_types::CertificateDer;
+use rustls::pki_types::pem::PemObject;
+use rustls::{ClientConfig, RootCertStore};
 use serde::Deserialize;
 use serde::de::DeserializeOwned;
 use serde_json::{Value, json};
+use std::path::Path;
+use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 const TIMEOUT: Duration = Duration::from_secs(30);
@@ -18,12 +24,39 @@ const TIMEOUT: Duration = Duration::from_secs(30);
 /// Above two of the largest blocks in hex.
 const ANSWER_BYTES: usize = 32 << 20;
 
+/// The certificate authorities that the gateway trusts for `https`.
+#[derive(Clone)]
+pub struct Authorities(Arc<RootCertStore>);
+
+impl Default for Authorities {
+    fn default() -> Self {
+        Self(Arc::new(RootCertStore::empty()))
+    }
+}
+
+impl Authorities {
+    /// Those of a PEM file, or else the system's.
+    pub fn load(file: Option<&Path>) -> std::result::Result<Self, String> {
+        let certificates = match file {
+            Some(file) => {
+                CertificateDer::pem_file_iter(file).and_then(Iterator::collect).map_err(|it| it.to_string())?
+            }
+            None => rustls_native_certs::load_native_certs().certs,
+        };
+        let mut store = RootCertStore::empty();
+        store.add_parsable_certificates(certificates);
+        if store.is_empty() { Err("expected a certificate authority in PEM".into()) } else { Ok(Self(Arc::new(store))) }
+    }
+}
+
 pub struct Endpoint {
     /// For errors.
     pub name: String,
     url: String,
     authorization: Option<HeaderValue>,
-    client: Client<HttpConnector, Full<Bytes>>,
+    client: Client<HttpsConnector<HttpConnector>, Full<Bytes>>,
+    /// The last value of the header `DSN-Rollup`, or empty.
+    rollup: Mutex<String>,
 }
 
 #[derive(Default, Deserialize)]
@@ -40,11 +73,31 @@ struct Response<T> {
 type Exchanged = std::result::Result<(StatusCode, Bytes), Box<dyn std::error::Error + Send + Sync>>;
 
 impl Endpoint {
-    pub fn new(name: &str, url: &str, authorization: Option<HeaderValue>) -> Self {
+    pub fn new(name: &str, url: &str, authorization: Option<HeaderValue>, authorities: &Authorities) -> Self {
         let mut connector = HttpConnector::new();
         connector.set_nodelay(true);
+        connector.enforce_http(false);
+        #[allow(deprecated, reason = "ring lacks post-quantum key exchange, but AWS-LC takes minutes to build")]
+        let provider = rustls::crypto::ring::default_provider();
+        let tls = ClientConfig::builder_with_provider(provider.into())
+            .with_safe_default_protocol_versions()
+            .expect("ring has these versions")
+            .with_root_certificates(authorities.0.clone())
+            .with_no_client_auth();
+        let connector =
+            HttpsConnectorBuilder::new().with_tls_config(tls).https_or_http().enable_http1().wrap_connector(connector);
         let client = Client::builder(TokioExecutor::new()).build(connector);
-        Self { name: name.into(), url: url.trim_end_matches('/').into(), authorization, client }
+        Self {
+            name: name.into(),
+            url: url.trim_end_matches('/').into(),
+            authorization,
+            client,
+            rollup: Mutex::default(),
+        }
+    }
+
+    pub fn rollup(&self) -> String {
+        self.rollup.lock().expect("no task panics while it has the address").clone()
     }
 
     fn unavailable(&self, reason: impl std::fmt::Display) -> Error {
@@ -57,6 +110,9 @@ impl Endpoint {
             request = request.header(AUTHORIZATION, authorization);
         }
         let (head, body) = self.client.request(request.body(body.into())?).await?.into_parts();
+        if let Some(rollup) = head.headers.get("dsn-rollup").and_then(|value| value.to_str().ok()) {
+            *self.rollup.lock().expect("no task panics while it has the address") = format!("{rollup:.64}");
+        }
         Ok((head.status, Limited::new(body, ANSWER_BYTES).collect().await?.to_bytes()))
     }
 
@@ -76,7 +132,7 @@ impl Endpoint {
         let (status, body) = tokio::time::timeout(TIMEOUT, self.exchange(method, route, body))
             .await
             .map_err(|_| self.unavailable(format!("no answer in {TIMEOUT:?}")))?
-            .map_err(|error| self.unavailable(error))?;
+            .map_err(|error| self.unavailable(with_cause(&*error)))?;
 
         if status.is_success() {
             let unexpected = |error| self.unavailable(format!("the answer is not DSN's: {error}"));
@@ -94,4 +150,10 @@ impl Endpoint {
         let Response { result, error } = self.request(Method::POST, "/", call.to_string().into()).await?;
         result.ok_or_else(|| self.unavailable(format!("{method}: {}", error.unwrap_or_default().message)))
     }
+}
+
+/// hyper's own text does not say why a connection failed, such as for a certificate.
+fn with_cause(error: &dyn std::error::Error) -> String {
+    let cause = std::iter::successors(error.source(), |cause| cause.source()).last();
+    cause.map_or_else(|| error.to_string(), |cause| format!("{error}: {cause}"))
 }

@@ -13,6 +13,8 @@ pub enum Code {
     Default = -32000,
     /// The sequencer cannot answer now. This code and the next are from EIP-1474.
     Unavailable = -32002,
+    /// The sequencer's chain is not the history's. The gateway exits.
+    OtherChain = -32003,
     LimitExceeded = -32005,
     TooManySubscriptions = -32006,
     RequestTooLarge = -32007,

@@ -1,12 +1,12 @@
 //! Keeps the history equal to the sequencer's chain. Nothing else changes the history's newest end.
 
 use crate::error::{Code, Result};
+use crate::finality::{self, remembered_hash};
 use crate::sequencer::At;
 use crate::{BLOCK_UNIT_BYTES, Event, Gateway};
 use alloy_primitives::B256;
 use alloy_rlp::Encodable;
 use evm_chain::block::{Block, Head};
-use evm_chain::storage::Key;
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::task::block_in_place;
@@ -58,6 +58,7 @@ pub async fn catch_up(gateway: &Gateway, mut known: Option<(Head, u64)>) -> Resu
             Some(known) => known,
             None => gateway.sequencer.head(&gateway.config, At::Optimistic).await?,
         };
+        finality::check_rollup(gateway, &head).await?;
         if move_to(gateway, &head, preblock).await? {
             gateway.preblock.send_replace(preblock);
             gateway.caught_up.send_replace(std::time::Instant::now());
@@ -76,6 +77,9 @@ async fn move_to(gateway: &Gateway, head: &Head, preblock: u64) -> Result<bool> 
         let noted = snapshot.last_preblock(newest)?;
         let is_on_another_chain = snapshot.header(head.header.number).is_ok_and(|ours| ours != head.header);
         drop(snapshot);
+        if noted.is_some_and(|(_, noted)| preblock < noted) && finality::check_committee(gateway).await? {
+            continue;
+        }
         if newest_hash == head_hash {
             // A new committee counts its pre-blocks from 1 again.
             if noted.is_none_or(|(number, noted)| number < newest || noted > preblock) {
@@ -89,9 +93,10 @@ async fn move_to(gateway: &Gateway, head: &Head, preblock: u64) -> Result<bool> 
             && !is_on_another_chain
             && !was_never_certified(gateway, head, preblock, noted).await
         {
-            return Err(Code::Unavailable.error("the sequencer is behind the gateway's history"));
+            return Err(finality::behind());
         }
         if newest + 1 < head.oldest_stored {
+            finality::check_chain(gateway, head).await?;
             if remembered_hash(gateway, head, newest).await?.is_none_or(|hash| hash == newest_hash) {
                 skip_gap(gateway, head, newest).await?;
             } else if newest == oldest {
@@ -116,6 +121,7 @@ async fn move_to(gateway: &Gateway, head: &Head, preblock: u64) -> Result<bool> 
         if gateway.sequencer.block(newest).await?.is_some_and(|block| block.header.hash_slow() == newest_hash) {
             return Ok(false);
         }
+        finality::check_chain(gateway, head).await?;
         if newest == oldest {
             restart(gateway, head).await?;
             return Ok(false);
@@ -141,19 +147,6 @@ fn remove_newest(gateway: &Gateway, number: u64, hash: B256) -> Result<()> {
     eprintln!("reorganization: removed block {number}, {hash}");
     announce(gateway, Event::Removed(without_changes(block)));
     Ok(())
-}
-
-/// The hash of a block that the kernel has deleted. The state has it for `BLOCKHASH` during the next 256 blocks, and
-/// the block that overwrites it has it as an old value.
-async fn remembered_hash(gateway: &Gateway, head: &Head, number: u64) -> Result<Option<B256>> {
-    let (key, overwritten_in) = (Key::block_hash(number), number + 257);
-    let value = if overwritten_in > head.header.number {
-        Some(gateway.sequencer.stored(key).await?).filter(|it| it.written_in == number + 1).map(|it| it.value)
-    } else {
-        let changes = gateway.sequencer.block(overwritten_in).await?.map(|block| block.changes);
-        changes.into_iter().flatten().find(|change| change.key == key).map(|change| change.old)
-    };
-    Ok(value.and_then(|value| B256::try_from(&value[..]).ok()))
 }
 
 async fn check_config(gateway: &Gateway) -> Result<()> {

@@ -6,7 +6,9 @@ mod backfill;
 mod clients;
 mod endpoint;
 mod error;
+mod finality;
 mod flags;
+mod flight;
 mod follower;
 mod history;
 mod nonce_reads;
@@ -17,6 +19,7 @@ mod saved_pool;
 mod sequencer;
 mod server;
 mod state;
+mod submissions;
 mod submit;
 #[cfg(test)]
 mod tests;
@@ -24,12 +27,14 @@ mod ticks;
 
 use alloy_primitives::B256;
 use backfill::Backfill;
+use clap::Parser;
 use clients::Clients;
 use error::Result;
 use evm_chain::block::Block;
 use evm_chain::config::Config;
-use flags::Flags;
-use history::{History, Limits};
+use flags::{Endpoints, Flags};
+use flight::Flight;
+use history::History;
 use nonce_reads::NonceReads;
 use pool::Pool;
 use saved_pool::SavedPool;
@@ -38,6 +43,7 @@ use std::process::ExitCode;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::{Duration, Instant};
+use submissions::Submissions;
 use tokio::sync::{Notify, broadcast, oneshot, watch};
 
 /// A filter or subscription ends when it falls this far behind.
@@ -69,9 +75,8 @@ pub struct Gateway {
     filters: rpc::Filters,
     calls: AtomicU64,
     failed_calls: AtomicU64,
-    failed_submissions: AtomicU64,
-    /// Why the last submission failed. Empty if it succeeded.
-    submission_failure: Mutex<String>,
+    flight: Mutex<Flight>,
+    submissions: Mutex<Submissions>,
 }
 
 #[derive(Clone)]
@@ -106,33 +111,39 @@ impl Gateway {
             filters: rpc::Filters::default(),
             calls: AtomicU64::new(0),
             failed_calls: AtomicU64::new(0),
-            failed_submissions: AtomicU64::new(0),
-            submission_failure: Mutex::default(),
+            flight: Mutex::default(),
+            submissions: Mutex::default(),
         })
     }
 
     fn pool(&self) -> MutexGuard<'_, Pool> {
         self.pool.lock().expect("no task panics while it has the pool")
     }
+
+    fn submissions(&self) -> MutexGuard<'_, Submissions> {
+        self.submissions.lock().expect("no task panics while it has the counts")
+    }
 }
 
-async fn serve(flags: Flags) -> Result<()> {
-    let sequencer = Sequencer::new(&flags.sequencer, flags.authorization);
+async fn serve(flags: Flags, endpoints: Endpoints) -> Result<()> {
+    let sequencer = Sequencer::new(endpoints.sequencer);
     let config = follower::retry(|| sequencer.config()).await?;
-    let limits = Limits { blocks: flags.history_blocks, bytes: flags.history_bytes };
-    let history = History::of_chain(&flags.data, limits, &config)?;
-    let gateway = Gateway::new(config, sequencer, history, SavedPool::open(&flags.data)?);
+    let history = History::of_chain(&flags.data_dir, flags.limits(), &config)?;
+    let gateway = Gateway::new(config, sequencer, history, SavedPool::open(&flags.data_dir)?);
     gateway.allows_unprotected.store(flags.allows_unprotected, Ordering::Relaxed);
 
     let before = gateway.history.snapshot()?.newest;
     follower::retry(|| follower::catch_up(&gateway, None)).await?;
+    finality::check_committee(&gateway).await?;
     let has_new_gap = gateway.history.snapshot()?.gaps()?.iter().any(|gap| *gap.end() > before);
     let (first_round, backfill_tried) = oneshot::channel();
-    let backfill = Backfill::new(gateway.clone(), &flags.peers, flags.data.join("rebuild"));
+    let backfill =
+        Backfill::new(gateway.clone(), endpoints.peers, endpoints.rollup_node, flags.data_dir.join("rebuild"));
+    let (backfill_ends, backfill_ended) = oneshot::channel();
     let runtime = tokio::runtime::Handle::current();
     std::thread::spawn(move || {
         let _runtime = runtime.enter();
-        backfill.run(first_round);
+        let _ = backfill_ends.send(backfill.run(first_round));
     });
 
     let listen = async {
@@ -140,35 +151,40 @@ async fn serve(flags: Flags) -> Result<()> {
         if has_new_gap {
             let _ = tokio::time::timeout(BACKFILL_WAIT, backfill_tried).await;
         }
-        let address = server::start(gateway.clone(), flags.listen, flags.proxies).await?;
+        let address =
+            server::start(gateway.clone(), flags.http_listen, flags.trusted_proxy.clone().unwrap_or_default()).await?;
         println!("listening on http://{address}");
-        tokio::spawn(ticks::run(gateway.clone(), flags.empty_blocks, flags.idle_seconds));
+        tokio::spawn(ticks::run(gateway.clone(), flags.empty_blocks.unwrap_or(0), flags.idle_seconds()));
         saved_pool::run(&gateway).await
     };
     let follow = tokio::spawn({
         let gateway = gateway.clone();
         async move { follower::run(&gateway).await }
     });
+    let finalize = tokio::spawn({
+        let gateway = gateway.clone();
+        async move { finality::run(&gateway).await }
+    });
     tokio::select! {
         failure = listen => failure,
         failure = follow => failure?,
+        failure = finalize => failure?,
+        Ok(error) = backfill_ended => Err(error),
     }
 }
 
 #[tokio::main]
 async fn main() -> ExitCode {
-    let flags = match Flags::parse(std::env::args().skip(1)) {
-        Ok(Some(flags)) => flags,
-        Ok(None) => {
-            print!("{}", flags::USAGE);
-            return ExitCode::SUCCESS;
-        }
+    let flags =
+        Flags::try_parse().map_err(|error| if error.use_stderr() { flags::one_line(&error) } else { error.exit() });
+    let (endpoints, flags) = match flags.and_then(|flags| Ok((flags.endpoints()?, flags))) {
+        Ok(parsed) => parsed,
         Err(reason) => {
             eprintln!("evm-gateway: {reason}");
             return ExitCode::from(2);
         }
     };
-    match serve(flags).await {
+    match serve(flags, endpoints).await {
         Ok(()) => ExitCode::SUCCESS,
         Err(error) => {
             eprintln!("evm-gateway: {}", error.message);

@@ -14,7 +14,11 @@ pub fn seconds_now() -> u64 {
 
 /// Of a block that follows this one now.
 pub fn after(header: &Header, config: &Config) -> Fees {
-    Fees::after(header, config, Version::of(header), seconds_now())
+    at(header, config, seconds_now())
+}
+
+pub fn at(parent: &Header, config: &Config, seconds: u64) -> Fees {
+    Fees::after(parent, config, Version::of(parent), seconds)
 }
 
 pub fn next(gateway: &Gateway) -> Result<Fees> {

@@ -9,7 +9,6 @@ use evm_chain::config::Config;
 use evm_chain::message::{self, MESSAGE_BYTES};
 use evm_chain::storage::{HEAD_PATH, Key, Stored, UPGRADE_PATH, VERSION_2_PATH, block_path};
 use evm_chain::withdrawal::{QUEUE_PATH, Queue};
-use hyper::header::HeaderValue;
 use hyper::{Method, StatusCode};
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
@@ -48,6 +47,12 @@ pub struct Preblock {
     /// In milliseconds.
     pub timestamp: u64,
     pub transactions: Vec<Bytes>,
+    /// How many items of the bridge's log come before the transactions. An older sequencer omits this and the next.
+    #[serde(default)]
+    pub delayed: u64,
+    /// The position of each batch's first transaction.
+    #[serde(default)]
+    pub batch_starts: Vec<usize>,
 }
 
 /// A page of an observer's list.
@@ -60,6 +65,7 @@ struct Page<T> {
 #[derive(Deserialize)]
 struct ListedPreblock {
     timestamp: u64,
+    delayed: u64,
 }
 
 #[derive(Deserialize)]
@@ -84,9 +90,14 @@ pub enum At {
 }
 
 impl Sequencer {
-    pub fn new(url: &str, authorization: Option<HeaderValue>) -> Self {
+    pub fn new(endpoint: Endpoint) -> Self {
         let (reads, submissions) = (Semaphore::new(READS_AT_ONCE), Semaphore::new(SUBMISSIONS_AT_ONCE));
-        Self { endpoint: Endpoint::new("sequencer", url, authorization), reads, submissions }
+        Self { endpoint, reads, submissions }
+    }
+
+    /// The address that its last answer has named. Empty if none has.
+    pub fn rollup(&self) -> String {
+        self.endpoint.rollup()
     }
 
     async fn get<T: DeserializeOwned>(&self, route: String) -> Result<T> {
@@ -102,6 +113,10 @@ impl Sequencer {
         };
         let answer: Answer = self.get(format!("/v1/state?path={path}{query}")).await?;
         Ok((answer.value.map(Vec::from), answer.preblock))
+    }
+
+    pub async fn value(&self, path: &str) -> Result<Option<Vec<u8>>> {
+        Ok(self.read(path, At::Optimistic).await?.0)
     }
 
     pub async fn config(&self) -> Result<Config> {
@@ -130,6 +145,11 @@ impl Sequencer {
     pub async fn version_2_from(&self) -> Result<Option<u64>> {
         let (bytes, _) = self.read(VERSION_2_PATH, At::Optimistic).await?;
         Ok(bytes.and_then(|bytes| bytes.try_into().ok()).map(u64::from_be_bytes))
+    }
+
+    /// How many committees' chains the rollup has followed.
+    pub async fn committee_count(&self) -> Result<u64> {
+        Ok(self.get::<Vec<String>>("/state/subkeys?path=/dsn/chains".into()).await?.len() as u64)
     }
 
     pub async fn upgrade(&self) -> Result<Option<Upgrade>> {
@@ -162,7 +182,8 @@ impl Sequencer {
 
     /// Some of the pre-blocks that follow that index. Empty if there is none.
     pub async fn preblocks(&self, after: u64) -> Result<Vec<Preblock>> {
-        match self.endpoint.call("sequencer_read", json!([after + 1, after + 100])).await {
+        match self.endpoint.call("sequencer_read", json!({"from": after + 1, "to": after + 100, "places": true})).await
+        {
             // An observer has no JSON-RPC.
             Err(error) if error.code != Code::Unavailable => self.observed_preblock(after + 1).await,
             result => result,
@@ -171,7 +192,7 @@ impl Sequencer {
 
     async fn observed_preblock(&self, index: u64) -> Result<Vec<Preblock>> {
         let listed: Page<ListedPreblock> = self.get(format!("/v1/preblocks?after={}&limit=1", index - 1)).await?;
-        let Some(&ListedPreblock { timestamp }) = listed.items.first() else { return Ok(vec![]) };
+        let Some(&ListedPreblock { timestamp, delayed }) = listed.items.first() else { return Ok(vec![]) };
         let (mut transactions, mut next) = (vec![], Some(0));
         while let Some(position) = next {
             let route = format!("/v1/preblocks/{index}/transactions?data=1&position={position}");
@@ -179,7 +200,7 @@ impl Sequencer {
             transactions.extend(page.items.into_iter().map(|item| item.data));
             next = page.next.filter(|next| *next > position);
         }
-        Ok(vec![Preblock { timestamp, transactions }])
+        Ok(vec![Preblock { timestamp, transactions, delayed, batch_starts: vec![] }])
     }
 }
 

@@ -3,14 +3,17 @@
 //! DSN's members order submissions independently, so a later one can overtake an earlier one. Each sender therefore has
 //! one submission in flight. Repeating one is safe, because the kernel refuses a nonce that was used.
 
-use crate::error::{Code, Error, Result};
+use crate::error::{Code, Result};
+use crate::flight::{self, Demand};
 use crate::pool::Pool;
 use crate::state::StateAt;
+use crate::submissions::PREBLOCK_BYTES;
 use crate::{Event, Gateway, follower, prices, sequencer};
 use alloy_consensus::Transaction as _;
 use alloy_primitives::{Address, B256, Bytes};
 use evm_chain::fees::Fees;
 use evm_chain::limits;
+use evm_chain::message::TICK;
 use evm_chain::storage::Account;
 use evm_chain::transaction::Transaction;
 use std::ops::Range;
@@ -79,6 +82,16 @@ pub async fn restore(gateway: &Arc<Gateway>) -> Result<()> {
     Ok(())
 }
 
+/// A sender's next transactions.
+struct Submission {
+    transactions: Vec<Arc<Transaction>>,
+    bytes: Vec<u8>,
+    demand: Demand,
+    fees: Fees,
+    /// The newest block when they were chosen.
+    after: u64,
+}
+
 /// A submission that will have no further effect.
 struct Settled {
     nonces: Range<u64>,
@@ -91,13 +104,16 @@ struct Situation {
     newest: u64,
     account: Account,
     fees: Fees,
+    /// The highest that they can be without further work.
+    late_fees: Fees,
 }
 
 impl Situation {
     async fn read(gateway: &Arc<Gateway>, sender: Address) -> Result<Self> {
         let state = StateAt::latest(gateway)?;
         let fees = prices::after(&state.header, &gateway.config);
-        Ok(Self { newest: state.header.number, account: state.account(sender).await?, fees })
+        let account = state.account(sender).await?;
+        Ok(Self { newest: state.header.number, account, fees, late_fees: flight::fees(gateway)? })
     }
 }
 
@@ -131,17 +147,16 @@ async fn serve_queue(gateway: Arc<Gateway>, sender: Address, wake: Arc<Notify>) 
             if !pool.prune(sender, situation.as_ref().map(|it| it.account.nonce), Instant::now()) {
                 return;
             }
-            situation.and_then(|situation| take_submission(&mut pool, sender, &situation))
+            situation.and_then(|situation| choose(&mut pool, sender, &situation))
         };
 
-        let Some((submission, sent)) = next else {
+        let Some(submission) = next else {
             let _ = timeout(WAIT_INTERVAL, wake.notified()).await;
             continue;
         };
-        match order(&gateway, submission).await {
-            Ok(()) => settled = Some(sent),
-            Err(error) if error.code == Code::Unavailable => sleep(RETRY_DELAY).await,
-            Err(_) => settled = Some(sent),
+        match send(&gateway, sender, submission).await {
+            Some(sent) => settled = Some(sent),
+            None => sleep(RETRY_DELAY).await,
         }
     }
 }
@@ -153,8 +168,8 @@ fn has_met_higher_fees(gateway: &Gateway, transaction: &Transaction, after: u64)
     (after..=snapshot.newest).any(|number| snapshot.header(number).map_or(true, is_too_high))
 }
 
-fn take_submission(pool: &mut Pool, sender: Address, situation: &Situation) -> Option<(Vec<u8>, Settled)> {
-    let Situation { newest, account, fees } = situation;
+fn choose(pool: &mut Pool, sender: Address, situation: &Situation) -> Option<Submission> {
+    let Situation { newest, account, fees, late_fees } = situation;
     let mut ready = pool.ready(sender, fees);
     if let Err(refusal) = ready.first()?.check_sender(account, fees) {
         eprintln!("dropped nonce {} of {sender}: {}", account.nonce, refusal.0);
@@ -165,39 +180,68 @@ fn take_submission(pool: &mut Pool, sender: Address, situation: &Situation) -> O
     if account.code_hash.is_some() {
         ready.truncate(1);
     }
-    let (mut raws, mut gas) = (vec![], 0);
-    for transaction in ready {
+    let (mut raws, mut gas, mut demands) = (vec![], 0, vec![Demand::NONE]);
+    for transaction in &ready {
         gas += transaction.envelope.gas_limit().min(limits::TRANSACTION_GAS);
-        if gas > SUBMISSION_GAS {
+        let demand = demands[raws.len()].then(transaction, late_fees);
+        if gas > SUBMISSION_GAS || !(raws.is_empty() || demand.is_covered(late_fees)) {
             break;
         }
         raws.push(transaction.raw.clone());
+        demands.push(demand);
         if transaction.envelope.is_eip7702() {
             break;
         }
     }
-    let (submission, count) = sequencer::pack(&raws);
-    let nonces = account.nonce..account.nonce + count as u64;
-    pool.mark_sent(sender, nonces.clone());
-    Some((submission, Settled { nonces, after: *newest }))
+    let (bytes, count) = sequencer::pack(&raws);
+    ready.truncate(count);
+    Some(Submission { transactions: ready, bytes, demand: demands[count], fees: *fees, after: *newest })
 }
 
-/// Counts it, and logs each new reason.
-fn note_failure(gateway: &Gateway, error: Option<&Error>) {
-    let mut last = gateway.submission_failure.lock().expect("no task panics while it has the reason");
-    let Some(Error { message, .. }) = error else { return last.clear() };
-    gateway.failed_submissions.fetch_add(1, Relaxed);
-    if *last != *message {
-        eprintln!("cannot submit: {message}");
-        last.clone_from(message);
+/// None if the sender's queue must choose again.
+async fn send(gateway: &Gateway, sender: Address, submission: Submission) -> Option<Settled> {
+    let Submission { transactions, bytes, demand, fees, after } = submission;
+    let _place = flight::enter(gateway, demand).await?;
+    let nonces = transactions[0].nonce()..transactions[0].nonce() + transactions.len() as u64;
+    {
+        let mut pool = gateway.pool();
+        // The sender can replace a transaction while it waits for its place.
+        if transactions.iter().any(|transaction| pool.get(*transaction.envelope.tx_hash()).is_none()) {
+            return None;
+        }
+        pool.mark_sent(sender, nonces.clone());
     }
+    match order(gateway, bytes).await {
+        Ok(()) => drop(count_fees(gateway, &transactions, &fees)),
+        Err(error) if error.code == Code::Unavailable => return None,
+        Err(_) => {}
+    }
+    Some(Settled { nonces, after })
+}
+
+fn count_fees(gateway: &Gateway, transactions: &[Arc<Transaction>], fees: &Fees) -> Result<()> {
+    let snapshot = gateway.history.snapshot()?;
+    for (index, transaction) in transactions.iter().enumerate() {
+        let (has_run, bytes) = (snapshot.place(*transaction.envelope.tx_hash())?.is_some(), transaction.raw.len());
+        let mut all = gateway.submissions();
+        if has_run {
+            all.fees_wei = all.fees_wei.saturating_add(fees.l1_cost(bytes, 0).saturating_to());
+        } else {
+            all.unpaid_bytes += bytes as u64 + if index == 0 { PREBLOCK_BYTES } else { 0 };
+        }
+    }
+    Ok(())
 }
 
 /// Returns when the history has the submission's effects.
 pub async fn order(gateway: &Gateway, submission: Vec<u8>) -> Result<()> {
+    let (bytes, is_tick, began) = (submission.len(), submission == [TICK], Instant::now());
     let submitted = gateway.sequencer.submit(submission).await;
-    note_failure(gateway, submitted.as_ref().err());
-    let preblock = submitted?;
+    let preblock = submitted.inspect_err(|error| gateway.submissions().note_failure(error, is_tick, began))?;
+    gateway.submissions().note_success(bytes);
+    if is_tick {
+        gateway.submissions().unpaid_bytes += bytes as u64 + PREBLOCK_BYTES;
+    }
     let mut progress = gateway.preblock.subscribe();
     match timeout(FOLLOWER_TIMEOUT, progress.wait_for(|reached| *reached >= preblock)).await {
         Ok(_) => Ok(()),

@@ -1,5 +1,7 @@
 //! Asks for empty blocks. An idle network makes no blocks, but tools wait for confirmations of a transaction, contracts
 //! see the time of the newest block, and waiting withdrawals leave only as that time advances.
+//!
+//! No sender pays for a tick, so each has a reason that bounds how often it comes.
 
 use crate::error::Result;
 use crate::{Gateway, prices, submit};
@@ -8,6 +10,7 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 const INTERVAL: Duration = Duration::from_millis(200);
+const FAILURE_DELAY: Duration = Duration::from_secs(2);
 
 /// The chain's time counts in seconds.
 const UPDATE_INTERVAL: Duration = Duration::from_secs(1);
@@ -27,7 +30,9 @@ pub async fn run(gateway: Arc<Gateway>, empty_blocks: u8, idle_seconds: u32) {
     loop {
         tokio::time::sleep(INTERVAL).await;
         // The follower reports a failing sequencer, and the next round tries again.
-        let _ = tick_if_idle(&gateway, empty_blocks.into(), idle_time, &mut seen).await;
+        if tick_if_idle(&gateway, empty_blocks.into(), idle_time, &mut seen).await.is_err() {
+            tokio::time::sleep(FAILURE_DELAY).await;
+        }
     }
 }
 
@@ -37,6 +42,8 @@ async fn tick_if_idle(gateway: &Gateway, empty_blocks: u64, idle_time: Duration,
     if seen.number != newest {
         *seen = fresh(newest);
     } else if seen.since.elapsed() >= idle_time
+        // Block 0 has the time 0, and scripts compute deadlines from the newest block's time.
+        || (newest == 0 && (empty_blocks > 0 || idle_time < Duration::MAX))
         || lacks_confirmations(gateway, empty_blocks)?
         || (seen.since.elapsed() >= UPDATE_INTERVAL && is_outdated(gateway, seen).await?)
     {
@@ -46,10 +53,13 @@ async fn tick_if_idle(gateway: &Gateway, empty_blocks: u64, idle_time: Duration,
     Ok(())
 }
 
-/// Whether withdrawals wait, or the base fee has changed. Libraries take that fee from the newest block.
+/// Whether withdrawals wait, or the base fee has doubled, halved or reached its minimum. Libraries take that fee from
+/// the newest block.
 async fn is_outdated(gateway: &Gateway, seen: &mut Seen) -> Result<bool> {
     let header = gateway.history.snapshot()?.header(seen.number)?;
-    if header.base_fee_per_gas != Some(prices::after(&header, &gateway.config).base_fee()) {
+    let fees = prices::after(&header, &gateway.config);
+    let (shown, next) = (header.base_fee_per_gas.unwrap_or(0), fees.base_fee());
+    if shown != next && (shown.max(next) / 2 >= shown.min(next) || next == fees.settings.base_fee) {
         return Ok(true);
     }
     seen.has_no_withdrawals = seen.has_no_withdrawals || gateway.sequencer.waiting_withdrawals().await? == 0;
@@ -58,10 +68,6 @@ async fn is_outdated(gateway: &Gateway, seen: &mut Seen) -> Result<bool> {
 
 fn lacks_confirmations(gateway: &Gateway, empty_blocks: u64) -> Result<bool> {
     let snapshot = gateway.history.snapshot()?;
-    // Block 0 has the time 0, and scripts compute deadlines from the newest block's time.
-    if snapshot.newest == 0 {
-        return Ok(empty_blocks > 0);
-    }
     for number in snapshot.segment(snapshot.newest)?.rev().take(empty_blocks as usize) {
         if snapshot.header(number)?.gas_used > 0 {
             return Ok(true);

@@ -15,12 +15,15 @@ mod parts;
 mod tests;
 mod upgrade;
 
+use evm_chain::block::{Block, Head};
 use evm_chain::builder::Builder;
 use evm_chain::config::Config;
 use evm_chain::fees::{Fees, Version};
 use evm_chain::message::Message;
+use evm_chain::storage::Storage;
 use evm_chain::transaction::{Refusal, Transaction};
-use host::{Host, HostStorage};
+pub use host::Host;
+use host::HostStorage;
 use inbox::Input;
 
 /// An invalid transaction uses no gas, so this limit bounds the work of refusing them.
@@ -95,21 +98,30 @@ impl<H: Host> Run<'_, H> {
     }
 }
 
+/// Reads messages until the inbox ends or the block is full. A gateway rebuilds blocks with this function, so it may
+/// read the chain's state only from `storage`.
+pub fn next_block(
+    host: &impl Host,
+    storage: &dyn Storage,
+    config: &Config,
+    head: &Head,
+    version: Version,
+) -> Result<Option<Block>, String> {
+    let builder = Builder::new(storage, config, &head.header, version).map_err(|error| error.0)?;
+
+    let deposit_count = head.deposit_count;
+    let mut run = Run { host, config, deposit_count, builder, wants_block: false, takes_transactions: true };
+    run.read_inbox();
+    Ok((run.wants_block || !run.builder.is_empty()).then(|| run.builder.finish()))
+}
+
 fn run(host: &impl Host) -> Result<(), String> {
     let config = &Config::parse(Config::PATHS.map(|path| host.read(path)))?;
     let head = blocks::recover(host, config)?;
     let held = Fees::recorded(&head.header, config).held_withdrawals();
     outbox::send(host, held);
 
-    let storage = HostStorage(host);
-    let builder = Builder::new(&storage, config, &head.header, Version::NEWEST).map_err(|error| error.0)?;
-
-    let deposit_count = head.deposit_count;
-    let mut run = Run { host, config, deposit_count, builder, wants_block: false, takes_transactions: true };
-    run.read_inbox();
-
-    if run.wants_block || !run.builder.is_empty() {
-        let block = run.builder.finish();
+    if let Some(block) = next_block(host, &HostStorage(host), config, &head, Version::NEWEST)? {
         blocks::write(host, config, head, &block);
         if held > 0 || block.withdrawals().next().is_some() {
             // The next run sends those that are due.

@@ -1,17 +1,8 @@
-//! Turns a pre-block into blocks, as DSN's wrapper and the kernel do. If this differs from them, a rebuild gets other
-//! hashes and fails.
+//! Divides a pre-block's submissions into the kernel's levels, as DSN's wrapper does. If this differs from the wrapper,
+//! a rebuild gets other hashes and fails.
 
-use crate::error::Result;
-use alloy_consensus::Header;
 use alloy_primitives::Bytes;
-use evm_chain::block::Block;
-use evm_chain::builder::Builder;
-use evm_chain::config::Config;
-use evm_chain::fees::Version;
-use evm_chain::limits::TRANSACTION_BYTES;
-use evm_chain::message::{MESSAGE_BYTES, Message};
-use evm_chain::storage::Storage;
-use evm_chain::transaction::Transaction;
+use evm_chain::message::MESSAGE_BYTES;
 
 const LIST_PREFIX: &[u8] = b"\0\0dsn.list";
 const LEVEL_MESSAGES: usize = 256;
@@ -32,7 +23,7 @@ fn messages(submission: &[u8]) -> Option<Vec<&[u8]>> {
         let message;
         (message, list) = rest.split_at_checked(u16::from_le_bytes(*length).into())?;
         let is_valid = message.len() <= MESSAGE_BYTES && (!message.is_empty() || submission.starts_with(LIST_PREFIX));
-        if !is_valid || messages.len() == LEVEL_MESSAGES {
+        if !is_valid {
             return None;
         }
         messages.push(message);
@@ -53,56 +44,6 @@ pub fn levels(submissions: &[Bytes]) -> Vec<Vec<&[u8]>> {
         level_bytes += bytes;
     }
     levels.push(level);
+    levels.retain(|level| !level.is_empty());
     levels
-}
-
-pub struct Kernel<'a> {
-    pub config: &'a Config,
-    pub head: Header,
-    pub version_2_from: Option<u64>,
-    /// Of an unfinished long transaction.
-    pub parts: Option<Vec<u8>>,
-}
-
-impl Kernel<'_> {
-    /// One run: takes messages until the block is full. The caller must store the block before the next run.
-    pub fn run<'m>(
-        &mut self,
-        storage: &dyn Storage,
-        seconds: u64,
-        messages: &mut impl Iterator<Item = &'m [u8]>,
-    ) -> Result<Option<Block>> {
-        let is_second = self.version_2_from.is_some_and(|first| self.head.number + 1 >= first);
-        let version = if is_second { Version::Two } else { Version::One };
-        let mut builder = Builder::new(storage, self.config, &self.head, version)?;
-        builder.advance_time(seconds);
-        let mut has_tick = false;
-        while !builder.is_full()
-            && let Some(message) = messages.next()
-        {
-            let message = Message::parse(message);
-            has_tick |= message == Message::Tick;
-            if let Some(raw) = self.join(message) {
-                // A refused transaction changes nothing.
-                let _ = Transaction::decode(raw.into(), self.config).and_then(|it| builder.execute(it));
-            }
-        }
-        let block = (has_tick || !builder.is_empty()).then(|| builder.finish());
-        Ok(block.inspect(|block| self.head = block.header.clone()))
-    }
-
-    /// The transaction that this message completes.
-    fn join(&mut self, message: Message) -> Option<Vec<u8>> {
-        let extend = |parts: Option<Vec<u8>>, part: &[u8]| {
-            parts.map(|parts| [&parts[..], part].concat()).filter(|parts| parts.len() <= TRANSACTION_BYTES)
-        };
-        match message {
-            Message::Transaction(raw) => return Some(raw.to_vec()),
-            Message::LastPart(part) => return extend(self.parts.take(), part),
-            Message::FirstPart(part) => self.parts = Some(part.to_vec()),
-            Message::NextPart(part) => self.parts = extend(self.parts.take(), part),
-            Message::Tick => {}
-        }
-        None
-    }
 }

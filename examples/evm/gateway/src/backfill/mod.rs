@@ -1,15 +1,19 @@
-//! Closes the history's gaps, with the blocks of other gateways or by executing the ordered pre-blocks again.
+//! Closes the history's gaps, with the blocks of other gateways or of a rollup node's earlier states, or by executing
+//! the ordered pre-blocks and L1's messages again.
 //!
-//! Neither source is trusted. A block enters the history only as the parent of one that is there, so a chain of hashes
+//! No source is trusted. A block enters the history only as the parent of one that is there, so a chain of hashes
 //! leads from it to a block that the sequencer has served.
 
+mod archive;
+mod bridge_log;
 mod levels;
+mod machine;
 pub mod peers;
 mod rebuild;
 
 use crate::Gateway;
 use crate::endpoint::Endpoint;
-use crate::error::{Code, Result};
+use crate::error::{Code, Error, Result};
 use evm_chain::block::Block;
 use std::collections::HashMap;
 use std::ops::RangeInclusive;
@@ -22,12 +26,15 @@ use tokio::time::{Instant, timeout_at};
 
 const RETRY_DELAY: Duration = Duration::from_secs(10);
 
+const OTHER_SOURCES: &str = "name an archive rollup node in --rollup-node-url, or a gateway that has them in --peer";
+
 type Gap = RangeInclusive<u64>;
 
 /// Its functions block, so it needs a thread of its own.
 pub struct Backfill {
     gateway: Arc<Gateway>,
     peers: Vec<Endpoint>,
+    rollup_node: Option<Endpoint>,
     /// For the blocks of a rebuild, until their hashes are checked.
     scratch: PathBuf,
     /// The last failure for each gap's last block and each source, and whether it would only repeat.
@@ -35,17 +42,19 @@ pub struct Backfill {
 }
 
 impl Backfill {
-    pub fn new(gateway: Arc<Gateway>, peers: &[String], scratch: PathBuf) -> Self {
-        let peers = peers.iter().map(|url| Endpoint::new(url, url, None)).collect();
-        Self { gateway, peers, scratch, failures: HashMap::new() }
+    pub fn new(gateway: Arc<Gateway>, peers: Vec<Endpoint>, rollup_node: Option<Endpoint>, scratch: PathBuf) -> Self {
+        Self { gateway, peers, rollup_node, scratch, failures: HashMap::new() }
     }
 
     /// Drops `first_round` when it has tried every gap once. Between rounds it completes the index of addresses.
-    pub fn run(mut self, first_round: oneshot::Sender<()>) {
+    /// Returns only if the sequencer's chain contradicts a finalized block.
+    pub fn run(mut self, first_round: oneshot::Sender<()>) -> Error {
         let mut first_round = Some(first_round);
         loop {
-            if let Err(error) = self.round() {
-                eprintln!("backfill: {}", error.message);
+            match self.round() {
+                Err(error) if error.code == Code::OtherChain => return error,
+                Err(error) => eprintln!("backfill: {}", error.message),
+                Ok(()) => {}
             }
             first_round.take();
             let next_round = Instant::now() + RETRY_DELAY;
@@ -64,9 +73,15 @@ impl Backfill {
         let gateway = self.gateway.clone();
         for peer in 0..self.peers.len() {
             for gap in self.gaps()?.into_iter().rev() {
-                let outcome = peers::copy(&gateway, &self.peers[peer], *gap.end());
-                self.report(&gap, self.peers[peer].name.clone(), outcome, false);
+                let outcome = peers::copy(&gateway, *gap.end(), |last| peers::ask(&self.peers[peer], last));
+                self.report(&gap, self.peers[peer].name.clone(), outcome, false)?;
             }
+        }
+        for gap in self.gaps()?.into_iter().rev() {
+            let Some(node) = &self.rollup_node else { break };
+            let mut archive = archive::Archive::new(node);
+            let outcome = peers::copy(&gateway, *gap.end(), |last| archive.page(last));
+            self.report(&gap, node.name.clone(), outcome, false)?;
         }
         // A rebuild needs the state before its gap, so the lowest comes first.
         for gap in self.gaps()? {
@@ -76,7 +91,7 @@ impl Backfill {
             } else if !self.failures.get(&(*gap.end(), source.clone())).is_some_and(|(_, is_final)| *is_final) {
                 let outcome = rebuild::rebuild(&gateway, &gap, &self.scratch);
                 let is_final = outcome.as_ref().is_err_and(|error| error.code != Code::Unavailable);
-                self.report(&gap, source, outcome, is_final);
+                self.report(&gap, source, outcome, is_final)?;
             }
         }
         let gaps = self.gaps()?;
@@ -84,7 +99,7 @@ impl Backfill {
         Ok(())
     }
 
-    fn report(&mut self, gap: &Gap, source: String, outcome: Result<()>, is_final: bool) {
+    fn report(&mut self, gap: &Gap, source: String, outcome: Result<()>, is_final: bool) -> Result<()> {
         let blocks = format!("blocks {} to {}", gap.start(), gap.end());
         match outcome {
             Ok(()) => {
@@ -92,6 +107,7 @@ impl Backfill {
                 // The later gaps now have more of their state.
                 self.failures.retain(|(last, _), _| last < gap.end());
             }
+            Err(error) if error.code == Code::OtherChain => return Err(error),
             Err(error) => {
                 let earlier = self.failures.insert((*gap.end(), source.clone()), (error.message.clone(), is_final));
                 if earlier.is_none_or(|(message, _)| message != error.message) {
@@ -99,5 +115,6 @@ impl Backfill {
                 }
             }
         }
+        Ok(())
     }
 }

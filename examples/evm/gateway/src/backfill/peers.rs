@@ -17,7 +17,7 @@ use tokio::runtime::Handle;
 
 pub const METHOD: &str = "gateway_getRawBlocks";
 
-const PAGE_BYTES: usize = 2 << 20;
+pub const PAGE_BYTES: usize = 2 << 20;
 
 /// The answer of `METHOD`: that block and those before it, the newest first. Checking a block needs its parent's
 /// header, so a page has at least two if the history has them.
@@ -34,11 +34,15 @@ pub fn page(snapshot: &Snapshot, last: u64) -> Result<Vec<Bytes>> {
     Ok(page)
 }
 
-/// Copies that block and those before it, until the gap is closed or the history is full.
-pub fn copy(gateway: &Gateway, peer: &Endpoint, mut next: u64) -> Result<()> {
+pub fn ask(peer: &Endpoint, last: u64) -> Result<Vec<Bytes>> {
+    Handle::current().block_on(peer.call(METHOD, json!([U64::from(last)])))
+}
+
+/// Copies that block and those before it, until the gap is closed or the history is full. `source` answers like `page`.
+pub fn copy(gateway: &Gateway, mut next: u64, mut source: impl FnMut(u64) -> Result<Vec<Bytes>>) -> Result<()> {
     let genesis = Block::genesis(&gateway.config);
     while next > 0 {
-        let page: Vec<Bytes> = Handle::current().block_on(peer.call(METHOD, json!([U64::from(next)])))?;
+        let page = source(next)?;
         let asked = next;
         for (index, encoded) in page.iter().enumerate() {
             let block: Block = alloy_rlp::decode_exact(encoded)?;

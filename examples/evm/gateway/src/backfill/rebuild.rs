@@ -1,22 +1,22 @@
-//! Rebuilds a gap's blocks by executing the ordered pre-blocks again.
+//! Rebuilds a gap's blocks by executing the ordered pre-blocks and L1's messages again.
 //!
 //! That needs the state before the gap, and the sequencer has only its newest. A key that the gap changed, and no known
 //! block before it, is assumed to have been zero. That holds unless the setup file wrote it, or the history lacks
 //! earlier blocks. Further passes therefore derive such values from the state after the gap. A wrong assumption is
 //! safe, because the last block then has another hash.
-//!
-//! Deposits, new settings and direct messages come from L1, and are in no pre-block. A gap that has one needs another
-//! gateway.
 
-use super::Gap;
-use super::levels::{Kernel, levels};
+use super::bridge_log::BridgeLog;
+use super::levels::levels;
+use super::machine::Kernel;
+use super::{Gap, OTHER_SOURCES};
 use crate::Gateway;
 use crate::error::{Code, Error, Result};
 use crate::follower::retry;
 use crate::history::History;
+use crate::sequencer::Preblock;
 use crate::state::StateAt;
 use alloy_primitives::{B256, Bytes, U256};
-use evm_chain::block::Block;
+use evm_chain::block::{Block, Head};
 use evm_chain::storage::{Account, Key, Storage, StorageError};
 use revm::bytecode::eip7702::EIP7702_MAGIC_BYTES;
 use std::cell::{Cell, RefCell};
@@ -42,23 +42,57 @@ struct Task<'a> {
     /// The block after which it begins, and that block's pre-block.
     start: Block,
     preblock: u64,
+    /// The wrapper's time, and the count of deposits, after that pre-block.
+    seconds: u64,
+    deposit_count: u64,
+    log: BridgeLog<'a>,
     /// The block after the gap.
     child: Block,
 }
 
 pub fn rebuild(gateway: &Arc<Gateway>, gap: &Gap, scratch: &Path) -> Result<()> {
     let task = {
+        let mut log = BridgeLog::read(&gateway.sequencer)?;
+        let (start, preblock) = find_start(gateway, gap, &log)?;
+        let mut seconds = start.header.timestamp;
+        if preblock > 0
+            && let Some(last) = read_preblocks(gateway, preblock - 1)?.first()
+        {
+            log.skip_to(preblock, last.delayed);
+            seconds = seconds.max(if last.transactions.is_empty() { 0 } else { last.timestamp / 1000 });
+        }
         let snapshot = gateway.history.snapshot()?;
-        let known = if *gap.start() > 1 { snapshot.last_preblock(gap.start() - 1)? } else { None };
-        let (start, preblock) = match known {
-            Some((number, preblock)) if number > 0 => (snapshot.block(number)?, preblock),
-            _ => (Block::genesis(&gateway.config), 0),
-        };
-        Task { gateway, scratch, start, preblock, child: snapshot.block(gap.end() + 1)? }
+        let deposit_count = snapshot.deposit_count(start.header.number)?;
+        Task { gateway, scratch, start, preblock, seconds, deposit_count, log, child: snapshot.block(gap.end() + 1)? }
     };
     let outcome = task.run();
     let _ = std::fs::remove_dir_all(scratch);
     outcome
+}
+
+/// A block before the gap that ends a pre-block, and that pre-block.
+fn find_start(gateway: &Gateway, gap: &Gap, log: &BridgeLog) -> Result<(Block, u64)> {
+    let (snapshot, mut below) = (gateway.history.snapshot()?, *gap.start());
+    while below > 1
+        && let Some((number, preblock)) = snapshot.last_preblock(below - 1)?.filter(|(number, _)| *number > 0)
+    {
+        // The history does not say whether such a block came before the forced items or after them.
+        if !log.forces_after(preblock) {
+            return Ok((snapshot.block(number)?, preblock));
+        }
+        below = number;
+    }
+    Ok((Block::genesis(&gateway.config), 0))
+}
+
+fn read_preblocks(gateway: &Gateway, after: u64) -> Result<Vec<Preblock>> {
+    let read = || Handle::current().block_on(gateway.sequencer.preblocks(after));
+    (1..READ_ATTEMPTS).fold(read(), |result, _| {
+        result.or_else(|_| {
+            std::thread::sleep(std::time::Duration::from_secs(1));
+            read()
+        })
+    })
 }
 
 impl Task<'_> {
@@ -82,10 +116,7 @@ impl Task<'_> {
                 break;
             }
         }
-        Err(Code::Default.error(
-            "they give other blocks, probably because these have a deposit or a direct message; \
-             name a gateway that has them in --peer",
-        ))
+        Err(Code::Default.error(format!("they give other blocks; {OTHER_SOURCES}")))
     }
 
     /// The value after the gap.
@@ -94,6 +125,19 @@ impl Task<'_> {
             Ok(index) => Ok(self.child.changes[index].old.clone()),
             Err(_) => Handle::current().block_on(StateAt::new(self.gateway, self.child.header.clone()).read(key)),
         }
+    }
+}
+
+/// Why a pass gives the kernel no further level.
+enum Stop {
+    /// It has reached the gap's last block, or the time of the next one.
+    Ended,
+    Failed(Error),
+}
+
+impl From<Error> for Stop {
+    fn from(error: Error) -> Self {
+        Self::Failed(error)
     }
 }
 
@@ -126,42 +170,77 @@ impl<'a> Pass<'a> {
         })
     }
 
-    /// False if the pre-blocks up to the time of the gap's end make too few blocks.
+    /// False if the messages up to the time of the gap's end make too few blocks.
     fn execute(&self) -> Result<bool> {
-        let Task { gateway, start, child, .. } = self.task;
+        let Task { gateway, start, seconds, deposit_count, log, .. } = self.task;
         let version_2_from = Handle::current().block_on(retry(|| gateway.sequencer.version_2_from()))?;
-        let mut kernel = Kernel { config: &gateway.config, head: start.header.clone(), version_2_from, parts: None };
+        let head =
+            Head { header: start.header.clone(), deposit_count: *deposit_count, ..Head::genesis(&gateway.config) };
+        let mut kernel = Kernel::new(&gateway.config, head, version_2_from, log.rollup, *seconds);
+        match self.feed(&mut kernel, &mut log.clone()) {
+            Err(Stop::Failed(error)) => Err(error),
+            Ok(()) | Err(Stop::Ended) => Ok(kernel.head.header.number + 1 == self.task.child.header.number),
+        }
+    }
+
+    /// Gives the kernel its levels in the wrapper's order, until there is no further pre-block.
+    fn feed(&self, kernel: &mut Kernel, log: &mut BridgeLog) -> std::result::Result<(), Stop> {
+        let (mut index, mut preblocks) = (self.task.preblock, Vec::new().into_iter());
         loop {
-            let read = || Handle::current().block_on(gateway.sequencer.preblocks(self.progress.get().1));
-            let preblocks = (1..READ_ATTEMPTS).fold(read(), |result, _| {
-                result.or_else(|_| {
-                    std::thread::sleep(std::time::Duration::from_secs(1));
-                    read()
-                })
-            })?;
-            if preblocks.is_empty() {
-                return Ok(false);
+            self.feed_items(kernel, log.forced_before(index + 1), log, None)?;
+            if preblocks.len() == 0 {
+                preblocks = read_preblocks(self.task.gateway, index)?.into_iter();
             }
-            for preblock in preblocks {
-                let seconds = preblock.timestamp / 1000;
-                if seconds > child.header.timestamp {
-                    return Ok(false);
+            let Some(preblock) = preblocks.next() else { return Ok(()) };
+            index += 1;
+            let seconds = preblock.timestamp / 1000;
+            self.feed_items(kernel, preblock.delayed, log, Some(seconds))?;
+            let mut position = 0;
+            loop {
+                let forced = log.forced_inside(index, &preblock);
+                let end = forced.map_or(usize::MAX, |(place, _)| place).clamp(position, preblock.transactions.len());
+                for level in levels(&preblock.transactions[position..end]) {
+                    kernel.begin_level(seconds, level.into_iter().map(|external| [&[1], external].concat()));
+                    self.run_level(kernel)?;
                 }
-                for level in levels(&preblock.transactions) {
-                    let mut messages = level.into_iter();
-                    while messages.len() > 0 {
-                        let block = kernel.run(self, seconds, &mut messages);
-                        if let Some(block) = self.failure.take().map_or(block, Err)? {
-                            self.rebuilt.append(&block, None)?;
-                        }
-                        if kernel.head.number + 1 == child.header.number {
-                            return Ok(true);
-                        }
-                    }
-                }
-                self.progress.set((kernel.head.number, self.progress.get().1 + 1));
+                let Some((_, last)) = forced else { break };
+                self.feed_items(kernel, last, log, None)?;
+                position = end;
+            }
+            self.progress.set((kernel.head.header.number, index));
+        }
+    }
+
+    /// Those up to `last`, each in a level of its own. `ordered_at` is the time of the pre-block that orders them.
+    fn feed_items(
+        &self,
+        kernel: &mut Kernel,
+        last: u64,
+        log: &mut BridgeLog,
+        ordered_at: Option<u64>,
+    ) -> std::result::Result<(), Stop> {
+        while let Some(item) = log.next_item(last, ordered_at)? {
+            kernel.begin_level(item.seconds, item.messages);
+            self.run_level(kernel)?;
+        }
+        Ok(())
+    }
+
+    fn run_level(&self, kernel: &mut Kernel) -> std::result::Result<(), Stop> {
+        let child = &self.task.child.header;
+        if kernel.seconds > child.timestamp {
+            return Err(Stop::Ended);
+        }
+        while kernel.has_messages() {
+            let block = kernel.run(self);
+            if let Some(block) = self.failure.take().map_or(block, Err)? {
+                self.rebuilt.append(&block, None)?;
+            }
+            if kernel.head.header.number + 1 == child.number {
+                return Err(Stop::Ended);
             }
         }
+        Ok(())
     }
 
     /// Moves the blocks into the gateway's history. False if they are not the missing ones.

@@ -4,6 +4,7 @@
 //! *gap* of blocks that the kernel deleted before the gateway had read them. The follower changes the history's newest
 //! end, and the backfill closes each gap from above.
 
+mod finalized;
 mod snapshot;
 
 use crate::error::{Code, Error, Result};
@@ -12,10 +13,12 @@ use alloy_primitives::Address;
 use alloy_rlp::Encodable;
 use evm_chain::block::{Block, Executed};
 use evm_chain::config::Config;
+pub use finalized::{contradiction, other_chain};
 use redb::{Database, Durability, ReadableDatabase, ReadableTable, TableDefinition, TableHandle, WriteTransaction};
 pub use snapshot::Snapshot;
 use std::collections::BTreeSet;
-use std::path::Path;
+use std::path::{Path, PathBuf};
+use std::sync::atomic::AtomicU64;
 use std::sync::{Mutex, MutexGuard};
 use std::time::{Duration, Instant};
 
@@ -36,10 +39,16 @@ const ADDRESSES: TableDefinition<([u8; 20], u64), ()> = TableDefinition::new("bl
 /// The blocks up to this number may be missing from `ADDRESSES`.
 const UNINDEXED: TableDefinition<(), u64> = TableDefinition::new("newest block without addresses");
 const CHAIN_ID: TableDefinition<(), u64> = TableDefinition::new("chain id");
+const FINALIZED: TableDefinition<u64, ()> = TableDefinition::new("marks of finalized blocks");
+/// Empty if the sequencer has not named it. There is no entry until a sequencer's chain was compared with the history.
+const ROLLUP: TableDefinition<(), &str> = TableDefinition::new("address of the rollup");
+const COMMITTEES: TableDefinition<(), u64> = TableDefinition::new("committees that the rollup has had");
+const PRUNED_DEPOSITS: TableDefinition<(), u64> = TableDefinition::new("deposits up to the last pruned one");
 
-/// The number is the version of the format. Version 1 has no gaps, and lacks the last five tables.
-pub const FILE: &str = "history-2.redb";
-const FILE_1: &str = "history-1.redb";
+/// The number is the version of the format. Version 2 lacks the last four tables. Version 1 has no gaps, and lacks
+/// five more.
+pub const FILE: &str = "history-3.redb";
+const EARLIER_FILES: [&str; 2] = ["history-2.redb", "history-1.redb"];
 
 /// The operating system caches the file too, and can take that memory back.
 const CACHE_BYTES: usize = 8 << 20;
@@ -47,6 +56,8 @@ const CACHE_BYTES: usize = 8 << 20;
 /// A crash loses the blocks since the last sync, and the gateway reads them from the sequencer again.
 const SYNC_INTERVAL: Duration = Duration::from_secs(10);
 const SYNC_BYTES: usize = 16 << 20;
+/// As the size of a write, it makes a sync due.
+const SYNC_NOW: usize = SYNC_BYTES + 1;
 
 /// The follower waits while this much is indexed or pruned.
 pub const STEP_BYTES: usize = 256 << 10;
@@ -54,16 +65,26 @@ pub const STEP_BYTES: usize = 256 << 10;
 /// The chain's limits keep a block below this.
 const BLOCK_BYTES: u64 = 5_000_000;
 
+/// What the operator allows the gateway to delete.
 #[derive(Clone, Copy)]
 pub struct Limits {
     pub blocks: u64,
     pub bytes: u64,
+    pub may_replace_finalized: bool,
+}
+
+impl Default for Limits {
+    fn default() -> Self {
+        Self { blocks: u64::MAX, bytes: u64::MAX, may_replace_finalized: false }
+    }
 }
 
 pub struct History {
     database: Database,
     pub limits: Limits,
     unsynced: Mutex<Unsynced>,
+    /// A finalized block whose mark is on disk.
+    synced_mark: AtomicU64,
 }
 
 #[derive(Default)]
@@ -83,18 +104,19 @@ impl History {
     pub fn open(directory: &Path, limits: Limits, first: &Block) -> Result<Self> {
         let failure = |reason: String| Code::Internal.error(format!("{}: {reason}", directory.display()));
         std::fs::create_dir_all(directory).map_err(|error| failure(error.to_string()))?;
-        let (file, file_1) = (directory.join(FILE), directory.join(FILE_1));
-        let is_version_1 = !file.exists() && file_1.exists();
+        let file = directory.join(FILE);
+        let earlier = find(directory, "").filter(|found| *found != file);
         let database = Database::builder()
             .set_cache_size(CACHE_BYTES)
-            .create(if is_version_1 { &file_1 } else { &file })
+            .create(earlier.as_ref().unwrap_or(&file))
             .map_err(|error| failure(error.to_string()))?;
-        // An earlier gateway would misread a gap. The rename follows the lock, so none is still using the file.
-        if is_version_1 {
-            std::fs::rename(file_1, file).map_err(|error| failure(error.to_string()))?;
+        // An earlier gateway would misread a gap, or delete finalized blocks. The rename follows the lock, so none is
+        // still using the file.
+        if let Some(earlier) = earlier {
+            std::fs::rename(earlier, file).map_err(|error| failure(error.to_string()))?;
         }
 
-        let history = Self { database, limits, unsynced: Mutex::default() };
+        let history = Self { database, limits, unsynced: Mutex::default(), synced_mark: AtomicU64::new(0) };
         history.write(0, |writer| {
             let has_addresses = writer.list_tables()?.any(|table| table.name() == ADDRESSES.name());
             create_tables(writer)?;
@@ -114,8 +136,10 @@ impl History {
         let rename = |from: &Path, to: &Path| {
             std::fs::rename(from, to).map_err(|error| Code::Internal.error(format!("{}: {error}", from.display())))
         };
-        if !file.exists() && aside(config.chain_id).exists() {
-            rename(&aside(config.chain_id), &file)?;
+        if find(directory, "").is_none()
+            && let Some(found) = find(directory, &format!("chain-{}-", config.chain_id))
+        {
+            rename(&found, &file)?;
         }
         let history = Self::open(directory, limits, &Block::genesis(config))?;
         let stored = history.write(0, |writer| {
@@ -128,6 +152,10 @@ impl History {
             return Ok(history);
         }
         drop(history);
+        if aside(stored).exists() {
+            let taken = aside(stored);
+            return Err(other_chain(format!("the sequencer has another chain id, and {} exists", taken.display())));
+        }
         rename(&file, &aside(stored))?;
         eprintln!("the sequencer has chain {}; chain {stored} is now in {}", config.chain_id, aside(stored).display());
         Self::of_chain(directory, limits, config)
@@ -180,6 +208,19 @@ impl History {
         })
     }
 
+    /// True if the count has risen. It then forgets the pre-blocks, which are those of an earlier committee.
+    pub fn note_committees(&self, count: u64) -> Result<bool> {
+        self.write(0, |writer| {
+            let mut table = writer.open_table(COMMITTEES)?;
+            let known = table.get(())?.map_or(count, |known| known.value());
+            table.insert((), known.max(count))?;
+            if count > known {
+                writer.open_table(PREBLOCKS)?.retain(|_, _| false)?;
+            }
+            Ok(count > known)
+        })
+    }
+
     /// Adds the missing parent of one of its blocks. False if this block is none, or if the limits leave no room.
     pub fn fill(&self, block: &Block) -> Result<bool> {
         self.write(block.length(), |writer| {
@@ -190,6 +231,7 @@ impl History {
             }
             // A reorganization that the gateway did not see has replaced the block below.
             if number > 0 && header(writer, number - 1)?.is_some_and(|below| below.hash_slow() != parent_hash) {
+                self.release(writer, number - 1)?;
                 remove(writer, number - 1, Removal::Replaced)?;
             }
             insert(writer, block)?;
@@ -200,7 +242,7 @@ impl History {
 
     /// Whether the limits allow the block before the oldest one, whatever its size.
     pub fn has_room(&self, snapshot: &Snapshot) -> Result<bool> {
-        let Limits { blocks, bytes } = self.limits;
+        let Limits { blocks, bytes, .. } = self.limits;
         Ok(snapshot.newest - snapshot.oldest + 1 < blocks && snapshot.bytes()? + BLOCK_BYTES <= bytes)
     }
 
@@ -219,13 +261,20 @@ impl History {
 
     /// The number must be that of the newest block, and not of the only one.
     pub fn remove_newest(&self, number: u64) -> Result<Block> {
-        self.write(0, |writer| remove(writer, number, Removal::Replaced))
+        self.write(0, |writer| {
+            self.release(writer, number)?;
+            remove(writer, number, Removal::Replaced)
+        })
     }
 
     /// Replaces the only block by one of another chain.
     pub fn restart(&self, block: &Block) -> Result<()> {
         self.write(block.length(), |writer| {
-            let tables: Vec<_> = writer.list_tables()?.filter(|table| table.name() != CHAIN_ID.name()).collect();
+            if let Some((_, only)) = ends(writer)? {
+                self.release(writer, only)?;
+            }
+            let kept = [CHAIN_ID.name(), ROLLUP.name()];
+            let tables: Vec<_> = writer.list_tables()?.filter(|table| !kept.contains(&table.name())).collect();
             for table in tables {
                 writer.delete_table(table)?;
             }
@@ -261,11 +310,20 @@ impl History {
     }
 }
 
+/// The file with that prefix and the highest version.
+fn find(directory: &Path, prefix: &str) -> Option<PathBuf> {
+    let names = [FILE].into_iter().chain(EARLIER_FILES);
+    names.map(|name| directory.join(format!("{prefix}{name}"))).find(|file| file.exists())
+}
+
 /// Those that `insert` may not open. A snapshot cannot create a table.
 fn create_tables(writer: &WriteTransaction) -> Result<()> {
     writer.open_table(PREBLOCKS)?;
     writer.open_table(ADDRESSES)?;
     writer.open_table(UNINDEXED)?;
+    writer.open_table(FINALIZED)?;
+    writer.open_table(ROLLUP)?;
+    writer.open_table(PRUNED_DEPOSITS)?;
     Ok(())
 }
 
@@ -346,6 +404,10 @@ fn remove(writer: &WriteTransaction, number: u64, removal: Removal) -> Result<Bl
     add_bytes(writer, -(block.length() as i64))?;
     writer.open_table(NUMBERS)?.remove(block.header.hash_slow().0)?;
     writer.open_table(PREBLOCKS)?.remove(number)?;
+    writer.open_table(FINALIZED)?.remove(number)?;
+    if let (Removal::Pruned, Some(last)) = (&removal, block.deposits.last()) {
+        writer.open_table(PRUNED_DEPOSITS)?.insert((), last.index + 1)?;
+    }
     let (mut places, mut changes) = (writer.open_table(PLACES)?, writer.open_table(CHANGES)?);
     for hash in block.transactions.iter().map(|transaction| transaction.hash().0) {
         // After a reorganization in a gap, a later block can have the same transaction.

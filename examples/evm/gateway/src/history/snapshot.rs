@@ -1,8 +1,9 @@
 //! Reads the history.
 
-use super::{ADDRESSES, BLOCKS, BYTES, CHANGES, NUMBERS, ORPHANS, PLACES, PREBLOCKS, UNINDEXED};
+use super::{ADDRESSES, BLOCKS, BYTES, CHANGES, FINALIZED, NUMBERS, ORPHANS, PLACES, PREBLOCKS, PRUNED_DEPOSITS};
+use super::{ROLLUP, UNINDEXED, finalized};
 use crate::error::{Code, Error, Result};
-use alloy_consensus::Header;
+use alloy_consensus::{EMPTY_ROOT_HASH, Header};
 use alloy_primitives::{Address, B256, Bytes};
 use evm_chain::block::Block;
 use evm_chain::storage::Key;
@@ -24,7 +25,35 @@ impl Snapshot {
         Ok(Self { reader, oldest, newest })
     }
 
-    pub(super) fn bytes(&self) -> Result<u64> {
+    pub fn rollup(&self) -> Result<Option<String>> {
+        Ok(self.reader.open_table(ROLLUP)?.get(())?.map(|address| address.value().into()))
+    }
+
+    /// The newest block that is known to be finalized, or 0.
+    pub fn finalized(&self) -> Result<u64> {
+        Ok(self.reader.open_table(FINALIZED)?.last()?.map_or(0, |(number, _)| number.value()))
+    }
+
+    /// Takes the number of a block that the history has.
+    pub fn is_finalized(&self, number: u64) -> Result<bool> {
+        finalized::has_mark_in_segment(&self.reader.open_table(FINALIZED)?, &self.reader.open_table(ORPHANS)?, number)
+    }
+
+    /// How many deposits the chain had after that block, unless the last of them is in a gap.
+    pub fn deposit_count(&self, number: u64) -> Result<u64> {
+        for entry in self.reader.open_table(BLOCKS)?.range(..=number)?.rev() {
+            let (number, encoded) = entry?;
+            if Block::decode_header(encoded.value())?.withdrawals_root != Some(EMPTY_ROOT_HASH)
+                && let Some(last) = self.block(number.value())?.deposits.last()
+            {
+                return Ok(last.index + 1);
+            }
+        }
+        let pruned = self.reader.open_table(PRUNED_DEPOSITS)?.get(())?.map(|count| count.value());
+        Ok(pruned.filter(|_| number > 0).unwrap_or(0))
+    }
+
+    pub fn bytes(&self) -> Result<u64> {
         Ok(self.reader.open_table(BYTES)?.get(())?.map_or(0, |bytes| bytes.value()))
     }
 

@@ -11,6 +11,7 @@ use crate::state::StateAt;
 use alloy_eips::{BlockId, BlockNumberOrTag as Tag};
 use alloy_primitives::U64;
 use std::sync::Arc;
+use tokio::task::block_in_place;
 
 /// An answer from a larger block takes too long for the threads that serve all connections.
 const SMALL_BLOCK_BYTES: usize = 32 << 10;
@@ -22,9 +23,8 @@ pub async fn pin(caller: &Caller, tag: Tag) -> Result<Tag> {
     }
     let gateway = &caller.gateway;
     let header = caller.read(gateway.sequencer.head(&gateway.config, At::Final)).await?.0.header;
-    let snapshot = gateway.history.snapshot()?;
     // Until the follower has seen a reorganization, the history has another block at that number.
-    if header.number > snapshot.newest || snapshot.header(header.number)? != header {
+    if !block_in_place(|| gateway.history.finalize(&header, true))? {
         return Err(Code::Unavailable.error(format!("{tag} block not found")));
     }
     Ok(Tag::Number(header.number))

@@ -1,5 +1,7 @@
 //! Accepts connections, and serves HTTP on them.
 
+mod frames;
+mod gzip;
 mod monitoring;
 mod proxies;
 mod socket;
@@ -98,8 +100,10 @@ async fn route(session: Session, request: Request<Incoming>) -> Response {
         return socket::upgrade(session, request);
     }
     match (request.method(), request.uri().path()) {
-        (&Method::POST, _) => post(session, request.into_body()).await,
-        (&Method::OPTIONS, _) => respond(StatusCode::OK, TEXT, ""),
+        (&Method::POST, _) => post(session, gzip::is_accepted(request.headers()), request.into_body()).await,
+        (&Method::OPTIONS, _) => with(respond(StatusCode::OK, TEXT, ""), header::ACCESS_CONTROL_MAX_AGE, "86400"),
+        // Load balancers ask for it, and geth answers so.
+        (&Method::GET | &Method::HEAD, "/") => respond(StatusCode::OK, TEXT, ""),
         (&Method::GET | &Method::HEAD, "/healthz") => respond(StatusCode::OK, TEXT, "ok\n"),
         (&Method::GET | &Method::HEAD, "/readyz") => match monitoring::why_unready(&session.gateway) {
             None => respond(StatusCode::OK, TEXT, "ready\n"),
@@ -116,7 +120,7 @@ async fn route(session: Session, request: Request<Incoming>) -> Response {
     }
 }
 
-async fn post(session: Session, mut body: Incoming) -> Response {
+async fn post(session: Session, accepts_gzip: bool, mut body: Incoming) -> Response {
     session.connection.backlog_shrinks(Use::Unsent).await;
     let (mut text, mut hold) = (vec![], session.connection.hold(Use::Request, 0));
     loop {
@@ -131,7 +135,19 @@ async fn post(session: Session, mut body: Incoming) -> Response {
         hold.resize(text.len());
     }
     let answer = rpc::handle(&session, &text, &Default::default()).await;
-    respond(StatusCode::OK, JSON, answer.map(Bytes::from_owner).unwrap_or_default())
+    let answer = answer.map(Bytes::from_owner).unwrap_or_default();
+    let response = match if accepts_gzip { gzip::compress(&session, &answer).await } else { None } {
+        Some(packed) => {
+            with(respond(StatusCode::OK, JSON, Bytes::from_owner(packed)), header::CONTENT_ENCODING, "gzip")
+        }
+        None => respond(StatusCode::OK, JSON, answer),
+    };
+    with(response, header::VARY, "accept-encoding")
+}
+
+fn with(mut response: Response, name: header::HeaderName, value: &'static str) -> Response {
+    response.headers_mut().insert(name, HeaderValue::from_static(value));
+    response
 }
 
 fn respond(status: StatusCode, content_type: &'static str, body: impl Into<Bytes>) -> Response {

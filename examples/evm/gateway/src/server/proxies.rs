@@ -5,7 +5,7 @@ use std::net::{IpAddr, Ipv6Addr, SocketAddr};
 use std::str::FromStr;
 
 /// Subnets as IPv6 addresses, each with its mask.
-#[derive(Default)]
+#[derive(Clone, Default)]
 pub struct Proxies(Vec<(u128, u128)>);
 
 fn bits(address: IpAddr) -> u128 {

@@ -3,6 +3,7 @@
 use alloy_primitives::{Bytes, hex};
 use evm_chain::testing::Chain;
 use serde_json::{Value, json};
+use std::collections::BTreeMap;
 use std::io::{BufRead, BufReader, Read, Write};
 use std::net::{TcpListener, TcpStream};
 use std::sync::{Arc, Mutex};
@@ -24,6 +25,13 @@ pub struct Fake {
     pub to_forbid: usize,
     /// The number of requests for a slot.
     pub slot_reads: usize,
+    /// For the header `DSN-Rollup`, unless it is empty.
+    pub rollup: &'static str,
+    pub committees: usize,
+    /// Further fields of some pre-blocks, by their indexes.
+    pub fields: BTreeMap<u64, Value>,
+    /// As a rollup node, it has these states from level 100 on.
+    pub levels: Vec<Chain>,
 }
 
 /// Returns the URL.
@@ -43,7 +51,9 @@ fn serve(fake: &Mutex<Fake>, mut stream: &TcpStream) -> std::io::Result<()> {
 
     let Some(route) = lines.first().and_then(|line| line.split(' ').nth(1)) else { return Ok(()) };
     let (status, answer) = fake.lock().unwrap().answer(route, &body);
-    write!(stream, "HTTP/1.1 {status} -\r\nconnection: close\r\n\r\n{answer}")
+    let rollup =
+        Some(fake.lock().unwrap().rollup).filter(|it| !it.is_empty()).map(|it| format!("DSN-Rollup: {it}\r\n"));
+    write!(stream, "HTTP/1.1 {status} -\r\n{}connection: close\r\n\r\n{answer}", rollup.unwrap_or_default())
 }
 
 impl Fake {
@@ -65,12 +75,24 @@ impl Fake {
             let value = chain.values.get(query.split('&').next().unwrap()).map(hex::encode);
             return (200, json!({"preblock": self.preblock, "value": value}));
         }
+        if route == "/state/subkeys?path=/dsn/chains" {
+            return (200, json!(vec!["chain"; self.committees]));
+        }
+        if let Some((level, rest)) = route.strip_prefix("/global/block/").and_then(|rest| rest.split_once('/')) {
+            let Ok(level) = level.parse::<usize>() else { return (200, json!(99 + self.levels.len())) };
+            let Some(chain) = self.levels.get(level.wrapping_sub(100)) else { return (500, json!([])) };
+            return (200, json!(chain.values.get(rest.split_once("key=").unwrap().1).map(hex::encode)));
+        }
         if route == "/" {
-            let first = serde_json::from_slice::<Value>(body).unwrap()["params"][0].as_u64().unwrap() as usize;
-            let later = self.ordered.iter().skip(first - 1).take(2);
-            let preblocks: Vec<_> =
-                later.map(|it| json!({"timestamp": 0, "transactions": [hex::encode(it)]})).collect();
-            return (200, json!({"result": preblocks}));
+            let first = serde_json::from_slice::<Value>(body).unwrap()["params"]["from"].as_u64().unwrap();
+            let later = self.ordered.iter().skip(first as usize - 1).take(2).zip(first..).map(|(message, index)| {
+                let mut preblock = json!({"timestamp": 0, "transactions": [hex::encode(message)]});
+                for (name, value) in self.fields.get(&index).and_then(Value::as_object).into_iter().flatten() {
+                    preblock[name] = value.clone();
+                }
+                preblock
+            });
+            return (200, json!({"result": later.collect::<Vec<_>>()}));
         }
         if self.to_refuse > 0 {
             self.to_refuse -= 1;

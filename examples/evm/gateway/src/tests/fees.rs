@@ -1,12 +1,14 @@
-use super::{CAROL, World};
+use super::{CAROL, World, poll_once};
+use crate::flight::{self, Demand};
 use crate::pool::{POOL_BYTES, Pool};
 use crate::prices::seconds_now;
+use crate::submissions::PREBLOCK_BYTES;
 use alloy_consensus::{SignableTransaction, TxEip1559};
 use alloy_primitives::{Address, Bytes, Signature, U64, U256, hex, keccak256};
 use evm_chain::fees::Version;
 use evm_chain::load::Resource;
 use evm_chain::settings::Settings;
-use evm_chain::storage::{Account, HEAD_PATH, block_path};
+use evm_chain::storage::{Account, HEAD_PATH, Key, block_path};
 use evm_chain::testing::*;
 use evm_chain::transaction::Transaction;
 use evm_chain::withdrawal;
@@ -146,6 +148,75 @@ async fn a_transaction_that_meets_a_higher_fee_waits_until_that_falls() {
         assert_eq!(world.result("eth_getTransactionReceipt", json!([keccak256(raw)])).await["status"], "0x1");
         assert_eq!(world.fake().submissions, [1, 1, 1]);
     }
+}
+
+/// The committee orders all that is in flight, and each gets a block of its own.
+#[tokio::test(flavor = "multi_thread")]
+async fn no_transaction_of_a_burst_is_submitted_and_then_refused_for_its_price() {
+    let bytes = TxEip1559 { gas_limit: 230_000, ..call(0, CAROL, 0, &[0; 3900]) };
+    for (transaction, rates) in [(bytes, (u32::MAX, 1000)), (burn(0, 4_000_000), (1_000_000, u32::MAX))] {
+        let world = World::new(100);
+        let senders = (10..30).map(Signer);
+        {
+            let chain = &mut world.fake().chain;
+            (chain.config.settings.gas_per_second, chain.config.settings.bytes_per_second) = rates;
+            chain.seconds = seconds_now() + 100_000;
+            chain.values.extend(senders.clone().map(|it| (Key::Account(it.address()).path(), FUNDS.to_be_bytes_vec())));
+        }
+        world.make_block(&[]);
+        world.follow().await;
+        for sender in senders {
+            world.result("eth_sendRawTransaction", json!([sender.sign(transaction.clone())])).await;
+        }
+        let executed = |world: &World| world.blocks().iter().map(|block| block.transactions.len()).sum::<usize>();
+        world.until(|world| world.gateway.pool().size().0 <= 17).await;
+        assert_eq!((world.fake().submissions.len(), executed(&world)), (3, 3));
+
+        while world.gateway.pool().size().0 > 14 {
+            world.pass(100);
+            world.following(tokio::time::sleep(Duration::from_millis(300))).await;
+        }
+        let all = world.gateway.submissions();
+        assert!(all.unpaid_bytes == 0 && all.fees_wei > 0, "{} bytes are unpaid", all.unpaid_bytes);
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_heavy_submission_waits_for_low_offers_in_flight_but_not_for_later_ones() {
+    let world = World::with_l1_costs().await;
+    world.load(Resource::Computation, 10);
+    world.follow().await;
+    let (gateway, fees) = (&*world.gateway, flight::fees(&world.gateway).unwrap());
+    let demand = |gas_limit, price: u64| {
+        let raw = ALICE.sign(TxEip1559 { gas_limit, max_fee_per_gas: price.into(), ..call(0, CAROL, 0, b"") });
+        Demand::NONE.then(&Transaction::decode(raw, &gateway.config).unwrap(), &fees)
+    };
+    let (low, heavy) = (demand(21_000, BASE_FEE), demand(16_000_000, 1000 * BASE_FEE));
+    let first = flight::enter(gateway, low).await.unwrap();
+    let (mut second, mut third) = (Box::pin(flight::enter(gateway, heavy)), Box::pin(flight::enter(gateway, low)));
+    assert!(poll_once(&mut second).await.is_none() && poll_once(&mut third).await.is_none());
+    let _light = flight::enter(gateway, demand(21_000, 1000 * BASE_FEE)).await.unwrap();
+    drop(first);
+    let second = second.await.unwrap();
+    assert!(poll_once(&mut third).await.is_none());
+
+    world.load(Resource::Computation, 5);
+    world.follow().await;
+    drop(second);
+    assert!(third.await.is_none(), "the fee has risen beyond its offer");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn ticks_and_refused_transactions_count_as_unpaid() {
+    let world = World::new(100);
+    let raw = ALICE.sign(call(0, CAROL, 1, b""));
+    world.fake().to_lose = 2;
+    world.following(crate::submit::order(&world.gateway, vec![evm_chain::message::TICK])).await.unwrap();
+    world.following(world.error("eth_sendRawTransactionSync", json!([raw]))).await;
+    world.following(world.result("eth_sendRawTransactionSync", json!([raw]))).await;
+    let (all, size) = (world.gateway.submissions(), raw.len() as u64 + PREBLOCK_BYTES);
+    assert_eq!((all.unpaid_bytes, all.bytes - all.unpaid_bytes), (1 + PREBLOCK_BYTES + size, size));
+    assert_eq!(U256::from(all.fees_wei), world.fake().chain.fees().l1_cost(raw.len(), 0));
 }
 
 fn bob_pays() -> Bytes {

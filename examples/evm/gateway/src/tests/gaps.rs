@@ -1,5 +1,5 @@
 use super::limits::subscribe;
-use super::{CAROL, World};
+use super::{CAROL, World, endpoint};
 use crate::backfill::Backfill;
 use crate::history::{self, History};
 use crate::{follower, server};
@@ -14,7 +14,7 @@ use serde_json::{Value, json};
 /// Adds 1 to slot 0.
 const COUNTER: [u8; 7] = hex!("60015f54015f55");
 
-fn pay_carol(nonce: u64, wei: u64) -> Bytes {
+pub fn pay_carol(nonce: u64, wei: u64) -> Bytes {
     ALICE.sign(call(nonce, CAROL, wei, b""))
 }
 
@@ -36,12 +36,18 @@ impl World {
 
     /// Returns the first and last block of each gap that remains.
     pub async fn backfill(&self, peers: &[String]) -> Vec<(u64, u64)> {
-        let mut backfill = Backfill::new(self.gateway.clone(), peers, self.directory.join("rebuild"));
+        self.backfill_from(peers, None).await
+    }
+
+    pub async fn backfill_from(&self, peers: &[String], rollup_node: Option<&str>) -> Vec<(u64, u64)> {
+        let peers = peers.iter().map(|url| endpoint(url)).collect();
+        let mut backfill =
+            Backfill::new(self.gateway.clone(), peers, rollup_node.map(endpoint), self.directory.join("rebuild"));
         tokio::task::spawn_blocking(move || backfill.round()).await.unwrap().unwrap();
         self.gateway.history.snapshot().unwrap().gaps().unwrap().into_iter().map(|gap| gap.into_inner()).collect()
     }
 
-    async fn receipt(&self, transaction: &Bytes) -> Value {
+    pub async fn receipt(&self, transaction: &Bytes) -> Value {
         self.result("eth_getTransactionReceipt", json!([keccak256(transaction)])).await
     }
 
@@ -288,7 +294,7 @@ async fn a_history_of_version_1_opens_and_gets_its_earlier_blocks_back() {
     writer.commit().unwrap();
     drop(database);
 
-    let world = World::open(first.fake.clone(), directory, history::Limits { blocks: 100, bytes: u64::MAX });
+    let world = World::open(first.fake.clone(), directory, Default::default());
     assert!(!world.directory.join("history-1.redb").exists());
     assert_eq!(world.result("eth_getBalance", json!([CAROL, "earliest"])).await, "0x3");
     assert_eq!(world.error("ots_searchTransactionsBefore", json!([CAROL, 0, 9])).await["code"], -32002);
@@ -296,6 +302,13 @@ async fn a_history_of_version_1_opens_and_gets_its_earlier_blocks_back() {
     assert_eq!(world.result("ots_searchTransactionsBefore", json!([CAROL, 0, 9])).await["txs"][0]["nonce"], "0x2");
     assert_eq!(world.backfill(&[]).await, []);
     assert_eq!(world.blocks(), first.blocks());
+}
+
+pub fn unpack(directory: &std::path::Path, golden: &str) {
+    let packed = format!("{}/src/tests/golden/{golden}.gz", env!("CARGO_MANIFEST_DIR"));
+    let unpacked = std::process::Command::new("gzip").args(["-dc", &packed]).output().unwrap();
+    std::fs::create_dir_all(directory).unwrap();
+    std::fs::write(directory.join(golden), unpacked.stdout).unwrap();
 }
 
 /// The files have blocks 0, 1 and 3 of this chain, and Alice's nonce 4 in the pool. Never write them again.
@@ -309,12 +322,8 @@ async fn a_stored_directory_of_version_2_opens() {
     first.keep_only_the_newest_block();
 
     let directory = super::new_directory();
-    std::fs::create_dir(&directory).unwrap();
-    for file in ["history-2.redb", "pool-1.redb"] {
-        let packed = format!("{}/src/tests/golden/{file}.gz", env!("CARGO_MANIFEST_DIR"));
-        let unpacked = std::process::Command::new("gzip").args(["-dc", &packed]).output().unwrap();
-        std::fs::write(directory.join(file), unpacked.stdout).unwrap();
-    }
+    unpack(&directory, "history-2.redb");
+    unpack(&directory, "pool-1.redb");
     let world = World::open(first.fake.clone(), directory, first.gateway.history.limits);
     let snapshot = world.gateway.history.snapshot().unwrap();
     assert_eq!((snapshot.gaps().unwrap(), snapshot.last_preblock(2).unwrap()), (vec![2..=2], Some((1, 1))));

@@ -146,12 +146,12 @@ async fn each_open_request_of_http_2_counts() {
     let world = World::new(100);
     let address = server::start(world.gateway.clone(), ([127, 0, 0, 1], 0).into(), Default::default()).await.unwrap();
     let mut link = tokio::net::TcpStream::connect(address).await.unwrap();
-    // After the preface and the settings come 50 POSTs without an end, and a GET of /.
+    // After the preface and the settings come 50 POSTs without an end, and a GET of /index.html.
     let mut frames = [&b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"[..], &hex!("000000 04 00 00000000")].concat();
     for stream in 0..50 {
         frames.extend([0, 0, 3, 1, 4, 0, 0, 0, 2 * stream + 1, 0x83, 0x86, 0x84]);
     }
-    frames.extend([0, 0, 3, 1, 5, 0, 0, 0, 101, 0x82, 0x86, 0x84]);
+    frames.extend([0, 0, 3, 1, 5, 0, 0, 0, 101, 0x82, 0x86, 0x85]);
     link.write_all(&frames).await.unwrap();
     let mut answered = vec![];
     while !answered.ends_with(b"/metrics\n") {

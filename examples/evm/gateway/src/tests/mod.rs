@@ -2,12 +2,17 @@
 
 mod fake_sequencer;
 mod fees;
+mod finality;
+mod flags;
 mod gaps;
 mod limits;
 mod reading;
+mod rebuilding;
 mod sending;
+mod serving;
 mod tracing;
 
+use crate::endpoint::Endpoint;
 use crate::history::{History, Limits};
 use crate::saved_pool::SavedPool;
 use crate::sequencer::Sequencer;
@@ -34,20 +39,32 @@ fn new_directory() -> PathBuf {
     std::env::temp_dir().join(format!("evm-gateway-{}", B128::random()))
 }
 
+fn endpoint(url: &str) -> Endpoint {
+    Endpoint::new(url, url, None, &Default::default())
+}
+
 impl World {
     fn new(history_blocks: u64) -> Self {
-        Self::open(Arc::default(), new_directory(), Limits { blocks: history_blocks, bytes: HISTORY_BYTES })
+        Self::open(
+            Arc::default(),
+            new_directory(),
+            Limits { blocks: history_blocks, bytes: HISTORY_BYTES, ..Limits::default() },
+        )
     }
 
     /// A new gateway of the same chain.
     fn another(&self, history_blocks: u64) -> Self {
-        Self::open(self.fake.clone(), new_directory(), Limits { blocks: history_blocks, bytes: HISTORY_BYTES })
+        Self::open(
+            self.fake.clone(),
+            new_directory(),
+            Limits { blocks: history_blocks, bytes: HISTORY_BYTES, ..Limits::default() },
+        )
     }
 
     fn open(fake: Arc<Mutex<Fake>>, directory: PathBuf, limits: Limits) -> Self {
         let config = Chain::default().config;
         let history = History::open(&directory, limits, &Block::genesis(&config)).unwrap();
-        let sequencer = Sequencer::new(&fake_sequencer::start(fake.clone()), None);
+        let sequencer = Sequencer::new(endpoint(&fake_sequencer::start(fake.clone())));
         let gateway = Gateway::new(config, sequencer, history, SavedPool::open(&directory).unwrap());
         let client = [127, 0, 0, 1].into();
         let connection = gateway.clients.connect(client);

@@ -54,7 +54,7 @@ async fn large_blocks_take_more_of_the_history_and_of_the_events() {
 #[test]
 fn a_lower_limit_prunes_a_little_with_each_block() {
     let (mut chain, directory) = (Chain::default(), super::new_directory());
-    let limits = Limits { blocks: 100, bytes: u64::MAX };
+    let limits = Limits::default();
     let mut history = History::open(&directory, limits, &Block::genesis(&chain.config)).unwrap();
     for nonce in 0..6 {
         // Logs 150,000 bytes.
@@ -74,7 +74,7 @@ fn a_lower_limit_prunes_a_little_with_each_block() {
 fn a_sequencer_of_another_chain_discards_no_history() {
     let (mut chain, directory) = (Chain::default(), super::new_directory());
     let (ours, other) = (chain.config.clone(), Config { chain_id: 7, ..chain.config.clone() });
-    let open = |config| History::of_chain(&directory, Limits { blocks: 100, bytes: u64::MAX }, config).unwrap();
+    let open = |config| History::of_chain(&directory, Limits::default(), config).unwrap();
     let newest = |history: History| history.snapshot().and_then(|it| it.block(it.newest)).unwrap();
     let block = chain.make_block(&[pay_carol(0, 1)]).block;
     open(&ours).append(&block, None).unwrap();

@@ -73,7 +73,7 @@ async fn a_refused_token_drops_no_transaction() {
     let world = World::new(100);
     world.fake().to_forbid = 2;
     assert_eq!(world.following(world.result(SEND_SYNC, json!([ALICE.sign(payment(0))]))).await["status"], "0x1");
-    assert_eq!(world.gateway.failed_submissions.load(std::sync::atomic::Ordering::Relaxed), 2);
+    assert_eq!(world.gateway.submissions().failed, 2);
 }
 
 #[tokio::test(flavor = "multi_thread")]

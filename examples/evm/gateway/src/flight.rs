@@ -1,0 +1,172 @@
+//! Decides when a submission may go to the sequencer, so that the kernel refuses none of it for its price. The operator
+//! would pay L1 for those bytes, and no sender would.
+//!
+//! The committee can order the submissions in flight in any way. **Invariant: each transaction in flight offers at
+//! least the base fee that would follow if all the others came first, and used all that their gas allows.** It cannot
+//! cover the work of other gateways.
+
+use crate::error::Result;
+use crate::{Gateway, prices};
+use alloy_consensus::Transaction as _;
+use evm_chain::fees::Fees;
+use evm_chain::limits::{EXTRA_GAS, TRANSACTION_GAS};
+use evm_chain::load::{self, Resource};
+use evm_chain::transaction::Transaction;
+use std::array;
+use std::collections::BTreeMap;
+use std::sync::MutexGuard;
+use tokio::sync::oneshot;
+
+/// No operation has more extra gas for each unit of its gas.
+const EXTRA_GAS_PER_GAS: u64 = 20;
+
+/// A new slot counts 128 bytes, and takes 20,000 gas. Other new state takes more gas for a byte.
+const GAS_PER_STATE_BYTE: u64 = 150;
+/// Of a log.
+const GAS_PER_BLOCK_BYTE: u64 = 8;
+/// Bounds what a block and a transaction add without further gas: the header, and the changes of four keys.
+const FIXED_BYTES: u64 = 2048;
+const FIXED_STATE_BYTES: u64 = 512;
+
+/// No price rises any further at a backlog of this duration.
+const MILLISECONDS_MAX: u64 = 1 << 20;
+
+/// For each of `Resource::OF_BASE_FEE`.
+type Amounts = [u64; Resource::OF_BASE_FEE.len()];
+
+/// Of some transactions, in any number of submissions.
+#[derive(Clone, Copy)]
+pub struct Demand {
+    /// The most that they add to the backlogs.
+    work: Amounts,
+    /// Each offer suffices while the backlogs, with all of `work`, stay within this.
+    limit: Amounts,
+}
+
+impl Demand {
+    pub const NONE: Self = Self { work: [0; _], limit: [u64::MAX; _] };
+
+    /// With a further transaction at the end of the same submission.
+    pub fn then(self, transaction: &Transaction, fees: &Fees) -> Self {
+        let gas = transaction.envelope.gas_limit().min(TRANSACTION_GAS).saturating_sub(21_000);
+        let bytes = transaction.raw.len() as u64;
+        let added = Resource::OF_BASE_FEE.map(|resource| match resource {
+            Resource::Computation => gas + EXTRA_GAS.min(EXTRA_GAS_PER_GAS * gas),
+            Resource::L1Bytes => bytes,
+            Resource::NewStateBytes => FIXED_STATE_BYTES + gas / GAS_PER_STATE_BYTE,
+            Resource::BlockBytes | Resource::Withdrawals => FIXED_BYTES + bytes + gas / GAS_PER_BLOCK_BYTE,
+        });
+        let milliseconds = longest_backlog(transaction.envelope.max_fee_per_gas(), fees.settings.base_fee);
+        // `Load::milliseconds` rounds down.
+        let covered =
+            Resource::OF_BASE_FEE.map(|it| ((milliseconds + 1) * fees.settings.rates()[it as usize] - 1) / 1000);
+        Self {
+            work: array::from_fn(|at| self.work[at] + added[at]),
+            limit: array::from_fn(|at| self.limit[at].min(covered[at]) + added[at]),
+        }
+    }
+
+    /// With other submissions.
+    fn beside(self, other: Self) -> Self {
+        Self {
+            work: array::from_fn(|at| self.work[at] + other.work[at]),
+            limit: array::from_fn(|at| self.limit[at].min(other.limit[at])),
+        }
+    }
+
+    pub fn is_covered(&self, fees: &Fees) -> bool {
+        let mut resources = Resource::OF_BASE_FEE.into_iter().enumerate();
+        resources.all(|(at, resource)| fees.load.backlog(resource) + self.work[at] <= self.limit[at])
+    }
+}
+
+/// The milliseconds up to which the base fee stays within the offer.
+fn longest_backlog(offer: u128, least: u64) -> u64 {
+    let (mut low, mut high) = (0, MILLISECONDS_MAX);
+    while low < high {
+        let middle = (low + high).div_ceil(2);
+        (low, high) = if load::price(least, middle) <= offer { (middle, high) } else { (low, middle - 1) };
+    }
+    low
+}
+
+/// The submissions by the order of their arrival. Each sender has at most one.
+#[derive(Default)]
+pub struct Flight {
+    arrivals: u64,
+    sent: BTreeMap<u64, Demand>,
+    waiting: BTreeMap<u64, (Demand, oneshot::Sender<()>)>,
+}
+
+impl Flight {
+    /// A submission may overtake the first waiting one only if the two can be in flight together. So that one waits for
+    /// no later arrival.
+    fn admit(&mut self, fees: &Fees) {
+        let mut sent = self.sent.values().copied().fold(Demand::NONE, Demand::beside);
+        let mut first_and_later: Option<Demand> = None;
+        for (number, (demand, admitted)) in std::mem::take(&mut self.waiting) {
+            let with_first = first_and_later.map(|them| them.beside(demand));
+            if sent.beside(demand).is_covered(fees) && with_first.is_none_or(|them| them.is_covered(fees)) {
+                (sent, first_and_later) = (sent.beside(demand), with_first);
+                self.sent.insert(number, demand);
+                let _ = admitted.send(());
+            } else if demand.is_covered(fees) {
+                let later = self.sent.range(number..).map(|(_, later)| *later);
+                first_and_later.get_or_insert_with(|| later.fold(demand, Demand::beside));
+                self.waiting.insert(number, (demand, admitted));
+            }
+        }
+    }
+
+    pub fn waiting(&self) -> usize {
+        self.waiting.len()
+    }
+}
+
+/// Counts a submission as in flight. Drop it when the history has its effects.
+pub struct Place<'a> {
+    gateway: &'a Gateway,
+    number: u64,
+}
+
+pub fn lock(gateway: &Gateway) -> MutexGuard<'_, Flight> {
+    gateway.flight.lock().expect("no task panics while it has the submissions")
+}
+
+/// A pre-block's time can be a second behind the gateway's, and its backlogs so much longer.
+pub fn fees(gateway: &Gateway) -> Result<Fees> {
+    let snapshot = gateway.history.snapshot()?;
+    Ok(prices::at(&snapshot.header(snapshot.newest)?, &gateway.config, prices::seconds_now().saturating_sub(1)))
+}
+
+/// It reads the fees under the lock, so they have the effects of every submission that has left.
+fn change(gateway: &Gateway, change: impl FnOnce(&mut Flight)) {
+    let mut flight = lock(gateway);
+    change(&mut flight);
+    if !flight.waiting.is_empty() {
+        match fees(gateway) {
+            Ok(fees) => flight.admit(&fees),
+            Err(_) => flight.waiting.clear(),
+        }
+    }
+}
+
+/// None if the fees have meanwhile risen beyond the offers.
+pub async fn enter(gateway: &Gateway, demand: Demand) -> Option<Place<'_>> {
+    let ((admitted, admission), mut place) = (oneshot::channel(), Place { gateway, number: 0 });
+    change(gateway, |flight| {
+        flight.arrivals += 1;
+        place.number = flight.arrivals;
+        flight.waiting.insert(place.number, (demand, admitted));
+    });
+    admission.await.ok().map(|()| place)
+}
+
+impl Drop for Place<'_> {
+    fn drop(&mut self) {
+        change(self.gateway, |flight| {
+            flight.sent.remove(&self.number);
+            flight.waiting.remove(&self.number);
+        });
+    }
+}
