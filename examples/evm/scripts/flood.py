@@ -7,16 +7,16 @@ import math
 import time
 
 from examples.evm.tests import evm, loads
-from examples.evm.tests.evm import ADDRESSES, GWEI, MUTEZ, TEZ
+from examples.evm.tests.evm import ADDRESSES, GWEI, TEZ
 from examples.evm.tests.probes import metric, peak_mib
 from tests.lib.harness import check, until
 
 FLOODS = {"computation": loads.COMPUTATION, "logs": loads.LOGS, "storage": loads.STORAGE,
-          "withdrawals": loads.WITHDRAWING}
+          "withdrawals": loads.WITHDRAWING, "precompiles": loads.VERIFICATIONS}
 BUDGET = 1000 * TEZ
 PAUSE_SECONDS = 0.25  # between a user's payments
 GRACE_SECONDS = 120  # after a flood, until a receipt counts as missing
-SLOW_GAS = 3_000_000  # about the most that a transaction can spend on MULMOD
+PRECOMPILE_GAS = 5_500_000  # about the most that a transaction can spend on p256verify
 WITHDRAWALS_MAX = 250  # in one transaction
 
 
@@ -58,14 +58,16 @@ def flood(flooder: evm.Wallet, name: str, contract: str, depth: int, end: float)
     """Keeps `depth` transactions in one submission, and offers all its tez for them."""
     rpc, count = flooder.rpc, WITHDRAWALS_MAX
     while time.monotonic() < end:
-        share = rpc.balance(flooder.address) // depth - count * MUTEZ
-        if name == "withdrawals":  # it pays for them with the gas limit, at the base fee
-            price = 2 * rpc.number("eth_gasPrice")
-            data, value, gas = loads.WITHDRAW, count * MUTEZ, share // price
+        share = rpc.balance(flooder.address) // depth
+        if name == "withdrawals":  # each takes 1 tez, which includes its fee
+            price, gas = 2 * rpc.number("eth_gasPrice"), loads.GAS
+            data, value = loads.WITHDRAW, min(count, (share - gas * price) // TEZ) * TEZ
+            if value <= 0:
+                return
         else:
-            gas = SLOW_GAS if name == "computation" else loads.GAS
+            gas = PRECOMPILE_GAS if name == "precompiles" else loads.GAS
             data, value, price = "0x", 0, share // gas
-        if gas < SLOW_GAS or price < GWEI:
+        if price < GWEI:
             return
         first, *later = (flooder.sign(contract, data, value, gas=gas, price=price) for _ in range(depth))
         names = [rpc.ask("eth_sendRawTransaction", raw).get("result") for raw in later]

@@ -94,10 +94,10 @@ def bridge(story):
         error = rpc.ask("eth_estimateGas", call).get("error", {})
         check(error.get("code") == 3 and error["message"].startswith("execution reverted: "), f"{call}: {error}")
     workload = rpc.transact(story.sign(None, story.project.bytecode("Workload")))["contractAddress"]
-    for undo, mutez in ("true", 11), ("false", 12):
+    for undo, mutez in ("true", 85_011), ("false", 85_012):
         relay = story.project.run("cast", "calldata", "relay(uint256,address,uint256,bytes,bool)", 0, evm.WITHDRAWALS,
                                   10**6, order(TEZOS_ACCOUNT), undo)
-        rpc.receipt(rpc("eth_sendRawTransaction", story.sign(workload, relay, mutez * evm.MUTEZ, gas=10**8)))
+        rpc.receipt(rpc("eth_sendRawTransaction", story.sign(workload, relay, mutez * evm.MUTEZ)))
     rpc.transact(story.sign(evm.WITHDRAWALS, order(TEZOS_ACCOUNT), 13 * evm.MUTEZ))
     resend = story.project.run("cast", "calldata", "resend(uint256)", 1)
     rpc.transact(story.sign(evm.WITHDRAWALS, resend, 10**6 * evm.MUTEZ))

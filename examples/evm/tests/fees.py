@@ -34,21 +34,19 @@ def withdrawals(project, network):
     rpc, count = network.rpc, 110
     flooder = evm.Wallet(project, rpc, 0)
     contract = flooder.transact(data=loads.WITHDRAWING)["contractAddress"]
-    fields = contract, loads.WITHDRAW, count * MUTEZ
-
-    cheap = rpc.receipt(rpc("eth_sendRawTransaction", flooder.sign(*fields, gas=loads.GAS)))
-    check((cheap["status"], cheap["logs"], rpc.balance(contract)) == ("0x0", [], 0), f"for gas alone: {cheap}")
-    estimated = flooder.estimate(*fields) * GWEI
-    check(0 <= estimated - 2 * count * WITHDRAWAL_FEE < TEZ // 2, f"an estimate for twice the fee is {estimated} wei")
+    fields = contract, loads.WITHDRAW, count * TEZ
+    check(flooder.estimate(*fields) < loads.GAS, "the gas of a contract's withdrawals includes their fees")
 
     payment = project.sign(KEYS[1], 0, ADDRESSES[2], value=1, price=GWEI)
-    network.submit(*(raws := [flooder.sign(*fields, gas=10**12), flooder.sign(*fields, gas=10**12), payment]))
+    network.submit(*(raws := [flooder.sign(*fields, gas=loads.GAS), flooder.sign(*fields, gas=loads.GAS), payment]))
     first, second, paid = (rpc.receipt(project.digest(raw)) for raw in raws)
     check([len(receipt["logs"]) for receipt in (first, second)] == [count] * 2, "withdrawals have failed")
-    check(count * WITHDRAWAL_FEE < evm.paid(first) <= estimated and burnt(rpc, first) == 0, f"first: {evm.paid(first)}")
-    check(0 < evm.paid(second) - evm.paid(first) == burnt(rpc, second), f"second: {evm.paid(second)}")
+    usual, raised = (TEZ - int(receipt["logs"][0]["data"][66:130], 16) * MUTEZ for receipt in (first, second))
+    check(WITHDRAWAL_FEE == usual < raised, f"the withdrawals have paid {usual} and {raised} wei")
+    check([burnt(rpc, receipt) for receipt in (first, second)] == [-count * WITHDRAWAL_FEE] * 2,
+          "the fee account has got more or less than the least fees")
     check(paid["status"] == "0x1" and base_fee(rpc, paid) == GWEI, f"the payment behind them has {paid}")
-    step("withdrawals pay their cost on L1, a queue raises it, and a payment behind them costs the usual")
+    step("a contract's withdrawals pay from their values, a queue raises it, and a payment behind them costs the usual")
 
     began, sent = int(block_of(rpc, first)["timestamp"], 16), []
 

@@ -58,16 +58,19 @@ class Users:
     def send(self, *fields, **more):
         return self.keep(self.rpc.transact(self.sign(*fields, **more)))
 
+    def bridge(self, *words):
+        return self.world.dsn("bridge", "--rollup-node-url", self.world.url, "--octez-client", "octez-client",
+                              "--source", "user", *words)
+
     def force(self, raw):
-        self.world.dsn("bridge", "--rollup-node-url", self.world.url, "--octez-client", "octez-client",
-                       "--source", "user", "force", raw[2:])
+        said = self.bridge("force", raw)
+        check(said.strip().endswith(": succeeded"), said)
         digest = self.project.run("cast", "keccak", raw)
         return self.keep(self.world.l1.wait(lambda: self.rpc("eth_getTransactionReceipt", digest),
                                             "the forced call has a receipt", 3 * TIMEOUT))
 
     def deposit(self, receiver, tez):
-        self.world.l1.client("--wait", 1, "transfer", tez, "from", "user", "to", self.contract, "--entrypoint",
-                             "deposit", "--arg", f'Pair "{self.world.address}" {receiver}', "--burn-cap", 1)
+        self.bridge("deposit", tez, receiver)
         self.world.l1.wait(lambda: self.rpc.balance(receiver) == tez * TEZ, "the deposit arrives")
 
     def compare(self, what):
@@ -99,7 +102,8 @@ def reorganize(world, users, token):
     forced = users.force(users.project.sign(KEYS[1], 0, token, example.transfer_call(ADDRESSES[2], 2)))
     world.cluster.start_all("--rollup-node-url", world.url, "--bridge-node-url", world.url)
     moved = users.keep(rpc.receipt(early["transactionHash"]))
-    check(forced["blockNumber"] == early["blockNumber"] != moved["blockNumber"], f"{early} became {moved}")
+    paid_in = int(early["blockNumber"], 16)  # the forced call's fee has taken that block
+    check(paid_in + 1 == int(forced["blockNumber"], 16) < int(moved["blockNumber"], 16), f"{early} became {moved}")
     changes = rpc("eth_getFilterChanges", logs)
     check(changes == [early["logs"][0] | {"removed": True}, *forced["logs"], *moved["logs"]], f"logs: {changes}")
     restart_sequencer(world)
@@ -154,7 +158,7 @@ def evm(world):
         withdraw, withdrawn_at = project.run("cast", "calldata", "withdraw(string)", receiver), l1.level()
         users.send(example.WITHDRAWALS, withdraw, 7 * TEZ)
         users.send(example.WITHDRAWALS, project.run("cast", "calldata", "resend(uint256)", 1), TEZ)
-        users.send(example.WITHDRAWALS, withdraw, 2 * TEZ)
+        users.force(users.sign(example.WITHDRAWALS, withdraw, 2 * TEZ, price=0))
         users.compare("a deposit has paid for a token, 20 transfers and two withdrawals, of which one is sent twice")
 
         users.force(users.sign(token, example.transfer_call(ADDRESSES[1], 90)))
@@ -168,8 +172,8 @@ def evm(world):
     ticket = {"ticketer": contract, "content_type": {"prim": "unit"}, "content": {"prim": "Unit"}}
     url = f"{l1.url}/chains/main/blocks/head/context/smart_rollups/smart_rollup/{world.address}/ticket_balance"
     found = [l1.balance(receiver), l1.balance(contract), int(request(url, ticket)[1])]
-    check(found == [9 * 10**6, 91 * 10**6, 91 * 10**6], f"the receiver, the bridge and the rollup have {found} mutez")
-    step("the bridge has paid 9 tez to the receiver and keeps 91, for which the rollup has the tickets")
+    check(found == [9 * 10**6, 94 * 10**6, 94 * 10**6], f"the receiver, the bridge and the rollup have {found} mutez")
+    step("the bridge has paid 9 tez to the receiver and keeps 91 and three fees, for which the rollup has tickets")
 
 
 def write_blocks(file, transfers):

@@ -6,7 +6,7 @@ import re
 import signal
 import threading
 
-from examples.evm.tests import evm, recording, standard
+from examples.evm.tests import evm, loads, recording, standard
 from examples.evm.tests.history import DELETED, hashes, wait_whole
 from examples.evm.tests.network import Network
 from examples.evm.tests.recording import Chain
@@ -73,9 +73,9 @@ def stored(world):
 
 
 def stored_de3e412f(world):
-    """`make run` continues the recorded directory of release 0.4.0, with the same blocks and the gateway's pool."""
+    """`make run` continues the recorded directory of release 0.4.0, with the same transactions and the pool."""
     with continued(world, release.FIFTH) as (chain, facts):
-        chain.check_answers(facts["answers"])
+        check_replay(chain, facts["answers"])
         chain.rpc.transact(world.project.sign(recording.WAITING_KEY, 0, recording.DEPOSITED, value=1))
         check(chain.rpc.receipt(facts["waiting"])["status"] == "0x1", "the pool's transaction has failed")
 
@@ -126,13 +126,22 @@ def check_rebuild(chain, rollup, stopped, upgraded_at):
 
 def upgraded(world):
     """Today's programs and gateway take over a rollup of release 0.3.0, which then upgrades to today's kernel."""
-    old = release.build(world.build, *PROGRAMS, commit=release.FOURTH)
-    example = recording.build_example(world.build, release.FOURTH)
-    with Stage(world.directory / "upgraded", old, world.build, release.FOURTH) as stage:
+    upgrade(world, release.FOURTH, 3000)
+
+
+def upgraded_de3e412f(world):
+    """The same for release 0.4.0."""
+    upgrade(world, release.FIFTH, 12_000)
+
+
+def upgrade(world, commit, old_recovery_gas):
+    old = release.build(world.build, *PROGRAMS, commit=commit)
+    example = recording.build_example(world.build, commit)
+    with Stage(world.directory / f"upgraded-{commit}", old, world.build, commit) as stage:
         cluster = stage.new_members()
         rollup = evm.EvmRollup(cluster)
         rollup.example = example
-        rollup.setup = evm.setup_text((example / evm.SETUP.name).read_text(), stored_bytes=8000)  # for today's kernel
+        rollup.setup = evm.setup_text((example / evm.SETUP.name).read_text(), stored_bytes=8000, upgrade_notice=0)
         rollup.originate()
         cluster.start_all("--init", "--bridge-node-url", rollup.url)
         rollup.start_sequencer()
@@ -163,19 +172,25 @@ def upgraded(world):
 
         stopped = rollup.gateway("--empty-blocks", 0)
         stopped.process.signal(signal.SIGSTOP)
-        check(recovery_gas(chain) == 3000, "the release's kernel has another price for ecrecover")
+        check(recovery_gas(chain) == old_recovery_gas, "the release's kernel has another price for ecrecover")
         chain.withdraw()
         until(lambda: gateway.height("finalized") == gateway.height(), 60, "every block is final")
         answers, upgraded_at = chain.answers(), gateway.height()
         traced = traces(gateway, upgraded_at)
         rollup.setup = None
-        packed = rollup.announce(rollup.wrap())  # the release's kernel has no notice
+        packed = rollup.announce(rollup.wrap())
         rollup.wait(lambda: rollup.has_kernel(packed), "today's kernel is installed")
         check((chain.add(2, padding=5000), chain.withdraw()) == (10, 3), "the contract or the withdrawals began anew")
-        check(recovery_gas(chain) > 3000, "today's kernel has the release's price for ecrecover")
+        check(recovery_gas(chain) == 3000, "today's kernel has not Ethereum's price for ecrecover")
         until(lambda: gateway.height("finalized") == gateway.height(), 60, "every block is final")
         chain.check_answers(answers)
         check(traces(gateway, upgraded_at) == traced, "the release's blocks have other traces")
         check(rollup.figure("divergences_total") == 0, rollup.sequencer.tail())
         step("today's kernel continues the chain")
         check_rebuild(chain, rollup, stopped, upgraded_at)
+
+        nonce = gateway.number("eth_getTransactionCount", evm.ADDRESSES[0], "latest")
+        leaving = world.project.sign(evm.KEYS[0], nonce, evm.WITHDRAWALS, loads.WITHDRAW, 9 * evm.MUTEZ, price=0)
+        cluster.run(cluster.tool("dsn"), "bridge", "--rollup-node-url", rollup.url, "force", leaving)
+        until(lambda: evm.outbox(rollup.url)[-1] == (4, 9), 60, "the forced exit is in the outbox")
+        step("the release's bridge has paid for a forced exit")

@@ -8,6 +8,7 @@ import {Chain, URL, artifact, post, until} from './common.mjs';
 const BASE_FEE = parseGwei('1');
 const BYTE_FEE = 10n ** 12n;
 const FEE_ACCOUNT = pad('0x0fee', {size: 20});
+const HEADER_BYTES = 128;
 const WITHDRAWALS = '0xff00000000000000000000000000000000000001';
 const NOBODY = pad('0xdead', {size: 20});
 const UNKNOWN_HASH = keccak256('0x01');
@@ -75,7 +76,7 @@ test('a sender pays the larger of its gas and its L1 bytes, and the fee account 
     const receipt = await chain.send(raw);
     const change = async (address) => BigInt(await chain.call('eth_getBalance', address, receipt.blockNumber)) -
       BigInt(await chain.call('eth_getBalance', address, hex(receipt.blockNumber - 1)));
-    const [gasUsed, l1Fee] = expected(BYTE_FEE * BigInt(size(raw)));
+    const [gasUsed, l1Fee] = expected(BYTE_FEE * BigInt(size(raw) + HEADER_BYTES));
     assert.deepEqual([receipt.gasUsed, receipt.effectiveGasPrice, receipt.l1Fee].map(BigInt), [gasUsed, price, l1Fee]);
     const fee = gasUsed * price + l1Fee;
     assert.deepEqual(await Promise.all([creator.address, NOBODY, FEE_ACCOUNT].map(change)), [-fee - 7n, 7n, fee]);
@@ -113,12 +114,11 @@ test('an estimate is enough gas, and not much more', async () => {
 test('an estimate covers the bytes on L1 and a withdrawal, and not much more', async () => {
   const accessList = [{address: workload, storageKeys: [UNKNOWN_HASH, word(1)]}];
   for (const fields of [{to: NOBODY}, {to: NOBODY, data: pad('0x', {size: 100_000})}, {to: NOBODY, accessList}, {data: bytecode},
-    {to: WITHDRAWALS, data: withdraw, value: BYTE_FEE}, {...call('relay', 0, WITHDRAWALS, 1_000_000, withdraw, false), value: BYTE_FEE}]) {
+    {to: WITHDRAWALS, data: withdraw, value: BYTE_FEE}, {...call('relay', 0, WITHDRAWALS, 1_000_000, withdraw, false), value: parseEther('1')}]) {
     const gas = BigInt(await chain.call('eth_estimateGas', {from: creator.address, ...fields, value: hex(fields.value ?? 0)}));
     const {status, l1Fee, gasUsed, logs} = await chain.send(creator.sign({...fields, gas}));
     assert.deepEqual([status, l1Fee, logs.some(({address}) => address === WITHDRAWALS)], ['0x1', '0x0', 'value' in fields]);
-    const reserve = fields.to === workload ? 2n : 1n; // a contract's withdrawal would fail if the fee rose above the limit
-    assert.ok(gas < reserve * BigInt(gasUsed) * 5n / 4n + 50_000n, `${gas} were estimated, and ${BigInt(gasUsed)} used`);
+    assert.ok(gas < BigInt(gasUsed) * 5n / 4n + 50_000n, `${gas} were estimated, and ${BigInt(gasUsed)} used`);
   }
 });
 

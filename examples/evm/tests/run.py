@@ -8,12 +8,14 @@ import subprocess
 import sys
 
 from election import election
+from exits import exits
 from failures import failures
 from fees import fees
+from fork import fork
 from former import former
 from history import history
 from limits import limits
-from releases import stored, stored_de3e412f, upgraded
+from releases import stored, stored_de3e412f, upgraded, upgraded_de3e412f
 from start import start
 from tools import foundry, hardhat
 
@@ -90,8 +92,8 @@ def guide(world):
 
 
 PARTS = {each.__name__: each for each in (unit, foundry, libraries, hardhat, differential, rpc, wallets, limits, start,
-                                          guide, fees, failures, history, stored, stored_de3e412f, upgraded,
-                                          former, election)}
+                                          guide, fork, fees, exits, failures, history, stored, stored_de3e412f,
+                                          upgraded, upgraded_de3e412f, former, election)}
 
 
 def part(name):

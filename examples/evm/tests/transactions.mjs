@@ -7,7 +7,7 @@ export const SLOTS = 6;
 /** At this price a transaction's gas always covers its bytes on L1, so its gasUsed is Ethereum's. */
 export const PRICE = parseGwei('101');
 
-/** SHA-256, RIPEMD-160 and the identity. The other precompiles cost more gas than on Ethereum. */
+/** SHA-256, RIPEMD-160 and the identity. The other precompiles have extra gas, which can raise gasUsed. */
 const AT_ETHEREUMS_PRICE = [2, 3, 4];
 
 const word = (value) => numberToHex(value, {size: 32});

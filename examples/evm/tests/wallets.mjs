@@ -10,6 +10,7 @@ import {CHAIN_ID, Chain, Sender, URL, artifact} from './common.mjs';
 
 const {concat, encodeFunctionData, numberToHex, pad, parseEther, parseGwei, size} = viem;
 const NOBODY = pad('0xdead', {size: 20});
+const WITHDRAWALS = '0xff00000000000000000000000000000000000001';
 const chain = new Chain(URL);
 const balanceOf = async (address) => BigInt(await chain.call('eth_getBalance', address, 'latest'));
 const clientOf = ({account}) => viem.createWalletClient({account, chain: localhost, transport: viem.http(URL), pollingInterval: 100})
@@ -60,15 +61,15 @@ test('precompiles share no budget', async () => {
   }
 });
 
-test('too many slow opcodes fail the whole transaction, and never only a later call', async () => {
+test('too many slow precompiles fail the whole transaction, and never only a later call', async () => {
   const sender = await chain.sender('slow');
   const {abi, bytecode} = artifact('Workload');
-  const mulmod = concat(['0x5b6007', ...Array(50).fill('0x444409'), '0x505f56']);
+  const p256verify = '0x5b5f5f5f5f6101005afa505f56';
   const deploy = async (data) => (await chain.send(sender.sign({data}))).contractAddress;
-  const [to, looping] = [await deploy(bytecode), await deploy(concat([`0x60${size(mulmod).toString(16)}8060095f395ff3`, mulmod]))];
+  const [to, looping] = [await deploy(bytecode), await deploy(concat([numberToHex(0x6000 + size(p256verify)), '0x8060095f395ff3', p256verify]))];
   for (const [gas, status] of [[500_000n, '0x1'], [10_000_000n, '0x0']]) {
     const data = encodeFunctionData({abi, functionName: 'relay', args: [2n, looping, gas, '0x', false]});
-    assert.equal((await chain.send(sender.sign({to, data, gas: 12_000_000n}))).status, status);
+    assert.equal((await chain.send(sender.sign({to, data, gas: 12_000_000n, maxFeePerGas: parseGwei('50')}))).status, status);
   }
 });
 
@@ -109,8 +110,8 @@ test('an ERC-4337 bundler', async (t) => {
     await chain.receipt(await chain.fund(sender, parseEther('10')));
     let nonce = 0n;
     return {
-      next: (to, data, callGasLimit) => ({sender, nonce: nonce++, callGasLimit, verificationGasLimit: 150_000n, owner: account,
-        callData: encodeFunctionData({abi: published('SimpleAccount').abi, functionName: 'execute', args: [to, 0n, data]})}),
+      next: (to, data, callGasLimit, value = 0n) => ({sender, nonce: nonce++, callGasLimit, verificationGasLimit: 150_000n, owner: account,
+        callData: encodeFunctionData({abi: published('SimpleAccount').abi, functionName: 'execute', args: [to, value, data]})}),
     };
   }
 
@@ -129,12 +130,12 @@ test('an ERC-4337 bundler', async (t) => {
     return BigInt(bytes.reduce((gas, byte) => gas + (byte ? 16 : 4), 21_000 + 18_300 + 4 * Math.ceil(bytes.length / 32)));
   }
 
-  /** Returns the receipt. Every operation must succeed, and the bundler must not lose. */
-  async function bundle(operations, price) {
+  /** Returns the receipt. The bundler must not lose. */
+  async function bundle(operations, price, successes = operations.map(() => true)) {
     const before = await balanceOf(bundler.account.address);
     const receipt = await mined(bundler.writeContract({...handleOps(operations), gasPrice: price}));
     const events = viem.parseEventLogs({abi: entryPoint07Abi, eventName: 'UserOperationEvent', logs: receipt.logs});
-    assert.deepEqual(events.map(({args}) => args.success), operations.map(() => true));
+    assert.deepEqual(events.map(({args}) => args.success), successes);
     const gain = await balanceOf(bundler.account.address) - before;
     assert.ok(gain >= 0n, `the bundler has lost ${-gain} wei at ${price} wei a gas`);
     return receipt;
@@ -147,7 +148,7 @@ test('an ERC-4337 bundler', async (t) => {
   const quoted = await bundler.getGasPrice();
 
   await t.test('loses nothing with the usual preVerificationGas, at a price at which the gas covers the bytes', async () => {
-    const price = parseGwei('10');
+    const price = parseGwei('12');
     for (const value of [1n, 2n, 3n]) {
       const fields = alice.next(workload, call('store', 0n, value), 100_000n);
       await bundle([await signed(fields, price, await usualGas(fields, price))], price);
@@ -164,6 +165,13 @@ test('an ERC-4337 bundler', async (t) => {
 
   await t.test('loses nothing at the quoted price, with the estimate for its bytes as preVerificationGas', async () => {
     await bundle([await withBytes(alice.next(workload, call('store', 0n, 4n), 100_000n))], quoted);
+  });
+
+  await t.test('loses nothing on withdrawals, of which only one that cannot pay its fee reverts', async () => {
+    const withdraw = encodeFunctionData({abi: viem.parseAbi(['function withdraw(string)']), args: ['tz1KqTpEZ7Yob7QbPE4Hy4Wo8fHG8LhKxZSx']});
+    const operations = [stranger.next(WITHDRAWALS, withdraw, 150_000n, 10n ** 12n), alice.next(WITHDRAWALS, withdraw, 150_000n, parseEther('1'))];
+    const {logs} = await bundle(await Promise.all(operations.map(withBytes)), quoted, [false, true]);
+    assert.equal(logs.filter(({address}) => address === WITHDRAWALS).length, 1);
   });
 
   await t.test("runs an operation that needs a precompile, after a stranger's that has wasted gas in one", async () => {

@@ -2,8 +2,8 @@
 
 use crate::config::Config;
 use crate::storage::Key;
-use crate::{limits, withdrawal};
-use alloy_consensus::{EMPTY_ROOT_HASH, Header, Receipt, ReceiptEnvelope, TxEnvelope, TxType};
+use crate::{forced, limits, withdrawal};
+use alloy_consensus::{EMPTY_ROOT_HASH, Header, Receipt, ReceiptEnvelope, Transaction as _, TxEnvelope, TxType};
 use alloy_eips::eip2718::Decodable2718;
 use alloy_eips::eip4895::Withdrawal;
 use alloy_eips::eip7685::EMPTY_REQUESTS_HASH;
@@ -77,6 +77,12 @@ impl Block {
     /// The outbox messages that this block asks for.
     pub fn withdrawals(&self) -> impl Iterator<Item = withdrawal::Withdrawal> {
         self.transactions.iter().flat_map(|each| &each.logs).filter_map(withdrawal::from_log)
+    }
+
+    /// What one of its transactions has paid for each unit of gas.
+    pub fn gas_price(&self, envelope: &TxEnvelope) -> u128 {
+        let is_forced = forced::is_forced(self, *envelope.tx_hash());
+        if is_forced { 0 } else { envelope.effective_gas_price(self.header.base_fee_per_gas) }
     }
 
     /// Decodes no more of a block than its header.

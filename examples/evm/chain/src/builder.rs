@@ -1,21 +1,24 @@
 //! Makes a block from transactions and deposits. It writes nothing: the finished block lists its changes.
 
 use crate::block::{Block, Executed};
-use crate::config::Config;
-use crate::evm::{self, Job};
+use crate::config::{Config, WITHDRAWAL_FEE};
+use crate::evm::{self, Job, Outcome};
 use crate::fees::{Bill, Fees, Usage, Version};
+use crate::forced::{self, Fate};
 use crate::limits;
 use crate::load::{Load, Resource};
 use crate::settings::Settings;
 use crate::state::State;
 use crate::storage::{Key, Storage, StorageError};
 use crate::transaction::{Refusal, Transaction, recover_authorities};
-use crate::withdrawal::{self, RESEND_FEE, WEI_PER_MUTEZ};
+use crate::withdrawal::{self, WEI_PER_MUTEZ};
 use alloy_consensus::proofs::{calculate_receipt_root, calculate_withdrawals_root, ordered_trie_root_with_encoder};
 use alloy_consensus::{Header, ReceiptEnvelope, Transaction as _};
 use alloy_eips::eip4895;
-use alloy_primitives::{Address, B256, Bloom, U256, keccak256};
+use alloy_primitives::{Address, B256, Bloom, Bytes, Log, U256, keccak256};
 use alloy_rlp::Encodable;
+use revm::context::TxEnv;
+use std::cmp::Ordering;
 
 const GWEI_PER_MUTEZ: u64 = 1000;
 
@@ -37,6 +40,12 @@ pub struct Builder<'a> {
     gas: u64,
     execution_gas: u64,
     precompile_gas: u64,
+    /// The parts of `execution_gas` and of the transactions' bytes that raise prices. Forced transactions are in
+    /// neither, because a fixed fee must not buy a price that doubles again and again.
+    priced_gas: u64,
+    priced_bytes: u64,
+    /// It is not among the transactions, but changes the state. So it ends the block, or no trace could repeat the rest.
+    has_refused_forced: bool,
     /// A hash of the parent, and of each deposit and transaction since.
     inputs: B256,
 }
@@ -73,6 +82,9 @@ impl<'a> Builder<'a> {
             gas: 0,
             execution_gas: 0,
             precompile_gas: 0,
+            priced_gas: 0,
+            priced_bytes: 0,
+            has_refused_forced: false,
             inputs: parent_hash,
         })
     }
@@ -99,12 +111,16 @@ impl<'a> Builder<'a> {
     }
 
     pub fn is_empty(&self) -> bool {
-        self.transactions.is_empty() && self.deposits.is_empty() && self.new_settings.is_none()
+        self.transactions.is_empty()
+            && self.deposits.is_empty()
+            && self.new_settings.is_none()
+            && !self.has_refused_forced
     }
 
     /// Whether the heaviest transaction might not fit. A caller that stops here never has to put one back.
     pub fn is_full(&self) -> bool {
-        self.gas + limits::TRANSACTION_GAS > limits::BLOCK_GAS
+        self.has_refused_forced
+            || self.gas + limits::TRANSACTION_GAS > limits::BLOCK_GAS
             || self.header.gas_used > limits::CHARGED_GAS
             || self.execution_gas + limits::TRANSACTION_GAS > limits::BLOCK_EXECUTION_GAS
             || self.precompile_gas + limits::TRANSACTION_PRECOMPILE_GAS > limits::BLOCK_PRECOMPILE_GAS
@@ -147,14 +163,30 @@ impl<'a> Builder<'a> {
         env.gas_price = transaction.price(fees);
         env.gas_priority_fee = env.gas_priority_fee.map(|tip| tip.min(env.gas_price));
 
-        let for_withdrawals = transaction.budget(fees, env.gas_price) - fees.l1_cost(transaction.raw.len(), 0);
-        let withdrawals_max = for_withdrawals.checked_div(fees.l1_cost(0, 1)).unwrap_or(U256::MAX).saturating_to();
+        let mut withdrawals_max = usize::MAX;
+        if fees.version == Version::Two {
+            let spare = transaction.budget(fees, env.gas_price) - fees.l1_cost(transaction.raw.len(), 0);
+            withdrawals_max = spare.checked_div(fees.withdrawal_fee()).unwrap_or(U256::MAX).saturating_to();
+        }
         // revm takes only the fee for the execution's gas in advance, and the transaction must not spend the rest.
         self.state.debit(sender, self.reserve(transaction))?;
-        let (config, state, header) = (self.config, &mut self.state, &self.header);
-        let result = run(Job { config, state, rules: evm::rules(config), header, transaction: env, withdrawals_max });
+        let result = run(Job { withdrawals_max, ..self.job(env) });
         self.state.set_account(sender, account)?;
         Ok(result)
+    }
+
+    fn job(&mut self, transaction: TxEnv) -> Job<'_, 'a> {
+        let Self { config, state, header, fees, .. } = self;
+        let rules = evm::rules(config);
+        Job { config, state, rules, header, fees, transaction, is_forced: false, withdrawals_max: usize::MAX }
+    }
+
+    /// The transaction as `force` runs it.
+    pub fn forced_job(&mut self, transaction: &Transaction) -> Job<'_, 'a> {
+        let mut env = transaction.to_env();
+        recover_authorities(&mut env);
+        (env.gas_price, env.gas_priority_fee) = (0, env.gas_priority_fee.map(|_| 0));
+        Job { is_forced: true, ..self.job(env) }
     }
 
     /// The part of a transaction's budget that revm does not know of.
@@ -180,29 +212,88 @@ impl<'a> Builder<'a> {
     /// A refused transaction changes nothing.
     pub fn execute(&mut self, transaction: Transaction) -> Result<(), Refusal> {
         self.reseed(&transaction.raw);
-        let outcome = self.try_out(&transaction, |job| job.run())??;
-        self.state.commit(outcome.accounts)?;
+        let mut outcome = self.try_out(&transaction, |job| job.run())??;
+        self.state.commit(std::mem::take(&mut outcome.accounts))?;
 
-        let (is_success, gas) = (outcome.result.is_success(), outcome.result.tx_gas_used());
-        let logs = if is_success { outcome.result.into_logs() } else { vec![] };
-        let usage = Usage { gas, bytes: transaction.raw.len(), withdrawals: withdrawal::count(&logs) };
+        let extra_gas = outcome.billed_extra_gas(self.fees.version).min(transaction.envelope.gas_limit());
+        let usage = Usage {
+            gas: outcome.result.tx_gas_used().max(extra_gas),
+            bytes: transaction.raw.len(),
+            withdrawals: self.fees.billed_withdrawals(transaction.is_direct(), withdrawal::count(logs(&outcome))),
+        };
         let Bill { gas_used, l1_fee, .. } = self.charge(&transaction, usage, outcome.paid_gas)?;
+        self.priced_gas += execution_gas(&outcome);
+        self.priced_bytes += usage.bytes as u64;
+        let price = self.fees.withdrawal_price(transaction.is_direct(), false);
+        Ok(self.add(transaction, outcome, price, gas_used, l1_fee)?)
+    }
+
+    /// Runs a transaction whose fee a deposit has paid, and records its fate. Without that fee it changes nothing.
+    pub fn force(&mut self, raw: Bytes) -> Result<Fate, Refusal> {
+        let hash = keccak256(&raw);
+        let address = forced::fee_address(hash);
+        if self.fees.version < Version::Three || self.state.account(address)?.balance < forced::FEE {
+            return Err(Refusal(format!("no deposit has paid the fee of forced transaction {hash}")));
+        }
+        self.reseed(&raw);
+        let (fate, text) = match self.try_forced(raw)? {
+            Ok((transaction, mut outcome)) => {
+                self.state.commit(std::mem::take(&mut outcome.accounts))?;
+                if withdrawal::count(logs(&outcome)) > 0 {
+                    self.state.credit(self.config.fee_account, U256::from(WITHDRAWAL_FEE) * WEI_PER_MUTEZ)?;
+                }
+                let (fate, gas_used) = (forced::fate_of(&outcome.result), outcome.result.tx_gas_used());
+                let price = self.fees.withdrawal_price(transaction.is_direct(), true);
+                self.add(transaction, outcome, price, gas_used, U256::ZERO)?;
+                fate
+            }
+            Err(refused) => {
+                self.has_refused_forced = true;
+                refused
+            }
+        };
+        // No code can run at that address, so the fee is still there.
+        self.state.debit(address, forced::FEE)?;
+        forced::record(&mut self.state, hash, self.header.number, fate, &text)?;
+        Ok(fate)
+    }
+
+    /// Changes nothing.
+    fn try_forced(&mut self, raw: Bytes) -> Result<Result<(Transaction, Outcome), (Fate, String)>, StorageError> {
+        let refuse = |fate| Err((fate, String::new()));
+        let Ok(transaction) = Transaction::decode(raw, self.config) else { return Ok(refuse(Fate::Invalid)) };
+        let account = self.state.account(transaction.sender)?;
+        Ok(match transaction.nonce().cmp(&account.nonce) {
+            Ordering::Less => Err((Fate::NonceTooLow, account.nonce.to_string())),
+            Ordering::Greater => Err((Fate::NonceTooHigh, account.nonce.to_string())),
+            Ordering::Equal if account.balance < transaction.envelope.value() => refuse(Fate::LacksValue),
+            Ordering::Equal => match self.forced_job(&transaction).run() {
+                Ok(outcome) if outcome.extra_gas.is_exceeded() => refuse(Fate::TooSlow),
+                Ok(outcome) => Ok((transaction, outcome)),
+                Err(_) => refuse(Fate::Invalid),
+            },
+        })
+    }
+
+    /// Settles the withdrawals of a transaction that has run and paid, and lists it in the block.
+    fn add(
+        &mut self,
+        transaction: Transaction,
+        outcome: Outcome,
+        price: withdrawal::Price,
+        gas_used: u64,
+        l1_fee: U256,
+    ) -> Result<(), StorageError> {
+        let earned = withdrawal::settle(&mut self.state, logs(&outcome), price)?;
+        self.state.credit(self.config.fee_account, earned)?;
         self.header.gas_used += gas_used;
-        self.gas += gas;
-        self.execution_gas += outcome.computation.saturating_sub(21_000);
+        self.gas += outcome.result.tx_gas_used();
+        self.execution_gas += execution_gas(&outcome);
         self.precompile_gas += outcome.precompile_gas;
 
-        for request in logs.iter().filter_map(withdrawal::from_log) {
-            if request.isResent {
-                self.state.debit(withdrawal::ADDRESS, RESEND_FEE)?;
-                self.state.credit(self.config.fee_account, RESEND_FEE)?;
-            } else {
-                self.state.debit(withdrawal::ADDRESS, request.mutez * WEI_PER_MUTEZ)?;
-            }
-        }
-
         let Transaction { raw, envelope, sender } = transaction;
-        let cumulative_gas_used = self.header.gas_used;
+        let (is_success, cumulative_gas_used) = (outcome.result.is_success(), self.header.gas_used);
+        let logs = if is_success { outcome.result.into_logs() } else { vec![] };
         let executed = Executed { raw, sender, is_success, gas_used, cumulative_gas_used, l1_fee, logs };
         self.receipts.push(executed.receipt(envelope.tx_type()));
         self.transactions.push(executed);
@@ -223,7 +314,8 @@ impl<'a> Builder<'a> {
         };
         let mut block = Block { header, transactions, deposits, changes };
 
-        fees.load.add(Resource::Computation, self.execution_gas);
+        fees.load.add(Resource::Computation, self.priced_gas);
+        fees.load.add(Resource::L1Bytes, self.priced_bytes);
         add_sizes(&mut fees.load, &block);
         if let Some(settings) = self.new_settings {
             fees.settings = settings;
@@ -234,10 +326,17 @@ impl<'a> Builder<'a> {
     }
 }
 
+fn logs(outcome: &Outcome) -> &[Log] {
+    if outcome.result.is_success() { outcome.result.logs() } else { &[] }
+}
+
+fn execution_gas(outcome: &Outcome) -> u64 {
+    outcome.computation.saturating_sub(21_000)
+}
+
 fn add_sizes(load: &mut Load, block: &Block) {
     load.add(Resource::BlockBytes, block.length() as u64);
     for executed in &block.transactions {
-        load.add(Resource::L1Bytes, executed.raw.len() as u64);
         load.add(Resource::Withdrawals, withdrawal::count(&executed.logs) as u64);
     }
     for change in block.changes.iter().filter(|change| change.old.iter().all(|byte| *byte == 0)) {

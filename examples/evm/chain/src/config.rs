@@ -1,5 +1,6 @@
 //! The values that the rollup's setup file writes below `/evm/config`.
 
+use crate::fees::Version;
 use crate::settings::Settings;
 use alloy_primitives::{Address, FixedBytes, U256};
 
@@ -10,8 +11,9 @@ pub type Contract = FixedBytes<20>;
 /// the operation's fee.
 pub const WITHDRAWAL_FEE: u32 = 85_000;
 
-/// About a thousand token transfers.
-const GAS_PER_SECOND: u32 = 15_000_000;
+/// Octez' rollup node keeps up with this, whatever the gas is spent on (the scenario `evm_loads`).
+pub const GAS_PER_SECOND: u32 = 5_000_000;
+const VERSION_2_GAS_PER_SECOND: u32 = 15_000_000;
 
 /// L1's inbox takes 512 KiB in a block of 6 s.
 const BYTES_PER_SECOND: u32 = 64_000;
@@ -24,6 +26,8 @@ pub struct Config {
     pub chain_id: u64,
     /// Until the admin changes them.
     pub settings: Settings,
+    /// Whether the setup file has that setting, whose default depends on the version.
+    pub has_gas_per_second: bool,
     /// Gets all fees that are not burnt.
     pub fee_account: Address,
     /// The contract whose tickets are this chain's tez.
@@ -50,6 +54,7 @@ impl Config {
     pub fn parse(values: [Option<Vec<u8>>; 10]) -> Result<Self, String> {
         let [chain_id, base_fee, byte_fee, fee_account, ticketer, admin, withdrawal_fee, gas, bytes, state] = values;
         Ok(Self {
+            has_gas_per_second: gas.is_some(),
             chain_id: number("chain_id", chain_id)?.ok_or("/evm/config/chain_id: missing, expected a number")?,
             settings: Settings {
                 base_fee: number("base_fee", base_fee)?.ok_or("/evm/config/base_fee: missing, expected a number")?,
@@ -64,6 +69,14 @@ impl Config {
             ticketer: address("ticketer", ticketer)?,
             admin: address("admin", admin)?,
         })
+    }
+
+    /// For a block of that version whose parent records no settings.
+    pub fn first_settings(&self, version: Version) -> Settings {
+        if version >= Version::Three || self.has_gas_per_second {
+            return self.settings;
+        }
+        Settings { gas_per_second: VERSION_2_GAS_PER_SECOND, ..self.settings }
     }
 }
 

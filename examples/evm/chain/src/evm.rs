@@ -1,7 +1,7 @@
 //! Runs one transaction on revm.
 
 use crate::config::Config;
-use crate::fees::Version;
+use crate::fees::{Fees, Version};
 use crate::precompiles::Precompiles;
 use crate::state::State;
 use crate::storage::StorageError;
@@ -21,8 +21,21 @@ use revm::{Context, ExecuteEvm, InspectEvm, Inspector, MainBuilder, MainContext}
 
 pub const SPEC: SpecId = SpecId::OSAKA;
 
-/// The last parameter is the counter of `slow_opcodes`.
-pub type EvmContext<'a, 's> = Context<BlockEnv, TxEnv, CfgEnv, &'a mut State<'s>, Journal<&'a mut State<'s>>, u64>;
+/// What a transaction's slow opcodes and precompiles count beyond their gas. Above the limit it fails as a whole, so no
+/// call can make only another one fail.
+#[derive(Clone, Copy)]
+pub struct ExtraGas {
+    pub(crate) used: u64,
+    pub(crate) limit: u64,
+}
+
+impl ExtraGas {
+    pub(crate) fn is_exceeded(&self) -> bool {
+        self.used > self.limit
+    }
+}
+
+pub type EvmContext<'a, 's> = Context<BlockEnv, TxEnv, CfgEnv, &'a mut State<'s>, Journal<&'a mut State<'s>>, ExtraGas>;
 
 type Machine<'a, 's, I> =
     Evm<EvmContext<'a, 's>, I, EthInstructions<EthInterpreter, EvmContext<'a, 's>>, Precompiles, EthFrame>;
@@ -33,8 +46,11 @@ pub struct Job<'a, 's> {
     pub state: &'a mut State<'s>,
     pub rules: CfgEnv,
     pub header: &'a Header,
+    pub fees: &'a Fees,
     pub transaction: TxEnv,
-    /// How many withdrawals its gas limit pays for. With more, it fails as a whole.
+    /// Its fee was paid on L1, so it has no price.
+    pub is_forced: bool,
+    /// Only for version 2: how many withdrawals its gas limit pays for. With more, it fails as a whole.
     pub withdrawals_max: usize,
 }
 
@@ -44,9 +60,17 @@ pub struct Outcome {
     pub accounts: EvmState,
     /// The gas for which the sender has paid in `accounts`.
     pub paid_gas: u64,
-    /// Gas before refunds, with the extra gas of slow opcodes.
+    /// Gas before refunds, with the extra gas.
     pub computation: u64,
+    pub extra_gas: ExtraGas,
     pub precompile_gas: u64,
+}
+
+impl Outcome {
+    /// The extra gas, if the rules charge it.
+    pub fn billed_extra_gas(&self, version: Version) -> u64 {
+        if version >= Version::Three { self.extra_gas.used } else { 0 }
+    }
 }
 
 /// The settings for a signed transaction. A simulation relaxes them.
@@ -69,11 +93,17 @@ impl<'a, 's> Job<'a, 's> {
         inspector: I,
         transact: impl FnOnce(&mut Machine<'a, 's, I>, TxEnv) -> Result<ResultAndState, EVMError<StorageError>>,
     ) -> Result<Outcome, Refusal> {
-        let Self { config, state, rules, header, transaction, withdrawals_max } = self;
-        let version = Version::of(header);
-        let context = Context::mainnet().with_db(state).with_cfg(rules).with_block(block(header)).with_chain(0);
+        let Self { config, state, rules, header, fees, transaction, is_forced, withdrawals_max } = self;
+        let (version, mut block) = (fees.version, block(header));
+        let mut limit = if version >= Version::Three { limits::EXTRA_GAS } else { limits::VERSION_2_EXTRA_GAS };
+        if is_forced {
+            (block.basefee, limit) = (0, limits::FORCED_EXTRA_GAS);
+        }
+        let price = fees.withdrawal_price(transaction.kind == withdrawal::ADDRESS.into(), is_forced);
+        let extra_gas = ExtraGas { used: 0, limit };
+        let context = Context::mainnet().with_db(state).with_cfg(rules).with_block(block).with_chain(extra_gas);
         let machine = context.build_mainnet_with_inspector(inspector);
-        let mut machine = machine.with_precompiles(Precompiles::new(config, version));
+        let mut machine = machine.with_precompiles(Precompiles::new(config, version, price));
         if version != Version::One {
             slow_opcodes::install(machine.instruction.instruction_table_mut());
         }
@@ -81,11 +111,14 @@ impl<'a, 's> Job<'a, 's> {
         let sender = transaction.caller;
         let done = transact(&mut machine, transaction).map_err(|error| refusal(error, sender))?;
         let (gas, paid_gas) = (*done.result.gas(), done.result.tx_gas_used());
-        let computation = paid_gas.max(gas.total_gas_spent()) + machine.ctx.chain;
-        let precompile_gas = machine.precompiles.gas_used;
-        let outcome = Outcome { result: done.result, accounts: done.state, paid_gas, computation, precompile_gas };
-        let reason = if machine.ctx.chain > limits::EXTRA_GAS {
+        let (extra_gas, precompile_gas) = (machine.ctx.chain, machine.precompiles.gas_used);
+        let computation = paid_gas.max(gas.total_gas_spent()) + extra_gas.used;
+        let (result, accounts) = (done.result, done.state);
+        let outcome = Outcome { result, accounts, paid_gas, computation, extra_gas, precompile_gas };
+        let reason = if extra_gas.is_exceeded() && version == Version::Two {
             "the transaction has too many slow opcodes"
+        } else if extra_gas.is_exceeded() {
+            "the transaction has too many slow operations"
         } else if outcome.result.is_success() && withdrawal::count(outcome.result.logs()) > withdrawals_max {
             "the gas limit does not cover the fees of the withdrawals"
         } else {

@@ -1,33 +1,50 @@
 //! The prices of a block, and what a transaction pays at them.
 //!
-//! A transaction pays the larger of two amounts: its execution's gas, and what it costs on L1. Its `gasUsed` rises to
-//! cover the second, as with the floor of EIP-7623. So execution has the gas that it has on Ethereum.
+//! A transaction pays the largest of three amounts: its execution's gas, its extra gas, and what it costs on L1. Its
+//! `gasUsed` rises to cover the others, as with the floor of EIP-7623. So execution has the gas that it has on Ethereum.
 //!
 //! A header records the backlogs and the settings after its block. The next block's prices need no state.
 
 use crate::config::{Config, WITHDRAWAL_FEE};
-use crate::limits;
 use crate::load::{self, Load, PERIOD_SECONDS, Resource, WITHDRAWALS_PER_SECOND};
 use crate::settings::Settings;
-use crate::withdrawal::WEI_PER_MUTEZ;
+use crate::storage::{VERSION_2_PATH, VERSION_3_PATH};
+use crate::withdrawal::{self, WEI_PER_MUTEZ};
+use crate::{forced, limits};
 use alloy_consensus::Header;
 use alloy_primitives::U256;
 
+/// What each transaction pays for besides its own bytes: a pre-block's header, and a share of a certificate.
+pub const HEADER_BYTES: usize = 128;
+
 /// Of the chain's rules. The kernel makes blocks of the newest, but a gateway also executes old blocks again, and can
 /// serve an old kernel.
-#[derive(Clone, Copy, Debug, PartialEq)]
+#[derive(Clone, Copy, Debug, PartialEq, PartialOrd)]
 pub enum Version {
     /// Fixed prices, a byte fee on top of the gas, a budget for precompiles, and no EIP-7702.
     One = 1,
+    /// Precompiles cost a multiple of their gas, the gas limit pays for all withdrawals, and nothing can be forced.
     Two = 2,
+    Three = 3,
 }
 
 impl Version {
-    pub const NEWEST: Self = Self::Two;
+    pub const NEWEST: Self = Self::Three;
 
     /// Block 0 is the same for all versions.
     pub fn of(header: &Header) -> Self {
-        if header.extra_data.is_empty() && header.number > 0 { Self::One } else { Self::Two }
+        match header.extra_data.first() {
+            None if header.number > 0 => Self::One,
+            Some(2) => Self::Two,
+            _ => Self::NEWEST,
+        }
+    }
+
+    /// The paths that get the number of a block of this version, after that parent.
+    pub fn begun_paths(self, parent: &Header) -> impl Iterator<Item = &'static str> + use<> {
+        let before = if parent.number == 0 { Self::One } else { Self::of(parent) };
+        let paths = [(Self::Two, VERSION_2_PATH), (Self::Three, VERSION_3_PATH)];
+        paths.into_iter().filter(move |(version, _)| before < *version && *version <= self).map(|(_, path)| path)
     }
 }
 
@@ -41,9 +58,10 @@ pub struct Fees {
 /// What a transaction has used.
 #[derive(Clone, Copy)]
 pub struct Usage {
-    /// As Ethereum counts it.
+    /// As Ethereum counts it, or the extra gas that it pays for if that is more.
     pub gas: u64,
     pub bytes: usize,
+    /// See `Fees::billed_withdrawals`.
     pub withdrawals: usize,
 }
 
@@ -61,7 +79,7 @@ impl Fees {
     pub fn after(parent: &Header, config: &Config, version: Version, seconds: u64) -> Self {
         let (settings, backlogs) = match (parent.extra_data.split_first(), parent.parent_beacon_block_root) {
             (Some((_, backlogs)), Some(word)) => (Settings::from_word(word), backlogs),
-            _ => (config.settings, &[][..]),
+            _ => (config.first_settings(version), &[][..]),
         };
         let mut load = Load::new(settings.rates(), backlogs);
         load.drain(seconds.saturating_sub(parent.timestamp));
@@ -107,10 +125,29 @@ impl Fees {
 
     /// What a transaction of that size pays at least.
     pub fn l1_cost(&self, bytes: usize, withdrawals: usize) -> U256 {
-        let for_bytes = U256::from(self.settings.byte_fee) * U256::from(bytes);
+        let header_bytes = if self.version >= Version::Three { HEADER_BYTES } else { 0 };
+        let for_bytes = U256::from(self.settings.byte_fee) * U256::from(bytes + header_bytes);
         match self.version {
             Version::One => for_bytes,
-            Version::Two => for_bytes + self.withdrawal_fee() * U256::from(withdrawals),
+            _ => for_bytes + self.withdrawal_fee() * U256::from(withdrawals),
+        }
+    }
+
+    /// How many of a transaction's withdrawals its sender pays for. `is_direct`: it is itself the call that withdraws.
+    pub fn billed_withdrawals(&self, is_direct: bool, withdrawals: usize) -> usize {
+        if is_direct || self.version < Version::Three { withdrawals } else { 0 }
+    }
+
+    /// What the other withdrawals of a transaction pay from their values.
+    pub fn withdrawal_price(&self, is_direct: bool, is_forced: bool) -> withdrawal::Price {
+        let (fee, least) = (self.withdrawal_fee(), U256::from(self.settings.withdrawal_fee) * WEI_PER_MUTEZ);
+        if is_forced {
+            let earned_max = least.min(U256::from(WITHDRAWAL_FEE) * WEI_PER_MUTEZ);
+            withdrawal::Price { first: U256::ZERO, further: fee.min(forced::FEE), earned_max }
+        } else if self.billed_withdrawals(is_direct, 1) == 0 {
+            withdrawal::Price { first: fee, further: fee, earned_max: least }
+        } else {
+            withdrawal::Price::default()
         }
     }
 

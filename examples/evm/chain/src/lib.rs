@@ -8,6 +8,7 @@ pub mod builder;
 pub mod config;
 pub mod evm;
 pub mod fees;
+pub mod forced;
 pub mod limits;
 pub mod load;
 pub mod message;

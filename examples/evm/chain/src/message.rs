@@ -7,6 +7,7 @@ pub const MESSAGE_BYTES: usize = 4095;
 const FIRST_PART: u8 = 0x70;
 const NEXT_PART: u8 = 0x71;
 const LAST_PART: u8 = 0x72;
+pub const FORCED: u8 = 0x73;
 pub const TICK: u8 = 0x7f;
 
 #[derive(Debug, PartialEq)]
@@ -16,6 +17,8 @@ pub enum Message<'a> {
     FirstPart(&'a [u8]),
     NextPart(&'a [u8]),
     LastPart(&'a [u8]),
+    /// A whole signed transaction, whose fee a deposit has paid.
+    Forced(&'a [u8]),
     /// Asks for a block, even if it is empty.
     Tick,
 }
@@ -26,6 +29,7 @@ impl<'a> Message<'a> {
             [FIRST_PART, part @ ..] => Self::FirstPart(part),
             [NEXT_PART, part @ ..] => Self::NextPart(part),
             [LAST_PART, part @ ..] => Self::LastPart(part),
+            [FORCED, raw @ ..] => Self::Forced(raw),
             [TICK] => Self::Tick,
             _ => Self::Transaction(bytes),
         }

@@ -1,10 +1,8 @@
 //! Ethereum prices its opcodes for native code, and a few take far more steps in WebAssembly than their gas pays for.
 //!
-//! Those have extra gas here, which counts as load. Nobody pays it, so that contracts use exactly Ethereum's gas. A
-//! transaction with more than `limits::EXTRA_GAS` fails as a whole, so no call can make only another one fail.
+//! Those have extra gas here, which no call frame sees, so that contracts use exactly Ethereum's gas.
 
 use crate::evm::EvmContext;
-use crate::limits::EXTRA_GAS;
 use revm::bytecode::opcode::*;
 use revm::interpreter::instructions::InstructionTable;
 use revm::interpreter::interpreter::EthInterpreter;
@@ -14,7 +12,6 @@ use revm::interpreter::{Instruction, InstructionContext, InstructionExecResult, 
 const HASHED_WORD_GAS: u64 = 7;
 const LOADED_WORD_GAS: u64 = 18;
 
-/// The context's `chain` counts the transaction's extra gas.
 pub fn install(table: &mut InstructionTable<EthInterpreter, EvmContext>) {
     let mut replace = |opcode: u8, function| table[opcode as usize] = Instruction::new(function);
     replace(MULMOD, counted::<MULMOD, 52>);
@@ -37,16 +34,16 @@ pub fn install(table: &mut InstructionTable<EthInterpreter, EvmContext>) {
 fn counted<const OPCODE: u8, const GAS: u64>(
     InstructionContext { interpreter, host }: InstructionContext<EvmContext, EthInterpreter>,
 ) -> InstructionExecResult {
-    if host.chain > EXTRA_GAS {
+    if host.chain.is_exceeded() {
         return Err(InstructionResult::OutOfGas);
     }
     let hashed_bytes = if OPCODE == KECCAK256 { interpreter.stack.peek(1)?.saturating_to::<u64>() } else { 0 };
     host.journaled_state.database.loaded_code_bytes = 0;
     let result = const { instruction_table()[OPCODE as usize] }.execute(InstructionContext { interpreter, host });
 
-    host.chain += LOADED_WORD_GAS * host.journaled_state.database.loaded_code_bytes.div_ceil(32) as u64;
+    host.chain.used += LOADED_WORD_GAS * host.journaled_state.database.loaded_code_bytes.div_ceil(32) as u64;
     if result.is_ok() {
-        host.chain += GAS + HASHED_WORD_GAS * hashed_bytes.div_ceil(32);
+        host.chain.used += GAS + HASHED_WORD_GAS * hashed_bytes.div_ceil(32);
     }
     result
 }

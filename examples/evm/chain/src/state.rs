@@ -24,7 +24,7 @@ impl<'a> State<'a> {
         Self { storage, values: BTreeMap::new(), analyzed: BTreeMap::new(), loaded_code_bytes: 0 }
     }
 
-    fn value(&mut self, key: Key) -> Result<&mut Bytes> {
+    pub(crate) fn value(&mut self, key: Key) -> Result<&mut Bytes> {
         let change = match self.values.entry(key) {
             Entry::Occupied(entry) => entry.into_mut(),
             Entry::Vacant(entry) => {

@@ -6,8 +6,10 @@ use std::fmt;
 
 pub const HEAD_PATH: &str = "/evm/head";
 
-/// The number of the first block that has version 2 of the rules, as 8 bytes.
+/// The number of the first block that has that version of the rules or a later one, as 8 bytes.
 pub const VERSION_2_PATH: &str = "/evm/version_2_from";
+/// `dsn bridge` also looks for this text in the kernel's file.
+pub const VERSION_3_PATH: &str = "/evm/version_3_from";
 
 /// The upgrade that the admin has announced: the hash of its root page, and its time in seconds as 8 bytes.
 pub const UPGRADE_PATH: &str = "/evm/upgrade";

@@ -4,13 +4,15 @@ use crate::block::{Block, Head};
 use crate::builder::Builder;
 use crate::config::Config;
 use crate::fees::{Fees, Version};
-use crate::storage::{Account, HEAD_PATH, Key, Storage, StorageError, VERSION_2_PATH, block_path};
+use crate::forced;
+use crate::message::FORCED;
+use crate::storage::{Account, HEAD_PATH, Key, Storage, StorageError, block_path};
 use crate::transaction::Transaction;
 use crate::withdrawal::{self, WEI_PER_MUTEZ, Withdrawal};
 use alloy_consensus::{SignableTransaction, TxEip1559, TxEip7702, TxEnvelope};
 use alloy_eips::eip2718::Encodable2718;
 use alloy_eips::eip7702::Authorization;
-use alloy_primitives::{Address, B256, Bytes, Signature, TxKind, U256};
+use alloy_primitives::{Address, B256, Bytes, Signature, TxKind, U256, keccak256};
 use alloy_sol_types::SolCall;
 use secp256k1::{Message, Secp256k1, SecretKey};
 use std::collections::BTreeMap;
@@ -109,6 +111,10 @@ pub fn resend(nonce: u64, number: u64) -> TxEip1559 {
     TxEip1559 { value: withdrawal::RESEND_FEE, ..call(nonce, withdrawal::ADDRESS, 0, &input) }
 }
 
+pub fn forcing(raw: &[u8]) -> Bytes {
+    [&[FORCED], raw].concat().into()
+}
+
 /// The durable storage after the setup file. Withdrawals have no fee.
 pub fn setup() -> BTreeMap<String, Vec<u8>> {
     let config = [
@@ -166,23 +172,39 @@ impl Chain {
         builder
     }
 
+    /// Makes a block that deposits the fee of a forced transaction.
+    pub fn pay_for(&mut self, raw: &[u8]) -> Block {
+        let mut builder = self.builder();
+        builder.deposit(self.head.deposit_count, forced::fee_address(keccak256(raw)), 1_000_000).unwrap();
+        let block = builder.finish();
+        self.store(&block);
+        block
+    }
+
+    /// A transaction can also be the message that `forcing` returns.
     pub fn make_block(&mut self, transactions: &[Bytes]) -> Made {
         let mut builder = self.builder();
-        let mut execute = |raw: &Bytes| builder.execute(Transaction::decode(raw.clone(), &self.config)?);
+        let mut execute = |raw: &Bytes| match raw.first() {
+            Some(&FORCED) => builder.force(raw.slice(1..)).map(drop),
+            _ => builder.execute(Transaction::decode(raw.clone(), &self.config)?),
+        };
         let refusals = transactions.iter().filter_map(|raw| execute(raw).err()).map(|refusal| refusal.0).collect();
         let block = builder.finish();
-        let withdrawals = block.withdrawals().collect();
+        self.store(&block);
+        Made { withdrawals: block.withdrawals().collect(), block, refusals }
+    }
 
+    fn store(&mut self, block: &Block) {
         let number = block.header.number;
         self.values
             .extend(block.changes.iter().map(|change| (change.key.path(), change.key.pack(&change.new, number))));
-        self.values.insert(block_path(number), alloy_rlp::encode(&block));
-        if self.version == Version::Two {
-            self.values.entry(VERSION_2_PATH.into()).or_insert(number.to_be_bytes().to_vec());
+        self.values.insert(block_path(number), alloy_rlp::encode(block));
+        for path in self.version.begun_paths(&self.head.header) {
+            self.values.insert(path.into(), number.to_be_bytes().to_vec());
         }
         self.head.header = block.header.clone();
+        self.head.deposit_count += block.deposits.len() as u64;
         self.values.insert(HEAD_PATH.into(), alloy_rlp::encode(&self.head));
-        Made { block, withdrawals, refusals }
     }
 }
 

@@ -1,5 +1,7 @@
 mod delegation;
 mod fees;
+mod forced;
+mod gas;
 
 use crate::block::Block;
 use crate::fees::Version;

@@ -69,9 +69,14 @@ impl Transaction {
         self.envelope.effective_gas_price(Some(fees.base_fee()))
     }
 
+    /// Whether it calls the withdrawal address itself.
+    pub fn is_direct(&self) -> bool {
+        self.envelope.to() == Some(withdrawal::ADDRESS)
+    }
+
     /// Its cost on L1, as far as that is known before it runs.
     fn known_l1_cost(&self, fees: &Fees) -> U256 {
-        fees.l1_cost(self.raw.len(), (self.envelope.to() == Some(withdrawal::ADDRESS)).into())
+        fees.l1_cost(self.raw.len(), self.is_direct().into())
     }
 
     /// The most that it pays in fees at that price. Many tools compute a gas limit as for Ethereum, so the balance pays
@@ -81,7 +86,7 @@ impl Transaction {
         let for_l1 = self.known_l1_cost(&fees.without_load());
         match fees.version {
             Version::One => for_gas + for_l1,
-            Version::Two => for_gas.max(for_l1),
+            _ => for_gas.max(for_l1),
         }
     }
 
@@ -94,7 +99,7 @@ impl Transaction {
     pub fn check_fees(&self, fees: &Fees) -> Result<(), Refusal> {
         let cap = match fees.version {
             Version::One => limits::TRANSACTION_GAS,
-            Version::Two => limits::CHARGED_GAS,
+            _ => limits::CHARGED_GAS,
         };
         let gas = self.envelope.gas_limit();
         require!(gas <= cap, "transaction gas limit too high (cap: {cap}, tx: {gas})");
@@ -111,12 +116,19 @@ impl Transaction {
         require!(nonce >= next, "nonce too low: next nonce {next}, tx nonce {nonce}");
         require!(nonce < u64::MAX, "nonce has max value");
         let (balance, cost) = (account.balance, self.cost(fees));
-        require!(
-            balance >= cost,
-            "insufficient funds for gas * price + value: balance {balance}, tx cost {cost}, overshot {}",
+        if balance >= cost {
+            return Ok(());
+        }
+        let for_gas = U256::from(self.envelope.gas_limit()) * U256::from(self.envelope.max_fee_per_gas());
+        let advice = if self.envelope.value().saturating_add(for_gas) <= balance {
+            "; the cost includes fees on L1 that the gas limit lacks, so take the limit from eth_estimateGas"
+        } else {
+            ""
+        };
+        Err(Refusal(format!(
+            "insufficient funds for gas * price + value: balance {balance}, tx cost {cost}, overshot {}{advice}",
             cost - balance
-        );
-        Ok(())
+        )))
     }
 
     /// It has only the gas for the execution.

@@ -3,6 +3,8 @@
 //! L1 lets an outbox message expire if nobody executes it. So each withdrawal has a number and stays in the storage of
 //! `ADDRESS`, and anyone can have it sent again. The bridge contract pays each number once.
 
+use crate::state::State;
+use crate::storage::StorageError;
 use alloy_primitives::{Address, B256, Log, LogData, U256, address};
 use alloy_rlp::{RlpDecodable, RlpEncodable};
 use alloy_sol_types::{SolCall, SolEvent, sol};
@@ -25,6 +27,22 @@ pub struct Queue {
     pub end: u64,
     /// The last block that added some.
     pub block: u64,
+}
+
+/// What the withdrawals of one transaction pay from their values, in wei. These are whole mutez.
+#[derive(Clone, Copy, Default)]
+pub struct Price {
+    pub first: U256,
+    pub further: U256,
+    /// Of each fee, the fee account gets this much. The rest is burnt.
+    pub earned_max: U256,
+}
+
+impl Price {
+    /// Of the withdrawal that follows these logs of its transaction.
+    fn after(&self, logs: &[Log]) -> U256 {
+        if self.first == self.further || count(logs) == 0 { self.first } else { self.further }
+    }
 }
 
 sol! {
@@ -64,13 +82,21 @@ fn require(condition: bool, reason: &'static str) -> Result<(), Failure> {
 
 /// Serves a plain call, whose value the EVM has already moved to `ADDRESS`. All its effects are in the journal, so a
 /// revert of any enclosing call undoes them.
-pub(crate) fn call(journal: &mut impl JournalTr, sender: Address, wei: U256, input: &[u8]) -> Result<(), Failure> {
+pub(crate) fn call(
+    journal: &mut impl JournalTr,
+    sender: Address,
+    wei: U256,
+    input: &[u8],
+    price: Price,
+) -> Result<(), Failure> {
+    let fee = price.after(journal.logs());
     // Base58 takes quadratic time, so a longer string must not reach it.
     let input = &input[..input.len().min(CALL_BYTES)];
     let data = if let Ok(call) = withdrawCall::abi_decode(input) {
-        withdraw(journal, sender, wei, call.receiver)?
+        withdraw(journal, sender, wei, fee, call.receiver)?
     } else if let Ok(call) = resendCall::abi_decode(input) {
         require(wei == RESEND_FEE, "the value must be the fee of 1 tez")?;
+        require(fee <= wei, "the withdrawal fee exceeds 1 tez at present")?;
         resend(journal, sender, call.number)?
     } else {
         return Err(Failure::Revert("expected withdraw(string) with a tz address, or resend(uint256)"));
@@ -79,7 +105,13 @@ pub(crate) fn call(journal: &mut impl JournalTr, sender: Address, wei: U256, inp
     Ok(())
 }
 
-fn withdraw(journal: &mut impl JournalTr, sender: Address, wei: U256, receiver: String) -> Result<LogData, Failure> {
+fn withdraw(
+    journal: &mut impl JournalTr,
+    sender: Address,
+    wei: U256,
+    fee: U256,
+    receiver: String,
+) -> Result<LogData, Failure> {
     let bytes = bs58::decode(&receiver).with_check(None).into_vec().unwrap_or_default();
     let is_tz = bytes.len() == RECEIVER_BYTES && PREFIXES.iter().any(|prefix| bytes.starts_with(prefix));
     require(is_tz, "the receiver is not a tz address")?;
@@ -87,6 +119,8 @@ fn withdraw(journal: &mut impl JournalTr, sender: Address, wei: U256, receiver: 
     let is_whole = !mutez.is_zero() && fraction.is_zero();
     require(is_whole, "the value must be a positive multiple of 10^12 wei, which is one mutez")?;
     require(mutez <= U256::from(i64::MAX), "the value exceeds Tezos' largest amount")?;
+    require(wei > fee, "the value must exceed the withdrawal fee")?;
+    let mutez = mutez - fee / WEI_PER_MUTEZ;
 
     let number = journal.sload(ADDRESS, COUNT_SLOT)?.data + U256::ONE;
     journal.sstore(ADDRESS, COUNT_SLOT, number)?;
@@ -100,6 +134,19 @@ fn resend(journal: &mut impl JournalTr, sender: Address, number: U256) -> Result
     let (receiver, mutez) = stored.split_at(RECEIVER_BYTES);
     let (receiver, mutez) = (bs58::encode(receiver).with_check().into_string(), U256::from_be_slice(mutez));
     Ok(Withdrawal { sender, number, receiver, mutez, isResent: true }.encode_log_data())
+}
+
+/// Takes the values of a transaction's calls out of `ADDRESS`. Returns the part that the fee account gets.
+pub(crate) fn settle(state: &mut State, logs: &[Log], price: Price) -> Result<U256, StorageError> {
+    let mut earned = U256::ZERO;
+    for (index, request) in logs.iter().filter_map(from_log).enumerate() {
+        let fee = if index == 0 { price.first } else { price.further };
+        let (leaving, kept) =
+            if request.isResent { (U256::ZERO, RESEND_FEE) } else { (request.mutez * WEI_PER_MUTEZ, fee) };
+        state.debit(ADDRESS, leaving + kept)?;
+        earned += kept - fee.saturating_sub(price.earned_max);
+    }
+    Ok(earned)
 }
 
 /// How many outbox messages these logs ask for.

@@ -7,7 +7,7 @@ use alloy_rlp::Decodable;
 use evm_chain::block::{Block, Head};
 use evm_chain::config::Config;
 use evm_chain::message::{self, MESSAGE_BYTES};
-use evm_chain::storage::{HEAD_PATH, Key, Stored, UPGRADE_PATH, VERSION_2_PATH, block_path};
+use evm_chain::storage::{HEAD_PATH, Key, Stored, UPGRADE_PATH, block_path};
 use evm_chain::withdrawal::{QUEUE_PATH, Queue};
 use hyper::header::HeaderValue;
 use hyper::{Method, StatusCode};
@@ -127,8 +127,8 @@ impl Sequencer {
     }
 
     /// The first block with version 2 of the rules, if there is one.
-    pub async fn version_2_from(&self) -> Result<Option<u64>> {
-        let (bytes, _) = self.read(VERSION_2_PATH, At::Optimistic).await?;
+    pub async fn version_from(&self, path: &str) -> Result<Option<u64>> {
+        let (bytes, _) = self.read(path, At::Optimistic).await?;
         Ok(bytes.and_then(|bytes| bytes.try_into().ok()).map(u64::from_be_bytes))
     }
 

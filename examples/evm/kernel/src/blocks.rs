@@ -10,7 +10,7 @@ use evm_chain::block::{Block, Head};
 use evm_chain::config::{self, Config};
 use evm_chain::fees::{Fees, Version};
 use evm_chain::load::Resource;
-use evm_chain::storage::{HEAD_PATH, VERSION_2_PATH, block_path};
+use evm_chain::storage::{HEAD_PATH, block_path};
 
 /// The default of `/evm/config/stored_bytes`.
 const STORED_BYTES: u64 = 64 << 20;
@@ -48,8 +48,8 @@ fn apply(host: &impl Host, config: &Config, mut head: Head, block: &Block) -> He
         outbox::add(host, ticketer, block);
     }
 
-    if Version::of(&block.header) == Version::Two && (number == 1 || Version::of(&head.header) == Version::One) {
-        host.write(VERSION_2_PATH, 0, &number.to_be_bytes());
+    for path in Version::of(&block.header).begun_paths(&head.header) {
+        host.write(path, 0, &number.to_be_bytes());
     }
 
     // A sequencer shows its state only after a whole pre-block, which can make any amount of blocks. With the backlog

@@ -85,6 +85,7 @@ impl<H: Host> Run<'_, H> {
             Message::FirstPart(part) => parts::begin(self.host, part),
             Message::NextPart(part) => parts::append(self.host, part)?,
             Message::LastPart(part) => self.execute(parts::finish(self.host, part)?)?,
+            Message::Forced(raw) => drop(self.builder.force(raw.to_vec().into())?),
             Message::Tick => self.wants_block = true,
         }
         Ok(())

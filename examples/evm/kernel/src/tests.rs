@@ -1,12 +1,14 @@
 use crate::host::{Host, HostStorage};
 use crate::{MESSAGES_PER_RUN, micheline, run};
-use alloy_primitives::{Address, U256, hex};
+use alloy_primitives::{Address, U256, hex, keccak256};
 use alloy_rlp::Decodable;
 use evm_chain::block::{Block, Head};
-use evm_chain::fees::Version;
+use evm_chain::config::GAS_PER_SECOND;
+use evm_chain::fees::{Fees, Version};
+use evm_chain::forced;
 use evm_chain::message::{self, TICK};
 use evm_chain::settings::Settings;
-use evm_chain::storage::{Account, HEAD_PATH, Key, Storage, VERSION_2_PATH, block_path};
+use evm_chain::storage::{Account, HEAD_PATH, Key, Storage, VERSION_2_PATH, VERSION_3_PATH, block_path};
 use evm_chain::testing::*;
 use evm_chain::withdrawal::WEI_PER_MUTEZ;
 use std::cell::{Cell, RefCell};
@@ -235,14 +237,36 @@ fn only_the_admin_changes_the_settings_and_only_within_their_bounds() {
 }
 
 #[test]
-fn it_continues_a_chain_of_version_1() {
-    let mut old = Chain { version: Version::One, ..Chain::default() };
-    old.make_block(&[ALICE.sign(call(0, CAROL, 1, b""))]);
-    let machine = Machine { values: old.values.into(), ..Machine::new() };
-    machine.level(1, [external(ALICE.sign(call(1, CAROL, 1, b"")))]);
-    machine.level(2, [external([TICK])]);
-    assert_eq!((machine.account(CAROL).balance, Version::of(&machine.block(2).header)), (U256::from(2), Version::Two));
-    assert_eq!(machine.read(VERSION_2_PATH), Some(2u64.to_be_bytes().into()));
+fn it_continues_a_chain_of_each_version() {
+    for (version, second_from, rate) in [(Version::One, 2u64, GAS_PER_SECOND), (Version::Two, 1, 15_000_000)] {
+        let mut old = Chain { version, ..Chain::default() };
+        old.make_block(&[ALICE.sign(call(0, CAROL, 1, b""))]);
+        let machine = Machine { values: old.values.into(), ..Machine::new() };
+        machine.level(1, [external(ALICE.sign(call(1, CAROL, 1, b"")))]);
+        machine.level(2, [external([TICK])]);
+        let header = machine.block(2).header;
+        assert_eq!((machine.account(CAROL).balance, Version::of(&header)), (U256::from(2), Version::Three));
+        assert_eq!(Fees::recorded(&header, &old.config).settings.gas_per_second, rate);
+        let firsts = [VERSION_2_PATH, VERSION_3_PATH].map(|path| machine.read(path).unwrap());
+        assert_eq!(firsts, [second_from, 2].map(u64::to_be_bytes));
+    }
+}
+
+#[test]
+fn a_deposit_pays_for_a_forced_exit() {
+    let machine = Machine::new();
+    let mut exit = withdraw(0, 7, RECEIVER);
+    exit.max_fee_per_gas = 0;
+    let (raw, ticketer) = (ALICE.sign(exit), "aa".repeat(20));
+    let receiver = hex::encode(forced::fee_address(keccak256(&raw)));
+    let fee = format!("050507070a00000014{receiver}07070a0000001601{ticketer}000707030b0080897a");
+    machine.level(1, [external(forcing(&raw)), external(&raw)]);
+    assert_eq!(*machine.values.borrow(), setup());
+    machine.level(2, [transfer(&fee, 0xaa, ROLLUP)]);
+    assert_eq!(
+        machine.level(3, [external(forcing(&raw))]),
+        [micheline::withdrawal(&[0xaa; 20].into(), 1, RECEIVER, 7)]
+    );
 }
 
 #[test]

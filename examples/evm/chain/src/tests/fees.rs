@@ -1,7 +1,7 @@
 use super::{CAROL, chain_with, supply};
 use crate::block::Block;
-use crate::fees::Version;
-use crate::limits::{EXTRA_GAS, TRANSACTION_GAS};
+use crate::fees::{HEADER_BYTES, Version};
+use crate::limits::{TRANSACTION_GAS, VERSION_2_EXTRA_GAS};
 use crate::load::{self, Resource};
 use crate::settings::Settings;
 use crate::storage::{Account, Key};
@@ -11,11 +11,11 @@ use crate::withdrawal::{self, WEI_PER_MUTEZ};
 use alloy_consensus::TxEip1559;
 use alloy_primitives::{Address, B256, Bytes, U256, hex};
 
-const GWEI: u64 = 1_000_000_000;
+pub const GWEI: u64 = 1_000_000_000;
 const WITHDRAWAL_GAS: u64 = 85_000_000;
 
 /// With the example's fees. Bob's first transaction has deployed the code, and its load has drained.
-fn priced_chain(code: &[u8]) -> (Chain, Address) {
+pub fn priced_chain(code: &[u8]) -> (Chain, Address) {
     let mut chain = Chain::default();
     chain.config.settings =
         Settings { base_fee: GWEI, byte_fee: 1000 * GWEI, withdrawal_fee: 85_000, ..chain.config.settings };
@@ -24,18 +24,19 @@ fn priced_chain(code: &[u8]) -> (Chain, Address) {
     (chain, BOB.address().create(0))
 }
 
-fn paying(gas_limit: u64, gwei: u64, transaction: TxEip1559) -> TxEip1559 {
+pub fn paying(gas_limit: u64, gwei: u64, transaction: TxEip1559) -> TxEip1559 {
     TxEip1559 { gas_limit, max_fee_per_gas: (gwei * GWEI).into(), ..transaction }
 }
 
-fn gwei(amount: u64) -> U256 {
+pub fn gwei(amount: u64) -> U256 {
     U256::from(amount) * U256::from(GWEI)
 }
 
-/// Repeats its calldata to the bridge three times, each with one mutez.
-fn three_withdrawals() -> Vec<u8> {
-    let call = format!("5f5f365f64e8d4a5100073{}5af150", hex::encode(withdrawal::ADDRESS));
-    hex::decode(format!("365f5f37{}", call.repeat(3))).unwrap()
+/// Repeats its calldata to the bridge that often, each time with that value.
+pub fn withdrawals_of(mutez: u64, count: usize) -> Vec<u8> {
+    let wei = u128::from(mutez) * 1_000_000_000_000;
+    let call = format!("5f5f365f6f{wei:032x}73{}5af150", hex::encode(withdrawal::ADDRESS));
+    hex::decode(format!("365f5f37{}", call.repeat(count))).unwrap()
 }
 
 #[test]
@@ -45,7 +46,7 @@ fn the_gas_pays_for_bytes_and_the_balance_only_for_what_the_limit_lacks() {
         let earned = chain.account(chain.config.fee_account).balance;
         let max_priority_fee_per_gas = (tip * GWEI).into();
         let raw = ALICE.sign(TxEip1559 { max_priority_fee_per_gas, ..paying(gas_limit, 100, call(0, CAROL, 0, b"")) });
-        let for_bytes = 1000 * raw.len() as u64;
+        let for_bytes = 1000 * (raw.len() + HEADER_BYTES) as u64;
         let expected = match (gas_limit, tip) {
             (500_000, _) => (for_bytes, U256::ZERO),
             (_, 0) => (21_000, gwei(for_bytes - 21_000)),
@@ -62,9 +63,9 @@ fn the_gas_pays_for_bytes_and_the_balance_only_for_what_the_limit_lacks() {
 #[test]
 fn a_whole_balance_can_be_sent() {
     let (chain, _) = priced_chain(b"");
-    let send = |value| ALICE.sign(TxEip1559 { value, ..paying(130_000, 1, call(0, CAROL, 0, b"")) });
-    assert_eq!(chain.clone().make_block(&[send(FUNDS - gwei(130_000))]).refusals, [""; 0]);
-    assert_eq!(chain.clone().make_block(&[send(FUNDS - gwei(129_999))]).refusals.len(), 1);
+    let send = |value| ALICE.sign(TxEip1559 { value, ..paying(260_000, 1, call(0, CAROL, 0, b"")) });
+    assert_eq!(chain.clone().make_block(&[send(FUNDS - gwei(260_000))]).refusals, [""; 0]);
+    assert_eq!(chain.clone().make_block(&[send(FUNDS - gwei(259_999))]).refusals.len(), 1);
 }
 
 #[test]
@@ -121,15 +122,15 @@ fn bought_with_one_tez(version: Version, request: fn(u64) -> TxEip1559) -> u64 {
 
 #[test]
 fn in_version_1_one_tez_bought_a_minute_of_computation_or_withdrawals_that_cost_the_operator_more() {
-    let rate = u64::from(Chain::default().config.settings.gas_per_second);
+    let rate = u64::from(Chain::default().config.first_settings(Version::Two).gas_per_second);
     let computation = |nonce| paying(TRANSACTION_GAS, 100, burn(nonce, 0));
     let seconds = |version| bought_with_one_tez(version, computation) * TRANSACTION_GAS / rate;
-    assert!(seconds(Version::One) > 60 && seconds(Version::Two) < 40);
+    assert!(seconds(Version::One) > 60 && seconds(Version::NEWEST) < 40);
 
     // Each costs 0.085 tez on L1.
     let withdrawal = |nonce| paying(100_000, 1, withdraw(nonce, 1, RECEIVER));
     assert_eq!(bought_with_one_tez(Version::One, withdrawal), 100);
-    assert_eq!(bought_with_one_tez(Version::Two, withdrawal), 11);
+    assert_eq!(bought_with_one_tez(Version::NEWEST, withdrawal), 11);
 }
 
 #[test]
@@ -151,7 +152,7 @@ fn a_withdrawal_pays_its_cost_on_l1_also_with_ethereums_gas_limit() {
     for gas_limit in [100_000, 2 * WITHDRAWAL_GAS] {
         let (mut chain, _) = priced_chain(b"");
         let raw = ALICE.sign(paying(gas_limit, 1, withdraw(0, 1, RECEIVER)));
-        let cost = gwei(WITHDRAWAL_GAS + 1000 * raw.len() as u64);
+        let cost = gwei(WITHDRAWAL_GAS + 1000 * (raw.len() + HEADER_BYTES) as u64);
         let made = chain.make_block(&[raw]);
         assert_eq!((made.withdrawals.len(), made.block.transactions[0].l1_fee.is_zero()), (1, gas_limit > 100_000));
         assert_eq!(chain.account(ALICE.address()).balance, FUNDS - WEI_PER_MUTEZ - cost);
@@ -159,8 +160,9 @@ fn a_withdrawal_pays_its_cost_on_l1_also_with_ethereums_gas_limit() {
 }
 
 #[test]
-fn a_contracts_withdrawals_must_fit_the_gas_limit() {
-    let (chain, contract) = priced_chain(&three_withdrawals());
+fn in_version_2_a_contracts_withdrawals_must_fit_the_gas_limit() {
+    let (mut chain, contract) = priced_chain(&withdrawals_of(1, 3));
+    chain.version = Version::Two;
     let request = |gas_limit| TxEip1559 { to: contract.into(), ..paying(gas_limit, 1, withdraw(0, 3, RECEIVER)) };
     let enough = 3 * WITHDRAWAL_GAS + 1000 * ALICE.sign(request(3 * WITHDRAWAL_GAS)).len() as u64;
     let made = chain.clone().make_block(&[ALICE.sign(request(enough))]);
@@ -176,10 +178,56 @@ fn a_contracts_withdrawals_must_fit_the_gas_limit() {
 }
 
 #[test]
+fn a_contracts_withdrawal_pays_from_its_value_and_only_that_call_can_revert() {
+    for (mutez, paid) in [(85_000, vec![]), (85_007, vec![7; 3])] {
+        let (mut chain, contract) = priced_chain(&withdrawals_of(mutez, 3));
+        let (before, earned) = (supply(&chain), chain.account(chain.config.fee_account).balance);
+        let request = TxEip1559 { to: contract.into(), ..paying(500_000, 1, withdraw(0, 3 * mutez, RECEIVER)) };
+        let made = chain.make_block(&[ALICE.sign(request)]);
+        let executed = &made.block.transactions[0];
+        assert!(executed.is_success && executed.gas_used < 500_000 && executed.l1_fee.is_zero());
+        assert_eq!(made.withdrawals.iter().map(|each| each.mutez.to()).collect::<Vec<u64>>(), paid);
+        let fees = gwei(executed.gas_used + paid.len() as u64 * WITHDRAWAL_GAS);
+        assert_eq!(chain.account(chain.config.fee_account).balance, earned + fees);
+        assert_eq!(supply(&chain), before - U256::from(paid.iter().sum::<u64>()) * WEI_PER_MUTEZ);
+        assert_eq!(chain.account(withdrawal::ADDRESS), Account::default());
+    }
+}
+
+#[test]
+fn what_load_adds_to_the_fee_of_a_contracts_withdrawal_or_copy_is_burnt() {
+    let (mut chain, contract) = priced_chain(&withdrawals_of(1_000_000, 1));
+    chain.make_block(&[BOB.sign(paying(100_000, 1, withdraw(1, 1, RECEIVER)))]);
+    let run = |backlog: u64, request: TxEip1559| {
+        let (mut chain, mut fees) = (chain.clone(), chain.fees());
+        fees.load.add(Resource::Withdrawals, backlog - 1);
+        fees.record(&mut chain.head.header);
+        let (before, request) = (supply(&chain), TxEip1559 { to: contract.into(), ..paying(500_000, 1, request) });
+        let made = chain.make_block(&[ALICE.sign(request)]);
+        (made.withdrawals.first().map(|each| each.mutez.to()), ((before - supply(&chain)) / WEI_PER_MUTEZ).to::<u64>())
+    };
+    assert_eq!(run(200, withdraw(0, 1_000_000, RECEIVER)), (Some(830_000), 830_000 + 85_000));
+    assert_eq!(run(200, resend(0, 1)), (Some(1), 85_000));
+    assert_eq!([withdraw(0, 1_000_000, RECEIVER), resend(0, 1)].map(|request| run(500, request)), [(None, 0); 2]);
+}
+
+#[test]
+fn a_sweep_with_21000_gas_needs_a_price_that_covers_its_bytes() {
+    let (chain, _) = priced_chain(b"");
+    let sweep = |price| {
+        let unsigned =
+            TxEip1559 { value: FUNDS - gwei(21_000 * price), ..paying(21_000, price, call(0, CAROL, 0, b"")) };
+        chain.clone().make_block(&[ALICE.sign(unsigned)]).refusals
+    };
+    assert!(sweep(1)[0].ends_with("take the limit from eth_estimateGas"));
+    assert_eq!(sweep(12), [""; 0]);
+}
+
+#[test]
 fn many_withdrawals_raise_only_their_own_fee() {
-    let (mut chain, contract) = priced_chain(&three_withdrawals());
+    let (mut chain, contract) = priced_chain(&withdrawals_of(1_000_000, 3));
     chain.values.insert(Key::Account(ALICE.address()).path(), vec![1; 32]);
-    let flood = |nonce| TxEip1559 { to: contract.into(), ..paying(1 << 30, 1, withdraw(nonce, 3, RECEIVER)) };
+    let flood = |nonce| TxEip1559 { to: contract.into(), ..paying(1 << 30, 1, withdraw(nonce, 3_000_000, RECEIVER)) };
     chain.make_block(&(0..100).map(|nonce| ALICE.sign(flood(nonce))).collect::<Vec<_>>());
     let fees = chain.fees();
     assert_eq!((fees.base_fee(), fees.withdrawal_fee()), (GWEI, gwei(4 * WITHDRAWAL_GAS)));
@@ -210,9 +258,9 @@ fn no_change_of_the_settings_turns_a_cheap_backlog_into_high_fees() {
     assert_eq!((chain.fees().base_fee(), chain.fees().withdrawal_fee()), (100 * GWEI, gwei(GWEI + 7 * WITHDRAWAL_GAS)));
 }
 
-/// The file for version 1 is from release 0.3.0.
+/// The files for versions 1 and 2 are from releases 0.3.0 and 0.4.0.
 #[test]
-fn both_versions_make_their_golden_block() {
+fn the_former_versions_make_their_golden_blocks() {
     let golden: [&[u8]; 2] = [include_bytes!("golden/block-1.rlp"), include_bytes!("golden/block-2.rlp")];
     for (version, golden) in [Version::One, Version::Two].into_iter().zip(golden) {
         let golden: Block = alloy_rlp::decode_exact(golden).unwrap();
@@ -222,11 +270,28 @@ fn both_versions_make_their_golden_block() {
     }
 }
 
+/// It has each way to pay for a withdrawal, a slow precompile, and a forced transaction of each kind of fate.
+#[test]
+fn version_3_makes_its_golden_block() {
+    let (mut chain, contract) = priced_chain(&withdrawals_of(100_000, 2));
+    let through_contract = |nonce| TxEip1559 { to: contract.into(), ..withdraw(nonce, 200_000, RECEIVER) };
+    let ordinary = [withdraw(0, 7, RECEIVER), through_contract(1), call(2, Address::with_last_byte(8), 0, &[0; 192])];
+    let forced = [through_contract(3), withdraw(4, 1, "nobody"), call(9, CAROL, 0, b"")].map(|each| ALICE.sign(each));
+    let mut messages = ordinary.map(|each| ALICE.sign(paying(1_000_000, 1, each))).to_vec();
+    for raw in &forced {
+        chain.pay_for(raw);
+        messages.push(forcing(raw));
+    }
+    let block = chain.make_block(&messages).block;
+    assert_eq!((Version::of(&block.header), block.transactions.len()), (Version::Three, 5));
+    assert_eq!(alloy_rlp::decode_exact::<Block>(include_bytes!("golden/block-3.rlp")).unwrap(), block);
+}
+
 #[test]
 fn a_failed_precompile_takes_nothing_from_the_next_call() {
     // Calls ecAdd with a bad point and 1,500,000 gas, and then requires that the identity succeeds.
     let code = hex!("60015f52 5f5f60805f60066216e360fa50 5f5f60205f6004611000fa 602057fe 5b00");
-    for (version, is_success) in [(Version::One, false), (Version::Two, true)] {
+    for (version, is_success) in [(Version::One, false), (Version::Two, true), (Version::Three, true)] {
         let (mut chain, contract) = chain_with(&code);
         chain.version = version;
         chain.head.header.extra_data = Bytes::new();
@@ -236,21 +301,23 @@ fn a_failed_precompile_takes_nothing_from_the_next_call() {
 }
 
 #[test]
-fn a_slow_precompile_costs_a_multiple_of_ethereums_gas() {
+fn in_version_2_a_slow_precompile_costs_a_multiple_of_ethereums_gas() {
+    let chain = Chain { version: Version::Two, ..Chain::default() };
     let pairing = |gas_limit| ALICE.sign(TxEip1559 { gas_limit, ..call(0, Address::with_last_byte(8), 0, b"") });
     let gas = 21_000 + 4 * 45_000;
-    let executed = &Chain::default().make_block(&[pairing(gas + 9)]).block.transactions[0];
+    let executed = &chain.clone().make_block(&[pairing(gas + 9)]).block.transactions[0];
     assert_eq!((executed.is_success, executed.gas_used), (true, gas));
-    assert!(!Chain::default().make_block(&[pairing(gas - 1)]).block.transactions[0].is_success);
+    assert!(!chain.clone().make_block(&[pairing(gas - 1)]).block.transactions[0].is_success);
 }
 
 #[test]
-fn slow_opcodes_have_ethereums_gas_until_they_fail_the_whole_transaction() {
+fn in_version_2_slow_opcodes_have_ethereums_gas_until_they_fail_the_whole_transaction() {
     // Repeats MULMOD as often as the calldata says, with 42 gas a round.
     let (mut chain, inner) = chain_with(&hex!("5f35 5b 5f5f5f0950 60019003 80600257"));
     // Passes its calldata on, and succeeds whatever that call does.
     let outer = hex::decode(format!("365f5f375f5f365f5f73{}5af1", hex::encode(inner))).unwrap();
     chain.make_block(&[BOB.sign(deploy(1, &outer))]);
+    chain.version = Version::Two;
     let run = |rounds: u64| {
         let (mut chain, input) = (chain.clone(), U256::from(rounds).to_be_bytes_vec());
         let transaction = TxEip1559 { gas_limit: TRANSACTION_GAS, ..call(0, BOB.address().create(1), 0, &input) };
@@ -273,13 +340,13 @@ fn loaded_code_counts_as_computation() {
         let account = Account { code_hash: Some(code_hash), ..Account::default() };
         chain.values.insert(Key::Account(address).path(), account.to_value().into());
     }
-    let succeeds = |calls: u64| {
+    let succeeds = |version, calls: u64| {
         let input = U256::from(calls).to_be_bytes_vec();
         let raw = ALICE.sign(TxEip1559 { gas_limit: TRANSACTION_GAS, ..call(0, contract, 0, &input) });
-        chain.clone().make_block(&[raw]).block.transactions[0].is_success
+        Chain { version, ..chain.clone() }.make_block(&[raw]).block.transactions[0].is_success
     };
-    let most = EXTRA_GAS / (18 * 768);
-    assert!(succeeds(most) && !succeeds(most + 1));
+    let most = VERSION_2_EXTRA_GAS / (18 * 768);
+    assert!(succeeds(Version::Two, most) && !succeeds(Version::Two, most + 1) && succeeds(Version::Three, most + 1));
 }
 
 /// The gateway makes only these two checks, and the operator pays L1 for a transaction that the kernel refuses.

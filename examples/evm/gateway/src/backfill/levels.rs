@@ -60,6 +60,7 @@ pub struct Kernel<'a> {
     pub config: &'a Config,
     pub head: Header,
     pub version_2_from: Option<u64>,
+    pub version_3_from: Option<u64>,
     /// Of an unfinished long transaction.
     pub parts: Option<Vec<u8>>,
 }
@@ -72,8 +73,12 @@ impl Kernel<'_> {
         seconds: u64,
         messages: &mut impl Iterator<Item = &'m [u8]>,
     ) -> Result<Option<Block>> {
-        let is_second = self.version_2_from.is_some_and(|first| self.head.number + 1 >= first);
-        let version = if is_second { Version::Two } else { Version::One };
+        let has_begun = |from: Option<u64>| from.is_some_and(|first| self.head.number + 1 >= first);
+        let version = match (has_begun(self.version_2_from), has_begun(self.version_3_from)) {
+            (_, true) => Version::Three,
+            (true, _) => Version::Two,
+            _ => Version::One,
+        };
         let mut builder = Builder::new(storage, self.config, &self.head, version)?;
         builder.advance_time(seconds);
         let mut has_tick = false;
@@ -82,7 +87,9 @@ impl Kernel<'_> {
         {
             let message = Message::parse(message);
             has_tick |= message == Message::Tick;
-            if let Some(raw) = self.join(message) {
+            if let Message::Forced(raw) = message {
+                let _ = builder.force(raw.to_vec().into());
+            } else if let Some(raw) = self.join(message) {
                 // A refused transaction changes nothing.
                 let _ = Transaction::decode(raw.into(), self.config).and_then(|it| builder.execute(it));
             }
@@ -101,7 +108,7 @@ impl Kernel<'_> {
             Message::LastPart(part) => return extend(self.parts.take(), part),
             Message::FirstPart(part) => self.parts = Some(part.to_vec()),
             Message::NextPart(part) => self.parts = extend(self.parts.take(), part),
-            Message::Tick => {}
+            Message::Forced(_) | Message::Tick => {}
         }
         None
     }

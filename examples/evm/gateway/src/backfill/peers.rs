@@ -75,9 +75,12 @@ fn has_its_body(block: &Block, parent: &Header, config: &Config) -> bool {
     let (mut receipts, mut gas) = (vec![], 0);
     for executed in transactions {
         let Ok(transaction) = Transaction::decode(executed.raw.clone(), config) else { return false };
-        let usage = Usage { gas: executed.gas_used, bytes: executed.raw.len(), withdrawals: count(&executed.logs) };
+        let withdrawals = fees.billed_withdrawals(transaction.is_direct(), count(&executed.logs));
+        let usage = Usage { gas: executed.gas_used, bytes: executed.raw.len(), withdrawals };
         let bill = fees.bill(usage, transaction.envelope.gas_limit(), transaction.price(&fees));
-        if (transaction.sender, bill.l1_fee) != (executed.sender, executed.l1_fee)
+        let l1_fee =
+            if evm_chain::forced::is_forced(block, executed.hash()) { Default::default() } else { bill.l1_fee };
+        if (transaction.sender, l1_fee) != (executed.sender, executed.l1_fee)
             || executed.cumulative_gas_used.checked_sub(gas) != Some(executed.gas_used)
         {
             return false;

@@ -17,7 +17,7 @@ use crate::history::History;
 use crate::state::StateAt;
 use alloy_primitives::{B256, Bytes, U256};
 use evm_chain::block::Block;
-use evm_chain::storage::{Account, Key, Storage, StorageError};
+use evm_chain::storage::{Account, Key, Storage, StorageError, VERSION_2_PATH, VERSION_3_PATH};
 use revm::bytecode::eip7702::EIP7702_MAGIC_BYTES;
 use std::cell::{Cell, RefCell};
 use std::collections::{BTreeMap, BTreeSet};
@@ -129,8 +129,10 @@ impl<'a> Pass<'a> {
     /// False if the pre-blocks up to the time of the gap's end make too few blocks.
     fn execute(&self) -> Result<bool> {
         let Task { gateway, start, child, .. } = self.task;
-        let version_2_from = Handle::current().block_on(retry(|| gateway.sequencer.version_2_from()))?;
-        let mut kernel = Kernel { config: &gateway.config, head: start.header.clone(), version_2_from, parts: None };
+        let first_block = |path| Handle::current().block_on(retry(|| gateway.sequencer.version_from(path)));
+        let (version_2_from, version_3_from) = (first_block(VERSION_2_PATH)?, first_block(VERSION_3_PATH)?);
+        let mut kernel =
+            Kernel { config: &gateway.config, head: start.header.clone(), version_2_from, version_3_from, parts: None };
         loop {
             let read = || Handle::current().block_on(gateway.sequencer.preblocks(self.progress.get().1));
             let preblocks = (1..READ_ATTEMPTS).fold(read(), |result, _| {

@@ -7,6 +7,7 @@ use crate::pool;
 use alloy_eips::BlockId;
 use alloy_primitives::{Address, B256, Bytes, U64};
 use evm_chain::storage::Key;
+use evm_chain::withdrawal;
 use serde::Deserialize;
 use std::collections::BTreeMap;
 
@@ -47,7 +48,9 @@ pub async fn nonce(caller: &Caller, args: Args<'_>) -> Result<Answer> {
 
 pub async fn code(caller: &Caller, args: Args<'_>) -> Result<Answer> {
     let state = blocks::state(caller, args.optional(1)?).await?;
-    match caller.read(state.account(args.required(0)?)).await?.code_hash {
+    let address = args.required(0)?;
+    match caller.read(state.account(address)).await?.code_hash {
+        None if address == withdrawal::ADDRESS => caller.answer(concat!("0x", include_str!("stand_in.hex"))),
         Some(hash) => caller.answer(caller.read(state.read(Key::Code(hash))).await?),
         None => caller.answer(Bytes::new()),
     }

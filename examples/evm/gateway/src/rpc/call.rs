@@ -236,7 +236,28 @@ impl<'a> Simulation<'a> {
         // The check of the gas bounds the number of authorizations.
         simulation.subject(u64::MAX)?;
         transaction::recover_authorities(&mut simulation.transaction);
+        if simulation.is_direct() && simulation.run(u64::MAX)?.is_success() {
+            simulation.check_l1_cost()?;
+        }
         Ok(simulation)
+    }
+
+    fn is_direct(&self) -> bool {
+        self.transaction.kind == withdrawal::ADDRESS.into()
+    }
+
+    /// The kernel refuses a transaction whose sender cannot pay this cost besides the value.
+    fn check_l1_cost(&mut self) -> Result<()> {
+        let (sender, value) = (self.transaction.caller, self.transaction.value);
+        let cost = self.fees.l1_cost(signed_size(&self.transaction), self.is_direct().into());
+        let (have, want) = (self.state.account(sender)?.balance, value.saturating_add(cost));
+        if have >= want || self.fees.version == Version::One {
+            return Ok(());
+        }
+        Err(Code::Default.error(format!(
+            "insufficient funds for gas * price + value: address {sender} have {have} want {want}, \
+             of which {cost} are fees on L1"
+        )))
     }
 
     fn run(&mut self, gas_limit: u64) -> Result<ExecutionResult> {
@@ -256,19 +277,32 @@ impl<'a> Simulation<'a> {
         rules.disable_nonce_check = true;
         // The sender may be a contract.
         rules.disable_eip3607 = true;
-        let (config, state, header) = (self.config, &mut self.state, &self.header);
-        Ok(Subject(Job { config, state, rules, header, transaction, withdrawals_max: usize::MAX }))
+        let Self { config, state, header, fees, .. } = self;
+        Ok(Subject(Job {
+            config,
+            state,
+            rules,
+            header,
+            fees,
+            transaction,
+            is_forced: false,
+            withdrawals_max: usize::MAX,
+        }))
     }
 
-    /// The gas limit that pays for the execution, and for the costs on L1.
+    /// The gas limit that pays for the execution, its extra gas, and the costs on L1.
     fn estimate(&mut self) -> Result<u64> {
         let (gas, withdrawals) = self.least_gas()?;
         if self.fees.version == Version::One {
             return Ok(gas);
         }
-        // Until the transaction runs, more withdrawals may come. A direct one then waits, but a contract's would fail.
+        if self.transaction.gas_price > 0 {
+            self.check_l1_cost()?;
+        }
+        // Until the transaction runs, more withdrawals may come. A direct one then waits, but in version 2 a contract's
+        // would fail.
         let mut fees = self.fees;
-        let periods = if self.transaction.kind == withdrawal::ADDRESS.into() { 1 } else { 2 };
+        let periods = if self.is_direct() { 1 } else { 2 };
         fees.load.add(Resource::Withdrawals, periods * PERIOD_SECONDS * WITHDRAWALS_PER_SECOND);
         // The base fee may fall by half.
         let base_fee = u128::from(fees.settings.base_fee.max(fees.base_fee() / 2));
@@ -277,20 +311,23 @@ impl<'a> Simulation<'a> {
         Ok(gas.max(l1_gas.saturating_to()).min(limits::CHARGED_GAS))
     }
 
-    /// Of the execution. Also returns the number of its withdrawals.
+    /// Of the execution, or its extra gas if that is more. Also returns the withdrawals that the sender pays for.
     fn least_gas(&mut self) -> Result<(u64, usize)> {
         let mut enough = self.transaction.gas_limit.min(limits::TRANSACTION_GAS);
-        let (spent, withdrawals) = match self.run(enough)? {
-            ExecutionResult::Success { gas, logs, .. } => {
-                (gas.total_gas_spent().max(gas.tx_gas_used()), withdrawal::count(&logs))
-            }
+        let outcome = self.subject(enough)?.run()?;
+        let extra_gas = outcome.billed_extra_gas(self.fees.version);
+        let (spent, withdrawals) = match outcome.result {
+            ExecutionResult::Success { gas, logs, .. } => (
+                gas.total_gas_spent().max(gas.tx_gas_used()),
+                self.fees.billed_withdrawals(self.is_direct(), withdrawal::count(&logs)),
+            ),
             ExecutionResult::Halt { reason: HaltReason::OutOfGas(_), .. } => {
                 return Err(Code::Default.error(format!("gas required exceeds allowance ({enough})")));
             }
             failure => return Err(to_error(failure)),
         };
         if self.run(spent)?.is_success() {
-            return Ok((spent, withdrawals));
+            return Ok((spent.max(extra_gas), withdrawals));
         }
         // A call passes on only 63/64 of its gas (EIP-150), so a transaction can need more than it spends.
         let mut too_little = spent;
@@ -302,7 +339,7 @@ impl<'a> Simulation<'a> {
                 too_little = gas;
             }
         }
-        Ok((enough, withdrawals))
+        Ok((enough.max(extra_gas), withdrawals))
     }
 }
 

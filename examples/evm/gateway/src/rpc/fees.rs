@@ -4,7 +4,6 @@ use super::{Answer, Args, Caller, blocks};
 use crate::clients::Work;
 use crate::error::{Code, Result};
 use crate::prices;
-use alloy_consensus::Transaction as _;
 use alloy_primitives::U64;
 use alloy_rpc_types_eth::FeeHistory;
 use evm_chain::block::Block;
@@ -71,8 +70,9 @@ pub fn report(caller: &Caller) -> Result<Answer> {
         "version": U64::from(fees.version as u8),
         "settings": fees.settings.to_word(),
         "baseFee": U64::from(fees.base_fee()),
-        "byteFee": fees.l1_cost(1, 0),
-        "withdrawalFee": fees.l1_cost(0, 1),
+        "byteFee": U64::from(fees.settings.byte_fee),
+        "headerFee": fees.l1_cost(0, 0),
+        "withdrawalFee": fees.l1_cost(0, 1) - fees.l1_cost(0, 0),
         "backlogMilliseconds": {
             "computation": backlog(Resource::Computation),
             "l1Bytes": backlog(Resource::L1Bytes),
@@ -88,7 +88,7 @@ pub fn report(caller: &Caller) -> Result<Answer> {
 fn tips(block: &Block, base_fee: u64, percentiles: &[f64]) -> Vec<u128> {
     let (transactions, most) = (block.transactions.iter(), u128::from(base_fee / 100));
     let mut paid: Vec<(u128, u64)> = transactions
-        .map(|each| (each.envelope().effective_tip_per_gas(base_fee).unwrap_or(0).min(most), each.gas_used))
+        .map(|each| (block.gas_price(&each.envelope()).saturating_sub(base_fee.into()).min(most), each.gas_used))
         .collect();
     paid.sort_unstable();
 

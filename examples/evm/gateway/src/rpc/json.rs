@@ -69,7 +69,7 @@ impl<'a> View<'a> {
             block_number: Some(header.number),
             block_timestamp: Some(header.timestamp),
             transaction_index: Some(index as u64),
-            effective_gas_price: Some(envelope.effective_gas_price(header.base_fee_per_gas)),
+            effective_gas_price: Some(self.block.gas_price(&envelope)),
             inner: Recovered::new_unchecked(envelope, executed.sender),
         }
     }
@@ -97,7 +97,7 @@ impl<'a> View<'a> {
             block_hash: Some(self.hash),
             block_number: Some(header.number),
             gas_used: executed.gas_used,
-            effective_gas_price: envelope.effective_gas_price(header.base_fee_per_gas),
+            effective_gas_price: self.block.gas_price(&envelope),
             blob_gas_used: None,
             blob_gas_price: None,
             from: executed.sender,

@@ -51,10 +51,9 @@ pub async fn has_code(caller: &Caller, args: Args<'_>) -> Result<Answer> {
 
 pub async fn block_details(caller: &Arc<Caller>, args: Args<'_>) -> Result<Answer> {
     blocks::answer_about(caller, block_id(&args, 0)?, |caller, view| {
-        let Block { header, transactions, .. } = view.block;
-        let fees = transactions.iter().map(|each| {
-            U256::from(each.envelope().effective_gas_price(header.base_fee_per_gas)) * U256::from(each.gas_used)
-        });
+        let transactions = view.block.transactions.iter();
+        let fees =
+            transactions.map(|each| U256::from(view.block.gas_price(&each.envelope())) * U256::from(each.gas_used));
         caller.answer(BlockDetails::new(view.block(false), Default::default(), fees.sum()))
     })
     .await

@@ -6,16 +6,18 @@ use super::{Answer, Args, Caller, blocks};
 use crate::clients::Work;
 use crate::error::{Code, Result};
 use crate::state::StateAt;
+use alloy_consensus::Transaction as _;
 use alloy_primitives::{Address, B256, Log, U256};
 use alloy_rpc_types_trace::geth::{
-    CallConfig, GethDebugTracingCallOptions, GethDebugTracingOptions, GethTrace, PreStateConfig, PreStateFrame,
-    TraceResult,
+    CallConfig, CallFrame, GethDebugTracingCallOptions, GethDebugTracingOptions, GethTrace, PreStateConfig,
+    PreStateFrame, TraceResult,
 };
 use evm_chain::block::{Block, Executed};
 use evm_chain::builder::Builder;
 use evm_chain::config::Config;
 use evm_chain::evm::{EvmContext, Job, Outcome};
 use evm_chain::fees::Version;
+use evm_chain::forced;
 use evm_chain::transaction::Transaction;
 use revm::context::result::{ExecutionResult, ResultAndState};
 use revm::database::InMemoryDB;
@@ -59,7 +61,7 @@ impl<'a, 's> Subject<'a, 's> {
                 trace.selfdestruct_transferred_value = Some(balance);
             }
         }
-        // A transaction can also fail after its last call, for its withdrawals or its slow opcodes.
+        // A transaction can also fail after its last call, for its extra gas or, in version 2, its withdrawals.
         if let (ExecutionResult::Revert { output, .. }, [CallTraceNode { trace, .. }, ..]) =
             (&result, &mut inspector.traces_mut().nodes_mut()[..])
         {
@@ -158,6 +160,7 @@ impl<'a, 's> Inspector<EvmContext<'a, 's>> for SelfDestructs {
 /// Executes a block's transactions again, one after the other.
 pub struct Replay<'a> {
     config: &'a Config,
+    block: &'a Block,
     builder: Builder<'a>,
     remaining: &'a [Executed],
 }
@@ -173,7 +176,7 @@ impl Replay<'_> {
             let mut builder = Builder::new(storage, &gateway.config, &parent, Version::of(&block.header))?;
             builder.advance_time(block.header.timestamp);
             // Under DSN a block with transactions has no deposit.
-            job(&mut Replay { config: &gateway.config, builder, remaining: &block.transactions })
+            job(&mut Replay { config: &gateway.config, block, builder, remaining: &block.transactions })
         })
     }
 
@@ -181,13 +184,25 @@ impl Replay<'_> {
         Ok(Transaction::decode(self.remaining[0].raw.clone(), self.config)?)
     }
 
+    fn is_forced(&self) -> bool {
+        forced::is_forced(self.block, self.remaining[0].hash())
+    }
+
     /// Gives the next transaction to the job, and stays before it.
     pub fn peek<T>(&mut self, job: impl FnOnce(Subject) -> Result<T>) -> Result<T> {
-        self.builder.try_out(&self.transaction()?, |next| job(Subject(next)))?
+        let transaction = self.transaction()?;
+        if self.is_forced() {
+            return job(Subject(self.builder.forced_job(&transaction)));
+        }
+        self.builder.try_out(&transaction, |next| job(Subject(next)))?
     }
 
     pub fn advance(&mut self) -> Result<()> {
-        self.builder.execute(self.transaction()?)?;
+        if self.is_forced() {
+            self.builder.force(self.remaining[0].raw.clone())?;
+        } else {
+            self.builder.execute(self.transaction()?)?;
+        }
         if self.builder.header().gas_used != self.remaining[0].cumulative_gas_used {
             return Err(Code::Internal.error("the block was made by a kernel with other rules than this gateway's"));
         }
@@ -237,7 +252,13 @@ impl Tracer {
     /// Traces the replay's next transaction, and goes on to the one after it.
     fn next(&self, replay: &mut Replay) -> Result<GethTrace> {
         let config = match self {
-            Self::Calls(config) => return replay.next(|subject| call_trace(subject, *config)),
+            Self::Calls(config) => {
+                // As in geth, the first call has the transaction's gas limit, and its receipt's gas.
+                let executed = &replay.remaining[0];
+                let (gas, gas_used) = (U256::from(executed.envelope().gas_limit()), U256::from(executed.gas_used));
+                let frame = replay.next(|subject| call_trace(subject, *config))?;
+                return Ok(CallFrame { gas, gas_used, ..frame }.into());
+            }
             Self::Prestate(config) => config,
         };
         let (mut outcome, mut before) = replay.peek(|subject| subject.touch())?;
@@ -253,9 +274,9 @@ impl Tracer {
     }
 }
 
-fn call_trace(subject: Subject, config: CallConfig) -> Result<GethTrace> {
+fn call_trace(subject: Subject, config: CallConfig) -> Result<CallFrame> {
     let (inspector, result) = subject.calls(&config)?;
-    Ok(inspector.geth_builder().geth_call_traces_with_result_gas(config, *result.gas()).into())
+    Ok(inspector.geth_builder().geth_call_traces_with_result_gas(config, *result.gas()))
 }
 
 fn prestate(outcome: Outcome, before: &InMemoryDB, config: &PreStateConfig) -> PreStateFrame {

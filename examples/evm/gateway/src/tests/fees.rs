@@ -4,6 +4,7 @@ use crate::prices::seconds_now;
 use alloy_consensus::{SignableTransaction, TxEip1559};
 use alloy_primitives::{Address, Bytes, Signature, U64, U256, hex, keccak256};
 use evm_chain::fees::Version;
+use evm_chain::limits::EXTRA_GAS;
 use evm_chain::load::Resource;
 use evm_chain::settings::Settings;
 use evm_chain::storage::{Account, HEAD_PATH, block_path};
@@ -73,7 +74,7 @@ fn forwarder() -> Vec<u8> {
 async fn the_estimate_times_the_price_bounds_the_cost() {
     let world = World::with_l1_costs().await;
     world.make_block(&[BOB.sign(deploy(0, &forwarder()))]);
-    let forwarded = TxEip1559 { to: BOB.address().create(0).into(), ..withdraw(2, 1, RECEIVER) };
+    let forwarded = TxEip1559 { to: BOB.address().create(0).into(), ..withdraw(2, 2, RECEIVER) };
     for transaction in [call(0, CAROL, 1, &[7; 3000]), withdraw(1, 1, RECEIVER), forwarded] {
         world.follow().await;
         let (gas_limit, value) = (world.estimate(&transaction).await, transaction.value);
@@ -92,17 +93,91 @@ async fn an_estimate_uses_the_requests_price_and_has_room_for_a_higher_withdrawa
     let gas = world.number("eth_estimateGas", at(BASE_FEE)).await;
     assert_eq!(world.number("eth_estimateGas", at(10 * BASE_FEE)).await, gas / 10);
 
-    world.make_block(&[BOB.sign(deploy(0, &forwarder()))]);
+    let exit = withdraw(0, 1, RECEIVER);
+    world.load(Resource::Withdrawals, 10);
     world.follow().await;
-    let forwarded = TxEip1559 { to: BOB.address().create(0).into(), ..withdraw(0, 1, RECEIVER) };
-    let gas_limit = world.estimate(&forwarded).await;
-    world.load(Resource::Withdrawals, 20);
-    assert_eq!(world.make_block(&[ALICE.sign(TxEip1559 { gas_limit, ..forwarded })]).withdrawals.len(), 1);
+    let gas_limit = world.estimate(&exit).await;
+    world.load(Resource::Withdrawals, 10);
+    assert_eq!(world.make_block(&[ALICE.sign(TxEip1559 { gas_limit, ..exit })]).withdrawals.len(), 1);
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_trace_shows_that_the_gas_did_not_cover_a_withdrawal() {
+async fn no_simulation_answers_for_a_sender_that_cannot_pay_l1() {
     let world = World::with_l1_costs().await;
+    let TxEip1559 { to, input, .. } = withdraw(0, 1, RECEIVER);
+    let exit = |value: U256| json!([{"from": ALICE.address(), "to": to, "data": input, "value": value}]);
+    let (value, price) = (FUNDS - U256::from(21_000 * BASE_FEE), U64::from(BASE_FEE));
+    let sweep = json!([{"from": ALICE.address(), "to": CAROL, "value": value, "gasPrice": price}]);
+    for (method, params) in [("eth_estimateGas", exit(FUNDS)), ("eth_call", exit(FUNDS)), ("eth_estimateGas", sweep)] {
+        let error = world.error(method, params).await;
+        assert!(error["message"].as_str().unwrap().ends_with("are fees on L1"), "{method}: {error}");
+    }
+    world.result("eth_estimateGas", exit(FUNDS - U256::from(2) * withdrawal::WEI_PER_MUTEZ)).await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn the_limit_of_extra_gas_is_the_same_in_calls_estimates_traces_and_blocks() {
+    const REASON: &str = "the transaction has too many slow operations";
+    let world = World::new(100);
+    // Calls p256verify as often as the calldata says, and ignores the results.
+    world.make_block(&[BOB.sign(deploy(0, &hex!("5f35 5b 5f5f5f5f6101005afa50 60019003 80600257")))]);
+    world.follow().await;
+    let (to, most, tracer) = (BOB.address().create(0), EXTRA_GAS / (16 * 6900), json!({"tracer": "callTracer"}));
+    let calls = |nonce, count: u64| call(nonce, to, 0, &U256::from(count).to_be_bytes_vec());
+
+    let request = json!({"to": to, "data": calls(0, most + 1).input});
+    for method in ["eth_call", "eth_estimateGas"] {
+        assert_eq!(world.error(method, json!([request])).await["message"], format!("execution reverted: {REASON}"));
+    }
+    assert_eq!(world.result("debug_traceCall", json!([request, "latest", tracer])).await["revertReason"], REASON);
+
+    let gas_limit = world.estimate(&calls(0, most)).await;
+    let raws = [calls(0, most), calls(1, most + 1)].map(|each| ALICE.sign(TxEip1559 { gas_limit, ..each }));
+    let executed = world.make_block(&raws).block.transactions;
+    assert_eq!((executed[0].is_success, executed[0].gas_used, executed[1].is_success), (true, gas_limit, false));
+    world.follow().await;
+    assert_eq!(
+        world.result("debug_traceTransaction", json!([keccak256(&raws[1]), tracer])).await["revertReason"],
+        REASON
+    );
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_trace_has_the_gas_of_its_receipt() {
+    let world = World::with_l1_costs().await;
+    let raw = ALICE.sign(TxEip1559 { gas_limit: 1 << 30, ..call(0, CAROL, 1, b"") });
+    let gas_used = world.make_block(std::slice::from_ref(&raw)).block.transactions[0].gas_used;
+    world.follow().await;
+    let trace = world.result("debug_traceTransaction", json!([keccak256(raw), {"tracer": "callTracer"}])).await;
+    assert!(gas_used > 21_000);
+    assert_eq!([&trace["gas"], &trace["gasUsed"]], [&json!("0x40000000"), &json!(U64::from(gas_used))]);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_forced_transaction_has_a_receipt_and_a_trace_and_comes_from_a_peer() {
+    let first = World::with_l1_costs().await;
+    let exit = ALICE.sign(withdraw(0, 1, RECEIVER));
+    let payment = BOB.sign(call(0, CAROL, 1, b""));
+    first.fake().chain.pay_for(&exit);
+    first.make_block(&[forcing(&exit), payment.clone()]);
+    first.make_block(&[]);
+    first.follow().await;
+    first.keep_only_the_newest_block();
+    let world = first.another(100);
+    world.follow().await;
+    assert_eq!(world.backfill(&[first.listen().await]).await, []);
+    for (raw, price) in [(exit, 0), (payment, BASE_FEE)] {
+        let receipt = world.result("eth_getTransactionReceipt", json!([keccak256(&raw)])).await;
+        assert_eq!([&receipt["status"], &receipt["effectiveGasPrice"]], [&json!("0x1"), &json!(U64::from(price))]);
+        let trace = world.result("debug_traceTransaction", json!([keccak256(&raw), {"tracer": "callTracer"}])).await;
+        assert_eq!((&trace["gasUsed"], &trace["error"]), (&receipt["gasUsed"], &Value::Null));
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn in_version_2_a_trace_shows_that_the_gas_did_not_cover_a_withdrawal() {
+    let world = World::with_l1_costs().await;
+    world.fake().chain.version = Version::Two;
     let raw = ALICE.sign(TxEip1559 { to: BOB.address().create(0).into(), ..withdraw(0, 1, RECEIVER) });
     world.make_block(&[BOB.sign(deploy(0, &forwarder())), raw.clone()]);
     world.follow().await;
@@ -156,7 +231,7 @@ fn bob_pays() -> Bytes {
 fn transactions_that_wait_for_lower_fees_cannot_keep_others_out() {
     let (pool, quiet) = (&mut Pool::default(), Chain::default().fees());
     let mut busy = quiet;
-    busy.load.add(Resource::Computation, 1 << 29);
+    busy.load.add(Resource::Computation, 35 * u64::from(quiet.settings.gas_per_second));
     let add = |pool: &mut Pool, sender: u16, price: u64, fees| {
         let unsigned = TxEip1559 { max_fee_per_gas: price.into(), ..call(0, CAROL, sender.into(), b"") };
         let envelope = unsigned.into_signed(Signature::test_signature()).into();
@@ -185,9 +260,9 @@ async fn a_submission_has_the_gas_of_one_transaction_and_ends_with_a_delegation(
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_gateway_serves_rebuilds_and_traces_both_versions() {
+async fn a_gateway_serves_rebuilds_and_traces_every_version() {
     let first = World::new(100);
-    let payments = [0, 1, 2, 3].map(|nonce| ALICE.sign(call(nonce, CAROL, 1, b"")));
+    let payments = [0, 1, 2, 3, 4].map(|nonce| ALICE.sign(call(nonce, CAROL, 1, b"")));
     first.fake().chain.version = Version::One;
     first.order(&payments[..2]);
     first.follow().await;
@@ -197,6 +272,9 @@ async fn a_gateway_serves_rebuilds_and_traces_both_versions() {
 
     first.fake().chain.version = Version::Two;
     first.order(&[payments[2].clone(), authorizing, payments[3].clone()]);
+    first.fake().chain.version = Version::Three;
+    first.order(&payments[4..]);
+    first.order(&[BOB.sign(call(2, CAROL, 1, b""))]);
     first.follow().await;
     first.keep_only_the_newest_block();
     for peers in [vec![], vec![first.listen().await]] {
