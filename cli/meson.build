@@ -32,6 +32,7 @@ dsn_sources = files(
   'bond/owner.c',
   'bond/slash.c',
   'bond/status.c',
+  'bridge/bridge_evm.c',
   'bridge/bridge_execute.c',
   'bridge/bridge_guest.c',
   'bridge/bridge_item.c',

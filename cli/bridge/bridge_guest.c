@@ -5,37 +5,50 @@
 #include "cli/bridge/bridge_session.h"
 #include "common/json_fields.h"
 
-/* After the frame and the tag. */
-#define DIRECT_BYTES_MAX (WRAPPED_MESSAGE_BYTES_MAX - INBOX_FRAME_BYTES - 1)
-
-void bridge_guest_force(struct session *session, const char *const *arguments)
+size_t bridge_guest_read(struct session *session,
+                         uint8_t ret_data[BRIDGE_DIRECT_BYTES_MAX],
+                         const char *argument)
 {
     const struct bridge_settings *settings = &session->settings;
-    const char *hex = text_hex_digits(arguments[0] != NULL ? arguments[0] : "");
+    const char *hex = text_hex_digits(argument != NULL ? argument : "");
     const size_t len = strlen(hex) / 2;
-    uint8_t data[DIRECT_BYTES_MAX], message[WRAPPED_MESSAGE_BYTES_MAX];
-    struct writer writer = writer_make(message, sizeof message);
 
     if (!session_require(session, settings->action[0] == '\0' && settings->sign_key[0] == '\0',
                          ERR_CONFIG,
                          "--action, --sign-key: a wrapped kernel takes no wallet calls; give the "
                          "guest's own message as DATA"))
-        return;
-    if (len == 0 || len > sizeof data || !hex_decode(data, len, hex, strlen(hex))) {
-        session->status = error_line_set(&session->error, ERR_CONFIG,
-                                         "DATA: expected hex of 1 to %zu bytes", sizeof data);
-        return;
-    }
+        return 0;
+    if (len > 0 && len <= BRIDGE_DIRECT_BYTES_MAX && hex_decode(ret_data, len, hex, strlen(hex)))
+        return len;
+    session->status =
+        error_line_set(&session->error, ERR_CONFIG, "DATA: expected hex of 1 to %zu bytes",
+                       (size_t)BRIDGE_DIRECT_BYTES_MAX);
+    return 0;
+}
+
+void bridge_guest_send(struct session *session, struct bytes data)
+{
+    uint8_t message[WRAPPED_MESSAGE_BYTES_MAX];
+    struct writer writer = writer_make(message, sizeof message);
+
     writer_u8(&writer, 0);
     writer_copy(&writer, session->address, sizeof session->address);
     writer_u8(&writer, WRAPPED_TAG_DIRECT);
-    writer_copy(&writer, data, len);
+    writer_copy(&writer, data.data, data.len);
     const uint64_t levels = session_forcing_levels(session);
     session_send_message(session, writer_view(&writer));
     if (session->status == OK)
         printf("submitted; usually takes a few L1 blocks, and reaches the guest's queue within "
                "%" PRIu64 " levels if the committee censors it\n",
                levels);
+}
+
+void bridge_guest_force(struct session *session, const char *const *arguments)
+{
+    uint8_t data[BRIDGE_DIRECT_BYTES_MAX];
+    const size_t len = bridge_guest_read(session, data, arguments[0]);
+
+    if (len > 0) bridge_guest_send(session, (struct bytes){data, len});
 }
 
 /* What the rollup node says about one level. Octez checks out a state for each answer. */

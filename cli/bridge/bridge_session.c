@@ -1,6 +1,7 @@
 #include "cli/bridge/bridge_session.h"
 
 #include "cli/bridge/octez_client.h"
+#include "cli/bridge/tez_text.h"
 #include "cli/connect.h"
 #include "common/format/upgrade_records.h"
 #include "common/tezos/tezos.h"
@@ -93,6 +94,21 @@ void session_run_client(struct session *session, const char *const *words)
     session_require(session, status == OK, status,
                     status == ERR_CONFIG ? "--octez-client: cannot be run"
                                          : "--octez-client has failed");
+}
+
+void session_call_contract(struct session *session,
+                           const char *entrypoint,
+                           uint64_t mutez,
+                           json_t *argument)
+{
+    const struct bridge_settings *settings = &session->settings;
+
+    session_run_client(session,
+                       (const char *[]){settings->octez_client, "transfer", tez_of(mutez).text,
+                                        "from", settings->source, "to", session->contract,
+                                        "--entrypoint", entrypoint, "--arg",
+                                        json_string_value(argument), "--burn-cap", "1", NULL});
+    json_decref(argument);
 }
 
 void session_send_message(struct session *session, struct bytes message)

@@ -64,6 +64,12 @@ bool session_has_source(struct session *session);
 /* `words` begin with the program and end with NULL. It says for itself what it does. */
 void session_run_client(struct session *session, const char *const *words);
 
+/* Calls the session's contract through octez-client. It takes `argument`, a string of Michelson. */
+void session_call_contract(struct session *session,
+                           const char *entrypoint,
+                           uint64_t mutez,
+                           json_t *argument);
+
 /* Puts an external message into L1's inbox. */
 void session_send_message(struct session *session, struct bytes message);
 
@@ -78,6 +84,15 @@ uint64_t session_forcing_levels(struct session *session);
 
 /* Before a deposit: fails for a rollup that could keep it, unless a flag allows that (deposit_guard.c). */
 void bridge_guard_deposit(struct session *session);
+
+/* The part of that for any rollup on a real L1. */
+void bridge_guard_whitelist(struct session *session);
+
+/* Fails with the line and the flag that allows the deposit. If that is allowed, it only warns. */
+void bridge_refuse_deposit(struct session *session,
+                           const struct error_line *line,
+                           bool is_allowed,
+                           const char *flag);
 
 /* Withdrawals that are listed at once. */
 #define BRIDGE_LISTED_MAX 100u
@@ -95,5 +110,14 @@ void bridge_resend(struct session *session, const char *const *arguments);
 /* The commands of bridge_guest.c, for a wrapped kernel. */
 void bridge_guest_force(struct session *session, const char *const *arguments);
 void bridge_guest_outbox(struct session *session, const char *const *arguments);
+
+/* After the frame and the tag. */
+#define BRIDGE_DIRECT_BYTES_MAX (WRAPPED_MESSAGE_BYTES_MAX - INBOX_FRAME_BYTES - 1)
+
+/* The two steps of bridge_guest_force. The first returns the length of DATA, or 0 after a failure. */
+size_t bridge_guest_read(struct session *session,
+                         uint8_t ret_data[BRIDGE_DIRECT_BYTES_MAX],
+                         const char *argument);
+void bridge_guest_send(struct session *session, struct bytes data);
 
 #endif

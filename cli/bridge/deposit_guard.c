@@ -10,10 +10,10 @@ static void warn(const struct error_line *line)
     (void)fprintf(stderr, "dsn bridge: warning: %s\n", line->text);
 }
 
-static void refuse(struct session *session,
-                   const struct error_line *line,
-                   bool is_allowed,
-                   const char *flag)
+void bridge_refuse_deposit(struct session *session,
+                           const struct error_line *line,
+                           bool is_allowed,
+                           const char *flag)
 {
     if (is_allowed)
         warn(line);
@@ -34,17 +34,21 @@ static void check_contract(struct session *session, const struct l1_node *l1)
     else if (verdict == ORIGINATION_UNKNOWN || verdict == ORIGINATION_UNANSWERED)
         warn(&line);
     if (verdict == ORIGINATION_FOREIGN)
-        refuse(session, &line, session->settings.allow_foreign_bridge, "--allow-foreign-bridge");
+        bridge_refuse_deposit(session, &line, session->settings.allow_foreign_bridge,
+                              "--allow-foreign-bridge");
 }
 
-static void check_whitelist(struct session *session, const struct l1_node *l1)
+void bridge_guard_whitelist(struct session *session)
 {
+    const struct l1_node l1 = {.octez_client = session->settings.octez_client};
     struct error_line line;
-    const enum whitelist_verdict verdict = whitelist_inspect(&line, l1, session->rollup);
 
+    if (session->status != OK || session_is_local(session)) return;
+    const enum whitelist_verdict verdict = whitelist_inspect(&line, &l1, session->rollup);
     if (verdict == WHITELIST_UNKNOWN) warn(&line);
     if (verdict == WHITELIST_SET)
-        refuse(session, &line, session->settings.allow_whitelist, "--allow-whitelist");
+        bridge_refuse_deposit(session, &line, session->settings.allow_whitelist,
+                              "--allow-whitelist");
 }
 
 static void check_halt(struct session *session)
@@ -54,7 +58,7 @@ static void check_halt(struct session *session)
     const enum status status = halt_check(&node, "head", session->settings.prefix, &line);
 
     if (status == ERR_CONFIG)
-        refuse(session, &line, session->settings.allow_halted, "--allow-halted");
+        bridge_refuse_deposit(session, &line, session->settings.allow_halted, "--allow-halted");
     else
         session_require(session, status == OK, status, line.text);
 }
@@ -125,8 +129,8 @@ static void check_upgrade(struct session *session)
                          root, when,
                          has_ended ? "its notice has ended, so no new exit comes first"
                                    : "only exits asked for during its notice come first");
-    refuse(session, &line, !has_ended || session->settings.allow_pending_upgrade,
-           "--allow-pending-upgrade");
+    bridge_refuse_deposit(session, &line, !has_ended || session->settings.allow_pending_upgrade,
+                          "--allow-pending-upgrade");
 }
 
 void bridge_guard_deposit(struct session *session)
@@ -138,5 +142,5 @@ void bridge_guard_deposit(struct session *session)
     if (session->status == OK) warn_of_settings(session);
     if (session_is_local(session)) return;
     if (session->status == OK) check_contract(session, &l1);
-    if (session->status == OK) check_whitelist(session, &l1);
+    bridge_guard_whitelist(session);
 }

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 #include "cli/ask.h"
+#include "cli/bridge/bridge_evm.h"
 #include "cli/bridge/bridge_execute.h"
 #include "cli/bridge/bridge_item.h"
 #include "cli/bridge/bridge_session.h"
@@ -43,7 +44,9 @@ static const struct config_field fields[] = {
      "that much",
      0},
     {"timeout", CONFIG_DURATION, FIELD(timeout), "5m", 1000, 86400000000, NULL,
-     "how long to wait for the id of a deposit to an address, or of a forced wallet call", 0},
+     "how long to wait for the id of a deposit to an address, or of a forced wallet call, or for "
+     "the outcome of a forced EVM transaction",
+     0},
     PREFIX_FIELD(struct bridge_settings, prefix),
     {"outbox_levels", CONFIG_U32, FIELD(outbox_levels), "151200", 1, 0, NULL,
      "levels for which a cemented outbox message stays executable", 0},
@@ -71,6 +74,7 @@ static const struct config_program program = {
         "    deposit AMOUNT RECEIVER TOKEN\n"
         "                           deposit a token, counted in its smallest unit, for 0.1 tez\n"
         "    force [DATA]           send a transaction (hex) or --action through L1, for 1 tez\n"
+        "    outcome HASH           print the outcome of a transaction forced on an EVM rollup\n"
         "    withdrawals [FIRST]    list the withdrawals, from number FIRST\n"
         "    execute [LEVEL]        execute the cemented outbox messages, of one level or all\n"
         "    claim [ADDRESS]        pay out an address's executed withdrawals (default: --source)\n"
@@ -81,10 +85,12 @@ static const struct config_program program = {
         "KT1...:ticket:NUMBER:0xBYTES by its contents, or KT1...:ticket:HASH as the rollup names "
         "it.\n\n"
         "A wrapped kernel has no contract of DSN. For it, force sends DATA as a direct message, "
-        "and withdrawals and execute take its guest's outbox messages.\n\n"
+        "and withdrawals and execute take its guest's outbox messages. For the EVM example, "
+        "deposit takes tez for a 0x address, and force pays 1 tez for a signed transaction and "
+        "waits for its outcome. Exit code 1 then means that it did not succeed.\n\n"
         "A deposit to an address and a forced wallet call wait until their L1 block is final, and "
-        "print an id for dsn outcome. Exit code 3 means that the operation was sent, and no id was "
-        "found in time.",
+        "print an id for dsn outcome. Exit code 3 means that the operation was sent, and no id or "
+        "outcome was found in time.",
     .fields = fields,
     .fields_count = sizeof fields / sizeof fields[0],
 };
@@ -124,21 +130,6 @@ static void find_bridge(struct session *session, bool is_required)
 
 /* ---- operations ------------------------------------------------------------------------------ */
 
-static void call_contract(struct session *session,
-                          const char *entrypoint,
-                          uint64_t mutez,
-                          json_t *argument)
-{
-    const struct bridge_settings *settings = &session->settings;
-
-    session_run_client(session,
-                       (const char *[]){settings->octez_client, "transfer", tez_of(mutez).text,
-                                        "from", settings->source, "to", session->contract,
-                                        "--entrypoint", entrypoint, "--arg",
-                                        json_string_value(argument), "--burn-cap", "1", NULL});
-    json_decref(argument);
-}
-
 /* False unless the text is hex that may be sent. */
 static bool can_send(struct session *session, const char *hex)
 {
@@ -166,8 +157,8 @@ static void send_in(struct session *session,
                                 json_pack("{s:s, s:s, s:I}", "source", session->settings.source,
                                           "data", hex, "mutez", (json_int_t)mutez)));
     else
-        call_contract(session, entrypoint, mutez,
-                      json_sprintf("Pair \"%s\" 0x%s", session->rollup, hex));
+        session_call_contract(session, entrypoint, mutez,
+                              json_sprintf("Pair \"%s\" 0x%s", session->rollup, hex));
 }
 
 static void send_token(struct session *session,
@@ -408,9 +399,10 @@ static void claim(struct session *session, const char *const *arguments)
     if (session_is_local(session))
         claim_locally(session, owner, funds.is_token ? token.text : NULL, funds);
     else if (funds.is_token)
-        call_contract(session, "claim_token", 0, json_sprintf("Pair \"%s\" 0x%s", owner, hex));
+        session_call_contract(session, "claim_token", 0,
+                              json_sprintf("Pair \"%s\" 0x%s", owner, hex));
     else
-        call_contract(session, "claim", 0, json_sprintf("\"%s\"", owner));
+        session_call_contract(session, "claim", 0, json_sprintf("\"%s\"", owner));
     if (session->status != OK && strstr(session->error.text, "no credit") != NULL)
         (void)error_line_set(
             &session->error, session->status,
@@ -446,20 +438,31 @@ static void address(struct session *session, const char *const *arguments)
     puts(hex);
 }
 
+static void lacks_outcome(struct session *session, const char *const *arguments)
+{
+    (void)arguments;
+    session_require(
+        session, false, ERR_CONFIG,
+        "outcome needs an EVM rollup with a bridge; for a wallet call, use dsn outcome");
+}
+
 static const struct command {
     const char *name;
     size_t arguments_min, arguments_max;
     void (*run)(struct session *session, const char *const *arguments);
     void (*run_wrapped)(struct session *session, const char *const *arguments);
     const char *instead; /* without `run_wrapped` */
+    void (*run_evm)(struct session *session, const char *const *arguments);
 } commands[] = {
-    {"deposit", 2, 3, deposit, NULL, "deposit through the guest's own contract"},
-    {"force", 0, 1, force, bridge_guest_force, NULL},
-    {"withdrawals", 0, 1, bridge_withdrawals, bridge_guest_outbox, NULL},
-    {"execute", 0, 1, execute, execute, NULL},
-    {"claim", 0, 2, claim, NULL, "execute calls the guest's contracts directly"},
-    {"resend", 1, 1, bridge_resend, NULL, "only the guest can send a message again"},
-    {"address", 1, 1, address, NULL, NULL},
+    {"deposit", 2, 3, deposit, NULL, "deposit through the guest's own contract",
+     bridge_evm_deposit},
+    {"force", 0, 1, force, bridge_guest_force, NULL, bridge_evm_force},
+    {"outcome", 1, 1, lacks_outcome, lacks_outcome, NULL, bridge_evm_outcome},
+    {"withdrawals", 0, 1, bridge_withdrawals, bridge_guest_outbox, NULL, NULL},
+    {"execute", 0, 1, execute, execute, NULL, NULL},
+    {"claim", 0, 2, claim, NULL, "execute calls the guest's contracts directly", NULL},
+    {"resend", 1, 1, bridge_resend, NULL, "only the guest can send a message again", NULL},
+    {"address", 1, 1, address, NULL, NULL, NULL},
 };
 
 /* A guest that has left DSN still has messages in the outbox, so `execute` takes any rollup. */
@@ -468,8 +471,12 @@ static void run_command(struct session *session,
                         const char *const *arguments)
 {
     if (command->run != address) find_bridge(session, command->run != execute);
+    const bool is_evm = session->status == OK && session->is_wrapped && command->run_evm != NULL &&
+                        bridge_evm_find(session);
     if (session->status != OK) return;
-    if (!session->is_wrapped)
+    if (is_evm)
+        command->run_evm(session, arguments);
+    else if (!session->is_wrapped)
         command->run(session, arguments);
     else if (command->run_wrapped != NULL)
         command->run_wrapped(session, arguments);
@@ -493,8 +500,8 @@ static void run(struct session *session, struct config_arguments *words)
     }
     session_require(
         session, false, ERR_CONFIG,
-        "expected deposit AMOUNT RECEIVER [TOKEN], force DATA, withdrawals [FIRST], execute "
-        "[LEVEL], claim "
+        "expected deposit AMOUNT RECEIVER [TOKEN], force DATA, outcome HASH, withdrawals [FIRST], "
+        "execute [LEVEL], claim "
         "[ADDRESS] [TOKEN], resend NUMBER or address ADDRESS");
 }
 
