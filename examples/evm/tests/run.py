@@ -9,13 +9,15 @@ import sys
 
 from costs import costs
 from election import election
+from exits import exits
 from failures import failures
 from fees import fees
+from fork import fork
 from former import former
 from history import history
 from keeping import keeping
 from limits import limits
-from releases import stored, stored_de3e412f, upgraded
+from releases import stored, stored_de3e412f, upgraded, upgraded_de3e412f
 from secure import secure
 from start import start
 from tools import foundry, hardhat
@@ -93,8 +95,8 @@ def guide(world):
 
 
 PARTS = {each.__name__: each for each in (unit, foundry, libraries, hardhat, differential, rpc, wallets, limits, start,
-                                          guide, fees, costs, failures, history, keeping, secure, stored,
-                                          stored_de3e412f, upgraded, former, election)}
+                                          guide, fork, fees, costs, exits, failures, history, keeping, secure, stored,
+                                          stored_de3e412f, upgraded, upgraded_de3e412f, former, election)}
 
 
 def part(name):

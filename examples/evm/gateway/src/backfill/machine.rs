@@ -20,19 +20,22 @@ struct Machine {
     values: RefCell<HashMap<String, Vec<u8>>>,
 }
 
+/// Each version of the rules after the first, with its first block. The newest comes first.
+type Versions = [(Version, Option<u64>); 2];
+
 pub struct Kernel<'a> {
     machine: Machine,
     config: &'a Config,
-    version_2_from: Option<u64>,
+    versions: Versions,
     pub head: Head,
     /// Of the last level. The wrapper's time never falls.
     pub seconds: u64,
 }
 
 impl<'a> Kernel<'a> {
-    pub fn new(config: &'a Config, head: Head, version_2_from: Option<u64>, rollup: [u8; 20], seconds: u64) -> Self {
+    pub fn new(config: &'a Config, head: Head, versions: Versions, rollup: [u8; 20], seconds: u64) -> Self {
         let machine = Machine { rollup, inbox: RefCell::default(), values: RefCell::default() };
-        Self { machine, config, version_2_from, head, seconds }
+        Self { machine, config, versions, head, seconds }
     }
 
     /// Each message begins with the byte that says whether it is external.
@@ -48,8 +51,9 @@ impl<'a> Kernel<'a> {
 
     /// One run. The caller must store the block before the next one.
     pub fn run(&mut self, storage: &dyn Storage) -> Result<Option<Block>> {
-        let is_second = self.version_2_from.is_some_and(|first| self.head.header.number + 1 >= first);
-        let version = if is_second { Version::Two } else { Version::One };
+        let begun =
+            self.versions.iter().find(|(_, first)| first.is_some_and(|first| first <= self.head.header.number + 1));
+        let version = begun.map_or(Version::One, |(version, _)| *version);
         let block = evm_kernel::next_block(&self.machine, storage, self.config, &self.head, version);
         Ok(block.map_err(|reason| Code::Default.error(reason))?.inspect(|block| {
             self.head.header = block.header.clone();

@@ -17,7 +17,8 @@ use crate::sequencer::Preblock;
 use crate::state::StateAt;
 use alloy_primitives::{B256, Bytes, U256};
 use evm_chain::block::{Block, Head};
-use evm_chain::storage::{Account, Key, Storage, StorageError};
+use evm_chain::fees::Version;
+use evm_chain::storage::{Account, Key, Storage, StorageError, VERSION_2_PATH, VERSION_3_PATH};
 use revm::bytecode::eip7702::EIP7702_MAGIC_BYTES;
 use std::cell::{Cell, RefCell};
 use std::collections::{BTreeMap, BTreeSet};
@@ -173,10 +174,11 @@ impl<'a> Pass<'a> {
     /// False if the messages up to the time of the gap's end make too few blocks.
     fn execute(&self) -> Result<bool> {
         let Task { gateway, start, seconds, deposit_count, log, .. } = self.task;
-        let version_2_from = Handle::current().block_on(retry(|| gateway.sequencer.version_2_from()))?;
+        let first_block = |path| Handle::current().block_on(retry(|| gateway.sequencer.version_from(path)));
+        let versions = [(Version::Three, first_block(VERSION_3_PATH)?), (Version::Two, first_block(VERSION_2_PATH)?)];
         let head =
             Head { header: start.header.clone(), deposit_count: *deposit_count, ..Head::genesis(&gateway.config) };
-        let mut kernel = Kernel::new(&gateway.config, head, version_2_from, log.rollup, *seconds);
+        let mut kernel = Kernel::new(&gateway.config, head, versions, log.rollup, *seconds);
         match self.feed(&mut kernel, &mut log.clone()) {
             Err(Stop::Failed(error)) => Err(error),
             Ok(()) | Err(Stop::Ended) => Ok(kernel.head.header.number + 1 == self.task.child.header.number),
