@@ -4,8 +4,12 @@
 //! The committee can order the submissions in flight in any way. **Invariant: each transaction in flight offers at
 //! least the base fee that would follow if all the others came first, and used all that their gas allows.** It cannot
 //! cover the work of other gateways.
+//!
+//! Slow operations count twenty times their gas, so that would leave room for only ten payments. They are therefore left
+//! out while the *reserve* could pay for the whole flight. The reserve is what earlier senders have paid beyond their bytes.
 
 use crate::error::Result;
+use crate::submissions::PREBLOCK_BYTES;
 use crate::{Gateway, prices};
 use alloy_consensus::Transaction as _;
 use evm_chain::fees::Fees;
@@ -31,8 +35,15 @@ const FIXED_STATE_BYTES: u64 = 512;
 /// No price rises any further at a backlog of this duration.
 const MILLISECONDS_MAX: u64 = 1 << 20;
 
-/// For each of `Resource::OF_BASE_FEE`.
-type Amounts = [u64; Resource::OF_BASE_FEE.len()];
+/// In bytes. The first reserve is the operator's own, and lets a sender's payments share a submission from the start.
+const FIRST_RESERVE: u64 = 16 << 10;
+const RESERVE_MAX: u64 = 64 << 10;
+
+/// The last one is the computation again, with the slowest operations.
+const RESOURCES: [Resource; 5] =
+    [Resource::Computation, Resource::L1Bytes, Resource::NewStateBytes, Resource::BlockBytes, Resource::Computation];
+
+type Amounts = [u64; RESOURCES.len()];
 
 /// Of some transactions, in any number of submissions.
 #[derive(Clone, Copy)]
@@ -41,28 +52,31 @@ pub struct Demand {
     work: Amounts,
     /// Each offer suffices while the backlogs, with all of `work`, stay within this.
     limit: Amounts,
+    /// What the operator loses if the kernel refuses them all.
+    bytes: u64,
 }
 
 impl Demand {
-    pub const NONE: Self = Self { work: [0; _], limit: [u64::MAX; _] };
+    pub const NONE: Self = Self { work: [0; _], limit: [u64::MAX; _], bytes: 0 };
 
     /// With a further transaction at the end of the same submission.
     pub fn then(self, transaction: &Transaction, fees: &Fees) -> Self {
         let gas = transaction.envelope.gas_limit().min(TRANSACTION_GAS).saturating_sub(21_000);
         let bytes = transaction.raw.len() as u64;
-        let added = Resource::OF_BASE_FEE.map(|resource| match resource {
-            Resource::Computation => gas + EXTRA_GAS.min(EXTRA_GAS_PER_GAS * gas),
-            Resource::L1Bytes => bytes,
-            Resource::NewStateBytes => FIXED_STATE_BYTES + gas / GAS_PER_STATE_BYTE,
-            Resource::BlockBytes | Resource::Withdrawals => FIXED_BYTES + bytes + gas / GAS_PER_BLOCK_BYTE,
-        });
+        let added = [
+            gas,
+            bytes,
+            FIXED_STATE_BYTES + gas / GAS_PER_STATE_BYTE,
+            FIXED_BYTES + bytes + gas / GAS_PER_BLOCK_BYTE,
+            gas + EXTRA_GAS.min(EXTRA_GAS_PER_GAS * gas),
+        ];
         let milliseconds = longest_backlog(transaction.envelope.max_fee_per_gas(), fees.settings.base_fee);
         // `Load::milliseconds` rounds down.
-        let covered =
-            Resource::OF_BASE_FEE.map(|it| ((milliseconds + 1) * fees.settings.rates()[it as usize] - 1) / 1000);
+        let covered = RESOURCES.map(|it| ((milliseconds + 1) * fees.settings.rates()[it as usize] - 1) / 1000);
         Self {
             work: array::from_fn(|at| self.work[at] + added[at]),
             limit: array::from_fn(|at| self.limit[at].min(covered[at]) + added[at]),
+            bytes: self.bytes.max(PREBLOCK_BYTES) + bytes,
         }
     }
 
@@ -71,11 +85,13 @@ impl Demand {
         Self {
             work: array::from_fn(|at| self.work[at] + other.work[at]),
             limit: array::from_fn(|at| self.limit[at].min(other.limit[at])),
+            bytes: self.bytes + other.bytes,
         }
     }
 
-    pub fn is_covered(&self, fees: &Fees) -> bool {
-        let mut resources = Resource::OF_BASE_FEE.into_iter().enumerate();
+    pub fn is_covered(&self, fees: &Fees, reserve: u64) -> bool {
+        let mut resources =
+            RESOURCES.into_iter().enumerate().take(RESOURCES.len() - usize::from(self.bytes <= reserve));
         resources.all(|(at, resource)| fees.load.backlog(resource) + self.work[at] <= self.limit[at])
     }
 }
@@ -91,14 +107,25 @@ fn longest_backlog(offer: u128, least: u64) -> u64 {
 }
 
 /// The submissions by the order of their arrival. Each sender has at most one.
-#[derive(Default)]
 pub struct Flight {
+    pub reserve: u64,
     arrivals: u64,
     sent: BTreeMap<u64, Demand>,
     waiting: BTreeMap<u64, (Demand, oneshot::Sender<()>)>,
 }
 
+impl Default for Flight {
+    fn default() -> Self {
+        Self { reserve: FIRST_RESERVE, arrivals: 0, sent: BTreeMap::new(), waiting: BTreeMap::new() }
+    }
+}
+
 impl Flight {
+    /// For a submission that has had its effects.
+    pub fn settle(&mut self, paid_bytes: u64, posted_bytes: u64) {
+        self.reserve = (self.reserve + paid_bytes).saturating_sub(posted_bytes).min(RESERVE_MAX);
+    }
+
     /// A submission may overtake the first waiting one only if the two can be in flight together. So that one waits for
     /// no later arrival.
     fn admit(&mut self, fees: &Fees) {
@@ -106,11 +133,13 @@ impl Flight {
         let mut first_and_later: Option<Demand> = None;
         for (number, (demand, admitted)) in std::mem::take(&mut self.waiting) {
             let with_first = first_and_later.map(|them| them.beside(demand));
-            if sent.beside(demand).is_covered(fees) && with_first.is_none_or(|them| them.is_covered(fees)) {
+            if sent.beside(demand).is_covered(fees, self.reserve)
+                && with_first.is_none_or(|them| them.is_covered(fees, self.reserve))
+            {
                 (sent, first_and_later) = (sent.beside(demand), with_first);
                 self.sent.insert(number, demand);
                 let _ = admitted.send(());
-            } else if demand.is_covered(fees) {
+            } else if demand.is_covered(fees, self.reserve) {
                 let later = self.sent.range(number..).map(|(_, later)| *later);
                 first_and_later.get_or_insert_with(|| later.fold(demand, Demand::beside));
                 self.waiting.insert(number, (demand, admitted));

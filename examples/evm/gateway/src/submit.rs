@@ -11,7 +11,7 @@ use crate::submissions::PREBLOCK_BYTES;
 use crate::{Event, Gateway, follower, prices, sequencer};
 use alloy_consensus::Transaction as _;
 use alloy_primitives::{Address, B256, Bytes};
-use evm_chain::fees::Fees;
+use evm_chain::fees::{Fees, HEADER_BYTES, Version};
 use evm_chain::limits;
 use evm_chain::message::TICK;
 use evm_chain::storage::Account;
@@ -106,6 +106,7 @@ struct Situation {
     fees: Fees,
     /// The highest that they can be without further work.
     late_fees: Fees,
+    reserve: u64,
 }
 
 impl Situation {
@@ -113,7 +114,8 @@ impl Situation {
         let state = StateAt::latest(gateway)?;
         let fees = prices::after(&state.header, &gateway.config);
         let account = state.account(sender).await?;
-        Ok(Self { newest: state.header.number, account, fees, late_fees: flight::fees(gateway)? })
+        let (late_fees, reserve) = (flight::fees(gateway)?, flight::lock(gateway).reserve);
+        Ok(Self { newest: state.header.number, account, fees, late_fees, reserve })
     }
 }
 
@@ -169,7 +171,7 @@ fn has_met_higher_fees(gateway: &Gateway, transaction: &Transaction, after: u64)
 }
 
 fn choose(pool: &mut Pool, sender: Address, situation: &Situation) -> Option<Submission> {
-    let Situation { newest, account, fees, late_fees } = situation;
+    let Situation { newest, account, fees, late_fees, reserve } = situation;
     let mut ready = pool.ready(sender, fees);
     if let Err(refusal) = ready.first()?.check_sender(account, fees) {
         eprintln!("dropped nonce {} of {sender}: {}", account.nonce, refusal.0);
@@ -184,7 +186,7 @@ fn choose(pool: &mut Pool, sender: Address, situation: &Situation) -> Option<Sub
     for transaction in &ready {
         gas += transaction.envelope.gas_limit().min(limits::TRANSACTION_GAS);
         let demand = demands[raws.len()].then(transaction, late_fees);
-        if gas > SUBMISSION_GAS || !(raws.is_empty() || demand.is_covered(late_fees)) {
+        if gas > SUBMISSION_GAS || !(raws.is_empty() || demand.is_covered(late_fees, *reserve)) {
             break;
         }
         raws.push(transaction.raw.clone());
@@ -221,15 +223,20 @@ async fn send(gateway: &Gateway, sender: Address, submission: Submission) -> Opt
 
 fn count_fees(gateway: &Gateway, transactions: &[Arc<Transaction>], fees: &Fees) -> Result<()> {
     let snapshot = gateway.history.snapshot()?;
+    let header_bytes = if fees.version >= Version::Three { HEADER_BYTES } else { 0 };
+    let (mut paid_bytes, mut posted_bytes) = (0, PREBLOCK_BYTES);
     for (index, transaction) in transactions.iter().enumerate() {
         let (has_run, bytes) = (snapshot.place(*transaction.envelope.tx_hash())?.is_some(), transaction.raw.len());
         let mut all = gateway.submissions();
+        posted_bytes += bytes as u64;
         if has_run {
+            paid_bytes += (bytes + header_bytes) as u64;
             all.fees_wei = all.fees_wei.saturating_add(fees.l1_cost(bytes, 0).saturating_to());
         } else {
             all.unpaid_bytes += bytes as u64 + if index == 0 { PREBLOCK_BYTES } else { 0 };
         }
     }
+    flight::lock(gateway).settle(paid_bytes, posted_bytes);
     Ok(())
 }
 

@@ -282,6 +282,24 @@ async fn a_heavy_submission_waits_for_low_offers_in_flight_but_not_for_later_one
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn beyond_the_reserve_every_transaction_counts_as_one_of_the_slowest() {
+    let world = World::with_l1_costs().await;
+    let (gateway, fees) = (&*world.gateway, flight::fees(&world.gateway).unwrap());
+    // As slow operations, its gas takes 6 of the 10 s that raise no price.
+    let gas_limit = 21_000 + 6 * u64::from(fees.settings.gas_per_second) / 21;
+    let raw = ALICE.sign(TxEip1559 { gas_limit, ..call(0, CAROL, 0, b"") });
+    let demand = Demand::NONE.then(&Transaction::decode(raw.clone(), &gateway.config).unwrap(), &fees);
+    for (paid_for, expected) in [(0, 2), (5, 5)] {
+        flight::lock(gateway).reserve = paid_for * (raw.len() as u64 + PREBLOCK_BYTES);
+        let mut places = vec![];
+        while let Some(place) = poll_once(tokio::task::unconstrained(flight::enter(gateway, demand))).await {
+            places.push(place.unwrap());
+        }
+        assert_eq!(places.len(), expected);
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn ticks_and_refused_transactions_count_as_unpaid() {
     let world = World::new(100);
     let raw = ALICE.sign(call(0, CAROL, 1, b""));
@@ -289,6 +307,8 @@ async fn ticks_and_refused_transactions_count_as_unpaid() {
     world.following(crate::submit::order(&world.gateway, vec![evm_chain::message::TICK])).await.unwrap();
     world.following(world.error("eth_sendRawTransactionSync", json!([raw]))).await;
     world.following(world.result("eth_sendRawTransactionSync", json!([raw]))).await;
+    let lost = raw.len() + 2 * PREBLOCK_BYTES as usize - evm_chain::fees::HEADER_BYTES;
+    assert_eq!(flight::lock(&world.gateway).reserve, flight::Flight::default().reserve - lost as u64);
     let (all, size) = (world.gateway.submissions(), raw.len() as u64 + PREBLOCK_BYTES);
     assert_eq!((all.unpaid_bytes, all.bytes - all.unpaid_bytes), (1 + PREBLOCK_BYTES + size, size));
     assert_eq!(U256::from(all.fees_wei), world.fake().chain.fees().l1_cost(raw.len(), 0));
