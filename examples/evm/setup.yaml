@@ -7,7 +7,7 @@ instructions:
       value: "3b9aca00"  # 1 gwei for each gas
       to: /evm/config/base_fee
   - set:
-      value: "e8d4a51000"  # 1 mutez for each byte of a signed transaction
+      value: "e8d4a51000"  # 1 mutez for each byte of a signed transaction and its header
       to: /evm/config/byte_fee
   - set:
       value: "0000000000000000000000000000000000000fee"

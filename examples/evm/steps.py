@@ -29,6 +29,9 @@ ONES = b"\xff" * 32
 PART_BYTES = 4000
 NO_VALUE = -3
 HEADER_EXTRA_DATA = 12
+EXTRA_GAS = 90_000_000
+# Precompiles that can reach it, with their extra gas for each unit of gas.
+HEAVIEST = {"point evaluation": 19, "bls G2 msm, 1 point": 10, "bls pairing, 1 pair": 7, "p256verify": 16}
 
 
 class Machine:
@@ -235,9 +238,9 @@ def load(first: int, count: int) -> bytes:
     return bytes.fromhex("".join(f"{push(words(2**16 + index, size=3))}3b50" for index in range(first, first + count)))
 
 
-def loop(body: str) -> bytes:
+def loop(body: str, before: str = "") -> bytes:
     """It ends while gas is left, because a transaction that fails writes nothing."""
-    return bytes.fromhex(f"5b{body}{push(words(70_000, size=3))}5a115f57")
+    return bytes.fromhex(f"{before}5b{body}{push(words(70_000, size=3))}5a11{push(words(len(before) // 2, size=2))}57")
 
 
 def main() -> None:
@@ -259,6 +262,14 @@ def main() -> None:
         # Other work takes the gas beyond the floor for calldata.
         idle, busy = (machine.steps(bytes.fromhex("5f620a000052365f5f37" + call * n), data, 2**24) for n in (0, calls))
         print(f"{name:32}{(busy[0] - idle[0]) // (busy[1] - idle[1]):6}")
+
+    print("steps of a transaction with all the gas and extra gas that it may have:")
+    for name, (address, price, data) in precompiles().items():
+        call = f"5f5f365f{push(words(address, size=2))}5afa50"
+        if name in HEAVIEST:
+            calls = EXTRA_GAS // (HEAVIEST[name] * price) - 1
+            steps, gas = machine.steps(loop(OPCODES["MUL"], "365f5f37" + call * calls), data, 2**24)
+            print(f"{name:32}{steps:,} for {gas:,}")
 
     print("steps for each message of a transaction whose nonce is too high:")
     addresses = [{"address": "0x" + keccak(words(index))[:20].hex(), "storageKeys": []} for index in range(5600)]

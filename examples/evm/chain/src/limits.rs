@@ -15,7 +15,7 @@ pub const BLOCK_GAS: u64 = 30_000_000;
 /// Of the gas beyond each transaction's first 21,000, before refunds. Only that gas can buy slow operations.
 pub const BLOCK_EXECUTION_GAS: u64 = TRANSACTION_GAS + 1_500_000;
 
-/// Of a transaction's slow opcodes and precompiles. No mix of opcodes reaches it within `TRANSACTION_GAS`.
+/// Of a transaction's slow opcodes and precompiles. No arithmetic reaches it within `TRANSACTION_GAS`.
 pub const EXTRA_GAS: u64 = 90_000_000;
 
 /// A forced transaction's fee is fixed, so this bounds the work that the fee buys.

@@ -41,7 +41,7 @@ impl Settings {
         [gas.into(), bytes.into(), state.into(), BLOCK_BYTES_PER_SECOND, WITHDRAWALS_PER_SECOND]
     }
 
-    /// New settings apply without a notice, so an exit must stay cheap with any of them.
+    /// New settings apply without a notice, so ordinary transactions must stay possible with any of them.
     pub fn check_bounds(&self) -> Result<(), String> {
         const GWEI: u64 = 1_000_000_000;
         let bounds = [

@@ -61,6 +61,16 @@ fn the_gas_pays_for_bytes_and_the_balance_only_for_what_the_limit_lacks() {
 }
 
 #[test]
+fn in_version_2_nobody_paid_for_a_header() {
+    let raw = ALICE.sign(paying(1_000_000, 1, call(0, CAROL, 0, b"")));
+    let paid_bytes = [Version::Two, Version::Three].map(|version| {
+        let mut chain = Chain { version, ..priced_chain(b"").0 };
+        chain.make_block(std::slice::from_ref(&raw)).block.header.gas_used as usize / 1000
+    });
+    assert_eq!(paid_bytes, [raw.len(), raw.len() + 128]);
+}
+
+#[test]
 fn a_whole_balance_can_be_sent() {
     let (chain, _) = priced_chain(b"");
     let send = |value| ALICE.sign(TxEip1559 { value, ..paying(260_000, 1, call(0, CAROL, 0, b"")) });

@@ -67,9 +67,14 @@ fn a_copy_that_comes_before_the_fee_changes_nothing() {
 }
 
 #[test]
-fn version_2_forces_nothing() {
-    let raw = ALICE.sign(call(0, CAROL, 1, b""));
-    assert_eq!(force(&mut Chain { version: Version::Two, ..Chain::default() }, &raw).refusals.len(), 1);
+fn in_version_2_a_higher_base_fee_cancelled_an_exit() {
+    let (mut chain, _) = priced_chain(b"");
+    chain.version = Version::Two;
+    let raw = ALICE.sign(paying(100_000_000, 2, withdraw(0, 5, RECEIVER)));
+    assert_eq!(chain.clone().make_block(std::slice::from_ref(&raw)).withdrawals.len(), 1);
+    raise_every_price(&mut chain);
+    chain.pay_for(&raw);
+    assert_eq!(chain.make_block(&[forcing(&raw), raw]).refusals.len(), 2);
 }
 
 #[test]

@@ -70,7 +70,7 @@ fn a_precompile_that_fails_counts_its_price_and_not_all_gas_of_its_call() {
 }
 
 #[test]
-fn only_precompiles_reach_the_limit_which_fails_the_whole_transaction() {
+fn the_limit_fails_the_whole_transaction_and_no_arithmetic_reaches_it() {
     // Calls p256verify as often as the calldata says, and ignores the results.
     let (chain, contract) = chain_with(&hex!("5f35 5b 5f5f5f5f6101005afa50 60019003 80600257"));
     let calls = |count: u64| run(&chain, contract, TRANSACTION_GAS, &U256::from(count).to_be_bytes_vec()).0.is_success;
