@@ -265,8 +265,8 @@ def main() -> None:
 
     print("steps of a transaction with all the gas and extra gas that it may have:")
     for name, (address, price, data) in precompiles().items():
-        call = f"5f5f365f{push(words(address, size=2))}5afa50"
         if name in HEAVIEST:
+            call = f"5f5f365f{push(words(address, size=2))}{push(words(price, size=4))}fa50"
             calls = EXTRA_GAS // (HEAVIEST[name] * price) - 1
             steps, gas = machine.steps(loop(OPCODES["MUL"], "365f5f37" + call * calls), data, 2**24)
             print(f"{name:32}{steps:,} for {gas:,}")

@@ -100,7 +100,7 @@ def blocks_since(rpc: evm.Rpc, first: int, flooder: str) -> tuple[int, int]:
 def run(args: argparse.Namespace, project: evm.Project, rollup: evm.EvmRollup) -> None:
     rpc = rollup.gateway()
     rich, users = evm.Wallet(project, rpc, 0), [evm.Wallet(project, rpc, number) for number in range(1, 5)]
-    quiet = with_users(users, min(args.seconds, 60))
+    quiet = with_users(users, args.seconds)
     print(f"{'flood':12}{'payments':>9}{'missing':>8}{'p50 ms':>8}{'p99 ms':>8}{'p99 ratio':>10}{'peak MiB':>9}"
           f"{'its txs':>8}{'its tez':>9}{'peak gwei':>10}")
 

@@ -51,7 +51,8 @@ def raise_prices(user: User) -> None:
     project, network = user.project, user.network
     evm.send_as_admin(network.l1, struct.pack(">QQIIII", 100 * GWEI, 10 * MUTEZ, 10**6, 10**6, 4000, 10**4))
     until(lambda: network.rpc.number("eth_gasPrice") == 100 * GWEI, 60, "the admin's fee is quoted")
-    network.submit(*(project.sign(KEYS[2], nonce, data="0xfe", gas=loads.GAS, price=50_000 * GWEI) for nonce in range(5)))
+    heavy = (project.sign(KEYS[2], nonce, data="0xfe", gas=loads.GAS, price=50_000 * GWEI) for nonce in range(5))
+    network.submit(*heavy)
     until(lambda: network.rpc.number("eth_gasPrice") > 1000 * GWEI, 60, "the load raises the fee")
 
 
@@ -94,6 +95,6 @@ def exits(world: Any) -> None:
         forced(user)
         evm.send_as_admin(network.l1, bytes(33))
         until(lambda: network.rpc("gateway_getUpgrade"), 60, "the kernel is announced")
-        until(lambda: json.loads(answer_of(network.l1 + "/global/block/head/durable/wasm_2_0_0/value?key=/evm/upgrade")),
-              60, "L1 has the announcement")
+        announcement = network.l1 + "/global/block/head/durable/wasm_2_0_0/value?key=/evm/upgrade"
+        until(lambda: json.loads(answer_of(announcement)), 60, "L1 has the announcement")
         check("--allow-pending-upgrade" in user.bridge("deposit", 1, user.address, code=2), "a deposit is too late")

@@ -179,6 +179,9 @@ def upgrade(world, commit, old_recovery_gas):
         traced = traces(gateway, upgraded_at)
         rollup.setup = None
         packed = rollup.announce(rollup.wrap())
+        if commit != release.FOURTH:  # this kernel installs at the next message, which need not make a block
+            rollup.wait(lambda: gateway("gateway_getUpgrade"), "today's kernel is announced")
+            rollup.submit(b"junk")
         rollup.wait(lambda: rollup.has_kernel(packed), "today's kernel is installed")
         check((chain.add(2, padding=5000), chain.withdraw()) == (10, 3), "the contract or the withdrawals began anew")
         check(recovery_gas(chain) == 3000, "today's kernel has not Ethereum's price for ecrecover")
