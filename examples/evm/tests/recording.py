@@ -62,7 +62,12 @@ def build_example(current, commit):
 
 def flags(usage):
     """Each flag of the gateway with its default."""
-    return [" ".join(each) for each in re.findall(r"^  (--\S+).*?(default [^]]*)\]", usage, re.MULTILINE | re.DOTALL)]
+    found = re.findall(r"^  (--\S+).*?(default [^]]*)\]", usage, re.MULTILINE | re.DOTALL)
+    for name, value, text in re.findall(r"^ {6}(--\S+)( <.*>)?\n(.*)", usage, re.MULTILINE):  # clap's layout
+        default = re.search(r"default: ([^]]*)", text)
+        meant = default[1] if default else "none" if value else "off"
+        found += [(each, f"default {meant}") for each in [name, *re.findall(r"alias: (--[^]]+)", text)]]
+    return [" ".join(each) for each in found]
 
 
 class Chain:

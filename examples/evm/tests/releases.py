@@ -23,6 +23,11 @@ PROGRAMS = release.NODE, release.DSN, release.ROLLUP, release.SEQUENCER
 BY_FEES = ("gasUsed", "cumulativeGasUsed", "l1Fee", "blockHash")
 BY_FEES_IN_HEADER = ("hash", "parentHash", "mixHash", "stateRoot", "receiptsRoot", "extraData", "gasLimit", "size",
                      "parentBeaconBlockRoot")
+# docs/reference/versions.md has the reasons.
+CHANGED_DEFAULTS = {"--history-blocks default 1000000": "--history-blocks default keeps all",
+                    "--history-mib default 16384": "--history-mib default keeps all",
+                    "--empty-blocks default 5": "--empty-blocks default none",
+                    "--idle-blocks default 0": "--idle-blocks default 60, or 0 with --empty-blocks 0"}
 
 
 def without_fees(value):
@@ -62,7 +67,7 @@ def continued(world, commit):
         yield chain, facts
         check((chain.add(1), chain.withdraw()) == (8, 2), "the contract or the withdrawals began anew")
     usage = world.project.run(evm.GATEWAY, "--help")
-    missing = [flag for flag in facts["flags"] if flag not in recording.flags(usage)]
+    missing = [flag for flag in facts["flags"] if CHANGED_DEFAULTS.get(flag, flag) not in recording.flags(usage)]
     check(not missing, f"these flags or defaults of the gateway have disappeared: {missing}")
 
 
