@@ -17,7 +17,7 @@ use tokio::runtime::Handle;
 
 pub const METHOD: &str = "gateway_getRawBlocks";
 
-const PAGE_BYTES: usize = 2 << 20;
+pub const PAGE_BYTES: usize = 2 << 20;
 
 /// The answer of `METHOD`: that block and those before it, the newest first. Checking a block needs its parent's
 /// header, so a page has at least two if the history has them.
@@ -34,11 +34,15 @@ pub fn page(snapshot: &Snapshot, last: u64) -> Result<Vec<Bytes>> {
     Ok(page)
 }
 
-/// Copies that block and those before it, until the gap is closed or the history is full.
-pub fn copy(gateway: &Gateway, peer: &Endpoint, mut next: u64) -> Result<()> {
+pub fn ask(peer: &Endpoint, last: u64) -> Result<Vec<Bytes>> {
+    Handle::current().block_on(peer.call(METHOD, json!([U64::from(last)])))
+}
+
+/// Copies that block and those before it, until the gap is closed or the history is full. `source` answers like `page`.
+pub fn copy(gateway: &Gateway, mut next: u64, mut source: impl FnMut(u64) -> Result<Vec<Bytes>>) -> Result<()> {
     let genesis = Block::genesis(&gateway.config);
     while next > 0 {
-        let page: Vec<Bytes> = Handle::current().block_on(peer.call(METHOD, json!([U64::from(next)])))?;
+        let page = source(next)?;
         let asked = next;
         for (index, encoded) in page.iter().enumerate() {
             let block: Block = alloy_rlp::decode_exact(encoded)?;
@@ -75,9 +79,12 @@ fn has_its_body(block: &Block, parent: &Header, config: &Config) -> bool {
     let (mut receipts, mut gas) = (vec![], 0);
     for executed in transactions {
         let Ok(transaction) = Transaction::decode(executed.raw.clone(), config) else { return false };
-        let usage = Usage { gas: executed.gas_used, bytes: executed.raw.len(), withdrawals: count(&executed.logs) };
+        let withdrawals = fees.billed_withdrawals(transaction.is_direct(), count(&executed.logs));
+        let usage = Usage { gas: executed.gas_used, bytes: executed.raw.len(), withdrawals };
         let bill = fees.bill(usage, transaction.envelope.gas_limit(), transaction.price(&fees));
-        if (transaction.sender, bill.l1_fee) != (executed.sender, executed.l1_fee)
+        let l1_fee =
+            if evm_chain::forced::is_forced(block, executed.hash()) { Default::default() } else { bill.l1_fee };
+        if (transaction.sender, l1_fee) != (executed.sender, executed.l1_fee)
             || executed.cumulative_gas_used.checked_sub(gas) != Some(executed.gas_used)
         {
             return false;
