@@ -7,6 +7,7 @@ import shutil
 import subprocess
 import sys
 
+from adversary import adversary, mutants
 from costs import costs
 from election import election
 from exits import exits
@@ -97,7 +98,9 @@ def guide(world):
 
 PARTS = {each.__name__: each for each in (unit, foundry, libraries, hardhat, differential, rpc, wallets, limits, start,
                                           guide, fork, fees, costs, exits, failures, history, keeping, secure, stored,
-                                          stored_de3e412f, upgraded, upgraded_de3e412f, former, election, lost)}
+                                          stored_de3e412f, upgraded, upgraded_de3e412f, former, election, lost,
+                                          adversary, mutants)}
+LONG_PARTS = "election", "mutants"
 
 
 def part(name):
@@ -107,15 +110,19 @@ def part(name):
 
 
 def options(parser):
-    parser.add_argument("parts", nargs="*", type=part, help=f"of {' '.join(PARTS)}; default: all but election")
-    parser.add_argument("--long", action="store_true", help="adds election, and the slow cases of failures")
+    parser.add_argument("parts", nargs="*", type=part, help=f"of {' '.join(PARTS)}; default: all but the long ones")
+    parser.add_argument("--long", action="store_true", help="adds election, mutants, and the slow cases of failures")
     parser.add_argument("--seeds", nargs="+", type=int, default=[1], help="of the differential test")
     parser.add_argument("--rounds", type=int, default=25, help="of 20 transactions, for each seed; at least 5")
+    parser.add_argument("--seed", type=int, default=1, help="the adversary's first")
+    parser.add_argument("--count", type=int, default=1, help="of the adversary's seeds")
+    parser.add_argument("--mutations", nargs="+", type=int, help="their places in mutations.ini, from 1; default: all")
 
 
 def test(args, directory, _):
     evm.build()
-    names, failed = list(dict.fromkeys(args.parts or [name for name in PARTS if args.long or name != "election"])), []
+    default = [name for name in PARTS if args.long or name not in LONG_PARTS]
+    names, failed = list(dict.fromkeys(args.parts or default)), []
     with contextlib.closing(World(args, directory)) as world:
         for name in names:
             step(f"{name}: {PARTS[name].__doc__}")
