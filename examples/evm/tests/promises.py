@@ -22,7 +22,11 @@ SIMULATIONS = "a simulated transaction succeeds"
 BYTES = "fees cover the bytes"
 
 SETTINGS = struct.Struct(">QQIIII")
-HEADER_BYTES, TICK_MUTEZ, FORCED_WITHDRAWAL_MUTEZ = 128, 65, 85_000
+TICK_MUTEZ, FORCED_WITHDRAWAL_MUTEZ = 65, 85_000
+
+
+def billed_bytes(size: int) -> int:
+    return size + 128 + (192 + size // 50 if size > 1800 else 0)
 
 
 def withdrawals(receipt: Any) -> list[tuple[int, int]]:
@@ -65,7 +69,7 @@ class Promises:
             block.sizes.append(len(rpc("debug_getRawTransaction", receipt["transactionHash"])) // 2 - 1)
             for_withdrawals = len(made) * withdrawal_fee * MUTEZ
             fees += evm.paid(receipt) + (0 if receipt["to"] == WITHDRAWALS else for_withdrawals)
-            least += (block.sizes[-1] + HEADER_BYTES) * byte_fee + for_withdrawals
+            least += billed_bytes(block.sizes[-1]) * byte_fee + for_withdrawals
         earned = rpc.balance(self.scene.fee_account, hex(number)) - self.earned
         check(earned >= least, f"{BYTES}: block {number} earns {earned} wei, and its costs on L1 are {least}")
         check(earned <= fees if block.has_load else earned == fees,
@@ -132,7 +136,7 @@ class Promises:
         if not any(block.has_load for block in self.blocks[first:]):
             # Each gateway can still have a tick on its way, for a base fee that has reached its minimum.
             ticks = min(ticks, len(self.scene.gateways))
-        paid = sum(size + HEADER_BYTES for size in sizes) * BYTE_FEE // MUTEZ
+        paid = sum(map(billed_bytes, sizes)) * BYTE_FEE // MUTEZ
         # At worst each has an L1 level of its own.
         fixed = ticks * TICK_MUTEZ + (ticks + len(sizes)) * LEVEL_MUTEZ
         check(paid + fixed >= posted, f"{BYTES}: L1 took {posted} mutez; {len(sizes)} transactions paid {paid} for "

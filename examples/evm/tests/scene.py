@@ -18,8 +18,9 @@ from tests.lib.lost_committee import DEV_FLAGS
 from tests.lib.web import answer_of
 from tests.lib.wrapped import listed
 
-# Enough for the pages of a large transaction, and what one batching key can post.
-BYTE_FEE = evm.MUTEZ * 106 // 100
+# That of setup.yaml, and L1's price.
+BYTE_FEE = evm.MUTEZ
+# What one batching key can post.
 BYTES_PER_SECOND = 4500
 # Idle ticks are a fixed cost that grows with the test's duration.
 GATEWAY_FLAGS = "--idle-blocks", 0
@@ -63,8 +64,7 @@ class Scene:
         self.folder.mkdir()
         self.fee_account = f"0x{mutation:02x}{0xfee:038x}"
         text = evm.SETUP.read_text().partition("  # Delete the rest")[0].replace(f"{0xfee:040x}", self.fee_account[2:])
-        (self.folder / "setup.yaml").write_text(evm.setup_text(text.replace(f'"{evm.MUTEZ:x}"', f'"{BYTE_FEE:x}"'),
-                                                               bytes_per_second=BYTES_PER_SECOND))
+        (self.folder / "setup.yaml").write_text(evm.setup_text(text, bytes_per_second=BYTES_PER_SECOND))
         self.dev = self.start_network("network", "--block-time", "200ms", *DEV_FLAGS)
         self.sequencer, self.l1 = (f"http://127.0.0.1:{self.dev.base + n}" for n in (2, 3))
         self.old_sequencer: str | None = None

@@ -17,6 +17,12 @@ use alloy_primitives::U256;
 /// What each transaction pays for besides its own bytes: a pre-block's header, and a share of a certificate.
 pub const HEADER_BYTES: usize = 128;
 
+/// What a transaction of that size pays for besides those. A pre-block above about 4,000 bytes goes to L1 as pages,
+/// which take about 230 bytes more, and 75 for each 4 KiB. Three smaller transactions cover that with `HEADER_BYTES`.
+pub fn page_bytes(bytes: usize) -> usize {
+    if bytes > 1800 { 192 + bytes / 50 } else { 0 }
+}
+
 /// Of the chain's rules. The kernel makes blocks of the newest, but a gateway also executes old blocks again, and can
 /// serve an old kernel.
 #[derive(Clone, Copy, Debug, PartialEq, PartialOrd)]
@@ -125,8 +131,8 @@ impl Fees {
 
     /// What a transaction of that size pays at least.
     pub fn l1_cost(&self, bytes: usize, withdrawals: usize) -> U256 {
-        let header_bytes = if self.version >= Version::Three { HEADER_BYTES } else { 0 };
-        let for_bytes = U256::from(self.settings.byte_fee) * U256::from(bytes + header_bytes);
+        let overhead = if self.version >= Version::Three { HEADER_BYTES + page_bytes(bytes) } else { 0 };
+        let for_bytes = U256::from(self.settings.byte_fee) * U256::from(bytes + overhead);
         match self.version {
             Version::One => for_bytes,
             _ => for_bytes + self.withdrawal_fee() * U256::from(withdrawals),

@@ -1,6 +1,7 @@
 //! What the gateway's submissions have cost and earned, and whether the sequencer takes them.
 
 use crate::error::{Code, Error};
+use evm_chain::fees::page_bytes;
 use std::time::{Duration, Instant};
 
 /// Of a pre-block with one batch, as the sequencer posts it without the transactions.
@@ -34,7 +35,7 @@ struct Failure {
 
 impl Submissions {
     pub fn note_success(&mut self, bytes: usize) {
-        self.bytes += bytes as u64 + PREBLOCK_BYTES;
+        self.bytes += (bytes + page_bytes(bytes)) as u64 + PREBLOCK_BYTES;
         self.failure = None;
     }
 

@@ -40,6 +40,18 @@ pub fn withdrawals_of(mutez: u64, count: usize) -> Vec<u8> {
 }
 
 #[test]
+fn a_large_transaction_pays_for_its_pages() {
+    let fees = priced_chain(b"").0.fees();
+    let paid = |bytes| fees.l1_cost(bytes, 0) / U256::from(fees.settings.byte_fee);
+    // The size, and what the sequencer posts for it in a pre-block of its own, without the certificate.
+    for (bytes, posted) in [(108, 169), (3811, 4012), (4061, 4415), (8311, 8747), (40_112, 41_155)] {
+        assert!(paid(bytes) >= U256::from(posted), "{bytes} bytes");
+    }
+    assert!(paid(2000) + paid(2061) >= U256::from(4415));
+    assert_eq!(paid(1800), U256::from(1800 + HEADER_BYTES));
+}
+
+#[test]
 fn the_gas_pays_for_bytes_and_the_balance_only_for_what_the_limit_lacks() {
     for (gas_limit, tip) in [(500_000, 0), (21_000, 0), (21_000, 99)] {
         let (mut chain, _) = priced_chain(b"");
