@@ -223,7 +223,7 @@ static enum status set_governance(struct config *config,
     else if (config->has_bridge &&
              memcmp(config->governance, config->bridge.contract, L1_HASH_BYTES) == 0)
         fault = "is the bridge, which sends no decisions; expected a contract such as a multisig";
-    else if (config->settings.mode == CONFIG_MODE_REVEAL && !pack_is_wrapped(wasm))
+    else if (config->settings.mode == CONFIG_MODE_REVEAL)
         fault = "not with --mode reveal, where one withheld page stops every replacement";
     return fault == NULL ? OK : error_line_set(error, ERR_CONFIG, "--governance: %s", fault);
 }

@@ -204,6 +204,10 @@ def a_wrapped_rollup(cluster: Cluster) -> None:
     """With the default timeout, a replacement waits longer than this test."""
     rollup, new = WrappedRollup(cluster), network(cluster)
     typed = "--rollup-type", "or (pair bytes (ticket unit)) bytes"
+    done = cluster.run(cluster.tool("dsn"), "kernel", "pack", "--committee", cluster.committee, "--kernel",
+                       rollup.wrap(), "--output", cluster.new_file("packed", ".wasm"), "--governance", GOVERNANCE,
+                       "--mode", "reveal", code=2)
+    check("--governance: not with --mode reveal" in done.stderr, done.stderr)
     rollup.originate("--governance", GOVERNANCE, wrapping=["--pace=false"])
     governance = Governance(cluster, rollup.url)
     governance.shows(f"governance {GOVERNANCE}")
