@@ -41,7 +41,7 @@ unit_tests = {
   'sequencer/calls': [['in_flight', 'overload', 'wakeup_plan'], sequencer_dep, 30],
   'sequencer/feeder': [['feeder'], sequencer_dep, 30],
   'sequencer/outcomes': [['outcome_json', 'timer_outcomes'], sequencer_dep, 120],
-  'sequencer/rollup': [['rollup_copy'], [sequencer_dep, kernel_rig_dep], 120],
+  'sequencer/rollup': [['rollup_copy', 'rollup_state'], [sequencer_dep, kernel_rig_dep], 120],
   'sequencer/plan': [['da_batch', 'da_poster', 'dal_poster', 'dal_slot', 'slots'],
     [poster_world_dep, kernel_rig_dep, rollup_node_dep], 120],
 }

@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "common/format/governance.h"
 #include "common/http/http.h"
 #include "sequencer/rollup/copy.h"
 #include "sequencer/rollup/hex_stream.h"
@@ -121,6 +122,8 @@ static bool copy(uint32_t keys, const struct config_list *paths)
 
     storage = durable_new();
     if (paths->count == 0) durable_set_number(storage, durable_path(TABLE_LIST_PATH), 4);
+    /* Without it, the kernel would not continue the application's index after a replacement. */
+    if (paths->count == 0) durable_set_number(storage, durable_path(GOVERNANCE_PATH), 5);
     durable_set_number(storage, durable_path("/state/both"), 1);
     durable_set_number(storage, durable_path("/state/both/below"), 2);
     for (uint32_t i = 1; i <= keys; i++) {
