@@ -7,11 +7,12 @@ import os
 import pathlib
 import re
 import struct
+import subprocess
 import sys
 from typing import Any
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2]))
-from tests.lib.harness import TRANSACTIONS, Cluster, check, main, step, until
+from tests.lib.harness import ROOT, TRANSACTIONS, Cluster, Process, check, main, step, until
 from tests.lib.lost_committee import CLOSED, GOVERNANCE, RETIRING
 from tests.lib.payments_network import BRIDGE
 from tests.lib.wallet_user import TEZ, User, signer
@@ -28,6 +29,7 @@ class World:
             clusters.append(Cluster(directory / name, args.build, 1))
             clusters[-1].make_committee()
         self.old, self.new = clusters
+        self.sequencers: dict[Cluster, Process] = {}
         self.port = self.old.base + 3
         self.node = f"http://127.0.0.1:{self.port}"
         for cluster in clusters:
@@ -44,8 +46,11 @@ class World:
         return said
 
     def start_sequencer(self, cluster: Cluster, *flags: object) -> str:
-        cluster.spawn(cluster.sequencer_command(cluster.base + 2, self.node, "--data-dir", cluster.directory / "state",
-                                                *flags), "sequencer")
+        command = cluster.sequencer_command(cluster.base + 2, self.node, "--data-dir", cluster.directory / "state",
+                                            *flags)
+        if cluster in self.sequencers:
+            self.sequencers[cluster].kill()
+        self.sequencers[cluster] = cluster.spawn(command, "sequencer")
         return f"http://127.0.0.1:{cluster.base + 2}"
 
     def value(self, key: str) -> bytes:
@@ -92,6 +97,13 @@ def leave_open(world: World, old: User) -> None:
     world.dsn("submit", "--transactions-url", world.old.url(1, TRANSACTIONS), "--text", os.urandom(60_000).hex())
     until(lambda: struct.unpack_from("<QQQ", world.value("/state/timers"))[2] > world.index(), 60, "it is open")
     answer_of(world.node + "/admin/faults", b"drop=100%")
+
+
+def first_dropped(url: str) -> str:
+    """By the runbook's command."""
+    [line] = re.findall(r"(?m)^INDEX=.*", (ROOT / "docs/operate/lost-committee.md").read_text())
+    return subprocess.run(["env", f"OLD_SEQUENCER={url}", "no_proxy=*", "sh", "-c", line + "; echo $INDEX"],
+                          capture_output=True, text=True, check=True).stdout.strip()
 
 
 def test(args: argparse.Namespace, directory: pathlib.Path, clusters: list[Cluster]) -> None:
@@ -142,6 +154,13 @@ def test(args: argparse.Namespace, directory: pathlib.Path, clusters: list[Clust
     for path, body in ("/v1/call-status", lost), ("/v1/state?path=/index&final=true", None), ("/v1/transactions", lost):
         check(not fetch(old_url + path, body) and CLOSED in old.ask(path, body)[1]["message"], f"{path} is served")
     step("the old sequencer posts and serves nothing")
+
+    check(first_dropped(old_url) == str(last + 1), "the first dropped pre-block")
+    world.start_sequencer(world.old)
+    until(lambda: CLOSED in ask(old_url + "/readyz")[1], 60, "the old sequencer is back")
+    check(first_dropped(old_url) == "", "after a restart, the runbook submits the whole old chain again")
+    check(old.ask("/v1/call-status", lost)[0] == old.ask("/v1/outcomes")[0] == 503, "it serves its saved outcomes")
+    step("nor does it after a restart")
 
 
 if __name__ == "__main__":
