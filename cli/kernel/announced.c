@@ -163,7 +163,7 @@ static enum status read_kernel(const struct announced_source *source,
     if (status != OK || !module_is_kernel(writer_view(&wasm)))
         return error_line_set(error, ERR_MISSING, "that is no kernel, and will not be activated");
     printf("complete, %zu bytes\n", wasm.len);
-    if (deciders_describe_upgrade(error, writer_view(&wasm), deciders.is_governed))
+    if (deciders_describe_upgrade(error, &deciders, writer_view(&wasm)))
         printf("warning: %s\n", error->text);
     if (output[0] != '\0') status = output_write(output, OUTPUT_KERNEL, writer_view(&wasm), error);
     if (status == OK) status = check_namespace(values->namespace, writer_view(&wasm), error);

@@ -46,7 +46,7 @@ enum status deciders_ask(struct deciders *ret,
 
     ret->is_governed = false;
     if (ask_values(&ret->rollup, node, &source, block,
-                   ROLLUP_EPOCH | ROLLUP_SETTINGS | ROLLUP_BRIDGE | ROLLUP_NAMESPACE |
+                   ROLLUP_EPOCH | ROLLUP_SETTINGS | ROLLUP_BRIDGE_TERMS | ROLLUP_NAMESPACE |
                        ROLLUP_UPGRADE | ROLLUP_GOVERNANCE | ROLLUP_SUCCESSOR) != OK)
         *error = ret->rollup.error;
     if ((ret->rollup.values.present & ROLLUP_GOVERNANCE) == 0) return ret->rollup.status;
@@ -102,17 +102,36 @@ bool deciders_describe(struct error_line *ret_line, const struct deciders *decid
     return (values->present & ROLLUP_GOVERNANCE) != 0;
 }
 
-bool deciders_describe_upgrade(struct error_line *ret_line, struct bytes wasm, bool is_governed)
+/* Until a rollup has a governance, its quorum can change the notice. */
+static void describe_notice(struct error_line *ret_line, const struct rollup_values *values)
 {
+    const struct config_bridge bridge = {.timeout = values->bridge_terms.timeout};
+
+    if ((values->present & ROLLUP_SETTINGS) == 0)
+        (void)error_line_set(ret_line, OK, "which --rollup-node-url shows");
+    else
+        (void)error_line_set(ret_line, OK, "which is now %" PRIu64 " levels",
+                             u64_max(values->settings.notice, config_upgrade_levels(&bridge)));
+}
+
+bool deciders_describe_upgrade(struct error_line *ret_line,
+                               const struct deciders *deciders,
+                               struct bytes wasm)
+{
+    const struct rollup_values *values = &deciders->rollup.values;
     uint8_t contract[L1_HASH_BYTES];
+    struct error_line notice;
 
     (void)error_line_set(ret_line, OK, "the new kernel " IGNORES);
-    if (!pack_read_governance(contract, wasm)) return is_governed && !pack_obeys_governance(wasm);
+    if (!pack_read_governance(contract, wasm))
+        return deciders->is_governed && !pack_obeys_governance(wasm);
+    describe_notice(&notice, values);
     (void)error_line_set(ret_line, OK,
                          "once the new kernel has passed its trial, only the governance %s "
-                         "announces kernels, and it can replace the committee",
-                         contract_text(contract).text);
-    return true;
+                         "announces kernels, and it can replace the committee; nobody can then "
+                         "change the notice, %.60s",
+                         contract_text(contract).text, notice.text);
+    return !deciders->is_governed || memcmp(contract, values->governance, sizeof contract) != 0;
 }
 
 /* The terms stay stored if a kernel of an earlier release takes over, so they do not show which kernel runs. */

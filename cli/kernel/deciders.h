@@ -36,7 +36,9 @@ bool deciders_ask_committee(struct committee *ret_committee,
 /* These give a line for a person, and are false if there is nothing to say: about the governance and a replacement that
  * waits, and about what an upgrade to `wasm` changes in that. */
 bool deciders_describe(struct error_line *ret_line, const struct deciders *deciders);
-bool deciders_describe_upgrade(struct error_line *ret_line, struct bytes wasm, bool is_governed);
+bool deciders_describe_upgrade(struct error_line *ret_line,
+                               const struct deciders *deciders,
+                               struct bytes wasm);
 
 /* Whether the running kernel has the appointed members' rule. ERR_IO or ERR_NOT_FOUND, with a line. */
 enum status deciders_ask_kernel(bool *ret_has_rule,

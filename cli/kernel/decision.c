@@ -144,7 +144,7 @@ enum status decision_print(const struct deciders *deciders,
                                  error);
     network_close(&network);
     if (type[0] == '\0' && !rollup->is_wrapped)
-        type = (rollup->values.present & ROLLUP_BRIDGE) != 0 ? BRIDGE_TYPE : "bytes";
+        type = (rollup->values.present & ROLLUP_BRIDGE_TERMS) != 0 ? BRIDGE_TYPE : "bytes";
     if (status == OK)
         status =
             print_transfer(writer_view(&decision), type, shared->rollup, flags->governance, error);

@@ -54,6 +54,7 @@ static const struct config_field sign_fields[] = {
     {"kernel", CONFIG_STRING, FIELD(kernel), NULL, 0, 0, NULL,
      "the kernel.wasm that this member has built and tested, or none", 0},
     WITHOUT_UNDO_FIELD(struct flags),
+    PROPOSAL_NODE_FIELDS("", "rollup node that shows what the kernel changes about a governance"),
 };
 
 static const struct config_field post_fields[] = {
@@ -291,8 +292,7 @@ static void warn_of_change(const struct config_program *program, const struct ke
 {
     struct error_line line;
 
-    if (kernel->data != NULL &&
-        deciders_describe_upgrade(&line, view_of(kernel), deciders.is_governed))
+    if (kernel->data != NULL && deciders_describe_upgrade(&line, &deciders, view_of(kernel)))
         fprintf(stderr, "%s: warning: %s\n", program->name, line.text);
 }
 
@@ -313,8 +313,8 @@ static enum status check_announcement(const struct config_program *program,
                               "upgrade propose --governance %s",
                               contract_text(values->governance).text);
     if (kernel->data != NULL && pack_read_governance(contract, view_of(kernel)) &&
-        (values->present & ROLLUP_BRIDGE) != 0 &&
-        memcmp(contract, values->bridge, L1_HASH_BYTES) == 0)
+        (values->present & ROLLUP_BRIDGE_TERMS) != 0 &&
+        memcmp(contract, values->bridge_terms.contract, L1_HASH_BYTES) == 0)
         return error_line_set(error, ERR_CONFIG, "--kernel: its governance is the rollup's bridge");
     warn_of_change(program, kernel);
     return check_is_taken(program, kernel, flags, rollup, error);
@@ -398,6 +398,7 @@ static enum status sign(struct proposal *proposal, const void *context, struct e
     const enum status status = read_proposed(&kernel, proposal, flags, error);
 
     if (status == OK) {
+        (void)ask_deciders(flags, proposal->rollup, error);
         warn_of_undo(&sign_program, &kernel);
         warn_of_change(&sign_program, &kernel);
         warn_of_sale(&sign_program, flags);

@@ -193,7 +193,7 @@ static enum status rehearse(const struct flags *flags, struct bytes wasm, struct
     trial.before = before;
     if (status == OK) status = check_succession(&trial, error);
     if (status == OK) status = deciders_ask(&deciders, &node, block, "", error);
-    if (status == OK && deciders_describe_upgrade(error, wasm, deciders.is_governed))
+    if (status == OK && deciders_describe_upgrade(error, &deciders, wasm))
         printf("warning: %s\n", error->text);
     if (status == OK) status = local_trial_run(&after, &levels, &trial, error);
     if (status == OK) {

@@ -57,7 +57,7 @@ void audit_governance(struct audit *audit)
         audit_report(audit, AUDIT_NOTE, "governance", "the origination", "at first %s",
                      contract_text(audit->config.governance).text);
     if (next != NULL && next->may_run &&
-        deciders_describe_upgrade(&line, audit_bytes(next), is_governed(audit)))
+        deciders_describe_upgrade(&line, &audit->deciders, audit_bytes(next)))
         audit_report(audit, AUDIT_NOTE, "governance", TRUSTS_NODE, "%s: %s", next->path, line.text);
 }
 

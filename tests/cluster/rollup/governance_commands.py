@@ -110,7 +110,9 @@ def a_stranger_pays(rollup: Rollup, governance: Governance) -> None:
 
 
 def adoption(cluster: LivingCluster, rollup: Rollup, governance: Governance) -> None:
-    quorum, change = governance.quorum, f"only the governance {GOVERNANCE} announces"
+    quorum = governance.quorum
+    change = (f"only the governance {GOVERNANCE} announces kernels, and it can replace the committee; "
+              "nobody can then change the notice, which is now 14 levels")
     kernel = pack(cluster, cluster.build / BANK, "--governance", GOVERNANCE)[0]
     governance.refuses("obeys none", "--kernel", kernel)
     said = quorum.upgrade("propose", "--rollup", quorum.address, "--until", 9, "--output", quorum.file[-1], "--kernel",
@@ -120,8 +122,11 @@ def adoption(cluster: LivingCluster, rollup: Rollup, governance: Governance) -> 
     until(lambda: rollup.number("/withdrawals") == 1, 60, "a user withdraws")
     check(change in quorum.upgrade("rehearse", "--kernel", kernel), "rehearse does not say what changes")
     named = quorum.choose_kernel(kernel)
-    check(change in quorum.dsn("upgrade", "sign", "--kernel", kernel, "--key", cluster.home(1) / "key", *quorum.file),
-          "nor does sign")
+    check(change in quorum.upgrade("propose", "--rollup", quorum.address, "--until", 9, "--kernel", kernel, "--output",
+                                   cluster.new_file("unused", "")), "nor does propose")
+    signing = "sign", "--kernel", kernel, "--key", cluster.home(1) / "key", *quorum.file
+    check(change in quorum.upgrade(*signing), "nor does sign")
+    check("the notice, which --rollup-node-url shows" in quorum.dsn("upgrade", *signing), "nor without a node")
     check(change in quorum.upgrade("post", "--kernel", kernel, *quorum.file), "nor does post")
     quorum.decide("settings", ("--notice", 2))
     answer_of(rollup.url + "/local/batcher/injection",
@@ -130,6 +135,7 @@ def adoption(cluster: LivingCluster, rollup: Rollup, governance: Governance) -> 
     check(change in governance.shows("ripe"), "nor does status")
     cluster.change(*named, submitting=("--rollup-node-url", rollup.url))
     governance.shows(f"governance {GOVERNANCE}; no replacement")
+    check("only the governance" not in governance.propose("--kernel", kernel), "the same governance counts as a change")
     step("a quorum adopts a governance, after a stranger has paid the exit")
 
 
