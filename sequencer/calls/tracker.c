@@ -141,6 +141,20 @@ static void give_up(struct call_tracker *tracker, const char *reason)
     tracker->reopen_us = clock_now_us() + REOPEN_US;
 }
 
+/* The log of a replaced committee's chain has calls that were dropped. */
+static enum status open_own(struct call_tracker *tracker, struct error_line *error)
+{
+    const enum status status =
+        spent_log_open(&tracker->log, tracker->directory, tracker->gate, error);
+
+    if (status != OK) return status;
+    const struct digest *stored = &spent_log_header(tracker->log)->identity;
+    if (digest_is_zero(stored) || digest_equal(stored, &tracker->identity)) return OK;
+    spent_log_close(tracker->log);
+    tracker->log = NULL;
+    return error_line_set(error, ERR_CORRUPT, "they belong to another rollup or network");
+}
+
 static bool is_open(struct call_tracker *tracker)
 {
     struct error_line error;
@@ -148,7 +162,7 @@ static bool is_open(struct call_tracker *tracker)
     if (tracker->log != NULL && spent_log_failure(tracker->log) != NULL)
         give_up(tracker, spent_log_failure(tracker->log));
     if (tracker->log != NULL || clock_now_us() < tracker->reopen_us) return tracker->log != NULL;
-    enum status status = spent_log_open(&tracker->log, tracker->directory, tracker->gate, &error);
+    enum status status = open_own(tracker, &error);
     if (status == ERR_CORRUPT) {
         log_warn("calls: the saved spent calls are not used: %s", error.text);
         (void)db_destroy(tracker->directory, &error); /* the open reports it */

@@ -400,6 +400,25 @@ static void test_golden(void **unused)
     rocksdb_options_destroy(options);
 }
 
+/* A governance has replaced the committee, and the new network's sequencer has the old one's data directory. */
+static void test_a_dropped_call_of_another_chain_did_not_run(void **unused)
+{
+    const struct call kept = make_call(1, START + 600, 0), dropped = make_call(2, START + 600, 0);
+
+    (void)unused;
+    assert_true(order(&kept, START, SEEN));
+    struct durable *applied = durable_snapshot(state);
+    assert_true(order(&dropped, START, SEEN));
+    durable_close(state);
+    state = applied;
+    call_tracker_close(tracker);
+    tracker = call_tracker_new(directory, LARGE);
+    call_tracker_start(tracker, &(struct digest){{2}}, state, false);
+    pass_time(START + 900, SEEN);
+    assert_int_equal(judge_at(&kept, last_index, START + 900), CALL_SPENT);
+    assert_int_equal(judge_at(&dropped, last_index, START + 900), CALL_NEVER);
+}
+
 int main(int argc, char **argv)
 {
     const struct CMUnitTest tests[] = {
@@ -408,6 +427,7 @@ int main(int argc, char **argv)
         cmocka_unit_test_setup(test_the_ids_of_a_state_stand_in_for_missing_runs, set_up),
         cmocka_unit_test_setup(test_a_full_disk_keeps_the_log_and_withholds_never, set_up),
         cmocka_unit_test_setup(test_other_signatures_find_only_a_spent_call, set_up),
+        cmocka_unit_test_setup(test_a_dropped_call_of_another_chain_did_not_run, set_up),
         cmocka_unit_test_setup(test_random_histories, set_up),
         cmocka_unit_test_setup(test_golden, set_up),
     };
