@@ -113,10 +113,9 @@ void audit_election(struct audit *audit)
                          "not checked without --committee whether the committee is for sale");
         return;
     }
-    const struct sale sale =
-        sale_of_network(&audit->network, is_governed(audit) && audit->node_level > 0
-                                             ? audit->deciders.rollup.values.namespace
-                                             : audit->config.namespace.number);
+    const namespace_t ns = audit->node_level > 0 ? audit->deciders.rollup.values.namespace
+                                                 : audit->config.namespace.number;
+    const struct sale sale = sale_of_network(&audit->network, ns);
     const enum replacement replacement = replacement_of_rollup(audit);
 
     if (sale.verdict == SALE_UNKNOWN)
@@ -129,12 +128,6 @@ void audit_election(struct audit *audit)
                      "the kernel is not wrapped; " SALE_DECLARED);
     else if (sale.verdict == SALE_GUARDED)
         audit_report(audit, AUDIT_OK, "election", "--committee", "%s", sale.line.text);
-}
-
-/* The notice that no quorum can lower, in a kernel of any release. */
-static uint64_t least_notice(uint32_t timeout)
-{
-    return 14 * u64_max(timeout, timeout < BRIDGE_TIMEOUT_MIN ? 0 : BRIDGE_TIMEOUT);
 }
 
 /* A kernel that stretches its periods stores L1's time. Without a rollup node, any of the given kernels may be running, and those
@@ -180,14 +173,15 @@ void audit_notice(struct audit *audit)
         audit_report_failure(audit, "notice");
         return;
     }
+    const uint64_t least = config_upgrade_levels(&audit->config.bridge);
     /* Settings that wait may lower the notice at any time. With a test's timeout, the kernel hardly waits for exits, so a raised
      * notice protects nobody. */
     const bool counts_settings = timeout >= BRIDGE_TIMEOUT_MIN &&
-                                 audit->values.settings.notice > least_notice(timeout) &&
+                                 audit->values.settings.notice > least &&
                                  (audit->values.present & ROLLUP_NEXT_SETTINGS) == 0;
     const struct l1_time time = {.block_seconds = stretches ? (uint32_t)block_seconds : 0};
-    const uint64_t levels = l1_time_scale(&time, counts_settings ? audit->values.settings.notice
-                                                                 : least_notice(timeout));
+    const uint64_t levels =
+        l1_time_scale(&time, counts_settings ? audit->values.settings.notice : least);
     const double seconds = (double)levels * (double)block_seconds;
     const bool is_enough = seconds * 1e6 >= (double)audit->settings.min_notice;
 
