@@ -200,9 +200,23 @@ static void post_partly(void)
         if (below(4) > 0) rig_page(&rig, index, page, 0);
 }
 
+/* The kernel waits for this before the upgrade. */
+static void acknowledge(uint64_t number)
+{
+    uint8_t memory[16];
+    struct writer writer = writer_make(memory, sizeof memory);
+    struct blob micheline = {0};
+
+    writer_u16(&writer, MICHELINE_RIGHT);
+    writer_u16(&writer, MICHELINE_RIGHT);
+    micheline_write_nat(&writer, number);
+    blob_add(&micheline, memory, writer.len);
+    from_bridge(&micheline);
+}
+
 static void run_l1(void)
 {
-    uint64_t in_time = 0;
+    uint64_t in_time = 0, paid = 0;
 
     trap_attach(rig.pvm, kernel.entry);
     post_pages(0);
@@ -219,10 +233,12 @@ static void run_l1(void)
         else if (below(2) && (was_upgraded ? chain.count < PREBLOCKS : chain.count + 1 < HANDOVER))
             append_calls();
         post_partly();
+        while (rig.level % 8 == 0 && paid < number_at("/withdrawals"))
+            acknowledge(++paid);
         if (rig.level == notice_end) in_time = number_at("/state/withdrawals");
         run_l1_level();
         if (was_upgraded || !is_upgraded()) continue;
-        assert_true(rig.level > notice_end && number_at("/withdrawals") >= in_time);
+        assert_true(rig.level > notice_end && paid >= in_time);
         change_committee();
     }
     for (uint32_t i = 0; i < 2 * chain.timeout + 4; i++)
