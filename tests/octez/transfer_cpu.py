@@ -24,7 +24,7 @@ MINTED, PAID = 10**9, 1_500_000  # mutez
 # random, so the leaves are as full as after any other history.
 GROUP_ACCOUNTS = 3000
 SAMPLES = 20
-RELEASES = release.THIRD, release.FOURTH
+RELEASES = release.THIRD, release.FOURTH, release.FIFTH
 SETTINGS = {"WALLETS": "tz1 tz2 tz3 ethereum", "STEP_LIMIT": "20000000"}  # as in tests/payments/meson.build
 
 
@@ -114,7 +114,7 @@ class Subject:
 
 def options(parser: argparse.ArgumentParser) -> None:
     parser.add_argument("rollups", nargs="*", metavar="KERNEL:ACCOUNTS",
-                        default=[f"{release.FOURTH}:100000", "today:100000", "today:1000000"],
+                        default=[f"{release.FIFTH}:100000", "today:100000", "today:1000000"],
                         help=f"KERNEL is {', '.join(RELEASES)}, today, or a file built from "
                              "tests/payments/application.c")
     parser.add_argument("--rounds", type=int, default=5)
