@@ -11,6 +11,7 @@
 #include "common/tables/tables.h"
 #include "sequencer/calls/inputs.h"
 #include "sequencer/calls/spent_log.h"
+#include "sequencer/outcomes/store.h"
 
 /* rollup-kernel/kernel/runtime/spent.h. */
 #define IDS_PATH       "/state/spent"
@@ -141,7 +142,7 @@ static void give_up(struct call_tracker *tracker, const char *reason)
     tracker->reopen_us = clock_now_us() + REOPEN_US;
 }
 
-/* The log of a replaced committee's chain has calls that were dropped. */
+/* The log of a replaced committee's chain has calls that were dropped. It is kept, because a wrong setting looks the same. */
 static enum status open_own(struct call_tracker *tracker, struct error_line *error)
 {
     const enum status status =
@@ -152,7 +153,14 @@ static enum status open_own(struct call_tracker *tracker, struct error_line *err
     if (digest_is_zero(stored) || digest_equal(stored, &tracker->identity)) return OK;
     spent_log_close(tracker->log);
     tracker->log = NULL;
-    return error_line_set(error, ERR_CORRUPT, "they belong to another rollup or network");
+    char *aside = outcome_store_set_aside(tracker->directory);
+    if (aside == NULL)
+        return error_line_set(error, ERR_IO, "%s belongs to another rollup, and cannot be renamed",
+                              tracker->directory);
+    log_warn("calls: the saved spent calls belong to another rollup or network, and are kept in %s",
+             aside);
+    free(aside);
+    return spent_log_open(&tracker->log, tracker->directory, tracker->gate, error);
 }
 
 static bool is_open(struct call_tracker *tracker)

@@ -172,6 +172,20 @@ static void restart(uint64_t bytes_max, bool is_resumed)
     call_tracker_start(tracker, &identity, state, is_resumed);
 }
 
+static const char *aside(const char *suffix)
+{
+    static char path[sizeof directory + 8];
+
+    (void)snprintf(path, sizeof path, "%s.old%s", directory, suffix);
+    return path;
+}
+
+static void lose_old_logs(void)
+{
+    (void)db_destroy(aside(""), &(struct error_line){0});
+    (void)db_destroy(aside(".2"), &(struct error_line){0});
+}
+
 static void lose_log(void)
 {
     if (tracker != NULL) call_tracker_close(tracker);
@@ -198,6 +212,7 @@ static int set_up(void **unused)
 {
     (void)unused;
     lose_log();
+    lose_old_logs();
     durable_close(state);
     state = durable_new();
     last_index = 0;
@@ -419,6 +434,26 @@ static void test_a_dropped_call_of_another_chain_did_not_run(void **unused)
     assert_int_equal(judge_at(&dropped, last_index, START + 900), CALL_NEVER);
 }
 
+/* The sequencer ran once with the node of another rollup, and the operator then moves the folder back. */
+static void test_a_wrong_setting_deletes_no_log(void **unused)
+{
+    const struct call ran = make_call(1, START, 0), other = make_call(2, START, 0);
+
+    (void)unused;
+    assert_true(order(&ran, 60, SEEN));
+    pass_time(START + 600, SEEN);
+    call_tracker_close(tracker);
+    tracker = call_tracker_new(directory, LARGE);
+    call_tracker_start(tracker, &(struct digest){{2}}, state, false);
+    restart(LARGE, true);
+    assert_int_equal(judge(&ran), CALL_UNKNOWN);
+    lose_log();
+    assert_int_equal(rename(aside(""), directory), 0);
+    restart(LARGE, true);
+    assert_int_equal(judge(&ran), CALL_SPENT);
+    assert_int_equal(judge(&other), CALL_NEVER);
+}
+
 int main(int argc, char **argv)
 {
     const struct CMUnitTest tests[] = {
@@ -428,6 +463,7 @@ int main(int argc, char **argv)
         cmocka_unit_test_setup(test_a_full_disk_keeps_the_log_and_withholds_never, set_up),
         cmocka_unit_test_setup(test_other_signatures_find_only_a_spent_call, set_up),
         cmocka_unit_test_setup(test_a_dropped_call_of_another_chain_did_not_run, set_up),
+        cmocka_unit_test_setup(test_a_wrong_setting_deletes_no_log, set_up),
         cmocka_unit_test_setup(test_random_histories, set_up),
         cmocka_unit_test_setup(test_golden, set_up),
     };
@@ -436,6 +472,7 @@ int main(int argc, char **argv)
     golden_path = argv[1];
     const int failures = cmocka_run_group_tests(tests, NULL, NULL);
     lose_log();
+    lose_old_logs();
     durable_close(state);
     (void)rmdir(directory);
     return failures;
