@@ -3,7 +3,6 @@
 #include "rollup-kernel/kernel/bridge.h"
 #include "rollup-kernel/kernel/chain.h"
 #include "rollup-kernel/kernel/inbox.h"
-#include "rollup-kernel/kernel/settings.h"
 #include "rollup-kernel/kernel/storage.h"
 #include "rollup-kernel/kernel/successor.h"
 #include "rollup-kernel/kernel/upgrade.h"
@@ -22,7 +21,6 @@ void governance_open(void)
 /* Whoever decided until now may have announced a kernel, a notice or a committee after this kernel was chosen. */
 void governance_adopt(void)
 {
-    struct config_settings settings;
     struct config_view config;
 
     if (config_parse(&config, kernel_packed_config()) != OK || config.governance.len == 0) return;
@@ -31,8 +29,6 @@ void governance_adopt(void)
     upgrade_cancel();
     storage_delete_at("/settings/next");
     storage_delete_at(SUCCESSOR_PATH);
-    settings_read(&settings);
-    if (!IS_WRAPPER && settings.mode == CONFIG_MODE_REVEAL) settings_return_to_inbox();
     successor_note_chain();
     storage_write(GOVERNANCE_PATH, contract, sizeof contract);
     governance_is_set = true;

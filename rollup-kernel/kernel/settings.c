@@ -55,17 +55,32 @@ static void install(struct bytes settings)
     debug_number("settings", settings.data[0]);
 }
 
-void settings_return_to_inbox(void)
+static void install_inbox(uint32_t notice, uint64_t number)
 {
+    const struct config_settings inbox = {
+        .mode = CONFIG_MODE_INBOX, .notice = notice, .number = number};
     uint8_t bytes[SETTINGS_BYTES_MAX];
     struct writer writer = writer_make(bytes, sizeof bytes);
+
+    config_settings_encode(&writer, &inbox);
+    install(writer_view(&writer));
+}
+
+void settings_return_to_inbox(void)
+{
     struct config_settings now;
 
     settings_read(&now);
-    config_settings_encode(&writer, &(struct config_settings){.mode = CONFIG_MODE_INBOX,
-                                                              .notice = now.notice,
-                                                              .number = now.number});
-    install(writer_view(&writer));
+    install_inbox(now.notice, now.number);
+}
+
+/* It counts as a change, because members tell by the numbers whether a level that is not cemented needs their pages. */
+static void leave_reveal(void)
+{
+    struct config_settings now;
+
+    settings_read(&now);
+    if (now.mode == CONFIG_MODE_REVEAL) install_inbox(now.notice, now.number + 1);
 }
 
 /* Returns the level at which the notice ends now. */
@@ -79,7 +94,7 @@ static uint32_t postpone(uint32_t stored)
     return ends;
 }
 
-void settings_begin_level(int32_t level)
+static void install_due(int32_t level)
 {
     uint8_t bytes[NEXT_BYTES_MAX];
     const uint32_t len = storage_read("/settings/next", bytes, sizeof bytes);
@@ -89,6 +104,12 @@ void settings_begin_level(int32_t level)
     /* Not for pre-blocks: their payload may need these settings. */
     if (HAS_BRIDGE && exits_advance("/settings/next/exits", false, level) != EXITS_DONE) return;
     install((struct bytes){reader.next, reader.left});
+}
+
+void settings_begin_level(int32_t level)
+{
+    install_due(level);
+    if (IS_GOVERNED) leave_reveal();
 }
 
 static bool has_publisher(const struct config_settings *settings, const uint8_t *publisher)
@@ -138,8 +159,8 @@ void settings_take(struct bytes body, const struct committee *committee, int32_t
     config_settings_decode(&next, &reader);
     const struct bytes settings = {begin, (size_t)(reader.next - begin)};
     if (reader.failed || next.mode > CONFIG_MODE_DAL || until < (uint32_t)level) return;
-    if ((HAS_BRIDGE || IS_GOVERNED) && next.mode == CONFIG_MODE_REVEAL &&
-        !(IS_WRAPPER && wrapper_allows_reveal()))
+    if (next.mode == CONFIG_MODE_REVEAL &&
+        (IS_GOVERNED || (HAS_BRIDGE && !(IS_WRAPPER && wrapper_allows_reveal()))))
         return; /* one page withheld would lock every deposit in, and stop every replacement */
     if (IS_GOVERNED && next.notice != now.notice) return;
     if (next.number != last_number(&now) + 1) return;

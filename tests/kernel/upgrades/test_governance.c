@@ -317,6 +317,13 @@ static void an_adoption_ends_the_mode_reveal(void **unused)
     name_kernel();
     level();
     assert_true(has("/governance"));
+    level();
+    assert_int_equal(value_at("/settings").data[0], CONFIG_MODE_INBOX);
+
+    /* As under a kernel of an earlier release, after which the same governance is not adopted again. */
+    durable_write(storage(), durable_path("/settings"), 0,
+                  (struct bytes){&(uint8_t){CONFIG_MODE_REVEAL}, 1});
+    level();
     assert_int_equal(value_at("/settings").data[0], CONFIG_MODE_INBOX);
     end();
 }

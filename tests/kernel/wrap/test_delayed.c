@@ -274,13 +274,13 @@ static void decide(struct blob *body, uint8_t tag, unsigned scope)
     blob_free(body);
 }
 
-static void decide_mode(enum poster_mode mode)
+static void decide_mode(enum poster_mode mode, uint8_t number)
 {
     struct blob body = {0};
 
     blob_little(&body, (uint64_t)twin.rig.level, 4);
     chain_settings(&body, mode);
-    body.data[body.len - 8] = 1; /* the number of the change */
+    body.data[body.len - 8] = number;
     decide(&body, 5, 15);
 }
 
@@ -318,12 +318,28 @@ static void the_committee_can_choose_dal_but_not_reveal(void **state)
 {
     (void)state;
     begin();
-    decide_mode(POSTER_REVEAL);
+    decide_mode(POSTER_REVEAL, 1);
     run_levels(14 * TIMEOUT + 3);
     assert_int_equal(machine_value(twin.rollup, "/dsn/mode").data[0], POSTER_INBOX);
-    decide_mode(POSTER_DAL);
+    decide_mode(POSTER_DAL, 1);
     run_levels(14 * TIMEOUT + 3);
     assert_int_equal(machine_value(twin.rollup, "/dsn/mode").data[0], POSTER_DAL);
+}
+
+/* The return to the inbox is change 1. */
+static void a_governed_committee_cannot_choose_reveal_again(void **state)
+{
+    (void)state;
+    committee.mode = POSTER_REVEAL;
+    committee.chain.is_governed = true;
+    begin();
+    twin_level();
+    decide_mode(POSTER_REVEAL, 2);
+    twin_level();
+    assert_false(rollup_has("/dsn/settings/next"));
+    decide_mode(POSTER_DAL, 2);
+    twin_level();
+    assert_true(rollup_has("/dsn/settings/next"));
 }
 
 int run_delayed_tests(void)
@@ -340,6 +356,7 @@ int run_delayed_tests(void)
         STORY(a_preblock_of_the_future_waits_and_items_do_not),
         STORY(the_committee_cannot_change_the_kernel),
         STORY(the_committee_can_choose_dal_but_not_reveal),
+        STORY(a_governed_committee_cannot_choose_reveal_again),
     };
 
     return cmocka_run_group_tests_name("delayed", tests, NULL, NULL);

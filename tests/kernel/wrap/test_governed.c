@@ -134,6 +134,36 @@ static void a_guest_adopts_a_governance_by_an_upgrade(void **state)
     assert_true(is_replaced());
 }
 
+static void an_adoption_ends_the_mode_reveal(void **state)
+{
+    (void)state;
+    committee.mode = POSTER_REVEAL;
+    committee.chain.is_governed = false;
+    begin();
+    committee.chain.is_governed = true;
+    install_through_l1(wrap_guest(2, 0, &committee));
+    assert_int_equal(machine_value(twin.rollup, "/dsn/mode").data[0], POSTER_REVEAL);
+    order_log();
+    twin_level();
+    assert_int_equal(machine_value(twin.rollup, "/dsn/mode").data[0], POSTER_INBOX);
+    committee.mode = POSTER_INBOX;
+    submit_text("through the inbox");
+    order_log();
+    assert_int_equal(twin_number("/dsn/index"), 2);
+}
+
+/* The kernel is packed without the field, so the governance stays. */
+static void a_new_committee_does_not_bring_the_mode_reveal(void **state)
+{
+    (void)state;
+    begin();
+    successor.mode = POSTER_REVEAL;
+    install_through_l1(wrap_guest(1, WRAPPED_NEW_COMMITTEE, &successor));
+    run_levels(TIMEOUT + 2);
+    assert_true(is_replaced() && rollup_has("/dsn/governance"));
+    assert_int_equal(machine_value(twin.rollup, "/dsn/mode").data[0], POSTER_INBOX);
+}
+
 static void a_chain_that_the_guest_has_installed_meanwhile_does_not_begin_again(void **state)
 {
     (void)state;
@@ -159,6 +189,8 @@ int run_governed_tests(void)
         GOVERNED(a_busy_guest_delays_no_replacement),
         GOVERNED(the_guest_gets_every_transfer_but_the_decisions),
         GOVERNED(a_guest_adopts_a_governance_by_an_upgrade),
+        GOVERNED(an_adoption_ends_the_mode_reveal),
+        GOVERNED(a_new_committee_does_not_bring_the_mode_reveal),
         GOVERNED(a_chain_that_the_guest_has_installed_meanwhile_does_not_begin_again),
     };
 
