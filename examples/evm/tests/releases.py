@@ -141,7 +141,8 @@ def upgrade(world, commit, old_recovery_gas):
         cluster = stage.new_members()
         rollup = evm.EvmRollup(cluster)
         rollup.example = example
-        rollup.setup = evm.setup_text((example / evm.SETUP.name).read_text(), stored_bytes=8000, upgrade_notice=0)
+        # The first blocks have a deposit, and must stay until the second gateway has read them.
+        rollup.setup = evm.setup_text((example / evm.SETUP.name).read_text(), stored_bytes=40_000, upgrade_notice=0)
         rollup.originate()
         cluster.start_all("--init", "--bridge-node-url", rollup.url)
         rollup.start_sequencer()
