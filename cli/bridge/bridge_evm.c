@@ -324,6 +324,30 @@ static bool is_transaction(struct bytes data)
     return data.data[0] < 0x70 || data.data[0] >= 0xc0;
 }
 
+static json_int_t head_level(struct session *session)
+{
+    json_t *json = session_ask(session, "/global/block/head/level", NULL);
+    const json_int_t level = json_integer_value(json);
+
+    json_decref(json);
+    return level;
+}
+
+/* The message must follow its fee. octez-client waits for the deposit's block, but the local L1 answers at once, and
+ * can put a later message of its batcher first. */
+static void pay_fee(struct session *session, const struct forced *forced)
+{
+    const uint64_t deadline = clock_now_us() + session->settings.timeout;
+
+    send_deposit(session, forced->fee_address, FEE_MUTEZ);
+    if (!session_is_local(session)) return;
+    /* The next block may have been under way already. */
+    const json_int_t included = head_level(session) + 2;
+    while (session->status == OK && clock_now_us() < deadline && !is_paid(session, forced) &&
+           head_level(session) < included)
+        usleep(PAUSE_US);
+}
+
 static void force_paid(struct session *session, struct bytes tagged)
 {
     const struct forced forced = forced_of(wallet_keccak(tagged.data + 1, tagged.len - 1));
@@ -333,7 +357,7 @@ static void force_paid(struct session *session, struct bytes tagged)
         await_outcome(session, &forced, earlier.block);
         return;
     }
-    if (!is_paid(session, &forced)) send_deposit(session, forced.fee_address, FEE_MUTEZ);
+    if (!is_paid(session, &forced)) pay_fee(session, &forced);
     bridge_guest_send(session, tagged);
     if (session->status != OK) return;
     printf("transaction 0x%s\n", forced.hash);
