@@ -53,6 +53,7 @@ nav:
   - Use the EVM:
       - docs/build/evm.md
       - docs/build/evm-fees.md
+      - docs/operate/evm.md
       - docs/reference/evm-chain.md
       - docs/reference/evm-gateway.md
   - Write an application:
@@ -78,12 +79,14 @@ nav:
       - docs/operate/elections.md
   - Run a rollup:
       - docs/operate/tezos.md
+      - docs/operate/governance.md
       - docs/operate/sequencer.md
       - docs/operate/state-copy.md
       - docs/operate/observer.md
   - Keep it running:
       - docs/operate/upgrading.md
       - docs/operate/runbook.md
+      - docs/operate/lost-committee.md
   - Reference:
       - docs/reference/http.md
       - docs/reference/grpc.md
@@ -118,6 +121,7 @@ nav:
       - docs/spec/verification.md
       - docs/spec/kernel.md
       - docs/spec/upgrades.md
+      - docs/spec/governance.md
       - docs/spec/tables.md
       - docs/spec/guest-inbox.md
       - docs/spec/wrapper.md

@@ -3,7 +3,7 @@
 
   rooms       whoever is outside a room includes only its door, and only doors that the room's row names
   names       inside a room no file repeats the room's name; include guards carry the path; own header first
-  dead files  a room's meson.build names every .c file of the room
+  dead files  a room's meson.build, or scripts/build_kernel.sh, names every .c file of the room
   calls       functions that overrun, truncate in silence or start a shell
   size        functions of at most 70 lines, files of at most 700 (scripts/check/lint_long.txt: may only shrink)
   text        no tabs, no trailing blanks, no leftover markers, no // comments, no paths of one machine;
@@ -25,9 +25,9 @@ CHECKS_PER_1000 = 30
 # A room's door is the header for everybody else; in common/ itself each tool is its own door. Nobody includes
 # a program. Freestanding rooms also run without an operating system or must not notice one.
 ROOMS = [
-    ("agreed", "common/format", "format.h lanes.h seat_terms.h upgrade_records.h", ""),
+    ("agreed", "common/format", "format.h governance.h lanes.h seat_terms.h upgrade_records.h", ""),
     ("agreed", "common/wallet", "wallet.h", "common/format"),
-    ("agreed", "common/tables", "tables.h", "common/format common/wallet"),
+    ("agreed", "common/tables", "tables.h record.h", "common/format common/wallet"),
     ("agreed", "common/wrapped", "wrapped.h", "common/format"),
     ("shared", "common", "*.h", "agreed"),
     ("shared", "common/crypto", "hash_pages.h", "agreed"),
@@ -74,7 +74,7 @@ ROOMS = [
     ("programs", "sequencer/plan", "plan.h", "agreed shared rollup-kernel/host"),
     ("programs", "sequencer/source", "source.h", "agreed shared clients/grpc/members sequencer/plan"),
     ("programs", "sequencer/rollup", "rollup.h", "agreed shared rollup-kernel/host"),
-    ("programs", "cli", "-", "agreed shared clients/grpc clients/grpc/members consensus/node consensus/signer observer/archive rollup-kernel/host sequencer/rollup"),
+    ("programs", "cli", "-", "agreed shared clients/grpc clients/grpc/members consensus/history consensus/node consensus/signer observer/archive rollup-kernel/host sequencer/rollup"),
     ("programs", "sequencer/chain", "chain.h", "agreed shared sequencer/plan sequencer/rollup"),
     ("programs", "sequencer/posting", "posting.h", "agreed shared sequencer/source sequencer/rollup sequencer/chain"),
     ("programs", "sequencer/outcomes", "outcomes.h", "agreed shared"),
@@ -83,7 +83,8 @@ ROOMS = [
     ("programs", "sequencer/ahead", "ahead.h", "agreed shared rollup-kernel/host sequencer/plan sequencer/source sequencer/rollup sequencer/chain sequencer/outcomes sequencer/calls"),
     ("programs", "sequencer/feeder", "feeder.h", "agreed shared rollup-kernel/host sequencer/source sequencer/rollup"),
     ("programs", "devnet/committee", "*.h", "agreed shared rollup-kernel/host sequencer/plan sequencer/source"),
-    ("programs", "sequencer", "-", "agreed shared clients/grpc/members rollup-kernel/host devnet/l1 devnet/committee sequencer/source sequencer/rollup sequencer/chain sequencer/posting sequencer/ahead sequencer/rows"),
+    ("programs", "sequencer", "sequencer.h settings.h kernel_flag.h scratch.h", "agreed shared clients/grpc/members rollup-kernel/host sequencer/source sequencer/rollup sequencer/chain sequencer/posting sequencer/ahead sequencer/rows"),
+    ("programs", "devnet/mocks", "mocks.h", "agreed shared rollup-kernel/host devnet/l1 devnet/committee sequencer"),
 ]
 FREESTANDING_ROOMS = ("common/format", "common/wallet", "common/wrapped", "consensus/order", "consensus/core", "consensus/succession",
                       "common/tables", "rollup-kernel/application", "rollup-kernel/kernel")
@@ -154,6 +155,7 @@ def check_rooms(sources):
     """The table: a row names only what stands above it. The folders: a meson.build that names every .c file."""
     print(f"{'floor':<10} {'room':<21} {'door':<13} may include")
     above = set()
+    in_kernels = subprocess.check_output(["scripts/build_kernel.sh", "--sources"], text=True).split()
     for row in ROOMS:
         floor, room, door, below = row
         print(f"{floor:<10} {room:<21} {door:<13} {below or 'nothing'}")
@@ -166,7 +168,7 @@ def check_rooms(sources):
             report(room, 1, "a room without a meson.build")
             continue
         built = read(f"{room}/meson.build")
-        for path in sources:
+        for path in sorted({*sources} - {*in_kernels}):
             if path.endswith(".c") and room_of(path) == row and f"'{path[len(room) + 1:]}'" not in built:
                 report(path, 1, f"a dead file: {room}/meson.build does not name it")
 
@@ -192,9 +194,11 @@ def check_file(path, room, lines):
             other = room_of(included)
             if not os.path.exists(included) or not other:
                 report(path, number, f'"{included}" is not a path from the root into a room')
+            elif (path, included) == ("sequencer/main.c", "devnet/mocks/mocks.h"):
+                pass  # the program stands above both its library and the imitations
             elif other != room and not {other[0], other[1]} & set(below.split()):
                 report(path, number, f'{folder} may not include {other[1]} ("{included}")')
-            elif included.startswith("devnet/") and not path.startswith("devnet/") and path != "sequencer/main.c":
+            elif included.startswith("devnet/") and not path.startswith("devnet/"):
                 report(path, number, f'only sequencer/main.c may include an imitation ("{included}")')
             elif other != room and not {"*.h", included[len(other[1]) + 1:]} & set(other[2].split()):
                 report(path, number, f'"{included}" is inside {other[1]}, whose door is {other[2]}')

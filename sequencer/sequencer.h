@@ -53,6 +53,7 @@ struct sequencer_options {
     const char *calls_directory;   /* the same for spent calls */
     uint64_t outcome_bytes_max;
     struct wakeups_settings wakeups;
+    uint32_t replays; /* as in struct cursor_history */
 };
 
 /* Begins to work. Never NULL. */
@@ -93,6 +94,7 @@ void sequencer_submit(struct sequencer *sequencer,
 void sequencer_advance_clock(struct sequencer *sequencer, const struct wallet_call *like);
 
 const struct committee *sequencer_committee(const struct sequencer *sequencer);
+uint32_t sequencer_replays(const struct sequencer *sequencer);
 namespace_t sequencer_namespace(const struct sequencer *sequencer);
 struct rollup_client *sequencer_rollup(struct sequencer *sequencer);
 
@@ -115,6 +117,10 @@ struct guest_fate sequencer_guest_fate(const struct sequencer *sequencer,
 
 /* Why the rollup will apply no pre-block that is ordered now, on L1 or in the optimistic state; NULL if it will. */
 const char *sequencer_closed(const struct sequencer *sequencer);
+bool sequencer_may_change_chain(const struct sequencer *sequencer);
+
+/* True in the last hour before our committee is replaced, or in the second half of a shorter wait. What is ordered then might not reach L1, so nothing is admitted. */
+bool sequencer_is_retiring(const struct sequencer *sequencer);
 
 /* The rollup's address, of DA_ADDRESS_BYTES; NULL: not known yet. */
 const uint8_t *sequencer_address(const struct sequencer *sequencer);

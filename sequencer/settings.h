@@ -35,6 +35,8 @@ struct settings {
     struct config_list kernel_state;
     char *preimages;
     char *parameters;
+    char *governance;
+    uint32_t mock_bridge_timeout;
     char *setup;
     struct wrap_flags wrapping;
     char *data_dir;

@@ -1,7 +1,7 @@
 /* Whether strangers can buy the power to replace a rollup's kernel (docs/spec/elections.md#terms).
  *
- * Terms that are not guarded only declare that every rollup is wrapped, and nodes cannot check that. So each command that has
- * both a network and a kernel checks it here. All of this is as of the newest known handover, and asks no member. */
+ * Terms that are not guarded only declare that every rollup is wrapped or governed, and nodes cannot check that. So each command
+ * that has both a network and a kernel checks it here. All of this is as of the newest known handover, and asks no member. */
 #ifndef CLI_COMMITTEE_FOR_SALE_H
 #define CLI_COMMITTEE_FOR_SALE_H
 
@@ -33,7 +33,7 @@ enum replacement {
     REPLACEMENT_ALWAYS,
 };
 
-enum replacement replacement_of_kernel(struct bytes wasm);
+enum replacement replacement_of_kernel(struct bytes wasm, bool is_governed);
 
 #define SALE_DANGER            "the buyers could replace the kernel and take all deposits"
 #define SALE_DANGER_IF_ALLOWED "if this custom kernel calls dsn_allow_upgrades, " SALE_DANGER

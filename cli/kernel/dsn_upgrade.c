@@ -1,4 +1,4 @@
-/* dsn upgrade: a quorum announces another kernel (rollup-kernel/kernel/upgrade.h, proposal.h). It runs when a handover names it. */
+/* dsn upgrade: a quorum or the governance announces another kernel (rollup-kernel/kernel/upgrade.h, proposal.h). It runs when a handover names it. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -8,6 +8,7 @@
 #include "cli/bridge/halt.h"
 #include "cli/committee/for_sale.h"
 #include "cli/connect.h"
+#include "cli/kernel/decision.h"
 #include "cli/kernel/kernel_warn.h"
 #include "cli/kernel/next_kernel.h"
 #include "cli/kernel/proposal.h"
@@ -22,16 +23,25 @@ struct flags {
     char *kernel;
     bool without_undo;
     bool force;
+    struct decision_flags decision;
 };
 
 #define FIELD(member) offsetof(struct flags, member)
 
 static const struct config_field propose_fields[] = {
     PROPOSAL_HEAD_FIELDS("announcement"),
-    {"kernel", CONFIG_STRING, FIELD(kernel), NULL, 0, 0, NULL,
+    {"kernel", CONFIG_STRING, FIELD(kernel), "", 0, 0, NULL,
      "the new kernel.wasm; none: cancel the last announcement", 0},
     WITHOUT_UNDO_FIELD(struct flags),
-    PROPOSAL_OUTPUT_FIELD,
+    PROPOSAL_FIELD(output, CONFIG_STRING, "", 0, "file to write; required for a quorum", 'o'),
+    {"governance", CONFIG_STRING, FIELD(decision.governance), "", 0, 0, NULL,
+     "the rollup's governance (KT1...), whose transfer to print; needs --rollup-node-url", 0},
+    {"committee_next", CONFIG_STRING, FIELD(decision.committee_next), "", 0, 0, NULL,
+     "in place of --kernel: committee.json that replaces the committee; none: cancel that", 0},
+    {"namespace", CONFIG_U32, FIELD(decision.namespace), "0", 0, NAMESPACES_MAX - 1, NULL,
+     "the rollup's namespace in --committee-next", 0},
+    {"rollup_type", CONFIG_STRING, FIELD(decision.rollup_type), "", 0, 0, NULL,
+     "the rollup's Michelson type; empty: that of bridge version 2 or later, or else bytes", 0},
     PROPOSAL_NODE_FIELDS("",
                          "rollup node that shows whether the rollup would activate the kernel; "
                          "empty: only dsn upgrade post checks that"),
@@ -47,7 +57,7 @@ static const struct config_field sign_fields[] = {
 };
 
 static const struct config_field post_fields[] = {
-    PROPOSAL_COMMITTEE_FIELD,
+    PROPOSAL_FIELD(committee, CONFIG_STRING, "", 0, "committee.json, for UPGRADE.json", 0),
     {"kernel", CONFIG_STRING, FIELD(kernel), NULL, 0, 0, NULL, "the next kernel.wasm, or none", 0},
     WITHOUT_UNDO_FIELD(struct flags),
     PROPOSAL_EPOCH_FIELD,
@@ -58,7 +68,8 @@ static const struct config_field post_fields[] = {
 
 static const struct config_program propose_program = PROPOSAL_PROGRAM(
     "dsn upgrade propose",
-    "Writes the announcement of a new kernel, which a quorum of members must sign.",
+    "Writes the announcement of a new kernel, which a quorum of members must sign. With "
+    "--governance, prints the transfer that announces it, or that replaces the committee.",
     propose_fields,
     NULL,
     0);
@@ -71,9 +82,10 @@ static const struct config_program sign_program = PROPOSAL_PROGRAM(
     1);
 static const struct config_program post_program = PROPOSAL_PROGRAM(
     "dsn upgrade post",
-    "Posts a signed announcement and the kernel's pages to L1. Repeating it only costs fees.",
+    "Posts a signed announcement and the kernel's pages to L1. Without a file, posts only the "
+    "pages of the kernel that is announced. Repeating it only costs fees.",
     post_fields,
-    "UPGRADE.json",
+    "[UPGRADE.json]",
     1);
 
 /* ---- the body -------------------------------------------------------------------------------- */
@@ -215,6 +227,23 @@ static enum status read_proposed(struct kernel *ret_kernel,
         flags->without_undo ? ", or was proposed without " WITHOUT_UNDO_FLAG : "");
 }
 
+/* What the rollup node has said. */
+static struct deciders deciders;
+
+static enum status ask_deciders(const struct flags *flags,
+                                const char *rollup,
+                                struct error_line *error)
+{
+    const struct server node = proposal_node(&flags->shared);
+    uint8_t address[L1_HASH_BYTES];
+
+    if (node.url[0] == '\0' || base58_decode(address, BASE58_ROLLUP, rollup) != OK)
+        return error_line_set(error, ERR_CONFIG, "that needs --rollup-node-url of this rollup");
+    const enum status status = ask_is_node_of(&node, address, error);
+    return status == OK ? deciders_ask(&deciders, &node, "head", flags->shared.prefix, error)
+                        : status;
+}
+
 /* False, with a line, if no node of that rollup says. */
 static bool ask_needs_section(bool *ret_needs,
                               const struct flags *flags,
@@ -222,11 +251,8 @@ static bool ask_needs_section(bool *ret_needs,
                               struct error_line *error)
 {
     const struct server node = proposal_node(&flags->shared);
-    uint8_t address[L1_HASH_BYTES];
 
-    (void)error_line_set(error, OK, "that needs --rollup-node-url of this rollup");
-    if (node.url[0] == '\0' || base58_decode(address, BASE58_ROLLUP, rollup) != OK ||
-        ask_is_node_of(&node, address, error) != OK ||
+    if (ask_deciders(flags, rollup, error) != OK ||
         ask_kernel(ret_needs, pack_runs_trial, &node, "head", error) != OK)
         return false;
     if (!*ret_needs) return true;
@@ -261,6 +287,39 @@ static enum status check_is_taken(const struct config_program *program,
                           flags->kernel);
 }
 
+static void warn_of_change(const struct config_program *program, const struct kernel *kernel)
+{
+    struct error_line line;
+
+    if (kernel->data != NULL &&
+        deciders_describe_upgrade(&line, view_of(kernel), deciders.is_governed))
+        fprintf(stderr, "%s: warning: %s\n", program->name, line.text);
+}
+
+/* An upgrade may be packed without --bridge, so dsn kernel pack cannot compare its governance with that. */
+static enum status check_announcement(const struct config_program *program,
+                                      const struct kernel *kernel,
+                                      const struct flags *flags,
+                                      const char *rollup,
+                                      struct error_line *error)
+{
+    uint8_t contract[L1_HASH_BYTES];
+    const struct rollup_values *values = &deciders.rollup.values;
+    const bool is_of_quorum = program == &post_program || flags->decision.governance[0] == '\0';
+
+    if (is_of_quorum && ask_deciders(flags, rollup, error) == OK && deciders.is_governed)
+        return error_line_set(error, ERR_CONFIG,
+                              "a governed rollup ignores a quorum's announcements; expected dsn "
+                              "upgrade propose --governance %s",
+                              contract_text(values->governance).text);
+    if (kernel->data != NULL && pack_read_governance(contract, view_of(kernel)) &&
+        (values->present & ROLLUP_BRIDGE) != 0 &&
+        memcmp(contract, values->bridge, L1_HASH_BYTES) == 0)
+        return error_line_set(error, ERR_CONFIG, "--kernel: its governance is the rollup's bridge");
+    warn_of_change(program, kernel);
+    return check_is_taken(program, kernel, flags, rollup, error);
+}
+
 static enum status write_body(struct writer *writer, const void *context, struct error_line *error)
 {
     const struct flags *flags = context;
@@ -268,7 +327,7 @@ static enum status write_body(struct writer *writer, const void *context, struct
     enum status status = read_kernel(&kernel, flags, error);
 
     if (status == OK)
-        status = check_is_taken(&propose_program, &kernel, flags, flags->shared.rollup, error);
+        status = check_announcement(&propose_program, &kernel, flags, flags->shared.rollup, error);
     if (status == OK) {
         const struct digest root = root_of(&kernel, NULL);
 
@@ -294,15 +353,55 @@ static void warn_of_sale(const struct config_program *program, const struct flag
         fprintf(stderr, "%s: warning: %s; " SALE_DANGER "\n", program->name, sale.line.text);
 }
 
+static void warn_of_undo(const struct config_program *program, const struct kernel *kernel)
+{
+    if (next_kernel_is_without_undo(view_of(kernel)))
+        fprintf(stderr, "%s: warning: " WITHOUT_UNDO_WARNING "\n", program->name);
+}
+
+static enum status decide(const struct flags *flags, bool has_kernel, struct error_line *error)
+{
+    struct kernel kernel = {0};
+    enum status status = ask_deciders(flags, flags->shared.rollup, error);
+
+    if (status == OK) status = decision_check_sender(&deciders, &flags->decision, error);
+    if (status == OK && has_kernel) status = read_kernel(&kernel, flags, error);
+    if (status == OK)
+        status = check_announcement(&propose_program, &kernel, flags, flags->shared.rollup, error);
+    if (status == OK) warn_of_undo(&propose_program, &kernel);
+    if (status == OK)
+        status = decision_print(&deciders, &flags->shared, &flags->decision, root_of(&kernel, NULL),
+                                error);
+    free(kernel.data);
+    return status;
+}
+
+static enum status propose(struct proposal *proposal, const void *context, struct error_line *error)
+{
+    const struct flags *flags = context;
+    const bool has_kernel = flags->kernel[0] != '\0';
+
+    if (has_kernel == (flags->decision.committee_next[0] != '\0'))
+        return error_line_set(error, ERR_CONFIG, "--kernel: %s",
+                              has_kernel ? "not with --committee-next" : "required");
+    if (flags->decision.governance[0] != '\0') return decide(flags, has_kernel, error);
+    if (has_kernel && flags->shared.output[0] != '\0')
+        return proposal_propose(proposal, flags, error);
+    return error_line_set(error, ERR_CONFIG, "--%s: required",
+                          has_kernel ? "output" : "governance");
+}
+
 static enum status sign(struct proposal *proposal, const void *context, struct error_line *error)
 {
     const struct flags *flags = context;
     struct kernel kernel;
     const enum status status = read_proposed(&kernel, proposal, flags, error);
 
-    if (status == OK && next_kernel_is_without_undo(view_of(&kernel)))
-        fprintf(stderr, "%s: warning: " WITHOUT_UNDO_WARNING "\n", sign_program.name);
-    if (status == OK) warn_of_sale(&sign_program, flags);
+    if (status == OK) {
+        warn_of_undo(&sign_program, &kernel);
+        warn_of_change(&sign_program, &kernel);
+        warn_of_sale(&sign_program, flags);
+    }
     free(kernel.data);
     return status == OK ? proposal_sign(proposal, flags, error) : status;
 }
@@ -319,9 +418,41 @@ static enum status inject(const struct flags *flags, json_t *list, struct error_
     return OK;
 }
 
+/* The rollup keeps a page only while its kernel is announced. */
+static enum status post_pages(const struct flags *flags, struct error_line *error)
+{
+    const struct server node = proposal_node(&flags->shared);
+    struct proposal announced = {.path = "the rollup's announcement"};
+    const struct digest *root = &deciders.rollup.values.upgrade.root;
+    struct kernel kernel;
+
+    if (ask_address(announced.address, &node, error) != OK ||
+        deciders_ask(&deciders, &node, "head", flags->shared.prefix, error) != OK)
+        return connect_failure(&node);
+    if (digest_is_zero(root))
+        return error_line_set(
+            error, ERR_CONFIG,
+            "no kernel is announced; expected UPGRADE.json, or first the governance's transfer");
+    struct messages messages = {announced.address, json_array()};
+    memcpy(announced.body + ROOT_AT, root, sizeof *root);
+    enum status status = read_proposed(&kernel, &announced, flags, error);
+    if (status == OK) (void)root_of(&kernel, &messages);
+    if (status == OK) status = inject(flags, messages.list, error);
+    free(kernel.data);
+    json_decref(messages.list);
+    return status;
+}
+
 static enum status post(struct proposal *proposal, const void *context, struct error_line *error)
 {
     const struct flags *flags = context;
+
+    if (proposal->path == NULL && flags->shared.committee[0] == '\0')
+        return post_pages(flags, error);
+    if (proposal->path == NULL || flags->shared.committee[0] == '\0')
+        return error_line_set(error, ERR_CONFIG,
+                              proposal->path == NULL ? "expected UPGRADE.json"
+                                                     : "--committee: required");
     struct messages messages = {proposal->address, json_array()};
     uint8_t bytes[INBOX_MESSAGE_BYTES_MAX];
     struct writer writer = writer_make(bytes, sizeof bytes);
@@ -330,7 +461,7 @@ static enum status post(struct proposal *proposal, const void *context, struct e
     enum status status = read_proposed(&kernel, proposal, flags, error);
     if (status == OK) status = proposal_write(proposal, &writer, &flags->shared, error);
     if (status == OK)
-        status = check_is_taken(&post_program, &kernel, flags, proposal->rollup, error);
+        status = check_announcement(&post_program, &kernel, flags, proposal->rollup, error);
     if (status == OK) {
         warn_of_sale(&post_program, flags);
         (void)root_of(&kernel, &messages);
@@ -346,7 +477,7 @@ int dsn_upgrade_propose(int argc, char **argv)
 {
     struct flags flags = {0};
 
-    return proposal_command(&flags, &kind, &propose_program, proposal_propose, argc, argv);
+    return proposal_command(&flags, &kind, &propose_program, propose, argc, argv);
 }
 
 int dsn_upgrade_sign(int argc, char **argv)

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 
 #include "cli/dsn.h"
+#include "cli/kernel/deciders.h"
 #include "cli/kernel/local_trial.h"
 #include "cli/kernel/migration_status.h"
 #include "cli/kernel/next_kernel.h"
@@ -98,19 +99,10 @@ static enum status ask_rollup(struct local_trial *trial,
                               const char *block,
                               struct error_line *error)
 {
-    char path[TEZOS_PATH_BYTES];
-    size_t len;
-    json_t *json = ask(node, "/global/smart_rollup_address", NULL, error);
+    struct writer schemes = writer_make(&trial->schemes, sizeof trial->schemes);
 
-    if (json == NULL) return ERR_IO;
-    const bool is_address = rollup_read_address(trial->address, json);
-    json_decref(json);
-    if (!is_address) return error_line_set(error, ERR_IO, "%s: names no rollup", node->flag);
-    json = ask(node, tezos_durable_path(path, TEZOS_VALUE, block, "/wallets"), NULL, error);
-    if (json == NULL) return ERR_IO;
-    (void)rollup_read_hex(&trial->schemes, &len, sizeof trial->schemes, json);
-    json_decref(json);
-    return OK;
+    if (ask_address(trial->address, node, error) != OK) return ERR_IO;
+    return ask_stored(&schemes, node, block, "", "/wallets", error) == ERR_IO ? ERR_IO : OK;
 }
 
 /* ---- the rehearsal --------------------------------------------------------------------------- */
@@ -187,6 +179,7 @@ static enum status rehearse(const struct flags *flags, struct bytes wasm, struct
     struct local_trial trial = {.kernel = wasm};
     struct durable *before = NULL, *after = NULL;
     char block[ROLLUP_HASH_BYTES];
+    struct deciders deciders;
     uint32_t levels;
     enum status status = check_file(wasm, flags->kernel, error);
 
@@ -199,6 +192,9 @@ static enum status rehearse(const struct flags *flags, struct bytes wasm, struct
     }
     trial.before = before;
     if (status == OK) status = check_succession(&trial, error);
+    if (status == OK) status = deciders_ask(&deciders, &node, block, "", error);
+    if (status == OK && deciders_describe_upgrade(error, wasm, deciders.is_governed))
+        printf("warning: %s\n", error->text);
     if (status == OK) status = local_trial_run(&after, &levels, &trial, error);
     if (status == OK) {
         print_migration(before, after, levels);

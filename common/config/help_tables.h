@@ -10,7 +10,8 @@ static const struct help_group {
     const char *heading;
     const char *patterns[HELP_PATTERNS_MAX];
 } help_groups[] = {
-    {"listening addresses", {"*_listen", "grpc_proxy", "*_addr", "rpc_port"}},
+    {"listening addresses",
+     {"*_listen", "grpc_proxy", "*_addr", "rpc_port", "sequencer_port", "rollup_port"}},
     {"connections to other programs", {"*_url", "bridge_log", "ipfs_api", "ipfs_gateway"}},
     {"retention", {"retain*", "keep*"}},
     {"L1 capacity and fees", {"backlog_*", "*fee_*", "batching_keys"}},
@@ -20,7 +21,7 @@ static const struct help_group {
     {"consensus tuning",
      {"commit_rule", "*_delay_m??", "anchor_*", "idle_delay", "retry_delay", "batch_*",
       "congestion"}},
-    {"development and tests", {"mock_*", "link_delay", "faults"}},
+    {"development and tests", {"mock_*", "link_delay", "faults", "funded"}},
 };
 
 /* What a text or a list stands for, by the first row with a matching pattern. Without one it is TEXT. Completion offers files
@@ -46,7 +47,8 @@ static const struct help_value {
     {.name = "HOST", .patterns = {"*_addr", "*host"}},
     {.name = "SUBNET", .patterns = {"trusted_proxy"}},
     {.name = "ADDRESS",
-     .patterns = {"rollup", "rollup_address", "bridge", "contract", "bonds", "owner"}},
+     .patterns = {"rollup", "rollup_address", "bridge", "contract", "bonds", "owner",
+                  "governance"}},
     {.name = "ACCOUNT", .patterns = {"source", "publishers", "fee_accounts"}},
     {.name = "HEX", .patterns = {"parameters", "signed", "status", "test_censor"}},
     {.name = "PATH", .patterns = {"prefix", "bridge_log", "kernel_state"}},
@@ -77,6 +79,9 @@ static const struct help_example {
     {"dsn-spammer", "--rate 2000 --size 512 --duration 10s"},
     {"dsn dev", "--data-dir net"},
     {"dsn dev", "--kernel build/kernel.wasm --block-time 200ms"},
+    {"dsn dev", "--kernel build/kernel.wasm --funded"},
+    {"dsn advance", "1d"},
+    {"dsn rewind", "12"},
     {"dsn keygen", "--output alice.key"},
     {"dsn bond originate", "--committee committee.json --source alice"},
     {"dsn bond prove", "--committee committee.json --contract KT1... --owner tz1... --key "

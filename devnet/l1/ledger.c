@@ -1,11 +1,14 @@
 #include "devnet/l1/ledger.h"
 
 #include <errno.h>
+#include <limits.h>
 #include <stdlib.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "common/format/governance.h"
 #include "common/wrapped/wrapped.h"
+#include "devnet/l1/journal_times.h"
 #include "devnet/l1/outbox_message.h"
 
 #define OUTBOX CONTRACT_ROOT "/outbox"
@@ -45,6 +48,7 @@ struct ledger {
     bool has_bridge;
     struct contract contract;
     FILE *journal; /* operations as they are in memory */
+    char journal_path[PATH_MAX];
     size_t count;
     struct operation *operations[LEDGER_OPERATIONS_MAX];
     struct operation automatic[LEDGER_EXECUTIONS_MAX]; /* of the last block */
@@ -192,7 +196,8 @@ static const char *enqueue(struct ledger *ledger, const struct operation *operat
     if (ledger->count == LEDGER_OPERATIONS_MAX) return "too many operations wait";
     if (ledger->journal != NULL && operation->kind == TRANSFER &&
         (fwrite(operation, sizeof *operation, 1, ledger->journal) != 1 ||
-         fflush(ledger->journal) != 0))
+         fflush(ledger->journal) != 0 ||
+         !journal_times_note(ledger->journal_path, sizeof *operation)))
         return "the journal cannot be written";
     struct operation *copy = malloc(sizeof *copy);
     CHECK(copy != NULL);
@@ -521,6 +526,15 @@ static uint32_t version_for(struct bytes kernel)
                : 1;
 }
 
+/* A new rollup begins with the first committee again, and without announcements. */
+static bool is_decision(const struct operation *transfer)
+{
+    const size_t len = u64_minus(transfer->len, 2 + 2 * L1_HASH_BYTES + L1_ACCOUNT_BYTES);
+    struct bytes body;
+
+    return governance_decode(&body, (struct bytes){transfer->data + 2, len}) != GOVERNANCE_NONE;
+}
+
 enum status ledger_open(struct ledger **ret_ledger,
                         const struct ledger_options *options,
                         const struct rollup_identity *rollup,
@@ -552,11 +566,19 @@ enum status ledger_open(struct ledger **ret_ledger,
     }
     notice_wrapper(ledger, head);
     while (journal != NULL && fread(&operation, sizeof operation, 1, journal) == 1)
-        if (operation.kind == TRANSFER && operation.len <= sizeof operation.data)
+        if (operation.kind == TRANSFER && operation.len <= sizeof operation.data &&
+            !is_decision(&operation))
             (void)enqueue(ledger, &operation);
     ledger->journal = journal;
+    if (journal != NULL) (void)snprintf(ledger->journal_path, PATH_MAX, "%s", options->journal);
     *ret_ledger = ledger;
     return OK;
+}
+
+enum status ledger_cut_journal(const char *journal, uint64_t time_ms, struct error_line *error)
+{
+    if (journal_times_cut(journal, sizeof(struct operation), time_ms)) return OK;
+    return error_line_set(error, ERR_IO, "%s: %s", journal, strerror(errno));
 }
 
 void ledger_close(struct ledger *ledger)

@@ -5,6 +5,7 @@
 #   make test   its tests, natively; those in C under sanitizers
 #   make run    a rollup of its own, http://127.0.0.1:$(PORT), with the state ahead of L1. Each `make` beside it puts the new
 #               application in: it gets all transactions again, from the first on. `make clean` forgets them
+#   make run FUNDED=1   the same, with accounts that have funds, such as build/run/alice.key
 #   make run UPGRADE_FROM=old.wasm   a copy of that rollup, which gets its transactions under that kernel and then upgrades
 #
 # Its node, which plays L1 and the bridge for `dsn bridge`, is on $(ROLLUP_PORT).
@@ -40,18 +41,27 @@ build/kernel.wasm: application.c $(headers) $(kernel)
 
 sanitizers = $(shell echo 'int main(void) {}' | clang -x c -fsanitize=address - -o /dev/null 2>/dev/null && \
 	echo -fsanitize=address,undefined -fno-sanitize-recover)
-checked = clang -std=c17 -g -O1 -Wall -Wextra $(sanitizers) -I$(DSN)
+# So that a member that the application never sets does not count as lost data. Before clang 16, zeros need a second option.
+zeros = -ftrivial-auto-var-init=zero $(shell clang -ftrivial-auto-var-init=zero -fsyntax-only -x c /dev/null 2>/dev/null || \
+	echo -enable-trivial-auto-var-init-zero-knowing-it-will-be-removed-from-clang)
+checked = clang -std=c17 -g -O1 -Wall -Wextra $(sanitizers) -I$(DSN)/tests/application/checked/sdk -I$(DSN)
+# NAME.o, and NAME.ll with the types of its rows (tests/application/checked/rows.h).
+define compile_test
+for output in "-c -o build/$(1).o" "-w -S -emit-llvm -Xclang -disable-llvm-passes -o build/$(1).ll"; do \
+	$(checked) $(zeros) -DDSN_TEST_UNIT=in_$(1)_c $(2) $(1).c $$output || exit; done
+endef
 # An application may use any name, as in the kernel: where one of ours is the same, ours gets a prefix.
 names = llvm-nm --quiet --defined-only --extern-only --format=just-symbols $(1) | grep -v ':$$' | grep .
 build/test: application.c test.c $(headers) $(testing)
 	@mkdir -p build
 	@[ -n "$(sanitizers)" ] || echo "testing without sanitizers; install libclang-rt-dev to get them" >&2
-	@$(checked) -include $(DSN)/tests/application/variables.h -c application.c -o build/application.o
-	@$(checked) -c test.c -o build/test.o
+	@$(call compile_test,application,-include $(DSN)/tests/application/variables.h)
+	@$(call compile_test,test)
+	@python3 $(DSN)/scripts/kernel_row_types.py build/application.ll build/test.ll > build/row_types.c
 	@$(call names,$(testing)) > build/ours
 	@$(call names,build/application.o build/test.o) | grep -xFf build/ours | sed 's/.*/& dsn.&/' > build/renamed
 	@llvm-objcopy --redefine-syms build/renamed $(testing) build/testing.a
-	@$(checked) build/test.o build/application.o build/testing.a -lsodium -o $@
+	@$(checked) build/test.o build/application.o build/row_types.c build/testing.a -lsodium -o $@
 
 test: build/test
 	@WALLETS="$(WALLETS)" build/test && echo passed
@@ -91,9 +101,10 @@ endif
 run: build/kernel.wasm
 ifdef PORT_BASE
 	@$(call program,consensus/tools/dsn) dev --kernel $(if $(UPGRADE_FROM),$(UPGRADE_FROM) --upgrade-to) $< \
-		--parameters "$(PARAMETERS)" --data-dir build/run \
+		--parameters "$(PARAMETERS)" --data-dir build/run $(if $(filter-out 0,$(FUNDED)),--funded) \
 		--port-base $(PORT_BASE) --sequencer-port $(PORT) --rollup-port $(ROLLUP_PORT)
 else
+	$(if $(FUNDED),$(error FUNDED needs PORT_BASE, such as 64000))
 	$(if $(UPGRADE_FROM),$(error UPGRADE_FROM needs PORT_BASE, such as 64000))
 	@$(call program,sequencer/dsn-sequencer) --mock-consensus --mock-rollup --kernel $< --parameters "$(PARAMETERS)" \
 		--data-dir build/run --rpc-port $(PORT) --mock-rollup-port $(ROLLUP_PORT)

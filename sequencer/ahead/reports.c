@@ -3,6 +3,8 @@
 #include <inttypes.h>
 #include <stdio.h>
 
+#include "common/format/governance.h"
+
 /* The kernel's copies of /state, which a run that traps leaves behind. */
 static const char *const copies[] = {"/stage/outcomes", "/undo/outcomes"};
 
@@ -30,26 +32,26 @@ void reports_list_call(struct durable *list, const struct digest *hash)
 
 uint64_t reports_index(const struct durable *durable)
 {
-    struct bytes value;
+    struct reader reader = durable_reader(durable, "/state/cursor");
 
-    (void)durable_value(&value, durable, durable_path("/state/cursor"));
-    struct reader reader = reader_make(value.data, value.len);
     return reader_u64_be(&reader);
 }
 
 struct timers_summary reports_timers(const struct durable *durable)
 {
     struct timers_summary summary;
-    struct bytes value;
+    struct reader reader = durable_reader(durable, TIMERS_PATH);
 
-    (void)durable_value(&value, durable, durable_path(TIMERS_PATH));
-    struct reader reader = reader_make(value.data, value.len);
     summary.earliest = reader_u64(&reader);
     summary.last_id = reader_u64(&reader);
     summary.preblock = reader_u64(&reader);
     summary.count = reader_u64(&reader);
     summary.caught_up = reader_u64(&reader);
     summary.has_given_up = reader_u64(&reader);
+
+    /* The kernel stores the index that the application sees, which goes on across a replacement of the committee. */
+    reader = durable_reader(durable, SUCCESSOR_BASE_PATH);
+    summary.preblock = u64_minus(summary.preblock, reader_u64(&reader));
     return summary;
 }
 

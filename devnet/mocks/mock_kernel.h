@@ -3,8 +3,8 @@
  * or one that knows nothing of DSN, which is wrapped first.
  * That one is originated anew at each start, and whenever its file has changed: it applies the certified transactions, and
  * what came through its bridge, from the first on. */
-#ifndef DEVNET_COMMITTEE_MOCK_KERNEL_H
-#define DEVNET_COMMITTEE_MOCK_KERNEL_H
+#ifndef DEVNET_MOCKS_MOCK_KERNEL_H
+#define DEVNET_MOCKS_MOCK_KERNEL_H
 
 #include "common/config/config.h"
 #include "rollup-kernel/host/host.h"
@@ -23,8 +23,10 @@ enum status mock_kernel_refuse_wrapping(const char *setup,
 struct mock_kernel_source {
     const char *kernel;     /* as it was built; NULL: that of this build, which is written once */
     const char *parameters; /* of its application, in hex */
-    const char *setup;      /* file with the first values of a kernel that is wrapped here, or "" */
-    const char *preimages;  /* directory of the pages that it reveals, or "" */
+    const char *governance; /* KT1 address, or "" */
+    uint32_t bridge_timeout;
+    const char *setup;     /* file with the first values of a kernel that is wrapped here, or "" */
+    const char *preimages; /* directory of the pages that it reveals, or "" */
     struct wrap_flags wrapping;
     bool is_custom; /* it links libdsn_kernel.a */
 };
