@@ -30,6 +30,9 @@ PART_BYTES = 4000
 NO_VALUE = -3
 HEADER_EXTRA_DATA = 12
 EXTRA_GAS = 90_000_000
+EXTRA_GAS_PER_LOAD = 8
+# Ends each measured contract with a log whose topic is the gas left, and then takes this much more gas.
+LOG_GAS_LEFT, LOG_GAS = bytes.fromhex("5a5f5fa1"), 754
 # Precompiles that can reach it, with their extra gas for each unit of gas.
 HEAVIEST = {"point evaluation": 19, "bls G2 msm, 1 point": 10, "bls pairing, 1 pair": 7, "p256verify": 16}
 
@@ -47,16 +50,19 @@ class Machine:
         self.run_level([])
         self.first_values = self.values
 
-    def steps(self, code: bytes, data: bytes, gas: int) -> tuple[int, int]:
+    def steps(self, code: bytes, data: bytes, gas: int, others: dict[bytes, bytes] | None = None) -> tuple[int, int]:
         """Of a transaction that calls a contract with that code. Also returns its gas and extra gas."""
-        steps = self.run(messages(gas=gas, data=data), {CONTRACT: code})
+        steps = self.run(messages(gas=gas, data=data), (others or {}) | {CONTRACT: code + LOG_GAS_LEFT})
         if "/evm/blocks/1" not in self.values:
             sys.exit("the kernel made no block")
-        return steps, self.computation()
+        return steps, self.computation(gas)
 
-    def computation(self) -> int:
-        """The first backlog of block 1."""
-        return int.from_bytes(rlp.decode(self.values["/evm/blocks/1"])[0][HEADER_EXTRA_DATA][1:7], "big")
+    def computation(self, gas_limit: int) -> int:
+        """The first backlog of block 1 has the gas, but only a part of the extra gas."""
+        header, (executed,), *_ = rlp.decode(self.values["/evm/blocks/1"])
+        _, (gas_left,), _ = executed[-1][-1]
+        gas = gas_limit - int.from_bytes(gas_left, "big") + LOG_GAS - 21_000
+        return gas + EXTRA_GAS_PER_LOAD * (int.from_bytes(header[HEADER_EXTRA_DATA][1:7], "big") - gas)
 
     def run(self, externals: list[bytes], contracts: dict[bytes, bytes]) -> int:
         self.values = dict(self.first_values)
@@ -245,7 +251,7 @@ def loop(body: str, before: str = "") -> bytes:
 
 def main() -> None:
     machine = Machine(sys.argv[1])
-    plain, _ = machine.steps(b"\0", b"", 21_000)
+    plain, _ = machine.steps(b"", b"", 22_000)
     print(f"a run with one transaction that does nothing: {plain:,} steps")
 
     print("steps for each unit of gas and extra gas:")
@@ -253,8 +259,8 @@ def main() -> None:
         steps, gas = machine.steps(loop(body), b"", 2_000_000)
         print(f"{name:32}{(steps - plain) // gas:6}")
 
-    steps = machine.run(messages(gas=2**24), large_contracts(200) | {CONTRACT: load(0, 200)}) - plain
-    print(f"{'loading contracts of 24 KiB':32}{steps // machine.computation():6}")
+    steps, gas = machine.steps(load(0, 200), b"", 2**24, large_contracts(200))
+    print(f"{'loading contracts of 24 KiB':32}{(steps - plain) // gas:6}")
 
     for name, (address, price, data) in precompiles().items():
         calls = min(100, 1 + 50_000 // price)

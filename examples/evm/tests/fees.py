@@ -83,7 +83,7 @@ def settings(project, network):
 def computation(project, network):
     rpc, flooder, user = network.rpc, evm.Wallet(project, network.rpc, 3), evm.Wallet(project, network.rpc, 4)
     contract = flooder.transact(data=loads.COMPUTATION)["contractAddress"]
-    heavy = [flooder.sign(contract, gas=1_600_000, price=100 * GWEI) for _ in range(3)]
+    heavy = [flooder.sign(contract, gas=5_400_000, price=100 * GWEI) for _ in range(3)]
     stingy = project.sign(KEYS[1], 1, contract, gas=1_600_000, price=GWEI)
     payment = user.sign(ADDRESSES[2], value=1, price=100 * GWEI)
     network.submit(*heavy, stingy, payment)

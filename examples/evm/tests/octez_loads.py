@@ -49,7 +49,7 @@ def evm_loads(world: Deployment) -> None:
     rpc = start_gateway(world)
 
     def settle() -> tuple[float, int, int]:
-        """The node's CPU time, L1's level, and all computation so far."""
+        """The node's CPU time, L1's level, and all load of computation so far."""
         height = rpc.height()
         world.l1.wait(lambda: world.node.value(f"/evm/blocks/{height}"), "Octez has the block", 60)
         backlogs = rpc("eth_getBlockByNumber", hex(height), False)["extraData"]

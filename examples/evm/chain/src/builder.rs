@@ -222,7 +222,8 @@ impl<'a> Builder<'a> {
             withdrawals: self.fees.billed_withdrawals(transaction.is_direct(), withdrawal::count(logs(&outcome))),
         };
         let Bill { gas_used, l1_fee, .. } = self.charge(&transaction, usage, outcome.paid_gas)?;
-        self.priced_gas += execution_gas(&outcome);
+        let extra_load = self.fees.version.extra_gas_load(outcome.extra_gas.used);
+        self.priced_gas += execution_gas(&outcome) - outcome.extra_gas.used + extra_load;
         self.priced_bytes += usage.bytes as u64;
         let price = self.fees.withdrawal_price(transaction.is_direct(), false);
         Ok(self.add(transaction, outcome, price, gas_used, l1_fee)?)

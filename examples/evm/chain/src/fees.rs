@@ -17,6 +17,10 @@ use alloy_primitives::U256;
 /// What each transaction pays for besides its own bytes: a pre-block's header, and a share of a certificate.
 pub const HEADER_BYTES: usize = 128;
 
+/// The target rate is set for reads of storage, which take Octez far longer for a unit of gas than slow operations take
+/// for a unit of extra gas.
+const EXTRA_GAS_PER_LOAD: u64 = 8;
+
 /// Of the chain's rules. The kernel makes blocks of the newest, but a gateway also executes old blocks again, and can
 /// serve an old kernel.
 #[derive(Clone, Copy, Debug, PartialEq, PartialOrd)]
@@ -38,6 +42,15 @@ impl Version {
             Some(2) => Self::Two,
             _ => Self::NEWEST,
         }
+    }
+
+    /// How much of a transaction's extra gas counts as load.
+    ///
+    /// Version 3 allows far more extra gas, but it must add no more load than in version 2. Otherwise one transaction
+    /// raises the base fee beyond what wallets have offered. A cap on that rise would not do: a flood would then build
+    /// its backlog at prices that lag behind, and leave the full price to others.
+    pub fn extra_gas_load(self, extra_gas: u64) -> u64 {
+        if self >= Self::Three { extra_gas / EXTRA_GAS_PER_LOAD } else { extra_gas }
     }
 
     /// The paths that get the number of a block of this version, after that parent.

@@ -14,7 +14,7 @@ pub const BLOCK_BYTES_PER_SECOND: u64 = 1 << 20;
 
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub enum Resource {
-    /// Gas beyond each transaction's first 21,000, before refunds, and the extra gas of slow operations.
+    /// Gas beyond each transaction's first 21,000, before refunds, and `Version::extra_gas_load`.
     Computation,
     /// Of signed transactions, which the sequencer posts on L1.
     L1Bytes,

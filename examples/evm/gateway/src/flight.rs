@@ -5,8 +5,8 @@
 //! least the base fee that would follow if all the others came first, and used all that their gas allows.** It cannot
 //! cover the work of other gateways.
 //!
-//! Slow operations count twenty times their gas, so that would leave room for only ten payments. They are therefore left
-//! out while the *reserve* could pay for the whole flight. The reserve is what earlier senders have paid beyond their bytes.
+//! Slow operations count several times their gas, so that would leave room for few payments. They are therefore left out
+//! while the *reserve* could pay for the whole flight. The reserve is what earlier senders have paid beyond their bytes.
 
 use crate::error::Result;
 use crate::submissions::PREBLOCK_BYTES;
@@ -68,7 +68,7 @@ impl Demand {
             bytes,
             FIXED_STATE_BYTES + gas / GAS_PER_STATE_BYTE,
             FIXED_BYTES + bytes + gas / GAS_PER_BLOCK_BYTE,
-            gas + EXTRA_GAS.min(EXTRA_GAS_PER_GAS * gas),
+            gas + fees.version.extra_gas_load(EXTRA_GAS.min(EXTRA_GAS_PER_GAS * gas)),
         ];
         let milliseconds = longest_backlog(transaction.envelope.max_fee_per_gas(), fees.settings.base_fee);
         // `Load::milliseconds` rounds down.

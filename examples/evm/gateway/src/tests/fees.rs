@@ -285,11 +285,10 @@ async fn a_heavy_submission_waits_for_low_offers_in_flight_but_not_for_later_one
 async fn beyond_the_reserve_every_transaction_counts_as_one_of_the_slowest() {
     let world = World::with_l1_costs().await;
     let (gateway, fees) = (&*world.gateway, flight::fees(&world.gateway).unwrap());
-    // As slow operations, its gas takes 6 of the 10 s that raise no price.
-    let gas_limit = 21_000 + 6 * u64::from(fees.settings.gas_per_second) / 21;
-    let raw = ALICE.sign(TxEip1559 { gas_limit, ..call(0, CAROL, 0, b"") });
+    // As slow operations, its gas takes 5.4 of the 10 s that raise no price, and otherwise 3.2.
+    let raw = ALICE.sign(TxEip1559 { gas_limit: 16_000_000, ..call(0, CAROL, 0, b"") });
     let demand = Demand::NONE.then(&Transaction::decode(raw.clone(), &gateway.config).unwrap(), &fees);
-    for (paid_for, expected) in [(0, 2), (5, 5)] {
+    for (paid_for, expected) in [(0, 2), (3, 3), (9, 4)] {
         flight::lock(gateway).reserve = paid_for * (raw.len() as u64 + PREBLOCK_BYTES);
         let mut places = vec![];
         while let Some(place) = poll_once(tokio::task::unconstrained(flight::enter(gateway, demand))).await {
