@@ -5,8 +5,8 @@
 //! least the base fee that would follow if all the others came first, and used all that their gas allows.** It cannot
 //! cover the work of other gateways.
 //!
-//! Slow operations count several times their gas, so that would leave room for few payments. They are therefore left out
-//! while the *reserve* could pay for the whole flight. The reserve is what earlier senders have paid beyond their bytes.
+//! Slow operations count several times their gas, so that would leave room for few payments. They are therefore left
+//! out while the *reserve* could pay for the whole flight: what earlier senders have paid beyond their bytes.
 
 use crate::error::Result;
 use crate::submissions::PREBLOCK_BYTES;
@@ -71,8 +71,12 @@ impl Demand {
             gas + fees.version.extra_gas_load(EXTRA_GAS.min(EXTRA_GAS_PER_GAS * gas)),
         ];
         let milliseconds = longest_backlog(transaction.envelope.max_fee_per_gas(), fees.settings.base_fee);
-        // `Load::milliseconds` rounds down.
-        let covered = RESOURCES.map(|it| ((milliseconds + 1) * fees.settings.rates()[it as usize] - 1) / 1000);
+        let covered = RESOURCES.map(|it| match milliseconds {
+            // Any backlog, with room for the sums below.
+            MILLISECONDS_MAX => u64::MAX / 2,
+            // `Load::milliseconds` rounds down.
+            _ => ((milliseconds + 1) * fees.settings.rates()[it as usize] - 1) / 1000,
+        });
         Self {
             work: array::from_fn(|at| self.work[at] + added[at]),
             limit: array::from_fn(|at| self.limit[at].min(covered[at]) + added[at]),

@@ -313,6 +313,16 @@ async fn ticks_and_refused_transactions_count_as_unpaid() {
     assert_eq!(U256::from(all.fees_wei), world.fake().chain.fees().l1_cost(raw.len(), 0));
 }
 
+#[test]
+fn at_a_base_fee_of_0_an_offer_covers_any_backlog() {
+    let chain = Chain::default();
+    let mut fees = chain.fees();
+    fees.settings.base_fee = 0;
+    fees.load.add(Resource::Computation, u64::MAX);
+    let transaction = Transaction::decode(bob_pays(), &chain.config).unwrap();
+    assert!(Demand::NONE.then(&transaction, &fees).is_covered(&fees, 0));
+}
+
 fn bob_pays() -> Bytes {
     BOB.sign(TxEip1559 { max_fee_per_gas: (8 * BASE_FEE).into(), ..call(0, CAROL, 1, b"") })
 }
