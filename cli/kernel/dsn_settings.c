@@ -130,7 +130,7 @@ static enum status check_is_allowed(const struct config_settings *next,
             error, ERR_CONFIG,
             "a governed rollup ignores settings that change the notice; expected --notice %u",
             now->notice);
-    if (next->mode != CONFIG_MODE_REVEAL || deciders.rollup.is_wrapped) return OK;
+    if (next->mode != CONFIG_MODE_REVEAL) return OK;
     return error_line_set(error, ERR_CONFIG,
                           "a governed rollup ignores settings with --mode reveal");
 }

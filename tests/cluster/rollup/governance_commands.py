@@ -218,6 +218,10 @@ def a_wrapped_rollup(cluster: Cluster) -> None:
     governance = Governance(cluster, rollup.url)
     governance.shows(f"governance {GOVERNANCE}")
     governance.refuses("only its guest", "--kernel", "none", *typed)
+    said = governance.quorum.dsn("settings", "propose", "--rollup", governance.quorum.address, "--until", 9,
+                                 "--output", cluster.new_file("refused", ""), "--rollup-node-url", rollup.url,
+                                 "--mode", "reveal", code=2)
+    check("ignores settings with --mode reveal" in said, said)
     governance.refuses("--rollup-type", "--committee-next", new)
     governance.refuses("followed this chain before", "--committee-next", cluster.committee, *typed)
     check("; RIGHT (pair bytes (ticket unit)) ;" in governance.decide("--committee-next", new, *typed), "the lambda")
