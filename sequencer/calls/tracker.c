@@ -11,7 +11,6 @@
 #include "common/tables/tables.h"
 #include "sequencer/calls/inputs.h"
 #include "sequencer/calls/spent_log.h"
-#include "sequencer/outcomes/store.h"
 
 /* rollup-kernel/kernel/runtime/spent.h. */
 #define IDS_PATH       "/state/spent"
