@@ -107,7 +107,7 @@ const struct earlier_command commands_earlier[] = {
 const size_t commands_earlier_count = sizeof commands_earlier / sizeof commands_earlier[0];
 
 const char *const commands_bridge_words[] = {"deposit", "force",  "withdrawals", "execute",
-                                             "claim",   "resend", "address"};
+                                             "claim",   "resend", "address",     "outcome"};
 const size_t commands_bridge_words_count =
     sizeof commands_bridge_words / sizeof commands_bridge_words[0];
 

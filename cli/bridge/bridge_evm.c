@@ -46,8 +46,8 @@ static const char *const fate_words[FATE_COUNT] = {
     [FATE_REVERTED] = "reverted",
     [FATE_HALTED] = "failed: it ran out of gas, or met an invalid instruction",
     [FATE_INVALID] = "refused: it is no valid transaction; check its chain id and gas limit",
-    [FATE_NONCE_TOO_LOW] = "refused: its nonce is used, perhaps by an ordinary run of the same "
-                           "transaction; the sender's next nonce",
+    [FATE_NONCE_TOO_LOW] = ("refused: its nonce is used, perhaps by an ordinary run of the same "
+                            "transaction; the sender's next nonce"),
     [FATE_NONCE_TOO_HIGH] = "refused: its nonce is too high; the sender's next nonce",
     [FATE_LACKS_VALUE] = "refused: its value exceeds the sender's balance",
     [FATE_TOO_SLOW] = "refused: it has too many slow operations for a forced transaction",

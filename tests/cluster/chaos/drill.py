@@ -26,6 +26,7 @@ from tests.lib.bad_disks import damage_batches
 from tests.lib.bank import USER
 from tests.lib.bond_statements import Key, header
 from tests.lib.harness import EXPORT, TRANSACTIONS, check, die_with_parent, main, step, until
+from tests.lib.lost_committee import GOVERNANCE
 from tests.lib.prometheus import RULES, longest
 from tests.lib.quorum import Quorum
 from tests.lib.web import answer_of, ask
@@ -320,6 +321,17 @@ def a_quorum_announces_changes(site):
     ask(site.rollup.url + "/local/batcher/injection", [quorum.dsn("settings", "message", *quorum.file)])
     quorum.choose_kernel(site.rollup.kernel)
     quorum.upgrade("post", "--kernel", site.rollup.kernel, *quorum.file)
+
+
+@drill("CommitteeReplacementPending", rollup="governed")
+def a_governance_names_another_committee(site):
+    site.run(site.tool("dsn"), "committee", "new", "--nodes", 4, "--dir", site.directory / "next")
+    said = site.run(site.tool("dsn"), "upgrade", "propose", "--rollup", site.rollup.get("/global/smart_rollup_address"),
+                    "--governance", GOVERNANCE, "--committee-next", site.directory / "next/committee.json",
+                    "--rollup-node-url", site.rollup.url).stdout
+    [decision] = re.findall(r"(?m)^bytes: (\w+)", said)
+    answer_of(site.rollup.url + "/l1/transfer",
+              {"sender": GOVERNANCE, "source": USER, "data": f"0a{len(decision) // 2:08x}{decision}"})
 
 
 # ---- running them ----------------------------------------------------------------------------------

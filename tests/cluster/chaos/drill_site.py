@@ -8,6 +8,7 @@ from tests.cluster.chaos.disks import set_delay
 from tests.lib.bank import USER, Rollup
 from tests.lib.election import ElectionCluster
 from tests.lib.harness import EXPORT, HTTP, TRANSACTIONS, free_port_base, until
+from tests.lib.lost_committee import GOVERNANCE
 from tests.lib.prometheus import Prometheus
 from tests.lib.web import ask
 
@@ -53,7 +54,7 @@ class Site(ElectionCluster):
         return super().spawn(arguments, name, before, environment)
 
     def open(self, rollup=None, spare=False):
-        """`rollup`: with a "bridge" or with a "feeder"; none can have both. The first has a kernel to compile."""
+        """`rollup`: with a "bridge", also a "governed" one, or with a "feeder". A bridge has a kernel to compile."""
         self.make_committee()
         if rollup:
             self.start_rollup(rollup)
@@ -75,8 +76,8 @@ class Site(ElectionCluster):
 
     def start_rollup(self, kind):
         """L1's accounts are files behind a web server: dsn-rollup has none."""
-        if kind == "bridge":
-            self.rollup = Rollup(self, 1000)
+        if kind != "feeder":
+            self.rollup = Rollup(self, 1000, *["--governance", GOVERNANCE] * (kind == "governed"))
             self.rollup.start(*BLOCK_TIME)
             self.flags += ["--bridge-node-url", self.rollup.url]
         else:

@@ -311,9 +311,7 @@ static void govern(void)
 {
     const uint32_t choice = below(60);
 
-    if (story.successor_named == 0 && below(16) < story.restlessness) {
-        name_successor();
-    } else if (choice == 0) {
+    if ((story.successor_named == 0 && below(16) < story.restlessness) || choice == 0) {
         name_successor();
     } else if (choice == 1) {
         govern_no_successor();

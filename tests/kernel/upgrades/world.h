@@ -54,7 +54,7 @@ struct world_options {
     bool lacks_bridge;
     bool acknowledges; /* the bridge is of version 2 or later */
 };
-void world_begin_with(struct world_options options);
+void world_begin_with(struct world_options wanted);
 
 struct bytes file_of(enum version version);
 struct durable *storage(void);
