@@ -128,6 +128,7 @@ def build(current, *targets, commit=SECOND):
     with locked(tree):
         (tree / "build").mkdir(exist_ok=True)  # the first release's script writes its log there
         command = [tree / "scripts/build.sh", "build/release", "-Doptimization=0", "-Ddebug=false", "-Dwerror=false"]
-        done = subprocess.run(command, env=dict(os.environ, TARGETS=" ".join(targets)), check=False)
+        # That cache knows a kernel only by its command, so it would give one release another's.
+        done = subprocess.run(command, env=dict(os.environ, TARGETS=" ".join(targets), BUILT_KERNELS=""), check=False)
     check(done.returncode == 0, f"release {commit} does not build in {tree}")
     return tree / "build/release"

@@ -100,7 +100,7 @@ PARTS = {each.__name__: each for each in (unit, foundry, libraries, hardhat, dif
                                           guide, fork, fees, costs, exits, failures, history, keeping, secure, stored,
                                           stored_de3e412f, upgraded, upgraded_de3e412f, former, election, lost,
                                           adversary, mutants)}
-LONG_PARTS = "election", "mutants"
+LONG_PARTS = "election", "adversary", "mutants"
 
 
 def part(name):
@@ -111,7 +111,7 @@ def part(name):
 
 def options(parser):
     parser.add_argument("parts", nargs="*", type=part, help=f"of {' '.join(PARTS)}; default: all but the long ones")
-    parser.add_argument("--long", action="store_true", help="adds election, mutants, and the slow cases of failures")
+    parser.add_argument("--long", action="store_true", help=f"adds {', '.join(LONG_PARTS)} and slow cases of failures")
     parser.add_argument("--seeds", nargs="+", type=int, default=[1], help="of the differential test")
     parser.add_argument("--rounds", type=int, default=25, help="of 20 transactions, for each seed; at least 5")
     parser.add_argument("--seed", type=int, default=1, help="the adversary's first")

@@ -18,5 +18,5 @@ test('kernel_upgrades_3s', test_upgrades, args: vaults, env: short_blocks, suite
 test('kernel_hostile_quorum_3s', test_upgrades, args: [vaults, '2000', '100'], env: short_blocks, suite: 'full', timeout: 900)
 if get_option('b_sanitize') == 'none'
   test('kernel_mutations', find_program('mutations.py'), args: [test_upgrades, libsodium_directory], depends: libsodium_source,
-    env: {'PYTHONPATH': meson.project_source_root()}, suite: ['kernel', 'ci'], timeout: 1800)
+    env: {'PYTHONPATH': meson.project_source_root()}, suite: 'full', timeout: 1800)
 endif
