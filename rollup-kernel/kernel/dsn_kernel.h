@@ -20,9 +20,10 @@
  * The first committee is what `dsn pack-kernel --application own` puts behind the kernel; the parameters given there are the value
  * of PREFIX/application from its second byte on.
  *
- * With a governance (docs/spec/governance.md), a replacement of the committee can cut a pre-block short. Its DSN_END_PREBLOCK still
- * comes, but with batch 0 and transaction 0, so only the index tells a repeated end. The governance's decisions are the library's
- * messages, and it announces a kernel only if dsn_allow_upgrades is called.
+ * With a governance (docs/spec/governance.md), a replacement of the committee can cut a pre-block short. Its DSN_END_PREBLOCK
+ * still comes, but with batch 0 and transaction 0, so only the index tells a repeated end. An item's index goes on across the
+ * replacement, while PREFIX/index begins again. The governance's decisions are the library's messages, and it announces a kernel
+ * only if dsn_allow_upgrades is called.
  *
  * What a kernel must not do, or nodes come to different states, or stand still: keep a message from dsn_message; remove the
  * reboot flag while dsn_next says DSN_AGAIN; let what transactions do depend on the level, the time, or how they fall into

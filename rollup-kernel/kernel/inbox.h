@@ -10,8 +10,8 @@
  *   tag 06 a message of withdrawals again: withdrawals.h
  *   tags 07 and 08, in this order: the end and the start of a bundle that takes two messages
  *
- * Of the others, slots.h and bridge.h take theirs. Order inside the level does not matter: messages stay in memory until
- * the inbox is empty, then bundles are taken from the highest index down, then segments until none connects, then pages
+ * Of the others, slots.h, bridge.h and governance.h take theirs. Order inside the level does not matter: messages stay in memory
+ * until the inbox is empty, then bundles are taken from the highest index down, then segments until none connects, then pages
  * are stored. A level that holds more than the arena is processed in parts. */
 #ifndef KERNEL_INBOX_H
 #define KERNEL_INBOX_H

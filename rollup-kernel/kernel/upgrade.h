@@ -1,4 +1,4 @@
-/* Another kernel: announced by a quorum, activated by a handover, with time to leave in between.
+/* Another kernel: announced by a quorum or a governance (governance.h), activated by a handover, with time to leave in between.
  *
  *   04 kernel   number u64 | until level u32 | root 32 | quorum        signed like settings (settings.h), with scope 13
  *

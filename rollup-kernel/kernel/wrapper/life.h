@@ -1,5 +1,5 @@
-/* How a rollup adopts DSN, changes its committee and leaves. Each begins with an upgrade that the guest makes, so the committee
- * can cause none of them. The guest's storage stays where it is. */
+/* How a rollup adopts DSN, changes its committee and leaves. Each begins with an upgrade that the guest makes, or with a
+ * governance's decision (successor.h), so the committee can cause none of them. The guest's storage stays where it is. */
 #ifndef KERNEL_WRAPPER_LIFE_H
 #define KERNEL_WRAPPER_LIFE_H
 
