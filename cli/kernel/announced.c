@@ -17,32 +17,28 @@
 
 static struct deciders deciders;
 
-static struct server node_of(const struct announced_source *source)
-{
-    return (struct server){"--rollup-node-url", source->rollup_node_url, source->tls_ca,
-                           source->token_file, 60000000};
-}
+/* Where the kernel's values are. */
+struct storage {
+    struct server node;
+    const char *prefix;
+};
 
-static json_t *ask_node(const struct announced_source *source,
-                        const char *path,
-                        struct error_line *error)
+static struct storage storage_of(const struct announced_source *source)
 {
-    const struct server node = node_of(source);
-
-    return ask(&node, path, NULL, error);
+    return (struct storage){{"--rollup-node-url", source->rollup_node_url, source->tls_ca,
+                             source->token_file, 60000000},
+                            source->prefix};
 }
 
 /* An earlier kernel stores no lapse and no exits. */
 static enum status read_announcement(struct rollup_values *ret_values,
-                                     const struct announced_source *source,
+                                     const struct storage *storage,
                                      struct error_line *error)
 {
-    const struct server node = node_of(source);
-    const struct rollup_source rollup = {
-        .prefix = {(const uint8_t *)source->prefix, strlen(source->prefix)}};
+    const struct rollup_source source = {.prefix = text_view(storage->prefix)};
     struct rollup_read read;
 
-    if (ask_values(&read, &node, &rollup, "finalized",
+    if (ask_values(&read, &storage->node, &source, "finalized",
                    ROLLUP_UPGRADE | ROLLUP_UPGRADE_LAPSES | ROLLUP_UPGRADE_EXITS |
                        ROLLUP_NAMESPACE) != OK)
         *error = read.error;
@@ -50,28 +46,26 @@ static enum status read_announcement(struct rollup_values *ret_values,
     if (read.is_wrapped)
         return error_line_set(error, ERR_CONFIG,
                               "the rollup's kernel is wrapped, so only its guest can upgrade it");
-    return read.status == ERR_IO ? connect_failure(&node) : read.status;
+    return read.status == ERR_IO ? connect_failure(&storage->node) : read.status;
 }
 
 static enum status read_value(struct writer *value,
-                              const struct announced_source *source,
+                              const struct storage *storage,
                               const char *key,
                               struct error_line *error)
 {
-    const struct server node = node_of(source);
-
-    return ask_stored(value, &node, "finalized", source->prefix, key, error);
+    return ask_stored(value, &storage->node, "finalized", storage->prefix, key, error);
 }
 
 static enum status read_page(struct writer *page,
-                             const void *source,
+                             const void *storage,
                              const char *hex,
                              struct error_line *error)
 {
     char key[100];
 
     snprintf(key, sizeof key, "/pages/%" PRIu64 "/%s", UPGRADE_INDEX, hex);
-    return read_value(page, source, key, error);
+    return read_value(page, storage, key, error);
 }
 
 /* A kernel without namespaces would never accept another pre-block above namespace 0. */
@@ -84,48 +78,48 @@ static enum status check_namespace(namespace_t ns, struct bytes wasm, struct err
 }
 
 /* An announcement and its pages stay after the activation, until it lapses. Only the running kernel shows that it is done. */
-static void show_if_running(const struct announced_source *source, const struct digest *root)
+static void show_if_running(const struct storage *storage, const struct digest *root)
 {
     char path[TEZOS_PATH_BYTES];
     struct error_line unused;
 
     tezos_durable_path(path, TEZOS_VALUE, "finalized", ROLLUP_KERNEL_PATH);
-    json_t *json = ask_node(source, path, &unused);
+    json_t *json = ask(&storage->node, path, NULL, &unused);
     if (rollup_is_kernel(json, root)) printf("the rollup already runs this kernel\n");
     json_decref(json);
 }
 
 /* Zeros if the node does not answer. */
-static struct migration_status show_migration(const struct announced_source *source)
+static struct migration_status show_migration(const struct storage *storage)
 {
-    const struct server node = node_of(source);
     char block[ROLLUP_HASH_BYTES];
     struct migration_status migration = {0};
     struct error_line unused;
 
-    if (source->prefix[0] == '\0' && migration_status_block(block, &node, &unused) == OK &&
-        migration_status_read(&migration, &node, block, &unused) == OK && migration.line[0] != '\0')
+    if (storage->prefix[0] == '\0' &&
+        migration_status_block(block, &storage->node, &unused) == OK &&
+        migration_status_read(&migration, &storage->node, block, &unused) == OK &&
+        migration.line[0] != '\0')
         printf("%s\n", migration.line);
     return migration;
 }
 
-static bool runs_kernel_with_trial(const struct announced_source *source)
+static bool runs_kernel_with_trial(const struct storage *storage)
 {
-    const struct server node = node_of(source);
     struct error_line unused;
     bool has_trial;
 
-    (void)ask_kernel(&has_trial, pack_runs_trial, &node, "finalized", &unused);
+    (void)ask_kernel(&has_trial, pack_runs_trial, &storage->node, "finalized", &unused);
     return has_trial;
 }
 
 /* What the files alone show of the kernel's trial. */
-static enum status check_trial(const struct announced_source *source,
+static enum status check_trial(const struct storage *storage,
                                const struct migration_status *migration,
                                struct bytes wasm,
                                struct error_line *error)
 {
-    const bool has_way_back = !migration->is_halted && runs_kernel_with_trial(source);
+    const bool has_way_back = !migration->is_halted && runs_kernel_with_trial(storage);
     struct upgrade_declaration next;
 
     if (migration->is_halted) printf("users cannot exit during this notice\n");
@@ -145,7 +139,7 @@ static enum status check_trial(const struct announced_source *source,
                           next.layout, migration->summary.layout);
 }
 
-static enum status read_kernel(const struct announced_source *source,
+static enum status read_kernel(const struct storage *storage,
                                const struct rollup_values *values,
                                const struct migration_status *migration,
                                const char *output,
@@ -153,7 +147,7 @@ static enum status read_kernel(const struct announced_source *source,
 {
     static uint8_t bytes[UPGRADE_BYTES_MAX];
     struct writer wasm = writer_make(bytes, sizeof bytes);
-    const struct kernel_pages pages = {read_page, source};
+    const struct kernel_pages pages = {read_page, storage};
     const struct digest *root = &values->upgrade.root;
     enum status status = kernel_pages_join(&wasm, &pages, root->bytes, 2, error);
 
@@ -167,7 +161,7 @@ static enum status read_kernel(const struct announced_source *source,
         printf("warning: %s\n", error->text);
     if (output[0] != '\0') status = output_write(output, OUTPUT_KERNEL, writer_view(&wasm), error);
     if (status == OK) status = check_namespace(values->namespace, writer_view(&wasm), error);
-    return status == OK ? check_trial(source, migration, writer_view(&wasm), error) : status;
+    return status == OK ? check_trial(storage, migration, writer_view(&wasm), error) : status;
 }
 
 /* A handover that reaches the rollup after its kernel has lapsed installs nothing, and stops a kernel of an earlier release.
@@ -190,7 +184,7 @@ static void show_progress(const struct rollup_values *values)
 }
 
 /* `key` has the progress of rollup-kernel/kernel/exits.c. Anybody can run the commands, for anybody's withdrawal. */
-static void show_exits(const struct announced_source *source, const char *key, const char *what)
+static void show_exits(const struct storage *storage, const char *key, const char *what)
 {
     struct {
         uint64_t phase, items, preblock, withdrawals, messages, settled, deadline;
@@ -199,10 +193,10 @@ static void show_exits(const struct announced_source *source, const char *key, c
     struct error_line unused;
     char paid[64];
 
-    if (read_value(&value, source, key, &unused) != OK || exits.deadline == 0) return;
+    if (read_value(&value, storage, key, &unused) != OK || exits.deadline == 0) return;
     const uint64_t next = exits.settled + 1;
     (void)snprintf(paid, sizeof paid, "/withdrawals/%" PRIu64 "/paid", next);
-    if (next <= exits.withdrawals && read_value(&value, source, paid, &unused) == ERR_MISSING)
+    if (next <= exits.withdrawals && read_value(&value, storage, paid, &unused) == ERR_MISSING)
         printf("%s for withdrawal %" PRIu64 ", the first unpaid one of %" PRIu64
                ". Under bridge version 2 or later, anybody ends "
                "that with dsn bridge execute; if its message has expired, first run dsn bridge "
@@ -212,18 +206,18 @@ static void show_exits(const struct announced_source *source, const char *key, c
         printf("%s until the application's own messages to L1 have expired\n", what);
 }
 
-static enum status check_time_left(const struct announced_source *source,
+static enum status check_time_left(const struct storage *storage,
                                    uint64_t lapses,
                                    struct error_line *error)
 {
     if (lapses == 0) return OK;
-    json_t *json = ask_node(source, "/global/block/head/level", error);
+    json_t *json = ask(&storage->node, "/global/block/head/level", NULL, error);
     if (json == NULL) return ERR_IO;
     const uint64_t level = (uint64_t)json_integer_value(json);
     json_decref(json);
     struct l1_time time = {0};
     struct writer value = writer_make((uint8_t *)&time, sizeof time);
-    if (read_value(&value, source, L1_TIME_PATH, error) == ERR_IO) return ERR_IO;
+    if (read_value(&value, storage, L1_TIME_PATH, error) == ERR_IO) return ERR_IO;
     if (level + l1_time_scale(&time, LAPSE_MARGIN_LEVELS) <= lapses) return OK;
     return error_line_set(error, ERR_MISSING,
                           "the announcement lapses within a day, too soon for a handover; "
@@ -236,18 +230,19 @@ enum status announced_show(struct digest *ret_root,
                            struct error_line *error)
 {
     struct rollup_values values;
-    const struct server node = node_of(source);
+    const struct storage storage = storage_of(source);
     char root[2 * sizeof *ret_root + 1];
     struct error_line unused;
-    enum status status = read_announcement(&values, source, error);
+    enum status status = read_announcement(&values, &storage, error);
 
-    if (status != ERR_IO && deciders_ask(&deciders, &node, "head", source->prefix, &unused) == OK)
-        deciders_print(&deciders, &node);
+    if (status != ERR_IO &&
+        deciders_ask(&deciders, &storage.node, "head", storage.prefix, &unused) == OK)
+        deciders_print(&deciders, &storage.node);
     if (status != OK) return status;
     const struct announcement announced = values.upgrade;
     *ret_root = announced.root;
-    const struct migration_status migration = show_migration(source);
-    show_exits(source, "/settings/next/exits", "new settings wait");
+    const struct migration_status migration = show_migration(&storage);
+    show_exits(&storage, "/settings/next/exits", "new settings wait");
     printf("announcement %" PRIu64 "\n", announced.number);
     if (digest_is_zero(&announced.root))
         return error_line_set(
@@ -258,11 +253,11 @@ enum status announced_show(struct digest *ret_root,
     hex_encode(root, announced.root.bytes, sizeof announced.root);
     printf("kernel %s\n", root);
     show_progress(&values);
-    if (announced.from > 0) show_exits(source, "/upgrade/exits", "the kernel waits");
-    if (announced.from == 0) show_if_running(source, &announced.root);
-    status = read_kernel(source, &values, &migration, output, error);
+    if (announced.from > 0) show_exits(&storage, "/upgrade/exits", "the kernel waits");
+    if (announced.from == 0) show_if_running(&storage, &announced.root);
+    status = read_kernel(&storage, &values, &migration, output, error);
     if (status != OK) return status;
-    if (announced.from == 0) return check_time_left(source, values.upgrade_lapses, error);
+    if (announced.from == 0) return check_time_left(&storage, values.upgrade_lapses, error);
     return error_line_set(
         error, ERR_MISSING, "%s",
         (values.present & ROLLUP_UPGRADE_EXITS) != 0
@@ -277,7 +272,7 @@ enum status announced_check(const struct announced_source *source,
     struct digest root;
 
     if (digest_is_zero(&named->kernel)) return OK;
-    const struct server node = node_of(source);
+    const struct server node = storage_of(source).node;
     enum status status = ask_is_node_of(&node, named->rollup, error);
     if (status != OK) return status == ERR_IO ? connect_failure(&node) : status;
 
