@@ -18,20 +18,14 @@ struct clock_file {
 static const struct clock_file initial = {{'D', 'S', 'N', 'C', 'L', 'K', 1, 0}, 0};
 static struct clock_file *mapped; /* until the process ends */
 
-static bool map(const char *path, bool is_writable)
+static bool map(int fd, int protection)
 {
-    const int fd = open(path, (is_writable ? O_RDWR : O_RDONLY) | O_CLOEXEC);
     struct clock_file *file = MAP_FAILED;
     struct stat about;
 
-    if (fd < 0) return false;
     errno = EINVAL;
     if (fstat(fd, &about) == 0 && about.st_size == sizeof *file)
-        file =
-            mmap(NULL, sizeof *file, PROT_READ | (is_writable ? PROT_WRITE : 0), MAP_SHARED, fd, 0);
-    const int cause = errno;
-    (void)close(fd);
-    errno = cause;
+        file = mmap(NULL, sizeof *file, protection, MAP_SHARED, fd, 0);
     if (file == MAP_FAILED) return false;
     if (memcmp(file->head, initial.head, sizeof file->head) != 0) {
         (void)munmap(file, sizeof *file);
@@ -43,11 +37,25 @@ static bool map(const char *path, bool is_writable)
     return true;
 }
 
+/* A process of another PID namespace has the number 0, both as a parent and as a lock's owner. */
+static bool is_led_by_parent(int fd)
+{
+    struct flock lock = {.l_type = F_RDLCK};
+
+    return fcntl(fd, F_GETLK, &lock) == 0 && lock.l_type == F_WRLCK && lock.l_pid > 0 &&
+           lock.l_pid == getppid();
+}
+
 bool dev_clock_follow(void)
 {
     const char *path = getenv(DEV_CLOCK_VARIABLE);
 
-    return path == NULL || map(path, false);
+    if (path == NULL) return true;
+    const int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK); /* it may be a pipe */
+    const bool follows = fd >= 0 && is_led_by_parent(fd) && map(fd, PROT_READ);
+
+    if (fd >= 0) (void)close(fd);
+    return follows;
 }
 
 bool dev_clock_lead(const char *path)
@@ -56,7 +64,10 @@ bool dev_clock_lead(const char *path)
 
     if (access(path, F_OK) != 0 && file_write_atomic(path, &content, 1, FILE_DURABLE) != OK)
         return false;
-    return map(path, true) && setenv(DEV_CLOCK_VARIABLE, path, 1) == 0;
+    const int fd = open(path, O_RDWR | O_CLOEXEC); /* stays open, because the lock ends with it */
+
+    return fd >= 0 && fcntl(fd, F_SETLK, &(struct flock){.l_type = F_WRLCK}) == 0 &&
+           map(fd, PROT_READ | PROT_WRITE) && setenv(DEV_CLOCK_VARIABLE, path, 1) == 0;
 }
 
 uint64_t dev_clock_offset_us(void)

@@ -546,7 +546,8 @@ int config_start(void *values,
     log_take_signals();
     variables_warn_unknown(program);
     if (!dev_clock_follow())
-        log_warn("config: " DEV_CLOCK_VARIABLE ": %s; using this machine's time", strerror(errno));
+        log_warn("config: " DEV_CLOCK_VARIABLE
+                 ": ignored; only dsn dev can set it, for the programs that it starts");
     warn_of_replaced_flags(&loader);
     warn_of_both_names(&loader);
     event_set_log_callback(log_libevent); /* by itself it would wait for stderr */

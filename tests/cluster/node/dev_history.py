@@ -2,6 +2,7 @@
 """`dsn dev` for an author: funded accounts, outcome lines, reloads, `dsn advance`, `dsn rewind`, and upgrades."""
 
 import argparse
+import datetime
 import json
 import os
 import pathlib
@@ -15,7 +16,7 @@ import urllib.request
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[3]))
 from tests.lib.dev_network import Dev, fails, finalize
-from tests.lib.harness import ROOT, check, free_port_base, main, step, until
+from tests.lib.harness import ROOT, Process, check, free_port_base, main, step, until
 from tests.lib.web import answer_of, fetch
 from tests.lib.wrapped import GUEST
 
@@ -107,11 +108,29 @@ def reloads(author: Author) -> None:
     step("a reload is summed up, and open streams notice it")
 
 
+def others_keep_their_time(author: Author) -> None:
+    """While the network is a day ahead."""
+    base = free_port_base(20)
+    author.run(f"dsn committee new --dir real --nodes 1 --port-base {base}")
+    real = author.directory / "real"
+    node = Process(["env", f"DSNDEV_CLOCK={author.directory}/net/clock", author.build / "consensus/node/dsn-node",
+                    "--init", "--committee", real / "committee.json", "--data-dir", real / "data",
+                    "--key", real / "node-1/key", "--network-key", real / "node-1/network-key"], real / "log")
+    try:
+        ready = until(lambda: re.search(r"(\S+)Z INFO node: ready", node.log.read_text()), 60, node.tail)
+    finally:
+        node.kill()
+    logged = datetime.datetime.fromisoformat(ready[1] + "+00:00").timestamp()
+    check(logged < time.time() + DAY / 2 and "DSNDEV_CLOCK: ignored" in node.log.read_text(), node.tail())
+    step("a node that dsn dev has not started ignores its clock")
+
+
 def advances_and_rewinds(author: Author) -> None:
     kept, balances = author.rollup("preblock"), author.run("dsn table balance")
     signed = author.call(f"pay 1 tez to {OTHER}", "--sign-only").strip()
     author.run(f"dsn bridge deposit 7 {OTHER} --source {OTHER}; dsn advance 1d")
     check(author.rollup("time_ms") / 1000 > time.time() + DAY - 600, "the sequencer's time")
+    others_keep_their_time(author)
     check("expired" in author.run(f"dsn call --signed {signed}", 1), "a call of yesterday")
     author.run("dsn outcome item-4 --final --timeout 1m")
     check(author.on_l1("/forced") == b"", "the deposit was ordered, and not forced")
