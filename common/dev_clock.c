@@ -58,6 +58,11 @@ bool dev_clock_follow(void)
     return follows;
 }
 
+bool dev_clock_is_used(void)
+{
+    return mapped != NULL;
+}
+
 bool dev_clock_lead(const char *path)
 {
     const struct bytes content = {(const uint8_t *)&initial, sizeof initial};

@@ -14,6 +14,7 @@
 
 /* Before any thread starts. Does nothing without the variable. False if the variable is ignored. */
 bool dev_clock_follow(void);
+bool dev_clock_is_used(void);
 
 /* For `dsn dev`: creates the file unless it exists, locks and follows it, and sets the variable. The process must not open the
  * file again, because any close ends the lock. False with errno, which is EINVAL for another format. */

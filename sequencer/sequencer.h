@@ -54,6 +54,7 @@ struct sequencer_options {
     uint64_t outcome_bytes_max;
     struct wakeups_settings wakeups;
     uint32_t replays; /* as in struct cursor_history */
+    uint32_t rewinds; /* those of them that `dsn rewind` has caused */
 };
 
 /* Begins to work. Never NULL. */
@@ -95,6 +96,7 @@ void sequencer_advance_clock(struct sequencer *sequencer, const struct wallet_ca
 
 const struct committee *sequencer_committee(const struct sequencer *sequencer);
 uint32_t sequencer_replays(const struct sequencer *sequencer);
+uint32_t sequencer_rewinds(const struct sequencer *sequencer);
 namespace_t sequencer_namespace(const struct sequencer *sequencer);
 struct rollup_client *sequencer_rollup(struct sequencer *sequencer);
 

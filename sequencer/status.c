@@ -20,6 +20,11 @@ uint32_t sequencer_replays(const struct sequencer *sequencer)
     return sequencer->options.replays;
 }
 
+uint32_t sequencer_rewinds(const struct sequencer *sequencer)
+{
+    return sequencer->options.rewinds;
+}
+
 namespace_t sequencer_namespace(const struct sequencer *sequencer)
 {
     return sequencer->options.namespace;

@@ -473,6 +473,8 @@ export interface Info {
   preblock: number;
   finalized: number;
   time_ms: number;
+  /** Only on `dsn dev`, where `time_ms` can jump. It counts the runs of `dsn rewind`. */
+  rewinds?: number;
   outcomes: boolean;
   /** True if the kernel is wrapped. It then has neither outcomes, wallets nor DSN's bridge. */
   wrapped?: boolean;

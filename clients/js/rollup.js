@@ -71,6 +71,8 @@ export class Rollup {
   #options;
   #seen = 0; // the highest pre-block of an outcome that this object has returned
   #seenItem = 0;
+  #mayBeDev = false; // `dsn dev` can move its time and delete pre-blocks, so its info is never reused
+  #rewinds = 0;
   /** @type {Map<import("./server.js").Server, number>} */
   #itemsApplied = new Map();
   /** @type {{ time: number, answer: Promise<{ info: Info, offsetMs: number }> } | null} */
@@ -95,6 +97,7 @@ export class Rollup {
     const info = await this.#ask("/v1/rollup", null, readInfo, waitMs);
     const { bridge = info.bridge?.contract } = this.#options;
     if (info.bridge?.contract !== bridge) throw new DsnError(`the URL names the bridge ${info.bridge?.contract ?? "none"}, expected ${bridge}`);
+    this.#noteRewinds(info);
     return info;
   }
 
@@ -202,6 +205,7 @@ export class Rollup {
     addressBytes(account, "account");
     integerArgument("limit", limit, 1n, PAGE_OUTCOMES_MAX);
     const after = before == null ? undefined : textArgument("before", before, /^[\d.]+$/, "the cursor of a page");
+    if (after === undefined) await this.#askForRewinds(waitMs);
     const [seen, item] = after === undefined ? [this.#seen, this.#seenItem] : [0, 0];
     return this.#ask("/v1/outcomes", { account, order: "desc", limit, after }, (said) => readPage(said, seen), waitMs, { item });
   }
@@ -211,7 +215,7 @@ export class Rollup {
     if (token !== undefined) tokenBytes(token);
     if (account !== undefined) addressBytes(account, "account");
     const cursor = after === undefined ? "" : textArgument("after", String(after), /^[\d.]+$/, "a cursor or a pre-block's index");
-    const note = (/** @type {Outcome} */ outcome) => this.#note(outcome);
+    const note = (/** @type {Outcome | null} */ outcome) => (outcome ? this.#note(outcome) : this.#noteGap());
     return new Stream(this.#endpoints, { account, event, kind, token }, cursor, durationArgument("patienceMs", patienceMs), note).connect();
   }
 
@@ -304,7 +308,8 @@ export class Rollup {
   /** @template T
    * @param {(server: import("./server.js").Server, ms: number, after: number) => Promise<T>} attempt
    * @param {import("./tables.js").Freshness} freshness @returns {Promise<T>} */
-  #readState(attempt, { final, after: given, waitMs }) {
+  async #readState(attempt, { final, after: given, waitMs }) {
+    if (given === undefined) await this.#askForRewinds(waitMs);
     const [after, item] = given === undefined ? [this.#seen, final ? 0 : this.#seenItem] : [given, 0];
     return this.#endpoints.retry(async (server, ms) => {
       await this.#checkItem(server, item, ms);
@@ -328,6 +333,28 @@ export class Rollup {
     return outcome;
   }
 
+  /** The stream may have given deleted outcomes after the last info. */
+  #noteGap() {
+    this.#mayBeDev = true;
+    this.#rewinds = 0;
+  }
+
+  /** No read may wait for an outcome that `dsn rewind` has deleted.
+   * @param {Info} info */
+  #noteRewinds({ rewinds, preblock, bridge }) {
+    this.#mayBeDev = rewinds !== undefined;
+    if (rewinds === undefined || rewinds === this.#rewinds) return;
+    this.#rewinds = rewinds;
+    this.#seen = Math.min(this.#seen, preblock);
+    this.#seenItem = Math.min(this.#seenItem, bridge?.applied ?? 0);
+    this.#itemsApplied.clear();
+  }
+
+  /** @param {number} waitMs */
+  async #askForRewinds(waitMs) {
+    if (this.#mayBeDev) this.#noteRewinds(await this.#ask("/v1/rollup", null, readInfo, waitMs));
+  }
+
   /** @param {Outcome} outcome */
   #checkInfo(outcome) {
     if (STALE_INFO_CAUSES.includes(outcome.cause)) this.#recent = null;
@@ -336,7 +363,7 @@ export class Rollup {
 
   /** Concurrent calls share one request. `offsetMs` is the sequencer's clock less ours. */
   #recentInfo() {
-    if (!this.#recent || Math.abs(Date.now() - this.#recent.time) > INFO_AGE_MS_MAX) {
+    if (!this.#recent || this.#mayBeDev || Math.abs(Date.now() - this.#recent.time) > INFO_AGE_MS_MAX) {
       const answer = this.info().then((info) => ({ info, offsetMs: info.time_ms - Date.now() }));
       answer.catch(() => (this.#recent = null));
       this.#recent = { time: Date.now(), answer };
@@ -348,7 +375,7 @@ export class Rollup {
   async #prepare(signer, action, { maxFee, expires }) {
     textArgument("action", action, /^[ -~]{1,2048}$/, "1 to 2048 printable ASCII characters");
     const account = await accountOf(signer);
-    if (this.#recent && !(await this.#recentInfo()).info.wallets.includes(account.scheme)) this.#recent = null;
+    if (this.#recent && !this.#mayBeDev && !(await this.#recentInfo()).info.wallets.includes(account.scheme)) this.#recent = null;
     const { info, offsetMs } = await this.#recentInfo();
     if (!info.wallets.includes(account.scheme)) {
       throw new DsnError(`this rollup accepts ${info.wallets.join(", ") || "no wallets"}, but the signer is ${account.scheme}`);

@@ -28,7 +28,7 @@ export class Stream {
   #first = null;
 
   /** @param {import("./endpoints.js").Endpoints} endpoints @param {import("./endpoints.js").Query} filters
-   * @param {string} cursor @param {number} patienceMs @param {(outcome: Outcome) => void} onOutcome */
+   * @param {string} cursor @param {number} patienceMs @param {(outcome: Outcome | null) => void} onOutcome Gets null for a gap. */
   constructor(endpoints, filters, cursor, patienceMs, onOutcome) {
     this.cursor = cursor;
     this.#endpoints = endpoints;
@@ -63,7 +63,7 @@ export class Stream {
         if (signal.aborted) return;
         const outcome = UPDATES.includes(name) && name !== "gap" ? readUpdate(data) : null;
         this.cursor = id || this.cursor;
-        if (outcome) this.#onOutcome(outcome);
+        if (UPDATES.includes(name)) this.#onOutcome(outcome);
         if (UPDATES.includes(name)) yield /** @type {Update} */ ({ name, outcome, cursor: this.cursor });
       }
     } catch (error) {

@@ -214,7 +214,8 @@ enum status mocks_open_rollup(struct mocks *mocks,
     (void)snprintf(directory, sizeof directory, "%s/rollup", mocks->run.directory);
     enum status status = follow_rewind(mocks, &mock.node, options, error);
     if (status == OK)
-        status = replays_note(&options->replays, mocks->run.directory, mocks->kernel, error);
+        status = replays_note(&options->replays, &options->rewinds, mocks->run.directory,
+                              mocks->kernel, error);
     if (status != OK) return status;
     if (mocks->is_built) {
         /* Calls are signed for an address, so it stays when the kernel changes, and each namespace has its own. */

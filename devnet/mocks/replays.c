@@ -31,9 +31,11 @@ struct record {
     uint32_t version;
     uint32_t changes;
     struct digest kernel;
+    uint32_t rewinds;
 };
 
 enum status replays_note(uint32_t *ret_changes,
+                         uint32_t *ret_rewinds,
                          const char *directory,
                          const char *kernel,
                          struct error_line *error)
@@ -51,12 +53,15 @@ enum status replays_note(uint32_t *ret_changes,
 
     /* Without the file, cursors have the names that they had in earlier releases. */
     if (file_read(&before, &len, sizeof before, path_of(path, directory, DEV_FILE_REPLAYS)) &&
-        len == sizeof before && before.version == VERSION)
+        len == sizeof before && before.version == VERSION) {
         now.changes = before.changes + (is_rewound || !digest_equal(&before.kernel, &now.kernel));
+        now.rewinds = before.rewinds + is_rewound;
+    }
     if (file_replace(path, (struct bytes){(const uint8_t *)&now, sizeof now}, error) != OK)
         return ERR_IO;
     if (is_rewound && unlink(path_of(path, directory, DEV_FILE_REWOUND)) != 0)
         return error_line_set(error, ERR_IO, "%s: %s", path, strerror(errno));
     *ret_changes = now.changes;
+    *ret_rewinds = now.rewinds;
     return OK;
 }

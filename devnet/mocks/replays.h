@@ -9,8 +9,9 @@
 bool replays_is_rewound(uint64_t *ret_time_ms, const char *directory);
 
 /* Notes a run of the packed kernel in this file. `ret_changes` counts the runs so far that could give other results than the one
- * before them. ERR_IO with a line. */
+ * before them, and `ret_rewinds` those after a rewind. ERR_IO with a line. */
 enum status replays_note(uint32_t *ret_changes,
+                         uint32_t *ret_rewinds,
                          const char *directory,
                          const char *kernel,
                          struct error_line *error);

@@ -1,6 +1,7 @@
 /* Reads of the optimistic and the final state. Each answer names its pre-block. */
 #include <stdio.h>
 
+#include "common/dev_clock.h"
 #include "common/json_hex.h"
 #include "sequencer/api/internal.h"
 
@@ -284,6 +285,8 @@ void api_get_rollup(void *context, struct http_request *request)
     json_object_set_new(answer, "unit", unit_json(features));
     json_object_set_new(answer, "halt", halt_json(&status.halt));
     json_object_set_new(answer, "governance", governance_json(api, &status));
+    if (dev_clock_is_used())
+        json_object_set_new(answer, "rewinds", json_integer(sequencer_rewinds(api->sequencer)));
     if (is_wrapped) {
         json_object_set_new(answer, "wrapped", json_true());
         json_object_set_new(answer, "wrapper_version",

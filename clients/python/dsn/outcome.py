@@ -125,6 +125,7 @@ class Info:
     call_versions: tuple[int, ...] = (1,)  # the versions of calls that the rollup takes
     wrapper_version: int | None = None
     halt: Halt | None = None
+    rewinds: int | None = None  # only on `dsn dev`, where time_ms can jump: the runs of `dsn rewind`
 
 
 @dataclass(frozen=True)
@@ -197,7 +198,7 @@ def read_info(said: Any) -> Info:
                 announcements=None if announced is None else [read_announcement(each) for each in announced],
                 wrapped=said.get("wrapped") is True, wrapper_version=optional(int, said.get("wrapper_version")),
                 call_versions=tuple(int(version) for version in said.get("call_versions", [1])),
-                halt=read_halt(said.get("halt")))
+                halt=read_halt(said.get("halt")), rewinds=optional(int, said.get("rewinds")))
 
 
 def read_state(said: Any) -> State:

@@ -72,6 +72,8 @@ class Rollup:
         self._lock = threading.Lock()
         self._seen = 0  # the highest pre-block of an outcome
         self._seen_item = 0
+        self._may_be_dev = False  # `dsn dev` can move its time and delete pre-blocks, so its info is never reused
+        self._rewinds = 0
         self._items_applied: dict[Server, int] = {}
         self._info: tuple[Info, float] | None = None  # with its monotonic time
         self._matched: set[int] = set()  # items that a deposit or a forced call has returned
@@ -82,6 +84,7 @@ class Rollup:
         contract = info.bridge.contract if info.bridge else "none"
         if self._contract not in (None, contract):
             raise Error(f"the URL names the bridge {contract}, expected {self._contract}")
+        self._note_rewinds(info)
         self._info = info, time.monotonic()
         return info
 
@@ -190,6 +193,8 @@ class Rollup:
             raise ValueError(f"limit: expected an integer from 1 to {PAGE_OUTCOMES_MAX}, got {limit!r}")
         if before is not None and not (isinstance(before, str) and re.fullmatch("[0-9.]+", before)):
             raise ValueError(f"before: expected the cursor of a page, got {before!r}")
+        if before is None:
+            self._ask_for_rewinds(wait)
         seen = self._seen if before is None else 0
         query = {"account": account, "order": "desc", "limit": limit, **({} if before is None else {"after": before})}
         return self._ask("/v1/outcomes", query, lambda said: read_page(said, seen), wait, is_optimistic=before is None)
@@ -201,7 +206,7 @@ class Rollup:
         check_seconds("patience", patience)
         given = {"account": account, "event": event, "kind": kind, "token": token}
         filters = {name: value for name, value in given.items() if value is not None}
-        return Stream(self._endpoints, filters, "" if after is None else str(after), patience, self._note)
+        return Stream(self._endpoints, filters, "" if after is None else str(after), patience, self._note_update)
 
     # ---- the bridge ----
 
@@ -320,6 +325,8 @@ class Rollup:
 
     def _read_state(self, attempt: Callable[[Server, float, int], T], freshness: Freshness) -> T:
         """`attempt` gets a server, its seconds, and the least pre-block to accept."""
+        if freshness.after is None:
+            self._ask_for_rewinds(freshness.wait)
         index = self._seen if freshness.after is None else freshness.after
 
         def attempt_fresh(server: Server, seconds: float) -> T:
@@ -344,6 +351,26 @@ class Rollup:
             self._seen_item = max(self._seen_item, outcome.item or 0)
         return outcome
 
+    def _note_update(self, outcome: Outcome | None) -> None:
+        if outcome is None:  # a gap. The stream may have given deleted outcomes after the last info
+            self._may_be_dev, self._rewinds = True, 0
+        else:
+            self._note(outcome)
+
+    def _note_rewinds(self, info: Info) -> None:
+        """No read may wait for an outcome that `dsn rewind` has deleted."""
+        with self._lock:
+            self._may_be_dev = info.rewinds is not None
+            if info.rewinds is not None and info.rewinds != self._rewinds:
+                self._rewinds = info.rewinds
+                self._seen = min(self._seen, info.preblock)
+                self._seen_item = min(self._seen_item, info.bridge.applied if info.bridge else 0)
+                self._items_applied.clear()
+
+    def _ask_for_rewinds(self, wait: float) -> None:
+        if self._may_be_dev:
+            self._note_rewinds(self._ask("/v1/rollup", {}, read_info, wait))
+
     def _check_info(self, outcome: Outcome) -> Outcome:
         if outcome.cause in STALE_INFO_CAUSES:
             self._info = None
@@ -352,7 +379,7 @@ class Rollup:
     def _recent_info(self, wait: float = 10.0) -> tuple[Info, float]:
         """With its age in seconds."""
         known = self._info
-        if known is None or time.monotonic() - known[1] > INFO_SECONDS:
+        if known is None or self._may_be_dev or time.monotonic() - known[1] > INFO_SECONDS:
             return self.info(wait), 0.0
         return known[0], time.monotonic() - known[1]
 

@@ -49,7 +49,7 @@ class Stream:
     """An endless iterator of Updates. It is connected from its creation, so it misses no later call."""
 
     def __init__(self, endpoints: Endpoints, filters: dict[str, str], after: str, patience: float,
-                 on_outcome: Callable[[Outcome], object]) -> None:
+                 on_outcome: Callable[[Outcome | None], object]) -> None:
         self.cursor = after
         self._endpoints, self._filters, self._patience, self._on_outcome = endpoints, filters, patience, on_outcome
         self._events: Generator[Update, None, None] | None = None
@@ -79,9 +79,8 @@ class Stream:
         while not self._is_closed:
             update = self._read()
             self.cursor = update.cursor or self.cursor
-            if update.outcome is not None:
-                self._on_outcome(update.outcome)
             if update.outcome is not None or update.name == "gap":
+                self._on_outcome(update.outcome)
                 return Update(update.name, update.outcome, self.cursor)
         raise StopIteration
 

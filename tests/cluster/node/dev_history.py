@@ -17,8 +17,12 @@ import urllib.request
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[3]))
 from tests.lib.dev_network import Dev, fails, finalize
 from tests.lib.harness import ROOT, Process, check, free_port_base, main, step, until
+from tests.lib.package import javascript
 from tests.lib.web import answer_of, fetch
 from tests.lib.wrapped import GUEST
+
+import dsn  # isort: skip
+from dsn.address import base58_encode  # isort: skip
 
 ALICE = "tz1NUF28DSQwKkiW9Rva6dSEcKqd9fpLPMsE"
 OTHER = "tz1KqTpEZ7Yob7QbPE4Hy4Wo8fHG8LhKxZSx"
@@ -154,6 +158,26 @@ def advances_and_rewinds(author: Author) -> None:
     step("dsn rewind returns to a pre-block, and the network goes on")
 
 
+def clients_follow(author: Author) -> None:
+    signer, action = dsn.TezosSigner((author.directory / "net/alice.key").read_text()), f"pay 1 tez to {OTHER}"
+    caller, watcher = dsn.Rollup(author.url), dsn.Rollup(author.url)
+    kept = caller.call(signer, action).preblock
+    author.run("dsn advance 2d")
+    with watcher.events() as stream:
+        for _ in range(3):
+            check(caller.call(signer, action).status == "applied", "a call after dsn advance")
+        caller.deposit(OTHER, 1_000_000)
+        author.run(f"dsn rewind {kept}")
+        check(caller.history(ALICE).outcomes[0].preblock == kept, "the history after dsn rewind")
+        check(caller.dry_run(signer, action).status == "applied", "a call after dsn rewind")
+        next(update for update in stream if update.name == "gap")
+    check(watcher.tables(), "a read after the gap")
+
+    script = shutil.copy(pathlib.Path(__file__).with_name("dev_clients.mjs"), javascript(author.directory / "js"))
+    author.run(f"node {script} {base58_encode(bytes.fromhex('0d0f25d9'), signer.public_key)} '{action}'")
+    step("the clients sign with the new time, and wait for no deleted outcome")
+
+
 def repeats_an_upgrade(author: Author) -> None:
     (author.directory / "new.wasm").write_bytes(new := author.payments + SECTION)
     rollup = json.loads(answer_of(author.node + "/global/smart_rollup_address"))
@@ -207,9 +231,10 @@ def wrapped(author: Author) -> None:
 
     replays = author.directory / "net/sequencer-own/replays"
     shutil.copy(ROOT / "tests/golden/dev_clock_v1.bin", author.directory / "net/clock")  # three days
-    shutil.copy(ROOT / "tests/golden/dev_replays_v1.bin", replays)  # five changes
+    shutil.copy(ROOT / "tests/golden/dev_replays_v1.bin", replays)  # five changes, two of them rewinds
     author.launch().ready()
     check(abs(author.rollup("time_ms") / 1000 - time.time() - 3 * DAY) < 600, "the time of a resumed network")
+    check(author.rollup("rewinds") == 2, "its rewinds")
     check(replays.read_bytes()[:8] == struct.pack("<II", 1, 6), "another kernel counts as a change")
     author.started[-1].stop()
     fails(author.launch("--seats", 1), 2, "--seats", "was advanced")
@@ -218,7 +243,7 @@ def wrapped(author: Author) -> None:
 
 def test(args: argparse.Namespace, directory: pathlib.Path, started: list[Dev]) -> None:
     author = Author(args.build, directory, started)
-    for part in funds_and_outcomes, reloads, advances_and_rewinds, repeats_an_upgrade:
+    for part in funds_and_outcomes, reloads, advances_and_rewinds, clients_follow, repeats_an_upgrade:
         part(author)
     (directory / "guest").mkdir()
     wrapped(Author(args.build, directory / "guest", started))
