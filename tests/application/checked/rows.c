@@ -78,6 +78,20 @@ static const struct dsn_test_member *member_at(const struct dsn_test_type *type,
     return NULL;
 }
 
+static void check_words(const struct comparison *comparison)
+{
+    const struct dsn_test_type *type = comparison->type;
+
+    for (const struct dsn_test_member *member = type->members; member < type->members + type->count;
+         member++)
+        if (member->kind == DSN_TEST_WORD &&
+            comparison->field_at[member->offset + member->size] != NULL &&
+            member_at(type, member->offset + member->size) == NULL)
+            report(comparison, true,
+                   "%s has only 4 bytes in a kernel; expected a type such as uint64_t",
+                   name_of(member));
+}
+
 /* A field of `bytes` can be meant to hold a whole struct. In a key, the application must then keep the padding at zero. `key` is
  * NULL unless the table is about to read one. */
 static void check_padding(const struct comparison *comparison, const uint8_t *key, uint32_t size)
@@ -106,7 +120,7 @@ static void check_content(const struct comparison *comparison,
         if (field != NULL && field->type != TABLE_TYPE_BOOL) continue;
         const struct dsn_test_member *member = member_at(comparison->type, offset);
 
-        if (member == NULL) continue;
+        if (member == NULL || member->kind == DSN_TEST_SPARE) continue;
         if (field == NULL && variable[offset] != 0)
             report(comparison, true, "%s would be lost, because no field stores all of it",
                    name_of(member));
@@ -127,7 +141,10 @@ static bool has_type_of(const struct dsn_test_member *member,
     if (field->type == TABLE_TYPE_BYTES) return true;
     switch (member->kind) {
     case DSN_TEST_SHARED:
+    case DSN_TEST_SPARE:
         return true;
+    case DSN_TEST_BITS:
+        return field->type != TABLE_TYPE_BOOL;
     case DSN_TEST_BYTES:
         return table_type_is_number(field->type) ? field->bytes == 1 : is_whole;
     case DSN_TEST_BOOL:
@@ -138,6 +155,7 @@ static bool has_type_of(const struct dsn_test_member *member,
         return is_whole && field->type == TABLE_TYPE_TOKEN;
     case DSN_TEST_UNSIGNED:
     case DSN_TEST_SIGNED:
+    case DSN_TEST_WORD:
         break;
     }
     /* Only numbers of 64 bits have a signed type to choose. */
@@ -157,10 +175,15 @@ static void check_members(const struct comparison *comparison)
     const struct dsn_test_type *type = comparison->type;
 
     for (const struct dsn_test_member *member = type->members; member < type->members + type->count;
-         member++)
-        for (uint32_t i = 0; member->kind != DSN_TEST_SHARED && i < member->size; i++)
+         member++) {
+        for (uint32_t i = 0; member->kind != DSN_TEST_SPARE && i < member->size; i++)
             if (comparison->field_at[member->offset + i] == NULL)
                 report(comparison, false, "no field stores all of %s", name_of(member));
+        if (member->kind == DSN_TEST_BITS && comparison->is_key)
+            report(comparison, false,
+                   "the spare bits beside %s count too, so clear the key with memset",
+                   name_of(member));
+    }
 }
 
 static void check_fields(const struct comparison *comparison)
@@ -175,6 +198,7 @@ static void check_fields(const struct comparison *comparison)
         if (member == NULL) continue;
         for (uint32_t other = 0; other < fields->count; other++)
             is_misplaced |= other != i && member->kind != DSN_TEST_SHARED &&
+                            member->kind != DSN_TEST_BITS && member->kind != DSN_TEST_SPARE &&
                             has_name_of(member, &fields->items[other]);
         if (is_misplaced || !has_type_of(member, field, comparison->offsets[i]))
             report(comparison, false, "%s is stored as the field %.*s%s", name_of(member),
@@ -212,6 +236,7 @@ static void check(const struct dsn_table *declared, struct dsn_test_variable var
         size = table_field_align(size, &fields->items[i]);
     if (size != variable.size) return;
 
+    check_words(&comparison);
     check_padding(&comparison, use == KEY_IN ? variable.address : NULL, size);
     if (is_packed) return; /* every byte is stored as it is */
     if (use == KEY_IN || use == VALUE_IN) check_content(&comparison, variable.address, size);

@@ -3,8 +3,10 @@
  *   the test ends if       a member that is not zero lies where the table stores nothing
  *                          a member above 1 is stored as a bool
  *                          a declared field lies in the struct's padding, which holds garbage in a kernel
+ *                          a field takes all of a long, size_t or pointer, which has only 4 bytes in a kernel
  *   it warns once if       a member lies where the table stores nothing, but has been zero so far
  *                          a member has another type than its field, or the name of another field
+ *                          a bit-field is in a key or under a bool, where garbage in the spare bits would count
  *
  * What only warns loses no data, and can be meant: an application may have a reserved member, or one struct for two tables. The
  * struct's own padding is never read.
@@ -24,7 +26,10 @@ enum dsn_test_kind {
     DSN_TEST_ADDRESS,
     DSN_TEST_TOKEN,
     DSN_TEST_BYTES,  /* an array of them */
-    DSN_TEST_SHARED, /* in a union, or a bit-field */
+    DSN_TEST_SHARED, /* in a union */
+    DSN_TEST_WORD,   /* the 4 bytes of a long or a pointer that a kernel has too */
+    DSN_TEST_BITS,   /* the bytes that a bit-field touches */
+    DSN_TEST_SPARE,  /* all bytes of its type; listed after the struct's members */
 };
 
 /* Nested structs, and arrays of anything but bytes, are taken apart. */

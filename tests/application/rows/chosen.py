@@ -49,6 +49,19 @@ CORRECT = [
     ("id: u8, kind: token", "struct { uint8_t id; struct dsn_token kind; } v"),
     ("a: u32", "struct { uint32_t a; uint8_t rest[]; } v"),
     ("", "struct {} v"),
+    ("a: u32, b: u64", "struct { size_t a; unsigned long long b; } v"),
+    ("a: u64, b: u8", "struct { uint_fast64_t a; unsigned b : 3; } v"),
+]
+# A key or value, its declaration, the struct's members after `a`, and what the test says of it.
+UNUSUAL = [
+    ("key", "a: u64, n: u64", "size_t n", "error: .*n has only 4 bytes"),
+    ("value", "a: u64, n: i64", "volatile long n", "error: .*n has only 4 bytes"),
+    ("value", "a: u64, n: text8", "const char *n", "error: .*n has only 4 bytes"),
+    ("value", "a: u64, m: u64, n: u64", "uintptr_t n[2]", "error: .*n has only 4 bytes"),
+    ("value", "a: u64, won: u8", "unsigned won : 8, claimed : 1", "warning: .*no field stores all of claimed"),
+    ("value", "a: u64, won: bool", "bool won : 1, claimed : 1", "warning: .*won .* has another type"),
+    ("value", "a: u64, n: u8", "union { uint8_t n; uint32_t wide; }", "warning: .*no field stores all of wide"),
+    ("key", "a: u64, n: u32", "unsigned n : 8", "warning: .*spare bits beside n"),
 ]
 RESERVED = "a: u32, b: u64", "struct { uint32_t a, reserved; uint64_t b; } v"
 
@@ -112,6 +125,25 @@ def correct_applications_pass(build: pathlib.Path, folder: pathlib.Path) -> None
     step("correct structs pass, and a member that is never set only warns")
 
 
+def unusual_members_are_noticed(build: pathlib.Path, folder: pathlib.Path) -> None:
+    tables, cases = "", ""
+    for i, (part, fields, members, _) in enumerate(UNUSUAL):
+        other, arguments = ("value", "&v, &id") if part == "key" else ("key", "&id, &v")
+        tables += f'static const struct dsn_table t{i} = {{"t{i}", .{part} = "{fields}", .{other} = "id: u8"}};\n'
+        cases += (f"case '{i}': {{ static struct {{ uint64_t a; {members}; }} v; "
+                  f"table_put(&t{i}, {arguments}); }} break;\n")
+    listed = ", ".join(f"&t{i}" for i in range(len(UNUSUAL)))
+    code = (f"{HEAD}{tables}{APPLY} uint8_t id = 1; switch (words.data[0]) {{\n{cases}}} }}\n"
+            f"const struct application application = {{.apply = apply, .tables = TABLES({listed})}};\n")
+    built = make(build, folder, code, TEST, "build/test")
+    check(built.returncode == 0, built.stdout)
+    for i, (_, _, members, wanted) in enumerate(UNUSUAL):
+        said = subprocess.run([folder / "build/test", str(i)], capture_output=True, text=True, check=False)
+        check(re.search(wanted, said.stderr), f"{members}: {said}")
+        check(bool(said.returncode) == wanted.startswith("error"), f"{members}: {said}")
+    step("members that are narrower in a kernel fail the test, and doubtful bit-fields and unions warn")
+
+
 def wrong_records_do_not_build() -> None:
     for fields in "(a, text, 20)", *WRONG_FIELDS:
         done = subprocess.run(["clang", "-std=c17", "-fsyntax-only", f"-I{ROOT}", "-x", "c", "-"], text=True,
@@ -139,6 +171,7 @@ def failures_name_their_line(build: pathlib.Path, folder: pathlib.Path) -> None:
 def test(args: argparse.Namespace, directory: pathlib.Path, _: list[object]) -> None:
     a_forgotten_field_fails(args.build, directory)
     correct_applications_pass(args.build, directory)
+    unusual_members_are_noticed(args.build, directory)
     wrong_records_do_not_build()
     failures_name_their_line(args.build, directory)
 
