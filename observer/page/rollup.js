@@ -37,6 +37,7 @@ import {setUnit} from './units.js';
  * @property {number} finalized
  * @property {boolean} outcomes
  * @property {boolean} [wrapped]
+ * @property {number} [rewinds]
  * @property {?number} complete_from
  * @property {string[]} wallets
  * @property {{call: string, byte: string, million_steps: string}} fees
@@ -61,6 +62,9 @@ export const messageOf = error => error instanceof Error ? error.message : Strin
  */
 export const askIfKnown = path => ask(path).catch(error => error.code === 'not_found' ? null : Promise.reject(error));
 
+/** @type {number | undefined} After `dsn rewind`, the pre-blocks and times that the page remembers are wrong. */
+let rewinds;
+
 /**
  * `trouble` says why there are no outcomes, and is empty if there are.
  * @returns {Promise<{rollup: ?Rollup, trouble: string}>}
@@ -69,6 +73,7 @@ export async function askRollup() {
   if (!net.rollup) return {rollup: null, trouble: 'This observer has no contact with a rollup.'};
   try {
     const rollup = await ask('rollup');
+    if ((rewinds ??= rollup.rewinds) !== rollup.rewinds) location.reload();
     setUnit(rollup.unit ?? null);
     if (rollup.wrapped) return {rollup, trouble: 'This rollup’s kernel is wrapped, and reports no outcomes. Its results are in its state.'};
     return {rollup, trouble: rollup.outcomes ? '' : 'This rollup’s kernel reports no outcomes.'};

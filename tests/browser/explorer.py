@@ -305,6 +305,18 @@ def a_halt_is_on_every_view(visit: Visit, sequencer: ScriptedSequencer) -> None:
     step("a halt is on every view, until it ends")
 
 
+def a_rewind_reloads_the_page(visit: Visit, sequencer: ScriptedSequencer) -> None:
+    sequencer.rollup = (200, {**ROLLUP, "rewinds": 3})
+    visit.browser.open("about:blank")
+    visit.open("bridge", "Locked")
+    visit.browser.run("window.isOld = true")
+    sequencer.rollup = (200, {**ROLLUP, "rewinds": 4})
+    until(lambda: not visit.browser.run("return window.isOld"), 60, "the page is loaded again")
+    sequencer.rollup = (200, ROLLUP)
+    visit.browser.open("about:blank")
+    step("after dsn rewind, the page forgets the deleted pre-blocks")
+
+
 def a_replacement_is_shown(visit: Visit, sequencer: ScriptedSequencer) -> None:
     contract = "KT1RJ6PbjHpwc3M5rw5s2Nbmefwbuwbdxton"
     governance = {"contract": contract, "replacement": {"level": 14409, "refuses_submissions": True}}
@@ -352,6 +364,7 @@ def test(args: argparse.Namespace, directory: pathlib.Path, clusters: list[Any])
     the_state_can_be_browsed(visit, sequencer)
     a_withdrawal_is_paid_only_when_the_bridge_says_so(visit)
     a_halt_is_on_every_view(visit, sequencer)
+    a_rewind_reloads_the_page(visit, sequencer)
     a_replacement_is_shown(visit, sequencer)
     untrusted_text_stays_text(visit, outcomes["hostile"])
     on_a_dark_phone(visit, outcomes)
