@@ -31,6 +31,8 @@ QUERIES = {query: query for query in (
 QUERIES |= {"--wakeup-int": "--wakeup-interval", "dsn_timer_set()": "dsn_timer_set", "rollup.dry_run": "dry_run",
             "table_range(": "table_range", "test_wallet_call": "test_wallet_call", "verifyProof": "verifyProof",
             "dsn::timer::cancel": "pub fn cancel"}
+# Their words are common, and here the very first page must have the whole text.
+EXACT = ("--size", "--signer", "dsn sign", "dsn kernel info", "dsn committee submit")
 FIRST_PAGES = """return [...document.querySelectorAll(".md-search-result__item > a:first-child")]
     .slice(0, 5).map(link => decodeURIComponent(link.pathname))"""
 
@@ -69,10 +71,10 @@ def retype(browser: Browser, query: str) -> None:
     browser.press(query[-1])
 
 
-def finds(browser: Browser, query: str, text: str) -> None:
+def finds(browser: Browser, query: str, text: str, among: int = 5) -> None:
     retype(browser, query)
     pages = until(lambda: browser.run(FIRST_PAGES), 20, f"the search for {query} has a result")
-    check(any(text in re.sub("<[^>]*>", "", pathlib.Path(page).read_text()) for page in pages),
+    check(any(text in re.sub("<[^>]*>", "", pathlib.Path(page).read_text()) for page in pages[:among]),
           f"the search for {query} finds only {pages}")
 
 
@@ -81,6 +83,8 @@ def search(browser, site):
     browser.click(".md-search__input")
     for query, text in QUERIES.items():
         finds(browser, query, text)
+    for query in EXACT:
+        finds(browser, query, query, 1)
     step("the search finds flags, commands and functions")
     retype(browser, "dead disk")
     link = ".md-search-result__link[href$='#replacing-a-dead-disk']"

@@ -37,6 +37,15 @@ def has_every_function(site: pathlib.Path) -> None:
     step("the reference has every public function")
 
 
+def has_every_command() -> None:
+    names = [" ".join(re.findall(r'"(.*?)"', words))
+             for words in re.findall(r'(?m)^    \{\{(".*?)\},\s+dsn_', (ROOT / "cli/commands.c").read_text())]
+    manual = " ".join(" ".join(page.read_text().split()) for page in (ROOT / "docs").rglob("*.md"))
+    lost = [name for name in names if not re.search(rf"dsn {name}(?![\w-])", manual)]
+    check(len(names) > 50 and not lost, f"of {len(names)} commands, the search cannot find these on any page: {lost}")
+    step("the manual names every command")
+
+
 def refuses(site, copy):
     """The site lists the files that it was built from."""
     for path in [*ROOT.glob("*.md"), ROOT / "mkdocs.yml", *(ROOT / "scripts/docs").glob("*.*")]:
@@ -63,4 +72,5 @@ def refuses(site, copy):
 with tempfile.TemporaryDirectory() as directory:
     builds(pathlib.Path(directory, "site"))
     has_every_function(pathlib.Path(directory, "site"))
+    has_every_command()
     refuses(pathlib.Path(directory, "site"), pathlib.Path(directory, "copy"))
