@@ -60,6 +60,7 @@ nav:
       - docs/build/rollup.md
       - docs/build/rust.md
       - docs/build/poll.md
+      - docs/build/funds.md
       - docs/build/calls.md
       - docs/build/kernel.md
       - docs/build/migration.md

@@ -63,8 +63,9 @@ struct application {
     /* After each of the other callbacks except `init`: who gathers changes in variables writes them now. */
     void (*save)(void);
 
-    /* Tez have come through the bridge, for whom the depositor names in 0 to 256 bytes. NULL is `refund`. If this fails or
-     * traps, the kernel refunds the tez. */
+    /* Tez have come through the bridge. `receiver` is 0 to 256 bytes of the depositor's choice. For an address, `dsn bridge` and
+     * the clients send the 22 bytes of a `struct dsn_address`, not its text (docs/build/funds.md). NULL is `refund`. If this fails
+     * or traps, the kernel refunds the tez. */
     void (*deposit)(struct bytes receiver,
                     uint64_t mutez,
                     const struct application_context *context);
@@ -169,7 +170,9 @@ void state_put_u64(const char *name, struct bytes key, uint64_t value);
 /* 1 to OUTBOX_MESSAGE_BYTES_MAX bytes, or it traps. */
 void outbox_add(const void *message, uint32_t len);
 
-/* Deposited tez go back through the bridge, exactly once, and are credited to `address` there (`dsn bridge address` shows the
+/* Debit the account first, and pass the `bytes` of a `struct dsn_address` (docs/build/funds.md).
+ *
+ * Deposited tez go back through the bridge, exactly once, and are credited to `address` there (`dsn bridge address` shows the
  * bytes of one). False, and nothing done, for what is no address, for 0, and for more than the rollup has. 1,600 leave in a
  * level, and executing one costs about 0.04 tez: charge for it. A user must get out by one transaction, as he may have to force it. A tz5 address counts
  * only after L1 has sent one through the bridge. */

@@ -14,7 +14,9 @@
 
 struct dsn_call {
     struct dsn_address sender;
-    struct bytes action; /* the words that the sender's wallet showed: printable ASCII */
+
+    /* The words that the sender's wallet showed: 1 to 2,048 printable ASCII characters. */
+    struct bytes action;
 };
 
 /* ---- outcomes: for every callback, with or without calls ------------------------------------- */

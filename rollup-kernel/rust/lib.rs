@@ -103,7 +103,7 @@ pub trait Application {
     /// After each of the other callbacks except `init`, as part of it: writes the changes that it has gathered in statics.
     fn save() {}
 
-    /// Tez have come through the bridge. Here they go back, as they do after a panic.
+    /// Tez have come through the bridge, for a `receiver` as in [`wallet::Application::deposit`]. By default or after a panic they go back.
     fn deposit(_receiver: &[u8], mutez: u64, _context: &Context) {
         refund(mutez)
     }
@@ -143,7 +143,7 @@ pub fn outbox_add(message: &[u8]) {
     unsafe { outbox_add(message.as_ptr(), message.len() as u32) }
 }
 
-/// Deposited tez go back through the bridge. False for what is no address, for 0, and for more than the rollup has.
+/// Sends tez to L1: debit the account, and pass `&address.0` (docs/build/funds.md). False for no address, 0, or more than the rollup has.
 pub fn withdraw(address: &[u8; 22], mutez: u64) -> bool {
     extern "C" {
         fn dsn_withdraw(address: *const u8, mutez: *const u64) -> bool;

@@ -1,6 +1,7 @@
 //! An application's tests, natively (tests/application/testing.h). There is one rollup at a time.
 //!
-//! These tests check no signatures of wallets and count no steps. Unlike a kernel, they do not reset statics between callbacks.
+//! These tests check no signatures of wallets. Unlike a kernel, they do not reset statics between callbacks. The step limit counts
+//! only the work of tables and timers here (docs/build/kernel.md#the-step-limit). docs/build/funds.md has a whole test.
 use crate::token::{RawDeposit, Token};
 use crate::wallet::Address;
 use crate::{pass, Bytes, Passed};
@@ -106,13 +107,13 @@ pub fn message(number: u64) -> Option<Vec<u8>> {
     (len > 0).then(|| message[..len].to_vec())
 }
 
-/// [`apply`] for a deposit.
+/// [`apply`] for a deposit. For a user's account, `receiver` is `&test::address(user).0`.
 #[doc(alias = "test_deposit")]
 pub fn deposit(receiver: &[u8], mutez: u64) -> bool {
     unsafe { test_deposit(pass(&Bytes::of(receiver)), mutez) }
 }
 
-/// Mutez that were withdrawn to an address so far.
+/// Mutez that were withdrawn to an address so far, such as `&test::address(user).0`.
 #[doc(alias = "test_withdrawn")]
 pub fn withdrawn(address: &[u8; 22]) -> u64 {
     unsafe { test_withdrawn(address.as_ptr()) }

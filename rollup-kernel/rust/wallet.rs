@@ -100,7 +100,7 @@ pub(crate) fn fail_on_number(text: &str, decimals: u32) -> ! {
 /// A call that the kernel has verified, and runs once.
 pub struct Call<'a> {
     pub sender: Address,
-    /// The words that the sender's wallet showed.
+    /// The words that the sender's wallet showed: 1 to 2,048 printable ASCII characters.
     pub action: &'a str,
 }
 
@@ -214,6 +214,9 @@ pub trait Application {
     fn save() {}
 
     /// Tez have come through the bridge. If this fails, they go back.
+    ///
+    /// `receiver` is 0 to 256 bytes of the depositor's choice. For an address, `dsn bridge` and the clients send the 22 bytes of an
+    /// [`Address`], not its text. docs/build/funds.md has an example.
     fn deposit(_receiver: &[u8], _mutez: u64, _context: &Context) {
         fail("this rollup takes no deposits")
     }

@@ -47,7 +47,8 @@ uint32_t test_pass_time(uint64_t ms);
  * that took, or 0 if it failed; test_reason then says why. Before it, write the old state with the functions for states and tables. */
 uint32_t test_migrate(uint32_t from);
 
-/* test_apply for a deposit, of the account whose bytes are all 0, which gets the refund; and what was withdrawn to an address so far, in mutez. */
+/* test_apply for a deposit, of the account whose bytes are all 0, which gets the refund; and what was withdrawn to an address so far, in mutez.
+ * For a `struct dsn_address alice`, pass `KEY(alice)` as the receiver and `alice.bytes` as the address. */
 bool test_deposit(struct bytes receiver, uint64_t mutez);
 uint64_t test_withdrawn(const uint8_t address[L1_ADDRESS_BYTES]);
 
