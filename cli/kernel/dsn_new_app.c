@@ -13,6 +13,9 @@
 /* In the examples, where DSN is. */
 #define HERE "../.."
 
+/* build/run has the keys of the local network, and the tutorials make more keys beside it. */
+#define IGNORED "/build/\n/target/\n*.key\n"
+
 struct app_settings {
     char *source;
     uint32_t language;
@@ -80,7 +83,26 @@ static enum status find_source(char ret[PATH_MAX], const char *source, struct er
                           "of DSN as --source");
 }
 
-/* With `source` in the place of HERE. */
+/* With `source` in the place of each HERE. */
+static enum status write_file(const char *folder,
+                              const char *name,
+                              const char *text,
+                              const char *source,
+                              struct error_line *error)
+{
+    char path[2 * PATH_MAX];
+
+    (void)snprintf(path, sizeof path, "%s/%s", folder, name);
+    FILE *file = fopen(path, "wxe");
+    bool written = file != NULL;
+    for (const char *here; written && (here = strstr(text, HERE)) != NULL;
+         text = here + strlen(HERE))
+        written = fprintf(file, "%.*s%s", (int)(here - text), text, source) >= 0;
+    written = written && fputs(text, file) >= 0;
+    if (file != NULL) written = fclose(file) == 0 && written;
+    return written ? OK : error_line_set(error, ERR_IO, "%s: %s", path, strerror(errno));
+}
+
 static enum status copy_file(const char *folder,
                              const char *name,
                              const char *source,
@@ -91,18 +113,11 @@ static enum status copy_file(const char *folder,
     struct text_file text;
 
     (void)snprintf(path, sizeof path, "%s/%s/%s", source, start, name);
-    const enum status status = text_file_read(&text, path, 1u << 20, false, error);
+    enum status status = text_file_read(&text, path, 1u << 20, false, error);
     if (status != OK) return status;
-    (void)snprintf(path, sizeof path, "%s/%s", folder, name);
-    FILE *file = fopen(path, "wxe");
-    const char *here = strstr(text.text, HERE);
-    const size_t before = here == NULL ? text.len : (size_t)(here - text.text);
-    bool written = file != NULL && fwrite(text.text, 1, before, file) == before;
-    if (written && here != NULL)
-        written = fputs(source, file) >= 0 && fputs(here + strlen(HERE), file) >= 0;
-    if (file != NULL) written = fclose(file) == 0 && written;
+    status = write_file(folder, name, text.text, source, error);
     text_file_free(&text);
-    return written ? OK : error_line_set(error, ERR_IO, "%s: %s", path, strerror(errno));
+    return status;
 }
 
 static enum status make_app(const char *name,
@@ -122,6 +137,7 @@ static enum status make_app(const char *name,
         status = error_line_set(error, ERR_CONFIG, "%s: %s", name, strerror(errno));
     for (size_t i = 0; status == OK && files[i] != NULL; i++)
         status = copy_file(name, files[i], source, start, error);
+    if (status == OK) status = write_file(name, ".gitignore", IGNORED, source, error);
     if (status == OK)
         printf("%s: %s, %s, and a %s for make, make test and make run\n", name, files[0], files[1],
                files[2]);

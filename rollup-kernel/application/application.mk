@@ -64,7 +64,7 @@ build/test: application.c test.c $(headers) $(testing)
 	@$(checked) build/test.o build/application.o build/row_types.c build/testing.a -lsodium -o $@
 
 test: build/test
-	@WALLETS="$(WALLETS)" build/test && echo passed
+	@WALLETS="$(WALLETS)" STEP_LIMIT=$(STEP_LIMIT) build/test && echo passed
 else
 # rustup installs no wasm32 target by default. The system's Rust, later on PATH, may have it.
 # Tests use the same one, because an old cargo cannot read a new one's Cargo.lock.
@@ -95,7 +95,15 @@ build/cargo/wrapped: $(wrapper) $(sdk_stamp)
 # One rollup at a time.
 test: $(sdk_stamp)
 	@RUSTFLAGS="-C link-arg=$(abspath $(testing)) -C link-arg=-lsodium" RUST_TEST_THREADS=1 WALLETS="$(WALLETS)" \
-		$(cargo) test --quiet --target-dir build/cargo && echo passed
+		STEP_LIMIT=$(STEP_LIMIT) $(cargo) test --quiet --target-dir build/cargo && echo passed
+
+# The same for a plain `cargo test`, whose build script asks for it (rollup-kernel/rust/application_build.rs).
+.PHONY: cargo-settings
+cargo-settings:
+	@printf 'cargo:rustc-link-arg=%s\n' $(abspath $(testing)) -lsodium
+	@printf 'cargo:rustc-env=%s\n' RUST_TEST_THREADS=1 WALLETS="$(WALLETS)" STEP_LIMIT=$(STEP_LIMIT)
+	@printf 'cargo:rerun-if-changed=%s\n' $(MAKEFILE_LIST) $(abspath $(testing))
+	@printf 'cargo:rerun-if-env-changed=%s\n' BUILD WALLETS STEP_LIMIT
 endif
 
 run: build/kernel.wasm
