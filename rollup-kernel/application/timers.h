@@ -11,7 +11,8 @@
  * in the order of their times, and those of one time in the order in which they were set.
  *
  * Each timer is an item with its own outcome and step limit. If it fails or traps, its writes are undone, and it does not run
- * again. It pays no fee, so charge the call that sets it: calls and exits wait while due timers run.
+ * again. So handle a bounded number of rows, and set another timer for the rest (docs/build/rollup.md#many-rows-in-a-timer).
+ * A timer pays no fee, so charge the call that sets it: calls and exits wait while due timers run.
  *
  * A sequencer's admission check and dry run do not run timers. Until the next pre-block, they see the state before a due timer, so
  * a call that can pay its fee only from that timer's refund is refused, and must be sent again. */

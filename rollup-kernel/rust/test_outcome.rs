@@ -54,7 +54,7 @@ pub struct Outcome {
     pub cause: String,
     /// Of a failure. That of a panic is `FILE:LINE: MESSAGE`.
     pub reason: String,
-    /// For the call and its bytes. Tests count no steps.
+    /// For the call and its bytes. Tests charge for no steps.
     pub fee: u64,
     pub events: Vec<EmittedEvent>,
     pub debug: Vec<String>,

@@ -2,6 +2,22 @@
 //!
 //! A timer runs once, before every call or deposit that sees its time or a later one. It pays no fee, so charge the call that sets
 //! it. `rollup-kernel/application/timers.h` has the rules.
+//!
+//! **A timer that fails is undone, and never runs again.** It also fails at the step limit, which a loop over a table reaches as
+//! the table grows. docs/build/rollup.md#many-rows-in-a-timer says how many rows fit. Handle a bounded number, and set another
+//! timer for the rest:
+//!
+//! ```ignore
+//! fn refund_pledges(timer: &Timer, _context: &Context) {
+//!     for (backer, pledge) in PLEDGES.iter().take(500) {
+//!         PLEDGES.delete(&backer);
+//!         credit(&backer.account, pledge.amount);
+//!     }
+//!     if PLEDGES.count() > 0 {
+//!         timer::set(timer.time, timer.data); // it runs in the next pre-block
+//!     }
+//! }
+//! ```
 use crate::Bytes;
 
 extern "C" {

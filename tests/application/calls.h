@@ -3,7 +3,8 @@
  *     CHECK(!test_wallet_call(ALICE, "pay 1 tez to nobody"));
  *     CHECK(strcmp(test_reason(), "expected an address") == 0);
  *
- * These tests check no signatures and count no steps. A call pays for itself and its bytes. */
+ * These tests check no signatures. A call pays for itself and its bytes, but not for steps. The step limit counts only the work of
+ * tables and timers here (docs/build/kernel.md#the-step-limit). docs/build/funds.md has a whole test. */
 #ifndef TESTS_APPLICATION_CALLS_H
 #define TESTS_APPLICATION_CALLS_H
 

@@ -10,6 +10,13 @@ if get_option('b_sanitize') == 'none'
     test('application_poll_' + language, find_program('poll.py'),
       args: ['--build', meson.project_build_root(), '--language', language], suite: suite, timeout: 600,
       depends: [dsn_tool, dsn_node, dsn_observer, dsn_sequencer, libsodium_source])
+    foreach name : ['funds', 'step_limit']
+      arguments = ['--build', meson.project_build_root(), '--language', language]
+      test('application_@0@_native_@1@'.format(name, language), find_program(name + '.py'), args: arguments + '--native',
+        suite: 'cluster', timeout: 600, depends: [application_testing, dsn_tool])
+      test('application_@0@_@1@'.format(name, language), find_program(name + '.py'), args: arguments, suite: 'full',
+        timeout: 600, depends: [application_testing, dsn_tool, dsn_node, dsn_observer, dsn_sequencer, libsodium_source])
+    endforeach
   endforeach
 endif
 

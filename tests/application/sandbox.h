@@ -1,4 +1,5 @@
-/* rollup-kernel/kernel/runtime/sandbox.h for an application that is compiled natively. It counts no steps. */
+/* rollup-kernel/kernel/runtime/sandbox.h for an application that is compiled natively. It counts only the fixed prices of tables
+ * and timers. A kernel counts those too, so a callback that exceeds the limit here also exceeds it there. */
 #ifndef TESTS_APPLICATION_SANDBOX_H
 #define TESTS_APPLICATION_SANDBOX_H
 

@@ -8,7 +8,7 @@
  * callback starts with the variables and the heap (heap.h) that `init` left. It has a stack of its own, which starts as zeros. Code
  * that reads other state of the run is a SANDBOX_BOUNDARY, which has fixed prices and runs on the kernel's stack.
  *
- * tests/application/sandbox.c implements this header natively, without steps. */
+ * tests/application/sandbox.c implements this header natively, and counts only what sandbox_spend gets. */
 #ifndef KERNEL_RUNTIME_SANDBOX_H
 #define KERNEL_RUNTIME_SANDBOX_H
 
