@@ -2,16 +2,16 @@
 //! [`state`](crate::state). `rollup-kernel/application/tables.h` has their limits.
 //!
 //! ```ignore
-//! dsn::record! {
-//!     struct Place { price: u64 as "tez", id: u64 }
+//! dsn::record! { // readers see these names and types, so use a record even for one field
+//!     struct Account { account: Address }
+//!     struct Balance { balance: u64 as "tez" }
 //! }
 //! dsn::tables! {
-//!     static BALANCES: Table<Address, u64> = "balance";
-//!     static ORDERS: Table<Place, Address> = "order";
+//!     static BALANCES: Table<Account, Balance> = "balance";
 //! }
-//! dsn::wallet_application!(Exchange, tables = [BALANCES, ORDERS], accounts = BALANCES);
+//! dsn::wallet_application!(Bank, tables = [BALANCES], accounts = BALANCES);
 //!
-//! for (place, owner) in ORDERS.range(Place { price: 5, id: 0 }..).take(10) { ... }
+//! for (key, row) in BALANCES.range(Account { account: first }..).take(10) { ... }
 //! ```
 use crate::writes;
 use core::marker::PhantomData;

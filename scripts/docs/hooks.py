@@ -30,6 +30,8 @@ DIAGRAMS = ("flowchart", "sequence", "state")
 FIXED_WIDTH = "%%{init: " + json.dumps({kind: {"useMaxWidth": False} for kind in DIAGRAMS}) + "}%%\n"
 # On a page of docs/api, such a line is followed by the file's declarations, or by those of the types that it lists.
 SOURCE = re.compile(r"(?m)^From `([\w./-]+)`(.*)\.$")
+# A page or a header that a comment of such a file names.
+MENTION = re.compile(r"(?<![\w./-])(?:(docs/[\w/-]+)\.md(#[\w-]+)?|[\w/-]+\.h\b)")
 LINK = re.compile(r"\]\(([^)#:]+)(?:#[\w-]+)?\)")
 
 
@@ -90,9 +92,32 @@ def on_page_markdown(markdown: str, page: Page, **_: object) -> str:
     return re.sub(r"(?m)^<!-- (begin .*|end) -->$", "", markdown)
 
 
+def header_sections() -> dict[str, str]:
+    """The address of each header in the C reference, by its path and by its name. The first header of a name wins."""
+    sections: dict[str, str] = {}
+    for part in (ROOT / "docs/api/c.md").read_text(encoding="utf-8").split("\n## ")[1:]:
+        for path, _ in SOURCE.findall(part):
+            for name in path, path.rpartition("/")[2]:
+                sections.setdefault(name, "docs/api/c.html#" + part.partition("\n")[0].lower().replace(" ", "-"))
+    return sections
+
+
+def with_links(html: str, page: Page) -> str:
+    """Makes links of the pages and headers that comments name."""
+    sections = header_sections()
+
+    def link(mention: re.Match[str]) -> str:
+        target = f"{mention[1]}.html{mention[2] or ''}" if mention[1] else sections.get(mention[0])
+        return f'<a href="{get_relative_url(target, page.url)}">{mention[0]}</a>' if target else mention[0]
+
+    return re.sub(r"(?s)<pre>.*?</pre>", lambda code: MENTION.sub(link, code[0]), html)
+
+
 def on_page_content(html: str, page: Page, **_: object) -> str:
     """Unescapes the pipes in a table's code, as GitHub does, and loads Mermaid only where there is a diagram."""
     html = re.sub(r"(?s)<table>.*?</table>", lambda table: table[0].replace("\\|", "|"), html)
+    if page.file.src_uri in ("docs/api/c.md", "docs/api/rust.md"):
+        html = with_links(html, page)
     if 'class="mermaid"' in html:
         html = html.replace('class="mermaid"><code>', 'class="mermaid"><code>' + FIXED_WIDTH)
         html += f'<script src="{get_relative_url(MERMAID, page.url)}"></script>'

@@ -37,6 +37,18 @@ def has_every_function(site: pathlib.Path) -> None:
     step("the reference has every public function")
 
 
+def links_comments(site: pathlib.Path) -> None:
+    for page in site / "docs/api/c.html", site / "docs/api/rust.html":
+        code = "".join(re.findall(r"(?s)<pre>.*?</pre>", page.read_text()))
+        for file, anchor in re.findall(r'<a href="([^"#]*)#?([^"]*)">', code):
+            target = page.parent / file
+            check(target.is_file() and (not anchor or f'id="{anchor}"' in target.read_text()),
+                  f"{page.name}: a comment names {file}#{anchor}, which is not in the site")
+        plain = re.findall(r"docs/\S+\.md|\b(?:tables|timers)\.h", re.sub("<a .*?</a>", "", code))
+        check(not plain, f"{page.name}: these are no links: {plain}")
+    step("the pages and headers in the SDKs' comments are links")
+
+
 def has_every_command() -> None:
     names = [" ".join(re.findall(r'"(.*?)"', words))
              for words in re.findall(r'(?m)^    \{\{(".*?)\},\s+dsn_', (ROOT / "cli/commands.c").read_text())]
@@ -72,5 +84,6 @@ def refuses(site, copy):
 with tempfile.TemporaryDirectory() as directory:
     builds(pathlib.Path(directory, "site"))
     has_every_function(pathlib.Path(directory, "site"))
+    links_comments(pathlib.Path(directory, "site"))
     has_every_command()
     refuses(pathlib.Path(directory, "site"), pathlib.Path(directory, "copy"))
