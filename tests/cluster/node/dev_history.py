@@ -2,6 +2,7 @@
 """`dsn dev` for an author: funded accounts, outcome lines, reloads, `dsn advance`, `dsn rewind`, and upgrades."""
 
 import argparse
+import datetime
 import json
 import os
 import pathlib
@@ -15,9 +16,13 @@ import urllib.request
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[3]))
 from tests.lib.dev_network import Dev, fails, finalize
-from tests.lib.harness import ROOT, check, free_port_base, main, step, until
+from tests.lib.harness import ROOT, Process, check, free_port_base, main, step, until
+from tests.lib.package import javascript
 from tests.lib.web import answer_of, fetch
 from tests.lib.wrapped import GUEST
+
+import dsn  # isort: skip
+from dsn.address import base58_encode  # isort: skip
 
 ALICE = "tz1NUF28DSQwKkiW9Rva6dSEcKqd9fpLPMsE"
 OTHER = "tz1KqTpEZ7Yob7QbPE4Hy4Wo8fHG8LhKxZSx"
@@ -107,11 +112,29 @@ def reloads(author: Author) -> None:
     step("a reload is summed up, and open streams notice it")
 
 
+def others_keep_their_time(author: Author) -> None:
+    """While the network is a day ahead."""
+    base = free_port_base(20)
+    author.run(f"dsn committee new --dir real --nodes 1 --port-base {base}")
+    real = author.directory / "real"
+    node = Process(["env", f"DSNDEV_CLOCK={author.directory}/net/clock", author.build / "consensus/node/dsn-node",
+                    "--init", "--committee", real / "committee.json", "--data-dir", real / "data",
+                    "--key", real / "node-1/key", "--network-key", real / "node-1/network-key"], real / "log")
+    try:
+        ready = until(lambda: re.search(r"(\S+)Z INFO node: ready", node.log.read_text()), 60, node.tail)
+    finally:
+        node.kill()
+    logged = datetime.datetime.fromisoformat(ready[1] + "+00:00").timestamp()
+    check(logged < time.time() + DAY / 2 and "DSNDEV_CLOCK: ignored" in node.log.read_text(), node.tail())
+    step("a node that dsn dev has not started ignores its clock")
+
+
 def advances_and_rewinds(author: Author) -> None:
     kept, balances = author.rollup("preblock"), author.run("dsn table balance")
     signed = author.call(f"pay 1 tez to {OTHER}", "--sign-only").strip()
     author.run(f"dsn bridge deposit 7 {OTHER} --source {OTHER}; dsn advance 1d")
     check(author.rollup("time_ms") / 1000 > time.time() + DAY - 600, "the sequencer's time")
+    others_keep_their_time(author)
     check("expired" in author.run(f"dsn call --signed {signed}", 1), "a call of yesterday")
     author.run("dsn outcome item-4 --final --timeout 1m")
     check(author.on_l1("/forced") == b"", "the deposit was ordered, and not forced")
@@ -133,6 +156,26 @@ def advances_and_rewinds(author: Author) -> None:
     author.call(f"pay 2 tez to {OTHER}", "--final")
     check(author.on_l1("/log") == struct.pack(">Q", 3), "the later deposit is gone")
     step("dsn rewind returns to a pre-block, and the network goes on")
+
+
+def clients_follow(author: Author) -> None:
+    signer, action = dsn.TezosSigner((author.directory / "net/alice.key").read_text()), f"pay 1 tez to {OTHER}"
+    caller, watcher = dsn.Rollup(author.url), dsn.Rollup(author.url)
+    kept = caller.call(signer, action).preblock
+    author.run("dsn advance 2d")
+    with watcher.events() as stream:
+        for _ in range(3):
+            check(caller.call(signer, action).status == "applied", "a call after dsn advance")
+        caller.deposit(OTHER, 1_000_000)
+        author.run(f"dsn rewind {kept}")
+        check(caller.history(ALICE).outcomes[0].preblock == kept, "the history after dsn rewind")
+        check(caller.dry_run(signer, action).status == "applied", "a call after dsn rewind")
+        next(update for update in stream if update.name == "gap")
+    check(watcher.tables(), "a read after the gap")
+
+    script = shutil.copy(pathlib.Path(__file__).with_name("dev_clients.mjs"), javascript(author.directory / "js"))
+    author.run(f"node {script} {base58_encode(bytes.fromhex('0d0f25d9'), signer.public_key)} '{action}'")
+    step("the clients sign with the new time, and wait for no deleted outcome")
 
 
 def repeats_an_upgrade(author: Author) -> None:
@@ -188,9 +231,10 @@ def wrapped(author: Author) -> None:
 
     replays = author.directory / "net/sequencer-own/replays"
     shutil.copy(ROOT / "tests/golden/dev_clock_v1.bin", author.directory / "net/clock")  # three days
-    shutil.copy(ROOT / "tests/golden/dev_replays_v1.bin", replays)  # five changes
+    shutil.copy(ROOT / "tests/golden/dev_replays_v1.bin", replays)  # five changes, two of them rewinds
     author.launch().ready()
     check(abs(author.rollup("time_ms") / 1000 - time.time() - 3 * DAY) < 600, "the time of a resumed network")
+    check(author.rollup("rewinds") == 2, "its rewinds")
     check(replays.read_bytes()[:8] == struct.pack("<II", 1, 6), "another kernel counts as a change")
     author.started[-1].stop()
     fails(author.launch("--seats", 1), 2, "--seats", "was advanced")
@@ -199,7 +243,7 @@ def wrapped(author: Author) -> None:
 
 def test(args: argparse.Namespace, directory: pathlib.Path, started: list[Dev]) -> None:
     author = Author(args.build, directory, started)
-    for part in funds_and_outcomes, reloads, advances_and_rewinds, repeats_an_upgrade:
+    for part in funds_and_outcomes, reloads, advances_and_rewinds, clients_follow, repeats_an_upgrade:
         part(author)
     (directory / "guest").mkdir()
     wrapped(Author(args.build, directory / "guest", started))
