@@ -7,6 +7,7 @@ from bonds import bonds
 from contracts import contracts
 from deployment import RollupNode
 from examples.evm.tests.octez import evm, evm_transfers
+from examples.evm.tests.octez_history import evm_history
 from examples.evm.tests.octez_loads import evm_loads
 from explorer import explorer
 from governance import governance
@@ -340,4 +341,4 @@ SCENARIOS = {each.__name__: each
                           l1_faults, l1_faults_dal, l1_faults_wrapped,
                           order_book, large_slots, ignored_slots, manual, inbox_rules, wrapped, wrapped_pace,
                           wrapped_hostile, wrapped_frames, wrapped_key_order, wrapped_refutation,
-                          wrapped_life, wrapped_dal, evm, evm_transfers, evm_loads)}
+                          wrapped_life, wrapped_dal, evm, evm_history, evm_transfers, evm_loads)}

@@ -26,10 +26,10 @@ def originate(world, setup, *packing):
     world.originate(*packing, installer=True, kernel=kernel)
 
 
-def start_gateway(world):
+def start_gateway(world, *flags):
     (url,) = world.sequencers
     return example.Gateway(lambda words, name: world.l1.spawn(name, *words), world.directory, url).start(
-        "--empty-blocks", 0)
+        "--empty-blocks", 0, *flags)
 
 
 def hash_on_octez(world, project, number):
