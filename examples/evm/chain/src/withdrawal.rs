@@ -90,13 +90,14 @@ pub(crate) fn call(
     price: Price,
 ) -> Result<(), Failure> {
     let fee = price.after(journal.logs());
+    // The caller has signed for no fee, and others can raise it until it takes almost any value.
+    require(fee <= RESEND_FEE, "the withdrawal fee exceeds 1 tez at present")?;
     // Base58 takes quadratic time, so a longer string must not reach it.
     let input = &input[..input.len().min(CALL_BYTES)];
     let data = if let Ok(call) = withdrawCall::abi_decode(input) {
         withdraw(journal, sender, wei, fee, call.receiver)?
     } else if let Ok(call) = resendCall::abi_decode(input) {
         require(wei == RESEND_FEE, "the value must be the fee of 1 tez")?;
-        require(fee <= wei, "the withdrawal fee exceeds 1 tez at present")?;
         resend(journal, sender, call.number)?
     } else {
         return Err(Failure::Revert("expected withdraw(string) with a tz address, or resend(uint256)"));

@@ -234,6 +234,23 @@ fn what_load_adds_to_the_fee_of_a_contracts_withdrawal_or_copy_is_burnt() {
 }
 
 #[test]
+fn no_queue_takes_more_than_1_tez_from_a_contracts_withdrawal() {
+    let (chain, contract) = priced_chain(&withdrawals_of(9_000_000, 1));
+    let request = TxEip1559 { to: contract.into(), ..paying(500_000, 1, withdraw(0, 9_000_000, RECEIVER)) };
+    // The fee is 0.9996, 1.0064 and 8.16 tez.
+    for (backlog, paid) in [(447, Some(8_000_400)), (448, None), (750, None)] {
+        let (mut chain, mut fees) = (chain.clone(), chain.fees());
+        fees.load.add(Resource::Withdrawals, backlog);
+        fees.record(&mut chain.head.header);
+        chain.seconds = 0;
+        let made = chain.make_block(&[ALICE.sign(request.clone())]);
+        assert!(made.block.transactions[0].is_success);
+        assert_eq!(made.withdrawals.first().map(|each| each.mutez.to()), paid, "{backlog}");
+        assert_eq!(chain.account(contract).balance, if paid.is_some() { U256::ZERO } else { request.value });
+    }
+}
+
+#[test]
 fn a_sweep_with_21000_gas_needs_a_price_that_covers_its_bytes() {
     let (chain, _) = priced_chain(b"");
     let sweep = |price| {
