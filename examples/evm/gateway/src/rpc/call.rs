@@ -290,29 +290,9 @@ impl<'a> Simulation<'a> {
         }))
     }
 
-    /// The gas limit that pays for the execution, its extra gas, and the costs on L1.
+    /// The gas limit that pays for the execution, its extra gas, and the costs on L1. The execution gets the gas for
+    /// those too, and can act on it. So the answer is always a limit with which a run has succeeded.
     fn estimate(&mut self) -> Result<u64> {
-        let (gas, withdrawals) = self.least_gas()?;
-        if self.fees.version == Version::One {
-            return Ok(gas);
-        }
-        if self.transaction.gas_price > 0 {
-            self.check_l1_cost()?;
-        }
-        // Until the transaction runs, more withdrawals may come. A direct one then waits, but in version 2 a contract's
-        // would fail.
-        let mut fees = self.fees;
-        let periods = if self.is_direct() { 1 } else { 2 };
-        fees.load.add(Resource::Withdrawals, periods * PERIOD_SECONDS * WITHDRAWALS_PER_SECOND);
-        // The base fee may fall by half.
-        let base_fee = u128::from(fees.settings.base_fee.max(fees.base_fee() / 2));
-        let price = base_fee.max(self.transaction.effective_gas_price(base_fee));
-        let l1_gas = fees.l1_cost(signed_size(&self.transaction), withdrawals).div_ceil(U256::from(price.max(1)));
-        Ok(gas.max(l1_gas.saturating_to()).min(limits::CHARGED_GAS))
-    }
-
-    /// Of the execution, or its extra gas if that is more. Also returns the withdrawals that the sender pays for.
-    fn least_gas(&mut self) -> Result<(u64, usize)> {
         let mut enough = self.transaction.gas_limit.min(limits::TRANSACTION_GAS);
         let outcome = self.subject(enough)?.run()?;
         let extra_gas = outcome.billed_extra_gas(self.fees.version);
@@ -326,11 +306,18 @@ impl<'a> Simulation<'a> {
             }
             failure => return Err(to_error(failure)),
         };
-        if self.run(spent)?.is_success() {
-            return Ok((spent.max(extra_gas), withdrawals));
+        let least = spent.max(extra_gas).max(self.l1_gas(withdrawals)?);
+        let mut too_little = least.min(limits::TRANSACTION_GAS);
+        if too_little == enough {
+            return Ok(least);
+        }
+        self.transaction.gas_limit = enough.max(too_little);
+        match self.run(too_little)? {
+            ExecutionResult::Success { .. } => return Ok(least),
+            failure if too_little > enough => return Err(to_error(failure)),
+            _ => {}
         }
         // A call passes on only 63/64 of its gas (EIP-150), so a transaction can need more than it spends.
-        let mut too_little = spent;
         while enough - too_little > enough / ESTIMATE_TOLERANCE {
             let gas = too_little.midpoint(enough).min(2 * too_little);
             if self.run(gas)?.is_success() {
@@ -339,7 +326,27 @@ impl<'a> Simulation<'a> {
                 too_little = gas;
             }
         }
-        Ok((enough.max(extra_gas), withdrawals))
+        Ok(enough)
+    }
+
+    /// The gas that pays the costs on L1, with that many withdrawals.
+    fn l1_gas(&mut self, withdrawals: usize) -> Result<u64> {
+        if self.fees.version == Version::One {
+            return Ok(0);
+        }
+        if self.transaction.gas_price > 0 {
+            self.check_l1_cost()?;
+        }
+        // Until the transaction runs, more withdrawals may come. A direct one then waits, but in version 2 a contract's
+        // would fail.
+        let mut fees = self.fees;
+        let periods = if self.is_direct() { 1 } else { 2 };
+        fees.load.add(Resource::Withdrawals, periods * PERIOD_SECONDS * WITHDRAWALS_PER_SECOND);
+        // The base fee may fall by half.
+        let base_fee = u128::from(fees.settings.base_fee.max(fees.base_fee() / 2));
+        let price = base_fee.max(self.transaction.effective_gas_price(base_fee));
+        let gas = fees.l1_cost(signed_size(&self.transaction), withdrawals).div_ceil(U256::from(price.max(1)));
+        Ok(gas.saturating_to::<u64>().min(limits::CHARGED_GAS))
     }
 }
 

@@ -144,6 +144,33 @@ async fn the_limit_of_extra_gas_is_the_same_in_calls_estimates_traces_and_blocks
     );
 }
 
+/// The costs on L1 and the extra gas raise an estimate above the request's gas, and the execution gets all of it.
+#[tokio::test(flavor = "multi_thread")]
+async fn an_estimate_is_a_limit_with_which_the_transaction_has_succeeded() {
+    let cases = [
+        // Reverts with more than 100,000 gas.
+        (&hex!("620186a05a11600a57005b5f5ffd")[..], 100_000, "execution reverted"),
+        // Calls p256verify while it has 50,000 gas.
+        (&hex!("5b5f5f5f5f6101005afa5061c3505a115f57"), 1_000_000, "too many slow operations"),
+    ];
+    for (code, gas, reason) in cases {
+        let world = World::with_l1_costs().await;
+        world.make_block(&[BOB.sign(deploy(0, code))]);
+        world.follow().await;
+        let request = json!([{"from": ALICE.address(), "to": BOB.address().create(0), "gas": U64::from(gas)}]);
+        world.result("eth_call", request.clone()).await;
+        assert!(world.error("eth_estimateGas", request).await["message"].as_str().unwrap().ends_with(reason));
+    }
+
+    // Reverts with 100,000 to 400,000 gas, and so with just the gas that pays for its bytes.
+    let world = World::with_l1_costs().await;
+    world.make_block(&[BOB.sign(deploy(0, &hex!("620186a05a1162061a805a1016601157005b5f5ffd")))]);
+    world.follow().await;
+    let transaction = call(0, BOB.address().create(0), 0, b"");
+    let gas_limit = world.estimate(&transaction).await;
+    assert!(world.make_block(&[ALICE.sign(TxEip1559 { gas_limit, ..transaction })]).block.transactions[0].is_success);
+}
+
 #[tokio::test(flavor = "multi_thread")]
 async fn a_trace_has_the_gas_of_its_receipt() {
     let world = World::with_l1_costs().await;
