@@ -1,5 +1,5 @@
-//! Decides when a submission may go to the sequencer, so that the kernel refuses none of it for its price. The operator
-//! would pay L1 for those bytes, and no sender would.
+//! Decides when a submission may go to the sequencer, so that the kernel refuses none of it. The operator would pay L1
+//! for those bytes, and no sender would.
 //!
 //! The committee can order the submissions in flight in any way. **Invariant: each transaction in flight offers at
 //! least the base fee that would follow if all the others came first, and used all that their gas allows.** It cannot
@@ -7,6 +7,9 @@
 //!
 //! Slow operations count several times their gas, so that would leave room for few payments. They are therefore left
 //! out while the *reserve* could pay for the whole flight: what earlier senders have paid beyond their bytes.
+//!
+//! With EIP-7702, one sender's transaction can use another's nonce, or spend its balance. So a submission that has an
+//! authorization or a delegated sender is alone in flight, unless the reserve could pay for the whole flight.
 
 use crate::error::Result;
 use crate::submissions::PREBLOCK_BYTES;
@@ -15,6 +18,7 @@ use alloy_consensus::Transaction as _;
 use evm_chain::fees::Fees;
 use evm_chain::limits::{EXTRA_GAS, TRANSACTION_GAS};
 use evm_chain::load::{self, Resource};
+use evm_chain::storage::Account;
 use evm_chain::transaction::Transaction;
 use std::array;
 use std::collections::BTreeMap;
@@ -54,10 +58,18 @@ pub struct Demand {
     limit: Amounts,
     /// What the operator loses if the kernel refuses them all.
     bytes: u64,
+    submissions: usize,
+    /// One has an authorization, or a sender with code.
+    has_delegation: bool,
 }
 
 impl Demand {
-    pub const NONE: Self = Self { work: [0; _], limit: [u64::MAX; _], bytes: 0 };
+    pub const NONE: Self = Self { work: [0; _], limit: [u64::MAX; _], bytes: 0, submissions: 0, has_delegation: false };
+
+    /// Of that sender's submission, before its first transaction.
+    pub fn of_sender(account: &Account) -> Self {
+        Self { has_delegation: account.code_hash.is_some(), ..Self::NONE }
+    }
 
     /// With a further transaction at the end of the same submission.
     pub fn then(self, transaction: &Transaction, fees: &Fees) -> Self {
@@ -81,6 +93,8 @@ impl Demand {
             work: array::from_fn(|at| self.work[at] + added[at]),
             limit: array::from_fn(|at| self.limit[at].min(covered[at]) + added[at]),
             bytes: self.bytes.max(PREBLOCK_BYTES) + bytes,
+            submissions: 1,
+            has_delegation: self.has_delegation || transaction.envelope.is_eip7702(),
         }
     }
 
@@ -90,12 +104,17 @@ impl Demand {
             work: array::from_fn(|at| self.work[at] + other.work[at]),
             limit: array::from_fn(|at| self.limit[at].min(other.limit[at])),
             bytes: self.bytes + other.bytes,
+            submissions: self.submissions + other.submissions,
+            has_delegation: self.has_delegation || other.has_delegation,
         }
     }
 
     pub fn is_covered(&self, fees: &Fees, reserve: u64) -> bool {
-        let mut resources =
-            RESOURCES.into_iter().enumerate().take(RESOURCES.len() - usize::from(self.bytes <= reserve));
+        let is_paid = self.bytes <= reserve;
+        if self.has_delegation && self.submissions > 1 && !is_paid {
+            return false;
+        }
+        let mut resources = RESOURCES.into_iter().enumerate().take(RESOURCES.len() - usize::from(is_paid));
         resources.all(|(at, resource)| fees.load.backlog(resource) + self.work[at] <= self.limit[at])
     }
 }
@@ -186,6 +205,8 @@ fn change(gateway: &Gateway, change: impl FnOnce(&mut Flight)) {
 
 /// None if the fees have meanwhile risen beyond the offers.
 pub async fn enter(gateway: &Gateway, demand: Demand) -> Option<Place<'_>> {
+    // Only one of these waits at a time. Otherwise a payment could wait for a round trip of each.
+    let _turn = if demand.has_delegation { Some(gateway.delegation_turn.lock().await) } else { None };
     let ((admitted, admission), mut place) = (oneshot::channel(), Place { gateway, number: 0 });
     change(gateway, |flight| {
         flight.arrivals += 1;

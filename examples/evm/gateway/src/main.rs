@@ -76,6 +76,7 @@ pub struct Gateway {
     calls: AtomicU64,
     failed_calls: AtomicU64,
     flight: Mutex<Flight>,
+    delegation_turn: tokio::sync::Mutex<()>,
     submissions: Mutex<Submissions>,
 }
 
@@ -112,6 +113,7 @@ impl Gateway {
             calls: AtomicU64::new(0),
             failed_calls: AtomicU64::new(0),
             flight: Mutex::default(),
+            delegation_turn: tokio::sync::Mutex::default(),
             submissions: Mutex::default(),
         })
     }

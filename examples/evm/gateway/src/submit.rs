@@ -88,8 +88,9 @@ struct Submission {
     bytes: Vec<u8>,
     demand: Demand,
     fees: Fees,
-    /// The newest block when they were chosen.
+    /// The newest block when they were chosen, and the sender's account in it.
     after: u64,
+    account: Account,
 }
 
 /// A submission that will have no further effect.
@@ -182,7 +183,7 @@ fn choose(pool: &mut Pool, sender: Address, situation: &Situation) -> Option<Sub
     if account.code_hash.is_some() {
         ready.truncate(1);
     }
-    let (mut raws, mut gas, mut demands) = (vec![], 0, vec![Demand::NONE]);
+    let (mut raws, mut gas, mut demands) = (vec![], 0, vec![Demand::of_sender(account)]);
     for transaction in &ready {
         gas += transaction.envelope.gas_limit().min(limits::TRANSACTION_GAS);
         let demand = demands[raws.len()].then(transaction, late_fees);
@@ -197,13 +198,21 @@ fn choose(pool: &mut Pool, sender: Address, situation: &Situation) -> Option<Sub
     }
     let (bytes, count) = sequencer::pack(&raws);
     ready.truncate(count);
-    Some(Submission { transactions: ready, bytes, demand: demands[count], fees: *fees, after: *newest })
+    let (demand, fees, after, account) = (demands[count], *fees, *newest, *account);
+    Some(Submission { transactions: ready, bytes, demand, fees, after, account })
 }
 
 /// None if the sender's queue must choose again.
-async fn send(gateway: &Gateway, sender: Address, submission: Submission) -> Option<Settled> {
-    let Submission { transactions, bytes, demand, fees, after } = submission;
+async fn send(gateway: &Arc<Gateway>, sender: Address, submission: Submission) -> Option<Settled> {
+    let Submission { transactions, bytes, demand, fees, after, account } = submission;
     let _place = flight::enter(gateway, demand).await?;
+    // A submission that has left the flight meanwhile may have used the sender's nonce or balance.
+    if gateway.history.snapshot().ok()?.newest != after {
+        let now = StateAt::latest(gateway).ok()?.account(sender).await.ok()?;
+        if now.nonce != account.nonce || now.balance < account.balance {
+            return None;
+        }
+    }
     let nonces = transactions[0].nonce()..transactions[0].nonce() + transactions.len() as u64;
     {
         let mut pool = gateway.pool();

@@ -340,6 +340,59 @@ async fn ticks_and_refused_transactions_count_as_unpaid() {
     assert_eq!(U256::from(all.fees_wei), world.fake().chain.fees().l1_cost(raw.len(), 0));
 }
 
+/// The committee has ordered Bob's transaction, and the gateway has not seen its block when Alice's comes.
+#[tokio::test(flavor = "multi_thread")]
+async fn no_transaction_is_submitted_whose_nonce_or_balance_another_sender_takes() {
+    // Sends its whole balance to the caller.
+    let (code, contract) = (hex!("5f5f5f5f47335af1"), BOB.address().create(0));
+    let payment = |nonce| ALICE.sign(call(nonce, CAROL, 1, b""));
+    let delegation = delegating(ALICE, call(0, CAROL, 0, b""), &[(ALICE, 1, contract)]);
+    let cases = [
+        (payment(0), delegating(BOB, call(1, CAROL, 0, b""), &[(ALICE, 1, CAROL)]), payment(1)),
+        (delegation, BOB.sign(call(1, ALICE.address(), 0, b"")), payment(2)),
+    ];
+    for (before, taking, taken) in cases {
+        let world = World::new(100);
+        world.make_block(&[BOB.sign(deploy(0, &code)), before]);
+        world.follow().await;
+        flight::lock(&world.gateway).reserve = 0;
+        for (count, raw) in [(1, taking), (2, taken)] {
+            world.result("eth_sendRawTransaction", json!([raw])).await;
+            while world.fake().submissions.len() + flight::lock(&world.gateway).waiting() < count {
+                tokio::time::sleep(Duration::from_millis(5)).await;
+            }
+        }
+        world.until(|world| world.gateway.pool().size().0 == 0).await;
+        assert_eq!((world.fake().submissions.len(), world.gateway.submissions().unpaid_bytes), (1, 0));
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn delegated_senders_share_a_flight_within_the_reserve_and_delay_others_by_at_most_two_rounds() {
+    let world = World::with_l1_costs().await;
+    let (gateway, fees) = (&*world.gateway, flight::fees(&world.gateway).unwrap());
+    let transaction = Transaction::decode(bob_pays(), &gateway.config).unwrap();
+    let enter = |code_hash| {
+        let demand = Demand::of_sender(&Account { code_hash, ..Account::default() }).then(&transaction, &fees);
+        Box::pin(tokio::task::unconstrained(flight::enter(gateway, demand)))
+    };
+    let code = Some(keccak256("code"));
+    let together = [poll_once(enter(code)).await, poll_once(enter(code)).await, poll_once(enter(None)).await];
+    assert!(together.into_iter().all(|place| place.flatten().is_some()));
+
+    flight::lock(gateway).reserve = 0;
+    let first = enter(code).await.unwrap();
+    let (mut second, mut third, mut plain) = (enter(code), enter(code), enter(None));
+    for waiting in [&mut second, &mut third, &mut plain] {
+        assert!(poll_once(waiting).await.is_none());
+    }
+    drop(first);
+    let second = second.await.unwrap();
+    assert!(poll_once(&mut third).await.is_none());
+    drop(second);
+    assert!(poll_once(plain).await.flatten().is_some());
+}
+
 #[test]
 fn at_a_base_fee_of_0_an_offer_covers_any_backlog() {
     let chain = Chain::default();
