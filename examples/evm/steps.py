@@ -30,7 +30,7 @@ PART_BYTES = 4000
 NO_VALUE = -3
 HEADER_EXTRA_DATA = 12
 EXTRA_GAS = 90_000_000
-EXTRA_GAS_PER_LOAD = 8
+EXTRA_GAS_PER_LOAD = 4
 # Ends each measured contract with a log whose topic is the gas left, and then takes this much more gas.
 LOG_GAS_LEFT, LOG_GAS = bytes.fromhex("5a5f5fa1"), 754
 # Precompiles that can reach it, with their extra gas for each unit of gas.

@@ -23,9 +23,9 @@ pub fn page_bytes(bytes: usize) -> usize {
     if bytes > 1800 { 192 + bytes / 50 } else { 0 }
 }
 
-/// The target rate is set for reads of storage, which take Octez far longer for a unit of gas than slow operations take
-/// for a unit of extra gas.
-const EXTRA_GAS_PER_LOAD: u64 = 8;
+/// With more, slow precompiles fill the sequencer's time at the target rate, and so at the minimum price. With less,
+/// one transaction raises the base fee beyond what wallets have offered.
+const EXTRA_GAS_PER_LOAD: u64 = 4;
 
 /// Of the chain's rules. The kernel makes blocks of the newest, but a gateway also executes old blocks again, and can
 /// serve an old kernel.
@@ -52,9 +52,8 @@ impl Version {
 
     /// How much of a transaction's extra gas counts as load.
     ///
-    /// Version 3 allows far more extra gas, but it must add no more load than in version 2. Otherwise one transaction
-    /// raises the base fee beyond what wallets have offered. A cap on that rise would not do: a flood would then build
-    /// its backlog at prices that lag behind, and leave the full price to others.
+    /// Version 3 allows far more extra gas, so only a part counts. A cap on the base fee's rise would not do: a flood
+    /// would then build its backlog at prices that lag behind, and leave the full price to others.
     pub fn extra_gas_load(self, extra_gas: u64) -> u64 {
         if self >= Self::Three { extra_gas / EXTRA_GAS_PER_LOAD } else { extra_gas }
     }

@@ -5,8 +5,10 @@ use crate::error::Result;
 use alloy_consensus::Header;
 use evm_chain::config::Config;
 use evm_chain::fees::{Fees, Version};
-use evm_chain::load::PERIOD_SECONDS;
 use std::time::SystemTime;
+
+/// From this backlog on, the heaviest transaction raises the base fee by more than the 20% that viem adds.
+const TIP_MILLISECONDS: u64 = 4000;
 
 pub fn seconds_now() -> u64 {
     SystemTime::UNIX_EPOCH.elapsed().unwrap_or_default().as_secs()
@@ -28,7 +30,7 @@ pub fn next(gateway: &Gateway) -> Result<Fees> {
 
 /// A tip buys no earlier place. But while the base fee can rise, a tip keeps a transaction above it.
 pub fn suggested_tip(fees: &Fees) -> u64 {
-    if fees.backlog_milliseconds() > 1000 * PERIOD_SECONDS / 2 { fees.base_fee() } else { 0 }
+    if fees.backlog_milliseconds() > TIP_MILLISECONDS { fees.base_fee().saturating_mul(2) } else { 0 }
 }
 
 pub fn suggested_price(fees: &Fees) -> u128 {

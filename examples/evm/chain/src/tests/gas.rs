@@ -56,7 +56,7 @@ fn a_slow_precompile_counts_as_load_and_is_paid_as_far_as_the_gas_limit_goes() {
     let (chain, pairing) = (Chain::default(), Address::with_last_byte(8));
     for (gas_limit, gas_used) in [(66_000, 66_000), (100_000, 100_000), (1_000_000, 3 * 45_000)] {
         let (executed, computation) = run(&chain, pairing, gas_limit, b"");
-        assert_eq!((executed.is_success, executed.gas_used, computation), (true, gas_used, 45_000 + 3 * 45_000 / 8));
+        assert_eq!((executed.is_success, executed.gas_used, computation), (true, gas_used, 45_000 + 3 * 45_000 / 4));
     }
 }
 
@@ -66,7 +66,7 @@ fn a_precompile_that_fails_counts_its_price_and_not_all_gas_of_its_call() {
     let (chain, contract) = chain_with(&hex!("5f5f60c05f600a62e4e1c0fa"));
     let (executed, computation) = run(&chain, contract, TRANSACTION_GAS, b"");
     assert!(executed.is_success);
-    assert_eq!(computation - (executed.gas_used - 21_000), 19 * 50_000 / 8);
+    assert_eq!(computation - (executed.gas_used - 21_000), 19 * 50_000 / 4);
 }
 
 #[test]
@@ -81,7 +81,7 @@ fn the_limit_fails_the_whole_transaction_and_no_arithmetic_reaches_it() {
     let code = format!("5b5f{}506107d05a115f57", "5f5f09".repeat(80));
     let (chain, contract) = chain_with(&hex::decode(code).unwrap());
     let (executed, computation) = run(&chain, contract, TRANSACTION_GAS, b"");
-    assert!(executed.is_success && computation > TRANSACTION_GAS + 4 * TRANSACTION_GAS / 8);
+    assert!(executed.is_success && computation > TRANSACTION_GAS + 4 * TRANSACTION_GAS / 4);
 }
 
 #[test]
@@ -89,7 +89,7 @@ fn a_precompile_does_no_work_beyond_the_limit() {
     // 580 points in G2 cost 6,838,200 gas, and ten times as much extra gas. The second call would exceed the limit.
     let (chain, contract) = chain_with(&hex::decode("5f5f62028c805f600e5afa50".repeat(2)).unwrap());
     let (executed, computation) = run(&chain, contract, TRANSACTION_GAS, b"");
-    assert!(!executed.is_success && computation <= TRANSACTION_GAS + EXTRA_GAS / 8);
+    assert!(!executed.is_success && computation <= TRANSACTION_GAS + EXTRA_GAS / 4);
 }
 
 /// No time passes, so no backlog drains. Each wallet reads the fees just before further transactions of the flood.
@@ -109,12 +109,12 @@ fn what_wallets_offer_survives_the_heaviest_transactions() {
     for (count, states) in states.windows(3).enumerate() {
         let (shown, fees) = (states[0].head.header.base_fee_per_gas.unwrap(), states[0].fees());
         // As the gateway suggests it.
-        let tip = if fees.backlog_milliseconds() > 5000 { fees.base_fee() } else { 0 };
+        let tip = if fees.backlog_milliseconds() > 4000 { 2 * fees.base_fee() } else { 0 };
         for (wallet, offer, ahead) in [("viem", shown * 6 / 5 + tip, 1), ("ethers", 2 * shown + tip, 2)] {
             let payment = BOB.sign(TxEip1559 { max_fee_per_gas: offer.into(), ..call(1, CAROL, 1, b"") });
             assert_eq!(states[ahead].clone().make_block(&[payment]).refusals, [""; 0], "{wallet} after {count}");
         }
     }
-    // The price does not lag behind: it has all of the flood's load, 5.6 s for each transaction.
-    assert_eq!(chain.fees().base_fee() / BASE_FEE, 55);
+    // The price does not lag behind: it has all of the flood's load, 7.9 s for each transaction.
+    assert_eq!(chain.fees().base_fee() / BASE_FEE, 363);
 }

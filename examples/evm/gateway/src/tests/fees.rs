@@ -220,8 +220,8 @@ async fn the_suggested_price_follows_the_load() {
     assert_eq!(world.number("eth_gasPrice", json!([])).await, BASE_FEE);
     world.load(Resource::Computation, 30);
     world.follow().await;
-    assert_eq!(world.number("eth_gasPrice", json!([])).await, 8 * BASE_FEE);
-    assert_eq!(world.number("eth_maxPriorityFeePerGas", json!([])).await, 4 * BASE_FEE);
+    assert_eq!(world.number("eth_gasPrice", json!([])).await, 12 * BASE_FEE);
+    assert_eq!(world.number("eth_maxPriorityFeePerGas", json!([])).await, 8 * BASE_FEE);
     world.pass(10);
     world.follow().await;
     let history = world.result("eth_feeHistory", json!([2, "latest"])).await;
@@ -312,7 +312,7 @@ async fn a_heavy_submission_waits_for_low_offers_in_flight_but_not_for_later_one
 async fn beyond_the_reserve_every_transaction_counts_as_one_of_the_slowest() {
     let world = World::with_l1_costs().await;
     let (gateway, fees) = (&*world.gateway, flight::fees(&world.gateway).unwrap());
-    // As slow operations, its gas takes 5.4 of the 10 s that raise no price, and otherwise 3.2.
+    // As slow operations, its gas takes 7.7 of the 10 s that raise no price, and otherwise 3.2.
     let raw = ALICE.sign(TxEip1559 { gas_limit: 16_000_000, ..call(0, CAROL, 0, b"") });
     let demand = Demand::NONE.then(&Transaction::decode(raw.clone(), &gateway.config).unwrap(), &fees);
     for (paid_for, expected) in [(0, 2), (3, 3), (9, 4)] {
