@@ -144,6 +144,33 @@ async fn the_limit_of_extra_gas_is_the_same_in_calls_estimates_traces_and_blocks
     );
 }
 
+/// The costs on L1 and the extra gas raise an estimate above the request's gas, and the execution gets all of it.
+#[tokio::test(flavor = "multi_thread")]
+async fn an_estimate_is_a_limit_with_which_the_transaction_has_succeeded() {
+    let cases = [
+        // Reverts with more than 100,000 gas.
+        (&hex!("620186a05a11600a57005b5f5ffd")[..], 100_000, "execution reverted"),
+        // Calls p256verify while it has 50,000 gas.
+        (&hex!("5b5f5f5f5f6101005afa5061c3505a115f57"), 1_000_000, "too many slow operations"),
+    ];
+    for (code, gas, reason) in cases {
+        let world = World::with_l1_costs().await;
+        world.make_block(&[BOB.sign(deploy(0, code))]);
+        world.follow().await;
+        let request = json!([{"from": ALICE.address(), "to": BOB.address().create(0), "gas": U64::from(gas)}]);
+        world.result("eth_call", request.clone()).await;
+        assert!(world.error("eth_estimateGas", request).await["message"].as_str().unwrap().ends_with(reason));
+    }
+
+    // Reverts with 100,000 to 400,000 gas, and so with just the gas that pays for its bytes.
+    let world = World::with_l1_costs().await;
+    world.make_block(&[BOB.sign(deploy(0, &hex!("620186a05a1162061a805a1016601157005b5f5ffd")))]);
+    world.follow().await;
+    let transaction = call(0, BOB.address().create(0), 0, b"");
+    let gas_limit = world.estimate(&transaction).await;
+    assert!(world.make_block(&[ALICE.sign(TxEip1559 { gas_limit, ..transaction })]).block.transactions[0].is_success);
+}
+
 #[tokio::test(flavor = "multi_thread")]
 async fn a_trace_has_the_gas_of_its_receipt() {
     let world = World::with_l1_costs().await;
@@ -193,8 +220,8 @@ async fn the_suggested_price_follows_the_load() {
     assert_eq!(world.number("eth_gasPrice", json!([])).await, BASE_FEE);
     world.load(Resource::Computation, 30);
     world.follow().await;
-    assert_eq!(world.number("eth_gasPrice", json!([])).await, 8 * BASE_FEE);
-    assert_eq!(world.number("eth_maxPriorityFeePerGas", json!([])).await, 4 * BASE_FEE);
+    assert_eq!(world.number("eth_gasPrice", json!([])).await, 12 * BASE_FEE);
+    assert_eq!(world.number("eth_maxPriorityFeePerGas", json!([])).await, 8 * BASE_FEE);
     world.pass(10);
     world.follow().await;
     let history = world.result("eth_feeHistory", json!([2, "latest"])).await;
@@ -285,7 +312,7 @@ async fn a_heavy_submission_waits_for_low_offers_in_flight_but_not_for_later_one
 async fn beyond_the_reserve_every_transaction_counts_as_one_of_the_slowest() {
     let world = World::with_l1_costs().await;
     let (gateway, fees) = (&*world.gateway, flight::fees(&world.gateway).unwrap());
-    // As slow operations, its gas takes 5.4 of the 10 s that raise no price, and otherwise 3.2.
+    // As slow operations, its gas takes 7.7 of the 10 s that raise no price, and otherwise 3.2.
     let raw = ALICE.sign(TxEip1559 { gas_limit: 16_000_000, ..call(0, CAROL, 0, b"") });
     let demand = Demand::NONE.then(&Transaction::decode(raw.clone(), &gateway.config).unwrap(), &fees);
     for (paid_for, expected) in [(0, 2), (3, 3), (9, 4)] {
@@ -311,6 +338,59 @@ async fn ticks_and_refused_transactions_count_as_unpaid() {
     let (all, size) = (world.gateway.submissions(), raw.len() as u64 + PREBLOCK_BYTES);
     assert_eq!((all.unpaid_bytes, all.bytes - all.unpaid_bytes), (1 + PREBLOCK_BYTES + size, size));
     assert_eq!(U256::from(all.fees_wei), world.fake().chain.fees().l1_cost(raw.len(), 0));
+}
+
+/// The committee has ordered Bob's transaction, and the gateway has not seen its block when Alice's comes.
+#[tokio::test(flavor = "multi_thread")]
+async fn no_transaction_is_submitted_whose_nonce_or_balance_another_sender_takes() {
+    // Sends its whole balance to the caller.
+    let (code, contract) = (hex!("5f5f5f5f47335af1"), BOB.address().create(0));
+    let payment = |nonce| ALICE.sign(call(nonce, CAROL, 1, b""));
+    let delegation = delegating(ALICE, call(0, CAROL, 0, b""), &[(ALICE, 1, contract)]);
+    let cases = [
+        (payment(0), delegating(BOB, call(1, CAROL, 0, b""), &[(ALICE, 1, CAROL)]), payment(1)),
+        (delegation, BOB.sign(call(1, ALICE.address(), 0, b"")), payment(2)),
+    ];
+    for (before, taking, taken) in cases {
+        let world = World::new(100);
+        world.make_block(&[BOB.sign(deploy(0, &code)), before]);
+        world.follow().await;
+        flight::lock(&world.gateway).reserve = 0;
+        for (count, raw) in [(1, taking), (2, taken)] {
+            world.result("eth_sendRawTransaction", json!([raw])).await;
+            while world.fake().submissions.len() + flight::lock(&world.gateway).waiting() < count {
+                tokio::time::sleep(Duration::from_millis(5)).await;
+            }
+        }
+        world.until(|world| world.gateway.pool().size().0 == 0).await;
+        assert_eq!((world.fake().submissions.len(), world.gateway.submissions().unpaid_bytes), (1, 0));
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn delegated_senders_share_a_flight_within_the_reserve_and_delay_others_by_at_most_two_rounds() {
+    let world = World::with_l1_costs().await;
+    let (gateway, fees) = (&*world.gateway, flight::fees(&world.gateway).unwrap());
+    let transaction = Transaction::decode(bob_pays(), &gateway.config).unwrap();
+    let enter = |code_hash| {
+        let demand = Demand::of_sender(&Account { code_hash, ..Account::default() }).then(&transaction, &fees);
+        Box::pin(tokio::task::unconstrained(flight::enter(gateway, demand)))
+    };
+    let code = Some(keccak256("code"));
+    let together = [poll_once(enter(code)).await, poll_once(enter(code)).await, poll_once(enter(None)).await];
+    assert!(together.into_iter().all(|place| place.flatten().is_some()));
+
+    flight::lock(gateway).reserve = 0;
+    let first = enter(code).await.unwrap();
+    let (mut second, mut third, mut plain) = (enter(code), enter(code), enter(None));
+    for waiting in [&mut second, &mut third, &mut plain] {
+        assert!(poll_once(waiting).await.is_none());
+    }
+    drop(first);
+    let second = second.await.unwrap();
+    assert!(poll_once(&mut third).await.is_none());
+    drop(second);
+    assert!(poll_once(plain).await.flatten().is_some());
 }
 
 #[test]
