@@ -88,6 +88,7 @@ dsn_sources = files(
   'dev/next_steps.c',
   'dev/plan.c',
   'dev/rehearsal.c',
+  'dev/reload.c',
   'dev/report.c',
   'dev/rewind.c',
   'dev/workspace.c',

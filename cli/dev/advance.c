@@ -4,6 +4,7 @@
 #include <inttypes.h>
 #include <time.h>
 
+#include "cli/dev/reload.h"
 #include "common/clock.h"
 #include "common/dev_clock.h"
 #include "common/log.h"
@@ -50,24 +51,42 @@ static uint64_t level_of(json_t *header)
     return (uint64_t)level;
 }
 
+static enum status await_level(const struct running *running,
+                               struct dev_stamp run,
+                               uint64_t level,
+                               struct error_line *error)
+{
+    const uint64_t deadline_us = clock_now_us() + running->plan->timeout;
+    enum status status = OK;
+
+    while (status == OK && dev_stamp_equal(run, reload_run(running)) &&
+           level_of(ask(&running->node, "/global/block/head", NULL, error)) < level)
+        status = clock_now_us() < deadline_us
+                     ? running->pause(running->context, error)
+                     : error_line_set(error, ERR_IO,
+                                      "the simulated L1 skipped no time within " PLAN_TIMEOUT_TEXT);
+    return status;
+}
+
+/* A reload resets L1, which then has neither the request nor the levels, so it is asked again. */
 static enum status advance_l1(const struct running *running,
                               uint64_t seconds,
                               struct error_line *error)
 {
-    const uint64_t deadline_us = clock_now_us() + running->plan->timeout;
     char path[64];
 
     (void)snprintf(path, sizeof path, "/admin/advance?seconds=%" PRIu64, seconds);
-    const uint64_t before = level_of(ask(&running->node, path, json_object(), error));
-    enum status status = before > 0 ? OK : ERR_IO;
+    for (;;) {
+        struct dev_stamp run;
+        enum status status = running->settle(&run, running->context, error);
 
-    while (status == OK &&
-           level_of(ask(&running->node, "/global/block/head", NULL, error)) <= before + seconds)
-        status =
-            clock_now_us() < deadline_us
-                ? running->pause(running->context, error)
-                : error_line_set(error, ERR_IO, "the simulated L1 made no block within --timeout");
-    return status;
+        if (status != OK) return status;
+        const uint64_t before = level_of(ask(&running->node, path, json_object(), error));
+
+        if (before == 0 && reload_disturbs(running, run)) continue;
+        status = before > 0 ? await_level(running, run, before + seconds + 1, error) : ERR_IO;
+        if (status != OK || dev_stamp_equal(run, reload_run(running))) return status;
+    }
 }
 
 /* In the sequencer's state. */
@@ -84,6 +103,26 @@ static bool has_due_timer(const struct running *running, uint64_t time_ms)
     const uint64_t earliest_ms = reader_u64(&reader);
 
     return earliest_ms != 0 && earliest_ms <= time_ms;
+}
+
+/* A new kernel may have other timers, and there is no state to ask during its reload. */
+static enum status await_timers(bool *ret_is_due,
+                                const struct running *running,
+                                uint64_t time_ms,
+                                struct error_line *error)
+{
+    struct dev_stamp run;
+    enum status status;
+
+    do {
+        status = running->settle(&run, running->context, error);
+        const uint64_t deadline_us = clock_now_us() + TIMERS_WAIT_US;
+
+        while (status == OK && (*ret_is_due = has_due_timer(running, time_ms)) &&
+               clock_now_us() < deadline_us)
+            status = running->pause(running->context, error);
+    } while (status == OK && reload_disturbs(running, run));
+    return status;
 }
 
 enum status advance_run(const struct running *running, uint64_t seconds, struct error_line *line)
@@ -104,13 +143,20 @@ enum status advance_run(const struct running *running, uint64_t seconds, struct 
     if (!dev_clock_set_offset(dev_clock_offset_us() + seconds * SECOND_US))
         return error_line_set(line, ERR_IO, "%s/clock: %s", running->workspace->path,
                               strerror(errno));
-    const uint64_t time_ms = clock_wall_ms(), deadline_us = clock_now_us() + TIMERS_WAIT_US;
-    bool is_due;
+    const uint64_t time_ms = clock_wall_ms();
+    struct error_line reason;
+    bool is_due = false;
 
     config_format_duration(duration, seconds * SECOND_US);
     log_info("dev: advanced by %s to %s", duration, advance_time_text(time));
-    while ((is_due = has_due_timer(running, time_ms)) && clock_now_us() < deadline_us)
-        if ((status = running->pause(running->context, line)) != OK) return status;
-    return error_line_set(line, OK, "advanced by %s to %s%s", duration, time,
-                          is_due ? "; timers are still due" : "");
+    status = await_timers(&is_due, running, time_ms, &reason);
+    if (status != OK)
+        return error_line_set(line, status, "advanced by %s, but the timers may not have run: %s",
+                              duration, reason.text);
+    return error_line_set(
+        line, OK, "advanced by %s to %s%s%s", duration, time,
+        is_due ? "; timers are still due" : "",
+        reload_state(running) == RELOAD_REFUSED
+            ? "; the kernel's file is missing or invalid, so the one before it runs"
+            : "");
 }

@@ -1,6 +1,7 @@
 #include "cli/dev/control.h"
 
 #include <errno.h>
+#include <poll.h>
 #include <sys/socket.h>
 #include <sys/un.h>
 #include <unistd.h>
@@ -55,6 +56,11 @@ int control_accept(struct control_request *ret_request, int listener)
     else
         return fd;
     return -1;
+}
+
+bool control_is_abandoned(int connection)
+{
+    return poll(&(struct pollfd){.fd = connection, .events = POLLRDHUP}, 1, 0) > 0;
 }
 
 void control_answer(int connection, enum status status, const struct error_line *line)

@@ -16,6 +16,9 @@ int control_listen(uint32_t rollup_port);
 /* Does not wait. A connection of this user or of root, which must get control_answer; or -1. */
 int control_accept(struct control_request *ret_request, int listener);
 
+/* True if the command has ended, as after Ctrl-C. */
+bool control_is_abandoned(int connection);
+
 /* Closes the connection. `line` is the result, or the cause of a failure. */
 void control_answer(int connection, enum status status, const struct error_line *line);
 

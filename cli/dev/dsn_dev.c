@@ -14,6 +14,7 @@
 #include "cli/dev/next_steps.h"
 #include "cli/dev/plan.h"
 #include "cli/dev/rehearsal.h"
+#include "cli/dev/reload.h"
 #include "cli/dev/report.h"
 #include "cli/dev/rewind.h"
 #include "cli/dsn.h"
@@ -43,12 +44,14 @@ struct dev {
     struct service services[WORKSPACE_NODES_MAX + 2]; /* nodes, sequencer, observer */
     size_t count;
     size_t dispensable;   /* the first so many may end: a governance can replace the committee */
-    uint64_t deadline_us; /* of the start */
+    uint64_t deadline_us; /* of the start, or of a reload */
     char urls[3][ADDRESS_TEXT_BYTES_MAX];
     struct running running;
     struct report *report;
-    int control;  /* listens; -1: not yet */
-    int rewinder; /* the connection of the dsn rewind that is being served, or -1 */
+    bool is_reporting;        /* in every wait */
+    struct dev_stamp settled; /* the last run of the sequencer whose state was waited for */
+    int control;              /* listens; -1: not yet */
+    int rewinder;             /* the connection of the dsn rewind that is being served, or -1 */
     uint64_t rewound_to;
 };
 
@@ -69,6 +72,41 @@ static void take_signals(void)
     (void)signal(SIGCHLD, SIG_DFL);
 }
 
+static bool is_warning(const char *line)
+{
+    return strstr(line, " WARN ") != NULL || strstr(line, " ERROR ") != NULL;
+}
+
+/* About --setup or --kernel. */
+static bool is_about_a_flag(const char *line)
+{
+    return strstr(line, " WARN --") != NULL;
+}
+
+/* What the kernel has written, and the begin and the end of a reload. The rest stays in sequencer.log. */
+static bool is_for_the_author(const char *line)
+{
+    return is_warning(line) || log_is_on(LOG_LEVEL_DEBUG) ||
+           (strstr(line, " INFO kernel: ") != NULL &&
+            strstr(line, " INFO kernel: compil") == NULL) ||
+           strstr(line, " INFO migration: ") != NULL ||
+           strstr(line, " INFO sequencer: a new kernel ") != NULL ||
+           strstr(line, " INFO sequencer: API on port ") != NULL;
+}
+
+static bool is_never(const char *line)
+{
+    (void)line;
+    return false;
+}
+
+static void report_news(struct dev *dev)
+{
+    child_forward_log(&dev->services[dev->workspace.nodes].child,
+                      dev->plan.kernel[0] != '\0' ? is_for_the_author : is_never);
+    report_step(dev->report);
+}
+
 /* One step of every wait. Fails after a signal, or when a service has ended. */
 static enum status pause_and_check(struct dev *dev, struct error_line *error)
 {
@@ -77,6 +115,7 @@ static enum status pause_and_check(struct dev *dev, struct error_line *error)
     for (size_t i = 0; i < dev->count; i++)
         if (!child_is_running(&dev->services[i].child) && i >= dev->dispensable)
             return child_explain(&dev->services[i].child, error);
+    if (dev->is_reporting) report_news(dev);
     return OK;
 }
 
@@ -117,8 +156,9 @@ static enum status wait_for(struct dev *dev,
 
         if (status != OK) return status;
         if (clock_now_us() >= dev->deadline_us)
-            return error_line_set(error, ERR_IO, "not ready within --timeout: %s (log: %s)",
-                                  reason.text, service->child.log_path);
+            return error_line_set(error, ERR_IO, "not ready within %s: %s (log: %s)",
+                                  dev->is_reporting ? PLAN_TIMEOUT_TEXT : "--timeout", reason.text,
+                                  service->child.log_path);
         if (clock_now_us() < notice_us) continue;
         if (code == 0) /* it does not listen yet */
             log_info("dev: %s is still starting (log: %s)", service->child.name,
@@ -274,7 +314,7 @@ static enum status run_for_rehearsal(void *dev, struct child *child, struct erro
     return run_command(dev, child, error);
 }
 
-static enum status pause_silently(void *dev, struct error_line *error)
+static enum status take_pause(void *dev, struct error_line *error)
 {
     return pause_and_check(dev, error);
 }
@@ -283,7 +323,7 @@ static enum status rehearse(struct dev *dev, struct error_line *error)
 {
     const struct rehearsal rehearsal = {
         &dev->plan,        &dev->workspace, running_last_preblock(&dev->running),
-        run_for_rehearsal, pause_silently,  dev};
+        run_for_rehearsal, take_pause,      dev};
 
     return rehearsal_run(&rehearsal, error);
 }
@@ -314,47 +354,30 @@ static enum status wait_for_state(struct dev *dev,
     return status;
 }
 
-/* ---- the network is ready -------------------------------------------------------------------- */
-
-static bool is_warning(const char *line)
-{
-    return strstr(line, " WARN ") != NULL || strstr(line, " ERROR ") != NULL;
-}
-
-/* About --setup or --kernel. */
-static bool is_about_a_flag(const char *line)
-{
-    return strstr(line, " WARN --") != NULL;
-}
-
-/* What the kernel has written, and the begin and the end of a reload. The rest stays in sequencer.log. */
-static bool is_for_the_author(const char *line)
-{
-    return is_warning(line) || log_is_on(LOG_LEVEL_DEBUG) ||
-           (strstr(line, " INFO kernel: ") != NULL &&
-            strstr(line, " INFO kernel: compil") == NULL) ||
-           strstr(line, " INFO migration: ") != NULL ||
-           strstr(line, " INFO sequencer: a new kernel ") != NULL ||
-           strstr(line, " INFO sequencer: API on port ") != NULL;
-}
-
-static bool is_never(const char *line)
-{
-    (void)line;
-    return false;
-}
-
-static enum status pause_and_report(void *context, struct error_line *error)
+static enum status settle(struct dev_stamp *ret_run, void *context, struct error_line *error)
 {
     struct dev *dev = context;
-    const enum status status = pause_and_check(dev, error);
+    enum status status = OK;
 
-    if (status != OK) return status;
-    child_forward_log(&dev->services[dev->workspace.nodes].child,
-                      dev->plan.kernel[0] != '\0' ? is_for_the_author : is_never);
-    report_step(dev->report);
-    return OK;
+    if (dev->is_reporting) dev->deadline_us = clock_now_us() + dev->plan.timeout;
+    while (status == OK && reload_disturbs(&dev->running, dev->settled)) {
+        if (reload_state(&dev->running) != RELOAD_PENDING) {
+            const struct dev_stamp run = reload_run(&dev->running);
+
+            status = wait_for_state(dev, &dev->services[dev->count - 1], error);
+            if (status == OK) dev->settled = run;
+        } else if (clock_now_us() < dev->deadline_us) {
+            status = pause_and_check(dev, error);
+        } else {
+            status = error_line_set(error, ERR_IO, "%s was not loaded within " PLAN_TIMEOUT_TEXT,
+                                    dev->plan.kernel);
+        }
+    }
+    *ret_run = dev->settled;
+    return status;
 }
+
+/* ---- the network is ready -------------------------------------------------------------------- */
 
 static void describe_running(struct dev *dev, const struct service *observer)
 {
@@ -365,7 +388,8 @@ static void describe_running(struct dev *dev, const struct service *observer)
                                     {"rollup node", dev->urls[0], "", "", ASK_TIMEOUT_US},
                                     {"sequencer", dev->urls[1], "", "", ASK_TIMEOUT_US},
                                     {"observer", dev->urls[2], "", "", ASK_TIMEOUT_US},
-                                    pause_silently,
+                                    take_pause,
+                                    settle,
                                     dev};
 }
 
@@ -427,13 +451,19 @@ static void take_request(struct dev *dev)
 {
     struct control_request request;
     struct error_line line;
+    struct dev_stamp run;
     const int connection = control_accept(&request, dev->control);
 
     if (connection < 0) return;
-    const enum status status = request.kind == CONTROL_REWIND
-                                   ? rewind_prepare(&dev->running, request.number, &line)
-                                   : advance_run(&dev->running, request.number, &line);
+    enum status status = settle(&run, dev, &line);
 
+    /* Who gives up during that wait, or behind another request, does not expect an effect later. */
+    if (status == OK && control_is_abandoned(connection))
+        status = error_line_set(&line, ERR_IO, "interrupted");
+    if (status == OK)
+        status = request.kind == CONTROL_REWIND
+                     ? rewind_prepare(&dev->running, request.number, &line)
+                     : advance_run(&dev->running, request.number, &line);
     if (status == OK && request.kind == CONTROL_REWIND) {
         dev->rewinder = connection;
         dev->rewound_to = request.number;
@@ -448,21 +478,23 @@ static enum status serve(struct dev *dev, struct error_line *error)
 {
     struct service *sequencer = &dev->services[dev->count++];
     struct service *observer = &dev->services[dev->count++];
+    struct dev_stamp run;
 
     sequencer->http = plan_sequencer(&sequencer->child, &dev->plan, &dev->workspace);
     observer->http = plan_observer(&observer->child, &dev->plan, &dev->workspace);
     describe_running(dev, observer);
     enum status status = start_services(dev, dev->workspace.nodes, error);
     if (status == OK && dev->plan.upgrade_to[0] != '\0') status = rehearse(dev, error);
-    if (status == OK) status = wait_for_state(dev, observer, error);
+    if (status == OK) status = settle(&run, dev, error);
     if (status != OK) return status;
     child_forward_log(&sequencer->child, is_about_a_flag);
     if (dev->plan.governance[0] != '\0') dev->dispensable = dev->workspace.nodes;
     status = announce(dev, error);
     if (status == OK && dev->rewinder >= 0) answer_rewinder(dev);
-    dev->running.pause = pause_and_report;
-    while (status == OK && dev->rewinder < 0 && (status = pause_and_report(dev, error)) == OK)
+    dev->is_reporting = true;
+    while (status == OK && dev->rewinder < 0 && (status = pause_and_check(dev, error)) == OK)
         take_request(dev);
+    dev->is_reporting = false;
     report_free(dev->report);
     return status;
 }

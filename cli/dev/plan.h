@@ -12,6 +12,9 @@
 /* An election needs a quota. No development network reaches this one. */
 #define PLAN_QUOTAS_FLAG "--quotas=all:daily=10000GB"
 
+/* For a line that dsn advance or dsn rewind prints, which have no such flag. */
+#define PLAN_TIMEOUT_TEXT "the --timeout of dsn dev"
+
 /* In the workspace. A user's kernel leaves the built-in kernel's rollup as it is. */
 #define PLAN_SEQUENCER_FOLDER     "sequencer"
 #define PLAN_OWN_SEQUENCER_FOLDER "sequencer-own"

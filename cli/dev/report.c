@@ -2,10 +2,9 @@
 
 #include <inttypes.h>
 #include <stdlib.h>
-#include <sys/stat.h>
 
 #include "cli/bridge/tez_text.h"
-#include "common/dev_files.h"
+#include "cli/dev/reload.h"
 #include "common/json_fields.h"
 #include "common/log.h"
 
@@ -26,8 +25,7 @@ struct replay {
 
 struct report {
     const struct running *running;
-    char replays_path[PATH_MAX];
-    struct stat run; /* of that file: it changes with each run of the sequencer */
+    struct dev_stamp run;
     bool has_no_outcomes;
     char cursor[CURSOR_BYTES];
     json_t *results; /* result_of each outcome of this run, by key_of */
@@ -230,12 +228,8 @@ static void take_outcome(struct report *report, json_t *outcome)
 
 static bool is_new_run(struct report *report)
 {
-    struct stat now;
-
-    if (stat(report->replays_path, &now) != 0) return false;
-    const bool is_new = now.st_ino != report->run.st_ino ||
-                        now.st_mtim.tv_sec != report->run.st_mtim.tv_sec ||
-                        now.st_mtim.tv_nsec != report->run.st_mtim.tv_nsec;
+    const struct dev_stamp now = reload_run(report->running);
+    const bool is_new = !dev_stamp_equal(now, report->run);
 
     report->run = now;
     return is_new;
@@ -283,13 +277,9 @@ void report_step(struct report *report)
 struct report *report_new(const struct running *running)
 {
     struct report *report = calloc(1, sizeof *report);
-    char directory[PATH_MAX - sizeof "/" DEV_FILE_REPLAYS];
 
     CHECK(report != NULL);
     report->running = running;
-    plan_sequencer_directory(directory, sizeof directory, running->plan, running->workspace);
-    (void)snprintf(report->replays_path, sizeof report->replays_path, "%s/" DEV_FILE_REPLAYS,
-                   directory);
     (void)is_new_run(report);
     begin_replay(report);
     return report;

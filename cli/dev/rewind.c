@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 #include "cli/dev/fork.h"
+#include "cli/dev/reload.h"
 #include "common/clock.h"
 #include "common/dev_clock.h"
 #include "common/dev_files.h"
@@ -79,6 +80,11 @@ static enum status check_possible(const struct running *running,
     if (running->plan->upgrade_to[0] != '\0')
         return error_line_set(error, ERR_CONFIG,
                               "the copy of --upgrade-to cannot be rewound; start it again");
+    if (reload_state(running) == RELOAD_REFUSED)
+        return error_line_set(
+            error, ERR_CONFIG,
+            "%s is missing or invalid, and a rewind restarts with that file; build it again",
+            running->plan->kernel);
     if (last <= newest) return OK;
     return error_line_set(error, ERR_CONFIG,
                           "PREBLOCK: expected at most %" PRIu64 ", the newest one", newest);

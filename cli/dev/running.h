@@ -4,6 +4,7 @@
 
 #include "cli/ask.h"
 #include "cli/dev/plan.h"
+#include "common/dev_files.h"
 
 struct running {
     const struct plan *plan;
@@ -12,6 +13,9 @@ struct running {
 
     /* One step of a wait. Fails after a signal, or when a service has ended. */
     enum status (*pause)(void *context, struct error_line *error);
+
+    /* Waits until no reload is pending and the sequencer's state has the history. `ret_run` is then reload_run. */
+    enum status (*settle)(struct dev_stamp *ret_run, void *context, struct error_line *error);
     void *context;
 };
 

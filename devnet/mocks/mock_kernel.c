@@ -3,7 +3,6 @@
 #include <event2/event.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
 #include "common/file.h"
@@ -15,9 +14,9 @@ static const struct timeval look_again = {.tv_usec = 200000};
 
 struct mock_kernel {
     const char *path;
-    struct stat seen;
+    struct dev_stamp seen;
     struct event *timer;
-    bool (*on_changed)(void *context);
+    bool (*on_changed)(void *context, struct dev_stamp now);
     void *context;
 };
 
@@ -158,28 +157,27 @@ enum status mock_kernel_pack(bool *ret_is_wrapped,
 static void on_timer(evutil_socket_t fd, short what, void *context)
 {
     struct mock_kernel *watch = context;
-    struct stat now;
+    const struct dev_stamp now = dev_stamp_of(watch->path);
 
     (void)fd;
     (void)what;
     event_add(watch->timer, &look_again);
-    if (stat(watch->path, &now) != 0) return; /* it was removed, and may come again */
-    if (now.st_ino == watch->seen.st_ino && now.st_mtim.tv_sec == watch->seen.st_mtim.tv_sec &&
-        now.st_mtim.tv_nsec == watch->seen.st_mtim.tv_nsec)
-        return;
-    if (watch->on_changed(watch->context)) watch->seen = now;
+    if (now.inode == 0) return; /* it was removed, and may come again */
+    if (!dev_stamp_equal(now, watch->seen) && watch->on_changed(watch->context, now))
+        watch->seen = now;
 }
 
 struct mock_kernel *mock_kernel_watch(struct event_base *base,
                                       const char *kernel,
-                                      bool (*on_changed)(void *context),
+                                      struct dev_stamp seen,
+                                      bool (*on_changed)(void *context, struct dev_stamp now),
                                       void *context)
 {
     struct mock_kernel *watch = calloc(1, sizeof *watch);
 
     CHECK(watch != NULL);
-    *watch = (struct mock_kernel){.path = kernel, .on_changed = on_changed, .context = context};
-    (void)stat(kernel, &watch->seen);
+    *watch = (struct mock_kernel){
+        .path = kernel, .seen = seen, .on_changed = on_changed, .context = context};
     watch->timer = event_new(base, -1, 0, on_timer, watch);
     CHECK(watch->timer != NULL);
     event_add(watch->timer, &look_again);

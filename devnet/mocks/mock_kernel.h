@@ -7,6 +7,7 @@
 #define DEVNET_MOCKS_MOCK_KERNEL_H
 
 #include "common/config/config.h"
+#include "common/dev_files.h"
 #include "rollup-kernel/host/host.h"
 
 struct event_base;
@@ -39,10 +40,11 @@ enum status mock_kernel_pack(bool *ret_is_wrapped,
                              struct config_namespace ns,
                              struct error_line *error);
 
-/* From now on `on_changed` comes whenever there is another file `kernel`, and soon again if it returns false. Never NULL. */
+/* From now on `on_changed` comes whenever the file `kernel` differs from `seen`, and soon again if it returns false. Never NULL. */
 struct mock_kernel *mock_kernel_watch(struct event_base *base,
                                       const char *kernel,
-                                      bool (*on_changed)(void *context),
+                                      struct dev_stamp seen,
+                                      bool (*on_changed)(void *context, struct dev_stamp now),
                                       void *context);
 void mock_kernel_close(struct mock_kernel *watch); /* NULL is fine */
 

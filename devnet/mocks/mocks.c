@@ -3,6 +3,7 @@
 #include <event2/event.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <unistd.h>
 
 #include "common/dev_files.h"
 #include "common/log.h"
@@ -28,6 +29,8 @@ struct mocks {
     char packed[PATH_BYTES];
     bool is_built;   /* --kernel is not packed, so its author is still changing it */
     bool is_wrapped; /* that kernel */
+    struct dev_stamp
+        stamp; /* of --kernel before this run read it, so that no later change is missed */
     struct local_rollup *rollup;
     struct mock_kernel *watch;
     struct engine *compiler; /* of the kernel's next version, or NULL */
@@ -111,6 +114,7 @@ enum status mocks_pack_kernel(struct mocks *mocks,
     const struct settings *settings = mocks->settings;
 
     mocks->start = start;
+    mocks->stamp = dev_stamp_of(settings->kernel);
     mocks->is_built = settings->mock_rollup && mock_kernel_is_built(settings->kernel);
     if (!mocks->is_built &&
         mock_kernel_refuse_wrapping(settings->setup, &settings->wrapping, error) != OK)
@@ -124,8 +128,24 @@ enum status mocks_pack_kernel(struct mocks *mocks,
     return packs ? pack(mocks, error) : OK;
 }
 
+/* NULL: the file is not watched. After a failure too, `dsn dev` must not wait for it. */
+static void note_watched(const struct mocks *mocks, const struct dev_watched *watched)
+{
+    char path[PATH_BYTES];
+    struct error_line error;
+
+    (void)snprintf(path, sizeof path, "%s/" DEV_FILE_WATCHED, mocks->run.directory);
+    if (watched != NULL) {
+        if (file_replace(path, (struct bytes){(const uint8_t *)watched, sizeof *watched}, &error) ==
+            OK)
+            return;
+        log_warn("%s", error.text);
+    }
+    (void)unlink(path);
+}
+
 /* The old kernel serves until the new one is in the cache, where the next run finds it. */
-static bool on_new_kernel(void *context)
+static bool on_new_kernel(void *context, struct dev_stamp stamp)
 {
     struct mocks *mocks = context;
     struct error_line error;
@@ -140,6 +160,7 @@ static bool on_new_kernel(void *context)
     mocks->compiler = NULL;
     if (status != OK) {
         log_error("%s; going on with the one before it", error.text);
+        note_watched(mocks, &(struct dev_watched){stamp, true});
         return true;
     }
     log_info("sequencer: a new kernel gets all transactions again");
@@ -243,9 +264,11 @@ enum status mocks_open_rollup(struct mocks *mocks,
 
 void mocks_serve(struct mocks *mocks)
 {
+    if (!mocks->settings->mock_rollup) return;
+    note_watched(mocks, mocks->is_built ? &(struct dev_watched){mocks->stamp, false} : NULL);
     if (mocks->is_built)
-        mocks->watch =
-            mock_kernel_watch(mocks->run.base, mocks->settings->kernel, on_new_kernel, mocks);
+        mocks->watch = mock_kernel_watch(mocks->run.base, mocks->settings->kernel, mocks->stamp,
+                                         on_new_kernel, mocks);
 }
 
 enum mocks_end mocks_end(const struct mocks *mocks)

@@ -15,6 +15,11 @@ false_attester = executable('false_attester', commit_source, '../../consensus/no
 drop_certificates = executable('drop_certificates', 'programs/drop_certificates.c',
   include_directories: root, dependencies: [consensus_store_dep, common_dep])
 
+alarms_kernel = custom_target(output: 'alarms.wasm', depends: libsodium_source,
+  env: {'APPLICATION': meson.current_source_dir() / 'programs/alarms.c'},
+  depend_files: [kernel_sources, kernel_headers, common_format_sources, files('programs/alarms.c')],
+  command: [build_kernel, '@OUTPUT@', libsodium_directory])
+
 cluster_relay = executable('relay', '../bench/relay.c')
 
 slow_disk = shared_library('slow_disk', 'programs/slow_disk.c',
@@ -117,6 +122,7 @@ cluster_tests = {
   'cluster_dev_history': ['node/dev_history.py', 'cluster plain', 600,
     [wallets_built['payments'], kernel_calls, kernel_upgrading_library, wrapped_guest]],
   'cluster_dev_seats': ['node/dev_seats.py', 'cluster plain waits', 900],
+  'cluster_dev_timers': ['node/dev_timers.py', 'cluster plain', 600, alarms_kernel],
   'cluster_doctor': ['node/doctor.py', 'cluster release', 800],
   'cluster_doctor_verdicts': ['node/doctor_verdicts.py', 'cluster', 800],
   'cluster_failover': ['node/failover.py', 'cluster', 400],

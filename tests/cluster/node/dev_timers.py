@@ -1,0 +1,95 @@
+#!/usr/bin/env python3
+"""`dsn dev` with programs/alarms.c: what it says about timers, and `dsn advance` or `dsn rewind` during a reload."""
+
+import argparse
+import concurrent.futures
+import json
+import os
+import pathlib
+import signal
+import sys
+import time
+
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[3]))
+from tests.lib.dev_author import OTHER, Author
+from tests.lib.dev_network import Dev
+from tests.lib.harness import check, main, step, until
+from tests.lib.web import answer_of, fetch
+
+HOUR_MS = 3_600_000
+
+
+def put(author: Author, edition: str) -> None:
+    author.put((author.build / "tests/cluster/alarms.wasm").read_bytes().replace(b"the first", b"the " + edition.encode()))
+
+
+def editions(author: Author) -> list[str]:
+    """Of the timers that have rung."""
+    outcomes = json.loads(answer_of(author.url + "/v1/outcomes?event=rang&after=0"))["outcomes"]
+    return [outcome["events"][0]["fields"]["by"].split()[1] for outcome in outcomes]
+
+
+def is_ahead_by(author: Author, hours: int) -> bool:
+    return round((author.rollup("time_ms") - 1000 * time.time()) / HOUR_MS) == hours
+
+
+def after_a_change(author: Author) -> None:
+    author.call(f"wake {HOUR_MS}")
+    put(author, "later")
+    author.run("dsn advance 1h")
+    check(editions(author) == ["later"], f"the new kernel runs the timer: {author.log()}")
+    step("dsn advance waits for the reload of a changed file")
+
+
+def during_the_skip(author: Author) -> None:
+    """L1 delays a skip while a deposit waits for the member."""
+    def level() -> int:
+        return int(answer_of(author.node + "/global/block/head/level"))
+
+    author.call(f"wake {HOUR_MS}")
+    member, reloads = author.started[-1].children["node-1"], author.log().count("a new kernel")
+    os.kill(member, signal.SIGSTOP)
+    author.run(f"dsn bridge deposit 1 {OTHER} --source {OTHER}")
+    with concurrent.futures.ThreadPoolExecutor() as pool:
+        advance, asked = pool.submit(author.run, "timeout 200 dsn advance 1h"), level()
+        until(lambda: level() > asked + 3, 60, "L1 makes blocks")
+        put(author, "first")
+        until(lambda: author.log().count("a new kernel") > reloads, 60, author.log)
+        os.kill(member, signal.SIGCONT)
+        advance.result()
+    until(lambda: b"first" in (fetch(author.url + "/v1/outcomes?event=rang&after=0") or b""), 60, author.log)
+    check(is_ahead_by(author, 2), "the time has moved once")
+    step("dsn advance outlasts a reset of L1")
+
+
+def given_up(author: Author) -> None:
+    dev = author.started[-1].process
+    dev.signal(signal.SIGSTOP)
+    author.run("timeout 2 dsn advance 5h", 124)
+    dev.signal(signal.SIGCONT)
+    author.run("dsn advance 1h")
+    check(is_ahead_by(author, 3), author.log())
+    step("a command that was ended while it waited has no effect")
+
+
+def rewinds(author: Author) -> None:
+    kept = author.rollup("preblock")
+    author.put(b"\0asm")
+    check("is missing or invalid" in author.run(f"dsn rewind {kept}", 2), "a rewind with a damaged kernel")
+    check("the one before it runs" in author.run("dsn advance 1s"), "an advance with it")
+    put(author, "later")
+    author.run(f"dsn rewind {kept}")
+    check(set(editions(author)) == {"later"}, f"the new kernel has the history: {author.log()}")
+    step("dsn rewind takes a changed kernel, and a damaged one does not end dsn dev")
+
+
+def test(args: argparse.Namespace, directory: pathlib.Path, started: list[Dev]) -> None:
+    author = Author(args.build, directory, started)
+    put(author, "first")
+    author.launch("--funded").ready()
+    for part in after_a_change, during_the_skip, given_up, rewinds:
+        part(author)
+
+
+if __name__ == "__main__":
+    main(__doc__, test)

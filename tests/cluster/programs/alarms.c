@@ -1,0 +1,45 @@
+/* An application for node/dev_timers.py, which makes other kernels of it by replacing the word "first".
+ *
+ *   wake MS    sets a timer that emits one event
+ *   fail MS    sets a timer that fails
+ *   chat       emits 20 events, each with a long field */
+#include "rollup-kernel/application/timers.h"
+
+static const volatile char edition[] = "the first edition";
+
+static void emit_edition(const char *event, uint32_t spaces)
+{
+    uint8_t text[100 + sizeof edition];
+
+    memset(text, ' ', spaces);
+    for (uint32_t i = 0; i < sizeof edition; i++)
+        text[spaces + i] = (uint8_t)edition[i];
+    dsn_emit(event);
+    dsn_emit_text("by", text, spaces + sizeof edition - 1);
+}
+
+static void call(const struct dsn_call *given, const struct application_context *context)
+{
+    struct bytes words = given->action;
+
+    if (dsn_take(&words, "chat")) {
+        for (uint32_t i = 0; i < 20; i++)
+            emit_edition("said", 100);
+        return;
+    }
+    const bool succeeds = dsn_take(&words, "wake");
+
+    dsn_require(succeeds || dsn_take(&words, "fail"), "expected wake, fail or chat");
+    dsn_timer_set(context->preblock->timestamp + dsn_take_number(&words, 0), &succeeds,
+                  sizeof succeeds);
+}
+
+static void ring(const struct dsn_timer *timer, const struct application_context *context)
+{
+    (void)context;
+    dsn_require(timer->data.data[0], "it was meant to");
+    emit_edition("rang", 0);
+    dsn_emit_number("timer", timer->id);
+}
+
+const struct application application = {.call = call, .timer = ring};
