@@ -5,8 +5,7 @@
 #include "cli/call/outcome_text.h"
 #include "cli/call/sequencer_api.h"
 #include "cli/dsn.h"
-
-#define ID_BYTES_MAX 64u
+#include "common/rollup/outcome_id.h"
 
 static const struct config_field fields[] = {
     OUTCOME_FIELDS("sequencer or observer of the rollup",
@@ -19,7 +18,9 @@ static const struct config_program program = {
     .arguments = "ID",
     .arguments_max = 1,
     .about = "Waits for an outcome and prints it. ID is a transaction's hash, item-N for a deposit "
-             "or a forced transaction, or withdrawal-N. Exits with 0 if it was applied, 1 if it "
+             "or a forced transaction, withdrawal-N, timer-N-K for a timer that ran in pre-block "
+             "N, where K counts from 0, or end-N for the end_block of that pre-block. Exits with 0 "
+             "if it was applied, 1 if it "
              "failed or was refused, and 3 if it is unknown.",
     .fields = fields,
     .fields_count = sizeof fields / sizeof fields[0],
@@ -29,12 +30,11 @@ static int show(const struct outcome_flags *settings, const char *id)
 {
     const struct sequencer_api api = sequencer_api_make(outcome_server(settings));
     struct error_line error;
+    struct outcome_id parsed;
     json_t *outcome = NULL;
-    enum status status = error_line_set(
-        &error, ERR_CONFIG, "ID: expected a hash of 64 hex digits, item-N or withdrawal-N");
+    enum status status = error_line_set(&error, ERR_CONFIG, "ID: expected " OUTCOME_ID_FORMS);
 
-    if (text_is_name(text_view(id), ID_BYTES_MAX) &&
-        ask_expect_rollup(settings->rollup, &error) == OK)
+    if (outcome_id_parse(&parsed, id) && ask_expect_rollup(settings->rollup, &error) == OK)
         status = sequencer_api_outcome(&outcome, &api, id, settings->is_final, &error);
     if (outcome != NULL) outcome_text_print(outcome, NULL, settings);
     const bool is_success = outcome_text_is_success(outcome);

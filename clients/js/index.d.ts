@@ -169,8 +169,8 @@ export class Rollup {
    * deposit to a browser wallet, because a smart-contract wallet can receive but never sign. */
   checkSigner(signer: Signer, options?: Wait): Promise<string>;
 
-  /** By a transaction's hash, `item-N` or `withdrawal-N`. Throws `Refused` (404) if it is unknown after `waitMs`, and
-   * `Unreachable` if `final` is set and it is not final by then. */
+  /** By a transaction's hash, `item-N`, `withdrawal-N`, `end-N` or `timer-N-K`. Throws `Refused` (404) if it is unknown
+   * after `waitMs`, and `Unreachable` if `final` is set and it is not final by then. */
   outcome(id: string, options?: { final?: boolean } & Wait): Promise<Outcome>;
 
   state(path: string, options?: StateOptions): Promise<State>;

@@ -154,7 +154,7 @@ export class Rollup {
 
   /** @param {string} id @param {{ final?: boolean } & Wait} options */
   async outcome(id, { final = false, waitMs = WAIT_MS } = {}) {
-    textArgument("id", id, /^((0x)?[0-9a-fA-F]{64}|(item|withdrawal|end|timer-\d{1,20})-\d{1,20})$/, "a hash, item-N or withdrawal-N");
+    textArgument("id", id, /^((0x)?[0-9a-fA-F]{64}|(item|withdrawal|end|timer-\d{1,20})-\d{1,20})$/, "a hash, item-N, withdrawal-N, end-N or timer-N-K");
     /** @param {unknown} said */
     const read = (said) => {
       const outcome = readOutcome(said);

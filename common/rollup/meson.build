@@ -1,4 +1,5 @@
 common_rollup = static_library('common_rollup',
+  'outcome_id.c',
   'poll.c',
   'pressure.c',
   'read.c',

@@ -1,6 +1,7 @@
 /* The routes that the sequencer answers, and the choice of a submission's path. */
 #include <stdlib.h>
 
+#include "common/rollup/outcome_id.h"
 #include "common/served/served.h"
 #include "common/tables/tables.h"
 #include "observer/web/web_internal.h"
@@ -91,8 +92,7 @@ void web_get_outcome(void *context, struct http_request *request)
     const char *id = request->path + strlen("/v1/outcomes/");
 
     if (id[0] == '\0' || strchr(id, '.') != NULL || strlen(id) > OUTCOME_ID_BYTES_MAX)
-        http_fail(request, 400, "bad_request",
-                  "expected a transaction's hash, item-N or withdrawal-N");
+        http_fail(request, 400, "bad_request", "id: expected " OUTCOME_ID_FORMS);
     else
         web_forward(context, request);
 }

@@ -31,8 +31,7 @@ static bool answer_outcome(void *owner, void *context, bool is_last)
     int wants_final = -1;
 
     if (!outcome_id_parse(&id, strrchr(request->path, '/') + 1)) {
-        http_fail(request, 400, "bad_request",
-                  "id: expected a hash of 64 hex digits, item-N, withdrawal-N, end-N or timer-N-K");
+        http_fail(request, 400, "bad_request", "id: expected " OUTCOME_ID_FORMS);
         return true;
     }
     if (!request_choice(&wants_final, request, "wait", "optimistic", "final")) return true;

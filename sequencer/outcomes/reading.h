@@ -2,26 +2,12 @@
 #ifndef SEQUENCER_OUTCOMES_READING_H
 #define SEQUENCER_OUTCOMES_READING_H
 
+#include "common/rollup/outcome_id.h"
 #include "sequencer/outcomes/history.h"
 
 /* What one call examines of a list, or of a stream. */
 #define OUTCOMES_ROWS_MAX  4096u
 #define OUTCOMES_BYTES_MAX ((size_t)1 << 20)
-
-struct outcome_id {
-    enum {
-        OUTCOME_ID_HASH,
-        OUTCOME_ID_ITEM,
-        OUTCOME_ID_WITHDRAWAL,
-        OUTCOME_ID_END,
-        OUTCOME_ID_TIMER
-    } type;
-    struct digest hash;
-    uint64_t number;
-    uint32_t position; /* of a timer, whose pre-block is `number` */
-};
-
-bool outcome_id_parse(struct outcome_id *ret_id, const char *text);
 
 /* Considers only places after `after`. The row is valid until the store is used again. */
 bool outcomes_find(struct outcome_row *ret_row,

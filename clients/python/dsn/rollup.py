@@ -150,10 +150,10 @@ class Rollup:
     # ---- reads ----
 
     def outcome(self, name: str, *, final: bool = False, wait: float = 60.0) -> Outcome:
-        """By a transaction's hash, item-N or withdrawal-N. Raises Refused (404) if it is unknown after `wait`, and
-        Unreachable if it is not final by then."""
+        """By a transaction's hash, item-N, withdrawal-N, end-N or timer-N-K. Raises Refused (404) if it is unknown
+        after `wait`, and Unreachable if it is not final by then."""
         if not re.fullmatch("(0x)?[0-9a-fA-F]{64}|(item|withdrawal|end|timer-[0-9]{1,20})-[0-9]{1,20}", name):
-            raise ValueError(f"id: expected a hash, item-N or withdrawal-N, got {name!r}")
+            raise ValueError(f"id: expected a hash, item-N, withdrawal-N, end-N or timer-N-K, got {name!r}")
 
         def read(said: Any) -> Outcome:
             outcome = read_outcome(said)

@@ -83,11 +83,19 @@ def rewinds(author: Author) -> None:
     step("dsn rewind takes a changed kernel, and a damaged one does not end dsn dev")
 
 
+def bad_ids(author: Author) -> None:
+    forms = "item-N, withdrawal-N, end-N or timer-N-K"
+    said = {author.run(f"dsn outcome '{name}'", 2) for name in ("timer-5", "timer 1", "")}
+    check(said == {f"dsn outcome: ID: expected a hash of 64 hex digits, {forms}\n"}, f"{said}")
+    check(all(form in author.run("dsn outcome --help") for form in ("timer-N-K", "end-N")), "the help has each form")
+    step("dsn outcome has one line for any bad id")
+
+
 def test(args: argparse.Namespace, directory: pathlib.Path, started: list[Dev]) -> None:
     author = Author(args.build, directory, started)
     put(author, "first")
     author.launch("--funded").ready()
-    for part in after_a_change, during_the_skip, given_up, rewinds:
+    for part in after_a_change, during_the_skip, given_up, rewinds, bad_ids:
         part(author)
 
 
