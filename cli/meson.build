@@ -86,6 +86,7 @@ dsn_sources = files(
   'dev/election.c',
   'dev/fork.c',
   'dev/next_steps.c',
+  'dev/outcome_lines.c',
   'dev/plan.c',
   'dev/rehearsal.c',
   'dev/reload.c',

@@ -3,7 +3,7 @@
 #include <inttypes.h>
 #include <stdlib.h>
 
-#include "cli/bridge/tez_text.h"
+#include "cli/dev/outcome_lines.h"
 #include "cli/dev/reload.h"
 #include "common/json_fields.h"
 #include "common/log.h"
@@ -13,12 +13,15 @@
 #define REMEMBERED_MAX  100000u  /* later outcomes are counted, but not compared */
 #define PAGE_TIMEOUT_US 2000000u /* Ctrl-C waits for it */
 #define EXAMPLES_MAX    5u
+#define KEPT_BYTES_MAX  (32u << 20) /* of the lines of results; later ones keep only their digest */
+#define LINE_OVERHEAD   100u        /* what a line takes beside its text */
 
 struct replay {
     uint64_t until; /* the last pre-block of the history */
     json_t
         *before; /* the results of the run before that have not come again; NULL: none to compare */
-    json_t *examples; /* outcomes that changed, or at a start those that failed */
+    json_t *
+        examples; /* [outcome, its result before] of those that changed, or at a start [outcome] of those that failed */
     uint64_t transactions, others, failed, changed;
     uint64_t complete_from; /* the first pre-block whose outcomes the sequencer has */
 };
@@ -29,6 +32,7 @@ struct report {
     bool has_no_outcomes;
     char cursor[CURSOR_BYTES];
     json_t *results; /* result_of each outcome of this run, by key_of */
+    size_t kept_bytes;
     bool is_replaying;
     struct replay replay;
 };
@@ -40,56 +44,6 @@ static json_int_t number_of(const json_t *object, const char *name)
     return json_integer_value(json_object_get(object, name));
 }
 
-static bool has_failed(const json_t *outcome)
-{
-    return !json_has_text(outcome, "status", "applied") &&
-           !json_has_text(outcome, "status", "duplicate");
-}
-
-static void describe_deposit(char *ret, size_t capacity, const json_t *outcome)
-{
-    const json_t *deposit = json_object_get(outcome, "deposit");
-    const char *amount = json_text_of(deposit, "amount"), *token = json_text_of(deposit, "token");
-
-    (void)snprintf(ret, capacity, "%s, a deposit of %s%s%s to %s", json_text_of(outcome, "id"),
-                   token[0] != '\0' ? amount : tez_of(strtoull(amount, NULL, 10)).text,
-                   token[0] != '\0' ? " " : " tez", token, json_text_of(deposit, "receiver"));
-}
-
-static void describe(char *ret, size_t capacity, const json_t *outcome)
-{
-    const char *action = json_text_of(outcome, "action"), *sender = json_text_of(outcome, "sender");
-    const json_t *timer = json_object_get(outcome, "timer");
-
-    if (json_is_object(json_object_get(outcome, "deposit")))
-        describe_deposit(ret, capacity, outcome);
-    else if (timer != NULL)
-        (void)snprintf(ret, capacity, "timer %s", json_text_of(timer, "id"));
-    else if (action[0] != '\0')
-        (void)snprintf(ret, capacity, "\"%.200s%s\"%s%s", action, strlen(action) > 200 ? "..." : "",
-                       sender[0] != '\0' ? " by " : "", sender);
-    else if (json_has_text(outcome, "kind", "end_block"))
-        (void)snprintf(ret, capacity, "end_block");
-    else
-        (void)snprintf(ret, capacity, "%s %s", json_text_of(outcome, "kind"),
-                       json_text_of(outcome, "id"));
-}
-
-static void log_outcome(const char *indent, const json_t *outcome)
-{
-    const char *reason = json_text_of(outcome, "reason");
-    const json_t *debug = json_object_get(outcome, "debug");
-    char what[LOG_LINE_BYTES_MAX / 2];
-
-    if (reason[0] == '\0' && has_failed(outcome)) reason = json_text_of(outcome, "cause");
-    describe(what, sizeof what, outcome);
-    log_info("dev: %spre-block %lld: %s %s%s%s", indent, number_of(outcome, "preblock"),
-             json_text_of(outcome, "status"), what, reason[0] != '\0' ? ": " : "", reason);
-    for (size_t i = 0; i < json_array_size(debug); i++)
-        if (json_is_string(json_array_get(debug, i)))
-            log_info("dev: %s  debug: %s", indent, json_string_value(json_array_get(debug, i)));
-}
-
 /* A transaction can be ordered twice, so its id is not enough. */
 static void key_of(char *ret, size_t capacity, const json_t *outcome)
 {
@@ -98,7 +52,7 @@ static void key_of(char *ret, size_t capacity, const json_t *outcome)
 }
 
 /* Steps, fees and debug lines change with almost every edit, so they do not count. */
-static json_int_t result_of(const json_t *outcome)
+static json_int_t digest_of(const json_t *outcome)
 {
     static const char *const names[] = {"status", "cause", "reason", "events", "withdrawals"};
     json_t *parts = json_array();
@@ -114,6 +68,17 @@ static json_int_t result_of(const json_t *outcome)
     free(text);
     json_decref(parts);
     return result;
+}
+
+/* [digest, lines], or only [digest]. */
+static json_t *result_of(struct report *report, const json_t *outcome)
+{
+    if (report->kept_bytes >= KEPT_BYTES_MAX) return json_pack("[I]", digest_of(outcome));
+    json_t *lines = outcome_lines_of_result(outcome);
+
+    for (size_t i = 0; i < json_array_size(lines); i++)
+        report->kept_bytes += LINE_OVERHEAD + json_string_length(json_array_get(lines, i));
+    return json_pack("[I, o]", digest_of(outcome), lines);
 }
 
 /* ---- a replay -------------------------------------------------------------------------------- */
@@ -134,6 +99,7 @@ static void begin_replay(struct report *report)
     clear_replay(&report->replay);
     json_decref(report->results);
     report->results = json_object();
+    report->kept_bytes = 0;
     report->replay = (struct replay){.until = running_last_preblock(report->running),
                                      .before = before,
                                      .examples = json_array()};
@@ -142,25 +108,25 @@ static void begin_replay(struct report *report)
     (void)snprintf(report->cursor, sizeof report->cursor, "0");
 }
 
+/* `result` is NULL if it is not remembered. */
 static void count_replayed(struct replay *replay,
                            json_t *outcome,
                            const char *key,
-                           json_int_t result,
-                           bool is_remembered)
+                           const json_t *result)
 {
-    const json_t *before = json_object_get(replay->before, key);
-    const bool has_changed =
-        before != NULL && is_remembered && json_integer_value(before) != result;
+    json_t *before = json_object_get(replay->before, key);
+    const bool has_changed = before != NULL && result != NULL &&
+                             !json_equal(json_array_get(before, 0), json_array_get(result, 0));
 
     if (json_has_text(outcome, "kind", "transaction") || json_has_text(outcome, "kind", "forced"))
         replay->transactions++;
     else
         replay->others++;
-    replay->failed += has_failed(outcome);
+    replay->failed += outcome_has_failed(outcome);
     replay->changed += has_changed;
-    if ((replay->before != NULL ? has_changed : has_failed(outcome)) &&
+    if ((replay->before != NULL ? has_changed : outcome_has_failed(outcome)) &&
         json_array_size(replay->examples) < EXAMPLES_MAX)
-        (void)json_array_append(replay->examples, outcome);
+        (void)json_array_append_new(replay->examples, json_pack("[O, O*]", outcome, before));
 }
 
 static const char *plural(uint64_t count)
@@ -202,8 +168,15 @@ static void end_replay(struct report *report)
     if (replay->complete_from > 1)
         log_info("dev: the sequencer has the replay's outcomes only from pre-block %" PRIu64 " on",
                  replay->complete_from);
-    for (size_t i = 0; i < json_array_size(replay->examples); i++)
-        log_outcome("  ", json_array_get(replay->examples, i));
+    for (size_t i = 0; i < json_array_size(replay->examples); i++) {
+        const json_t *example = json_array_get(replay->examples, i);
+        const json_t *outcome = json_array_get(example, 0), *before = json_array_get(example, 1);
+
+        if (before != NULL)
+            outcome_lines_log_change("  ", outcome, json_array_get(before, 1));
+        else
+            outcome_lines_log("  ", outcome);
+    }
     clear_replay(replay);
     report->is_replaying = false;
 }
@@ -212,18 +185,18 @@ static void end_replay(struct report *report)
 
 static void take_outcome(struct report *report, json_t *outcome)
 {
-    const json_int_t result = result_of(outcome);
-    const bool is_remembered = json_object_size(report->results) < REMEMBERED_MAX;
+    json_t *result =
+        json_object_size(report->results) < REMEMBERED_MAX ? result_of(report, outcome) : NULL;
     char key[64];
 
     if (report->is_replaying && (uint64_t)number_of(outcome, "preblock") > report->replay.until)
         end_replay(report);
     key_of(key, sizeof key, outcome);
-    if (is_remembered) (void)json_object_set_new(report->results, key, json_integer(result));
+    if (result != NULL) (void)json_object_set_new(report->results, key, result);
     if (report->is_replaying)
-        count_replayed(&report->replay, outcome, key, result, is_remembered);
+        count_replayed(&report->replay, outcome, key, result);
     else
-        log_outcome("", outcome);
+        outcome_lines_log("", outcome);
 }
 
 static bool is_new_run(struct report *report)

@@ -25,7 +25,8 @@ def test(args: argparse.Namespace, directory: pathlib.Path, worlds: list[Termina
     check("warning" not in output, output)
     follow(terminal, args.build, PAGE)
     said = terminal.log.read_text()
-    check("applied timer 1" in said and "  debug: closes at" in said, said)
+    check(re.search(r"applied timer-\d+-0\n.*  event: accepted poll=1\n", said), said)
+    check("  debug: closes at" in said, said)
 
 
 main(__doc__, test, lambda parser: parser.add_argument("--language", choices=FILES, required=True))

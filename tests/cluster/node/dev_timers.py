@@ -6,6 +6,7 @@ import concurrent.futures
 import json
 import os
 import pathlib
+import re
 import signal
 import sys
 import time
@@ -83,6 +84,19 @@ def rewinds(author: Author) -> None:
     step("dsn rewind takes a changed kernel, and a damaged one does not end dsn dev")
 
 
+def lines(author: Author) -> None:
+    names = re.findall(r"dev: pre-block \d+: applied (\S+)\n.* dev:   event: rang by=\"the \w+ edition\" timer=1\n", author.log())
+    check(names and "timer: 1\n" in author.run(f"dsn outcome {names[0]} --timeout 1m"), author.log())
+    author.call("chat")
+    author.shows(r'"chat".*\n.*   event: said by=" +\.\.\.\n(.*   event: heard\n){7}.*   and 13 more\n')
+    step("an outcome's lines have its id and its first events")
+
+    put(author, "first")
+    author.shows(r'applied timer-.*\n.* before: event: rang by="the later .*\n.* now:    event: rang by="the first ')
+    author.shows(r'"chat".*\n.* before: \.\.\. +the later edition"\n.* now:    \.\.\. +the first edition"\n(?!.*heard)')
+    step("a reload shows what has changed, also late in a long event")
+
+
 def bad_ids(author: Author) -> None:
     forms = "item-N, withdrawal-N, end-N or timer-N-K"
     said = {author.run(f"dsn outcome '{name}'", 2) for name in ("timer-5", "timer 1", "")}
@@ -95,7 +109,7 @@ def test(args: argparse.Namespace, directory: pathlib.Path, started: list[Dev]) 
     author = Author(args.build, directory, started)
     put(author, "first")
     author.launch("--funded").ready()
-    for part in after_a_change, during_the_skip, given_up, rewinds, bad_ids:
+    for part in after_a_change, during_the_skip, given_up, rewinds, lines, bad_ids:
         part(author)
 
 

@@ -2,14 +2,16 @@
  *
  *   wake MS    sets a timer that emits one event
  *   fail MS    sets a timer that fails
- *   chat       emits 20 events, each with a long field */
+ *   chat       emits a long event, and 20 short ones */
 #include "rollup-kernel/application/timers.h"
+
+#define SPACES 500u
 
 static const volatile char edition[] = "the first edition";
 
 static void emit_edition(const char *event, uint32_t spaces)
 {
-    uint8_t text[100 + sizeof edition];
+    uint8_t text[SPACES + sizeof edition];
 
     memset(text, ' ', spaces);
     for (uint32_t i = 0; i < sizeof edition; i++)
@@ -23,8 +25,9 @@ static void call(const struct dsn_call *given, const struct application_context 
     struct bytes words = given->action;
 
     if (dsn_take(&words, "chat")) {
+        emit_edition("said", SPACES);
         for (uint32_t i = 0; i < 20; i++)
-            emit_edition("said", 100);
+            dsn_emit("heard");
         return;
     }
     const bool succeeds = dsn_take(&words, "wake");
