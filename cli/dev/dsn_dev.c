@@ -523,7 +523,7 @@ static enum status run(struct dev *dev, char *const *argv, struct error_line *er
         status = workspace_open(&dev->workspace, dev->plan.data_dir, dev->plan.nodes, error);
     if (status != OK) return status;
     status = dev_election_settle(&dev->plan, &dev->workspace, error);
-    if (status == OK) status = plan_check_ports(&dev->plan, dev->workspace.nodes, error);
+    if (status == OK) status = plan_check_ports(&dev->plan, &dev->workspace, error);
     if (status == OK) status = advance_open_clock(&dev->plan, &dev->workspace, error);
     while (status == OK && (status = run_network(dev, error)) == OK && !is_stopping)
         status = workspace_reload(&dev->workspace, error);

@@ -8,6 +8,7 @@
 #include "cli/kernel/next_kernel.h"
 #include "cli/kernel/table_changes.h"
 #include "common/election/election.h"
+#include "common/file.h"
 #include "common/http/http.h"
 
 #define LOOPBACK "127.0.0.1"
@@ -184,8 +185,49 @@ static struct address client_address(const struct plan *plan, uint32_t port)
     return is_any ? make_address(LOOPBACK, port) : address;
 }
 
-enum status plan_check_ports(const struct plan *plan, uint32_t nodes, struct error_line *error)
+/* True if Linux also gives this port to outgoing connections. Each keeps it for a minute after its end. */
+static bool is_ephemeral(unsigned long ret_range[2], uint32_t port)
 {
+    char text[32] = "", *rest;
+    size_t len;
+
+    if (!file_read(text, &len, sizeof text - 1, "/proc/sys/net/ipv4/ip_local_port_range"))
+        return false;
+    ret_range[0] = strtoul(text, &rest, 10);
+    ret_range[1] = strtoul(rest, NULL, 10);
+    return port >= ret_range[0] && port <= ret_range[1];
+}
+
+/* `fixed_in` is the directory that does not let `flag` change, or NULL. */
+static enum status advise(const char *reason,
+                          const char *flag,
+                          uint32_t port,
+                          const char *fixed_in,
+                          struct error_line *error)
+{
+    const char *wait = "";
+    char outside[64] = "";
+    unsigned long range[2];
+
+    if (strstr(reason, strerror(EADDRINUSE)) != NULL && is_ephemeral(range, port)) {
+        wait = "an outgoing connection may have this port, so try again in a minute, or ";
+        (void)snprintf(outside, sizeof outside, " outside %lu to %lu", range[0], range[1]);
+    }
+    if (fixed_in == NULL)
+        return error_line_set(error, ERR_IO, "%s; %schoose another %s%s", reason, wait, flag,
+                              outside);
+    return error_line_set(
+        error, ERR_IO,
+        "%s; %sstop the program that has it; %s cannot change, because a handover "
+        "in %s names the ports",
+        reason, wait, flag, fixed_in);
+}
+
+enum status plan_check_ports(const struct plan *plan,
+                             const struct workspace *workspace,
+                             struct error_line *error)
+{
+    const uint32_t nodes = workspace->nodes;
     struct listener {
         const char *flag;
         const char *host;
@@ -199,7 +241,8 @@ enum status plan_check_ports(const struct plan *plan, uint32_t nodes, struct err
         {"--rollup-port", LOOPBACK, plan->rollup_port, -1},
     };
     size_t count = 5;
-    enum status status = OK;
+    bool is_fixed;
+    enum status status = workspace_check_port_base(&is_fixed, workspace, plan->port_base, error);
 
     CHECK(nodes <= WORKSPACE_NODES_MAX);
     for (uint32_t node = 1; node <= nodes; node++)
@@ -212,8 +255,10 @@ enum status plan_check_ports(const struct plan *plan, uint32_t nodes, struct err
         struct error_line reason;
 
         if (address_listen(&listeners[i].fd, &address, &reason) != OK)
-            status = error_line_set(error, ERR_IO, "%s; choose another %s", reason.text,
-                                    listeners[i].flag);
+            status = advise(
+                reason.text, listeners[i].flag, listeners[i].port,
+                is_fixed && strcmp(listeners[i].flag, "--port-base") == 0 ? workspace->path : NULL,
+                error);
     }
     for (size_t i = 0; i < count; i++)
         if (listeners[i].fd >= 0) (void)close(listeners[i].fd);

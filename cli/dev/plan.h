@@ -53,8 +53,10 @@ enum status plan_check_flags(const struct plan *plan, char *const *argv, struct 
 /* True if --kernel is wrapped, or will be. */
 bool plan_has_guest(const struct plan *plan);
 
-/* ERR_IO with a line that names a busy port and the flag that moves it. */
-enum status plan_check_ports(const struct plan *plan, uint32_t nodes, struct error_line *error);
+/* ERR_IO with a line that names a busy port and the way out. ERR_CONFIG as of workspace_check_port_base. */
+enum status plan_check_ports(const struct plan *plan,
+                             const struct workspace *workspace,
+                             struct error_line *error);
 
 /* Each initializes `ret`, ready for child_start. Servers return the address of their /readyz.
  * Nodes count from 1. */

@@ -232,6 +232,23 @@ static uint32_t fixed_port_base(const struct workspace *workspace)
     return has_handover ? network.newest.entries[0].primary.port - 10u : 0;
 }
 
+enum status workspace_check_port_base(bool *ret_is_fixed,
+                                      const struct workspace *workspace,
+                                      uint32_t port_base,
+                                      struct error_line *error)
+{
+    const uint32_t fixed = workspace->is_new ? 0 : fixed_port_base(workspace);
+
+    *ret_is_fixed = fixed != 0;
+    if (fixed == 0 || fixed == port_base ||
+        workspace->committee.entries[0].primary.port == port_base + 10)
+        return OK;
+    return error_line_set(error, ERR_CONFIG,
+                          "--port-base: expected %u, because a handover in %s names the ports; "
+                          "for other ports, delete that directory or use another --data-dir",
+                          fixed, workspace->path);
+}
+
 enum status workspace_set_ports(struct workspace *workspace,
                                 uint32_t port_base,
                                 struct error_line *error)
@@ -241,11 +258,6 @@ enum status workspace_set_ports(struct workspace *workspace,
 
     CHECK(!workspace->is_new);
     if (file->entries[0].primary.port == port_base + 10) return OK;
-    const uint32_t fixed = fixed_port_base(workspace);
-    if (fixed != 0 && fixed != port_base)
-        return error_line_set(error, ERR_CONFIG,
-                              "--port-base: expected %u, because a handover in %s names the ports",
-                              fixed, workspace->path);
     for (uint32_t i = 0; status == OK && i < workspace->nodes; i++)
         status = dsn_committee_place(&file->entries[i], &(struct dsn_hosts){"", "", ""},
                                      port_base + 10 * (i + 1), error);

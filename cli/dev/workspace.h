@@ -33,7 +33,13 @@ enum status workspace_open(struct workspace *workspace,
 /* Replaces `folder` in the complete workspace at `path` with a copy of all else in it. ERR_CONFIG or ERR_IO with a line. */
 enum status workspace_copy(const char *path, const char *folder, struct error_line *error);
 
-/* Gives node N of an existing committee the ports from `port_base` + 10 N. ERR_CONFIG once a motion names other ones. */
+/* A motion or a handover fixes the ports. ERR_CONFIG with a line if they are other ones. */
+enum status workspace_check_port_base(bool *ret_is_fixed,
+                                      const struct workspace *workspace,
+                                      uint32_t port_base,
+                                      struct error_line *error);
+
+/* After that check, gives node N of an existing committee the ports from `port_base` + 10 N. */
 enum status workspace_set_ports(struct workspace *workspace,
                                 uint32_t port_base,
                                 struct error_line *error);
