@@ -92,6 +92,20 @@ static json_t *ask_deposit(const struct running *running,
     return outcome != NULL ? outcome : json_null();
 }
 
+bool accounts_has_alice(const struct running *running)
+{
+    struct account alice;
+    struct error_line ignored;
+
+    (void)snprintf(alice.origin, sizeof alice.origin, "%s/alice.key", running->workspace->path);
+    if (tz1_key_address(alice.address, alice.origin, &ignored) != OK) return false;
+    json_t *outcome = ask_deposit(running, &alice, &ignored);
+    const bool has_deposit = json_is_object(outcome);
+
+    json_decref(outcome);
+    return has_deposit;
+}
+
 static enum status deposit_unless_done(const struct running *running,
                                        const struct account *account,
                                        struct error_line *error)

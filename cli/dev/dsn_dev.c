@@ -421,7 +421,7 @@ static enum status announce(struct dev *dev, struct error_line *error)
     const enum status status = is_first || dev->rewound_to == 0 ? fund(dev, rollup, error) : OK;
 
     if (status == OK && is_first) {
-        next_steps_log(&dev->plan, observer->url, rollup, tables);
+        next_steps_log(&dev->running, rollup, tables);
         dev_election_log_steps(&dev->plan, &dev->workspace);
         dev->control = control_listen(dev->plan.rollup_port);
         if (dev->control < 0)

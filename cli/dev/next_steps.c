@@ -1,6 +1,7 @@
 #include "cli/dev/next_steps.h"
 
 #include "cli/dev/accounts.h"
+#include "cli/dev/rewind.h"
 #include "common/log.h"
 
 /* Of the simulated L1, where every address exists. */
@@ -35,11 +36,11 @@ static bool takes_tz1_calls(const json_t *rollup)
     return false;
 }
 
-void next_steps_log(const struct plan *plan,
-                    const char *observer,
-                    const json_t *rollup,
-                    const json_t *tables)
+void next_steps_log(const struct running *running, const json_t *rollup, const json_t *tables)
 {
+    const struct plan *plan = running->plan;
+    const char *observer = running->observer.url;
+    const bool has_alice = accounts_has_alice(running);
     char node[ADDRESS_TEXT_BYTES_MAX], sequencer[ADDRESS_TEXT_BYTES_MAX];
     char node_flag[FLAG_BYTES_MAX], sequencer_flag[FLAG_BYTES_MAX];
     const json_t *bridge = json_object_get(rollup, "bridge");
@@ -51,7 +52,7 @@ void next_steps_log(const struct plan *plan,
     if (has_guest)
         log_info("dev: the kernel runs wrapped; its debug output appears here when L1 has run it");
     log_info("dev: to watch:    open http://%s in a browser", observer);
-    if (takes_tz1_calls(rollup) && plan->is_funded && accounts_can_fund(rollup)) {
+    if (takes_tz1_calls(rollup) && has_alice) {
         log_info("dev: to call:     dsn call --sign-key \"%s/alice.key\" --action 'WORDS'%s",
                  plan->data_dir, sequencer_flag);
     } else if (takes_tz1_calls(rollup)) {
@@ -77,10 +78,12 @@ void next_steps_log(const struct plan *plan,
         log_info("dev: to read:     dsn table%s", sequencer_flag);
     else
         log_info("dev: to read:     dsn state --list /%s", sequencer_flag);
-    if (plan->kernel[0] != '\0' && plan->seats == 0)
+    if (plan->kernel[0] != '\0' && rewind_obstacle(running) == NULL)
         log_info("dev: time:        dsn advance 1d%s, or back with dsn rewind PREBLOCK%s",
                  node_flag, node_flag);
-    if (!plan->is_funded && accounts_can_fund(rollup))
+    else if (plan->kernel[0] != '\0' && plan->seats == 0)
+        log_info("dev: time:        dsn advance 1d%s", node_flag);
+    if (!plan->is_funded && !has_alice && plan->upgrade_to[0] == '\0' && accounts_can_fund(rollup))
         log_info("dev: for accounts that have funds at once, start with --funded, or with make run "
                  "FUNDED=1");
     if (plan->kernel[0] == '\0')

@@ -4,12 +4,9 @@
 
 #include <jansson.h>
 
-#include "cli/dev/plan.h"
+#include "cli/dev/running.h"
 
-/* Logs them. `observer` is host:port. `rollup` and `tables` are its answers to /v1/rollup and /v1/tables, or NULL. */
-void next_steps_log(const struct plan *plan,
-                    const char *observer,
-                    const json_t *rollup,
-                    const json_t *tables);
+/* Logs them. `rollup` and `tables` are the observer's answers to /v1/rollup and /v1/tables, or NULL. */
+void next_steps_log(const struct running *running, const json_t *rollup, const json_t *tables);
 
 #endif

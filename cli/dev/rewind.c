@@ -68,18 +68,23 @@ static bool has_namespaces(const struct workspace *workspace)
     return has_more;
 }
 
+const char *rewind_obstacle(const struct running *running)
+{
+    if (running->plan->seats > 0 || has_namespaces(running->workspace))
+        return "a network with an election or with namespaces cannot be rewound";
+    if (running->plan->upgrade_to[0] != '\0')
+        return "the copy of --upgrade-to cannot be rewound; start it again";
+    return NULL;
+}
+
 static enum status check_possible(const struct running *running,
                                   uint64_t last,
                                   struct error_line *error)
 {
     const uint64_t newest = running_last_preblock(running);
+    const char *obstacle = rewind_obstacle(running);
 
-    if (running->plan->seats > 0 || has_namespaces(running->workspace))
-        return error_line_set(error, ERR_CONFIG,
-                              "a network with an election or with namespaces cannot be rewound");
-    if (running->plan->upgrade_to[0] != '\0')
-        return error_line_set(error, ERR_CONFIG,
-                              "the copy of --upgrade-to cannot be rewound; start it again");
+    if (obstacle != NULL) return error_line_set(error, ERR_CONFIG, "%s", obstacle);
     if (reload_state(running) == RELOAD_REFUSED)
         return error_line_set(
             error, ERR_CONFIG,

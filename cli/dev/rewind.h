@@ -11,6 +11,9 @@
 
 #include "cli/dev/running.h"
 
+/* Why this network can never be rewound, or NULL. */
+const char *rewind_obstacle(const struct running *running);
+
 /* Makes the folder, while the members run. `last` is the last pre-block that stays, or 0. ERR_CONFIG or ERR_IO with a line. */
 enum status rewind_prepare(const struct running *running, uint64_t last, struct error_line *error);
 
