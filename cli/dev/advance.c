@@ -4,9 +4,11 @@
 #include <inttypes.h>
 #include <time.h>
 
+#include "cli/dev/outcome_lines.h"
 #include "cli/dev/reload.h"
 #include "common/clock.h"
 #include "common/dev_clock.h"
+#include "common/json_fields.h"
 #include "common/log.h"
 
 #define SECOND_US       UINT64_C(1000000)
@@ -14,6 +16,8 @@
 
 /* A timer that keeps setting another can be due for ever. */
 #define TIMERS_WAIT_US (30 * SECOND_US)
+
+#define TIMER_OUTCOMES "/v1/outcomes?kind=timer&limit=1000&after="
 
 enum status advance_open_clock(const struct plan *plan,
                                const struct workspace *workspace,
@@ -125,9 +129,46 @@ static enum status await_timers(bool *ret_is_due,
     return status;
 }
 
+/* Of those after this pre-block: "; 3 timers ran, of which 2 failed, first timer-5-0: REASON", or "". */
+static void describe_timers(char *ret,
+                            size_t capacity,
+                            const struct running *running,
+                            uint64_t after)
+{
+    char path[320], failure[256] = "";
+    uint64_t ran = 0, failed = 0;
+
+    (void)snprintf(path, sizeof path, TIMER_OUTCOMES "%" PRIu64, after);
+    for (bool has_more = true; has_more;) {
+        struct error_line ignored; /* a wrapped kernel has no outcomes */
+        json_t *page = ask(&running->sequencer, path, NULL, &ignored);
+        const json_t *outcomes = json_object_get(page, "outcomes");
+
+        ran += json_array_size(outcomes);
+        for (size_t i = 0; i < json_array_size(outcomes); i++) {
+            const json_t *outcome = json_array_get(outcomes, i);
+            const char *reason = json_text_of(outcome, "reason");
+
+            if (outcome_has_failed(outcome) && failed++ == 0)
+                (void)snprintf(failure, sizeof failure, "%s: %s", json_text_of(outcome, "id"),
+                               reason[0] != '\0' ? reason : json_text_of(outcome, "cause"));
+        }
+        has_more = json_is_true(json_object_get(page, "more"));
+        (void)snprintf(path, sizeof path, TIMER_OUTCOMES "%s", json_text_of(page, "cursor"));
+        json_decref(page);
+    }
+    ret[0] = '\0';
+    if (failed > 0)
+        (void)snprintf(ret, capacity,
+                       "; %" PRIu64 " timer%s ran, of which %" PRIu64 " failed, %s %s", ran,
+                       ran == 1 ? "" : "s", failed, failed == 1 ? "namely" : "first", failure);
+    else if (ran > 0)
+        (void)snprintf(ret, capacity, "; %" PRIu64 " timer%s ran", ran, ran == 1 ? "" : "s");
+}
+
 enum status advance_run(const struct running *running, uint64_t seconds, struct error_line *line)
 {
-    char duration[32], time[ADVANCE_TIME_BYTES];
+    char duration[32], time[ADVANCE_TIME_BYTES], timers[352];
 
     if (running->plan->seats > 0)
         return error_line_set(line, ERR_CONFIG,
@@ -140,6 +181,8 @@ enum status advance_run(const struct running *running, uint64_t seconds, struct 
     /* L1 goes first, because a kernel holds back pre-blocks that are dated an hour after L1's time. */
     enum status status = advance_l1(running, seconds, line);
     if (status != OK) return status;
+    const uint64_t last = running_last_preblock(running);
+
     if (!dev_clock_set_offset(dev_clock_offset_us() + seconds * SECOND_US))
         return error_line_set(line, ERR_IO, "%s/clock: %s", running->workspace->path,
                               strerror(errno));
@@ -153,8 +196,9 @@ enum status advance_run(const struct running *running, uint64_t seconds, struct 
     if (status != OK)
         return error_line_set(line, status, "advanced by %s, but the timers may not have run: %s",
                               duration, reason.text);
+    describe_timers(timers, sizeof timers, running, last);
     return error_line_set(
-        line, OK, "advanced by %s to %s%s%s", duration, time,
+        line, OK, "advanced by %s to %s%s%s%s", duration, time, timers,
         is_due ? "; timers are still due" : "",
         reload_state(running) == RELOAD_REFUSED
             ? "; the kernel's file is missing or invalid, so the one before it runs"

@@ -97,6 +97,15 @@ def lines(author: Author) -> None:
     step("a reload shows what has changed, also late in a long event")
 
 
+def counts(author: Author) -> None:
+    for action in "wake", "fail", "fail":
+        author.call(f"{action} {HOUR_MS}")
+    said = author.run("dsn advance 1h")
+    check(re.search(r"UTC; 3 timers ran, of which 2 failed, first timer-\d+-1: it was meant to\n", said), said)
+    check((said := author.run("dsn advance 1h")).endswith("UTC\n"), said)
+    step("dsn advance counts the timers, and names a failed one")
+
+
 def bad_ids(author: Author) -> None:
     forms = "item-N, withdrawal-N, end-N or timer-N-K"
     said = {author.run(f"dsn outcome '{name}'", 2) for name in ("timer-5", "timer 1", "")}
@@ -109,7 +118,7 @@ def test(args: argparse.Namespace, directory: pathlib.Path, started: list[Dev]) 
     author = Author(args.build, directory, started)
     put(author, "first")
     author.launch("--funded").ready()
-    for part in after_a_change, during_the_skip, given_up, rewinds, lines, bad_ids:
+    for part in after_a_change, during_the_skip, given_up, rewinds, lines, counts, bad_ids:
         part(author)
 
 
