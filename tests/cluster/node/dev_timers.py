@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""`dsn dev` with programs/alarms.c: what it says about timers, and `dsn advance` or `dsn rewind` during a reload."""
+"""`dsn dev` with programs/alarms.c: `dsn advance` and `dsn rewind` during a reload, and what the commands print."""
 
 import argparse
 import concurrent.futures
@@ -8,12 +8,13 @@ import os
 import pathlib
 import re
 import signal
+import socket
 import sys
 import time
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[3]))
 from tests.lib.dev_author import OTHER, Author
-from tests.lib.dev_network import Dev
+from tests.lib.dev_network import Dev, fails
 from tests.lib.harness import check, main, step, until
 from tests.lib.web import answer_of, fetch
 
@@ -114,11 +115,35 @@ def bad_ids(author: Author) -> None:
     step("dsn outcome has one line for any bad id")
 
 
+def busy_ports(author: Author) -> None:
+    """After a rewind."""
+    author.started[-1].stop()
+    with socket.create_server(("127.0.0.1", author.base + 11)):
+        fails(author.launch(), 1, "in use; stop the program that has it; --port-base cannot change")
+        fails(author.launch("--port-base", author.base + 1), 2, f"--port-base: expected {author.base}", "--data-dir")
+    with socket.create_server(("127.0.0.1", 0)) as server, socket.create_connection(server.getsockname()) as client:
+        low, high = pathlib.Path("/proc/sys/net/ipv4/ip_local_port_range").read_text().split()
+        fails(author.launch("--rollup-port", client.getsockname()[1]), 1, "try again in a minute",
+              f"another --rollup-port outside {low} to {high}")
+    step("the advice for a busy port can be followed")
+
+
+def next_steps(author: Author) -> None:
+    """Of a funded network, at starts without --funded."""
+    (new := author.directory / "new.wasm").write_bytes(author.kernel.read_bytes().replace(b"the first", b"the later"))
+    for flags in (), ("--upgrade-to", new):
+        author.launch(*flags).ready().stop()
+        said = author.log()
+        check("dsn advance" in said and ("dsn rewind" in said) == (not flags), said)
+        check('/alice.key" --action' in said and "--funded" not in said, said)
+    step("the suggested commands fit a resumed network and a rehearsal")
+
+
 def test(args: argparse.Namespace, directory: pathlib.Path, started: list[Dev]) -> None:
     author = Author(args.build, directory, started)
     put(author, "first")
     author.launch("--funded").ready()
-    for part in after_a_change, during_the_skip, given_up, rewinds, lines, counts, bad_ids:
+    for part in after_a_change, during_the_skip, given_up, rewinds, lines, counts, bad_ids, busy_ports, next_steps:
         part(author)
 
 
