@@ -30,8 +30,9 @@ class Dev:
         self.url = f"http://127.0.0.1:{self.base}"
         self.children = {}
         log.unlink(missing_ok=True)
-        self.process = Process([*command, "dev", "--port-base", self.base, "--sequencer-port", self.base + 2,
-                                "--rollup-port", self.base + 3, *flags], log, pipe=True)
+        ports = {"--port-base": self.base, "--sequencer-port": self.base + 2, "--rollup-port": self.base + 3}
+        words = [word for pair in ports.items() if pair[0] not in flags for word in pair]
+        self.process = Process([*command, "dev", *words, *flags], log, pipe=True)
 
     def ready(self):
         line = self.process.child.stdout.readline().decode()

@@ -59,7 +59,7 @@ def during_the_skip(author: Author) -> None:
         until(lambda: author.log().count("a new kernel") > reloads, 60, author.log)
         os.kill(member, signal.SIGCONT)
         advance.result()
-    until(lambda: b"first" in (fetch(author.url + "/v1/outcomes?event=rang&after=0") or b""), 60, author.log)
+    until(lambda: "first" in (fetch(author.url + "/v1/outcomes?event=rang&after=0") or ""), 60, author.log)
     check(is_ahead_by(author, 2), "the time has moved once")
     step("dsn advance outlasts a reset of L1")
 
