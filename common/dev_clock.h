@@ -12,6 +12,9 @@
 
 #define DEV_CLOCK_VARIABLE "DSNDEV_CLOCK"
 
+/* In each answer of a sequencer that follows this clock, with the value 1. A client then looks for rewinds in /v1/rollup. */
+#define DEV_HTTP_HEADER "DSN-Dev"
+
 /* Before any thread starts. Does nothing without the variable. False if the variable is ignored. */
 bool dev_clock_follow(void);
 bool dev_clock_is_used(void);

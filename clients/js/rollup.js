@@ -352,7 +352,8 @@ export class Rollup {
 
   /** @param {number} waitMs */
   async #askForRewinds(waitMs) {
-    if (this.#mayBeDev) this.#noteRewinds(await this.#ask("/v1/rollup", null, readInfo, waitMs));
+    const servers = /** @type {import("./rollup_server.js").RollupServer[]} */ (this.#endpoints.servers);
+    if (this.#mayBeDev || servers.some((server) => server.isDev)) this.#noteRewinds(await this.#ask("/v1/rollup", null, readInfo, waitMs));
   }
 
   /** @param {Outcome} outcome */

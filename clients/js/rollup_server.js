@@ -15,6 +15,7 @@ export function readAddress(said) {
 export class RollupServer extends Server {
   #rollup;
   unnamedAnswers = 0; // without the header DSN-Rollup, as from a sequencer of 0.2.0
+  isDev = false; // an answer has come from `dsn dev`
 
   /** @param {string} url @param {string | undefined} token @param {import("./server.js").Origin} rollup */
   constructor(url, token, rollup) {
@@ -37,6 +38,7 @@ export class RollupServer extends Server {
     if (path === "/readyz" && headers.get("DSN-Sequencer") === "unready") {
       throw new Refused(this.url + path, 503, { code: "not_ready", message: "the observer's sequencer is not ready", outcome: undefined });
     }
+    this.isDev ||= headers.get("DSN-Dev") !== null;
     const named = headers.get("DSN-Rollup");
     if (named !== null) {
       this.#rollup.check(this.url + path, readAddress(named));

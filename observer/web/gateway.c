@@ -7,6 +7,7 @@
 #include <sys/queue.h>
 
 #include "common/clock.h"
+#include "common/dev_clock.h"
 #include "common/log.h"
 #include "common/served/served.h"
 #include "common/wallet/wallet.h"
@@ -232,6 +233,8 @@ static void on_header(void *context, const char *name, const char *value)
     else if (strcasecmp(name, HTTP_ROLLUP_HEADER) == 0 && forward->request != NULL &&
              base58_decode(address, BASE58_ROLLUP, value) == OK)
         http_set_header(forward->request, HTTP_ROLLUP_HEADER, value);
+    else if (strcasecmp(name, DEV_HTTP_HEADER) == 0 && forward->request != NULL)
+        http_set_header(forward->request, DEV_HTTP_HEADER, "1");
 }
 
 static void stream_list(struct forward *forward);

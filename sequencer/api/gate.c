@@ -1,4 +1,5 @@
 /* What every request passes first: it must be meant for this chain, and its answer must not come from a stale state. */
+#include "common/dev_clock.h"
 #include "sequencer/api/octez.h"
 #include "sequencer/compat/json_rpc.h"
 
@@ -100,6 +101,7 @@ static void name_rollup(const struct http_api *api, struct http_request *request
     const uint8_t *address = sequencer_address(api->sequencer);
     char text[BASE58_TEXT_MAX];
 
+    if (dev_clock_is_used()) http_set_header(request, DEV_HTTP_HEADER, "1");
     if (address == NULL) return;
     base58_encode(text, BASE58_ROLLUP, address);
     http_set_header(request, HTTP_ROLLUP_HEADER, text);

@@ -368,7 +368,7 @@ class Rollup:
                 self._items_applied.clear()
 
     def _ask_for_rewinds(self, wait: float) -> None:
-        if self._may_be_dev:
+        if self._may_be_dev or any(isinstance(each, RollupServer) and each.is_dev for each in self._endpoints.servers):
             self._note_rewinds(self._ask("/v1/rollup", {}, read_info, wait))
 
     def _check_info(self, outcome: Outcome) -> Outcome:

@@ -27,6 +27,7 @@ class RollupServer(Server):
         super().__init__(url, token)
         self.rollup = rollup
         self.unnamed_answers = 0  # without the header DSN-Rollup, as from a sequencer of 0.2.0
+        self.is_dev = False  # an answer has come from `dsn dev`
 
     def call(self, path: str, read: Callable[[Any], T], seconds: float, body: bytes | None = None) -> T:
         def read_info(said: Any) -> T:
@@ -38,6 +39,7 @@ class RollupServer(Server):
     def check_origin(self, response: http.client.HTTPResponse, path: str, seconds: float) -> None:
         if path == "/readyz" and response.getheader("DSN-Sequencer") == "unready":
             raise Refused(self.url + path, 503, "not_ready", "the observer's sequencer is not ready")
+        self.is_dev |= response.getheader("DSN-Dev") is not None
         if (named := response.getheader("DSN-Rollup")) is not None:
             self.rollup.check(self.url + path, read_address(named))
         elif path not in (INFO_PATH, "/readyz") and response.status in ROLLUP_STATUSES:

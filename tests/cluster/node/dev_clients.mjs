@@ -6,7 +6,7 @@ import { Rollup, addressOf } from "dsn";
 
 const [publicKey, action] = process.argv.slice(2);
 const signer = { publicKey: async () => publicKey, sign: () => assert.fail("a dry run has no signature") };
-const [caller, watcher] = [0, 1].map(() => new Rollup(String(process.env.DSN_SEQUENCER_URL)));
+const [caller, watcher, reader] = [0, 1, 2].map(() => new Rollup(String(process.env.DSN_SEQUENCER_URL)));
 /** @param {string} command */
 const run = (command) => execSync(command, { encoding: "utf8" });
 const tries = async () => assert.equal((await caller.dryRun(signer, action)).status, "applied");
@@ -18,7 +18,8 @@ await tries();
 
 const stream = await watcher.events();
 for (let i = 0; i < 3; i++) {
-  await caller.outcome(String(run(`dsn call --sign-key net/alice.key --action '${action}'`).match(/[0-9a-f]{64}/)));
+  const hash = String(run(`dsn call --sign-key net/alice.key --action '${action}'`).match(/[0-9a-f]{64}/));
+  await Promise.all([caller.outcome(hash), reader.outcome(hash)]);
 }
 run(`dsn rewind ${kept}`);
 await caller.history(await addressOf(signer));
@@ -26,3 +27,4 @@ await tries();
 await watcher.info();
 for await (const { name } of stream) if (name === "gap") break;
 assert.ok((await watcher.tables()).length);
+assert.ok((await reader.tables()).length);

@@ -99,18 +99,19 @@ def advances_and_rewinds(author: Author) -> None:
 
 def clients_follow(author: Author) -> None:
     signer, action = dsn.TezosSigner((author.directory / "net/alice.key").read_text()), f"pay 1 tez to {OTHER}"
-    caller, watcher = dsn.Rollup(author.url), dsn.Rollup(author.url)
+    caller, watcher, reader = (dsn.Rollup(author.url) for _ in range(3))
     kept = caller.call(signer, action).preblock
     author.run("dsn advance 2d")
     with watcher.events() as stream:
         for _ in range(3):
             check(caller.call(signer, action).status == "applied", "a call after dsn advance")
-        caller.deposit(OTHER, 1_000_000)
+        reader.outcome(caller.deposit(OTHER, 1_000_000).id)
         author.run(f"dsn rewind {kept}")
         check(caller.history(ALICE).outcomes[0].preblock == kept, "the history after dsn rewind")
         check(caller.dry_run(signer, action).status == "applied", "a call after dsn rewind")
         next(update for update in stream if update.name == "gap")
     check(watcher.tables(), "a read after the gap")
+    check(reader.table("balance").get(ALICE), "a read by an object that has only asked for an outcome")
 
     script = shutil.copy(pathlib.Path(__file__).with_name("dev_clients.mjs"), javascript(author.directory / "js"))
     author.run(f"node {script} {base58_encode(bytes.fromhex('0d0f25d9'), signer.public_key)} '{action}'")
