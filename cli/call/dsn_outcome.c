@@ -5,7 +5,7 @@
 #include "cli/call/outcome_text.h"
 #include "cli/call/sequencer_api.h"
 #include "cli/dsn.h"
-#include "common/rollup/outcome_id.h"
+#include "common/rollup/rollup.h"
 
 static const struct config_field fields[] = {
     OUTCOME_FIELDS("sequencer or observer of the rollup",

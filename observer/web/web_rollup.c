@@ -1,7 +1,7 @@
 /* The routes that the sequencer answers, and the choice of a submission's path. */
 #include <stdlib.h>
 
-#include "common/rollup/outcome_id.h"
+#include "common/rollup/rollup.h"
 #include "common/served/served.h"
 #include "common/tables/tables.h"
 #include "observer/web/web_internal.h"

@@ -2,7 +2,7 @@
 #ifndef SEQUENCER_OUTCOMES_READING_H
 #define SEQUENCER_OUTCOMES_READING_H
 
-#include "common/rollup/outcome_id.h"
+#include "common/rollup/rollup.h"
 #include "sequencer/outcomes/history.h"
 
 /* What one call examines of a list, or of a stream. */

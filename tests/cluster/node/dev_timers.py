@@ -22,7 +22,8 @@ HOUR_MS = 3_600_000
 
 
 def put(author: Author, edition: str) -> None:
-    author.put((author.build / "tests/cluster/alarms.wasm").read_bytes().replace(b"the first", b"the " + edition.encode()))
+    kernel = (author.build / "tests/cluster/alarms.wasm").read_bytes()
+    author.put(kernel.replace(b"the first", b"the " + edition.encode()))
 
 
 def editions(author: Author) -> list[str]:
@@ -86,7 +87,7 @@ def rewinds(author: Author) -> None:
 
 
 def lines(author: Author) -> None:
-    names = re.findall(r"dev: pre-block \d+: applied (\S+)\n.* dev:   event: rang by=\"the \w+ edition\" timer=1\n", author.log())
+    names = re.findall(r": applied (\S+)\n.* dev:   event: rang by=\"the \w+ edition\" timer=1\n", author.log())
     check(names and "timer: 1\n" in author.run(f"dsn outcome {names[0]} --timeout 1m"), author.log())
     author.call("chat")
     author.shows(r'"chat".*\n.*   event: said by=" +\.\.\.\n(.*   event: heard\n){7}.*   and 13 more\n')
