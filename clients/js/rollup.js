@@ -154,7 +154,7 @@ export class Rollup {
 
   /** @param {string} id @param {{ final?: boolean } & Wait} options */
   async outcome(id, { final = false, waitMs = WAIT_MS } = {}) {
-    textArgument("id", id, /^((0x)?[0-9a-fA-F]{64}|(item|withdrawal|end|timer-\d{1,20})-\d{1,20})$/, "a hash, item-N or withdrawal-N");
+    textArgument("id", id, /^((0x)?[0-9a-fA-F]{64}|(item|withdrawal|end|timer-\d{1,20})-\d{1,20})$/, "a hash, item-N, withdrawal-N, end-N or timer-N-K");
     /** @param {unknown} said */
     const read = (said) => {
       const outcome = readOutcome(said);
@@ -352,7 +352,8 @@ export class Rollup {
 
   /** @param {number} waitMs */
   async #askForRewinds(waitMs) {
-    if (this.#mayBeDev) this.#noteRewinds(await this.#ask("/v1/rollup", null, readInfo, waitMs));
+    const servers = /** @type {import("./rollup_server.js").RollupServer[]} */ (this.#endpoints.servers);
+    if (this.#mayBeDev || servers.some((server) => server.isDev)) this.#noteRewinds(await this.#ask("/v1/rollup", null, readInfo, waitMs));
   }
 
   /** @param {Outcome} outcome */
