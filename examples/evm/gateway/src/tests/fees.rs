@@ -218,6 +218,12 @@ async fn in_version_2_a_trace_shows_that_the_gas_did_not_cover_a_withdrawal() {
 async fn the_suggested_price_follows_the_load() {
     let world = World::with_l1_costs().await;
     assert_eq!(world.number("eth_gasPrice", json!([])).await, BASE_FEE);
+    // The chain's test of what wallets offer assumes this threshold.
+    for (milliseconds, tip) in [(4000, 0), (4001, 2 * BASE_FEE)] {
+        let mut fees = Chain::default().fees();
+        fees.load.add(Resource::Computation, milliseconds * u64::from(fees.settings.gas_per_second) / 1000);
+        assert_eq!(crate::prices::suggested_tip(&fees), tip);
+    }
     world.load(Resource::Computation, 30);
     world.follow().await;
     assert_eq!(world.number("eth_gasPrice", json!([])).await, 12 * BASE_FEE);
