@@ -122,6 +122,9 @@ char *http_client(const struct http_request *request);
 #define HTTP_HEADER_BYTES_MAX 63u
 void http_set_header(struct http_request *request, const char *name, const char *value);
 
+/* The same, but such pages cannot read it. */
+void http_set_unexposed_header(struct http_request *request, const char *name, const char *value);
+
 /* Every request is answered once, and gone then. Text gets a last newline; `json` is taken over. */
 void http_reply(struct http_request *request, int code, const char *type, const char *text);
 void http_reply_json(struct http_request *request, int code, json_t *json);

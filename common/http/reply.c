@@ -16,9 +16,11 @@ void exchange_add_header(struct exchange *exchange, const char *name, const char
     CHECK(MHD_add_response_header(exchange->response, name, value) == MHD_YES);
 }
 
-void http_set_header(struct http_request *request, const char *name, const char *value)
+static void set_header(struct exchange *exchange,
+                       const char *name,
+                       const char *value,
+                       bool is_exposed)
 {
-    struct exchange *exchange = request->exchange;
     uint32_t at = 0;
 
     while (at < exchange->headers_count && strcmp(exchange->headers[at].name, name) != 0)
@@ -27,7 +29,18 @@ void http_set_header(struct http_request *request, const char *name, const char 
     CHECK(strlen(value) < sizeof exchange->headers[at].value);
     if (at == exchange->headers_count) exchange->headers_count++;
     exchange->headers[at].name = name;
+    exchange->headers[at].is_exposed = is_exposed;
     memcpy(exchange->headers[at].value, value, strlen(value) + 1);
+}
+
+void http_set_header(struct http_request *request, const char *name, const char *value)
+{
+    set_header(request->exchange, name, value, true);
+}
+
+void http_set_unexposed_header(struct http_request *request, const char *name, const char *value)
+{
+    set_header(request->exchange, name, value, false);
 }
 
 void exchange_free(struct exchange *exchange)

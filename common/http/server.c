@@ -330,7 +330,7 @@ static enum MHD_Result send_reply(struct exchange *exchange)
         exchange_add_header(exchange, "Access-Control-Expose-Headers", "Retry-After");
     for (uint32_t i = exchange->headers_count; i-- > 0;) { /* the route's own come first */
         exchange_add_header(exchange, exchange->headers[i].name, exchange->headers[i].value);
-        if (exchange->server->options.cors)
+        if (exchange->server->options.cors && exchange->headers[i].is_exposed)
             exchange_add_header(exchange, "Access-Control-Expose-Headers",
                                 exchange->headers[i].name);
     }

@@ -234,7 +234,7 @@ static void on_header(void *context, const char *name, const char *value)
              base58_decode(address, BASE58_ROLLUP, value) == OK)
         http_set_header(forward->request, HTTP_ROLLUP_HEADER, value);
     else if (strcasecmp(name, DEV_HTTP_HEADER) == 0 && forward->request != NULL)
-        http_set_header(forward->request, DEV_HTTP_HEADER, "1");
+        http_set_unexposed_header(forward->request, DEV_HTTP_HEADER, "1");
 }
 
 static void stream_list(struct forward *forward);

@@ -101,7 +101,7 @@ static void name_rollup(const struct http_api *api, struct http_request *request
     const uint8_t *address = sequencer_address(api->sequencer);
     char text[BASE58_TEXT_MAX];
 
-    if (dev_clock_is_used()) http_set_header(request, DEV_HTTP_HEADER, "1");
+    if (dev_clock_is_used()) http_set_unexposed_header(request, DEV_HTTP_HEADER, "1");
     if (address == NULL) return;
     base58_encode(text, BASE58_ROLLUP, address);
     http_set_header(request, HTTP_ROLLUP_HEADER, text);
