@@ -32,7 +32,9 @@ static int show(const struct outcome_flags *settings, const char *id)
     struct error_line error;
     struct outcome_id parsed;
     json_t *outcome = NULL;
-    enum status status = error_line_set(&error, ERR_CONFIG, "ID: expected " OUTCOME_ID_FORMS);
+    enum status status = error_line_set(&error, ERR_CONFIG,
+                                        "ID: expected " OUTCOME_ID_FORMS
+                                        "; on the EVM example, use dsn bridge outcome");
 
     if (outcome_id_parse(&parsed, id) && ask_expect_rollup(settings->rollup, &error) == OK)
         status = sequencer_api_outcome(&outcome, &api, id, settings->is_final, &error);

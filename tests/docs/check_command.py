@@ -65,7 +65,7 @@ def suggestions() -> None:
         done = run(f"dsn {typed}", 2)
         check(not done.stdout and done.stderr.count("\n") == 1 and done.stderr.endswith(wanted + "\n"), f"{done}")
     check(len(bridge_words()) >= 7, f"the words of dsn bridge: {bridge_words()}")
-    for word in set(bridge_words()) - {"outcome"}:  # that is a command of its own too
+    for word in bridge_words():
         check(f"dsn bridge {word}" in run(f"dsn {word}", 2).stderr, f"cli/commands.c lacks dsn bridge {word}")
     step("a mistyped command gets a suggestion")
 

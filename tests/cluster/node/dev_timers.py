@@ -109,7 +109,7 @@ def counts(author: Author) -> None:
 
 
 def bad_ids(author: Author) -> None:
-    forms = "item-N, withdrawal-N, end-N or timer-N-K"
+    forms = "item-N, withdrawal-N, end-N or timer-N-K; on the EVM example, use dsn bridge outcome"
     said = {author.run(f"dsn outcome '{name}'", 2) for name in ("timer-5", "timer 1", "")}
     check(said == {f"dsn outcome: ID: expected a hash of 64 hex digits, {forms}\n"}, f"{said}")
     check(all(form in author.run("dsn outcome --help") for form in ("timer-N-K", "end-N")), "the help has each form")
