@@ -220,7 +220,9 @@ def evm_transfers(world):
     world.l1.wait(lambda: all(map(is_final, crowd.addresses)), "the gateway has every transfer as final", 100)
     succeeded = 0
     for number in range(first, rpc.height() + 1):
-        last = rpc("eth_getBlockReceipts", hex(number))
-        succeeded += sum(receipt["status"] == "0x1" for receipt in last)
+        if receipts := rpc("eth_getBlockReceipts", hex(number)):  # a tick makes an empty block
+            last = receipts[0]
+        succeeded += sum(receipt["status"] == "0x1" for receipt in receipts)
     check(succeeded == TRANSFERS, f"{succeeded} transfers have succeeded")
-    check(last[0]["blockHash"] == hash_on_octez(world, project, rpc.height()), "Octez has another last block")
+    check(last["blockHash"] == hash_on_octez(world, project, int(last["blockNumber"], 16)),
+          "Octez has another last block")
