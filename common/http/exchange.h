@@ -50,7 +50,7 @@ struct exchange {
     struct {
         const char *name;
         char value[HTTP_HEADER_BYTES_MAX + 1];
-        bool is_exposed; /* to pages of other origins */
+        bool is_exposed;        /* to pages of other origins */
     } headers[SET_HEADERS_MAX]; /* of http_set_header */
     uint32_t headers_count;
 };
