@@ -5,6 +5,7 @@ use crate::error::Result;
 use alloy_consensus::Header;
 use evm_chain::config::Config;
 use evm_chain::fees::{Fees, Version};
+use evm_chain::load::PERIOD_SECONDS;
 use std::time::SystemTime;
 
 /// From this backlog on, the heaviest transaction raises the base fee by more than the 20% that viem adds.
@@ -28,9 +29,11 @@ pub fn next(gateway: &Gateway) -> Result<Fees> {
     Ok(after(&snapshot.header(snapshot.newest)?, &gateway.config))
 }
 
-/// A tip buys no earlier place. But while the base fee can rise, a tip keeps a transaction above it.
+/// A tip buys no earlier place. But while the base fee can rise, a tip keeps a transaction above it. Before
+/// version 3, one transaction raises it less.
 pub fn suggested_tip(fees: &Fees) -> u64 {
-    if fees.backlog_milliseconds() > TIP_MILLISECONDS { fees.base_fee().saturating_mul(2) } else { 0 }
+    let (from, times) = if fees.version >= Version::Three { (TIP_MILLISECONDS, 2) } else { (500 * PERIOD_SECONDS, 1) };
+    if fees.backlog_milliseconds() > from { fees.base_fee().saturating_mul(times) } else { 0 }
 }
 
 pub fn suggested_price(fees: &Fees) -> u128 {

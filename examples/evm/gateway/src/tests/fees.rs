@@ -219,8 +219,14 @@ async fn the_suggested_price_follows_the_load() {
     let world = World::with_l1_costs().await;
     assert_eq!(world.number("eth_gasPrice", json!([])).await, BASE_FEE);
     // The chain's test of what wallets offer assumes this threshold.
-    for (milliseconds, tip) in [(4000, 0), (4001, 2 * BASE_FEE)] {
+    for (version, milliseconds, tip) in [
+        (Version::Three, 4000, 0),
+        (Version::Three, 4001, 2 * BASE_FEE),
+        (Version::Two, 5000, 0),
+        (Version::Two, 5001, BASE_FEE),
+    ] {
         let mut fees = Chain::default().fees();
+        fees.version = version;
         fees.load.add(Resource::Computation, milliseconds * u64::from(fees.settings.gas_per_second) / 1000);
         assert_eq!(crate::prices::suggested_tip(&fees), tip);
     }
