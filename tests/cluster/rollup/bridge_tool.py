@@ -225,6 +225,12 @@ def reads_receivers(dsn, directory):
     dsn("a", "force", "--action", "x", "--sign-key", directory / "tz1.key", "--max-fee", 1, "--timeout", "1ms", code=3)
     check(f"0x{b'DSC'.hex()}01" in (directory / "transfer").read_text(), "a call of version 1")
     step("a forced call has the version that every kernel takes")
+    sent = (directory / "transfer").read_text()
+    signed = re.search(f"0x({b'DSC'.hex()}[0-9a-f]+)", sent)[1]
+    (directory / "transfer").unlink()
+    dsn("a", "force", signed, "--sign-key", directory / "tz1.key", "--timeout", "1ms", code=3)
+    check((directory / "transfer").read_text() == sent, "the same bytes")
+    step("a key does not sign a wallet call again")
 
 
 def explains_refusals(cluster, url):
