@@ -13,6 +13,8 @@ choose_rust := rust=$$(scripts/rust.sh) && export PATH="$$rust:$$PATH" &&
 else
 dsn := $(DSN)/../../../bin/dsn
 endif
+# It keeps this machine's folders out of the kernel, so that a depositor can build the same bytes.
+wrapper := $(abspath $(DSN)/scripts/kernel_rustc.sh)
 RPC_PORT ?= 8545
 PORT_BASE ?= 64000
 PORT ?= 8080
@@ -25,7 +27,8 @@ update = cmp -s "$(CARGO_TARGET_DIR)/$(1)" $(2) || { cp "$(CARGO_TARGET_DIR)/$(1
 
 .PHONY: all run clean
 all:
-	@$(choose_rust) cargo rustc --locked --profile kernel --target wasm32-unknown-unknown -p evm-kernel --crate-type cdylib
+	@$(choose_rust) RUSTC_WRAPPER="$(wrapper)" \
+		cargo rustc --locked --profile kernel --target wasm32-unknown-unknown -p evm-kernel --crate-type cdylib
 	@$(choose_rust) cargo build --locked --release -p evm-gateway
 	@mkdir -p build
 	@$(call update,wasm32-unknown-unknown/kernel/evm_kernel.wasm,build/kernel.wasm)

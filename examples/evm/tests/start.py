@@ -27,6 +27,7 @@ def start(world):
     """One command prints the URL, the chain id and keys. Ctrl-C stops everything, and the next start has the chain."""
     with contextlib.closing(Network(world.build, world.directory / "start")) as network:
         rpc, shown = network.rpc, network.start(**without_registry(network))
+        check(b"/registry/src/" not in evm.KERNEL.read_bytes(), "the kernel names a folder of this machine")
         problems = re.findall(r"^standard contracts: (.*)", shown, re.MULTILINE)
         check(len(problems) == 1 and "not deployed, because `npm pack" in problems[0], shown)
         check(f"RPC URL   {rpc.url}\nChain id  1337\n" in shown, shown)
