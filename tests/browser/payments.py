@@ -272,6 +272,14 @@ def warns_of_a_new_kernel(visit, pictures):
     visit.browser.picture(pictures / "payments-announced.png")
 
 
+def forgets_rewound_outcomes(visit, cluster, dev):
+    visit.sees("#activity li", "tez")
+    cluster.run(cluster.tool("dsn"), "rewind", 0, "--rollup-node-url", f"127.0.0.1:{dev.base + 3}")
+    visit.sees_balance(Decimal(0))
+    until(lambda: not visit.browser.run("return document.querySelector('#activity li')"), 90, "the old rows are gone")
+    step("after dsn rewind, the page shows no deleted outcome")
+
+
 def use_page(visit, ethereum_wallet, pictures):
     browser = visit.browser
     visit.sees_balance(Decimal(0))
@@ -340,6 +348,7 @@ def test(args, directory, clusters):
     printed, promised = scripts[0].log.read_text().splitlines(), re.findall(r"; // (.*)", example)
     check(printed == promised, f"the example printed {printed}, and its comments say {promised}")
     step("the manual's example, and concurrent, resent and forced calls in Node")
+    forgets_rewound_outcomes(visit, cluster, dev)
 
 
 if __name__ == "__main__":

@@ -21,7 +21,8 @@ const proven = new Set(); // addresses that have given a valid signature
 
 const pause = () => new Promise((done) => setTimeout(done, POLL_MS));
 
-/** @param {string} name tezos, tz1, tz2, tz3 or ethereum @param {string} message */
+/** @param {string} name tezos, tz1, tz2, tz3 or ethereum @param {string} message
+ * @returns {Promise<void>} */
 async function choose(name, message = "") {
   const choice = ++choices;
   const signer = name === "tezos" ? await tezosWallet.signer() : signerOf(name);
@@ -34,10 +35,11 @@ async function choose(name, message = "") {
   account = { name, signer, address, updates };
   showAccount(name, address, others);
   say(message);
-  await readBalance(address);
+  await readBalance(address).catch(report);
   for await (const { outcome } of updates) {
+    if (!outcome && find("#activity").hasChildNodes()) return choose(name);
     if (outcome && outcome.status !== "duplicate") show(outcome);
-    await readBalance(address);
+    await readBalance(address).catch(report);
   }
 }
 
