@@ -93,8 +93,8 @@ static enum status advance_l1(const struct running *running,
     }
 }
 
-/* In the sequencer's state. */
-static bool has_due_timer(const struct running *running, uint64_t time_ms)
+/* In the sequencer's state. By the running clock, because a timer can continue in the next pre-block. */
+static bool has_due_timer(const struct running *running)
 {
     struct error_line ignored;
     uint8_t record[64];
@@ -106,13 +106,12 @@ static bool has_due_timer(const struct running *running, uint64_t time_ms)
     struct reader reader = reader_make(record, len);
     const uint64_t earliest_ms = reader_u64(&reader);
 
-    return earliest_ms != 0 && earliest_ms <= time_ms;
+    return earliest_ms != 0 && earliest_ms <= clock_wall_ms();
 }
 
 /* A new kernel may have other timers, and there is no state to ask during its reload. */
 static enum status await_timers(bool *ret_is_due,
                                 const struct running *running,
-                                uint64_t time_ms,
                                 struct error_line *error)
 {
     struct dev_stamp run;
@@ -122,7 +121,7 @@ static enum status await_timers(bool *ret_is_due,
         status = running->settle(&run, running->context, error);
         const uint64_t deadline_us = clock_now_us() + TIMERS_WAIT_US;
 
-        while (status == OK && (*ret_is_due = has_due_timer(running, time_ms)) &&
+        while (status == OK && (*ret_is_due = has_due_timer(running)) &&
                clock_now_us() < deadline_us)
             status = running->pause(running->context, error);
     } while (status == OK && reload_disturbs(running, run));
@@ -186,13 +185,12 @@ enum status advance_run(const struct running *running, uint64_t seconds, struct 
     if (!dev_clock_set_offset(dev_clock_offset_us() + seconds * SECOND_US))
         return error_line_set(line, ERR_IO, "%s/clock: %s", running->workspace->path,
                               strerror(errno));
-    const uint64_t time_ms = clock_wall_ms();
     struct error_line reason;
     bool is_due = false;
 
     config_format_duration(duration, seconds * SECOND_US);
     log_info("dev: advanced by %s to %s", duration, advance_time_text(time));
-    status = await_timers(&is_due, running, time_ms, &reason);
+    status = await_timers(&is_due, running, &reason);
     if (status != OK)
         return error_line_set(line, status, "advanced by %s, but the timers may not have run: %s",
                               duration, reason.text);

@@ -106,6 +106,10 @@ def counts(author: Author) -> None:
     check(re.search(r"UTC; 3 timers ran, of which 2 failed, first timer-\d+-1: it was meant to\n", said), said)
     check((said := author.run("dsn advance 1h")).endswith("UTC\n"), said)
     step("dsn advance counts the timers, and names a failed one")
+    author.call(f"chain {HOUR_MS}")
+    said = author.run("dsn advance 1h")
+    check("4 timers ran, of which 1 failed" in said or "timers are still due" in said, said)
+    step("it waits for a timer that continues in later pre-blocks")
 
 
 def bad_ids(author: Author) -> None:

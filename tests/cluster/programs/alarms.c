@@ -2,10 +2,12 @@
  *
  *   wake MS    sets a timer that emits one event
  *   fail MS    sets a timer that fails
+ *   chain MS   sets a timer that continues in later pre-blocks, and fails in the fourth
  *   chat       emits a long event, and 20 short ones */
 #include "rollup-kernel/application/timers.h"
 
-#define SPACES 500u
+#define SPACES       500u
+#define CHAIN_TIMERS 4u
 
 static const volatile char edition[] = "the first edition";
 
@@ -30,9 +32,15 @@ static void call(const struct dsn_call *given, const struct application_context 
             dsn_emit("heard");
         return;
     }
+    if (dsn_take(&words, "chain")) {
+        const uint8_t left[2] = {false, CHAIN_TIMERS - 1};
+
+        dsn_timer_set(context->preblock->timestamp + dsn_take_number(&words, 0), left, sizeof left);
+        return;
+    }
     const bool succeeds = dsn_take(&words, "wake");
 
-    dsn_require(succeeds || dsn_take(&words, "fail"), "expected wake, fail or chat");
+    dsn_require(succeeds || dsn_take(&words, "fail"), "expected wake, fail, chain or chat");
     dsn_timer_set(context->preblock->timestamp + dsn_take_number(&words, 0), &succeeds,
                   sizeof succeeds);
 }
@@ -40,6 +48,12 @@ static void call(const struct dsn_call *given, const struct application_context 
 static void ring(const struct dsn_timer *timer, const struct application_context *context)
 {
     (void)context;
+    if (timer->data.len == 2 && timer->data.data[1] > 0) {
+        const uint8_t left[2] = {false, (uint8_t)(timer->data.data[1] - 1)};
+
+        dsn_timer_set(timer->time, left, sizeof left);
+        return;
+    }
     dsn_require(timer->data.data[0], "it was meant to");
     emit_edition("rang", 0);
     dsn_emit_number("timer", timer->id);
