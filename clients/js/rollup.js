@@ -73,6 +73,7 @@ export class Rollup {
   #seenItem = 0;
   #mayBeDev = false; // `dsn dev` can move its time and delete pre-blocks, so its info is never reused
   #rewinds = 0;
+  #mustAskOnce = "location" in globalThis; // a page of another origin cannot read the header DSN-Dev
   /** @type {Map<import("./server.js").Server, number>} */
   #itemsApplied = new Map();
   /** @type {{ time: number, answer: Promise<{ info: Info, offsetMs: number }> } | null} */
@@ -343,6 +344,7 @@ export class Rollup {
    * @param {Info} info */
   #noteRewinds({ rewinds, preblock, bridge }) {
     this.#mayBeDev = rewinds !== undefined;
+    this.#mustAskOnce = false;
     if (rewinds === undefined || rewinds === this.#rewinds) return;
     this.#rewinds = rewinds;
     this.#seen = Math.min(this.#seen, preblock);
@@ -353,7 +355,10 @@ export class Rollup {
   /** @param {number} waitMs */
   async #askForRewinds(waitMs) {
     const servers = /** @type {import("./rollup_server.js").RollupServer[]} */ (this.#endpoints.servers);
-    if (this.#mayBeDev || servers.some((server) => server.isDev)) this.#noteRewinds(await this.#ask("/v1/rollup", null, readInfo, waitMs));
+    const mayMissHeader = this.#mustAskOnce && this.#seen > 0;
+    if (this.#mayBeDev || mayMissHeader || servers.some((server) => server.isDev)) {
+      this.#noteRewinds(await this.#ask("/v1/rollup", null, readInfo, waitMs));
+    }
   }
 
   /** @param {Outcome} outcome */

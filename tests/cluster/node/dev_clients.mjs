@@ -9,6 +9,7 @@ const signer = { publicKey: async () => publicKey, sign: () => assert.fail("a dr
 const [caller, watcher, reader] = [0, 1, 2].map(() => new Rollup(String(process.env.DSN_SEQUENCER_URL)));
 /** @param {string} command */
 const run = (command) => execSync(command, { encoding: "utf8" });
+const call = () => String(run(`dsn call --sign-key net/alice.key --action '${action}'`).match(/[0-9a-f]{64}/));
 const tries = async () => assert.equal((await caller.dryRun(signer, action)).status, "applied");
 
 await tries();
@@ -18,7 +19,7 @@ await tries();
 
 const stream = await watcher.events();
 for (let i = 0; i < 3; i++) {
-  const hash = String(run(`dsn call --sign-key net/alice.key --action '${action}'`).match(/[0-9a-f]{64}/));
+  const hash = call();
   await Promise.all([caller.outcome(hash), reader.outcome(hash)]);
 }
 run(`dsn rewind ${kept}`);
@@ -28,3 +29,15 @@ await watcher.info();
 for await (const { name } of stream) if (name === "gap") break;
 assert.ok((await watcher.tables()).length);
 assert.ok((await reader.tables()).length);
+
+// A page of another origin has a location, and cannot read the header DSN-Dev.
+const nodeFetch = fetch;
+Object.assign(globalThis, { location: {} });
+globalThis.fetch = async (url, options) => {
+  const answer = await nodeFetch(url, options);
+  return new Response(answer.body, { status: answer.status, headers: [...answer.headers].filter(([name]) => name !== "dsn-dev") });
+};
+const page = new Rollup(String(process.env.DSN_SEQUENCER_URL));
+for (let i = 0; i < 3; i++) await page.outcome(call());
+run(`dsn rewind ${kept}`);
+assert.ok((await page.tables()).length);
