@@ -24,7 +24,9 @@ def plain_cargo_test(terminal: Terminal, folder: pathlib.Path) -> None:
     source, makefile = folder / "application.rs", folder / "Makefile"
     code, rules = source.read_text(), makefile.read_text()
     source.write_text(code + SETTINGS)
+    (folder / "Cargo.lock").unlink()
     check(" 2 passed" in terminal.type("cargo test"), "cargo test does not run both tests")
+    check("\nversion = 3\n" in (folder / "Cargo.lock").read_text(), "Debian's cargo cannot read the lock file")
     makefile.write_text("WALLETS := tz2 tz3\nSTEP_LIMIT := 7000000\n" + rules)
     said = terminal.type("cargo test has_the_settings -- --nocapture")
     check(" 1 passed" in said and "user tz2" in said and 'Ok("7000000")' in said, said)
