@@ -17,7 +17,8 @@ static bool answer_knock(void *context, struct writer *answer, const struct knoc
     if (lie == KNOCK_EMPTY) answer->len = 0;
     if (lie == KNOCK_TRUNCATED) answer->len = conduct_draw(answer->len + 1);
     if (lie == KNOCK_DAMAGED && answer->len == 0) writer_u64(answer, random_u64(&conduct.random));
-    if (lie == KNOCK_DAMAGED) answer->data[conduct_draw(answer->len)] ^= 1u << conduct_draw(8);
+    if (lie == KNOCK_DAMAGED)
+        answer->data[conduct_draw(answer->len)] ^= (uint8_t)(1u << conduct_draw(8));
     return true;
 }
 

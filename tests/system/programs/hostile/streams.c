@@ -103,7 +103,8 @@ static void send_altered(struct call *call, struct bytes truth, uint64_t lie)
         subdag_write_bare(&writer, truth);
     else
         writer_copy(&writer, truth.data, truth.len);
-    if (lie == STREAM_DAMAGED) writer.data[conduct_draw(writer.len)] ^= 1u << conduct_draw(8);
+    if (lie == STREAM_DAMAGED)
+        writer.data[conduct_draw(writer.len)] ^= (uint8_t)(1u << conduct_draw(8));
     send_bytes(call, writer.data, writer.len);
     free(writer.data);
 }
