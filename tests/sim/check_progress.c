@@ -141,7 +141,7 @@ round_t check_progress_awaited_round(const struct sim_node *node)
 bool check_progress_is_excused(struct world *world)
 {
     struct checkers *checkers = &world->checkers;
-    round_t round = 0;
+    round_t round = 0, ordered = 0;
 
     for (authority_t i = 0; i < world->options.nodes; i++) {
         const struct sim_node *node = &world->nodes[i];
@@ -151,12 +151,18 @@ bool check_progress_is_excused(struct world *world)
         if (round == 0) return false;
         if (!world->nodes[schedule_leader(orderer_schedule(node->core->orderer), round)].dead)
             return false;
+        ordered = orderer_round(node->core->orderer);
     }
     if (round > checkers->awaited_round) {
+        if (checkers->awaited_round == 0 || ordered != checkers->stalled_round)
+            checkers->stalled_us = world->now_us;
+        checkers->stalled_round = ordered;
         checkers->awaited_round = round;
         checkers->awaited_us = world->now_us;
     }
-    return world->now_us - checkers->awaited_us < PROPOSER_DELAY_US_MAX;
+    const uint64_t earlier_us = checkers->awaited_us - checkers->stalled_us;
+
+    return world->now_us - checkers->awaited_us < PROPOSER_DELAY_US_MAX + earlier_us;
 }
 
 bool check_progress_is_limited(const struct world *world)

@@ -86,6 +86,8 @@ struct checkers {
     uint64_t recovered_us; /* how long healing took */
     round_t awaited_round; /* the last round whose dead decider all members waited for */
     uint64_t awaited_us;   /* when that wait began */
+    round_t stalled_round; /* the last ordered round then */
+    uint64_t stalled_us;   /* when the first such wait after that round began */
 };
 
 /* A pre-block was delivered, or read from the store after a restart. Indexes are tagged here and below. */
@@ -164,7 +166,8 @@ void check_progress_fail(struct world *world);
 round_t check_progress_awaited_round(const struct sim_node *node);
 
 /* True while all members wait for a dead decider, as the protocol requires of them after a stall
- * (docs/spec/certification.md#when-ordering-stalls). This holds for at most PROPOSER_DELAY_US_MAX in each round. */
+ * (docs/spec/certification.md#when-ordering-stalls). The first wait of a stall is excused for PROPOSER_DELAY_US_MAX. The
+ * timeouts double, and several deciders in a row can be dead, so a later wait may also last as long as the earlier ones. */
 bool check_progress_is_excused(struct world *world);
 
 /* True while the round limit for small disks holds back a member's batches (docs/spec/batches.md). */
