@@ -222,7 +222,7 @@ def long_copy(rollup: Rollup) -> None:
     rollup.restart()
     rollup.relay.allow(KEYS)
     rollup.wait_ready()
-    rollup.expect_final(rollup.append(b"last"))
+    rollup.expect_final(rollup.append(b"end"))
     rollup.expect_continued(block, 600)
     rollup.wait(lambda: rollup.optimistic("/count") == (4205).to_bytes(4, "little"), "the guest has every message")
     check(rollup.figure("state_copies_total") == 1, rollup.sequencer.tail())
