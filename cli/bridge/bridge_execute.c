@@ -273,13 +273,15 @@ static enum job_outcome settle(const struct bridge_execution *execution,
     struct error_line error;
     const bool can_confirm =
         !is_local(execution) && (!has_contract(execution) || (job->first > 0 && map != UINT64_MAX));
+    bool was_sent = false; /* a slow rollup node confirms that only in a later attempt */
 
     /* An attempt can fail because another executor was faster, because the mempool still holds the payer's previous operation,
      * or because another execution in the block changed its cost. In the last case octez-client still exits with 0. */
     for (unsigned attempt = 0; attempt < ATTEMPTS; attempt++) {
         if (attempt > 0 && !is_local(execution)) sleep(attempt);
-        if (is_settled(execution, map, job, 0)) return PAID_ALREADY;
+        if (is_settled(execution, map, job, 0)) return was_sent ? EXECUTED : PAID_ALREADY;
         if (execute_job(execution, payer, job, &error) != OK) continue;
+        was_sent = true;
         if (!can_confirm || is_settled(execution, map, job, CONFIRM_US)) return EXECUTED;
         (void)error_line_set(&error, ERR_IO, "sent, but %s",
                              has_contract(execution) ? "the contract has not recorded the payment"
