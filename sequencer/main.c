@@ -317,6 +317,7 @@ static void close_program(void *context)
     preimages_close(program->preimages);
     consensus_close(program->consensus);
     mocks_close(program->mocks);
+    network_close(&program->network);
     client_access_clear(&program->client_access);
     if (program->temporary) scratch_close(program->scratch_lock, program->directory);
 }

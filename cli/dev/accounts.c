@@ -134,7 +134,8 @@ static enum status await_deposit(const struct running *running,
 {
     json_t *outcome;
 
-    while (!json_is_object(outcome = ask_deposit(running, account, error))) {
+    for (outcome = ask_deposit(running, account, error); !json_is_object(outcome);
+         outcome = ask_deposit(running, account, error)) {
         if (clock_now_us() >= deadline_us)
             return error_line_set(error, ERR_IO,
                                   "--funded: the deposit for %s had no outcome within --timeout",
