@@ -5,6 +5,7 @@
 
 #include <stdio.h>
 
+#include "common/format/lanes.h"
 #include "common/quota.h"
 #include "consensus/core/accounts.h"
 #include "consensus/core/step/state.h"
@@ -29,8 +30,10 @@
 /* A batch is charged once it is written, and so many of one author are fetched at once. */
 #define WRITING_BYTES (BATCH_FETCHES_MIN / NODES * LARGE_BYTES)
 
-/* accounts.c, with the usual headers. */
-#define OVERDRAFT_BYTES (2 * (3 * (uint64_t)HEADER_PAYLOAD_BYTES_MAX + ACCOUNT_WINDOW_EXTRA_BYTES))
+/* accounts.c, with the usual headers and scaled windows. */
+#define LANES           ((uint32_t)sim_options_lanes(&world.options))
+#define TRIP_BYTES      ((uint64_t)lanes_trip_bytes(HEADER_PAYLOAD_BYTES_MAX, LANES))
+#define OVERDRAFT_BYTES (2 * (3 * TRIP_BYTES + ACCOUNT_WINDOW_EXTRA_BYTES))
 
 static struct world world;
 

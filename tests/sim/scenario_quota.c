@@ -134,7 +134,7 @@ static void play_claims(const char *title,
     begin(title, NULL, attack);
     play.client_bytes = LARGE_BYTES;
     play.full = full;
-    run(4);
+    run(4 * LANES);
     const uint64_t bytes = executed_bytes(2);
     expect((bytes > 2 * OVERDRAFT_BYTES) == goes_on, "bytes of a member with room", bytes);
     end();
@@ -320,7 +320,7 @@ static void play_missed_end(void)
     node_crash(&world.nodes[2]);
     play.watched = 0;
     const uint64_t before = executed_bytes(0);
-    run(3);
+    run(3 * LANES);
     const uint64_t more = executed_bytes(0) - before;
     expect(more > 2 * OVERDRAFT_BYTES, "bytes that are ordered with its votes", more);
     end();

@@ -44,7 +44,8 @@ static void play_small_disks(const char *title,
     play.client_bytes = LARGE_BYTES;
     play.watched = 0;
     run(8);
-    const uint64_t limit = world.registry.top_round * times * TINY_LIMIT_BYTES;
+    /* Scaled windows raise the lowest limit. */
+    const uint64_t limit = world.registry.top_round * u64_max(times, LANES) * TINY_LIMIT_BYTES;
     const uint64_t bad = executed_bytes(BAD), honest = executed_bytes(2);
     expect(world.registry.top_round > FULLNESS_KEPT_ROUNDS, "rounds", world.registry.top_round);
     expect(bad > OVERDRAFT_BYTES / 2 && bad <= limit + buckets * OVERDRAFT_BYTES / 2,
@@ -79,8 +80,7 @@ static void play_flicker(void)
     const uint64_t first = flicker(), second = flicker();
     expect(core_round_limit_bytes(world.nodes[2].core) == 1024 * 1024, "an honest member's limit",
            core_round_limit_bytes(world.nodes[2].core));
-    /* The first round trip includes the restarts, and lanes space their next headers by that time. */
-    if (sim_options_lanes(&world.options) == 1)
+    if (LANES == 1) /* see give_disks_and_settle */
         expect(first > 30000000, "its bytes, of the first 40 MB", first);
     expect(second > 38000000, "its bytes, of the next 40 MB", second);
     send_claim(HONEST, 0, 0, 0);
@@ -106,10 +106,20 @@ static void play_small_restarts(void)
     end();
 }
 
+/* The first round trip includes the restarts, and lanes space their next headers by that time. */
+static void give_disks_and_settle(uint64_t bytes)
+{
+    give_disks(bytes, bytes, bytes);
+    if (LANES == 1) return;
+    run(2);
+    expect(play.wait_us < 2 * SECOND_US, "longest wait after the restarts, us", play.wait_us);
+    play.wait_us = 0;
+}
+
 static void play_small_stored(void)
 {
     begin("it never names its batches on small disks", NULL, never_name);
-    give_disks(TINY_DISK_BYTES, TINY_DISK_BYTES, TINY_DISK_BYTES);
+    give_disks_and_settle(TINY_DISK_BYTES);
     run(4);
     expect(bad_bytes_at(1) > OVERDRAFT_BYTES &&
                bad_bytes_at(1) <= 2 * OVERDRAFT_BYTES + WRITING_BYTES,
@@ -139,7 +149,7 @@ static void play_small_idle(void)
 static void play_peak(const char *title, uint64_t disk_bytes)
 {
     begin(title, NULL, claim_limits);
-    give_disks(disk_bytes, disk_bytes, disk_bytes);
+    give_disks_and_settle(disk_bytes);
     play.client_bytes = LARGE_BYTES;
     run(1);
     const uint64_t before = executed_bytes(2);
