@@ -24,7 +24,7 @@ EXECUTABLE = "/local/outbox/pending/executable"
 SHORT_BLOCKS = struct.pack("<QII", 1, 1, 3).hex()  # the value of /time
 
 # An execution by a or b returns only when both have begun one. L1 includes d's first one without applying it.
-# An execution by e is not visible at the first look.
+# An execution by "late" is not visible at the first look.
 CLIENT = f"""#!/bin/sh
 cd "$(dirname "$0")"
 case "$*" in
@@ -41,7 +41,7 @@ transfer* | send*) echo "$*" >transfer ;;
 execute*)
     [ "$9" != empty ] || exit 1
     [ "$9" != d ] || [ -f tried ] || ! touch tried || exit 0
-    [ "$9" != e ] || ! touch "late-$PPID" || exit 0
+    [ "$9" != late ] || ! touch "late-$PPID" || exit 0
     [ "${{17}}" = 0x05 ] || touch "applied-$PPID"
     echo "${{17}}" >>"sent-$9"
     case $9 in a | b) timeout 50 sh -c 'until [ -f sent-a ] && [ -f sent-b ]; do sleep 0.05; done' ;; esac ;;
@@ -96,7 +96,7 @@ def executes(dsn, directory):
 
     routes[EXECUTABLE + "?outbox_level=9"] = [outbox(9, 9)]
     check(dsn("d", "execute", 9) == "1 executed" and sent("d") == ["0x09"], "one level, at the second attempt")
-    said = dsn("e", "execute", 9)
+    said = dsn("late", "execute", 9)
     check(said.startswith("1 executed") and "paid already" not in said, f"an execution that is seen late: {said}")
     check("LEVEL: expected" in dsn("d", "execute", "9x", code=2), "a bad level")
     for payers in "a,a", "a,", ",".join(map(str, range(101))):
