@@ -336,15 +336,16 @@ static void sign_action(char ret_hex[TZ1_CALL_HEX_BYTES], struct session *sessio
         fprintf(stderr, "dsn bridge: to repeat this call safely, force these bytes: %s\n", ret_hex);
 }
 
-/* The kernel would not run a wallet call that a key had signed again, such as the one in DSN_SIGN_KEY. */
-static bool is_signed_already(const char *hex)
+/* The kernel would not run a wallet call that a key had signed again, such as the one in DSN_SIGN_KEY. Without wallets, the
+ * same bytes are the application's own data. */
+static bool is_signed_already(struct session *session, const char *hex)
 {
     uint8_t memory[WALLET_CALL_BYTES_MAX];
     const struct bytes data = {memory, strlen(text_hex_digits(hex)) / 2};
     struct wallet_call call;
 
     return data.len <= sizeof memory && text_hex_decode(memory, data.len, text_view(hex)) &&
-           wallet_call_decode(&call, data);
+           wallet_call_decode(&call, data) && begin_check(session).schemes != 0;
 }
 
 static void force(struct session *session, const char *const *arguments)
@@ -361,7 +362,7 @@ static void force(struct session *session, const char *const *arguments)
     if (hex == NULL) {
         sign_action(signed_hex, session);
         hex = signed_hex;
-    } else if (settings->sign_key[0] != '\0' && !is_signed_already(hex)) {
+    } else if (settings->sign_key[0] != '\0' && !is_signed_already(session, hex)) {
         session->status =
             dsn_sign_call(&hex, settings->sign_key, session->address, hex, &session->error);
     }

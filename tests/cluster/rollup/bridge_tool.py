@@ -234,6 +234,11 @@ def reads_receivers(dsn, directory):
     (directory / "transfer").unlink()
     dsn("a", "force", signed, "--sign-key", directory / "tz1.key", "--timeout", "1ms", code=3)
     check((directory / "transfer").read_text() == sent, "the same bytes")
+    wallets = routes.pop(VALUE + "/wallets")
+    dsn("a", "force", signed, "--sign-key", directory / "tz1.key", "--timeout", "1ms")
+    check(re.search(f"0x[0-9a-f]{{80}}{signed}[0-9a-f]{{128}}", (directory / "transfer").read_text()),
+          "without wallets, the key signs these bytes as any others")
+    routes[VALUE + "/wallets"] = wallets
     step("a key does not sign a wallet call again")
 
 
