@@ -362,7 +362,8 @@ static void force(struct session *session, const char *const *arguments)
     if (hex == NULL) {
         sign_action(signed_hex, session);
         hex = signed_hex;
-    } else if (settings->sign_key[0] != '\0' && !is_signed_already(session, hex)) {
+    } else if (settings->sign_key[0] != '\0' && !is_signed_already(session, hex) &&
+               session->status == OK) {
         session->status =
             dsn_sign_call(&hex, settings->sign_key, session->address, hex, &session->error);
     }

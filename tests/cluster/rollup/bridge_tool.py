@@ -50,13 +50,15 @@ esac
 """
 
 routes = {"/global/smart_rollup_address": ROLLUP, VALUE + "/bridge": "00" * 20 + "01000000"}
+unavailable = set()
 
 
 class Node(http.server.BaseHTTPRequestHandler):
     def do_GET(self):
         answer = routes.get(self.path)
         body = json.dumps(answer() if callable(answer) else answer).encode()
-        self.send_response(200 if self.path in routes or self.path.startswith(VALUE) else 404)
+        status = 200 if self.path in routes or self.path.startswith(VALUE) else 404
+        self.send_response(503 if self.path in unavailable else status)
         self.send_header("Content-Length", str(len(body)))
         self.end_headers()
         self.wfile.write(body)
@@ -239,6 +241,11 @@ def reads_receivers(dsn, directory):
     check(re.search(f"0x[0-9a-f]{{80}}{signed}[0-9a-f]{{128}}", (directory / "transfer").read_text()),
           "without wallets, the key signs these bytes as any others")
     routes[VALUE + "/wallets"] = wallets
+    (directory / "transfer").unlink()
+    unavailable.add(VALUE + "/wallets")
+    said = dsn("a", "force", signed, "--sign-key", directory / "tz1.key", "--timeout", "1ms", code=1)
+    check("503" in said and not (directory / "transfer").exists(), f"nothing is sent after a failed read: {said}")
+    unavailable.clear()
     step("a key does not sign a wallet call again")
 
 
