@@ -273,7 +273,9 @@ static enum job_outcome settle(const struct bridge_execution *execution,
     struct error_line error;
     const bool can_confirm =
         !is_local(execution) && (!has_contract(execution) || (job->first > 0 && map != UINT64_MAX));
-    bool was_sent = false; /* a slow rollup node confirms that only in a later attempt */
+    /* A slow rollup node confirms an execution only in a later attempt. That looks the same as another executor's, so either
+     * counts as executed. */
+    bool was_sent = false;
 
     /* An attempt can fail because another executor was faster, because the mempool still holds the payer's previous operation,
      * or because another execution in the block changed its cost. In the last case octez-client still exits with 0. */
