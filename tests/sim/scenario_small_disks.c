@@ -112,7 +112,8 @@ static void give_disks_and_settle(uint64_t bytes)
     give_disks(bytes, bytes, bytes);
     if (LANES == 1) return;
     run(2);
-    expect(play.wait_us < 2 * SECOND_US, "longest wait after the restarts, us", play.wait_us);
+    expect(play.wait_us < SECOND_US + SECOND_US / 4, "longest wait after the restarts, us",
+           play.wait_us);
     play.wait_us = 0;
 }
 

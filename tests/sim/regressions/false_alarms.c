@@ -179,6 +179,19 @@ static void wait_for_dead_decider_has_a_limit(struct world *world)
     expect(world, !check_progress_is_excused(world), "no excuse after the limit");
 }
 
+static void later_wait_for_dead_decider_has_a_limit(struct world *world)
+{
+    const uint64_t earlier_us = 4 * SECOND_US;
+
+    kill_awaited_decider(world, 3 * PROPOSER_STUCK_ROUNDS);
+    expect(world, check_progress_is_excused(world), "an excuse at first");
+    world->checkers.stalled_us -= earlier_us; /* as after another dead decider */
+    world_run(world, world->now_us + PROPOSER_DELAY_US_MAX);
+    expect(world, check_progress_is_excused(world), "an excuse for as long as the earlier wait");
+    world_run(world, world->now_us + earlier_us);
+    expect(world, !check_progress_is_excused(world), "no excuse after that");
+}
+
 /* These disks allow 32 KiB in a round, at which the batches take about 7 s. */
 static void round_limit_delays_recovery(struct world *world)
 {
@@ -207,6 +220,7 @@ const struct regression false_alarms[] = {
     {"pruned-before-its-acknowledgement", pruned_before_its_acknowledgement},
     {"dead-decider-delays-recovery", dead_decider_delays_recovery},
     {"wait-for-dead-decider-has-a-limit", wait_for_dead_decider_has_a_limit},
+    {"later-wait-for-dead-decider-has-a-limit", later_wait_for_dead_decider_has_a_limit},
     {"round-limit-delays-recovery", round_limit_delays_recovery},
     {NULL, NULL},
 };
