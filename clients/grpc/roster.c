@@ -95,7 +95,8 @@ static void take_member(struct roster *roster,
                         bool is_elected)
 {
     const stake_t stake = file->committee.members[member].stake;
-    struct server server = {.used = roster->turn, .record = {.is_elected = is_elected, .stake = stake}};
+    struct server server = {.used = roster->turn,
+                            .record = {.is_elected = is_elected, .stake = stake}};
 
     format_url(server.url, roster, &file->entries[member]);
     for (uint32_t i = 0; i < roster->count; i++) {
