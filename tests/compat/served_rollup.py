@@ -97,7 +97,13 @@ class Deployment(Rollup):
         """The announcements of kernels up to release THIRD never lapse."""
         members = self.members
         status = members.tool("dsn"), "upgrade", "status", "--rollup-node-url", self.url
-        self.wait(lambda: members.run(*status, code=None).returncode == 0, "the notice period is over")
+
+        def is_ripe():
+            """Until this announcement is final, the command shows the previous one, which may be ripe."""
+            done = members.run(*status, code=None)
+            return done.returncode == 0 and f"kernel {flags[-1]}" in done.stdout
+
+        self.wait(is_ripe, "the notice period is over")
 
         def announced():
             listed = json.loads(self.get(self.sequencer_port, "/v1/rollup") or "{}").get("announcements") or []
