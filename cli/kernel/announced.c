@@ -224,6 +224,23 @@ static enum status check_time_left(const struct storage *storage,
                           "announce the kernel again");
 }
 
+/* A handover would reach the rollup after the head's announcement, even though that is not final yet. */
+static enum status check_is_newest(const struct storage *storage,
+                                   uint64_t number,
+                                   struct error_line *error)
+{
+    struct announcement newest = {0};
+    struct writer value = writer_make(&newest, sizeof newest);
+
+    if (ask_stored(&value, &storage->node, "head", storage->prefix, rollup_key_path(ROLLUP_UPGRADE),
+                   error) == ERR_IO)
+        return ERR_IO;
+    if (newest.number <= number) return OK;
+    return error_line_set(error, ERR_MISSING,
+                          "announcement %" PRIu64 " replaces this one, but is not final yet",
+                          newest.number);
+}
+
 enum status announced_show(struct digest *ret_root,
                            const struct announced_source *source,
                            const char *output,
@@ -256,6 +273,8 @@ enum status announced_show(struct digest *ret_root,
     if (announced.from > 0) show_exits(&storage, "/upgrade/exits", "the kernel waits");
     if (announced.from == 0) show_if_running(&storage, &announced.root);
     status = read_kernel(&storage, &values, &migration, output, error);
+    if (status == OK && announced.from == 0)
+        status = check_is_newest(&storage, announced.number, error);
     if (status != OK) return status;
     if (announced.from == 0) return check_time_left(&storage, values.upgrade_lapses, error);
     return error_line_set(

@@ -26,7 +26,8 @@ struct announced_source {
                         "storage prefix of a custom kernel that links libdsn_kernel.a"), \
         CLIENT_ACCESS_FIELDS(struct announced_source)
 
-/* Prints it, and writes it to the file `output` unless that is "". OK when it is ripe, complete and not about to lapse; else ERR_MISSING or ERR_IO. */
+/* Prints it, and writes it to the file `output` unless that is "". OK when it is ripe, complete, not replaced at the head and
+ * not about to lapse; else ERR_MISSING or ERR_IO. */
 enum status announced_show(struct digest *ret_root,
                            const struct announced_source *source,
                            const char *output,

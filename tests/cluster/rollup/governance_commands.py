@@ -10,6 +10,7 @@ import sys
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[3]))
 from tests.lib.bank import BRIDGE, USER, Rollup
 from tests.lib.harness import Cluster, check, main, step, until
+from tests.lib.held_finality import held_finality
 from tests.lib.living import LivingCluster
 from tests.lib.quorum import Quorum
 from tests.lib.scripted_seats import write_terms
@@ -157,6 +158,22 @@ def the_quorum_is_refused(cluster: LivingCluster, governance: Governance) -> Non
     step("the quorum's announcement and notice are refused")
 
 
+def announced_again(rollup: Rollup, governance: Governance, kernel: pathlib.Path, handover: list[str]) -> None:
+    """The finalized block has a ripe kernel, but its notice has begun again. The rollup would stop at a handover."""
+    with held_finality(rollup.url) as url:
+        member = Quorum(governance.cluster, url)
+        check("ripe\n" in member.upgrade("status"), "the first announcement is not ripe")
+        number = rollup.value("/upgrade")[0] + 1
+        governance.decide("--kernel", kernel)
+        until(lambda: rollup.value("/upgrade", "head")[0] == number, 60, "the next announcement is in a block")
+        refusal = f"announcement {number} replaces this one"
+        check(refusal in member.upgrade("status", code=2), "status does not name the newer announcement")
+        member.is_refused(handover, refusal)
+    governance.quorum.upgrade("post", "--kernel", kernel)
+    status = governance.cluster.tool("dsn"), "upgrade", "status", "--rollup-node-url", rollup.url
+    until(lambda: governance.cluster.run(*status, code=None).returncode == 0, 60, "the next announcement is ripe")
+
+
 def a_kernel(cluster: LivingCluster, rollup: Rollup, governance: Governance) -> None:
     quorum, kernel = governance.quorum, cluster.directory / "next.wasm"
     kernel.write_bytes(with_section((cluster.build / BANK).read_bytes(), b"next"))
@@ -178,6 +195,7 @@ def a_kernel(cluster: LivingCluster, rollup: Rollup, governance: Governance) -> 
     quorum.upgrade("post", "--kernel", kernel)
     governance.shows("ripe\n")
     governance.shows("complete")
+    announced_again(rollup, governance, kernel, handover)
     cluster.change(*handover, submitting=("--rollup-node-url", rollup.url))
     governance.shows("already runs")
     step("the governance announces a kernel, and the committee activates it")
