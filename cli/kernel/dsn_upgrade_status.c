@@ -19,7 +19,8 @@ static const struct config_field fields[] = {
 static const struct config_program program = {
     .name = "dsn upgrade status",
     .about = "Shows the announced kernel, as of the rollup's finalized block. Exits with code 0 if "
-             "the upgrade can be activated: its notice has passed and all its pages are stored.",
+             "the upgrade can be activated: its notice has passed, all its pages are stored, "
+             "and the rollup's head has no newer announcement.",
     .fields = fields,
     .fields_count = sizeof fields / sizeof fields[0],
 };
