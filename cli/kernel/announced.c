@@ -226,7 +226,7 @@ static enum status check_time_left(const struct storage *storage,
 
 /* A handover would reach the rollup after the head's announcement, even though that is not final yet. */
 static enum status check_is_newest(const struct storage *storage,
-                                   uint64_t number,
+                                   const struct announcement *announced,
                                    struct error_line *error)
 {
     struct announcement newest = {0};
@@ -235,7 +235,8 @@ static enum status check_is_newest(const struct storage *storage,
     if (ask_stored(&value, &storage->node, "head", storage->prefix, rollup_key_path(ROLLUP_UPGRADE),
                    error) == ERR_IO)
         return ERR_IO;
-    if (newest.number <= number) return OK;
+    if (newest.number <= announced->number) return OK;
+    if (newest.from == 0 && digest_equal(&newest.root, &announced->root)) return OK;
     return error_line_set(error, ERR_MISSING,
                           "announcement %" PRIu64 " replaces this one, but is not final yet",
                           newest.number);
@@ -273,8 +274,7 @@ enum status announced_show(struct digest *ret_root,
     if (announced.from > 0) show_exits(&storage, "/upgrade/exits", "the kernel waits");
     if (announced.from == 0) show_if_running(&storage, &announced.root);
     status = read_kernel(&storage, &values, &migration, output, error);
-    if (status == OK && announced.from == 0)
-        status = check_is_newest(&storage, announced.number, error);
+    if (status == OK && announced.from == 0) status = check_is_newest(&storage, &announced, error);
     if (status != OK) return status;
     if (announced.from == 0) return check_time_left(&storage, values.upgrade_lapses, error);
     return error_line_set(

@@ -159,19 +159,33 @@ def the_quorum_is_refused(cluster: LivingCluster, governance: Governance) -> Non
 
 
 def announced_again(rollup: Rollup, governance: Governance, kernel: pathlib.Path, handover: list[str]) -> None:
-    """The finalized block has a ripe kernel, but its notice has begun again. The rollup would stop at a handover."""
-    with held_finality(rollup.url) as url:
+    """The finalized block has a kernel that is past its timelock, and the head has a newer announcement."""
+    head: dict[str, bytes] = {}
+    with held_finality(rollup.url, head) as url:
         member = Quorum(governance.cluster, url)
-        check("ripe\n" in member.upgrade("status"), "the first announcement is not ripe")
-        number = rollup.value("/upgrade")[0] + 1
+
+        def is_replaced_by(number: int) -> None:
+            refusal = f"announcement {number} replaces this one"
+            check(refusal in member.upgrade("status", code=2), "status does not name the newer announcement")
+            member.is_refused(handover, refusal)
+
+        member.upgrade("status")
+        number = rollup.value("/upgrade")[0]
+        governance.decide("--kernel", "none")
+        governance.shows("no kernel is announced")
+        is_replaced_by(number + 1)
+
         governance.decide("--kernel", kernel)
-        until(lambda: rollup.value("/upgrade", "head")[0] == number, 60, "the next announcement is in a block")
-        refusal = f"announcement {number} replaces this one"
-        check(refusal in member.upgrade("status", code=2), "status does not name the newer announcement")
-        member.is_refused(handover, refusal)
-    governance.quorum.upgrade("post", "--kernel", kernel)
-    status = governance.cluster.tool("dsn"), "upgrade", "status", "--rollup-node-url", rollup.url
-    until(lambda: governance.cluster.run(*status, code=None).returncode == 0, 60, "the next announcement is ripe")
+        governance.shows("pages are missing")
+        governance.quorum.upgrade("post", "--kernel", kernel)
+        governance.shows("ripe\n")
+        governance.shows("complete")
+        check(f"announcement {number}\n" in member.upgrade("status"), "the relay's finalized block has moved")
+
+        # The same kernel during its notice, which is too short here for a slow machine to observe.
+        value = rollup.value("/upgrade")
+        head["/upgrade"] = value[:8] + (1_000_000).to_bytes(8, "little") + value[16:]
+        is_replaced_by(number + 2)
 
 
 def a_kernel(cluster: LivingCluster, rollup: Rollup, governance: Governance) -> None:
