@@ -21,13 +21,15 @@ static struct deciders deciders;
 struct storage {
     struct server node;
     const char *prefix;
+    const char *block;
 };
 
 static struct storage storage_of(const struct announced_source *source)
 {
     return (struct storage){{"--rollup-node-url", source->rollup_node_url, source->tls_ca,
                              source->token_file, 60000000},
-                            source->prefix};
+                            source->prefix,
+                            "finalized"};
 }
 
 /* An earlier kernel stores no lapse and no exits. */
@@ -54,7 +56,7 @@ static enum status read_value(struct writer *value,
                               const char *key,
                               struct error_line *error)
 {
-    return ask_stored(value, &storage->node, "finalized", storage->prefix, key, error);
+    return ask_stored(value, &storage->node, storage->block, storage->prefix, key, error);
 }
 
 static enum status read_page(struct writer *page,
@@ -66,6 +68,19 @@ static enum status read_page(struct writer *page,
 
     snprintf(key, sizeof key, "/pages/%" PRIu64 "/%s", UPGRADE_INDEX, hex);
     return read_value(page, storage, key, error);
+}
+
+/* The bytes stay valid until the next call. */
+static enum status join_pages(struct writer *ret_wasm,
+                              const struct storage *storage,
+                              const struct digest *root,
+                              struct error_line *error)
+{
+    static uint8_t bytes[UPGRADE_BYTES_MAX];
+    const struct kernel_pages pages = {read_page, storage};
+
+    *ret_wasm = writer_make(bytes, sizeof bytes);
+    return kernel_pages_join(ret_wasm, &pages, root->bytes, 2, error);
 }
 
 /* A kernel without namespaces would never accept another pre-block above namespace 0. */
@@ -145,11 +160,8 @@ static enum status read_kernel(const struct storage *storage,
                                const char *output,
                                struct error_line *error)
 {
-    static uint8_t bytes[UPGRADE_BYTES_MAX];
-    struct writer wasm = writer_make(bytes, sizeof bytes);
-    const struct kernel_pages pages = {read_page, storage};
-    const struct digest *root = &values->upgrade.root;
-    enum status status = kernel_pages_join(&wasm, &pages, root->bytes, 2, error);
+    struct writer wasm;
+    enum status status = join_pages(&wasm, storage, &values->upgrade.root, error);
 
     if (status == ERR_IO) return status;
     if (status == ERR_MISSING)
@@ -229,14 +241,18 @@ static enum status check_is_newest(const struct storage *storage,
                                    const struct announcement *announced,
                                    struct error_line *error)
 {
+    const struct storage head = {storage->node, storage->prefix, "head"};
     struct announcement newest = {0};
     struct writer value = writer_make(&newest, sizeof newest);
 
-    if (ask_stored(&value, &storage->node, "head", storage->prefix, rollup_key_path(ROLLUP_UPGRADE),
-                   error) == ERR_IO)
-        return ERR_IO;
+    if (read_value(&value, &head, rollup_key_path(ROLLUP_UPGRADE), error) == ERR_IO) return ERR_IO;
     if (newest.number <= announced->number) return OK;
-    if (newest.from == 0 && digest_equal(&newest.root, &announced->root)) return OK;
+    if (newest.from == 0 && digest_equal(&newest.root, &announced->root)) {
+        /* Each announcement deletes the pages, even those of the same kernel. */
+        struct writer wasm;
+        const enum status status = join_pages(&wasm, &head, &announced->root, error);
+        if (status == OK || status == ERR_IO) return status;
+    }
     return error_line_set(error, ERR_MISSING,
                           "announcement %" PRIu64 " replaces this one, but is not final yet",
                           newest.number);

@@ -20,7 +20,7 @@ static const struct config_program program = {
     .name = "dsn upgrade status",
     .about = "Shows the announced kernel, as of the rollup's finalized block. Exits with code 0 if "
              "the upgrade can be activated: its notice has passed, all its pages are stored, "
-             "and no newer announcement at the rollup's head cancels or delays it.",
+             "and no newer announcement at the rollup's head cancels, replaces or delays it.",
     .fields = fields,
     .fields_count = sizeof fields / sizeof fields[0],
 };

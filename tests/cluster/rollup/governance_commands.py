@@ -177,14 +177,19 @@ def announced_again(rollup: Rollup, governance: Governance, kernel: pathlib.Path
 
         governance.decide("--kernel", kernel)
         governance.shows("pages are missing")
-        governance.quorum.upgrade("post", "--kernel", kernel)
         governance.shows("ripe\n")
+        is_replaced_by(number + 2)
+        governance.quorum.upgrade("post", "--kernel", kernel)
         governance.shows("complete")
         check(f"announcement {number}\n" in member.upgrade("status"), "the relay's finalized block has moved")
 
         # The same kernel during its notice, which is too short here for a slow machine to observe.
         value = rollup.value("/upgrade")
         head["/upgrade"] = value[:8] + (1_000_000).to_bytes(8, "little") + value[16:]
+        is_replaced_by(number + 2)
+
+        # Another kernel, past its timelock.
+        head["/upgrade"] = value[:-1] + bytes([value[-1] ^ 1])
         is_replaced_by(number + 2)
 
 
