@@ -7,6 +7,7 @@
 #include <strings.h>
 #include <sys/queue.h>
 #include <sys/socket.h>
+#include <unistd.h>
 
 #include "common/http/http.h"
 #include "common/http/trust_store.h"
@@ -58,6 +59,7 @@ static bool uses_tls(const struct http_call_options *options)
 /* The multi handles of answered calls, oldest first. Each holds its connection, for a later call on any thread. */
 static struct {
     pthread_mutex_t lock;
+    pid_t owner;
     size_t count;
     struct {
         struct address address;
@@ -70,6 +72,17 @@ static struct {
 static bool shares_connection(const struct http_call_options *options)
 {
     return strcmp(options->method, "GET") == 0 && options->on_open == NULL;
+}
+
+/* A forked process forgets its parent's connections, or the two would read each other's replies. It does not clean them up,
+ * because that would end the parent's TLS sessions. */
+static void idle_lock(void)
+{
+    const pid_t self = getpid();
+
+    CHECK(pthread_mutex_lock(&idle.lock) == 0);
+    if (idle.owner != self) idle.count = 0;
+    idle.owner = self;
 }
 
 static CURLM *idle_remove(size_t at)
@@ -97,7 +110,7 @@ static CURLM *idle_take_or_new(const struct address *address)
 {
     CURLM *multi = NULL;
 
-    CHECK(pthread_mutex_lock(&idle.lock) == 0);
+    idle_lock();
     for (size_t i = idle.count; i > 0 && multi == NULL; i--) {
         const struct address *kept = &idle.items[i - 1].address;
         if (kept->port == address->port && strcmp(kept->host, address->host) == 0)
@@ -110,7 +123,7 @@ static CURLM *idle_take_or_new(const struct address *address)
 static void idle_keep(const struct address *address, CURLM *multi)
 {
     curl_multi_setopt(multi, CURLMOPT_SOCKETFUNCTION, NULL);
-    CHECK(pthread_mutex_lock(&idle.lock) == 0);
+    idle_lock();
     CURLM *oldest = idle.count == IDLE_MAX ? idle_remove(0) : NULL;
     idle.items[idle.count].address = *address;
     idle.items[idle.count++].multi = multi;

@@ -12,6 +12,8 @@
 #include <semaphore.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/wait.h>
+#include <unistd.h>
 
 #include "common/http/http.h"
 
@@ -326,6 +328,33 @@ static void only_gets_reuse_a_connection(void **state)
     assert_int_equal(server.connections, 3);
 }
 
+/* Two processes on one connection would read each other's replies. */
+static void a_forked_process_opens_its_own_connection(void **state)
+{
+    (void)state;
+    int end = 0;
+
+    server.stays = true;
+    assert_string_equal(ask("HTTP/1.1 200 OK\r\nContent-Length: 2\r\n\r\nok")->body, "ok");
+    const pid_t child = fork();
+    assert_true(child >= 0);
+    if (child == 0) {
+        const struct http_call_options options = options_of(&result);
+
+        base = event_base_new();
+        (void)http_call_start(base, &options);
+        while (!result.done)
+            event_base_loop(base, EVLOOP_ONCE);
+        _exit(result.code == 200 ? EXIT_SUCCESS : EXIT_FAILURE);
+    }
+    while (waitpid(child, &end, WNOHANG) == 0) {
+        event_base_loopexit(base, &(struct timeval){0, 20000});
+        event_base_loop(base, EVLOOP_ONCE);
+    }
+    assert_int_equal(end, 0);
+    assert_int_equal(server.connections, 2);
+}
+
 /* Whatever the environment says. */
 static void no_proxy_is_asked(void **state)
 {
@@ -505,6 +534,7 @@ int main(void)
         CLIENT_TEST(a_call_that_cannot_succeed_says_why),
         CLIENT_TEST(the_path_and_scheme_of_a_url_apply_to_each_call),
         CLIENT_TEST(only_gets_reuse_a_connection),
+        CLIENT_TEST(a_forked_process_opens_its_own_connection),
         CLIENT_TEST(no_proxy_is_asked),
         CLIENT_TEST(a_call_can_be_cancelled_at_any_time),
         CLIENT_TEST(a_stream_delivers_what_comes_until_it_is_silent),
