@@ -1,6 +1,7 @@
 """Tezos' generic multisig governs a rollup with a bridge. It runs the lines that `dsn upgrade propose` prints."""
 
 from deployment import Deployment
+from guest import ARCHIVE
 from tests.lib.harness import check, step
 from tests.lib.living import LivingCluster
 from tests.lib.sandbox import request
@@ -57,7 +58,7 @@ def governance(world: Deployment) -> None:
     world.originate("--application", "own", "--bridge", contract, "--bridge-timeout", 1, "--governance",
                     multisig.address, installer=True, kernel=BANK)
     members = "--bridge-node-url", world.url
-    world.start(member_flags=members)
+    world.start(member_flags=members, node_flags=ARCHIVE)
     on_tezos = "bridge", "--rollup-node-url", world.url, "--source", l1.user, "--octez-client", "octez-client"
     order = b"w".hex() + world.dsn("bridge", "address", l1.user) + (3 * 10**6).to_bytes(8, "little").hex()
     world.dsn(*on_tezos, "deposit", 5, "aa")
