@@ -1,5 +1,5 @@
 project('dsn', 'c',
-  version: '0.5.0',
+  version: '0.6.0',
   license: 'MIT',
   meson_version: '>= 1.0.0',
   default_options: ['c_std=c17', 'warning_level=3', 'buildtype=debugoptimized', 'b_ndebug=false',

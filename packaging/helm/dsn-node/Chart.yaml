@@ -1,5 +1,5 @@
 apiVersion: v2
 name: dsn-node
 description: One member of a DSN committee, the services of one rollup, or both
-version: 0.5.0
-appVersion: 0.5.0
+version: 0.6.0
+appVersion: 0.6.0
