@@ -42,7 +42,7 @@ static const struct constant table[TEZOS_CONSTANTS] = {
     [TEZOS_LOOKAHEAD] = {.name = "smart_rollup_max_lookahead_in_blocks", 432000},
     [TEZOS_STAKE] = {.name = "smart_rollup_stake_amount", UINT64_C(10000000000)},
     [TEZOS_PROOF_SIZE] = {.name = "smart_rollup_max_wrapped_proof_binary_size", 30000},
-    [TEZOS_PVM_REVISION] = {.name = "revision of wasm_version", 6, .is_derived = true},
+    [TEZOS_PVM_REVISION] = {.name = "revision of wasm_version", 7, .is_derived = true},
 };
 
 /* What else decides whether a rule is broken. */
@@ -136,8 +136,10 @@ static const struct rule rules[] = {
      "fund the staker's key with the constant's value, in mutez"},
     {TEZOS_PROOF_SIZE, ALWAYS, 30000, ANY, TEZOS_WARNING,
      "refutation was not tested with smaller proofs", TO_UPGRADE},
-    {TEZOS_PVM_REVISION, ALWAYS, 6, 6, TEZOS_WARNING,
-     "sequencers compute their optimistic state by the rules and limits of revision 6",
+    /* A rollup from before protocol 026 has revision 6 until 027. The two differ only in the error code of a store_write that is
+     * both too long and outside the memory (Octez, lib_scoru_wasm/host_funcs.ml). */
+    {TEZOS_PVM_REVISION, ALWAYS, 6, 7, TEZOS_WARNING,
+     "sequencers compute their optimistic state by the rules and limits of revision 7",
      TO_UPGRADE ", and watch the metric dsn_sequencer_divergences_total until then"},
 };
 #define RULES (sizeof rules / sizeof rules[0])

@@ -174,6 +174,7 @@ cluster_tests = {
   'cluster_dal': ['rollup/payload.py --mode dal', 'cluster release waits', 800],
   'cluster_prefix': ['rollup/prefix.py', 'cluster release', 400, kernel_token_library],
   'cluster_prefix_prune': ['rollup/prefix.py --prune', 'full release', 1200, kernel_token_library],
+  'cluster_protocol': ['rollup/protocol.py', 'cluster plain', 400],
   'cluster_repeats': ['rollup/repeats.py', 'cluster plain', 800],
   'cluster_rollup': ['rollup/rollup.py', 'cluster plain', 800],
   'cluster_upgrade': ['rollup/upgrade.py', 'cluster release waits', 800],

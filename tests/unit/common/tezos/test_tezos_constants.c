@@ -195,8 +195,10 @@ static enum tezos_effect effect_of_pvm(const char *version)
 static void another_pvm_is_named(void **state)
 {
     (void)state;
-    assert_int_equal(effect_of_pvm("2.0.0-r6"), TEZOS_UNCHANGED);
-    assert_int_equal(effect_of_pvm("2.0.0-r7"), TEZOS_WARNING);
+    assert_int_equal(effect_of_pvm("2.0.0-r5"), TEZOS_WARNING);
+    assert_int_equal(effect_of_pvm("2.0.0-r6"), TEZOS_FOLLOWED);
+    assert_int_equal(effect_of_pvm("2.0.0-r7"), TEZOS_UNCHANGED);
+    assert_int_equal(effect_of_pvm("2.0.0-r8"), TEZOS_WARNING);
     assert_int_equal(effect_of_pvm("2.0.0-experimental"), TEZOS_WARNING);
 }
 
