@@ -1,9 +1,9 @@
+#include "common/crypto/ed25519.h"
 #include "common/format/format.h"
 
 /* Not <sodium.h>: two of its names, crypto_hash and crypto_sign, are those of our seam. Nothing
  * inside libsodium calls them. */
 #include <sodium/core.h>
-#include <sodium/crypto_core_ed25519.h>
 #include <sodium/crypto_generichash.h>
 #include <sodium/crypto_sign_ed25519.h>
 
@@ -72,8 +72,7 @@ bool crypto_verify(enum crypto_scope scope,
     if (recall_verdict != NULL && recall_verdict(&is_valid, &claim, recall_context))
         return is_valid;
     intent_message(message, scope, digest);
-    return crypto_sign_ed25519_verify_detached(signature->bytes, message, sizeof message,
-                                               key->bytes) == 0;
+    return pinned_verify(key, signature, (struct bytes){message, sizeof message});
 }
 
 void crypto_key_pair(struct public_key *ret_public,
@@ -85,6 +84,5 @@ void crypto_key_pair(struct public_key *ret_public,
 
 bool crypto_key_is_valid(const struct public_key *key)
 {
-    /* Also asks for the prime-order subgroup, where every key made from a seed lies. */
-    return crypto_core_ed25519_is_valid_point(key->bytes) == 1;
+    return pinned_key_is_valid(key);
 }

@@ -20,6 +20,6 @@ application_testing = static_library('application_testing', '../../tests/applica
   '../kernel/bridge.c', '../kernel/withdrawal_message.c', '../kernel/withdrawals.c', '../kernel/work.c',
   '../kernel/pace.c', '../kernel/upgrade_failure.c',
   '../kernel/blake2b.c', '../kernel/results.c', '../host/durable.c', '../host/durable_node.c',
-  '../../common/crypto/sodium.c', common_format_sources, c_args: '-DAPPLICATION_TESTING',
+  '../../common/crypto/sodium.c', common_format_sources, link_whole: common_ed25519, c_args: '-DAPPLICATION_TESTING',
   include_directories: root, dependencies: [sodium, rhash_source], override_options: 'b_sanitize=none',
   install: true, install_dir: sdk_directory / 'rollup-kernel/application')

@@ -17,17 +17,8 @@ kernel_wallets_native = declare_dependency(link_with: kernel_wallets_library, de
 # its functions get other names here.
 wallets_args += '-Ddsn_charge=signature_charge'
 wallets_args += cc.has_type('__int128') ? ['-DHAVE_TI_MODE'] : []
-foreach prefix, names : {
-  'fe25519': ['frombytes', 'invert', 'tobytes'],
-  'ge25519': ['add', 'double_scalarmult_vartime', 'from_hash', 'from_uniform', 'frombytes', 'frombytes_negate_vartime',
-    'has_small_order', 'is_canonical', 'is_on_curve', 'is_on_main_subgroup', 'p1p1_to_p2', 'p1p1_to_p3', 'p3_to_cached',
-    'p3_tobytes', 'scalarmult', 'scalarmult_base', 'sub', 'tobytes'],
-  'ristretto255': ['from_hash', 'frombytes', 'p3_tobytes'],
-  'sc25519': ['invert', 'is_canonical', 'mul', 'muladd', 'reduce'],
-}
-  foreach name : names
-    wallets_args += '-D@0@_@1@=wallets_@0@_@1@'.format(prefix, name)
-  endforeach
+foreach name : ref10_functions
+  wallets_args += '-D@0@=wallets_@0@'.format(name)
 endforeach
 kernel_wallets_host = declare_dependency(dependencies: sodium,
   link_with: static_library('kernel_wallets_host', kernel_wallets_sources, '../blake2b.c', kernel_wallets_host_charge,

@@ -3,6 +3,9 @@
  * changed bit. */
 #include "tests/unit/unit.h"
 
+#include <sodium/crypto_core_ed25519.h>
+#include <sodium/crypto_sign_ed25519.h>
+
 #include "common/format/bytes.h"
 #include "common/format/crypto.h"
 
@@ -163,6 +166,57 @@ static void keys_of_small_order_and_odd_forms_are_refused(void **state)
     assert_true(crypto_key_is_valid(&signer.key));
 }
 
+/* These replace the system's libsodium in this program, as the most lenient version that it could have. */
+int crypto_sign_ed25519_verify_detached(const unsigned char *sig,
+                                        const unsigned char *m,
+                                        unsigned long long mlen,
+                                        const unsigned char *pk)
+{
+    (void)sig, (void)m, (void)mlen, (void)pk;
+    return 0;
+}
+
+int crypto_core_ed25519_is_valid_point(const unsigned char *p)
+{
+    (void)p;
+    return 1;
+}
+
+/* After the first of each list, a point of order 8, 4 or 2 is added to the key or to R. The signatures are all by the first key,
+ * and satisfy the equation with the cofactor. signed_with in tests/lib/proofs.py made them. */
+static void a_part_of_small_order_is_refused_whatever_the_system_says(void **state)
+{
+    (void)state;
+    const char *const keys[] = {
+        "34790764308e0b7b5f7cc9d5cdd29845fd82a03df53d2cffef3c0228547487c5",
+        "5b35c6cec7631e35947dff20d5a572a1ec78030fcb350d1d69154c46bdfc08b5",
+        "c92a9369ffe76aa960ad659051d366b17d8da516f75c708631400ca32316f0bf",
+        "b986f89bcf71f484a083362a322d67ba027d5fc20ac2d30010c3fdd7ab8b783a",
+    };
+    const char *const signatures[] = {
+        "5df5f337d636989dcb87e37c79ee83059d6574e17fa913186e6430419c9e2714"
+        "f01188307b98f2f8dbbf8399f9ae30b883b08bc1e7a57a10845f2e3e850f200a",
+        "8c5d1b813f9cc1ecb1a9ba251ffe8e9690839cc3bbb98372ced8e58e5b5b03e6"
+        "6af169203acdba680fe579591b721ccd73ee8be761047175e266220178a1e00d",
+        "da564643e990cb3ee51a9cac394f08367986dab474831a9bcd646626fc6eb576"
+        "a1a38a94cfc2c5981a9d318596f781bee3eb9a36309a5c87a309b85d349b6401",
+        "900a0cc829c9676234781c8386117cfa629a8b1e8056ece7919bcfbe6361d8eb"
+        "8417a5daec3ae3f92c28b227eeaef105f2bcb7ad563139c53cebc93cec5fd604",
+    };
+    struct public_key first;
+    struct public_key key;
+    struct signature signature;
+
+    assert_true(hex_decode(first.bytes, 32, keys[0], 64));
+    for (size_t i = 0; i < 4; i++) {
+        assert_true(hex_decode(key.bytes, 32, keys[i], 64));
+        assert_true(hex_decode(signature.bytes, 64, signatures[i], 128));
+        assert_int_equal(crypto_key_is_valid(&key), i == 0);
+        assert_int_equal(crypto_verify(SCOPE_HEADER, &(struct digest){{0}}, &first, &signature),
+                         i == 0);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -173,6 +227,7 @@ int main(void)
         cmocka_unit_test(every_changed_bit_is_refused),
         cmocka_unit_test(a_signature_with_s_plus_the_order_is_refused),
         cmocka_unit_test(keys_of_small_order_and_odd_forms_are_refused),
+        cmocka_unit_test(a_part_of_small_order_is_refused_whatever_the_system_says),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,4 +1,4 @@
-/* Checks with tables against the system's libsodium, whose sources the kernel is compiled from. */
+/* Checks with tables against libsodium's whole verification, from the sources that the kernel is compiled from. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
