@@ -9,6 +9,7 @@
 #include <sys/mman.h>
 
 #include "common/log.h"
+#include "rollup-kernel/host/kernel_code.h"
 #include "rollup-kernel/host/kernel_imports.h"
 #include "rollup-kernel/host/kernel_memory.h"
 #include "rollup-kernel/host/kernel_scan.h"
@@ -284,6 +285,22 @@ static bool blames_kernel(const char *error)
     return strstr(error, "failed to parse WebAssembly module") != NULL;
 }
 
+/* Deletes `code` if it must not run. */
+static bool keep_code(wasmtime_module_t *code, char *ret_error, size_t error_len)
+{
+    void *start;
+    void *end;
+
+    wasmtime_module_image_range(code, &start, &end);
+    const char *excess =
+        kernel_code_excess((struct bytes){start, (size_t)((uint8_t *)end - (uint8_t *)start)});
+
+    if (excess == NULL) return true;
+    (void)snprintf(ret_error, error_len, "cannot compile the kernel: %s", excess);
+    wasmtime_module_delete(code);
+    return false;
+}
+
 enum status kernel_module_new(struct kernel_module **ret_module,
                               struct bytes wasm,
                               char *ret_error,
@@ -297,6 +314,8 @@ enum status kernel_module_new(struct kernel_module **ret_module,
         take_error(ret_error, error_len, "cannot compile the kernel", error);
         return blames_kernel(ret_error) ? ERR_MALFORMED : ERR_IO;
     }
+    /* Not ERR_MALFORMED, because Octez may run this kernel. */
+    if (!keep_code(code, ret_error, error_len)) return ERR_IO;
     struct kernel_module *module = link_module(&usual, code, ret_error, error_len);
     if (module == NULL) return ERR_MALFORMED;
     *ret_module = module;
@@ -324,9 +343,12 @@ static struct kernel_module *deserialize(const struct runtime *runtime, struct b
 
     wasmtime_error_t *error =
         wasmtime_module_deserialize(runtime->engine, code.data, code.len, &loaded);
-    if (error == NULL) return link_module(runtime, loaded, unused, sizeof unused);
-    wasmtime_error_delete(error);
-    return NULL;
+    if (error != NULL) {
+        wasmtime_error_delete(error);
+        return NULL;
+    }
+    if (!keep_code(loaded, unused, sizeof unused)) return NULL;
+    return link_module(runtime, loaded, unused, sizeof unused);
 }
 
 struct kernel_module *kernel_module_deserialize(struct bytes code)

@@ -5,6 +5,7 @@ rollup_host_sources = files(
   'durable_node.c',
   'durable_table.c',
   'engine.c',
+  'kernel_code.c',
   'kernel_compile.c',
   'kernel_file.c',
   'kernel_imports.c',

@@ -161,6 +161,7 @@ wasmtime_error_t *wasmtime_module_new(wasm_engine_t *,
                                       const uint8_t *,
                                       size_t,
                                       wasmtime_module_t **);
+void wasmtime_module_image_range(const wasmtime_module_t *, void **ret_start, void **ret_end);
 wasmtime_error_t *wasmtime_module_serialize(const wasmtime_module_t *, wasm_byte_vec_t *);
 wasmtime_error_t *wasmtime_module_deserialize(wasm_engine_t *,
                                               const uint8_t *,

@@ -391,6 +391,8 @@ test_engine = executable('test_kernel_engine', 'test_engine.c', include_director
 test('kernel_engine', test_engine, suite: 'kernel', timeout: 120)
 test('kernel_engine_hardened', test_engine, args: '--no-generated-code', suite: 'kernel', timeout: 120)
 test('kernel_engine_slow', test_engine, args: '--slow', suite: 'full', timeout: 600)
+test('kernel_code_size', executable('test_kernel_code_size', 'test_code_size.c', include_directories: root,
+  link_args: '-Wl,--wrap=wasmtime_module_image_range', dependencies: [rollup_host_dep, cmocka]), suite: 'kernel')
 test('wasmtime_api', find_program('check_wasmtime_api.sh'), suite: 'full', timeout: 300)
 executable('bench_engine', 'bench_engine.c', include_directories: root, dependencies: kernel_rig_dep, build_by_default: false)
 
