@@ -1,4 +1,4 @@
-"""Foundry and Hardhat on the example, with no setting but the URL and a key."""
+"""Foundry and Hardhat on the example, with no setting but the URL, a key and the EVM version."""
 
 import json
 import re
