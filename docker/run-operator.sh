@@ -5,10 +5,11 @@
 #   ENV_FILE     file of the settings, one NAME=VALUE a line (default ./operator.env; in a clone docker/operator/operator.env)
 #   KERNEL       the packed kernel or its installer, on this machine (in a clone, default build/local/kernel.wasm)
 #   PREIMAGES    a folder on this machine; see below
-#   OCTEZ_IMAGE  the image with Octez' programs that the container is built on
+#   ROLLUP_NODE_IMAGE  the image of Octez' rollup node, which the container is built on
+#   OCTEZ_IMAGE  the image of the Octez suite, from which the container takes octez-client
 #   ENGINE       docker or podman
 #
-# KERNEL, PREIMAGES and OCTEZ_IMAGE may also be in that file. The other settings under "Environment" below must be.
+# KERNEL, PREIMAGES and the images may also be in that file. The other settings under "Environment" below must be.
 # Keys and data are in the volume dsn-operator.
 set -euo pipefail
 self=$(readlink -f "$0")
@@ -151,8 +152,13 @@ import_*) arguments+=(-i) ;;
 *) [ ! -t 0 ] || arguments+=(-it) ;;
 esac
 
-base=${OCTEZ_IMAGE:-$(setting OCTEZ_IMAGE "")}
-"$engine" build -q ${base:+--build-arg "OCTEZ_IMAGE=$base"} -t dsn-operator "$context" >/dev/null </dev/null
+build=(build -q)
+for name in OCTEZ_IMAGE ROLLUP_NODE_IMAGE; do
+    image=${!name:-$(setting "$name" "")}
+    [ -z "$image" ] || build+=(--build-arg "$name=$image")
+done
+"$engine" "${build[@]}" -t dsn-operator "$context" >/dev/null </dev/null ||
+    fail "the container was not built; it needs octez-smart-rollup-node in ROLLUP_NODE_IMAGE, and in OCTEZ_IMAGE a /usr/local/bin/octez-client that runs there" 1
 cd "$caller"
 case "$1 ${2:--}" in
 export_*" -"* | import_*" -"* | import_snapshot" http"*://*) ;;

@@ -86,13 +86,13 @@ l1_savepoint() { l1_number /chains/main/levels/savepoint level; }
 # cemented_level BLOCK
 cemented_level() { l1_number "$(rollup_rpc "$1")/last_cemented_commitment_hash_with_level" level; }
 
-# Octez imports a snapshot only if L1 has its last commitment. If this node were lost before it published that one, a
-# snapshot of a later level would be useless.
+# Octez imports a snapshot only if L1 has its last commitment. Its `--level commitment` takes the node's last one, published
+# or not, so that snapshot would be useless if the node were lost before it published.
 committed_level() {
     level=$(l1_number "$(rollup_rpc)/staker/$(address)/staked_on_commitment" inbox_level)
     oldest=$(l1_savepoint)
     [ "${level:-0}" -gt "${oldest:-0}" ] ||
-        fail "L1 has no recent commitment of this operator: try again after its next one, or add --level finalized"
+        fail "L1 has no recent commitment of this operator: try again after its next one, or add --level commitment if another staker publishes"
     # A restored node looks up the block of each commitment that is cemented after its level, and this node prunes the
     # blocks before the last cemented one.
     before=$(cemented_level "$level")
@@ -127,8 +127,8 @@ need_stopped() {
         grep -q "Cannot open snapshot file" || fail "a node runs in $1: stop it first" 2
 }
 
-# unpack_snapshot SOURCE [FLAG...]: into $scratch/state. Octez checks a snapshot only after it has unpacked it, and a
-# node that ran on a refused one could lose the bond.
+# unpack_snapshot SOURCE [FLAG...]: into $scratch/state. Octez checks a snapshot only after it has moved it into the data
+# directory, and a node that ran on a refused one could lose the bond.
 unpack_snapshot() {
     wanted=$(rollup_address)
     make_scratch

@@ -13,7 +13,8 @@
 #   export_keys FILE         save the secret keys and the rollup's address; - is standard output
 #   import_keys FILE         restore them into an empty volume; - is standard input
 #   export_snapshot FILE     save the rollup node's state, also while it runs; further flags go to Octez
-#   import_snapshot FILE     give that state to each node that has none; with --replace, to all. FILE may be a URL
+#   import_snapshot FILE     give that state to each node that has none; with --replace, to all. FILE may be a URL;
+#                            further flags go to Octez, which stops at the snapshot's last commitment
 #
 # Environment:
 #   NETWORK         name of the L1 network; keys and data of each are apart (required)

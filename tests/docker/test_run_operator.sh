@@ -11,7 +11,7 @@ cat >"$work/engine" <<'STUB'
 #!/bin/sh
 echo "$*" >>"$0.record"
 case " $* " in
-" build "*) exit ;;
+" build "*) exit "${BUILD_EXIT:-0}" ;;
 *" export_keys - ") echo secret && exit "${EXIT:-0}" ;;
 *" -i "*" import_keys - ") exec cat ;;
 esac
@@ -54,7 +54,10 @@ unset KERNEL
 holds [ "$(operator run_node | grep -c KERNEL)" = 0 ]
 holds grep -q -- "/k.wasm:/kernel/kernel.wasm:ro .*/00ab:/kernel/00ab:ro" "$work/engine.record"
 holds grep -q -- "-p 127.0.0.1:8942:8942" "$work/engine.record"
-holds grep -q -- "--build-arg OCTEZ_IMAGE=ours" "$work/engine.record"
+holds grep -q -- "build -q --build-arg OCTEZ_IMAGE=ours -t" "$work/engine.record"
+ROLLUP_NODE_IMAGE=node operator account_info >/dev/null
+holds grep -q -- "--build-arg OCTEZ_IMAGE=ours --build-arg ROLLUP_NODE_IMAGE=node" "$work/engine.record"
+holds grep -q "not built; it needs octez-smart-rollup-node in ROLLUP_NODE_IMAGE" <(BUILD_EXIT=125 operator account_info)
 mkdir -p installed/bin installed/share/dsn/operator
 cp "$root/docker/run-operator.sh" installed/bin
 installed() { ENGINE=$work/engine installed/bin/run-operator.sh "$@"; }

@@ -1,6 +1,7 @@
 """The operator's container on a sandbox of real Octez, by the commands of its manual page (make test-operator)."""
 
 import contextlib
+import itertools
 import re
 import shutil
 
@@ -84,6 +85,8 @@ class Terminal:
 def start_rollup(world, terminal):
     l1, bridge = world.l1, None
     terminal.write_settings(l1.refusing)
+    for setting, other in itertools.permutations(podman.IMAGES):
+        terminal.refuses(f"env {setting}={podman.IMAGES[other]} dsn-operator generate_key", "container was not built")
     for line in *blocks("2.")[1], *blocks("3.")[0], *blocks("4.")[0]:
         said = terminal.type(line.replace("KT1...", str(bridge)))
         if " generate_key" in line:
@@ -209,7 +212,7 @@ def options(parser):
 
 def test(args, directory, _):
     environment = podman.isolate(directory)
-    podman.make_image(directory / "image")
+    podman.make_images(directory / "image")
     podman.run(ROOT / "scripts/install.sh", args.build, prefix := directory / "prefix")
     for case in args.cases:
         step(f"case {case}")

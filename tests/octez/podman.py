@@ -1,4 +1,4 @@
-"""A podman of the test's own, and an image like Octez' official one: BusyBox and Octez' programs."""
+"""A podman of the test's own, and two images like Octez' official ones: the suite's, and the rollup node's."""
 
 import os
 import pathlib
@@ -7,10 +7,13 @@ import shutil
 import subprocess
 import sys
 
+from tests.lib.harness import ROOT
 from tests.lib.sandbox import SAPLING
 
 HOST = "10.77.0.1"  # this machine, for the containers
-IMAGE = "localhost/octez-busybox"
+# The names that the container is built from by default.
+IMAGES = dict(re.findall(r"^ARG (\w+)=(\S+)", (ROOT / "docker/operator/Dockerfile").read_text(), re.MULTILINE))
+PROGRAMS = {"OCTEZ_IMAGE": "octez-client", "ROLLUP_NODE_IMAGE": "octez-smart-rollup-node"}
 INSIDE = "DSN_TEST_IN_NAMESPACES"
 # Restricted machines refuse podman's default limits, and crun refuses cgroups in hybrid mode.
 SETTINGS = """[containers]
@@ -46,17 +49,19 @@ def isolate(directory):
         run("mount", "-t", "tmpfs", "none", path)
     (settings := directory / "containers.conf").write_text(SETTINGS)
     os.environ["CONTAINERS_CONF"] = str(settings)
-    return {"CONTAINERS_CONF": str(settings), "ENGINE": "podman", "OCTEZ_IMAGE": IMAGE}
+    return {"CONTAINERS_CONF": str(settings), "ENGINE": "podman"}
 
 
-def make_image(root):
+def make_images(root):
+    """As in Octez' images, both have the same libraries and data files, and each has only its own program."""
+
     def copy(source, target):
         (path := root / target.lstrip("/")).parent.mkdir(parents=True, exist_ok=True)
         shutil.copy(source, path)
 
-    for name in "busybox", "octez-client", "octez-smart-rollup-node":
-        copy(program := os.path.realpath(shutil.which(name)), f"bin/{name}")
-        libraries = subprocess.run(["ldd", program], capture_output=True, text=True, check=False).stdout
+    copy(shutil.which("busybox"), "bin/busybox")
+    for name in "busybox", *PROGRAMS.values():
+        libraries = subprocess.run(["ldd", shutil.which(name)], capture_output=True, text=True, check=False).stdout
         for library in re.findall(r"(?:^|\s)(/\S+)", libraries):
             copy(library, os.path.normpath(library))
     for applet in set(run("busybox", "--list").split()) - {"busybox"}:
@@ -71,7 +76,12 @@ def make_image(root):
     (root / "etc/services").write_text("http 80/tcp\nhttps 443/tcp\n")  # Octez looks a URL's scheme up here
     (root / "etc/protocols").write_text("tcp 6 TCP\n")
     (root / "etc/group").write_text("root:x:0:\ntezos:x:1000:\n")
-    run("tar", "-C", root, "-cf", archive := pathlib.Path(f"{root}.tar"), ".")
-    run("podman", "import", "--quiet", "--change", "ENV=PATH=/bin", "--change", "USER=tezos", archive, IMAGE)
+    archive = pathlib.Path(f"{root}.tar")
+    for setting, name in PROGRAMS.items():
+        copy(shutil.which(name), f"usr/local/bin/{name}")
+        run("tar", "-C", root, "-cf", archive, ".")
+        run("podman", "import", "--quiet", "--change", "ENV=PATH=/usr/local/bin:/bin", "--change", "USER=tezos",
+            "--change", "WORKDIR=/home/tezos", archive, IMAGES[setting])
+        (root / "usr/local/bin" / name).unlink()
     shutil.rmtree(root)
     archive.unlink()

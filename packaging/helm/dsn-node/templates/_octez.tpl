@@ -3,8 +3,6 @@
 {{- $octez := .node.octez }}
 {{- $image := required "rollupNode.octez.image: name what docker/operator/Dockerfile builds" $octez.image -}}
 {{ include "dsn.container" (dict "Values" (dict "image" $image)) }}
-# Octez deletes files in its working directory when it imports a snapshot, which fails on a read-only file system.
-workingDir: /tmp
 # Links keep the keys off the volume, and leave the client's directory writable.
 command:
   - sh
