@@ -153,7 +153,7 @@ static bool read_withdrawal(struct session *session, struct withdrawal_record *r
     const bool found = rollup_read_hex(value, &len, sizeof value, hex) &&
                        withdrawal_record_decode(ret, (struct bytes){value, len});
     json_decref(hex);
-    return found && (micheline_is_address(ret->to.bytes) || bridge_is_tz5(ret->to.bytes));
+    return found;
 }
 
 void bridge_withdrawals(struct session *session, const char *const *arguments)
@@ -167,7 +167,7 @@ void bridge_withdrawals(struct session *session, const char *const *arguments)
     uint64_t fate_first = 0;
     struct message message = {0};
     struct withdrawal_record record;
-    char receiver[BASE58_TEXT_MAX];
+    char receiver[WALLET_ADDRESS_TEXT_MAX];
 
     for (uint64_t number = first; number <= count && number - first < BRIDGE_LISTED_MAX; number++) {
         const bool has_left =
@@ -178,7 +178,8 @@ void bridge_withdrawals(struct session *session, const char *const *arguments)
             fate_first = message.first;
         }
         if (!read_withdrawal(session, &record, number)) break;
-        pack_write_address(receiver, record.to.bytes);
+        if (!wallet_address_text(receiver, &record.to))
+            hex_encode(receiver, record.to.bytes, sizeof record.to.bytes);
         printf("%" PRIu64 ": %s to %s, %s\n", number, funds_text(&record.funds).text, receiver,
                has_left ? fate : "waits for the outbox");
     }

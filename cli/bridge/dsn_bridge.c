@@ -202,19 +202,25 @@ static bool read_token(struct session *session,
 static bool read_address(struct session *session, uint8_t ret[L1_ADDRESS_BYTES], const char *text)
 {
     return session_require(session, pack_read_address(ret, text) == OK, ERR_CONFIG,
-                           "ADDRESS: expected tz1 to tz5, or KT1, with a valid checksum");
+                           "ADDRESS: expected a tz or KT1 address, with a valid checksum");
 }
 
 /* False if --source is neither an account nor the alias of one. */
 static bool read_source(uint8_t ret_source[L1_ACCOUNT_BYTES], const struct session *session)
 {
     const struct bridge_settings *settings = &session->settings;
-    char address[WALLET_ADDRESS_TEXT_MAX];
+    const bool is_local = session_is_local(session);
+    char text[WALLET_ADDRESS_TEXT_MAX];
+    uint8_t address[L1_ADDRESS_BYTES];
     struct error_line unused;
 
-    if (session_is_local(session)) return pack_read_publisher(ret_source, settings->source) == OK;
-    return octez_client_address(address, settings->octez_client, settings->source, &unused) == OK &&
-           pack_read_publisher(ret_source, address) == OK;
+    if (!is_local &&
+        octez_client_address(text, settings->octez_client, settings->source, &unused) != OK)
+        return false;
+    if (pack_read_address(address, is_local ? settings->source : text) != OK || address[0] != 0)
+        return false;
+    memcpy(ret_source, address + 1, L1_ACCOUNT_BYTES);
+    return true;
 }
 
 /* Before the operation is sent. */
@@ -442,9 +448,8 @@ static void address(struct session *session, const char *const *arguments)
     char hex[2 * sizeof parsed + 1];
 
     if (!wallet_address_parse(&parsed, text_view(arguments[0]))) {
-        session->status =
-            error_line_set(&session->error, ERR_CONFIG, "ADDRESS (tz1 to tz5, KT1 or 0x): %s",
-                           wallet_address_problem(text_view(arguments[0])));
+        session->status = error_line_set(&session->error, ERR_CONFIG, "ADDRESS (tz, KT1 or 0x): %s",
+                                         wallet_address_problem(text_view(arguments[0])));
         return;
     }
     hex_encode(hex, parsed.bytes, sizeof parsed);

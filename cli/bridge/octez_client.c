@@ -66,22 +66,32 @@ json_t *octez_client_get(bool *ret_has_answer, const char *program, const char *
     return json;
 }
 
+/* The address after `label`, in the first line of the command's output. */
+static bool ask_address(struct dsn_address *ret_address,
+                        const char *label,
+                        const char *const *command)
+{
+    char output[OCTEZ_CLIENT_OUTPUT_BYTES];
+
+    if (octez_client_run(output, command) != OK || strncmp(output, label, strlen(label)) != 0)
+        return false;
+    output[strcspn(output, "\n")] = '\0';
+    return wallet_address_parse(ret_address, text_view(output + strlen(label)));
+}
+
 enum status octez_client_address(char ret_address[WALLET_ADDRESS_TEXT_MAX],
                                  const char *program,
                                  const char *name,
                                  struct error_line *error)
 {
-    static const char label[] = "Hash: ";
-    char output[OCTEZ_CLIENT_OUTPUT_BYTES];
     struct dsn_address address;
-    bool is_known = wallet_address_parse(&address, text_view(name));
+    const bool is_known =
+        wallet_address_parse(&address, text_view(name)) ||
+        ask_address(&address, "Hash: ", (const char *[]){program, "show", "address", name, NULL}) ||
+        /* A tza account has no key of its own, so the client keeps its alias among the contracts. */
+        ask_address(&address, "",
+                    (const char *[]){program, "show", "known", "contract", name, NULL});
 
-    if (!is_known &&
-        octez_client_run(output, (const char *[]){program, "show", "address", name, NULL}) == OK &&
-        strncmp(output, label, strlen(label)) == 0) {
-        output[strcspn(output, "\n")] = '\0';
-        is_known = wallet_address_parse(&address, text_view(output + strlen(label)));
-    }
     if (!is_known || address.bytes[0] != 0)
         return error_line_set(
             error, ERR_CONFIG,

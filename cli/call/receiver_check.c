@@ -48,7 +48,7 @@ static bool begins(const char *text, const char *prefix)
 
 static bool has_tezos_prefix(const char *text)
 {
-    return begins(text, "KT1") || (begins(text, "tz") && text[2] >= '1' && text[2] <= '5');
+    return begins(text, "KT1") || (begins(text, "tz") && strspn(text + 2, "123457a") > 0);
 }
 
 /* ---- what only another chain knows ----------------------------------------------------------- */

@@ -10,13 +10,15 @@ const BASE58_LENGTH_MAX = 200; // decoding takes quadratic time
 const ETHEREUM_TAG = "ff00";
 const ETHEREUM_FORM = /^0x[0-9a-fA-F]{40}$/;
 
-/** In hex: the base58 prefix of tz1 to tz5 and KT1, and what surrounds the hash in the 22 bytes. */
+/** In hex: the base58 prefix of tz1 to tz5, tz7, tza and KT1, and what surrounds the hash in the 22 bytes. */
 const TEZOS_FORMS = [
   ["06a19f", "0000", ""],
   ["06a1a1", "0001", ""],
   ["06a1a4", "0002", ""],
   ["06a1a6", "0003", ""],
   ["06a1a9", "0004", ""],
+  ["06a1ae", "0007", ""],
+  ["06a1f1", "00ff", ""],
   ["025a79", "01", "00"],
 ];
 
@@ -52,7 +54,7 @@ function expectedOf(text) {
   if (ETHEREUM_FORM.test(text)) return "an address with a valid checksum (EIP-55); a digit may be mistyped";
   if (text.startsWith("0x")) return "an address with 40 hex digits after 0x";
   if (text.startsWith("sr1")) return "an address of an account or contract, not of a rollup";
-  if (!/^(tz|KT1)/.test(text)) return "an address: tz1 to tz5, KT1 or 0x";
+  if (!/^(tz|KT1)/.test(text)) return "an address: tz, KT1 or 0x";
   return text.length === 36 ? "an address with a valid checksum; a character may be mistyped" : "an address of 36 characters";
 }
 
@@ -77,4 +79,14 @@ export function addressText(bytes) {
   const form = TEZOS_FORMS.find(([, before]) => hex.startsWith(before));
   if (!form) throw new Error(`${hex} is no address`);
   return base58.encode(hexToBytes(form[0] + hex.slice(form[1].length, form[1].length + 40)));
+}
+
+/** For bytes from a rollup, which may be an account of a kind that Tezos has added since.
+ * @param {Uint8Array} bytes */
+export function addressOrHex(bytes) {
+  try {
+    return addressText(bytes);
+  } catch {
+    return bytesToHex(bytes);
+  }
 }

@@ -10,9 +10,9 @@ import { Server } from "./server.js";
 const CANNOT_SIGN = "the receiver cannot sign calls: ";
 const NODE_WAIT_MS = 15_000;
 // Words of an action that have a checksum.
-const ADDRESS = /^(0x[0-9a-fA-F]{40}|(tz[1-5]|KT1).{33})$/;
+const ADDRESS = /^(0x[0-9a-fA-F]{40}|(tz[1-57a]|KT1).{33})$/;
 // A receiver of this length and prefix is meant as an address. Others may be names that the application knows.
-const NEAR_ADDRESS = /^(?=0x|tz[1-5]|KT1|sr1).{30,50}$/;
+const NEAR_ADDRESS = /^(?=0x|tz[1-57a]|KT1|sr1).{30,50}$/;
 // No code, or that of an account with a key that has delegated to a contract (EIP-7702).
 const KEY_ACCOUNT_CODE = /^0x(ef0100[0-9a-f]{40})?$/i;
 // Customary ones. Their text was chosen, so nobody has a key.
@@ -87,6 +87,7 @@ async function checkPayout(receiver, token, info, { tezos }) {
   const isFa2 = token !== "" && !token.includes(":ticket:");
   if (bytes[0] > 1) throw refuse(receiver, "the receiver is no address on Tezos");
   if (isBurnAddress(bytes)) throw refuse(receiver, "the receiver is a burn address");
+  if (receiver.startsWith("tz5")) throw refuse(receiver, "the receiver is a tz5 account, which Tezos abolishes");
   if (receiver === info.bridge?.contract) throw refuse(receiver, "the receiver is the bridge, which cannot claim");
   if (isFa2 && token.startsWith(receiver)) throw refuse(receiver, "the receiver is the token's own contract");
   const url = bytes[0] === 1 && tezos?.rpc?.getRpcUrl?.();

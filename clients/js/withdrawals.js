@@ -1,6 +1,6 @@
 // Finds a withdrawal and its outbox message in the rollup's storage. docs/spec/kernel.md#durable-storage has the paths.
 
-import { addressText } from "./address.js";
+import { addressOrHex } from "./address.js";
 import { textArgument } from "./arguments.js";
 import { DsnError } from "./errors.js";
 import { TOKEN_BYTES, numberOf, tokenText } from "./tokens.js";
@@ -44,7 +44,7 @@ export async function readWithdrawal(id, read, node) {
   const isToken = bytes?.length === TEZ_BYTES + TOKEN_BYTES + AMOUNT_BYTES;
   if (!isToken && bytes?.length !== TEZ_BYTES) throw new DsnError(`${id}: the rollup has no such withdrawal`);
   const withdrawal = { id, amount: String(numberOf(bytes.slice(isToken ? -AMOUNT_BYTES : ADDRESS_BYTES).reverse())),
-    token: isToken ? tokenText(bytes.slice(TEZ_BYTES, -AMOUNT_BYTES)) : null, to: addressText(bytes.slice(0, ADDRESS_BYTES)) };
+    token: isToken ? tokenText(bytes.slice(TEZ_BYTES, -AMOUNT_BYTES)) : null, to: addressOrHex(bytes.slice(0, ADDRESS_BYTES)) };
 
   const found = settled && (await findMessage(number, read));
   if (!found) return { ...withdrawal, status: "queued", message: null };

@@ -4,7 +4,23 @@
 #include "common/wallet/keccak.h"
 
 #define TEZOS_TEXT_LEN 36u
-#define ACCOUNT_KINDS  5u
+
+/* Source: Octez, account_hash.ml. tz6 names a key, but never an account. */
+static const struct account_kind {
+    char letter; /* after "tz" */
+    uint8_t tag;
+    enum base58_kind base58;
+} account_kinds[] = {
+    {'1', 0, BASE58_ACCOUNT_1},
+    {'2', 1, BASE58_ACCOUNT_2},
+    {'3', 2, BASE58_ACCOUNT_3},
+    {'4', 3, BASE58_ACCOUNT_4},
+    {'5', WALLET_KIND_TZ5, BASE58_ACCOUNT_5},
+    {'7', 7, BASE58_ACCOUNT_7},
+    {'a', 255, BASE58_ACCOUNT_A},
+};
+
+#define ACCOUNT_KINDS (sizeof account_kinds / sizeof account_kinds[0])
 
 _Static_assert(WALLET_ADDRESS_TEXT_MAX >= BASE58_TEXT_MAX, "base58_encode writes there");
 
@@ -14,14 +30,16 @@ static bool parse_tezos(struct dsn_address *address, struct bytes text)
 
     if (text.len != TEZOS_TEXT_LEN) return false;
     memcpy(terminated, text.data, text.len);
-    const uint8_t kind = (uint8_t)(terminated[2] - '1');
     if (terminated[0] == 'K') {
         address->bytes[0] = 1;
         return base58_decode(address->bytes + 1, BASE58_CONTRACT, terminated) == OK;
     }
-    address->bytes[1] = kind;
-    return kind < ACCOUNT_KINDS &&
-           base58_decode(address->bytes + 2, BASE58_ACCOUNT_1 + kind, terminated) == OK;
+    for (size_t i = 0; i < ACCOUNT_KINDS; i++) {
+        if (account_kinds[i].letter != terminated[2]) continue;
+        address->bytes[1] = account_kinds[i].tag;
+        return base58_decode(address->bytes + 2, account_kinds[i].base58, terminated) == OK;
+    }
+    return false;
 }
 
 /* EIP-55: a letter is a capital if its half byte of the hash of the lower-case digits is 8 or more. */
@@ -66,9 +84,12 @@ bool wallet_address_text(char ret_text[WALLET_ADDRESS_TEXT_MAX], const struct ds
 {
     const uint8_t *bytes = address->bytes;
 
-    if (bytes[0] == 0 && bytes[1] < ACCOUNT_KINDS) {
-        base58_encode(ret_text, BASE58_ACCOUNT_1 + bytes[1], bytes + 2);
-    } else if (bytes[0] == 1 && bytes[L1_ADDRESS_BYTES - 1] == 0) {
+    for (size_t i = 0; bytes[0] == 0 && i < ACCOUNT_KINDS; i++) {
+        if (account_kinds[i].tag != bytes[1]) continue;
+        base58_encode(ret_text, account_kinds[i].base58, bytes + 2);
+        return true;
+    }
+    if (bytes[0] == 1 && bytes[L1_ADDRESS_BYTES - 1] == 0) {
         base58_encode(ret_text, BASE58_CONTRACT, bytes + 1);
     } else if (bytes[0] == WALLET_ADDRESS_ETHEREUM && bytes[1] == 0) {
         ret_text[0] = '0';

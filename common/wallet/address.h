@@ -1,6 +1,6 @@
 /* An account or contract, in the 22 bytes that Tezos uses. Ethereum accounts have a tag that Tezos does not use.
  *
- *   00 | kind u8 | hash 20     tz1 to tz5, of kind 0 to 4
+ *   00 | kind u8 | hash 20     tz1 to tz5 of kind 0 to 4, tz7 of kind 7, and tza of kind 255
  *   01 | hash 20 | 00          KT1
  *   ff 00 | address 20         0x */
 #ifndef COMMON_WALLET_ADDRESS_H
@@ -9,6 +9,9 @@
 #include "common/format/format.h"
 
 #define WALLET_ADDRESS_ETHEREUM 0xffu
+
+/* Only test networks had these accounts, and protocol 027 abolishes them. */
+#define WALLET_KIND_TZ5 4u
 
 /* With the final zero. */
 #define WALLET_ADDRESS_TEXT_MAX 64u

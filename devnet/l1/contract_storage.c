@@ -73,7 +73,7 @@ static const char *credit_receivers(struct durable *state, const struct contract
         const struct balance credit = balance_of(&call->funds, owner.bytes);
         dsn_amount total;
 
-        if (amount > left || (!micheline_is_address(owner.bytes) && !bridge_is_tz5(owner.bytes)))
+        if (amount > left || (owner.bytes[0] != 0 && !micheline_is_address(owner.bytes)))
             return "the ticket is not their sum";
         if (__builtin_add_overflow(get(state, &credit), amount, &total))
             return "this local L1 keeps a credit below 2^128: claim it first";

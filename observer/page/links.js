@@ -8,7 +8,7 @@ import {copyButton} from './copy.js';
 import {make, whole} from './text.js';
 
 export const HASH = /^[0-9a-f]{64}$/;
-export const ACCOUNT = /^((tz[1-5]|KT1)[1-9A-HJ-NP-Za-km-z]{33}|0x[0-9a-fA-F]{40})$/;
+export const ACCOUNT = /^((tz[1-57a]|KT1)[1-9A-HJ-NP-Za-km-z]{33}|0x[0-9a-fA-F]{40})$/;
 export const TOKEN = /^KT1[1-9A-HJ-NP-Za-km-z]{33}:(\d{1,37}|ticket:[0-9a-f]{40})$/;
 export const OUTCOME_ID = /^(item|withdrawal|end|timer-\d{1,18})-\d{1,18}$/;
 

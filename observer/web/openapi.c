@@ -34,7 +34,7 @@ static const struct parameter {
     {"wait", "optimistic: until it exists; final: until it is final", "^(optimistic|final)$", 0},
     {"timeout_ms", "the longest wait; default 10,000", NULL, 20000},
     {"account", "the sender, a receiver, or an address in an event",
-     "^((tz[1-5]|KT1)[1-9A-HJ-NP-Za-km-z]{33}|0x[0-9a-fA-F]{40})$", 0},
+     "^((tz[1-57a]|KT1)[1-9A-HJ-NP-Za-km-z]{33}|0x[0-9a-fA-F]{40})$", 0},
     {"token", "in a deposit, a withdrawal or an event",
      "^KT1[1-9A-HJ-NP-Za-km-z]{33}:([0-9]{1,37}|ticket:[0-9a-f]{40})$", 0},
     {"event", "the name of one of its events", "^[ -~]+$", 0},

@@ -6,6 +6,7 @@
 #include "common/format/governance.h"
 #include "common/format/seat_terms.h"
 #include "common/format/upgrade_records.h"
+#include "common/wallet/address.h"
 #include "common/wrapped/wrapped.h"
 #include "rollup-kernel/host/compat/first_layout.h"
 #include "rollup-kernel/host/embedded.h"
@@ -310,21 +311,13 @@ void pack_write_publisher(char ret_text[BASE58_TEXT_MAX], const uint8_t publishe
 
 enum status pack_read_address(uint8_t ret_address[L1_ADDRESS_BYTES], const char *text)
 {
-    uint8_t contract[L1_HASH_BYTES];
+    struct dsn_address address;
 
-    ret_address[0] = 0;
-    if (base58_decode(contract, BASE58_CONTRACT, text) != OK)
-        return pack_read_publisher(ret_address + 1, text);
-    micheline_contract(ret_address, contract);
+    if (!wallet_address_parse(&address, text_view(text)) ||
+        address.bytes[0] == WALLET_ADDRESS_ETHEREUM)
+        return ERR_MALFORMED;
+    memcpy(ret_address, address.bytes, sizeof address.bytes);
     return OK;
-}
-
-void pack_write_address(char ret_text[BASE58_TEXT_MAX], const uint8_t address[L1_ADDRESS_BYTES])
-{
-    if (address[0] == 0)
-        pack_write_publisher(ret_text, address + 1);
-    else
-        base58_encode(ret_text, BASE58_CONTRACT, address + 1);
 }
 
 enum status pack_read_config(struct config *ret_config, struct bytes packed)

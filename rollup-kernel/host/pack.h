@@ -81,9 +81,8 @@ bool pack_is_foreign(struct bytes wasm);
 enum status pack_read_publisher(uint8_t ret_publisher[PUBLISHER_BYTES], const char *text);
 void pack_write_publisher(char ret_text[BASE58_TEXT_MAX], const uint8_t publisher[PUBLISHER_BYTES]);
 
-/* The same for any address, KT1 too, as Micheline has it. */
+/* Any account or contract of Tezos, as Micheline has it. ERR_MALFORMED. */
 enum status pack_read_address(uint8_t ret_address[L1_ADDRESS_BYTES], const char *text);
-void pack_write_address(char ret_text[BASE58_TEXT_MAX], const uint8_t address[L1_ADDRESS_BYTES]);
 
 /* The configuration of a packed kernel. ERR_NOT_FOUND when there is none; otherwise as
  * config_decode. */

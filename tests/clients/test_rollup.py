@@ -416,6 +416,12 @@ class Bridge(Stubbed):
                          dsn.WithdrawalStatus("withdrawal-2", 2**64 + 5, SIGNER.address, "sent", 90, 3, TOKEN))
         self.assertRaisesRegex(dsn.Error, "no such", dsn.bridge.read_withdrawal, "withdrawal-3", read, read, None)
 
+    def test_a_refund_to_an_unknown_kind_of_account_is_shown_in_hex(self):
+        address = bytes([0, 77, *range(20)])
+        read = {"/state/withdrawals": (1).to_bytes(8, "big"), "/withdrawals/1": address + bytes([5] + [0] * 7)}.get
+        self.assertEqual(dsn.bridge.read_withdrawal("withdrawal-1", read, read, None),
+                         dsn.WithdrawalStatus("withdrawal-1", 5, address.hex(), "queued"))
+
 
 class Command(Stubbed):
     def call(self, server, *words, key=ALICE["secret_key"]):

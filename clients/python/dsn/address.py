@@ -9,7 +9,9 @@ from dsn.checksum import PROBLEM, is_mistyped
 
 ALPHABET = "123456789ABCDEFGHJKLMNPQRSTUVWXYZabcdefghijkmnopqrstuvwxyz"
 TEXT_MAX = 128  # the longest is an edsk key with its public half
-ACCOUNT_PREFIXES = [bytes.fromhex(prefix) for prefix in ("06a19f", "06a1a1", "06a1a4", "06a1a6", "06a1a9")]
+# By the account's kind: tz1 to tz5, tz7 and tza.
+ACCOUNT_PREFIXES = {kind: bytes.fromhex(prefix) for kind, prefix in {
+    0: "06a19f", 1: "06a1a1", 2: "06a1a4", 3: "06a1a6", 4: "06a1a9", 7: "06a1ae", 255: "06a1f1"}.items()}
 CONTRACT_PREFIX = bytes.fromhex("025a79")
 ROLLUP_PREFIX = bytes.fromhex("067c75")
 ETHEREUM_TAG = b"\xff\x00"
@@ -46,7 +48,7 @@ def address_problem(text: str) -> str:
     if text.startswith("sr1"):
         return "expected an address of an account or contract, not of a rollup"
     if not text.startswith(("tz", "KT1")):
-        return "expected an address: tz1 to tz5, KT1 or 0x"
+        return "expected an address: tz, KT1 or 0x"
     if len(text) != 36:
         return "expected an address of 36 characters"
     return "expected an address with a valid checksum; a character may be mistyped"
@@ -56,7 +58,7 @@ def address_bytes(address: str) -> bytes:
     """The 22 bytes of a tz, KT1 or 0x address. A state path has them in hex."""
     if re.fullmatch("0x[0-9a-fA-F]{40}", address) and not is_mistyped(address):
         return ETHEREUM_TAG + bytes.fromhex(address[2:])
-    for kind, prefix in enumerate(ACCOUNT_PREFIXES):
+    for kind, prefix in ACCOUNT_PREFIXES.items():
         if key_hash := base58_decode(address, prefix, 20):
             return bytes([0, kind]) + key_hash
     if contract := base58_decode(address, CONTRACT_PREFIX, 20):
@@ -70,8 +72,16 @@ def address_text(data: bytes) -> str:
     if len(data) == 22:
         if data[:2] == ETHEREUM_TAG:
             return "0x" + data[2:].hex()
-        if data[0] == 0 and data[1] < len(ACCOUNT_PREFIXES):
+        if data[0] == 0 and data[1] in ACCOUNT_PREFIXES:
             return base58_encode(ACCOUNT_PREFIXES[data[1]], data[2:])
         if data[0] == 1 and data[21] == 0:
             return base58_encode(CONTRACT_PREFIX, data[1:21])
     raise ValueError(f"expected the 22 bytes of an address, got {data[:32].hex()}")
+
+
+def address_or_hex(data: bytes) -> str:
+    """For bytes from a rollup, which may be an account of a kind that Tezos has added since."""
+    try:
+        return address_text(data)
+    except ValueError:
+        return data.hex()

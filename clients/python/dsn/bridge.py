@@ -9,7 +9,7 @@ from collections.abc import Callable
 from dataclasses import dataclass
 from typing import Any
 
-from dsn.address import address_bytes, address_text
+from dsn.address import address_bytes, address_or_hex
 from dsn.errors import Error, Refused, Unreachable
 from dsn.server import Origin, Server
 from dsn.tokens import LIMIT, TICKET, TOKEN_BYTES, Ticket, token_bytes, token_text
@@ -195,7 +195,7 @@ def read_withdrawal(name: str, optimistic: Callable[[str], bytes | None], final:
     if value is None or len(value) not in (30, 30 + TOKEN_BYTES + 16):
         raise Error(f"{name}: the rollup has no such withdrawal")
     token = token_text(value[30:-16]) if len(value) > 30 else None
-    amount, to = int.from_bytes(value[-16:] if token else value[22:], "little"), address_text(value[:22])
+    amount, to = int.from_bytes(value[-16:] if token else value[22:], "little"), address_or_hex(value[:22])
     for first in range(number, max(number - MESSAGE_WITHDRAWALS_MAX, 0), -1) if settled else ():
         message = final(f"/withdrawals/{first}/message")
         if message is None or len(message) != 12:

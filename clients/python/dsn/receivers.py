@@ -18,9 +18,9 @@ from dsn.server import Server
 
 CANNOT_SIGN = "the receiver cannot sign calls: "
 # Words of an action that have a checksum.
-ADDRESS = re.compile("0x[0-9a-fA-F]{40}|(tz[1-5]|KT1).{33}")
+ADDRESS = re.compile("0x[0-9a-fA-F]{40}|(tz[1-57a]|KT1).{33}")
 # A receiver of this length and prefix is meant as an address. Others may be names that the application knows.
-NEAR_ADDRESS = re.compile("(?=0x|tz[1-5]|KT1|sr1).{30,50}")
+NEAR_ADDRESS = re.compile("(?=0x|tz[1-57a]|KT1|sr1).{30,50}")
 # No code, or that of an account with a key that has delegated to a contract (EIP-7702).
 KEY_ACCOUNT_CODE = re.compile("0x(ef0100[0-9a-f]{40})?")
 MISTYPED_EXAMPLE = "0x" + "aA" * 20
@@ -102,6 +102,8 @@ class Receivers:
             raise refuse(receiver, "the receiver is no address on Tezos")
         if is_burn_address(data):
             raise refuse(receiver, "the receiver is a burn address")
+        if receiver.startswith("tz5"):
+            raise refuse(receiver, "the receiver is a tz5 account, which Tezos abolishes")
         if info.bridge and receiver == info.bridge.contract:
             raise refuse(receiver, "the receiver is the bridge, which cannot claim")
         if is_fa2 and token.startswith(receiver):

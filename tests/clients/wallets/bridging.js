@@ -89,6 +89,12 @@ test("a withdrawal's status claims no more than is known", async (t) => {
   await assert.rejects(status("withdrawal-9"), /no such withdrawal/);
 });
 
+test("a refund to an unknown kind of account is shown in hex", async (t) => {
+  const address = `004d${"07".repeat(20)}`;
+  const rollup = new Rollup((await serve(t, { "/v1/state": withdrawals({ "/withdrawals/7": `${address}0500000000000000` }) })).url);
+  assert.equal((await rollup.withdrawal("withdrawal-7")).to, address);
+});
+
 test("a withdrawal of a token, and one that was undone", async (t) => {
   const token = `${CONTRACT}:7`;
   const value = `${sender_bytes}${"00".repeat(8)}${hex(tokenBytes(token))}05000000000000000100000000000000`;

@@ -22,6 +22,7 @@ OTHER = "KT1BEqzn5Wx8uJrZNvuS9DVHmLvG9td3fDLi"
 OTHER_ROLLUP = "sr16gW4duQ14BRJ1Yj4HzGxgxUsZXhU8j2S2"
 TZ2 = "tz2BFTyPeYRzxd5aiBchbXN3WCZhx7BqbMBq"
 TZ5 = "tz5MUbvw3ozyhmR8Bqkk1Ne8FFAVV3gZ88yM"
+TZA = "tzaPhaTwNim6Ami148TskLqvqGXZ6R1sG5hU"
 TEZ = 1_000_000
 FEE = TEZ // 10
 LIMIT = 2**120
@@ -259,6 +260,20 @@ def version_2_refunds(rollup, contract, address):
     step("refunds")
 
 
+def newer_kinds_are_refunded(rollup):
+    """A tza account, and then the same message from a kind of account that no program knows."""
+    ask(rollup.url + "/l1/deposit", {"source": TZA, "data": "72", "mutez": 5 * TEZ})
+    until(lambda: rollup.value("/withdrawals/3/paid"), 60, "the refund to a tza account is executed")
+    check(rollup.dsn("claim", TZA) == "5 tez claimed", "a tza account claims")
+    item = rollup.value(f"/log/{rollup.number('/log')}")
+    source, unknown = item[4:25], b"\x4d" + item[5:25]
+    route = rollup.value("/bridge")[:20] + unknown + unbase58(rollup.get("/global/smart_rollup_address"))
+    ask(rollup.url + "/l1/transfer", {"data": (b"\0\0" + item[25:].replace(source, unknown) + route).hex()})
+    until(lambda: rollup.value("/withdrawals/4/message"), 60, "the refund to an unknown kind leaves")
+    listed = rollup.dsn("withdrawals", 3)
+    check(listed.startswith(f"3: 5 tez to {TZA}, executed\n4: 5 tez to 00{unknown.hex()}, "), listed)
+
+
 class Asset:
     """Tez, an FA2 token of OTHER, or a ticket of OTHER."""
 
@@ -438,6 +453,7 @@ def test(args, directory, clusters):
     version_2_is_bound_once(contract, address)
     the_way_in(rollup, contract, address)
     version_2_refunds(rollup, contract, address)
+    newer_kinds_are_refunded(rollup)
     check("tokens need --bridge-version 3" in rollup.dsn("deposit", 1, "72", f"{OTHER}:7", code=1), "version 2 has no tokens")
 
     restart(rollup, directory, "--bridge-version", 4)
