@@ -35,7 +35,7 @@ format="$(sources_in common/format batch bcs bytes codec committee micheline pag
     common/wallet/token.c"
 calls=$(sources_in common/wallet address base58 call outcome receiver text)
 core=$(sources_in $kernel apply blake2b bridge bundle chain config crypto dsn_kernel handover inbox module pages scalar \
-    settings sha512 slots storage exits pace results upgrade upgrade_failure verify withdrawal_message withdrawals work \
+    settings sha512 slots storage exits pace receivers results upgrade upgrade_failure verify withdrawal_message withdrawals work \
     governance successor)
 loop=$(sources_in $kernel/apps calls outbox run state)
 builtin=$(sources_in $kernel/apps counter log)

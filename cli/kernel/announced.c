@@ -212,7 +212,8 @@ static void show_exits(const struct storage *storage, const char *key, const cha
         printf("%s for withdrawal %" PRIu64 ", the first unpaid one of %" PRIu64
                ". Under bridge version 2 or later, anybody ends "
                "that with dsn bridge execute; if its message has expired, first run dsn bridge "
-               "resend %" PRIu64 "\n",
+               "resend %" PRIu64 ". If L1 refuses its receiver, make and execute a new withdrawal: "
+               "the wait then ends 24.5 days later\n",
                what, next, exits.withdrawals, next);
     if (exits.messages > 0)
         printf("%s until the application's own messages to L1 have expired\n", what);

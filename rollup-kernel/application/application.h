@@ -174,8 +174,8 @@ void outbox_add(const void *message, uint32_t len);
  *
  * Deposited tez go back through the bridge, exactly once, and are credited to `address` there (`dsn bridge address` shows the
  * bytes of one). False, and nothing done, for what is no address, for 0, and for more than the rollup has. 1,600 leave in a
- * level, and executing one costs about 0.04 tez: charge for it. A user must get out by one transaction, as he may have to force it. A tz5 address counts
- * only after L1 has sent one through the bridge. */
+ * level, and executing one costs about 0.04 tez: charge for it. A user must get out by one transaction, as he may have to force it. A tza or tz7
+ * address counts only after L1 has sent one through the bridge, and a tz5 address only as the present refund address. */
 bool withdraw(const uint8_t address[L1_ADDRESS_BYTES], uint64_t mutez);
 
 /* In `deposit`: withdraws to the deposit's refund address, by default the account or contract that called the bridge. Version 1 of

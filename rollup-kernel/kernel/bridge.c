@@ -3,6 +3,7 @@
 #include "common/wrapped/wrapped.h"
 #include "rollup-kernel/kernel/host.h"
 #include "rollup-kernel/kernel/pace.h"
+#include "rollup-kernel/kernel/receivers.h"
 #include "rollup-kernel/kernel/storage.h"
 #include "rollup-kernel/kernel/withdrawals.h"
 #include "rollup-kernel/kernel/wrapper_hooks.h"
@@ -184,14 +185,15 @@ enum dsn_event bridge_read(struct dsn_item *ret_item, uint8_t *memory)
     struct reader reader = reader_make(memory, storage_read_at(&path, 0, memory, ITEM_BYTES_MAX));
     reader_u32(&reader); /* the level, which no application may see */
     ret_item->source = reader_view(&reader, L1_ACCOUNT_BYTES).data;
-    uint8_t sender[L1_ADDRESS_BYTES] = {0};
-    if (!reader.failed) memcpy(sender + 1, ret_item->source, L1_ACCOUNT_BYTES);
+    uint8_t signer[L1_ADDRESS_BYTES] = {0};
+    const uint8_t *refund = signer;
+    if (!reader.failed) memcpy(signer + 1, ret_item->source, L1_ACCOUNT_BYTES);
     const uint16_t side = reader_u16(&reader);
     if (side == MICHELINE_RIGHT && bridge_accept(&reader, MICHELINE_LEFT)) { /* version 2 */
         micheline_expect(&reader, MICHELINE_PAIR);
         const struct bytes address = micheline_read_list(&reader, MICHELINE_BYTES);
-        if (address.len != sizeof sender) reader_fail(&reader);
-        if (!reader.failed) memcpy(sender, address.data, sizeof sender);
+        if (address.len != L1_ADDRESS_BYTES) reader_fail(&reader);
+        refund = address.data;
     }
     if (side == MICHELINE_RIGHT) micheline_expect(&reader, MICHELINE_PAIR);
     const struct bytes data = micheline_read_list(&reader, MICHELINE_BYTES);
@@ -202,7 +204,7 @@ enum dsn_event bridge_read(struct dsn_item *ret_item, uint8_t *memory)
     ret_item->preblock = &done.header;
 
     if (!reader_done(&reader)) return DSN_IDLE;
-    withdrawals_set_refund_address(sender);
+    receivers_begin_item(signer, refund);
     if (side != MICHELINE_RIGHT)
         return side == MICHELINE_LEFT && data.len > 0 ? DSN_FORCED : DSN_IDLE;
     return take_deposit(ret_item);
@@ -221,6 +223,7 @@ void bridge_advance(void)
 {
     struct path path;
 
+    receivers_end_item();
     done.items++;
     path_set_item(&path, "/log", u64_minus(done.items, BRIDGE_ITEMS_KEPT));
     storage_delete(&path);

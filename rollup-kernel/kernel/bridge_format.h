@@ -23,12 +23,6 @@
 
 #define BRIDGE_TICKET_BYTES_MAX 128u
 
-/* micheline_is_address leaves these out, because a network may have them disabled. */
-static inline bool bridge_is_tz5(const uint8_t address[L1_ADDRESS_BYTES])
-{
-    return address[0] == 0 && address[1] == 4;
-}
-
 /* micheline_write_nat and micheline_read_nat for amounts below 2^125. */
 static inline void bridge_write_amount(struct writer *writer, dsn_amount amount)
 {

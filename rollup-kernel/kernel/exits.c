@@ -34,7 +34,27 @@ static uint64_t last_ordinary_preblock(void)
            (chain_read(&last, &digest, chain_accepted.index) && preblock_is_handover(&last));
 }
 
-static enum exits_progress advance(struct exits *exits, int32_t level)
+/* True once the withdrawals to newer kinds of accounts have had their chance. L1 has paid a withdrawal that was made after they left,
+ * so it has cemented them. Since then, there was time to send an expired one again and execute it. */
+static bool waives_newer_kinds(const char *path, int32_t level)
+{
+    struct {
+        uint64_t made;     /* withdrawals that existed when all that are awaited had left */
+        uint64_t cemented; /* the level at which a later one was known to be paid, or 0 */
+    } known = {.made = storage_read_u64("/state/withdrawals")};
+    struct path later;
+
+    path_set(&later, path);
+    path_add(&later, "/later");
+    storage_read_at(&later, 0, &known, sizeof known);
+    if (known.cemented == 0 && withdrawals_last_paid() > known.made)
+        known.cemented = (uint64_t)level;
+    storage_write_at(&later, 0, &known, sizeof known);
+    return known.cemented > 0 &&
+           (uint64_t)level >= known.cemented + pace_levels(config_again_levels(&bridge));
+}
+
+static enum exits_progress advance(const char *path, struct exits *exits, int32_t level)
 {
     if (exits->phase == PHASE_APPLYING) {
         if ((IS_WRAPPER ? wrapper_items_done() : bridge_done()) < exits->items)
@@ -56,10 +76,10 @@ static enum exits_progress advance(struct exits *exits, int32_t level)
 
     if (!have_expired && exits->messages > 0) return EXITS_PENDING; /* nobody acknowledges these */
     if (exits->settled >= exits->withdrawals) return EXITS_DONE;
-    const bool counts_expiry = !bridge_acknowledges();
-    if (have_expired && counts_expiry) return EXITS_DONE;
-    exits->settled =
-        withdrawals_skip_settled(exits->settled, exits->withdrawals, counts_expiry, level);
+    const struct withdrawals_waivers waivers = {.expired = !bridge_acknowledges(),
+                                                .newer_kinds = waives_newer_kinds(path, level)};
+    if (have_expired && waivers.expired) return EXITS_DONE;
+    exits->settled = withdrawals_skip_settled(exits->settled, exits->withdrawals, waivers, level);
     return exits->settled >= exits->withdrawals ? EXITS_DONE : EXITS_PENDING;
 }
 
@@ -73,7 +93,7 @@ enum exits_progress exits_advance(const char *path, bool with_preblocks, int32_t
             .items = storage_read_u64("/log"),
             .preblock = with_preblocks ? last_ordinary_preblock() : 0,
         };
-    const enum exits_progress progress = advance(&exits, level);
+    const enum exits_progress progress = advance(path, &exits, level);
     storage_write(path, &exits, sizeof exits);
     return progress;
 }

@@ -34,6 +34,7 @@ kernel_headers = application_headers + common_wallet_sources + common_tables_sou
   'module.h',
   'pace.h',
   'pages.h',
+  'receivers.h',
   'results.h',
   'runtime/boundary.h',
   'runtime/calls.h',

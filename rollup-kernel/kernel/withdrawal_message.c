@@ -40,21 +40,31 @@ static void write_call(struct writer *writer,
     writer_copy(writer, ENTRYPOINT, sizeof ENTRYPOINT - 1);
 }
 
-void withdrawal_message_write(struct writer *writer,
-                              const uint8_t contract[L1_HASH_BYTES],
-                              uint64_t first,
-                              const struct withdrawal_record *records,
-                              uint32_t count)
+static void write_part(struct writer *calls,
+                       const uint8_t contract[L1_HASH_BYTES],
+                       uint64_t first,
+                       const struct withdrawal_record *records,
+                       uint32_t count)
 {
-    uint8_t memory[WITHDRAWAL_MESSAGE_BYTES_MAX];
-    struct writer calls = writer_make(memory, sizeof memory);
-
     for (uint32_t i = 0; i < count; i++) {
         uint32_t earliest = 0;
 
         while (!is_same_asset(&records[earliest].funds, &records[i].funds))
             earliest++;
-        if (earliest == i) write_call(&calls, contract, first + i, records + i, count - i);
+        if (earliest == i) write_call(calls, contract, first + i, records + i, count - i);
+    }
+}
+
+void withdrawal_message_write(struct writer *writer,
+                              const uint8_t contract[L1_HASH_BYTES],
+                              const struct withdrawal_message *message)
+{
+    uint8_t memory[WITHDRAWAL_MESSAGE_BYTES_MAX];
+    struct writer calls = writer_make(memory, sizeof memory);
+
+    for (uint32_t i = 0; i < WITHDRAWALS_PER_MESSAGE; i++) {
+        CHECK(message->parts[i] <= WITHDRAWALS_PER_MESSAGE - i);
+        write_part(&calls, contract, message->first + i, message->records + i, message->parts[i]);
     }
     writer_u8(writer, 0);
     writer_u32_be(writer, (uint32_t)calls.len);

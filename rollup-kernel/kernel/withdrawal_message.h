@@ -1,10 +1,11 @@
-/* Writes the outbox message for consecutive withdrawals: an atomic batch with one call of the bridge's `withdraw` for each asset,
- * in the order in which the assets first appear. A call's first number is that of its asset's first withdrawal.
+/* Writes an outbox message, an atomic batch of calls of the bridge's `withdraw`. It has one or more parts, and a part is a sequence of
+ * consecutive withdrawals. A part has one call for each asset, in the order in which the assets first appear. A call's first number
+ * is that of its asset's first withdrawal in the part.
  *
  *   message   00 | length u32 BE | calls
  *   call      Pair ticket (Pair FIRST {Pair ADDRESS AMOUNT; ...}) | bridge 22 | length u32 BE | "withdraw"
  *
- * L1 executes all calls or none, so the first call's number identifies the message. */
+ * L1 executes all calls or none, so the number of a part's first call identifies that part. */
 #ifndef KERNEL_WITHDRAWAL_MESSAGE_H
 #define KERNEL_WITHDRAWAL_MESSAGE_H
 
@@ -15,11 +16,15 @@
 /* A call with one receiver has at most 218 bytes. */
 #define WITHDRAWAL_MESSAGE_BYTES_MAX (5u + 218u * WITHDRAWALS_PER_MESSAGE)
 
-/* `records` has 1 to WITHDRAWALS_PER_MESSAGE withdrawals, from number `first` on. */
+/* Some of the withdrawals from number `first` on. Both arrays count from there. */
+struct withdrawal_message {
+    uint64_t first;
+    uint32_t parts[WITHDRAWALS_PER_MESSAGE]; /* the length of the part that begins here, or 0 */
+    struct withdrawal_record records[WITHDRAWALS_PER_MESSAGE];
+};
+
 void withdrawal_message_write(struct writer *writer,
                               const uint8_t contract[L1_HASH_BYTES],
-                              uint64_t first,
-                              const struct withdrawal_record *records,
-                              uint32_t count);
+                              const struct withdrawal_message *message);
 
 #endif

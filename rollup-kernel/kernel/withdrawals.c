@@ -3,41 +3,13 @@
 #include "rollup-kernel/kernel/bridge.h"
 #include "rollup-kernel/kernel/host.h"
 #include "rollup-kernel/kernel/pace.h"
+#include "rollup-kernel/kernel/receivers.h"
 #include "rollup-kernel/kernel/storage.h"
+
+#define LAST_PAID_PATH "/withdrawals/paid"
 
 /* Where the next one goes. */
 static struct withdrawals_message next;
-
-static uint8_t refund_address[L1_ADDRESS_BYTES];
-
-void withdrawals_set_refund_address(const uint8_t address[L1_ADDRESS_BYTES])
-{
-    memcpy(refund_address, address, sizeof refund_address);
-    if (bridge_is_tz5(address)) storage_write_u64("/stage/tz5", 1);
-}
-
-void withdrawals_clear_refund_address(void)
-{
-    memset(refund_address, 0xff, sizeof refund_address);
-}
-
-const uint8_t *dsn_refund_address(void)
-{
-    return refund_address;
-}
-
-/* One address that L1 refuses would block the other withdrawals of its message. */
-static bool l1_accepts(const uint8_t address[L1_ADDRESS_BYTES])
-{
-    return bridge_is_tz5(address) ? storage_read_u64("/stage/tz5") > 0
-                                  : micheline_is_address(address);
-}
-
-/* The bridge can never claim a credit of its own. */
-static bool is_bridge(const uint8_t address[L1_ADDRESS_BYTES])
-{
-    return address[0] == 1 && memcmp(address + 1, bridge.contract, L1_HASH_BYTES) == 0;
-}
 
 static void token_path(struct path *ret_path, const struct dsn_token *token)
 {
@@ -89,8 +61,7 @@ bool withdrawals_add(const uint8_t address[L1_ADDRESS_BYTES], const struct funds
     struct writer writer = writer_make(value, sizeof value);
     struct path path;
 
-    if (funds->amount == 0 || funds->amount > locked || !l1_accepts(address) || is_bridge(address))
-        return false;
+    if (funds->amount == 0 || funds->amount > locked || !receivers_allow(address)) return false;
     memcpy(record.to.bytes, address, sizeof record.to.bytes);
     withdrawal_record_encode(&writer, &record);
     path_set_item(&path, "/withdrawals", number);
@@ -127,38 +98,83 @@ struct withdrawal_record withdrawals_read(uint64_t number)
     return record;
 }
 
-/* False: the outbox is full. */
-static bool push(uint64_t first, uint32_t count)
+static uint8_t group_of(uint64_t number)
 {
-    struct withdrawal_record records[WITHDRAWALS_PER_MESSAGE];
-    uint8_t memory[WITHDRAWAL_MESSAGE_BYTES_MAX];
-    struct writer message = writer_make(memory, sizeof memory);
-
-    CHECK(count <= WITHDRAWALS_PER_MESSAGE);
-    for (uint32_t i = 0; i < count; i++)
-        records[i] = withdrawals_read(first + i);
-    withdrawal_message_write(&message, bridge.contract, first, records, count);
-    return write_output(message.data, (uint32_t)message.len) == 0;
+    return receivers_group(withdrawals_read(number).to.bytes);
 }
 
-/* False when no message begins with `first`, so far. */
-static bool find_message(struct withdrawals_message *ret_message,
-                         struct path *ret_path,
-                         uint64_t first)
+static void message_path(struct path *ret_path, uint64_t first)
 {
     path_set_item(ret_path, "/withdrawals", first);
     path_add(ret_path, "/message");
-    return storage_read_at(ret_path, 0, ret_message, sizeof *ret_message) > 0;
 }
 
-static bool send(const struct path *path, uint64_t first, uint32_t count)
+/* All zeros when no part begins with `first`, so far. The level is 0 until that part has left. */
+static struct withdrawals_message read_part(uint64_t first)
 {
-    next.count = count;
-    storage_write_at(path, 0, &count, sizeof count);
-    if (!push(first, count)) return false;
-    storage_write_at(path, 0, &next, sizeof next);
+    struct withdrawals_message part = {0};
+    struct path path;
+
+    message_path(&path, first);
+    storage_read_at(&path, 0, &part, sizeof part);
+    return part;
+}
+
+/* Stores the first `len` bytes of each part's record. The first part is last, so that its record stands for all. */
+static void write_parts(const struct withdrawal_message *message, uint32_t len)
+{
+    struct path path;
+
+    for (uint32_t i = WITHDRAWALS_PER_MESSAGE; i-- > 0;) {
+        next.count = message->parts[i];
+        if (next.count == 0) continue;
+        message_path(&path, message->first + i);
+        storage_write_at(&path, 0, &next, len);
+    }
+}
+
+/* False: the outbox is full. */
+static bool send(const struct withdrawal_message *message)
+{
+    uint8_t memory[WITHDRAWAL_MESSAGE_BYTES_MAX];
+    struct writer writer = writer_make(memory, sizeof memory);
+
+    write_parts(message, sizeof next.count);
+    withdrawal_message_write(&writer, bridge.contract, message);
+    if (write_output(writer.data, (uint32_t)writer.len) != 0) return false;
+    write_parts(message, sizeof next);
     next.index++;
     return true;
+}
+
+static void read_records(struct withdrawal_message *message, uint32_t count)
+{
+    CHECK(count <= WITHDRAWALS_PER_MESSAGE);
+    for (uint32_t i = 0; i < count; i++)
+        message->records[i] = withdrawals_read(message->first + i);
+}
+
+/* Gives a message the withdrawals among the next `count` that have the group of its first one. */
+static void choose_parts(struct withdrawal_message *message, uint32_t count)
+{
+    const uint8_t group = receivers_group(message->records[0].to.bytes);
+
+    for (uint32_t i = 0, begin = 0; i < count; i++) {
+        if (receivers_group(message->records[i].to.bytes) == group)
+            message->parts[begin]++;
+        else
+            begin = i + 1;
+    }
+}
+
+/* The same for a message that was chosen before, but has not left. */
+static void recall_parts(struct withdrawal_message *message, uint32_t count)
+{
+    const uint8_t group = receivers_group(message->records[0].to.bytes);
+
+    for (uint32_t i = 0; i < count; i++)
+        if (receivers_group(message->records[i].to.bytes) == group)
+            message->parts[i] = read_part(message->first + i).count;
 }
 
 void withdrawals_begin_level(int32_t level)
@@ -173,12 +189,18 @@ static void paid_path(struct path *ret_path, uint64_t first)
     path_add(ret_path, "/paid");
 }
 
+uint64_t withdrawals_last_paid(void)
+{
+    return storage_read_u64(LAST_PAID_PATH);
+}
+
 void withdrawals_acknowledge(uint64_t first)
 {
     struct path path;
 
     paid_path(&path, first);
     storage_write_at(&path, 0, &next.level, sizeof next.level);
+    if (first > withdrawals_last_paid()) storage_write_u64(LAST_PAID_PATH, first);
     /* pack_bridge_version recognizes a kernel that supports the contract by this text. */
     debug_number("bridge_v2 paid", first);
 }
@@ -196,18 +218,26 @@ static bool has_expired(const struct withdrawals_message *message, int32_t level
     return (uint32_t)(level - message->level) >= pace_levels(config_again_levels(&bridge));
 }
 
+static bool has_newer_kind(uint64_t first, uint32_t count)
+{
+    for (uint32_t i = 0; i < count; i++)
+        if (group_of(first + i) != RECEIVERS_COMMON) return true;
+    return false;
+}
+
 uint64_t withdrawals_skip_settled(uint64_t settled,
                                   uint64_t sent,
-                                  bool counts_expiry,
+                                  struct withdrawals_waivers waivers,
                                   int32_t level)
 {
-    struct withdrawals_message message;
-    struct path path;
-
     for (uint32_t i = 0; i < WITHDRAWALS_SETTLED_PER_LEVEL && settled < sent; i++) {
-        if (!find_message(&message, &path, settled + 1)) break;
-        if (!(counts_expiry && has_expired(&message, level)) && !is_paid(settled + 1)) break;
-        settled += message.count;
+        const struct withdrawals_message part = read_part(settled + 1);
+
+        if (part.count == 0) break;
+        if (!(waivers.expired && has_expired(&part, level)) && !is_paid(settled + 1) &&
+            !(waivers.newer_kinds && has_newer_kind(settled + 1, part.count)))
+            break;
+        settled += part.count;
     }
     return settled;
 }
@@ -215,31 +245,47 @@ uint64_t withdrawals_skip_settled(uint64_t settled,
 void withdrawals_send_again(struct bytes body)
 {
     struct reader reader = reader_make(body.data, body.len);
-    const uint64_t first = reader_u64(&reader);
-    struct withdrawals_message message;
-    struct path path;
+    struct withdrawal_message message = {.first = reader_u64(&reader)};
 
     if (!reader_done(&reader) || next.index == WITHDRAWALS_AGAIN_PER_LEVEL) return;
-    if (is_paid(first)) return;
-    if (first > storage_read_u64("/withdrawals") || !find_message(&message, &path, first)) return;
-    if (has_expired(&message, next.level)) send(&path, first, message.count);
+    if (is_paid(message.first) || message.first > storage_read_u64("/withdrawals")) return;
+    const struct withdrawals_message part = read_part(message.first);
+    if (part.count == 0 || !has_expired(&part, next.level)) return;
+    message.parts[0] = part.count;
+    read_records(&message, part.count);
+    send(&message);
+}
+
+/* The part that begins with `first` leaves, unless an earlier message has taken it along. Returns its length, or 0 if the level has
+ * no room for it. */
+static uint32_t send_part(uint64_t first, uint64_t last)
+{
+    const struct withdrawals_message part = read_part(first);
+    const uint32_t count = (uint32_t)u64_min(last - first + 1, WITHDRAWALS_PER_MESSAGE);
+    struct withdrawal_message message = {.first = first};
+
+    if (part.level != 0) return part.count;
+    if (next.index == WITHDRAWALS_SHARE_PER_LEVEL &&
+        storage_read_u64("/out/sent") < storage_read_u64("/state/out"))
+        return 0;
+    read_records(&message, count);
+    if (part.count == 0)
+        choose_parts(&message, count);
+    else
+        recall_parts(&message, count);
+    return send(&message) ? message.parts[0] : 0;
 }
 
 void withdrawals_send(void)
 {
     const uint64_t count = storage_read_u64("/state/withdrawals");
-    struct withdrawals_message message;
-    struct path path;
 
     if (bridge.timeout == 0) return;
     for (uint64_t sent = storage_read_u64("/withdrawals"); sent < count;) {
-        if (next.index == WITHDRAWALS_SHARE_PER_LEVEL &&
-            storage_read_u64("/out/sent") < storage_read_u64("/state/out"))
-            return;
-        if (!find_message(&message, &path, sent + 1))
-            message.count = (uint32_t)u64_min(count - sent, WITHDRAWALS_PER_MESSAGE);
-        if (!send(&path, sent + 1, message.count)) return;
-        sent += message.count;
+        const uint32_t more = send_part(sent + 1, count);
+
+        if (more == 0) return;
+        sent += more;
         storage_write_u64("/withdrawals", sent);
     }
 }

@@ -5,12 +5,12 @@
  *   /state/tokens/TOKEN        u128 LE: the same for a token, which is in hex
  *   /state/withdrawals         u64: how many there are; part of the state, so a step that is redone writes the same again
  *   /withdrawals/N             receiver and amount (common/wallet/token.h)
- *   /withdrawals/N/message     struct withdrawals_message, of the one that begins with N
- *   /withdrawals/N/paid        level u32 LE at which the contract (version 2) acknowledged that message; it is never resent
- *   /state/tz5                 u64: 1 once L1 has sent a tz5 address, which proves that it accepts them
- *   /withdrawals               u64: how many have left
+ *   /withdrawals/N/message     struct withdrawals_message, of the part (withdrawal_message.h) that begins with N
+ *   /withdrawals/N/paid        level u32 LE at which the contract (version 2) acknowledged that part; it is never resent
+ *   /withdrawals/paid          u64: the highest number that the contract has acknowledged
+ *   /withdrawals               u64: up to this number, all have left
  *
- * What a message holds is fixed before it leaves and never changes, and the bridge pays the message of a first number once.
+ * What a part holds is fixed before it leaves and never changes, and the bridge pays the part of a first number once.
  * So it may leave again, after a trap or when L1 has let it expire: none is lost, and none is paid twice. */
 #ifndef KERNEL_WITHDRAWALS_H
 #define KERNEL_WITHDRAWALS_H
@@ -33,14 +33,17 @@ struct withdrawals_message {
     uint32_t index; /* and its place there, unless the kernel had put others before ours */
 };
 
-/* In the step of each item of the log, with an address that L1 has validated. */
-void withdrawals_set_refund_address(const uint8_t address[L1_ADDRESS_BYTES]);
+/* Which unpaid withdrawals count as settled. */
+struct withdrawals_waivers {
+    bool expired;
+    bool newer_kinds; /* those outside RECEIVERS_COMMON, which L1 may refuse for ever */
+};
 
-/* Leaves bytes that are no address, so that an item cannot see whether its run had a deposit before it. */
-void withdrawals_clear_refund_address(void);
-
-/* In the first run of a level: the contract has paid the message that begins with `first`. */
+/* In the first run of a level: the contract has paid the part that begins with `first`. */
 void withdrawals_acknowledge(uint64_t first);
+
+/* The highest such number, or 0. */
+uint64_t withdrawals_last_paid(void);
 
 /* In the step of a deposit. */
 void withdrawals_fund(const struct funds *funds);
@@ -48,10 +51,10 @@ void withdrawals_fund(const struct funds *funds);
 /* In a step: dsn_withdraw for tez or a token. */
 bool withdrawals_add(const uint8_t address[L1_ADDRESS_BYTES], const struct funds *funds);
 
-/* Adds to `settled` the withdrawals of the next messages that L1 has paid, or that may count as expired, until it reaches `sent`. */
+/* Adds to `settled` the withdrawals of the next parts that L1 has paid, or that are waived, until it reaches `sent`. */
 uint64_t withdrawals_skip_settled(uint64_t settled,
                                   uint64_t sent,
-                                  bool counts_expiry,
+                                  struct withdrawals_waivers waivers,
                                   int32_t level);
 
 /* It must exist. */

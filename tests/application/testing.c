@@ -6,6 +6,7 @@
 #include "rollup-kernel/host/durable.h"
 #include "rollup-kernel/kernel/apps/outbox.h"
 #include "rollup-kernel/kernel/host.h"
+#include "rollup-kernel/kernel/receivers.h"
 #include "rollup-kernel/kernel/runtime/fault.h"
 #include "rollup-kernel/kernel/runtime/journal.h"
 #include "rollup-kernel/kernel/runtime/layout.h"
@@ -166,10 +167,12 @@ void check_failed(const char *file, int line, const char *condition)
 /* What is under /stage between the steps is what the last one committed: there tests read. */
 static bool run_item(struct runtime_item item)
 {
+    static const uint8_t depositor[L1_ADDRESS_BYTES]; /* of all deposits */
+
     journal_save(); /* what the test itself has put into tables */
     runtime_open(parameters);
     const bool done = runtime_apply(&item)->status == OUTCOME_APPLIED;
-    withdrawals_set_refund_address((const uint8_t[L1_ADDRESS_BYTES]){0}); /* of all deposits */
+    receivers_begin_item(depositor, depositor);
     runtime_save();
     runtime_close();
     storage_copy("/stage", "/state");

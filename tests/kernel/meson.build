@@ -9,7 +9,7 @@ kernel_rig_dep = declare_dependency(link_with: [kernel_rig_base, kernel_rig],
 kernel_native_sources = ['native.c']
 foreach name : ['apply', 'apps/calls', 'apps/counter', 'apps/log', 'apps/outbox', 'apps/run', 'apps/state', 'blake2b', 'bridge',
     'bundle', 'chain', 'dsn_kernel', 'handover', 'inbox', 'pages', 'settings', 'slots', 'storage', 'upgrade', 'verify',
-    'exits', 'governance', 'pace', 'results', 'successor', 'upgrade_failure', 'withdrawal_message', 'withdrawals', 'work']
+    'exits', 'governance', 'pace', 'receivers', 'results', 'successor', 'upgrade_failure', 'withdrawal_message', 'withdrawals', 'work']
   kernel_native_sources += '../../rollup-kernel/kernel/' + name + '.c'
 endforeach
 kernel_native = static_library('kernel_native', kernel_native_sources, c_args: '-Dcheck_failed=kernel_check_failed',
@@ -232,6 +232,10 @@ test_exits = executable('test_kernel_exits', 'test_exits.c', link_whole: border,
   c_args: kernel_bank_args)
 test('kernel_exits', test_exits, depends: kernel_bank_library, suite: 'kernel', timeout: 300)
 test('kernel_exits_3s', test_exits, env: short_blocks, depends: kernel_bank_library, suite: 'kernel', timeout: 300)
+
+test('kernel_account_kinds', executable('test_kernel_account_kinds', 'test_account_kinds.c', link_whole: border,
+    dependencies: kernel_rig_dep, c_args: '-DGOLDEN_KINDS="' + meson.project_source_root() / 'tests/golden/account_kinds_v1.bin' + '"'),
+  depends: kernel_bank_library, suite: 'kernel', timeout: 600)
 
 # An upgrade that changes the layout of the state.
 kernel_migration = custom_target('kernel_migration.wasm',

@@ -1,5 +1,5 @@
-/* Goal: a refund reaches the address that L1 named, no withdrawal names an account kind that L1 may refuse, and a paid message is
- * not resent. Method: messages of both contract versions, written byte by byte, into the kernel of bank.c. */
+/* Goal: a refund reaches the address that L1 named, and a paid message is not resent.
+ * Method: messages of both contract versions, written byte by byte, into the kernel of bank.c. */
 #include <stdio.h>
 
 #include "tests/kernel/bridge_model.h"
@@ -95,25 +95,6 @@ static void a_refund_goes_to_the_refund_address_or_else_to_the_signer(void **sta
     end();
 }
 
-static void tz5_is_refused_until_l1_has_sent_one(void **state)
-{
-    (void)state;
-    begin();
-    for (int seen = 0; seen <= 1; seen++) {
-        struct blob order = {0};
-
-        if (seen) expect_refund(tz1, tz5, tz5);
-        blob_add(&order, "\0\0\x05\x08\x07\x07\x0a\0\0\0\x1fw", 12); /* a deposit that withdraws */
-        blob_add(&order, tz5, 22);
-        blob_little(&order, 5, 8);
-        bridge_model_ticket(&order, 5);
-        send_transfer(&order, CHAIN_BRIDGE, tz1);
-        runs(T + 3);
-        assert_int_equal(number_at("/withdrawals"), 2 * seen);
-    }
-    end();
-}
-
 /* Every byte but those of the address, the receiver and the amount; every length. */
 static void a_damaged_deposit_of_version_2_gives_nothing(void **state)
 {
@@ -167,7 +148,6 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_refund_goes_to_the_refund_address_or_else_to_the_signer),
-        cmocka_unit_test(tz5_is_refused_until_l1_has_sent_one),
         cmocka_unit_test(a_damaged_deposit_of_version_2_gives_nothing),
         cmocka_unit_test(only_the_bridges_acknowledgement_stops_a_resend),
     };

@@ -233,14 +233,15 @@ static void a_message_has_one_call_for_each_asset(void **state)
 
 static void the_largest_message_fits_into_the_outbox(void **state)
 {
-    struct withdrawal_record records[WITHDRAWALS_PER_MESSAGE];
+    struct withdrawal_message message = {.first = UINT64_MAX - 16,
+                                         .parts = {WITHDRAWALS_PER_MESSAGE}};
     uint8_t memory[4096];
     struct writer writer = writer_make(memory, sizeof memory);
 
     (void)state;
     for (uint8_t i = 0; i < WITHDRAWALS_PER_MESSAGE; i++)
-        records[i] = (struct withdrawal_record){.funds = {true, token(i), LARGEST}};
-    withdrawal_message_write(&writer, refund, UINT64_MAX - 16, records, WITHDRAWALS_PER_MESSAGE);
+        message.records[i] = (struct withdrawal_record){.funds = {true, token(i), LARGEST}};
+    withdrawal_message_write(&writer, refund, &message);
     assert_int_equal(writer.len, WITHDRAWAL_MESSAGE_BYTES_MAX);
 }
 

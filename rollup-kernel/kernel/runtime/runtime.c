@@ -2,7 +2,9 @@
 
 #include "rollup-kernel/kernel/apps/calls.h"
 #include "rollup-kernel/kernel/apps/outbox.h"
+#include "rollup-kernel/kernel/bridge.h"
 #include "rollup-kernel/kernel/dsn_kernel.h"
+#include "rollup-kernel/kernel/receivers.h"
 #include "rollup-kernel/kernel/runtime/calls.h"
 #include "rollup-kernel/kernel/runtime/fault.h"
 #include "rollup-kernel/kernel/runtime/journal.h"
@@ -12,6 +14,9 @@
 #include "rollup-kernel/kernel/runtime/timers.h"
 #include "rollup-kernel/kernel/tables/bulk.h"
 #include "rollup-kernel/kernel/withdrawals.h"
+
+/* DSN's contracts refuse such a deposit. */
+#define NO_REFUND "no refund: the refund address is the bridge, or no account or contract"
 
 /* If `init` fails, every callback traps with its text. The sandbox knows only that of a trap. */
 static void keep_failure_of_init(struct bytes reason)
@@ -112,7 +117,11 @@ static void refund_deposit(struct funds funds)
     const uint64_t fee = !funds.is_token && funds.amount > surcharge ? surcharge : 0;
 
     funds.amount -= fee;
-    if (!withdrawals_add(dsn_refund_address(), &funds)) return;
+    if (!withdrawals_add(dsn_refund_address(), &funds)) {
+        bridge_keep_fault();
+        report_add(OUTCOME_DEBUG, text_view(NO_REFUND), NO_KEY);
+        return;
+    }
     spent_add_fee(fee);
     report_outcome()->fee = fee;
 }
@@ -167,8 +176,7 @@ struct outcome *runtime_apply(const struct runtime_item *item)
     signed_call_begin(item->data);
     outbox_item_source = item->context.source;
     timers_begin_item(item->context.preblock);
-    if (item->kind != OUTCOME_DEPOSIT && item->kind != OUTCOME_FORCED)
-        withdrawals_clear_refund_address();
+    if (item->kind != OUTCOME_DEPOSIT && item->kind != OUTCOME_FORCED) receivers_end_item();
     bulk_allow(item->migration != NULL);
     if (item->migration != NULL)
         run(item, (struct callback){.kind = CALLBACK_MIGRATE, .migration = item->migration});

@@ -1,6 +1,7 @@
 /* Goal: each rule of docs/spec/governance.md holds at its edge. Method: one story for each, where test_quorum.c has random ones. */
 #include <stdio.h>
 
+#include "tests/kernel/bridge_model.h"
 #include "tests/kernel/native.h"
 #include "tests/kernel/trap.h"
 #include "tests/kernel/upgrades/tezos.h"
@@ -196,6 +197,32 @@ static void settings_wait_for_the_payment_too(void **unused)
     tezos.is_stalled = false;
     pass_days(50);
     assert_false(has("/settings/next"));
+    end();
+}
+
+/* The refund to a tz5 account is sent again whenever it expires. No length of time proves that L1 has cemented it. */
+static void a_receiver_that_l1_refuses_blocks_no_kernel_for_ever(void **unused)
+{
+    struct blob failing = {0};
+
+    (void)unused;
+    begin_with_funds(governed);
+    blob_add(&failing, "\5\10\5\5\7\7\12\0\0\0\26", 11);
+    blob_add(&failing, (uint8_t[22]){0, 4, 9}, 22);
+    blob_add(&failing, "\7\7\12\0\0\0\2no", 9);
+    bridge_model_ticket(&failing, 5);
+    from_bridge(&failing);
+    govern_kernel(NEXT_LAYOUT);
+    level();
+    pass_days(120);
+    assert_true(tezos.withdrawals[1].is_refused && !is_ripe());
+    force(VAULT_EXIT, 1);
+    while (!tezos.withdrawals[2].is_paid)
+        pass_days(1);
+    pass_days(24);
+    assert_false(is_ripe());
+    pass_days(3);
+    assert_true(is_ripe());
     end();
 }
 
@@ -500,6 +527,7 @@ int run_governance_tests(void)
         cmocka_unit_test(replacements_delay_no_exit_and_cancel_the_kernel),
         cmocka_unit_test(a_deposit_shows_a_bridge_without_acknowledgements),
         cmocka_unit_test(settings_wait_for_the_payment_too),
+        cmocka_unit_test(a_receiver_that_l1_refuses_blocks_no_kernel_for_ever),
         cmocka_unit_test(wrong_decisions_change_nothing),
         cmocka_unit_test(only_a_passed_trial_adopts_and_it_ends_what_the_quorum_began),
         cmocka_unit_test(a_former_governance_replaces_no_committee),

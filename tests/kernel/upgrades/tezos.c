@@ -29,8 +29,10 @@ void tezos_take_outbox(void)
     while (tezos.sent < number_at("/withdrawals")) {
         assert_true(++tezos.sent <= TEZOS_WITHDRAWALS_MAX);
         assert_true(withdrawal_record_decode(&record, read_withdrawal(tezos.sent, "")));
-        tezos.withdrawals[tezos.sent] = (struct tezos_withdrawal){
-            .user = record.to.bytes[2], .mutez = (uint64_t)record.funds.amount};
+        tezos.withdrawals[tezos.sent] =
+            (struct tezos_withdrawal){.user = record.to.bytes[2],
+                                      .mutez = (uint64_t)record.funds.amount,
+                                      .is_refused = record.to.bytes[1] != 0};
     }
     for (uint64_t first = 1; first <= tezos.sent; first += message.count) {
         int64_t *copies = tezos.withdrawals[first].copies;
@@ -93,7 +95,7 @@ void tezos_act(uint64_t *random, int64_t now)
         if (!tezos.acknowledges) {
             if (now >= message->copies[0] + CEMENTING + (acts ? 0 : 10 * DAY)) pay(first);
         } else if (is_executable(message->copies)) {
-            if (acts) pay(first);
+            if (acts && !message->is_refused) pay(first);
         } else if (acts) {
             ask_again(first);
         }

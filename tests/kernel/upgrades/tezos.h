@@ -21,6 +21,7 @@ extern struct tezos {
         uint8_t user;
         uint64_t mutez;
         bool is_paid;
+        bool is_refused; /* L1 does not have the kind of its receiver */
 
         /* Of the first one in a message. */
         uint32_t count;

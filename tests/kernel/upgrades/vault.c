@@ -61,6 +61,7 @@ static void deposit(struct bytes to, uint64_t mutez, const struct application_co
     const uint8_t user = to.data[0];
     struct account account;
 
+    dsn_require(to.len == 1, "expected a user");
     see(context->preblock);
     (void)table_get(&accounts, &user, &account);
     account.mutez += mutez;
