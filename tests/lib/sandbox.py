@@ -2,6 +2,7 @@
 
 import json
 import os
+import re
 import shutil
 import subprocess
 import sys
@@ -12,9 +13,16 @@ import urllib.request
 from tests.lib.harness import Failure, Process, check, die_with_parent, free_port_base, step, until
 
 PROGRAMS = "octez-node", "octez-client", "octez-baker", "octez-smart-rollup-node", "octez-dal-node"
-PROTOCOL = os.environ.get("OCTEZ_PROTOCOL", "PsUshuai9QapM5TGj1JpuVGkdxz5GykdnEvS6Rh8SUVrARvZLCY")
+PROTOCOL = os.environ.get("OCTEZ_PROTOCOL", "PtUSHuaiA2pg9vB3Lruk6qkuvu55J41qxECxUuNRXj3HDFmykQy")
+NEXT_PROTOCOL = "PtViennaBpBo7SqMhW2PbXBeBDnKS4QyyaBb3pQNkAx86WL8Ezc"
 COMMITMENT_LEVELS = 10
 SLOTS = "8,9"
+# What `--network sandbox` stands for. Only a network that is spelled out can have an upgrade.
+NETWORK = {"genesis": {"timestamp": "2018-06-30T16:07:32Z",
+                       "block": "BLockGenesisGenesisGenesisGenesisGenesisf79b5d1CoW2",
+                       "protocol": "ProtoGenesisGenesisGenesisGenesisGenesisGenesk612im"},
+           "chain_name": "TEZOS", "sandboxed_chain_name": "SANDBOXED_TEZOS", "default_bootstrap_peers": [],
+           "dal_config": {"activated": True, "bootstrap_peers": []}}
 SAPLING = "/usr/share/zcash-params", "/usr/local/share/zcash-params", os.path.expanduser("~/.zcash-params")
 
 
@@ -176,17 +184,47 @@ class Sandbox:
                  "--no-bootstrap-peers", "--private-mode", "--synchronisation-threshold", 0,
                  "--history-mode", self.history,
                  "--net-addr", f"127.0.0.1:{self.port + 1}", "--rpc-addr", f"127.0.0.1:{self.port}", *self.node_flags)
-        self.spawn("l1", "octez-node", "run", *data, "--sandbox", genesis, "--singleprocess")
-        self.level()
+        self.start_node()
         self.client("--block", "genesis", "activate", "protocol", PROTOCOL, "with", "fitness", 1, "and", "key",
                     "activator", "and", "parameters", parameters)
         if dal:
             self.start_dal(baker)
-        self.spawn("baker", "octez-baker", "--base-dir", self.wallet, "--endpoint", self.url, "run", "with", "local",
-                   "node", data[1], "baker", "--liquidity-baking-toggle-vote", "pass",
-                   *(["--dal-node", self.dal_url] if dal else ["--without-dal"]))
+        self.start_baker()
         self.wait(lambda: self.level() > 1, "the baker makes a block")
         step(f"L1 is at {self.url}: {self.run('octez-node', '--version')}, {self.block_time} s blocks")
+
+    def start_node(self):
+        self.spawn("l1", "octez-node", "run", "--data-dir", self.directory / "l1", "--sandbox",
+                   self.directory / "genesis.json", "--singleprocess")
+        self.level()
+
+    def start_baker(self):
+        self.spawn("baker", "octez-baker", "--base-dir", self.wallet, "--endpoint", self.url, "run", "with", "local",
+                   "node", self.directory / "l1", "baker", "--liquidity-baking-toggle-vote", "pass",
+                   *(["--dal-node", self.dal_url] if self.dal_url else ["--without-dal"]))
+
+    def schedule_migration(self, levels):
+        """Restarts the node with a user-activated upgrade. Returns the last level of the present protocol."""
+        self.stop(self.process("baker"))
+        last = self.level() + levels
+        self.stop(self.process("l1"))
+        config = json.loads((file := self.directory / "l1/config.json").read_text())
+        config["network"] = NETWORK | {
+            "user_activated_upgrades": [{"level": last, "replacement_protocol": NEXT_PROTOCOL}]}
+        file.write_text(json.dumps(config))
+        self.start_node()
+        self.start_baker()
+        return last
+
+    def new_tza_account(self, alias, tez):
+        """An account with a keyring, which protocol 027 adds. Returns its address."""
+        self.client("gen", "keys", f"{alias}-default")
+        self.client("gen", "keys", f"{alias}-rescue", "--sig", "slhdsa")
+        keys = f"default={alias}-default", f"rescue_key={alias}-rescue", "--salt", "00" * 32
+        address = re.search(r"tza\w{33}", self.client("compute", "tza", "address", "from", "keys", *keys))[0]
+        self.client("--wait", 1, "transfer", tez, "from", "user", "to", address, "--burn-cap", 1)
+        self.client("--wait", 1, "init", "tza", "account", alias, "with", "keys", *keys, "--burn-cap", 2)
+        return address
 
     def start_dal(self, baker):
         self.dal_url, p2p = local(self.port + 2), f"127.0.0.1:{self.port + 3}"
