@@ -6,7 +6,7 @@
 #include "common/format/governance.h"
 #include "common/format/seat_terms.h"
 #include "common/format/upgrade_records.h"
-#include "common/wallet/address.h"
+#include "common/wallet/wallet.h"
 #include "common/wrapped/wrapped.h"
 #include "rollup-kernel/host/compat/first_layout.h"
 #include "rollup-kernel/host/embedded.h"

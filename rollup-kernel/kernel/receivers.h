@@ -5,7 +5,7 @@
 #ifndef KERNEL_RECEIVERS_H
 #define KERNEL_RECEIVERS_H
 
-#include "common/wallet/address.h"
+#include "common/wallet/wallet.h"
 
 /* The group of tz1 to tz4 and KT1, which every Tezos network has. */
 #define RECEIVERS_COMMON 0u
