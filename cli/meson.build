@@ -72,6 +72,7 @@ dsn_sources = files(
   'committee/link_check.c',
   'committee/machine.c',
   'committee/petition.c',
+  'committee/protocol_check.c',
   'committee/quota_check.c',
   'committee/quota_flag.c',
   'committee/roll_call.c',

@@ -327,21 +327,20 @@ groups:
           summary: "{{ $labels.instance }} refuses all submissions: its daily fee budget is spent."
           runbook: docs/operate/runbook.md#feebudgetspent
 
-  # The thresholds in levels are for mainnet's commitment period and challenge window.
   - name: commitments
     rules:
       - alert: CommitmentNotPublished
         expr: >-
-          dsn_sequencer_published_age_levels > 600
+          dsn_sequencer_published_age_levels > 4 * dsn_sequencer_commitment_period_levels
           or (max by (network) (dsn_sequencer_published_age_levels) < 0 and max by (network) (dsn_sequencer_rollup_up) == 1)
         for: 30m
         labels: {severity: page}
         annotations:
-          summary: "A staker has published no commitment for an hour, or no sequencer watches a staker."
+          summary: "A staker has published no commitment for four periods, or no sequencer watches a staker."
           runbook: docs/operate/runbook.md#commitmentnotpublished
 
       - alert: CommitmentNotCemented
-        expr: dsn_sequencer_cemented_age_levels > 201600 + 3600
+        expr: dsn_sequencer_cemented_age_levels > dsn_sequencer_challenge_window_levels + 3600
         for: 10m
         labels: {severity: page}
         annotations:
@@ -375,3 +374,23 @@ groups:
         annotations:
           summary: "The rollup's governance replaces its committee in {{ $value }} levels."
           runbook: docs/operate/runbook.md#committeereplacementpending
+
+  - name: protocol
+    rules:
+      - alert: ProtocolChangePending
+        expr: >-
+          dsn_sequencer_protocol_upgrades_needed > 0
+          or (max by (network) (dsn_sequencer_protocol_upgrades_needed) < 0 and max by (network) (dsn_sequencer_rollup_up) == 1)
+        for: 30m
+        labels: {severity: ticket}
+        annotations:
+          summary: "A new protocol of Tezos needs an upgrade, or no sequencer can tell whether one is coming."
+          runbook: docs/operate/runbook.md#protocolchangepending
+
+      - alert: ProtocolChangeImminent
+        expr: dsn_sequencer_protocol_pending_seconds < 3 * 86400 and dsn_sequencer_protocol_upgrades_needed > 0
+        for: 10m
+        labels: {severity: page}
+        annotations:
+          summary: "A new protocol of Tezos begins in {{ $value | humanizeDuration }}, and {{ $labels.instance }} is not ready."
+          runbook: docs/operate/runbook.md#protocolchangeimminent

@@ -69,6 +69,7 @@ void backpressure_note_preblock(struct backpressure *backpressure,
 void backpressure_note_state(struct backpressure *backpressure,
                              const struct rollup_state *state,
                              struct tezos_slots slots,
+                             struct tezos_inbox inbox,
                              double fees_tez)
 {
     struct pressure_head head = {
@@ -77,8 +78,7 @@ void backpressure_note_state(struct backpressure *backpressure,
     if (backpressure == NULL) return;
     pressure_take_settings(&head, &state->settings);
     pressure_take_wrapper(&head, state->is_wrapped, state->cursor);
-    head.slot_bytes = slots.capacity;
-    if (head.mode == CONFIG_MODE_DAL && slots.capacity == 0) head.mode = CONFIG_MODE_INBOX;
+    pressure_take_constants(&head, slots, inbox);
     backpressure->counted = u64_max(backpressure->counted, state->applied);
     pressure_note_head(backpressure->pressure, &head, clock_now_us());
     pressure_note_posted(backpressure->pressure, (uint64_t)(fees_tez * 1e6), clock_now_us());

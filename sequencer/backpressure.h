@@ -31,6 +31,7 @@ void backpressure_note_preblock(struct backpressure *backpressure,
 void backpressure_note_state(struct backpressure *backpressure,
                              const struct rollup_state *state,
                              struct tezos_slots slots,
+                             struct tezos_inbox inbox,
                              double fees_tez);
 
 /* All zeros unless the kernel is wrapped. */

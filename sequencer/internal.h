@@ -12,6 +12,7 @@ struct sequencer {
     struct rollup_view rollup;
     struct rollup_monitor *monitor;
     struct rollup_constants *constants;
+    struct rollup_protocol *protocol;
     struct backpressure *backpressure;
     struct chain *chain;
     struct posting *posting;

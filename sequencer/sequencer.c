@@ -47,7 +47,8 @@ static void on_unconnected(void *context, const json_t *json, const char *failur
     if (sequencer->rollup.stopped) return;
     sequencer->rollup.has_state = true;
     backpressure_note_state(sequencer->backpressure, &sequencer->rollup.state,
-                            sequencer->rollup.slots, posting_figures(sequencer->posting).fees_tez);
+                            sequencer->rollup.slots, sequencer->rollup.inbox,
+                            posting_figures(sequencer->posting).fees_tez);
     posting_take_head(sequencer->posting, json);
     ahead_take_head(sequencer->ahead);
     posting_read_progress(sequencer->posting);
@@ -281,6 +282,7 @@ static void on_head(void *context, int32_t level, const char *hash)
     measure_level(sequencer, level, clock_now_us());
     sequencer->rollup.head_level = level;
     memcpy(sequencer->head_hash, hash, strlen(hash) + 1);
+    rollup_protocol_take_head(sequencer->protocol);
     sequencer->head_waits = true;
     if (!sequencer->reading) read_next_head(sequencer);
 }
@@ -409,6 +411,10 @@ struct sequencer *sequencer_open(struct event_base *base, const struct sequencer
                                              sequencer->rollup.prefix, &sequencer->rollup.health);
     sequencer->constants =
         rollup_constants_open(base, &sequencer->rollup, &options->l1_node, options->l1_node_tls);
+    sequencer->protocol = rollup_protocol_open(
+        (struct tezos_client){
+            .base = base, .address = options->l1_node, .tls = options->l1_node_tls},
+        (struct tezos_client){.base = base, .address = rollup.node, .tls = rollup.node_tls});
     open_modules(sequencer);
     return sequencer;
 }
@@ -421,6 +427,7 @@ void sequencer_close(struct sequencer *sequencer)
     rollup_client_close(sequencer->rollup.client);
     rollup_monitor_close(sequencer->monitor);
     rollup_constants_close(sequencer->constants);
+    rollup_protocol_close(sequencer->protocol);
     posting_close(sequencer->posting);
     ahead_close(sequencer->ahead);
     wakeups_close(sequencer->wakeups);

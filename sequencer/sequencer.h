@@ -35,7 +35,7 @@ struct sequencer_options {
     struct address publisher; /* of slots */
     const char *publisher_path;
     const struct tls_roots *publisher_tls;
-    struct address l1_node; /* for Tezos' constants; port 0: none */
+    struct address l1_node; /* for Tezos' constants and protocols; port 0: none */
     const struct tls_roots *l1_node_tls;
     struct config_list
         kernel_state; /* of a kernel that is not ours: paths, the prefix of ours first */
@@ -166,6 +166,7 @@ struct sequencer_status {
     struct rollup_health health;
     struct rollup_monitor_figures monitor;
     struct rollup_constants_figures constants;
+    struct rollup_protocol_figures protocol;
 };
 void sequencer_get_status(struct sequencer *sequencer, struct sequencer_status *ret_status);
 

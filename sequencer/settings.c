@@ -39,14 +39,14 @@ static const struct config_field fields[] = {
     {"sequencers", CONFIG_U32, FIELD(sequencers), "1", 1, 1000, NULL,
      "number of sequencers that take turns posting, for 20 L1 levels each", 0},
     {"batching_keys", CONFIG_U32, FIELD(batching_keys), "1", 1, 16, NULL,
-     "number of the rollup node's batching keys; each posts one 32 KiB operation per L1 level", 0},
+     "number of the rollup node's batching keys; each posts one operation per L1 level", 0},
     {"backlog_levels", CONFIG_U32, FIELD(backlog_levels), PRESSURE_LEVELS_DEFAULT, 0,
      PRESSURE_LEVELS_MAX, NULL, PRESSURE_LEVELS_HELP, 0},
     {"daily_fee_budget", CONFIG_U32, FIELD(budget_tez), "0", 0, UINT32_MAX, NULL,
      PRESSURE_BUDGET_HELP, 0},
     {"l1_node_url", CONFIG_STRING, FIELD(l1_node_url), "", 0, 0, NULL,
-     "octez-node to ask for Tezos' constants and the balances of --fee-accounts; empty: none, "
-     "or " L1_NODE_URL_LOCAL " with --fee-accounts",
+     "octez-node to ask for Tezos' constants, coming protocols and the balances of --fee-accounts; "
+     "empty: none, or " L1_NODE_URL_LOCAL " with --fee-accounts",
      0},
     {"fee_accounts", CONFIG_LIST, FIELD(fee_accounts), "", 0, 0, NULL,
      "L1 accounts (tz1...) that pay the fees, to monitor their balances; empty: none", 0},

@@ -135,7 +135,9 @@ static void measure_backlog(const struct sequencer *sequencer, struct sequencer_
     const struct config_settings *settings = &sequencer->rollup.state.settings;
     const uint64_t per_preblock = chain_figures(sequencer->chain).bytes_per_preblock;
     const uint64_t next = u64_max(status->posting.poster.next, status->applied + 1);
-    uint64_t per_level = (uint64_t)sequencer->options.batching_keys * INBOX_OPERATION_BYTES_MAX;
+    const struct tezos_inbox inbox =
+        tezos_inbox_for_keys(sequencer->rollup.inbox, sequencer->options.batching_keys);
+    uint64_t per_level = (uint64_t)inbox.operations * inbox.operation_bytes;
 
     status->inbox_bytes_per_second = (double)per_level / status->level_seconds;
     status->backlog_bytes = status->posting.poster.left_bytes;
@@ -180,10 +182,14 @@ void sequencer_get_status(struct sequencer *sequencer, struct sequencer_status *
         .health = sequencer->rollup.health,
         .monitor = rollup_monitor_figures(sequencer->monitor, sequencer->rollup.head_level),
         .constants = rollup_constants_figures(sequencer->constants),
+        .protocol = rollup_protocol_figures(sequencer->protocol),
     };
 
     memcpy(status.checks, sequencer->checks, sizeof status.checks);
-    if (status.constants.is_other_chain) status.balance_tez = -1;
+    if (status.constants.is_other_chain) {
+        status.balance_tez = -1;
+        status.protocol = (struct rollup_protocol_figures){-1, -1, -1};
+    }
     status.lag = status.tip - status.applied;
     measure_backlog(sequencer, &status);
     status.unready = sequencer_unready(&sequencer->rollup, &status);

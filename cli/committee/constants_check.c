@@ -72,7 +72,12 @@ static bool ask_l1(struct tezos_constants *constants,
         (void)error_line_set(&inquiry->error, OK, "%s: the answer has no constants of Tezos",
                              l1->flag);
     json_decref(json);
-    return is_read;
+    if (!is_read) return false;
+    (void)snprintf(path, sizeof path, TEZOS_METADATA_PATH, inquiry->block);
+    json = ask(l1, path, NULL, &inquiry->error);
+    (void)tezos_constants_read_metadata(constants, json);
+    json_decref(json);
+    return true;
 }
 
 static void add(struct constants_findings *findings,

@@ -2,6 +2,7 @@
 #include "cli/committee/constants_check.h"
 #include "cli/committee/doctor.h"
 #include "cli/committee/for_sale.h"
+#include "cli/committee/protocol_check.h"
 #include "cli/committee/rollup_check.h"
 #include "common/config/fields.h"
 
@@ -11,6 +12,14 @@ static void report(struct doctor *doctor, const char *what, const struct rollup_
         good(what, "%s", finding->line.text);
     else
         wrong(doctor, what, finding->remedy, "%s", finding->line.text);
+}
+
+static void report_protocol(void *doctor, const struct rollup_finding *finding, bool is_note)
+{
+    if (is_note)
+        note("protocol", "%s", finding->line.text);
+    else
+        report(doctor, "protocol", finding);
 }
 
 static void check_bridge(struct doctor *doctor, const struct rollup_case *rollup)
@@ -32,6 +41,7 @@ static void check_bridge(struct doctor *doctor, const struct rollup_case *rollup
 }
 
 static void check_rollup(struct doctor *doctor,
+                         struct protocol_case *protocol,
                          namespace_t ns,
                          const struct address *node,
                          struct bytes prefix,
@@ -51,6 +61,7 @@ static void check_rollup(struct doctor *doctor,
     const struct rollup_finding finding = rollup_check(&rollup);
     struct constants_findings constants;
 
+    if (node->port != 0) rollup_case_url(protocol->nodes[protocol->nodes_count++], &rollup);
     report(doctor, "rollup", &finding);
     check_bridge(doctor, &rollup);
     constants_check(&constants, &rollup, doctor->settings.l1_node_url, doctor->settings.tls_ca);
@@ -59,7 +70,7 @@ static void check_rollup(struct doctor *doctor,
 }
 
 /* Three flags name the rollup nodes of namespace 0. Each different URL is asked once. */
-static void check_first_namespace(struct doctor *doctor)
+static void check_first_namespace(struct doctor *doctor, struct protocol_case *protocol)
 {
     const struct doctor_settings *settings = &doctor->settings;
     const char *log = settings->bridge_log, *slash = strrchr(log, '/');
@@ -79,29 +90,37 @@ static void check_first_namespace(struct doctor *doctor)
         if (first < i || urls[i][0] == '\0') continue;
         is_named = true;
         if (address_read_flag(&node, &tls, flags[u64_min(i, 2)], urls[i], &error) == OK)
-            check_rollup(doctor, 0, &node, prefix, i >= 2); /* retention also tries the root */
+            check_rollup(doctor, protocol, 0, &node, prefix,
+                         i >= 2); /* retention also tries the root */
         else
             wrong(doctor, "rollup", "correct the setting", "%s", error.text);
     }
-    if (!is_named) check_rollup(doctor, 0, &node, prefix, false);
+    if (!is_named) check_rollup(doctor, protocol, 0, &node, prefix, false);
 }
 
 void doctor_check_rollups(struct doctor *doctor)
 {
     struct address nodes[NAMESPACES_MAX] = {0};
+    struct protocol_case protocol = {.l1_url = doctor->settings.l1_node_url,
+                                     .tls_ca = doctor->settings.tls_ca,
+                                     .timeout_us = doctor->settings.timeout,
+                                     .report = report_protocol,
+                                     .context = doctor};
     struct error_line error;
 
-    check_first_namespace(doctor);
+    check_first_namespace(doctor, &protocol);
     if (config_read_rollup_nodes(nodes, &doctor->settings.namespace_rollups, &error) != OK) {
         wrong(doctor, "rollup", "correct the setting", "%s", error.text);
         return;
     }
     for (namespace_t ns = 1; ns < NAMESPACES_MAX; ns++) {
         if (ns <= doctor->network.newest.last_namespace)
-            check_rollup(doctor, ns, &nodes[ns], (struct bytes){(const uint8_t *)"", 0}, false);
+            check_rollup(doctor, &protocol, ns, &nodes[ns], (struct bytes){(const uint8_t *)"", 0},
+                         false);
         else if (nodes[ns].port != 0)
             wrong(doctor, "rollup", "a quorum adds it with dsn committee next --namespaces",
                   "namespace %u: a rollup node is named, but the committee has no such namespace",
                   ns);
     }
+    protocol_check(&protocol);
 }

@@ -63,8 +63,8 @@ static const struct config_field fields[] = {
     {"namespace_rollups", CONFIG_LIST, FIELD(namespace_rollups), "", 0, 0, NULL,
      "same as the flag of dsn-node", 0},
     {"l1_node_url", CONFIG_STRING, FIELD(l1_node_url), "", 0, 0, NULL,
-     "octez-node to ask for Tezos' constants and the bridge's origination; empty: check only the "
-     "constants that a rollup node shows",
+     "octez-node to ask for Tezos' constants, coming protocols and the bridge's origination; "
+     "empty: check only the constants that a rollup node shows",
      0},
     {"timeout", CONFIG_DURATION, FIELD(timeout), "3s", 1000, 60000000, NULL,
      "how long to wait for a member or a rollup node", 0},

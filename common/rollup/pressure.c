@@ -5,8 +5,6 @@
 #include <stdlib.h>
 
 /* Nominal capacity of a level. L1 does not bound mode reveal: its figure is the budget of one kernel run. */
-#define KEY_BYTES           32607u
-#define SLOT_BYTES          380832u
 #define SLOTS_PER_PUBLISHER 5u
 #define REVEAL_BYTES        (8u << 20)
 
@@ -25,7 +23,7 @@
 /* In mode dal, a level with no more traffic than this goes through the inbox. */
 #define DAL_INBOX_BYTES_MAX 2048u
 
-/* DAL attestation adds this latency, however small the backlog is. */
+/* DAL attestation adds at least this latency, however small the backlog is. */
 #define DAL_LAG_LEVELS 8u
 
 /* Readiness. A largest transaction takes LATE_LEVELS through one key. Waits below LATE_US_MIN never count, because a local L1 may
@@ -125,6 +123,15 @@ void pressure_take_settings(struct pressure_head *head, const struct config_sett
     head->dal_slots = (uint32_t)u64_min(indexes, settings->publishers_count * SLOTS_PER_PUBLISHER);
 }
 
+void pressure_take_constants(struct pressure_head *head,
+                             struct tezos_slots slots,
+                             struct tezos_inbox inbox)
+{
+    head->slots = slots;
+    head->inbox = inbox;
+    if (head->mode == CONFIG_MODE_DAL && slots.capacity == 0) head->mode = CONFIG_MODE_INBOX;
+}
+
 void pressure_take_wrapper(struct pressure_head *head, bool is_wrapped, const uint8_t *cursor)
 {
     struct reader reader = reader_make(cursor, sizeof(uint64_t));
@@ -141,7 +148,7 @@ static uint64_t posted_bytes(const struct pressure *pressure, struct total total
 
 static uint64_t slot_bytes(const struct pressure *pressure)
 {
-    return pressure->head.slot_bytes > 0 ? pressure->head.slot_bytes : SLOT_BYTES;
+    return pressure->head.slots.capacity > 0 ? pressure->head.slots.capacity : TEZOS_SLOT_BYTES;
 }
 
 static uint64_t divide_up(uint64_t value, uint64_t unit)
@@ -154,8 +161,8 @@ static uint64_t divide_up(uint64_t value, uint64_t unit)
 uint64_t pressure_nominal_bytes(enum config_mode mode, uint32_t accounts)
 {
     if (mode == CONFIG_MODE_REVEAL) return REVEAL_BYTES;
-    return (uint64_t)accounts *
-           (mode == CONFIG_MODE_DAL ? SLOTS_PER_PUBLISHER * SLOT_BYTES : KEY_BYTES);
+    return (uint64_t)accounts * (mode == CONFIG_MODE_DAL ? SLOTS_PER_PUBLISHER * TEZOS_SLOT_BYTES
+                                                         : INBOX_OPERATION_BYTES_MAX);
 }
 
 /* The least traffic makes a sequencer post a certificate in each level. */
@@ -167,10 +174,11 @@ uint64_t pressure_daily_mutez_max(enum config_mode mode, uint64_t bytes, uint32_
 
     if (mode == CONFIG_MODE_DAL) {
         inbox_bytes = u64_min(bytes, levels * DAL_INBOX_BYTES_MAX);
-        slots = u64_min(levels, bytes / DAL_INBOX_BYTES_MAX) + bytes / SLOT_BYTES;
+        slots = u64_min(levels, bytes / DAL_INBOX_BYTES_MAX) + bytes / TEZOS_SLOT_BYTES;
     }
-    return levels * certificate + (levels + inbox_bytes / KEY_BYTES) * OPERATION_MUTEZ +
-           inbox_bytes + inbox_bytes / FRAMING_DIVISOR + slots * SLOT_MUTEZ;
+    return levels * certificate +
+           (levels + inbox_bytes / INBOX_OPERATION_BYTES_MAX) * OPERATION_MUTEZ + inbox_bytes +
+           inbox_bytes / FRAMING_DIVISOR + slots * SLOT_MUTEZ;
 }
 
 static struct fees *current_fees(struct pressure *pressure, uint64_t now_us)
@@ -314,7 +322,9 @@ static uint64_t level_us(const struct pressure *pressure)
 static uint64_t level_bytes(const struct pressure *pressure)
 {
     const struct pressure_head *head = &pressure->head;
-    uint64_t bytes = u64_max(pressure->options.batching_keys, 1) * KEY_BYTES;
+    const struct tezos_inbox inbox =
+        tezos_inbox_for_keys(head->inbox, pressure->options.batching_keys);
+    uint64_t bytes = (uint64_t)inbox.operations * inbox.operation_bytes;
 
     if (head->mode == CONFIG_MODE_REVEAL) bytes = REVEAL_BYTES;
     if (head->mode == CONFIG_MODE_DAL) bytes = u64_max(head->dal_slots, 1) * slot_bytes(pressure);
@@ -330,7 +340,9 @@ static uint64_t level_bytes(const struct pressure *pressure)
 
 static uint64_t lag_levels(const struct pressure *pressure)
 {
-    return pressure->head.mode == CONFIG_MODE_DAL ? DAL_LAG_LEVELS : 0;
+    const struct pressure_head *head = &pressure->head;
+
+    return head->mode == CONFIG_MODE_DAL ? u64_max(DAL_LAG_LEVELS, head->slots.lag) : 0;
 }
 
 /* A guest that is behind has used a whole level, so waiting longer would only let the backlog grow. Without that sign the cause
@@ -457,7 +469,7 @@ static struct pressure_verdict take_turns(const struct pressure_view *view,
                                           const struct pressure_request *request)
 {
     const uint64_t free_bytes = u64_minus(view->limit_bytes, view->backlog_bytes);
-    const uint64_t share = u64_max(free_bytes / 3, KEY_BYTES) / request->members;
+    const uint64_t share = u64_max(free_bytes / 3, INBOX_OPERATION_BYTES_MAX) / request->members;
     const uint64_t bytes = request->unordered_bytes + request->bytes;
     const uint64_t cycle_ms = (uint64_t)request->members * TURN_MS;
     const uint64_t phase_ms = (request->wall_ms + cycle_ms - request->self * TURN_MS) % cycle_ms;

@@ -17,7 +17,7 @@
 #ifndef COMMON_ROLLUP_PRESSURE_H
 #define COMMON_ROLLUP_PRESSURE_H
 
-#include "common/format/format.h"
+#include "common/tezos/tezos.h"
 
 /* Defaults and help of the flags that both programs have. */
 #define PRESSURE_LEVELS_DEFAULT "14"
@@ -46,8 +46,9 @@ struct pressure_head {
     uint64_t applied; /* /index */
     uint8_t format;   /* /format; 0 if absent */
     enum config_mode mode;
-    uint32_t dal_slots;  /* that the publishers can fill in a level */
-    uint32_t slot_bytes; /* that each of them takes; 0: as in protocol 025 */
+    uint32_t dal_slots;       /* that the publishers can fill in a level */
+    struct tezos_slots slots; /* zeros in these two stand for what is assumed */
+    struct tezos_inbox inbox;
     bool is_wrapped;
     bool is_guest_behind; /* it has not finished what the wrapper has queued */
 };
@@ -55,10 +56,17 @@ struct pressure_head {
 /* Sets `mode` and `dal_slots`. */
 void pressure_take_settings(struct pressure_head *head, const struct config_settings *settings);
 
+/* After that: sets `slots` and `inbox`. Without usable slots, sequencers post through the inbox. */
+void pressure_take_constants(struct pressure_head *head,
+                             struct tezos_slots slots,
+                             struct tezos_inbox inbox);
+
 /* Sets `is_wrapped` and `is_guest_behind`, after `applied`. `cursor` is /state/cursor, or zeros. */
 void pressure_take_wrapper(struct pressure_head *head, bool is_wrapped, const uint8_t *cursor);
 
 /* ---- planning -------------------------------------------------------------------------------- */
+
+/* Plans use the assumed constants, because a sequencer without an L1 node posts no more than those allow. */
 
 #define PRESSURE_LEVELS_A_DAY 14400u
 

@@ -9,13 +9,23 @@
 
 struct constant {
     const char *name;   /* in L1's answer, unless it is derived */
-    uint64_t assumed;   /* mainnet's, in protocol 025 */
+    uint64_t assumed;   /* mainnet's, in protocol 026 */
     const char *object; /* that it is in; NULL: the top */
     bool is_for_dal;
     bool is_derived;
 };
 
 #define DAL "dal_parametric", .is_for_dal = true
+
+/* Octez' batcher leaves this much of an operation for its branch, source, signature and numbers (batcher_constants.ml). */
+#define OPERATION_OVERHEAD 161u
+#define OPERATION_BYTES    (INBOX_OPERATION_BYTES_MAX + OPERATION_OVERHEAD)
+
+/* A sequencer plans with no larger operation, so that a request to the batcher stays small. */
+#define OPERATION_BYTES_MAX (256u * 1024u)
+
+/* Of a block's lists of operations. */
+#define MANAGER_PASS 3u
 
 static const struct constant table[TEZOS_CONSTANTS] = {
     [TEZOS_MESSAGE_SIZE] = {.name = "smart_rollup_message_size_limit", INBOX_MESSAGE_BYTES_MAX + 1},
@@ -32,7 +42,10 @@ static const struct constant table[TEZOS_CONSTANTS] = {
                              241920,
                              "smart_rollup_reveal_activation_level",
                              .is_for_dal = true},
-    [TEZOS_OPERATION_SIZE] = {.name = "max_operation_data_length", 32768},
+    [TEZOS_OPERATION_SIZE] = {.name = "max_operation_data_length", OPERATION_BYTES},
+    [TEZOS_BLOCK_SIZE] = {.name = "max_size of manager operations",
+                          INBOX_LEVEL_BYTES_MAX,
+                          .is_derived = true},
     [TEZOS_OPERATION_GAS] = {.name = "hard_gas_limit_per_operation", 1040000},
     [TEZOS_BLOCK_TIME] = {.name = "minimal_block_delay", 6},
     [TEZOS_OUTBOX_MESSAGES] = {.name = "smart_rollup_max_outbox_messages_per_level", 100},
@@ -75,7 +88,7 @@ struct rule {
 /* The kernel's SLOT_AGE_MAX: it forgets a slot so many levels after the publication. */
 #define SLOT_LEVELS_MAX 120u
 
-/* The lag that backpressure and the turns of publishers allow for. */
+/* The lag that backpressure allows for without an L1 node. */
 #define USUAL_LAG_MAX 8u
 
 static const struct rule rules[] = {
@@ -96,17 +109,19 @@ static const struct rule rules[] = {
      "give the rollup lower slot indexes (dsn settings)"},
     {TEZOS_ATTESTATION_LAG, ALWAYS, 0, SLOT_LEVELS_MAX, TEZOS_NO_SLOTS, BY_INBOX, TO_INBOX},
     {TEZOS_ATTESTATION_LAG, ALWAYS, 0, USUAL_LAG_MAX, TEZOS_WARNING,
-     "sequencers wait longer for a slot, which counts as backlog, so submissions are refused "
-     "sooner",
-     "raise --backlog-levels"},
+     "members without an L1 node count the longer wait for a slot as backlog, and refuse "
+     "submissions sooner",
+     "give the members --l1-node-url, or raise their --backlog-levels"},
     {TEZOS_SLOT_VALIDITY, ALWAYS, SLOT_LEVELS_MAX, ANY, TEZOS_WARNING,
      "sequencers publish a slot again if the kernel has not read it within that many levels",
      "watch the fees"},
-    {TEZOS_OPERATION_SIZE, ALWAYS, 32768, ANY, TEZOS_WARNING,
+    {TEZOS_OPERATION_SIZE, ALWAYS, OPERATION_BYTES, ANY, TEZOS_WARNING,
      "a batching key carries less than sequencers plan for, and a kernel may not fit an "
      "origination",
      "give the rollup node more batching keys than --batching-keys, and originate with an "
      "installer"},
+    {TEZOS_BLOCK_SIZE, ALWAYS, OPERATION_BYTES, ANY, TEZOS_WARNING,
+     "no block takes a full operation of the rollup node's batcher", TO_UPGRADE},
     {TEZOS_OPERATION_GAS, ALWAYS, 1040000, ANY, TEZOS_WARNING,
      "the bridge and bond contracts were not tested with less gas",
      "try a withdrawal on a test network"},
@@ -121,12 +136,9 @@ static const struct rule rules[] = {
     {TEZOS_OUTBOX_LEVELS, ALWAYS, 151200, 151200, TEZOS_WARNING,
      "dsn bridge misjudges when a withdrawal expires",
      "give dsn bridge the value as --outbox-levels"},
-    {TEZOS_COMMITMENT_PERIOD, ALWAYS, 0, 150, TEZOS_WARNING,
-     "the alert CommitmentNotPublished may fire too early", "raise the alert's threshold"},
     {TEZOS_CHALLENGE_WINDOW, ALWAYS, 0, 201600, TEZOS_WARNING,
-     "the alert CommitmentNotCemented fires too early, and a kernel of an earlier release treats "
-     "withdrawals as expired too early",
-     "raise the alert's threshold, and upgrade such a kernel; if the window exceeds two weeks, "
+     "a kernel of an earlier release treats withdrawals as expired too early",
+     "upgrade such a kernel; if the window exceeds two weeks, "
      "upgrade DSN and every kernel"},
     {TEZOS_LOOKAHEAD, ALWAYS, 0, 432000, TEZOS_WARNING,
      "a refutation game may need pages that a feeder has deleted after 30 days",
@@ -248,6 +260,19 @@ bool tezos_constants_read_block(struct tezos_constants *constants, const json_t 
     return true;
 }
 
+bool tezos_constants_read_metadata(struct tezos_constants *constants, const json_t *json)
+{
+    const json_t *passes = json_object_get(json, "max_operation_list_length");
+    uint64_t bytes;
+
+    if (!json_is_array(passes)) return false;
+    if (read_number(&bytes, json_object_get(json_array_get(passes, MANAGER_PASS), "max_size")))
+        report(constants, TEZOS_BLOCK_SIZE, bytes);
+    else
+        constants->origins[TEZOS_BLOCK_SIZE] = TEZOS_UNREADABLE;
+    return true;
+}
+
 bool tezos_constants_read_pvm(struct tezos_constants *constants, const json_t *json)
 {
     static const char prefix[] = "2.0.0-r";
@@ -348,6 +373,25 @@ struct tezos_slots tezos_slots(const struct tezos_constants *constants,
         .count = (uint32_t)u64_min(values[TEZOS_NUMBER_OF_SLOTS], 8 * sizeof rollup->indexes),
         .lag = (uint32_t)values[TEZOS_ATTESTATION_LAG],
     };
+}
+
+struct tezos_inbox tezos_inbox(const struct tezos_constants *constants)
+{
+    const uint64_t bytes = u64_min(
+        u64_max(constants->values[TEZOS_OPERATION_SIZE], OPERATION_BYTES), OPERATION_BYTES_MAX);
+    const uint64_t operations = u64_min(constants->values[TEZOS_BLOCK_SIZE] / bytes, UINT32_MAX);
+
+    return (struct tezos_inbox){.operation_bytes = (uint32_t)bytes - OPERATION_OVERHEAD,
+                                .operations = (uint32_t)u64_max(operations, 1)};
+}
+
+struct tezos_inbox tezos_inbox_for_keys(struct tezos_inbox inbox, uint32_t keys)
+{
+    if (inbox.operations == 0)
+        inbox = (struct tezos_inbox){INBOX_OPERATION_BYTES_MAX,
+                                     INBOX_LEVEL_BYTES_MAX / OPERATION_BYTES};
+    inbox.operations = (uint32_t)u64_min(inbox.operations, u64_max(keys, 1));
+    return inbox;
 }
 
 /* ---- the manual ------------------------------------------------------------------------------ */

@@ -3,6 +3,7 @@
  *   an L1 node's constants ------------+
  *   a rollup node's inbox of a level --+--> struct tezos_constants --+--> tezos_judge: a line for operators
  *   a rollup node's PVM version -------+                             +--> tezos_slots: how to publish slots
+ *   an L1 block's metadata ------------+                             +--> tezos_inbox: how much to post
  *
  * A rollup node has no RPC for the constants. Its inbox states the sizes of DAL slots, in each level in which L1 attests a slot
  * of any publisher. Only an L1 node reports the rest.
@@ -17,13 +18,14 @@
 
 #include "common/format/format.h"
 
-/* Of an L1 node, for a block. The default ACL allows it. */
+/* Of an L1 node, for a block. The default ACL allows them. */
 #define TEZOS_CONSTANTS_PATH "/chains/main/blocks/%s/context/constants"
+#define TEZOS_METADATA_PATH  "/chains/main/blocks/%s/metadata"
 
 /* In the durable storage of every rollup. */
 #define TEZOS_PVM_KEY "/readonly/wasm_version"
 
-/* Protocol 025. A sequencer puts no more into a larger slot, and a kernel reads no more of it. */
+/* Protocol 026. A sequencer puts no more into a larger slot, and a kernel reads no more of it. */
 #define TEZOS_SLOT_BYTES     380832u
 #define TEZOS_SLOT_PAGES     96u
 #define TEZOS_PAGE_BYTES_MAX 4096u
@@ -44,6 +46,7 @@ enum tezos_constant {
     TEZOS_ATTESTATION_LAG,
     TEZOS_SLOT_VALIDITY,
     TEZOS_OPERATION_SIZE,
+    TEZOS_BLOCK_SIZE,
     TEZOS_OPERATION_GAS,
     TEZOS_BLOCK_TIME,
     TEZOS_OUTBOX_MESSAGES,
@@ -74,6 +77,7 @@ struct tezos_constants tezos_constants_assumed(void);
 bool tezos_constants_read_l1(struct tezos_constants *constants, const json_t *json);
 bool tezos_constants_read_block(struct tezos_constants *constants,
                                 const json_t *json); /* /global/block/ID, with its inbox */
+bool tezos_constants_read_metadata(struct tezos_constants *constants, const json_t *json);
 bool tezos_constants_read_pvm(struct tezos_constants *constants, const json_t *json);
 
 /* What a rollup needs. */
@@ -115,6 +119,17 @@ struct tezos_slots {
 
 struct tezos_slots tezos_slots(const struct tezos_constants *constants,
                                const struct tezos_rollup *rollup);
+
+/* What L1's inbox takes. Zeros stand for what is assumed. */
+struct tezos_inbox {
+    uint32_t operation_bytes; /* of messages, with 4 for the length of each */
+    uint32_t operations;      /* so many of those fit a block */
+};
+
+struct tezos_inbox tezos_inbox(const struct tezos_constants *constants);
+
+/* The same for the operations that so many batching keys can send in one level. Never zeros. */
+struct tezos_inbox tezos_inbox_for_keys(struct tezos_inbox inbox, uint32_t keys);
 
 /* The rules, as a table in Markdown for the manual. */
 void tezos_print_rules(FILE *stream);

@@ -2,5 +2,6 @@ common_tezos = static_library('common_tezos',
   'answer.c',
   'constants.c',
   'health.c',
+  'outlook.c',
   'rpc.c',
   include_directories: root, dependencies: [jansson, sodium])

@@ -4,6 +4,7 @@
  *   answer.h   parsers of a rollup node's answers
  *   health.h   the parser of its /health
  *   constants.h   the protocol's constants, and what DSN does when they change
+ *   outlook.h     the protocols that are coming
  *
  * It also brings base58 from common/wallet. */
 #ifndef COMMON_TEZOS_TEZOS_H
@@ -12,6 +13,7 @@
 #include "common/tezos/answer.h"
 #include "common/tezos/constants.h"
 #include "common/tezos/health.h"
+#include "common/tezos/outlook.h"
 #include "common/tezos/rpc.h"
 #include "common/wallet/wallet.h"
 

@@ -54,7 +54,7 @@ struct node_options {
     size_t retain_for_count;
     struct address bridge_node; /* bridge_watch.h */
     const char *bridge_log;
-    struct address l1_node;                      /* for elections; port 0: none */
+    struct address l1_node;                      /* for elections and constants; port 0: none */
     struct address rollup_nodes[NAMESPACES_MAX]; /* rollups.h; port 0: none */
     struct bytes rollup_prefix;                  /* of the kernel's paths in namespace 0 */
     struct pressure_options pressure;

@@ -143,7 +143,7 @@ static const struct config_field fields[] = {
      FIELD(l1_node_url),
      .initial = "",
      .help = "this member's own Tezos node, from which it reads the bonds and candidates of an "
-             "election"},
+             "election, and Tezos' constants"},
     {"backlog_levels", CONFIG_U32, FIELD(pressure.backlog_levels), PRESSURE_LEVELS_DEFAULT, 0,
      PRESSURE_LEVELS_MAX, NULL, PRESSURE_LEVELS_HELP, 0},
     {"daily_fee_budget", CONFIG_U32, FIELD(pressure.budget_tez), "0", 0, UINT32_MAX, NULL,

@@ -242,8 +242,8 @@ static void get_readyz(void *context, struct http_request *request)
 }
 
 /* Every figure once: its metric is dsn_sequencer_NAME, its field in /status is NAME. */
-#define FIGURES_MAX      74u
-#define ROLLUP_FIGURES   18u
+#define FIGURES_MAX      79u
+#define ROLLUP_FIGURES   23u
 #define PROGRESS_FIGURES 22u
 
 /* Backpressure, commitments and announced changes. */
@@ -286,6 +286,15 @@ static size_t collect_rollup_figures(struct metric *ret, const struct sequencer_
          "Levels until the governance replaces the committee; -1: none."},
         {"unmet_constants", "gauge", status->constants.unmet_count,
          "Constants of Tezos with a value that DSN cannot follow."},
+        {"commitment_period_levels", "gauge", (double)status->constants.commitment_period,
+         "Levels between two commitments."},
+        {"challenge_window_levels", "gauge", (double)status->constants.challenge_window,
+         "Levels until a published commitment can be cemented."},
+        {"protocol_pending_levels", "gauge", status->protocol.levels,
+         "Levels until a new protocol of Tezos begins; -1: none is known."},
+        {"protocol_pending_seconds", "gauge", status->protocol.seconds, "The same in seconds."},
+        {"protocol_upgrades_needed", "gauge", status->protocol.upgrades,
+         "How many of DSN, the L1 node and the rollup node are not ready for it; -1: unknown."},
     };
 
     memcpy(ret, figures, sizeof figures);

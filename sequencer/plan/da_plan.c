@@ -26,6 +26,7 @@ struct plan {
     uint64_t last;       /* pre-block that may be posted */
     uint32_t operations; /* that may follow the present one */
     size_t room;         /* in the present one */
+    size_t operation_bytes;
     bool full;
 };
 
@@ -130,7 +131,7 @@ static void add(struct plan *plan, struct da_message message)
         LENGTH_BYTES + (uint32_t)da_plan_write(scratch, plan->window, address, &message);
     if (message.bytes > plan->room && plan->operations > 0) {
         plan->operations--;
-        plan->room = INBOX_OPERATION_BYTES_MAX;
+        plan->room = plan->operation_bytes;
     }
     plan->full |= message.bytes > plan->room || plan->post->count == DA_POST_MESSAGES_MAX;
     if (plan->full) return;
@@ -303,7 +304,7 @@ static struct da_message find_group(const struct plan *plan, uint64_t first)
                 bytes + certificate + (is_alone ? BUNDLE_OVERHEAD + DA_RECORD_HEADER_BYTES_MAX : 0);
 
             if (group.index == 0 && total > room && plan->operations > 0)
-                room = INBOX_OPERATION_BYTES_MAX;
+                room = plan->operation_bytes;
             if (group.index == 0 || total <= room) group.index = index;
         }
         if (!travels_in_bundle(window, index)) bytes += unposted_page_bytes(plan, index);
@@ -376,11 +377,14 @@ static void plan_pages(struct plan *plan, uint64_t index)
 
 void da_plan_make(struct da_post *ret_post,
                   const struct da_window *window,
-                  uint32_t operations,
+                  struct tezos_inbox inbox,
                   uint64_t turn_from)
 {
-    struct plan plan = {
-        .window = window, .post = ret_post, .turn_from = turn_from, .operations = operations};
+    struct plan plan = {.window = window,
+                        .post = ret_post,
+                        .turn_from = turn_from,
+                        .operations = inbox.operations,
+                        .operation_bytes = inbox.operation_bytes};
     uint64_t planned = 0;
 
     ret_post->count = 0;

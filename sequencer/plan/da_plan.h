@@ -9,10 +9,10 @@
 
 #include "sequencer/plan/da_window.h"
 
-/* Plans at most `operations` operations. Before index `turn_from` it plans only routed pre-blocks. */
+/* Plans at most `inbox.operations` operations. Before index `turn_from` it plans only routed pre-blocks. */
 void da_plan_make(struct da_post *ret_post,
                   const struct da_window *window,
-                  uint32_t operations,
+                  struct tezos_inbox inbox,
                   uint64_t turn_from);
 
 /* Writes a planned message into INBOX_MESSAGE_BYTES_MAX bytes, and returns its length. */

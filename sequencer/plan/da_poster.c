@@ -25,6 +25,7 @@ struct flight {
 
 struct da_poster {
     struct da_poster_options options;
+    struct tezos_inbox inbox;
     struct slots slots;
     struct da_window window;
     struct flight flights[FLIGHTS_MAX];
@@ -118,6 +119,11 @@ const struct da_preblock *da_poster_get(const struct da_poster *poster, uint64_t
 void da_poster_set_headers(struct da_poster *poster, enum da_headers headers)
 {
     poster->window.headers = headers;
+}
+
+void da_poster_set_inbox(struct da_poster *poster, struct tezos_inbox inbox)
+{
+    poster->inbox = inbox;
 }
 
 void da_poster_set_inbox_last(struct da_poster *poster, uint64_t last)
@@ -348,7 +354,7 @@ static uint64_t turn_from(const struct da_poster *poster)
 void da_poster_plan(struct da_poster *poster, struct da_post *ret_post)
 {
     const int32_t level = poster->window.head.level;
-    const uint64_t keys = poster->options.batching_keys;
+    struct tezos_inbox inbox = tezos_inbox_for_keys(poster->inbox, poster->options.batching_keys);
 
     ret_post->count = 0;
     ret_post->level = level;
@@ -356,9 +362,10 @@ void da_poster_plan(struct da_poster *poster, struct da_post *ret_post)
     if (level <= poster->posted || poster->flights_count > FLIGHTS_MAX - DA_POST_MESSAGES_MAX)
         return;
     /* Whole operations only: a nearly empty one would occupy a key for a level. */
-    const uint64_t room = u64_minus(2 * keys * INBOX_OPERATION_BYTES_MAX, outstanding(poster));
-    da_plan_make(ret_post, &poster->window,
-                 (uint32_t)u64_min(keys, room / INBOX_OPERATION_BYTES_MAX), turn_from(poster));
+    const uint64_t room =
+        u64_minus(2 * (uint64_t)inbox.operations * inbox.operation_bytes, outstanding(poster));
+    inbox.operations = (uint32_t)u64_min(inbox.operations, room / inbox.operation_bytes);
+    da_plan_make(ret_post, &poster->window, inbox, turn_from(poster));
     for (uint32_t i = 0; i < ret_post->count; i++)
         if (repeats_header(poster, &ret_post->messages[i])) ret_post->drop_duplicate = false;
 }

@@ -3,7 +3,7 @@
  * sequencer that starts anew, or a second one beside it, continues where the rollup is.
  *
  *   - Payload goes together with its headers (da_plan.h).
- *   - There is one POST per level, of at most K operations for K batching keys.
+ *   - There is one POST per level, of at most K operations for K batching keys, or as many as a block takes.
  *   - At most 2 K operations of bytes are outstanding: posted and not shown.
  *   - A message that is not shown 3 levels after posting is asked for. Unknown: posted again. In the batcher's
  *     queue: counts as posted now. Injected, but not included 5 levels after posting: posted again. Included: posted
@@ -17,6 +17,7 @@
 #ifndef SEQUENCER_PLAN_DA_POSTER_H
 #define SEQUENCER_PLAN_DA_POSTER_H
 
+#include "common/tezos/tezos.h"
 #include "sequencer/plan/da_batch.h"
 
 /* Messages of one POST. */
@@ -125,6 +126,9 @@ enum da_headers {
     DA_HEADERS_REVEALED,
 };
 void da_poster_set_headers(struct da_poster *poster, enum da_headers headers);
+
+/* The size of an operation, from the next plan on. At first: the assumed one. */
+void da_poster_set_inbox(struct da_poster *poster, struct tezos_inbox inbox);
 
 /* Sends these pre-blocks through the inbox, whoever has the turn: they are too small for a slot. */
 void da_poster_route(struct da_poster *poster, uint64_t first, uint64_t last);

@@ -8,7 +8,7 @@
 
 #include "sequencer/plan/da_batch.h"
 
-/* The most that is put into a slot, however large L1's are: protocol 025's size. */
+/* The most that is put into a slot, however large L1's are: protocol 026's size. */
 #define DAL_SLOT_CAPACITY 380832u
 
 /* The least in which each slot makes progress, whatever the pre-blocks are. */

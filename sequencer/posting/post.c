@@ -119,6 +119,7 @@ static void inject(struct post *post)
     uint8_t message[INBOX_MESSAGE_BYTES_MAX];
 
     if (!rollup_view_takes_posts(post->rollup) || chain_is_held(post->options.chain)) return;
+    da_poster_set_inbox(post->poster, post->rollup->inbox);
     da_poster_plan(post->poster, &post->plan);
     if (post->plan.count == 0) return;
     json_t *list = json_array();

@@ -5,7 +5,7 @@
 
 #include "common/log.h"
 
-#define L1_ANSWER_BYTES_MAX 262144u /* protocol 025 has about 5 kB */
+#define L1_ANSWER_BYTES_MAX 262144u /* the constants have about 5 kB */
 #define L1_ANSWER_MS_MAX    20000u
 
 /* Failures in a row after which an L1 node counts as down. Behind a balancer, one of them may lack a new block. */
@@ -65,6 +65,7 @@ static void judge(struct rollup_constants *watch)
         note_verdict(watch, i, &verdict);
     }
     watch->view->slots = tezos_slots(&watch->constants, &rollup);
+    watch->view->inbox = tezos_inbox(&watch->constants);
 }
 
 /* A Tezos node that keeps lacking the rollup's blocks follows another chain, or has stopped. */
@@ -80,15 +81,26 @@ static void on_chain_id(void *context, const struct tezos_reply *reply)
              id);
 }
 
+/* That of a cycle's last block may be too long to read. The next block has the same limit. */
+static void on_metadata(void *context, const struct tezos_reply *reply)
+{
+    struct rollup_constants *watch = context;
+
+    if (tezos_constants_read_metadata(&watch->constants, reply->json)) judge(watch);
+}
+
 static void on_l1(void *context, const struct tezos_reply *reply)
 {
     struct rollup_constants *watch = context;
-    char address[ADDRESS_TEXT_BYTES_MAX], status[40];
+    char address[ADDRESS_TEXT_BYTES_MAX], status[40], path[TEZOS_PATH_BYTES];
 
-    if (tezos_constants_read_l1(&watch->constants, reply->json))
+    if (tezos_constants_read_l1(&watch->constants, reply->json)) {
         watch->l1_tries = L1_FAILURES_MAX;
-    else if (watch->l1_tries > 0)
+        (void)snprintf(path, sizeof path, TEZOS_METADATA_PATH, watch->view->state.hash);
+        tezos_get(&watch->l1_call, &watch->l1, path, on_metadata, watch);
+    } else if (watch->l1_tries > 0) {
         watch->l1_tries--;
+    }
     if (watch->l1_tries > 0)
         watch->is_other_chain = false;
     else if (reply->code == 404 && !watch->is_other_chain)
@@ -173,7 +185,11 @@ void rollup_constants_close(struct rollup_constants *watch)
 
 struct rollup_constants_figures rollup_constants_figures(const struct rollup_constants *watch)
 {
-    struct rollup_constants_figures figures = {.is_other_chain = watch->is_other_chain};
+    struct rollup_constants_figures figures = {
+        .is_other_chain = watch->is_other_chain,
+        .commitment_period = watch->constants.values[TEZOS_COMMITMENT_PERIOD],
+        .challenge_window = watch->constants.values[TEZOS_CHALLENGE_WINDOW],
+    };
 
     for (enum tezos_effect effect = TEZOS_NO_POSTS; effect >= TEZOS_WARNING; effect--) {
         for (size_t i = 0; i < TEZOS_CONSTANTS; i++) {

@@ -10,7 +10,7 @@
 
 struct rollup_constants;
 
-/* Keeps `view->slots` up to date. `l1_node` has port 0 if there is none. Never NULL. */
+/* Keeps `view->slots` and `view->inbox` up to date. `l1_node` has port 0 if there is none. Never NULL. */
 struct rollup_constants *rollup_constants_open(struct event_base *base,
                                                struct rollup_view *view,
                                                const struct address *l1_node,
@@ -26,8 +26,10 @@ struct rollup_constants_figures {
     /* The constants that DSN cannot follow, the gravest first: each is a line with its remedy. Valid until the loop goes on. */
     const char *unmet[TEZOS_CONSTANTS];
     uint32_t unmet_count;
-    bool is_other_chain; /* the L1 node answers, but lacks the rollup's blocks */
-    bool is_grave;       /* the first one keeps the rollup from running in its mode */
+    bool is_other_chain;        /* the L1 node answers, but lacks the rollup's blocks */
+    bool is_grave;              /* the first one keeps the rollup from running in its mode */
+    uint64_t commitment_period; /* in levels */
+    uint64_t challenge_window;
 };
 struct rollup_constants_figures rollup_constants_figures(const struct rollup_constants *watch);
 

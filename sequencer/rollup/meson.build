@@ -7,6 +7,7 @@ sequencer_rollup_sources = files(
   'json_items.c',
   'log.c',
   'monitor.c',
+  'protocol.c',
   'state.c',
   'values.c',
 )

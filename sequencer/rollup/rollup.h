@@ -7,7 +7,8 @@
  *   log.h       new entries of the bridge's lists
  *   copy.h      a copy of durable storage
  *   monitor.h   health, commitments and announced changes
- *   constants.h   Tezos' constants */
+ *   constants.h   Tezos' constants
+ *   protocol.h    the protocols that are coming */
 #ifndef SEQUENCER_ROLLUP_ROLLUP_H
 #define SEQUENCER_ROLLUP_ROLLUP_H
 
@@ -16,6 +17,7 @@
 #include "sequencer/rollup/copy.h"
 #include "sequencer/rollup/log.h"
 #include "sequencer/rollup/monitor.h"
+#include "sequencer/rollup/protocol.h"
 #include "sequencer/rollup/state.h"
 #include "sequencer/rollup/values.h"
 #include "sequencer/rollup/view.h"

@@ -17,7 +17,8 @@ struct rollup_view {
     int32_t l1_level;    /* of L1's head, as the rollup node knows it; 0: unknown */
     uint64_t post_at_us; /* the time to post in this level */
     struct rollup_health health;
-    struct tezos_slots slots; /* constants.c writes it */
+    struct tezos_slots slots; /* constants.c writes these two */
+    struct tezos_inbox inbox;
     bool has_state;
     struct rollup_state state; /* at the last head that was read */
     uint64_t l1_time_read_us;  /* when its `l1_seconds` was first read */

@@ -8,6 +8,7 @@ import threading
 import urllib.request
 
 from tests.lib.harness import check, step
+from tests.lib.scripted_protocols import CONSTANTS
 from tests.lib.web import ask
 
 PAGE_BYTES = 3967
@@ -18,17 +19,8 @@ class Tezos(http.server.BaseHTTPRequestHandler):
     """An L1 node, and a proxy that adds to dsn-rollup's blocks the inbox message with the sizes of slots."""
 
     def constants(self):
-        return {
-            "max_operation_data_length": 32768, "smart_rollup_max_wrapped_proof_binary_size": 30000,
-            "smart_rollup_message_size_limit": 4096, "hard_gas_limit_per_operation": "1040000",
-            "minimal_block_delay": "6", "smart_rollup_challenge_window_in_blocks": 201600,
-            "smart_rollup_stake_amount": "10000000000", "smart_rollup_commitment_period_in_blocks": 150,
-            "smart_rollup_max_lookahead_in_blocks": 432000, "smart_rollup_max_active_outbox_levels": 151200,
-            "smart_rollup_max_outbox_messages_per_level": 100,
-            "smart_rollup_reveal_activation_level": {"dal_attested_slots_validity_lag": 241920},
-            "dal_parametric": {"feature_enable": True, "number_of_slots": 160, "attestation_lag": 5,
-                               "page_size": PAGE_BYTES, "slot_size": self.server.pages * PAGE_BYTES},
-        } | self.server.changes
+        dal = CONSTANTS["dal_parametric"] | {"slot_size": self.server.pages * PAGE_BYTES}
+        return CONSTANTS | {"dal_parametric": dal} | self.server.changes
 
     def answer(self, lines):
         self.send_response(200)

@@ -5,6 +5,7 @@
 #include "common/format/bytes.h"
 #include "common/tezos/answer.h"
 #include "common/tezos/constants.h"
+#include "common/tezos/outlook.h"
 #include "common/wallet/wallet.h"
 
 /* One JSON answer of a rollup node that may be anything, as each of the questions that it could be the answer to.
@@ -74,6 +75,25 @@ static void check_texts(const json_t *json)
     if (rollup_read_message(&state, &level, json)) CHECK(level >= 0);
 }
 
+/* Each request gets the next element of an array. */
+static void check_outlook(const json_t *json)
+{
+    struct tezos_outlook outlook;
+    struct error_line error;
+    char text[TEZOS_CHANGE_TEXT_BYTES];
+
+    (void)tezos_read_support(500, json);
+    tezos_outlook_begin(&outlook);
+    for (size_t i = 0; outlook.path[0] != '\0'; i++) {
+        const struct tezos_reply reply = {.json = json_array_get(json, i), .code = 200};
+
+        CHECK(strpbrk(outlook.path, "?#% \r\n") == NULL);
+        if (tezos_outlook_take(&outlook, &reply, &error) != OK) return;
+    }
+    for (uint32_t i = 0; i < outlook.count; i++)
+        CHECK(strlen(tezos_change_text(text, &outlook.changes[i], 0)) + 1 < sizeof text);
+}
+
 static void check_constants(const json_t *json)
 {
     const struct tezos_rollup rollup = {.uses_dal = true, .format = TEZOS_LARGE_SLOTS_FORMAT};
@@ -81,6 +101,7 @@ static void check_constants(const json_t *json)
 
     (void)tezos_constants_read_l1(&constants, json);
     (void)tezos_constants_read_block(&constants, json);
+    (void)tezos_constants_read_metadata(&constants, json);
     (void)tezos_constants_read_pvm(&constants, json);
     const struct tezos_slots slots = tezos_slots(&constants, &rollup);
     if (slots.capacity == 0) return;
@@ -98,6 +119,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     check_ids(json);
     check_texts(json);
     check_constants(json);
+    check_outlook(json);
     json_decref(json);
     return 0;
 }

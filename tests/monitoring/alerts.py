@@ -39,6 +39,8 @@ GOOD = {
     "dsn_feeder_ready": 1, "dsn_feeder_requests_waiting": 0, "dsn_observer_members_up": 1, "dsn_observer_last_index": "+60",
     "dsn_observer_accused_keys": 0, "dsn_quota_refusals_total": 2, "dsn_sequencer_rollup_halted": 0,
     "dsn_sequencer_replacement_pending_levels": -1,
+    "dsn_sequencer_commitment_period_levels": 150, "dsn_sequencer_challenge_window_levels": 201600,
+    "dsn_sequencer_protocol_pending_seconds": -1, "dsn_sequencer_protocol_upgrades_needed": 0,
 }
 
 
@@ -99,25 +101,32 @@ FAULTS = {
     "SettingsChangePending": {"dsn_sequencer_settings_pending_levels": 14400},
     "KernelUpgradePending": {"dsn_sequencer_upgrade_pending_levels": 0},
     "CommitteeReplacementPending": {"dsn_sequencer_replacement_pending_levels": 14400},
+    "ProtocolChangePending": {"dsn_sequencer_protocol_pending_seconds": 28 * 86400, "dsn_sequencer_protocol_upgrades_needed": 1},
+    "ProtocolChangeImminent": {"dsn_sequencer_protocol_pending_seconds": 86400, "dsn_sequencer_protocol_upgrades_needed": 1},
 }
 OTHER_CAUSES = {
     "SubmissionsRefused": {"dsn_sequencer_backlog_refusals_total": "+1"},
     "FeeBudgetLow": {"dsn_sequencer_fee_budget_tez": 35},
     "FeeBudgetSpent": {"dsn_sequencer_fee_budget_tez": 29},
     "CommitmentNotPublished": {"dsn_sequencer_published_age_levels": -1},
+    "ProtocolChangePending": {"dsn_sequencer_protocol_upgrades_needed": -1},
 }
 HARMLESS = {
+    "a new protocol is near, and everything has been upgraded": {"dsn_sequencer_protocol_pending_seconds": 600},
+    "a protocol has longer periods": {
+        "dsn_sequencer_commitment_period_levels": 900, "dsn_sequencer_published_age_levels": 910,
+        "dsn_sequencer_challenge_window_levels": 302400, "dsn_sequencer_cemented_age_levels": 303000},
     "a node has left an idle network, with payload that it never got ordered": {
         **both("dsn_epoch", 4), **both("dsn_preblock_index", "+0"), **both("dsn_preblock_certified_index", "+0"),
         **both("dsn_bytes_in_flight", 0), **both("dsn_unordered_bytes", 0), node("dsn_unordered_bytes"): 5000,
         node("dsn_member"): 0, node("dsn_ready"): 0, node("dsn_spare_members"): None},
 }
 # One alert is enough, but a network that is about to stand says which member it lacks.
-BESIDE = {"NoSpareMember": ["MemberAway"]}
+BESIDE = {"NoSpareMember": ["MemberAway"], "ProtocolChangeImminent": ["ProtocolChangePending"]}
 PER_NAMESPACE = ["NothingOrdered", "NothingCertified", "RollupStands", "BridgeNotOrdered", "ObserverBehind"]
 # Alerts whose rules compare several targets.
 AGGREGATING = ["MemberAway", "MemberNotReady", "NoSpareMember", "NoQuorum", "NothingOrdered", "NothingCertified", "HandoverHangs",
-               "EpochBehind", "RollupStands", "BridgeNotOrdered", "ObserverBehind", "CommitmentNotPublished"]
+               "EpochBehind", "RollupStands", "BridgeNotOrdered", "ObserverBehind", "CommitmentNotPublished", "ProtocolChangePending"]
 
 
 def samples(good, fault):

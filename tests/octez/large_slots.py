@@ -1,4 +1,4 @@
-"""Mode dal on a chain whose DAL slots have 128 pages, where protocol 025 has 96."""
+"""Mode dal on a chain whose DAL slots have 128 pages, where protocol 026 has 96."""
 
 import os
 
@@ -58,7 +58,7 @@ def large_slots(world):
     check(get(url + "/status")["divergences_total"] == 0, "the optimistic state diverged")
     check("slot_size is 507776, not 380832" in sequencer.log.read_text(), "the log lacks the slot size")
     said = doctor(world, "--l1-node-url", world.l1.url)
-    check("read 19 of 19 constants" in said and "slot_size is 507776" in said, said)
+    check("read 20 of 20 constants" in said and "slot_size is 507776" in said, said)
     wrong = [line for line in said.splitlines() if line.startswith("WRONG") and "minimal_block_delay" not in line]
     check(not wrong, said)
     step(f"dsn doctor says:\n{said}")

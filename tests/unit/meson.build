@@ -5,7 +5,7 @@ unit_tests = {
   'common': [['buffer', 'congestion', 'file', 'latency', 'lineage', 'log', 'mailbox', 'quota', 'rope', 'stats', 'supervisor'], [common_dep, verify_world_dep], 30],
   'common/format': [['batch', 'bytes', 'codec', 'committee', 'envelope', 'page'], common_dep, 30],
   'common/rollup': [['pressure', 'rollup_read'], [common_dep, verify_world_dep], 30],
-  'common/tezos': [['tezos_constants'], common_dep, 30],
+  'common/tezos': [['tezos_constants', 'tezos_outlook'], common_dep, 30],
   'common/wallet': [['token', 'wallet'], common_dep, 30],
   'common/crypto': [['crypto', 'hash_pages'], common_dep, 120],
   'common/key_tables': [['key_tables'], [declare_dependency(link_with: common_key_tables), common_dep], 120],

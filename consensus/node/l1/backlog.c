@@ -89,6 +89,7 @@ void backlog_open(struct backlog *backlog,
 {
     const struct rollup_watch_options options = {
         .node = *node,
+        .l1_node = runtime->options.l1_node,
         .prefix = ns == 0 ? runtime->options.rollup_prefix : (struct bytes){(const uint8_t *)"", 0},
         .namespace = ns,
         .committee = &runtime->network->first.committee,

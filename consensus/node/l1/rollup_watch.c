@@ -19,6 +19,8 @@ struct rollup_watch {
     struct rollup_watch_options options;
     struct event *timer;
     struct rollup_poll poll;
+    struct tezos_call l1_call;
+    struct tezos_constants constants; /* a failed request keeps them */
     struct rollup_health health;
     struct pressure_head head; /* being read */
     int32_t level;             /* of the last complete head */
@@ -54,6 +56,31 @@ static void finish(struct rollup_watch *watch,
     watch->options.on_poll(watch->options.context, head);
 }
 
+static void on_constants(void *context, const struct tezos_reply *reply)
+{
+    struct rollup_watch *watch = context;
+
+    (void)tezos_constants_read_l1(&watch->constants, reply->json);
+}
+
+/* Gives the head the known constants, and asks for those of the next one. */
+static void take_constants(struct rollup_watch *watch, const struct rollup_values *values)
+{
+    struct tezos_rollup rollup = {.uses_dal = values->settings.mode == CONFIG_MODE_DAL,
+                                  .format = values->format};
+    struct tezos_client l1 = watch->poll.client;
+    char path[TEZOS_PATH_BYTES];
+
+    if (watch->options.l1_node.port == 0) return;
+    memcpy(rollup.indexes, values->settings.slots, sizeof rollup.indexes);
+    pressure_take_constants(&watch->head, tezos_slots(&watch->constants, &rollup),
+                            tezos_inbox(&watch->constants));
+    if (tezos_call_is_active(&watch->l1_call)) return;
+    l1.address = watch->options.l1_node;
+    (void)snprintf(path, sizeof path, TEZOS_CONSTANTS_PATH, "head");
+    tezos_get(&watch->l1_call, &l1, path, on_constants, watch);
+}
+
 static void on_state(void *context, const struct rollup_read *read)
 {
     struct rollup_watch *watch = context;
@@ -71,6 +98,7 @@ static void on_state(void *context, const struct rollup_read *read)
         return;
     }
     pressure_take_settings(&watch->head, &read->values.settings);
+    take_constants(watch, &read->values);
     watch->head.format = read->values.format;
     watch->head.applied = u64_min(read->values.applied, TAGGED_NUMBER_MAX);
     pressure_take_wrapper(&watch->head, read->is_wrapped, read->values.cursor);
@@ -128,6 +156,7 @@ struct rollup_watch *rollup_watch_open(struct event_base *base,
 
     CHECK(watch != NULL);
     watch->options = *options;
+    watch->constants = tezos_constants_assumed();
     watch->poll.source = (struct rollup_source){.committee = options->committee,
                                                 .namespace = options->namespace,
                                                 .prefix = options->prefix};
@@ -146,6 +175,7 @@ void rollup_watch_close(struct rollup_watch *watch)
 {
     if (watch == NULL) return;
     tezos_call_cancel(&watch->poll.call);
+    tezos_call_cancel(&watch->l1_call);
     event_free(watch->timer);
     free(watch);
 }

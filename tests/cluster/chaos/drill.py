@@ -29,6 +29,7 @@ from tests.lib.harness import EXPORT, TRANSACTIONS, check, die_with_parent, main
 from tests.lib.lost_committee import GOVERNANCE
 from tests.lib.prometheus import RULES, longest
 from tests.lib.quorum import Quorum
+from tests.lib.scripted_protocols import LEVEL, UNTESTED
 from tests.lib.web import answer_of, ask
 
 FOR_EVER = 3600
@@ -332,6 +333,11 @@ def a_governance_names_another_committee(site):
     [decision] = re.findall(r"(?m)^bytes: (\w+)", said)
     answer_of(site.rollup.url + "/l1/transfer",
               {"sender": GOVERNANCE, "source": USER, "data": f"0a{len(decision) // 2:08x}{decision}"})
+
+
+@drill("ProtocolChangePending ProtocolChangeImminent", rollup="feeder")
+def an_upgrade_brings_a_protocol_that_nobody_has(site):
+    site.set_protocols(upgrades=[(LEVEL + 100, UNTESTED)])
 
 
 # ---- running them ----------------------------------------------------------------------------------

@@ -1,5 +1,6 @@
 """Where a fire drill takes place: four members under a light load, if wanted all that stands behind them, and Prometheus."""
 
+import json
 import os
 import struct
 import sys
@@ -10,6 +11,7 @@ from tests.lib.election import ElectionCluster
 from tests.lib.harness import EXPORT, HTTP, TRANSACTIONS, free_port_base, until
 from tests.lib.lost_committee import GOVERNANCE
 from tests.lib.prometheus import Prometheus
+from tests.lib.scripted_protocols import l1_answers
 from tests.lib.web import ask
 
 BLOCK_TIME = "--block-time", "400ms"
@@ -86,12 +88,19 @@ class Site(ElectionCluster):
                                  "--kernel", self.build / "rollup-kernel/kernel.wasm")
             self.rollup.start(*BLOCK_TIME, "--kernel", self.rollup.kernel, "--preimages-endpoint", self.url_of("feeder"))
         self.set_balance(1000)
+        self.set_protocols()
         self.spawn([sys.executable, "-m", "http.server", "-b", "127.0.0.1", "-d", self.directory / "l1", self.l1_port], "l1")
 
     def set_balance(self, tez):
         account = self.directory / "l1/chains/main/blocks/head/context/contracts" / USER
         account.mkdir(parents=True, exist_ok=True)
         (account / "balance").write_text(f'"{tez * 10**6}"')
+
+    def set_protocols(self, **coming):
+        for path, answer in l1_answers(**coming).items():
+            file = self.directory / "l1" / path[1:]
+            file.parent.mkdir(parents=True, exist_ok=True)
+            file.write_text(json.dumps(answer))
 
     def url_of(self, name):
         return f"http://127.0.0.1:{self.ports[name]}"

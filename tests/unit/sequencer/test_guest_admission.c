@@ -247,7 +247,7 @@ static struct backpressure *start(uint32_t levels, uint8_t mode)
         backpressure_new(&(struct pressure_options){.backlog_levels = levels});
 
     backpressure_note_state(backpressure, &(struct rollup_state){.level = 1, .settings.mode = mode},
-                            (struct tezos_slots){.capacity = 100000}, 0);
+                            (struct tezos_slots){.capacity = 100000}, (struct tezos_inbox){0}, 0);
     return backpressure;
 }
 

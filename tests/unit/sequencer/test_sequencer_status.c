@@ -150,7 +150,7 @@ static void the_backlog_counts_each_pre_block_of_both_streams_once(void **state)
 
     backpressure_note_state(sequencer->backpressure,
                             &(struct rollup_state){.level = 5, .applied = 10, .format = 2},
-                            (struct tezos_slots){0}, 0);
+                            (struct tezos_slots){0}, (struct tezos_inbox){0}, 0);
     chain_add(sequencer->chain, &preblock);
     for (preblock.header.index = 11; preblock.header.index <= 30; preblock.header.index++)
         chain_add(sequencer->chain, &preblock);

@@ -1,5 +1,5 @@
 /* Goal: each constant of Tezos is followed or named, at the exact bounds. Method: change one value of an answer with the
- * names, nesting and types of protocol 025's, and judge it. */
+ * names, nesting and types of protocol 026's, and judge it. */
 #include "tests/unit/unit.h"
 
 #include "common/json_hex.h"
@@ -57,8 +57,9 @@ static void mainnet_is_what_is_assumed(void **state)
 
     (void)state;
     for (enum tezos_constant i = 0; i < TEZOS_CONSTANTS; i++)
-        assert_int_equal(constants.origins[i],
-                         i == TEZOS_PVM_REVISION ? TEZOS_ASSUMED : TEZOS_REPORTED);
+        assert_int_equal(constants.origins[i], i == TEZOS_PVM_REVISION || i == TEZOS_BLOCK_SIZE
+                                                   ? TEZOS_ASSUMED
+                                                   : TEZOS_REPORTED);
     assert_int_equal(gravest(&constants, &today).effect, TEZOS_UNCHANGED);
 }
 
@@ -97,7 +98,7 @@ static void each_change_is_followed_or_named(void **state)
         {"smart_rollup_max_outbox_messages_per_level", "99", TEZOS_WARNING},
         {"smart_rollup_max_active_outbox_levels", "201600", TEZOS_WARNING},
         {"smart_rollup_commitment_period_in_blocks", "10", TEZOS_FOLLOWED},
-        {"smart_rollup_commitment_period_in_blocks", "225", TEZOS_WARNING},
+        {"smart_rollup_commitment_period_in_blocks", "225", TEZOS_FOLLOWED},
         {"smart_rollup_challenge_window_in_blocks", "302400", TEZOS_WARNING},
         {"smart_rollup_max_lookahead_in_blocks", "648000", TEZOS_WARNING},
         {"smart_rollup_stake_amount", "\"20000000000\"", TEZOS_WARNING},
@@ -156,6 +157,32 @@ static void a_slot_is_filled_as_far_as_the_kernel_reads_and_never_joined(void **
     assert_sizes(with("page_size", "4096"), 92 * 4096, 92 * 4096);
 }
 
+/* What 16 keys post in a level. */
+static void assert_inbox(const char *operation, int block, uint32_t bytes, uint32_t operations)
+{
+    struct tezos_constants constants = with("max_operation_data_length", operation);
+    json_t *json =
+        json_pack("{s:[{},{},{},{s:i}]}", "max_operation_list_length", "max_size", block);
+
+    assert_true(tezos_constants_read_metadata(&constants, json));
+    json_decref(json);
+    const struct tezos_inbox inbox = tezos_inbox_for_keys(tezos_inbox(&constants), 16);
+    assert_int_equal(inbox.operation_bytes, bytes);
+    assert_int_equal(inbox.operations, operations);
+}
+
+static void keys_post_whole_operations_up_to_a_full_block(void **state)
+{
+    (void)state;
+    assert_inbox("32768", 524288, 32607, 16);
+    assert_inbox("65536", 524288, 65375, 8);
+    assert_inbox("65536", 4194304, 65375, 16);
+    assert_inbox("0", 0, 32607, 1);
+    assert_inbox("9000000000", 524288, 261983, 2);
+    assert_int_equal(tezos_inbox_for_keys((struct tezos_inbox){0}, 3).operation_bytes, 32607);
+    assert_int_equal(tezos_inbox_for_keys((struct tezos_inbox){0}, 3).operations, 3);
+}
+
 static bool read_block(struct tezos_constants *constants, const char *message)
 {
     json_t *json =
@@ -211,6 +238,7 @@ static void another_kind_of_answer_changes_nothing(void **state)
     for (size_t i = 0; i < sizeof answers / sizeof answers[0]; i++) {
         assert_false(tezos_constants_read_l1(&constants, answers[i]));
         assert_false(tezos_constants_read_block(&constants, answers[i]));
+        assert_false(tezos_constants_read_metadata(&constants, answers[i]));
         assert_false(tezos_constants_read_pvm(&constants, answers[i]));
         json_decref(answers[i]);
     }
@@ -224,6 +252,7 @@ int main(void)
         cmocka_unit_test(each_change_is_followed_or_named),
         cmocka_unit_test(a_large_slot_ends_mode_dal_only_for_an_earlier_kernel),
         cmocka_unit_test(a_slot_is_filled_as_far_as_the_kernel_reads_and_never_joined),
+        cmocka_unit_test(keys_post_whole_operations_up_to_a_full_block),
         cmocka_unit_test(the_inbox_states_the_sizes_of_slots),
         cmocka_unit_test(another_pvm_is_named),
         cmocka_unit_test(another_kind_of_answer_changes_nothing),

@@ -275,6 +275,33 @@ static void segments_end_with_a_certificate(void **state)
     da_poster_free(poster);
 }
 
+/* The bytes of a level's plan for 16 keys, with far more than that to post. */
+static uint64_t planned_bytes(struct tezos_inbox inbox)
+{
+    struct da_poster *poster =
+        da_poster_new(&(struct da_poster_options){.batching_keys = 16, .sequencers = 1});
+    static struct da_post plan;
+    uint64_t bytes = 0;
+
+    da_poster_head(poster, &(struct da_head){.level = 10});
+    for (uint64_t index = 1; index <= PREBLOCKS; index++)
+        da_poster_add(poster, model_preblock_make(index));
+    da_poster_set_inbox(poster, inbox);
+    da_poster_plan(poster, &plan);
+    for (uint32_t i = 0; i < plan.count; i++)
+        bytes += plan.messages[i].bytes;
+    da_poster_free(poster);
+    return bytes;
+}
+
+static void a_plan_fills_the_operations_that_l1_takes(void **state)
+{
+    (void)state;
+    assert_in_range(planned_bytes((struct tezos_inbox){32607, 1}), 32607 - 4099, 32607);
+    assert_in_range(planned_bytes((struct tezos_inbox){65375, 1}), 65375 - 4099, 65375);
+    assert_in_range(planned_bytes((struct tezos_inbox){65375, 2}), 2 * (65375 - 4099), 2 * 65375);
+}
+
 /* Too far for a segment, or too many signers for a message. */
 static void a_certificate_that_fits_no_segment_is_reported(void **state)
 {
@@ -464,6 +491,7 @@ int main(void)
         cmocka_unit_test(a_standby_takes_over_from_a_dead_owner),
         cmocka_unit_test(several_together_end_well),
         cmocka_unit_test(segments_end_with_a_certificate),
+        cmocka_unit_test(a_plan_fills_the_operations_that_l1_takes),
         cmocka_unit_test(a_certificate_that_fits_no_segment_is_reported),
         cmocka_unit_test(unread_messages_do_not_block_earlier_pre_blocks),
         cmocka_unit_test(segments_wait_behind_a_handover),
