@@ -28,6 +28,7 @@ from tests.lib.sandbox import get, request
 from tokens import Assets, tokens
 from transfers import transfers
 from verified import dishonest, run_verified
+from vote import vote
 from wrapped import wrapped
 from wrapped_frames import wrapped_frames
 from wrapped_hostile import wrapped_hostile, wrapped_key_order, wrapped_refutation
@@ -337,7 +338,7 @@ def refutation(world):
 SCENARIOS = {each.__name__: each
              for each in (inbox, sustained, reveal, ipfs, dal, bridge, contracts, payments, tokens, transfers, upgrade,
                           bridge_74df9e1, bridge_0c1eeabe, payments_0c1eeabe, namespace, refutation, bonds, planted,
-                          seats, explorer, verified, dishonest, failed_migration, governance,
+                          seats, explorer, verified, dishonest, failed_migration, governance, vote,
                           l1_faults, l1_faults_dal, l1_faults_wrapped,
                           order_book, large_slots, ignored_slots, manual, inbox_rules, wrapped, wrapped_pace,
                           wrapped_hostile, wrapped_frames, wrapped_key_order, wrapped_refutation,
