@@ -5,6 +5,7 @@
 #include "cli/bridge/bridge_execute.h"
 #include "cli/bridge/bridge_session.h"
 #include "cli/bridge/bridge_token.h"
+#include "cli/bridge/origination.h"
 #include "common/json_fields.h"
 #include "common/tezos/tezos.h"
 
@@ -13,6 +14,23 @@
 
 /* Withdrawals of a message (rollup-kernel/kernel/withdrawals.h). */
 #define MESSAGE_MAX 16u
+
+static void follow_outbox_levels(struct bridge_settings *settings)
+{
+    const struct server server = {"--l1-node-url", settings->receivers.l1_node_url,
+                                  settings->tls_ca, "", session_node(settings).timeout_us};
+    const struct l1_node l1 = {
+        .octez_client = server.url[0] == '\0' ? settings->octez_client : NULL, .server = &server};
+    struct tezos_constants constants = tezos_constants_assumed();
+
+    if (server.url[0] == '\0' && settings->octez_client[0] == '\0') return;
+    json_t *json = l1_node_get(&l1, "head/context/constants");
+    (void)tezos_constants_read_l1(&constants, json);
+    json_decref(json);
+    if (constants.origins[TEZOS_OUTBOX_LEVELS] == TEZOS_REPORTED)
+        settings->outbox_levels =
+            (uint32_t)u64_min(constants.values[TEZOS_OUTBOX_LEVELS], UINT32_MAX);
+}
 
 /* The oldest outbox level that has not expired. */
 static json_int_t oldest_outbox(struct session *session)
@@ -29,6 +47,7 @@ static json_int_t oldest_outbox(struct session *session)
         level = json_integer_value(json);
     }
     json_decref(json);
+    follow_outbox_levels(&session->settings);
     return level - session->settings.outbox_levels + 1;
 }
 

@@ -49,7 +49,9 @@ static const struct config_field fields[] = {
      0},
     PREFIX_FIELD(struct bridge_settings, prefix),
     {"outbox_levels", CONFIG_U32, FIELD(outbox_levels), "151200", 1, 0, NULL,
-     "levels for which a cemented outbox message stays executable", 0},
+     "levels for which a cemented outbox message stays executable, unless L1 tells it "
+     "through --l1-node-url or --octez-client",
+     0},
     {"allow_foreign_bridge", CONFIG_BOOL, FIELD(allow_foreign_bridge), "false", 0, 0, NULL,
      "deposit although the bridge's contract does not have DSN's code", 0},
     {"allow_whitelist", CONFIG_BOOL, FIELD(allow_whitelist), "false", 0, 0, NULL,

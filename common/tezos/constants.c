@@ -134,8 +134,8 @@ static const struct rule rules[] = {
      "L1 does not execute a level's outbox messages beyond this number",
      "send those messages again (dsn bridge resend)"},
     {TEZOS_OUTBOX_LEVELS, ALWAYS, 151200, 151200, TEZOS_WARNING,
-     "dsn bridge misjudges when a withdrawal expires",
-     "give dsn bridge the value as --outbox-levels"},
+     "the clients, and dsn bridge without an L1 node, misjudge when a withdrawal expires",
+     "upgrade the clients, and give dsn bridge --l1-node-url"},
     {TEZOS_CHALLENGE_WINDOW, ALWAYS, 0, 201600, TEZOS_WARNING,
      "a kernel of an earlier release treats withdrawals as expired too early",
      "upgrade such a kernel; if the window exceeds two weeks, "

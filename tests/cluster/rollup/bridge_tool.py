@@ -31,6 +31,7 @@ case "$*" in
 "get contract storage for {BRIDGE}") cat storage ;;
 "rpc get /chains/main/blocks/head/context/contracts/{BRIDGE}/script") cat script ;;
 "rpc get "*/whitelist) echo null ;;
+"rpc get "*/context/constants) cat constants 2>/dev/null ;;
 "show address a") echo "Hash: {USER}" ;;
 "get ticket balance for {USER} "*) echo 5 ;;
 "--wait 1 transfer "*) echo "$*" >announcement ;;
@@ -108,6 +109,9 @@ def executes(dsn, directory):
     check("level 1 expire in about 200 levels" in dsn("a", "withdrawals"), "a node without last_cemented_commitment")
     routes["/global/block/cemented/level"] = 100_000
     check("expire in about" not in dsn("a", "withdrawals"), "51,200 levels of 6 s are over three days")
+    (directory / "constants").write_text(json.dumps({"smart_rollup_max_active_outbox_levels": 100_300}))
+    check("level 1 expire in about 300 levels" in dsn("a", "withdrawals"), "L1 has a shorter period")
+    (directory / "constants").unlink()
     routes[VALUE + "/time"] = SHORT_BLOCKS
     check("level 1 expire in about 51200 levels" in dsn("a", "withdrawals"), "so many of 3 s are not")
     check("within 5 levels" in dsn("a", "force", "0xabcd"), "the timeout with blocks of 3 s")
