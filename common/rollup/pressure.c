@@ -176,8 +176,8 @@ uint64_t pressure_daily_mutez_max(enum config_mode mode, uint64_t bytes, uint32_
         inbox_bytes = u64_min(bytes, levels * DAL_INBOX_BYTES_MAX);
         slots = u64_min(levels, bytes / DAL_INBOX_BYTES_MAX) + bytes / TEZOS_SLOT_BYTES;
     }
-    return levels * certificate +
-           (levels + inbox_bytes / INBOX_OPERATION_BYTES_MAX) * OPERATION_MUTEZ + inbox_bytes +
+    const uint64_t operations = inbox_bytes / INBOX_OPERATION_BYTES_MAX;
+    return levels * certificate + (levels + operations) * OPERATION_MUTEZ + inbox_bytes +
            inbox_bytes / FRAMING_DIVISOR + slots * SLOT_MUTEZ;
 }
 
