@@ -68,7 +68,8 @@ _Static_assert(AUTHORITIES_MAX <= 1u << VOTE_DEPTH_MAX, "each member has a leaf"
 /* Mesh frame, bytes, without its length prefix. */
 #define FRAME_BYTES_MAX (1024u * 1024u)
 
-/* Rollup inbox: external payload, and the batcher's operation (reference: Tezos protocol 025). */
+/* Rollup inbox: external payload, the batcher's operation and a block, in Tezos protocol 026. With an L1 node, programs follow
+ * larger operations and other blocks (common/tezos/constants.h). */
 #define INBOX_MESSAGE_BYTES_MAX   4095u
 #define INBOX_FRAME_BYTES         21u /* 00 | 20-byte rollup hash */
 #define INBOX_OPERATION_BYTES_MAX 32607u
