@@ -39,15 +39,21 @@ def fill(cache):
     cargo(cache, "build", "--release", "--target", "wasm32-unknown-unknown")
 
 
-def provide(build, folder, target):
-    """Cargo then needs no network in `folder` and below, and finds the compiled crates in `target`."""
+def fetch(build):
+    """Returns the folder of the crates. Only the first call needs a network."""
     cache = build / "tests/application/crates"
     cache.parent.mkdir(parents=True, exist_ok=True)
     with cache.with_suffix(".lock").open("w") as lock:
         fcntl.flock(lock, fcntl.LOCK_EX)
-        stamp, wanted = cache / "complete", MANIFEST.read_text() + cargo(folder, "--version")
+        stamp, wanted = cache / "complete", MANIFEST.read_text() + cargo(cache.parent, "--version")
         if not stamp.exists() or stamp.read_text() != wanted:
             fill(cache)
             stamp.write_text(wanted)
-        shutil.copytree(cache / ".cargo", folder / ".cargo")
-        shutil.copytree(cache / "target", target, ignore=shutil.ignore_patterns("*ledger*"))
+    return cache
+
+
+def provide(build, folder, target):
+    """Cargo then needs no network in `folder` and below, and finds the compiled crates in `target`."""
+    cache = fetch(build)
+    shutil.copytree(cache / ".cargo", folder / ".cargo")
+    shutil.copytree(cache / "target", target, ignore=shutil.ignore_patterns("*ledger*"))

@@ -9,12 +9,13 @@ import podman
 from deployment import Deployment, RollupNode
 from ledger import TYPE, Ledger
 from manual import blocks
+from tests.lib import crates
 from tests.lib.sandbox import COMMITMENT_LEVELS, Sandbox, get, require_programs
 
 # isort: split
 import tests.lib.package  # noqa: F401
 from payments import KERNEL, WAIT, new_signer, sender
-from tests.lib.harness import ROOT, Failure, check, free_port_base, main, step
+from tests.lib.harness import ROOT, Failure, arguments, check, free_port_base, main, step
 
 import dsn  # isort: skip
 
@@ -24,8 +25,8 @@ CYCLE_LEVELS = 24
 class RollingSandbox(Sandbox):
     """Forgets blocks after two or three short cycles. Containers reach it at two ports, one with default settings."""
 
-    def __init__(self, *arguments):
-        super().__init__(*arguments)
+    def __init__(self, *given):
+        super().__init__(*given)
         port = free_port_base(2)
         self.allowing, self.refusing = f"{podman.HOST}:{port}", f"{podman.HOST}:{port + 1}"
         ((command,),) = blocks("The L1 node")
@@ -227,5 +228,8 @@ def test(args, directory, _):
 
 if __name__ == "__main__":
     require_programs()
+    options(parser := arguments(__doc__))
+    if "wrapped" in (chosen := parser.parse_args()).cases:
+        crates.fetch((ROOT / chosen.build).resolve())  # the namespaces have no network
     podman.enter_namespaces()
     main(__doc__, test, options)
