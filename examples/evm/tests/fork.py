@@ -6,9 +6,12 @@ from typing import Any
 
 from examples.evm.tests import evm, loads
 from examples.evm.tests.evm import ADDRESSES, MUTEZ, WITHDRAWALS
+from examples.evm.tests.recording import DEPOSITED
 from tests.lib.harness import Process, check, free_port_base, until
+from tests.lib.web import answer_of
 
 SOURCE = evm.EXAMPLE / "gateway/src/rpc/StandIn.sol"
+TZ5_ACCOUNT, TZ7_ACCOUNT = "tz5NaJUH8ieQ5W4qdUA1UtrNEd6kWRybgbMZ", "tz7PGKPpdACJPtA1KuH79VGzbZFGo9ZiJCDh"
 
 
 def compile_stand_in() -> str:
@@ -26,6 +29,9 @@ def fork(world: Any) -> None:
     check(SOURCE.with_name("stand_in.hex").read_text() == code, f"stand_in.hex must be {code}")
     project, port = world.connect(), free_port_base(1)
     chain, forked = world.network.rpc, evm.Rpc(f"http://127.0.0.1:{port}")
+    before = chain.balance(DEPOSITED)
+    answer_of(world.network.l1 + "/l1/transfer", evm.DEPOSIT | {"source": loads.TZA_ACCOUNT})
+    until(lambda: chain.balance(DEPOSITED) > before, 60, "a tza account's deposit arrives")
     anvil = Process([evm.TOOLS / "bin/anvil", "--port", port, "--fork-url", chain.url, "--quiet"],
                     world.directory / "fork.log", environment=evm.environment(**project.variables))
     good = loads.TEZOS_ACCOUNT
@@ -33,7 +39,9 @@ def fork(world: Any) -> None:
         until(lambda: "result" in forked.ask("eth_chainId"), 60, anvil.tail)
         for receiver, wei, is_valid in ((good, MUTEZ, True), ("tz2BFTyPeYRzxd5aiBchbXN3WCZhx7BqbMBq", MUTEZ, True),
                                         ("not an address", MUTEZ, False), (good[:-1] + "y", MUTEZ, False),
-                                        (evm.ADMIN, MUTEZ, False), (good, MUTEZ + 1, False), (good, 0, False)):
+                                        (evm.ADMIN, MUTEZ, False), (good, MUTEZ + 1, False), (good, 0, False),
+                                        (loads.TZA_ACCOUNT, MUTEZ, True), (TZ7_ACCOUNT, MUTEZ, False),
+                                        (TZ5_ACCOUNT, MUTEZ, False)):
             call = {"from": ADDRESSES[4], "to": WITHDRAWALS, "value": hex(wei),
                     "data": project.run("cast", "calldata", "withdraw(string)", receiver)}
             ours, theirs = (rpc.ask("eth_call", call, "latest") for rpc in (chain, forked))

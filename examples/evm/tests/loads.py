@@ -2,6 +2,7 @@
 
 from examples.evm.tests.evm import WITHDRAWALS, word
 
+TZA_ACCOUNT = "tzaLujN6bTmPSax3fhvDTqmPqGR54MBwPaxe"
 TEZOS_ACCOUNT = "tz1KqTpEZ7Yob7QbPE4Hy4Wo8fHG8LhKxZSx"
 GAS = 1 << 24  # the most that an execution gets
 

@@ -14,8 +14,9 @@ from tests.compat import mixed
 from tests.compat.recorded import Stage
 from tests.lib import release
 from tests.lib.harness import check, step, until
-from tests.lib.web import send
+from tests.lib.web import answer_of, send
 
+VERSION_3 = "8e774df4"  # release 0.5.0
 TRACERS = "callTracer", "prestateTracer"
 PROGRAMS = release.NODE, release.DSN, release.ROLLUP, release.SEQUENCER
 
@@ -139,6 +140,23 @@ def upgraded_de3e412f(world):
     upgrade(world, release.FIFTH, 12_000)
 
 
+def upgraded_8e774df4(world):
+    """The same for release 0.5.0."""
+    upgrade(world, VERSION_3, 3000)
+
+
+def deposit_as_tza(chain, rollup):
+    before = chain.rpc.balance(recording.DEPOSITED)
+    answer_of(rollup.url + "/l1/transfer", evm.DEPOSIT | {"source": loads.TZA_ACCOUNT})
+    until(lambda: chain.rpc.balance(recording.DEPOSITED) > before, 60, "a tza account's deposit arrives")
+
+
+def pays_tza(chain):
+    order = chain.project.run("cast", "calldata", "withdraw(string)", loads.TZA_ACCOUNT)
+    call = {"from": evm.ADDRESSES[0], "to": evm.WITHDRAWALS, "data": order, "value": hex(evm.MUTEZ)}
+    return "result" in chain.rpc.ask("eth_call", call, "latest")
+
+
 def upgrade(world, commit, old_recovery_gas):
     old = release.build(world.build, *PROGRAMS, commit=commit)
     example = recording.build_example(world.build, commit)
@@ -180,6 +198,9 @@ def upgrade(world, commit, old_recovery_gas):
         stopped.process.signal(signal.SIGSTOP)
         check(recovery_gas(chain) == old_recovery_gas, "the release's kernel has another price for ecrecover")
         chain.withdraw()
+        if commit == VERSION_3:
+            deposit_as_tza(chain, rollup)
+        check(not pays_tza(chain), "the gateway expects the release's kernel to pay a tza account")
         until(lambda: gateway.height("finalized") == gateway.height(), 60, "every block is final")
         answers, upgraded_at = chain.answers(), gateway.height()
         traced = traces(gateway, upgraded_at)
@@ -203,3 +224,7 @@ def upgrade(world, commit, old_recovery_gas):
         cluster.run(cluster.tool("dsn"), "bridge", "--rollup-node-url", rollup.url, "force", leaving)
         until(lambda: evm.outbox(rollup.url)[-1] == (4, 9), 60, "the forced exit is in the outbox")
         step("the release's bridge has paid for a forced exit")
+
+        check(not pays_tza(chain), "a deposit under the release's rules has shown its kind")
+        deposit_as_tza(chain, rollup)
+        check(pays_tza(chain), "a tza account is no receiver after its deposit")

@@ -7,6 +7,7 @@ use crate::fees::{Bill, Fees, Usage, Version};
 use crate::forced::{self, Fate};
 use crate::limits;
 use crate::load::{Load, Resource};
+use crate::receiver;
 use crate::settings::Settings;
 use crate::state::State;
 use crate::storage::{Key, Storage, StorageError};
@@ -145,6 +146,11 @@ impl<'a> Builder<'a> {
         self.state.credit(receiver, U256::from(mutez) * WEI_PER_MUTEZ)?;
         self.deposits.push(eip4895::Withdrawal { index, validator_index: 0, address: receiver, amount: gwei });
         Ok(())
+    }
+
+    /// Takes the tag of the L1 account that has signed a deposit.
+    pub fn show_kind(&mut self, tag: u8) -> Result<(), StorageError> {
+        receiver::show(&mut self.state, tag, self.fees.version)
     }
 
     /// Gives the transaction to `run` as it would run next, and changes nothing.

@@ -8,7 +8,7 @@
 use crate::config::{Config, WITHDRAWAL_FEE};
 use crate::load::{self, Load, PERIOD_SECONDS, Resource, WITHDRAWALS_PER_SECOND};
 use crate::settings::Settings;
-use crate::storage::{VERSION_2_PATH, VERSION_3_PATH};
+use crate::storage::{VERSION_2_PATH, VERSION_3_PATH, VERSION_4_PATH};
 use crate::withdrawal::{self, WEI_PER_MUTEZ};
 use crate::{forced, limits};
 use alloy_consensus::Header;
@@ -35,17 +35,24 @@ pub enum Version {
     One = 1,
     /// Precompiles cost a multiple of their gas, the gas limit pays for all withdrawals, and nothing can be forced.
     Two = 2,
+    /// A withdrawal can pay only tz1 to tz4.
     Three = 3,
+    Four = 4,
 }
 
 impl Version {
-    pub const NEWEST: Self = Self::Three;
+    pub const NEWEST: Self = Self::Four;
+
+    /// Each version after the first, with the path that has the number of its first block.
+    pub const PATHS: [(Self, &str); 3] =
+        [(Self::Two, VERSION_2_PATH), (Self::Three, VERSION_3_PATH), (Self::Four, VERSION_4_PATH)];
 
     /// Block 0 is the same for all versions.
     pub fn of(header: &Header) -> Self {
         match header.extra_data.first() {
             None if header.number > 0 => Self::One,
             Some(2) => Self::Two,
+            Some(3) => Self::Three,
             _ => Self::NEWEST,
         }
     }
@@ -61,8 +68,7 @@ impl Version {
     /// The paths that get the number of a block of this version, after that parent.
     pub fn begun_paths(self, parent: &Header) -> impl Iterator<Item = &'static str> + use<> {
         let before = if parent.number == 0 { Self::One } else { Self::of(parent) };
-        let paths = [(Self::Two, VERSION_2_PATH), (Self::Three, VERSION_3_PATH)];
-        paths.into_iter().filter(move |(version, _)| before < *version && *version <= self).map(|(_, path)| path)
+        Self::PATHS.into_iter().filter(move |(version, _)| before < *version && *version <= self).map(|(_, path)| path)
     }
 }
 

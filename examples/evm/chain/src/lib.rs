@@ -13,6 +13,7 @@ pub mod limits;
 pub mod load;
 pub mod message;
 mod precompiles;
+pub mod receiver;
 pub mod settings;
 mod signature;
 mod slow_opcodes;

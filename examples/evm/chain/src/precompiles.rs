@@ -110,7 +110,8 @@ impl Precompiles {
             Err(Failure::Revert("a withdrawal needs a plain call"))
         } else {
             let input = call.input.bytes(context);
-            withdrawal::call(context.journal_mut(), call.caller, call.call_value(), &input, self.withdrawal_price)
+            let (version, price) = (self.version, self.withdrawal_price);
+            withdrawal::call(context.journal_mut(), version, call.caller, call.call_value(), &input, price)
         };
         match done {
             Ok(()) => Ok(PrecompileOutput::new(withdrawal::GAS, B256::from(U256::ONE).into(), call.reservoir)),

@@ -10,6 +10,7 @@ pub const HEAD_PATH: &str = "/evm/head";
 pub const VERSION_2_PATH: &str = "/evm/version_2_from";
 /// `dsn bridge` also looks for this text in the kernel's file.
 pub const VERSION_3_PATH: &str = "/evm/version_3_from";
+pub const VERSION_4_PATH: &str = "/evm/version_4_from";
 
 /// The upgrade that the admin has announced: the hash of its root page, and its time in seconds as 8 bytes.
 pub const UPGRADE_PATH: &str = "/evm/upgrade";

@@ -24,6 +24,9 @@ pub const FUNDS: U256 = U256::from_limbs([10_000_000_000_000_000_000, 0, 0, 0]);
 pub const BASE_FEE: u64 = 1000;
 pub const BYTE_FEE: u64 = 7;
 pub const RECEIVER: &str = "tz1KqTpEZ7Yob7QbPE4Hy4Wo8fHG8LhKxZSx";
+pub const TZ7: &str = "tz7PGKPpdACJPtA1KuH79VGzbZFGo9ZiJCDh";
+pub const TZA: &str = "tzaLujN6bTmPSax3fhvDTqmPqGR54MBwPaxe";
+pub const TZA_TAG: u8 = 255;
 
 #[derive(Clone, Copy)]
 pub struct Signer(pub u8);
@@ -174,8 +177,14 @@ impl Chain {
 
     /// Makes a block that deposits the fee of a forced transaction.
     pub fn pay_for(&mut self, raw: &[u8]) -> Block {
+        self.deposit(forced::fee_address(keccak256(raw)), 1_000_000, 0)
+    }
+
+    /// Makes a block with that deposit.
+    pub fn deposit(&mut self, receiver: Address, mutez: u64, signer_tag: u8) -> Block {
         let mut builder = self.builder();
-        builder.deposit(self.head.deposit_count, forced::fee_address(keccak256(raw)), 1_000_000).unwrap();
+        builder.deposit(self.head.deposit_count, receiver, mutez).unwrap();
+        builder.show_kind(signer_tag).unwrap();
         let block = builder.finish();
         self.store(&block);
         block

@@ -2,6 +2,7 @@ mod delegation;
 mod fees;
 mod forced;
 mod gas;
+mod receivers;
 
 use crate::block::Block;
 use crate::fees::Version;

@@ -3,6 +3,8 @@
 //! L1 lets an outbox message expire if nobody executes it. So each withdrawal has a number and stays in the storage of
 //! `ADDRESS`, and anyone can have it sent again. The bridge contract pays each number once.
 
+use crate::fees::Version;
+use crate::receiver::{self, Kind, SHOWN_SLOT};
 use crate::state::State;
 use crate::storage::StorageError;
 use alloy_primitives::{Address, B256, Log, LogData, U256, address};
@@ -58,10 +60,6 @@ sol! {
 /// The selector, the string's offset and length, and its 36 characters in two words.
 const CALL_BYTES: usize = 4 + 4 * 32;
 
-/// tz1, tz2, tz3 and tz4. The kernel cannot see whether a KT1 exists and takes tez, so paying one could lose it.
-const PREFIXES: [[u8; 3]; 4] = [[6, 161, 159], [6, 161, 161], [6, 161, 164], [6, 161, 166]];
-const RECEIVER_BYTES: usize = 3 + 20;
-
 /// Withdrawals count from 1. The slot of each number has the receiver's bytes, and then the mutez.
 const COUNT_SLOT: U256 = U256::ZERO;
 
@@ -84,6 +82,7 @@ fn require(condition: bool, reason: &'static str) -> Result<(), Failure> {
 /// revert of any enclosing call undoes them.
 pub(crate) fn call(
     journal: &mut impl JournalTr,
+    version: Version,
     sender: Address,
     wei: U256,
     input: &[u8],
@@ -95,7 +94,7 @@ pub(crate) fn call(
     // Base58 takes quadratic time, so a longer string must not reach it.
     let input = &input[..input.len().min(CALL_BYTES)];
     let data = if let Ok(call) = withdrawCall::abi_decode(input) {
-        withdraw(journal, sender, wei, fee, call.receiver)?
+        withdraw(journal, version, sender, wei, fee, call.receiver)?
     } else if let Ok(call) = resendCall::abi_decode(input) {
         require(wei == RESEND_FEE, "the value must be the fee of 1 tez")?;
         resend(journal, sender, call.number)?
@@ -108,14 +107,22 @@ pub(crate) fn call(
 
 fn withdraw(
     journal: &mut impl JournalTr,
+    version: Version,
     sender: Address,
     wei: U256,
     fee: U256,
     receiver: String,
 ) -> Result<LogData, Failure> {
     let bytes = bs58::decode(&receiver).with_check(None).into_vec().unwrap_or_default();
-    let is_tz = bytes.len() == RECEIVER_BYTES && PREFIXES.iter().any(|prefix| bytes.starts_with(prefix));
-    require(is_tz, "the receiver is not a tz address")?;
+    match Kind::of(&bytes, version) {
+        Kind::Always => {}
+        // A forced transaction's outcome has room for 96 bytes.
+        Kind::OnceShown(bit) => require(
+            journal.sload(ADDRESS, SHOWN_SLOT)?.data.bit(bit),
+            "L1 may lack this kind of account: first deposit from one, or withdraw to tz1 to tz4",
+        )?,
+        Kind::Never => return Err(Failure::Revert("the receiver is not a tz address")),
+    }
     let (mutez, fraction) = wei.div_rem(WEI_PER_MUTEZ);
     let is_whole = !mutez.is_zero() && fraction.is_zero();
     require(is_whole, "the value must be a positive multiple of 10^12 wei, which is one mutez")?;
@@ -131,8 +138,8 @@ fn withdraw(
 
 fn resend(journal: &mut impl JournalTr, sender: Address, number: U256) -> Result<LogData, Failure> {
     let stored: [u8; 32] = journal.sload(ADDRESS, number)?.data.to_be_bytes();
-    require(number != COUNT_SLOT && stored != [0; 32], "no withdrawal has this number")?;
-    let (receiver, mutez) = stored.split_at(RECEIVER_BYTES);
+    require(![COUNT_SLOT, SHOWN_SLOT].contains(&number) && stored != [0; 32], "no withdrawal has this number")?;
+    let (receiver, mutez) = stored.split_at(receiver::BYTES);
     let (receiver, mutez) = (bs58::encode(receiver).with_check().into_string(), U256::from_be_slice(mutez));
     Ok(Withdrawal { sender, number, receiver, mutez, isResent: true }.encode_log_data())
 }

@@ -12,8 +12,9 @@ const EXTERNAL: u8 = 1;
 const TRANSFER: u8 = 0;
 const LEVEL_INFO: u8 = 3;
 
-/// A transfer ends with its sender, the account that signed the operation, and the rollup.
-const ROUTE_BYTES: usize = 20 + 21 + 20;
+/// A transfer has its parameter, its sender, the account that signed the operation, and the rollup. L1 can add kinds of
+/// account, so nothing depends on the signer's kind or length.
+const SENDER_BYTES: usize = 20;
 
 pub enum Input<'a> {
     /// The level's time, in seconds. It comes before all transfers and external messages.
@@ -21,6 +22,8 @@ pub enum Input<'a> {
     Deposit {
         receiver: Address,
         mutez: u64,
+        /// The tag of the signer's kind of account, if a hash of 20 bytes follows it.
+        signer_tag: Option<u8>,
     },
     /// The hash of the new kernel's root page.
     Upgrade(&'a [u8; 33]),
@@ -37,21 +40,22 @@ pub fn parse<'a>(host: &impl Host, config: &Config, message: &'a [u8]) -> Result
             let seconds = i64::from_be_bytes(*info.first_chunk().ok_or("the level has no time")?);
             Ok(Input::Time(seconds.try_into().unwrap_or(0)))
         }
-        // All rollups share one inbox.
-        [INTERNAL, TRANSFER, transfer @ ..] if transfer.ends_with(&host.rollup_address()) => {
-            let (parameter, route) = transfer.split_last_chunk::<ROUTE_BYTES>().ok_or("the transfer is too short")?;
-            parse_transfer(config, &route[..20], Reader::new(parameter))
-        }
+        [INTERNAL, TRANSFER, transfer @ ..] => match transfer.strip_suffix(&host.rollup_address()) {
+            Some(transfer) => parse_transfer(config, Reader::new(transfer)),
+            // All rollups share one inbox.
+            None => Ok(Input::Other),
+        },
         _ => Ok(Input::Other),
     }
 }
 
-fn parse_transfer<'a>(config: &Config, sender: &[u8], mut parameter: Reader<'a>) -> Result<Input<'a>, &'static str> {
-    if parameter.accept(micheline::RIGHT) {
-        if config.admin.is_none_or(|admin| admin.as_slice() != sender) {
+fn parse_transfer<'a>(config: &Config, mut transfer: Reader<'a>) -> Result<Input<'a>, &'static str> {
+    if transfer.accept(micheline::RIGHT) {
+        let order = transfer.bytes()?;
+        if config.admin.is_none_or(|admin| !transfer.rest().starts_with(admin.as_slice())) {
             return Err("only the admin may upgrade, or change the settings");
         }
-        return match parameter.bytes()? {
+        return match order {
             [] => Ok(Input::CancelUpgrade),
             word if word.len() == 32 => Ok(Input::Settings(Settings::from_word(B256::from_slice(word)))),
             root => {
@@ -59,9 +63,13 @@ fn parse_transfer<'a>(config: &Config, sender: &[u8], mut parameter: Reader<'a>)
             }
         };
     }
-    parameter.expect(micheline::LEFT)?;
-    parameter.expect(micheline::PAIR)?;
-    let receiver = parameter.bytes()?.try_into().map_err(|_| "a receiver has 20 bytes")?;
-    let mutez = parameter.ticket(&config.ticketer.ok_or("this rollup has no bridge")?)?;
-    Ok(Input::Deposit { receiver, mutez })
+    transfer.expect(micheline::LEFT)?;
+    transfer.expect(micheline::PAIR)?;
+    let receiver = transfer.bytes()?.try_into().map_err(|_| "a receiver has 20 bytes")?;
+    let mutez = transfer.ticket(&config.ticketer.ok_or("this rollup has no bridge")?)?;
+    let signer_tag = match transfer.rest().get(SENDER_BYTES..) {
+        Some([tag, hash @ ..]) if hash.len() == 20 => Some(*tag),
+        _ => None,
+    };
+    Ok(Input::Deposit { receiver, mutez, signer_tag })
 }

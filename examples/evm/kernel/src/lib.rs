@@ -67,9 +67,12 @@ impl<H: Host> Run<'_, H> {
                 let now = self.builder.header().timestamp;
                 upgrade::install_if_due(self.host, now).map_err(|reason| Refusal(reason.into()))?;
             }
-            Input::Deposit { receiver, mutez } => {
+            Input::Deposit { receiver, mutez, signer_tag } => {
                 self.builder.deposit(self.deposit_count, receiver, mutez)?;
                 self.deposit_count += 1;
+                if let Some(tag) = signer_tag {
+                    self.builder.show_kind(tag)?;
+                }
             }
             Input::Upgrade(root) => {
                 upgrade::announce(self.host, root, self.builder.header().timestamp).map_err(Refusal)?

@@ -32,6 +32,10 @@ impl<'a> Reader<'a> {
         Self { rest }
     }
 
+    pub fn rest(&self) -> &'a [u8] {
+        self.rest
+    }
+
     fn take(&mut self, len: usize) -> Result<&'a [u8]> {
         let taken = self.rest.get(..len).ok_or(UNEXPECTED)?;
         self.rest = &self.rest[len..];

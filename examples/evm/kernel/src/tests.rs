@@ -1,3 +1,5 @@
+mod funds;
+
 use crate::host::{Host, HostStorage};
 use crate::{MESSAGES_PER_RUN, micheline, run};
 use alloy_primitives::{Address, U256, hex, keccak256};
@@ -8,7 +10,7 @@ use evm_chain::fees::{Fees, Version};
 use evm_chain::forced;
 use evm_chain::message::{self, TICK};
 use evm_chain::settings::Settings;
-use evm_chain::storage::{Account, HEAD_PATH, Key, Storage, VERSION_2_PATH, VERSION_3_PATH, block_path};
+use evm_chain::storage::{Account, HEAD_PATH, Key, Storage, block_path};
 use evm_chain::testing::*;
 use evm_chain::withdrawal::WEI_PER_MUTEZ;
 use std::cell::{Cell, RefCell};
@@ -238,17 +240,21 @@ fn only_the_admin_changes_the_settings_and_only_within_their_bounds() {
 
 #[test]
 fn it_continues_a_chain_of_each_version() {
-    for (version, second_from, rate) in [(Version::One, 2u64, GAS_PER_SECOND), (Version::Two, 1, 15_000_000)] {
+    for (version, expected, rate) in [
+        (Version::One, [2, 2, 2], GAS_PER_SECOND),
+        (Version::Two, [1, 2, 2], 15_000_000),
+        (Version::Three, [1, 1, 2], GAS_PER_SECOND),
+    ] {
         let mut old = Chain { version, ..Chain::default() };
         old.make_block(&[ALICE.sign(call(0, CAROL, 1, b""))]);
         let machine = Machine { values: old.values.into(), ..Machine::new() };
         machine.level(1, [external(ALICE.sign(call(1, CAROL, 1, b"")))]);
         machine.level(2, [external([TICK])]);
         let header = machine.block(2).header;
-        assert_eq!((machine.account(CAROL).balance, Version::of(&header)), (U256::from(2), Version::Three));
+        assert_eq!((machine.account(CAROL).balance, Version::of(&header)), (U256::from(2), Version::Four));
         assert_eq!(Fees::recorded(&header, &old.config).settings.gas_per_second, rate);
-        let firsts = [VERSION_2_PATH, VERSION_3_PATH].map(|path| machine.read(path).unwrap());
-        assert_eq!(firsts, [second_from, 2].map(u64::to_be_bytes));
+        let firsts = Version::PATHS.map(|(_, path)| machine.read(path).unwrap());
+        assert_eq!(firsts, expected.map(u64::to_be_bytes));
     }
 }
 

@@ -16,7 +16,11 @@ const WITHDRAWAL_GAS: u64 = 85_000_000;
 
 /// With the example's fees. Bob's first transaction has deployed the code, and its load has drained.
 pub fn priced_chain(code: &[u8]) -> (Chain, Address) {
-    let mut chain = Chain::default();
+    priced_chain_of(Version::NEWEST, code)
+}
+
+fn priced_chain_of(version: Version, code: &[u8]) -> (Chain, Address) {
+    let mut chain = Chain { version, ..Chain::default() };
     chain.config.settings =
         Settings { base_fee: GWEI, byte_fee: 1000 * GWEI, withdrawal_fee: 85_000, ..chain.config.settings };
     assert!(chain.make_block(&[BOB.sign(paying(1_000_000, 1, deploy(0, code)))]).block.transactions[0].is_success);
@@ -310,9 +314,8 @@ fn the_former_versions_make_their_golden_blocks() {
 }
 
 /// It has each way to pay for a withdrawal, a slow precompile, and a forced transaction of each kind of fate.
-#[test]
-fn version_3_makes_its_golden_block() {
-    let (mut chain, contract) = priced_chain(&withdrawals_of(100_000, 2));
+fn varied_block(version: Version) -> Block {
+    let (mut chain, contract) = priced_chain_of(version, &withdrawals_of(100_000, 2));
     let through_contract = |nonce| TxEip1559 { to: contract.into(), ..withdraw(nonce, 200_000, RECEIVER) };
     let ordinary = [withdraw(0, 7, RECEIVER), through_contract(1), call(2, Address::with_last_byte(8), 0, &[0; 192])];
     let forced = [through_contract(3), withdraw(4, 1, "nobody"), call(9, CAROL, 0, b"")].map(|each| ALICE.sign(each));
@@ -321,9 +324,27 @@ fn version_3_makes_its_golden_block() {
         chain.pay_for(raw);
         messages.push(forcing(raw));
     }
-    let block = chain.make_block(&messages).block;
+    if version >= Version::Four {
+        chain.deposit(CAROL, 1, TZA_TAG);
+        messages.extend([withdraw(5, 7, TZA), withdraw(6, 7, TZ7)].map(|each| ALICE.sign(paying(1_000_000, 1, each))));
+    }
+    chain.make_block(&messages).block
+}
+
+#[test]
+fn version_3_makes_its_golden_block() {
+    let block = varied_block(Version::Three);
     assert_eq!((Version::of(&block.header), block.transactions.len()), (Version::Three, 5));
     assert_eq!(alloy_rlp::decode_exact::<Block>(include_bytes!("golden/block-3.rlp")).unwrap(), block);
+}
+
+/// It also has a withdrawal to a kind of account that L1 has shown, and one to another kind.
+#[test]
+fn version_4_makes_its_golden_block() {
+    let block = varied_block(Version::Four);
+    assert_eq!((Version::of(&block.header), block.transactions.len()), (Version::Four, 7));
+    assert_eq!(block.withdrawals().last().unwrap().receiver, TZA);
+    assert_eq!(alloy_rlp::decode_exact::<Block>(include_bytes!("golden/block-4.rlp")).unwrap(), block);
 }
 
 #[test]

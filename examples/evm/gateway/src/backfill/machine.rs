@@ -20,8 +20,8 @@ struct Machine {
     values: RefCell<HashMap<String, Vec<u8>>>,
 }
 
-/// Each version of the rules after the first, with its first block. The newest comes first.
-type Versions = [(Version, Option<u64>); 2];
+/// Each version of the rules after the first, with its first block. The newest comes last.
+type Versions = Vec<(Version, Option<u64>)>;
 
 pub struct Kernel<'a> {
     machine: Machine,
@@ -52,7 +52,7 @@ impl<'a> Kernel<'a> {
     /// One run. The caller must store the block before the next one.
     pub fn run(&mut self, storage: &dyn Storage) -> Result<Option<Block>> {
         let begun =
-            self.versions.iter().find(|(_, first)| first.is_some_and(|first| first <= self.head.header.number + 1));
+            self.versions.iter().rfind(|(_, first)| first.is_some_and(|first| first <= self.head.header.number + 1));
         let version = begun.map_or(Version::One, |(version, _)| *version);
         let block = evm_kernel::next_block(&self.machine, storage, self.config, &self.head, version);
         Ok(block.map_err(|reason| Code::Default.error(reason))?.inspect(|block| {

@@ -18,7 +18,7 @@ use crate::state::StateAt;
 use alloy_primitives::{B256, Bytes, U256};
 use evm_chain::block::{Block, Head};
 use evm_chain::fees::Version;
-use evm_chain::storage::{Account, Key, Storage, StorageError, VERSION_2_PATH, VERSION_3_PATH};
+use evm_chain::storage::{Account, Key, Storage, StorageError};
 use revm::bytecode::eip7702::EIP7702_MAGIC_BYTES;
 use std::cell::{Cell, RefCell};
 use std::collections::{BTreeMap, BTreeSet};
@@ -175,7 +175,8 @@ impl<'a> Pass<'a> {
     fn execute(&self) -> Result<bool> {
         let Task { gateway, start, seconds, deposit_count, log, .. } = self.task;
         let first_block = |path| Handle::current().block_on(retry(|| gateway.sequencer.version_from(path)));
-        let versions = [(Version::Three, first_block(VERSION_3_PATH)?), (Version::Two, first_block(VERSION_2_PATH)?)];
+        let versions = Version::PATHS.into_iter().map(|(version, path)| Ok((version, first_block(path)?)));
+        let versions = versions.collect::<Result<_>>()?;
         let head =
             Head { header: start.header.clone(), deposit_count: *deposit_count, ..Head::genesis(&gateway.config) };
         let mut kernel = Kernel::new(&gateway.config, head, versions, log.rollup, *seconds);

@@ -454,7 +454,7 @@ async fn a_submission_has_the_gas_of_one_transaction_and_ends_with_a_delegation(
 #[tokio::test(flavor = "multi_thread")]
 async fn a_gateway_serves_rebuilds_and_traces_every_version() {
     let first = World::new(100);
-    let payments = [0, 1, 2, 3, 4].map(|nonce| ALICE.sign(call(nonce, CAROL, 1, b"")));
+    let payments = [0, 1, 2, 3, 4, 5].map(|nonce| ALICE.sign(call(nonce, CAROL, 1, b"")));
     first.fake().chain.version = Version::One;
     first.order(&payments[..2]);
     first.follow().await;
@@ -465,7 +465,9 @@ async fn a_gateway_serves_rebuilds_and_traces_every_version() {
     first.fake().chain.version = Version::Two;
     first.order(&[payments[2].clone(), authorizing, payments[3].clone()]);
     first.fake().chain.version = Version::Three;
-    first.order(&payments[4..]);
+    first.order(&payments[4..5]);
+    first.fake().chain.version = Version::Four;
+    first.order(&payments[5..]);
     first.order(&[BOB.sign(call(2, CAROL, 1, b""))]);
     first.follow().await;
     first.keep_only_the_newest_block();

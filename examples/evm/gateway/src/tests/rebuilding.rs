@@ -2,8 +2,8 @@
 
 use super::gaps::pay_carol;
 use super::{CAROL, World, fake_sequencer};
-use alloy_primitives::{Address, Bytes, hex};
-use evm_chain::block::Block;
+use alloy_primitives::{Address, Bytes, hex, keccak256};
+use evm_chain::fees::Version;
 use evm_chain::testing::*;
 use serde_json::json;
 
@@ -34,15 +34,15 @@ impl World {
 
     /// Logs the transfer as that item, and makes its block.
     fn deposit(&self, number: u64, seconds: u64, receiver: Address) {
+        self.signed_deposit(number, seconds, receiver, 0);
+    }
+
+    fn signed_deposit(&self, number: u64, seconds: u64, receiver: Address, signer_tag: u8) {
         let ticket = format!("07070a0000001601{}000707030b003f", "aa".repeat(20));
         let parameter = format!("050507070a00000014{}{ticket}", hex::encode(receiver));
-        let route = [&[0xaa; 20][..], &[0; 21], &ROLLUP].concat();
+        let route = [&[0xaa; 20][..], &[signer_tag; 21], &ROLLUP].concat();
         self.log_item(number, seconds, &[&[0, 0][..], &hex::decode(parameter).unwrap(), &route].concat());
-        let chain = &mut self.fake().chain;
-        let mut builder = chain.builder();
-        builder.deposit(chain.head.deposit_count, receiver, 63).unwrap();
-        let block = builder.finish();
-        store(chain, &block);
+        self.fake().chain.deposit(receiver, 63, signer_tag);
     }
 
     fn force(&self, number: u64, (after, batch, transaction): (u64, u32, u32), last: u64) {
@@ -79,13 +79,30 @@ impl World {
     }
 }
 
-fn store(chain: &mut Chain, block: &Block) {
-    let number = block.header.number;
-    chain.values.extend(block.changes.iter().map(|change| (change.key.path(), change.key.pack(&change.new, number))));
-    chain.values.insert(evm_chain::storage::block_path(number), alloy_rlp::encode(block));
-    chain.head.header = block.header.clone();
-    chain.head.deposit_count += block.deposits.len() as u64;
-    chain.values.insert(evm_chain::storage::HEAD_PATH.into(), alloy_rlp::encode(&chain.head));
+#[tokio::test(flavor = "multi_thread")]
+async fn rebuilds_and_traces_see_from_which_block_a_tza_account_is_a_receiver() {
+    let world = World::wrapped(false);
+    let exits = [0, 1, 2].map(|nonce| ALICE.sign(withdraw(nonce, 1, TZA)));
+    world.fake().chain.version = Version::Three;
+    world.signed_deposit(1, 0, CAROL, TZA_TAG);
+    world.order_after(1, &exits[0]);
+    let mut stopped = vec![world.stopped_here().await];
+    world.fake().chain.version = Version::Four;
+    world.order_after(1, &exits[1]);
+    world.signed_deposit(2, 0, CAROL, TZA_TAG);
+    world.order_after(2, &exits[2]);
+    stopped.push(world.stopped_here().await);
+    for nonce in 3..5 {
+        world.order_after(2, &ALICE.sign(withdraw(nonce, 1, TZA)));
+    }
+    world.expect_rebuilds(stopped).await;
+
+    let mut reasons = vec![];
+    for exit in exits {
+        let trace = world.result("debug_traceTransaction", json!([keccak256(exit), {"tracer": "callTracer"}])).await;
+        reasons.push(trace["revertReason"].as_str().map(|reason| reason[..16].to_owned()));
+    }
+    assert_eq!(json!(reasons), json!(["the receiver is ", "L1 may lack this", null]));
 }
 
 #[tokio::test(flavor = "multi_thread")]
