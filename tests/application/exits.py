@@ -26,7 +26,7 @@ def build(args, tree, example, folder):
 
 
 def test(args, directory, _worlds):
-    earlier = [release.source(args.build, commit) for commit in release.ALL[3:]]
+    earlier = [release.source(args.build, commit) for commit in (release.FOURTH, release.FIFTH)]
     for example in "payments", "payments-rust", "order-book":
         new, *old = (build(args, tree, example, directory / f"{example}-{tree.name}") for tree in (ROOT, *earlier))
         for kernel in old:

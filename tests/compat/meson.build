@@ -10,7 +10,7 @@ test('compat_names', find_program('test_names.py'), suite: ['compat', 'plain'], 
 test('compat_burn_addresses', find_program('test_burn_addresses.py'), args: compat_args, depends: application_testing,
   suite: ['compat', 'plain'], timeout: 400)
 
-foreach commit, more : {'0c1eeabe': [], '1964893e': [], 'de3e412f': ['--clients']}
+foreach commit, more : {'0c1eeabe': [], '1964893e': [], 'de3e412f': ['--clients'], '8e774df4': []}
   test('compat_data_' + commit, find_program('test_data.py'), args: compat_args + ['--release', commit] + more,
     depends: compat_programs, suite: ['compat', 'plain'], timeout: 400)
 endforeach
@@ -39,6 +39,13 @@ foreach commit, parts : {'1964893e': stored_parts, 'de3e412f': stored_parts + {'
     endif
   endforeach
 endforeach
+foreach part, needed : stored_parts + {'copy': [], 'dal': [], 'election': [], 'epochs': [], 'false_end': [], 'migrated': [],
+    'operator': [], 'signer': [], 'upgrades': []}
+  test('compat_stored_' + part + '_8e774df4', find_program('test_stored.py'),
+    args: compat_args + [part, '--release', '8e774df4'], depends: [compat_programs, needed], suite: ['compat', 'plain'],
+    timeout: 400)
+endforeach
+test('compat_file_kinds', find_program('test_file_kinds.py'), suite: ['compat', 'plain'], timeout: 400)
 
 # These build programs of a release.
 if get_option('b_sanitize') == 'none'

@@ -6,7 +6,7 @@ import subprocess
 import sys
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2]))
-from tests.lib import release  # noqa: E402
+from tests.lib import guard_files, release  # noqa: E402
 from tests.lib.harness import EXPORT, ROOT, step  # noqa: E402
 
 LIBDSN = "clients/c/libdsn.so.0"
@@ -33,6 +33,7 @@ def unpack(commit, name, directory):
     directory.mkdir(exist_ok=True)
     archive = golden(commit) / f"{name}.tar.xz"
     subprocess.run(["tar", "--extract", "--no-same-owner", "--file", archive, "--directory", directory], check=True)
+    guard_files.restore(directory)
     return directory
 
 

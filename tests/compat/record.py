@@ -46,9 +46,8 @@ def record_network(args, directory, clusters):
     cluster = stored_network.StoredCluster(directory, args.old)
     clusters.append(cluster)
     stored_network.write(cluster, args.release, killed=[4])
-    # The mock rollup contains a real kernel, and the signers' guards of namespaces take 4 MB each.
-    recorded.save(directory, mixed.golden(args.release) / "network.tar.xz",
-                  left_out=("mock/rollup", "mock/kernel*", "*.chains"))
+    # The mock rollup contains a real kernel.
+    recorded.save(directory, mixed.golden(args.release) / "network.tar.xz", left_out=("mock/rollup", "mock/kernel*"))
 
 
 def record_stored(name, module, args, directory, _):

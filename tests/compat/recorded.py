@@ -5,15 +5,32 @@ import contextlib
 import json
 import pathlib
 import re
+import socket
 import subprocess
 import sys
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2]))
+from tests.lib import guard_files
 from tests.lib.harness import check, until
 from tests.lib.living import LivingCluster
 from tests.lib.web import ask
 
 FEW_ROUNDS = "--header-delay-min", "100ms", "--header-delay-max", "1s"  # keeps the stores small
+
+
+def take_turn(addresses):
+    """Tests on one machine take turns with fixed addresses. Closing the result ends the turn."""
+    lock = socket.socket(socket.AF_UNIX)
+
+    def is_taken():
+        try:
+            lock.bind(f"\0dsn-test-{addresses}")
+        except OSError:
+            return False
+        return True
+
+    until(is_taken, 200, f"another test releases {addresses}")
+    return lock
 
 
 class Stage(contextlib.ExitStack):
@@ -41,6 +58,14 @@ class Stage(contextlib.ExitStack):
         text = re.sub(r"(?<=127\.0\.0\.1:)\d+", lambda port: str(int(port[0]) + shift), text)
         for path in cluster.committee, self.directory / "operator.json":
             path.write_text(text)
+        return cluster
+
+    def fixed_members(self, name, base, *flags):
+        """For a network whose handovers name its ports. It is in the folder `name`, and new if that does not exist."""
+        cluster = self.own(LivingCluster(self.directory / name, self.build, count=4, flags=flags))
+        cluster.base = base
+        if not cluster.directory.exists():
+            cluster.make_committee()
         return cluster
 
     def remember(self, **facts):
@@ -82,6 +107,7 @@ def check_answers(url, answers):
 
 def save(directory, path, names=(), left_out=()):
     """By default everything but logs, compiled kernels, and the temporary files of the harness."""
+    guard_files.thin(directory)
     names = sorted(names or (each.name for each in directory.iterdir()
                              if not re.fullmatch(r".*\.(log|saved)|motion-\d+|\w+-\d+\.wasm", each.name)))
     excluded = [f"--exclude={name}" for name in ("LOG", "LOG.old.*", "kernels", *left_out)]

@@ -7,7 +7,7 @@ import re
 import subprocess
 
 import stored_network
-from recorded import contains
+from recorded import contains, take_turn
 from tests.lib import release
 from tests.lib.dev_election import DevElection
 from tests.lib.dev_network import Dev, finalize, finalized_place
@@ -15,6 +15,7 @@ from tests.lib.harness import Process, check, step
 from tests.lib.web import answer_of
 
 LEFT_OUT = "dev/*.log", "candidate-1/*.log", "*.lock", "l1/client*"
+OWN_FILES = "candidate-*/node.log", "l1/*"
 PORT_BASE = 10800  # fixed, because the handovers name the ports
 CANDIDATE_PORT = PORT_BASE + 40
 L1_BLOCK = f"http://127.0.0.1:{PORT_BASE + 3}/chains/main/blocks/head~2"
@@ -33,7 +34,7 @@ esac
 
 
 def start(stage, *flags):
-    stage.own(stored_network.take_turn(PORT_BASE))
+    stage.own(take_turn(PORT_BASE))
     dev = stage.own(Dev([stage.build / release.DSN], stage.directory / "dev.log", "--data-dir", stage.directory / "dev",
                         "--block-time", "1s", *flags, base=PORT_BASE)).ready()
     (stage.directory / "l1").mkdir(exist_ok=True)
@@ -94,7 +95,8 @@ def check_journals(election):
     journal = election.directory / "interrupted.json"
     journal.write_text(journal.read_text().replace("unknown", "due"))
     check([pay(election, journal.name, 0) for _ in range(2)] == [everything, []], "a due transfer is not sent once")
-    check(pay(election, "new.json", 0) == everything, "a new payment does not reach the owner of the seat")
+    receivers = [line.split()[1] for line in pay(election, "new.json", 0)]  # a slow restart is unpaid time
+    check(receivers == [OWNER], "a new payment does not reach the owner of the seat")
     step("dsn election pay goes on with the release's journals, and accepts its contracts")
 
 

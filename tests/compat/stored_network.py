@@ -3,9 +3,9 @@
 import hashlib
 import json
 import signal
-import socket
 
 import mixed
+from recorded import take_turn
 from tests.lib import release
 from tests.lib.harness import EXPORT, check, until
 from tests.lib.observer import Observer
@@ -18,21 +18,6 @@ HOST, PORT_BASE = "127.74.0.1", 10700
 
 def digest(data):
     return hashlib.blake2b(data, digest_size=32).hexdigest()
-
-
-def take_turn(addresses):
-    """Tests on one machine take turns with fixed addresses. Closing the result ends the turn."""
-    lock = socket.socket(socket.AF_UNIX)
-
-    def is_taken():
-        try:
-            lock.bind(f"\0dsn-test-{addresses}")
-        except OSError:
-            return False
-        return True
-
-    until(is_taken, 200, f"another test releases {addresses}")
-    return lock
 
 
 class StoredCluster(SignerCluster):

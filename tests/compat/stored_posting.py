@@ -7,6 +7,7 @@ from tests.lib.harness import check, free_port_base, step, until
 from tests.lib.web import answer_of
 
 LEFT_OUT = "node-*", "inbox", "queue", "operator.json*"
+OWN_FILES = ["today/*.log"]
 PATHS = "/index", "/digest", "/epoch", "/state/app/root"
 TAG = slice(42, 44)  # of a message in hex, behind the rollup's address
 

@@ -12,6 +12,7 @@ from tests.lib.harness import ROOT, check, step
 from tests.lib.payments_upgrade import TEZ, WAIT, dsn
 
 LEFT_OUT = ["payments/*.log"]
+OWN_FILES = LEFT_OUT
 APPLICATION = ROOT / "tests/compat/timed_payments"
 KERNEL = "tests/compat/timed_payments.wasm"  # today's
 PACKING = ["--application", "own", "--bridge", BRIDGE, "--bridge-timeout", 2]

@@ -118,6 +118,20 @@ def upgrade_from_version_2(rollup, kernel):
     return external(*parts, upgrade, *parts, *[b"x" * 257] * 257)
 
 
+def upgrade_from_version_3(rollup, kernel):
+    """The release's wrapper takes a list first. Returns the messages."""
+    check(rollup.wait_answer("/v1/rollup", 200)["wrapper_version"] == 3, "the version of the release's wrapper")
+    parts, upgrade = (b"one list", b"of two messages"), rollup.upgrade_message(kernel)
+    for message in listed(*parts), upgrade:
+        rollup.submit(message)
+    rollup.wait(lambda: rollup.value("/kernel/boot.wasm", "finalized") == kernel.read_bytes(), "the upgrade is final")
+    return external(*parts, upgrade)
+
+
+UPGRADES = {release.FOURTH: upgrade_ahead_of_l1, release.FIFTH: upgrade_from_version_2,
+            release.SIXTH: upgrade_from_version_3}
+
+
 def check_opens(stage):
     cluster, facts = stage.stored_members(), stage.recall()
     storage = {path: bytes.fromhex(value) for path, value in facts["storage"].items()}
@@ -147,7 +161,7 @@ def check_opens(stage):
         check_version_1(cluster, rollup)
     level = int.from_bytes(rollup.value("/level"), "little")
     kernel = rollup.wrap(version=2)
-    messages += (upgrade_ahead_of_l1 if is_version_1 else upgrade_from_version_2)(rollup, kernel)
+    messages += UPGRADES[stage.commit](rollup, kernel)
     check(rollup.submit(listed(b"w/undone\0x", b"@"))["dropped"] is not False, "a list that recurses was kept")
     send(b"under today's wrapper", b"othird")
     check(rollup.value("/undone") is None, "today's wrapper has kept half of a list")

@@ -10,6 +10,7 @@ import shutil
 import sys
 
 import mixed
+import file_kinds
 from tests.lib import release
 import stored_network
 import stored_rollup
@@ -205,6 +206,7 @@ def test(args, directory, clusters):
         clusters.append(Cluster(mixed.unpack(commit, "rollup", directory / commit), args.build, count=0))
         stored_rollup.check_opens(clusters[-1])
         step(f"packed kernel and rollup directory of {commit}")
+    file_kinds.check_known(directory, own=[f"{commit}/*" for commit in release.ALL])
     if args.clients:
         clients(stored, None)
 

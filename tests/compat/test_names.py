@@ -22,7 +22,7 @@ def declared(headers):
     return names(surface_static.declarations(ROOT, "".join(f"#include <{header}>\n" for header in headers)))
 
 
-surface = (mixed.golden(release.ALL[-1]) / "surface.txt").read_text()
+surface = (mixed.golden(release.FIFTH) / "surface.txt").read_text()
 released = names(surface_static.matches(r"^c application (.*)", surface))
 current = declared(HEADERS) - declared(["stdbool.h", "stddef.h", "stdint.h", "string.h"])
 check("test_apply" in current, f"the headers were not read: {current}")

@@ -5,10 +5,19 @@ The recorded kernels are the release's without their libraries. With --live, the
 anew, with its real kernels."""
 
 import mixed
+import file_kinds
+import stored_copy
+import stored_dal
 import stored_dev
 import stored_election
+import stored_epochs
+import stored_false_end
 import stored_hole
+import stored_migrated
+import stored_operator
 import stored_posting
+import stored_signer
+import stored_upgrades
 import stored_wallets
 import stored_wrapped
 from recorded import Stage
@@ -16,8 +25,9 @@ from tests.lib import release
 from tests.lib.harness import main, step
 from tests.lib.wrapped import GUEST
 
-STORED = {"dev": stored_dev, "election": stored_election, "hole": stored_hole, "posting": stored_posting,
-          "wallets": stored_wallets, "wrapped": stored_wrapped}
+STORED = {module.__name__.removeprefix("stored_"): module for module in (
+    stored_copy, stored_dal, stored_dev, stored_election, stored_epochs, stored_false_end, stored_hole, stored_migrated,
+    stored_operator, stored_posting, stored_signer, stored_upgrades, stored_wallets, stored_wrapped)}
 
 
 def test(args, directory, _):
@@ -31,6 +41,7 @@ def test(args, directory, _):
             mixed.unpack(args.release, name, directory / name)
         with Stage(directory / name, args.build, args.build, args.release) as stage:
             STORED[name].check_opens(stage)
+        file_kinds.check_known(directory / name, getattr(STORED[name], "OWN_FILES", ()))
 
 
 def options(parser):

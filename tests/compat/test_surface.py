@@ -23,7 +23,7 @@ def listed(title, facts):
 
 
 def check_surface(site):
-    recorded = set().union(*(lines(mixed.golden(commit) / "surface.txt") for commit in release.ALL))
+    recorded = set().union(*(lines(mixed.golden(commit) / "surface.txt") for commit in release.ALL[:5]))
     changed = lines(pathlib.Path(__file__).with_name("changes.txt"))
     seen = surface_static.collect(site.build, ROOT)
     missing = {fact for fact in recorded - changed - seen if not fact.startswith(("http ", "json "))}

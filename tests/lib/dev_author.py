@@ -18,9 +18,9 @@ OTHER = "tz1KqTpEZ7Yob7QbPE4Hy4Wo8fHG8LhKxZSx"
 class Author:
     """One network of one member, and a shell beside it."""
 
-    def __init__(self, build: pathlib.Path, directory: pathlib.Path, started: list[Dev]) -> None:
+    def __init__(self, build: pathlib.Path, directory: pathlib.Path, started: list[Dev], base: int = 0) -> None:
         self.build, self.directory, self.started = build, directory, started
-        self.base = free_port_base(50)
+        self.base = base or free_port_base(50)
         self.url, self.node = (f"http://127.0.0.1:{self.base + port}" for port in (0, 3))
         self.kernel = directory / "kernel.wasm"
 

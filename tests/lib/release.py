@@ -25,7 +25,8 @@ SECOND = "74df9e1"
 THIRD = "0c1eeabe"
 FOURTH = "1964893e"
 FIFTH = "de3e412f"
-ALL = (FIRST, SECOND, THIRD, FOURTH, FIFTH)
+SIXTH = "8e774df4"
+ALL = (FIRST, SECOND, THIRD, FOURTH, FIFTH, SIXTH)
 # After a commit, it names that release with kernels that contain no library and accept every signature.
 STAND_IN = "-stand-in"
 

@@ -10,7 +10,7 @@ from examples.evm.tests import evm, loads, recording, standard
 from examples.evm.tests.history import DELETED, hashes, wait_whole
 from examples.evm.tests.network import Network
 from examples.evm.tests.recording import Chain
-from tests.compat import mixed
+from tests.compat import file_kinds, mixed
 from tests.compat.recorded import Stage
 from tests.lib import release
 from tests.lib.harness import check, step, until
@@ -67,6 +67,7 @@ def continued(world, commit):
               "the standard contracts follow the recorded blocks")
         yield chain, facts
         check((chain.add(1), chain.withdraw()) == (8, 2), "the contract or the withdrawals began anew")
+    file_kinds.check_known(stage.directory, own=["terminal.log"])
     usage = world.project.run(evm.GATEWAY, "--help")
     missing = [flag for flag in facts["flags"] if CHANGED_DEFAULTS.get(flag, flag) not in recording.flags(usage)]
     check(not missing, f"these flags or defaults of the gateway have disappeared: {missing}")
@@ -80,7 +81,16 @@ def stored(world):
 
 def stored_de3e412f(world):
     """`make run` continues the recorded directory of release 0.4.0, with the same transactions and the pool."""
-    with continued(world, release.FIFTH) as (chain, facts):
+    continue_with_pool(world, release.FIFTH)
+
+
+def stored_8e774df4(world):
+    """The same for release 0.5.0."""
+    continue_with_pool(world, release.SIXTH)
+
+
+def continue_with_pool(world, commit):
+    with continued(world, commit) as (chain, facts):
         check_replay(chain, facts["answers"])
         chain.rpc.transact(world.project.sign(recording.WAITING_KEY, 0, recording.DEPOSITED, value=1))
         check(chain.rpc.receipt(facts["waiting"])["status"] == "0x1", "the pool's transaction has failed")

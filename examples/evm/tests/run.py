@@ -19,7 +19,7 @@ from history import history
 from keeping import keeping
 from limits import limits
 from lost import lost
-from releases import stored, stored_de3e412f, upgraded, upgraded_8e774df4, upgraded_de3e412f
+from releases import stored, stored_8e774df4, stored_de3e412f, upgraded, upgraded_8e774df4, upgraded_de3e412f
 from secure import secure
 from start import start
 from tools import foundry, hardhat
@@ -98,8 +98,8 @@ def guide(world):
 
 PARTS = {each.__name__: each for each in (unit, foundry, libraries, hardhat, differential, rpc, wallets, limits, start,
                                           guide, fork, fees, costs, exits, failures, history, keeping, secure, stored,
-                                          stored_de3e412f, upgraded, upgraded_de3e412f, upgraded_8e774df4, former,
-                                          election, lost, adversary, mutants)}
+                                          stored_de3e412f, stored_8e774df4, upgraded, upgraded_de3e412f,
+                                          upgraded_8e774df4, former, election, lost, adversary, mutants)}
 LONG_PARTS = "upgraded_8e774df4", "election", "adversary", "mutants"
 
 

@@ -16,7 +16,7 @@ import changes
 from tests.lib import release
 from tests.lib.harness import ROOT, check
 
-COMMIT = release.ALL[-1]
+COMMIT = release.FIFTH
 SDK = "/lib/dsn/sdk/"
 # The build fetches these beside its targets, and the kernels of applications are compiled with them.
 LIBRARY_SOURCES = "rollup-kernel/libsodium", "rollup-kernel/curves"

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Runs the last release's own tests of real programs, in their short forms, against today's programs.
+"""Runs release de3e412f's own tests of real programs, in their short forms, against today's programs.
 
 Scripts, harness, runner, clients and examples are the release's. changes.toml has the exceptions."""
 

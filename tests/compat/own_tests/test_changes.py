@@ -32,7 +32,7 @@ def test(args, directory, _):
         said = apply(RIGHT | {key: value}, directory)
         check(reason in said, f"{key} = {value!r}: expected {reason!r}, got {said}")
     if listed := changes.parse(changes.FILE.read_text()):
-        changes.changed_files(listed, release.source(args.build, release.ALL[-1]))
+        changes.changed_files(listed, release.source(args.build, release.FIFTH))
 
 
 main(__doc__, test)
