@@ -34,9 +34,9 @@ static uint64_t last_ordinary_preblock(void)
            (chain_read(&last, &digest, chain_accepted.index) && preblock_is_handover(&last));
 }
 
-/* True once the withdrawals to newer kinds of accounts have had their chance. L1 has paid a withdrawal that was made after they left,
+/* True once the withdrawals to doubtful receivers have had their chance. L1 has paid a withdrawal that was made after they left,
  * so it has cemented them. Since then, there was time to send an expired one again and execute it. */
-static bool waives_newer_kinds(const char *path, int32_t level)
+static bool waives_doubtful(const char *path, int32_t level)
 {
     struct {
         uint64_t made;     /* withdrawals that existed when all that are awaited had left */
@@ -73,11 +73,11 @@ static enum exits_progress advance(const char *path, struct exits *exits, int32_
     }
     const uint64_t expiry = config_again_levels(&bridge);
     const bool have_expired = (uint64_t)level >= exits->deadline - expiry + pace_levels(expiry);
+    const bool doubtful = exits->settled < exits->withdrawals && waives_doubtful(path, level);
 
     if (!have_expired && exits->messages > 0) return EXITS_PENDING; /* nobody acknowledges these */
     if (exits->settled >= exits->withdrawals) return EXITS_DONE;
-    const struct withdrawals_waivers waivers = {.expired = !bridge_acknowledges(),
-                                                .newer_kinds = waives_newer_kinds(path, level)};
+    const struct withdrawals_waivers waivers = {!bridge_acknowledges(), doubtful};
     if (have_expired && waivers.expired) return EXITS_DONE;
     exits->settled = withdrawals_skip_settled(exits->settled, exits->withdrawals, waivers, level);
     return exits->settled >= exits->withdrawals ? EXITS_DONE : EXITS_PENDING;

@@ -5,7 +5,7 @@
  *
  * Only the contract's acknowledgement shows that a withdrawal is paid, because the kernel cannot see when L1 cements. A message
  * that nobody acknowledges counts once it has expired: the application's own, and any under version 1 of the contract. L1 may never
- * pay a receiver outside RECEIVERS_COMMON (receivers.h), so the wait for one of those ends too.
+ * pay a doubtful receiver (receivers.h), so the wait for one of those ends too.
  *
  * Each phase fixes what it waits for when it begins, so later traffic cannot prolong it. Only for a kernel that HAS_BRIDGE. */
 #ifndef KERNEL_EXITS_H

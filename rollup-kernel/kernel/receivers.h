@@ -16,6 +16,14 @@ static inline uint8_t receivers_group(const uint8_t address[L1_ADDRESS_BYTES])
     return micheline_is_address(address) ? RECEIVERS_COMMON : address[1];
 }
 
+/* True for a kind that mainnet has under neither protocol 026 nor 027. L1 may refuse it for ever. */
+static inline bool receivers_is_doubtful(const uint8_t address[L1_ADDRESS_BYTES])
+{
+    const uint8_t tza = 255;
+
+    return receivers_group(address) != RECEIVERS_COMMON && receivers_group(address) != tza;
+}
+
 /* In the step of an item of the log, with two addresses that L1 has accepted. dsn_refund_address then gives the second. */
 void receivers_begin_item(const uint8_t signer[L1_ADDRESS_BYTES],
                           const uint8_t refund[L1_ADDRESS_BYTES]);

@@ -98,11 +98,6 @@ struct withdrawal_record withdrawals_read(uint64_t number)
     return record;
 }
 
-static uint8_t group_of(uint64_t number)
-{
-    return receivers_group(withdrawals_read(number).to.bytes);
-}
-
 static void message_path(struct path *ret_path, uint64_t first)
 {
     path_set_item(ret_path, "/withdrawals", first);
@@ -120,8 +115,8 @@ static struct withdrawals_message read_part(uint64_t first)
     return part;
 }
 
-/* Stores the first `len` bytes of each part's record. The first part is last, so that its record stands for all. */
-static void write_parts(const struct withdrawal_message *message, uint32_t len)
+/* Stores where each part has gone. The first part is last, so that its record stands for all. */
+static void write_places(const struct withdrawal_message *message)
 {
     struct path path;
 
@@ -129,7 +124,7 @@ static void write_parts(const struct withdrawal_message *message, uint32_t len)
         next.count = message->parts[i];
         if (next.count == 0) continue;
         message_path(&path, message->first + i);
-        storage_write_at(&path, 0, &next, len);
+        storage_write_at(&path, 0, &next, sizeof next);
     }
 }
 
@@ -139,10 +134,9 @@ static bool send(const struct withdrawal_message *message)
     uint8_t memory[WITHDRAWAL_MESSAGE_BYTES_MAX];
     struct writer writer = writer_make(memory, sizeof memory);
 
-    write_parts(message, sizeof next.count);
     withdrawal_message_write(&writer, bridge.contract, message);
     if (write_output(writer.data, (uint32_t)writer.len) != 0) return false;
-    write_parts(message, sizeof next);
+    write_places(message);
     next.index++;
     return true;
 }
@@ -154,25 +148,28 @@ static void read_records(struct withdrawal_message *message, uint32_t count)
         message->records[i] = withdrawals_read(message->first + i);
 }
 
-/* Gives a message the withdrawals among the next `count` that have the group of its first one. */
+/* Divides the next `count` withdrawals into parts, and stores their lengths in order. The parts thus never have a gap, which a kernel
+ * that knows no groups would fill with a message that overlaps them. */
+static void divide(const struct withdrawal_message *message, uint32_t count)
+{
+    struct path path;
+
+    for (uint32_t begin = 0, len; begin < count; begin += len) {
+        const struct withdrawal_record *records = message->records + begin;
+
+        for (len = 1; begin + len < count; len++)
+            if (receivers_group(records[len].to.bytes) != receivers_group(records->to.bytes)) break;
+        message_path(&path, message->first + begin);
+        storage_write_at(&path, 0, &len, sizeof len);
+    }
+}
+
+/* Gives a message the parts among the next `count` withdrawals that have the group of its first one. */
 static void choose_parts(struct withdrawal_message *message, uint32_t count)
 {
     const uint8_t group = receivers_group(message->records[0].to.bytes);
 
-    for (uint32_t i = 0, begin = 0; i < count; i++) {
-        if (receivers_group(message->records[i].to.bytes) == group)
-            message->parts[begin]++;
-        else
-            begin = i + 1;
-    }
-}
-
-/* The same for a message that was chosen before, but has not left. */
-static void recall_parts(struct withdrawal_message *message, uint32_t count)
-{
-    const uint8_t group = receivers_group(message->records[0].to.bytes);
-
-    for (uint32_t i = 0; i < count; i++)
+    for (uint32_t i = 0; i<count; i += message->parts[i]> 0 ? message->parts[i] : 1)
         if (receivers_group(message->records[i].to.bytes) == group)
             message->parts[i] = read_part(message->first + i).count;
 }
@@ -218,10 +215,10 @@ static bool has_expired(const struct withdrawals_message *message, int32_t level
     return (uint32_t)(level - message->level) >= pace_levels(config_again_levels(&bridge));
 }
 
-static bool has_newer_kind(uint64_t first, uint32_t count)
+static bool has_doubtful_receiver(uint64_t first, uint32_t count)
 {
     for (uint32_t i = 0; i < count; i++)
-        if (group_of(first + i) != RECEIVERS_COMMON) return true;
+        if (receivers_is_doubtful(withdrawals_read(first + i).to.bytes)) return true;
     return false;
 }
 
@@ -235,7 +232,7 @@ uint64_t withdrawals_skip_settled(uint64_t settled,
 
         if (part.count == 0) break;
         if (!(waivers.expired && has_expired(&part, level)) && !is_paid(settled + 1) &&
-            !(waivers.newer_kinds && has_newer_kind(settled + 1, part.count)))
+            !(waivers.doubtful && has_doubtful_receiver(settled + 1, part.count)))
             break;
         settled += part.count;
     }
@@ -269,10 +266,8 @@ static uint32_t send_part(uint64_t first, uint64_t last)
         storage_read_u64("/out/sent") < storage_read_u64("/state/out"))
         return 0;
     read_records(&message, count);
-    if (part.count == 0)
-        choose_parts(&message, count);
-    else
-        recall_parts(&message, count);
+    if (part.count == 0) divide(&message, count);
+    choose_parts(&message, count);
     return send(&message) ? message.parts[0] : 0;
 }
 

@@ -36,7 +36,7 @@ struct withdrawals_message {
 /* Which unpaid withdrawals count as settled. */
 struct withdrawals_waivers {
     bool expired;
-    bool newer_kinds; /* those outside RECEIVERS_COMMON, which L1 may refuse for ever */
+    bool doubtful; /* receivers_is_doubtful */
 };
 
 /* In the first run of a level: the contract has paid the part that begins with `first`. */

@@ -15,6 +15,7 @@
 #include "tests/unit/unit.h"
 
 #define TIMEOUT         2
+#define EXPIRY          (20 * TIMEOUT)
 #define WITHDRAWALS_MAX 2000u
 #define MESSAGES_MAX    1000u
 
@@ -115,6 +116,27 @@ static void read_call(struct message *message, struct reader *reader)
     assert_false(reader->failed);
 }
 
+static struct bytes value_of(uint64_t number, const char *key)
+{
+    struct bytes value = {0};
+    char path[64];
+
+    (void)snprintf(path, sizeof path, "/withdrawals/%" PRIu64 "/%s", number, key);
+    (void)durable_value(&value, pvm_durable(rig.pvm), durable_path(path));
+    return value;
+}
+
+/* The kernel of release 0.5.0 may take over at any level. It would fill a gap with 16 withdrawals, and pay those behind it twice. */
+static void expect_no_gap_between_parts(void)
+{
+    uint64_t first = 1;
+
+    while (value_of(first, "message").len > 0)
+        first += value_of(first, "message").data[0];
+    for (uint64_t number = first; number <= l1.made; number++)
+        assert_int_equal(value_of(number, "message").len, 0);
+}
+
 static void level(void)
 {
     const struct bytes *outbox;
@@ -124,7 +146,9 @@ static void level(void)
     while (rig.count > 0)
         blob_free(&rig.blobs[--rig.count]);
     const size_t count = pvm_outbox(&outbox, rig.pvm);
+    expect_no_gap_between_parts();
     for (uint32_t i = 0; i < count; i++) {
+        if (outbox[i].len == strlen("message")) continue; /* the application's own */
         struct reader reader = reader_make(outbox[i].data + 5, outbox[i].len - 5);
 
         assert_true(l1.count < MESSAGES_MAX);
@@ -161,16 +185,6 @@ static void execute(const struct message *message)
         blob_add(&acknowledgement, writer.data, writer.len);
         from_bridge(&acknowledgement);
     }
-}
-
-static struct bytes value_of(uint64_t number, const char *key)
-{
-    struct bytes value = {0};
-    char path[64];
-
-    (void)snprintf(path, sizeof path, "/withdrawals/%" PRIu64 "/%s", number, key);
-    (void)durable_value(&value, pvm_durable(rig.pvm), durable_path(path));
-    return value;
 }
 
 /* As the clients find it. */
@@ -243,7 +257,7 @@ static void play_round(uint64_t *random)
 /* Anybody may ask for any number, and a late cementing leaves both copies executable. */
 static void ask_again(uint64_t *random)
 {
-    run_levels(20 * TIMEOUT);
+    run_levels(EXPIRY);
     for (int i = 0; i < 20; i++) {
         struct blob again;
 
@@ -301,6 +315,55 @@ static void alternating_kinds_only_halve_a_message(void **state)
     end();
 }
 
+enum story { LATER_IS_PAID, EARLIER_IS_PAID, HAS_OWN_MESSAGE };
+
+static bool is_ripe(void)
+{
+    struct bytes value;
+
+    assert_true(durable_value(&value, pvm_durable(rig.pvm), durable_path("/upgrade")));
+    return memcmp(value.data + 8, (uint8_t[8]){0}, 8) == 0;
+}
+
+/* Nobody executes a refund to this kind. Returns the levels from another withdrawal's payment to the end of the wait, or -1. */
+static int levels_until_ripe(uint8_t kind, enum story story)
+{
+    struct blob own = {0};
+    int levels = 0;
+
+    open_l1();
+    if (story == HAS_OWN_MESSAGE) {
+        blob_add(&own, "message", strlen("message"));
+        deposit(TZ1, TZ1, own);
+    }
+    fail_deposit(TZ1, kind);
+    run_levels(TIMEOUT + 4);
+    if (story == EARLIER_IS_PAID) fail_deposit(TZ1, TZ1);
+    run_levels(TIMEOUT + 4);
+    use_kernel(60000);
+    make_ready(1);
+    while (!has("/upgrade/exits"))
+        level();
+    if (story != EARLIER_IS_PAID) fail_deposit(TZ1, TZ1);
+    run_levels(TIMEOUT + 4);
+    execute(&l1.messages[1]);
+    for (; levels < 5 * EXPIRY && !is_ripe(); levels++)
+        level();
+    if (!is_ripe()) levels = -1;
+    end();
+    return levels;
+}
+
+static void only_a_kind_that_mainnet_lacks_is_left_unpaid_by_an_upgrade(void **state)
+{
+    (void)state;
+    assert_in_range(levels_until_ripe(TZ5, LATER_IS_PAID), EXPIRY, EXPIRY + 3);
+    assert_in_range(levels_until_ripe(UNHEARD_OF, HAS_OWN_MESSAGE), EXPIRY, EXPIRY + 3);
+    assert_int_equal(levels_until_ripe(TZ5, EARLIER_IS_PAID), -1);
+    assert_int_equal(levels_until_ripe(TZ1, LATER_IS_PAID), -1);
+    assert_int_equal(levels_until_ripe(TZA, LATER_IS_PAID), -1);
+}
+
 /* tests/golden/account_kinds_v1.bin: /state/kinds after a tz7 and a tza account, and /withdrawals/paid after withdrawal 2. */
 static void the_storage_has_its_recorded_form(void **state)
 {
@@ -338,6 +401,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(each_withdrawal_depends_only_on_its_own_receiver),
         cmocka_unit_test(alternating_kinds_only_halve_a_message),
+        cmocka_unit_test(only_a_kind_that_mainnet_lacks_is_left_unpaid_by_an_upgrade),
         cmocka_unit_test(the_storage_has_its_recorded_form),
         cmocka_unit_test(a_deposit_without_a_possible_refund_is_kept_as_a_fault),
     };
