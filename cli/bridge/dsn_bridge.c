@@ -407,12 +407,17 @@ static void claim(struct session *session, const char *const *arguments)
 {
     const bool has_owner =
         arguments[0] != NULL && (arguments[1] != NULL || strchr(arguments[0], ':') == NULL);
-    const char *owner = has_owner ? arguments[0] : session->settings.source;
+    const struct bridge_settings *settings = &session->settings;
+    const char *owner = has_owner ? arguments[0] : settings->source;
+    char source[WALLET_ADDRESS_TEXT_MAX];
     uint8_t bytes[L1_ADDRESS_BYTES];
     char hex[2 * TOKEN_BYTES + 1];
     struct bridge_token token;
     struct funds funds;
 
+    if (!has_owner && !session_is_local(session) &&
+        octez_client_address(source, settings->octez_client, owner, &(struct error_line){""}) == OK)
+        owner = source;
     if (!read_token(session, &token, &funds, arguments[has_owner]) ||
         !read_address(session, bytes, owner))
         return;
