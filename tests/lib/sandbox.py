@@ -155,13 +155,13 @@ class Sandbox:
         return lines["Hash"], lines["Public Key"]
 
     def parameters(self, accounts):
-        """Mainnet's constants, taken from the client, with short rollup periods."""
+        """The constants of the client's mockup mode, with short rollup periods and mainnet's kinds of accounts."""
         mockup = "octez-client", "--base-dir", self.directory / "mockup", "--mode", "mockup", "--protocol", PROTOCOL
         self.run(*mockup, "create", "mockup")
         constants = json.loads(self.run(*mockup, "rpc", "get", "/chains/main/blocks/head/context/constants/parametric"))
         # The only baker has all 512 shards. With mainnet's traps, it would not attest nearly a quarter of the slots.
         no_traps = {"traps_fraction": {"numerator": "0", "denominator": "1"}}
-        return constants | self.constants | {
+        return constants | {"tz5_account_enable": False} | self.constants | {
             "bootstrap_accounts": accounts,
             "dal_parametric": constants["dal_parametric"] | no_traps | self.dal_constants,
             "minimal_block_delay": str(self.block_time),
@@ -202,6 +202,13 @@ class Sandbox:
         self.spawn("baker", "octez-baker", "--base-dir", self.wallet, "--endpoint", self.url, "run", "with", "local",
                    "node", self.directory / "l1", "baker", "--liquidity-baking-toggle-vote", "pass",
                    *(["--dal-node", self.dal_url] if self.dal_url else ["--without-dal"]))
+
+    def use_next_octez(self):
+        """Before the start. OCTEZ_NEXT_BIN is for an Octez with the next protocol, while no release has that."""
+        if directory := os.environ.get("OCTEZ_NEXT_BIN"):
+            self.environment["PATH"] = os.path.abspath(directory) + os.pathsep + self.environment["PATH"]
+        check(NEXT_PROTOCOL[:8] in self.client("list", "understood", "protocols"),
+              f"this Octez lacks {NEXT_PROTOCOL}: set OCTEZ_NEXT_BIN (see tests/octez/README.md)")
 
     def schedule_migration(self, levels):
         """Restarts the node with a user-activated upgrade. Returns the last level of the present protocol."""

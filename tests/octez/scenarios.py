@@ -19,6 +19,7 @@ from l1_faults import l1_faults, l1_faults_dal, l1_faults_wrapped
 from large_slots import ignored_slots, large_slots
 from liar import Liar
 from manual import manual
+from migration import migration, migration_dal, migration_wrapped
 from namespace import namespace
 from order_book import run_order_book
 from payments import dsn, payments, sender
@@ -276,6 +277,11 @@ def bridge_0c1eeabe(world):
     released_bridge(world, release.THIRD)
 
 
+def bridge_8e774df4(world):
+    """The kernel of release 0.5.0 and version 4 of the contract: deposits and withdrawals around an upgrade."""
+    released_bridge(world, release.SIXTH)
+
+
 def payments_0c1eeabe(world):
     """The payments of release 0.2.0 upgrade to today's example under traffic. Balances stay, and no call runs again."""
     old = release.kernel(world.build, release.THIRD, payments_upgrade.APPLICATION)
@@ -337,9 +343,9 @@ def refutation(world):
 
 SCENARIOS = {each.__name__: each
              for each in (inbox, sustained, reveal, ipfs, dal, bridge, contracts, payments, tokens, transfers, upgrade,
-                          bridge_74df9e1, bridge_0c1eeabe, payments_0c1eeabe, namespace, refutation, bonds, planted,
-                          seats, explorer, verified, dishonest, failed_migration, governance, vote,
-                          l1_faults, l1_faults_dal, l1_faults_wrapped,
+                          bridge_74df9e1, bridge_0c1eeabe, bridge_8e774df4, payments_0c1eeabe, namespace, refutation,
+                          bonds, planted, seats, explorer, verified, dishonest, failed_migration, governance, vote,
+                          l1_faults, l1_faults_dal, l1_faults_wrapped, migration, migration_dal, migration_wrapped,
                           order_book, large_slots, ignored_slots, manual, inbox_rules, wrapped, wrapped_pace,
                           wrapped_hostile, wrapped_frames, wrapped_key_order, wrapped_refutation,
                           wrapped_life, wrapped_dal, evm, evm_history, evm_transfers, evm_loads)}

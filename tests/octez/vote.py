@@ -54,6 +54,7 @@ def fills_larger_operations(world):
 def vote(world):
     """A vote: dsn doctor and the sequencer name the protocol's first level, and which nodes lack it."""
     l1 = world.l1
+    l1.use_next_octez()
     l1.constants = SHORT_PERIODS
     world.prepare("inbox")
     world.originate()
