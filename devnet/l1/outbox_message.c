@@ -11,7 +11,7 @@ enum { TAG_INT, TAG_STRING, TAG_SEQUENCE, TAG_PRIMITIVE, TAG_ANY_PRIMITIVE = 9, 
 /* Jansson parses no deeper JSON than 2,048 levels, and a primitive takes two. */
 #define DEPTH_MAX 1000u
 
-/* In the order of their numbers, as of protocol 025. */
+/* In the order of their numbers, as of protocol 027. */
 static const char primitives[] =
     "parameter storage code False Elt Left None Pair Right Some True Unit PACK UNPACK BLAKE2B "
     "SHA256 SHA512 ABS ADD AMOUNT AND BALANCE CAR CDR CHECK_SIGNATURE COMPARE CONCAT CONS "
