@@ -207,7 +207,7 @@ static enum status execute_locally(const struct server *node,
     return OK;
 }
 
-/* Octez 25 takes the `index` of a proof as a place among the valid messages of the level, and a guest may write invalid ones. */
+/* Octez takes the `index` of a proof as a place among the valid messages of the level, and a guest may write invalid ones. */
 static json_int_t proof_index(const struct bridge_execution *execution, const struct job *job)
 {
     struct error_line ignored;

@@ -35,17 +35,9 @@ static void follow_outbox_levels(struct bridge_settings *settings)
 /* The oldest outbox level that has not expired. */
 static json_int_t oldest_outbox(struct session *session)
 {
-    const struct server node = session_node(&session->settings);
-    struct error_line ignored;
-    json_t *json = ask(&node, "/global/last_cemented_commitment", NULL, &ignored);
-    const json_t *cemented = rollup_cemented_level(json);
-    json_int_t level = json_integer_value(cemented);
+    json_t *json = session_ask(session, "/global/last_cemented_commitment", NULL);
+    const json_int_t level = json_integer_value(json_object_get(json, "level"));
 
-    if (cemented == NULL) {
-        json_decref(json);
-        json = session_ask(session, "/global/block/cemented/level", NULL);
-        level = json_integer_value(json);
-    }
     json_decref(json);
     follow_outbox_levels(&session->settings);
     return level - session->settings.outbox_levels + 1;

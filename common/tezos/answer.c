@@ -37,15 +37,6 @@ bool rollup_read_level(int32_t *ret_level, const json_t *json)
     return true;
 }
 
-const json_t *rollup_cemented_level(const json_t *json)
-{
-    const json_t *level = json_object_get(json, "inbox_level");
-
-    if (level == NULL) level = json_object_get(json_object_get(json, "commitment"), "inbox_level");
-    if (level == NULL) level = json_object_get(json, "level");
-    return json_is_integer(level) ? level : NULL;
-}
-
 bool rollup_read_address(uint8_t ret_address[20], const json_t *json)
 {
     const char *text = json_string_value(json);

@@ -19,10 +19,6 @@ bool rollup_read_hash(char ret_hash[ROLLUP_HASH_BYTES], const json_t *json);
 /* A level, 0 .. INT32_MAX. */
 bool rollup_read_level(int32_t *ret_level, const json_t *json);
 
-/* The level in an answer of /global/last_cemented_commitment, an integer. NULL if it has none: Octez before 25 lacks the
- * route, and it may answer null after a snapshot import. Ask /global/block/cemented/level then. */
-const json_t *rollup_cemented_level(const json_t *json);
-
 /* The rollup's address, sr1... */
 bool rollup_read_address(uint8_t ret_address[20], const json_t *json);
 

@@ -20,7 +20,7 @@
  *   page_late=9%:20 a page that the kernel reveals takes so many milliseconds more
  *   page_lost=1%:3  such a page is refused, until it was asked for so many times
  *   degraded=5%:8   the node is degraded and processes nothing for so many L1 blocks; then it catches up
- *   no_commitment=9%  /global/last_cemented_commitment answers null or 404, one half each
+ *   no_commitment=9%  /global/last_cemented_commitment has no "commitment", as after a snapshot import
  *   seed=7          what the decisions follow from; 1 if it is not given
  *
  * A list of these, separated by commas; an empty one is no faults. Every percentage is of its own

@@ -24,20 +24,16 @@ void rpc_get_health(void *context, struct http_request *request)
                               "running"));
 }
 
-/* This node makes no commitments, so only the level is reported. Octez has it inside "commitment";
- * the copy at the top is for clients of earlier versions of dsn-rollup. */
+/* This node makes no commitments, so only the level is reported. Octez has no "inbox_level" at the top. */
 void rpc_get_cemented(void *context, struct http_request *request)
 {
     const struct rpc *rpc = context;
     const int32_t level = rollup_node_block(rpc->node, "cemented")->level;
-    const uint64_t missing = faults_decide(rollup_node_faults(rpc->node), FAULT_NO_COMMITMENT);
 
-    if (missing == 0)
-        http_reply_json(
-            request, 200,
-            json_pack("{s:{s:i}, s:i}", "commitment", "inbox_level", level, "inbox_level", level));
-    else if (missing % 2 == 0)
-        http_reply_json(request, 200, json_null());
+    if (faults_decide(rollup_node_faults(rpc->node), FAULT_NO_COMMITMENT) != 0)
+        http_reply_json(request, 200, json_pack("{s:i}", "level", level));
     else
-        http_fail(request, 404, "not_found", "injected fault: no_commitment");
+        http_reply_json(request, 200,
+                        json_pack("{s:i, s:{s:i}, s:i}", "level", level, "commitment",
+                                  "inbox_level", level, "inbox_level", level));
 }

@@ -112,7 +112,6 @@ static void on_timer(evutil_socket_t fd, short what, void *context)
     event_add(monitor->timer, &period);
     get(monitor, on_health, "/health");
     get(monitor, on_published, "/local/last_published_commitment");
-    /* /global/last_cemented_commitment is missing before Octez 25, and may be null after a snapshot import. */
     get(monitor, on_cemented, "/global/block/cemented/level");
     monitor->requests++;
     rollup_get_values(monitor->client, on_announcements, monitor, &monitor->source, "head", KEYS);

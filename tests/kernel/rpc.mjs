@@ -395,16 +395,12 @@ async function testDegraded() {
 }
 
 async function testMissingCommitment() {
-  const cemented = (await get('/global/last_cemented_commitment')).commitment.inbox_level;
-  const answers = new Set();
+  const cemented = await get('/global/last_cemented_commitment');
+  assert.equal(cemented.level, cemented.commitment.inbox_level);
   await admin('faults', 'no_commitment=100%');
-  for (let n = 0; n < 16; n++) {
-    const answer = await raw('/global/last_cemented_commitment');
-    const body = await answer.json();
-    answers.add(answer.status === 200 ? body : answer.status);
-  }
-  assert.deepEqual(answers, new Set([null, 404]));
-  assert.ok((await get('/global/block/cemented/level')) >= cemented);
+  const answer = await get('/global/last_cemented_commitment');
+  assert.deepEqual(Object.keys(answer), ['level']);
+  assert.ok(answer.level >= cemented.level);
   await admin('faults', '');
 }
 

@@ -19,13 +19,13 @@ EXTRA = {
 }
 
 # The fields that dsn-rollup leaves out.
-COMMITMENT = ".commitment.compressed_state", ".commitment.number_of_ticks", ".commitment.predecessor", ".hash"
+COMMITMENT = ".commitment.compressed_state", ".commitment.number_of_ticks", ".commitment.predecessor"
 OMITTED = {
     "/health": (".l1.last_seen_head.timestamp",),
     "/global/monitor_blocks": (".commitment_hash", ".context", ".inbox_hash", ".inbox_witness", ".initial_tick",
                                ".num_ticks", ".previous_commitment_hash", ".pvm_status", ".state_hash"),
-    "/global/last_cemented_commitment": COMMITMENT,
-    "/local/last_published_commitment": COMMITMENT,
+    "/global/last_cemented_commitment": (*COMMITMENT, ".commitment_hash"),
+    "/local/last_published_commitment": (*COMMITMENT, ".hash"),
     "/local/batcher/queue/*": (".operation",),
 }
 

@@ -71,12 +71,13 @@ static void on_cemented_state(void *context, const struct rollup_read *read)
 }
 
 /* Without this level, nobody knows whether payload was revealed since then. */
-static void take_cemented_level(struct rollup *rollup, const json_t *level)
+static void on_commitment(void *context, const struct tezos_reply *reply)
 {
+    struct rollup *rollup = context;
     int32_t cemented = 0;
     char block[16];
 
-    if (!rollup_read_level(&cemented, level)) {
+    if (!rollup_read_level(&cemented, json_object_get(reply->json, "level"))) {
         take_index(rollup, false, 0);
     } else if (cemented == 0) { /* nothing is cemented yet */
         take_cemented(rollup, &(struct rollup_values){0});
@@ -84,23 +85,6 @@ static void take_cemented_level(struct rollup *rollup, const json_t *level)
         (void)snprintf(block, sizeof block, "%" PRId32, cemented);
         rollup_poll_start(&rollup->poll, block, KEYS, on_cemented_state, rollup);
     }
-}
-
-static void on_cemented_level(void *context, const struct tezos_reply *reply)
-{
-    take_cemented_level(context, reply->json);
-}
-
-static void on_commitment(void *context, const struct tezos_reply *reply)
-{
-    struct rollup *rollup = context;
-    const json_t *level = rollup_cemented_level(reply->json);
-
-    if (level != NULL)
-        take_cemented_level(rollup, level);
-    else
-        tezos_get(&rollup->poll.call, &rollup->poll.client, "/global/block/cemented/level",
-                  on_cemented_level, rollup);
 }
 
 /* The cemented level is asked for last, because dsn-rollup drops that block's state with its next block. */

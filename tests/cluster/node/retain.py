@@ -44,7 +44,6 @@ class Rollup(http.server.BaseHTTPRequestHandler):
     has_settings = True  # under the prefix /dsn; a kernel of release 5b4c319 has only /mode, and no prefix
     record = ""  # of its committee
     failures = None  # of the question for what is cemented; None: it is answered
-    commitment = {"inbox_level": 7}  # or None, or 404
     keeps_cemented = False  # as dsn-rollup, it has that state only briefly: until the finalized block is asked for
 
     def do_GET(self):  # pylint: disable=invalid-name
@@ -55,16 +54,13 @@ class Rollup(http.server.BaseHTTPRequestHandler):
             Rollup.failures += 1
             self.send_error(500)
             return
-        if "commitment" in self.path and Rollup.commitment == 404:
-            self.send_error(404)
-            return
         then = "/block/7/" in self.path
         if "cemented" in self.path or "/finalized/" in self.path:
             Rollup.keeps_cemented = "cemented" in self.path
         if then and not Rollup.keeps_cemented:
             self.send_error(500)
             return
-        answer = (Rollup.commitment if "commitment" in self.path else 7 if "cemented/level" in self.path
+        answer = ({"level": 7} if "commitment" in self.path
                   else None if "key=" in self.path and ("key=/dsn/" in self.path) != Rollup.has_settings
                   else BLOCK if self.path.endswith("/hash") else None if self.path.endswith(("/format", "/bridge"))
                   else Rollup.record if "/authorities/" in self.path
@@ -93,10 +89,8 @@ def rollup_needs_it(cluster, load):
     Rollup.applied = 40
     Rollup.record = committee_record(cluster.committee)
     until(lambda: oldest() == 41, 30, lambda: f"41 is the oldest: {oldest()}")
-    Rollup.commitment = 404  # an Octez without the route
     Rollup.modes, Rollup.cemented, Rollup.applied = (0, 1), 60, 100
     until(lambda: oldest() == 61, 30, lambda: f"61 is the oldest: {oldest()}")
-    Rollup.commitment = None  # after a snapshot import
     Rollup.numbers = 1, 3
     Rollup.modes, Rollup.cemented = (1, 0), 70  # back to the inbox, but what was revealed is not on L1
     until(lambda: oldest() == 71, 30, lambda: f"71 is the oldest: {oldest()}")

@@ -20,6 +20,7 @@ PAID_KEY = "expru4AszexH3MkrMrh4HhwLVQFmFbazkQexMonGoqN8opu6WpooDv"  # the hash 
 ISSUER, ISSUER_HASH = "KT1BEqzn5Wx8uJrZNvuS9DVHmLvG9td3fDLi", "1d23c1d3d2f8a4ea5e8784b8f7ecf2ad304c0fe6"
 TICKET_HASH = "e5c5c9b72110c091da61a016c8155d36b897d4aa"  # the contract's id for `Pair 7 (Some 0xabcd)`
 VALUE = "/global/block/head/durable/wasm_2_0_0/value?key="
+CEMENTED = "/global/last_cemented_commitment"
 EXECUTABLE = "/local/outbox/pending/executable"
 SHORT_BLOCKS = struct.pack("<QII", 1, 1, 3).hex()  # the value of /time
 
@@ -105,9 +106,9 @@ def executes(dsn, directory):
     for payers in "a,a", "a,", ",".join(map(str, range(101))):
         check("different accounts" in dsn(payers, "execute", code=2), payers)
 
-    routes.update({"/global/block/cemented/level": 151_000, "/global/block/head/level": 152_000})
-    check("level 1 expire in about 200 levels" in dsn("a", "withdrawals"), "a node without last_cemented_commitment")
-    routes["/global/block/cemented/level"] = 100_000
+    routes.update({CEMENTED: {"level": 151_000}, "/global/block/head/level": 152_000})
+    check("level 1 expire in about 200 levels" in dsn("a", "withdrawals"), "an outbox that expires soon")
+    routes[CEMENTED] = {"level": 100_000}
     check("expire in about" not in dsn("a", "withdrawals"), "51,200 levels of 6 s are over three days")
     (directory / "constants").write_text(json.dumps({"smart_rollup_max_active_outbox_levels": 100_300}))
     check("level 1 expire in about 300 levels" in dsn("a", "withdrawals"), "L1 has a shorter period")
@@ -115,9 +116,9 @@ def executes(dsn, directory):
     routes[VALUE + "/time"] = SHORT_BLOCKS
     check("level 1 expire in about 51200 levels" in dsn("a", "withdrawals"), "so many of 3 s are not")
     check("within 5 levels" in dsn("a", "force", "0xabcd"), "the timeout with blocks of 3 s")
-    routes.update({VALUE + "/time": struct.pack("<QII", 1, 1, 1).hex(), "/global/block/cemented/level": 10})
+    routes.update({VALUE + "/time": struct.pack("<QII", 1, 1, 1).hex(), CEMENTED: {"level": 10}})
     check("expire in about" not in dsn("a", "withdrawals"), "a new message, with the blocks of dsn dev")
-    routes.update({VALUE + "/time": None, "/global/block/cemented/level": 151_000})
+    routes.update({VALUE + "/time": None, CEMENTED: {"level": 151_000}})
     check("within 3 levels" in dsn("a", "force", "0xabcd"), "the timeout of a kernel that stores no time")
 
     del routes[EXECUTABLE]
@@ -272,7 +273,7 @@ def serves_a_guest(dsn, directory):
     routes.update({VALUE + "/dsn/wrapper": b"DSNW".ljust(224, b"\0").hex(), VALUE + "/dsn/state/out": f"{5:016x}",
                    VALUE + "/dsn/bridge": "00" * 20 + "07000000", EXECUTABLE: pending,
                    EXECUTABLE + "?outbox_level=20": pending, "/local/outbox/pending?outbox_level=20": pending,
-                   "/global/block/cemented/level": 30,
+                   CEMENTED: {"level": 30},
                    "/global/block/head/outbox/20/messages": [{"message_index": index} for index in "023"]})
     for index in range(4):
         routes[f"{VALUE}/dsn/sent/{index + 1}"] = struct.pack("<II", 20, index).hex()

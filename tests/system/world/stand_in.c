@@ -66,10 +66,21 @@ static void get_value(void *context, struct http_request *request)
     http_reply_json(request, 200, value.len > 0 ? json_string(hex) : json_null());
 }
 
+static json_t *present_level(void)
+{
+    return json_integer((json_int_t)(sim_now() / LEVEL_TIME) + 1);
+}
+
 static void get_level(void *context, struct http_request *request)
 {
     (void)context;
-    http_reply_json(request, 200, json_integer((json_int_t)(sim_now() / LEVEL_TIME) + 1));
+    http_reply_json(request, 200, present_level());
+}
+
+static void get_cemented(void *context, struct http_request *request)
+{
+    (void)context;
+    http_reply_json(request, 200, json_pack("{s:o}", "level", present_level()));
 }
 
 static void get_hash(void *context, struct http_request *request)
@@ -98,7 +109,7 @@ void stand_in_start(namespace_t ns, uint64_t lag, uint64_t unaware)
         {"GET", "/global/block/*/durable/wasm_2_0_0/value", get_value, 0, "key"},
         {"GET", "/global/block/*/level", get_level, 0, ""},
         {"GET", "/global/block/*/hash", get_hash, 0, ""},
-        {"GET", "/global/last_cemented_commitment", get_nothing, 0, ""},
+        {"GET", "/global/last_cemented_commitment", get_cemented, 0, ""},
         {"GET", "/health", get_nothing, 0, ""},
     };
     struct rollup *rollup = &world.namespaces[ns].rollup;
