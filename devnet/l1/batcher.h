@@ -13,7 +13,7 @@
  *
  * With faults (faults.h) an operation may be delayed, duplicated or lost, and blocks may be undone.
  *
- * Source: Octez 25.1 (batcher.ml, injector.ml, injector_functor.ml). */
+ * Source: the rollup node v20261130 (batcher.ml, injector.ml, injector_functor.ml). */
 #ifndef DEVNET_L1_BATCHER_H
 #define DEVNET_L1_BATCHER_H
 

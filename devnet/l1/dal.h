@@ -16,7 +16,7 @@
  * are stolen, late, lost or damaged, and the DAL node goes away. Slots are files in a directory, so that they are there
  * after a restart.
  *
- * Source: Octez 25, protocol 025 (dal_injection_queue.ml, sc_rollup_inbox_message_repr.ml). */
+ * Source: the rollup node v20261130, protocol 026 (dal_injection_queue.ml, sc_rollup_inbox_message_repr.ml). */
 #ifndef DEVNET_L1_DAL_H
 #define DEVNET_L1_DAL_H
 

@@ -166,13 +166,13 @@ static const struct config_field fields[] = {
      .kind = CONFIG_BOOL,
      AT(slow_vm_fallback),
      .initial = "false",
-     .help = "continue where Octez' fast engine fails (a broken upgrade, endless recursion), like "
-             "the Octez flag; without it the node exits"},
+     .help = "continue where Octez' fast engine fails (a broken upgrade, a division that "
+             "overflows), like the Octez flag; without it the node exits"},
     {.name = "exit_on_missing_page",
      .kind = CONFIG_BOOL,
      AT(exit_on_missing_page),
      .initial = "false",
-     .help = "exit when the node cannot get a page that the kernel requests, as Octez 25 does; "
+     .help = "exit when the node cannot get a page that the kernel requests, as Octez does; "
              "without it the level waits for the page"},
     {.name = "faults",
      .kind = CONFIG_STRING,

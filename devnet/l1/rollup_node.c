@@ -11,7 +11,7 @@
 #include "devnet/l1/kernel_log.h"
 #include "rollup-kernel/host/host.h"
 
-#define PROTOCOL "u025_025"
+#define PROTOCOL "u026_026"
 
 /* Invariants: blocks are of rising levels, oldest first, at least one once open; the machine's
  * tree is the head's when no level is open; finalized <= head, and it never falls. */
@@ -262,7 +262,8 @@ static void make_machine(struct rollup_node *node)
                                   .slot_page = slot_page,
                                   .debug = debug,
                                   .context = node,
-                                  .slow_vm_fallback = node->slow_vm_fallback};
+                                  .slow_vm_fallback = node->slow_vm_fallback,
+                                  .can_get_stuck = true};
 
     memcpy(machine.address, node->identity.address, sizeof machine.address);
     pvm_close(node->pvm);
@@ -581,9 +582,7 @@ enum rollup_step rollup_node_step(struct rollup_node *node, struct error_line *e
     const bool had_trapped = pvm_traps(node->pvm) > 0;
     const enum pvm_result result = pvm_step(node->pvm);
     kernel_log_flush(&node->kernel_log);
-    if (!had_trapped && pvm_traps(node->pvm) > 0 && !node->slow_vm_fallback)
-        log_warn("the kernel trapped: an Octez rollup node exits here, unless it runs with "
-                 "--slow-vm-fallback");
+    if (!had_trapped && pvm_traps(node->pvm) > 0) log_warn("the kernel trapped");
     switch (result) {
     case PVM_LEVEL_DONE:
         node->is_done = node->delay_us > 0;

@@ -46,7 +46,7 @@ struct rollup_node_options {
     uint32_t batching_keys;
     uint32_t injection_ttl; /* batcher_options */
     uint32_t min_batch_elements;
-    uint32_t slot_pages;              /* 0: as in protocol 025 */
+    uint32_t slot_pages;              /* 0: as in protocol 026 */
     uint64_t reveal_us;               /* that a page takes which the kernel asks for */
     uint64_t slot_us;                 /* that the first page of a slot takes more */
     bool slow_vm_fallback;            /* pvm.h */

@@ -313,7 +313,7 @@ exec_node() {
     for page in "$(dirname "$kernel")"/00* "$(dirname "$kernel")"/pages/00* ${PREIMAGES:+"$PREIMAGES"/00*}; do
         [ ! -f "$page" ] || cp "$page" "$dir/wasm_2_0_0"
     done
-    # Without the fallback, one transaction that traps in the kernel makes the node exit.
+    # Without the fallback, the node exits at a broken upgrade, a division that overflows, or a guest's deep recursion.
     set -- "$@" --data-dir "$dir" --rpc-addr "$rpc_addr" --rpc-port "$port" --slow-vm-fallback
     [ -z "${DAL_NODE_URI:-}" ] || set -- "$@" --dal-node "$DAL_NODE_URI"
     [ -z "${FEEDER_URI:-}" ] || set -- "$@" --pre-images-endpoint "$FEEDER_URI"

@@ -1,4 +1,4 @@
-/* The host functions of smart_rollup_core (Tezos, wasm_2_0_0 up to revision 3), over the durable
+/* The host functions of smart_rollup_core (Tezos, wasm_2_0_0, revisions 6 and 7), over the durable
  * tree and the level at hand. The codes and the order of checks are those of Octez' host_funcs.ml. Sizes and offsets are
  * signed there, and most calls answer a negative one with DURABLE_GENERIC. */
 #include <stdio.h>
@@ -27,20 +27,21 @@ static uint32_t code(int32_t value)
     return (uint32_t)value;
 }
 
-/* Memory of the kernel; NULL when it is not its own. */
+/* Memory of the kernel; NULL when it is not its own. An empty range is valid at any address. */
 static uint8_t *memory(struct engine_call *call, uint32_t at, uint32_t len)
 {
+    if (len == 0) return call->memory;
     return (uint64_t)at + len <= call->memory_bytes ? call->memory + at : NULL;
 }
 
 /* At most `max` bytes of an answer into the kernel's memory: how many, or the code that ends the call. What is not
- * written may lie outside. A negative `max` fails the machine. */
+ * written may lie outside. A negative `max` stops the machine for good. */
 static uint32_t put(struct engine_call *call, uint32_t to, uint32_t max, struct bytes answer)
 {
     const uint32_t taken = answer.len < max ? (uint32_t)answer.len : max;
     uint8_t *target = memory(call, to, taken);
 
-    if (max > INT32_MAX) longjmp(call->end, ENGINE_FAILED);
+    if (max > INT32_MAX) longjmp(call->end, ENGINE_STUCK);
     if (taken == 0) return 0;
     if (target == NULL) return code(DURABLE_MEMORY_ACCESS);
     memcpy(target, answer.data, taken);
@@ -247,6 +248,16 @@ static uint32_t call_store_read(struct engine_call *call,
     return put(call, to, max, (struct bytes){value.data + offset, value.len - offset});
 }
 
+/* A rollup from before protocol 026 keeps it until the next protocol. A sequencer's copy of the storage has no version. */
+static bool has_revision_6(const struct durable *durable)
+{
+    static const char sixth[] = "2.0.0-r6";
+    struct bytes version;
+
+    return durable_value(&version, durable, durable_path(PVM_VERSION_PATH)) &&
+           version.len == strlen(sixth) && memcmp(version.data, sixth, version.len) == 0;
+}
+
 static uint32_t call_store_write(struct engine_call *call,
                                  uint32_t at,
                                  uint32_t len,
@@ -263,6 +274,7 @@ static uint32_t call_store_write(struct engine_call *call,
 
         (void)durable_value(&value, machine(call)->durable, path);
         if (value.len + n > DURABLE_VALUE_BYTES_MAX) return code(DURABLE_VALUE_TOO_LARGE);
+        if (!has_revision_6(machine(call)->durable)) return code(DURABLE_IO_TOO_LARGE);
     }
     const uint8_t *data = memory(call, from, n);
     if (data == NULL) return code(DURABLE_MEMORY_ACCESS);
@@ -389,7 +401,7 @@ static uint32_t reveal_slot(struct engine_call *call,
     longjmp(call->end, ENGINE_NODE_ENDS);
 }
 
-/* Of protocol 025: the slots of a level, the attestation lag, and the sizes of a slot and of a page. */
+/* Of protocol 026: the slots of a level, the attestation lag, and the sizes of a slot and of a page. */
 static uint32_t reveal_dal_parameters(struct engine_call *call, uint32_t to, uint32_t max)
 {
     uint8_t parameters[4 * sizeof(uint64_t)];

@@ -66,8 +66,11 @@ enum engine_end {
     ENGINE_RETURNED = 0,
     ENGINE_TRAPPED = 1,
     ENGINE_SUSPENDED = 2, /* a host function cannot answer now: the run is to be redone later */
-    ENGINE_FAILED = 3,    /* octez' fast engine does not take this for a trap, and fails */
+    ENGINE_FAILED = 3,    /* Octez' fast engine fails, and its interpreter decides */
     ENGINE_NODE_ENDS = 4, /* the rollup node itself fails, with any engine */
+    ENGINE_STUCK = 5,     /* Octez' fast engine fails, and its interpreter stops for good */
+    ENGINE_NOT_STARTED =
+        6, /* a trap before kernel_run: Octez takes it for a kernel that cannot run */
 };
 
 /* One run. The kernel's side fills memory and its size before each host function. */

@@ -27,7 +27,7 @@ _Static_assert(STACK_BYTES_MAX / 16 < 60000, "deeper than Octez");
 
 #define FAILURE_BYTES      512u
 
-#define MEMORY_BYTES_MAX   ((int64_t)65535 * 65536)
+#define MEMORY_BYTES_MAX   ((int64_t)65536 * 65536)
 #define TABLE_ELEMENTS_MAX 10000000
 #define DEFAULT_LIMIT      (-1)
 
@@ -137,17 +137,31 @@ static void take_error(char *ret_line, size_t len, const char *what, wasmtime_er
     wasmtime_error_delete(error);
 }
 
+/* Octez' fast engine takes four kinds for a trap (lib_scoru_wasm/fast/exec.ml). Its interpreter raises an error where call_indirect
+ * finds no function (lib_webassembly/exec/eval.ml). A table instruction out of bounds is only a trap there, but Wasmtime gives it the
+ * same code. */
 static enum engine_end classify(struct engine_call *call, const wasm_trap_t *trap)
 {
     uint8_t code;
 
     if (!wasmtime_trap_code(trap, &code)) return ENGINE_FAILED;
     call->has_overflowed = code == WASMTIME_TRAP_CODE_STACK_OVERFLOW;
-    if (call->has_overflowed || code == WASMTIME_TRAP_CODE_INTEGER_OVERFLOW) return ENGINE_FAILED;
-    return ENGINE_TRAPPED;
+    switch (code) {
+    case WASMTIME_TRAP_CODE_UNREACHABLE_CODE_REACHED:
+    case WASMTIME_TRAP_CODE_MEMORY_OUT_OF_BOUNDS:
+    case WASMTIME_TRAP_CODE_INTEGER_DIVISION_BY_ZERO:
+    case WASMTIME_TRAP_CODE_BAD_SIGNATURE:
+        return ENGINE_TRAPPED;
+    case WASMTIME_TRAP_CODE_TABLE_OUT_OF_BOUNDS:
+    case WASMTIME_TRAP_CODE_INDIRECT_CALL_TO_NULL:
+        return ENGINE_STUCK;
+    default:
+        return ENGINE_FAILED;
+    }
 }
 
 static wasmtime_error_t *instantiate_and_call(wasm_trap_t **ret_trap,
+                                              bool *ret_has_started,
                                               const struct kernel_module *module,
                                               wasmtime_context_t *context)
 {
@@ -157,7 +171,8 @@ static wasmtime_error_t *instantiate_and_call(wasm_trap_t **ret_trap,
     wasmtime_error_t *error =
         wasmtime_instance_pre_instantiate(module->linked, context, &instance, ret_trap);
 
-    if (error != NULL || *ret_trap != NULL) return error;
+    *ret_has_started = error == NULL && *ret_trap == NULL;
+    if (!*ret_has_started) return error;
     const bool found =
         wasmtime_instance_export_get(context, &instance, RUN_EXPORT, strlen(RUN_EXPORT), &function);
     CHECK(found);
@@ -179,17 +194,20 @@ static enum engine_end run_module(const struct kernel_module *module,
     struct kernel_imports imports = {.call = call, .memory_name = module->memory_name};
     wasmtime_store_t *store = wasmtime_store_new(module->runtime->engine, &imports, NULL);
     wasm_trap_t *trap = NULL;
+    bool has_started;
 
     wasmtime_store_limiter(store, MEMORY_BYTES_MAX, TABLE_ELEMENTS_MAX, DEFAULT_LIMIT,
                            DEFAULT_LIMIT, DEFAULT_LIMIT);
     errno = 0;
-    wasmtime_error_t *error = instantiate_and_call(&trap, module, wasmtime_store_context(store));
+    wasmtime_error_t *error =
+        instantiate_and_call(&trap, &has_started, module, wasmtime_store_context(store));
     enum engine_end end = imports.end;
 
     /* A lack of memory on this machine must not become a trap or a -1 in the rollup's state. */
     if (kernel_imports_check_shortage(&imports))
         end = cannot_run(call, failure, strerror(imports.shortage));
-    if (end == ENGINE_RETURNED && trap != NULL) end = classify(call, trap);
+    if (end == ENGINE_RETURNED && trap != NULL)
+        end = has_started ? classify(call, trap) : ENGINE_NOT_STARTED;
     if (end == ENGINE_RETURNED && error != NULL) {
         take_error(failure, FAILURE_BYTES, "cannot run the kernel", error);
         call->error = failure;

@@ -31,18 +31,25 @@ static void scan_signature(struct wasm_reader *scan)
     scan_vector(scan, scan_type);
 }
 
-static void scan_limits(struct wasm_reader *scan)
+/* Returns the maximum, or 0 without one. */
+static uint32_t scan_limits(struct wasm_reader *scan)
 {
     const bool has_max = (reader_u8(&scan->reader) & 1) != 0;
 
     skip_number(scan);
-    if (has_max) skip_number(scan);
+    return has_max ? wasm_read_number(scan) : 0;
+}
+
+static void scan_memory(struct wasm_reader *scan)
+{
+    (void)scan_limits(scan);
 }
 
 static void scan_table(struct wasm_reader *scan)
 {
     scan_type(scan);
-    scan_limits(scan);
+    if (scan_limits(scan) > WASM_TABLE_MAX_MAX)
+        wasm_refuse(scan, "a table with a maximum above 134217728");
 }
 
 static void scan_global(struct wasm_reader *scan)
@@ -66,7 +73,7 @@ static void scan_elements(struct wasm_reader *scan)
 {
     const uint32_t flags = scan_segment_head(scan);
 
-    /* Octez' Wasmer validates such a segment, but cannot translate it. */
+    /* Octez' Wasmer panics at a table.init from such a segment. */
     if ((flags & (SEGMENT_PASSIVE | SEGMENT_INDEXED)) != 0 &&
         wasm_read_type(scan) == TYPE_EXTERNREF)
         wasm_refuse(scan, "an element segment of externref");
@@ -109,7 +116,7 @@ const char *kernel_scan(size_t *ret_offset, struct bytes wasm)
         [SECTION_TYPES] = scan_signature,   [SECTION_GLOBALS] = scan_global,
         [SECTION_ELEMENTS] = scan_elements, [SECTION_CODE] = scan_function,
         [SECTION_DATA] = scan_data,         [SECTION_TABLES] = scan_table,
-        [SECTION_MEMORIES] = scan_limits,
+        [SECTION_MEMORIES] = scan_memory,
     };
     struct wasm_reader scan = wasm_reader_make(wasm);
 

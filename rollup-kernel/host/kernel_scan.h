@@ -1,5 +1,5 @@
 /* Finds what Octez refuses in a kernel and Wasmtime's C API cannot switch off: floating point, even
- * in code that never runs, arithmetic in constant expressions, and too many tables. */
+ * in code that never runs, arithmetic in constant expressions, and tables that are too many or too large. */
 #ifndef HOST_KERNEL_SCAN_H
 #define HOST_KERNEL_SCAN_H
 

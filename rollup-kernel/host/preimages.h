@@ -2,7 +2,7 @@
  * an endpoint that is asked with GET URL/<66 hex digits>; what it gives is kept in the directory.
  * The machine's run is redone until the page is there, so that nobody waits here for long: an endpoint that has not
  * answered after 50 ms goes on beside, and its answer is there for a later try.
- * Source for what refuses a page: Octez 25, protocol 025 (reveals.ml). */
+ * Source for what refuses a page: the rollup node v20261130, protocol 026 (reveals.ml). */
 #ifndef HOST_PREIMAGES_H
 #define HOST_PREIMAGES_H
 

@@ -15,8 +15,7 @@
 #define UPGRADE_ERROR_PATH    "/readonly/kernel/env/upgrade_error"
 #define REBOOT_COUNTER_PATH   "/readonly/kernel/env/reboot_counter"
 #define TOO_MANY_REBOOTS_PATH "/readonly/kernel/env/too_many_reboot"
-#define VERSION_PATH          "/readonly/wasm_version"
-#define VERSION               "2.0.0-r6"
+#define VERSION               "2.0.0-r7"
 
 /* First two bytes of internal messages. */
 static const uint8_t message_start[2] = {0, 1};
@@ -84,7 +83,7 @@ struct durable *pvm_originate(struct bytes kernel)
 
     durable_set(durable, durable_path(KERNEL_PATH), kernel);
     durable_set(durable, durable_path(REBOOT_PATH), nothing);
-    durable_set(durable, durable_path(VERSION_PATH), durable_path(VERSION));
+    durable_set(durable, durable_path(PVM_VERSION_PATH), durable_path(VERSION));
     return durable;
 }
 
@@ -244,6 +243,7 @@ struct pvm *pvm_branch(struct pvm *model, const struct durable *durable)
 
 static enum kernel prepare_kernel(struct pvm *pvm)
 {
+    if (pvm->cannot_start) return replace_kernel(pvm);
     const enum status status = find_kernel(pvm);
 
     if (status == OK) return KERNEL_READY;
@@ -269,6 +269,26 @@ static bool has_wrapped_kernel(const struct durable *durable)
            pack_is_wrapped(wasm);
 }
 
+/* Whether the machine goes on after a run that Octez' fast engine fails. Otherwise it sets the error. */
+static bool survives(struct pvm *pvm, int end, bool has_overflowed, bool is_wrapped)
+{
+    const bool may_be_stuck = end == ENGINE_STUCK || (has_overflowed && !is_wrapped);
+
+    if (may_be_stuck && (pvm->options.can_get_stuck || !pvm->options.slow_vm_fallback)) {
+        pvm->error =
+            has_overflowed
+                ? "the kernel overflowed its stack: on Tezos, a rollup stops for good at "
+                  "60000 nested calls"
+                : "the kernel used a null pointer to a function, an index beyond a table, "
+                  "or a capacity of 2^31 or more: on Tezos, a rollup can stop for good here";
+        return false;
+    }
+    if (!pvm->options.slow_vm_fallback)
+        fail_fast_engine(pvm, has_overflowed ? "the kernel overflowed its stack"
+                                             : "a division of the kernel overflowed");
+    return pvm->options.slow_vm_fallback;
+}
+
 /* Runs the kernel; false when the run is to be undone, for the result in `ret`. `before` is the storage that the caller then
  * restores, or NULL. */
 static bool run_kernel(enum pvm_result *ret, struct pvm *pvm, const struct durable *before)
@@ -280,14 +300,17 @@ static bool run_kernel(enum pvm_result *ret, struct pvm *pvm, const struct durab
     if (call.error != NULL) pvm->error = call.error;
     *ret = end == ENGINE_SUSPENDED ? PVM_WAITING : PVM_BROKEN;
     if (end == ENGINE_SUSPENDED || end == ENGINE_NODE_ENDS) return false;
-    if (end == ENGINE_FAILED && !pvm->options.slow_vm_fallback) {
-        fail_fast_engine(pvm,
-                         "the kernel failed other than by a trap (calls without end, a division "
-                         "that overflows, a capacity of 2^31 or more in a host call)");
+    if (end == ENGINE_NOT_STARTED) {
+        pvm->error = "the kernel traps before kernel_run, in a segment or its start function";
+        pvm->cannot_start = before != NULL;
         return false;
     }
+    const bool needs_large_stack = call.has_overflowed && has_wrapped_kernel(before);
+    if ((end == ENGINE_FAILED || end == ENGINE_STUCK) &&
+        !survives(pvm, end, call.has_overflowed, needs_large_stack))
+        return false;
     /* Octez' interpreter has no native stack, so there a wrapped guest goes on to its own limit of depth. */
-    pvm->needs_large_stack = call.has_overflowed && has_wrapped_kernel(before);
+    pvm->needs_large_stack = needs_large_stack;
     if (pvm->needs_large_stack) return false;
     pvm->runs++;
     if (end == ENGINE_RETURNED) {
@@ -356,8 +379,8 @@ enum pvm_result pvm_step(struct pvm *pvm)
     CHECK(pvm->in_level);
     enum pvm_result result = try_step(pvm);
 
-    if (pvm->needs_large_stack) result = try_step(pvm);
-    pvm->needs_large_stack = false;
+    if (pvm->needs_large_stack || pvm->cannot_start) result = try_step(pvm);
+    pvm->needs_large_stack = pvm->cannot_start = false;
     return result;
 }
 

@@ -12,11 +12,11 @@
  * messages, the stuck flag after a trap with nothing rolled back, path and size limits of storage.
  * There is no tick limit here, and store_get_hash is our own hash.
  *
- * A kernel that cannot run, and a run that fails other than by a trap, end a rollup node (since octez
- * 25), unless its operator lets a slower interpreter take over: then the last kernel that ran comes
- * back, and such a run is a trap. `slow_vm_fallback` chooses. Without the fallback, Octez 25.1 also
- * exits at a trap; this machine continues. With it, a run of a wrapped kernel that overflows the stack
- * is redone with a larger one (wrap/README.md#depth). */
+ * A kernel that cannot run, and a run that fails other than by a trap, end Octez' rollup node, unless
+ * its operator lets a slower interpreter take over. `slow_vm_fallback` chooses. With the fallback, the
+ * last kernel that ran comes back, and a run of a wrapped kernel that overflows the stack is redone
+ * with a larger one (wrap/README.md#depth). Any other failed run is a trap, but see `can_get_stuck`.
+ * docs/build/kernel.md#traps lists the failures. */
 #ifndef HOST_PVM_H
 #define HOST_PVM_H
 
@@ -27,6 +27,8 @@
 #define PVM_REBOOTS_MAX       1000u
 #define PVM_OUTBOX_MAX        100u
 #define PVM_MESSAGE_BYTES_MAX 4096u
+
+#define PVM_VERSION_PATH      "/readonly/wasm_version"
 
 /* Payload of an external message: the kind byte is not part of it. */
 #define PVM_EXTERNAL_BYTES_MAX 4095u
@@ -59,6 +61,10 @@ struct pvm_options {
     void (*debug)(void *context, struct bytes text);
     void *context;
     bool slow_vm_fallback;
+
+    /* A run after which Octez' interpreter may stop for good is PVM_BROKEN even with the fallback. A sequencer leaves it off: it cannot
+     * tell whether a deep recursion fits the interpreter, and copies L1's state if the results differ. */
+    bool can_get_stuck;
 };
 
 /* Fields of a level that the kernel is told by the protocol. */

@@ -38,6 +38,7 @@ struct pvm {
 
     /* Only within pvm_step. */
     bool needs_large_stack;
+    bool cannot_start; /* the kernel has trapped before kernel_run */
 
     struct digest missing; /* the preimage a suspended run asked for */
     const char *error;

@@ -95,8 +95,6 @@ static uint32_t read_immediate(struct wasm_reader *wasm, uint32_t opcode, unsign
 static void read_labels(struct wasm_instruction *instruction, struct wasm_reader *wasm)
 {
     instruction->immediates[0] = wasm_read_number(wasm) + 1;
-    if (instruction->immediates[0] > WASM_LABELS_MAX + 1)
-        wasm_refuse(wasm, "a br_table of more than 131072 labels");
     const struct reader before = wasm->reader;
 
     for (uint32_t left = instruction->immediates[0]; left > 0 && !wasm->reader.failed; left--)

@@ -7,9 +7,9 @@
 
 #define WASM_HEADER_BYTES 8u
 
-/* The limits of the validator in Octez' Wasmer. Wasmtime's are higher. */
-#define WASM_TABLES_MAX 100u
-#define WASM_LABELS_MAX 131072u /* of br_table, without the default */
+/* The limits of Octez' Wasmer 7.2.1 that Wasmtime lacks (wasmparser's limits.rs, and lib/vm/src/table.rs). */
+#define WASM_TABLES_MAX    100u
+#define WASM_TABLE_MAX_MAX 134217728u /* the maximum that a table may declare */
 
 enum {
     SECTION_CUSTOM,

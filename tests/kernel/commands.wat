@@ -10,7 +10,7 @@
   (import "smart_rollup_core" "__internal_store_get_hash" (func $get_hash (param i32 i32 i32 i32) (result i32)))
   (import "smart_rollup_core" "store_list_size" (func $list_size (param i32 i32) (result i64)))
   (memory (export "mem") 1 4)
-  (table 1 funcref)
+  (table 2 funcref)
   (elem (i32.const 0) $other_type)
   (type $nothing (func))
   (data (i32.const 8192) "/kernel/env/reboot")     ;; 18
@@ -56,6 +56,8 @@
       (then (call $result (i32.div_s (i32.const 0x80000000) (i32.const -1)))))
     (if (i32.eq (local.get $c) (i32.const 73)) ;; I: indirect call of another type
       (then (call_indirect (type $nothing) (i32.const 0))))
+    (if (i32.eq (local.get $c) (i32.const 80)) ;; P: indirect call of a null pointer
+      (then (call_indirect (type $nothing) (i32.const 1))))
     (if (i32.eq (local.get $c) (i32.const 68)) ;; D: no end of calls
       (then (call $result (call $recurse (i32.const 0))))))
   (func (export "kernel_run") (local $n i32)

@@ -283,7 +283,7 @@ test('kernel_tokens',
 wat2wasm = find_program('wat2wasm')
 wat_args = []
 wat_kernels = []
-foreach name : ['commands', 'refused_float', 'refused_import', 'refused_no_run']
+foreach name : ['commands', 'refused_float', 'refused_import', 'refused_no_run', 'refused_no_start']
   wat_kernel = custom_target(name + '.wasm', output: name + '.wasm', input: name + '.wat',
     command: [wat2wasm, '@INPUT@', '-o', '@OUTPUT@'])
   wat_kernels += wat_kernel
@@ -389,6 +389,10 @@ test('kernel_host',
   depends: wat_kernels,
   env: {'TMPDIR': meson.current_build_dir()},
   suite: 'kernel', timeout: 120)
+
+test('kernel_host_calls',
+  executable('test_kernel_host_calls', 'test_host_calls.c', include_directories: root, dependencies: [rollup_host_dep, cmocka]),
+  suite: 'kernel')
 
 # The engine: what it refuses, its limits and its cache.
 test_engine = executable('test_kernel_engine', 'test_engine.c', include_directories: root, dependencies: [rollup_host_dep, cmocka])

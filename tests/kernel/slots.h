@@ -36,7 +36,7 @@ struct slots_slot {
 
 struct slots {
     struct rig *rig;
-    struct slots_shape shape; /* from now on; protocol 025's at first */
+    struct slots_shape shape; /* from now on; protocol 026's at first */
     struct slots_slot slots[SLOTS_MAX];
     uint32_t count;
     uint64_t asked; /* pages */

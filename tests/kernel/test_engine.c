@@ -112,9 +112,12 @@ static void traps_and_failures_are_told_apart(void **state)
     expect_end(ENGINE_TRAPPED, KERNEL("i32.const 65533 i32.load drop"));
     expect_end(ENGINE_TRAPPED, KERNEL("i32.const 1 i32.const 0 i32.const 65536 memory.fill"));
     expect_end(ENGINE_TRAPPED, KERNEL("i32.const 1 i32.const 0 i32.rem_u drop"));
-    expect_end(ENGINE_TRAPPED, "(table 1 funcref)" KERNEL("i32.const 0 call_indirect"));
-    expect_end(ENGINE_TRAPPED, "(table 1 funcref)" KERNEL("i32.const 1 call_indirect"));
-    expect_end(ENGINE_TRAPPED, KERNEL("") "(data (i32.const 65536) \"x\")");
+    expect_end(ENGINE_TRAPPED,
+               "(table funcref (elem 0)) (func (param i32))" KERNEL("i32.const 0 call_indirect"));
+    expect_end(ENGINE_STUCK, "(table 1 funcref)" KERNEL("i32.const 0 call_indirect"));
+    expect_end(ENGINE_STUCK, "(table 1 funcref)" KERNEL("i32.const 1 call_indirect"));
+    expect_end(ENGINE_NOT_STARTED, KERNEL("") "(data (i32.const 65536) \"x\")");
+    expect_end(ENGINE_NOT_STARTED, KERNEL("unreachable") "(start 0)");
     expect_end(ENGINE_FAILED, KERNEL("i32.const 0x80000000 i32.const -1 i32.div_s drop"));
     expect_end(ENGINE_RETURNED, KERNEL("i32.const 0x80000000 i32.const -1 i32.rem_s drop"));
 }
@@ -124,8 +127,8 @@ static void calls_memory_and_tables_are_limited(void **state)
     (void)state;
     expect_end(ENGINE_RETURNED, RECURSE(2000));
     expect_end(ENGINE_FAILED, RECURSE(59999));
-    expect_end(ENGINE_RETURNED, KERNEL("i32.const 65534 memory.grow" EXPECT(1)));
-    expect_end(ENGINE_RETURNED, KERNEL("i32.const 65535 memory.grow" EXPECT(-1)));
+    expect_end(ENGINE_RETURNED, KERNEL("i32.const 65535 memory.grow" EXPECT(1)));
+    expect_end(ENGINE_RETURNED, KERNEL("i32.const 65536 memory.grow" EXPECT(-1)));
     expect_end(ENGINE_RETURNED, "(table 1 funcref)" KERNEL(
                                     "ref.null func i32.const 10000000 table.grow" EXPECT(-1)));
     expect_end(ENGINE_NODE_ENDS, "(table 10000001 funcref)" KERNEL(""));
@@ -262,6 +265,8 @@ static void what_octez_refuses_is_refused(void **state)
     expect_refusal("compact", "(import \"m\" (item \"f\" (func)))" KERNEL(""));
     expect_end(ENGINE_RETURNED, repeat(KERNEL(""), "(table 1 funcref)", 100));
     expect_refusal("more than 100 tables", repeat(KERNEL(""), "(table 1 funcref)", 101));
+    expect_end(ENGINE_RETURNED, KERNEL("") "(table 1 134217728 funcref)");
+    expect_refusal("maximum above", KERNEL("") "(table 1 134217729 funcref)");
     expect_refusal("constant", KERNEL("") "(global i32 (i32.add (i32.const 1) (i32.const 1)))");
     expect_refusal("floating point", KERNEL("") "(type (func (result f32)))");
     expect_refusal("floating point", KERNEL("") "(global f64 (f64.const 0))");

@@ -70,9 +70,14 @@ struct bytes environment_find_top(struct bytes path, struct bytes mapped)
 
     while (len < path.len && path.data[len] != '/')
         len++;
-    if (path.len == 0 || environment_is_reboot(path) || is_below(path, LITERAL("/readonly")))
+    if (environment_is_reboot(path) || environment_is_readonly(path))
         return (struct bytes){mapped.data, 0};
     return (struct bytes){mapped.data, mapped.len - path.len + len};
+}
+
+bool environment_is_readonly(struct bytes path)
+{
+    return path.len == 0 || is_below(path, LITERAL("/readonly"));
 }
 
 bool environment_is_reboot(struct bytes path)

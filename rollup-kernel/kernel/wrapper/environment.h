@@ -24,6 +24,7 @@ struct bytes environment_map(struct environment_path *memory, struct bytes path,
 /* What an undo must save before a write at the guest's `path`: the host's path of its top-level name, or nothing. */
 struct bytes environment_find_top(struct bytes path, struct bytes mapped);
 
+bool environment_is_readonly(struct bytes path);
 bool environment_is_reboot(struct bytes path);
 
 /* ---- after a run, in this order --------------------------------------------------------------- */

@@ -75,7 +75,7 @@ static int32_t put_preimage(struct bytes hash, uint32_t to, uint32_t capacity)
     return len < 0 ? len : guest_put(to, capacity, page, (uint32_t)len);
 }
 
-/* The guest gets no slots, but may fail without these: the slots, lag, slot size and page size of protocol 025. */
+/* The guest gets no slots, but may fail without these: the slots, lag, slot size and page size of protocol 026. */
 static int32_t put_dal_parameters(uint32_t to, uint32_t capacity)
 {
     static const uint32_t values[] = {160, 5, 380832, 3967};

@@ -17,6 +17,7 @@ enum guest_error {
     GUEST_IO_TOO_LARGE = -7,
     GUEST_NEGATIVE = -8, /* a size or an offset from 2^31 on */
     GUEST_STOPPED = -8,  /* the guest does not see it */
+    GUEST_READONLY = -9,
     GUEST_NOT_A_NODE = -10,
     GUEST_OUTBOX_FULL = -11,
     GUEST_BAD_INDEX = -12,

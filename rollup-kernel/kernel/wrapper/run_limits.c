@@ -119,8 +119,8 @@ static void add_use(uint64_t steps, bool has_used_extra_stack)
 }
 
 /* A run that accesses memory out of bounds does not come back, so its price is saved first and corrected afterwards. It takes the
- * whole L1 level, because Octez interprets the rest of that, thousands of times more slowly. So does a run that may have overflowed
- * the native stack. An empty level or a probe that does not come back counts as stored work, since its use is unknown. */
+ * whole L1 level, because its steps are unknown. So does a run that may have overflowed the native stack, because Octez then
+ * interprets the rest of the level, thousands of times more slowly. An empty level or a probe that does not come back counts as stored work, since its use is unknown. */
 enum wrapped_stop limits_run_guest(void)
 {
     const uint64_t l1_work = progress.l1_work, total = progress.work;

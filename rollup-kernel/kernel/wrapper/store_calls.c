@@ -196,6 +196,8 @@ int32_t guest_store_write(uint32_t path,
     const int32_t result =
         store_write(key.text, key.len, (uint32_t)u64_min(offset, INT32_MAX), data.data, passed);
     if (result == GUEST_INVALID_ACCESS && offset > INT32_MAX) return GUEST_NEGATIVE;
+    /* The host's revision 7 checks the size first, and the guest keeps revision 6. */
+    if (result == GUEST_IO_TOO_LARGE && environment_is_readonly(key.own)) return GUEST_READONLY;
     return record(result, 'w', &key, offset, data);
 }
 

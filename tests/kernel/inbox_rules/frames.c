@@ -3,7 +3,7 @@
 
 #include "tests/kernel/inbox_rules/history.h"
 
-/* From sc_rollup_inbox_message_repr.ml and constants_repr.ml of protocol 025. */
+/* From sc_rollup_inbox_message_repr.ml and constants_repr.ml of protocol 026. */
 enum { TAG_INTERNAL, TAG_EXTERNAL };
 enum { TAG_TRANSFER, TAG_START, TAG_END, TAG_INFO, TAG_MIGRATION, TAG_DAL };
 enum {

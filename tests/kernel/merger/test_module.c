@@ -74,8 +74,6 @@ static void what_a_rollup_refuses_is_named(void **state)
         expect_text_refused(ERR_MALFORMED, rows[i][0], format("%s", rows[i][1]));
     expect_text_refused(ERR_MALFORMED, "a name of more than 512 bytes",
                         format(KERNEL("") "(export \"%s\" (func 0))", repeat("x", 513)));
-    expect_text_refused(ERR_MALFORMED, "a br_table of more than 131072 labels",
-                        format(KERNEL("i32.const 0 br_table %s 0"), repeat("0 ", 131073)));
     expect_refusal(ERR_MALFORMED, "not a WebAssembly module", BYTES("0061736d"), &default_request);
     expect_refusal(ERR_MALFORMED, "a memory index of several bytes",
                    BYTES(PADDED_HEAD "\x0a\x0e\1\x0c\0\x41\0\x41\0\x41\0\xfc\x0b\x80\0\x0b"),

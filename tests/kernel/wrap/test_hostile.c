@@ -105,7 +105,7 @@ static void endless_reboots_end_as_on_tezos(void **state)
     assert_int_equal(twin_progress().runs, 4 + 1001 + 2);
 }
 
-/* After a real trap, Octez runs the rest of the L1 level in its interpreter. */
+/* The steps of such a run are unknown. */
 static void an_access_out_of_bounds_ends_the_l1_level(void **state)
 {
     (void)state;
@@ -163,6 +163,14 @@ static void wild_arguments_get_the_errors_of_tezos(void **state)
                 call.in_text = (uint8_t)(calls[c].in_text & ~(1u << argument));
                 submit(call);
             }
+        }
+        for (uint8_t in_text = 0; in_text <= 8;
+             in_text += 8) { /* revision 7 has other codes here */
+            struct command call = call_with_path(CALL_WRITE, paths[p], 0, 0, 2049);
+
+            call.arguments[3] = in_text != 0 ? 0 : 0x1000000;
+            call.in_text = 1 | in_text;
+            submit(call);
         }
         expect_no_harm();
     }

@@ -281,6 +281,9 @@ static void leave(bool reboots)
     assert_int_equal(machine_value(twin.rollup, KERNEL_PATH).len, guest_file(2).len);
     assert_memory_equal(machine_value(twin.rollup, KERNEL_PATH).data, guest_file(2).data,
                         guest_file(2).len);
+    /* Without the wrapper, the guest sees the rollup's own revision. */
+    durable_set(pvm_durable(twin.bare), durable_path(PVM_VERSION_PATH),
+                machine_value(twin.rollup, PVM_VERSION_PATH));
     send_plain(command(COMMAND_PROBE, 0, 0, 0));
     send_plain(command(COMMAND_SEND, 3, 0, 0));
     twin_level();

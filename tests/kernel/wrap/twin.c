@@ -164,6 +164,8 @@ static void adopt(const struct twin_kernel *kernel)
     struct reader setup = reader_make(blob_view(&kernel->setup).data, kernel->setup.len);
 
     durable_set(tree, durable_path(KERNEL_PATH), blob_view(&kernel->bare));
+    durable_set(tree, durable_path(PVM_VERSION_PATH),
+                durable_path("2.0.0-r6")); /* as the guest sees */
     durable_delete(tree, durable_path(TWIN_OWN));
     while (setup.left > 0) {
         const struct bytes path = reader_view(&setup, reader_u8(&setup));
