@@ -13,6 +13,7 @@ from wrapped import submit
 
 # Octez logs this error whenever Wasmer fails. The interpreter then runs the rest of the L1 level.
 FALLBACK = "Fast execution panicked"
+TRAP = "Fast execution returned the WASM trap"
 ARCHIVE = "--history-mode", "archive"  # for checks that read the rollup's state at earlier levels
 # Offsets in struct wrapped_progress and in struct guest_state.
 PROGRESS = {"steps": 16, "items": 88, "levels": 96, "traps": 112, "undone": 312, "dropped": 320, "dropped_items": 328}
@@ -75,9 +76,10 @@ class Guest:
 
     def counts(self):
         state = bytes.fromhex(self.node.value("/state") or "00" * 64)
+        log = (self.world.directory / "operator-run_node.log").read_text()
         return {**{name: struct.unpack_from("<I", state, at)[0] for name, at in STATE.items()},
                 **{name: self.progress(name) for name in ("traps", "undone", "dropped", "dropped_items")},
-                "fallbacks": (self.world.directory / "operator-run_node.log").read_text().count(FALLBACK)}
+                "real_traps": log.count(TRAP), "fallbacks": log.count(FALLBACK)}
 
     def storage(self, root=""):
         return read_tree(lambda path: self.node.durable("subkeys", path), self.node.value, root)

@@ -82,7 +82,7 @@ class GuestUsers:
         check(found == paid, f"Octez has the payments {found}; expected {paid}")
         check((sent := guest.outbox(self.since)) == paid, f"the outboxes have {sent}; expected {paid}")
         counts = guest.counts()
-        wanted = {"transfers": 1, "dropped": len(self.receipts) - len(paid), "fallbacks": 0}
+        wanted = {"transfers": 1, "dropped": len(self.receipts) - len(paid), "real_traps": 0, "fallbacks": 0}
         check(wanted.items() <= counts.items(), f"Octez has {counts}; expected {wanted}")
         guest.compare()
         step(f"{len(paid)} payments are in the storage and the outbox once, and {wanted['dropped']} left nothing")

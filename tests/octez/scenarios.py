@@ -28,6 +28,7 @@ from seats import seats
 from tests.lib.sandbox import get, request
 from tokens import Assets, tokens
 from transfers import transfers
+from traps import traps
 from verified import dishonest, run_verified
 from vote import vote
 from wrapped import wrapped
@@ -346,6 +347,6 @@ SCENARIOS = {each.__name__: each
                           bridge_74df9e1, bridge_0c1eeabe, bridge_8e774df4, payments_0c1eeabe, namespace, refutation,
                           bonds, planted, seats, explorer, verified, dishonest, failed_migration, governance, vote,
                           l1_faults, l1_faults_dal, l1_faults_wrapped, migration, migration_dal, migration_wrapped,
-                          order_book, large_slots, ignored_slots, manual, inbox_rules, wrapped, wrapped_pace,
+                          order_book, large_slots, ignored_slots, manual, inbox_rules, traps, wrapped, wrapped_pace,
                           wrapped_hostile, wrapped_frames, wrapped_key_order, wrapped_refutation,
                           wrapped_life, wrapped_dal, evm, evm_history, evm_transfers, evm_loads)}

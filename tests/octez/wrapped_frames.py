@@ -25,7 +25,7 @@ def wrapped_frames(world):
         check(len(names) == WRITING_FRAMES, f"{what}: the guest has {len(names)} names, expected {WRITING_FRAMES}")
 
     transfer(f"a transfer with {SILENT_FRAMES + WRITING_FRAMES} frames", WRITING_FRAMES, transfers=1)
-    # The wrapper would take Octez' own limit for a trap of the guest, and keep the writes.
+    # Octez' own limit would stop the rollup for good.
     transfer("a transfer with an endless recursion", 2**32 - 1, traps=1, undone=2, dropped_items=1)
     guest.submit([call("DELETE", "/job"), write("/later")])
     guest.compare()

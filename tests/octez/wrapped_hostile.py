@@ -35,15 +35,16 @@ HARMLESS = (command("INDIRECT", 1), command("STORE", MEMORY_BYTES - 4), command(
             call("READ", "/state", 0, MEMORY_BYTES, 0))
 
 
-def wild_calls(values):
+def wild_calls(values, kind="CALL"):
     """Each has one argument out of range. None traps, and none reads a message."""
     calls = (("READ_INPUT", 2, b"", b"", 8), ("WRITE_OUTPUT", 2, b"", 2), ("HAS", 2, b"/a", 2),
              ("LIST_SIZE", 2, b"/a", 2), ("WRITE", 5, b"/a", 2, 0, b"", 2), ("READ", 5, b"/a", 2, 0, b"", 2),
              ("NTH_KEY", 4, b"/a", 2, 0, b"", 2), ("HASH", 3, b"/a", 2, b"", 32), ("CREATE", 2, b"/b", 2, 2),
              ("COPY", 4, b"/a", 2, b"/c", 2), ("MOVE", 4, b"/c", 2, b"/d", 2), ("DELETE", 2, b"/d", 2),
              ("METADATA", 1, b"", 24))
-    return [write("/a"), *(call(function, *arguments[:n], wild, *arguments[n + 1:])
-                           for function, count, *arguments in calls for n in range(count) for wild in values)]
+    return [call("WRITE", "/a", 0, b"value", 5, kind=kind),
+            *(call(function, *arguments[:n], wild, *arguments[n + 1:], kind=kind)
+              for function, count, *arguments in calls for n in range(count) for wild in values)]
 
 
 def writes_to_dsn():
@@ -69,7 +70,7 @@ def read_past_traps(guest, direct, path, **added):
     level = guest.level()
     while guest.progress("traps", level - 1) > before:
         level -= 1
-    check(guest.progress("traps", level) == before + 1, "the guest ran again in the L1 level of the fallback")
+    check(guest.progress("traps", level) == before + 1, "the guest ran again in the L1 level of the trap")
 
 
 def wrapped_hostile(world):
@@ -95,21 +96,21 @@ def wrapped_hostile(world):
     for what, limit in LIMITS.items():
         drop(what, [write("/lost"), *survive([limit])])
     strike("wild arguments of host calls", wild_calls(WILD))
+    strike("writes that are too long", [call("WRITE", path, 0, source, 2049) for path in ("/a", "/readonly/a", "")
+                                        for source in (0, MEMORY_BYTES)])
     strike("writes to DSN's paths", writes_to_dsn())
     check_root(guest)
     check_undo(guest)
-    strike("a store across the end", [command("STORE", MEMORY_BYTES - 3), write("/lost")], 1, traps=1, fallbacks=1)
-    drop("a store that wraps, with a reboot inside a list", [write("/lost"), *survive([OUTSIDE])], fallbacks=1)
-    # The interpreter repeats the whole run, so its answers to these calls must equal the sequencer's too.
-    strike("wild arguments, and that store", [*wild_calls(WILD), OUTSIDE], traps=1, fallbacks=1)
+    strike("a store across the end", [command("STORE", MEMORY_BYTES - 3), write("/lost")], 1, traps=1, real_traps=1)
+    drop("a store that wraps, with a reboot inside a list", [write("/lost"), *survive([OUTSIDE])], real_traps=1)
 
     # Each trap comes after another message of its level, so it is undone and happens again alone.
     kinds = 1 + len(TRAPS)
     read_past_traps(guest, survive([OUTSIDE, *TRAPS.values()]), "/after_reboots", messages=3 * kinds + 1,
-                    traps=2 * kinds, undone=kinds, fallbacks=2)
+                    traps=2 * kinds, undone=kinds, real_traps=2)
     # Each is the first of its level. A trap then stays, and a limit is reached again under the limits of one message.
     read_past_traps(guest, [OUTSIDE, command("TRAP"), command("LOOP"), command("RECURSE")], "/after_levels", messages=3,
-                    traps=6, undone=6, dropped_items=2, fallbacks=1)
+                    traps=6, undone=6, dropped_items=2, real_traps=1)
     strike("a later level", [command("PROBE"), write("/later")])
 
     guest.compare()

@@ -59,7 +59,7 @@ def drop_between_others(guest, what, messages, **added):
 
     for _ in range(ORDERING_TRIES):
         before, since, users = storage(), guest.level() + 1, [next(numbers), next(numbers)]
-        with guest.expecting(what, messages=2 * len(messages), dropped=1, traps=None, undone=None, fallbacks=None):
+        with guest.expecting(what, messages=2 * len(messages), dropped=1, traps=None, undone=None, real_traps=None):
             start = guest.counts()
             receipts = order(guest, [neighbour(users[0]), listed(*messages), neighbour(users[1])])
         differing = storage().items() ^ (before | {f"/tree/user{n}": b"value".hex() for n in users}).items()
@@ -88,7 +88,7 @@ def check_long_lists(guest):
     check((found := guest.progress("levels") - levels) == 2, f"the list took {found} levels, expected 2")
     check((found := guest.outbox(since)) == sent, f"the outbox has {found}, expected {sent}")
     drop_between_others(guest, "a loop in the second level of such a list",
-                        [*changes(2), *long_list([UNDONE] * 110), command("LOOP")], undone=2, fallbacks=0)
+                        [*changes(2), *long_list([UNDONE] * 110), command("LOOP")], undone=2, real_traps=0)
 
 
 def check_long_levels(guest):
@@ -124,15 +124,14 @@ def check_undo(guest):
     check(len(longest) == 2, f"the longest paths are {longest}")
     two_runs = [*changes(2), *REBOOT, *changes(3)]
     drop_between_others(guest, "writes, outbox messages, a reboot and a loop", [*two_runs, command("LOOP")],
-                        undone=3, fallbacks=0)
+                        undone=3, real_traps=0)
     drop_between_others(guest, "an upgrade, and work beyond the new kernel's limit",
-                        [*changes(2), *install(FEW_STEPS), WORK], undone=3, fallbacks=0)
+                        [*changes(2), *install(FEW_STEPS), WORK], undone=3, real_traps=0)
     check_long_levels(guest)
     check_long_lists(guest)
-    # Octez' interpreter repeats the second run, and then runs the undo.
     drop_between_others(guest, "writes, an upgrade and an access out of bounds",
                         [*changes(2), *install(10**9), *changes(3), command("ASK_REBOOT"), OUTSIDE, IGNORED],
-                        undone=3, fallbacks=2)
+                        undone=3, real_traps=2)
 
 
 def check_root(guest):
