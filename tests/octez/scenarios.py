@@ -111,6 +111,7 @@ def report_latency(world):
 
 def follow_message(world):
     """Polls a message's status until L1 includes it, as a sequencer does for a message that is late."""
+    check(get(world.url + "/global/block/head/hash"), "the head, which a sequencer polls when its stream has ended")
     _, (message,) = request(world.url + "/local/batcher/injection", ["ff"])
     world.l1.wait(lambda: "level" in get(f"{world.url}/local/batcher/queue/{message}").get("layer1", {}), "inclusion")
 

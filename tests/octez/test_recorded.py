@@ -15,6 +15,7 @@ EXCHANGES = [item for item in read_exchanges(ROOT / "tests/octez/exchanges.jsonl
 EXTRA = {
     "/health": {".l1.last_seen_head.timestamp: number"},
     "/global/monitor_blocks": {".timestamp: number"},
+    "/global/block/*": {".timestamp: number", ".num_messages: str", ".outbox: list"},
     "/global/last_cemented_commitment": {".inbox_level: number"},
 }
 
@@ -24,6 +25,8 @@ OMITTED = {
     "/health": (".l1.last_seen_head.timestamp",),
     "/global/monitor_blocks": (".commitment_hash", ".context", ".inbox_hash", ".inbox_witness", ".initial_tick",
                                ".num_ticks", ".previous_commitment_hash", ".pvm_status", ".state_hash"),
+    "/global/block/*": (".commitment", ".context", ".inbox", ".initial_tick", ".messages", ".num_ticks",
+                        ".previous_commitment_hash", ".pvm_status"),
     "/global/last_cemented_commitment": (*COMMITMENT, ".commitment_hash"),
     "/local/last_published_commitment": (*COMMITMENT, ".hash"),
     "/local/batcher/queue/*": (".operation",),
