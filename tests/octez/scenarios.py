@@ -9,6 +9,7 @@ from deployment import RollupNode
 from examples.evm.tests.octez import evm, evm_transfers
 from examples.evm.tests.octez_history import evm_history
 from examples.evm.tests.octez_loads import evm_loads
+from examples.evm.tests.octez_migration import evm_migration
 from explorer import explorer
 from governance import governance
 from tests.lib.harness import check, step
@@ -350,4 +351,4 @@ SCENARIOS = {each.__name__: each
                           l1_faults, l1_faults_dal, l1_faults_wrapped, migration, migration_dal, migration_wrapped,
                           order_book, large_slots, ignored_slots, manual, inbox_rules, traps, wrapped, wrapped_pace,
                           wrapped_hostile, wrapped_frames, wrapped_key_order, wrapped_refutation,
-                          wrapped_life, wrapped_dal, evm, evm_history, evm_transfers, evm_loads)}
+                          wrapped_life, wrapped_dal, evm, evm_history, evm_transfers, evm_loads, evm_migration)}

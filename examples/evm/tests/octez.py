@@ -58,9 +58,9 @@ class Users:
     def send(self, *fields, **more):
         return self.keep(self.rpc.transact(self.sign(*fields, **more)))
 
-    def bridge(self, *words):
+    def bridge(self, *words, source="user"):
         return self.world.dsn("bridge", "--rollup-node-url", self.world.url, "--octez-client", "octez-client",
-                              "--source", "user", *words)
+                              "--source", source, *words)
 
     def force(self, raw):
         said = self.bridge("force", raw)
@@ -69,8 +69,8 @@ class Users:
         return self.keep(self.world.l1.wait(lambda: self.rpc("eth_getTransactionReceipt", digest),
                                             "the forced call has a receipt", 3 * TIMEOUT))
 
-    def deposit(self, receiver, tez):
-        self.bridge("deposit", tez, receiver)
+    def deposit(self, receiver, tez, source="user"):
+        self.bridge("deposit", tez, receiver, source=source)
         self.world.l1.wait(lambda: self.rpc.balance(receiver) == tez * TEZ, "the deposit arrives")
 
     def compare(self, what):
@@ -131,8 +131,8 @@ def bind(world, contract):
     step("the bridge is bound, and refuses a deposit for another rollup")
 
 
-def evm(world):
-    """The EVM example: deposits, contract calls, forced calls, and a withdrawal. Receipts have Octez' block hashes."""
+def start_with_bridge(world):
+    """Returns the contract."""
     example.build()
     world.prepare("inbox")
     l1 = world.l1
@@ -146,6 +146,12 @@ def evm(world):
               "--bridge-timeout", TIMEOUT)
     bind(world, contract)
     world.start(member_flags=("--bridge-node-url", world.url))
+    return contract
+
+
+def evm(world):
+    """The EVM example: deposits, contract calls, forced calls, and a withdrawal. Receipts have Octez' block hashes."""
+    contract, l1 = start_with_bridge(world), world.l1
     with contextlib.closing(example.Project(world.directory / "project")) as project:
         users = Users(world, project, contract)
         check(users.rpc.balance(ADDRESSES[0]) == 0, "the account has tez before its deposit")

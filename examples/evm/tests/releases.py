@@ -16,7 +16,6 @@ from tests.lib import release
 from tests.lib.harness import check, step, until
 from tests.lib.web import answer_of, send
 
-VERSION_3 = "8e774df4"  # release 0.5.0
 TRACERS = "callTracer", "prestateTracer"
 PROGRAMS = release.NODE, release.DSN, release.ROLLUP, release.SEQUENCER
 
@@ -152,7 +151,7 @@ def upgraded_de3e412f(world):
 
 def upgraded_8e774df4(world):
     """The same for release 0.5.0."""
-    upgrade(world, VERSION_3, 3000)
+    upgrade(world, release.SIXTH, 3000)
 
 
 def deposit_as_tza(chain, rollup):
@@ -208,7 +207,7 @@ def upgrade(world, commit, old_recovery_gas):
         stopped.process.signal(signal.SIGSTOP)
         check(recovery_gas(chain) == old_recovery_gas, "the release's kernel has another price for ecrecover")
         chain.withdraw()
-        if commit == VERSION_3:
+        if commit == release.SIXTH:
             deposit_as_tza(chain, rollup)
         check(not pays_tza(chain), "the gateway expects the release's kernel to pay a tza account")
         until(lambda: gateway.height("finalized") == gateway.height(), 60, "every block is final")
