@@ -388,7 +388,8 @@ groups:
           runbook: docs/operate/runbook.md#protocolchangepending
 
       - alert: ProtocolChangeImminent
-        expr: dsn_sequencer_protocol_pending_seconds < 3 * 86400 and dsn_sequencer_protocol_upgrades_needed > 0
+        expr: >-
+          (dsn_sequencer_protocol_pending_seconds >= 0) < 3 * 86400 and dsn_sequencer_protocol_upgrades_needed > 0
         for: 10m
         labels: {severity: page}
         annotations:

@@ -282,7 +282,8 @@ static void on_head(void *context, int32_t level, const char *hash)
     measure_level(sequencer, level, clock_now_us());
     sequencer->rollup.head_level = level;
     memcpy(sequencer->head_hash, hash, strlen(hash) + 1);
-    rollup_protocol_take_head(sequencer->protocol);
+    rollup_protocol_take_head(sequencer->protocol,
+                              sequencer_is_wrapped(sequencer) ? NULL : sequencer_prefix(sequencer));
     sequencer->head_waits = true;
     if (!sequencer->reading) read_next_head(sequencer);
 }

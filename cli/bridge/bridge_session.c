@@ -81,6 +81,33 @@ bool session_is_local(const struct session *session)
     return session->settings.octez_client[0] == '\0';
 }
 
+bool session_read_source(uint8_t ret_source[L1_ACCOUNT_BYTES], const struct session *session)
+{
+    const struct bridge_settings *settings = &session->settings;
+    const bool is_local = session_is_local(session);
+    char text[WALLET_ADDRESS_TEXT_MAX];
+    uint8_t address[L1_ADDRESS_BYTES];
+    struct error_line unused;
+
+    if (!is_local &&
+        octez_client_address(text, settings->octez_client, settings->source, &unused) != OK)
+        return false;
+    if (pack_read_address(address, is_local ? settings->source : text) != OK || address[0] != 0)
+        return false;
+    memcpy(ret_source, address + 1, L1_ACCOUNT_BYTES);
+    return true;
+}
+
+bool session_lacks_new_kinds(struct session *session)
+{
+    const struct server node = session_node(&session->settings);
+    bool lacks = false;
+
+    if (session->status == OK)
+        session->status = ask_kernel(&lacks, pack_lacks_new_kinds, &node, "head", &session->error);
+    return lacks;
+}
+
 bool session_has_source(struct session *session)
 {
     return session_require(session, session->settings.source[0] != '\0', ERR_CONFIG,

@@ -61,6 +61,12 @@ bool session_is_local(const struct session *session);
 
 bool session_has_source(struct session *session);
 
+/* False if --source is neither an account nor the alias of one. */
+bool session_read_source(uint8_t ret_source[L1_ACCOUNT_BYTES], const struct session *session);
+
+/* True if the kernel pays no account of a kind above tz5. */
+bool session_lacks_new_kinds(struct session *session);
+
 /* `words` begin with the program and end with NULL. It says for itself what it does. */
 void session_run_client(struct session *session, const char *const *words);
 

@@ -4,6 +4,7 @@
 #include "cli/bridge/bridge_session.h"
 #include "cli/bridge/halt.h"
 #include "cli/bridge/whitelist.h"
+#include "common/tezos/tezos.h"
 
 static void warn(const struct error_line *line)
 {
@@ -133,10 +134,22 @@ static void check_upgrade(struct session *session)
                           "--allow-pending-upgrade");
 }
 
+/* The source is also the refund address. */
+static void check_refund(struct session *session)
+{
+    uint8_t source[L1_ADDRESS_BYTES] = {0};
+
+    if (session_read_source(source + 1, session) && tezos_is_new_kind(source))
+        session_require(session, !session_lacks_new_kinds(session), ERR_CONFIG,
+                        "--source: the rollup's kernel predates this kind of account, so a failed "
+                        "deposit would be lost; deposit from a tz1 to tz4 account");
+}
+
 void bridge_guard_deposit(struct session *session)
 {
     const struct l1_node l1 = {.octez_client = session->settings.octez_client};
 
+    if (session->status == OK) check_refund(session);
     if (session->status == OK) check_halt(session);
     if (session->status == OK) check_upgrade(session);
     if (session->status == OK) warn_of_settings(session);

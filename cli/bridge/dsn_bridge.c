@@ -207,24 +207,6 @@ static bool read_address(struct session *session, uint8_t ret[L1_ADDRESS_BYTES],
                            "ADDRESS: expected a tz or KT1 address, with a valid checksum");
 }
 
-/* False if --source is neither an account nor the alias of one. */
-static bool read_source(uint8_t ret_source[L1_ACCOUNT_BYTES], const struct session *session)
-{
-    const struct bridge_settings *settings = &session->settings;
-    const bool is_local = session_is_local(session);
-    char text[WALLET_ADDRESS_TEXT_MAX];
-    uint8_t address[L1_ADDRESS_BYTES];
-    struct error_line unused;
-
-    if (!is_local &&
-        octez_client_address(text, settings->octez_client, settings->source, &unused) != OK)
-        return false;
-    if (pack_read_address(address, is_local ? settings->source : text) != OK || address[0] != 0)
-        return false;
-    memcpy(ret_source, address + 1, L1_ACCOUNT_BYTES);
-    return true;
-}
-
 /* Before the operation is sent. */
 static struct bridge_item_search begin_search(struct session *session,
                                               struct bytes data,
@@ -238,7 +220,7 @@ static struct bridge_item_search begin_search(struct session *session,
                                         .timeout_us = session->settings.timeout};
 
     if (session->status != OK) return search;
-    search.has_source = funds.amount > 0 && read_source(search.source, session);
+    search.has_source = funds.amount > 0 && session_read_source(search.source, session);
     session->status = bridge_item_begin(&search, &session->error);
     return search;
 }

@@ -61,7 +61,10 @@ static void check_rollup(struct doctor *doctor,
     const struct rollup_finding finding = rollup_check(&rollup);
     struct constants_findings constants;
 
-    if (node->port != 0) rollup_case_url(protocol->nodes[protocol->nodes_count++], &rollup);
+    if (node->port != 0) {
+        protocol->prefixes[protocol->nodes_count] = prefix;
+        rollup_case_url(protocol->nodes[protocol->nodes_count++], &rollup);
+    }
     report(doctor, "rollup", &finding);
     check_bridge(doctor, &rollup);
     constants_check(&constants, &rollup, doctor->settings.l1_node_url, doctor->settings.tls_ca);

@@ -4,6 +4,8 @@
 
 #include "cli/ask.h"
 #include "common/clock.h"
+#include "common/tezos/tezos.h"
+#include "rollup-kernel/host/host.h"
 
 /* In the place of a remedy. */
 static const char *const good = NULL;
@@ -113,9 +115,44 @@ static void check_change(const struct protocol_case *check, const struct tezos_c
     say(check, note, "not checked: %sthe DAL node and octez-client, which must have %.8s too",
         check->nodes_count == 0 ? "the rollup nodes, " : "", protocol);
     say(check, note,
-        "not checked: the kernel, which must be from a release that was tested with %.8s; its "
+        "not checked: whether the kernel is from a release that was tested with %.8s; its "
         "upgrade takes about three weeks",
         protocol);
+}
+
+static void check_kernel(const struct protocol_case *check, size_t index, const char *protocol)
+{
+    const char *url = check->nodes[index];
+    const struct server node = {url, url, check->tls_ca, "", check->timeout_us};
+    const struct rollup_source source = {.prefix = check->prefixes[index]};
+    struct rollup_read read;
+    bool is_old = false;
+    enum status status = ask_values(&read, &node, &source, "head", ROLLUP_BRIDGE);
+
+    if (status == OK && (read.is_wrapped || (read.values.present & ROLLUP_BRIDGE) == 0)) return;
+    if (status == OK)
+        status = ask_kernel(&is_old, pack_lacks_new_kinds, &node, "head", &read.error);
+    if (status != OK)
+        say(check, "name a rollup node that shows the rollup's storage",
+            "cannot tell whether the kernel refunds tza accounts: %s", read.error.text);
+    else if (is_old)
+        say(check, "upgrade the kernel, which takes about three weeks",
+            "under %.8s, the kernel at %s loses the failed deposit of a tza account", protocol,
+            url);
+    else
+        say(check, good, "the kernel at %s refunds tza accounts", url);
+}
+
+/* Once, for the first protocol that has such accounts. */
+static void check_kernels(const struct protocol_case *check, const struct tezos_outlook *outlook)
+{
+    const char *protocol = outlook->running;
+
+    for (uint32_t i = 0; i < outlook->count && !tezos_has_new_kinds(protocol); i++)
+        protocol = outlook->changes[i].protocol;
+    if (!tezos_has_new_kinds(protocol)) return;
+    for (size_t i = 0; i < check->nodes_count; i++)
+        check_kernel(check, i, protocol);
 }
 
 void protocol_check(const struct protocol_case *check)
@@ -139,4 +176,5 @@ void protocol_check(const struct protocol_case *check)
         say(check, good, "no vote and no setting of the L1 node brings another one");
     for (uint32_t i = 0; i < outlook.count; i++)
         check_change(check, &outlook.changes[i]);
+    check_kernels(check, &outlook);
 }

@@ -9,7 +9,8 @@ struct protocol_case {
     const char *tls_ca;
     uint64_t timeout_us;
     char nodes[2 + CONFIG_LIST_MAX + NAMESPACES_MAX]
-              [ROLLUP_URL_BYTES]; /* every rollup node's URL */
+              [ROLLUP_URL_BYTES];                                /* every rollup node's URL */
+    struct bytes prefixes[2 + CONFIG_LIST_MAX + NAMESPACES_MAX]; /* of each one's kernel */
     size_t nodes_count;
 
     /* Gets each finding. A note is neither right nor wrong, and has no remedy. */

@@ -1,11 +1,13 @@
 // Refuses a deposit that the rollup could keep, and warns if it cannot tell. docs/build/verify.md#what-every-deposit-checks.
 
+import { addressBytes } from "./address.js";
 import { DsnError, Unreachable } from "./errors.js";
 import { Server } from "./server.js";
 
 /** @import { Info, Origination, RollupOptions, State } from "./index.js" */
 
 const HALT_PATH = "/fault/migration";
+const KIND_TZ5 = 4;
 
 /** @param {string} reason */
 const warn = (reason) => console.warn(`dsn: ${reason}`);
@@ -24,6 +26,15 @@ export async function checkHalt({ halt }, read, options) {
   if (halt) return refuse(halt.reason, options, "allowHalted");
   const fault = await read(HALT_PATH).catch((failure) => warn(`could not check whether the rollup is halted: ${failure.message}`));
   if (fault && fault.value !== null) refuse("the rollup is halted, and pays no exit", options, "allowHalted");
+}
+
+/** The source is also the refund address.
+ * @param {Info} info @param {string} source */
+export function checkRefund({ bridge }, source) {
+  const [tag, kind] = addressBytes(source, "source");
+  if (!bridge || bridge.refunds_all_accounts || tag !== 0 || kind <= KIND_TZ5) return;
+  throw new DsnError(`this rollup's kernel or sequencer predates ${source.slice(0, 3)} accounts, so a failed deposit could be lost; ` +
+    "deposit from a tz1 to tz4 account");
 }
 
 /** Forced exits work under any settings, so only a new kernel is a reason to refuse.

@@ -501,6 +501,8 @@ export interface Info {
     withdrawals: number;
     /** Null if the kernel takes no tokens. */
     tokens: { token: string; locked: string }[] | null;
+    /** True if the kernel also refunds tza accounts, and the other kinds above tz5. */
+    refunds_all_accounts?: boolean;
   } | null;
   rollup_node_url?: string | null;
 }

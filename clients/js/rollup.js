@@ -5,7 +5,7 @@ import { addressBytes, addressText } from "./address.js";
 import { badArgument, bytesArgument, durationArgument, integerArgument, textArgument } from "./arguments.js";
 import { NEVER, encodeCall, isCall, normalized } from "./call.js";
 import { askCallStatus } from "./call_status.js";
-import { checkAnnouncements, checkBridge, checkHalt, checkWhitelist } from "./deposit_checks.js";
+import { checkAnnouncements, checkBridge, checkHalt, checkRefund, checkWhitelist } from "./deposit_checks.js";
 import { RollupEndpoints, isFailure, isPermanent, serverWaitMs, withQuery } from "./endpoints.js";
 import { DsnError, Refused, Unreachable, Unsure } from "./errors.js";
 import { pause } from "./follow.js";
@@ -444,6 +444,7 @@ export class Rollup {
     const source = payer && addressBytes(payer, "source");
     const info = await this.info();
     if (name === "deposit") {
+      if (payer) checkRefund(info, payer);
       await checkHalt(info, (path) => this.state(path, { after: 0, waitMs: 0 }), this.#options);
       checkAnnouncements(info, this.#options);
     }

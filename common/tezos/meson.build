@@ -1,4 +1,5 @@
 common_tezos = static_library('common_tezos',
+  'account_kinds.c',
   'answer.c',
   'constants.c',
   'health.c',

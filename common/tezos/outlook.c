@@ -4,14 +4,14 @@
 #include <time.h>
 
 #include "common/json_fields.h"
+#include "common/tezos/account_kinds.h"
 #include "common/tezos/constants.h"
 
 #define BLOCK "/chains/main/blocks/%s"
 
 /* The hashes are from each protocol's TEZOS_PROTOCOL in Octez. */
 static const char *const tested[] = {
-    "PtUSHuaiA2pg9vB3Lruk6qkuvu55J41qxECxUuNRXj3HDFmykQy", /* 026 */
-    "PtViennaBpBo7SqMhW2PbXBeBDnKS4QyyaBb3pQNkAx86WL8Ezc", /* 027 */
+    TEZOS_PROTOCOL_026, "PtViennaBpBo7SqMhW2PbXBeBDnKS4QyyaBb3pQNkAx86WL8Ezc", /* 027 */
 };
 
 /* From the last one back. Protocol 027 goes from the proposal period straight to promotion. */

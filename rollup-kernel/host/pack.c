@@ -94,6 +94,11 @@ uint32_t pack_bridge_version(struct bytes wasm)
     return has_text(wasm, "bridge_v3 token") ? 4 : 2;
 }
 
+bool pack_lacks_new_kinds(struct bytes wasm)
+{
+    return has_text(wasm, "/state/bridge") && !has_text(wasm, "/stage/kinds");
+}
+
 struct config_namespace pack_namespace(const struct committee *first, namespace_t ns)
 {
     if (ns == 0) return (struct config_namespace){.number = 0};

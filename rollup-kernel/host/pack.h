@@ -18,6 +18,10 @@ bool pack_lacks_namespaces(struct bytes wasm);
 /* The newest version of the bridge contract that a kernel with a bridge supports. */
 uint32_t pack_bridge_version(struct bytes wasm);
 
+/* True if the kernel has the code of DSN's bridge, and pays no kind of account above tz5. With a bridge, it loses such an account's
+ * failed deposit. False for a wrapped kernel. */
+bool pack_lacks_new_kinds(struct bytes wasm);
+
 /* What a kernel of that namespace is packed with; `first` is the network's first committee. */
 struct config_namespace pack_namespace(const struct committee *first, namespace_t ns);
 

@@ -294,7 +294,8 @@ static size_t collect_rollup_figures(struct metric *ret, const struct sequencer_
          "Levels until a new protocol of Tezos begins; -1: none is known."},
         {"protocol_pending_seconds", "gauge", status->protocol.seconds, "The same in seconds."},
         {"protocol_upgrades_needed", "gauge", status->protocol.upgrades,
-         "How many of DSN, the L1 node and the rollup node are not ready for it; -1: unknown."},
+         "How many of DSN, the kernel, the L1 node and the rollup node are not ready; -1: "
+         "unknown."},
     };
 
     memcpy(ret, figures, sizeof figures);

@@ -3,6 +3,7 @@
 
 #include "common/dev_clock.h"
 #include "common/json_hex.h"
+#include "rollup-kernel/host/host.h"
 #include "sequencer/api/internal.h"
 
 #define TOKENS_PATH       "/state/tokens"
@@ -109,16 +110,15 @@ static struct bytes kernel_path(char ret[ROLLUP_PATH_BYTES],
 }
 
 /* Anyone can add a token, so the list has a limit. Null for a kernel that would lock the deposit of a token. */
-static json_t *tokens_json(const struct http_api *api, const struct durable *view)
+static json_t *tokens_json(const struct http_api *api,
+                           const struct durable *view,
+                           struct bytes kernel)
 {
-    static const char mark[] = "bridge_v3 token";
     char path[ROLLUP_PATH_BYTES], child[sizeof TOKENS_PATH + 2 * sizeof(struct dsn_token) + 1];
-    struct bytes kernel, name, value;
+    struct bytes name, value;
     struct dsn_token token;
 
-    if (!durable_value(&kernel, view, durable_path("/kernel/boot.wasm")) ||
-        memmem(kernel.data, kernel.len, mark, sizeof mark - 1) == NULL)
-        return json_null();
+    if (pack_bridge_version(kernel) < 3) return json_null();
     json_t *tokens = json_array();
     for (size_t n = 0; n < TOKENS_LISTED_MAX &&
                        durable_nth_key(&name, view, kernel_path(path, api, TOKENS_PATH), n);
@@ -139,7 +139,7 @@ static json_t *bridge_json(const struct http_api *api,
                            const struct sequencer_status *status)
 {
     char path[ROLLUP_PATH_BYTES], contract[BASE58_TEXT_MAX];
-    struct bytes bridge, done;
+    struct bytes bridge, done, kernel;
 
     if (sequencer_is_wrapped(api->sequencer) || /* it has the bridge's log, but no contract */
         !durable_value(&bridge, view, kernel_path(path, api, "/bridge")) ||
@@ -147,15 +147,18 @@ static json_t *bridge_json(const struct http_api *api,
         return json_null();
     base58_encode(contract, BASE58_CONTRACT, bridge.data);
     (void)durable_value(&done, view, kernel_path(path, api, "/state/bridge"));
+    const bool has_kernel = durable_value(&kernel, view, durable_path(ROLLUP_KERNEL_PATH));
     struct reader items = reader_make(done.data, done.len);
     const uint64_t locked = durable_number(view, kernel_path(path, api, "/state/locked"));
     const uint64_t withdrawals = durable_number(view, kernel_path(path, api, "/state/withdrawals"));
     const struct rollup_state *head = sequencer_state(api->sequencer);
-    return json_pack("{s:s, s:i, s:I, s:I, s:I, s:o, s:I, s:o}", "contract", contract, "level",
+    return json_pack("{s:s, s:i, s:I, s:I, s:I, s:o, s:I, s:o, s:b}", "contract", contract, "level",
                      status->level, "items", (json_int_t)status->bridge_items, "final_items",
                      (json_int_t)(head == NULL ? 0 : head->final_items), "applied",
                      (json_int_t)reader_u64(&items), "locked", json_amount(locked), "withdrawals",
-                     (json_int_t)withdrawals, "tokens", tokens_json(api, view));
+                     (json_int_t)withdrawals, "tokens",
+                     has_kernel ? tokens_json(api, view, kernel) : json_null(),
+                     "refunds_all_accounts", has_kernel && !pack_lacks_new_kinds(kernel));
 }
 
 static json_t *level_json(uint64_t level)

@@ -4,8 +4,12 @@
 
 #include "common/clock.h"
 #include "common/log.h"
+#include "common/rollup/rollup.h"
+#include "common/tezos/tezos.h"
+#include "rollup-kernel/host/host.h"
 
 #define ANSWER_BYTES_MAX 262144u
+#define KERNEL_BYTES_MAX (32u * 1024u * 1024u) /* in hex */
 #define ANSWER_MS_MAX    20000u
 
 /* Between two readings: a minute on mainnet. */
@@ -15,12 +19,21 @@
 
 static const struct rollup_protocol_figures unknown = {-1, -1, -1};
 
+/* Whether the kernel refunds the accounts that protocol 027 adds. One without DSN's bridge is ready. */
+enum kernel_state { KERNEL_UNREAD, KERNEL_OLD, KERNEL_READY };
+
+static const char *const kernel_advice[] = {
+    [KERNEL_UNREAD] = "check the kernel, which the rollup node does not show; ",
+    [KERNEL_OLD] = "upgrade the kernel, which loses the failed deposit of a tza account; ",
+    [KERNEL_READY] = "",
+};
+
 /* What was last logged about a coming protocol. */
 struct news {
     char protocol[TEZOS_PROTOCOL_BYTES];
     uint64_t level;
     const char *period;
-    char upgrades[160];
+    char upgrades[256];
 };
 
 struct rollup_protocol {
@@ -31,17 +44,27 @@ struct rollup_protocol {
     struct tezos_outlook outlook;                   /* being read */
     enum tezos_support supports[TEZOS_CHANGES_MAX]; /* of the rollup node, for each change */
     uint32_t supports_count;
+    char bridge_path
+        [TEZOS_PATH_BYTES];   /* of the request for the bridge; "": the kernel is wrapped */
+    enum kernel_state kernel; /* a failed request keeps it */
 
     struct rollup_protocol_figures figures;
     char running[TEZOS_PROTOCOL_BYTES];
+    enum kernel_state running_kernel; /* as last logged for that protocol */
     struct news news[TEZOS_CHANGES_MAX];
     struct log_change failure_logged;
 };
 
+static enum kernel_state kernel_under(const struct rollup_protocol *watch, const char *protocol)
+{
+    return tezos_has_new_kinds(protocol) ? watch->kernel : KERNEL_READY;
+}
+
 /* Returns how many it names. */
 static uint32_t name_upgrades(struct news *news,
                               const struct tezos_change *change,
-                              enum tezos_support support)
+                              enum tezos_support support,
+                              enum kernel_state kernel)
 {
     const bool is_tested = tezos_is_tested(change->protocol);
     static const char *const node[] = {
@@ -50,12 +73,13 @@ static uint32_t name_upgrades(struct news *news,
         [TEZOS_SUPPORT_HAS] = "",
     };
 
-    (void)snprintf(news->upgrades, sizeof news->upgrades, "%s%s%s",
-                   is_tested ? "" : "upgrade DSN and the kernel; ",
+    (void)snprintf(news->upgrades, sizeof news->upgrades, "%s%s%s%s",
+                   is_tested ? "" : "upgrade DSN and the kernel; ", kernel_advice[kernel],
                    change->is_in_l1_node ? ""
                                          : "upgrade the L1 node, the DAL node and octez-client; ",
                    node[support]);
-    return (uint32_t)(!is_tested + !change->is_in_l1_node + (support != TEZOS_SUPPORT_HAS));
+    return (uint32_t)(!is_tested + (kernel != KERNEL_READY) + !change->is_in_l1_node +
+                      (support != TEZOS_SUPPORT_HAS));
 }
 
 static void log_news(const struct news *news,
@@ -77,7 +101,11 @@ static void log_news(const struct news *news,
 static void log_running(struct rollup_protocol *watch)
 {
     const char *running = watch->outlook.running;
+    const enum kernel_state kernel = kernel_under(watch, running);
 
+    if (kernel != watch->running_kernel && kernel != KERNEL_READY)
+        log_warn("protocol: under %.8s, %s" ADVICE, running, kernel_advice[kernel]);
+    watch->running_kernel = kernel;
     if (strcmp(running, watch->running) == 0) return;
     memcpy(watch->running, running, sizeof watch->running);
     if (tezos_is_tested(running))
@@ -93,19 +121,50 @@ static void publish(struct rollup_protocol *watch)
 
     (void)log_changed(&watch->failure_logged, false);
     log_running(watch);
-    watch->figures = (struct rollup_protocol_figures){.levels = -1, .seconds = -1, .upgrades = 0};
+    watch->figures = (struct rollup_protocol_figures){
+        .levels = -1, .seconds = -1, .upgrades = watch->running_kernel != KERNEL_READY};
     for (uint32_t i = 0; i < outlook->count; i++) {
         const struct tezos_change *change = &outlook->changes[i];
 
         news[i] = (struct news){.level = change->level, .period = change->period};
         memcpy(news[i].protocol, change->protocol, sizeof change->protocol);
-        const uint32_t upgrades = name_upgrades(&news[i], change, watch->supports[i]);
+        const uint32_t upgrades = name_upgrades(&news[i], change, watch->supports[i],
+                                                kernel_under(watch, change->protocol));
         log_news(&news[i], &watch->news[i], change);
         if (i == 0 || (upgrades > 0 && watch->figures.upgrades <= 0))
             watch->figures = (struct rollup_protocol_figures){(double)change->levels,
                                                               (double)change->seconds, upgrades};
     }
     memcpy(watch->news, news, sizeof news);
+}
+
+static void on_kernel(void *context, const struct tezos_reply *reply)
+{
+    struct rollup_protocol *watch = context;
+    const size_t capacity = json_string_length(reply->json) / 2;
+    uint8_t *wasm = malloc(capacity + 1);
+    size_t len;
+
+    CHECK(wasm != NULL);
+    if (rollup_read_hex(wasm, &len, capacity, reply->json))
+        watch->kernel = pack_lacks_new_kinds((struct bytes){wasm, len}) ? KERNEL_OLD : KERNEL_READY;
+    free(wasm);
+    publish(watch);
+}
+
+static void on_bridge(void *context, const struct tezos_reply *reply)
+{
+    struct rollup_protocol *watch = context;
+    char path[TEZOS_PATH_BYTES];
+
+    if (json_is_string(reply->json)) {
+        tezos_get(&watch->call, &watch->node,
+                  tezos_durable_path(path, TEZOS_VALUE, "head", ROLLUP_KERNEL_PATH), on_kernel,
+                  watch);
+        return;
+    }
+    if (json_is_null(reply->json)) watch->kernel = KERNEL_READY;
+    publish(watch);
 }
 
 static void ask_next(struct rollup_protocol *watch);
@@ -156,18 +215,26 @@ static void ask_next(struct rollup_protocol *watch)
             &watch->call, &watch->node,
             &(struct tezos_request){
                 .path = path, .on_chunk = discard, .done = on_support, .context = watch});
+    } else if (watch->bridge_path[0] == '\0') {
+        watch->kernel = KERNEL_READY;
+        publish(watch);
+    } else if (watch->outlook.count > 0 || tezos_has_new_kinds(watch->outlook.running)) {
+        tezos_get(&watch->call, &watch->node, watch->bridge_path, on_bridge, watch);
     } else {
         publish(watch);
     }
 }
 
-void rollup_protocol_take_head(struct rollup_protocol *watch)
+void rollup_protocol_take_head(struct rollup_protocol *watch, const char *prefix)
 {
     if (watch->pause > 0) watch->pause--;
     if (watch->l1.address.port == 0 || watch->pause > 0 || tezos_call_is_active(&watch->call))
         return;
     watch->pause = PAUSE_HEADS;
     watch->supports_count = 0;
+    watch->bridge_path[0] = '\0';
+    if (prefix != NULL)
+        tezos_durable_path(watch->bridge_path, TEZOS_VALUE, "head", "%s/bridge", prefix);
     tezos_outlook_begin(&watch->outlook);
     ask_next(watch);
 }
@@ -178,10 +245,12 @@ struct rollup_protocol *rollup_protocol_open(struct tezos_client l1, struct tezo
 
     CHECK(watch != NULL);
     l1.timeout_ms = node.timeout_ms = ANSWER_MS_MAX;
-    l1.reply_bytes_max = node.reply_bytes_max = ANSWER_BYTES_MAX;
+    l1.reply_bytes_max = ANSWER_BYTES_MAX;
+    node.reply_bytes_max = KERNEL_BYTES_MAX;
     watch->l1 = l1;
     watch->node = node;
     watch->figures = unknown;
+    watch->running_kernel = KERNEL_READY;
     return watch;
 }
 

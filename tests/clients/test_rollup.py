@@ -380,6 +380,24 @@ class Bridge(Stubbed):
                                    SIGNER.address, TOKEN, 1, source=SIGNER.address, send_batch=sent.append)
         self.assertEqual(sent, [])
 
+    def test_no_deposit_comes_from_an_account_that_the_kernel_cannot_refund(self):
+        tza, sent = "tzaPhaTwNim6Ami148TskLqvqGXZ6R1sG5hU", []
+
+        def rollup_with(**said):
+            return dsn.Rollup(self.stub(rollup=[(200, INFO | {"bridge": INFO["bridge"] | said})]).url)
+
+        for rollup in rollup_with(), rollup_with(refunds_all_accounts=False):
+            for deposit, arguments, senders in ((rollup.deposit, [10**6], {"send": sent.append}),
+                                                (rollup.deposit_token, [TOKEN, 1], {"send_batch": sent.append})):
+                for more in {}, senders:
+                    self.assertRaisesRegex(dsn.Error, "predates tza accounts", deposit, SIGNER.address, *arguments,
+                                           source=tza, **more)
+            for source in SIGNER.address, "tz5MUbvw3ozyhmR8Bqkk1Ne8FFAVV3gZ88yM", CONTRACT:
+                self.assertEqual(rollup.deposit_operation(SIGNER.address, 10**6, source=source)["amount"], "1000000")
+        self.assertEqual(sent, [])
+        operation = rollup_with(refunds_all_accounts=True).deposit_operation(SIGNER.address, 10**6, source=tza)
+        self.assertEqual(operation["amount"], "1000000")
+
     def test_bad_tokens_are_named(self):
         deposit = dsn.Rollup(self.stub().url).deposit_token_operations
         good = {"receiver": SIGNER.address, "token": TOKEN, "amount": 1, "source": SIGNER.address}

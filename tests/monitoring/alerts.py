@@ -101,7 +101,7 @@ FAULTS = {
     "SettingsChangePending": {"dsn_sequencer_settings_pending_levels": 14400},
     "KernelUpgradePending": {"dsn_sequencer_upgrade_pending_levels": 0},
     "CommitteeReplacementPending": {"dsn_sequencer_replacement_pending_levels": 14400},
-    "ProtocolChangePending": {"dsn_sequencer_protocol_pending_seconds": 28 * 86400, "dsn_sequencer_protocol_upgrades_needed": 1},
+    "ProtocolChangePending": {"dsn_sequencer_protocol_upgrades_needed": 1},  # under the running protocol
     "ProtocolChangeImminent": {"dsn_sequencer_protocol_pending_seconds": 86400, "dsn_sequencer_protocol_upgrades_needed": 1},
 }
 OTHER_CAUSES = {

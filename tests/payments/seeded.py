@@ -157,6 +157,7 @@ def check_conservation(network, client, model, deposited):
     tokens = {dsn.token_text(bytes.fromhex(key)): amount
               for key, amount in network.table_on_l1("/state/tokens", "little").items()}
     check((listed := client.info(WAIT).bridge.tokens) == tokens, f"the API lists {listed}, and L1 has {tokens}")
+    check(client.info(WAIT).bridge.refunds_all_accounts, "the API says that the kernel predates tza accounts")
     for token, locked in ({None: network.number_on_l1("/state/locked")} | tokens).items():
         held = sum(amount for (_, asset), amount in model.balances.items() if asset == token)
         fees = 0 if token else model.fees + model.withdrawal_fees

@@ -6,11 +6,14 @@ import logging
 from collections.abc import Callable
 from dataclasses import dataclass
 
+from dsn.address import address_bytes
+from dsn.bridge import tezos_address
 from dsn.errors import Error
-from dsn.outcome import Announcement, Halt
+from dsn.outcome import Announcement, BridgeInfo, Halt
 from dsn.server import Server
 
 HALT_PATH = "/fault/migration"
+KIND_TZ5 = 4
 
 
 def warn(reason: str) -> None:
@@ -21,6 +24,16 @@ def refuse(reason: str, is_allowed: bool, option: str) -> None:
     if not is_allowed:
         raise Error(f"{reason}; {option}=True deposits anyway")
     warn(reason)
+
+
+def check_refund(bridge: BridgeInfo, source: str | None) -> None:
+    """The source is also the refund address."""
+    if source is None or bridge.refunds_all_accounts:
+        return
+    tag, kind = address_bytes(tezos_address("source", source)["string"])[:2]
+    if tag == 0 and kind > KIND_TZ5:
+        raise Error(f"this rollup's kernel or sequencer predates {source[:3]} accounts, so a failed deposit could be "
+                    "lost; deposit from a tz1 to tz4 account")
 
 
 @dataclass(frozen=True)

@@ -84,6 +84,7 @@ class BridgeInfo:
     tokens: dict[str, int] | None = None  # locked amounts; None if the kernel takes no tokens
     final_items: int = 0  # in the log of the finalized block; `applied` if the sequencer does not say
     level: int | None = None  # of L1's head
+    refunds_all_accounts: bool = False  # also tza, and the other kinds above tz5
 
 
 @dataclass(frozen=True)
@@ -189,7 +190,8 @@ def read_info(said: Any) -> Info:
         listed = bridge.get("tokens")
         tokens = None if listed is None else {str(entry["token"]): int(entry["locked"]) for entry in listed}
         bridge = BridgeInfo(str(bridge["contract"]), items, applied, locked, count, tokens,
-                            int(bridge.get("final_items", applied)), optional(int, bridge.get("level")))
+                            int(bridge.get("final_items", applied)), optional(int, bridge.get("level")),
+                            bridge.get("refunds_all_accounts") is True)
     return Info(str(said["address"]), int(said["preblock"]), int(said["finalized"]), int(said["time_ms"]),
                 bool(said["outcomes"]), [str(scheme) for scheme in said["wallets"]],
                 Fees(int(fees["call"]), int(fees["byte"]), int(fees["million_steps"])), bridge,

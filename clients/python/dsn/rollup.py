@@ -17,7 +17,7 @@ from dsn.address import address_bytes, address_text
 from dsn.bridge import Operation, RollupNode, Send, SendBatch, WithdrawalStatus
 from dsn.call import Call, Signer, is_call, scheme_of, transaction_hash
 from dsn.call_status import CallStatus, ask_call_status
-from dsn.deposit_checks import DepositChecks, warn
+from dsn.deposit_checks import DepositChecks, check_refund, warn
 from dsn.endpoints import RollupEndpoints, is_permanent, server_wait_ms
 from dsn.errors import Error, Refused, Unreachable, Unsure
 from dsn.items import ItemSearch
@@ -210,16 +210,17 @@ class Rollup:
 
     # ---- the bridge ----
 
-    def deposit_operation(self, receiver: str, mutez: int) -> Operation:
+    def deposit_operation(self, receiver: str, mutez: int, *, source: str | None = None) -> Operation:
+        """With `source`, the account that will sign, it checks that the kernel can refund that account."""
         info = self.info()
-        operation = self._deposit_operation(info, receiver, mutez)
+        operation = self._deposit_operation(info, receiver, mutez, source)
         self._check_on_tezos(info)
         return operation
 
     def deposit_token_operations(self, receiver: str, token: str | Ticket, amount: int, *,
                                  source: str | None) -> list[Operation]:
         """For one batch that `source` signs."""
-        info = self._info_for_tokens()
+        info = self._info_for_tokens(source)
         self._receivers.check_deposit(info, receiver)
         contract = bridge_of(info).contract
         operations = bridge.deposit_token_operations(contract, info.address, receiver, token, amount, source)
@@ -241,9 +242,9 @@ class Rollup:
         wanted = Deposit(mutez, address_text(address_bytes(receiver)))
         enter: Callable[[], object]
         if send:
-            enter = partial(send, self.deposit_operation(receiver, mutez))
+            enter = partial(send, self.deposit_operation(receiver, mutez, source=source))
         else:
-            operation = self._deposit_operation(self.info(), receiver, mutez)
+            operation = self._deposit_operation(self.info(), receiver, mutez, source)
             source = source or bridge.LOCAL_SOURCE
             enter = partial(self._need_node().send_locally, operation, source)
         return self._enter(enter, self._deposit_matcher(wanted, source, wait), wait)
@@ -257,7 +258,7 @@ class Rollup:
         if send_batch:
             enter = partial(send_batch, self.deposit_token_operations(receiver, token, amount, source=source))
         else:
-            self._receivers.check_deposit(self._info_for_tokens(wait), receiver)
+            self._receivers.check_deposit(self._info_for_tokens(source, wait), receiver)
             enter = partial(self._need_node().deposit_token_locally, receiver, text, amount, source)
         return self._enter(enter, self._deposit_matcher(wanted, source or bridge.LOCAL_SOURCE, wait), wait)
 
@@ -383,12 +384,13 @@ class Rollup:
             return self.info(wait), 0.0
         return known[0], time.monotonic() - known[1]
 
-    def _info_for_tokens(self, wait: float = 10.0) -> Info:
+    def _info_for_tokens(self, source: str | None, wait: float = 10.0) -> Info:
         info = self.info(wait)
         if self._tezos:
             bridge.check_takes_tokens(self._tezos, bridge_of(info).contract, self._endpoints.timeout)
         if bridge_of(info).tokens is None:
             raise Error("this rollup's kernel or sequencer predates tokens, so the deposit could be locked")
+        check_refund(bridge_of(info), source)
         self._check_exits(info)
         return info
 
@@ -420,7 +422,8 @@ class Rollup:
             return None
         return None if logged is None else logged[4:25]
 
-    def _deposit_operation(self, info: Info, receiver: str, mutez: int) -> Operation:
+    def _deposit_operation(self, info: Info, receiver: str, mutez: int, source: str | None) -> Operation:
+        check_refund(bridge_of(info), source)
         self._receivers.check_deposit(info, receiver)
         operation = bridge.deposit_operation(bridge_of(info).contract, info.address, receiver, mutez)
         self._check_exits(info)

@@ -55,6 +55,21 @@ test("another payer's equal deposit is not taken for one's own", async (t) => {
   assert.equal(JSON.parse(seen("/l1/deposit")[0].body).source, sender);
 });
 
+test("no deposit comes from an account that the kernel cannot refund", async (t) => {
+  for (const refunds_all_accounts of [undefined, false, true]) {
+    const { url, seen } = await serve(t, { "/v1/outcomes/item-5": depositOf("1000000"), "/v1/state": refuse(404, "not_found"),
+      "/v1/rollup": () => ({ ...INFO, bridge: { ...INFO.bridge, refunds_all_accounts } }), "/l1/deposit": () => ({}) });
+    const rollup = new Rollup(url, { localSource: "tzaPhaTwNim6Ami148TskLqvqGXZ6R1sG5hU", rollupNodeUrl: url });
+    if (refunds_all_accounts) {
+      await rollup.deposit(sender, 1_000_000);
+    } else {
+      await assert.rejects(rollup.deposit(sender, 1_000_000), /predates tza accounts/);
+      await assert.rejects(rollup.depositToken(sender, `${CONTRACT}:7`, 1), /predates tza accounts/);
+    }
+    assert.equal(seen("/l1/deposit").length, refunds_all_accounts ? 1 : 0);
+  }
+});
+
 test("an operation that fails in its block is an error", async (t) => {
   const { tezos } = await tezosNode(t, { status: "failed" });
   await assert.rejects(new Rollup((await serve(t)).url, { tezos }).deposit(sender, 1_000_000), /has the status failed on Tezos/);

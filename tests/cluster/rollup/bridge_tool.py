@@ -19,6 +19,7 @@ ROLLUP = "sr16gW4duQ14BRJ1Yj4HzGxgxUsZXhU8j2S2"
 PAID_KEY = "expru4AszexH3MkrMrh4HhwLVQFmFbazkQexMonGoqN8opu6WpooDv"  # the hash of `Pair ROLLUP 100`
 ISSUER, ISSUER_HASH = "KT1BEqzn5Wx8uJrZNvuS9DVHmLvG9td3fDLi", "1d23c1d3d2f8a4ea5e8784b8f7ecf2ad304c0fe6"
 TICKET_HASH = "e5c5c9b72110c091da61a016c8155d36b897d4aa"  # the contract's id for `Pair 7 (Some 0xabcd)`
+TZA, TZ5 = "tzaPhaTwNim6Ami148TskLqvqGXZ6R1sG5hU", "tz5MUbvw3ozyhmR8Bqkk1Ne8FFAVV3gZ88yM"
 VALUE = "/global/block/head/durable/wasm_2_0_0/value?key="
 CEMENTED = "/global/last_cemented_commitment"
 EXECUTABLE = "/local/outbox/pending/executable"
@@ -34,6 +35,7 @@ case "$*" in
 "rpc get "*/whitelist) echo null ;;
 "rpc get "*/context/constants) cat constants 2>/dev/null ;;
 "show address a") echo "Hash: {USER}" ;;
+"show known contract keyless") echo {TZA} ;;
 "get ticket balance for {USER} "*) echo 5 ;;
 "--wait 1 transfer "*) echo "$*" >announcement ;;
 "multiple transfers from a using "*) echo "$6" >transfers ;;
@@ -168,6 +170,26 @@ def moves_tokens(dsn, directory):
     said = dsn("f", "execute")
     check(said.startswith("2 executed") and "level 6: paid already" in said, f"messages with several calls: {said}")
     step("tokens")
+
+
+def set_kernel(cluster, is_old):
+    """Today's kernel without the path of its kinds of accounts stands for one that predates tza."""
+    kernel = (cluster.build / "tests/kernel/kernel_bank.wasm").read_bytes()
+    routes[VALUE + "/kernel/boot.wasm"] = (kernel.replace(b"/stage/kinds", b"/stage/other") if is_old else kernel).hex()
+
+
+def needs_a_refund(dsn, cluster):
+    set_kernel(cluster, is_old=True)
+    (cluster.directory / "transfer").unlink()
+    for source, *token in (TZA,), ("keyless",), (TZA, f"{ISSUER}:7"):
+        said = dsn(source, "deposit", 1, "61", *token, code=2)
+        check("kernel predates this kind of account" in said and "\n" not in said, said)
+    check(not (cluster.directory / "transfer").exists(), "a refused deposit was sent")
+    for source in "a", TZ5:
+        check("1 tez deposited" in dsn(source, "deposit", 1, "61"), source)
+    set_kernel(cluster, is_old=False)
+    check("1 tez deposited" in dsn(TZA, "deposit", 1, "61"), "today's kernel")
+    step("no deposit from an account that the kernel cannot refund")
 
 
 def warns(dsn, cluster):
@@ -329,6 +351,7 @@ def test(args, directory, clusters):
 
     executes(dsn, directory)
     moves_tokens(dsn, directory)
+    needs_a_refund(dsn, cluster)
     reads_receivers(dsn, directory)
     warns(dsn, cluster)
     shows_an_announcement(cluster, flags[1])

@@ -15,7 +15,7 @@ from tests.lib.bank import BRIDGE, USER, Rollup, unbase58
 from tests.lib.harness import ROOT, Cluster, check, main, step, until
 from tests.lib.origination_tools import ROLLUP, JsonServer, Tools
 from tests.lib.pypi import install
-from tests.lib.web import ask
+from tests.lib.web import ask, fetch
 
 PACKAGE = "pytezos==3.20.0"
 OTHER = "KT1BEqzn5Wx8uJrZNvuS9DVHmLvG9td3fDLi"
@@ -415,13 +415,16 @@ def a_mock_rollup_suits_its_kernel(cluster, rollup):
     """It takes tokens only if the kernel supports them."""
     rollup.process.kill()
     kernel = cluster.directory / "older.wasm"
-    kernel.write_bytes((cluster.build / "tests/kernel/kernel_bank.wasm").read_bytes().replace(b"bridge_v3", b"123456789"))
+    kernel.write_bytes((cluster.build / "tests/kernel/kernel_bank.wasm").read_bytes().replace(b"bridge_v3", b"123456789")
+                       .replace(b"/stage/kinds", b"/stage/other"))
     sequencer = cluster.spawn([cluster.build / "sequencer/dsn-sequencer", "--mock-consensus", "--mock-rollup", "--kernel", kernel,
                                "--mock-rollup-port", rollup.port, "--rpc-port", rollup.port + 1, "--data-dir", cluster.directory / "mock"],
                               "sequencer")
     until(lambda: rollup.get("/global/tezos_level"), 120, sequencer.tail)
     check(deposit_locally(rollup, Asset(token_id=7), 1) == "tokens need --bridge-version 3", "an older kernel gets no token")
     check(deposit_locally(rollup, Asset(), TEZ) is None, "but tez")
+    bridge = until(lambda: json.loads(fetch(f"http://127.0.0.1:{rollup.port + 1}/v1/rollup") or "{}").get("bridge"), 120, sequencer.tail)
+    check((bridge["tokens"], bridge["refunds_all_accounts"]) == (None, False), bridge)
 
 
 def restart(rollup, directory, *flags):

@@ -139,7 +139,7 @@ def a_vote(world):
                         "WRONG protocol cannot tell whether a rollup node has PtVienna: .*status 401.*")
     world.tell({"/openapi": [USHUAIA, VIENNA]})
     said = world.check_outlook(levels, 0, *known, "ok protocol the L1 node has PtVienna", "ok .* has PtVienna")
-    check("not checked: the kernel" in said[-1], said)
+    check("not checked: whether the kernel" in said[-1], said)
     world.tell(l1_answers(running=VIENNA))
     world.check_outlook(-1, 0, none)
     until(lambda: world.logged(f"Tezos runs {VIENNA}") == 1, 60, world.sequencer.tail)
@@ -147,6 +147,37 @@ def a_vote(world):
     world.check_outlook(-1, 0, "WRONG protocol the rollup node .* lacks PtVienna", none)
     world.tell({"/openapi": [VIENNA]})
     step("a vote is announced until both nodes have its protocol")
+
+
+def an_older_kernel(world):
+    """Today's kernel without the path of its kinds of accounts stands for it."""
+    value = "/head/durable/wasm_2_0_0/value?key="
+    boot, bridge = value + "/kernel/boot.wasm", value + "/bridge"
+    new = (world.cluster.build / "tests/kernel/kernel_bank.wasm").read_bytes()
+    old, before = new.replace(b"/stage/kinds", b"/stage/other"), world.tezos.answers
+    none, loses = "ok protocol no vote .*", "loses the failed deposit of a tza account"
+    wrong = f"WRONG protocol under PtVienna, the kernel at {world.url} {loses}"
+    coming = "note protocol PtVienna.*", "ok .* tested with PtVienna", "ok .* has PtVienna", "ok .* has PtVienna"
+
+    world.tell({boot: old.hex(), bridge: "00" * 20 + "01000000", "/openapi": [USHUAIA, VIENNA]})
+    world.tell(l1_answers(vote=("adoption", VIENNA), built_in=[USHUAIA, VIENNA]))
+    world.check_outlook(14400, 1, *coming, wrong)
+    check(world.logged(f"{VIENNA} begins .*: upgrade the kernel, which {loses}; see") == 1, world.sequencer.tail())
+    world.tell(l1_answers())
+    world.check_outlook(-1, 0, none)
+    world.tell(l1_answers(running=VIENNA))
+    world.check_outlook(-1, 1, none, wrong)
+    check(world.logged(f"under PtVienna, upgrade the kernel, which {loses}") == 1, world.sequencer.tail())
+    world.tell({boot: REFUSED})
+    world.check_outlook(-1, 1, none, "WRONG protocol cannot tell whether the kernel refunds tza accounts: .*401.*")
+    world.tell({boot: new.hex()})
+    world.check_outlook(-1, 0, none, "ok protocol the kernel at .* refunds tza accounts")
+    world.tell({boot: old.hex()})
+    world.wait_figures(protocol_upgrades_needed=1)
+    world.tell({bridge: None})
+    world.check_outlook(-1, 0, none)
+    world.tezos.answers = before
+    step("a kernel with a bridge must refund tza accounts once protocol 027 comes or runs")
 
 
 def an_upgrade_and_a_refusal(world):
@@ -185,7 +216,7 @@ def larger_operations(world):
 def test(args, directory, clusters):
     clusters.append(cluster := LivingCluster(directory, args.build, count=1))
     world = World(cluster)
-    for part in revisions, a_vote, an_upgrade_and_a_refusal, larger_operations:
+    for part in revisions, a_vote, an_older_kernel, an_upgrade_and_a_refusal, larger_operations:
         part(world)
 
 
