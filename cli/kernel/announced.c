@@ -195,6 +195,59 @@ static void show_progress(const struct rollup_values *values)
                notice_ends == 0 ? "" : " or later");
 }
 
+/* False unless the kernel has a value of this length there. */
+static bool read_record(void *ret, size_t len, const struct storage *storage, const char *key)
+{
+    struct writer value = writer_make(ret, len);
+    struct error_line unused;
+
+    return read_value(&value, storage, key, &unused) == OK && value.len == len;
+}
+
+/* True if the kernel can stop waiting for the withdrawal, because L1 may have abolished its receiver's kind. */
+static bool can_be_waived(const struct storage *storage, uint64_t number)
+{
+    uint8_t bytes[WITHDRAWAL_BYTES_MAX];
+    struct writer value = writer_make(bytes, sizeof bytes);
+    struct withdrawal_record record;
+    struct error_line unused;
+    char key[64];
+
+    (void)snprintf(key, sizeof key, "/withdrawals/%" PRIu64, number);
+    if (read_value(&value, storage, key, &unused) != OK ||
+        !withdrawal_record_decode(&record, writer_view(&value)))
+        return false;
+    const uint8_t kind = record.to.bytes[1];
+    return record.to.bytes[0] == 0 && kind >= WALLET_KIND_TZ5 && kind != TEZOS_KIND_TZA;
+}
+
+/* Only a kernel that has KEY/later ends a wait in this way. */
+static void show_waiver(const struct storage *storage, const char *key, uint64_t number)
+{
+    struct {
+        uint64_t withdrawals, level;
+    } later;
+    struct config_bridge bridge;
+    struct l1_time time = {0};
+    struct writer value = writer_make(&time, sizeof time);
+    struct error_line unused;
+    char path[64];
+
+    (void)snprintf(path, sizeof path, "%s/later", key);
+    if (!read_record(&later, sizeof later, storage, path) || !can_be_waived(storage, number) ||
+        !read_record(&bridge, sizeof bridge, storage, "/bridge") ||
+        read_value(&value, storage, L1_TIME_PATH, &unused) == ERR_IO)
+        return;
+    const uint64_t levels = l1_time_scale(&time, config_again_levels(&bridge));
+    if (later.level == 0)
+        printf("if L1 refuses its receiver, make and execute a new withdrawal: the wait then ends "
+               "%" PRIu64 " levels later\n",
+               levels);
+    else
+        printf("if L1 refuses its receiver, the wait ends at level %" PRIu64 "\n",
+               later.level + levels);
+}
+
 /* `key` has the progress of rollup-kernel/kernel/exits.c. Anybody can run the commands, for anybody's withdrawal. */
 static void show_exits(const struct storage *storage, const char *key, const char *what)
 {
@@ -208,13 +261,14 @@ static void show_exits(const struct storage *storage, const char *key, const cha
     if (read_value(&value, storage, key, &unused) != OK || exits.deadline == 0) return;
     const uint64_t next = exits.settled + 1;
     (void)snprintf(paid, sizeof paid, "/withdrawals/%" PRIu64 "/paid", next);
-    if (next <= exits.withdrawals && read_value(&value, storage, paid, &unused) == ERR_MISSING)
+    if (next <= exits.withdrawals && read_value(&value, storage, paid, &unused) == ERR_MISSING) {
         printf("%s for withdrawal %" PRIu64 ", the first unpaid one of %" PRIu64
                ". Under bridge version 2 or later, anybody ends "
                "that with dsn bridge execute; if its message has expired, first run dsn bridge "
-               "resend %" PRIu64 ". If L1 refuses its receiver, make and execute a new withdrawal: "
-               "the wait then ends 24.5 days later\n",
+               "resend %" PRIu64 "\n",
                what, next, exits.withdrawals, next);
+        show_waiver(storage, key, next);
+    }
     if (exits.messages > 0)
         printf("%s until the application's own messages to L1 have expired\n", what);
 }

@@ -245,6 +245,29 @@ def shows_an_announcement(cluster, url):
     step("announcements")
 
 
+def withdrawal(receiver):
+    """The record of 5 tez for an address that begins with these bytes."""
+    return receiver.ljust(44, "0") + struct.pack("<Q", 5 * 10**6).hex()
+
+
+def shows_the_end_of_a_wait(cluster, url):
+    final = VALUE.replace("head", "finalized")
+    routes.update({final + "/upgrade": struct.pack("<QQ", 1, 70).hex() + "11" * 32,
+                   final + "/upgrade/exits": struct.pack("<7Q", 3, 0, 0, 2, 0, 1, 500).hex(),
+                   final + "/withdrawals/2/paid": None, final + "/bridge": "00" * 20 + struct.pack("<I", 3600).hex()})
+    for receiver, level, time, advice in (
+            ("0004", 0, None, "make and execute a new withdrawal: the wait then ends 352800 levels later"),
+            ("0007", 1000, None, "the wait ends at level 353800"),
+            ("0004", 1000, SHORT_BLOCKS, "the wait ends at level 706600"),
+            ("0004", None, None, None), ("0003", 0, None, None), ("00ff", 1000, None, None), ("0104", 0, None, None)):
+        routes.update({final + "/withdrawals/2": withdrawal(receiver), final + "/time": time,
+                       final + "/upgrade/exits/later": None if level is None else struct.pack("<QQ", 2, level).hex()})
+        said = cluster.run(cluster.tool("dsn"), "upgrade", "status", "--rollup-node-url", url, code=None).stdout
+        check("dsn bridge resend 2\n" in said, said)
+        check(re.findall("if L1 refuses its receiver, (.*)", said) == ([advice] if advice else []), said)
+    step("a wait ends without a payment only for some kinds of receivers")
+
+
 def reads_receivers(dsn, directory):
     address = "0x" + "ab" * 20
     check(dsn("a", "deposit", 1, address).startswith("1 tez deposited"), "20 bytes in hex")
@@ -355,6 +378,7 @@ def test(args, directory, clusters):
     reads_receivers(dsn, directory)
     warns(dsn, cluster)
     shows_an_announcement(cluster, flags[1])
+    shows_the_end_of_a_wait(cluster, flags[1])
     explains_refusals(cluster, flags[1])
     serves_a_guest(dsn, directory)
 
