@@ -23,6 +23,7 @@ enum job_outcome { FAILED, EXECUTED, PAID_ALREADY, OUTCOMES };
 struct job {
     json_int_t level, index;
     uint64_t first;  /* its first withdrawal; 0: it is not a message for the bridge */
+    bool pays_tz5;   /* so L1 refuses it from protocol 027 on */
     size_t original; /* the earliest job with the same withdrawals */
     enum job_outcome outcome;
 };
@@ -129,6 +130,30 @@ static const char *first_withdrawal(json_t *message, const char *contract)
     return first_of_call(json_array_get(calls, 0), contract);
 }
 
+static bool pays_tz5(json_t *message)
+{
+    json_t *calls = json_object_get(json_object_get(message, "message"), "transactions"), *call;
+    size_t i, j;
+
+    json_array_foreach(calls, i, call)
+    {
+        json_t *ticket, *first, *receivers, *receiver;
+        uint8_t address[L1_ADDRESS_BYTES];
+        const char *hex;
+
+        if (json_unpack(call, "{s:{s:[o, {s:[o, o]}]}}", "parameters", "args", &ticket, "args",
+                        &first, &receivers) != 0)
+            continue;
+        json_array_foreach(receivers, j, receiver)
+        {
+            if (json_unpack(receiver, "{s:[{s:s}]}", "args", "bytes", &hex) == 0 &&
+                hex_decode(address, sizeof address, hex, strlen(hex)) && tezos_is_tz5(address))
+                return true;
+        }
+    }
+    return false;
+}
+
 static void fill_queue(struct queue *queue, json_t *list, const char *contract)
 {
     json_t *originals = json_object(), *outbox, *message;
@@ -145,6 +170,7 @@ static void fill_queue(struct queue *queue, json_t *list, const char *contract)
             job->index = json_integer_value(json_object_get(message, "message_index"));
             job->original = queue->count++;
             if (first == NULL) continue;
+            job->pays_tz5 = pays_tz5(message);
             job->first = strtoull(first, NULL, 10);
             if (json_object_get(originals, first) == NULL)
                 json_object_set_new(originals, first, json_integer((json_int_t)job->original));
@@ -279,7 +305,7 @@ static enum job_outcome settle(const struct bridge_execution *execution,
 
     /* An attempt can fail because another executor was faster, because the mempool still holds the payer's previous operation,
      * or because another execution in the block changed its cost. In the last case octez-client still exits with 0. */
-    for (unsigned attempt = 0; attempt < ATTEMPTS; attempt++) {
+    for (unsigned attempt = 0; attempt < (job->pays_tz5 ? 1 : ATTEMPTS); attempt++) {
         if (attempt > 0 && !is_local(execution)) sleep(attempt);
         if (is_settled(execution, map, job, 0)) return was_sent ? EXECUTED : PAID_ALREADY;
         if (execute_job(execution, payer, job, &error) != OK) continue;
@@ -289,7 +315,8 @@ static enum job_outcome settle(const struct bridge_execution *execution,
                              has_contract(execution) ? "the contract has not recorded the payment"
                                                      : "the rollup node still lists it");
     }
-    fprintf(stderr, "message %lld of level %lld: %s\n", job->index, job->level, error.text);
+    fprintf(stderr, "message %lld of level %lld: %s%s\n", job->index, job->level, error.text,
+            job->pays_tz5 ? "; " BRIDGE_TZ5_NOTE : "");
     return FAILED;
 }
 
@@ -300,10 +327,13 @@ static void work(const struct bridge_execution *execution,
                  size_t begin,
                  size_t stride)
 {
-    for (size_t i = begin; i < queue->count; i += stride) {
-        struct job *job = &queue->jobs[i];
+    for (int is_last_pass = 0; is_last_pass <= 1; is_last_pass++) {
+        for (size_t i = begin; i < queue->count; i += stride) {
+            struct job *job = &queue->jobs[i];
 
-        if (job->original == i) job->outcome = settle(execution, payer, queue->paid_map, job);
+            if (job->original == i && job->pays_tz5 == is_last_pass)
+                job->outcome = settle(execution, payer, queue->paid_map, job);
+        }
     }
 }
 

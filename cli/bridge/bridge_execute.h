@@ -1,4 +1,4 @@
-/* `dsn bridge execute`: executes a rollup's cemented outbox messages on L1, oldest first.
+/* `dsn bridge execute`: executes a rollup's cemented outbox messages on L1, oldest first. Those for a tz5 account come last.
  *
  * L1 takes one operation from an account in a block, and octez-client puts one execution into an operation. So each paying
  * account gets a worker process. A rollup node keeps listing the resent copy of a paid message; the contract's record of payments
@@ -10,6 +10,8 @@
 
 /* An outbox has at most so many messages in a level. */
 #define BRIDGE_PAYERS_MAX 100u
+
+#define BRIDGE_TZ5_NOTE   "L1 pays a tz5 receiver only before protocol 027"
 
 struct bridge_execution {
     struct server node;

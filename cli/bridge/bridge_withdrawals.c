@@ -191,8 +191,10 @@ void bridge_withdrawals(struct session *session, const char *const *arguments)
         if (!read_withdrawal(session, &record, number)) break;
         if (!wallet_address_text(receiver, &record.to))
             hex_encode(receiver, record.to.bytes, sizeof record.to.bytes);
-        printf("%" PRIu64 ": %s to %s, %s\n", number, funds_text(&record.funds).text, receiver,
-               has_left ? fate : "waits for the outbox");
+        const char *state = has_left ? fate : "waits for the outbox";
+        const bool is_at_risk = tezos_is_tz5(record.to.bytes) && strcmp(state, "executed") != 0;
+        printf("%" PRIu64 ": %s to %s, %s%s\n", number, funds_text(&record.funds).text, receiver,
+               state, is_at_risk ? "; " BRIDGE_TZ5_NOTE : "");
     }
     if (count == 0 && session->status == OK) printf("none so far\n");
     if (session->status == OK) warn_of_expiry(session, oldest);

@@ -1,4 +1,4 @@
-/* The kinds of accounts that protocol 027 adds, such as tza (docs/spec/kernel.md#kinds-of-accounts). */
+/* The kinds of accounts that protocol 027 adds or abolishes (docs/spec/kernel.md#kinds-of-accounts). */
 #ifndef COMMON_TEZOS_ACCOUNT_KINDS_H
 #define COMMON_TEZOS_ACCOUNT_KINDS_H
 
@@ -10,6 +10,8 @@
 
 /* A hash does not tell a protocol's age, so an unknown one counts as a later one. */
 bool tezos_has_new_kinds(const char *protocol);
+
+bool tezos_is_tz5(const uint8_t address[L1_ADDRESS_BYTES]);
 
 /* True for an account of a kind above tz5. */
 bool tezos_is_new_kind(const uint8_t address[L1_ADDRESS_BYTES]);

@@ -31,6 +31,8 @@ const STATES = {
   unknown: {word: 'Unknown', tone: 'plain', meaning: 'The rollup’s final state cannot be read now.'},
 };
 
+const TZ5_MEANING = 'L1 pays a tz5 account only before protocol 027. From then on, an unpaid withdrawal to one is lost.';
+
 /** @type {Record<string, State>} By the rollup node's word. */
 const WAITING = {pending: 'pending', executable: 'executable', lost: 'expired'};
 
@@ -103,16 +105,18 @@ export function withdrawalState(outcome, id) {
 }
 
 /** @type {(outcome: Outcome, id: string) => ?typeof STATES[State]} */
-function stateOf({finality}, id) {
+function stateOf({finality, withdrawals}, id) {
   const state = finality === 'final' ? known.get(id)?.state : 'queued';
-  return state ? STATES[state] : null;
+  if (!state) return null;
+  const isAtRisk = state !== 'paid' && withdrawals.some(one => one.id === id && one.to.startsWith('tz5'));
+  return isAtRisk ? {...STATES[state], meaning: TZ5_MEANING} : STATES[state];
 }
 
 /** @type {(outcome: Outcome, id: string) => HTMLElement} */
 export function withdrawalVerdict(outcome, id) {
   const state = stateOf(outcome, id);
   const stage = (/** @type {typeof STATES[State]} */ one) =>
-    make('li', {textContent: one.word.replace('✓ ', ''), ariaCurrent: one === state ? 'step' : null});
+    make('li', {textContent: one.word.replace('✓ ', ''), ariaCurrent: one.word === state?.word ? 'step' : null});
   return make('div', {id: 'payout', className: state?.tone ?? 'plain'},
     make('p', {}, withdrawalState(outcome, id) || 'Asking the rollup node'), note(state?.meaning ?? ''),
     make('ol', {className: 'stages'}, ...[STATES.queued, STATES.pending, STATES.executable, STATES.paid].map(stage)));

@@ -24,6 +24,7 @@ from tests.lib.scripted_sequencer import Exchange, ScriptedSequencer
 Outcome = dict[str, Any]
 
 ALICE, BOB = "tz1Ke2h7sDdakHJQh8WX4Z372du1KChsksyU", "tz2BFTyPeYRzxd5aiBchbXN3WCZhx7BqbMBq"
+TZ5 = "tz5MUbvw3ozyhmR8Bqkk1Ne8FFAVV3gZ88yM"
 CONTRACT = "KT1RJ6PbjHpwc3M5rw5s2Nbmefwbuwbdxton"
 FA2, TICKET = f"{CONTRACT}:7", f"{CONTRACT}:ticket:{'ab' * 20}"
 LONG_NAME = "a-member-with-the-longest-name-that-a-committee-file-will-allow"
@@ -90,7 +91,7 @@ def make_outcomes(observer: Observer) -> dict[str, Outcome]:
                   "events": [{"name": "deposit", "fields": {"to": ALICE, "token": FA2}}]},
         "refund": {**item, "id": "item-4", "item": 4, "kind": "deposit", "sender": None, "status": "failed",
                    "cause": "trap", "deposit": {"amount": "500", "token": TICKET, "receiver": ALICE},
-                   "withdrawals": [{"id": "withdrawal-2", "amount": "500", "token": TICKET, "to": ALICE}]},
+                   "withdrawals": [{"id": "withdrawal-2", "amount": "500", "token": TICKET, "to": TZ5}]},
         "paid": paid,
         "copy": order(observer, b"paid", status="duplicate", action=paid["action"]),
         "overdraft": order(observer, b"overdraft", status="failed", cause="application",
@@ -198,10 +199,12 @@ def tokens_are_not_tez(visit: Visit) -> None:
 
 def a_withdrawal_is_paid_only_when_the_bridge_says_so(visit: Visit) -> None:
     """The second withdrawal of a message. ledger.py has the usual states, with a real rollup."""
-    visit.open("outcome/withdrawal-2", "No final block of L1 has it")
+    visit.open("outcome/withdrawal-1", "No final block of L1 has it")
+    visit.open("outcome/withdrawal-2", "Queued")
     OUTBOXES.append({"outbox_level": 300, "status": "lost", "messages": [{"message_index": 1}]})
     VALUES["/withdrawals/1/message"] = struct.pack("<3I", 2, 300, 1).hex()
     visit.sees("#payout .status", "Expired")
+    check("not lost" not in visit.sees("#payout", "only before protocol 027"), "a promise to a tz5 account")
     visit.keep("expired")
     OUTBOXES[0]["messages"] = [{"message_index": 0}]
     visit.sees("#payout .status", "Sent")

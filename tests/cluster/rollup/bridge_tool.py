@@ -26,7 +26,7 @@ EXECUTABLE = "/local/outbox/pending/executable"
 SHORT_BLOCKS = struct.pack("<QII", 1, 1, 3).hex()  # the value of /time
 
 # An execution by a or b returns only when both have begun one. L1 includes d's first one without applying it.
-# An execution by "late" is not visible at the first look.
+# An execution by "late" is not visible at the first look. L1 refuses the message of level 11.
 CLIENT = f"""#!/bin/sh
 cd "$(dirname "$0")"
 case "$*" in
@@ -44,6 +44,7 @@ case "$*" in
 transfer* | send*) echo "$*" >transfer ;;
 execute*)
     [ "$9" != empty ] || exit 1
+    [ "${{17}}" != 0x11 ] || ! echo "${{17}}" >>"sent-$9" || exit 1
     [ "$9" != d ] || [ -f tried ] || ! touch tried || exit 0
     [ "$9" != late ] || ! touch "late-$PPID" || exit 0
     [ "${{17}}" = 0x05 ] || touch "applied-$PPID"
@@ -80,11 +81,12 @@ class Node(http.server.BaseHTTPRequestHandler):
         pass
 
 
-def outbox(level, first, destination=BRIDGE, more=()):
+def outbox(level, first, destination=BRIDGE, more=(), kinds=(0,)):
     proof = {"commitment": "src1", "proof": f"{level:02}"}
     routes[f"/global/block/head/helpers/proofs/outbox/{level}/messages?index=0"] = proof
+    paid = [{"prim": "Pair", "args": [{"bytes": f"00{kind:02x}" + "00" * 20}, {"int": "1"}]} for kind in kinds]
     calls = [{"destination": to, "entrypoint": "withdraw",
-              "parameters": {"prim": "Pair", "args": [{}, {"prim": "Pair", "args": [{"int": str(first + i)}, []]}]}}
+              "parameters": {"prim": "Pair", "args": [{}, {"prim": "Pair", "args": [{"int": str(first + i)}, paid]}]}}
              for i, to in enumerate([destination, *more])]
     return {"outbox_level": level, "messages": [{"message_index": 0, "message": {"transactions": calls}}]}
 
@@ -268,6 +270,25 @@ def shows_the_end_of_a_wait(cluster, url):
     step("a wait ends without a payment only for some kinds of receivers")
 
 
+def explains_tz5(dsn, directory):
+    note = "; L1 pays a tz5 receiver only before protocol 027"
+    routes[EXECUTABLE] = [outbox(11, 1, kinds=(0, 4)), outbox(12, 3, kinds=(4,)), outbox(13, 4, kinds=(255,))]
+    said = dsn("h", "execute", code=1)
+    check((directory / "sent-h").read_text().split() == ["0x13", "0x11", "0x12"], "tz5 comes last, and is tried once")
+    check(said.startswith("2 executed") and said.count(note) == 1, said)
+    check(f"level 11: --octez-client has failed for h{note}" in said, said)
+
+    routes.update({VALUE + "/state/withdrawals": f"{3:016x}", VALUE + "/withdrawals/3/paid": "01000000",
+                   VALUE + "/withdrawals/1/message": struct.pack("<3I", 2, 11, 0).hex(),
+                   VALUE + "/withdrawals/3/message": struct.pack("<3I", 1, 12, 0).hex(),
+                   "/local/outbox/pending?outbox_level=11": [outbox(11, 1) | {"status": "executable"}]})
+    for number, receiver in enumerate(("0000", "0004", "0004"), 1):
+        routes[f"{VALUE}/withdrawals/{number}"] = withdrawal(receiver)
+    said = dsn("h", "withdrawals")
+    check(re.findall(r"5 tez to \w+, (.*)", said) == ["executable", "executable" + note, "executed"], said)
+    step("messages for tz5 accounts")
+
+
 def reads_receivers(dsn, directory):
     address = "0x" + "ab" * 20
     check(dsn("a", "deposit", 1, address).startswith("1 tez deposited"), "20 bytes in hex")
@@ -376,6 +397,7 @@ def test(args, directory, clusters):
     moves_tokens(dsn, directory)
     needs_a_refund(dsn, cluster)
     reads_receivers(dsn, directory)
+    explains_tz5(dsn, directory)
     warns(dsn, cluster)
     shows_an_announcement(cluster, flags[1])
     shows_the_end_of_a_wait(cluster, flags[1])
