@@ -308,6 +308,34 @@ static void deposit(struct session *session, const char *const *arguments)
     if (is_address) print_id(session, &search);
 }
 
+/* The kernel pays a new kind of account once an item of its log has shown that kind, as this one does for its source. */
+static void check_kind(struct session *session, const char *action)
+{
+    const char *to = strstr(action, " to ");
+    uint8_t kinds[32] = {0}, source[L1_ACCOUNT_BYTES];
+    struct dsn_address receiver;
+
+    if (session->settings.receivers.any_receiver || to == NULL ||
+        strncmp(action, "withdraw ", strlen("withdraw ")) != 0)
+        return;
+    to += strlen(" to ");
+    if (!wallet_address_parse(&receiver, (struct bytes){(const uint8_t *)to, strcspn(to, " ")}) ||
+        !tezos_is_new_kind(receiver.bytes))
+        return;
+    const uint8_t kind = receiver.bytes[1];
+    if (!session_require(session, !session_lacks_new_kinds(session), ERR_CONFIG,
+                         "--action: the rollup's kernel predates the receiver's kind of account"))
+        return;
+    (void)session_read_value(session, kinds, sizeof kinds, "/state/kinds");
+    session_require(
+        session,
+        (kinds[kind / 8] >> kind % 8 & 1) != 0 ||
+            (session_read_source(source, session) && source[0] == kind),
+        ERR_CONFIG,
+        "--action: the kernel has not seen the receiver's kind of account on L1 yet, and "
+        "would refuse the withdrawal; use a --source of that kind");
+}
+
 /* Needs no sequencer, so it works when the committee is hostile or gone. The call has version 1, which every kernel takes. */
 static void sign_action(char ret_hex[TZ1_CALL_HEX_BYTES], struct session *session)
 {
@@ -321,6 +349,7 @@ static void sign_action(char ret_hex[TZ1_CALL_HEX_BYTES], struct session *sessio
     const struct receiver_check check = begin_check(session);
     if (session->status == OK)
         session->status = receiver_check_action(&check, order.action, &session->error);
+    if (session->status == OK) check_kind(session, order.action);
     if (session->status == OK) session->status = tz1_key_sign(ret_hex, &order, &session->error);
     if (session_has_source(session))
         fprintf(stderr, "dsn bridge: to repeat this call safely, force these bytes: %s\n", ret_hex);

@@ -320,6 +320,20 @@ def reads_receivers(dsn, directory):
     step("a key does not sign a wallet call again")
 
 
+def forces_only_a_payable_withdrawal(dsn, cluster):
+    transfer, only_tz7, only_tza = cluster.directory / "transfer", "80" + "00" * 31, "00" * 31 + "80"
+    for is_old, kinds, source, refusal in ((False, None, "a", "has not seen"), (False, only_tz7, "a", "has not seen"),
+                                           (False, only_tza, "a", None), (False, None, "keyless", None),
+                                           (True, None, TZA, "kernel predates")):
+        set_kernel(cluster, is_old)
+        routes[VALUE + "/state/kinds"] = kinds
+        transfer.unlink(missing_ok=True)
+        said = dsn(source, "force", "--action", f"withdraw 1 tez to {TZA}", "--sign-key", cluster.directory / "tz1.key",
+                   "--max-fee", 1, "--timeout", "1ms", code=2 if refusal else 3)
+        check((refusal or "submitted") in said and transfer.exists() == (refusal is None), said)
+    step("a forced withdrawal needs a kind of receiver that the kernel knows")
+
+
 def explains_refusals(cluster, url):
     dsn, owner = cluster.tool("dsn"), "tz1KqTpEZ7Yob7QbPE4Hy4Wo8fHG8LhKxZSx"
     said = cluster.run(dsn, "bridge", "claim", owner, "--rollup-node-url", url, code=1).stderr
@@ -397,6 +411,7 @@ def test(args, directory, clusters):
     moves_tokens(dsn, directory)
     needs_a_refund(dsn, cluster)
     reads_receivers(dsn, directory)
+    forces_only_a_payable_withdrawal(dsn, cluster)
     explains_tz5(dsn, directory)
     warns(dsn, cluster)
     shows_an_announcement(cluster, flags[1])
