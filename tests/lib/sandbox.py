@@ -213,6 +213,8 @@ class Sandbox:
     def schedule_migration(self, levels):
         """Restarts the node with a user-activated upgrade. Returns the last level of the present protocol."""
         self.stop(self.process("baker"))
+        for signed in self.wallet.glob("*_highwatermarks"):  # it would not sign again what it had not yet sent
+            signed.unlink()
         last = self.level() + levels
         self.stop(self.process("l1"))
         config = json.loads((file := self.directory / "l1/config.json").read_text())
