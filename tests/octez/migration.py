@@ -198,7 +198,9 @@ def serve_tza_account(world, rollup, payers):
 def cross_with_payments(world, mode):
     world.l1.use_next_octez()
     world.l1.constants["tz5_account_enable"] = True
-    rollup, send = start(world, payments_upgrade.KERNEL, mode=mode, sequencer_flags=("--l1-node-url", world.l1.url))
+    # The default timeout: forcing would renumber the withdrawals that the optimistic outcomes name.
+    rollup, send = start(world, payments_upgrade.KERNEL, mode=mode, sequencer_flags=("--l1-node-url", world.l1.url),
+                         bridge_timeout=7200)
     l1, contract, (url,) = world.l1, rollup.info().bridge.contract, world.sequencers
     payers = Payers(rollup, send, l1)
     depositor = Depositor(l1, contract, 1, "deposit",

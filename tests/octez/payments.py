@@ -42,14 +42,14 @@ def sender(world, *flags):
     return send
 
 
-def start(world, kernel=KERNEL, node_flags=(), mode="inbox", sequencer_flags=()):
+def start(world, kernel=KERNEL, node_flags=(), mode="inbox", sequencer_flags=(), bridge_timeout=10):
     """Returns the client, and its function for L1 operations."""
     world.prepare(mode)
     said = world.operator.run("deploy_bridge")
     cost("origination of the bridge", said)
     contract = said.split()[-1]
-    world.originate("--application", "own", "--bridge", contract, "--bridge-timeout", 10, installer=True,
-                    kernel=kernel)
+    world.originate("--application", "own", "--bridge", contract, "--bridge-timeout", bridge_timeout,
+                    installer=True, kernel=kernel)
     world.start(member_flags=("--bridge-node-url", world.url), node_flags=node_flags, sequencer_flags=sequencer_flags)
     return dsn.Rollup(*world.sequencers, rollup_node_url=world.url, tezos_url=world.l1.url,
                       any_receiver=True), sender(world)  # for refunds
