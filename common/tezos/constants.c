@@ -149,7 +149,7 @@ static const struct rule rules[] = {
     {TEZOS_PROOF_SIZE, ALWAYS, 30000, ANY, TEZOS_WARNING,
      "refutation was not tested with smaller proofs", TO_UPGRADE},
     /* A rollup from before protocol 026 has revision 6 until 027. The two differ only in the error code of a store_write that is
-     * both too long and outside the memory (Octez, lib_scoru_wasm/host_funcs.ml). */
+     * too long, and also outside the memory or to a read-only path (Octez, lib_scoru_wasm/host_funcs.ml). */
     {TEZOS_PVM_REVISION, ALWAYS, 6, 7, TEZOS_WARNING,
      "sequencers compute their optimistic state by the rules and limits of revision 7",
      TO_UPGRADE ", and watch the metric dsn_sequencer_divergences_total until then"},
