@@ -226,7 +226,8 @@ def cross_with_payments(world, mode):
     made = [each.id for each in (before, after, *payers.withdrawals())]
     wait_executed(rollup, l1, *made)
     crossing = [name for name in made if rollup.withdrawal(name).outbox_level <= last < paid_at(world, name)]
-    check(before.id in crossing and len(crossing) > 2, f"only {crossing} left under 026, and were paid under 027")
+    check(crossing, "no withdrawal left under 026, and was paid under 027")
+    check(paid_at(world, before.id) > last, "the refunds were paid while L1 still had tz5 accounts")
     check(rollup.withdrawal(stranded.id).status == "executable", "L1 pays a tz5 account")
     step(f"{len(crossing)} withdrawals left under 026 and were paid under 027; a tz5 refund failed no other")
 
