@@ -218,7 +218,7 @@ static bool can_be_waived(const struct storage *storage, uint64_t number)
         !withdrawal_record_decode(&record, writer_view(&value)))
         return false;
     const uint8_t kind = record.to.bytes[1];
-    return record.to.bytes[0] == 0 && kind >= WALLET_KIND_TZ5 && kind != TEZOS_KIND_TZA;
+    return record.to.bytes[0] == 0 && kind >= DSN_ACCOUNT_KIND_TZ5 && kind != TEZOS_KIND_TZA;
 }
 
 /* Only a kernel that has KEY/later ends a wait in this way. */

@@ -15,9 +15,9 @@ static const struct account_kind {
     {'2', 1, BASE58_ACCOUNT_2},
     {'3', 2, BASE58_ACCOUNT_3},
     {'4', 3, BASE58_ACCOUNT_4},
-    {'5', WALLET_KIND_TZ5, BASE58_ACCOUNT_5},
-    {'7', 7, BASE58_ACCOUNT_7},
-    {'a', 255, BASE58_ACCOUNT_A},
+    {'5', DSN_ACCOUNT_KIND_TZ5, BASE58_ACCOUNT_5},
+    {'7', 7, DSN_BASE58_ACCOUNT_7},
+    {'a', 255, DSN_BASE58_ACCOUNT_A},
 };
 
 #define ACCOUNT_KINDS (sizeof account_kinds / sizeof account_kinds[0])

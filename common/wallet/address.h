@@ -11,7 +11,7 @@
 #define WALLET_ADDRESS_ETHEREUM 0xffu
 
 /* Only test networks had these accounts, and protocol 027 abolishes them. */
-#define WALLET_KIND_TZ5 4u
+#define DSN_ACCOUNT_KIND_TZ5 4u
 
 /* With the final zero. */
 #define WALLET_ADDRESS_TEXT_MAX 64u

@@ -18,11 +18,11 @@ enum base58_kind {
     BASE58_ACCOUNT_3,
     BASE58_ACCOUNT_4,
     BASE58_ACCOUNT_5,
-    BASE58_ACCOUNT_7,
-    BASE58_ACCOUNT_A,  /* tza...: an account with a keyring */
-    BASE58_EXPRESSION, /* expr..., 32 bytes: the hash of a big map key */
-    BASE58_SEED,       /* edsk..., 32 bytes: the secret of a tz1 account */
-    BASE58_KEY_PAIR,   /* edsk..., 64 bytes: that secret and its public key; only for decoding */
+    DSN_BASE58_ACCOUNT_7,
+    DSN_BASE58_ACCOUNT_A, /* tza...: an account with a keyring */
+    BASE58_EXPRESSION,    /* expr..., 32 bytes: the hash of a big map key */
+    BASE58_SEED,          /* edsk..., 32 bytes: the secret of a tz1 account */
+    BASE58_KEY_PAIR,      /* edsk..., 64 bytes: that secret and its public key; only for decoding */
 };
 
 /* Characters of the longest kind, and the final 0. */

@@ -75,7 +75,7 @@ const char *wallet_payout_problem(const struct dsn_address *address, const struc
 {
     if (address->bytes[0] > 1) return "the receiver is no address on Tezos";
     if (wallet_is_burn_address(address)) return "the receiver is a burn address";
-    if (address->bytes[0] == 0 && address->bytes[1] == WALLET_KIND_TZ5)
+    if (address->bytes[0] == 0 && address->bytes[1] == DSN_ACCOUNT_KIND_TZ5)
         return "the receiver is a tz5 account, which Tezos abolishes";
     if (token != NULL && token->kind == TOKEN_FA2 && address->bytes[0] == 1 &&
         memcmp(address->bytes + 1, token->contract, sizeof token->contract) == 0)

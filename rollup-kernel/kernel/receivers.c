@@ -19,7 +19,7 @@ static void note_kind(const uint8_t address[L1_ADDRESS_BYTES])
     uint8_t kinds[KINDS_BYTES] = {0};
     const uint8_t kind = address[1];
 
-    if (!is_newer_account(address) || kind == WALLET_KIND_TZ5) return;
+    if (!is_newer_account(address) || kind == DSN_ACCOUNT_KIND_TZ5) return;
     storage_read(KINDS_PATH, kinds, sizeof kinds);
     kinds[kind / 8] |= (uint8_t)(1u << kind % 8);
     storage_write(KINDS_PATH, kinds, sizeof kinds);
