@@ -25,7 +25,7 @@ enum micheline_primitive {
 /* One byte each; a length u32 BE follows. */
 enum micheline_list { MICHELINE_SEQUENCE = 2, MICHELINE_BYTES = 10 };
 
-/* False for what L1 would refuse as an address, and the whole message with it. */
+/* True for tz1 to tz4 and KT1, which every protocol takes in an outbox message. */
 bool micheline_is_address(const uint8_t address[L1_ADDRESS_BYTES]);
 void micheline_contract(uint8_t ret_address[L1_ADDRESS_BYTES], const uint8_t hash[L1_HASH_BYTES]);
 

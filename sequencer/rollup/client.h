@@ -1,11 +1,12 @@
 /* The sequencer's side of octez-smart-rollup-node's RPC, which dsn-rollup serves too. Calls are asynchronous on one
  * event loop and end with exactly one callback, at the latest when the client is closed.
  *
- * Used, beside the reads of common/served/served.h: global/smart_rollup_address, health, global/block/cemented/level,
- * local/last_published_commitment, global/monitor_blocks (a stream; while it is down
+ * Used, beside the reads of common/served/served.h: global/smart_rollup_address, health,
+ * global/last_cemented_commitment, local/last_published_commitment, global/monitor_blocks (a stream; while it is down
  * global/block/head/hash and /level are polled), global/block/{id}/durable/wasm_2_0_0/{value,subkeys}, version,
  * local/batcher/injection, local/batcher/queue/{id}, and for slots global/block/{id}, local/dal/slot/indices and
- * local/dal/batcher/injection; of a feeder, status. State comes from one node, the batcher and the publisher of slots may be others. */
+ * local/dal/batcher/injection; of a feeder, status. State comes from one node, the batcher and the publisher of slots
+ * may be others. */
 #ifndef SEQUENCER_ROLLUP_CLIENT_H
 #define SEQUENCER_ROLLUP_CLIENT_H
 

@@ -61,8 +61,9 @@ static void on_published(void *context, const json_t *json, const char *failure)
 static void on_cemented(void *context, const json_t *json, const char *failure)
 {
     struct rollup_monitor *monitor = context;
+    const json_t *level = json_object_get(json, "level");
 
-    if (request_ended(monitor, failure) && !rollup_read_level(&monitor->cemented, json))
+    if (request_ended(monitor, failure) && !rollup_read_level(&monitor->cemented, level))
         monitor->cemented = 0;
 }
 
@@ -112,7 +113,7 @@ static void on_timer(evutil_socket_t fd, short what, void *context)
     event_add(monitor->timer, &period);
     get(monitor, on_health, "/health");
     get(monitor, on_published, "/local/last_published_commitment");
-    get(monitor, on_cemented, "/global/block/cemented/level");
+    get(monitor, on_cemented, "/global/last_cemented_commitment");
     monitor->requests++;
     rollup_get_values(monitor->client, on_announcements, monitor, &monitor->source, "head", KEYS);
 }

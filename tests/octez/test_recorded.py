@@ -74,7 +74,7 @@ def clients_read_octez(cluster):
     late = fullest("/health")["l1"]["blocks_late"]
     expected = {"dsn_sequencer_disputes 1", f"dsn_sequencer_rollup_blocks_late {late}",
                 f"dsn_sequencer_published_age_levels {head + late - published['commitment']['inbox_level']}",
-                f"dsn_sequencer_cemented_age_levels {head + late - fullest('/global/block/cemented/level')}"}
+                f"dsn_sequencer_cemented_age_levels {head + late - fullest('/global/last_cemented_commitment')['level']}"}
 
     def missing():
         return expected - set((get(local(port) + "/metrics") or "").splitlines())
