@@ -33,6 +33,6 @@ const char *kernel_code_excess(struct bytes image)
 {
     if (image.len > KERNEL_CODE_BYTES_MAX) return "it becomes 2 GiB of machine code or more";
     if (largest_function(image) > KERNEL_CODE_FUNCTION_BYTES_MAX)
-        return "one of its functions becomes more than 64 MiB of machine code";
+        return "one of its functions becomes more than 4 MiB of machine code";
     return NULL;
 }

@@ -8,7 +8,8 @@
 
 #include "common/mailbox.h"
 
-/* The engine needs 896 KiB, and a walk of the deepest tree more. The default follows a limit that an operator can lower. */
+/* For the engine with its largest frame (kernel_code.h), and for a walk of the deepest tree.
+ * The default follows a limit that an operator can lower. */
 #define STACK_BYTES ((size_t)8 << 20)
 
 /* Clients share a lane if there are more. */

@@ -64,7 +64,7 @@ static void expect_limit(size_t *bytes, const char *words)
     assert_null(wasmtime_wat2wasm(KERNEL, strlen(KERNEL), &wasm));
     const struct bytes kernel = {(const uint8_t *)wasm.data, wasm.size};
 
-    function_bytes = (size_t)64 << 20;
+    function_bytes = (size_t)4 << 20;
     image_bytes = ((size_t)2 << 30) - 1;
     assert_int_equal(kernel_module_new(&module, kernel, error, sizeof error), OK);
     uint8_t *code = kernel_module_serialize(&len, module);
@@ -85,7 +85,7 @@ static void expect_limit(size_t *bytes, const char *words)
 static void a_function_whose_spill_slots_could_wrap_is_refused(void **state)
 {
     (void)state;
-    expect_limit(&function_bytes, "more than 64 MiB");
+    expect_limit(&function_bytes, "more than 4 MiB");
 }
 
 static void code_whose_jumps_could_wrap_is_refused(void **state)
