@@ -122,7 +122,9 @@ static void publish(struct rollup_protocol *watch)
     (void)log_changed(&watch->failure_logged, false);
     log_running(watch);
     watch->figures = (struct rollup_protocol_figures){
-        .levels = -1, .seconds = -1, .upgrades = watch->running_kernel != KERNEL_READY};
+        .levels = -1,
+        .seconds = -1,
+        .upgrades = !tezos_is_tested(outlook->running) + (watch->running_kernel != KERNEL_READY)};
     for (uint32_t i = 0; i < outlook->count; i++) {
         const struct tezos_change *change = &outlook->changes[i];
 
@@ -179,6 +181,16 @@ static void on_support(void *context, const struct tezos_reply *reply)
     ask_next(watch);
 }
 
+/* Without the L1 node, the rollup node's heads still bring the change nearer. */
+static void count_down(struct rollup_protocol_figures *figures)
+{
+    if (figures->levels <= 0) return;
+    const double left = figures->levels > PAUSE_HEADS ? figures->levels - PAUSE_HEADS : 0;
+
+    figures->seconds = figures->seconds / figures->levels * left;
+    figures->levels = left;
+}
+
 static void on_l1(void *context, const struct tezos_reply *reply)
 {
     struct rollup_protocol *watch = context;
@@ -189,6 +201,7 @@ static void on_l1(void *context, const struct tezos_reply *reply)
         return;
     }
     if (watch->figures.upgrades <= 0) watch->figures = unknown;
+    count_down(&watch->figures);
     if (log_changed(&watch->failure_logged, true))
         log_warn("protocol: the L1 node does not tell whether a new protocol is coming: %s",
                  error.text);

@@ -192,8 +192,16 @@ def an_upgrade_and_a_refusal(world):
                         "ok .* has ProtoALp", "WRONG .* lacks ProtoALp")
     world.tell(refused)
     until(lambda: world.logged("does not tell whether .* status 401") == 2, 60, world.sequencer.tail)
-    world.check_outlook(3000, 2, unknown)
-    step("an upgrade to an untested protocol is announced; a refused request is no good news, and clears no alert")
+    status = until(lambda: (now := world.rollup.status())["protocol_pending_levels"] < 2990 and now, 60, "a countdown")
+    check(status["protocol_pending_seconds"] == 6 * status["protocol_pending_levels"], status)
+    check(status["protocol_upgrades_needed"] == 2, status)
+    step("an upgrade to an untested protocol is announced; a refused request neither clears nor delays an alert")
+
+    world.tell(l1_answers(UNTESTED, built_in=[UNTESTED]))
+    world.wait_figures(protocol_pending_levels=-1, protocol_upgrades_needed=1)
+    world.tell(l1_answers(VIENNA))
+    world.wait_figures(protocol_upgrades_needed=0)
+    step("the alert goes on under an untested protocol")
 
 
 def larger_operations(world):
