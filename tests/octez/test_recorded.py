@@ -72,9 +72,10 @@ def clients_read_octez(cluster):
     port = free_port_base(1)
     sequencer = cluster.spawn(cluster.sequencer_command(port, url), "sequencer")
     late = fullest("/health")["l1"]["blocks_late"]
+    cemented = fullest("/global/last_cemented_commitment")["level"]
     expected = {"dsn_sequencer_disputes 1", f"dsn_sequencer_rollup_blocks_late {late}",
                 f"dsn_sequencer_published_age_levels {head + late - published['commitment']['inbox_level']}",
-                f"dsn_sequencer_cemented_age_levels {head + late - fullest('/global/last_cemented_commitment')['level']}"}
+                f"dsn_sequencer_cemented_age_levels {head + late - cemented}"}
 
     def missing():
         return expected - set((get(local(port) + "/metrics") or "").splitlines())
