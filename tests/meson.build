@@ -14,8 +14,8 @@ subdir('clients')
 subdir('payments')
 subdir('sequencer')
 subdir('octez')
-subdir('compat')
-# Here, because it shares a kernel with compat.
+subdir('releases')
+# Here, because it shares a kernel with tests/releases.
 test('sequencer_replacement', find_program('sequencer/replacement.py'),
   args: ['--build', meson.project_build_root(), '--slow', cluster_slow],
   depends: [dsn_sequencer, dsn_rollup, dsn_node, dsn_tool, timed_payments],

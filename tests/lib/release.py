@@ -77,7 +77,7 @@ def source(current, commit=SECOND):
             subprocess.run(["tar", "-x", "-C", partial], input=archive.stdout, check=True)
             if commit.endswith(STAND_IN):
                 for name in "kernel_curves.sh", "crypto.c":
-                    shutil.copy(ROOT / "tests/compat/stand_in" / name, f"{partial}/scripts")
+                    shutil.copy(ROOT / "tests/releases/stand_in" / name, f"{partial}/scripts")
             os.rename(partial, tree)
     return tree
 

@@ -67,7 +67,7 @@ def environment(case: Case, is_full: bool) -> dict[str, str]:
     variables = COMMON_ENVIRONMENT | {"TEST_SHORT": "" if is_full else "1"} | ENVIRONMENT[case.build]
     if case.build == SANITIZED and not is_full:
         variables["ASAN_OPTIONS"] += SHORT_ASAN_OPTIONS
-    if case.suites & {"cluster", "compat"} and not is_full:
+    if case.suites & {"cluster", "releases"} and not is_full:
         variables.pop("MALLOC_PERTURB_", None)  # filling their large buffers triples the page faults of short processes
     return variables | (SIMULATOR_ENVIRONMENT if "sim" in case.suites else {}) | case.environment
 

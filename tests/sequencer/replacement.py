@@ -33,7 +33,7 @@ class World:
         self.port = self.old.base + 3
         self.node = f"http://127.0.0.1:{self.port}"
         for cluster in clusters:
-            self.dsn("kernel", "pack", "--kernel", args.build / "tests/compat/timed_payments.wasm", "--committee",
+            self.dsn("kernel", "pack", "--kernel", args.build / "tests/releases/timed_payments.wasm", "--committee",
                      cluster.committee, "--application", "own", "--bridge", BRIDGE, "--bridge-timeout", TIMEOUT_LEVELS,
                      "--governance", GOVERNANCE, "--output", cluster.directory / "packed.wasm")
         self.old.spawn(self.old.rollup_command(directory / "old/packed.wasm", directory / "rollup", self.port,

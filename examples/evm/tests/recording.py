@@ -10,7 +10,7 @@ import time
 from examples.evm.tests import evm, standard
 from examples.evm.tests.evm import ADDRESSES, KEYS
 from examples.evm.tests.network import Network
-from tests.compat import recorded
+from tests.releases import recorded
 from tests.lib import release
 from tests.lib.harness import check, until
 from tests.lib.web import answer_of

@@ -10,8 +10,8 @@ from examples.evm.tests import evm, loads, recording, standard
 from examples.evm.tests.history import DELETED, hashes, wait_whole
 from examples.evm.tests.network import Network
 from examples.evm.tests.recording import Chain
-from tests.compat import file_kinds, mixed
-from tests.compat.recorded import Stage
+from tests.releases import file_kinds, mixed
+from tests.releases.recorded import Stage
 from tests.lib import release
 from tests.lib.harness import check, step, until
 from tests.lib.web import answer_of, send

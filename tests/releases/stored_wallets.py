@@ -13,8 +13,8 @@ from tests.lib.payments_upgrade import TEZ, WAIT, dsn
 
 LEFT_OUT = ["payments/*.log"]
 OWN_FILES = LEFT_OUT
-APPLICATION = ROOT / "tests/compat/timed_payments"
-KERNEL = "tests/compat/timed_payments.wasm"  # today's
+APPLICATION = ROOT / "tests/releases/timed_payments"
+KERNEL = "tests/releases/timed_payments.wasm"  # today's
 PACKING = ["--application", "own", "--bridge", BRIDGE, "--bridge-timeout", 2]
 TOKEN = "KT1BEqzn5Wx8uJrZNvuS9DVHmLvG9td3fDLi:7"
 ALICE, BOB = (dsn.TezosSigner(bytes([n] * 32)) for n in (1, 2))

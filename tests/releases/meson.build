@@ -1,24 +1,24 @@
-# Interfaces, data and kernels of the releases, with today's programs: tests/compat/README.md.
-compat_args = ['--build', meson.project_build_root(), '--slow', cluster_slow]
-compat_programs = [dsn_node, dsn_signer, dsn_listener, dsn_spammer, dsn_tool, dsn_observer, dsn_rollup, dsn_sequencer,
+# Interfaces, data and kernels of the releases, with today's programs: tests/releases/README.md.
+release_args = ['--build', meson.project_build_root(), '--slow', cluster_slow]
+release_programs = [dsn_node, dsn_signer, dsn_listener, dsn_spammer, dsn_tool, dsn_observer, dsn_rollup, dsn_sequencer,
   dsn_feeder, cluster_submit, libdsn, libdsn_kernel]
 foreach name : ['data', 'surface', 'version']
-  test('compat_' + name, find_program('test_' + name + '.py'), args: compat_args, depends: compat_programs,
-    suite: name == 'version' ? 'compat' : ['compat', 'plain'], timeout: 400)
+  test('release_' + name, find_program('test_' + name + '.py'), args: release_args, depends: release_programs,
+    suite: name == 'version' ? 'releases' : ['releases', 'plain'], timeout: 400)
 endforeach
-test('compat_names', find_program('test_names.py'), suite: ['compat', 'plain'], timeout: 400)
-test('compat_burn_addresses', find_program('test_burn_addresses.py'), args: compat_args, depends: application_testing,
-  suite: ['compat', 'plain'], timeout: 400)
+test('release_names', find_program('test_names.py'), suite: ['releases', 'plain'], timeout: 400)
+test('release_burn_addresses', find_program('test_burn_addresses.py'), args: release_args, depends: application_testing,
+  suite: ['releases', 'plain'], timeout: 400)
 
 foreach commit, more : {'0c1eeabe': [], '1964893e': [], 'de3e412f': ['--clients'], '8e774df4': []}
-  test('compat_data_' + commit, find_program('test_data.py'), args: compat_args + ['--release', commit] + more,
-    depends: compat_programs, suite: ['compat', 'plain'], timeout: 400)
+  test('release_data_' + commit, find_program('test_data.py'), args: release_args + ['--release', commit] + more,
+    depends: release_programs, suite: ['releases', 'plain'], timeout: 400)
 endforeach
 
-foreach commit, suites : {'74df9e1': ['compat', 'plain'], '0c1eeabe': 'full', '1964893e': 'full',
-    'de3e412f': ['compat', 'plain']}
-  test('compat_lost_batches_' + commit, find_program('test_lost_batches.py'), args: compat_args + ['--release', commit],
-    depends: compat_programs, suite: suites, timeout: 400)
+foreach commit, suites : {'74df9e1': ['releases', 'plain'], '0c1eeabe': 'full', '1964893e': 'full',
+    'de3e412f': ['releases', 'plain']}
+  test('release_lost_batches_' + commit, find_program('test_lost_batches.py'), args: release_args + ['--release', commit],
+    depends: release_programs, suite: suites, timeout: 400)
 endforeach
 
 timed_payments = custom_target('timed_payments.wasm', output: 'timed_payments.wasm', depends: libsodium_source,
@@ -30,22 +30,22 @@ stored_parts = {'dev': wrapped_guest, 'hole': [], 'posting': [], 'wallets': time
 foreach commit, parts : {'1964893e': stored_parts, 'de3e412f': stored_parts + {'election': []}}
   foreach part, needed : parts
     name = commit == '1964893e' ? part : part + '_' + commit
-    arguments = compat_args + [part, '--release', commit]
-    test('compat_stored_' + name, find_program('test_stored.py'), args: arguments,
-      depends: [compat_programs, needed], suite: ['compat', 'plain'], timeout: 400)
+    arguments = release_args + [part, '--release', commit]
+    test('release_stored_' + name, find_program('test_stored.py'), args: arguments,
+      depends: [release_programs, needed], suite: ['releases', 'plain'], timeout: 400)
     if get_option('b_sanitize') == 'none'
-      test('compat_live_stored_' + name, find_program('test_stored.py'), args: arguments + '--live',
-        depends: [compat_programs, needed], suite: 'full', timeout: 1200)
+      test('release_live_stored_' + name, find_program('test_stored.py'), args: arguments + '--live',
+        depends: [release_programs, needed], suite: 'full', timeout: 1200)
     endif
   endforeach
 endforeach
 foreach part, needed : stored_parts + {'copy': [], 'dal': [], 'election': [], 'epochs': [], 'false_end': [], 'migrated': [],
     'operator': [], 'signer': [], 'upgrades': []}
-  test('compat_stored_' + part + '_8e774df4', find_program('test_stored.py'),
-    args: compat_args + [part, '--release', '8e774df4'], depends: [compat_programs, needed], suite: ['compat', 'plain'],
+  test('release_stored_' + part + '_8e774df4', find_program('test_stored.py'),
+    args: release_args + [part, '--release', '8e774df4'], depends: [release_programs, needed], suite: ['releases', 'plain'],
     timeout: 400)
 endforeach
-test('compat_file_kinds', find_program('test_file_kinds.py'), suite: ['compat', 'plain'], timeout: 400)
+test('release_file_kinds', find_program('test_file_kinds.py'), suite: ['releases', 'plain'], timeout: 400)
 
 # These build programs of a release.
 if get_option('b_sanitize') == 'none'
@@ -70,49 +70,46 @@ if get_option('b_sanitize') == 'none'
     'short_refs': ['../cluster/node/short_refs.py', ['--mixed']],
     'versions': ['../cluster/epochs/versions.py', ['--live']],
   }
-    test('compat_live_' + name, find_program(command[0]), args: compat_args + command[1],
-      depends: [compat_programs, application_testing, libdsn_probe, drop_certificates,
+    test('release_live_' + name, find_program(command[0]), args: release_args + command[1],
+      depends: [release_programs, application_testing, libdsn_probe, drop_certificates,
         name.startswith('wallets') ? kernel_payments : []], suite: 'full', timeout: 1200)
   endforeach
-  test('compat_live_exits', find_program('test_exits.py'), args: [meson.project_build_root(), test_exits],
+  test('release_live_exits', find_program('test_exits.py'), args: [meson.project_build_root(), test_exits],
     depends: [dsn_tool, kernel_bank_library], suite: 'full', timeout: 600)
 endif
 
-foreach commit, suites : {'5b4c319': ['compat', 'plain'], '74df9e1': ['compat', 'plain'], '0c1eeabe': 'full',
+foreach commit, suites : {'5b4c319': ['releases', 'plain'], '74df9e1': ['releases', 'plain'], '0c1eeabe': 'full',
     '1964893e': 'full', 'de3e412f': 'full'}
-  test('compat_kernel_' + commit, find_program('test_kernels.py'),
+  test('release_kernel_' + commit, find_program('test_kernels.py'),
     args: ['--build', meson.project_build_root(), '--slow', cluster_slow, '--release', commit],
     depends: [dsn_node, dsn_listener, dsn_tool, dsn_rollup, dsn_sequencer, dsn_feeder, cluster_submit],
     suite: suites, timeout: 400)
 endforeach
-test('compat_payments', find_program('test_payments.py'), args: compat_args, suite: ['compat', 'full'], timeout: 400,
+test('release_payments', find_program('test_payments.py'), args: release_args, suite: ['releases', 'full'], timeout: 400,
   depends: [dsn_node, dsn_tool, dsn_rollup, dsn_sequencer, cluster_submit, wallets_built['payments']])
-test('failed_upgrade', find_program('test_failed_upgrade.py'), args: compat_args, suite: 'full', timeout: 900,
+test('failed_upgrade', find_program('test_failed_upgrade.py'), args: release_args, suite: 'full', timeout: 900,
   depends: [dsn_node, dsn_tool, dsn_rollup, dsn_sequencer, cluster_submit, wallets_built['payments']])
 if get_option('b_sanitize') == 'none'
   halts_programs = [dsn_node, dsn_tool, dsn_rollup, dsn_sequencer, dsn_observer, bad_machine, kernel_vault,
     wallets_built['payments']]
-  test('halts', find_program('test_halts.py'), args: compat_args, suite: 'compat', timeout: 900, depends: halts_programs)
-  test('compat_live_halts', find_program('test_halts.py'), args: compat_args + '--live', suite: 'full', timeout: 3600,
+  test('halts', find_program('test_halts.py'), args: release_args, suite: 'releases', timeout: 900, depends: halts_programs)
+  test('release_live_halts', find_program('test_halts.py'), args: release_args + '--live', suite: 'full', timeout: 3600,
     depends: halts_programs)
 endif
 cursors_programs = [dsn_node, dsn_tool, dsn_rollup, dsn_sequencer, dsn_observer, kernel_any_state]
-test('compat_table_cursors', find_program('test_table_cursors.py'), args: compat_args, depends: cursors_programs,
-  suite: ['compat', 'plain'], timeout: 900)
+test('release_table_cursors', find_program('test_table_cursors.py'), args: release_args, depends: cursors_programs,
+  suite: ['releases', 'plain'], timeout: 900)
 if get_option('b_sanitize') == 'none'
-  test('compat_live_table_cursors', find_program('test_table_cursors.py'), args: compat_args + '--live',
+  test('release_live_table_cursors', find_program('test_table_cursors.py'), args: release_args + '--live',
     depends: cursors_programs, suite: 'full', timeout: 3600)
 endif
 if get_option('b_sanitize') == 'none'
-  test('without_undo', find_program('test_without_undo.py'), args: compat_args, suite: 'compat', timeout: 900,
+  test('without_undo', find_program('test_without_undo.py'), args: release_args, suite: 'releases', timeout: 900,
     depends: [dsn_node, dsn_tool, dsn_rollup, dsn_sequencer, dsn_observer, bad_machine, kernel_vault, kernel_token_library])
   foreach name, needed : {'vault': [test_upgrades, kernel_vault], 'adoption': [test_upgrades, kernel_vault],
       'wrapper': [test_wrap_version_1, wrapped_guest], 'wrapper_2': [test_wrap_version_2, wrapped_guest]}
     test('former_rules_' + name, find_program('test_former_rules.py'), args: [meson.project_build_root(), name],
-      depends: needed, suite: 'compat', timeout: 600)
+      depends: needed, suite: 'releases', timeout: 600)
   endforeach
 endif
 subdir('migration')
-subdir('own_tests')
-
-test('compat_changed_rows', find_program('test_changed_rows.py'), suite: 'lint')

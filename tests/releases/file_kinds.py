@@ -23,4 +23,4 @@ def check_known(directory, own=()):
              for folder, _, names in os.walk(directory) for name in names]
     unknown = sorted(str(path) for path in paths
                      if len(path.parts) > 1 and not any(map(path.match, own)) and not kinds_of(str(path)))
-    check(not unknown, f"a program has written files that tests/compat/file_kinds.toml lacks: {unknown}")
+    check(not unknown, f"a program has written files that tests/releases/file_kinds.toml lacks: {unknown}")

@@ -5,7 +5,7 @@ migration_programs = [dsn_node, dsn_listener, dsn_tool, dsn_observer, dsn_sequen
 migration_args = ['--build', meson.project_build_root(), '--slow', cluster_slow]
 foreach part : ['crashed', 'killed', 'idle', 'lost', 'files']
   test('migration_' + part, find_program('test_golden.py'), args: migration_args + [part],
-    depends: migration_programs, suite: part in ['crashed', 'killed'] ? ['compat', 'plain'] : 'compat', timeout: 400)
+    depends: migration_programs, suite: part in ['crashed', 'killed'] ? ['releases', 'plain'] : 'releases', timeout: 400)
 endforeach
 if get_option('b_sanitize') == 'none'
   foreach part : ['live', 'restored']

@@ -14,7 +14,7 @@ def vault(build: pathlib.Path, commit: str = release.FOURTH) -> pathlib.Path:
     """tests/kernel/upgrades/vault.c, built once with the release's SDK."""
     header, code = ((ROOT / "tests/kernel/upgrades" / name).read_text() for name in ("vault.h", "vault.c"))
     text = code.replace('#include "tests/kernel/upgrades/vault.h"', header)
-    source = build / "tests/compat/vault/application.c"
+    source = build / "tests/releases/vault/application.c"
     with release.locked(source):
         if not source.exists() or source.read_text() != text:
             source.write_text(text)

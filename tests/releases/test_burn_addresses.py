@@ -17,7 +17,7 @@ KEPT, REFUSED = "6 tez held, no refund", "0 tez held, refunded"
 
 def results(build, program, tree):
     """The rule in `tree` comes first, so the linker leaves out that of the library."""
-    sources = ROOT / "tests/compat/burn_addresses.c", ROOT / "examples/payments/application.c", tree / RULE
+    sources = ROOT / "tests/releases/burn_addresses.c", ROOT / "examples/payments/application.c", tree / RULE
     library = build / "rollup-kernel/application/libapplication_testing.a"
     subprocess.run(["clang", "-std=c17", f"-I{ROOT}", *sources, library, "-lsodium", "-o", program], check=True)
     return subprocess.check_output([program, *BURNING, *NEIGHBOURS], text=True,

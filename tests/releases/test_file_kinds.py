@@ -43,7 +43,7 @@ def check_writers():
     found = {str(path.relative_to(ROOT)): calls(path) for path in sources() if "node_modules" not in path.parts}
     wrong = [f"{path} has {found.get(path, 0)}, and the table {len(WRITERS.get(path, []))}"
              for path in sorted(found.keys() | WRITERS.keys()) if found.get(path, 0) != len(WRITERS.get(path, []))]
-    check(not wrong, f"tests/compat/file_kinds.toml must name what each call creates: {'; '.join(wrong)}")
+    check(not wrong, f"tests/releases/file_kinds.toml must name what each call creates: {'; '.join(wrong)}")
     unknown = {kind for kinds in WRITERS.values() for kind in kinds} - {"any", *KINDS}
     check(not unknown, f"these kinds have a writer, but no entry: {sorted(unknown)}")
 
