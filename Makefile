@@ -53,7 +53,7 @@ test-quick: build ## unit, golden and lint tests only
 	@./scripts/setup.sh lint
 	@TEST_SHORT=1 meson test -C $(BUILD) --suite unit --suite golden --suite lint --no-suite full --print-errorlogs
 
-DEMO_TARGETS := consensus/node/dsn-node consensus/tools/dsn consensus/tools/dsn-spammer observer/dsn-observer \
+DEMO_TARGETS := consensus/node/dsn-node cli/dsn cli/dsn-spammer observer/dsn-observer \
 	rollup-kernel/dsn-rollup rollup-kernel/kernel.wasm sequencer/dsn-sequencer \
 	$(if $(filter reveal,$(MODE)),sequencer/dsn-feeder)
 
@@ -106,10 +106,10 @@ kill-dsn: ## stop exactly what demo and the run- targets of the local network st
 	@./scripts/cluster.sh kill
 
 run-listener: programs ## print pre-blocks (ENDPOINT=http://127.0.0.1:64011 FROM_ID=0 NAMESPACE=0 ARGS=...)
-	@./scripts/cluster.sh listener --endpoint $(ENDPOINT) --from-id $(FROM_ID) $(if $(NAMESPACE),--namespace $(NAMESPACE)) $(ARGS)
+	@./scripts/cluster.sh listener --export-url $(ENDPOINT) --from-id $(FROM_ID) $(if $(NAMESPACE),--namespace $(NAMESPACE)) $(ARGS)
 
 run-spammer: programs ## send transactions (ENDPOINT=http://127.0.0.1:64012 SLEEP=1000 NAMESPACE=0 ARGS=...)
-	@./scripts/cluster.sh spammer --endpoint $(if $(filter command environment,$(origin ENDPOINT)),$(ENDPOINT),$(TX_ENDPOINT)) \
+	@./scripts/cluster.sh spammer --transactions-url $(if $(filter command environment,$(origin ENDPOINT)),$(ENDPOINT),$(TX_ENDPOINT)) \
 		--sleep $(SLEEP) $(if $(NAMESPACE),--namespace $(NAMESPACE)) $(ARGS)
 
 run-rollup: programs ## a local rollup node with the packed kernel of the local committee

@@ -48,7 +48,7 @@ foreach folder : ['common', 'proto', 'clients/grpc',
     'consensus/api', 'consensus/worker', 'consensus/compat/gaps', 'consensus/history', 'consensus/compat/migration',
     'consensus/signer', 'consensus/node',
     'devnet/l1', 'devnet/committee', 'devnet/mocks',
-    'rollup-kernel', 'sequencer', 'observer', 'cli', 'consensus/tools', 'clients/c', 'packaging']
+    'rollup-kernel', 'sequencer', 'observer', 'cli', 'clients/c', 'packaging']
   subdir(folder)
 endforeach
 programs = [dsn_tool, dsn_node, dsn_signer, dsn_sequencer, dsn_feeder, dsn_observer, dsn_rollup, dsn_listener, dsn_spammer]

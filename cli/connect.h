@@ -1,4 +1,4 @@
-/* From the flags that the commands share to a connection: --endpoint, --tls-ca, --token-file, --committee and --namespace.
+/* From the flags that the commands share to a connection: a URL, --tls-ca, --token-file, --committee and --namespace.
  * Every error comes with a line. A wrong flag or file is ERR_CONFIG, so that all commands exit with code 2 for it. */
 #ifndef CLI_CONNECT_H
 #define CLI_CONNECT_H
@@ -37,7 +37,7 @@ enum status connect_client(struct client **ret,
                            const struct connect_flags *flags,
                            struct error_line *error);
 
-/* A channel to a URL of --endpoint. */
+/* A channel to a URL of --export-url or --transactions-url. */
 enum status connect_channel(struct client_channel **ret,
                             struct client *client,
                             const char *url,

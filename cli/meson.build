@@ -1,4 +1,4 @@
-# dsn, dsn-listener and dsn-spammer. consensus/tools/meson.build links the programs.
+# dsn, dsn-listener and dsn-spammer.
 
 # What the three share.
 tools_common = static_library('tools_common',
@@ -15,8 +15,8 @@ tools_common = static_library('tools_common',
 tools_dep = declare_dependency(link_with: tools_common,
   dependencies: [proto_client, proto_verify, common_dep])
 
-listener_main = files('listener.c')
-spammer_main = files('spammer.c')
+dsn_listener = executable('dsn-listener', commit_source, 'listener.c', include_directories: root, dependencies: tools_dep, install: true)
+dsn_spammer = executable('dsn-spammer', commit_source, 'spammer.c', include_directories: root, dependencies: tools_dep, install: true)
 
 bonds_embedded = custom_target('bonds_embedded', input: '../rollup-kernel/contracts/bonds_v2.tz', output: 'bonds_embedded.c',
   command: [find_program('../scripts/embed.py'), '@OUTPUT@', 'cli/bond/contract.h', 'bonds=@INPUT@'])
@@ -147,3 +147,8 @@ dsn_sources = files(
   'verify/dsn_verify.c',
   'verify/evidence_file.c',
 )
+dsn_tool_needs = [tools_dep, common_election_dep, consensus_node_dep, consensus_signer_dep, proto_bond, proto_json, proto_members, observer_archive_dep, rollup_host_dep, libevent, jansson]
+# -fPIC, because tests/system links the same objects into a shared object.
+dsn_tool = executable('dsn', commit_source, dsn_sources, bonds_embedded, seats_embedded,
+  c_args: ['-DDSN_VERSION="' + meson.project_version() + '"', '-fPIC'],
+  include_directories: root, dependencies: dsn_tool_needs, install: true)

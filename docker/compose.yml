@@ -188,10 +188,10 @@ services:
       - node-2
     restart: on-failure
     command: >-
-      dsn-sequencer --committee /network/committee.json --kernel /network/kernel.wasm --rpc-addr 0.0.0.0
+      dsn-sequencer --committee /network/committee.json --kernel /network/kernel.wasm --http-listen 0.0.0.0:8080
       --data-dir /data/sequencer --rollup-node-url http://172.30.64.31:8932
-      --primary-node-url http://172.30.64.11:64011,http://172.30.64.12:64021
-      --worker-node-url http://172.30.64.11:64012,http://172.30.64.12:64022
+      --export-url http://172.30.64.11:64011,http://172.30.64.12:64021
+      --transactions-url http://172.30.64.11:64012,http://172.30.64.12:64022
     environment:
       READY_URL: http://127.0.0.1:8080/healthz
     ports:
@@ -209,7 +209,7 @@ services:
       - sequencer
     restart: on-failure
     command: >-
-      dsn-observer --committee /network/committee.json --data-dir /data/observer --http-addr 0.0.0.0
+      dsn-observer --committee /network/committee.json --data-dir /data/observer --http-listen 0.0.0.0:64000
       --sequencer-url http://172.30.64.32:8080 --public-rollup-node-url http://127.0.0.1:8932
     environment:
       READY_URL: http://127.0.0.1:64000/readyz

@@ -17,7 +17,7 @@ here=$(dirname "$self")
 caller=$PWD
 if [ -d "$here/operator" ]; then
     cd "$here/.."
-    context=docker/operator contracts=rollup-kernel/contracts programs=$PWD/build/release/consensus/tools
+    context=docker/operator contracts=rollup-kernel/contracts programs=$PWD/build/release/cli
     env_file=${ENV_FILE:-$context/operator.env} kernel=build/local/kernel.wasm
 else
     contracts=$(dirname "$here")/share/dsn programs=$here

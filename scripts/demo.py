@@ -84,7 +84,7 @@ def submit():
     deadline = time.monotonic() + DEADLINE
     for attempt in itertools.count(1):
         text = f"demo {datetime.now(timezone.utc).isoformat()} {os.urandom(8).hex()}"
-        done = subprocess.run([NETWORK.tool("dsn"), "submit", "--endpoint", transaction_port(1), "--text",
+        done = subprocess.run([NETWORK.tool("dsn"), "submit", "--transactions-url", transaction_port(1), "--text",
                                text, "--probes", "--timeout", f"{min(DEADLINE, SUBMIT_MAX):.0f}s"],
                               stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, text=True, check=False)
         if done.returncode != 0:
@@ -217,7 +217,7 @@ def main():
         NETWORK.wait_ready("observer")
         say(f"demo: see it at {OBSERVER}")
         spammer = subprocess.Popen(  # pylint: disable=consider-using-with
-            [NETWORK.tool("dsn-spammer"), "--endpoint", transaction_port(3), "--sleep", "100", "--min-size",
+            [NETWORK.tool("dsn-spammer"), "--transactions-url", transaction_port(3), "--sleep", "100", "--min-size",
              "64", "--max-size", "512", "--duration", "30s"],
             stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
         text, receipt = submit()

@@ -44,7 +44,7 @@ static enum status find_program(char *ret,
     *strrchr(folder, '/') = '\0';
     (void)snprintf(ret, capacity, "%s/%s", folder, basename(program));
     if (access(ret, X_OK) == 0) return OK;
-    (void)snprintf(ret, capacity, "%s/../../%s", folder, program);
+    (void)snprintf(ret, capacity, "%s/../%s", folder, program);
     if (access(ret, X_OK) == 0) return OK;
     return error_line_set(error, ERR_IO,
                           "%s: not found; expected it in %s or in the same build tree",

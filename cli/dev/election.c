@@ -65,7 +65,7 @@ void dev_election_motion(struct child *ret,
                          const struct plan *plan,
                          const struct workspace *workspace)
 {
-    child_init(ret, "committee", "consensus/tools/dsn", workspace->path);
+    child_init(ret, "committee", "cli/dsn", workspace->path);
     child_add(ret, "election");
     child_add(ret, "open");
     child_add(ret, "--committee=%s", workspace->committee_path);

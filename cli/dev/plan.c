@@ -267,7 +267,7 @@ enum status plan_check_ports(const struct plan *plan,
 
 void plan_committee(struct child *ret, const struct plan *plan, const struct workspace *workspace)
 {
-    child_init(ret, "committee", "consensus/tools/dsn", workspace->path);
+    child_init(ret, "committee", "cli/dsn", workspace->path);
     child_add(ret, "committee");
     child_add(ret, "new");
     child_add(ret, "--dir=%s", workspace->path);
@@ -281,7 +281,7 @@ void plan_motion(struct child *ret,
                  uint32_t step,
                  const struct plan_upgrade *upgrade)
 {
-    child_init(ret, "committee", "consensus/tools/dsn", workspace->path);
+    child_init(ret, "committee", "cli/dsn", workspace->path);
     child_add(ret, "committee");
     if (step == 0 && upgrade != NULL) {
         child_add(ret, "next");
@@ -311,7 +311,7 @@ void plan_announcement(struct child *ret,
                        uint32_t step,
                        const char *rollup)
 {
-    child_init(ret, "upgrade", "consensus/tools/dsn", workspace->path);
+    child_init(ret, "upgrade", "cli/dsn", workspace->path);
     child_add(ret, "upgrade");
     if (step == 0) {
         child_add(ret, "propose");
@@ -332,7 +332,7 @@ void plan_announcement(struct child *ret,
 
 void plan_trial(struct child *ret, const struct plan *plan, const struct workspace *workspace)
 {
-    child_init(ret, "trial", "consensus/tools/dsn", workspace->path);
+    child_init(ret, "trial", "cli/dsn", workspace->path);
     ret->shows_output = true;
     child_add(ret, "upgrade");
     child_add(ret, "rehearse");
@@ -427,8 +427,8 @@ struct address plan_sequencer(struct child *ret,
     child_init(ret, "sequencer", "sequencer/dsn-sequencer", workspace->path);
     child_add(ret, "--committee=%s", workspace->committee_path);
     add_namespace_flags(ret, plan, workspace, sequencer_folder(plan));
-    child_add(ret, "--primary-node-url=http://" LOOPBACK ":%u", node_port(plan, 1, PORT_EXPORT));
-    child_add(ret, "--worker-node-url=http://" LOOPBACK ":%u",
+    child_add(ret, "--export-url=http://" LOOPBACK ":%u", node_port(plan, 1, PORT_EXPORT));
+    child_add(ret, "--transactions-url=http://" LOOPBACK ":%u",
               node_port(plan, 1, PORT_TRANSACTIONS));
     child_add(ret, "--rpc-addr=%s", plan->http_addr);
     child_add(ret, "--rpc-port=%u", plan->sequencer_port);

@@ -26,7 +26,7 @@ static enum status write_file(const char *path,
     return error_line_set(error, ERR_IO, "%s: %s", path, strerror(errno));
 }
 
-/* ---- pack-kernel ----------------------------------------------------------------------------- */
+/* ---- kernel pack ----------------------------------------------------------------------------- */
 
 struct pack_settings {
     char *kernel;
@@ -108,7 +108,7 @@ static const struct config_program pack_program = {
     .fields_count = sizeof pack_fields / sizeof pack_fields[0],
 };
 
-/* That of this BUILD/consensus/tools/dsn, or else PREFIX/share/dsn/kernel.wasm of this PREFIX/bin/dsn. */
+/* That of this BUILD/cli/dsn, or else PREFIX/share/dsn/kernel.wasm of this PREFIX/bin/dsn. */
 static void find_kernel(char *ret, size_t capacity)
 {
     char program[PATH_MAX];
@@ -116,10 +116,10 @@ static void find_kernel(char *ret, size_t capacity)
 
     program[len < 0 ? 0 : len] = '\0';
     const char *folder = dirname(program);
-    const char *tail = strstr(folder, "/consensus/tools");
-    const bool is_built = tail != NULL && strcmp(tail, "/consensus/tools") == 0;
+    const char *tail = strrchr(folder, '/');
+    const bool is_built = tail != NULL && strcmp(tail, "/cli") == 0;
     (void)snprintf(ret, capacity, "%s/../%s/kernel.wasm", folder,
-                   is_built ? "../rollup-kernel" : "share/dsn");
+                   is_built ? "rollup-kernel" : "share/dsn");
 }
 
 static enum status set_application(struct config *config,
@@ -486,7 +486,7 @@ int dsn_pack_kernel(int argc, char **argv)
     return status == OK ? EXIT_SUCCESS : dsn_fail(pack_program.name, &error, ERR_CONFIG);
 }
 
-/* ---- kernel-compile -------------------------------------------------------------------------- */
+/* ---- kernel compile -------------------------------------------------------------------------- */
 
 struct compile_settings {
     char *output;

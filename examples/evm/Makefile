@@ -8,7 +8,7 @@
 DSN := ../..
 ifneq ($(wildcard $(DSN)/meson.build),)
 BUILD ?= $(DSN)/build/release
-dsn := $(BUILD)/consensus/tools/dsn
+dsn := $(BUILD)/cli/dsn
 choose_rust := rust=$$(scripts/rust.sh) && export PATH="$$rust:$$PATH" &&
 else
 dsn := $(DSN)/../../../bin/dsn

@@ -108,7 +108,7 @@ endif
 
 run: build/kernel.wasm
 ifdef PORT_BASE
-	@$(call program,consensus/tools/dsn) dev --kernel $(if $(UPGRADE_FROM),$(UPGRADE_FROM) --upgrade-to) $< \
+	@$(call program,cli/dsn) dev --kernel $(if $(UPGRADE_FROM),$(UPGRADE_FROM) --upgrade-to) $< \
 		--parameters "$(PARAMETERS)" --data-dir build/run $(if $(filter-out 0,$(FUNDED)),--funded) \
 		--port-base $(PORT_BASE) --sequencer-port $(PORT) --rollup-port $(ROLLUP_PORT)
 else

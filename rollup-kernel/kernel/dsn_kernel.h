@@ -17,7 +17,7 @@
  * alone. A kernel whose state is elsewhere may get transactions again after a trap: it keeps the place of the last one
  * (index, batch, transaction) with its state, and skips what is not behind it.
  *
- * The first committee is what `dsn pack-kernel --application own` puts behind the kernel; the parameters given there are the value
+ * The first committee is what `dsn kernel pack --application own` puts behind the kernel; the parameters given there are the value
  * of PREFIX/application from its second byte on.
  *
  * With a governance (docs/spec/governance.md), a replacement of the committee can cut a pre-block short. Its DSN_END_PREBLOCK

@@ -48,7 +48,7 @@ class Bench:
         """A spammer over all members; the caller ends it."""
         urls = self.cluster.endpoints(TRANSACTIONS)
         return subprocess.Popen(
-            [ROOT / self.args.build / "consensus/tools/dsn-spammer", "--endpoint", urls, *rate, "--size", str(self.args.size),
+            [ROOT / self.args.build / "cli/dsn-spammer", "--transactions-url", urls, *rate, "--size", str(self.args.size),
              "--group", "100", "--duration", f"{2 * self.args.seconds + 60}s"], stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL)
 
     def read(self, count, seconds, *places):

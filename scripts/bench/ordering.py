@@ -22,7 +22,7 @@ from scripts.bench.plot import plot
 from scripts.localnet.layout import EXPORT, ROOT, TRANSACTIONS, LaunchError
 from scripts.localnet.network import Network
 
-PROGRAMS = ("consensus/node/dsn-node", "consensus/tools/dsn", "consensus/tools/dsn-listener", "consensus/tools/dsn-spammer")
+PROGRAMS = ("consensus/node/dsn-node", "cli/dsn", "cli/dsn-listener", "cli/dsn-spammer")
 YARDSTICK = "tests/bench/yardstick"
 PERCENTILES = ("p50_ms", "p95_ms", "p99_ms", "p999_ms")
 RECEIPTS_RATE = 29  # a second, beside the load: few, as answers take processors from the round; in step with no beat
@@ -126,22 +126,22 @@ def measure(args, cluster):
     live = args.nodes - args.faults
     for node in range(live, args.nodes):
         cluster.processes.end(f"node-{node + 1}", signal.SIGKILL)
-    tools = f"{args.clients}/consensus/tools"
+    tools = f"{args.clients}/cli"
     endpoints = [cluster.url(n, TRANSACTIONS) for n in range(1, live + 1)]
     total = args.warm_up + args.duration
     listeners = [start(
-        f"{tools}/dsn-listener", "--endpoint", cluster.url(n, EXPORT), "--warm-up", f"{args.warm_up}s",
+        f"{tools}/dsn-listener", "--export-url", cluster.url(n, EXPORT), "--warm-up", f"{args.warm_up}s",
         "--duration", f"{args.duration}s", "--summary-json",
     ) for n in range(1, 1 + min(live, args.listeners or (live if args.rate and not args.receipts else 1)))]
     spammer = start(
-        f"{tools}/dsn-spammer", "--endpoint", ",".join(endpoints), *(["--rate", str(args.rate)] if args.rate else ["--max-rate"]),
+        f"{tools}/dsn-spammer", "--transactions-url", ",".join(endpoints), *(["--rate", str(args.rate)] if args.rate else ["--max-rate"]),
         "--size", str(args.size), "--connections", str(args.streams), "--group", str(args.group),
         "--duration", f"{total + 2}s", "--json",
     )
     clients = [spammer]
     if args.receipts:
         clients.append(start(
-            f"{tools}/dsn-spammer", "--endpoint", ",".join(endpoints), "--rate", str(RECEIPTS_RATE), "--level", "committed",
+            f"{tools}/dsn-spammer", "--transactions-url", ",".join(endpoints), "--rate", str(RECEIPTS_RATE), "--level", "committed",
             "--size", str(args.size), "--duration", f"{total}s", "--json",
         ))
     try:

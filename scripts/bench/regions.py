@@ -93,12 +93,12 @@ def waited_seconds(pids: list[int]) -> float:
 
 
 def commit(args: argparse.Namespace, world: World, live: range) -> Figures:
-    tools, seconds = args.build / "consensus/tools", args.warm_up + args.duration + TAIL_S
+    tools, seconds = args.build / "cli", args.warm_up + args.duration + TAIL_S
     transactions = world.directory / "transactions.csv"
-    listeners = [world.spawn([*world.network.inside(n), tools / "dsn-listener", "--endpoint", world.url(n, EXPORT),
+    listeners = [world.spawn([*world.network.inside(n), tools / "dsn-listener", "--export-url", world.url(n, EXPORT),
                               "--summary-json", "--warm-up", f"{args.warm_up}s", "--duration", f"{args.duration}s",
                               *(["--tx-output", transactions] if n == 1 else [])], f"listener-{n}") for n in live]
-    spammer = world.spawn([tools / "dsn-spammer", "--endpoint", world.endpoints(TRANSACTIONS, *live), "--json",
+    spammer = world.spawn([tools / "dsn-spammer", "--transactions-url", world.endpoints(TRANSACTIONS, *live), "--json",
                            "--rate", args.rate, "--size", TRANSACTION_BYTES, "--connections", len(live),
                            "--duration", f"{seconds}s"], "spammer")
     time.sleep(args.warm_up)

@@ -244,15 +244,15 @@ class Heads(threading.Thread):
 def load(world):
     """Runs the spammer; the pre-blocks with their counts, and when each transaction was sent."""
     args = world.args
-    tools = ROOT / args.build / "consensus/tools"
+    tools = ROOT / args.build / "cli"
     times = world.directory / "times.csv"
     with open(world.directory / "preblocks", "w", encoding="ascii") as out:
-        listener = subprocess.Popen([tools / "dsn-listener", "--endpoint", world.url(5, EXPORT), "--json", "--certified",
+        listener = subprocess.Popen([tools / "dsn-listener", "--export-url", world.url(5, EXPORT), "--json", "--certified",
                                      "--tx-output", times], stdout=out, stderr=subprocess.DEVNULL)
     begun = time.time()
     try:
         sent = subprocess.run(
-            [tools / "dsn-spammer", "--endpoint", world.endpoints(TRANSACTIONS), "--rate", str(args.rate),
+            [tools / "dsn-spammer", "--transactions-url", world.endpoints(TRANSACTIONS), "--rate", str(args.rate),
              "--size", str(args.size), "--connections", "7", "--group", str(args.group), "--duration",
              f"{args.duration}s", "--json"], stdout=subprocess.PIPE, stderr=subprocess.DEVNULL, text=True, check=True).stdout
         time.sleep(2)

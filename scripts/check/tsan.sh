@@ -13,8 +13,8 @@ tests=(test_mailbox test_buffer test_log test_http_crowd test_storage test_histo
 seconds=${1:-20}
 failed=0
 
-targets="tests/unit/race ${tests[*]/#/tests/unit/} consensus/node/dsn-node consensus/tools/dsn \
-consensus/tools/dsn-listener consensus/tools/dsn-spammer"
+targets="tests/unit/race ${tests[*]/#/tests/unit/} consensus/node/dsn-node cli/dsn \
+cli/dsn-listener cli/dsn-spammer"
 CC="$(command -v ccache >/dev/null 2>&1 && echo 'ccache clang' || echo clang)" TARGETS=$targets \
     ./scripts/build.sh $build -Db_sanitize=thread -Db_lundef=false --buildtype=debugoptimized \
     -Dc_args=-Wno-cast-qual || exit 1
@@ -40,9 +40,9 @@ load_cluster() {
     local listener_pid code=0
     rm -rf "$LOCAL"
     ./scripts/cluster.sh start || return 1
-    $build/consensus/tools/dsn-listener --endpoint http://127.0.0.1:63011 >"$LOCAL/listener.out" 2>"$LOCAL/listener.log" &
+    $build/cli/dsn-listener --export-url http://127.0.0.1:63011 >"$LOCAL/listener.out" 2>"$LOCAL/listener.log" &
     listener_pid=$!
-    $build/consensus/tools/dsn-spammer --endpoint http://127.0.0.1:63012,http://127.0.0.1:63022 --rate 500 --size 512 \
+    $build/cli/dsn-spammer --transactions-url http://127.0.0.1:63012,http://127.0.0.1:63022 --rate 500 --size 512 \
         --connections 4 --duration "${seconds}s" >"$LOCAL/spammer.out" 2>"$LOCAL/spammer.log" || code=1
     kill -TERM "$listener_pid"
     wait "$listener_pid"

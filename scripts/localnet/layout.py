@@ -32,7 +32,7 @@ class Nodes:
         self.committee = directory / "committee.json"
 
     def tool(self, name: str) -> pathlib.Path:
-        return self.build / "consensus/tools" / name
+        return self.build / "cli" / name
 
     def home(self, n: int) -> pathlib.Path:
         return self.directory / f"node-{n}"
@@ -64,12 +64,12 @@ class Nodes:
 
     def sequencer_command(self, port: int, rollup_url: str, *flags: object, nodes: Iterable[int] = (1,)) -> Command:
         return [self.build / "sequencer/dsn-sequencer", "--committee", self.committee, "--rollup-node-url", rollup_url,
-                "--primary-node-url", self.endpoints(EXPORT, *nodes),
-                "--worker-node-url", self.endpoints(TRANSACTIONS, *nodes), "--rpc-port", port, *flags]
+                "--export-url", self.endpoints(EXPORT, *nodes),
+                "--transactions-url", self.endpoints(TRANSACTIONS, *nodes), "--rpc-port", port, *flags]
 
     def feeder_command(self, port: int, rollup_url: str, *flags: object, nodes: Iterable[int] = (1,)) -> Command:
         return [self.build / "sequencer/dsn-feeder", "--committee", self.committee, "--rollup-node-url", rollup_url,
-                "--primary-node-url", self.endpoints(EXPORT, *nodes), "--rpc-port", port, *flags]
+                "--export-url", self.endpoints(EXPORT, *nodes), "--rpc-port", port, *flags]
 
     def observer_command(self, data: object, port: int, *flags: object) -> Command:
         """Its Export service takes the port after `port`."""
@@ -98,7 +98,7 @@ class Layout(Nodes):
 
     def pack_arguments(self) -> Command:
         slots = ["--publishers", self.settings["PUBLISHERS"], "--slots", self.settings["SLOTS"]]
-        return [self.tool("dsn"), "pack-kernel", "--kernel", self.build / "rollup-kernel/kernel.wasm",
+        return [self.tool("dsn"), "kernel", "pack", "--kernel", self.build / "rollup-kernel/kernel.wasm",
                 "--committee", self.committee, "--output", self.kernel, "--mode", self.mode,
                 "--notice", self.settings["NOTICE"], *(slots if self.mode == "dal" else [])]
 
@@ -125,5 +125,5 @@ class Layout(Nodes):
                                      "--public-rollup-node-url", self.urls["rollup"])
 
     def spammer_arguments(self) -> Command:
-        return [self.tool("dsn-spammer"), "--endpoint", self.endpoints(TRANSACTIONS), "--connections", self.count,
-                "--rate", 10, "--group", 1, "--min-size", 32, "--max-size", 128]
+        return [self.tool("dsn-spammer"), "--transactions-url", self.endpoints(TRANSACTIONS), "--connections",
+                self.count, "--rate", 10, "--group", 1, "--min-size", 32, "--max-size", 128]

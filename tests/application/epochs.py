@@ -19,7 +19,7 @@ def test(args, directory, worlds):
     (folder / "Makefile").write_text((folder / "Makefile").read_text().replace("../..", str(ROOT)))
     terminal = Terminal(args.build, folder)
     worlds.append(terminal)
-    dsn = args.build / "consensus/tools/dsn"
+    dsn = args.build / "cli/dsn"
     with open(folder / "application.c", "a", encoding="utf-8") as source:  # names that DSN has too
         source.write("int token_parse, report_add;\nint *const used[] = {&token_parse, &report_add};\n")
     terminal.expect("make test", "passed")

@@ -14,7 +14,7 @@ def new_project(terminal: Terminal, build: pathlib.Path, language: str) -> pathl
     """The terminal is then in the project's folder."""
     section = next(part for part in PAGE.read_text().split("\n## ") if part.lower().startswith(f"in {language}\n"))
     command = re.findall("Run `(.*?)`", section)[0]
-    terminal.type(f"PATH={build}/consensus/tools:$PATH; {command} && cd funds")
+    terminal.type(f"PATH={build}/cli:$PATH; {command} && cd funds")
     folder = pathlib.Path(terminal.folder, "funds")
     for name, code in re.findall(r"(?s)eplace `(.*?)`.*?```\w+\n(.*?)```", section):
         (folder / name).write_text(code)

@@ -78,12 +78,12 @@ class Closed(Cluster):
     def start_sequencer(self, *flags, primary=None):
         return self.spawn([self.build / "sequencer/dsn-sequencer", "--committee", self.committee, "--mock-rollup",
                            "--kernel", self.directory / "game/build/kernel.wasm", "--rpc-port", self.port_of_api,
-                           "--primary-node-url", primary or self.url(1, EXPORT),
-                           "--worker-node-url", self.url(1, TRANSACTIONS),
+                           "--export-url", primary or self.url(1, EXPORT),
+                           "--transactions-url", self.url(1, TRANSACTIONS),
                            "--data-dir", self.directory / "sequencer", *flags], f"sequencer-{len(flags)}")
 
     def score(self, action):
-        self.run(self.tool("dsn"), "submit", "--endpoint", self.url(1, TRANSACTIONS), "--text", action,
+        self.run(self.tool("dsn"), "submit", "--transactions-url", self.url(1, TRANSACTIONS), "--text", action,
                  "--sign-key", self.key, "--committee", self.committee)
 
     def expect(self, *wanted):
@@ -123,7 +123,7 @@ def needs_a_key(closed):
 def test(args, directory, worlds):
     game = Game(args.build, directory, committee=True)
     worlds.append(game)
-    game.type(f"export PATH={args.build}/consensus/tools:$PATH; dsn new-app game && cd game")
+    game.type(f"export PATH={args.build}/cli:$PATH; dsn new-app game && cd game")
     shutil.copy(ROOT / "tests/application/game.c", directory / "game/application.c")
     (directory / "game/test.c").write_text(NATIVE_TEST)
     game.expect("make test", "passed")

@@ -19,7 +19,7 @@ def prepare(ledger, flags, committee="dsn-dev/committee.json"):
     """The root of the pages, and the file."""
     ledger.type(f"dsn kernel wrap {KERNEL} --no-pace {flags}")
     ledger.type(
-        f"dsn pack-kernel --kernel wrapped.wasm --committee {committee} --output packed.wasm --installer {PAGES}"
+        f"dsn kernel pack --kernel wrapped.wasm --committee {committee} --output packed.wasm --installer {PAGES}"
     )
     folder = ledger.folder / "ledger"
     return b"\0" + (folder / PAGES / "installer.wasm").read_bytes()[-32:], (folder / "packed.wasm").read_bytes()

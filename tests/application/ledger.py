@@ -44,7 +44,7 @@ class Ledger(Terminal):
         self.node, self.sequencer = (self.environment[name] for name in ("DSN_ROLLUP_NODE_URL", "DSN_SEQUENCER_URL"))
         # The second terminal has typed the same `export`.
         self.environment.update(
-            PATH=f"{crates.PATH}:{build}/consensus/tools",
+            PATH=f"{crates.PATH}:{build}/cli",
             DSN_PORT_BASE=self.environment["PORT_BASE"],
             DSN_SEQUENCER_PORT=str(self.port),
             DSN_ROLLUP_PORT=str(self.port + 1),

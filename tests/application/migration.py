@@ -62,7 +62,7 @@ class Rollup:
 
     def rehearse(self, wasm, code, expected, *flags):
         (self.folder / "new.wasm").write_bytes(wasm)
-        done = subprocess.run([self.build / "consensus/tools/dsn", "upgrade", "rehearse", "--kernel", "new.wasm",
+        done = subprocess.run([self.build / "cli/dsn", "upgrade", "rehearse", "--kernel", "new.wasm",
                                "--rollup-node-url", self.url, *flags], cwd=self.folder, capture_output=True, text=True,
                               check=False)
         print(done.stdout + done.stderr)
@@ -131,7 +131,7 @@ def run_native(terminal, name, old_source=None):
 def test(args, directory, worlds):
     terminal = Terminal(args.build, directory)
     worlds.append(terminal)
-    terminal.type(f"export PATH={args.build}/consensus/tools:{find_rust(args.build)}:$PATH")
+    terminal.type(f"export PATH={args.build}/cli:{find_rust(args.build)}:$PATH")
     terminal.type(f"dsn new-app --language rust --source {ROOT} tables && cd tables")
     (directory / "tables/application.rs").write_text(pathlib.Path(__file__).with_suffix(".rs.in").read_text())
     if args.native:

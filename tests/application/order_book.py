@@ -14,7 +14,7 @@ def test(args, directory, worlds):
     terminal = Terminal(args.build, directory, committee=True)
     worlds.append(terminal)
     copy_example(directory)
-    terminal.type(f"export PATH={args.build}/consensus/tools:$PATH")
+    terminal.type(f"export PATH={args.build}/cli:$PATH")
     check(terminal.type("make test").endswith("passed"), "the example's own tests fail")
     output = terminal.type("make")
     check("warning" not in output, output)

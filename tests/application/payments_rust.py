@@ -15,7 +15,7 @@ def test(args, directory, worlds):
     for name in ("application.rs", "Cargo.toml", "Makefile"):
         text = (ROOT / "examples/payments-rust" / name).read_text()
         (directory / name).write_text(text.replace("../..", str(ROOT)).replace(" tz2 tz3 ethereum", ""))
-    terminal.type(f"export PATH={args.build}/consensus/tools:$PATH")
+    terminal.type(f"export PATH={args.build}/cli:$PATH")
     check(terminal.type("make test").endswith("passed"), "the application's own tests fail")
     output = terminal.type("make")
     check("warning" not in output, output)

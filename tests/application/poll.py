@@ -19,7 +19,7 @@ def test(args: argparse.Namespace, directory: pathlib.Path, worlds: list[Termina
     worlds.append(terminal)
     section = PAGE.read_text().lower().index(f"## in {args.language}")
     command, code = re.search(r"(?s)Run `(.*?)`.*?```\w+\n(.*?)```", PAGE.read_text()[section:]).groups()
-    terminal.type(f"PATH={args.build}/consensus/tools:$PATH; {command} && cd poll")
+    terminal.type(f"PATH={args.build}/cli:$PATH; {command} && cd poll")
     (directory / "poll" / FILES[args.language]).write_text(code)
     output = terminal.type("make")
     check("warning" not in output, output)

@@ -32,7 +32,7 @@ def test(args: argparse.Namespace, directory: pathlib.Path, worlds: list[Termina
         check(reason in said, said)
 
     copy_example(directory)
-    terminal.type(f"export PATH={args.build}/consensus/tools:$PATH")
+    terminal.type(f"export PATH={args.build}/cli:$PATH")
     terminal.type("make && cp build/kernel.wasm old.wasm")
     refused("has no network to copy")
     terminal.run("make run")

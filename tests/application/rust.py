@@ -28,7 +28,7 @@ fn use_variables() -> u64 { unsafe { SEVEN += 1; ZERO += 1; SEVEN * ZERO } }
 def test(args, directory, worlds):
     terminal = Terminal(args.build, directory, committee=True)
     worlds.append(terminal)
-    terminal.type(f"{args.build}/consensus/tools/dsn new-app --language rust counter")
+    terminal.type(f"{args.build}/cli/dsn new-app --language rust counter")
     terminal.type("cd counter")
     source = directory / "counter/application.rs"
     source.write_text(source.read_text().replace("        test::end_block();\n", "        test::end_block();\n" + NESTED_NAMES))
@@ -44,7 +44,7 @@ def test(args, directory, worlds):
     terminal.expect(f"{read}/BTC/XTZ'", f"{3:016x}")
     terminal.expect(f"{read}/product'", f"{8:016x}")
     user = "tz1KqTpEZ7Yob7QbPE4Hy4Wo8fHG8LhKxZSx"
-    terminal.type(f"export PATH=$PATH:{args.build}/consensus/tools; dsn bridge deposit 1.5 00 --source {user}")
+    terminal.type(f"export PATH=$PATH:{args.build}/cli; dsn bridge deposit 1.5 00 --source {user}")
     terminal.expect("dsn bridge withdrawals", f"1: 1.5 tez to {user}, executable")
 
     def status():

@@ -115,7 +115,7 @@ def test(args, directory, worlds):
     rust = find_rust(args.build)
     terminal = Terminal(args.build, directory, committee=True)
     worlds.append(terminal)
-    terminal.type(f"export PATH={args.build}/consensus/tools:{rust}:$PATH")
+    terminal.type(f"export PATH={args.build}/cli:{rust}:$PATH")
     check_custom_kernel(terminal, directory / "custom")
     create_project(terminal, directory)
     check(terminal.type("make test").endswith("passed"), "the application's own tests fail")

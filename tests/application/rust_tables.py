@@ -25,7 +25,7 @@ def quotients():
 def test(args, directory, worlds):
     terminal = Terminal(args.build, directory, committee=True)
     worlds.append(terminal)
-    terminal.type(f"export PATH={args.build}/consensus/tools:{find_rust(args.build)}:$PATH")
+    terminal.type(f"export PATH={args.build}/cli:{find_rust(args.build)}:$PATH")
     terminal.type(f"dsn new-app --language rust --source {ROOT} tables && cd tables")
     (directory / "tables/application.rs").write_text(pathlib.Path(__file__).with_suffix(".rs.in").read_text())
     (directory / "tables/quotients.rs").write_text(quotients())

@@ -26,7 +26,7 @@ def test(args, directory, worlds):
     rust = find_rust(args.build)
     terminal = Terminal(args.build, directory)
     worlds.append(terminal)
-    print(terminal.type(f"export PATH={args.build}/consensus/tools:{rust}:$PATH; rustc --version"))
+    print(terminal.type(f"export PATH={args.build}/cli:{rust}:$PATH; rustc --version"))
     check(build_token(terminal, directory / "other/folder") == build_token(terminal, directory / "token"),
           "the kernel depends on its folder")
     check(terminal.type("make test").endswith("passed"), "the token's own tests fail")

@@ -37,7 +37,7 @@ class Network(Cluster):
     def launch(self):
         self.make_committee()
         packed = self.directory / "packed.wasm"
-        self.run(self.tool("dsn"), "pack-kernel", "--kernel", self.kernel, "--committee", self.committee,
+        self.run(self.tool("dsn"), "kernel", "pack", "--kernel", self.kernel, "--committee", self.committee,
                  "--application", "own", "--bridge", BRIDGE, "--parameters", address_bytes(OWNER.address).hex(),
                  "--output", packed)
         self.start_rollup(cement_levels=1_000_000)

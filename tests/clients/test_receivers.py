@@ -160,7 +160,7 @@ class Command(Base):
     def expect(self, cause, *words):
         """Returns what it printed."""
         nodes = {f"DSN_{name}_URL": self.url for name in ("SEQUENCER", "ROLLUP_NODE", "L1_NODE", "ETHEREUM")}
-        done = subprocess.run([BUILD / "consensus/tools/dsn", *words], env=os.environ | nodes, capture_output=True,
+        done = subprocess.run([BUILD / "cli/dsn", *words], env=os.environ | nodes, capture_output=True,
                               text=True, timeout=120, check=False)
         with self.subTest(words):
             if cause:

@@ -27,7 +27,7 @@ kernel_traps = custom_target('kernel_traps.wasm',
 kernel_traps_library = custom_target('kernel_traps.so',
   output: 'kernel_traps.so',
   input: kernel_traps,
-  command: [dsn_tool, 'kernel-compile', '--output', '@OUTPUT@', '@INPUT@'])
+  command: [dsn_tool, 'kernel', 'compile', '--output', '@OUTPUT@', '@INPUT@'])
 kernel_traps_args = ['-DTRAPPING_LEADER=40', '-DKERNEL_TRAPS="' + kernel_traps.full_path() + '"',
   '-DKERNEL_TRAPS_LIBRARY="' + kernel_traps_library.full_path() + '"']
 
@@ -91,7 +91,7 @@ kernel_own = custom_target('kernel_own.wasm',
 kernel_own_library = custom_target('kernel_own.so',
   output: 'kernel_own.so',
   input: kernel_own,
-  command: [dsn_tool, 'kernel-compile', '--output', '@OUTPUT@', '@INPUT@'])
+  command: [dsn_tool, 'kernel', 'compile', '--output', '@OUTPUT@', '@INPUT@'])
 test('kernel_application',
   executable('test_kernel_application', 'test_application.c', 'application.c', 'trap.c', include_directories: root,
     link_with: application_testing, dependencies: kernel_rig_dep,
@@ -138,7 +138,7 @@ kernel_bank = custom_target('kernel_bank.wasm',
   env: {'APPLICATION': meson.current_source_dir() / 'bank.c'},
   command: [build_kernel, '@OUTPUT@', libsodium_directory])
 kernel_bank_library = custom_target('kernel_bank.so', output: 'kernel_bank.so', input: kernel_bank, build_by_default: true,
-  command: [dsn_tool, 'kernel-compile', '--output', '@OUTPUT@', '@INPUT@'])
+  command: [dsn_tool, 'kernel', 'compile', '--output', '@OUTPUT@', '@INPUT@'])
 kernel_bank_args = ['-DKERNEL_BANK="' + kernel_bank.full_path() + '"', '-DKERNEL_BANK_LIBRARY="' + kernel_bank_library.full_path() + '"']
 bridge_tests = static_library('bridge_tests', 'test_bridge.c', 'bridge_model.c', 'trap.c', include_directories: root,
   c_args: kernel_bank_args)
@@ -169,7 +169,7 @@ kernel_calls = custom_target('kernel_calls.wasm',
   env: {'APPLICATION': meson.current_source_dir() / 'calls_application.c', 'STEP_LIMIT': '20000000'},
   command: [build_kernel, '@OUTPUT@', libsodium_directory])
 kernel_calls_library = custom_target('kernel_calls.so', output: 'kernel_calls.so', input: kernel_calls, build_by_default: true,
-  command: [dsn_tool, 'kernel-compile', '--output', '@OUTPUT@', '@INPUT@'])
+  command: [dsn_tool, 'kernel', 'compile', '--output', '@OUTPUT@', '@INPUT@'])
 kernel_calls_args = ['-DKERNEL_CALLS="' + kernel_calls.full_path() + '"',
   '-DKERNEL_CALLS_LIBRARY="' + kernel_calls_library.full_path() + '"']
 test('kernel_calls',
@@ -191,7 +191,7 @@ kernel_timers = custom_target('kernel_timers.wasm',
   env: {'APPLICATION': meson.current_source_dir() / 'timers_application.c', 'STEP_LIMIT': '20000000'},
   command: [build_kernel, '@OUTPUT@', libsodium_directory, '-include', 'tests/kernel/budget.h'])
 kernel_timers_library = custom_target('kernel_timers.so', output: 'kernel_timers.so', input: kernel_timers,
-  command: [dsn_tool, 'kernel-compile', '--output', '@OUTPUT@', '@INPUT@'])
+  command: [dsn_tool, 'kernel', 'compile', '--output', '@OUTPUT@', '@INPUT@'])
 test_timers = executable('test_kernel_timers', 'test_timers.c', 'timers_application.c', 'timers_model.c', 'bridge_model.c', 'trap.c',
   link_with: application_testing, dependencies: kernel_rig_dep,
   c_args: ['-DKERNEL_TIMERS="' + kernel_timers.full_path() + '"', '-DKERNEL_TIMERS_LIBRARY="' + kernel_timers_library.full_path() + '"',
@@ -207,7 +207,7 @@ kernel_other = custom_target('kernel_other.wasm',
   env: {'KERNEL': meson.current_source_dir() / 'library.c'},
   command: [build_kernel, '@OUTPUT@', libsodium_directory])
 kernel_other_library = custom_target('kernel_other.so', output: 'kernel_other.so', input: kernel_other, build_by_default: true,
-  command: [dsn_tool, 'kernel-compile', '--output', '@OUTPUT@', '@INPUT@'])
+  command: [dsn_tool, 'kernel', 'compile', '--output', '@OUTPUT@', '@INPUT@'])
 border = static_library('border', 'border.c', 'changes.c', 'bridge_model.c', 'trap.c', include_directories: root, c_args: kernel_bank_args)
 foreach name : ['bundle', 'founders', 'handover', 'namespace', 'upgrade']
   foreach prefix, rig : {'kernel_': kernel_rig_dep, 'kernel_native_': kernel_native_rig_dep}
@@ -246,7 +246,7 @@ kernel_migration = custom_target('kernel_migration.wasm',
   env: {'APPLICATION': meson.current_source_dir() / 'migration_application.c', 'STEP_LIMIT': '20000000'},
   command: [build_kernel, '@OUTPUT@', libsodium_directory, '-include', 'tests/kernel/budget.h'])
 kernel_migration_library = custom_target('kernel_migration.so', output: 'kernel_migration.so', input: kernel_migration,
-  command: [dsn_tool, 'kernel-compile', '--output', '@OUTPUT@', '@INPUT@'])
+  command: [dsn_tool, 'kernel', 'compile', '--output', '@OUTPUT@', '@INPUT@'])
 test('kernel_migration',
   executable('test_kernel_migration', 'test_migration.c', link_whole: border, dependencies: [kernel_rig_dep, sequencer_dep],
     c_args: ['-DKERNEL_MIGRATION="' + kernel_migration.full_path() + '"',
@@ -270,7 +270,7 @@ kernel_upgrading_library = custom_target(output: 'kernel_upgrading_library.wasm'
   env: {'KERNEL': meson.current_source_dir() / 'token_library.c'},
   command: [build_kernel, '@OUTPUT@', libsodium_directory, '-DAPPLICATION_OWN', '-DALLOWS_UPGRADES'])
 kernel_token_compiled = custom_target('kernel_token_library.so', output: 'kernel_token_library.so', input: kernel_token_library,
-  build_by_default: true, command: [dsn_tool, 'kernel-compile', '--output', '@OUTPUT@', '@INPUT@'])
+  build_by_default: true, command: [dsn_tool, 'kernel', 'compile', '--output', '@OUTPUT@', '@INPUT@'])
 test('kernel_tokens',
   executable('test_kernel_tokens', 'test_tokens.c', 'calls_rig.c', 'bridge_model.c', 'trap.c',
     '../../rollup-kernel/kernel/withdrawal_message.c', dependencies: kernel_rig_dep,
@@ -343,7 +343,7 @@ test('inbox_recordings', find_program('inbox_rules/test_recordings.py'), args: [
 
 # The money of examples/payments.
 kernel_payments_library = custom_target('kernel_payments.so', output: 'kernel_payments.so', input: wallets_built['payments'],
-  command: [dsn_tool, 'kernel-compile', '--output', '@OUTPUT@', '@INPUT@'])
+  command: [dsn_tool, 'kernel', 'compile', '--output', '@OUTPUT@', '@INPUT@'])
 test_conservation = executable('test_kernel_conservation', 'test_conservation.c', 'calls_rig.c', link_whole: border,
   dependencies: kernel_rig_dep, c_args: kernel_calls_args)
 foreach name, run : {'kernel_conservation': ['kernel', '4'], 'kernel_conservation_long': ['full', '100']}

@@ -12,7 +12,7 @@
 /* The time of the first level, in seconds. */
 #define RIG_START 1700000000
 
-/* A kernel built for the tests, and its code compiled (dsn kernel-compile): packing does not change the code. */
+/* A kernel built for the tests, and its code compiled (dsn kernel compile): packing does not change the code. */
 struct rig_kernel {
     struct blob wasm;
     engine_entry *entry;

@@ -34,7 +34,7 @@ class Rollup:
         self.l1.client("transfer", 20000, "from", "user", "to", self.staker, "--burn-cap", 1)
         self.address = pay.run("""
             dsn-operator fund_keys 100
-            dsn pack-kernel --committee committee.json --output kernel.wasm --installer pages
+            dsn kernel pack --committee committee.json --output kernel.wasm --installer pages
             dsn-operator deploy_rollup""").split()[-1]
 
     def wait_committed(self):

@@ -86,9 +86,9 @@ def run_cluster(directory, path, command):
 
 
 def install_tool(build, prefix):
-    """As `make install` does, so that `dsn pack-kernel` finds the kernel."""
+    """As `make install` does, so that `dsn kernel pack` finds the kernel."""
     for source, folder in [
-        ("consensus/tools/dsn", "bin"),
+        ("cli/dsn", "bin"),
         ("rollup-kernel/libdsn-wasmtime.so", "lib/dsn"),
         ("rollup-kernel/kernel.wasm", "share/dsn"),
     ]:

@@ -193,7 +193,7 @@ def repair_observers(member):
     shop = prepare_services("shop", member)
     shop.run("""
         dsn kernel wrap ../../guest.wasm --no-pace
-        dsn pack-kernel --kernel wrapped.wasm --committee committee.json --namespace 1 --mode reveal \
+        dsn kernel pack --kernel wrapped.wasm --committee committee.json --namespace 1 --mode reveal \
             --output packed.wasm --installer pages""")
     claim_pages(shop)
     shop.run(f"""
@@ -261,7 +261,7 @@ def serve_tls(member):
     flags = json.dumps(["--tls-certificate=/keys/tls.crt", "--tls-key=/keys/tls.key"])
     member.upgrade(f"--set proxy.tlsSecret=tls --set-json 'extraArgs={flags}'")
     member.settle()
-    submit = "dsn submit --endpoint https://cato-clients.cato.svc:64012 --tls-ca tls.crt --text hello"
+    submit = "dsn submit --transactions-url https://cato-clients.cato.svc:64012 --tls-ca tls.crt --text hello"
     member.wait(lambda: member.attempt(submit).returncode == 0, submit)
     step("a member serves with TLS at its proxy and its node")
 

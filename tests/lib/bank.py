@@ -18,7 +18,7 @@ class Rollup:
         self.port = free_port_base(2)
         self.url = f"http://127.0.0.1:{self.port}"
         self.kernel = cluster.directory / "packed.wasm"
-        cluster.run(cluster.tool("dsn"), "pack-kernel", "--kernel", cluster.build / "tests/kernel/kernel_bank.wasm",
+        cluster.run(cluster.tool("dsn"), "kernel", "pack", "--kernel", cluster.build / "tests/kernel/kernel_bank.wasm",
                     "--committee", cluster.committee, "--application", "own", "--bridge", BRIDGE,
                     "--bridge-timeout", timeout, "--output", self.kernel,
                     "--installer", cluster.directory / "pages", *packing)

@@ -34,7 +34,7 @@ class BondedCluster(SignerCluster):
             self.start(n, "--init")
         self.wait_ready([1, 2, 3])
         observer = Observer(self, "observer", self.base, "--detect-conflicts",
-                            "--worker-node-url", self.url(1, TRANSACTIONS))
+                            "--transactions-url", self.url(1, TRANSACTIONS))
         receipts = [json.loads(self.receipt(2, f"first {i}")) for i in range(6)]
         until(lambda: observer.last() >= receipts[-1]["index"], 60, "the observer has the first history")
         return observer, receipts[0]

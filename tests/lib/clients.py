@@ -17,7 +17,7 @@ class Listener:
     def __init__(self, cluster, endpoints, *flags, from_id=0):
         self.saved = cluster.new_file("stream", ".saved")
         self.process = Process(
-            [cluster.tool("dsn-listener"), "--json", "--endpoint", ",".join(endpoints), "--from-id", from_id,
+            [cluster.tool("dsn-listener"), "--json", "--export-url", ",".join(endpoints), "--from-id", from_id,
              "--save", self.saved, *flags],
             cluster.new_file("listener", ".log"), pipe=True)
         cluster.processes.append(self.process)

@@ -29,7 +29,7 @@ class Author:
         return (self.build / "tests/kernel/wallets/payments.wasm").read_bytes()
 
     def launch(self, *flags: object) -> Dev:
-        self.started.append(Dev([self.build / "consensus/tools/dsn"], self.directory / f"{len(self.started)}.log",
+        self.started.append(Dev([self.build / "cli/dsn"], self.directory / f"{len(self.started)}.log",
                                 "--nodes", 1, "--block-time", "200ms", "--data-dir", self.directory / "net",
                                 "--kernel", self.kernel, *flags, base=self.base))
         return self.started[-1]
@@ -39,7 +39,7 @@ class Author:
         draft.replace(self.kernel)
 
     def run(self, command: str, code: int = 0) -> str:
-        path = f"{self.build}/consensus/tools:{os.environ['PATH']}"
+        path = f"{self.build}/cli:{os.environ['PATH']}"
         environment = dict(os.environ, PATH=path, DSN_SEQUENCER_URL=self.url, DSN_ROLLUP_NODE_URL=self.node)
         done = subprocess.run(["bash", "-ec", command], cwd=self.directory, capture_output=True, text=True, check=False,
                               env=environment)

@@ -14,7 +14,7 @@ class DevElection:
 
     def __init__(self, dev, build, directory, traffic=lambda: None):
         self.dev, self.directory, self.traffic = dev, directory, traffic
-        self.programs = {"dsn": build / "consensus/tools/dsn", "dsn-node": build / "consensus/node/dsn-node"}
+        self.programs = {"dsn": build / "cli/dsn", "dsn-node": build / "consensus/node/dsn-node"}
         self.printed = {name: shlex.split(words) for name, words in
                         re.findall(r"dev: to (join|start|apply): +(.*)", dev.process.log.read_text())}
         self.committee = directory / self.printed["join"][self.printed["join"].index("--committee") + 1]

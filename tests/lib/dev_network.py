@@ -75,6 +75,6 @@ def fails(dev, code, *words):
 
 def start_dev(build, directory, started, *flags, base=None):
     # A setting that is meant for another network must not reach the children.
-    command = ["env", "DSN_TOKEN_FILE=absent", f"DSN_DATA_DIR={directory}/a b/net", build / "consensus/tools/dsn"]
+    command = ["env", "DSN_TOKEN_FILE=absent", f"DSN_DATA_DIR={directory}/a b/net", build / "cli/dsn"]
     started.append(Dev(command, directory / f"dev-{len(started)}.log", "--block-time", "200ms", *flags, base=base))
     return started[-1]

@@ -11,7 +11,7 @@ class Feeder(Server):
         return self.cluster.build / "sequencer/dsn-feeder", "--rpc-port", self.port, "--rollup-node-url", ""
 
     def member_flags(self):
-        return ("--committee", self.cluster.committee, "--primary-node-url", self.cluster.url(1, EXPORT),
+        return ("--committee", self.cluster.committee, "--export-url", self.cluster.url(1, EXPORT),
                 "--pages-dir", self.directory / "pages", "--data-dir", self.directory / "index")
 
     def pages(self):

@@ -129,7 +129,7 @@ class LivingCluster(Cluster):
 
     def receipt(self, n, text):
         """What dsn submit prints, once node n takes it."""
-        return self.run_until(lambda done: done.returncode == 0, self.tool("dsn"), "submit", "--endpoint",
+        return self.run_until(lambda done: done.returncode == 0, self.tool("dsn"), "submit", "--transactions-url",
                               self.url(n, TRANSACTIONS), "--text", text).stdout
 
     def last_index(self):

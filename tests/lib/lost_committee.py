@@ -29,7 +29,7 @@ class Runbook:
         self.started: list[Process] = []
         self.base = base = free_port_base(50)
         self.node, self.old_sequencer = (f"http://127.0.0.1:{dev.base + n}" for n in (3, 2))
-        folders = [build / name for name in ("consensus/tools", "consensus/node", "sequencer", "observer")]
+        folders = [build / name for name in ("cli", "consensus/node", "sequencer", "observer")]
         self.variables = {
             "PATH": ":".join([*map(str, folders), variables.pop("PATH", os.environ["PATH"])]), "no_proxy": "*",
             "ROLLUP": self.read(self.node + "/global/smart_rollup_address"), "GOVERNANCE": GOVERNANCE,

@@ -25,12 +25,12 @@ class NamespaceRollup:
         self.node = self.sequencer = None
 
     def packing(self, kernel):
-        return (self.cluster.tool("dsn"), "pack-kernel", "--committee", self.cluster.committee, "--kernel", kernel,
+        return (self.cluster.tool("dsn"), "kernel", "pack", "--committee", self.cluster.committee, "--kernel", kernel,
                 "--namespace", self.namespace, "--notice", 3, "--output", self.kernel)
 
     def follower(self, program, *flags):
         return [self.cluster.build / program, "--committee", self.cluster.committee, "--namespace", self.namespace,
-                "--rollup-node-url", self.url, "--primary-node-url", self.cluster.url(1, EXPORT), *flags]
+                "--rollup-node-url", self.url, "--export-url", self.cluster.url(1, EXPORT), *flags]
 
     def start(self, kernel, mode, *flags):
         cluster, pages = self.cluster, self.home / "pages"
@@ -48,7 +48,7 @@ class NamespaceRollup:
 
     def start_sequencer(self, *flags):
         self.sequencer = self.cluster.spawn(
-            self.follower(release.SEQUENCER, "--worker-node-url", self.cluster.url(1, TRANSACTIONS), "--rpc-port",
+            self.follower(release.SEQUENCER, "--transactions-url", self.cluster.url(1, TRANSACTIONS), "--rpc-port",
                           self.port + 1, "--kernel", self.kernel, "--data-dir", self.home / "sequencer", *flags),
             f"sequencer-{self.namespace}")
 

@@ -16,7 +16,7 @@ class Observer(Server):
 
     def __init__(self, cluster, name, port=None, *flags):
         super().__init__(cluster, name, port)
-        self.flags = flags if port else ("--primary-node-url", cluster.url(1, EXPORT))
+        self.flags = flags if port else ("--export-url", cluster.url(1, EXPORT))
         self.process = None
         if port:
             self.start()

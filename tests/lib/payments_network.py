@@ -43,7 +43,7 @@ class Network(Cluster):
 
     def launch(self):
         self.make_committee()
-        self.run(self.tool("dsn"), "pack-kernel", "--kernel", self.build / "tests/payments/kernel_payments.wasm",
+        self.run(self.tool("dsn"), "kernel", "pack", "--kernel", self.build / "tests/payments/kernel_payments.wasm",
                  "--committee", self.committee, "--application", "own", "--bridge", BRIDGE,
                  "--bridge-timeout", BRIDGE_TIMEOUT_LEVELS, "--output", self.kernel)
         for name in PROGRAMS:

@@ -32,15 +32,26 @@ STAND_IN = "-stand-in"
 
 NODE = "consensus/node/dsn-node"
 SIGNER = "consensus/signer/dsn-signer"
-DSN = "consensus/tools/dsn"
-LISTENER = "consensus/tools/dsn-listener"
-SPAMMER = "consensus/tools/dsn-spammer"
+DSN = "cli/dsn"
+LISTENER = "cli/dsn-listener"
+SPAMMER = "cli/dsn-spammer"
 OBSERVER = "observer/dsn-observer"
 SEQUENCER = "sequencer/dsn-sequencer"
 FEEDER = "sequencer/dsn-feeder"
 ROLLUP = "rollup-kernel/dsn-rollup"
 KERNEL = "rollup-kernel/kernel.wasm"
 CHART_PROGRAMS = NODE, DSN, OBSERVER, SEQUENCER, FEEDER, ROLLUP  # what the Helm chart runs
+
+# Runs a program of a release before FIFTH.
+EARLIER_NAMES = """#!/bin/bash
+case "$1 $2" in
+"kernel pack") set -- pack-kernel "${{@:3}}" ;;
+"kernel compile") set -- kernel-compile "${{@:3}}" ;;
+esac
+set -- "${{@/#--export-url/--{export}}}"
+set -- "${{@/#--transactions-url/--{submit}}}"
+exec '{program}' "${{@/#--accepted-tokens/--token-file}}"
+"""
 
 
 @contextlib.contextmanager
@@ -115,7 +126,24 @@ def kernel(current, commit=SECOND, application=None, **settings):
 
 
 def build(current, *targets, commit=SECOND):
-    """Builds only `targets`, unoptimized, and returns the release's build directory."""
+    """Builds only `targets`, unoptimized. Returns a directory that has them, with today's paths and flag names."""
+    paths = {target: target.replace("cli/", "consensus/tools/") for target in targets}
+    built = build_targets(current, paths.values(), commit).resolve()
+    view = current / "tests" / f"release-{commit}-view"
+    with locked(view):
+        for target, path in paths.items():
+            (draft := view / f"{target}.draft").parent.mkdir(parents=True, exist_ok=True)
+            if commit.startswith(ALL[:ALL.index(FIFTH)]) and target in (*CHART_PROGRAMS, LISTENER, SPAMMER):
+                export, submit = ("endpoint",) * 2 if path != target else ("primary-node-url", "worker-node-url")
+                draft.write_text(EARLIER_NAMES.format(program=built / path, export=export, submit=submit))
+                draft.chmod(0o755)
+            else:
+                draft.symlink_to(built / path)
+            draft.replace(view / target)
+    return view
+
+
+def build_targets(current, targets, commit):
     named = os.environ.get("DSN_RELEASE_BUILD", "")
     if named and commit in (ALL if "{}" in named else [SECOND]):
         directory = pathlib.Path(named.format(commit)).resolve()

@@ -64,7 +64,7 @@ class Replica(Observer):
             name,
             port,
             "--replica",
-            "--primary-node-url",
+            "--export-url",
             self.link.url,
             "--trusted-proxy",
             "127.0.0.0/8",
@@ -88,7 +88,7 @@ def fetch_command(cluster, name, urls, *flags):
         cluster.committee,
         "--data-dir",
         cluster.directory / name,
-        "--endpoint",
+        "--export-url",
         ",".join(urls),
         *flags,
     ]

@@ -15,7 +15,7 @@ class SharedCluster(LivingCluster):
             self.change("--namespaces", namespaces)
 
     def spammer(self, nodes, namespace, *flags):
-        return [self.tool("dsn-spammer"), "--endpoint", ",".join(self.url(n, TRANSACTIONS) for n in nodes),
+        return [self.tool("dsn-spammer"), "--transactions-url", ",".join(self.url(n, TRANSACTIONS) for n in nodes),
                 "--namespace", namespace, "--size", 512, "--json", *flags]
 
     def saturate(self, nodes, namespace, streams):

@@ -28,7 +28,7 @@ class StateWorld(Cluster):
 
     def pack(self, *flags, kernel="rollup-kernel/kernel.wasm"):
         self.kernel.unlink(missing_ok=True)
-        self.run(self.tool("dsn"), "pack-kernel", "--kernel", self.build / kernel, "--committee", self.committee,
+        self.run(self.tool("dsn"), "kernel", "pack", "--kernel", self.build / kernel, "--committee", self.committee,
                  "--output", self.kernel, *flags)
 
     def pack_table(self):

@@ -69,9 +69,9 @@ class WrappedRollup:
     def pack(self, wrapped, *flags, committee=None):
         """Above namespace 0 the members must be running."""
         packed = self.cluster.new_file("packed", ".wasm")
-        self.cluster.run_until(lambda done: done.returncode == 0, self.cluster.tool("dsn"), "pack-kernel", "--kernel",
-                               wrapped, "--committee", committee or self.cluster.committee, "--namespace",
-                               self.namespace, "--output", packed, *flags)
+        self.cluster.run_until(lambda done: done.returncode == 0, self.cluster.tool("dsn"), "kernel", "pack",
+                               "--kernel", wrapped, "--committee", committee or self.cluster.committee,
+                               "--namespace", self.namespace, "--output", packed, *flags)
         return packed
 
     def originate(self, *packing, wrapping=(), flags=()):

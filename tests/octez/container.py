@@ -167,7 +167,7 @@ def scenario(world, environment, keys):
 
 def originate_wrapped(world, terminal, ledger):
     """Each refusal names the next step."""
-    l1, pack = world.l1, "dsn pack-kernel --kernel wrapped.wasm --committee committee.json --output packed.wasm"
+    l1, pack = world.l1, "dsn kernel pack --kernel wrapped.wasm --committee committee.json --output packed.wasm"
     terminal.write_settings(l1.allowing)
     l1.client("transfer", 20000, "from", "user", "to", terminal.type("dsn-operator generate_key"), "--burn-cap", 1)
     terminal.type("dsn-operator fund_keys 100")

@@ -92,7 +92,7 @@ class Deployment:
 
     def pack(self, output, *flags, build=None, kernel="rollup-kernel/kernel.wasm"):
         build = build or self.build
-        self.l1.run(build / "consensus/tools/dsn", "pack-kernel", "--kernel", build / kernel, "--committee",
+        self.l1.run(build / "cli/dsn", "kernel", "pack", "--kernel", build / kernel, "--committee",
                     self.cluster.committee, "--notice", 3, "--output", output, *flags)
 
     def originate(self, *flags, installer=False, **source):
@@ -122,7 +122,7 @@ class Deployment:
 
     def follow(self, url):
         return ("--committee", self.cluster.committee, "--rollup-node-url", url,
-                "--primary-node-url", self.cluster.url(1, EXPORT))
+                "--export-url", self.cluster.url(1, EXPORT))
 
     def start_feeder(self):
         """Its pages are not in the node's directory, so the node has to fetch them."""
@@ -135,7 +135,7 @@ class Deployment:
     def spawn_sequencer(self, name, url, *flags):
         port = free_port_base(1)
         process = self.l1.spawn(name, self.build / "sequencer/dsn-sequencer", *self.follow(url), "--rpc-port", port,
-                                "--worker-node-url", self.cluster.url(1, TRANSACTIONS),
+                                "--transactions-url", self.cluster.url(1, TRANSACTIONS),
                                 "--data-dir", self.directory / name, *flags)
         return local(port), process
 

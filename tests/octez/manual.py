@@ -38,14 +38,14 @@ class Team:
         self.words = {"http://10.0.0.5:8732": self.l1.url, "http://127.0.0.1:8732": self.l1.url,
                       "http://127.0.0.1:8080": self.sequencer, "http://127.0.0.1:64000": self.observer,
                       "8942": str(self.follower.port), "dsn.acme.example": "127.0.0.1", "tz1...": self.l1.user}
-        programs = [world.build / part for part in ("consensus/node", "consensus/tools", "sequencer", "observer")]
+        programs = [world.build / part for part in ("consensus/node", "cli", "sequencer", "observer")]
         self.variables = {"PATH": ":".join(map(str, [self.folder, *programs, self.l1.environment["PATH"]]))}
         self.defaults = {
             "dsn": {"DSN_ROLLUP_NODE_URL": self.node.url, "DSN_BRIDGE_TIMEOUT": 1, "DSN_NOTICE": 3},
             "dsn-operator": {"RPC_PORT": self.node.port, "OPERATOR_HOME": self.folder / "operator"},
             "dsn-sequencer": {"DSN_ROLLUP_NODE_URL": self.node.url, "DSN_RPC_PORT": sequencer,
-                              "DSN_PRIMARY_NODE_URL": local(self.ports["acme"] + EXPORT),
-                              "DSN_WORKER_NODE_URL": local(self.ports["acme"] + TRANSACTIONS)},
+                              "DSN_EXPORT_URL": local(self.ports["acme"] + EXPORT),
+                              "DSN_TRANSACTIONS_URL": local(self.ports["acme"] + TRANSACTIONS)},
             "dsn-observer": {"DSN_HTTP_PORT": sequencer + 1, "DSN_EXPORT_LISTEN": f"127.0.0.1:{sequencer + 2}"},
         }
         (self.folder / "pages").mkdir(parents=True)

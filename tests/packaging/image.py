@@ -91,7 +91,7 @@ def proxy_serves_on_a_large_machine(cluster: Cluster) -> None:
     proxy = cluster.spawn([HAPROXY, "-db", "-m", 512, "-f", default, "-f", ROOT / "docker/grpc-proxy.cfg"], "proxy",
                           environment=environment)
     until(lambda: is_listening(base + 12), 20, lambda: f"the proxy listens: {proxy.tail()}")
-    cluster.run(cluster.tool("dsn"), "submit", "--endpoint", f"127.0.0.1:{base + 12}", "--text", "proxied")
+    cluster.run(cluster.tool("dsn"), "submit", "--transactions-url", f"127.0.0.1:{base + 12}", "--text", "proxied")
     threads = len(os.listdir(f"/proc/{proxy.child.pid}/task"))
     check(threads == 2, f"the proxy has {threads} threads")
     cluster.run(*healthcheck)

@@ -178,7 +178,7 @@ def test(args, directory, clusters):
     check_completion(cluster)
     step("the packages are complete")
     cluster.make_committee()
-    cluster.run(cluster.tool("dsn"), "pack-kernel", "--committee", cluster.committee, "--output", directory / "kernel.wasm")
+    cluster.run(cluster.tool("dsn"), "kernel", "pack", "--committee", cluster.committee, "--output", directory / "kernel.wasm")
     cluster.start_all("--init")
     example = build_example(cluster)
     done = cluster.run("env", f"LD_LIBRARY_PATH={cluster.library.parent}", example, cluster.committee, "a word")

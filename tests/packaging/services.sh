@@ -74,13 +74,13 @@ step "the node goes on with a signer, whose key it cannot read"
 printf '%s=127.0.0.1:%s\n' EXPORT 65011 EXPORT_NODE 64011 TRANSACTIONS 65012 TRANSACTIONS_NODE 64012 >/etc/dsn/one.proxy
 services+=(dsn-proxy@one)
 systemctl start dsn-proxy@one || { journalctl --no-pager --lines 30; exit 1; }
-until_true dsn submit --endpoint 127.0.0.1:65012 --text proxied
+until_true dsn submit --transactions-url 127.0.0.1:65012 --text proxied
 step "the proxy passes a transaction on"
 for service in dsn-node@one dsn-observer@show; do
     [ "$(systemctl show --property MemoryMax --value "$service")" != infinity ]
     systemctl status "$service" | grep -q 'haproxy -db'
 done
-quietly timeout "$PATIENCE" dsn-listener --endpoint 127.0.0.1:64001 --count 1
+quietly timeout "$PATIENCE" dsn-listener --export-url 127.0.0.1:64001 --count 1
 step "node and observer serve gRPC through their own proxies"
 
 echo '{"mock_consensus": true, "mock_rollup": true, "rpc_port": 64014}' >/etc/dsn/busy.json

@@ -33,7 +33,7 @@ class Shell:
     def __init__(self, dev, build, directory):
         self.directory, self.assignments = directory, ""
         self.environment = os.environ | {
-            "PATH": f"{build}/consensus/tools:{os.environ['PATH']}", "PYTHONPATH": str(PYTHON),
+            "PATH": f"{build}/cli:{os.environ['PATH']}", "PYTHONPATH": str(PYTHON),
             "PYTHONDONTWRITEBYTECODE": "1", "DSN_TIMEOUT": "5m", "DSN_SEQUENCER_URL": dev.url,
             "DSN_ROLLUP_NODE_URL": f"http://127.0.0.1:{dev.base + 3}"}
 
@@ -159,7 +159,7 @@ def wrong_filters(dev, rollup):
 
 
 def test(args, directory, clusters):
-    dev = Dev([args.build / "consensus/tools/dsn"], directory / "dev.log", "--data-dir", directory / "net",
+    dev = Dev([args.build / "cli/dsn"], directory / "dev.log", "--data-dir", directory / "net",
               "--nodes", 1, "--block-time", "200ms", "--kernel", args.build / "tests/payments/kernel_payments.wasm")
     clusters.append(dev)
     dev.ready()

@@ -45,5 +45,5 @@ def examples(current, page, language, commit=release.SECOND):
 
 def start_feeder(cluster, build, home, port, rollup_url="", flags=()):
     return cluster.spawn([build / release.FEEDER, "--committee", cluster.committee, "--rollup-node-url", rollup_url,
-                          "--primary-node-url", cluster.url(1, EXPORT), "--pages-dir", home / "pages",
+                          "--export-url", cluster.url(1, EXPORT), "--pages-dir", home / "pages",
                           "--data-dir", home / "feeder", "--rpc-port", port, *flags], "feeder")

@@ -34,7 +34,7 @@ class Deployment(Rollup):
         return self.members.run(self.members.tool("dsn"), *words).stdout.strip()
 
     def pack(self, name):
-        self.dsn("pack-kernel", "--kernel", self.old_kernel, "--committee", self.members.committee, "--notice", 3,
+        self.dsn("kernel", "pack", "--kernel", self.old_kernel, "--committee", self.members.committee, "--notice", 3,
                  *self.packing, "--installer", self.home / "pages", "--output", self.home / name)
         return self.home / name
 
@@ -69,7 +69,7 @@ class Deployment(Rollup):
         self.sequencer = members.spawn(
             [build / release.SEQUENCER, "--committee", members.committee,
              "--data-dir", self.home / "sequencer", "--rollup-node-url", self.url, "--rpc-port", self.sequencer_port,
-             "--primary-node-url", members.url(1, EXPORT), "--worker-node-url", members.url(1, TRANSACTIONS), *flags],
+             "--export-url", members.url(1, EXPORT), "--transactions-url", members.url(1, TRANSACTIONS), *flags],
             f"{self.name}/sequencer")
         self.wait(lambda: self.optimistic("/index"), "the sequencer serves its optimistic state")
 

@@ -85,7 +85,7 @@ def write(cluster, commit, killed):
     answers = {"observer": {path: observer.get(path) for path in paths}}
     (home / "proof").write_text(json.dumps(observer.get(transactions[-1] + "/proof")))
     (home / "receipt").write_text(cluster.receipt(1, "receipt"))
-    cluster.dsn("snapshot", "export", "--endpoint", cluster.url(1, EXPORT), "--to-id", last,
+    cluster.dsn("snapshot", "export", "--export-url", cluster.url(1, EXPORT), "--to-id", last,
                 "--output", home / "snapshot")
     cluster.motion().rename(home / "proposal")
 

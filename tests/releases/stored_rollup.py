@@ -15,7 +15,7 @@ COUNT = "/durable/wasm_2_0_0/value?key=/count"
 
 def pack(cluster, name, *flags):
     home = cluster.directory
-    cluster.run(cluster.tool("dsn"), "pack-kernel", "--kernel", home / "stand-in.wasm", "--mode", "reveal",
+    cluster.run(cluster.tool("dsn"), "kernel", "pack", "--kernel", home / "stand-in.wasm", "--mode", "reveal",
                 "--committee", cluster.committee, "--output", home / name, *flags)
     return (home / name).read_bytes()
 

@@ -88,8 +88,8 @@ def upgrade_ahead_of_l1(rollup, kernel):
 
 def to_member(cluster):
     """A list of 257 messages without a zero byte, which an argument cannot have."""
-    return (cluster.tool("dsn"), "submit", "--endpoint", cluster.url(1, TRANSACTIONS), "--level", "committed", "--text",
-            ("\1\1" + "x" * 257) * 257)
+    return (cluster.tool("dsn"), "submit", "--transactions-url", cluster.url(1, TRANSACTIONS), "--level", "committed",
+            "--text", ("\1\1" + "x" * 257) * 257)
 
 
 def upgrade_from_version_2(rollup, kernel):

@@ -139,19 +139,19 @@ class Site(Cluster):
 
     def serve_rollup(self, name, *packing, flags=()):
         packed = self.directory / f"{name}.wasm"
-        self.dsn("pack-kernel", "--kernel", self.build / release.KERNEL, "--committee", self.committee,
+        self.dsn("kernel", "pack", "--kernel", self.build / release.KERNEL, "--committee", self.committee,
                  "--output", packed, *packing)
         return self.serve(name, release.ROLLUP, "--rpc-port", "--kernel", packed, "--block-time", "200ms", *flags)
 
     def open(self, *batcher_flags):
         self.make_committee()
         self.start_all("--init")
-        self.receipt = self.dsn("submit", "--endpoint", self.url(1, TRANSACTIONS), "--text", "first")
+        self.receipt = self.dsn("submit", "--transactions-url", self.url(1, TRANSACTIONS), "--text", "first")
         rollup = self.serve_rollup("rollup")
         self.serve_rollup("batcher", flags=("--block-time", "1h", *batcher_flags))  # its queue keeps the messages
         sequencer = self.serve("sequencer", release.SEQUENCER, "--rpc-port", "--committee", self.committee,
-                               "--rollup-node-url", rollup, "--primary-node-url", self.url(1, EXPORT),
-                               "--worker-node-url", self.url(1, TRANSACTIONS))
+                               "--rollup-node-url", rollup, "--export-url", self.url(1, EXPORT),
+                               "--transactions-url", self.url(1, TRANSACTIONS))
         if (self.build / release.OBSERVER).exists():
             self.serve_rollup("dal", *FLAGS["dal"])
             self.serve("observer", release.OBSERVER, "--http-port", "--committee", self.committee,
@@ -169,9 +169,9 @@ class Site(Cluster):
         yield "dsn submit", self.receipt
         yield "dsn status", self.dsn("status", "--json", "--committee", self.committee)
         yield "dsn-spammer", self.run(self.build / release.SPAMMER, "--json", "--count", 1, "--size", 64, "--sleep", 1,
-                                      "--endpoint", self.url(1, TRANSACTIONS), code=None).stdout
+                                      "--transactions-url", self.url(1, TRANSACTIONS), code=None).stdout
         yield "dsn-listener", self.run(self.build / release.LISTENER, "--json", "--count", 1, "--certified",
-                                       "--save", saved, "--endpoint", self.url(1, EXPORT)).stdout
+                                       "--save", saved, "--export-url", self.url(1, EXPORT)).stdout
         if "observer" in self.ports:
             yield "dsn snapshot info", self.run(self.tool("dsn"), "snapshot", "info", saved, code=None).stdout
 

@@ -18,7 +18,7 @@ def upgrade_from(commit, *options):
         wasm, library = f"{directory}/bank.wasm", f"{directory}/bank.so"
         subprocess.run([tree / "scripts/build_kernel.sh", wasm, build / "rollup-kernel/libsodium"], env=environment,
                        check=True)
-        subprocess.run([build / release.DSN, "kernel-compile", "--output", library, wasm], check=True)
+        subprocess.run([build / release.DSN, "kernel", "compile", "--output", library, wasm], check=True)
         subprocess.run([program, wasm, library, *options], check=True)
 
 

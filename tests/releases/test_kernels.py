@@ -30,7 +30,7 @@ def check_served(cluster, rollups):
 
 def check_refusals(cluster, kernel):
     for flags in FLAGS["dal"], ["--application", "own"], ["--application", "own", "--bridge", BRIDGE]:
-        said = cluster.run(cluster.tool("dsn"), "pack-kernel", "--kernel", kernel, "--committee", cluster.committee,
+        said = cluster.run(cluster.tool("dsn"), "kernel", "pack", "--kernel", kernel, "--committee", cluster.committee,
                            "--output", cluster.directory / "refused.wasm", *flags, code=2).stderr
         check(f"is built from release {release.FIRST}; expected" in said, said)
 

@@ -50,7 +50,7 @@ class Users:
         script = self.examples("commands.md", "sh")[0]
         deposits = sum(outcome["id"].startswith("item-") for outcome in listed_outcomes(network, "observer"))
         script = re.sub(r"outcome item-(\d)", lambda item: f"outcome item-{deposits + int(item[1])}", script)
-        said = network.run("env", f"--chdir={home}", f"PATH={self.old}/consensus/tools:{os.environ['PATH']}",
+        said = network.run("env", f"--chdir={home}", f"PATH={self.old}/cli:{os.environ['PATH']}",
                            f"DSN_SEQUENCER_URL={network.urls['observer']}", "DSN_TIMEOUT=5m",
                            f"DSN_ROLLUP_NODE_URL={network.urls['rollup']}", "bash", "-c", script,
                            code=code, seconds=120).stdout
@@ -124,7 +124,7 @@ def use_todays_clients(network, current, version):
     signer = dsn.TezosSigner(key.read_text())
     action = f"pay 0.1 tez to {signer.address}"
     rollup.deposit(signer.address, 1_000_000)
-    by_tool = network.run(current / "consensus/tools/dsn", "call", "--sequencer-url", network.urls["observer"],
+    by_tool = network.run(current / "cli/dsn", "call", "--sequencer-url", network.urls["observer"],
                           "--sign-key", key, "--action", action, "--sign-only").stdout
     for call in rollup.sign(signer, action), bytes.fromhex(by_tool):
         check(call[3] == version and rollup.send(call).ok, f"expected a call of version {version}: {call.hex()}")

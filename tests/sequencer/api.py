@@ -247,7 +247,7 @@ def refusals(world):
     refused(2, "--batcher-url", "--mock-consensus", "--batcher-url", "localhost")
     refused(2, "--batching-keys", "--mock-consensus", "--batching-keys", "0")
     refused(2, "--node-id", "--mock-consensus", "--sequencers", "2", "--node-id", "3")
-    refused(2, "--export-url", "--committee", world.directory / "mock/committee.json", "--primary-node-url", "x:y:z")
+    refused(2, "--export-url", "--committee", world.directory / "mock/committee.json", "--export-url", "x:y:z")
     refused(2, "--kernel", "--mock-consensus", "--kernel", other)
     refused(2, "another committee", "--mock-consensus", "--kernel", world.directory / "mock/kernel.wasm")
     refused(2, "--no-such-flag", "--no-such-flag", "1")

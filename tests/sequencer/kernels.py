@@ -85,8 +85,9 @@ def check_limit(world):
     os.truncate(huge, (64 << 20) + 1)
     mocked = world.build / SEQUENCER, "--mock-consensus", "--mock-rollup", "--rpc-port", 0
     for command in ((*mocked, "--kernel"), (*mocked, "--next-kernel"),
-                    (world.tool("dsn"), "kernel-compile", "--output", output),
-                    (world.tool("dsn"), "pack-kernel", "--committee", world.committee, "--output", output, "--kernel"),
+                    (world.tool("dsn"), "kernel", "compile", "--output", output),
+                    (world.tool("dsn"), "kernel", "pack", "--committee", world.committee, "--output", output,
+                     "--kernel"),
                     (world.build / "rollup-kernel/dsn-rollup", "--data-dir", output, "--rpc-port", 0, "--kernel")):
         done = world.run(*command, huge, code=None)
         check(done.returncode > 0 and f"{huge}: too large; expected a kernel of at most 64 MiB" in done.stderr,
@@ -105,7 +106,7 @@ def test(args, directory, clusters):
     world.start_all("--init")
     world.new_rollup()
     flags = ("--committee", world.committee, "--rollup-node-url", world.rollup_url,
-             "--primary-node-url", world.url(1, EXPORT), "--worker-node-url", world.url(1, TRANSACTIONS))
+             "--export-url", world.url(1, EXPORT), "--transactions-url", world.url(1, TRANSACTIONS))
     stored = *flags, "--data-dir", directory / "own"
 
     sequencer_compiles(world, flags, stored)
@@ -118,7 +119,7 @@ def test(args, directory, clusters):
 
     name = hashlib.blake2b(world.kernel.read_bytes(), digest_size=32).hexdigest()
     (directory / "own/kernels").mkdir()
-    world.run(world.tool("dsn"), "kernel-compile", "--output", directory / f"own/kernels/{name}.cwasm", world.kernel)
+    world.run(world.tool("dsn"), "kernel", "compile", "--output", directory / f"own/kernels/{name}.cwasm", world.kernel)
     check(not serves(world, *stored), "DATA/kernels is ignored")
     step("DATA/kernels needs no flag")
 

@@ -27,7 +27,7 @@ class World(StateWorld):
 
     def sequencer_command(self, port, rollup_url, *flags, nodes=()):
         return [self.build / "sequencer/dsn-sequencer", "--committee", self.committee, "--rollup-node-url", rollup_url,
-                "--primary-node-url", self.certified.url, "--worker-node-url", self.workers, "--rpc-port", port, *flags]
+                "--export-url", self.certified.url, "--transactions-url", self.workers, "--rpc-port", port, *flags]
 
     def restart(self, own):
         self.start_sequencer("--own-node-url", own)

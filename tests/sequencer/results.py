@@ -139,7 +139,7 @@ def refusing_members(world, payments):
     tokens = world.new_file("tokens", "")
     tokens.write_text("stranger 0123456789abcdef read\n")
     tokens.chmod(0o600)
-    world.start_all("--token-file", tokens)
+    world.start_all("--accepted-tokens", tokens)
     world.start_sequencer()
     until(lambda: "copied the rollup's state" in world.sequencer.log.read_text(), 60, "it copies the state")
     world.kill9(*world.nodes)
@@ -166,7 +166,7 @@ def wait_for_absent_holder(world, payments):
         payments.append(pay(user))
     for n in pruners:
         world.start(n)
-    world.start_sequencer("--primary-node-url", ",".join(world.url(n, EXPORT) for n in (*pruners, holder)))
+    world.start_sequencer("--export-url", ",".join(world.url(n, EXPORT) for n in (*pruners, holder)))
     until(lambda: "for those that do not answer" in world.sequencer.log.read_text(), 120, world.sequencer.tail)
     return user, payments, holder
 

@@ -325,7 +325,7 @@ def test(args, directory, clusters):
     clusters.append(world)
     world.make_committee()
     world.start_all("--init")
-    world.run(world.tool("dsn"), "pack-kernel", "--kernel", args.build / "rollup-kernel/kernel.wasm", "--committee",
+    world.run(world.tool("dsn"), "kernel", "pack", "--kernel", args.build / "rollup-kernel/kernel.wasm", "--committee",
               world.committee, "--output", directory / "kernel.wasm")
     listener = world.verify(4, flags=["--certified"])
     watch = Watch(world)

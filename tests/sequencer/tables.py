@@ -323,7 +323,7 @@ class Command:
     """dsn, at the observer, after the last write."""
 
     def __init__(self, rollup: Rollup, build: pathlib.Path) -> None:
-        self.rollup, self.dsn = rollup, build / "consensus/tools/dsn"
+        self.rollup, self.dsn = rollup, build / "cli/dsn"
 
     def run(self, name: str, *words: str, code: int = 0, stdout=subprocess.PIPE) -> subprocess.CompletedProcess[str]:
         usual = [f"DSN_SEQUENCER_URL={self.rollup.url}", f"DSN_AFTER={self.rollup.index}", "DSN_TIMEOUT=2m"]
@@ -426,7 +426,7 @@ def dsn_table_in_a_terminal(dsn: Command) -> None:
 
 
 def test(args: argparse.Namespace, directory: pathlib.Path, clusters: list[Any]) -> None:
-    dev = Dev([args.build / "consensus/tools/dsn"], directory / "dev.log", "--data-dir", directory / "dev",
+    dev = Dev([args.build / "cli/dsn"], directory / "dev.log", "--data-dir", directory / "dev",
               "--nodes", "1", "--block-time", "100ms",
               "--kernel", args.build / "tests/sequencer/kernel_any_state.wasm")
     clusters.append(dev)

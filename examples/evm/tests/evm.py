@@ -238,7 +238,7 @@ class EvmRollup(WrappedRollup):
         return wrapped
 
     def announce(self, wrapped):
-        """As the admin, with the root of the pages that `pack-kernel` writes. Returns the packed kernel."""
+        """As the admin, with the root of the pages that `kernel pack` writes. Returns the packed kernel."""
         pages = self.cluster.new_file("pages", "")
         packed = self.pack(wrapped, "--installer", pages)
         shutil.copytree(pages, self.preimages, dirs_exist_ok=True, ignore=shutil.ignore_patterns("installer.wasm"))

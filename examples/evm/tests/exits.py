@@ -19,7 +19,7 @@ class User:
     """It has only what it deposits, and asks no gateway."""
 
     def __init__(self, world: Any, network: Network) -> None:
-        self.project, self.network, self.dsn = world.project, network, world.build / "consensus/tools/dsn"
+        self.project, self.network, self.dsn = world.project, network, world.build / "cli/dsn"
         self.address = self.project.run("cast", "wallet", "address", KEY)
 
     def bridge(self, *words: object, code: int = 0) -> str:

@@ -93,7 +93,7 @@ def overrun_with_l1(world, network, new_gateway, last):
     evm.send_as_admin(network.l1, bytes.fromhex(settings[2:]))
     until(lambda: first("gateway_getFees")["settings"] == settings, 120, "the settings change")
     direct = sign(KEYS[3], 0, ADDRESSES[0], value=1)
-    world.project.run(world.build.resolve() / "consensus/tools/dsn", "bridge", "force", "--rollup-node-url", network.l1,
+    world.project.run(world.build.resolve() / "cli/dsn", "bridge", "force", "--rollup-node-url", network.l1,
                       direct[2:])
     first.receipt(world.project.digest(direct))
     shout = first("eth_getBlockByNumber", hex(last), True)["transactions"][-1]["to"]

@@ -21,7 +21,7 @@ def lost(world: Any) -> None:
     (folder := world.directory / "lost").mkdir()
     with contextlib.ExitStack() as stack:
         dev = stack.enter_context(contextlib.closing(Dev(
-            [world.build / "consensus/tools/dsn"], folder / "dev.log", "--data-dir", folder / "old", "--block-time",
+            [world.build / "cli/dsn"], folder / "dev.log", "--data-dir", folder / "old", "--block-time",
             "200ms", "--kernel", evm.KERNEL, "--setup", evm.SETUP, *DEV_FLAGS))).ready()
         listen = f"127.0.0.1:{dev.base + 4}"
         runbook = stack.enter_context(contextlib.closing(Runbook(

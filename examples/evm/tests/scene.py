@@ -82,7 +82,7 @@ class Scene:
         self.contracts: dict[str, str] = {}
 
     def start_network(self, name: str, *flags: object) -> Dev:
-        dev = Dev([self.build / "consensus/tools/dsn"], self.folder / f"{name}.log", "--data-dir", self.folder / name,
+        dev = Dev([self.build / "cli/dsn"], self.folder / f"{name}.log", "--data-dir", self.folder / name,
                   "--kernel", self.example / "build" / evm.KERNEL.name, "--setup", self.folder / "setup.yaml", *flags)
         self.stack.callback(dev.close)
         dev.ready()
@@ -109,7 +109,7 @@ class Scene:
 
     def bridge(self, *words: object) -> str:
         """What `dsn bridge` says."""
-        command = [self.build / "consensus/tools/dsn", "bridge", "--rollup-node-url", self.l1, "--timeout", "30m"]
+        command = [self.build / "cli/dsn", "bridge", "--rollup-node-url", self.l1, "--timeout", "30m"]
         done = subprocess.run([*command, *map(str, words)], env=evm.environment(), capture_output=True, text=True,
                               check=False)
         check(done.returncode in (0, 1), f"dsn bridge {words}: exit code {done.returncode}: {done.stderr}")

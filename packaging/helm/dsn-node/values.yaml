@@ -21,7 +21,7 @@ loadBbr: false
 # The node deletes its oldest pre-blocks beyond this size, such as 80GiB. Leave a fifth of storage.size free, or half with
 # several rollups. Empty: it keeps everything, and stops when the volume is full.
 retainBytes: ""
-# More flags of dsn-node, as in ["--token-file", "/keys/tokens"].
+# More flags of dsn-node, as in ["--accepted-tokens", "/keys/tokens"].
 # With a rollup, add "--rollup-node-url", "http://HOST:8932" for backpressure.
 # With "--tls-certificate" the HTTP port and its probes use TLS; set proxy.tlsSecret as well.
 extraArgs: []

@@ -1,6 +1,6 @@
 /* A kernel that puts a larger one in its place: an origination carries no more than 32 KB. The larger one comes as pages, each
  * asked for by its hash, which whoever runs a rollup node is given as files; the hash of the first is the end of this file
- * (`dsn pack-kernel --installer`). The messages of the level stay for the one that is installed. */
+ * (`dsn kernel pack --installer`). The messages of the level stay for the one that is installed. */
 #include "common/format/format.h"
 #include "rollup-kernel/kernel/host.h"
 #include "rollup-kernel/kernel/storage.h"

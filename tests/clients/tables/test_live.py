@@ -113,7 +113,7 @@ def own_writes(driver, dev, model, rng):
 
 
 def test(args, directory, clusters):
-    dev = Dev([args.build / "consensus/tools/dsn"], directory / "dev.log", "--data-dir", directory / "net",
+    dev = Dev([args.build / "cli/dsn"], directory / "dev.log", "--data-dir", directory / "net",
               "--nodes", 1, "--block-time", "300ms", "--kernel", args.build / "tests/clients/kernel_tables.wasm")
     drivers = [Python(), JavaScript(args.build / "tests/clients/tables_live")]
     clusters += [dev, drivers[1]]

@@ -17,7 +17,8 @@ from tests.lib.origination_tools import recorded
 
 
 def receipts_after(event, cluster, observer):
-    submit = cluster.tool("dsn"), "submit", "--endpoint", cluster.url(1, TRANSACTIONS), "--text", "always the same"
+    submit = (cluster.tool("dsn"), "submit", "--transactions-url", cluster.url(1, TRANSACTIONS), "--text",
+              "always the same")
     receipts = [json.loads(cluster.run_until(lambda done: done.returncode == 0, *submit, "--namespace", n).stdout)
                 for n in (0, 1, 2, 1, 2)]
     until(lambda: post(observer, *receipts) == [1] * 5, 60, f"the observer verifies {receipts}")

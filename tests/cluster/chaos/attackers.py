@@ -130,7 +130,7 @@ def flood(fire, seconds):
     """As many transactions as a node takes, on several streams."""
     n = fire.random.choice(sorted(ALL))
     with fire.scenario(f"a flood of submissions at node {n}", [n]):
-        spammer = Process([fire.cluster.tool("dsn-spammer"), "--endpoint", fire.cluster.url(n, TRANSACTIONS), "--max-rate",
+        spammer = Process([fire.cluster.tool("dsn-spammer"), "--transactions-url", fire.cluster.url(n, TRANSACTIONS), "--max-rate",
                            "--size", 1024, "--connections", 8, "--duration", f"{seconds}s", "--json"],
                           fire.cluster.new_file("flood", ".log"))
         fire.cluster.processes.append(spammer)

@@ -226,7 +226,7 @@ def all_members_clocks_jump_ahead(site):
 def the_rollup_node_runs_another_kernel(site):
     """Under the same address. Transactions that begin with t trap in the sequencer's kernel, and not in this one."""
     rollup, other = site.rollup, site.directory / "other.wasm"
-    site.run(site.tool("dsn"), "pack-kernel", "--kernel", site.build / "rollup-kernel/kernel.wasm", "--committee", site.committee,
+    site.run(site.tool("dsn"), "kernel", "pack", "--kernel", site.build / "rollup-kernel/kernel.wasm", "--committee", site.committee,
              "--output", other)
     address = rollup.get("/global/smart_rollup_address")
     rollup.process.kill()
@@ -260,7 +260,7 @@ def the_observer_is_cut_off(site):
 def a_member_keeps_preblocks_from_the_observer(site):
     last = site.value(2, "preblock_index") + 20
     site.spawn([site.build / "tests/cluster/liar", site.url(2, EXPORT), site.nowhere, "stop", last], "liar")
-    site.start_program("observer", "--primary-node-url", f"http://{site.nowhere}")
+    site.start_program("observer", "--export-url", f"http://{site.nowhere}")
 
 
 @drill("ConflictingStatements", rollup="feeder")
@@ -281,7 +281,7 @@ def clients_offer_too_much(site):
 @drill("QuotaRefuses")
 def a_client_exceeds_the_daily_quota(site):
     site.change("--quotas", "0:daily=5MB")
-    submit = [site.tool("dsn"), "submit", "--endpoint", site.url(2, TRANSACTIONS), "--text", "x" * 100_000]
+    submit = [site.tool("dsn"), "submit", "--transactions-url", site.url(2, TRANSACTIONS), "--text", "x" * 100_000]
     while True:
         yield subprocess.run(submit, capture_output=True, check=False)
 

@@ -111,10 +111,10 @@ class Site(ElectionCluster):
     def start_program(self, name, *flags, member_url=None):
         """In the place of the one that runs."""
         home, port = self.directory, self.ports[name]
-        between = ["--rpc-port", port, "--rollup-node-url", self.rollup.url, "--primary-node-url", member_url or self.url(1, EXPORT)]
+        between = ["--rpc-port", port, "--rollup-node-url", self.rollup.url, "--export-url", member_url or self.url(1, EXPORT)]
         publisher = ["--publisher-url", self.url_of("feeder")] if "feeder" in self.ports else []
         program, *usual = {
-            "sequencer": ["sequencer/dsn-sequencer", *between, "--worker-node-url", self.url(1, TRANSACTIONS), "--kernel",
+            "sequencer": ["sequencer/dsn-sequencer", *between, "--transactions-url", self.url(1, TRANSACTIONS), "--kernel",
                           self.rollup.kernel, "--data-dir", home / "rollup", *publisher,
                           "--l1-node-url", f"http://127.0.0.1:{self.l1_port}", "--fee-accounts", USER],
             "feeder": ["sequencer/dsn-feeder", *between, "--pages-dir", home / "pages", "--data-dir", home / name],

@@ -139,7 +139,7 @@ def test(args, directory, clusters):
     listener = cluster.verify(1, 2)
     load = Loaded(cluster)
     load.begin()
-    background = Process([cluster.tool("dsn-spammer"), "--endpoint", cluster.url(4, TRANSACTIONS), "--rate", 100,
+    background = Process([cluster.tool("dsn-spammer"), "--transactions-url", cluster.url(4, TRANSACTIONS), "--rate", 100,
                           "--size", 512], cluster.new_file("spammer", ".log"))
     cluster.processes.append(background)
     load.reach(30)

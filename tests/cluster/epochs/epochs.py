@@ -38,7 +38,7 @@ class Clients:
         self.submitters[n] = cluster.submit([n], f"load-{n}", "--interval", "20ms" if self.rate else "100ms",
                                             level=LEVELS[n % 3])
         if self.rate:
-            self.spammers[n] = cluster.spawn([cluster.tool("dsn-spammer"), "--endpoint", cluster.url(n, TRANSACTIONS),
+            self.spammers[n] = cluster.spawn([cluster.tool("dsn-spammer"), "--transactions-url", cluster.url(n, TRANSACTIONS),
                                               "--rate", self.rate, "--size", 100, "--group", 20], f"spammer-{n}")
 
     def catch_up(self):

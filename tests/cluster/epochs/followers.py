@@ -92,7 +92,7 @@ def check_relay(observer, after, last):
 def check_snapshot(observer, after, sent):
     """One from the middle is all that another observer needs to find the members."""
     cluster, path = observer.cluster, observer.cluster.directory / "snapshot"
-    dsn(cluster, "snapshot", "export", "--endpoint", f"http://127.0.0.1:{observer.port + 1}", "--from-id", after,
+    dsn(cluster, "snapshot", "export", "--export-url", f"http://127.0.0.1:{observer.port + 1}", "--from-id", after,
         "--to-id", sent["preblock"], "--output", path)
     dsn(cluster, "verify", path)
     dsn(cluster, "snapshot", "import", "--data-dir", cluster.directory / "heir", path)

@@ -68,15 +68,15 @@ def start_rollup(cluster, name, wasm, port):
     """This kernel, with today's rollup node and sequencer."""
     kernel = cluster.directory / f"{name}.wasm"
     rollup = Rollup(types.SimpleNamespace(rollup_port=port, sequencer_port=port + 1))
-    cluster.run(cluster.tool("dsn"), "pack-kernel", "--kernel", wasm,
+    cluster.run(cluster.tool("dsn"), "kernel", "pack", "--kernel", wasm,
                 "--committee", cluster.committee, "--output", kernel)
     cluster.spawn(cluster.rollup_command(kernel, cluster.directory / name, port,
                                          "--block-time", "300ms"), f"{name}-rollup")
     until(rollup.level, 60, f"the {name} rollup runs")
     sequencer = cluster.spawn(
         [cluster.build / release.SEQUENCER, "--committee", cluster.committee, "--rpc-port", port + 1,
-         "--rollup-node-url", f"http://127.0.0.1:{port}", "--worker-node-url", cluster.url(1, TRANSACTIONS),
-         "--primary-node-url", ",".join(cluster.url(n, EXPORT) for n in ALL)], f"{name}-sequencer")
+         "--rollup-node-url", f"http://127.0.0.1:{port}", "--transactions-url", cluster.url(1, TRANSACTIONS),
+         "--export-url", ",".join(cluster.url(n, EXPORT) for n in ALL)], f"{name}-sequencer")
     return rollup, sequencer
 
 
@@ -93,7 +93,8 @@ def followers_cross(cluster, receipt, last):
     check(longest_run(observer.follow("--certified"), last) >= BEFORE - AFTER, "the relay serves the gap")
 
     snapshot = cluster.directory / "snapshot"
-    dsn(cluster, "snapshot", "export", "--endpoint", cluster.url(3, EXPORT), "--to-id", AFTER + 5, "--output", snapshot)
+    dsn(cluster, "snapshot", "export", "--export-url", cluster.url(3, EXPORT), "--to-id", AFTER + 5, "--output",
+        snapshot)
     dsn(cluster, "verify", snapshot)
     dsn(cluster, "snapshot", "import", "--data-dir", cluster.directory / "imported", snapshot)
     imported = Observer(cluster, "imported", cluster.base + 2)

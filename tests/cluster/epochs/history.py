@@ -135,7 +135,7 @@ def a_hole_is_reported(cluster, first, last):
     until(lambda: "a rollup may need them, and no peer has them" in log_of(cluster, 3), 60, "node 3 reports the loss")
     check(cluster.metric(3, "dsn_missing_preblocks") == last - first + 1, "the loss is not counted")
     refusal = f"pre-block {first} is not kept any more: the oldest id is {last + 1}"
-    cluster.run_until(lambda done: refusal in done.stderr, cluster.tool("dsn-listener"), "--endpoint",
+    cluster.run_until(lambda done: refusal in done.stderr, cluster.tool("dsn-listener"), "--export-url",
                       cluster.url(3, EXPORT), "--complete")
     cluster.kill9(1)
     aside.rename(cluster.data(1) / "epoch-3")

@@ -44,8 +44,8 @@ def test(args, directory, clusters):
     cluster.terminate(1, 2, 3, 4)
     cluster.start_all("--link-delay", ",".join(f"{n}:300" for n in range(1, 5)))
     listener = cluster.verify(2)
-    spammer = cluster.spawn([cluster.tool("dsn-spammer"), "--endpoint", cluster.url(1, TRANSACTIONS), "--max-rate",
-                             "--size", 250000, "--group", 1, "--duration", "180s"], "spammer")
+    spammer = cluster.spawn([cluster.tool("dsn-spammer"), "--transactions-url", cluster.url(1, TRANSACTIONS),
+                             "--max-rate", "--size", 250000, "--group", 1, "--duration", "180s"], "spammer")
     listener.reach(1)
     until(lambda: listener.wrong or split_vertices(read_saved(listener.saved, is_growing=True)) >= 2, 180,
           "two vertices are split")

@@ -118,7 +118,7 @@ def check_streams(cluster, observer, index, total):
         shutil.copy(observer.directory / "handovers", beside)
     beside.unlink()
     saved = cluster.new_file("stream", ".bin")
-    cluster.run(cluster.tool("dsn-listener"), "--endpoint", meter.url, "--verify", "--committee", cluster.committee,
+    cluster.run(cluster.tool("dsn-listener"), "--export-url", meter.url, "--verify", "--committee", cluster.committee,
                 "--from-id", index - 1, "--complete", "--count", 1, "--save", saved)
     meter.expect("a reader that asks for no pages", total, total + 10 * FEW_BYTES)
     check(saved.stat().st_size > total, "the saved stream has every handover")
@@ -160,7 +160,7 @@ def test(args, directory, clusters):
 
     meter = Meter(cluster.port(1, EXPORT))
     observer = Observer(cluster, "observer", cluster.base, "--from-id", INDEXES * len(chain),
-                        "--primary-node-url", meter.url, "--worker-node-url", cluster.endpoints(TRANSACTIONS))
+                        "--export-url", meter.url, "--transactions-url", cluster.endpoints(TRANSACTIONS))
     sent = order(observer)
     meter.expect("a new observer", total, total + 10 * FEW_BYTES)
     observer.process.kill()

@@ -92,7 +92,7 @@ class Observer:
         self.process: Process = site.spawn(
             [site.build / "observer/dsn-observer", *archive, "--http-port", self.port,
              "--export-listen", f"127.0.0.1:{self.port + 1}",
-             *(["--primary-node-url", ",".join(sources)] if sources else [])], self.home.name)
+             *(["--export-url", ",".join(sources)] if sources else [])], self.home.name)
 
     def last(self) -> int:
         return get_json(self.port, "/v1/status").get("archive", {}).get("last") or 0
@@ -140,7 +140,7 @@ class Operator:
     def start_rollup(self) -> None:
         site = self.site
         kernel = site.directory / "kernel.wasm"
-        site.run(site.tool("dsn"), "pack-kernel", "--kernel", site.build / "rollup-kernel/kernel.wasm",
+        site.run(site.tool("dsn"), "kernel", "pack", "--kernel", site.build / "rollup-kernel/kernel.wasm",
                  "--committee", site.committee, "--output", kernel)
         site.spawn(site.rollup_command(kernel, site.directory / "rollup", site.rollup_port, "--block-time", "500ms",
                                        "--batching-keys", 4), "rollup")
@@ -152,7 +152,7 @@ class Operator:
         self.sequencer = site.spawn(
             [site.build / "sequencer/dsn-sequencer", "--committee", site.copy_committee(site.directory / "sequencer"),
              "--rollup-node-url", f"http://127.0.0.1:{site.rollup_port}", "--rpc-port", site.sequencer_port,
-             "--primary-node-url", ",".join(site.urls(EXPORT)), "--worker-node-url", ",".join(site.urls(TRANSACTIONS)),
+             "--export-url", ",".join(site.urls(EXPORT)), "--transactions-url", ",".join(site.urls(TRANSACTIONS)),
              "--batching-keys", 4], "sequencer")
 
     def toggle_sequencer(self) -> None:
@@ -294,7 +294,7 @@ class Operator:
         self.note("export a snapshot")
         self.observer.reach(self.snapshot_end + 1)
         path = site.new_file("snapshot", "")
-        site.run(site.tool("dsn"), "snapshot", "export", "--endpoint", self.observer.export_url, "--output", path,
+        site.run(site.tool("dsn"), "snapshot", "export", "--export-url", self.observer.export_url, "--output", path,
                  "--committee", site.directory / "operator.json", "--from-id", self.snapshot_end)
         self.snapshot_end = json.loads(site.run(site.tool("dsn"), "snapshot", "info", path).stdout)["last"]
         self.snapshots.append(path)

@@ -100,7 +100,7 @@ def holds_back(process: Process) -> None:
 
 
 def listen(cluster: LivingCluster, *flags: object) -> list[object]:
-    return [cluster.tool("dsn-listener"), "--endpoint", cluster.url(4, EXPORT), "--verify",
+    return [cluster.tool("dsn-listener"), "--export-url", cluster.url(4, EXPORT), "--verify",
             "--committee", cluster.committee, "--count", 1, *flags]
 
 
@@ -119,7 +119,7 @@ def forged_for_listener(cluster: LivingCluster) -> None:
 
 def forged_for_export(cluster: LivingCluster) -> None:
     path = cluster.directory / "forged"
-    export = snapshot(cluster, "export", "--endpoint", cluster.url(4, EXPORT), "--to-id", 1, "--output", path)
+    export = snapshot(cluster, "export", "--export-url", cluster.url(4, EXPORT), "--to-id", 1, "--output", path)
     process = cluster.spawn(export, "export")
     holds_back(process)
     process.kill()
@@ -142,8 +142,8 @@ def read_of_sequencer(cluster: LivingCluster, *flags: str) -> bool:
     """Whether a new sequencer serves pre-block 1. Its rollup must apply that in any case."""
     port = free_port_base(2)
     process = cluster.spawn([cluster.build / "sequencer/dsn-sequencer", "--committee", cluster.committee,
-                             "--primary-node-url", cluster.url(4, EXPORT),
-                             "--worker-node-url", cluster.url(4, TRANSACTIONS), "--mock-rollup",
+                             "--export-url", cluster.url(4, EXPORT),
+                             "--transactions-url", cluster.url(4, TRANSACTIONS), "--mock-rollup",
                              "--mock-rollup-port", port + 1, "--rpc-port", port, *flags], f"sequencer-{port}")
     call = json.dumps({"jsonrpc": "2.0", "id": 1, "method": "sequencer_read", "params": [1, 1]}).encode()
 
@@ -168,7 +168,7 @@ def forged_for_sequencer(cluster: LivingCluster) -> None:
 def parts_of_an_epoch(cluster: LivingCluster, last: int) -> None:
     """Cuts the true history inside its first epoch. Stops the members, so that no server has all of it."""
     head, tail = cluster.directory / "head", cluster.directory / "tail"
-    export = snapshot(cluster, "export", "--endpoint", cluster.url(4, EXPORT))
+    export = snapshot(cluster, "export", "--export-url", cluster.url(4, EXPORT))
     cluster.run(*export, "--to-id", 1, "--output", head)
     cut = json.loads(cluster.run(cluster.tool("dsn"), "snapshot", "info", head).stdout)["last"]
     cluster.run(*export, "--from-id", cut, "--to-id", last, "--output", tail)
@@ -181,7 +181,7 @@ def parts_of_an_epoch(cluster: LivingCluster, last: int) -> None:
     check(warns("series", head), "no warning of a snapshot that ends before the handover")
     check(not (warns("series", tail) or warns("early", TRUST, head) or warns("late", tail)), "a needless warning")
     urls = [f"http://127.0.0.1:{Observer(cluster, name, free_port_base(2)).port + 1}" for name in ("early", "late")]
-    whole = Observer(cluster, "whole", free_port_base(2), "--primary-node-url", ",".join(urls))
+    whole = Observer(cluster, "whole", free_port_base(2), "--export-url", ",".join(urls))
     until(lambda: whole.last() >= last, 120, whole.process.tail)
     check(whole.get("/v1/status")["archive"]["first"] == 1, "the observer has skipped the first part")
     step("snapshots and servers may each have a part of an ended epoch")
@@ -218,7 +218,7 @@ def saved_streams(cluster: LivingCluster, count: int, code: int) -> None:
     """The first `count` pre-blocks, with and without their certificates."""
     for flag in "--certified", "--no-certified":
         path = cluster.new_file("stream", "")
-        cluster.run(cluster.tool("dsn-listener"), "--endpoint", cluster.url(4, EXPORT), "--complete", flag,
+        cluster.run(cluster.tool("dsn-listener"), "--export-url", cluster.url(4, EXPORT), "--complete", flag,
                     "--from-id", 0, "--count", count, "--save", path)
         verify = cluster.tool("dsn"), "verify", "--committee", cluster.committee, path
         check(("--trust-retired-keys" in cluster.run(*verify, code=code).stdout) == bool(code), "the option is named")

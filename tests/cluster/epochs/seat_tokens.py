@@ -55,7 +55,7 @@ def export_recipients(cluster, token, host):
     """Whether the elected and the appointed member get the token from an export whose endpoint is on `host`."""
     members, endpoint = new_ports(cluster), Port("export")
     export = cluster.spawn([cluster.tool("dsn"), "snapshot", "export", "--committee", cluster.committee, "--token-file",
-                            token, "--endpoint", f"http://{host}:{endpoint.server_address[1]}"], f"export-{host}")
+                            token, "--export-url", f"http://{host}:{endpoint.server_address[1]}"], f"export-{host}")
     until(lambda: TOKEN in endpoint.received and all(ports[0].received for ports in members), 60, export.tail)
     export.kill()
     return [any(TOKEN in port.received for port in ports) for ports in members]

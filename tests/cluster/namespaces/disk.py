@@ -43,8 +43,8 @@ def test(args, directory, clusters):
 
     segments = [cluster.data(n) / "epoch-1/batches/00000001.log" for n in (1, 2, 3)]
     check(all(path.exists() for path in segments), "the first segment is missing")
-    spammer = cluster.spawn([cluster.tool("dsn-spammer"), "--endpoint", cluster.url(1, TRANSACTIONS), "--namespace",
-                             BUSY, "--max-rate", "--size", 100000, "--group", 1], "spammer")
+    spammer = cluster.spawn([cluster.tool("dsn-spammer"), "--transactions-url", cluster.url(1, TRANSACTIONS),
+                             "--namespace", BUSY, "--max-rate", "--size", 100000, "--group", 1], "spammer")
     until(lambda: cluster.value(1, "batch_log_bytes") > 160 << 20, 120, "the log has a second segment")
     spammer.signal(signal.SIGINT)
     spammer.wait(60)

@@ -78,7 +78,7 @@ class Guide:
         """Each line runs on another machine, which has only the first committee file."""
         shutil.copy(self.cluster.committee, self.folder)
         (self.folder / "committee.json.handovers").unlink(missing_ok=True)
-        path = ":".join(str(self.cluster.build / part) for part in ("consensus/tools", "sequencer", "observer"))
+        path = ":".join(str(self.cluster.build / part) for part in ("cli", "sequencer", "observer"))
         return ["env", f"--chdir={self.folder}", f"PATH={path}:{os.environ['PATH']}", *variables,
                 "sh", "-c", "exec " + self.here(line, n)]
 
@@ -87,8 +87,8 @@ class Guide:
             self.operate(operator[2], operator[1])
         elif line.startswith("dsn-"):
             self.services.append(self.cluster.spawn(self.shell(
-                line, f"DSN_PRIMARY_NODE_URL={self.cluster.url(1, EXPORT)}", f"DSN_RPC_PORT={self.base + 6}",
-                f"DSN_WORKER_NODE_URL={self.cluster.url(1, TRANSACTIONS)}", f"DSN_HTTP_PORT={self.base + 7}",
+                line, f"DSN_EXPORT_URL={self.cluster.url(1, EXPORT)}", f"DSN_RPC_PORT={self.base + 6}",
+                f"DSN_TRANSACTIONS_URL={self.cluster.url(1, TRANSACTIONS)}", f"DSN_HTTP_PORT={self.base + 7}",
                 f"DSN_EXPORT_LISTEN=127.0.0.1:{self.base + 8}"), "guide-" + line.split()[0]))
         else:  # a busy member may not answer in time, and may have taken the motion all the same
             self.cluster.run_until(lambda done: done.returncode == 0 or "does not follow epoch 1" in done.stderr,
@@ -211,7 +211,7 @@ def test(args, directory, clusters):
           lambda: f"the observer shows the deposit: {[service.tail() for service in guide.services]}")
     step("the rollup has applied it")
 
-    guide.type("dsn pack-kernel --committee committee.json --namespace 1 --output built-in.wasm")
+    guide.type("dsn kernel pack --committee committee.json --namespace 1 --output built-in.wasm")
     check((guide.folder / "built-in.wasm").read_bytes().startswith((args.build / release.KERNEL).read_bytes()),
           "the default kernel is not that of this build")
     for service in guide.services:

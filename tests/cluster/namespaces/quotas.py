@@ -175,13 +175,13 @@ def tokens(cluster, _):
         files[name].touch(0o600)
         files[name].write_text(text + "\n")
     cluster.token = "root-token-0123456789"
-    cluster.start_all("--init", "--token-file", files["tokens"])
+    cluster.start_all("--init", "--accepted-tokens", files["tokens"])
     cluster.change("--namespaces", 3)
     for ns in 0, 2:
         check("bound to other namespaces" in (said := cluster.refusal(1, ns, "--token-file", files["tenant"])), said)
     for ns, name in (1, "tenant"), (2, "root"):
-        cluster.run(cluster.tool("dsn"), "submit", "--endpoint", cluster.url(1, TRANSACTIONS), "--namespace", ns,
-                    "--text", "allowed", "--token-file", files[name])
+        cluster.run(cluster.tool("dsn"), "submit", "--transactions-url", cluster.url(1, TRANSACTIONS), "--namespace",
+                    ns, "--text", "allowed", "--token-file", files[name])
     listener = cluster.listen(1, flags=("--namespace", 2, "--token-file", files["tenant"]))
     until(lambda: "bound to other namespaces" in listener.process.tail(), 30, listener.process.tail)
     step("a bound token submits and reads only in its namespace")

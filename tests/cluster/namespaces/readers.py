@@ -139,19 +139,19 @@ def refused_observer(cluster, name, ns, *flags):
 
 def check_snapshots(cluster, observer):
     path, copy, last = cluster.directory / "snapshot", cluster.directory / "copy", observer.last()
-    tool(cluster, 1, "snapshot", "export", "--endpoint", url(observer.port + 1), "--output", path)
+    tool(cluster, 1, "snapshot", "export", "--export-url", url(observer.port + 1), "--output", path)
     info = json.loads(cluster.run(cluster.tool("dsn"), "snapshot", "info", path).stdout)
     check((info["namespace"], info["first"], info["last"]) == (1, 1, last), f"{info}")
     for words in ["verify", path], ["snapshot", "import", "--data-dir", copy, path]:
         expect(tool(cluster, 0, *words, code=2), "belongs to namespace 1; expected namespace 0")
         tool(cluster, 1, *words)
     expect(refused_observer(cluster, "copy", 2), "namespace 1")
-    expect(tool(cluster, 0, "snapshot", "fetch", "--endpoint", url(observer.port + 1), "--data-dir", copy, code=2),
+    expect(tool(cluster, 0, "snapshot", "fetch", "--export-url", url(observer.port + 1), "--data-dir", copy, code=2),
            "namespace 1")
     for words in [], ["--first-replica"]:
-        expect(tool(cluster, 0, "snapshot", "fetch", "--endpoint", url(observer.port + 1), "--data-dir",
+        expect(tool(cluster, 0, "snapshot", "fetch", "--export-url", url(observer.port + 1), "--data-dir",
                     cluster.directory / "fetched", *words, code=1), "has only namespace 1; check --namespace")
-    expect(tool(cluster, 1, "snapshot", "fetch", "--endpoint", url(observer.port + 1), "--data-dir",
+    expect(tool(cluster, 1, "snapshot", "fetch", "--export-url", url(observer.port + 1), "--data-dir",
                 cluster.directory / "fetched"), f"1 to {last} fetched")
     late = Observer(cluster, "late", free_port_base(2), "--namespace", 1, "--from-id", "tip")
     reach(late, last)
@@ -160,7 +160,7 @@ def check_snapshots(cluster, observer):
 
 def saved_items(cluster, ns, count):
     path = cluster.new_file("stream", "")
-    cluster.run(cluster.tool("dsn-listener"), "--endpoint", cluster.url(4, EXPORT), "--namespace", ns, "--complete",
+    cluster.run(cluster.tool("dsn-listener"), "--export-url", cluster.url(4, EXPORT), "--namespace", ns, "--complete",
                 "--certified", "--from-id", 0, "--count", count, "--save", path)
     return read_saved(path)
 
@@ -181,7 +181,7 @@ def check_lying_streams(cluster, own, foreign):
         cluster.spawn([cluster.build / "tests/cluster/replay", f"127.0.0.1:{port}", 1, path], lie)
         reader = follow_in_c(cluster, 1, url(port))
         misled = Observer(cluster, f"misled-{lie}", free_port_base(2), "--namespace", 1,
-                          "--primary-node-url", url(port))
+                          "--export-url", url(port))
         await_words(misled.process, reason if lie == "swaps" else "sent sub-DAG 3 after 1")
         check(misled.last() == len(proven), f"the observer follows a server that {lie}")
         check(delivered(reader, f"no pre-block {len(proven) + 1} ") == proven, f"libdsn follows a server that {lie}")

@@ -61,7 +61,7 @@ def mismatches_are_refused(cluster, first, bank, counter):
     refused(cluster, "too old for namespace 2", *counter.packing(release.kernel(cluster.build)))
     for own, other in (first, counter), (counter, first), (bank, counter):
         text = f"namespace {other.namespace}; expected namespace {own.namespace}"
-        sequencer = own.follower(release.SEQUENCER, "--rpc-port", 0, "--worker-node-url", cluster.url(1, TRANSACTIONS))
+        sequencer = own.follower(release.SEQUENCER, "--rpc-port", 0, "--transactions-url", cluster.url(1, TRANSACTIONS))
         refused(cluster, "packed for " + text, *sequencer, "--kernel", other.kernel)
         refused(cluster, "the rollup belongs to " + text, *sequencer, "--rollup-node-url", other.url)
     info = bank.rpc("sequencer_info")["result"]

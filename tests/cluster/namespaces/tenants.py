@@ -89,6 +89,6 @@ class Tenants(LivingCluster):
         return load.acknowledged
 
     def refusal(self, n, ns, *flags):
-        done = self.run(self.tool("dsn"), "submit", "--endpoint", self.url(n, TRANSACTIONS), "--namespace", ns,
+        done = self.run(self.tool("dsn"), "submit", "--transactions-url", self.url(n, TRANSACTIONS), "--namespace", ns,
                         "--text", "one more", *flags, code=1)
         return done.stdout + done.stderr

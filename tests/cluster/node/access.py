@@ -61,7 +61,7 @@ class Files:
                                 self.path(name)).stdout.split()[-1]
 
     def server_flags(self):
-        return ["--tls-certificate", self.path("server.pem"), "--tls-key", self.path("server.key"), "--token-file",
+        return ["--tls-certificate", self.path("server.pem"), "--tls-key", self.path("server.key"), "--accepted-tokens",
                 self.tokens]
 
     def client_flags(self, name, number=1):
@@ -111,7 +111,7 @@ def status_tool(cluster, files):
 
 
 def spam(cluster, *flags, code=0, n=1):
-    return cluster.run(cluster.tool("dsn-spammer"), "--endpoint", cluster.url(n, TRANSACTIONS), "--count", 1, "--sleep", 0,
+    return cluster.run(cluster.tool("dsn-spammer"), "--transactions-url", cluster.url(n, TRANSACTIONS), "--count", 1, "--sleep", 0,
                        "--size", 100, "--json", *flags, code=code)
 
 
@@ -128,13 +128,13 @@ def submitters(cluster, files):
         done = spam(cluster, *flags, code=1)
         check(text in done.stderr, f"{what}: {done.stderr}")
         step(f"{what}: {done.stderr.strip().splitlines()[-1][:150]}")
-    done = cluster.run(cluster.tool("dsn"), "submit", "--endpoint", cluster.url(2, TRANSACTIONS), "--text", "one", *good,
+    done = cluster.run(cluster.tool("dsn"), "submit", "--transactions-url", cluster.url(2, TRANSACTIONS), "--text", "one", *good,
                        *sign)
     check(json.loads(done.stdout)["level"] == "committed", f"dsn submit: {done.stdout}")
-    done = cluster.run(cluster.tool("dsn"), "submit", "--endpoint",
+    done = cluster.run(cluster.tool("dsn"), "submit", "--transactions-url",
                        cluster.url(2, TRANSACTIONS).replace("https", "http"), "--text", "one", code=1)
     check("https:// in place of http://" in done.stderr, f"plain text to a TLS port: {done.stderr}")
-    done = cluster.run(cluster.tool("dsn-spammer"), "--endpoint", cluster.url(3, TRANSACTIONS), "--rate", 500, "--size",
+    done = cluster.run(cluster.tool("dsn-spammer"), "--transactions-url", cluster.url(3, TRANSACTIONS), "--rate", 500, "--size",
                        200, "--connections", 2, "--duration", "1s", "--json", *good, *sign)
     load = json.loads(done.stdout)
     check(load["acknowledged"] == load["sent"] > 100, f"envelopes at a rate: {done.stdout}")
@@ -145,7 +145,7 @@ def submitters(cluster, files):
 
 
 def listeners(cluster, files):
-    command = [cluster.tool("dsn-listener"), "--endpoint", cluster.url(1, EXPORT), "--count", 1, "--verify",
+    command = [cluster.tool("dsn-listener"), "--export-url", cluster.url(1, EXPORT), "--count", 1, "--verify",
                "--committee", cluster.committee]
     cluster.run(*command, *files.client_flags("reader"))
     done = cluster.run(*command, *files.client_flags("reader"), "--header", "--tx-output", "/dev/full", code=1)
@@ -161,7 +161,7 @@ def listeners(cluster, files):
     for program in "dsn-listener", "dsn-spammer":
         cluster.run(*on_full_disk, cluster.tool(program), "--help", code=3)
     cluster.run(*on_full_disk, *command, *files.client_flags("reader"), code=3)
-    cluster.run(*on_full_disk, cluster.tool("dsn-spammer"), "--endpoint", cluster.url(1, TRANSACTIONS), "--count", 1,
+    cluster.run(*on_full_disk, cluster.tool("dsn-spammer"), "--transactions-url", cluster.url(1, TRANSACTIONS), "--count", 1,
                 "--sleep", 0, "--size", 100, "--json", *files.client_flags("submitter"),
                 "--committee", cluster.committee, "--sign-key", files.path("key-1"), code=3)
     done = cluster.run(*command, *files.client_flags("submitter"), code=1)
@@ -264,8 +264,8 @@ def guarded_sequencer(cluster, files):
     port = free_port_base(10)
     process = cluster.spawn(
         [cluster.build / "sequencer/dsn-sequencer", "--mock-rollup", "--committee", cluster.committee, "--rpc-addr",
-         "127.0.0.1", "--rpc-port", port, "--primary-node-url", f"{cluster.url(2, EXPORT)},{cluster.url(3, EXPORT)}",
-         "--worker-node-url", f"{cluster.url(2, TRANSACTIONS)},{cluster.url(3, TRANSACTIONS)}", "--tls-ca",
+         "127.0.0.1", "--rpc-port", port, "--export-url", f"{cluster.url(2, EXPORT)},{cluster.url(3, EXPORT)}",
+         "--transactions-url", f"{cluster.url(2, TRANSACTIONS)},{cluster.url(3, TRANSACTIONS)}", "--tls-ca",
          files.path("1.pem"), "--node-token-file", files.path("operator.token")],
         "guarded-sequencer")
 
@@ -312,7 +312,7 @@ def guarded_observer(cluster, files):
     files.write("observer-tokens", f"operator {OPERATOR} admin\n")
     process.signal(signal.SIGHUP)
     until(lambda: ask("/v1/status", READER)[0] == 401, 30, lambda: f"a token is withdrawn: {process.tail()}")
-    cluster.run(cluster.tool("dsn-listener"), "--endpoint", f"https://127.0.0.1:{port + 1}", "--count", 1,
+    cluster.run(cluster.tool("dsn-listener"), "--export-url", f"https://127.0.0.1:{port + 1}", "--count", 1,
                 *files.client_flags("reader"), code=1)
     process.signal(signal.SIGTERM)
     check(process.wait(20) == 0, f"the observer ends: {process.tail()}")

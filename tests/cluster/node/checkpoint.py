@@ -75,7 +75,7 @@ def same_stream(cluster, listener, oldest):
     check(all(last <= forgotten for _, last in gaps(other)),
           f"node 4 has no pre-blocks {gaps(other)}, and has forgotten only those up to {forgotten}")
     check(min(other.digests) >= oldest, f"node 4 has pre-block {min(other.digests)}, its first one was {oldest}")
-    refused = cluster.run(cluster.tool("dsn-listener"), "--endpoint", cluster.url(4, EXPORT), "--complete", code=1)
+    refused = cluster.run(cluster.tool("dsn-listener"), "--export-url", cluster.url(4, EXPORT), "--complete", code=1)
     named = re.search(r"the oldest id is (\d+)", refused.stderr)
     check(named and int(named[1]) >= oldest, f"asked for what is not kept: {refused.stderr!r}")
 

@@ -150,9 +150,9 @@ def wrong_access(cluster, refusals):
     key.chmod(0o644)
     refused("a key that others may read", [*pair, key], ["--tls-certificate", key, "644"])
     token = "a-token-0123456789"
-    refused("no token", ["--token-file", write("tokens", "# none\n")], ["--accepted-tokens", "tokens"])
-    refused("a right that is none", ["--token-file", write("tokens", f"\nx {token} write\n")], ["--accepted-tokens", "tokens:2"])
-    refused("tokens that others may read", ["--token-file", write("tokens", f"x {token} read\n", 0o604)],
+    refused("no token", ["--accepted-tokens", write("tokens", "# none\n")], ["--accepted-tokens", "tokens"])
+    refused("a right that is none", ["--accepted-tokens", write("tokens", f"\nx {token} write\n")], ["--accepted-tokens", "tokens:2"])
+    refused("tokens that others may read", ["--accepted-tokens", write("tokens", f"x {token} read\n", 0o604)],
             ["--accepted-tokens", "tokens", "604"])
     refused("no key", ["--allow-file", write("allow", "\n")], ["--allow-file", "allow"])
     refused("half a key", ["--allow-file", write("allow", "x 12ab\n")], ["--allow-file", "allow:1"])
@@ -265,10 +265,10 @@ def one_key_twice(cluster):
 def clients_of_another(cluster):
     """What a client says that came with the wrong settings."""
     envelope = ["--committee", cluster.committee, "--sign-key", cluster.home(2) / "key"]
-    done = cluster.run(cluster.tool("dsn"), "submit", "--endpoint", cluster.url(1, TRANSACTIONS), "--text", "x", *envelope,
+    done = cluster.run(cluster.tool("dsn"), "submit", "--transactions-url", cluster.url(1, TRANSACTIONS), "--text", "x", *envelope,
                        code=1)
     check("keeps no list of submitters" in done.stderr, f"an envelope that nobody opens: {done.stderr}")
-    done = cluster.run(cluster.tool("dsn-listener"), "--endpoint", cluster.url(0, EXPORT), "--duration", "300ms", code=1)
+    done = cluster.run(cluster.tool("dsn-listener"), "--export-url", cluster.url(0, EXPORT), "--duration", "300ms", code=1)
     check("refused" in done.stderr, f"a listener of nobody: {done.stderr}")
 
 

@@ -92,7 +92,7 @@ def resumes(start, data, build):
 
 def shell(build, directory, *lines):
     done = subprocess.run(["bash", "-ec", "\n".join(lines)], cwd=directory, capture_output=True, text=True, check=False,
-                          env=dict(os.environ, PATH=f"{build.resolve()}/consensus/tools:{os.environ['PATH']}"))
+                          env=dict(os.environ, PATH=f"{build.resolve()}/cli:{os.environ['PATH']}"))
     check(done.returncode == 0, f"{done}")
     return done.stdout
 
@@ -124,7 +124,7 @@ def units_in_a_terminal(dev, build, directory):
 def the_url_means_ready(build, directory, started):
     """The sequencer is ready while it still compiles an application's kernel and copies its state."""
     for run in "new", "resumed":
-        started.append(dev := Dev([build / "consensus/tools/dsn"], directory / f"{run}.log", "--nodes", 1, "--data-dir",
+        started.append(dev := Dev([build / "cli/dsn"], directory / f"{run}.log", "--nodes", 1, "--data-dir",
                                   directory / "payments", "--kernel", build / "tests/kernel/wallets/payments.wasm"))
         reply = send(dev.ready().url + "/v1/state?path=/index")
         check(reply.status == 200, f"the first read of a {run} network: {reply}")
@@ -144,7 +144,7 @@ def resumes_after_an_upgrade(build, directory, started):
     committee = "--committee copied.json"  # so the commands leave no handover in the network's directory
 
     def start(*flags):
-        started.append(Dev([build / "consensus/tools/dsn"], directory / "upgraded.log", "--block-time", "200ms",
+        started.append(Dev([build / "cli/dsn"], directory / "upgraded.log", "--block-time", "200ms",
                            "--data-dir", directory / "payments", "--kernel", kernel, *flags, base=base))
         return started[-1].ready()
 

@@ -34,7 +34,7 @@ def test(args: argparse.Namespace, directory: pathlib.Path, clusters: list[Clust
     if args.round_trip:
         port = start_relay(port, args.round_trip / 1000)
     rate = ["--rate", args.rate] if args.rate else ["--max-rate"]
-    done = cluster.run(cluster.tool("dsn-spammer"), "--endpoint", f"127.0.0.1:{port}", *rate, "--size", SIZE,
+    done = cluster.run(cluster.tool("dsn-spammer"), "--transactions-url", f"127.0.0.1:{port}", *rate, "--size", SIZE,
                        "--connections", args.streams, "--duration", f"{args.seconds}s", "--group", args.group, "--json")
     step(f"submitted {json.loads(done.stdout)['sent'] / args.seconds:.0f} tx/s")
     check(json.loads(done.stdout)["stream_errors"] == 0, "the node ended a stream")

@@ -38,7 +38,7 @@ def can_run():
 
 def check_grpc(world, has_proxy):
     def start(host, tool, url, *flags):
-        world.spawn([*world.network.inside(host), *NO_RIGHTS, world.tool(tool), "--endpoint", url, *flags],
+        world.spawn([*world.network.inside(host), *NO_RIGHTS, world.tool(tool), "-e", url, *flags],
                     f"{tool}-{host}")
 
     def uses(host, side, member, port, peer):

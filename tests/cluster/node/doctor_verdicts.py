@@ -71,7 +71,7 @@ def refused_settings(cluster: Cluster) -> list[Settings]:
     tokens.chmod(0o600)
     return [{"retain_byte": "10GB"}, {"retain_bytes": "10G"}, {"sync": "sometimes"}, {"id": 2}, {"init": True},
             {"init": True, "rejoin": True}, {"tls_certificate": missing, "tls_key": missing}, {"tls_key": missing},
-            {"token_file": str(tokens)}, {"allow_file": missing}, {"limit_key_tps": 5}, {"member": missing},
+            {"accepted_tokens": str(tokens)}, {"allow_file": missing}, {"limit_key_tps": 5}, {"member": missing},
             {"daily_fee_budget": 1}, {"link_delay": ["9:1"]}, {"migrate_without": ["nobody"]}, {"congestion": "x" * 99},
             {"batch_delay_min": "20ms"}, {"commit_rule": "shoal-fast"}]
 

@@ -24,7 +24,7 @@ def start_with_hangup(cluster: Cluster, name: str, command: list[object], settin
 
 
 def survives(cluster: Cluster, name: str, command: list[object], tokens: pathlib.Path) -> None:
-    process = start_with_hangup(cluster, name, command, {"token_file": str(tokens)})
+    process = start_with_hangup(cluster, name, command, {"accepted_tokens": str(tokens)})
     until(lambda: "access: SIGHUP: read again" in process.log.read_text() or not process.is_alive(), 120, process.tail)
     process.signal(signal.SIGTERM)
     check(process.wait(30) == 0, process.tail())

@@ -45,7 +45,7 @@ def failures(cluster):
     check_exit(launch(cluster, "kill"), 0)
     check_exit(launch(cluster, "observer"), 1, "no local committee")
     check_exit(launch(cluster, "start", NODES="four"), 2, "NODES=four: expected a whole number")
-    check_exit(launch(cluster, "start", BUILD="missing"), 127, "missing/consensus/tools/dsn")
+    check_exit(launch(cluster, "start", BUILD="missing"), 127, "missing/cli/dsn")
     with socket.socket() as taken:
         taken.bind(("127.0.0.1", cluster.port(2, HTTP)))
         check_exit(launch(cluster, "start"), 1, "node-2 has exited")

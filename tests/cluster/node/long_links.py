@@ -19,7 +19,7 @@ SOON_CERTIFIED = 'dsn_preblock_certify_seconds_bucket{le="0.16"}'
 
 
 def spam(cluster, seconds):
-    done = cluster.run(cluster.tool("dsn-spammer"), "--endpoint", cluster.url(1, TRANSACTIONS), "--rate", 150,
+    done = cluster.run(cluster.tool("dsn-spammer"), "--transactions-url", cluster.url(1, TRANSACTIONS), "--rate", 150,
                        "--level", "committed", "--size", 100, "--duration", f"{seconds}s", "--json")
     summary = json.loads(done.stdout)
     check(summary["acknowledged"] == summary["sent"], f"not all calls were answered: {summary}")
@@ -46,7 +46,7 @@ def test(args, directory, clusters):
     check(cluster.metric(1, SOON_CERTIFIED) > soon, "no pre-block was certified within 160 ms")
 
     launched_ms = 1000 * time.time()
-    cluster.run_until(lambda done: json.loads(done.stdout)["acknowledged"] > 0, cluster.tool("dsn-spammer"), "--endpoint",
+    cluster.run_until(lambda done: json.loads(done.stdout)["acknowledged"] > 0, cluster.tool("dsn-spammer"), "--transactions-url",
                       cluster.url(1, TRANSACTIONS), "--rate", 1, "--size", 77, "--duration", "1500ms", "--json")
     listener.reach(cluster.submit([1], "last", "--count", 1).finish()[0].index)
     items = listener.stop()

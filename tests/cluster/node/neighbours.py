@@ -13,14 +13,14 @@ from tests.lib.shared_load import SharedCluster, stop_spammers
 
 
 def submit(cluster, n, namespace, *flags):
-    return [cluster.tool("dsn"), "submit", "--endpoint", cluster.url(n, TRANSACTIONS), "--namespace", namespace,
+    return [cluster.tool("dsn"), "submit", "--transactions-url", cluster.url(n, TRANSACTIONS), "--namespace", namespace,
             "--text", "hello", *flags]
 
 
 def refuse_unknown(cluster):
     for command in (submit(cluster, 1, 3), cluster.spammer([1], 3), cluster.spammer([1, 2], 3, "--max-rate"),
                     cluster.spammer([1, 2], 3, "--rate", 50, "--level", "accepted"),
-                    [cluster.tool("dsn-listener"), "--endpoint", cluster.url(1, EXPORT), "--namespace", 3]):
+                    [cluster.tool("dsn-listener"), "--export-url", cluster.url(1, EXPORT), "--namespace", 3]):
         said = cluster.run(*command, code=1).stderr
         check(said.count("unknown namespace 3: this server has namespaces 0 to 2") == 1, said)
 
@@ -36,8 +36,8 @@ def light_beside_busy(cluster):
 
     receipt = json.loads(cluster.run(*submit(cluster, 1, 2)).stdout)
     check(receipt["namespace"] == 2, receipt)
-    read = json.loads(cluster.run(cluster.tool("dsn-listener"), "--endpoint", cluster.url(2, EXPORT), "--namespace", 2,
-                                  "--verify", "--certified", "--committee", cluster.committee, "--summary-json",
+    read = json.loads(cluster.run(cluster.tool("dsn-listener"), "--export-url", cluster.url(2, EXPORT), "--namespace",
+                                  2, "--verify", "--certified", "--committee", cluster.committee, "--summary-json",
                                   "--count", receipt["index"]).stdout)
     check(read["transactions"] == light["acknowledged"] + 1, f"sent {light}, read {read}")
     step(f"light namespace: {light}")

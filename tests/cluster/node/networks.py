@@ -47,7 +47,7 @@ class Site(Cluster):
 
     def export(self, endpoint: str, committee: pathlib.Path) -> pathlib.Path:
         path = pathlib.Path(self.new_file("snapshot", ""))
-        self.run(self.dsn, "snapshot", "export", "--endpoint", endpoint, "--committee", committee, "--output", path)
+        self.run(self.dsn, "snapshot", "export", "--export-url", endpoint, "--committee", committee, "--output", path)
         check(json.loads(self.run(self.dsn, "snapshot", "info", path).stdout)["last"] == PREBLOCKS, "all are written")
         return path
 
@@ -62,7 +62,7 @@ def tip(site: Site) -> None:
     until(late.last, 10, late.process.tail)
     check(late.get("/v1/status")["archive"]["first"] == PREBLOCKS, "it begins at the tip")
     site.export(f"http://127.0.0.1:{whole.port + 1}", far)
-    site.refuses(site.dsn, "snapshot", "export", "--endpoint", f"http://127.0.0.1:{whole.port + 1}",
+    site.refuses(site.dsn, "snapshot", "export", "--export-url", f"http://127.0.0.1:{whole.port + 1}",
                  "--committee", site.other, code=1)
     whole.process.kill()
     late.process.kill()
@@ -70,13 +70,13 @@ def tip(site: Site) -> None:
 
 def grpc(site: Site) -> None:
     """A node refuses submissions and readers of another network."""
-    to_node = "--endpoint", site.url(1, TRANSACTIONS), "--committee", site.other
+    to_node = "--transactions-url", site.url(1, TRANSACTIONS), "--committee", site.other
     site.refuses(site.dsn, "submit", *to_node, "--text", "lost", code=1)
     for mode in (), ("--rate", 10):
         spammer = site.spawn([site.tool("dsn-spammer"), *to_node, *mode], f"spammer-{len(mode)}")
         site.logs_both(spammer, "the server")
         spammer.kill()
-    site.refuses(site.tool("dsn-listener"), "--endpoint", site.url(1, EXPORT), "--committee", site.other, code=1)
+    site.refuses(site.tool("dsn-listener"), "--export-url", site.url(1, EXPORT), "--committee", site.other, code=1)
     misled = Observer(site, "misled", site.base, "--committee", site.other)
     code, answer = misled.ask("/v1/transactions", b"lost")
     check(code == 503 and site.names_both(str(answer)), f"through an observer: {code} {answer}")
@@ -126,7 +126,7 @@ def prefixed_hash(site: Site) -> None:
 def rollup(site: Site) -> None:
     """Feeder, sequencer and dsn-rollup notice the rollup of another network."""
     for name, committee in ("own", site.committee), ("other", site.other):
-        site.run(site.dsn, "pack-kernel", "--kernel", site.build / "rollup-kernel/kernel.wasm",
+        site.run(site.dsn, "kernel", "pack", "--kernel", site.build / "rollup-kernel/kernel.wasm",
                  "--committee", committee, "--output", site.directory / f"{name}.wasm")
     node = [site.build / "rollup-kernel/dsn-rollup", "--data-dir", site.directory / "rollup",
             "--rollup-address", ADDRESS, "--rpc-port", site.base + 4, "--block-time", "100ms", "--kernel"]
@@ -196,7 +196,7 @@ def test(args: argparse.Namespace, directory: pathlib.Path, clusters: list[Clust
     clusters.append(site)
     site.start_all("--init")
     for number in range(PREBLOCKS):
-        site.run(site.dsn, "submit", "--endpoint", site.url(1, TRANSACTIONS), "--committee", site.committee,
+        site.run(site.dsn, "submit", "--transactions-url", site.url(1, TRANSACTIONS), "--committee", site.committee,
                  "--level", "committed", "--text", f"transaction {number}")
     until(lambda: site.value(1, "certified_index") == PREBLOCKS, 30, "all are certified")
     for part in tip, grpc, snapshot, prefixed_hash, rollup, mock, bridge, signer:

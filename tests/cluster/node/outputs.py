@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Commands without a running node: each replaces only a file of the kind that it writes, pack-kernel writes no kernel
+"""Commands without a running node: each replaces only a file of the kind that it writes, kernel pack writes no kernel
 that cannot start, and all tell a wrong flag from a server that is down."""
 
 import json
@@ -23,7 +23,7 @@ def other_kinds_stay(cluster):
     commands = {
         "move": (dsn, "committee", "move", *alone, "--port-base", 5000, "--output"),
         "rekey": (dsn, "committee", "rekey", *alone, "--dir", home, "--output"),
-        "pack": (dsn, "pack-kernel", "--committee", cluster.committee, "--kernel", kernel, "--output"),
+        "pack": (dsn, "kernel", "pack", "--committee", cluster.committee, "--kernel", kernel, "--output"),
         "settings": (dsn, "settings", "propose", "--rollup", ROLLUP, "--number", 1, "--until", 9, "--mode", "inbox",
                      "--output"),
         "upgrade": (dsn, "upgrade", "propose", "--rollup", ROLLUP, "--number", 1, "--until", 9, "--kernel", kernel,
@@ -32,10 +32,10 @@ def other_kinds_stay(cluster):
     for name, command in commands.items():
         for _ in range(2):  # the second run replaces the first run's file
             cluster.run(*command, cluster.directory / name)
-    listener = cluster.tool("dsn-listener"), "--endpoint", cluster.url(1, 1), "--duration", "1ms"
+    listener = cluster.tool("dsn-listener"), "--export-url", cluster.url(1, 1), "--duration", "1ms"
     commands |= {
         "next": (dsn, "committee", "next", "--committee", cluster.committee, "--commit-rule", "shoal", "--output"),
-        "compile": (dsn, "kernel-compile", kernel, "--output"),
+        "compile": (dsn, "kernel", "compile", kernel, "--output"),
         "times": (*listener, "--tx-output"),
         "save": (*listener, "--save"),
     }
@@ -88,7 +88,7 @@ def edited_proposal_is_signed(cluster):
 
 def kernels_can_start(cluster):
     output = cluster.directory / "packed.wasm"
-    pack = cluster.tool("dsn"), "pack-kernel", "--committee", cluster.committee, "--output", output, "--kernel"
+    pack = cluster.tool("dsn"), "kernel", "pack", "--committee", cluster.committee, "--output", output, "--kernel"
     plain, own = cluster.build / "rollup-kernel/kernel.wasm", cluster.build / "tests/kernel/kernel_bank.wasm"
     for flags, line in (((own,), "expected --application own"),
                         ((own, "--application", "counter"), "expected --application own"),
@@ -134,7 +134,7 @@ def grpc_errors_are_in_the_debug_log(cluster):
     with socketserver.TCPServer(("127.0.0.1", 0), answer_without_tls) as plain:
         threading.Thread(target=plain.serve_forever, daemon=True).start()
         for level in "info", "debug":
-            said = cluster.run(cluster.tool("dsn"), "submit", "--text", "x", "--log-level", level, "--endpoint",
+            said = cluster.run(cluster.tool("dsn"), "submit", "--text", "x", "--log-level", level, "--transactions-url",
                                f"https://127.0.0.1:{plain.server_address[1]}", code=1).stderr
             logged = said.splitlines()[:-1]
             check(all(" DEBUG " in line for line in logged), f"a line in gRPC's own format: {said}")

@@ -18,8 +18,9 @@ def test(args: argparse.Namespace, directory: pathlib.Path, clusters: list[Clust
     observer = [cluster.build / "observer/dsn-observer", "--committee", cluster.committee,
                 "--data-dir", directory / "archive"]
     commands = [
-        [dsn], [dsn, "committee"], [dsn, "status"], [dsn, "submit", "--text", "x", "--endpoint"],
-        [cluster.tool("dsn-listener"), "--endpoint"], [spammer, "--endpoint"], [spammer, "--rate", 1, "--endpoint"],
+        [dsn], [dsn, "committee"], [dsn, "status"], [dsn, "submit", "--text", "x", "--transactions-url"],
+        [cluster.tool("dsn-listener"), "--export-url"], [spammer, "--transactions-url"],
+        [spammer, "--rate", 1, "--transactions-url"],
         cluster.node_arguments(1, "--init", "--rollup-node-url"), cluster.node_arguments(1, "--http-listen"),
         [*sequencer, "--rollup-node-url"], [*sequencer, "--publisher-url"], [*observer, "--export-listen"],
     ]

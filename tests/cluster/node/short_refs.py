@@ -31,7 +31,8 @@ def test(args: argparse.Namespace, directory: pathlib.Path, clusters: list[Clust
         received = cluster.metric(n, "dsn_short_messages_total")
         return float(received - cluster.metric(n, "dsn_short_messages_missed_total"))
 
-    cluster.spawn([cluster.tool("dsn-spammer"), "--endpoint", cluster.url(1, TRANSACTIONS), "--rate", 50], "spammer")
+    cluster.spawn([cluster.tool("dsn-spammer"), "--transactions-url", cluster.url(1, TRANSACTIONS), "--rate", 50],
+                  "spammer")
     until(lambda: all(expanded(n) >= 20 for n, build in builds.items() if build == args.build), 300,
           "each member has expanded 20 messages")
     step("short references are in use")

@@ -63,7 +63,7 @@ def archive_of_another_network(own: Cluster, other: Cluster, observer: Observer)
 
 
 def page_index_of_another_network(own: Cluster, other: Cluster, _: Observer) -> None:
-    feeder = [own.build / "sequencer/dsn-feeder", "--rollup-node-url", "", "--primary-node-url", own.url(1, EXPORT),
+    feeder = [own.build / "sequencer/dsn-feeder", "--rollup-node-url", "", "--export-url", own.url(1, EXPORT),
               "--pages-dir", own.directory / "pages", "--data-dir", own.directory / "feeder",
               "--rpc-port", own.base + 4]
     process = own.spawn([*feeder, "--committee", own.committee], "feeder")
@@ -102,7 +102,7 @@ def sequencer_of_another_network(own: Cluster, other: Cluster, _: Observer) -> N
                            own.directory / "mock", "--rpc-addr", "127.0.0.1", "--rpc-port", port,
                            "--mock-rollup-port", own.base + 6], "sequencer")
     until(lambda: is_listening(port), 60, sequencer.tail)
-    flags = ("--sequencer-url", f"http://127.0.0.1:{port}", "--primary-node-url", other.url(1, EXPORT))
+    flags = ("--sequencer-url", f"http://127.0.0.1:{port}", "--export-url", other.url(1, EXPORT))
     misled = Observer(other, "misled", other.base, *flags)
     until(lambda: "belongs to another network" in misled.process.log.read_text(), 30, misled.process.tail)
     check(misled.get("/v1/status")["rollup"] is None, "the other network's rollup is shown")
@@ -118,7 +118,7 @@ def sequencer_of_another_network(own: Cluster, other: Cluster, _: Observer) -> N
 
 def snapshots(own: Cluster, _: Cluster, __: Observer) -> None:
     dsn, backup = own.tool("dsn"), own.directory / "backup"
-    export = [dsn, "snapshot", "export", "--endpoint", own.url(1, EXPORT), "--committee", own.committee, "--output"]
+    export = [dsn, "snapshot", "export", "--export-url", own.url(1, EXPORT), "--committee", own.committee, "--output"]
     own.run_until(lambda done: done.returncode == 0, *export, backup)
     whole = backup.read_bytes()
     check(json.loads(own.run(dsn, "snapshot", "info", backup).stdout)["last"] == PREBLOCKS, "all are written")
@@ -129,7 +129,7 @@ def snapshots(own: Cluster, _: Cluster, __: Observer) -> None:
     for path in own.committee, key, link:
         before = path.read_bytes()
         check(str(path) in own.run(*export, path, code=2).stderr and path.read_bytes() == before, f"{path} stays")
-        own.run(own.tool("dsn-listener"), "--endpoint", own.url(1, EXPORT), "--save", path, code=None, seconds=20)
+        own.run(own.tool("dsn-listener"), "--export-url", own.url(1, EXPORT), "--save", path, code=None, seconds=20)
         check(path.read_bytes() == before, f"the listener replaces {path}")
 
     empty = own.directory / "empty"
@@ -203,7 +203,7 @@ def overlapping_writers(own: Cluster, _: Cluster, __: Observer) -> None:
     own.run(*export, member)
     check(list(folder.iterdir()) == [backup], "the next export deletes the file of the killed one")
 
-    listen = [own.tool("dsn-listener"), "--endpoint", member, "--save", folder / "stream"]
+    listen = [own.tool("dsn-listener"), "--export-url", member, "--save", folder / "stream"]
     listener = own.spawn(listen, "listener")
     until(lambda: (folder / "stream").exists() and (folder / "stream").stat().st_size, 30, listener.tail)
     check("another process is writing it" in own.run(*listen, seconds=20, code=2).stderr, "two listeners share a file")
@@ -217,8 +217,8 @@ def silence(own: Cluster, _: Cluster, observer: Observer) -> None:
     whole = backup.read_bytes()
     own.submit([1], "later", "--count", 1).finish()
     until(lambda: own.value(1, "preblock_index") > PREBLOCKS, 30, "the member names the new pre-block")
-    stale = Observer(own, observer.name, own.base, "--primary-node-url", f"http://127.0.0.1:{own.base + 9}")
-    export = [dsn, "snapshot", "export", "--endpoint", f"http://127.0.0.1:{stale.port + 1}",
+    stale = Observer(own, observer.name, own.base, "--export-url", f"http://127.0.0.1:{own.base + 9}")
+    export = [dsn, "snapshot", "export", "--export-url", f"http://127.0.0.1:{stale.port + 1}",
               "--committee", own.committee, "--from-id", 1, "--output"]
     behind = own.spawn([*export, backup], "behind")
     until(lambda: (own.directory / "backup.part").exists(), 30, behind.tail)

@@ -114,7 +114,7 @@ def a_page_may_read(user: RecordingUser, index: int) -> None:
 
 def test(args: argparse.Namespace, directory: pathlib.Path, clusters: list[Any]) -> None:
     python = install(args.build, VALIDATOR) / "python"
-    dev = Dev([args.build / "consensus/tools/dsn"], directory / "dev.log", "--data-dir", directory / "dev",
+    dev = Dev([args.build / "cli/dsn"], directory / "dev.log", "--data-dir", directory / "dev",
               "--block-time", "500ms", "--kernel", args.build / "tests/kernel/wallets/payments.wasm")
     clusters.append(dev)
     user = RecordingUser(dev.ready().url)

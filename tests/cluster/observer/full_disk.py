@@ -53,7 +53,7 @@ def test(args, directory, clusters):
     clusters.append(cluster := SmallDisks(directory, args.build, count=4))
     cluster.make_committee()
     cluster.start_all("--init")
-    source = "--primary-node-url", cluster.url(1, EXPORT)
+    source = "--export-url", cluster.url(1, EXPORT)
     observer = Observer(cluster, "observer", cluster.base + 6, *source)
     servers = observer, Feeder(cluster, "feeder", cluster.base + 8, *source, "--rollup-node-url", "")
     receipts = []

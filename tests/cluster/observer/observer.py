@@ -69,7 +69,7 @@ def check_snapshot(observer, cluster):
     def snapshot(*words, data=None):
         return subprocess.run([cluster.tool("dsn"), "snapshot", *words], input=data, capture_output=True, check=False)
 
-    done = snapshot("export", "--endpoint", f"http://127.0.0.1:{observer.port + 1}", "--committee", cluster.committee, "--to-id",
+    done = snapshot("export", "--export-url", f"http://127.0.0.1:{observer.port + 1}", "--committee", cluster.committee, "--to-id",
                     str(whole), "--output", path)
     check(done.returncode == 0, f"export: {done}")
     data = path.read_bytes()
@@ -95,7 +95,7 @@ def check_liars(observer, cluster):
                        str(5 + 10 * number)], f"liar-{lie}")
         until(lambda port=port: is_listening(port), 60, lambda: "a liar listens")  # else it is passed over
         urls.append(f"http://127.0.0.1:{port}")
-    misled = Observer(cluster, "misled", cluster.base + 8, "--primary-node-url", ",".join([*urls, cluster.url(4, EXPORT)]))
+    misled = Observer(cluster, "misled", cluster.base + 8, "--export-url", ",".join([*urls, cluster.url(4, EXPORT)]))
     until(lambda: misled.last() >= observer.last(), 120, lambda: f"it has the true chain: {misled.last()} {misled.process.tail()}")
     log = (cluster.directory / "misled.log").read_text()
     for url, words in zip(urls, ("pre-block 5: .*going to the next", "sent sub-DAG 16 after 14", "kept pre-blocks from 25 on back")):
@@ -144,7 +144,7 @@ def check_lists(observer, items):
 
 def check_answers_under_load(observer, cluster):
     """While members send more than it takes."""
-    flood = cluster.spawn([cluster.tool("dsn-spammer"), "--endpoint", cluster.url(3, TRANSACTIONS), "--max-rate", "--group", "100",
+    flood = cluster.spawn([cluster.tool("dsn-spammer"), "--transactions-url", cluster.url(3, TRANSACTIONS), "--max-rate", "--group", "100",
                            "--size", "64"], "flood")
     begun = cluster.value(3, "preblock_index")
     until(lambda: cluster.value(3, "preblock_index") > begun + 20, 60, "the flood is ordered")
@@ -160,7 +160,7 @@ def test(args, directory, clusters):
     cluster.make_committee()
     cluster.start_all("--init")
     witness = cluster.listen(2)
-    first = Observer(cluster, "first", cluster.base, "--primary-node-url", f"{cluster.url(1, EXPORT)},{cluster.url(2, EXPORT)}")
+    first = Observer(cluster, "first", cluster.base, "--export-url", f"{cluster.url(1, EXPORT)},{cluster.url(2, EXPORT)}")
     load = cluster.submit([1, 2, 3], "seen", "--interval", "20ms", "--window", "1")
     load.reach(20)
     events = Events(first)
@@ -175,7 +175,7 @@ def test(args, directory, clusters):
     until(lambda: story.seen and story.seen[0][1]["places"][0]["preblock"] == sent["preblock"], 30, "its own events")
     step("a transaction submitted through the observer is found by its hash, and proven")
     check_dag(first)
-    second = Observer(cluster, "second", cluster.base + 2, "--primary-node-url", f"http://127.0.0.1:{first.port + 1}")
+    second = Observer(cluster, "second", cluster.base + 2, "--export-url", f"http://127.0.0.1:{first.port + 1}")
     until(lambda: len(events.indexes()) > 20, 30, "events come")
     for _ in range(3):
         at = first.last()

@@ -141,7 +141,7 @@ def test(args, directory, clusters):
     snapshot = directory / "snapshot"
     yesterday = b"\x02\0\0\0\x08\x01"  # one item, with id 1
     snapshot.write_bytes(yesterday)
-    export = cluster.spawn([cluster.tool("dsn"), "snapshot", "export", "--endpoint", f"http://127.0.0.1:{cluster.base + 9}", "--committee",
+    export = cluster.spawn([cluster.tool("dsn"), "snapshot", "export", "--export-url", f"http://127.0.0.1:{cluster.base + 9}", "--committee",
                             cluster.committee, "--output", snapshot], "export")
     cluster.start_all("--init")
     observer = Observer(cluster, "observer", cluster.base)

@@ -27,8 +27,8 @@ def remains(cluster, name):
 def check_readiness(cluster, down):
     """A new replica follows a server that has nothing, while the members report a tip."""
     base = free_port_base(4)
-    empty = Observer(cluster, "empty", base, "--primary-node-url", down)
-    late = Observer(cluster, "late", base + 2, "--replica", "--primary-node-url", f"http://127.0.0.1:{base + 1}")
+    empty = Observer(cluster, "empty", base, "--export-url", down)
+    late = Observer(cluster, "late", base + 2, "--replica", "--export-url", f"http://127.0.0.1:{base + 1}")
     check("the archive is empty" in str(empty.ask("/readyz")), f"the chart needs these words: {empty.ask('/readyz')}")
     events = Events(late)
     until(lambda: len(events.seen) > 3, 30, "it has polled the members")

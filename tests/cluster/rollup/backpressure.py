@@ -70,8 +70,8 @@ class World:
         return answer
 
     def refusal_of(self, n, size):
-        return self.cluster.run(self.cluster.tool("dsn"), "submit", "--endpoint", self.cluster.url(n, TRANSACTIONS),
-                                "--text", "j" * size, code=1).stderr
+        return self.cluster.run(self.cluster.tool("dsn"), "submit", "--transactions-url",
+                                self.cluster.url(n, TRANSACTIONS), "--text", "j" * size, code=1).stderr
 
     def until_applied(self, deposits):
         until(lambda: self.rollup.number("/state/app/count") == self.acknowledged + deposits, 120,
@@ -106,8 +106,8 @@ def members_refuse_even_after_a_restart(world):
     for n in MEMBERS:
         said = world.refusal_of(n, 100_000)
         check(re.search(r"RESOURCE_EXHAUSTED: rollup backlog: .*; retry in \d+ s", said), said)
-    stream = cluster.spawn([cluster.tool("dsn-spammer"), "--endpoint", cluster.url(1, TRANSACTIONS), "--rate", 20,
-                            "--size", 100_000, "--group", 2, "--duration", "1s"], "spammer")
+    stream = cluster.spawn([cluster.tool("dsn-spammer"), "--transactions-url", cluster.url(1, TRANSACTIONS),
+                            "--rate", 20, "--size", 100_000, "--group", 2, "--duration", "1s"], "spammer")
     stream.wait(60)
     check(re.search("rollup backlog: .* first 0 transactions were taken", stream.log.read_text()), stream.tail())
     world.until_members("dsn_backlog_refusals_total", lambda count: count > 0)

@@ -37,7 +37,7 @@ def decisions(cluster, build, has_dsn):
     cluster.run(shutil.which("busybox"), "--install", "-s", tools)
     if has_dsn:
         (tools / "dsn").symlink_to(cluster.tool("dsn"))
-    pack = cluster.tool("dsn"), "pack-kernel", "--committee", cluster.committee, "--application", "own"
+    pack = cluster.tool("dsn"), "kernel", "pack", "--committee", cluster.committee, "--application", "own"
     pack += "--kernel", build / "tests/kernel/kernel_bank.wasm", "--installer", directory, "--output"
     cluster.run(*pack, directory / "plain.wasm")
     cluster.run(*pack, directory / "packed.wasm", "--bridge", CONTRACT)
@@ -132,7 +132,7 @@ def decisions(cluster, build, has_dsn):
 def wrapped_kernels(cluster, directory, expect):
     dsn, guest = cluster.tool("dsn"), cluster.build / GUEST
     cluster.run(dsn, "kernel", "wrap", guest, "--output", directory / "wrapped.wasm")
-    cluster.run(dsn, "pack-kernel", "--committee", cluster.committee, "--kernel", directory / "wrapped.wasm",
+    cluster.run(dsn, "kernel", "pack", "--committee", cluster.committee, "--kernel", directory / "wrapped.wasm",
                 "--installer", directory / "guest", "--output", directory / "guest.wasm")
     expect("is wrapped but has no committee", "wrapped", code=2)
     expect("too large for an origination", "guest", code=2)

@@ -178,7 +178,7 @@ def busy_servers(cluster):
     feeder.start(*feeder.member_flags(), "--peer-url", busy("peer", 429), "--ipfs-gateway",
                  busy("gateway", 429) + "," + serve(lambda *_: (404, [])))
     pages = cluster.directory / "pages"
-    cluster.run(cluster.tool("dsn"), "pack-kernel", "--kernel", cluster.build / "rollup-kernel/kernel.wasm",
+    cluster.run(cluster.tool("dsn"), "kernel", "pack", "--kernel", cluster.build / "rollup-kernel/kernel.wasm",
                 "--committee", cluster.committee, "--installer", pages, "--output", cluster.directory / "large.wasm")
     node = cluster.spawn(cluster.rollup_command(pages / "installer.wasm", cluster.directory / "waiting-rollup", 0,
                                                 "--block-time", "200ms",
@@ -200,8 +200,8 @@ def busy_servers(cluster):
 
 
 def run_rollup(cluster, feeder, last):
-    cluster.run(cluster.tool("dsn"), "pack-kernel", "--kernel", cluster.build / "rollup-kernel/kernel.wasm", "--mode",
-                "reveal", "--committee", cluster.committee, "--output", cluster.directory / "kernel.wasm")
+    cluster.run(cluster.tool("dsn"), "kernel", "pack", "--kernel", cluster.build / "rollup-kernel/kernel.wasm",
+                "--mode", "reveal", "--committee", cluster.committee, "--output", cluster.directory / "kernel.wasm")
     node = RollupNode(cluster, "rollup", feeder).start()
     sequencer = cluster.spawn(
         cluster.sequencer_command(0, serve(node.forward), "--publisher-url", feeder.url,

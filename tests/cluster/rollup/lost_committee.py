@@ -52,7 +52,7 @@ def test(args: argparse.Namespace, directory: pathlib.Path, started: list[Any]) 
     places = [old.get(f"/v1/transactions/{each['id']}")["places"][0] for each in (paid, *dropped)]
     check([bool(place["finalized"]) for place in places] == [True, False, False], f"{places}")
     proof = answer_of(f"{dev.url}/v1/transactions/{paid['id']}/proof")
-    verified = subprocess.run([args.build / "consensus/tools/dsn", "verify-proof", "--committee",
+    verified = subprocess.run([args.build / "cli/dsn", "verify-proof", "--committee",
                                directory / "a b/net/committee.json", "-"],
                               input=proof, capture_output=True, check=False)
     check(verified.returncode == 0, f"{verified}: {json.loads(proof)}")

@@ -80,7 +80,7 @@ def pages_of_before(cluster, items):
     # Another feeder, which no consensus node answers, has it from this one.
     port = cluster.base + 8
     other = cluster.spawn([cluster.build / "sequencer/dsn-feeder", "--committee", cluster.committee, "--rollup-node-url", "",
-                           "--primary-node-url", "http://127.0.0.1:1", "--pages-dir", cluster.directory / "other-pages",
+                           "--export-url", "http://127.0.0.1:1", "--pages-dir", cluster.directory / "other-pages",
                            "--data-dir", cluster.directory / "other-feeder", "--rpc-port", port, "--peer-url",
                            f"http://127.0.0.1:{cluster.feeder_port}"], "other-feeder")
     until(lambda: "pages on port" in other.log.read_text(), 30, "the other feeder is there")

@@ -15,7 +15,7 @@ def test(args, directory, clusters):
     clusters.append(cluster := LivingCluster(directory, args.build, count=4))
     cluster.make_committee()
     rollup, url, kernel = Rollup(cluster), f"http://127.0.0.1:{cluster.rollup_port}", directory / "kernel.wasm"
-    cluster.run(cluster.tool("dsn"), "pack-kernel", "--committee", cluster.committee, "--output", kernel,
+    cluster.run(cluster.tool("dsn"), "kernel", "pack", "--committee", cluster.committee, "--output", kernel,
                 "--application", "own", "--kernel", cluster.build / "tests/kernel/kernel_token_library.wasm")
     cluster.spawn(cluster.rollup_command(kernel, directory / "rollup", cluster.rollup_port, "--block-time", "200ms"),
                   "rollup")

@@ -62,7 +62,7 @@ class World:
 
         kernel = cluster.directory / "kernel.wasm"
         cluster.make_committee()
-        cluster.run(cluster.tool("dsn"), "pack-kernel", "--committee", cluster.committee, "--output", kernel,
+        cluster.run(cluster.tool("dsn"), "kernel", "pack", "--committee", cluster.committee, "--output", kernel,
                     "--kernel", cluster.build / "rollup-kernel/kernel.wasm")
         cluster.spawn(cluster.rollup_command(kernel, cluster.directory / "rollup", cluster.rollup_port,
                                              "--block-time", "100ms"), "rollup")

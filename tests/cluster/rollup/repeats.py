@@ -28,7 +28,7 @@ class Repeats:
         self.receipts = []
 
     def submit(self, n):
-        done = self.cluster.run(self.cluster.tool("dsn"), "submit", "--endpoint", self.cluster.url(n, TRANSACTIONS),
+        done = self.cluster.run(self.cluster.tool("dsn"), "submit", "--transactions-url", self.cluster.url(n, TRANSACTIONS),
                                 "--text", TEXT)
         self.receipts.append(json.loads(done.stdout))
 
@@ -89,10 +89,10 @@ class Counter(Cluster):
     def start_sequencer(self):
         kernel = self.directory / "kernel.wasm"
         self.sequencer_port = self.port(self.count + 1, 0)
-        self.run(self.tool("dsn"), "pack-kernel", "--kernel", self.build / "rollup-kernel/kernel.wasm", "--committee",
+        self.run(self.tool("dsn"), "kernel", "pack", "--kernel", self.build / "rollup-kernel/kernel.wasm", "--committee",
                  self.committee, "--application", "counter", "--output", kernel)
         self.spawn([self.build / "sequencer/dsn-sequencer", "--committee", self.committee, "--kernel", kernel,
-                    "--primary-node-url", self.url(2, EXPORT), "--worker-node-url", self.url(2, TRANSACTIONS),
+                    "--export-url", self.url(2, EXPORT), "--transactions-url", self.url(2, TRANSACTIONS),
                     "--mock-rollup", "--block-time", "200ms", "--rpc-addr", "127.0.0.1", "--rpc-port",
                     self.sequencer_port], "sequencer")
 

@@ -48,7 +48,7 @@ def sequencer_is_killed(cluster, rollup):
             until(lambda: posted() > before, 60, "another segment is posted")
         elif number == 2:
             # It takes four levels. The content is random because equal pages are posted once.
-            cluster.run_until(lambda done: done.returncode == 0, cluster.tool("dsn"), "submit", "--endpoint",
+            cluster.run_until(lambda done: done.returncode == 0, cluster.tool("dsn"), "submit", "--transactions-url",
                               cluster.url(cluster.count, TRANSACTIONS), "--text", os.urandom(60000).hex())
             until(lambda: (s := rollup.status()) and s["accepted_index"] > s["applied_index"], 60,
                   "something is accepted and not applied")

@@ -33,7 +33,7 @@ class World(Rollup):
         built = cluster.build / "rollup-kernel/kernel.wasm"
         self.kernel.write_bytes(built.read_bytes().replace(OLD_PATH.encode(), NEW_PATH.encode()))
         self.url, self.feeder = (f"http://127.0.0.1:{cluster.rollup_port + more}" for more in (0, 2))
-        cluster.run(cluster.tool("dsn"), "pack-kernel", "--committee", cluster.committee, "--notice", 3, *FLAGS["dal"], "--output",
+        cluster.run(cluster.tool("dsn"), "kernel", "pack", "--committee", cluster.committee, "--notice", 3, *FLAGS["dal"], "--output",
                     home / "kernel.wasm", "--kernel", built)
         cluster.spawn(cluster.rollup_command(home / "kernel.wasm", home / "rollup", cluster.rollup_port, *BLOCKS,
                                              "--preimages", home / "pages",

@@ -76,7 +76,7 @@ class World:
                         "--output", self.folder / "proposal").stdout.split()[-1]
 
     def pack(self, name, *flags, kernel=None):
-        self.dsn("pack-kernel", "--kernel", kernel or self.built, "--committee", self.cluster.committee,
+        self.dsn("kernel", "pack", "--kernel", kernel or self.built, "--committee", self.cluster.committee,
                  "--application", "own", "--output", self.folder / name, *flags)
         return self.folder / name
 

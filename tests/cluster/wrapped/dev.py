@@ -50,7 +50,7 @@ def last_message(dev: Dev) -> bytes:
 def long_lists(build: pathlib.Path, dev: Dev) -> None:
     """An argument has no zero byte, so each message has 0x0101 bytes."""
     def to_member(text: bytes) -> subprocess.CompletedProcess[bytes]:
-        return subprocess.run([build / "consensus/tools/dsn", "submit", "--text", text, "--endpoint",
+        return subprocess.run([build / "cli/dsn", "submit", "--text", text, "--transactions-url",
                                f"http://127.0.0.1:{dev.base + 12}"], capture_output=True, check=False,
                               env=os.environ | {"DSN_LEVEL": "committed"})
 

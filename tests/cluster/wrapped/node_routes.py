@@ -188,7 +188,7 @@ def access(cluster: Cluster, observer: Observer, client: Client, rollup: Wrapped
     tokens.touch(0o600)
     tokens.write_text(f"reader {'r' * 16} read\nwriter {'w' * 16} submit\n")
     observer.process.kill()
-    observer.start("--token-file", tokens, "--limit-address-tps", 1)
+    observer.start("--accepted-tokens", tokens, "--limit-address-tps", 1)
     check_error(send(client.url + durable("value", "/n")), 401, "")
     check_error(send(client.url + INJECTION, ["00"], {"Authorization": "Bearer " + "r" * 16}), 403, "")
     reply = send(client.url + INJECTION, headers={"Origin": "http://localhost:5173"}, method="OPTIONS")

@@ -34,7 +34,7 @@ def restart_l1(rollup: WrappedRollup, block_time: str) -> None:
 
 
 def to_member(cluster: Cluster, n: int, text: str) -> list[object]:
-    return [cluster.tool("dsn"), "submit", "--endpoint", cluster.url(n, TRANSACTIONS), "--level", "committed",
+    return [cluster.tool("dsn"), "submit", "--transactions-url", cluster.url(n, TRANSACTIONS), "--level", "committed",
             "--text", text]
 
 

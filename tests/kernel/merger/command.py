@@ -75,7 +75,7 @@ def output_is_reproducible():
 
 def packing_needs_no_flag():
     dsn("committee", "new", "--nodes", "4", "--dir", "net")
-    pack = "pack-kernel", "--kernel", "wrapped.wasm", "--committee", "net/committee.json", "-o", "packed.wasm"
+    pack = "kernel", "pack", "--kernel", "wrapped.wasm", "--committee", "net/committee.json", "-o", "packed.wasm"
     for flags in (("--application", "log"), ("--application", "counter"), ("--parameters", "00"),
                   ("--bridge", "KT1BEqzn5Wx8uJrZNvuS9DVHmLvG9td3fDLi")):
         has(dsn(*pack, *flags, code=2), f"{flags[0]}: not for a wrapped kernel")
@@ -100,7 +100,7 @@ def earlier_wrappers_get_a_warning():
     wrapped = (home / "wrapped.wasm").read_bytes()
     for version in 1, 2, 3:
         (home / "old.wasm").write_bytes(wrapped.replace(b"dsn.wrapped\3", b"dsn.wrapped%c" % version, 1))
-        packed = dsn("pack-kernel", "--kernel", "old.wasm", "--committee", "net/committee.json", "-o", "packed.wasm")
+        packed = dsn("kernel", "pack", "--kernel", "old.wasm", "--committee", "net/committee.json", "-o", "packed.wasm")
         for said in packed, dsn("kernel", "info", "packed.wasm"):
             assert ("can lose equal deposits" in said) == (version == 1), said
             assert ("users can corrupt the guest's state" in said) == (version < 3), said
@@ -120,7 +120,7 @@ def a_kernel_that_does_not_load_is_named():
     (home / "long.wasm").write_bytes(plain.replace(bytes.fromhex("0503010001"), bytes.fromhex("05080100818080808000")))
     has(dsn("kernel", "wrap", "long.wasm", "-o", "never.wasm", "--leave", code=2), "more than five bytes")
     assert not (home / "never.wasm").exists()
-    for words in (("pack-kernel", "--committee", "net/committee.json", "-o", "packed.wasm"),
+    for words in (("kernel", "pack", "--committee", "net/committee.json", "-o", "packed.wasm"),
                   ("upgrade", "propose", "--rollup", "sr1RYurGZtN8KNSpkMcCt9CgWeUaNkzsAfXf", "--until", "9",
                    "-o", "up.json")):
         has(dsn(*words, "--kernel", "long.wasm"), "warning: long.wasm does not load", "more than five bytes")

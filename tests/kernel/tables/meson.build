@@ -26,7 +26,7 @@ kernel_tables = custom_target('kernel_tables.wasm',
   env: {'APPLICATION': meson.current_source_dir() / 'application.c'},
   command: [build_kernel, '@OUTPUT@', libsodium_directory, '-DTABLES_SMALL_CACHE', '-DWORK_RUN_MAX=100000000u'])
 kernel_tables_library = custom_target('kernel_tables.so', output: 'kernel_tables.so', input: kernel_tables, build_by_default: true,
-  command: [dsn_tool, 'kernel-compile', '--output', '@OUTPUT@', '@INPUT@'])
+  command: [dsn_tool, 'kernel', 'compile', '--output', '@OUTPUT@', '@INPUT@'])
 test_tables_kernel = executable('test_tables_kernel', 'test_kernel.c', 'model.c', '../calls_rig.c', '../bridge_model.c',
   dependencies: [kernel_rig_dep, sequencer_dep],
   c_args: ['-DKERNEL_CALLS="' + kernel_tables.full_path() + '"', '-DKERNEL_CALLS_LIBRARY="' + kernel_tables_library.full_path() + '"',

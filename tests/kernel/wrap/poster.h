@@ -28,7 +28,7 @@ void poster_open(struct poster *ret_poster,
                  uint32_t preblocks);
 void poster_close(struct poster *poster);
 
-/* Appends the section that `dsn pack-kernel` would. */
+/* Appends the section that `dsn kernel pack` would. */
 void poster_pack(const struct poster *poster, struct blob *wasm);
 
 /* A transaction of the next pre-block. It begins a batch if the last one is full. */

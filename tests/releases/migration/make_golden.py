@@ -22,7 +22,7 @@ from tests.lib.harness import TRANSACTIONS, check, main, read_saved, until
 
 
 def submit(network, n, text, level="committed"):
-    network.dsn("submit", "--endpoint", network.url(n, TRANSACTIONS), "--text", text, "--level", level)
+    network.dsn("submit", "--transactions-url", network.url(n, TRANSACTIONS), "--text", text, "--level", level)
     return text
 
 

@@ -61,7 +61,7 @@ def followers(network, items):
     observer = Observer(network, "observer", network.base)
     network.start_sequencer("--mock-rollup", "--block-time", "50ms", "--committee", network.committee,
                             "--data-dir", network.directory / "sequencer",
-                            "--primary-node-url", network.url(4, EXPORT), "--worker-node-url",
+                            "--export-url", network.url(4, EXPORT), "--transactions-url",
                             network.url(4, TRANSACTIONS))
     until(lambda: observer.last() >= len(items), 30, observer.process.tail)
     proof = network.directory / "proof"

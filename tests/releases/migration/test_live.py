@@ -23,13 +23,13 @@ def start_rollup(network):
         "--committee", network.committee, "--kernel", network.directory / "packed.wasm", "--data-dir",
                                                 network.directory / "sequencer",
         "--rollup-node-url", f"http://127.0.0.1:{network.rollup_port}",
-        "--primary-node-url", network.url(1, EXPORT), "--worker-node-url", network.url(1, TRANSACTIONS))
+        "--export-url", network.url(1, EXPORT), "--transactions-url", network.url(1, TRANSACTIONS))
 
 
 def run_old(network, today):
     """Node 3 prunes. Returns what node 1 served, and the promises."""
     network.make_committee()
-    network.dsn("pack-kernel", "--kernel", network.build / release.KERNEL, "--committee", network.committee,
+    network.dsn("kernel", "pack", "--kernel", network.build / release.KERNEL, "--committee", network.committee,
                 "--output", network.directory / "packed.wasm")
     for n in MEMBERS:
         network.start(n, "--init", *(["--retain", 10] if n == 3 else []))

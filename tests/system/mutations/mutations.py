@@ -53,7 +53,7 @@ def build_kernel(build: Path, folder: Path, fault: Fault) -> None:
     subprocess.run([tree / "scripts/build_kernel.sh", folder / "kernel.wasm", build / "rollup-kernel/libsodium", "-w"],
                    env=os.environ | {"APPLICATION": str(tree / "examples/payments/application.c")}, check=True,
                    stdout=subprocess.DEVNULL)
-    subprocess.run([build / "consensus/tools/dsn", "kernel-compile", "--output", folder / "kernel.code",
+    subprocess.run([build / "cli/dsn", "kernel", "compile", "--output", folder / "kernel.code",
                     folder / "kernel.wasm"], check=True, stdout=subprocess.DEVNULL)
 
 

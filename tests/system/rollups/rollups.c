@@ -46,7 +46,7 @@ static const char *feeder_command(const struct server *server)
         members = text("%s,http://%s:%u", members, sim_host_address(member_at(i)->host),
                        member_at(i)->port_base + PORT_EXPORT);
     operator_copy_committee(server->host, KEYS_DIRECTORY);
-    return text("dsn-feeder --rpc-addr 0.0.0.0 --committee %s --namespace %u --primary-node-url %s "
+    return text("dsn-feeder --rpc-addr 0.0.0.0 --committee %s --namespace %u --export-url %s "
                 "--pages-dir %s --data-dir /var/lib/feeder --keep 20s",
                 COMMITTEE, server->rollup->ns, members + 1, PAGES_DIRECTORY);
 }
@@ -98,7 +98,7 @@ static void pack_kernel(const struct payments *rollup)
     sim_disk_write(rollup->l1.host, KEYS_DIRECTORY "/kernel.wasm", sim_kernel_wasm());
     (void)command_insist(
         rollup->l1.host,
-        text("dsn pack-kernel --committee %s --namespace %u --kernel %s/kernel.wasm --output "
+        text("dsn kernel pack --committee %s --namespace %u --kernel %s/kernel.wasm --output "
              "%s/packed.wasm --application own --mode %s",
              COMMITTEE, rollup->ns, KEYS_DIRECTORY, KEYS_DIRECTORY, mode));
 }

@@ -14,7 +14,7 @@
 #define FEEDER_PORT    8090u
 #define SEQUENCER_PORT 8080u
 
-/* On a sequencer's host. The second is the default of --primary-node-url, so streams fail over to it. */
+/* On a sequencer's host. The second is the default of --export-url, so streams fail over to it. */
 #define OWN_LIAR_ADDRESS    "127.0.0.1:64111"
 #define OTHER_LIAR_ADDRESS  "127.0.0.1:64011"
 

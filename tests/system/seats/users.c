@@ -240,7 +240,7 @@ void users_name_seat(const struct step *step)
         text("http://%s:%u", host, seat->port_base + PORT_TRANSACTIONS);
     library_options.preblock_urls = text("http://%s:%u", host, seat->port_base + PORT_EXPORT);
     rollup_settings.member_flags =
-        text(" --transactions-url %s --primary-node-url %s", library_options.transaction_urls,
+        text(" --transactions-url %s --export-url %s", library_options.transaction_urls,
              library_options.preblock_urls);
     for (uint32_t i = 0; i < rollup_settings.sequencers; i++)
         server_stop(&rollups[0].sequencers[i], SIGTERM, 0);

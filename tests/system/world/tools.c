@@ -19,8 +19,8 @@ void tools_inspect(const struct step *step)
 
     for (size_t i = 0; i < sizeof paths / sizeof paths[0]; i++)
         json_decref(http_get_json(address, machine->port_base + PORT_HTTP, paths[i]));
-    (void)command_run(world.host, text("dsn submit --endpoint %s:%u --text hello-%" PRIu64, address,
-                                       machine->port_base + PORT_TRANSACTIONS, sim_now()));
+    (void)command_run(world.host, text("dsn submit --transactions-url %s:%u --text hello-%" PRIu64,
+                                       address, machine->port_base + PORT_TRANSACTIONS, sim_now()));
 }
 
 static void send_in_stream(struct client_stream *stream, bool is_batched, uint64_t number)

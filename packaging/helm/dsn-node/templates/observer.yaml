@@ -57,7 +57,7 @@ spec:
             - --data-dir=/data/archive
             {{- include "dsn.chainFlags" . | indent 12 }}
             {{- include "dsn.flags" (dict
-                  "endpoint" (prepend $observer.snapshot.sources $replicasUrl)
+                  "export-url" (prepend $observer.snapshot.sources $replicasUrl)
                   "keep-bytes" $observer.keepBytes) | indent 12 }}
             {{- include "dsn.extraArgs" $observer.snapshot | indent 12 }}
           env:
@@ -77,10 +77,9 @@ spec:
             - --export-listen={{ ternary "[::]" "0.0.0.0" .Values.ipv6 }}:{{ $exportPort }}
             {{- include "dsn.chainFlags" . | indent 12 }}
             {{- include "dsn.flags" (dict
-                  "http-addr" (include "dsn.anyAddress" .)
-                  "http-port" $observer.port
-                  "primary-node-url" .Values.members.exportUrls
-                  "worker-node-url" .Values.members.transactionUrls
+                  "http-listen" (printf "%s:%d" (ternary "[::]" "0.0.0.0" .Values.ipv6) (int $observer.port))
+                  "export-url" .Values.members.exportUrls
+                  "transactions-url" .Values.members.transactionUrls
                   "sequencer-url" $sequencerUrl
                   "keep-bytes" $observer.keepBytes
                   "trusted-proxy" $observer.trustedProxy

@@ -77,10 +77,9 @@ spec:
             - "--rollup-node-url={{ ternary (printf "http://127.0.0.1:%d" (int $node.port)) $node.url $node.enabled }}"
             {{- include "dsn.chainFlags" . | indent 12 }}
             {{- include "dsn.flags" (dict
-                  "rpc-addr" (include "dsn.anyAddress" .)
-                  "rpc-port" $feeder.port
+                  "http-listen" (printf "%s:%d" (ternary "[::]" "0.0.0.0" .Values.ipv6) (int $feeder.port))
                   "pages-dir" $pages
-                  "primary-node-url" .Values.members.exportUrls
+                  "export-url" .Values.members.exportUrls
                   "peer-url" $feeder.peerUrls
                   "ipfs-gateway" $feeder.ipfsGateways) | indent 12 }}
             {{- include "dsn.extraArgs" $feeder | indent 12 }}

@@ -22,10 +22,9 @@ spec:
             - --data-dir=/data/sequencer
             {{- include "dsn.chainFlags" . | indent 12 }}
             {{- include "dsn.flags" (dict
-                  "rpc-addr" (include "dsn.anyAddress" .)
-                  "rpc-port" $sequencer.port
-                  "primary-node-url" .Values.members.exportUrls
-                  "worker-node-url" .Values.members.transactionUrls
+                  "http-listen" (printf "%s:%d" (ternary "[::]" "0.0.0.0" .Values.ipv6) (int $sequencer.port))
+                  "export-url" .Values.members.exportUrls
+                  "transactions-url" .Values.members.transactionUrls
                   "rollup-node-url" (include "dsn.rollupUrl" . | required "rollupNode.url: the sequencer needs it, or rollupNode.enabled")
                   "publisher-url" $publisherUrl
                   "batching-keys" .Values.rollupNode.batchingKeys
