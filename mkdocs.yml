@@ -100,6 +100,7 @@ nav:
       - docs/reference/dev.md
       - docs/reference/flags.md
       - docs/reference/configuration.md
+      - docs/reference/versions.md
       - CHANGELOG.md
   - SDKs and clients:
       - docs/api/c.md
@@ -128,11 +129,8 @@ nav:
       - docs/spec/wrapper.md
       - docs/spec/posting.md
       - docs/spec/vectors.md
+      - docs/spec/old-formats.md
   - Change DSN:
       - docs/develop/architecture.md
       - docs/develop/testing.md
       - docs/develop/names.md
-  - Earlier releases:
-      - docs/reference/versions.md
-      - docs/operate/first-release.md
-      - docs/spec/old-formats.md
