@@ -84,6 +84,8 @@ nav:
       - docs/operate/sequencer.md
       - docs/operate/state-copy.md
       - docs/operate/observer.md
+      - docs/operate/reveal.md
+      - docs/operate/ipfs.md
   - Keep it running:
       - docs/operate/upgrading.md
       - docs/operate/runbook.md
@@ -92,6 +94,7 @@ nav:
       - docs/reference/http.md
       - docs/reference/grpc.md
       - docs/reference/failover.md
+      - docs/reference/elections.md
       - docs/reference/migration-checks.md
       - docs/reference/wrapping.md
       - docs/reference/local-rollup.md

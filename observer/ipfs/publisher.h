@@ -4,7 +4,7 @@
  *   2. Upload and pin the pages of the next pre-blocks.
  *   3. Save the list of roots and the progress, and only then let the archive delete those pre-blocks.
  *
- * An upload can be repeated, so a crash at any step loses nothing. docs/operate/observer.md#keeping-payload-on-ipfs. */
+ * An upload can be repeated, so a crash at any step loses nothing. docs/operate/ipfs.md. */
 #ifndef OBSERVER_IPFS_PUBLISHER_H
 #define OBSERVER_IPFS_PUBLISHER_H
 

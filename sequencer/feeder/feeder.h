@@ -8,7 +8,7 @@
  *
  * Who asks waits for the answer: a page that is on its way must not look like one that is lost, since some rollup nodes
  * end at the first refusal. Members of the committee run one, too, which keeps the index for everybody
- * (page_index.h); consensus nodes themselves hash and serve nothing here. docs/operate/sequencer.md#mode-reveal. */
+ * (page_index.h); consensus nodes themselves hash and serve nothing here. docs/operate/reveal.md. */
 #ifndef SEQUENCER_FEEDER_FEEDER_H
 #define SEQUENCER_FEEDER_FEEDER_H
 

@@ -23,7 +23,7 @@ class Kubo(Server):
         self.program = cluster.run(ROOT / "scripts/install_kubo.sh").stdout.strip()
         self.environment = {"PATH": os.environ["PATH"], "HOME": str(self.directory), "IPFS_PATH": str(self.directory),
                             "IPFS_TELEMETRY": "off"}
-        page = (ROOT / "docs/operate/observer.md").read_text()
+        page = (ROOT / "docs/operate/ipfs.md").read_text()
         profile = re.search(r"^    ipfs init --profile (\S+)$", page, re.M)[1]
         self.run("init", "--empty-repo", "--profile", profile + ",test,autoconf-off,announce-off")
         path = self.directory / "config"
