@@ -126,8 +126,8 @@ static const struct rule rules[] = {
      "the bridge and bond contracts were not tested with less gas",
      "try a withdrawal on a test network"},
     {TEZOS_BLOCK_TIME, ALWAYS, 6, ANY, TEZOS_WARNING,
-     "notices and the bridge's timeout end too soon in the plain kernel and in kernels of earlier "
-     "releases; other kernels compensate by waiting more levels",
+     "notices and the bridge's timeout end too soon in a kernel that does not measure block times, "
+     "such as the plain kernel; other kernels wait more levels",
      "upgrade an affected kernel; until then raise --notice (dsn settings), which does not "
      "lengthen the bridge's timeout"},
     {TEZOS_OUTBOX_MESSAGES, ALWAYS, 100, ANY, TEZOS_WARNING,
@@ -137,7 +137,7 @@ static const struct rule rules[] = {
      "the clients, and dsn bridge without an L1 node, misjudge when a withdrawal expires",
      "upgrade the clients, and give dsn bridge --l1-node-url"},
     {TEZOS_CHALLENGE_WINDOW, ALWAYS, 0, 201600, TEZOS_WARNING,
-     "a kernel of an earlier release treats withdrawals as expired too early",
+     "a kernel that does not measure block times treats withdrawals as expired too early",
      "upgrade such a kernel; if the window exceeds two weeks, "
      "upgrade DSN and every kernel"},
     {TEZOS_LOOKAHEAD, ALWAYS, 0, 432000, TEZOS_WARNING,

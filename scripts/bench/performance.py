@@ -2,7 +2,6 @@
 """Updates the tables and plots of docs/performance.md: from the sweep that ordering.py has just made, and from the simulator."""
 
 import csv
-import datetime
 import json
 import pathlib
 import shutil
@@ -15,7 +14,7 @@ from scripts.bench.ordering import ROOT
 from scripts.bench.plot import plot
 
 PAGE = ROOT / "docs/performance.md"
-SETUP = """Measured on {date} with {nodes} nodes, transactions of {tx_bytes} bytes and `sync={sync}`, for {duration_s} s a row:
+SETUP = """Measured with {nodes} nodes, transactions of {tx_bytes} bytes and `sync={sync}`, for {duration_s} s a row:
 
     make bench-sweep ARGS="--duration {duration_s} --sweep {rates}"
 """
@@ -57,7 +56,7 @@ def main():
     plot(ROOT / "docs/performance-growth.svg", "Work of one node for a committed megabyte", series, cost[-1]["nodes"], "nodes")
     shutil.copy(ROOT / "build/bench/sweep.svg", ROOT / "docs/performance-sweep.svg")
     rates = ",".join(str(run["offered_tps"]) for run in sweep["runs"][:-1])
-    setup = SETUP.format(rates=rates, date=datetime.date.today(), **sweep["runs"][0])
+    setup = SETUP.format(rates=rates, **sweep["runs"][0])
     machine = textwrap.fill(MACHINE.format_map(sweep["machine"]), 120)
     page = replace_block(PAGE.read_text(encoding="ascii"), "sweep", f"{setup}\n{machine}\n\n{table(SWEEP, sweep['runs'])}")
     PAGE.write_text(replace_block(page, "cost", table(COST | PER_MB, cost)), encoding="ascii")
