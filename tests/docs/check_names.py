@@ -203,11 +203,11 @@ def tests(page: str, least: int) -> None:
 
 
 def sizes() -> None:
-    """A page has about 15 KB of prose at most, and so has each release in the changelog. The runbook is read one alert
-    at a time, and alerts link to it."""
+    """A page has about 15 KB of prose at most, and so has each release in the changelog and the upgrade steps. The
+    runbook is read one alert at a time, and alerts link to it."""
     for page in PAGES:
         text = re.sub(r"```.*?```|\]\([^)]*\)", "", read(page), flags=re.DOTALL)
-        parts = text.split("\n## ") if page.name == "CHANGELOG.md" else [text]
+        parts = text.split("\n## ") if page.name in ("CHANGELOG.md", "upgrading.md") else [text]
         size = max(sum(len(line) for line in part.splitlines() if not line.startswith(("|", "    "))) for part in parts)
         if size > 15_000 and page.name != "runbook.md":
             findings.append(f"{page.relative_to(ROOT)}: {size} bytes of prose; split the page by topic")
