@@ -100,12 +100,6 @@ const struct command commands[] = {
 };
 const size_t commands_count = sizeof commands / sizeof commands[0];
 
-const struct earlier_command commands_earlier[] = {
-    {"pack-kernel", {"kernel", "pack"}},
-    {"kernel-compile", {"kernel", "compile"}},
-};
-const size_t commands_earlier_count = sizeof commands_earlier / sizeof commands_earlier[0];
-
 const char *const commands_bridge_words[] = {"deposit", "force",  "withdrawals", "execute",
                                              "claim",   "resend", "address",     "outcome"};
 const size_t commands_bridge_words_count =
@@ -125,18 +119,11 @@ void commands_join(char ret[COMMANDS_NAME_BYTES_MAX], const char *first, const c
 const struct command *commands_find(int *ret_count, char *const *words, int count)
 {
     const char *first = count > 0 ? words[0] : "", *second = count > 1 ? words[1] : "";
-    int taken = 2;
 
-    for (size_t i = 0; i < commands_earlier_count && taken == 2; i++) {
-        if (strcmp(first, commands_earlier[i].name) != 0) continue;
-        first = commands_earlier[i].words[0];
-        second = commands_earlier[i].words[1];
-        taken = 1;
-    }
     for (const struct command *command = commands; command < commands + commands_count; command++) {
         if (!commands_begins_with(command, first)) continue;
         if (command->words[1] != NULL && strcmp(second, command->words[1]) != 0) continue;
-        *ret_count = command->words[1] == NULL ? 1 : taken;
+        *ret_count = command->words[1] == NULL ? 1 : 2;
         return command;
     }
     return NULL;

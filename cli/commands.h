@@ -16,14 +16,6 @@ struct command {
 extern const struct command commands[];
 extern const size_t commands_count;
 
-/* The name of a command in a release. It keeps working, and only --help-all lists it. */
-struct earlier_command {
-    const char *name;
-    const char *words[2];
-};
-extern const struct earlier_command commands_earlier[];
-extern const size_t commands_earlier_count;
-
 /* dsn bridge is one command, which takes one of these as its first argument. */
 extern const char *const commands_bridge_words[];
 extern const size_t commands_bridge_words_count;

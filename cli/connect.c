@@ -40,8 +40,8 @@ enum status connect_channel(struct client_channel **ret,
 {
     if (client_channel_open(ret, client, url) == OK) return OK;
     return error_line_set(error, ERR_CONFIG,
-                          "%s: %s: expected http://host:port or https://host:port",
-                          names_given("--transactions-url").text, url);
+                          "--transactions-url: %s: expected http://host:port or https://host:port",
+                          url);
 }
 
 bool connect_names_host(const struct config_list *urls, const char *host, bool *ret_tls)

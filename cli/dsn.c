@@ -33,17 +33,10 @@ static void print_usage(FILE *stream, const char *group)
     fprintf(stream, "\n%s COMMAND shows a command's flags and an example.\n", prefix);
 }
 
-static void print_earlier_names(void)
-{
-    printf("\nearlier names, which keep working:\n");
-    for (size_t i = 0; i < commands_earlier_count; i++)
-        printf("  %-18s dsn %s %s\n", commands_earlier[i].name, commands_earlier[i].words[0],
-               commands_earlier[i].words[1]);
-}
-
 static bool asks_for_help(const char *word)
 {
-    return strcmp(word, "--help") == 0 || strcmp(word, "-h") == 0 || strcmp(word, "help") == 0;
+    return strcmp(word, "--help") == 0 || strcmp(word, "--help-all") == 0 ||
+           strcmp(word, "-h") == 0 || strcmp(word, "help") == 0;
 }
 
 /* dsn help [COMMAND] */
@@ -117,11 +110,6 @@ static int run(int argc, char **argv)
     }
     if (strcmp(argv[1], "--version") == 0) {
         version_print("dsn");
-        return 0;
-    }
-    if (strcmp(argv[1], "--help-all") == 0) {
-        print_usage(stdout, NULL);
-        print_earlier_names();
         return 0;
     }
     if (argc > 2 && strcmp(argv[1], "--help-complete") == 0) return complete(argc, argv);

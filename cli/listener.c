@@ -48,7 +48,7 @@ struct settings {
 #define FIELD(member) .offset = offsetof(struct settings, member)
 
 static const struct config_field fields[] = {
-    {"endpoint", CONFIG_LIST, FIELD(endpoint), "http://127.0.0.1:64011", 0, 0, NULL,
+    {"export_url", CONFIG_LIST, FIELD(endpoint), "http://127.0.0.1:64011", 0, 0, NULL,
      "export ports of members or observers; the listener moves to the next when one fails or is "
      "silent for 10 s",
      'e'},
@@ -424,8 +424,7 @@ static int open_stream(struct listener *listener)
         return dsn_failf(program.name, ERR_CONFIG, "--from-id: %s: expected a number or tip",
                          settings->from_id);
     if (count == 0 || count > CLIENT_EXPORT_CHANNELS_MAX)
-        return dsn_failf(program.name, ERR_CONFIG, "%s: expected 1 to 16 of them",
-                         names_given("--export-url").text);
+        return dsn_failf(program.name, ERR_CONFIG, "--export-url: expected 1 to 16 of them");
     struct error_line error;
     const enum status status = connect_client(&listener->client, &CONNECT_FLAGS(settings), &error);
     if (status != OK) return dsn_fail(program.name, &error, status);
@@ -434,8 +433,7 @@ static int open_stream(struct listener *listener)
                                           .urls = &settings->endpoint,
                                           .is_uncertified = !settings->certified};
     if (roster_open(&listener->roster, &roster, &error) != OK)
-        return dsn_failf(program.name, ERR_CONFIG, "%s: %s", names_given("--export-url").text,
-                         error.text);
+        return dsn_failf(program.name, ERR_CONFIG, "--export-url: %s", error.text);
     for (size_t i = 0; i < count; i++)
         log_info("Connecting to %s...", settings->endpoint.items[i]);
     open_follower(listener, listener->tip ? 0 : from);

@@ -48,7 +48,7 @@ enum { LEVEL_PLAIN, LEVEL_ACCEPTED, LEVEL_CERTIFIED, LEVEL_COMMITTED };
 static const char *const levels[] = {"plain", "accepted", "certified", "committed", NULL};
 
 static const struct config_field fields[] = {
-    {"endpoint", CONFIG_LIST, FIELD(endpoint), "http://127.0.0.1:64012", 0, 0, NULL,
+    {"transactions_url", CONFIG_LIST, FIELD(endpoint), "http://127.0.0.1:64012", 0, 0, NULL,
      "transaction ports of members; connections use them in turn", 'e'},
     {"sleep", CONFIG_U64, FIELD(sleep), "1000", 0, 0, NULL,
      "milliseconds between two transactions, when no --rate is given", 's'},
@@ -432,8 +432,7 @@ int main(int argc, char **argv)
         code = dsn_failf(program.name, ERR_CONFIG,
                          "--size: expected at least 16 bytes, for the time stamp");
     else if (settings.endpoint.count == 0)
-        code = dsn_failf(program.name, ERR_CONFIG, "%s: expected at least one",
-                         names_given("--transactions-url").text);
+        code = dsn_failf(program.name, ERR_CONFIG, "--transactions-url: expected at least one");
     else
         code = run(&settings);
     config_free(&settings, &program);

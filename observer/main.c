@@ -15,8 +15,8 @@
 struct settings {
     char *committee;
     uint32_t namespace;
-    struct config_list primary_node_url;
-    struct config_list worker_node_url;
+    struct config_list export_url;
+    struct config_list transactions_url;
     char *sequencer_url;
     bool require_sequencer;
     char *public_rollup_node_url;
@@ -30,8 +30,7 @@ struct settings {
     bool grpc_proxy;
     uint32_t readers;
     bool replica;
-    char *http_addr;
-    uint32_t http_port;
+    struct address http_listen;
     bool allow_any_host;
     struct service_access_flags access;
     bool trust_retired_keys;
@@ -47,11 +46,11 @@ struct settings {
 static const struct config_field fields[] = {
     COMMITTEE_FIELD(struct settings, committee),
     NAMESPACE_FIELD(struct settings),
-    {"primary_node_url", CONFIG_LIST, FIELD(primary_node_url), "", 0, 0, NULL,
+    {"export_url", CONFIG_LIST, FIELD(export_url), "", 0, 0, NULL,
      "export ports of members or other observers, in failover order; default: those in the "
      "committee file",
      0},
-    {"worker_node_url", CONFIG_LIST, FIELD(worker_node_url), "", 0, 0, NULL,
+    {"transactions_url", CONFIG_LIST, FIELD(transactions_url), "", 0, 0, NULL,
      "transaction ports of members; default: those in the committee file", 0},
     {"sequencer_url", CONFIG_STRING, FIELD(sequencer_url), "", 0, 0, NULL,
      "sequencer that checks submissions and serves the rollup's state; empty: none", 0},
@@ -93,10 +92,12 @@ static const struct config_field fields[] = {
      "run as one of several observers behind a load balancer: be ready only when caught up, and "
      "never answer from older data than a client has seen",
      0},
-    {"http_addr", CONFIG_STRING, FIELD(http_addr), "127.0.0.1", 0, 0, NULL,
-     "address that the explorer and the HTTP API listen on", 0},
-    {"http_port", CONFIG_U32, FIELD(http_port), "64000", 0, 65535, NULL,
-     "HTTP port; 0 picks a free one and prints it", 0},
+    HTTP_LISTEN_FIELD(struct settings,
+                      http_listen,
+                      "127.0.0.1:64000",
+                      "address that the explorer and the HTTP API listen on"),
+    HTTP_HOST_FIELD(http_addr, struct settings, http_listen),
+    HTTP_PORT_FIELD(http_port, struct settings, http_listen),
     {"allow_any_host", CONFIG_BOOL, FIELD(allow_any_host), "false", 0, 0, NULL, HTTP_ANY_HOST_HELP,
      0},
     {"tls_certificate", CONFIG_STRING, FIELD(access.tls_certificate), "", 0, 0, NULL,
@@ -105,11 +106,11 @@ static const struct config_field fields[] = {
     ACCEPTED_TOKENS_FIELD(struct settings, access.token_file),
     {"limit_address_tps", CONFIG_U64, FIELD(access.limit_address_tps), "0", 0, RATE_MAX, NULL,
      "transactions per second of one client address; 0: no limit", 0},
-    {"trusted_proxy", CONFIG_LIST, FIELD(access.trusted_proxy), "", CONFIG_WAS_STRING, 0, NULL,
-     "IP addresses or subnets of reverse proxies for the HTTP port; for their requests, rate "
-     "limits apply to the last address in X-Forwarded-For that is not in this list, or with just "
-     "one subnet to the last address; empty: none",
+    {"trusted_proxy", CONFIG_LIST, FIELD(access.trusted_proxy), "", 0, 0, NULL,
+     "IP addresses or subnets of reverse proxies for the HTTP port, whose "
+     "X-Forwarded-For names the client; a single address is also skipped in that header",
      0},
+    SKIP_PROXY_FIELD(struct settings, access.skip_proxy),
     TLS_CA_FIELD(struct settings, tls_ca),
     {"members_tls", CONFIG_BOOL, FIELD(members_tls), "false", 0, 0, NULL,
      "use TLS for the addresses in the committee file; implied by https in --export-url or "
@@ -153,8 +154,8 @@ static enum status open_members(struct program *program, struct error_line *erro
 {
     const struct settings *settings = &program->settings;
     const struct members_options options = {
-        .primaries = &settings->primary_node_url,
-        .workers = &settings->worker_node_url,
+        .primaries = &settings->export_url,
+        .workers = &settings->transactions_url,
         .trusts_retired = settings->trust_retired_keys,
         .network = &program->network,
         .skips_handovers = true,
@@ -178,9 +179,8 @@ static enum status open_access(struct program *program,
     status = client_access_load(&program->sequencer_access, sequencer_tls, settings->tls_ca,
                                 "--sequencer-token-file", settings->sequencer_token_file, error);
     if (status != OK) return status;
-    program->members_tls = settings->members_tls ||
-                           client_access_any_tls(&settings->primary_node_url) ||
-                           client_access_any_tls(&settings->worker_node_url);
+    program->members_tls = settings->members_tls || client_access_any_tls(&settings->export_url) ||
+                           client_access_any_tls(&settings->transactions_url);
     return client_access_load(&program->client_access, program->members_tls, settings->tls_ca,
                               "--node-token-file", settings->node_token_file, error);
 }
@@ -270,13 +270,11 @@ static enum status open_program(void *context, struct event_base *base, struct e
 {
     struct program *program = context;
     const struct settings *settings = &program->settings;
-    struct address address;
+    const struct address address = settings->http_listen;
     bool tls = false;
 
     program->base = base;
-    enum status status = service_read_address(&address, names_given("--http-listen").text,
-                                              settings->http_addr, settings->http_port, error);
-    if (status == OK) status = check_rollup_flags(settings, error);
+    enum status status = check_rollup_flags(settings, error);
     if (status != OK) return status;
     const bool has_sequencer = settings->sequencer_url[0] != '\0';
     status =

@@ -104,8 +104,8 @@ static enum status open_consensus(struct program *program, struct error_line *er
 {
     const struct settings *settings = &program->settings;
     const struct members_options options = {
-        .primaries = &settings->primary_node_url,
-        .workers = &settings->worker_node_url,
+        .primaries = &settings->export_url,
+        .workers = &settings->transactions_url,
         .own = &settings->own_node_url,
         .trusts_retired = settings->trust_retired_keys,
         .network = &program->network,
@@ -214,8 +214,8 @@ static enum status open_l1(struct program *program,
 
 static bool uses_tls(const struct settings *settings)
 {
-    return client_access_any_tls(&settings->primary_node_url) ||
-           client_access_any_tls(&settings->worker_node_url) ||
+    return client_access_any_tls(&settings->export_url) ||
+           client_access_any_tls(&settings->transactions_url) ||
            client_access_any_tls(&settings->own_node_url) ||
            strncmp(settings->rollup_node_url, "https://", 8) == 0 ||
            strncmp(settings->batcher_url, "https://", 8) == 0 ||
@@ -273,7 +273,7 @@ static enum status open_program(void *context, struct event_base *base, struct e
         .publisher_path = "",
         .outcome_bytes_max = settings->outcome_bytes,
     };
-    struct address address;
+    const struct address address = settings->http_listen;
 
     if (settings->sequencers > 1 && settings->node_id > settings->sequencers)
         return error_line_set(error, ERR_CONFIG, "--node-id: %u, but --sequencers is %u",
@@ -282,9 +282,7 @@ static enum status open_program(void *context, struct event_base *base, struct e
     program->base = base;
     mocks_begin(program->mocks, (struct mocks_run){base, program->directory, program->kernel_cache,
                                                    &program->network});
-    enum status status = service_read_address(&address, names_given("--http-listen").text,
-                                              settings->rpc_addr, settings->rpc_port, error);
-    if (status == OK) status = open_access(program, &address, error);
+    enum status status = open_access(program, &address, error);
     if (status == OK) status = open_wakeups(&options.wakeups, settings, error);
     if (status == OK) status = open_directory(program, error);
     if (status == OK && is_set(settings->preimages))
@@ -299,8 +297,7 @@ static enum status open_program(void *context, struct event_base *base, struct e
     options.balance = program->balance;
     options.preimages = program->preimages;
     program->sequencer = sequencer_open(program->base, &options);
-    const struct http_api_options api = {settings->allow_any_host, settings->legacy_replies,
-                                         settings->max_subkeys};
+    const struct http_api_options api = {settings->allow_any_host, settings->max_subkeys};
     status = http_api_open(&program->api, program->base, &address, program->sequencer,
                            &program->access, api, error);
     return status == OK ? OK : ERR_IO;

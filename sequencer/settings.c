@@ -18,11 +18,11 @@ static const struct config_field fields[] = {
      "node and only the publisher's key; dsn-rollup imitates one at /publisher/N. In mode reveal, "
      "the dsn-feeder beside the rollup node. The URL may have a path; default: --batcher-url",
      0},
-    {"primary_node_url", CONFIG_LIST, FIELD(primary_node_url), MEMBERS_DEFAULT_PRIMARY, 0, 0, NULL,
+    {"export_url", CONFIG_LIST, FIELD(export_url), MEMBERS_DEFAULT_PRIMARY, 0, 0, NULL,
      "export ports of members, in failover order; if you keep the default, the sequencer also uses "
      "those in --committee",
      0},
-    {"worker_node_url", CONFIG_LIST, FIELD(worker_node_url), MEMBERS_DEFAULT_WORKER, 0, 0, NULL,
+    {"transactions_url", CONFIG_LIST, FIELD(transactions_url), MEMBERS_DEFAULT_WORKER, 0, 0, NULL,
      "transaction ports of members, in failover order; if you keep the default, the sequencer also "
      "uses those in --committee",
      0},
@@ -30,10 +30,12 @@ static const struct config_field fields[] = {
      "export ports of up to 4 members that you run; the sequencer executes their pre-blocks before "
      "they are certified, and sends transactions to the nearest member that is ready; empty: none",
      0},
-    {"rpc_addr", CONFIG_STRING, FIELD(rpc_addr), "127.0.0.1", 0, 0, NULL,
-     "address that the HTTP API listens on", 0},
-    {"rpc_port", CONFIG_U32, FIELD(rpc_port), "8080", 0, 65535, NULL,
-     "HTTP port; 0 picks a free one and prints it", 0},
+    HTTP_LISTEN_FIELD(struct settings,
+                      http_listen,
+                      "127.0.0.1:8080",
+                      "address that the HTTP API listens on"),
+    HTTP_HOST_FIELD(rpc_addr, struct settings, http_listen),
+    HTTP_PORT_FIELD(rpc_port, struct settings, http_listen),
     {"node_id", CONFIG_U32, FIELD(node_id), "1", 1, 1000, NULL,
      "this sequencer's number, from 1 to --sequencers", 0},
     {"sequencers", CONFIG_U32, FIELD(sequencers), "1", 1, 1000, NULL,
@@ -100,10 +102,6 @@ static const struct config_field fields[] = {
      "if --mock-rollup wraps --kernel: instructions that a run of the guest may use for each "
      "transaction",
      0},
-    {"mock_isolate", CONFIG_BOOL, FIELD(wrapping.isolate), "false", 0, 0, NULL,
-     "if --mock-rollup wraps --kernel: give the guest only one transaction or direct message in "
-     "each level",
-     0},
     {"data_dir", CONFIG_STRING, FIELD(data_dir), "", 0, 0, NULL,
      "directory of the optimistic state, outcomes, compiled kernels, and the data of "
      "--mock-consensus and --mock-rollup; default: nothing is kept",
@@ -121,10 +119,6 @@ static const struct config_field fields[] = {
      "most names that a client may request in one page of /state/subkeys; each 10000 names delay "
      "all other requests by about 20 ms",
      0},
-    {"legacy_replies", CONFIG_BOOL, FIELD(legacy_replies), "false", 0, 0, NULL,
-     "reply as release 74df9e1: a newline after plain values, and code bad_request for a body that "
-     "is not JSON",
-     0},
     {"allow_any_host", CONFIG_BOOL, FIELD(allow_any_host), "false", 0, 0, NULL, HTTP_ANY_HOST_HELP,
      0},
     ACCEPTED_TOKENS_FIELD(struct settings, access.token_file),
@@ -132,11 +126,11 @@ static const struct config_field fields[] = {
      "POST requests per second of one client address; 0: no limit", 0},
     {"limit_address_bytes", CONFIG_SIZE, FIELD(access.limit_address_bytes), "0", 0, RATE_MAX, NULL,
      "bytes of POST requests per second of one client address; 0: no limit", 0},
-    {"trusted_proxy", CONFIG_LIST, FIELD(access.trusted_proxy), "", CONFIG_WAS_STRING, 0, NULL,
-     "IP addresses or subnets of observers and reverse proxies; for their requests, rate limits "
-     "apply to the last address in X-Forwarded-For that is not in this list, or with just one "
-     "subnet to the last address; empty: none",
+    {"trusted_proxy", CONFIG_LIST, FIELD(access.trusted_proxy), "", 0, 0, NULL,
+     "IP addresses or subnets of observers and reverse proxies, whose "
+     "X-Forwarded-For names the client; a single address is also skipped in that header",
      0},
+    SKIP_PROXY_FIELD(struct settings, access.skip_proxy),
     TLS_CA_FIELD(struct settings, tls_ca),
     NODE_TOKEN_FIELD(struct settings, node_token_file),
     {"wakeup_interval", CONFIG_DURATION, FIELD(wakeup_interval), "500ms", 0, 3600000000, NULL,

@@ -13,11 +13,10 @@ struct settings {
     char *rollup_node_url;
     char *batcher_url;
     char *publisher_url;
-    struct config_list primary_node_url;
-    struct config_list worker_node_url;
+    struct config_list export_url;
+    struct config_list transactions_url;
     struct config_list own_node_url;
-    char *rpc_addr;
-    uint32_t rpc_port;
+    struct address http_listen;
     uint32_t node_id;
     uint32_t sequencers;
     uint32_t batching_keys;
@@ -44,7 +43,6 @@ struct settings {
     uint64_t block_time;
     struct service_access_flags access;
     bool allow_any_host;
-    bool legacy_replies;
     uint32_t max_subkeys;
     bool trust_retired_keys;
     char *tls_ca;

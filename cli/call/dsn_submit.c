@@ -36,7 +36,7 @@ struct submit_settings {
 static const char *const levels[] = {"default", "accepted", "certified", "committed", NULL};
 
 static const struct config_field fields[] = {
-    {"endpoint", CONFIG_STRING, offsetof(struct submit_settings, endpoint),
+    {"transactions_url", CONFIG_STRING, offsetof(struct submit_settings, endpoint),
      "http://127.0.0.1:64012", 0, 0, NULL, "transaction port of a node", 'e'},
     {"text", CONFIG_STRING, offsetof(struct submit_settings, text), NULL, 0, 0, NULL,
      "the transaction's bytes", 't'},

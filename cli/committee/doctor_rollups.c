@@ -45,7 +45,8 @@ static void check_rollup(struct doctor *doctor,
                          namespace_t ns,
                          const struct address *node,
                          struct bytes prefix,
-                         bool or_no_prefix)
+                         bool or_no_prefix,
+                         bool lacks_bridge)
 {
     const struct rollup_case rollup = {
         .first = &doctor->network.first.committee,
@@ -53,7 +54,7 @@ static void check_rollup(struct doctor *doctor,
         .node = *node,
         .prefix = prefix,
         .or_no_prefix = or_no_prefix,
-        .lacks_bridge = ns == 0 && doctor->settings.bridge_node_url[0] == '\0',
+        .lacks_bridge = lacks_bridge,
         .is_for_sale = sale_of_network(&doctor->network, ns).verdict == SALE_OPEN,
         .status = doctor->self < AUTHORITIES_MAX ? doctor->answers[doctor->self].json : NULL,
         .timeout_us = doctor->settings.timeout,
@@ -72,8 +73,10 @@ static void check_rollup(struct doctor *doctor,
         report(doctor, "tezos", &constants.items[i]);
 }
 
-/* Three flags name the rollup nodes of namespace 0. Each different URL is asked once. */
-static void check_first_namespace(struct doctor *doctor, struct protocol_case *protocol)
+/* Three flags and `entry` of --namespace-rollups name the rollup nodes of namespace 0. Each different URL is asked once. */
+static void check_first_namespace(struct doctor *doctor,
+                                  struct protocol_case *protocol,
+                                  const struct address *entry)
 {
     const struct doctor_settings *settings = &doctor->settings;
     const char *log = settings->bridge_log, *slash = strrchr(log, '/');
@@ -82,8 +85,10 @@ static void check_first_namespace(struct doctor *doctor, struct protocol_case *p
     struct bytes prefix = {(const uint8_t *)log, slash == NULL ? 0 : (size_t)(slash - log)};
     struct address node = {.port = 0};
     struct error_line error;
-    bool tls, is_named = false;
+    const bool lacks_bridge = settings->bridge_node_url[0] == '\0' && entry->port == 0;
+    bool tls, is_named = entry->port != 0;
 
+    if (is_named) check_rollup(doctor, protocol, 0, entry, prefix, false, false);
     memcpy(urls + 2, settings->retain_for.items, settings->retain_for.count * sizeof urls[0]);
     for (size_t i = 0; i < 2 + settings->retain_for.count; i++) {
         size_t first = 0;
@@ -92,13 +97,12 @@ static void check_first_namespace(struct doctor *doctor, struct protocol_case *p
             first++;
         if (first < i || urls[i][0] == '\0') continue;
         is_named = true;
-        if (address_read_flag(&node, &tls, flags[u64_min(i, 2)], urls[i], &error) == OK)
-            check_rollup(doctor, protocol, 0, &node, prefix,
-                         i >= 2); /* retention also tries the root */
-        else
+        if (address_read_flag(&node, &tls, flags[u64_min(i, 2)], urls[i], &error) != OK)
             wrong(doctor, "rollup", "correct the setting", "%s", error.text);
+        else if (!address_is_same(&node, entry)) /* retention also tries the root */
+            check_rollup(doctor, protocol, 0, &node, prefix, i >= 2, lacks_bridge);
     }
-    if (!is_named) check_rollup(doctor, protocol, 0, &node, prefix, false);
+    if (!is_named) check_rollup(doctor, protocol, 0, &node, prefix, false, true);
 }
 
 void doctor_check_rollups(struct doctor *doctor)
@@ -111,15 +115,15 @@ void doctor_check_rollups(struct doctor *doctor)
                                      .context = doctor};
     struct error_line error;
 
-    check_first_namespace(doctor, &protocol);
     if (config_read_rollup_nodes(nodes, &doctor->settings.namespace_rollups, &error) != OK) {
         wrong(doctor, "rollup", "correct the setting", "%s", error.text);
         return;
     }
+    check_first_namespace(doctor, &protocol, &nodes[0]);
     for (namespace_t ns = 1; ns < NAMESPACES_MAX; ns++) {
         if (ns <= doctor->network.newest.last_namespace)
             check_rollup(doctor, &protocol, ns, &nodes[ns], (struct bytes){(const uint8_t *)"", 0},
-                         false);
+                         false, false);
         else if (nodes[ns].port != 0)
             wrong(doctor, "rollup", "a quorum adds it with dsn committee next --namespaces",
                   "namespace %u: a rollup node is named, but the committee has no such namespace",

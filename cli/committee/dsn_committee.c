@@ -22,7 +22,6 @@ struct join {
     char *dir;
     uint32_t port_base;
     uint32_t stake;
-    bool no_offline_key;
 };
 
 static const struct config_field join_fields[] = {
@@ -109,8 +108,8 @@ static enum status make_keys(struct committee_file *file,
     enum status status = OK;
     char path[4096];
 
-    file->entries[0].has_offline_key = !settings->no_offline_key;
-    for (size_t i = 0; status == OK && i < (settings->no_offline_key ? 2 : 3); i++) {
+    file->entries[0].has_offline_key = true;
+    for (size_t i = 0; status == OK && i < sizeof keys / sizeof keys[0]; i++) {
         snprintf(path, sizeof path, "%s/%s", settings->dir, names[i]);
         status = dsn_make_key(keys[i], path, error);
     }
@@ -143,7 +142,7 @@ static enum status make_member(struct committee_file *file,
 int dsn_committee_join(int argc, char **argv)
 {
     static struct committee_file file; /* large */
-    struct join settings = {.no_offline_key = false};
+    struct join settings;
     struct error_line error;
     int code = config_start(&settings, NULL, &join_program, argc, argv);
 
@@ -165,7 +164,6 @@ struct committee_new {
     char *host;
     uint32_t port_base;
     struct config_list stakes;
-    bool no_offline_keys;
 };
 
 static const struct config_field new_fields[] = {
@@ -179,11 +177,6 @@ static const struct config_field new_fields[] = {
      "node N uses the ports base + 10 N + 0 .. 4", 0},
     {"stakes", CONFIG_LIST, offsetof(struct committee_new, stakes), "", 0, 0, NULL,
      "stakes of the members in their order; 1 for those without one", 0},
-    {"no_offline_keys", CONFIG_BOOL, offsetof(struct committee_new, no_offline_keys), "false", 0, 0,
-     NULL,
-     "write a committee.json that release 5b4c319 reads; the signing keys then also sign committee "
-     "changes",
-     0},
 };
 
 static const struct config_program new_program = {
@@ -224,8 +217,7 @@ static enum status make_node(struct committee_file *file,
                         .http_host = host,
                         .dir = directory,
                         .port_base = settings->port_base + 10 * node,
-                        .stake = 1,
-                        .no_offline_key = settings->no_offline_keys};
+                        .stake = 1};
 
     if (join.port_base + 4 > UINT16_MAX)
         return error_line_set(error, ERR_CONFIG, "--port-base: node %u would need port %u", node,

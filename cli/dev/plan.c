@@ -106,7 +106,7 @@ static enum kernel_kind find_kind(const struct plan *plan)
 /* A flag with its default value counts too, because a wrapped kernel may have another. */
 static const char *find_wrapping_flag(const struct plan *plan, char *const *argv)
 {
-    static const char *const flags[] = {"--level", "--steps", "--isolate", "--no-isolate"};
+    static const char *const flags[] = {"--level", "--steps"};
 
     for (; *argv != NULL; argv++)
         for (size_t i = 0; i < sizeof flags / sizeof flags[0]; i++)
@@ -444,7 +444,6 @@ struct address plan_sequencer(struct child *ret,
     if (plan->setup[0] != '\0') child_add(ret, "--setup=%s", plan->setup);
     child_add(ret, "--mock-level=%s", wrap_levels[plan->wrapping.level]);
     child_add(ret, "--mock-steps=%" PRIu64, plan->wrapping.steps);
-    if (plan->wrapping.isolate) child_add(ret, "--mock-isolate");
     if (plan->preimages[0] != '\0')
         child_add(ret, "--preimages=%s", plan->preimages);
     else if (plan_has_guest(plan))

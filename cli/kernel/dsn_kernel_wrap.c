@@ -13,6 +13,7 @@ struct settings {
     bool leave;
     bool new_committee;
     bool pace;
+    bool test_isolate;
 };
 
 #define FIELD(member) offsetof(struct settings, member)
@@ -30,6 +31,8 @@ static const struct config_field fields[] = {
      "make the upgrade that follows the committee it is packed with", 0},
     {"pace", CONFIG_BOOL, FIELD(pace), "true", 0, 0, NULL,
      "compile and run the result, to advise a --batch-delay-max", 0},
+    {"test_isolate", CONFIG_BOOL, FIELD(test_isolate), "false", 0, 0, NULL,
+     "give each transaction a level, to measure what a level costs", 0},
 };
 
 static const struct config_program program = {
@@ -98,6 +101,7 @@ static enum status run(const struct settings *settings, const char *path, struct
     enum status status = check_output(settings->output, path, error);
 
     if (settings->leave) report.request.flags |= WRAPPED_LEAVE;
+    if (settings->test_isolate) report.request.flags |= WRAPPED_ISOLATE;
     if (settings->new_committee) report.request.flags |= WRAPPED_NEW_COMMITTEE;
     if (status == OK && settings->setup[0] != '\0')
         status = wrap_read_setup(&setup, settings->setup, settings->preimages, error);

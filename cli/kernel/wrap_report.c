@@ -175,8 +175,5 @@ void wrap_report_print(const struct wrap_report *report)
     print_imports(&imports);
     print_differences(&imports, &report->request);
     if (report->measures_pace) print_pace(report->wrapped);
-    if (report->measures_pace && (report->request.flags & WRAPPED_ISOLATE) != 0)
-        printf("  with --isolate each transaction takes a level, so that pace is for one "
-               "transaction in a pre-block\n");
     print_next(report);
 }

@@ -53,7 +53,7 @@ struct settings {
 #define FIELD(member) offsetof(struct settings, member)
 
 static const struct config_field export_fields[] = {
-    {"endpoint", CONFIG_LIST, FIELD(endpoint), "http://127.0.0.1:64011", 0, 0, NULL,
+    {"export_url", CONFIG_LIST, FIELD(endpoint), "http://127.0.0.1:64011", 0, 0, NULL,
      "export ports of members or observers, in failover order", 'e'},
     COMMITTEE_FIELD(struct settings, committee),
     NAMESPACE_FIELD(struct settings),
@@ -352,8 +352,7 @@ static void on_idle(evutil_socket_t fd, short what, void *context)
                              "endpoints, add --trust-retired-keys",
                              last + 1);
     else if (!is_up)
-        (void)error_line_set(&export->error, ERR_IO, "%s: no server supplies pre-blocks",
-                             names_given("--export-url").text);
+        (void)error_line_set(&export->error, ERR_IO, "--export-url: no server supplies pre-blocks");
     else if (expects_more)
         (void)error_line_set(&export->error, ERR_MISSING, "pre-block %" PRIu64 " did not come",
                              last + 1);

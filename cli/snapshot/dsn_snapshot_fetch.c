@@ -30,7 +30,7 @@ struct settings {
 #define FIELD(member) offsetof(struct settings, member)
 
 static const struct config_field fields[] = {
-    {"endpoint", CONFIG_LIST, FIELD(endpoint), NULL, 0, 0, NULL,
+    {"export_url", CONFIG_LIST, FIELD(endpoint), NULL, 0, 0, NULL,
      "export ports of other observers, or of their load balancer, in failover order", 'e'},
     COMMITTEE_FIELD(struct settings, committee),
     NAMESPACE_FIELD(struct settings),
@@ -101,8 +101,8 @@ static void try_endpoint(struct fetch *fetch, char *url)
     if (result == ARCHIVE_COPY_REFUSED) {
         /* Another endpoint may still serve. */
         (void)error_line_set(&fetch->refusal, ERR_CONFIG,
-                             "%s %s: %s; check --namespace, --committee and --token-file",
-                             names_given("--export-url").text, url, fetch->error.text);
+                             "--export-url %s: %s; check --namespace, --committee and --token-file",
+                             url, fetch->error.text);
         fetch->error.text[0] = '\0';
         if (++fetch->refusals < fetch->settings.endpoint.count)
             log_warn("snapshot: %s", fetch->refusal.text);
@@ -175,16 +175,15 @@ static enum status fill(struct fetch *fetch)
     if (fetch->error.text[0] != '\0') return ERR_IO;
     if (fetch->is_complete) return publish(fetch);
     if (fetch->has_source)
-        return error_line_set(&fetch->error, ERR_IO, "%s: none completed the snapshot",
-                              names_given("--export-url").text);
+        return error_line_set(&fetch->error, ERR_IO, "--export-url: none completed the snapshot");
     if (fetch->refusals > 0) { /* so a replica exists, and this one is not the first */
         fetch->error = fetch->refusal;
         return ERR_IO;
     }
     if (!fetch->settings.first_replica)
-        return error_line_set(&fetch->error, ERR_IO,
-                              "%s: none is ready; if no replica exists yet, add --first-replica",
-                              names_given("--export-url").text);
+        return error_line_set(
+            &fetch->error, ERR_IO,
+            "--export-url: none is ready; if no replica exists yet, add --first-replica");
     printf("no endpoint is ready: the first replica starts from the members\n");
     return OK;
 }
@@ -204,8 +203,7 @@ static enum status check_endpoints(const struct config_list *urls, struct error_
     bool tls;
 
     for (size_t i = 0; i < urls->count; i++)
-        if (address_read_flag(&address, &tls, names_given("--export-url").text, urls->items[i],
-                              error) != OK)
+        if (address_read_flag(&address, &tls, "--export-url", urls->items[i], error) != OK)
             return ERR_CONFIG;
     return OK;
 }

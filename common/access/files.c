@@ -15,7 +15,6 @@ enum status access_set_load(struct access_set *ret_set,
 {
     struct access_set set = {NULL, NULL, NULL};
     struct error_line line = {""};
-    const struct names_flag tokens_flag = names_given("--accepted-tokens");
     const char *flag = "--tls-certificate, --tls-key";
     enum status status = OK;
 
@@ -25,7 +24,7 @@ enum status access_set_load(struct access_set *ret_set,
     if (is_set(files->tls_certificate))
         status = tls_identity_load(&set.tls, files->tls_certificate, files->tls_key, &line);
     if (status == OK && is_set(files->token_file)) {
-        flag = tokens_flag.text;
+        flag = "--accepted-tokens";
         status = token_table_load(&set.tokens, files->token_file, &line);
         if (status == OK && files->has_one_namespace)
             token_table_restrict(set.tokens, files->namespace);

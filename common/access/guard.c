@@ -11,15 +11,18 @@
 
 struct subnet {
     struct in6_addr address;
-    uint32_t bits; /* the prefix of `address` that a peer must share */
+    uint32_t bits;   /* the prefix of `address` that a peer must share */
+    bool is_skipped; /* in X-Forwarded-For */
 };
+
+#define PROXIES_MAX (2 * CONFIG_LIST_MAX) /* two flags */
 
 struct access_guard {
     pthread_mutex_t lock; /* of all that follows */
     struct token_table *tokens;
     struct rate_table *limits; /* NULL: none */
     struct access_refusals refusals;
-    struct subnet proxies[CONFIG_LIST_MAX];
+    struct subnet proxies[PROXIES_MAX];
     size_t proxies_count;
 };
 
@@ -101,19 +104,35 @@ static bool shares_prefix(const struct in6_addr *a, const struct in6_addr *b, ui
            (rest == 0 || (a->s6_addr[whole] ^ b->s6_addr[whole]) >> (8 - rest) == 0);
 }
 
-bool access_guard_trust_proxy(struct access_guard *guard, const char *address)
+static bool add_proxy(struct access_guard *guard, const char *address, bool skips)
 {
     struct subnet subnet;
 
     if (!parse_subnet(&subnet, address)) return false;
+    /* All of IPv4 or IPv6 includes the clients. */
+    if (skips && subnet.bits <= 96 &&
+        shares_prefix(&subnet.address, &(struct in6_addr){.s6_addr = {[10] = 0xff, 0xff}},
+                      subnet.bits))
+        return false;
+    subnet.is_skipped = skips || subnet.bits == 128;
     pthread_mutex_lock(&guard->lock);
-    const bool has_room = guard->proxies_count < CONFIG_LIST_MAX;
+    const bool has_room = guard->proxies_count < PROXIES_MAX;
     if (has_room) guard->proxies[guard->proxies_count++] = subnet;
     pthread_mutex_unlock(&guard->lock);
     return has_room;
 }
 
-bool access_guard_is_proxy(struct access_guard *guard, const struct sockaddr *peer)
+bool access_guard_trust_proxy(struct access_guard *guard, const char *address)
+{
+    return add_proxy(guard, address, false);
+}
+
+bool access_guard_skip_proxy(struct access_guard *guard, const char *address)
+{
+    return add_proxy(guard, address, true);
+}
+
+static bool has_proxy(struct access_guard *guard, const struct sockaddr *peer, bool only_skipped)
 {
     const void *any = peer;
 
@@ -122,24 +141,25 @@ bool access_guard_is_proxy(struct access_guard *guard, const struct sockaddr *pe
                                         ? ((const struct sockaddr_in6 *)any)->sin6_addr
                                         : map_ip4(((const struct sockaddr_in *)any)->sin_addr);
     pthread_mutex_lock(&guard->lock);
-    bool is_proxy = false;
-    for (size_t i = 0; i < guard->proxies_count && !is_proxy; i++)
-        is_proxy = shares_prefix(&address, &guard->proxies[i].address, guard->proxies[i].bits);
+    bool is_found = false;
+    for (size_t i = 0; i < guard->proxies_count && !is_found; i++) {
+        const struct subnet *proxy = &guard->proxies[i];
+
+        is_found = (proxy->is_skipped || !only_skipped) &&
+                   shares_prefix(&address, &proxy->address, proxy->bits);
+    }
     pthread_mutex_unlock(&guard->lock);
-    return is_proxy;
+    return is_found;
 }
 
-bool access_guard_has_lone_subnet(struct access_guard *guard)
+bool access_guard_is_proxy(struct access_guard *guard, const struct sockaddr *peer)
 {
-    const struct subnet *first = &guard->proxies[0];
+    return has_proxy(guard, peer, false);
+}
 
-    pthread_mutex_lock(&guard->lock);
-    bool is_lone = guard->proxies_count > 0 && first->bits < 128;
-    for (size_t i = 1; i < guard->proxies_count && is_lone; i++)
-        is_lone = guard->proxies[i].bits == first->bits &&
-                  shares_prefix(&guard->proxies[i].address, &first->address, first->bits);
-    pthread_mutex_unlock(&guard->lock);
-    return is_lone;
+bool access_guard_is_skipped(struct access_guard *guard, const struct sockaddr *entry)
+{
+    return has_proxy(guard, entry, true);
 }
 
 bool access_forwarded_client(struct sockaddr_in6 *ret, const char *forwarded_for)

@@ -41,12 +41,14 @@ void access_guard_free(struct access_guard *guard); /* NULL is fine */
 /* Takes the table over, NULL: nobody is asked for a token; the old one is freed. */
 void access_guard_set_tokens(struct access_guard *guard, struct token_table *tokens);
 
-/* Adds a proxy or a subnet of them, whose X-Forwarded-For header is believed. False if `address` is neither, or the 65th. */
+/* Adds an address or a subnet whose X-Forwarded-For header is believed. A single address is also skipped in that header,
+ * but a subnet may have users in it. False if `address` is neither. */
 bool access_guard_trust_proxy(struct access_guard *guard, const char *address);
 bool access_guard_is_proxy(struct access_guard *guard, const struct sockaddr *peer); /* NULL: no */
 
-/* True if the proxies were given as one subnet of several addresses. */
-bool access_guard_has_lone_subnet(struct access_guard *guard);
+/* The same for a subnet that holds only proxies, and is skipped too. Also false for the subnet of all addresses. */
+bool access_guard_skip_proxy(struct access_guard *guard, const char *address);
+bool access_guard_is_skipped(struct access_guard *guard, const struct sockaddr *entry);
 
 /* One entry of X-Forwarded-For: 192.0.2.1, 192.0.2.1:80, ::1, [::1] or [::1]:80. The port is dropped. False: it is none. */
 bool access_forwarded_client(struct sockaddr_in6 *ret, const char *forwarded_for);

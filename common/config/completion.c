@@ -1,13 +1,12 @@
 #include "common/config/completion.h"
 
-#include "common/config/names.h"
+#include "common/config/value.h"
 
-/* The program's fields, then those of every program. False if the i-th is hidden. */
-static bool show(struct names_shown *ret, const struct config_program *program, size_t i)
+/* The program's fields, then those of every program. */
+static const struct config_field *field_at(const struct config_program *program, size_t i)
 {
-    return names_show(ret, program,
-                      i < program->fields_count ? &program->fields[i]
-                                                : &config_common_fields[i - program->fields_count]);
+    return i < program->fields_count ? &program->fields[i]
+                                     : &config_common_fields[i - program->fields_count];
 }
 
 static bool is_flag_of(const char *word, const struct config_field *field)
@@ -35,13 +34,12 @@ static void print_values(FILE *stream,
 static void print_flags(FILE *stream, const struct config_program *program)
 {
     for (size_t i = 0; i < program->fields_count + CONFIG_COMMON_FIELDS; i++) {
-        struct names_shown shown;
+        const struct config_field *field = field_at(program, i);
         char name[CONFIG_NAME_BYTES_MAX];
 
-        if (!show(&shown, program, i)) continue;
-        config_flag_name(name, &shown.field);
-        fprintf(stream, "--%s\t%.*s\n", name, (int)strcspn(shown.field.help, ";\n"),
-                shown.field.help);
+        if (config_is_hidden(field)) continue;
+        config_flag_name(name, field);
+        fprintf(stream, "--%s\t%.*s\n", name, (int)strcspn(field->help, ";\n"), field->help);
     }
     fputs("--help\tshow the flags and an example\n", stream);
 }
@@ -58,11 +56,10 @@ void completion_print(FILE *stream,
                       const char *current)
 {
     for (size_t i = 0; i < program->fields_count + CONFIG_COMMON_FIELDS; i++) {
-        struct names_shown shown;
+        const struct config_field *field = field_at(program, i);
 
-        if (!show(&shown, program, i) || shown.field.kind == CONFIG_BOOL) continue;
-        if (!is_flag_of(previous, &shown.field)) continue;
-        print_values(stream, program, &shown.field);
+        if (field->kind == CONFIG_BOOL || !is_flag_of(previous, field)) continue;
+        print_values(stream, program, field);
         return;
     }
     if (current[0] == '-' || program->arguments == NULL)

@@ -8,7 +8,6 @@
 
 #include "common/config/completion.h"
 #include "common/config/descriptors.h"
-#include "common/config/names.h"
 #include "common/config/value.h"
 #include "common/config/variables.h"
 #include "common/dev_clock.h"
@@ -17,6 +16,7 @@
 #include "common/version.h"
 
 #define FILE_BYTES_MAX (1u << 20)
+#define FIELDS_MAX     128u /* of one program */
 
 static const char *const log_formats[] = {"text", "json", NULL};
 static const char *const log_levels[] = {"error", "warn", "info", "debug", "trace", NULL};
@@ -62,7 +62,7 @@ struct loader {
     const struct config_program *guest;       /* of config_load_host */
     struct given_flag given[CONFIG_LIST_MAX]; /* the first ones of the command line */
     size_t given_count;
-    struct error_line both_names; /* a warning about the file, or empty */
+    bool is_set[FIELDS_MAX]; /* by a file, a variable or a flag */
 };
 
 /* The i-th field of program and common together, with where its value lies; NULL at the end. */
@@ -89,8 +89,9 @@ static enum status refuse(struct loader *loader,
 }
 
 /* The first item of a list in a layer replaces what lower layers said. */
-static void begin_list(struct loader *loader, const struct config_field *field, void *values)
+static void begin_value(struct loader *loader, const struct config_field *field, void *values)
 {
+    if (values != &loader->common) loader->is_set[field - loader->program->fields] = true;
     if (field->kind != CONFIG_LIST) return;
     for (size_t i = 0; i < loader->listed_count; i++) {
         if (loader->listed[i] == field) return;
@@ -114,7 +115,21 @@ static void set_defaults(struct loader *loader)
     }
 }
 
-/* The variable of a documented name replaces that of an earlier one, which may be meant for another program. */
+/* DSN_HTTP_LISTEN may be meant for another program. It must not supply the host to one that was given only a port. */
+static bool has_variable_for_part(const struct config_program *program,
+                                  const struct config_field *field)
+{
+    for (size_t i = 0; field->kind == CONFIG_ADDRESS && i < program->fields_count; i++) {
+        const struct config_field *part = &program->fields[i];
+        char name[CONFIG_NAME_BYTES_MAX];
+
+        if (part == field || part->offset != field->offset) continue;
+        config_variable_name(name, part);
+        if (getenv(name) != NULL) return true;
+    }
+    return false;
+}
+
 static enum status load_environment(struct loader *loader)
 {
     void *values;
@@ -122,16 +137,12 @@ static enum status load_environment(struct loader *loader)
 
     loader->listed_count = 0;
     for (size_t i = 0; (field = field_at(loader, i, &values)) != NULL; i++) {
-        const struct config_field renamed = names_rename(loader->program, field);
         char name[CONFIG_NAME_BYTES_MAX];
 
-        config_variable_name(name, &renamed);
-        const bool is_earlier = getenv(name) == NULL;
-        if (is_earlier) config_variable_name(name, field);
+        config_variable_name(name, field);
         const char *text = getenv(name);
-        if (text == NULL) continue;
-        if (is_earlier || renamed.name == field->name) names_note_earlier(loader->program, field);
-        begin_list(loader, field, values);
+        if (text == NULL || has_variable_for_part(loader->program, field)) continue;
+        begin_value(loader, field, values);
         if (!config_set_text(field, values, text))
             return refuse(loader, name, field, config_cause(field, text));
     }
@@ -145,30 +156,9 @@ static const struct config_field *find_field(struct loader *loader,
 {
     const struct config_field *field;
     for (size_t i = 0; (field = field_at(loader, i, ret_values)) != NULL; i++) {
-        if (strlen(field->name) != len || memcmp(field->name, name, len) != 0) continue;
-        names_note_earlier(loader->program, field);
-        return field;
+        if (strlen(field->name) == len && memcmp(field->name, name, len) == 0) return field;
     }
-    *ret_values = loader->values;
-    return names_find(loader->program, name, len);
-}
-
-static bool set_text(const struct loader *loader,
-                     const struct config_field *field,
-                     void *values,
-                     const char *text)
-{
-    if (field == &names_http_listen) return names_set_http_listen(loader->program, values, text);
-    return config_set_text(field, values, text);
-}
-
-static bool set_json(const struct loader *loader,
-                     const struct config_field *field,
-                     void *values,
-                     const json_t *json)
-{
-    if (field != &names_http_listen) return config_set_json(field, values, json);
-    return json_is_string(json) && set_text(loader, field, values, json_string_value(json));
+    return NULL;
 }
 
 static enum status load_object(struct loader *loader, const char *path, json_t *root)
@@ -194,14 +184,12 @@ static enum status load_object(struct loader *loader, const char *path, json_t *
         if (field == NULL || field == &config_common_fields[0]) {
             return error_line_set(loader->error, ERR_CONFIG, "%s: %s: unknown field", path, key);
         }
-        begin_list(loader, field, values);
+        begin_value(loader, field, values);
         snprintf(where, sizeof where / 2, "%s: %s", path, key);
-        if (!set_json(loader, field, values, json))
+        if (!config_set_json(field, values, json))
             return refuse(loader, where, field, config_json_cause(field, json));
     }
-    if (names_check_file(loader->program, root, path, &loader->both_names) == OK) return OK;
-    *loader->error = loader->both_names;
-    return ERR_CONFIG;
+    return OK;
 }
 
 static enum status load_file(struct loader *loader, const char *path)
@@ -269,40 +257,15 @@ static void note_flag(struct loader *loader, const struct config_field *field, c
         loader->given[loader->given_count++] = (struct given_flag){field, value, false};
 }
 
-static struct names_flag flag_as_given(const struct loader *loader,
-                                       const struct config_field *field)
-{
-    const struct config_field renamed = names_rename(loader->program, field);
-    char flag[CONFIG_NAME_BYTES_MAX + 2] = "--";
-
-    config_flag_name(flag + 2, &renamed);
-    return names_given(flag);
-}
-
 /* The values stay out of the log, because one may be a secret. */
 static void warn_of_replaced_flags(const struct loader *loader)
 {
-    for (size_t i = 0; i < loader->given_count; i++)
-        if (loader->given[i].is_replaced)
-            log_warn("config: %s: given more than once; only the last value applies",
-                     flag_as_given(loader, loader->given[i].field).text);
-}
+    for (size_t i = 0; i < loader->given_count; i++) {
+        char flag[CONFIG_NAME_BYTES_MAX];
 
-/* The variable of an earlier name may be meant for another program, so only an empty replacement looks like a mistake. */
-static void warn_of_both_names(const struct loader *loader)
-{
-    if (loader->both_names.text[0] != '\0') log_warn("config: %s", loader->both_names.text);
-    for (size_t i = 0; i < loader->program->fields_count; i++) {
-        const struct config_field *field = &loader->program->fields[i];
-        const struct config_field renamed = names_rename(loader->program, field);
-        char name[CONFIG_NAME_BYTES_MAX], earlier[CONFIG_NAME_BYTES_MAX];
-
-        config_variable_name(name, &renamed);
-        config_variable_name(earlier, field);
-        const char *text = getenv(name), *ignored = getenv(earlier);
-        if (text != NULL && text[0] == '\0' && ignored != NULL && ignored[0] != '\0')
-            log_warn("config: %s is ignored, because %s is set, although to nothing", earlier,
-                     name);
+        if (!loader->given[i].is_replaced) continue;
+        config_flag_name(flag, loader->given[i].field);
+        log_warn("config: --%s: given more than once; only the last value applies", flag);
     }
 }
 
@@ -335,8 +298,8 @@ static enum status load_flag(struct loader *loader, int argc, char *const *argv,
     if (is_passed_over) return OK;
     char where[CONFIG_NAME_BYTES_MAX + 2];
     snprintf(where, sizeof where, "%.*s", (int)len, flag);
-    begin_list(loader, field, values);
-    if (!set_text(loader, field, values, value))
+    begin_value(loader, field, values);
+    if (!config_set_text(field, values, value))
         return refuse(loader, where, field, config_cause(field, value));
     note_flag(loader, field, value);
     return OK;
@@ -367,26 +330,37 @@ static enum status load_command_line(struct loader *loader, int argc, char *cons
     return OK;
 }
 
-/* A required field is unset when no layer gave it a value; only texts and lists can show that. */
-static enum status check_required(struct loader *loader)
+/* Only texts, lists and addresses can be. */
+static bool is_empty(const struct config_field *field, const void *values)
+{
+    const void *at = (const char *)values + field->offset;
+
+    if (field->kind == CONFIG_STRING) {
+        const char *text = *(char *const *)at;
+        return text == NULL || *text == '\0';
+    }
+    if (field->kind == CONFIG_LIST) return ((const struct config_list *)at)->count == 0;
+    return field->kind == CONFIG_ADDRESS && *(const char *)at == '\0';
+}
+
+/* Refuses a field that no layer gave a value, if it is required or if another variable seems to be meant for it. */
+static enum status check_unset(struct loader *loader)
 {
     for (size_t i = 0; i < loader->program->fields_count; i++) {
         const struct config_field *field = &loader->program->fields[i];
-        const char *at = (const char *)loader->values + field->offset;
-        bool missing = false;
+        const char *mistaken = variables_mistaken_for(field);
+        char name[CONFIG_NAME_BYTES_MAX];
 
-        if (field->initial != NULL) continue;
-        if (field->kind == CONFIG_STRING) {
-            const char *text = *(char *const *)(const void *)at;
-            missing = text == NULL || *text == '\0';
-        } else if (field->kind == CONFIG_LIST) {
-            missing = ((const struct config_list *)(const void *)at)->count == 0;
-        } else if (field->kind == CONFIG_ADDRESS) {
-            missing = *at == '\0';
+        if (loader->is_set[i] && !is_empty(field, loader->values)) continue;
+        if (mistaken != NULL) {
+            config_variable_name(name, field);
+            return error_line_set(loader->error, ERR_CONFIG,
+                                  "%s: this program does not read it; set %s, or unset it",
+                                  mistaken, name);
         }
-        if (!missing) continue;
-        return error_line_set(loader->error, ERR_CONFIG, "%s: required",
-                              flag_as_given(loader, field).text);
+        if (field->initial != NULL) continue;
+        config_flag_name(name, field);
+        return error_line_set(loader->error, ERR_CONFIG, "--%s: required", name);
     }
     return OK;
 }
@@ -417,12 +391,12 @@ static enum status load_layers(struct loader *loader, int argc, char *const *arg
         if ((status = load_environment(loader)) != OK) return status;
         if ((status = load_command_line(loader, argc, argv)) != OK) return status;
     }
-    return check_required(loader);
+    return check_unset(loader);
 }
 
 static void check_table(const struct config_program *program)
 {
-    CHECK(program->arguments_max <= CONFIG_LIST_MAX);
+    CHECK(program->arguments_max <= CONFIG_LIST_MAX && program->fields_count <= FIELDS_MAX);
     for (size_t i = 0; i < program->fields_count; i++) {
         const struct config_field *field = &program->fields[i];
         CHECK(strlen(field->name) + sizeof "DSN_" <= CONFIG_NAME_BYTES_MAX);
@@ -549,7 +523,6 @@ int config_start(void *values,
         log_warn("config: " DEV_CLOCK_VARIABLE
                  ": ignored; only dsn dev can set it, for the programs that it starts");
     warn_of_replaced_flags(&loader);
-    warn_of_both_names(&loader);
     event_set_log_callback(log_libevent); /* by itself it would wait for stderr */
     if (ret_arguments != NULL) *ret_arguments = loader.arguments;
     return CONFIG_RUN;

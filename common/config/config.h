@@ -52,13 +52,11 @@ enum config_kind {
     CONFIG_DURATION, /* uint64_t, microseconds: 250us, 1.5s, 1m30s, 30d */
     CONFIG_STRING,   /* char *, never NULL */
     CONFIG_ADDRESS,  /* struct address; with the default "" unset is host[0] == 0 */
+    CONFIG_HOST,     /* only the host of another field's struct address; "" leaves it */
+    CONFIG_PORT,     /* the same for the port */
     CONFIG_CHOICE,   /* uint32_t, index into `choices` */
     CONFIG_LIST,     /* struct config_list of strings; repeat the flag, or separate by commas */
 };
-
-/* As `min` of a CONFIG_LIST that was a CONFIG_STRING in a release. A file may still give it as a string, and an empty value
- * still removes the ones before it. */
-#define CONFIG_WAS_STRING 1u
 
 struct config_field {
     const char *name; /* as in the file: snake_case */

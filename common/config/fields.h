@@ -33,19 +33,25 @@
     FIELDS_ROW("node_token_file", CONFIG_STRING, T, member, "",                                    \
                "file (mode 0600) with the bearer token to send to members; empty: none")
 
-/* A program that has it also needs a row in names.c, which gives it the name --accepted-tokens. */
 #define ACCEPTED_TOKENS_FIELD(T, member)                                                           \
-    FIELDS_ROW("token_file", CONFIG_STRING, T, member, "",                                         \
+    FIELDS_ROW("accepted_tokens", CONFIG_STRING, T, member, "",                                    \
                "file (mode 0600) of the bearer tokens to accept, one per line: NAME TOKEN "        \
                "read|submit|admin...; reloaded on SIGHUP")
+
+/* `member` is a struct address. */
+#define HTTP_LISTEN_FIELD(T, member, initial, help)                                                \
+    FIELDS_ROW("http_listen", CONFIG_ADDRESS, T, member, initial,                                  \
+               help "; port 0 picks a free one and prints it")
+
+#define HTTP_HOST_FIELD(name, T, member)                                                           \
+    FIELDS_ROW(#name, CONFIG_HOST, T, member, "", "sets only the host of --http-listen")
+
+#define HTTP_PORT_FIELD(name, T, member)                                                           \
+    FIELDS_ROW(#name, CONFIG_PORT, T, member, "", "sets only the port of --http-listen")
+
+#define SKIP_PROXY_FIELD(T, member)                                                                \
+    FIELDS_ROW("skip_proxy", CONFIG_LIST, T, member, "",                                           \
+               "subnets that hold only proxies; they are trusted, and skipped in X-Forwarded-For")
 /* clang-format on */
-
-struct names_flag {
-    char text[160]; /* two names */
-};
-
-/* A documented flag as an error line names it: "--export-url", or "--endpoint (now --export-url)" if this process got the
- * setting under that earlier name. Any thread. */
-struct names_flag names_given(const char *flag);
 
 #endif

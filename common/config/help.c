@@ -2,7 +2,6 @@
 #include <string.h>
 
 #include "common/config/help_tables.h"
-#include "common/config/names.h"
 #include "common/config/value.h"
 
 #define HELP_COLUMNS 100u
@@ -114,6 +113,12 @@ void config_expected(char *ret, const struct config_field *field)
     case CONFIG_ADDRESS:
         text = "host:port";
         break;
+    case CONFIG_HOST:
+        text = "host";
+        break;
+    case CONFIG_PORT:
+        text = "a number from 0 to 65535";
+        break;
     case CONFIG_CHOICE:
         expected_choice(ret, field);
         return;
@@ -219,6 +224,10 @@ const char *config_value_name(const struct config_program *program,
         return "DURATION";
     case CONFIG_ADDRESS:
         return "HOST:PORT";
+    case CONFIG_HOST:
+        return "HOST";
+    case CONFIG_PORT:
+        return "PORT";
     case CONFIG_CHOICE:
         return "CHOICE";
     case CONFIG_STRING:
@@ -273,12 +282,11 @@ static void print_group(FILE *stream,
     size_t printed = 0;
 
     for (size_t i = 0; i < program->fields_count; i++) {
-        struct names_shown shown;
+        const struct config_field *field = &program->fields[i];
 
-        if (!names_show(&shown, program, &program->fields[i])) continue;
-        if (group_of(program, &shown.field) != group) continue;
+        if (config_is_hidden(field) || group_of(program, field) != group) continue;
         if (printed++ == 0) fprintf(stream, "\n%s:\n", group == NULL ? "flags" : group->heading);
-        print_field(stream, program, &shown.field);
+        print_field(stream, program, field);
     }
 }
 
@@ -344,11 +352,9 @@ void config_print_hidden(FILE *stream, const struct config_program *program)
     size_t printed = 0;
 
     for (size_t i = 0; i < program->fields_count; i++) {
-        struct names_shown shown;
-
-        if (!names_show_hidden(&shown, program, &program->fields[i])) continue;
-        if (printed++ == 0) fprintf(stream, "\nearlier names and hidden flags:\n");
-        print_field(stream, program, &shown.field);
+        if (!config_is_hidden(&program->fields[i])) continue;
+        if (printed++ == 0) fprintf(stream, "\nflags for DSN's tests:\n");
+        print_field(stream, program, &program->fields[i]);
     }
 }
 
@@ -373,10 +379,8 @@ void config_print_markdown(FILE *stream, const struct config_program *program)
 {
     fprintf(stream, "| field | flag | default | value | meaning |\n|---|---|---|---|---|\n");
     for (size_t i = 0; i < program->fields_count; i++) {
-        struct names_shown shown;
-
-        if (names_show(&shown, program, &program->fields[i]))
-            print_markdown_field(stream, &shown.field);
+        if (!config_is_hidden(&program->fields[i]))
+            print_markdown_field(stream, &program->fields[i]);
     }
     for (size_t i = 0; program->fields_count == 0 && i < CONFIG_COMMON_FIELDS; i++) {
         print_markdown_field(stream, &config_common_fields[i]);
@@ -386,9 +390,7 @@ void config_print_markdown(FILE *stream, const struct config_program *program)
 void config_print_hidden_markdown(FILE *stream, const struct config_program *program)
 {
     for (size_t i = 0; i < program->fields_count; i++) {
-        struct names_shown shown;
-
-        if (names_show_hidden(&shown, program, &program->fields[i]))
-            print_markdown_field(stream, &shown.field);
+        if (config_is_hidden(&program->fields[i]))
+            print_markdown_field(stream, &program->fields[i]);
     }
 }

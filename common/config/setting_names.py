@@ -8,7 +8,7 @@ import re
 import sys
 
 FOLDERS = ("cli", "clients/grpc", "common", "consensus", "devnet", "observer", "proto", "rollup-kernel", "sequencer")
-KINDS = "BOOL|U32|U64|SIZE|DURATION|STRING|ADDRESS|CHOICE|LIST"
+KINDS = "BOOL|U32|U64|SIZE|DURATION|STRING|ADDRESS|HOST|PORT|CHOICE|LIST"
 # {"name", CONFIG_U32, ...}, the same with designators, FLAG(name, CONFIG_U32, ...) and ANY_FIELD(name, ...).
 FIELD = re.compile(rf'\b([a-z][a-z0-9_]*)"?,[\s\\]*(?:\.kind = )?CONFIG_(?:{KINDS})\b|_FIELD\(\s*([a-z][a-z0-9_]*),')
 

@@ -158,13 +158,14 @@ enum status config_read_rollup_nodes(struct address ret[NAMESPACES_MAX],
     for (size_t i = 0; i < entries->count; i++) {
         char *rest;
         const unsigned long ns = strtoul(entries->items[i], &rest, 10);
+        const bool has_number = rest != entries->items[i];
         bool tls;
 
         rest += strspn(rest, " ");
-        if (*rest != '=' || ns == 0 || ns >= NAMESPACES_MAX || ret[ns].port != 0)
+        if (*rest != '=' || !has_number || ns >= NAMESPACES_MAX || ret[ns].port != 0)
             return error_line_set(error, ERR_CONFIG,
                                   "--namespace-rollups: entry %zu: expected N=URL, with each N "
-                                  "from 1 to %u at most once",
+                                  "from 0 to %u at most once",
                                   i + 1, NAMESPACES_MAX - 1);
         if (address_read_flag(&ret[ns], &tls, "--namespace-rollups",
                               rest + 1 + strspn(rest + 1, " "), error) != OK)

@@ -6,6 +6,27 @@
 
 static const char blanks[] = " \t\r\n";
 
+void config_flag_name(char *ret, const struct config_field *field)
+{
+    snprintf(ret, CONFIG_NAME_BYTES_MAX, "%s", field->name);
+    for (char *c = ret; *c != '\0'; c++) {
+        if (*c == '_') *c = '-';
+    }
+}
+
+void config_variable_name(char *ret, const struct config_field *field)
+{
+    snprintf(ret, CONFIG_NAME_BYTES_MAX, "DSN_%s", field->name);
+    for (char *c = ret; *c != '\0'; c++) {
+        if (*c >= 'a' && *c <= 'z') *c = (char)(*c - 'a' + 'A');
+    }
+}
+
+bool config_is_hidden(const struct config_field *field)
+{
+    return strncmp(field->name, "test_", strlen("test_")) == 0;
+}
+
 static uint64_t field_max(const struct config_field *field)
 {
     if (field->max != 0) return field->max;
@@ -82,6 +103,13 @@ static bool store_string(char **at, const char *text)
     return true;
 }
 
+static bool store_port(struct address *address, uint64_t port)
+{
+    if (port > UINT16_MAX) return false;
+    address->port = (uint16_t)port;
+    return true;
+}
+
 static const char *read_quantity(uint64_t *ret, enum config_kind kind, const char *text)
 {
     if (kind == CONFIG_SIZE) return quantity_size(ret, text);
@@ -109,6 +137,10 @@ static bool store_text(const struct config_field *field, void *at, const char *t
             return true;
         }
         return address_parse(at, text) == OK;
+    case CONFIG_HOST:
+        return *text == '\0' || address_of_host(at, text, ((struct address *)at)->port);
+    case CONFIG_PORT:
+        return *text == '\0' || (quantity_number(&number, text) == NULL && store_port(at, number));
     case CONFIG_CHOICE:
         return store_choice(field, at, text);
     case CONFIG_LIST:
@@ -122,8 +154,6 @@ bool config_set_text(const struct config_field *field, void *values, const char 
     void *at = (char *)values + field->offset;
 
     if (field->kind == CONFIG_STRING) return store_text(field, at, text);
-    if (field->kind == CONFIG_LIST && field->min == CONFIG_WAS_STRING && *text == '\0')
-        config_clear(field, values, true);
     char *trimmed = copy_trimmed(text, strlen(text));
     const bool stored = store_text(field, at, trimmed);
     free(trimmed);
@@ -148,7 +178,8 @@ const char *config_json_cause(const struct config_field *field, const json_t *js
         (field->kind == CONFIG_U32 || field->kind == CONFIG_U64 || field->kind == CONFIG_SIZE))
         return "write it without a decimal point or exponent";
     if (!json_is_string(json)) return "";
-    if (field->kind == CONFIG_BOOL || field->kind == CONFIG_U32 || field->kind == CONFIG_U64)
+    if (field->kind == CONFIG_BOOL || field->kind == CONFIG_U32 || field->kind == CONFIG_U64 ||
+        field->kind == CONFIG_PORT)
         return "write it without quotes";
     if (field->kind == CONFIG_LIST) return "write it as a JSON array";
     return config_cause(field, json_string_value(json));
@@ -177,17 +208,19 @@ bool config_set_json(const struct config_field *field, void *values, const json_
     case CONFIG_U64:
         return json_is_integer(json) && json_integer_value(json) >= 0 &&
                store_number(field, at, (uint64_t)json_integer_value(json));
+    case CONFIG_PORT:
+        return json_is_integer(json) && store_port(at, (uint64_t)json_integer_value(json));
     case CONFIG_SIZE:
         if (json_is_integer(json) && json_integer_value(json) >= 0) {
             return store_number(field, at, (uint64_t)json_integer_value(json));
         }
         break;
     case CONFIG_LIST:
-        if (field->min == CONFIG_WAS_STRING && json_is_string(json)) break;
         return set_json_list(field, values, json);
     case CONFIG_DURATION:
     case CONFIG_STRING:
     case CONFIG_ADDRESS:
+    case CONFIG_HOST:
     case CONFIG_CHOICE:
         break;
     }

@@ -34,7 +34,10 @@ void config_variable_name(char *ret, const struct config_field *field);
 const char *config_value_name(const struct config_program *program,
                               const struct config_field *field);
 
-/* What --help-all adds to the help, and to the table of --help-markdown: the hidden flags and earlier names (names.h). */
+/* True for a flag that serves only DSN's tests. Its name begins with test_. */
+bool config_is_hidden(const struct config_field *field);
+
+/* What --help-all adds to the help, and to the table of --help-markdown: the hidden flags. */
 void config_print_hidden(FILE *stream, const struct config_program *program);
 void config_print_hidden_markdown(FILE *stream, const struct config_program *program);
 

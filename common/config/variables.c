@@ -1,9 +1,9 @@
 #include "common/config/variables.h"
 
+#include <stdlib.h>
 #include <strings.h>
 #include <unistd.h>
 
-#include "common/config/names.h"
 #include "common/config/value.h"
 #include "common/log.h"
 
@@ -16,6 +16,28 @@ static const char *const known[] = {
 #include "setting_names.inc"
 };
 
+/* Variables that a user may set in place of a field's own. To ignore one would drop access control, or the TLS of an https
+ * URL. DSN_TOKEN_FILE is the token that a client sends. */
+static const struct {
+    const char *variable;
+    const char *field;
+} mistaken[] = {
+    {"DSN_TOKEN_FILE", "accepted_tokens"},       {"DSN_PRIMARY_NODE_URL", "export_url"},
+    {"DSN_WORKER_NODE_URL", "transactions_url"}, {"DSN_ENDPOINT", "export_url"},
+    {"DSN_ENDPOINT", "transactions_url"},
+};
+
+const char *variables_mistaken_for(const struct config_field *field)
+{
+    for (size_t i = 0; i < sizeof mistaken / sizeof mistaken[0]; i++) {
+        const char *text = getenv(mistaken[i].variable);
+
+        if (strcmp(mistaken[i].field, field->name) == 0 && text != NULL && *text != '\0')
+            return mistaken[i].variable;
+    }
+    return NULL;
+}
+
 static bool is_known(const struct config_program *program, const char *name)
 {
     char own[CONFIG_NAME_BYTES_MAX];
@@ -26,7 +48,7 @@ static bool is_known(const struct config_program *program, const char *name)
         config_variable_name(own, &program->fields[i]);
         if (strcmp(own, name) == 0) return true;
     }
-    return names_has_variable(name);
+    return false;
 }
 
 /* True if the names differ only in case and in one character that is added, left out or replaced. */
@@ -45,10 +67,7 @@ static void warn(const struct config_program *program, const char *name)
     char own[CONFIG_NAME_BYTES_MAX];
 
     for (size_t i = 0; i < program->fields_count; i++) {
-        const struct config_field renamed = names_rename(program, &program->fields[i]);
-
-        config_variable_name(own, &renamed);
-        if (!is_similar(own, name)) config_variable_name(own, &program->fields[i]);
+        config_variable_name(own, &program->fields[i]);
         if (!is_similar(own, name)) continue;
         log_warn("config: %s: unknown variable, ignored; did you mean %s?", name, own);
         return;

@@ -22,7 +22,7 @@ static bool trusts_both(struct access_guard *guard, const char *first, const cha
     return is_proxy(guard, &a) && is_proxy(guard, &b);
 }
 
-/* 0.0.0.0/0 and ::/0 say that only a proxy reaches the port. They include every client, so no entry may be skipped. */
+/* 0.0.0.0/0 and ::/0 say that only a proxy reaches the port. They include every client, so a match means nothing. */
 static bool trusts_everybody(struct access_guard *guard)
 {
     return trusts_both(guard, "0.0.0.0", "255.255.255.255") || trusts_both(guard, "::", "ffff::");
@@ -43,7 +43,7 @@ static void add_entry(struct forwarded *forwarded, const char *entry, size_t len
     }
     struct access_guard *guard = forwarded->guard;
     const bool is_trusted = is_proxy(guard, &address) && !trusts_everybody(guard);
-    const bool is_hop = is_trusted && !access_guard_has_lone_subnet(guard);
+    const bool is_hop = access_guard_is_skipped(guard, (const struct sockaddr *)&address);
 
     forwarded->may_be_proxy = is_trusted && !is_hop && forwarded->has_client;
     if (!is_hop) forwarded->has_unreadable = false;
@@ -86,7 +86,7 @@ void forwarded_warn(const struct forwarded *forwarded)
                  "share the proxy's limits",
                  forwarded->other_header);
     else if (forwarded->may_be_proxy && is_warning_due())
-        log_warn("access: the last address in X-Forwarded-For is in the subnet of --trusted-proxy, "
-                 "and counts as the client; if it is a second proxy, add its address to that flag, "
+        log_warn("access: the last address in X-Forwarded-For is in a subnet of --trusted-proxy, "
+                 "and counts as the client; if it is a second proxy, add it to --skip-proxy, "
                  "or its clients share its limits");
 }

@@ -1,11 +1,8 @@
 /* Finds a request's client in X-Forwarded-For.
  *
- * Each proxy appends the address of its peer. The client is therefore the last address that is not a trusted proxy's, and
+ * Each proxy appends the address of its peer. The client is therefore the last address that is not a skipped proxy's, and
  * whatever precedes it is the client's own claim. An unreadable entry ends that search from the right too, and the request
- * then counts as that of the proxy which wrote it.
- *
- * If the proxies are given as one subnet, the client is always the last address. Release 0.3.0 took only one item and
- * skipped no entry, so such a subnet may have users in it. */
+ * then counts as that of the proxy which wrote it. */
 #ifndef COMMON_HTTP_FORWARDED_H
 #define COMMON_HTTP_FORWARDED_H
 
@@ -20,7 +17,7 @@ struct forwarded {
     struct sockaddr_in6 client;
     bool has_unreadable;
     char unreadable[64];
-    bool may_be_proxy;        /* `client` is in a lone subnet, and follows another address */
+    bool may_be_proxy;        /* `client` is in a trusted subnet, and follows another address */
     const char *other_header; /* that names the client and is not read; NULL: none */
 };
 

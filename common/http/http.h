@@ -55,9 +55,8 @@ struct http_server_options {
     int descriptor_min;       /* connections leave lower descriptors to others */
     uint32_t silence_s;       /* after which a client is cut; 0: 30 */
     bool cors;                /* pages of any origin may read the replies */
-    bool yields;        /* without `base`: its threads get what others leave of the processors */
-    bool any_host;      /* on loopback, Host and Origin may name other machines */
-    bool value_newline; /* http_reply_value adds a newline too */
+    bool yields;   /* without `base`: its threads get what others leave of the processors */
+    bool any_host; /* on loopback, Host and Origin may name other machines */
     struct tls_holder *tls;                                             /* NULL: plain */
     struct access_guard *guard;                                         /* NULL: everybody may */
     enum token_right (*right_of)(const char *method, const char *path); /* needed; with `guard` */

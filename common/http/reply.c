@@ -93,8 +93,7 @@ void http_reply(struct http_request *request, int code, const char *type, const 
 
 void http_reply_value(struct http_request *request, const char *text)
 {
-    reply_text(request, 200, "text/plain", text,
-               request->exchange->server->options.value_newline ? "\n" : "");
+    reply_text(request, 200, "text/plain", text, "");
 }
 
 void http_reply_json(struct http_request *request, int code, json_t *json)

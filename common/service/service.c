@@ -62,39 +62,9 @@ void service_serve(struct event_base *base,
     hangup_close(hangup);
 }
 
-enum status service_read_address(struct address *ret,
-                                 const char *host_flag,
-                                 const char *host,
-                                 uint32_t port,
-                                 struct error_line *error)
-{
-    if (address_of_host(ret, host, (uint16_t)port)) return OK;
-    return error_line_set(error, ERR_CONFIG, "%s: too long", host_flag);
-}
-
 bool service_has_access_files(const struct service_access_flags *flags)
 {
     return flags->tls_certificate[0] != '\0' || flags->token_file[0] != '\0';
-}
-
-/* With several items, a server skips every trusted address in X-Forwarded-For, unless a /0 makes it skip none. */
-static void warn_of_subnet(struct access_guard *guard, const struct config_list *proxies)
-{
-    const char *subnet = NULL;
-
-    if (access_guard_has_lone_subnet(guard)) return;
-    for (size_t i = 0; i < proxies->count; i++) {
-        const char *item = proxies->items[i], *slash = strchr(item, '/');
-
-        if (slash == NULL) continue;
-        const unsigned long bits = strtoul(slash + 1, NULL, 10);
-        if (bits == 0) return;
-        if (bits < (strchr(item, ':') != NULL ? 128u : 32u)) subnet = item;
-    }
-    if (subnet != NULL)
-        log_warn("access: --trusted-proxy has several items, so a user in %s can choose an address "
-                 "and escape the rate limits; list only proxies",
-                 subnet);
 }
 
 enum status service_open_access(struct server_access *access,
@@ -117,7 +87,13 @@ enum status service_open_access(struct server_access *access,
                 "--trusted-proxy: %s: expected an IP address, such as 127.0.0.1 or ::1, or a "
                 "subnet, such as 10.0.0.0/8",
                 proxies->items[i]);
-    warn_of_subnet(access->guard, proxies);
+    for (size_t i = 0; i < flags->skip_proxy.count; i++)
+        if (!access_guard_skip_proxy(access->guard, flags->skip_proxy.items[i]))
+            return error_line_set(
+                error, ERR_CONFIG,
+                "--skip-proxy: %s: expected a subnet that holds only proxies, such "
+                "as 10.0.0.0/24",
+                flags->skip_proxy.items[i]);
     server_access_warn(access, listen);
     return OK;
 }

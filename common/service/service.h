@@ -32,19 +32,13 @@ void service_serve(struct event_base *base,
                    const char *ready_format,
                    ...) __attribute__((format(printf, 3, 4)));
 
-/* The address to listen on. ERR_CONFIG with a line that names `host_flag`. */
-enum status service_read_address(struct address *ret,
-                                 const char *host_flag,
-                                 const char *host,
-                                 uint32_t port,
-                                 struct error_line *error);
-
 /* Part of a program's settings. A flag that the program lacks stays zero. */
 struct service_access_flags {
     char *tls_certificate;
     char *tls_key;
     char *token_file;
     struct config_list trusted_proxy;
+    struct config_list skip_proxy;
     uint64_t limit_address_tps;
     uint64_t limit_address_bytes;
 };

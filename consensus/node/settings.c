@@ -17,7 +17,6 @@
 #define FIELD(member) .offset = offsetof(struct settings, member)
 
 static const char *const sync_choices[] = {"always", "process", NULL};
-static const char *const precheck_choices[] = {"auto", "always", "never", NULL};
 static const char *const level_choices[] = {"accepted", "certified", "committed", NULL};
 
 static const struct config_field fields[] = {
@@ -134,9 +133,10 @@ static const struct config_field fields[] = {
      "or else --retain-for if that has one URL",
      0},
     {"namespace_rollups", CONFIG_LIST, FIELD(namespace_rollups), "", 0, 0, NULL,
-     "N=URL: this member's own rollup node for namespace N above 0. It does for N what "
-     "--retain-for, --bridge-node-url and --rollup-node-url do for namespace 0. The member rereads "
-     "this list from --config while a namespace has no working rollup node",
+     "N=URL: this member's own rollup node for namespace N. 0=URL adds to --retain-for, and is the "
+     "default of --bridge-node-url and --rollup-node-url. The member rereads this list from "
+     "--config "
+     "while a namespace above 0 has no working rollup node",
      0},
     {.name = "l1_node_url",
      .kind = CONFIG_STRING,
@@ -161,8 +161,6 @@ static const struct config_field fields[] = {
     {"congestion", CONFIG_STRING, FIELD(congestion), "", 0, 0, NULL,
      "TCP congestion control between members; empty: bbr if the round trip is at least 1 ms, "
      "else the system's, with reno in place of bbr",
-     0},
-    {"precheck", CONFIG_CHOICE, FIELD(precheck), "auto", 0, 0, precheck_choices, "has no effect",
      0},
     {"tls_certificate", CONFIG_STRING, FIELD(tls_certificate), "", 0, 0, NULL,
      "PEM certificate chain that enables TLS on the gRPC and HTTP ports; reloaded on SIGHUP", 0},
@@ -447,16 +445,21 @@ static enum status apply_retain_for(struct node_options *ret_options,
                                     const struct config_list *urls,
                                     char *ret_error)
 {
-    if (urls->count > HOLD_ROLLUPS_MAX) {
-        snprintf(ret_error, NODE_ERROR_BYTES, "--retain-for: expected at most %u URLs",
-                 HOLD_ROLLUPS_MAX);
+    const struct address *entry = &ret_options->rollup_nodes[0]; /* of --namespace-rollups */
+    bool adds_entry = entry->port != 0;
+    const unsigned most = HOLD_ROLLUPS_MAX - adds_entry;
+
+    if (urls->count > most) {
+        snprintf(ret_error, NODE_ERROR_BYTES, "--retain-for: expected at most %u URLs", most);
         return ERR_CONFIG;
     }
     for (size_t i = 0; i < urls->count; i++) {
         if (read_url(&ret_options->retain_for[i], "--retain-for", urls->items[i], ret_error) != OK)
             return ERR_CONFIG;
+        if (address_is_same(&ret_options->retain_for[i], entry)) adds_entry = false;
     }
     ret_options->retain_for_count = urls->count;
+    if (adds_entry) ret_options->retain_for[ret_options->retain_for_count++] = *entry;
     return OK;
 }
 
@@ -501,12 +504,15 @@ static enum status apply_bridge(struct node_options *options,
         options->bridge_log = settings->bridge_log;
         return read_url(&options->bridge_node, "--bridge-node-url", settings->bridge_node_url,
                         ret_error);
+    } else if (options->rollup_nodes[0].port != 0) {
+        options->bridge_log = settings->bridge_log;
+        options->bridge_node = options->rollup_nodes[0];
     }
     if (problem != NULL) snprintf(ret_error, NODE_ERROR_BYTES, "%s", problem);
     return problem == NULL ? OK : ERR_CONFIG;
 }
 
-/* After the two flags that it defaults to. */
+/* After the flags that it defaults to. It replaces the entry 0 of --namespace-rollups, which they read. */
 static enum status apply_pressure(struct node_options *options,
                                   const struct settings *settings,
                                   char *ret_error)
@@ -517,6 +523,7 @@ static enum status apply_pressure(struct node_options *options,
     options->pressure = settings->pressure;
     options->rollup_prefix =
         (struct bytes){(const uint8_t *)log, slash == NULL ? 0 : (size_t)(slash - log)};
+    if (url[0] == '\0' && options->rollup_nodes[0].port != 0) return OK;
     if (url[0] == '\0') url = settings->bridge_node_url;
     if (url[0] == '\0' && settings->retain_for.count == 1) url = settings->retain_for.items[0];
     if (url[0] == '\0') {

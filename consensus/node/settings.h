@@ -50,7 +50,6 @@ struct settings {
     char *test_censor;
     uint64_t test_old_keys;
     char *congestion;
-    uint32_t precheck;
     char *tls_certificate;
     char *tls_key;
     char *token_file;

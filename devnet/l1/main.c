@@ -4,7 +4,7 @@
 #include <stdio.h>
 
 #include "common/access/access.h"
-#include "common/config/config.h"
+#include "common/config/fields.h"
 #include "common/format/format.h"
 #include "common/http/http.h"
 #include "common/log.h"
@@ -14,8 +14,7 @@
 
 struct settings {
     uint64_t block_time; /* microseconds */
-    char *rpc_addr;
-    uint32_t rpc_port;
+    struct address http_listen;
     bool allow_any_host;
     char *data_dir;
     char *kernel;
@@ -52,17 +51,9 @@ static const struct config_field fields[] = {
      AT(allow_any_host),
      .initial = "false",
      .help = HTTP_ANY_HOST_HELP},
-    {.name = "rpc_addr",
-     .kind = CONFIG_STRING,
-     AT(rpc_addr),
-     .initial = "127.0.0.1",
-     .help = "address the RPC listens on"},
-    {.name = "rpc_port",
-     .kind = CONFIG_U32,
-     AT(rpc_port),
-     .initial = "8932",
-     .max = 65535,
-     .help = "port of the RPC; 0 picks a free one and prints it"},
+    HTTP_LISTEN_FIELD(struct settings, http_listen, "127.0.0.1:8932", "address the RPC listens on"),
+    HTTP_HOST_FIELD(rpc_addr, struct settings, http_listen),
+    HTTP_PORT_FIELD(rpc_port, struct settings, http_listen),
     {.name = "data_dir",
      .kind = CONFIG_STRING,
      AT(data_dir),
@@ -234,6 +225,7 @@ static enum status open_program(void *context, struct event_base *base, struct e
                  .slot_pages = settings->slot_pages,
                  .slow_vm_fallback = settings->slow_vm_fallback,
                  .exit_on_missing_page = settings->exit_on_missing_page},
+        .address = settings->http_listen,
         .any_host = settings->allow_any_host,
         .block_time_us = settings->block_time,
         .on_failed = on_failed,
@@ -246,9 +238,7 @@ static enum status open_program(void *context, struct event_base *base, struct e
     if (faults_parse(&faults, settings->faults, &line) != OK)
         return error_line_set(error, ERR_CONFIG, "--faults: %s", line.text);
     options.node.faults = &faults;
-    const enum status status = service_read_address(&options.address, "--rpc-addr",
-                                                    settings->rpc_addr, settings->rpc_port, error);
-    return status == OK ? local_rollup_open(&rollup->rollup, base, &options, error) : status;
+    return local_rollup_open(&rollup->rollup, base, &options, error);
 }
 
 static int run(void *context)

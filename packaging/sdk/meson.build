@@ -19,10 +19,6 @@ install_data('../../tests/application/calls.h', '../../tests/application/testing
   install_dir: sdk_directory / 'tests/application')
 install_subdir('../../tests/application/checked', install_dir: sdk_directory / 'tests/application',
   exclude_files: ['place.c', 'rows.c'])
-# The include paths of release 5b4c319.
-foreach name : ['base', 'batch', 'bcs', 'bytes', 'codec', 'committee', 'crypto', 'limits', 'page', 'preblock', 'types']
-  install_data('../../common' / name + '.h', install_dir: sdk_directory / 'common')
-endforeach
 
 # Of libsodium's sources, a kernel needs only Ed25519 and SHA-2.
 installable += custom_target('sdk_libsodium', output: 'libsodium', input: libsodium_source,

@@ -11,8 +11,7 @@
 # Its node, which plays L1 and the bridge for `dsn bridge`, is on $(ROLLUP_PORT).
 # PARAMETERS are what the application is started with, as hex. WALLETS are the schemes that may sign calls.
 # STEP_LIMIT replaces the default limit on the steps of one callback.
-# With PORT_BASE, `make run` is `dsn dev`, whose page and API are on that port. Without it, as in the Makefiles of release
-# 74df9e1, it is one sequencer with a simulated committee. Run `make clean` before you switch.
+# `make run` is `dsn dev`, whose page and API are on PORT_BASE.
 #
 # DSN is a clone, built in BUILD, or the installed SDK, PREFIX/lib/dsn/sdk.
 ifneq ($(wildcard $(DSN)/meson.build),)
@@ -24,6 +23,7 @@ program = $(DSN)/../../../bin/$(notdir $(1))
 # An upgraded package's files can be older than the objects, so compare contents.
 sdk_stamp := build/sdk-$(firstword $(shell find $(DSN)/ -type f | sort | xargs cat | cksum))
 endif
+PORT_BASE ?= 64000
 PORT ?= 8080
 ROLLUP_PORT ?= 8932
 PARAMETERS ?=
@@ -107,16 +107,9 @@ cargo-settings:
 endif
 
 run: build/kernel.wasm
-ifdef PORT_BASE
 	@$(call program,cli/dsn) dev --kernel $(if $(UPGRADE_FROM),$(UPGRADE_FROM) --upgrade-to) $< \
 		--parameters "$(PARAMETERS)" --data-dir build/run $(if $(filter-out 0,$(FUNDED)),--funded) \
 		--port-base $(PORT_BASE) --sequencer-port $(PORT) --rollup-port $(ROLLUP_PORT)
-else
-	$(if $(FUNDED),$(error FUNDED needs PORT_BASE, such as 64000))
-	$(if $(UPGRADE_FROM),$(error UPGRADE_FROM needs PORT_BASE, such as 64000))
-	@$(call program,sequencer/dsn-sequencer) --mock-consensus --mock-rollup --kernel $< --parameters "$(PARAMETERS)" \
-		--data-dir build/run --rpc-port $(PORT) --mock-rollup-port $(ROLLUP_PORT)
-endif
 
 # Settings on the command line must rebuild the kernel too.
 settings := build/settings-$(shell echo $(WALLETS) $(STEP_LIMIT) | tr ' ' -)

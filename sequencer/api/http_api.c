@@ -64,7 +64,7 @@ static void submit(struct http_api *api,
     uint8_t *transaction = malloc(len + 1);
 
     CHECK(transaction != NULL);
-    if (body == NULL && !api->legacy_replies) {
+    if (body == NULL) {
         http_fail(request, 400, "malformed", "not JSON: %s", syntax.text);
     } else if (digits == NULL) {
         http_fail(request, 400, "bad_request", "expected {\"data\": \"<hex>\"}");
@@ -615,7 +615,6 @@ enum status http_api_open(struct http_api **ret_api,
             (uint32_t)u64_max(descriptors / 4, u64_minus(descriptors, DESCRIPTORS_KEPT)),
         .cors = true,
         .any_host = api_options.any_host,
-        .value_newline = api_options.legacy_replies,
         .tls = access->tls,
         .guard = access->guard,
         /* Only the body shows what a JSON-RPC call does, so its reads need the right to submit too. */
@@ -626,7 +625,6 @@ enum status http_api_open(struct http_api **ret_api,
     api->base = base;
     api->sequencer = sequencer;
     api->guard = access->guard;
-    api->legacy_replies = api_options.legacy_replies;
     api->max_subkeys = api_options.max_subkeys;
     const enum status status = http_server_open(&api->server, address, &options, error);
     if (status != OK) {

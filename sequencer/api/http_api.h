@@ -21,8 +21,7 @@
 struct http_api;
 
 struct http_api_options {
-    bool any_host;       /* as in struct http_server_options */
-    bool legacy_replies; /* those of release 74df9e1 */
+    bool any_host; /* as in struct http_server_options */
     uint32_t max_subkeys;
 };
 

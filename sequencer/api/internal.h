@@ -27,7 +27,6 @@ struct http_api {
     LIST_HEAD(, name_list) lists; /* that are being written */
     uint32_t lists_count;
     uint32_t queries; /* of dry runs and statuses */
-    bool legacy_replies;
     uint32_t max_subkeys;
 };
 

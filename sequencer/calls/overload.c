@@ -1,6 +1,6 @@
 #include "sequencer/calls/overload.h"
 
-#include "common/base.h"
+#include "common/format/format.h"
 
 static bool is_overloaded(const struct backlog *backlog, uint64_t now_us)
 {

@@ -20,15 +20,14 @@
 struct settings {
     char *rollup_node_url;
     char *prefix;
-    struct config_list primary_node_url;
+    struct config_list export_url;
     struct config_list peer_url;
     struct config_list ipfs_gateway;
     char *committee;
     uint32_t namespace;
     char *pages_dir;
     char *data_dir;
-    char *rpc_addr;
-    uint32_t rpc_port;
+    struct address http_listen;
     uint64_t keep;
     uint64_t disk;
     char *tls_ca;
@@ -43,7 +42,7 @@ static const struct config_field fields[] = {
      "them; empty: none, for a member's own feeder",
      0},
     PREFIX_FIELD(struct settings, prefix),
-    {"primary_node_url", CONFIG_LIST, FIELD(primary_node_url), "http://127.0.0.1:64011", 0, 0, NULL,
+    {"export_url", CONFIG_LIST, FIELD(export_url), "http://127.0.0.1:64011", 0, 0, NULL,
      "export ports of members, in failover order", 0},
     {"peer_url", CONFIG_LIST, FIELD(peer_url), "", 0, 0, NULL,
      "other feeders, asked in turn for pages that this feeder lacks", 0},
@@ -61,10 +60,12 @@ static const struct config_field fields[] = {
      0},
     {"data_dir", CONFIG_STRING, FIELD(data_dir), "", 0, 0, NULL,
      "directory of the page index; created if missing; required with --committee", 0},
-    {"rpc_addr", CONFIG_STRING, FIELD(rpc_addr), "127.0.0.1", 0, 0, NULL,
-     "address that pages are served on", 0},
-    {"rpc_port", CONFIG_U32, FIELD(rpc_port), "8090", 0, 65535, NULL,
-     "HTTP port; 0 picks a free one and prints it", 0},
+    HTTP_LISTEN_FIELD(struct settings,
+                      http_listen,
+                      "127.0.0.1:8090",
+                      "address that pages are served on"),
+    HTTP_HOST_FIELD(rpc_addr, struct settings, http_listen),
+    HTTP_PORT_FIELD(rpc_port, struct settings, http_listen),
     {"keep", CONFIG_DURATION, FIELD(keep), "1h", 0, 0, NULL,
      "keep pages for this time, and at least until the rollup has finalized them", 0},
     {"disk", CONFIG_SIZE, FIELD(disk), "32GiB", 1048576, 0, NULL,
@@ -219,7 +220,7 @@ static enum status open_consensus(struct program *program, struct error_line *er
 {
     const struct settings *settings = &program->settings;
     const struct members_options options = {
-        .primaries = &settings->primary_node_url,
+        .primaries = &settings->export_url,
         .network = &program->network,
         .contents_only = true,
         .skips_handovers = true,
@@ -288,7 +289,7 @@ static enum status check_sources(const struct settings *settings, struct error_l
 static enum status open_sources(struct program *program, struct error_line *error)
 {
     const struct settings *settings = &program->settings;
-    const bool tls = client_access_any_tls(&settings->primary_node_url) ||
+    const bool tls = client_access_any_tls(&settings->export_url) ||
                      client_access_any_tls(&settings->peer_url) ||
                      client_access_any_tls(&settings->ipfs_gateway) ||
                      strncmp(settings->rollup_node_url, "https://", 8) == 0;
@@ -317,12 +318,10 @@ static enum status open_program(void *context, struct event_base *base, struct e
         .context = program,
         .base = base,
     };
-    struct address address;
+    const struct address address = settings->http_listen;
 
     program->base = base;
-    enum status status = service_read_address(&address, names_given("--http-listen").text,
-                                              settings->rpc_addr, settings->rpc_port, error);
-    if (status == OK) status = check_sources(settings, error);
+    enum status status = check_sources(settings, error);
     if (status == OK) status = open_sources(program, error);
     if (status != OK) return status;
     return http_server_open(&program->server, &address, &options, error) == OK ? OK : ERR_IO;

@@ -15,8 +15,8 @@ END = "that was it"
 
 
 class Terminal:
-    """A shell, and in `folder` a rollup of its own port. `build` is where DSN was built. With `committee`, `make run` is
-    `dsn dev` at `url`."""
+    """A shell, and in `folder` a rollup of its own port. `build` is where DSN was built. With `committee`, `make run` must
+    print `url`."""
 
     def __init__(self, build, folder, committee=False):
         base = free_port_base(50)
@@ -30,8 +30,7 @@ class Terminal:
         self.environment = dict(outer, BUILD=str(build), PORT=str(self.port), DSN_SEQUENCER_URL=f"http://127.0.0.1:{self.port}",
                                 ROLLUP_PORT=str(self.port + 1), DSN_ROLLUP_NODE_URL=f"http://127.0.0.1:{self.port + 1}")
         self.environment["DSN_BLOCK_TIME"] = "200ms"
-        if committee:
-            self.environment["PORT_BASE"] = str(base)
+        self.environment["PORT_BASE"] = str(base)
         self.shell = subprocess.Popen(["bash"], cwd=folder, env=self.environment, stdin=subprocess.PIPE,  # pylint: disable=consider-using-with
                                       stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
 

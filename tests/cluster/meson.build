@@ -117,7 +117,6 @@ cluster_tests = {
   'cluster_backfill': ['node/backfill.py', 'cluster plain', 800],
   'cluster_checkpoint': ['node/checkpoint.py', 'full plain waits', 800],
   'cluster_config': ['node/config.py', 'cluster plain', 800],
-  'cluster_earlier_names': ['node/earlier_names.py', 'cluster plain', 400],
   'cluster_dev': ['node/dev.py', 'cluster plain', 800, [wallets_built['payments'], kernel_token_library]],
   'cluster_dev_history': ['node/dev_history.py', 'cluster plain', 600,
     [wallets_built['payments'], kernel_calls, kernel_upgrading_library, wrapped_guest]],

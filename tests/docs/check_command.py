@@ -9,6 +9,7 @@ import shlex
 import subprocess
 import sys
 import tempfile
+import unittest.mock
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2]))
 from tests.lib.harness import ROOT, check, step
@@ -40,10 +41,6 @@ def helps() -> None:
     for command in "call", "kernel", "kernel wrap", "bond slash":
         text = run(f"dsn help {command}").stdout
         check(text.startswith(f"usage: dsn {command} ") and text == run(f"dsn {command} --help").stdout, text)
-    for earlier, command in ("pack-kernel", "kernel pack"), ("kernel-compile", "kernel compile"):
-        check(earlier not in commands() and earlier in run("dsn --help-all").stdout, f"{earlier} is hidden")
-        check(run(f"dsn help {earlier}").stdout == run(f"dsn help {command}").stdout, f"the help of {earlier}")
-        check(run(f"dsn {earlier} --bad", 2).stderr.startswith(f"dsn {command}: --bad: "), f"the flags of {earlier}")
     step("dsn help shows a command or a group")
 
 
@@ -70,26 +67,25 @@ def suggestions() -> None:
     step("a mistyped command gets a suggestion")
 
 
-def earlier_names() -> None:
-    """tests/unit/common/config/test_names.c has the values that these names set."""
-    page = (ROOT / "docs/reference/flags.md").read_text().partition("## Earlier names")[2]
-    listed = set()
-    for name, earlier, users in re.findall(r"^\| `(--.*)` \| (.*) \| (.*) \|$", page, re.MULTILINE):
-        for user in users.replace("`dsn snapshot`", "`dsn snapshot export`, `dsn snapshot fetch`").split(", "):
-            program = user.strip("`") if "`" in user else f"dsn-{user}"
-            listed |= {(program, flag, name) for flag in re.findall(r"--[\w-]+", earlier)}
-    found = set()
-    for program in *(f"dsn {command}" for command in commands()), *(set(PROGRAMS) - {"dsn"}):
-        whole = run(f"{program} --help-all").stdout
-        found |= {(program, *pair) for pair in re.findall(r"(--[\w-]+) \S+\n +earlier name of .*?(--[\w-]+)", whole)}
-    check(len(found) > 10 and found == listed, f"flags.md and --help-all differ: {found ^ listed}")
-    for program, earlier, name in found:
-        text = run(f"{program} --help").stdout
-        check(f" {name} " in text and f" {earlier} " not in text, f"{program}: {earlier} is not hidden behind {name}")
-        check(f"{name}: needs a value" in run(f"{program} {name}", 2).stderr, f"{program} lacks {name}")
-    for flag in "--precheck", "--test-censor":
-        check(flag not in run("dsn-node --help").stdout and flag in run("dsn-node --help-all").stdout, flag)
-    step("the help shows one name for each kind of flag")
+def removed_names() -> None:
+    """The refusals come before a program opens its files."""
+    node, observer = "dsn-node --committee x --network-key x --data-dir x", "dsn-observer --committee x --data-dir x"
+    for variable, wanted, lines in (
+        ("DSN_TOKEN_FILE", "DSN_ACCEPTED_TOKENS", [node, observer, "dsn-sequencer --committee x"]),
+        ("DSN_PRIMARY_NODE_URL", "DSN_EXPORT_URL", [observer, "dsn-sequencer --committee x", "dsn-feeder"]),
+        ("DSN_WORKER_NODE_URL", "DSN_TRANSACTIONS_URL", [observer, "dsn-sequencer --committee x"]),
+        ("DSN_ENDPOINT", "DSN_TRANSACTIONS_URL", ["dsn-spammer --size 1 --rate 1", "dsn submit"]),
+    ):
+        with unittest.mock.patch.dict(os.environ, {variable: "x"}):
+            for line in lines:
+                said = run(line, 2).stderr
+                check(f"{variable}: this program does not read it; set {wanted}," in said, f"{line}: {said}")
+    with unittest.mock.patch.dict(os.environ, DSN_HTTP_LISTEN="x"):
+        for program in "dsn-node", "dsn-sequencer", "dsn-feeder", "dsn-observer", "dsn-rollup":
+            check("DSN_HTTP_LISTEN: expected host:port" in run(program, 2).stderr, f"{program} ignores the variable")
+    flag = "--test-old-keys"
+    check(flag not in run("dsn-node --help").stdout and flag in run("dsn-node --help-all").stdout, flag)
+    step("no program ignores a variable that would make its start safer")
 
 
 def offered(line: str) -> list[str]:
@@ -112,9 +108,9 @@ def completion() -> None:
         ("dsn state --json --as ", "hex number text"), ("dsn state --as = n", "number"),
         ("dsn state --as =", "hex number text"),
         ("dsn kernel wrap ", "default"), ("dsn dev -k ", "default"), ("dsn dev --data-dir ", "dirnames"),
-        ("dsn pack-kernel --installer ", "dirnames"), ("dsn bridge deposit --sou", "--source"),
+        ("dsn kernel pack --installer ", "dirnames"), ("dsn bridge deposit --sou", "--source"),
         ("dsn dev --help --nod", "--nodes"),
-        ("dsn-node --sync ", "always process"), ("dsn-node --pre", ""), ("dsn-observer --http", "--http-listen"),
+        ("dsn-node --sync ", "always process"), ("dsn-node --test", ""), ("dsn-observer --http-l", "--http-listen"),
     ):
         check((found := offered(line)) == wanted.split(), f"{line!r}: {found}; expected {wanted!r}")
     for program in "dsn table", "dsn snapshot export", "dsn-node", "dsn-sequencer":
@@ -161,7 +157,7 @@ def make_help() -> None:
 
 helps()
 suggestions()
-earlier_names()
+removed_names()
 completion()
 failed_output()
 make_help()

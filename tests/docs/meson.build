@@ -32,9 +32,9 @@ test('docs_second_reading', find_program('second_reading.py'), suite: 'golden', 
 test('docs_help', find_program('check_help.py'), suite: 'golden', timeout: 120,
   args: [dsn_tool, dsn_node, dsn_signer, dsn_sequencer, dsn_feeder, dsn_observer, dsn_rollup, dsn_listener, dsn_spammer])
 
-# dsn help, suggestions, earlier names and completion.
+# dsn help, suggestions, removed variables and completion.
 test('docs_command', find_program('check_command.py'), suite: 'golden', timeout: 300,
-  args: [dsn_tool, dsn_node, dsn_sequencer, dsn_feeder, dsn_observer, dsn_listener, dsn_spammer])
+  args: [dsn_tool, dsn_node, dsn_sequencer, dsn_feeder, dsn_observer, dsn_rollup, dsn_listener, dsn_spammer])
 
 # Names that the manual lists: metrics, make targets, files that pages point to.
 test('docs_names', find_program('check_names.py'), suite: 'lint')

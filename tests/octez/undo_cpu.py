@@ -39,7 +39,7 @@ GUEST = """(module
 
 
 class Subject:
-    """One rollup. Its guest is wrapped with --isolate, so each transaction has a level."""
+    """One rollup. Its guest is wrapped so that each transaction has a level."""
 
     def __init__(self, l1: Sandbox, args: argparse.Namespace, name: str, kernel: pathlib.Path, layout: str) -> None:
         self.name, self.args, self.kernel, self.layout = name, args, kernel, layout
@@ -90,7 +90,8 @@ def wrap(l1: Sandbox, build: pathlib.Path) -> dict[str, pathlib.Path]:
     kernels = {}
     for name, tools in ("wrapper 2", release.build(build, release.DSN, commit=release.FIFTH)), ("today", build):
         kernels[name] = l1.directory / f"{name}.wasm"
-        l1.run(tools / release.DSN, "kernel", "wrap", guest, "--isolate", "--no-pace", "-o", kernels[name])
+        isolate = "--test-isolate" if tools == build else "--isolate"
+        l1.run(tools / release.DSN, "kernel", "wrap", guest, isolate, "--no-pace", "-o", kernels[name])
     return kernels
 
 

@@ -245,7 +245,7 @@ def test(args, directory, _clusters):
     member = by_name((ROOT / "tests/golden/chart_member.yaml").read_text())
     check(render(cluster, {}) == member, "a member's release has changed")
     absent = dict.fromkeys(
-        ["node", "observer", "sequencer", "feeder", "rollupNode", "members", "podMonitor", "retainBytes", "loadBbr"]
+        ["observer", "sequencer", "feeder", "rollupNode", "members", "podMonitor", "retainBytes", "loadBbr"]
     )
     check(render(cluster, absent) == member, "with --reuse-values, a member's release has changed")
     check_member(cluster, member)

@@ -62,7 +62,6 @@ if get_option('b_sanitize') == 'none'
     'signer': ['test_signer.py', []],
     'old_signers': ['test_old_signers.py', []],
     'gaps': ['../cluster/epochs/gaps.py', ['--live']],
-    'earlier_names': ['../cluster/node/earlier_names.py', ['--live']],
     'for_sale': ['../cluster/seats/for_sale.py', ['--live']],
     'journal': ['../cluster/seats/journal.py', ['--live']],
     'lane_windows': ['test_lane_windows.py', []],

@@ -409,14 +409,12 @@ static enum status open_rosters(struct members *members,
     struct error_line line;
 
     if (roster_open(&members->primaries, &roster, &line) != OK)
-        return error_line_set(error, ERR_CONFIG, "%s: %s", names_given("--export-url").text,
-                              line.text);
+        return error_line_set(error, ERR_CONFIG, "--export-url: %s", line.text);
     roster.port = ROSTER_TRANSACTIONS;
     roster.urls = options->workers;
     roster.adds_first = is_only(options->workers, MEMBERS_DEFAULT_WORKER);
     if (roster.urls != NULL && roster_open(&members->workers, &roster, &line) != OK)
-        return error_line_set(error, ERR_CONFIG, "%s: %s", names_given("--transactions-url").text,
-                              line.text);
+        return error_line_set(error, ERR_CONFIG, "--transactions-url: %s", line.text);
     return OK;
 }
 

@@ -150,12 +150,6 @@ static void write_batches(FILE *out, const struct worker_counters *worker)
           "Peers' batches on their way to the disk.");
 }
 
-static void write_prechecks(FILE *out)
-{
-    counter(out, "dsn_prechecks_total", 0, "Always 0.");
-    counter(out, "dsn_prechecks_used_total", 0, "Always 0.");
-}
-
 static void write_backfill(FILE *out, const struct backfill_counters *backfilled)
 {
     counter(out, "dsn_backfill_fetched_total", backfilled->fetched,
@@ -392,7 +386,6 @@ void node_metrics(FILE *out,
     write_rounds(out, &snapshot.core);
     write_core(out, &snapshot);
     write_batches(out, &snapshot.worker);
-    write_prechecks(out);
     write_backfill(out, &snapshot.backfilled);
     write_recertify(out, &snapshot.recertified);
     write_times(out, &snapshot);

@@ -7,7 +7,6 @@ const char *const wrap_levels[] = {"clock", "count", NULL};
 struct wrap_request wrap_flags_request(const struct wrap_flags *flags)
 {
     return (struct wrap_request){
-        .flags = flags->isolate ? WRAPPED_ISOLATE : 0u,
         .steps = flags->steps,
         .level_seconds = flags->level == WRAP_LEVEL_CLOCK ? WRAPPED_LEVEL_SECONDS : 0,
     };
@@ -16,6 +15,5 @@ struct wrap_request wrap_flags_request(const struct wrap_flags *flags)
 const char *wrap_flags_changed(const struct wrap_flags *flags)
 {
     if (flags->level != WRAP_LEVEL_CLOCK) return "--level";
-    if (flags->steps != WRAPPED_STEPS) return "--steps";
-    return flags->isolate ? "--isolate" : NULL;
+    return flags->steps != WRAPPED_STEPS ? "--steps" : NULL;
 }

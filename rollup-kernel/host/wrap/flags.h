@@ -10,7 +10,6 @@ extern const char *const wrap_levels[];
 struct wrap_flags {
     uint32_t level;
     uint64_t steps;
-    bool isolate;
 };
 
 /* Rows of a program's fields, for a struct wrap_flags at offset `at`. Each help text begins with `when`. */
@@ -19,9 +18,7 @@ struct wrap_flags {
     {"level", CONFIG_CHOICE, (at) + offsetof(struct wrap_flags, level), "clock", 0, 0, wrap_levels,\
      when "the guest's level number rises every 6 s, or with each of its levels", 0},              \
     {"steps", CONFIG_U64, (at) + offsetof(struct wrap_flags, steps), "30000000000", 1,             \
-     WRAP_STEPS_MAX, NULL, when "instructions of a guest's run, for each transaction", 0},         \
-    {"isolate", CONFIG_BOOL, (at) + offsetof(struct wrap_flags, isolate), "false", 0, 0, NULL,     \
-     when "one transaction or direct message in each level", 0}
+     WRAP_STEPS_MAX, NULL, when "instructions of a guest's run, for each transaction", 0}
 /* clang-format on */
 
 struct wrap_request wrap_flags_request(const struct wrap_flags *flags);

@@ -165,8 +165,9 @@ def make_mistakes(guide):
         guide.proxies[3].changes = {"=/namespace": value, "=/accepted": None}
         guide.doctor_says("WRONG", text, n=3)
     guide.doctor_says("WRONG", "reports its rollup node as unreachable", "--namespace-rollups 1=http://127.0.0.1:8942")
-    guide.doctor_says("WRONG", "namespace 0: http://127.0.0.1:8932: the rollup belongs to namespace 1",
-                      "--retain-for http://127.0.0.1:8932")
+    for flag in "--retain-for ", "--namespace-rollups 0=":
+        guide.doctor_says("WRONG", "namespace 0: http://127.0.0.1:8932: the rollup belongs to namespace 1",
+                          flag + "http://127.0.0.1:8932")
     step("a wrong URL, an invalid file, a late rollup node and the wrong rollup are named")
 
 

@@ -34,7 +34,7 @@ def refuse_bad_settings(cluster):
     for count in (2, 33):
         said = cluster.operate("next", "--namespaces", count, "--output", cluster.new_file("motion", ""), code=2)
         check("expected 3 (the present number) to 32" in said, said)
-    for entries in ("0=http://127.0.0.1:1", "http://127.0.0.1:1", "1=http://127.0.0.1:1,1=http://127.0.0.1:2"):
+    for entries in ("=http://127.0.0.1:1", "http://127.0.0.1:1", "1=http://127.0.0.1:1,1=http://127.0.0.1:2"):
         said = cluster.run(*cluster.node_arguments(1, "--namespace-rollups", entries), code=2).stderr
         check("expected N=URL" in said, said)
 

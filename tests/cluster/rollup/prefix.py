@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""A member's --retain-for and a feeder follow a rollup whose kernel keeps DSN's storage under the prefix /dsn."""
+"""A member's retention and a feeder follow a rollup whose kernel keeps DSN's storage under the prefix /dsn."""
 
 import json
 import pathlib
@@ -21,7 +21,7 @@ def test(args, directory, clusters):
                   "rollup")
     for n in 1, 2, 3:
         cluster.start(n, "--init")
-    cluster.start(4, "--init", "--retain", 1, "--retain-for", url, "--bridge-log", "/dsn/log")
+    cluster.start(4, "--init", "--retain", 1, "--namespace-rollups", f"0={url}", "--bridge-log", "/dsn/log")
     cluster.wait_ready()
     feeder = cluster.feeder_command(cluster.rollup_port + 2, url, "--pages-dir", directory / "pages",
                                     "--data-dir", directory / "feeder")

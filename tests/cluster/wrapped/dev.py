@@ -93,10 +93,10 @@ def test(args: argparse.Namespace, directory: pathlib.Path, started: list[Dev]) 
     dev.stop()
     step("a second start gives the guest the same time, and no level number beyond L1's")
 
-    dev = start("--kernel", args.build / GUEST, "--level", "count", "--steps", 123456789, "--isolate").ready()
+    dev = start("--kernel", args.build / GUEST, "--level", "count", "--steps", 123456789).ready()
     expect_messages(dev)
     options = struct.unpack_from("<IQI", on_l1(dev, "/dsn/wrapper"), 12)
-    check(options == (4 | 8, 123456789, 0), f"flags, steps and seconds: {options}")
+    check(options == (8, 123456789, 0), f"flags, steps and seconds: {options}")
     injection = f"http://127.0.0.1:{dev.base + 3}/local/batcher/injection"
     # The last recursion gets the extra stack, overflows the native one, and traps as on Tezos. The others are dropped.
     answer_of(injection, [frame + "0940"] * 16 + [frame + "0941"])
@@ -107,7 +107,7 @@ def test(args: argparse.Namespace, directory: pathlib.Path, started: list[Dev]) 
     dev.stop()
     step("a long list arrives through the observer and through a member, which refuses a malformed one")
 
-    fails(start("--isolate"), 2, "--isolate: only with --kernel")
+    fails(start("--level", "clock"), 2, "--level: only with --kernel")
     fails(start("--steps", 5, "--kernel", args.build / "rollup-kernel/kernel.wasm"), 2, "--steps", "not DSN's")
     wrapped = directory / "a b/net/sequencer-own/kernel.wasm"
     fails(start("--level", "clock", "--kernel", wrapped), 2, "--level", "wrapped already")

@@ -37,7 +37,7 @@ def in_mode(cluster, mode, namespace):
         cluster.start_all("--init", "--namespace-rollups", f"{namespace}={rollup.url}")
         cluster.change("--namespaces", namespace + 1)
     else:
-        cluster.start_all("--init", "--bridge-node-url", rollup.url)
+        cluster.start_all("--init", "--namespace-rollups", f"0={rollup.url}")
     rollup.originate(*FLAGS.get(mode, ()), "--bridge-timeout", 10000,
                      flags=["--preimages-endpoint", rollup.feeder_url] if mode == "reveal" else [])
     if mode == "reveal":

@@ -90,9 +90,9 @@ def packing_needs_no_flag():
 
 def isolating_is_shown():
     said = dsn("kernel", "wrap", "plain.wasm", "-o", "other.wasm", "--no-pace")
-    assert "is undone" in said and "--isolate" not in said, said
+    assert "is undone" in said, said
     has(dsn("kernel", "info", "other.wasm"), "isolate: no\n")
-    has(dsn("kernel", "wrap", "plain.wasm", "-o", "other.wasm", "--no-pace", "--isolate"), "has one transaction")
+    has(dsn("kernel", "wrap", "plain.wasm", "-o", "other.wasm", "--no-pace", "--test-isolate"), "has one transaction")
     has(dsn("kernel", "info", "other.wasm"), "isolate: yes\n", "wrapper version: 3\n")
 
 

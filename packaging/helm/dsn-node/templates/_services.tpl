@@ -1,8 +1,3 @@
-{{/* `helm upgrade --reuse-values` of an earlier release has none of the services' values. */}}
-{{- define "dsn.hasNode" -}}
-{{ if or (not .Values.node) .Values.node.enabled }}true{{ end }}
-{{- end }}
-
 {{- define "dsn.anyAddress" -}}
 {{ ternary "::" "0.0.0.0" .Values.ipv6 }}
 {{- end }}

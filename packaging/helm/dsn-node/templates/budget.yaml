@@ -1,4 +1,4 @@
-{{- if and (include "dsn.hasNode" .) .Values.disruptionBudget.create }}
+{{- if and .Values.node.enabled .Values.disruptionBudget.create }}
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:

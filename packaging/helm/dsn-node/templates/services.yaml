@@ -1,4 +1,4 @@
-{{- if include "dsn.hasNode" . }}
+{{- if .Values.node.enabled }}
 {{- $ports := include "dsn.ports" . | fromYaml }}
 {{- range $name, $served := dict "mesh" (list "primary" "worker") "clients" (list "export" "transactions") "http" (list "http") }}
 {{- $service := get $.Values.services $name }}

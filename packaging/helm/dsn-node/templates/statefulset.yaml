@@ -1,4 +1,4 @@
-{{- if include "dsn.hasNode" . }}
+{{- if .Values.node.enabled }}
 {{- $ports := include "dsn.ports" . | fromYaml }}
 {{- $any := ternary "[::]" "0.0.0.0" .Values.ipv6 }}
 {{- $scheme := "HTTP" }}

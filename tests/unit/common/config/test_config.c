@@ -21,7 +21,6 @@ struct values {
     struct address address;
     uint32_t mode;
     struct config_list urls;
-    struct config_list hosts;
 };
 
 static const char *const modes[] = {"inbox", "reveal", NULL};
@@ -51,7 +50,6 @@ static const struct config_field fields[] = {
     FIELD(address, CONFIG_ADDRESS, .initial = "", .help = "an address"),
     FIELD(mode, CONFIG_CHOICE, .initial = "reveal", .choices = modes, .help = "a mode"),
     FIELD(urls, CONFIG_LIST, .initial = "a,b", .help = "places"),
-    FIELD(hosts, CONFIG_LIST, .initial = "", .min = CONFIG_WAS_STRING, .help = "hosts"),
 };
 static const struct config_program program = {
     .name = "dsn-test",
@@ -326,21 +324,6 @@ static void blanks_around_values_and_items_are_ignored(void **state)
     assert_int_equal(LOAD("--needed=x", "--urls", "a, ,b"), ERR_CONFIG);
 }
 
-static void a_list_that_was_a_string_keeps_its_old_forms(void **state)
-{
-    (void)state;
-    write_file("{\"hosts\": \"a\"}");
-    assert_int_equal(LOAD("--needed=x", "--config", path), OK);
-    assert_int_equal(values.hosts.count, 1);
-    assert_string_equal(values.hosts.items[0], "a");
-    config_free(&values, &program);
-    assert_int_equal(LOAD("--needed=x", "--hosts=a", "--hosts=", "--urls=a", "--urls="), OK);
-    assert_int_equal(values.hosts.count, 0);
-    assert_int_equal(values.urls.count, 1);
-    config_free(&values, &program);
-    unlink(path);
-}
-
 static void help_shows_every_field_and_default(void **state)
 {
     (void)state;
@@ -431,7 +414,6 @@ int main(void)
         cmocka_unit_test(a_file_may_have_a_byte_order_mark),
         cmocka_unit_test(a_reload_reads_only_a_regular_file),
         cmocka_unit_test(blanks_around_values_and_items_are_ignored),
-        cmocka_unit_test(a_list_that_was_a_string_keeps_its_old_forms),
         cmocka_unit_test(help_shows_every_field_and_default),
         cmocka_unit_test(durations_and_sizes_are_written_exactly),
     };

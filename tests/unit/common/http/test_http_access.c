@@ -211,7 +211,7 @@ static void the_client_is_the_last_address_that_is_not_trusted(void **state)
     (void)state;
     open_server(NULL, &(struct rates){0, 0}, "");
     assert_true(access_guard_trust_proxy(guard, "127.0.0.1:8080"));
-    assert_true(access_guard_trust_proxy(guard, "10.0.0.0/8"));
+    assert_true(access_guard_skip_proxy(guard, "10.0.0.0/8"));
     assert_true(access_guard_trust_proxy(guard, "[::1]"));
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++)
         expect_client(cases[i][0], cases[i][1]);
@@ -220,7 +220,7 @@ static void the_client_is_the_last_address_that_is_not_trusted(void **state)
     close_server();
 }
 
-static void a_lone_subnet_may_have_users(void **state)
+static void a_trusted_subnet_may_have_users(void **state)
 {
     static const struct {
         const char *proxies[2], *client;
@@ -230,7 +230,7 @@ static void a_lone_subnet_may_have_users(void **state)
         {{"127.0.0.1"}, "::ffff:127.0.0.9"},
         {{"127.0.0.1", "127.0.0.9"}, "::ffff:192.0.2.1"},
         {{"127.0.0.0/8", "127.0.0.9"}, "::ffff:192.0.2.1"},
-        {{"127.0.0.0/8", "10.0.0.0/8"}, "::ffff:192.0.2.1"},
+        {{"127.0.0.0/8", "10.0.0.0/8"}, "::ffff:127.0.0.9"},
     };
 
     (void)state;
@@ -246,6 +246,9 @@ static void a_lone_subnet_may_have_users(void **state)
     open_server(NULL, &(struct rates){0, 0}, "");
     assert_true(access_guard_trust_proxy(guard, "127.0.0.1/32"));
     expect_client("192.0.2.1, 127.0.0.1", "::ffff:192.0.2.1");
+    assert_false(access_guard_skip_proxy(guard, "0.0.0.0/0"));
+    assert_false(access_guard_skip_proxy(guard, "::/0"));
+    assert_true(access_guard_skip_proxy(guard, "fd00::/8"));
     close_server();
 }
 
@@ -416,7 +419,7 @@ int main(void)
         cmocka_unit_test(a_guard_asks_for_the_right_token),
         cmocka_unit_test(a_guard_limits_an_address),
         cmocka_unit_test(only_a_trusted_proxy_names_the_client),
-        cmocka_unit_test(a_lone_subnet_may_have_users),
+        cmocka_unit_test(a_trusted_subnet_may_have_users),
         cmocka_unit_test(the_client_is_the_last_address_that_is_not_trusted),
         cmocka_unit_test(tls_carries_requests_and_nothing_else_does),
         cmocka_unit_test(tls_below_1_2_is_refused),

@@ -4,7 +4,7 @@
 
 #include <string.h>
 
-#include "common/base.h"
+#include "common/format/format.h"
 #include "sequencer/calls/overload.h"
 
 #define STEP_US     1000u

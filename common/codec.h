@@ -1,7 +1,0 @@
-/* An include path of release 5b4c319, kept for its applications. */
-#ifndef COMMON_CODEC_H
-#define COMMON_CODEC_H
-
-#include "common/format/format.h"
-
-#endif
