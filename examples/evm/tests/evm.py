@@ -214,8 +214,8 @@ class Gateway(Rpc):
         """In the place of the one before."""
         if self.process:
             self.process.kill()
-        self.process = self.spawn([self.program, "--sequencer", self.sequencer_url, "--listen",
-                                   f"127.0.0.1:{self.port}", "--data", self.data, *flags], self.data.name)
+        self.process = self.spawn([self.program, "--sequencer-url", self.sequencer_url, "--http-listen",
+                                   f"127.0.0.1:{self.port}", "--data-dir", self.data, *flags], self.data.name)
 
     def start(self, *flags):
         """Also waits until it answers."""

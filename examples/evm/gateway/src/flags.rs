@@ -2,7 +2,7 @@
 
 use crate::endpoint::{Authorities, Endpoint};
 use crate::history::Limits;
-use crate::server::Proxies;
+use crate::server::{Proxies, Subnets};
 use clap::Parser;
 use clap::error::{ContextKind, ErrorKind};
 use hyper::header::HeaderValue;
@@ -19,12 +19,12 @@ const IDLE_SECONDS: u32 = 60;
 #[command(name = "evm-gateway", args_override_self = true, next_line_help = true)]
 pub struct Flags {
     /// A DSN sequencer or observer
-    #[arg(long, visible_alias = "sequencer", value_name = "URL", value_parser = url)]
+    #[arg(long, alias = "sequencer", value_name = "URL", value_parser = url)]
     #[arg(default_value = "http://127.0.0.1:8080")]
     sequencer_url: String,
 
     /// Has the bearer token to send to it
-    #[arg(long, visible_alias = "token-file", value_name = "FILE", value_parser = bearer, allow_hyphen_values = true)]
+    #[arg(long, value_name = "FILE", value_parser = bearer, allow_hyphen_values = true)]
     sequencer_token_file: Option<HeaderValue>,
 
     /// PEM file of the certificate authorities to trust for https [default: the system's]
@@ -32,16 +32,20 @@ pub struct Flags {
     tls_ca: Option<PathBuf>,
 
     /// Where to serve; port 0 picks a free one
-    #[arg(long, visible_alias = "listen", value_name = "ADDRESS", default_value = "127.0.0.1:8545")]
+    #[arg(long, alias = "listen", value_name = "ADDRESS", default_value = "127.0.0.1:8545")]
     #[arg(value_parser = expect::<SocketAddr>("an address such as 127.0.0.1:8545"))]
     pub http_listen: SocketAddr,
 
     /// Addresses or subnets, such as 127.0.0.1,10.0.0.0/8, whose X-Forwarded-For names the client
-    #[arg(long, value_name = "LIST", value_parser = expect::<Proxies>("a list such as 127.0.0.1,10.0.0.0/8"))]
-    pub trusted_proxy: Option<Proxies>,
+    #[arg(long, value_name = "LIST", value_parser = expect::<Subnets>("a list such as 127.0.0.1,10.0.0.0/8"))]
+    trusted_proxy: Option<Subnets>,
+
+    /// Subnets that hold only proxies; they are trusted, and skipped in X-Forwarded-For
+    #[arg(long, value_name = "LIST", value_parser = only_proxies)]
+    skip_proxy: Option<Subnets>,
 
     /// For the history of blocks and the pool; created if missing
-    #[arg(long, visible_alias = "data", value_name = "DIRECTORY", default_value = "evm-gateway")]
+    #[arg(long, alias = "data", value_name = "DIRECTORY", default_value = "evm-gateway")]
     #[arg(allow_hyphen_values = true, value_parser = expect::<PathBuf>("a directory"))]
     pub data_dir: PathBuf,
 
@@ -96,6 +100,13 @@ impl Flags {
         }
     }
 
+    pub fn proxies(&self) -> Proxies {
+        Proxies {
+            trusted: self.trusted_proxy.clone().unwrap_or_default(),
+            skipped: self.skip_proxy.clone().unwrap_or_default(),
+        }
+    }
+
     /// `--empty-blocks 0` alone asks for no block at all on an idle chain.
     pub fn idle_seconds(&self) -> u32 {
         self.idle_blocks.unwrap_or(if self.empty_blocks == Some(0) { 0 } else { IDLE_SECONDS })
@@ -133,6 +144,11 @@ pub fn one_line(error: &clap::Error) -> String {
 
 fn expect<T: FromStr>(expected: &'static str) -> impl Fn(&str) -> Result<T, String> + Clone {
     move |word| word.parse().map_err(|_| format!("got {word:?}, expected {expected}"))
+}
+
+fn only_proxies(word: &str) -> Result<Subnets, String> {
+    let subnets = word.parse().ok().filter(|subnets: &Subnets| !subnets.has_everybody());
+    subnets.ok_or(format!("got {word:?}, expected subnets that hold only proxies"))
 }
 
 fn scheme(url: &str) -> Option<String> {

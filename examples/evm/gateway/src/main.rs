@@ -153,8 +153,7 @@ async fn serve(flags: Flags, endpoints: Endpoints) -> Result<()> {
         if has_new_gap {
             let _ = tokio::time::timeout(BACKFILL_WAIT, backfill_tried).await;
         }
-        let address =
-            server::start(gateway.clone(), flags.http_listen, flags.trusted_proxy.clone().unwrap_or_default()).await?;
+        let address = server::start(gateway.clone(), flags.http_listen, flags.proxies()).await?;
         println!("listening on http://{address}");
         tokio::spawn(ticks::run(gateway.clone(), flags.empty_blocks.unwrap_or(0), flags.idle_seconds()));
         saved_pool::run(&gateway).await

@@ -16,7 +16,7 @@ use hyper::header::{self, HeaderValue};
 use hyper::{Method, Request, StatusCode};
 use hyper_util::rt::{TokioExecutor, TokioIo};
 use hyper_util::server::conn::auto;
-pub use proxies::Proxies;
+pub use proxies::{Proxies, Subnets};
 use std::convert::Infallible;
 use std::net::{IpAddr, SocketAddr};
 use std::sync::Arc;
@@ -45,7 +45,7 @@ const TEXT: &str = "text/plain; charset=utf-8";
 
 /// Returns the address on which it listens.
 pub async fn start(gateway: Arc<Gateway>, address: SocketAddr, proxies: Proxies) -> Result<SocketAddr> {
-    let failure = |error: std::io::Error| Code::Internal.error(format!("--listen {address}: {error}"));
+    let failure = |error: std::io::Error| Code::Internal.error(format!("--http-listen {address}: {error}"));
     let listener = TcpListener::bind(address).await.map_err(failure)?;
     let address = listener.local_addr().map_err(failure)?;
     tokio::spawn(accept(gateway, listener, Arc::new(proxies)));

@@ -6,7 +6,15 @@ use std::str::FromStr;
 
 /// Subnets as IPv6 addresses, each with its mask.
 #[derive(Clone, Default)]
-pub struct Proxies(Vec<(u128, u128)>);
+pub struct Subnets(Vec<(u128, u128)>);
+
+#[derive(Default)]
+pub struct Proxies {
+    /// Their `X-Forwarded-For` is believed. A subnet can have users in it, so only single addresses are also skipped.
+    pub trusted: Subnets,
+    /// Believed and skipped.
+    pub skipped: Subnets,
+}
 
 fn bits(address: IpAddr) -> u128 {
     match address {
@@ -23,7 +31,7 @@ fn subnet(text: &str) -> Option<(u128, u128)> {
     Some((bits(address), u128::MAX.checked_shl(host_bits).unwrap_or(0)))
 }
 
-impl FromStr for Proxies {
+impl FromStr for Subnets {
     type Err = ();
 
     fn from_str(list: &str) -> Result<Self, ()> {
@@ -31,23 +39,21 @@ impl FromStr for Proxies {
     }
 }
 
-impl Proxies {
+impl Subnets {
     fn contains(&self, address: impl Into<IpAddr>) -> bool {
         let address = bits(address.into());
         self.0.iter().any(|(proxy, mask)| (proxy ^ address) & mask == 0)
     }
 
-    /// A lone subnet, or one of all addresses, can have users in it. Skipping them would let them choose their address.
-    fn may_have_users(&self) -> bool {
-        let is_lone = |&(first, mask): &(u128, u128)| {
-            mask != u128::MAX && self.0.iter().all(|other| other.1 == mask && (other.0 ^ first) & mask == 0)
-        };
-        self.0.first().is_some_and(is_lone)
-            || (self.contains([0u8; 4]) && self.contains([u8::MAX; 4]))
-            || (self.contains([0u8; 16]) && self.contains([u8::MAX; 16]))
+    /// True if one subnet has all addresses of IPv4, as `0.0.0.0/0` and `::/0` do.
+    pub fn has_everybody(&self) -> bool {
+        let any = bits([0u8; 4].into());
+        self.0.iter().any(|(subnet, mask)| mask.trailing_zeros() >= 32 && (subnet ^ any) & mask == 0)
     }
+}
 
-    /// The last address in `X-Forwarded-For` that is no proxy. Only a proxy's header counts.
+impl Proxies {
+    /// The last address in `X-Forwarded-For` that is not skipped. Only a proxy's header counts.
     pub fn client(&self, peer: IpAddr, headers: &HeaderMap) -> IpAddr {
         let lines = headers.get_all("x-forwarded-for").iter().rev();
         let mut earlier = lines.flat_map(|line| line.to_str().unwrap_or("").rsplit(',')).map(|entry| {
@@ -55,13 +61,10 @@ impl Proxies {
             entry.parse().map(|with_port: SocketAddr| with_port.ip()).or(entry.trim_matches(['[', ']']).parse())
         });
         let mut client = peer;
-        while self.contains(client)
-            && let Some(Ok(address)) = earlier.next()
-        {
+        let mut is_believed = self.trusted.contains(peer) || self.skipped.contains(peer);
+        while is_believed && let Some(Ok(address)) = earlier.next() {
             client = address;
-            if self.may_have_users() {
-                break;
-            }
+            is_believed = self.skipped.contains(client) || self.trusted.0.contains(&(bits(client), u128::MAX));
         }
         match client.to_canonical() {
             // One user has a whole /64.

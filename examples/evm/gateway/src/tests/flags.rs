@@ -39,7 +39,8 @@ fn bad_input_gets_one_line() {
         ("--history-blocks 0", r#"--history-blocks: got "0", expected 1 or more"#),
         ("--empty-blocks 256", r#"--empty-blocks: got "256", expected 0 to 255"#),
         ("--peer ftp://a", r#"--peer: got "ftp://a", expected http://HOST:PORT or https://HOST:PORT"#),
-        ("--token-file /dev/null", "--sequencer-token-file: /dev/null: expected one token and nothing else"),
+        ("--skip-proxy ::/0", r#"--skip-proxy: got "::/0", expected subnets that hold only proxies"#),
+        ("--sequencer-token-file /dev/null", "--sequencer-token-file: /dev/null: expected one token and nothing else"),
         ("--tls-ca /dev/null", "--tls-ca /dev/null: expected a certificate authority in PEM"),
     ] {
         assert_eq!(parse(words).and_then(|flags| flags.endpoints()).err().unwrap(), line);

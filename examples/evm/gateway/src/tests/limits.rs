@@ -1,7 +1,7 @@
 use super::{CAROL, World, poll_once};
 use crate::clients::{BACKLOG_BYTES, CALLS_PER_ROUND, CONNECTIONS, Clients, HELD_BYTES, TASK_BYTES, Use, Work};
 use crate::rpc::{self, Session, Socket};
-use crate::server::{self, Proxies};
+use crate::server::{self, Proxies, Subnets};
 use crate::{BLOCKS_KEPT, Event};
 use alloy_consensus::TxEip1559;
 use alloy_primitives::{Address, U256, hex, keccak256};
@@ -188,7 +188,7 @@ fn the_client_that_has_the_most_loses_a_connection() {
 
 #[test]
 fn only_a_trusted_proxy_names_the_client() {
-    let proxies: Proxies = "127.0.0.1,10.0.0.0/8".parse().unwrap();
+    let proxies = Proxies { trusted: "127.0.0.1".parse().unwrap(), skipped: "10.0.0.0/8".parse().unwrap() };
     for (peer, forwarded, client) in [
         ("192.0.2.1", "192.0.2.2", "192.0.2.1"),
         ("127.0.0.1", "192.0.2.3, 192.0.2.2:80, 10.1.2.3", "192.0.2.2"),
@@ -198,7 +198,7 @@ fn only_a_trusted_proxy_names_the_client() {
         let headers = [("x-forwarded-for".parse().unwrap(), forwarded.parse().unwrap())].into_iter().collect();
         assert_eq!(proxies.client(peer.parse().unwrap(), &headers).to_string(), client);
     }
-    assert!(["", "10.0.0.0/33", "localhost"].iter().all(|list| list.parse::<Proxies>().is_err()));
+    assert!(["", "10.0.0.0/33", "localhost"].iter().all(|list| list.parse::<Subnets>().is_err()));
 }
 
 #[test]
@@ -210,9 +210,10 @@ fn a_user_in_the_proxies_subnet_cannot_choose_an_address() {
         ("127.0.0.1,0.0.0.0/0", "10.0.0.9"),
         ("127.0.0.1,::/0", "10.0.0.9"),
         ("10.0.0.9", "192.0.2.1"),
-        ("10.0.0.0/8,127.0.0.1", "192.0.2.1"),
+        ("10.0.0.0/8,127.0.0.1", "10.0.0.9"),
     ] {
-        assert_eq!(list.parse::<Proxies>().unwrap().client(ip(9), &headers).to_string(), client, "{list}");
+        let proxies = Proxies { trusted: list.parse().unwrap(), ..Default::default() };
+        assert_eq!(proxies.client(ip(9), &headers).to_string(), client, "{list}");
     }
 }
 
