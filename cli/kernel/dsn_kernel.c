@@ -431,10 +431,9 @@ static enum status pack(const struct pack_settings *settings,
         return status;
     }
     status = pack_kernel(&packed, ret_len, (struct bytes){wasm, len}, &config);
-    if (status == ERR_CONFIG && pack_takes_first_layout((struct bytes){wasm, len}))
+    if (status == ERR_VERSION && pack_takes_first_layout((struct bytes){wasm, len}))
         (void)error_line_set(error, ERR_CONFIG,
-                             "%s: is built from release 5b4c319; expected --mode inbox or reveal, "
-                             "and --application log or counter",
+                             "%s: is built from release 5b4c319; rebuild it with this release",
                              path);
     else if (status == ERR_VERSION)
         (void)error_line_set(error, ERR_CONFIG,

@@ -71,6 +71,9 @@ static enum status add_kernel(struct audit *audit, const char *path, struct erro
 
     const enum status status = pack_read_config(&audit->config, wasm);
     audit->has_config = status == OK;
+    if (status == ERR_NOT_FOUND && pack_takes_first_layout(wasm))
+        return error_line_set(error, ERR_CONFIG,
+                              "%s: is built from release 5b4c319; expected its packed file", path);
     if ((status == OK || status == ERR_NOT_FOUND) && !pack_is_foreign(wasm)) return OK;
     return error_line_set(error, ERR_CONFIG,
                           "%s: expected a DSN kernel of this release or an earlier one", path);

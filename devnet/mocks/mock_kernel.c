@@ -45,7 +45,7 @@ static enum status write_packed(const char *packed,
 
     if (status != OK)
         return error_line_set(error, ERR_CONFIG, "--kernel: cannot be packed: %s",
-                              status == ERR_VERSION ? "it is too old for --namespace"
+                              status == ERR_VERSION ? "it is too old; rebuild it with this release"
                                                     : status_text(status));
     const enum status written = file_replace(packed, (struct bytes){data, len}, error);
     free(data);

@@ -8,8 +8,8 @@
 #include "common/format/upgrade_records.h"
 #include "common/wallet/wallet.h"
 #include "common/wrapped/wrapped.h"
-#include "rollup-kernel/host/compat/first_layout.h"
 #include "rollup-kernel/host/embedded.h"
+#include "rollup-kernel/host/first_layout.h"
 
 #define SECTION_CUSTOM 0u
 #define SECTION_DATA   11u
@@ -176,10 +176,8 @@ enum status pack_kernel(uint8_t **ret_packed,
     if (status != OK) return status;
     if (found) return ERR_CONFLICT;
     if (config->namespace.number > 0 && pack_lacks_namespaces(wasm)) return ERR_VERSION;
-    if (pack_takes_first_layout(wasm))
-        first_layout_encode(&encoded, config);
-    else
-        config_encode(&encoded, config);
+    if (pack_takes_first_layout(wasm)) return ERR_VERSION;
+    config_encode(&encoded, config);
     if (encoded.failed) return ERR_CONFIG;
     status = decode_body(&decoded, writer_view(&encoded), wasm);
     if (status != OK) return status;

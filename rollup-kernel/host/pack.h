@@ -27,7 +27,7 @@ struct config_namespace pack_namespace(const struct committee *first, namespace_
 
 /* The kernel with the section behind it, from malloc. ERR_CONFLICT when it is packed already,
  * ERR_MALFORMED when it is not a module, ERR_CONFIG when the configuration is not one a kernel
- * takes, ERR_VERSION when it lacks namespaces and needs them. */
+ * takes, ERR_VERSION when it takes the first layout, or lacks namespaces and needs them. */
 enum status pack_kernel(uint8_t **ret_packed,
                         size_t *ret_len,
                         struct bytes wasm,

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Today's programs pack and serve the kernel of a release in each of its modes. Only that kernel is built."""
+"""Today's programs serve the kernel of a release in each of its modes. Only that kernel is built."""
 
 import mixed  # noqa: F401
 from tests.lib import release
@@ -28,11 +28,25 @@ def check_served(cluster, rollups):
             check(rollup.optimistic(path) == rollup.value(path), f"{rollup.name}: the sequencer has another {path}")
 
 
-def check_refusals(cluster, kernel):
-    for flags in FLAGS["dal"], ["--application", "own"], ["--application", "own", "--bridge", BRIDGE]:
-        said = cluster.run(cluster.tool("dsn"), "kernel", "pack", "--kernel", kernel, "--committee", cluster.committee,
-                           "--output", cluster.directory / "refused.wasm", *flags, code=2).stderr
-        check(f"is built from release {release.FIRST}; expected" in said, said)
+def check_refusal(cluster, kernel):
+    said = cluster.run(cluster.tool("dsn"), "kernel", "pack", "--kernel", kernel, "--committee", cluster.committee,
+                       "--output", cluster.directory / "refused.wasm", code=2).stderr
+    check(f"is built from release {release.FIRST}; rebuild it" in said, said)
+
+
+class FirstDeployment(Deployment):
+    """Today's dsn does not write the first release's configuration (rollup-kernel/host/first_layout.h)."""
+
+    def pack(self, name):
+        path = self.home / name
+        self.dsn("kernel", "pack", "--kernel", self.new_kernel, "--committee", self.members.committee, "--output", path)
+        todays = path.read_bytes()
+        record = todays[-4 - int.from_bytes(todays[-4:], "little") + 1:][:32 + 8 + 1 + 68 * len(self.members.members)]
+        body = b"\1" + record[:32] + bytes([self.name == "reveal"]) + record[32:] + b"\0\0\5\1\xe8\3\0\0"  # a log of 1000
+        section = b"\6config" + body + len(body).to_bytes(4, "little")
+        path.write_bytes(self.old_kernel.read_bytes() + bytes([0, len(section) % 128 + 128, len(section) // 128]) + section)
+        (self.home / "pages").mkdir()
+        return path
 
 
 def build_old_applications(cluster):
@@ -51,7 +65,8 @@ def test(args, directory, clusters):
     clusters.append(cluster)
     cluster.make_committee()
     (directory / "kernels").mkdir()
-    rollups = [Deployment(cluster, mode, kernels, FLAGS.get(mode, [])) for mode in MODES[args.release]]
+    deploy = FirstDeployment if args.release == release.FIRST else Deployment
+    rollups = [deploy(cluster, mode, kernels, FLAGS.get(mode, [])) for mode in MODES[args.release]]
     inbox = rollups[0]
     cluster.start_all("--init", "--rollup-node-url", inbox.url)
     for rollup in rollups:
@@ -61,7 +76,7 @@ def test(args, directory, clusters):
     check_served(cluster, rollups)
 
     if args.release == release.FIRST:
-        check_refusals(cluster, inbox.old_kernel)
+        check_refusal(cluster, inbox.old_kernel)
         inbox.start_node(args.build)
         rebuilt = Deployment(cluster, "rebuilt", (build_old_applications(cluster), None), [])
         rebuilt.start_node(args.build)

@@ -242,6 +242,9 @@ static void a_guests_texts_do_not_mislead_packing(void **state)
     crypto_key_pair(&config.committee.members[0].network_key, &secret, (uint8_t[32]){2});
     assert_int_equal(committee_finish(&config.committee), OK);
     pack_wrapped(&config, 700);
+    config.namespace.number = 0;
+    assert_int_equal(pack_kernel(&packed, &len, guest, &config), ERR_VERSION);
+    config.namespace.number = 1;
     assert_int_equal(pack_kernel(&packed, &len, wrapped, &config), OK);
     assert_int_equal(pack_read_config(&found, (struct bytes){packed, len}), OK);
     assert_true(found.has_bridge && found.bridge.timeout == 700);

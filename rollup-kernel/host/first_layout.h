@@ -5,13 +5,10 @@
  *          | governance option<20> | delayed inbox option<20> | application vec<u8>
  *
  * These kernels ignore both options, and have neither mode dal, a bridge nor an own application. */
-#ifndef HOST_COMPAT_FIRST_LAYOUT_H
-#define HOST_COMPAT_FIRST_LAYOUT_H
+#ifndef HOST_FIRST_LAYOUT_H
+#define HOST_FIRST_LAYOUT_H
 
 #include "rollup-kernel/kernel/config.h"
-
-/* Fails the writer if such a kernel cannot run with `config`. */
-void first_layout_encode(struct writer *writer, const struct config *config);
 
 /* Errors as for config_decode. */
 enum status first_layout_decode(struct config *ret_config, struct bytes body);

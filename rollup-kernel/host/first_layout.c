@@ -1,4 +1,4 @@
-#include "rollup-kernel/host/compat/first_layout.h"
+#include "rollup-kernel/host/first_layout.h"
 
 #define VERSION       1u
 #define NETWORK_BYTES 32u
@@ -10,25 +10,6 @@ static bool is_supported(const struct config *config)
            config->application_len > 0 &&
            (config->application[0] == CONFIG_APPLICATION_LOG ||
             config->application[0] == CONFIG_APPLICATION_COUNTER);
-}
-
-void first_layout_encode(struct writer *writer, const struct config *config)
-{
-    uint8_t bytes[COMMITTEE_RECORD_BYTES_MAX];
-    struct writer record = writer_make(bytes, sizeof bytes);
-
-    committee_encode(&record, &config->committee);
-    if (record.failed || !is_supported(config)) {
-        writer->failed = true;
-        return;
-    }
-    writer_u8(writer, VERSION);
-    writer_copy(writer, bytes, NETWORK_BYTES);
-    writer_u8(writer, config->settings.mode);
-    writer_copy(writer, bytes + NETWORK_BYTES, record.len - NETWORK_BYTES);
-    writer_u16(writer, 0); /* both options are absent */
-    bcs_write_length(writer, config->application_len);
-    writer_copy(writer, config->application, config->application_len);
 }
 
 enum status first_layout_decode(struct config *ret_config, struct bytes body)
