@@ -32,7 +32,6 @@ rollup_host_sources = files(
   'wrap/sections.c',
   'wrap/setup.c',
   'wrap/setup_reveal.c',
-  'wrap/setup_words.c',
   'wrap/setup_yaml.c',
   'wrap/wrap.c',
 )

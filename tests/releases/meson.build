@@ -58,7 +58,6 @@ if get_option('b_sanitize') == 'none'
     'wallets_1964893e': ['test_wallets.py', ['--release', '1964893e']],
     'wallets_de3e412f': ['test_wallets.py', ['--release', 'de3e412f']],
     'rollups': ['test_rollups.py', []],
-    'setup_files': ['test_setup_files.py', []],
     'signer': ['test_signer.py', []],
     'old_signers': ['test_old_signers.py', []],
     'gaps': ['../cluster/epochs/gaps.py', ['--live']],

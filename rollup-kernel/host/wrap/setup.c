@@ -133,7 +133,7 @@ static void warn_of_move(struct error_line *warning, struct bytes setup, const c
     durable_close(tree);
 }
 
-/* Release 0.3.0 replaced the whole value. It had no move, so this stops at the first. */
+/* This stops at the first move, which can replace any value. */
 static void warn_of_shorter_value(struct error_line *warning, struct bytes setup, const char *file)
 {
     struct reader reader = reader_make(setup.data, setup.len);
@@ -166,53 +166,6 @@ static void warn_of_empty_list(const struct setup_reader *reader)
                          reader->file, reader->outside_line);
 }
 
-/* For a file that release 0.3.0 read as `words`, and that the installer reads otherwise or, with `is_refused`, not at all. */
-static enum status choose_reading(struct setup_reader *reader,
-                                  struct bytes words,
-                                  struct setup_doubt doubt,
-                                  bool is_refused)
-{
-    /* YAML also ends a comment at the line breaks of Unicode. */
-    if (!is_refused && reader->encoded.len >= words.len)
-        return error_line_set(
-            reader->warning, OK,
-            "%s: an instruction follows a Unicode line break in a comment, and is "
-            "applied, as in smart-rollup-installer; use an ordinary line break",
-            reader->file);
-    if (doubt.problem != NULL && is_refused) return ERR_MALFORMED;
-    if (doubt.problem != NULL)
-        return error_line_set(reader->error, ERR_MALFORMED, "%s:%u: %s", reader->file, doubt.line,
-                              doubt.problem);
-    reader->encoded = writer_make(reader->encoded.data, WRAP_BYTES_MAX);
-    writer_copy(&reader->encoded, words.data, words.len);
-    if (is_refused)
-        return error_line_set(reader->warning, OK,
-                              "%s; the file was read anyway, but smart-rollup-installer refuses it",
-                              reader->error->text);
-    return error_line_set(reader->warning, OK,
-                          "%s:%u: this is outside the list of instructions; every set was read "
-                          "anyway, but smart-rollup-installer ignores some; indent with spaces",
-                          reader->file, reader->outside_line);
-}
-
-static enum status read_text(struct setup_reader *reader, struct bytes text)
-{
-    enum status status = setup_read_yaml(reader, text);
-    struct setup_doubt doubt;
-
-    if (status != OK && status != ERR_MALFORMED) return status;
-    uint8_t *memory = malloc(WRAP_BYTES_MAX);
-    CHECK(memory != NULL);
-    struct writer words = writer_make(memory, WRAP_BYTES_MAX);
-
-    if (setup_read_words(&words, &doubt, text) &&
-        (status != OK || words.len != reader->encoded.len ||
-         memcmp(words.data, reader->encoded.data, words.len) != 0))
-        status = choose_reading(reader, writer_view(&words), doubt, status != OK);
-    free(memory);
-    return status;
-}
-
 enum status wrap_read_setup(struct wrap_setup *ret_setup,
                             const char *file,
                             const char *preimages,
@@ -230,7 +183,7 @@ enum status wrap_read_setup(struct wrap_setup *ret_setup,
                                   .warning = &setup.warnings[0],
                                   .error = error};
 
-    status = read_text(&reader, (struct bytes){(const uint8_t *)text.text, text.len});
+    status = setup_read_yaml(&reader, (struct bytes){(const uint8_t *)text.text, text.len});
     text_file_free(&text);
     if (status != OK) {
         free(setup.data);

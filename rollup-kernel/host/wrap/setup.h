@@ -35,16 +35,7 @@ enum status setup_add_reveal(struct setup_reader *reader,
                              const uint8_t root[PAGE_HASH_BYTES],
                              struct error_line *error);
 
-/* As the installer reads it. */
+/* As the installer reads it, with the differences that the manual lists. */
 enum status setup_read_yaml(struct setup_reader *reader, struct bytes text);
-
-/* The first place where a file could mean something other than its words. */
-struct setup_doubt {
-    const char *problem; /* NULL if there is none */
-    uint32_t line;
-};
-
-/* As release 0.3.0 read it. False if that release refused it. A zero byte must follow `text`. */
-bool setup_read_words(struct writer *encoded, struct setup_doubt *ret_doubt, struct bytes text);
 
 #endif

@@ -50,6 +50,24 @@ static void warn_of_key(const struct walk *walk, const struct document_node *key
                          document_text(&walk->document, key).data);
 }
 
+/* For what the installer refuses, although its meaning is clear. */
+static void warn_of_habit(const struct setup_reader *reader, uint32_t line, const char *habit)
+{
+    if (reader->warning->text[0] != '\0') return;
+    (void)error_line_set(reader->warning, OK,
+                         "%s:%u: %s was skipped, but smart-rollup-installer refuses it",
+                         reader->file, line, habit);
+}
+
+static bool skip_prefix(struct bytes *text, const char *prefix)
+{
+    const size_t len = strlen(prefix);
+
+    if (text->len < len || memcmp(text->data, prefix, len) != 0) return false;
+    *text = (struct bytes){text->data + len, text->len - len};
+    return true;
+}
+
 /* ---- nodes ----------------------------------------------------------------------------------- */
 
 static bool is_word(struct bytes text, const char *lower, const char *title, const char *upper)
@@ -62,6 +80,18 @@ static bool is_word(struct bytes text, const char *lower, const char *title, con
 static bool has_no_break_indent(struct bytes key)
 {
     return key.len >= 2 && memcmp(key.data, "\xc2\xa0", 2) == 0;
+}
+
+/* To YAML, an indent of no-break spaces and the marks after it are part of the key. */
+static bool looks_like_set(struct bytes key)
+{
+    static const char marks[] = " \t-[{,\"'";
+
+    while (key.len > 0 && (key.data[0] >= 0x80 || strchr(marks, key.data[0]) != NULL))
+        key = (struct bytes){key.data + 1, key.len - 1};
+    while (key.len > 0 && strchr(marks, key.data[key.len - 1]) != NULL)
+        key.len--;
+    return module_name_is(key, "set");
 }
 
 static bool is_null(const struct walk *walk, const struct document_node *node)
@@ -120,6 +150,10 @@ static enum status read_map(struct entries *ret_entries,
             name++;
         const bool is_ignored = map == walk->document.nodes ? name != INSTRUCTIONS : name == OTHER;
 
+        if (is_ignored && looks_like_set(document_text(&walk->document, key)))
+            return refuse(walk, key,
+                          "this set is outside the list; expected it below instructions:, "
+                          "after a dash, and indented with ordinary spaces");
         if (is_ignored && walk->reader->outside_line == 0) walk->reader->outside_line = key->line;
         if (is_ignored && has_no_break_indent(document_text(&walk->document, key)))
             warn_of_key(walk, key);
@@ -174,9 +208,12 @@ static enum status read_set(struct walk *walk, const struct document_node *map)
     if (value->kind != DOCUMENT_SCALAR)
         return refuse(walk, value,
                       "value: expected pairs of hex digits, not a list, a map or a {{ template }}");
-    if (setup_add_set(&walk->reader->encoded, to, document_text(&walk->document, value))) return OK;
+    struct bytes digits = document_text(&walk->document, value);
+
+    if (skip_prefix(&digits, "0x")) warn_of_habit(walk->reader, value->line, "value: the 0x");
+    if (setup_add_set(&walk->reader->encoded, to, digits)) return OK;
     return refuse(walk, value,
-                  "value: expected pairs of hex digits, without 0x, spaces or line breaks");
+                  "value: expected pairs of hex digits, without spaces or line breaks");
 }
 
 static enum status read_move(struct walk *walk, const struct document_node *map)
@@ -248,7 +285,7 @@ static enum status read_root(struct walk *walk, const struct document_node *root
     if (entries.count[INSTRUCTIONS] > 1) return refuse(walk, entries.key[INSTRUCTIONS], expected);
     if (list->kind != DOCUMENT_LIST && !(list->is_plain && list->len == 0))
         return refuse(walk, list, "instructions: expected a list, with a dash before each item");
-    for (enum key key = SET; key < OTHER; key++) /* other keys are the usual place for anchors */
+    for (enum key key = MOVE; key < OTHER; key++) /* other keys are the usual place for anchors */
         warn_of_key(walk, entries.key[key]);
     for (const struct document_node *at = list + 1; status == OK && at < document_after(list);
          at = document_after(at)) {
@@ -265,6 +302,8 @@ static enum status read_root(struct walk *walk, const struct document_node *root
 enum status setup_read_yaml(struct setup_reader *reader, struct bytes text)
 {
     struct walk walk = {.reader = reader};
+
+    if (skip_prefix(&text, "\xef\xbb\xbf")) warn_of_habit(reader, 1, "the byte order mark");
     enum status status = document_read(&walk.document, text, reader->file, reader->error);
 
     if (status == OK) status = read_root(&walk, walk.document.nodes);

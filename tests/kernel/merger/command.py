@@ -112,7 +112,7 @@ def a_setup_has_pages_and_warnings():
     has(dsn(*wrap, code=2), "setup.yaml:2: reveal: expected --preimages")
     has(dsn(*wrap, "--preimages", "pages", code=2), "pages/0000", "No such file")
     (home / "setup.yaml").write_text("instructions:\n- set: {value: 0x00, to: /a}\n")
-    has(dsn(*wrap), "warning: setup.yaml:2: value:", "without 0x")
+    has(dsn(*wrap), "warning: setup.yaml:2: value:", "0x was skipped")
 
 
 def a_kernel_that_does_not_load_is_named():

@@ -89,67 +89,48 @@ static void what_may_have_no_effect_gets_a_warning(void **state)
     (void)state;
     expect_setup(GOOD "  mvoe: {from: /a, to: /b}", ENCODED, ":3: the key \"mvoe\" has no effect");
     expect_setup(GOOD "  reveal: 5\n  to: /b", ENCODED, ":3: the key \"reveal\"");
-    expect_setup("set: {value: 00, to: /b}\n" GOOD, ENCODED, ":1: the key \"set\"");
-    expect_setup(LIST "- set: {value: 00ff, to: /a}\nset: &unused {value: 00, to: /b}", ENCODED,
-                 ":3: the key \"set\"");
+    expect_setup("move: {from: /a, to: /b}\n" GOOD, ENCODED, ":1: the key \"move\"");
     expect_setup(LIST "- move: {from: /a, to: /b}", BYTES("\0\2/a\2/b"), "anything at /a;");
 }
 
 static void clear_files_that_the_installer_refuses_get_a_warning(void **state)
 {
-    static const char *const texts[] = {
-        SET("value: \"0x00ff\", to: /a"),
-        "\xef\xbb\xbf---\r\n" GOOD,
-        LIST "\t- set:\n\t\tvalue: 00ff\n\t\tto: /a\n",
-        LIST "- set:\n  value: 00ff# note\n  to: /a\n",
-        GOOD "# caf\xe9\n",
-        GOOD "---\n",
-        GOOD "]}",
-        SET("value: [00ff], to: [/a]"),
-        SET("value: {{ 00ff }}, to: /a"),
-        LIST "- set:\n    value: 00ff#note\n    to: /a#first\n",
-        LIST "- set:\n    value: 00ff#1\n    to: /a\n",
-        LIST "- set:\n    value: 00ff#fee\n    to: /a\n",
-        LIST " [{set: {value: 00ff, to: /a}}\n",
-    };
-
     (void)state;
-    for (size_t i = 0; i < COUNT(texts); i++)
-        expect_setup(texts[i], ENCODED, "smart-rollup-installer refuses it");
+    expect_setup(SET("value: 0x00ff, to: /a"), ENCODED, ":2: value: the 0x was skipped");
+    expect_setup("\xef\xbb\xbf---\r\n" GOOD, ENCODED, ":1: the byte order mark was skipped");
 }
 
 #define NO_BREAK "\xc2\xa0"
 
-static void a_set_outside_the_list_is_applied_with_a_warning(void **state)
+static void a_set_outside_the_list_is_refused(void **state)
 {
-    const struct bytes both = BYTES("\2/a\2\0\0\0\0\xff\2/b\1\0\0\0\1");
+    static const char *const rows[][2] = {
+        {":1: this set is outside", "set: {value: 00, to: /b}\n" GOOD},
+        {":2: this set is outside", LIST "set:\n  value: 00ff\n  to: /a\n"},
+        {":2: this set is outside", LIST "set:\nvalue: 00ff\nto: /a\n"},
+        {":3: this set is outside", GOOD "set: {value: 01, to: /b}"},
+        {":2: this set is outside", LIST NO_BREAK "- set: {value: 00ff, to: /a}"},
+        {":3: this set is outside", GOOD NO_BREAK " - \"set\": {value: 01, to: /b}"},
+        {":3: this set is outside", GOOD "  " NO_BREAK "set: {value: 01, to: /b}"},
+    };
 
     (void)state;
-    expect_setup(LIST "set:\n  value: 00ff\n  to: /a\n", ENCODED, ":2: this is outside the list");
-    expect_setup(LIST "set:\nvalue: 00ff\nto: /a\n", ENCODED, ":2: this is outside the list");
-    expect_setup(GOOD "set: {value: 01, to: /b}", both, ":3: this is outside the list");
-    expect_setup(LIST NO_BREAK "- set: {value: 00ff, to: /a}", ENCODED, ":2: this is outside");
-    expect_setup(GOOD "  " NO_BREAK "set: {value: 01, to: /b}", both, ":3: this is outside");
-    expect_refusal(":3: value: expected pairs of hex digits, not a {{ template }}",
-                   format(GOOD "set: {value: {{ feed }}, to: /b}"));
+    for (size_t i = 0; i < COUNT(rows); i++)
+        expect_refusal(rows[i][0], format("%s", rows[i][1]));
+    expect_setup("offset: &fee 00ff\n" SET("value: *fee, to: /a"), ENCODED, "");
 }
 
 static void ignored_instructions_outside_the_list_get_a_warning(void **state)
 {
     (void)state;
-    expect_setup(LIST NO_BREAK "- set: {value: 01, to: /a}\n" NO_BREAK "- move: {from: /a, to: /b}",
-                 BYTES(""), ":2: the key");
-    expect_setup("x: 1\n" LIST NO_BREAK "- set: {value: 01, to: /a}", BYTES(""), ":3: the key");
     expect_setup(GOOD NO_BREAK "- move: {from: /a, to: /b}", ENCODED, ":3: the key");
     expect_setup(LIST "steps:\n- set: {value: 01, to: /a}", BYTES(""),
                  ":2: this is outside the list of instructions, which is empty");
 }
 
-static void other_storage_than_in_release_0_3_0_gets_a_warning(void **state)
+static void a_shorter_value_gets_a_warning(void **state)
 {
     (void)state;
-    expect_setup(LIST "# note\xe2\x80\xa8- set: {value: 00ff, to: /a}", ENCODED,
-                 "follows a Unicode line break");
     expect_setup(GOOD "- set: {value: 01, to: /a}", BYTES("\2/a\2\0\0\0\0\xff\2/a\1\0\0\0\1"),
                  "/a is set again with a shorter value");
     expect_setup(GOOD "- set: {value: 0102, to: /a}", BYTES("\2/a\2\0\0\0\0\xff\2/a\2\0\0\0\1\2"),
@@ -160,7 +141,9 @@ static void a_wrong_file_gets_its_line(void **state)
 {
     static const char *const rows[][2] = {
         {":1: the file is empty", ""},
-        {":1: expected instructions:", "set: {value: 00, to: /a}"},
+        {":1: expected instructions:", "steps: []"},
+        {"indent with spaces, not tabs", LIST "\t- set:\n\t\tvalue: 00ff\n\t\tto: /a\n"},
+        {":2: expected one instruction", LIST "- set:\n  value: 00ff\n  to: /a\n"},
         {":3: expected instructions: once", GOOD GOOD},
         {":3: a second document", GOOD "---\n" GOOD},
         {":2: value: expected pairs", SET("value: 0, to: /a")},
@@ -344,9 +327,9 @@ int main(void)
         cmocka_unit_test(any_style_of_yaml_is_read),
         cmocka_unit_test(what_may_have_no_effect_gets_a_warning),
         cmocka_unit_test(clear_files_that_the_installer_refuses_get_a_warning),
-        cmocka_unit_test(a_set_outside_the_list_is_applied_with_a_warning),
+        cmocka_unit_test(a_set_outside_the_list_is_refused),
         cmocka_unit_test(ignored_instructions_outside_the_list_get_a_warning),
-        cmocka_unit_test(other_storage_than_in_release_0_3_0_gets_a_warning),
+        cmocka_unit_test(a_shorter_value_gets_a_warning),
         cmocka_unit_test(a_wrong_file_gets_its_line),
         cmocka_unit_test(everything_has_a_limit),
         cmocka_unit_test(a_reveal_becomes_a_set),
