@@ -108,9 +108,8 @@ class WrappedRollup:
         return int(answer_of(self.url + "/global/block/head/level"))
 
     def storage(self):
-        """The guest's."""
-        block = json.loads(answer_of(self.url + "/global/block/head/hash"))
-        return read_tree(lambda path: self.durable("subkeys", path, block), lambda path: self.value(path, block))
+        """The guest's, which must be at rest. It names no block, because the node may drop that during a slow read."""
+        return read_tree(lambda path: self.durable("subkeys", path), self.value)
 
     def address(self):
         """Its 20 bytes, from the wrapper's progress."""

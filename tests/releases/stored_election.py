@@ -45,14 +45,14 @@ def start(stage, *flags):
 
 
 def pay(election, journal, code, *flags):
-    """Returns the transfers that the command has sent."""
+    """Returns the transfers that the command has sent, and what it has printed."""
     sent = election.directory / "l1/client.sent"
     sent.write_text("")
     done = subprocess.run([election.programs["dsn"], "election", "pay", "--committee", election.committee, "--source",
                            "alice", "--octez-client", sent.with_suffix(""), "--tez", "900.5", "--journal-file",
                            election.directory / journal, *flags], capture_output=True, text=True, check=False)
     check(done.returncode == code, f"{journal}: expected exit code {code}: {done}")
-    return sent.read_text().splitlines()
+    return sent.read_text().splitlines(), done.stdout
 
 
 def store_contracts(stage, seats):
@@ -87,16 +87,26 @@ def write(stage):
     election.dev.stop()
 
 
+def check_new_payment(sent, said):
+    """A slow restart is unpaid time. The command then prints it, and the time in the committee, rounded down."""
+    check([line.split()[1] for line in sent] == [OWNER], f"expected one transfer to the owner of the seat: {sent}")
+    least = most = 900_500_000
+    if unpaid := re.search(r"no work: (\d+) of (\d+) s", said):
+        lapsed, seated = map(int, unpaid.groups())
+        least, most = most * (seated - lapsed - 1) // seated, most * (seated + 1 - lapsed) // (seated + 1)
+    check(least <= round(float(sent[0].split()[0]) * 10**6) <= most, f"expected {least} to {most} mutez: {said}")
+
+
 def check_journals(election):
     """The manual tells the payer to change a transfer that is not on L1 from unknown to due."""
     everything = [f"900.5 {OWNER}"]
     for journal, code in ("paid.json", 0), ("interrupted.json", 1):
-        check(pay(election, journal, code) == [], f"a transfer of {journal} was sent again")
+        check(pay(election, journal, code)[0] == [], f"a transfer of {journal} was sent again")
     journal = election.directory / "interrupted.json"
     journal.write_text(journal.read_text().replace("unknown", "due"))
-    check([pay(election, journal.name, 0) for _ in range(2)] == [everything, []], "a due transfer is not sent once")
-    receivers = [line.split()[1] for line in pay(election, "new.json", 0)]  # a slow restart is unpaid time
-    check(receivers == [OWNER], "a new payment does not reach the owner of the seat")
+    check([pay(election, journal.name, 0)[0] for _ in range(2)] == [everything, []],
+          "a due transfer is not sent once")
+    check_new_payment(*pay(election, "new.json", 0))
     step("dsn election pay goes on with the release's journals, and accepts its contracts")
 
 
