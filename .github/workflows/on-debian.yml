@@ -22,7 +22,7 @@ jobs:
       - run: apt-get update && apt-get install -y --no-install-recommends bzip2 ca-certificates git make
       - uses: actions/checkout@v4
         with:
-          fetch-depth: 0 # the compatibility tests build earlier releases
+          fetch-depth: 0 # the nightly tests build earlier releases
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
       - uses: mamba-org/setup-micromamba@v2 # for helm and a recent Rust
         with:

@@ -10,7 +10,6 @@ from terminal import Terminal
 from toolchain import find_rust
 
 # isort: split
-from tests.lib import release
 from tests.lib.harness import ROOT, check, main, step, until
 from tests.lib.web import answer_of
 
@@ -115,15 +114,8 @@ def build_large_kernel(terminal):
     check(f"warning: an upgrade has at most {LIMIT} bytes" in said, said)
 
 
-def run_native(terminal, name, old_source=None):
-    """With today's SDK, or that of release 0.3.0."""
+def run_native(terminal, name):
     (terminal.folder / "tables/application.rs").write_text((ROOT / "tests/application" / name).read_text())
-    manifest = terminal.folder / "tables/Cargo.toml"
-    text = manifest.read_text().partition("[features]")[0] + "[features]\nrelease_0_3_0 = []\n"
-    if old_source:
-        text = re.sub('path = "[^"]*rollup-kernel/rust"', f'path = "{old_source}/rollup-kernel/rust"', text)
-        text += 'default = ["release_0_3_0"]\n'
-    manifest.write_text(text)
     said = terminal.type("make test")
     check(said.endswith("passed") and " 1 passed" in said, f"the test of {name} fails")
 
@@ -138,8 +130,6 @@ def test(args, directory, worlds):
         check(terminal.type("make test").endswith("passed"), "the native tests fail")
         run_native(terminal, "migration_cases.rs.in")
         run_native(terminal, "migration_model.rs.in")
-        step("release 0.3.0 lost the rows for which a migration is now refused")
-        run_native(terminal, "migration_model.rs.in", release.source(args.build, release.FOURTH))
         return
     output = terminal.type("make")
     check("warning" not in output, output)

@@ -77,8 +77,7 @@ cluster_tests = {
   'election_seats': ['elections/seats.py', 'full plain', 2400, libdsn_probe],
   'election_work': ['elections/work.py', 'cluster release waits', 800],
   'election_work_full': ['elections/work.py --all', 'full plain', 1600, false_attester],
-  'election_old_followers': ['elections/seats.py --release 1964893e', 'full release', 3600],
-  'election_followers_de3e412f': ['elections/seats.py --release de3e412f', 'full release', 3600],
+  'election_followers_8e774df4': ['elections/seats.py --release 8e774df4', 'full release', 3600],
 
   'cluster_absence': ['epochs/absence.py', 'full plain', 400],
   'cluster_decided_motion': ['epochs/decided_motion.py', 'cluster release waits', 400],
@@ -109,7 +108,6 @@ cluster_tests = {
   'namespace_quotas_visible': ['namespaces/quotas.py visible', 'cluster plain', 600],
   'namespace_quotas_early': ['namespaces/quotas.py early', 'full plain', 1200, greedy_node],
   'namespace_quotas_tokens': ['namespaces/quotas.py tokens', 'full plain', 1200, greedy_node],
-  'namespace_quotas_released': ['namespaces/quotas.py released', 'full plain', 1200, greedy_node],
   'cluster_namespace_readers': ['namespaces/readers.py', 'cluster release', 600, libdsn_probe],
   'namespace_rollups': ['namespaces/rollups.py', 'full plain', 800],
 

@@ -4,7 +4,7 @@
     old / release.NODE          # a program
     release.source(args.build)  # the release's source tree
 
-Only the suite `full` and `make test-evm` call `build`. Others may call `kernel`. Both skip in a shallow clone.
+No test that CI runs for each change may call `source`, `kernel` or `build`. They skip in a shallow clone.
 DSN_RELEASE_BUILD may name an existing build directory of the release SECOND. With "{}" in place of the commit, it
 names one for each release.
 """
@@ -13,6 +13,7 @@ import contextlib
 import fcntl
 import os
 import pathlib
+import re
 import shutil
 import subprocess
 import sys
@@ -27,6 +28,7 @@ FOURTH = "1964893e"
 FIFTH = "de3e412f"
 SIXTH = "8e774df4"
 ALL = (FIRST, SECOND, THIRD, FOURTH, FIFTH, SIXTH)
+LAST = ALL[-1]
 # After a commit, it names that release with kernels that contain no library and accept every signature.
 STAND_IN = "-stand-in"
 
@@ -74,6 +76,14 @@ def has_history():
     return subprocess.check_output(["git", "rev-parse", "--is-shallow-repository"], cwd=ROOT).strip() == b"false"
 
 
+def remove_libraries(tree):
+    """The first two releases compile libsodium in build_kernel.sh itself."""
+    shutil.copytree(ROOT / "tests/releases/stand_in", tree / "scripts", dirs_exist_ok=True)
+    script = tree / "scripts/build_kernel.sh"
+    libsodium = re.compile(r'(^compile "\$sodium/.*\n(?: .*\n)*)+', re.MULTILINE)
+    script.write_text(libsodium.sub("compile scripts/signatures.c stand_in.o -w\n", script.read_text()))
+
+
 def source(current, commit=SECOND):
     """Unpacks `commit` below the build directory `current` and returns its root."""
     tree = current / "tests" / f"release-{commit}"
@@ -87,8 +97,7 @@ def source(current, commit=SECOND):
             partial = tempfile.mkdtemp(dir=tree.parent)
             subprocess.run(["tar", "-x", "-C", partial], input=archive.stdout, check=True)
             if commit.endswith(STAND_IN):
-                for name in "kernel_curves.sh", "crypto.c":
-                    shutil.copy(ROOT / "tests/releases/stand_in" / name, f"{partial}/scripts")
+                remove_libraries(pathlib.Path(partial))
             os.rename(partial, tree)
     return tree
 

@@ -12,13 +12,13 @@ from tests.lib.harness import EXPORT, ROOT, step  # noqa: E402
 LIBDSN = "clients/c/libdsn.so.0"
 LIBDSN_KERNEL = "rollup-kernel/libdsn_kernel.a"
 SUBMIT = "tests/cluster/cluster_submit"
+SURFACE = ROOT / "tests/releases/surface.txt"
+HEADER_NAMES = ROOT / "tests/releases/header_names.txt"
 
 
-def build_release(current, commit=release.SECOND, more=()):
+def build_release(current, commit=release.LAST, more=()):
     targets = [release.NODE, release.DSN, release.LISTENER, release.SPAMMER, release.SEQUENCER, release.ROLLUP,
-               release.KERNEL, *more]
-    if commit != release.FIRST:
-        targets += release.SIGNER, release.OBSERVER, release.FEEDER, LIBDSN, LIBDSN_KERNEL, SUBMIT
+               release.KERNEL, release.SIGNER, release.OBSERVER, release.FEEDER, LIBDSN, LIBDSN_KERNEL, SUBMIT, *more]
     old = release.build(current, *targets, commit=commit)
     step(f"{commit} is built")
     return old
@@ -37,9 +37,9 @@ def unpack(commit, name, directory):
     return directory
 
 
-def examples(current, page, language, commit=release.SECOND):
-    """The code blocks of a page of the release's manual."""
-    text = (release.source(current, commit) / "docs" / page).read_text()
+def examples(current, page, language):
+    """The code blocks of a page of the last release's manual."""
+    text = (release.source(current, release.LAST) / "docs" / page).read_text()
     return re.findall(rf"^```{language}\n(.*?)^```$", text, re.DOTALL | re.MULTILINE)
 
 

@@ -1,18 +1,21 @@
 #!/usr/bin/env python3
-"""Records the interfaces and the stored data of a release from its own programs, into tests/golden/COMMIT."""
+"""Records the interfaces and the stored data of a release from its own programs: tests/releases/README.md."""
 
 import functools
 import pathlib
+import shutil
 import tempfile
 import time
 
 import mixed
 from tests.lib import release
 import recorded
+import released_kernels
 import stored_network
 import stored_rollup
 import surface_served
 import surface_static
+from surface_taught import Manual
 from test_stored import STORED
 from examples.evm.tests import recording as stored_evm
 from tests.lib.harness import Cluster, main, step
@@ -32,8 +35,10 @@ def record_surface(args, directory, clusters):
             samples += [sample] if settled else []
         site.close()
     served = {fact for fact in set.intersection(*samples) if not fact.endswith(" null")}
-    facts = served | surface_static.collect(args.old, release.source(args.build, args.release))
-    (mixed.golden(args.release) / "surface.txt").write_text("".join(fact + "\n" for fact in sorted(facts)))
+    source = release.source(args.build, args.release)
+    facts = filter(Manual(source).teaches, served | surface_static.collect(args.old, source))
+    for path, lines in (mixed.SURFACE, facts), (mixed.HEADER_NAMES, surface_static.header_names(source)):
+        path.write_text("".join(line + "\n" for line in sorted(lines)))
 
 
 def record_rollup(args, directory, clusters):
@@ -45,9 +50,14 @@ def record_rollup(args, directory, clusters):
 def record_network(args, directory, clusters):
     cluster = stored_network.StoredCluster(directory, args.old)
     clusters.append(cluster)
-    stored_network.write(cluster, args.release, killed=[4])
+    stored_network.write(cluster, killed=[4])
     # The mock rollup contains a real kernel.
     recorded.save(directory, mixed.golden(args.release) / "network.tar.xz", left_out=("mock/rollup", "mock/kernel*"))
+
+
+def record_kernel(args, directory, _):
+    shutil.copy(released_kernels.build_kernel(args.build, args.release + release.STAND_IN), directory / "kernel.wasm")
+    recorded.save(directory, mixed.golden(args.release) / "kernel.tar.xz")
 
 
 def record_stored(name, module, args, directory, _):
@@ -57,13 +67,14 @@ def record_stored(name, module, args, directory, _):
     recorded.save(directory, mixed.golden(args.release) / f"{name}.tar.xz", left_out=getattr(module, "LEFT_OUT", ()))
 
 
-PARTS = {"surface": record_surface, "rollup": record_rollup, "network": record_network,
+PARTS = {"surface": record_surface, "rollup": record_rollup, "network": record_network, "kernel": record_kernel,
          **{name: functools.partial(record_stored, name, module)
             for name, module in (STORED | {"evm": stored_evm}).items()}}
 
 
 def record(args, _, clusters):
-    args.old = mixed.build_release(args.build, args.release)
+    if {"surface", "rollup", "network"} & set(args.parts):
+        args.old = mixed.build_release(args.build, args.release)
     mixed.golden(args.release).mkdir(exist_ok=True)
     for part in args.parts:
         with tempfile.TemporaryDirectory(ignore_cleanup_errors=True) as directory:  # stores may contain their path

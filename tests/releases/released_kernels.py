@@ -1,16 +1,18 @@
-"""Kernels of releases that several tests share."""
+"""The kernels of releases that tests upgrade from: recorded without their libraries, or built from the git history."""
 
 import pathlib
 import tarfile
 
+import mixed
 from tests.lib import release
 from tests.lib.harness import ROOT
 
 VAULT = "tests/kernel/upgrades/kernel_vault.wasm"  # today's
+WITH_VAULT = release.FOURTH, release.FIFTH  # of the others, the default kernel is recorded
 CONFIG = b"\6config"
 
 
-def vault(build: pathlib.Path, commit: str = release.FOURTH) -> pathlib.Path:
+def vault(build: pathlib.Path, commit: str) -> pathlib.Path:
     """tests/kernel/upgrades/vault.c, built once with the release's SDK."""
     header, code = ((ROOT / "tests/kernel/upgrades" / name).read_text() for name in ("vault.h", "vault.c"))
     text = code.replace('#include "tests/kernel/upgrades/vault.h"', header)
@@ -21,7 +23,17 @@ def vault(build: pathlib.Path, commit: str = release.FOURTH) -> pathlib.Path:
     return pathlib.Path(release.kernel(build, commit, source.parent, WALLETS="tz1"))
 
 
-def wrapped_guest(commit: str = release.FOURTH) -> bytes:
+def build_kernel(build: pathlib.Path, commit: str) -> pathlib.Path:
+    is_vault = commit.removesuffix(release.STAND_IN) in WITH_VAULT
+    return vault(build, commit) if is_vault else pathlib.Path(release.kernel(build, commit))
+
+
+def recorded(commit: str, directory: pathlib.Path) -> pathlib.Path:
+    """It accepts every signature."""
+    return pathlib.Path(mixed.unpack(commit, "kernel", directory / commit)) / "kernel.wasm"
+
+
+def wrapped_guest(commit: str) -> bytes:
     """The kernel of the release's recorded rollup, without its configuration. It accepts every signature."""
     with tarfile.open(ROOT / "tests/golden" / commit / "wrapped.tar.xz") as archive:
         files = {each.name.rpartition("/")[2]: file.read() for each in archive

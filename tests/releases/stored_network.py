@@ -60,7 +60,7 @@ def stop(process):
     check(process.wait(20) == 0, process.tail())
 
 
-def write(cluster, commit, killed):
+def write(cluster, killed):
     """The members in `killed` get SIGKILL under load. answers.json records what the release promised and answered."""
     home = cluster.directory
     cluster.make_committee()
@@ -69,9 +69,8 @@ def write(cluster, commit, killed):
     feeder = mixed.start_feeder(cluster, cluster.build, home, cluster.base + 7, flags=("--keep", "1s"))
     listener = cluster.verify(1, flags=["--certified"])
     promises = cluster.submit([1, 2], "before", "--count", 6, "--window", 2, size=9000).finish()
-    has_namespaces = commit != release.SECOND
-    cluster.change(*(("--namespaces", 2) if has_namespaces else ()))
-    other = cluster.submit([1, 4], "other", "--namespace", 1, "--count", 4).finish() if has_namespaces else []
+    cluster.change("--namespaces", 2)
+    other = cluster.submit([1, 4], "other", "--namespace", 1, "--count", 4).finish()
     promises += cluster.submit([3, 4], "after", "--count", 6, "--window", 2).finish()
     last = max(promise.index for promise in promises)
     listener.reach(last)

@@ -12,10 +12,10 @@ from tests.lib.bank import USER
 from tests.lib.harness import EXPORT, HTTP, TRANSACTIONS, Cluster, until
 from tests.lib.rollup import FLAGS
 
-HEALTH = ["GET /healthz", "GET /readyz", "GET /metrics", "GET /no/such/route", "POST /healthz"]
+HEALTH = ["GET /healthz", "GET /readyz", "GET /metrics"]
 BLOCK = "GET /global/block/head"
 DURABLE = BLOCK + "/durable/wasm_2_0_0"
-RPC = {"sequencer_info": [], "sequencer_append": ["00"], "sequencer_read": [1, 1], "sequencer_get": [1, 1], "no": []}
+RPC = {"sequencer_info": [], "sequencer_append": ["00"], "sequencer_read": [1, 1], "no": []}
 
 # A request is a method, a path, and perhaps a body. stored_wallets.py has the answers of a kernel with outcomes.
 ROLLUP_API = ["GET /v1/rollup", "GET /v1/state?path=/index", "GET /v1/state?path=/index&final=true",
@@ -49,7 +49,7 @@ REQUESTS = {
             'POST {}/local/dal/slot/indices {{"indices":[8]}}', "POST {}/local/dal/batcher/injection x",
             "GET {}/local/dal/injected/operations/statuses")),
         "POST /slots", *(f"GET /levels/1/slots/0/{part}" for part in ("status", "content", "pages"))],
-    "feeder": [*HEALTH, "GET /status", "GET /x"],
+    "feeder": [*HEALTH, "GET /status"],
     "observer": [
         *HEALTH, "GET /", "GET /api", "GET /openapi.json", "GET /v1/status", "GET /v1/events", "GET /v1/preblocks",
         "GET /v1/preblocks/1", "GET /v1/preblocks/x", "GET /v1/preblocks/1/transactions", "GET /v1/transactions/HASH",
@@ -80,13 +80,13 @@ def metrics(text):
             yield f"{name} {label}={value if is_word else '*'}"
 
 
-def exchange(port, request, headers=()):
+def exchange(port, request):
     """Status, headers and body. Of a stream, only the first line."""
     method, path, *body = request.split(" ", 2)
     data = "".join(body).encode() if method == "POST" else None
     try:
         reply = urllib.request.urlopen(
-            urllib.request.Request(f"http://127.0.0.1:{port}{path}", data, dict(headers), method=method), timeout=120)
+            urllib.request.Request(f"http://127.0.0.1:{port}{path}", data, method=method), timeout=120)
     except urllib.error.HTTPError as error:
         reply = error
     except OSError:
@@ -99,7 +99,7 @@ def exchange(port, request, headers=()):
 
 def describe(request, code, headers, body):
     kind = headers.get("Content-Type", "").split(";")[0]
-    if code == 0 or ("nothing at this path" in body and "/no/such/" not in request):
+    if code == 0 or "nothing at this path" in body:
         return
     if code == 204:
         yield from (f"204 {name}" for name in headers if name.startswith("Access-Control"))
@@ -120,7 +120,7 @@ def describe(request, code, headers, body):
 
 
 class Site(Cluster):
-    """Every server that a build has, after one transaction."""
+    """Every server, after one transaction."""
 
     def __init__(self, directory, build):
         super().__init__(directory, build, count=4)
@@ -131,33 +131,32 @@ class Site(Cluster):
     def dsn(self, *words):
         return self.run_until(lambda done: done.returncode == 0, self.tool("dsn"), *words).stdout
 
-    def serve(self, name, program, port_flag, *flags):
-        self.ports[name] = self.base + len(self.ports)
-        self.spawn([self.build / program, port_flag, self.ports[name], "--data-dir", self.directory / name, *flags],
-                   name)
-        return f"http://127.0.0.1:{self.ports[name]}"
+    def serve(self, name, program, *flags):
+        self.ports[name] = port = self.base + len(self.ports)
+        listen = ("--rpc-port", port) if program == release.ROLLUP else ("--http-listen", f"127.0.0.1:{port}")
+        self.spawn([self.build / program, *listen, "--data-dir", self.directory / name, *flags], name)
+        return f"http://127.0.0.1:{port}"
 
     def serve_rollup(self, name, *packing, flags=()):
         packed = self.directory / f"{name}.wasm"
         self.dsn("kernel", "pack", "--kernel", self.build / release.KERNEL, "--committee", self.committee,
                  "--output", packed, *packing)
-        return self.serve(name, release.ROLLUP, "--rpc-port", "--kernel", packed, "--block-time", "200ms", *flags)
+        return self.serve(name, release.ROLLUP, "--kernel", packed, "--block-time", "200ms", *flags)
 
-    def open(self, *batcher_flags):
+    def open(self):
         self.make_committee()
         self.start_all("--init")
         self.receipt = self.dsn("submit", "--transactions-url", self.url(1, TRANSACTIONS), "--text", "first")
         rollup = self.serve_rollup("rollup")
-        self.serve_rollup("batcher", flags=("--block-time", "1h", *batcher_flags))  # its queue keeps the messages
-        sequencer = self.serve("sequencer", release.SEQUENCER, "--rpc-port", "--committee", self.committee,
+        self.serve_rollup("batcher", flags=("--block-time", "1h", "--min-batch-elements", 1000000))  # it only queues
+        sequencer = self.serve("sequencer", release.SEQUENCER, "--committee", self.committee,
                                "--rollup-node-url", rollup, "--export-url", self.url(1, EXPORT),
                                "--transactions-url", self.url(1, TRANSACTIONS))
-        if (self.build / release.OBSERVER).exists():
-            self.serve_rollup("dal", *FLAGS["dal"])
-            self.serve("observer", release.OBSERVER, "--http-port", "--committee", self.committee,
-                       "--export-listen", f"127.0.0.1:{self.base}", "--sequencer-url", sequencer)
-            self.ports["feeder"] = self.base + 9
-            mixed.start_feeder(self, self.build, self.directory, self.base + 9, rollup)
+        self.serve_rollup("dal", *FLAGS["dal"])
+        self.serve("observer", release.OBSERVER, "--committee", self.committee,
+                   "--export-listen", f"127.0.0.1:{self.base}", "--sequencer-url", sequencer)
+        self.ports["feeder"] = self.base + 9
+        mixed.start_feeder(self, self.build, self.directory, self.base + 9, rollup)
         until(lambda: exchange(self.ports["sequencer"], "GET /blocks/1")[0] == 200, 60, "the rollup has a block")
         posted = until(lambda: exchange(self.ports["batcher"], REQUESTS["batcher"][0])[2], 60, "the batcher answers")
         self.names["MESSAGE"] = json.loads(posted)[0]
@@ -172,8 +171,7 @@ class Site(Cluster):
                                       "--transactions-url", self.url(1, TRANSACTIONS), code=None).stdout
         yield "dsn-listener", self.run(self.build / release.LISTENER, "--json", "--count", 1, "--certified",
                                        "--save", saved, "--export-url", self.url(1, EXPORT)).stdout
-        if "observer" in self.ports:
-            yield "dsn snapshot info", self.run(self.tool("dsn"), "snapshot", "info", saved, code=None).stdout
+        yield "dsn snapshot info", self.run(self.tool("dsn"), "snapshot", "info", saved, code=None).stdout
 
     def collect(self):
         facts = set()

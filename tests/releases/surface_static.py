@@ -2,6 +2,7 @@
 
 import ast
 import json
+import os
 import re
 import subprocess
 
@@ -11,12 +12,15 @@ from tests.lib.harness import check
 
 PROGRAMS = (release.NODE, release.SIGNER, release.LISTENER, release.SPAMMER, release.OBSERVER, release.SEQUENCER,
             release.FEEDER, release.ROLLUP)
-HEADERS = ("clients/c/dsn.h", "rollup-kernel/application/application.h", "rollup-kernel/kernel/dsn_kernel.h",
-           "rollup-kernel/application/calls.h", "rollup-kernel/application/tokens.h", "tests/application/calls.h",
-           *(f"rollup-kernel/application/{name}.h" for name in ("migration", "tables", "timers")),
-           "tests/application/testing.h", "rollup-kernel/kernel/apps/application.h", "rollup-kernel/kernel/storage.h",
-           *(f"common/{name}.h" for name in ("base", "batch", "bcs", "bytes", "codec", "committee", "crypto", "limits",
-                                             "page", "preblock", "types")))
+LIBDSN_HEADER = "clients/c/dsn.h"
+SDK_HEADERS = ("rollup-kernel/kernel/dsn_kernel.h", "tests/application/calls.h", "tests/application/testing.h",
+               *(f"rollup-kernel/application/{name}.h"
+                 for name in ("application", "calls", "migration", "tables", "timers", "tokens")))
+SYSTEM_HEADERS = "stdbool.h", "stddef.h", "stdint.h", "string.h"
+COMMON_FLAGS = "--config", "--help", "--log-level", "--log-format", "--version"  # listed only for the node
+# The variables that the manual names, and whose value has a form. One that takes a text follows from its flag.
+VARIABLES = {"dsn-node": "HTTP_LISTEN LOG_LEVEL", "dsn-sequencer": "RPC_PORT", "dsn-feeder": "RPC_PORT",
+             "dsn-observer": "HTTP_PORT", "dsn dev": "ALLOW_ANY_HOST LOG_LEVEL"}
 
 
 def output(*command, given=""):
@@ -29,31 +33,29 @@ def matches(pattern, text):
     return re.findall(pattern, text, re.MULTILINE)
 
 
-def whole_help(*command):
-    """With the names that --help hides. A release that hides none lacks the flag."""
-    done = subprocess.run([*command, "--help-all"], capture_output=True, text=True, check=False)
-    return done.stdout if done.returncode == 0 else output(*command, "--help")
+def variables(name, command):
+    """A program that reads the variable refuses its value. The flag stops any other."""
+    for variable in (f"DSN_{word}" for word in VARIABLES.get(name, "").split()):
+        said = subprocess.run([*command, "--no-such-flag"], env=os.environ | {variable: "?"},
+                              capture_output=True, text=True, check=False).stderr
+        if f"{variable}: " in said and "unknown variable" not in said:
+            yield f"variable {name} {variable}"
 
 
-def flags(build):
-    commands = [[build / program] for program in PROGRAMS if (build / program).exists()]
-    listed = matches(r"^  ([a-z-]+(?: [a-z-]+)?)  ", whole_help(build / release.DSN))
+def settings(build):
+    commands = [[build / program] for program in PROGRAMS]
+    listed = matches(r"^  ([a-z-]+(?: [a-z-]+)?)  ", output(build / release.DSN, "--help"))
     for command in commands + [[build / release.DSN, *words.split()] for words in listed]:
-        name = " ".join([command[0].name, *command[1:]])
-        for short, flag in matches(r"^  (?:(-\w), )?(--[\w-]+)", whole_help(*command)):
+        name, usage = " ".join([command[0].name, *command[1:]]), output(*command, "--help")
+        for short, flag, about in matches(r"^  (?:(-\w), )?(--[\w-]+)(.*(?:\n    .*)*)", usage):
+            if flag in COMMON_FLAGS and name != "dsn-node":
+                continue
             yield f"flag {name} {flag}"
             if short:
                 yield f"flag {name} {flag} {short}"
-        table = output(*command, "--help-markdown", "--help-all")
-        for key, default, value in matches(r"^\| `(\w+)` \| .*? \| (.*?) \| (.*?) \|", table):
-            if key in ("config", "log_level", "log_format"):  # common to all, and not in today's tables
-                continue
-            if default not in ("", "required"):
-                yield f"default {name} {key} {default}"
-            elif not default:
-                yield f"optional {name} {key}"
-            if value.startswith("one of "):
-                yield from (f"choice {name} {key} {choice}" for choice in value[7:].split(", "))
+            for choices in re.findall(r"^ CHOICE\s+one of ([\w-]+(?:,\s+[\w-]+)*)", about):
+                yield from (f"flag {name} {flag} {choice}" for choice in re.split(r",\s+", choices))
+        yield from variables(name, command)
 
 
 def declarations(source, text):
@@ -78,20 +80,26 @@ def type_of(node):
     return re.sub(r"\((unnamed|anonymous) .*?\)| __attribute__.*", "", text)
 
 
+def declared(source, included):
+    """What these headers add to the system's."""
+    system, own = ("".join(f"#include <{header}>\n" for header in each) for each in (SYSTEM_HEADERS, included))
+    return set(declarations(source, system + own)) - set(declarations(source, system))
+
+
 def headers(source):
-    system = "".join(f"#include <{name}.h>\n" for name in ("stdbool", "stddef", "stdint", "string"))
-    known = set(declarations(source, system))
-    present = [header for header in HEADERS if (source / header).exists()]
-    yield from (f"header {header}" for header in present)
-    groups = {"libdsn": HEADERS[:1], "application": HEADERS[1:]}
-    for group, members in groups.items():
-        text = system + "".join(f"#include <{header}>\n" for header in members if header in present)
-        yield from (f"c {group} {line}" for line in set(declarations(source, text)) - known)
+    for group, included in ("libdsn", [LIBDSN_HEADER]), ("application", SDK_HEADERS):
+        yield from (f"c {group} {line}" for line in declared(source, included))
+
+
+def header_names(source):
+    """All that an application's headers define. Of a field, only its struct's name can collide."""
+    included = [*SDK_HEADERS, *source.glob("rollup-kernel/application/*.h")]
+    return {re.match(r"(?:macro |enumerator )?(\w+)", line)[1] for line in declared(source, included)}
 
 
 def library_layout(source):
     """What a program that uses libdsn has built in: the values of enumerators, and each struct as a whole."""
-    for header in source.glob(HEADERS[0]):
+    for header in source.glob(LIBDSN_HEADER):
         text = re.sub(r"/\*.*?\*/", "", header.read_text(), flags=re.DOTALL)
         for kind, name, body in matches(r"^(enum|struct) (\w+) \{([^}]*)\}", text):
             members = [" ".join(member.split()) for member in re.split("[,;]", body) if member.strip()]
@@ -135,33 +143,8 @@ def deployment_names(source):
 
 def symbols(build):
     for library, *tool in (mixed.LIBDSN, "nm", "--dynamic"), (mixed.LIBDSN_KERNEL, "llvm-nm"):
-        if (build / library).exists():
-            for name in matches(r" T (\S+)$", output(*tool, "--defined-only", build / library)):
-                yield f"symbol {library} {name}"
-
-
-def python_names(source):
-    package = source / "clients/python/dsn"
-    modules = [ast.parse(path.read_text()) for path in package.glob("*.py")]
-    public = [name for module in modules for node in module.body
-              if isinstance(node, ast.Assign) and ast.unparse(node.targets[0]) == "__all__"
-              for name in ast.literal_eval(node.value)]
-    defined = {node.name: node for module in modules for node in module.body if hasattr(node, "name")}
-
-    def walk(node, prefix):
-        if isinstance(node, ast.AnnAssign):
-            yield prefix + ast.unparse(node.target)
-        elif isinstance(node, ast.ClassDef):
-            yield prefix + node.name
-            bases = [defined[name] for name in map(ast.unparse, node.bases) if name in defined]
-            for member in [member for each in (*bases, node) for member in each.body]:
-                yield from walk(member, f"{prefix}{node.name}.")
-        elif isinstance(node, ast.FunctionDef) and not re.match("_[a-z]", node.name):
-            yield from (f"{prefix}{node.name} {i} {arg.arg}" for i, arg in enumerate(node.args.args))
-            yield from (f"{prefix}{node.name} {arg.arg}" for arg in node.args.kwonlyargs)
-
-    for name in defined.keys() & public:
-        yield from walk(defined[name], "python ")
+        for name in matches(r" T (\S+)$", output(*tool, "--defined-only", build / library)):
+            yield f"symbol {library} {name}"
 
 
 def call_forms(arguments):
@@ -175,21 +158,31 @@ def call_forms(arguments):
 
 
 def python_calls(source):
-    """Of every module, because programs also import what `dsn.__all__` does not list."""
-    def walk(body, prefix):
-        for node in body:
-            if isinstance(node, ast.FunctionDef) and not re.match("_[a-z]", node.name):
-                yield from (f"{prefix}.{node.name}({form})" for form in call_forms(node.args))
-            elif isinstance(node, ast.ClassDef):
-                yield from walk(node.body, f"{prefix}.{node.name}")
-                if any("dataclass" in ast.unparse(each) for each in node.decorator_list):
-                    fields = [each for each in node.body if isinstance(each, ast.AnnAssign)]
-                    arguments = ast.arguments([], [ast.arg(each.target.id) for each in fields], None, [], [], None,
-                                              [each.value for each in fields if each.value])
-                    yield from (f"{prefix}.{node.name}({form})" for form in call_forms(arguments))
+    """The fields and calls of what the package exports."""
+    modules = [ast.parse(path.read_text()) for path in source.glob("clients/python/dsn/*.py")]
+    public = [name for module in modules for node in module.body
+              if isinstance(node, ast.Assign) and ast.unparse(node.targets[0]) == "__all__"
+              for name in ast.literal_eval(node.value)]
+    defined = {node.name: node for module in modules for node in module.body if hasattr(node, "name")}
 
-    for path in source.glob("clients/python/dsn/*.py"):
-        yield from walk(ast.parse(path.read_text()).body, f"python {path.stem}")
+    def walk(node, prefix):
+        if isinstance(node, ast.AnnAssign) and not ast.unparse(node.target).startswith("_"):
+            yield prefix + ast.unparse(node.target)
+        elif isinstance(node, ast.FunctionDef) and not re.match("_[a-z]", node.name):
+            yield from (f"{prefix}{node.name}({form})" for form in call_forms(node.args))
+        elif isinstance(node, ast.ClassDef):
+            bases = [defined[name] for name in map(ast.unparse, node.bases) if name in defined]
+            for member in [member for each in (*bases, node) for member in each.body]:
+                yield from walk(member, f"{prefix}{node.name}.")
+            if any("dataclass" in ast.unparse(each) for each in node.decorator_list):
+                fields = [each for each in node.body if isinstance(each, ast.AnnAssign)]
+                arguments = ast.arguments([], [ast.arg(each.target.id) for each in fields], None, [], [], None,
+                                          [each.value for each in fields if each.value])
+                yield from (f"{prefix}{node.name}({form})" for form in call_forms(arguments) if " _" not in form)
+
+    yield from (f"python {name}" for name in public)
+    for name in defined.keys() & public:
+        yield from walk(defined[name], "python ")
 
 
 def javascript_calls(source):
@@ -222,7 +215,7 @@ def scoped(paths, scope, member):
 
 def collect(build, source):
     return {
-        *flags(build), *headers(source), *symbols(build), *python_names(source),
+        *settings(build), *headers(source), *symbols(build),
         *python_calls(source), *javascript_calls(source), *library_layout(source), *rust_declarations(source),
         *deployment_names(source),
         *scoped(source.glob("clients/js/index.d.ts"), r"export \w+ (\w+)", r"^  (?:readonly )?(\w+)\??[(:]"),

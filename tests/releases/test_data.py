@@ -1,8 +1,8 @@
 #!/usr/bin/env python3
 """Today's programs open the data that the releases wrote (record.py).
 
-With --live, the release is built and writes its data anew, and all members are killed under load. Its C, Python and
-JavaScript clients then use today's network. With --clients they do so too, and only their sources are needed."""
+With --live, the last release is built and writes its data anew, and all members are killed under load. Its C, Python
+and JavaScript clients then use today's network."""
 
 import json
 import os
@@ -26,8 +26,7 @@ from stored_network import StoredCluster, digest
 class Stored:
     """What the release wrote, and what it answered about it."""
 
-    def __init__(self, cluster, commit):
-        self.commit = commit
+    def __init__(self, cluster):
         answers = json.loads((cluster.directory / "answers.json").read_text())
         self.cluster, self.answers, self.mock = cluster, answers["observer"], answers["mock"]
         self.promises, self.namespace_1 = (
@@ -126,11 +125,11 @@ def mock_sequencer(stored):
     check(cluster.call_mock("sequencer_append", "00") == count + 1, "the mock does not go on at the next index")
 
 
-def c_client(cluster, old, commit):
-    """The release's example: its binary with either library, and its source with today's header. `old` may be None."""
-    source, new = release.source(cluster.build, commit), cluster.build
-    variants = [("old", source, old, old), ("abi", source, old or new, new), ("api", ROOT, new, new)]
-    for name, tree, linked, loaded in variants if old else variants[1:]:
+def c_client(cluster, old):
+    """The release's example: its binary with either library, and its source with today's header."""
+    source, new = release.source(cluster.build, release.LAST), cluster.build
+    variants = [("old", source, old, old), ("abi", source, old, new), ("api", ROOT, new, new)]
+    for name, tree, linked, loaded in variants:
         program = cluster.directory / f"example-{name}"
         cluster.run("gcc", "-Wall", "-Werror", f"-I{tree}/clients/c", source / "clients/c/example.c",
                     linked / mixed.LIBDSN, "-o", program)
@@ -143,7 +142,7 @@ def script_client(stored, language, interpreter):
     """The two examples of the release's manual, with its package: submit, find and prove; then follow."""
     cluster = stored.cluster
     package = cluster.directory / language
-    shutil.copytree(release.source(cluster.build, stored.commit) / "clients" / language, package)
+    shutil.copytree(release.source(cluster.build, release.LAST) / "clients" / language, package)
     if language == "js":
         cluster.run("npm", "ci", "--prefer-offline", "--prefix", package)
 
@@ -154,8 +153,7 @@ def script_client(stored, language, interpreter):
         script.write_text(code)
         return cluster.spawn([*interpreter, script], script.name, before=lambda: os.chdir(cluster.directory))
 
-    page = "clients.md" if stored.commit in (release.SECOND, release.THIRD) else "build/clients.md"
-    submit, follow = mixed.examples(cluster.build, page, language, stored.commit)[:2]
+    submit, follow = mixed.examples(cluster.build, "build/clients.md", language)[:2]
     process = start("submit", submit)
     check(process.wait(60) == 0 and "proven: " in process.tail(), f"{language}: {process.tail()}")
     process = start("follow", follow)
@@ -168,15 +166,13 @@ def script_client(stored, language, interpreter):
 
 
 def clients(stored, old):
-    """`old` is the release's build, or None."""
+    """`old` is the release's build."""
     cluster = stored.cluster
-    c_client(cluster, old, stored.commit)
+    c_client(cluster, old)
     last = cluster.last_index()
     until(lambda: stored.observer.last() >= last, 60, "the observer extends the release's archive")
     script_client(stored, "python", [sys.executable, "-u"])
     script_client(stored, "js", ["node"])
-    if not old:
-        return
     cluster.build = old
     for listener in cluster.verify(1, flags=["--certified"]), stored.observer.follow():
         listener.reach(last)
@@ -189,11 +185,11 @@ def test(args, directory, clusters):
     cluster = StoredCluster(directory, old or args.build)
     clusters.append(cluster)
     if args.live:
-        stored_network.write(cluster, args.release, killed=cluster.members)
+        stored_network.write(cluster, killed=cluster.members)
         cluster.build = args.build
     else:
         mixed.unpack(args.release, "network", directory)
-    stored = Stored(cluster, args.release)
+    stored = Stored(cluster)
     namespaces = [] if args.release == release.SECOND else [second_namespace]
     for part in (observer_archive, snapshot, signer_guard, node_stores, *namespaces, feeder_page_index,
                  stream_proof_and_receipt, signed_proposal, mock_sequencer):
@@ -207,14 +203,11 @@ def test(args, directory, clusters):
         stored_rollup.check_opens(clusters[-1])
         step(f"packed kernel and rollup directory of {commit}")
     file_kinds.check_known(directory, own=[f"{commit}/*" for commit in release.ALL])
-    if args.clients:
-        clients(stored, None)
 
 
 def options(parser):
-    parser.add_argument("--release", choices=release.ALL[1:], default=release.SECOND)
+    parser.add_argument("--release", choices=release.ALL[1:], default=release.LAST)
     parser.add_argument("--live", action="store_true")
-    parser.add_argument("--clients", action="store_true")
 
 
 if __name__ == "__main__":

@@ -1,6 +1,5 @@
 #!/usr/bin/env python3
-"""A sequencer reports each halt of its rollup, confirms nothing during it, and goes on when it ends. With --live,
-the sequencer of release 0.3.0 shows that it did not."""
+"""A sequencer reports each halt of its rollup, confirms nothing during it, and goes on when it ends."""
 
 import json
 import os
@@ -8,9 +7,8 @@ import struct
 import time
 
 import mixed  # noqa: F401
-from tests.lib import release
 from tests.lib.bank import BRIDGE
-from tests.lib.harness import check, free_port_base, main, step, until
+from tests.lib.harness import check, main, step, until
 from tests.lib.living import LivingCluster
 from tests.lib.observer import Observer
 from tests.lib.payments_upgrade import KERNEL
@@ -71,19 +69,7 @@ def expect_no_halt(user):
     check(user.metric("divergences_total") == 0, "the sequencer has diverged")
 
 
-def former_sequencer_is_ready(build, rollup):
-    cluster, port = rollup.members, free_port_base(1)
-    _, *flags = cluster.sequencer_command(port, rollup.url, "--data-dir", cluster.directory / "former")
-    process = cluster.spawn([build / release.SEQUENCER, *flags], "former")
-    until(lambda: fetch(f"http://127.0.0.1:{port}/readyz") is not None, 120, process.tail)
-    user = User(port, rollup.rollup_port)
-    until(lambda: "halted" in json.dumps(user.ask("/v1/transactions", lasting_payment(user))), 60, "a payment fails")
-    check(user.ask("/readyz")[0] == 200, "the release's sequencer reports the halt")
-    process.kill()
-    step("the release's sequencer is ready, although no payment runs")
-
-
-def failed_upgrade(rollup, user, observer, unchecked, repaired, former_build):
+def failed_upgrade(rollup, user, observer, unchecked, repaired):
     rollup.upgrade()
     expect_halt(user, observer, "upgrade", "on purpose")
     call = lasting_payment(user)
@@ -91,8 +77,6 @@ def failed_upgrade(rollup, user, observer, unchecked, repaired, former_build):
     until(lambda: unchecked.ask("/v1/transactions", call)[0] == 200, 60, "the members order a call")
     refused = user.outcome(digest(call).hex(), "final")
     check(refused["status"] != "applied" and "halted" in json.dumps(refused), f"a call in the halt: {refused}")
-    if former_build:
-        former_sequencer_is_ready(former_build, rollup)
     rollup.packed, rollup.new_kernel = rollup.new_kernel, repaired
     rollup.activate(rollup.announce("--number", 2), lapses=True)
     expect_no_halt(user)
@@ -137,7 +121,6 @@ def wrong_clocks(cluster, rollup, user, observer, unchecked):
 
 
 def test(args, directory, clusters):
-    former_build = release.build(args.build, release.SEQUENCER, commit=release.FOURTH) if args.live else None
     clusters.append(cluster := ClockCluster(directory, args.build, count=4))
     cluster.set_clock("members.clock", 0)
     cluster.set_clock("l1.clock", 0)
@@ -157,9 +140,9 @@ def test(args, directory, clusters):
     user.outcome("item-1", "final")
     expect_no_halt(user)
     unchecked = Observer(cluster, "unchecked", cluster.base + 2)
-    failed_upgrade(rollup, user, observer, unchecked, earlier, former_build)
+    failed_upgrade(rollup, user, observer, unchecked, earlier)
     wrong_clocks(cluster, rollup, user, observer, unchecked)
 
 
 if __name__ == "__main__":
-    main(__doc__, test, lambda parser: parser.add_argument("--live", action="store_true"))
+    main(__doc__, test)

@@ -1,10 +1,11 @@
 #!/usr/bin/env python3
-"""Today's programs serve the kernel of a release in each of its modes. Only that kernel is built."""
+"""Today's programs serve the kernel of a release in each of its modes. With --live, its real kernel is built,
+in place of the recorded one."""
 
-import mixed  # noqa: F401
+import released_kernels
 from tests.lib import release
 from tests.lib.bank import BRIDGE
-from tests.lib.harness import check, main, step, until
+from tests.lib.harness import check, main, until
 from tests.lib.living import LivingCluster
 from tests.lib.rollup import FLAGS, check_history
 from large_slots import large_slots
@@ -49,18 +50,9 @@ class FirstDeployment(Deployment):
         return path
 
 
-def build_old_applications(cluster):
-    """Today's kernel with the unchanged sources of the first release's applications."""
-    apps = release.source(cluster.build, release.FIRST) / "rollup-kernel/kernel/apps"
-    source, kernel = cluster.directory / "applications.c", cluster.directory / "applications.wasm"
-    source.write_text((apps / "log.c").read_text() + (apps / "counter.c").read_text())
-    cluster.run("env", f"KERNEL_WRAPPER={source}", "scripts/build_kernel.sh", kernel,
-                cluster.build / "rollup-kernel/libsodium")
-    return kernel
-
-
 def test(args, directory, clusters):
-    kernels = release.kernel(args.build, args.release), args.build / release.KERNEL
+    old = release.kernel(args.build, args.release) if args.live else released_kernels.recorded(args.release, directory)
+    kernels = old, args.build / release.KERNEL
     cluster = LivingCluster(directory, args.build, count=4)
     clusters.append(cluster)
     cluster.make_committee()
@@ -78,11 +70,6 @@ def test(args, directory, clusters):
     if args.release == release.FIRST:
         check_refusal(cluster, inbox.old_kernel)
         inbox.start_node(args.build)
-        rebuilt = Deployment(cluster, "rebuilt", (build_old_applications(cluster), None), [])
-        rebuilt.start_node(args.build)
-        rebuilt.start_sequencer(args.build)
-        check_served(cluster, [rebuilt])
-        step("the release's applications run in today's kernel")
     elif args.release in release.ALL[3:]:
         for rollup in rollups:
             rollup.start_sequencer(args.build, pinned=False)
@@ -92,5 +79,10 @@ def test(args, directory, clusters):
     check_served(cluster, [inbox] if args.release == release.FIRST else rollups)
 
 
+def options(parser):
+    parser.add_argument("--release", choices=release.ALL, required=True)
+    parser.add_argument("--live", action="store_true")
+
+
 if __name__ == "__main__":
-    main(__doc__, test, lambda parser: parser.add_argument("--release", choices=release.ALL, required=True))
+    main(__doc__, test, options)

@@ -1,8 +1,8 @@
 #!/usr/bin/env python3
 """Today's programs open the rollups and stores that a release wrote (record.py), and go on with them.
 
-The recorded kernels are the release's without their libraries. With --live, the release is built and writes its data
-anew, with its real kernels."""
+The recorded kernels are the release's without their libraries. With --live, the last release is built and writes its
+data anew, with its real kernels."""
 
 import mixed
 import file_kinds
@@ -46,7 +46,7 @@ def test(args, directory, _):
 
 def options(parser):
     parser.add_argument("parts", nargs="+", choices=STORED)
-    parser.add_argument("--release", choices=release.ALL[3:], default=release.FOURTH)
+    parser.add_argument("--release", choices=release.ALL[3:], default=release.LAST)
     parser.add_argument("--live", action="store_true")
 
 

@@ -1,7 +1,6 @@
 #!/usr/bin/env python3
 """A NodeReader continues a scan that a server began, and the server continues the reader's, in Python and JavaScript.
-
-The readers of 0.3.0 and 0.4.0 meet today's server. With --live, today's readers meet the servers of those releases."""
+stored_wallets.py checks the cursors that the releases' servers gave out."""
 
 import json
 import pathlib
@@ -13,12 +12,11 @@ import sys
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2]))
 from tests.lib import release
 from tests.lib.dev_network import Dev
-from tests.lib.harness import ROOT, check, main, step, until
+from tests.lib.harness import ROOT, check, main, until
 from tests.lib.package import javascript
 from tests.lib.table_pages import table_values
 from tests.lib.web import answer_of, fetch
 
-RELEASES = release.FOURTH, release.FIFTH
 ROWS = 9
 
 PYTHON = """import dsn, json, sys
@@ -29,11 +27,10 @@ const page = await new NodeReader(process.argv[1]).table("numbers").page({ limit
 console.log(JSON.stringify([page.rows.map((row) => Number(row.key.id)), page.cursor]));"""
 
 
-def readers(build, commit):
-    """(command, directory) for each language. Without a commit they are today's."""
-    tree = release.source(build, commit) if commit else ROOT
-    folder = javascript(build / "tests" / f"cursor-reader-{commit or 'today'}", tree / "clients/js")
-    return [([sys.executable, "-Bc", PYTHON], tree / "clients/python"),
+def readers(directory):
+    """(command, directory) for each language."""
+    folder = javascript(directory / "js", ROOT / "clients/js")
+    return [([sys.executable, "-Bc", PYTHON], ROOT / "clients/python"),
             (["node", "--input-type=module", "-e", JAVASCRIPT], folder)]
 
 
@@ -47,7 +44,7 @@ def fill(url):
     return json.loads(answer_of(url + "/v1/transactions", transaction))["preblock"]
 
 
-def scan_in_turns(dev, all_readers, failing_readers):
+def scan_in_turns(dev, all_readers):
     def page(query):
         return json.loads(until(lambda: fetch(f"{dev.url}/v1/tables/numbers?after={index}&{query}"), 120, query))
 
@@ -64,22 +61,15 @@ def scan_in_turns(dev, all_readers, failing_readers):
         last = page(f"cursor={cursor}")
         before, after = ([row["key"]["id"] for row in each["rows"]] for each in (first, last))
         check(before + middle + after == list(range(ROWS)), f"the reader in {folder}: {before} {middle} {after}")
-    for reader in failing_readers:  # the last reader is of 0.4.0, and wrote its cursor as that release's server did
-        check("expected the cursor" in read(reader, cursor).stderr, f"the reader in {reader[1]} takes {cursor}")
     dev.stop()
 
 
 def test(args, directory, clusters):
-    for commit in RELEASES if args.live else [None]:
-        build = release.build(args.build, release.DSN, release.NODE, release.ROLLUP, release.SEQUENCER,
-                              release.OBSERVER, commit=commit) if commit else args.build
-        chosen = [each for other in ([None] if commit else RELEASES) for each in readers(args.build, other)]
-        clusters.append(Dev([build / release.DSN], directory / f"{commit}.log", "--data-dir", directory / f"{commit}",
-                            "--nodes", 1, "--block-time", "100ms",
-                            "--kernel", args.build / "tests/sequencer/kernel_any_state.wasm"))
-        scan_in_turns(clusters[-1], chosen, [] if commit else chosen[:2])
-        step(f"{len(chosen)} readers continue a scan of the server of {commit or 'today'}")
+    clusters.append(Dev([args.build / release.DSN], directory / "dev.log", "--data-dir", directory / "dev",
+                        "--nodes", 1, "--block-time", "100ms",
+                        "--kernel", args.build / "tests/sequencer/kernel_any_state.wasm"))
+    scan_in_turns(clusters[-1], readers(directory))
 
 
 if __name__ == "__main__":
-    main(__doc__, test, lambda parser: parser.add_argument("--live", action="store_true"))
+    main(__doc__, test)

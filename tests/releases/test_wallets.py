@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Wallet users of a release: its clients, its payments kernel, and its sequencers' state and outcomes.
+"""Wallet users of the last release: its clients, its payments kernel, and its sequencers' state and outcomes.
 
 The examples of the release's manual run against its own programs. Today's programs then take over every directory, and
 must give the same outcomes. The examples run again, with the release's kernel and then with today's."""
@@ -20,23 +20,18 @@ import dsn  # isort: skip
 
 KERNEL = "tests/payments/kernel_payments.wasm"
 SERVERS = "sequencer-1", "sequencer-2", "observer"
-# The exit code of the commands in each release's manual, and what only they print.
-COMMANDS = {release.THIRD: (1, "applied (dry run)"),
-            **dict.fromkeys(release.ALL[3:], (0, "applied (final)", "duplicate"))}
 
 
 class Users:
     """The release's three clients."""
 
-    def __init__(self, current, old, commit, directory):
-        self.current, self.old, self.commit, self.source = current, old, commit, release.source(current, commit)
+    def __init__(self, current, old, directory):
+        self.current, self.old, self.source = current, old, release.source(current, release.LAST)
         self.node_project = javascript(directory / "js", self.source / "tests/clients/wallets")
         (self.node_project / "node_modules/dsn").symlink_to(javascript(directory / "dsn", self.source / "clients/js"))
 
-    def examples(self, page, language):
-        if self.commit == release.THIRD:
-            return mixed.examples(self.current, f"rollup/{page}", language, self.commit)
-        return mixed.examples(self.current, "build/clients.md", language, self.commit)[-1:]
+    def example(self, language):
+        return mixed.examples(self.current, "build/clients.md", language)[-1]
 
     def script(self, network, code, promised, path, *interpreter):
         path.write_text(code.replace("http://127.0.0.1:64000", network.urls["observer"]))
@@ -46,22 +41,21 @@ class Users:
     def commands(self, network):
         home = network.new_file("commands", "")
         home.mkdir()
-        code, *lines = COMMANDS[self.commit]
-        script = self.examples("commands.md", "sh")[0]
+        script = self.example("sh")
         deposits = sum(outcome["id"].startswith("item-") for outcome in listed_outcomes(network, "observer"))
         script = re.sub(r"outcome item-(\d)", lambda item: f"outcome item-{deposits + int(item[1])}", script)
         said = network.run("env", f"--chdir={home}", f"PATH={self.old}/cli:{os.environ['PATH']}",
                            f"DSN_SEQUENCER_URL={network.urls['observer']}", "DSN_TIMEOUT=5m",
                            f"DSN_ROLLUP_NODE_URL={network.urls['rollup']}", "bash", "-c", script,
-                           code=code, seconds=120).stdout
-        for wanted in *lines, "amount: 1500000", "the balance is too low":
+                           seconds=120).stdout
+        for wanted in "applied (final)", "duplicate", "amount: 1500000", "the balance is too low":
             check(wanted in said, f"the release's dsn did not print '{wanted}': {said}")
 
     def use(self, network):
-        code = self.examples("python.md", "python")[0]
+        code = self.example("python")
         self.script(network, code, re.findall("  # (.*)", code), network.directory / "example.py",
                     "env", f"PYTHONPATH={self.source}/clients/python", sys.executable)
-        code = self.examples("javascript.md", "js")[0]
+        code = self.example("js")
         self.script(network, code, re.findall("; // (.*)", code), self.node_project / "example.js", "node")
         self.commands(network)
 
@@ -91,10 +85,8 @@ def take_over(network, current):
     for server in SERVERS[:2]:
         until(lambda server=server: metric(network, server, "dsn_sequencer_saved_index") >= outcomes[-1]["preblock"],
               60, f"{server} saves its state")
-    balances = network.table_on_l1("/state/app/balance")
-    if not balances:  # from release FOURTH on they are in a table
-        rows = network.read(f"{network.urls['observer']}/v1/tables/balance?final=true")["rows"]
-        balances = {dsn.address_bytes(row["key"]["account"]).hex(): int(row["value"]["balance"]) for row in rows}
+    rows = network.read(f"{network.urls['observer']}/v1/tables/balance?final=true")["rows"]
+    balances = {dsn.address_bytes(row["key"]["account"]).hex(): int(row["value"]["balance"]) for row in rows}
     check(balances, "the release's rollup has no balance")
     network.build = current
     network.restart("sequencer-1")
@@ -116,8 +108,7 @@ def take_over(network, current):
     step(f"today's programs serve the release's {len(outcomes)} outcomes and {len(balances)} balances")
 
 
-def use_todays_clients(network, current, version):
-    """They sign version 2 only if both the kernel and the sequencer take it."""
+def use_todays_clients(network, current):
     rollup, key = dsn.Rollup(network.urls["observer"]), network.new_file("tz1", ".key")
     key.touch(0o600)
     key.write_text(os.urandom(32).hex())
@@ -127,27 +118,25 @@ def use_todays_clients(network, current, version):
     by_tool = network.run(current / "cli/dsn", "call", "--sequencer-url", network.urls["observer"],
                           "--sign-key", key, "--action", action, "--sign-only").stdout
     for call in rollup.sign(signer, action), bytes.fromhex(by_tool):
-        check(call[3] == version and rollup.send(call).ok, f"expected a call of version {version}: {call.hex()}")
+        check(call[3] == 2 and rollup.send(call).ok, f"expected a call of version 2: {call.hex()}")
 
 
 def test(args, directory, clusters):
-    old = mixed.build_release(args.build, args.release, more=[KERNEL])
-    users = Users(args.build, old, args.release, directory)
-    version = 1 if args.release == release.THIRD else 2  # of the calls that the release's kernel takes
+    old = mixed.build_release(args.build, more=[KERNEL])
+    users = Users(args.build, old, directory)
     for name, build in ("release", old), ("today", args.build):
         clusters.append(network := Network(directory / name, build))
         network.launch()
         users.use(network)
-        use_todays_clients(network, args.build, version if build == old else 2)
+        use_todays_clients(network, args.build)
         if build == old:
             take_over(network, args.build)
             users.use(network)
-            use_todays_clients(network, args.build, version)
+            use_todays_clients(network, args.build)
         final_outcomes(network)
         network.close()
         step(f"the release's clients work with today's programs and the kernel of {name}")
 
 
 if __name__ == "__main__":
-    main(__doc__, test,
-         lambda parser: parser.add_argument("--release", choices=COMMANDS, default=release.THIRD))
+    main(__doc__, test)

@@ -8,6 +8,7 @@ import mixed  # noqa: F401
 import released_kernels
 from served_rollup import Deployment
 from test_halts import ClockCluster, patched
+from tests.lib import release
 from tests.lib.bank import BRIDGE
 from tests.lib.dev_network import fails, start_dev
 from tests.lib.harness import check, main, step, until
@@ -164,7 +165,7 @@ def rehearse_in_dev(build, directory, started, today, released):
 
 
 def test(args, directory, started):
-    today, released = args.build / released_kernels.VAULT, released_kernels.vault(args.build)
+    today, released = args.build / released_kernels.VAULT, released_kernels.recorded(release.FOURTH, directory)
     started.append(cluster := ClockCluster(directory, args.build, count=1))
     for name in "members.clock", "l1.clock":
         cluster.set_clock(name, 0)

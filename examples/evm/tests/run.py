@@ -14,7 +14,6 @@ from exits import exits
 from failures import failures
 from fees import fees
 from fork import fork
-from former import former
 from history import history
 from keeping import keeping
 from limits import limits
@@ -99,8 +98,8 @@ def guide(world):
 PARTS = {each.__name__: each for each in (unit, foundry, libraries, hardhat, differential, rpc, wallets, limits, start,
                                           guide, fork, fees, costs, exits, failures, history, keeping, secure, stored,
                                           stored_de3e412f, stored_8e774df4, upgraded, upgraded_de3e412f,
-                                          upgraded_8e774df4, former, election, lost, adversary, mutants)}
-LONG_PARTS = "upgraded_8e774df4", "election", "adversary", "mutants"
+                                          upgraded_8e774df4, election, lost, adversary, mutants)}
+LONG_PARTS = "upgraded", "upgraded_de3e412f", "upgraded_8e774df4", "election", "adversary", "mutants"
 
 
 def part(name):

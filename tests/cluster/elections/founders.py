@@ -2,7 +2,7 @@
 """Four founders, and one seat that signs nothing by hand. Three founders change the rollup's settings and kernel, end
 the election, and remove the fourth founder.
 
-With --release, the rollup's kernel, one founder and the seat are that release's, and the commands must say so."""
+With --release, the rollup begins with that release's kernel, and upgrades during the election."""
 
 import pathlib
 import sys
@@ -23,12 +23,8 @@ THREE, FOUR = (1, 2, 3), (1, 2, 3, 4)
 class Founders(ElectionCluster):
     def __init__(self, directory, build):
         super().__init__(directory, build, 4, SLOW_ROUNDS)
-        self.programs, self.rollup, self.node_url = {}, Rollup(self), f"http://127.0.0.1:{self.rollup_port}"
+        self.rollup, self.node_url = Rollup(self), f"http://127.0.0.1:{self.rollup_port}"
         self.quorum, self.changes = None, 0
-
-    def node_arguments(self, n, *flags):
-        program, *rest = super().node_arguments(n, *flags)
-        return [self.programs.get(n, program), *rest]
 
     def begin(self, kernel, period):
         """The first terms have version 2, so the kernel sees nothing of the seat's arrival."""
@@ -152,21 +148,10 @@ def three_keep_control(net):
     step("the kernel has followed a new founder, and the removal of the seat")
 
 
-def earlier_release_is_found(net):
-    lacks = ": no node that supports election terms of version 3"
+def an_earlier_kernel_is_upgraded(net):
     path, said = net.terms(1, FOUR)
     expect(said, "WARNING: namespace 0: its kernel is of a release before 0.5.0, and needs 4 of the 4 appointed")
-    expect(net.operate("submit", path, code=1), "node-4" + lacks)
-    net.terminate(4)
-    del net.programs[4]
-    net.start(4)
-    net.wait_ready([4])
-    expect(net.carry_out(path), f"note: seat-{net.key(5).hex()[:32]}{lacks}")
-    net.terminate(5)
-    del net.programs[5]
-    net.start(5)
-    step("an earlier founder's node stops the proposal, and an earlier seat only gets a note")
-
+    net.carry_out(path)
     check("members of stake 4\n" in net.needed(), net.needed())
     expect(net.settings(THREE, "--rollup-node-url", net.node_url, code=2), "and 4 are needed", "a release before 0.5.0")
     net.upgrade(FOUR)
@@ -177,14 +162,11 @@ def earlier_release_is_found(net):
 
 
 def test(args, directory, clusters):
-    net, build = Founders(directory, args.build), args.build
-    clusters.append(net)
-    if args.release:
-        build = release.build(args.build, release.NODE, release.KERNEL, commit=args.release)
-        net.programs = dict.fromkeys((4, 5), build / release.NODE)
-    net.begin(build / release.KERNEL, int(8 * args.slow))
-    (earlier_release_is_found if args.release else three_keep_control)(net)
+    clusters.append(net := Founders(directory, args.build))
+    kernel = release.kernel(args.build, args.release) if args.release else args.build / release.KERNEL
+    net.begin(kernel, int(8 * args.slow))
+    (an_earlier_kernel_is_upgraded if args.release else three_keep_control)(net)
 
 
 if __name__ == "__main__":
-    main(__doc__, test, lambda parser: parser.add_argument("--release", help="commit of the earlier programs"))
+    main(__doc__, test, lambda parser: parser.add_argument("--release", help="commit of the first kernel"))

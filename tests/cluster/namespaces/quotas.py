@@ -6,7 +6,6 @@ import subprocess
 import sys
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[3]))
-from tests.lib import release
 from tests.lib.harness import TRANSACTIONS, check, check_delivered, check_dense, main, step, until
 from tests.cluster.namespaces.tenants import FAULTY, HONEST, KIB, MIB, OVERDRAFT, REVEAL, RollupNode, Tenants
 
@@ -187,22 +186,7 @@ def tokens(cluster, _):
     step("a bound token submits and reads only in its namespace")
 
 
-def released(cluster, args):
-    node = "consensus/node/dsn-node"
-    cluster.programs[4] = release.build(args.build, node, commit=release.THIRD) / node
-    rollup = RollupNode(cluster, 1)
-    rollup.is_up = False
-    cluster.start_all("--init", "--retain-bytes", "4MiB", "--namespace-rollups", rollup.entry)
-    cluster.change("--namespaces", 2)
-    said = cluster.operate("submit", cluster.motion("--quotas", "1:held=1GiB"), code=1)
-    check("node-4: its node does not support quotas" in said, said)
-    fill(cluster, 1, 1)
-    cluster.order(4, 0, 5)
-    check(len(cluster.links(4)) == 3, cluster.nodes[4].tail())
-    step("a member of release 0.2.0 keeps quotas out of the committee file, and runs beside full members")
-
-
-CASES = {case.__name__: case for case in (unknown, uncemented, share, visible, early, tokens, released)}
+CASES = {case.__name__: case for case in (unknown, uncemented, share, visible, early, tokens)}
 
 
 def test(args, directory, clusters):

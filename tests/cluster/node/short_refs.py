@@ -19,7 +19,7 @@ UNKNOWN = 'dsn_refused_total{reason="UNKNOWN_KIND"}'
 def test(args: argparse.Namespace, directory: pathlib.Path, clusters: list[Cluster]) -> None:
     builds = dict.fromkeys(range(1, MEMBERS + 1), args.build)
     if args.mixed:
-        builds |= dict.fromkeys((2, 4, 6, 8), release.build(args.build, release.NODE))
+        builds |= dict.fromkeys((2, 4, 6, 8), release.build(args.build, release.NODE, commit=release.LAST))
     cluster = Cluster(directory, args.build, MEMBERS)
     clusters.append(cluster)
     cluster.make_committee()

@@ -116,8 +116,8 @@ def foreign_code_can_take_a_deposit(address):
 
 
 def unread_code_can_take_a_deposit(cluster):
-    """Why clients refuse it: their checks then say nothing about the code. With the override they send the deposit, as
-    release 0.3.0 did. L1 fails each request for the code, or shows it in a form that they cannot parse."""
+    """Why clients refuse it: their checks then say nothing about the code. With the override they send the deposit.
+    L1 fails each request for the code, or shows it in a form that they cannot parse."""
     def answer(path):
         if path.endswith("/script") and refusal == "unanswered":
             raise OSError

@@ -7,7 +7,6 @@ import pathlib
 import sys
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[3]))
-from tests.lib import release
 from tests.lib.bank import BRIDGE
 from tests.lib.committee_record import committee_record
 from tests.lib.harness import Cluster, check, main, step
@@ -90,22 +89,9 @@ def signers_see_the_loss_of_the_guard(seats):
     step("a proposal says so if it removes a member that the guard needs")
 
 
-def the_release_packed_it(net):
-    old = release.build(net.build, release.DSN, release.KERNEL, commit=release.FIFTH)
-    write_terms(net, 2, wrapped=1)
-    done = net.run(old / release.DSN, "kernel", "pack", "--committee", net.committee, "--kernel", old / release.KERNEL,
-                   "--output", net.directory / "old.wasm")
-    check(done.stderr == "", done.stderr)
-    net.pack("--kernel", old / release.KERNEL, code=2)
-    step("release 0.4.0 packed a replaceable kernel without a warning")
-
-
 def test(args, directory, clusters):
     clusters.append(net := Network(directory, args.build, count=4))
     net.make_committee()
-    if args.live:
-        the_release_packed_it(net)
-        return
     pack_refuses_a_kernel_that_buyers_could_replace(net)
     pack_refuses_nothing_else(net)
     a_running_rollup_gets_warnings(net)
@@ -115,4 +101,4 @@ def test(args, directory, clusters):
 
 
 if __name__ == "__main__":
-    main(__doc__, test, lambda parser: parser.add_argument("--live", action="store_true", help="run release 0.4.0"))
+    main(__doc__, test)

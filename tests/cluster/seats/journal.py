@@ -1,7 +1,6 @@
 #!/usr/bin/env python3
 """`dsn election pay` with a journal that the payer has edited. Whatever the mistake, an owner gets at most the planned
-amount, once. A script stands in for octez-client, and notes each transfer. With --live, the command of release 0.4.0
-shows what it paid."""
+amount, once. A script stands in for octez-client, and notes each transfer."""
 
 import json
 import pathlib
@@ -9,7 +8,6 @@ import random
 import sys
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[3]))
-from tests.lib import release
 from tests.lib.harness import ROOT, Cluster, check, main, step
 from tests.lib.short import short_or_full
 
@@ -77,14 +75,6 @@ def mistakes_are_named(payer):
     step("each mistake is named, and nothing is sent")
 
 
-def the_release_paid_mistakes(payer):
-    payer.expect(PLAIN.replace("299.5", "2995"), [f"2995 to {DUE}"])
-    payer.expect(edited(PLAIN, lambda transfers: transfers.append(transfers[1])), 2 * PLANNED)
-    payer.expect(PLAIN.replace('"paid"', '"due"'), [f"600.5 to {PAID}", *PLANNED])
-    payer.expect(PLAIN.replace('"due"', '"Due"'), [], code=1)
-    step("release 0.4.0 paid too much, twice, or not at all")
-
-
 def correct_edits_work(payer):
     for text in PLAIN, CHECKED:
         payer.expect("\ufeff" + text.replace("\n", "\r\n"), PLANNED)
@@ -149,10 +139,6 @@ def test(args, directory, clusters):
     clusters.append(cluster := Cluster(directory, args.build, 1))
     cluster.make_committee()
     cluster.start_all("--init")
-    if args.live:
-        former = release.build(args.build, release.DSN, commit=release.FIFTH) / release.DSN
-        the_release_paid_mistakes(Payer(cluster, former))
-        return
     payer = Payer(cluster, cluster.tool("dsn"))
     mistakes_are_named(payer)
     correct_edits_work(payer)
@@ -164,4 +150,4 @@ def test(args, directory, clusters):
 
 
 if __name__ == "__main__":
-    main(__doc__, test, lambda parser: parser.add_argument("--live", action="store_true"))
+    main(__doc__, test)

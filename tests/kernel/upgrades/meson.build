@@ -9,7 +9,7 @@ foreach name, wallets : {'kernel_vault.wasm': 'tz1', 'kernel_vault_tz2.wasm': 't
     command: [build_kernel, '@OUTPUT@', libsodium_directory, '-include', 'tests/kernel/budget.h'])
 endforeach
 kernel_vault = vaults[0]
-test_upgrades = executable('test_kernel_upgrades', 'test_failures.c', 'test_governance.c', 'test_quorum.c', 'test_release.c',
+test_upgrades = executable('test_kernel_upgrades', 'test_failures.c', 'test_governance.c', 'test_losses.c', 'test_quorum.c',
   'test_time.c', 'follower.c', 'governor.c', 'tezos.c', 'world.c', link_whole: border, dependencies: [kernel_rig_dep, sequencer_dep],
   c_args: '-DGOLDEN_GOVERNANCE="' + meson.project_source_root() / 'tests/golden/governance_v1.bin' + '"')
 test('kernel_upgrades', test_upgrades, args: vaults, suite: 'kernel', timeout: 600)

@@ -46,7 +46,7 @@ void world_load(const char *vault_path)
     replace(OTHER_TABLE, VAULT_TABLE, "vault_b");
     replace(INIT_FAILS, VAULT_BEHAVIOUR "-", VAULT_BEHAVIOUR "i");
     replace(INIT_TRAPS, VAULT_BEHAVIOUR "-", VAULT_BEHAVIOUR "t");
-    if (pack_runs_trial(file_of(FIRST))) replace(UNDECLARED, UPGRADE_SECTION, "old-release");
+    replace(UNDECLARED, UPGRADE_SECTION, "old-release");
     blob_add(&files[THIEF], engine_builtin_wasm().data, engine_builtin_wasm().len);
     blob_add(&files[THIEF], DECLARATION, sizeof DECLARATION - 1);
     blob_add(&files[DOES_NOT_LOAD], no_code, sizeof no_code - 1);
@@ -305,18 +305,6 @@ void ripen(enum version version)
     }
 }
 
-static int compare_with_release(const char *vault_path, const char *released_path)
-{
-    int failed = 0;
-
-    for (int is_release = 0; is_release <= 1; is_release++) {
-        world_load(is_release ? released_path : vault_path);
-        failed += run_release_tests(is_release);
-        world_unload();
-    }
-    return failed;
-}
-
 static int begin_with_release(const char *vault_path, const char *released_path)
 {
     struct blob *first = &files[FIRST];
@@ -332,19 +320,18 @@ static int begin_with_release(const char *vault_path, const char *released_path)
 }
 
 /* VAULT.wasm and OTHER_WALLET.wasm, and for the adversary alone the first seed and their number. Or VAULT.wasm, and then
- * `--release` and the vault of release 0.3.0, or `--adoption` and that of 0.4.0. */
+ * `--adoption` and the vault of release 0.4.0. */
 int main(int argc, char **argv)
 {
     if (argc == 4 && strcmp(argv[2], "--adoption") == 0)
         return begin_with_release(argv[1], argv[3]);
-    if (argc == 4) return compare_with_release(argv[1], argv[3]);
     CHECK(argc == 3 || argc == 5);
     world_load(argv[1]);
     world_load_more(argv[2]);
     const int failed =
         argc == 5 ? run_quorum_test(strtoull(argv[3], NULL, 10), strtoull(argv[4], NULL, 10))
                   : run_failure_tests() + run_time_tests() + run_governance_tests() +
-                        run_quorum_test(1, 60);
+                        run_loss_tests() + run_quorum_test(1, 60);
     world_unload();
     return failed;
 }

@@ -114,7 +114,7 @@ int run_failure_tests(void);
 int run_time_tests(void);
 int run_governance_tests(void);
 int run_adoption_tests(void); /* FIRST is the vault of release 0.4.0 */
-int run_release_tests(bool has_released_vault);
+int run_loss_tests(void);
 int run_quorum_test(uint64_t first, uint64_t count);
 
 #endif

@@ -18,9 +18,9 @@ test_wrap = executable('test_wrap', 'story.c', 'test_delayed.c', 'test_governed.
 test('kernel_wrap', test_wrap, depends: wrap_guests, suite: 'kernel', timeout: 600)
 test('kernel_wrap_3s', test_wrap, env: short_blocks, depends: wrap_guests, suite: 'full', timeout: 600)
 
-# tests/releases/test_former_rules.py runs these.
-test_wrap_version_1 = executable('test_wrap_version_1', 'test_version_1.c', dependencies: wrap_twin_dep)
-test_wrap_version_2 = executable('test_wrap_version_2', 'test_version_2.c', dependencies: wrap_twin_dep)
+# tests/releases/meson.build runs these.
+test_wrap_losses = executable('test_wrap_losses', 'test_losses.c', dependencies: wrap_twin_dep)
+test_wrap_whole = executable('test_wrap_whole', 'test_whole.c', dependencies: wrap_twin_dep)
 
 test_wrap_generated = executable('test_wrap_generated', 'generate.c', 'test_generated.c', 'traffic.c',
   dependencies: [wrap_twin_dep, inbox_rules_dep])

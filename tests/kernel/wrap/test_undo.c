@@ -458,7 +458,7 @@ static void a_transaction_runs_as_on_tezos_or_not_at_all(void **state)
     assert_int_equal(dropped_by[HAZARD_TRAP], 0);
 }
 
-/* Version 2 gave the guest that one level, as test_version_2.c shows. */
+/* Version 2 gave the guest that one level. */
 static void a_trap_loses_the_other_payment_only_in_one_level(void **state)
 {
     struct level level = {.number = 1};

@@ -8,8 +8,6 @@ foreach part : ['crashed', 'killed', 'idle', 'lost', 'files']
     depends: migration_programs, suite: part in ['crashed', 'killed'] ? ['releases', 'plain'] : 'releases', timeout: 400)
 endforeach
 if get_option('b_sanitize') == 'none'
-  foreach part : ['live', 'restored']
-    test('migration_' + part, find_program('test_' + part + '.py'), args: migration_args,
-      depends: migration_programs, suite: 'full', timeout: 1800)
-  endforeach
+  test('migration_live_restored', find_program('test_restored.py'), args: migration_args, depends: migration_programs,
+    suite: 'full', timeout: 1800)
 endif

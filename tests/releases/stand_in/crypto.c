@@ -9,14 +9,6 @@
 #define crypto_hash_sha512_final  unused_sha512_final
 #include "rollup-kernel/kernel/sha512.c" /* NOLINT(bugprone-suspicious-include) */
 
-int crypto_sign_ed25519_verify_detached(const uint8_t *signature,
-                                        const uint8_t *message,
-                                        unsigned long long len,
-                                        const uint8_t *key)
-{
-    return 0;
-}
-
 bool ed25519_verify(const uint8_t key[32], const uint8_t signature[64], const struct digest *digest)
 {
     return true;

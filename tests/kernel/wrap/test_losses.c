@@ -1,7 +1,5 @@
-/* Goal: each rule that version 1 of the wrapper lacked prevents a loss. Method: the same stories on tests/lib/wrapped_guest.c as
- * release 0.3.0 wrapped it, and as today's merger does. The twin has no bare guest here.
- *
- * Arguments: the bare guest, and the release's kernel without its configuration. */
+/* Goal: the wrapper loses no deposit, transaction or value of its guest. Method: stories on tests/lib/wrapped_guest.c, which is the
+ * argument. The twin has no bare guest here. */
 #include "tests/kernel/wrap/twin.h"
 #include "tests/unit/unit.h"
 
@@ -10,7 +8,6 @@
 
 static struct blob guest, wrapped;
 static struct poster committee;
-static bool is_version_1;
 
 /* As `dsn kernel wrap --setup` writes it. */
 static void add_setup(struct blob *file, struct bytes setup)
@@ -73,7 +70,7 @@ static void run_preblock(uint64_t items)
 }
 
 /* Each has a guest level of its own, so the id after that level tells its id. */
-static void two_deposits_of_a_block_had_the_same_level_and_id(void **state)
+static void two_deposits_of_a_block_have_the_same_level_and_other_ids(void **state)
 {
     const uint64_t time = twin.time;
     uint32_t levels[2], ids[2];
@@ -90,16 +87,16 @@ static void two_deposits_of_a_block_had_the_same_level_and_id(void **state)
         ids[i] = twin_progress().next_id;
     }
     assert_int_equal(levels[0], levels[1]);
-    assert_int_equal(ids[0] == ids[1], is_version_1);
+    assert_int_not_equal(ids[0], ids[1]);
 
-    /* A new level number begins with id 0 in both. */
+    /* A new level number begins with id 0. */
     submit("next");
     run_preblock(2);
     assert_true(stored("/level") > levels[1]);
     assert_int_equal(twin_progress().next_id, ids[0]);
 }
 
-static void a_trap_lost_the_transactions_behind_it(void **state)
+static void a_trap_loses_no_transaction_behind_it(void **state)
 {
     (void)state;
     submit("first");
@@ -110,7 +107,7 @@ static void a_trap_lost_the_transactions_behind_it(void **state)
     submit("trap");
     submit("another user's");
     run_preblock(0);
-    assert_int_equal(stored("/count"), is_version_1 ? 3 : 4);
+    assert_int_equal(stored("/count"), 4);
 }
 
 /* As `dsn kernel wrap --leave` writes it. */
@@ -146,8 +143,8 @@ static int leave(uint64_t ahead)
     return levels;
 }
 
-/* The guest then gets the same level numbers and ids a second time. */
-static void leaving_set_the_level_back(void **state)
+/* Otherwise the guest would get the same level numbers and ids a second time. */
+static void leaving_does_not_set_the_level_back(void **state)
 {
     (void)state;
     (void)leave(60);
@@ -155,7 +152,7 @@ static void leaving_set_the_level_back(void **state)
     blobs_add(&twin.next.messages, "\1bare", 5);
     twin_level();
     assert_int_equal(stored("/count"), 2);
-    assert_int_equal(stored("/level") <= level, is_version_1);
+    assert_true(stored("/level") > level);
 }
 
 static void a_guest_that_is_not_ahead_leaves_at_once(void **state)
@@ -182,13 +179,13 @@ static int run_list(char letter, uint32_t count)
     return levels;
 }
 
-/* An L1 level has 1,000 runs, and a transaction has room for 87,381 such messages. Messages without a reboot did no harm. */
-static void a_list_held_the_rollup_for_a_run_per_message(void **state)
+/* An L1 level has 1,000 runs, and a transaction has room for 87,381 such messages. */
+static void a_list_takes_no_run_per_message(void **state)
 {
     (void)state;
     assert_int_equal(run_list('x', 2000), 1);
     assert_int_equal(stored("/count"), 2000);
-    assert_int_equal(run_list('b', 6000) > 5, is_version_1);
+    assert_true(run_list('b', 6000) <= 5);
 }
 
 static const char two_sets_each[] = "\5/long\3\0\0\0old\5/long\1\0\0\0N"
@@ -207,41 +204,33 @@ static void expect_text(const char *path, const char *text)
 /* `installed` was recorded on dsn-rollup, from the same instructions and the installer.wasm of the crate
  * tezos-smart-rollup-installer 0.2.2 (SHA-256 1b65fd47fdee02ff63d56e442b5ecf2dfcf28ff7ae4cb6bda93b3a82f0f61b82). Like
  * dsn-rollup, Octez never shortens a value on a write: see write_value_exn in its durable storage. */
-static void a_shorter_set_gave_other_storage_than_the_installer(void **state)
+static void a_shorter_set_gives_the_installers_storage(void **state)
 {
     static const struct {
-        const char *path, *installed, *in_version_1;
-    } rows[] = {{"/long", "Nld", "N"},
-                {"/emptied", "old", ""},
-                {"/short", "new", "new"},
-                {"/same", "new", "new"}};
+        const char *path, *installed;
+    } rows[] = {{"/long", "Nld"}, {"/emptied", "old"}, {"/short", "new"}, {"/same", "new"}};
 
     (void)state;
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++)
-        expect_text(rows[i].path, is_version_1 ? rows[i].in_version_1 : rows[i].installed);
+        expect_text(rows[i].path, rows[i].installed);
 }
 
 #define STORY(test) cmocka_unit_test_setup_teardown(test, open_rollup, close_rollup)
 
-static int run_stories(const char *name)
+static int run_stories(void)
 {
     struct bytes setup = {(const uint8_t *)two_sets_each, sizeof two_sets_each - 1};
     const struct CMUnitTest tests[] = {
-        STORY(two_deposits_of_a_block_had_the_same_level_and_id),
-        STORY(a_trap_lost_the_transactions_behind_it),
-        STORY(leaving_set_the_level_back),
+        STORY(two_deposits_of_a_block_have_the_same_level_and_other_ids),
+        STORY(a_trap_loses_no_transaction_behind_it),
+        STORY(leaving_does_not_set_the_level_back),
         STORY(a_guest_that_is_not_ahead_leaves_at_once),
-        STORY(a_list_held_the_rollup_for_a_run_per_message),
-        cmocka_unit_test_prestate_setup_teardown(
-            a_shorter_set_gave_other_storage_than_the_installer, open_rollup, close_rollup, &setup),
+        STORY(a_list_takes_no_run_per_message),
+        cmocka_unit_test_prestate_setup_teardown(a_shorter_set_gives_the_installers_storage,
+                                                 open_rollup, close_rollup, &setup),
     };
-    struct wrapped_options options;
 
-    CHECK(wrapped_read_options(&options, blob_view(&wrapped)));
-    is_version_1 = options.version == 1;
-    const int failed = cmocka_run_group_tests_name(name, tests, NULL, NULL);
-    blob_free(&wrapped);
-    return failed;
+    return cmocka_run_group_tests(tests, NULL, NULL);
 }
 
 int main(int argc, char **argv)
@@ -250,13 +239,11 @@ int main(int argc, char **argv)
                                          .level_seconds = WRAPPED_LEVEL_SECONDS};
     struct error_line error;
 
-    CHECK(argc == 3);
+    CHECK(argc == 2);
     CHECK(kernel_file_read(&guest.data, &guest.len, argv[1], &error) == OK);
-    CHECK(kernel_file_read(&wrapped.data, &wrapped.len, argv[2], &error) == OK);
-    int failed = run_stories("0.3.0");
-    CHECK(is_version_1);
     CHECK(wrap_kernel(&wrapped.data, &wrapped.len, blob_view(&guest), &request, &error) == OK);
-    failed += run_stories("today");
+    const int failed = run_stories();
+    blob_free(&wrapped);
     blob_free(&guest);
     return failed > 0;
 }

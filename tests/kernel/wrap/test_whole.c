@@ -1,7 +1,7 @@
-/* Goal: each rule that version 2 of the wrapper lacked prevents a loss. Method: the same stories on tests/lib/wrapped_guest.c as
- * release 0.4.0 wrapped it, and as today's merger does. The twin has no bare guest here.
+/* Goal: a transaction runs whole or not at all, also in the level in which the wrapper replaces its version 2. Method: stories on
+ * tests/lib/wrapped_guest.c. The twin has no bare guest here.
  *
- * Arguments: the bare guest, and the release's kernel without its configuration. */
+ * Arguments: the bare guest, and as release 0.4.0 wrapped it, without its configuration. */
 #include "tests/kernel/wrap/twin.h"
 #include "tests/unit/unit.h"
 
@@ -11,14 +11,13 @@
 #define STEPS 50000000u
 
 static struct blob guest, old, new;
-static const struct blob *wrapped;
 static struct poster committee;
 
 static int open_rollup(void **state)
 {
+    const struct blob *wrapped = *state;
     struct blob packed = {0};
 
-    (void)state;
     twin_open();
     poster_open(&committee, 1, twin.address, 100, 16);
     twin.poster = &committee;
@@ -61,7 +60,7 @@ static void run_preblock(void)
 }
 
 /* The second transaction writes 65,536 keys, which Tezos would finish. */
-static void a_limit_kept_half_of_a_transaction(void **state)
+static void a_limit_keeps_no_half_of_a_transaction(void **state)
 {
     (void)state;
     SUBMIT("K\x10\0\0\0");
@@ -70,19 +69,19 @@ static void a_limit_kept_half_of_a_transaction(void **state)
 
     SUBMIT("K\0\0\1\0");
     run_preblock();
-    assert_int_equal(has("/keys/0000016"), wrapped == &old);
+    assert_false(has("/keys/0000016"));
     assert_false(has("/keys/0065535"));
 }
 
-/* A guest that acts only at the end of a level loses all that it has read in the level of a trap. test_undo.c has such guests. */
-static void a_trap_lost_transactions_that_the_guest_had_read(void **state)
+/* A guest that acts only at the end of a level would lose all that it has read in the level of a trap. test_undo.c has such guests. */
+static void a_trap_loses_no_transaction_that_the_guest_has_read(void **state)
 {
     (void)state;
     SUBMIT("first");
     SUBMIT("t");
     run_preblock();
     assert_int_equal(count_messages(), 2);
-    assert_int_equal(twin_progress().levels, wrapped == &old ? 1 : 2);
+    assert_int_equal(twin_progress().levels, 2);
 }
 
 static void submit_list(uint32_t count)
@@ -96,13 +95,13 @@ static void submit_list(uint32_t count)
     blob_free(&list);
 }
 
-static void a_long_list_was_dropped(void **state)
+static void a_long_list_is_read(void **state)
 {
     (void)state;
     submit_list(256);
     submit_list(300);
     run_preblock();
-    assert_int_equal(count_messages(), wrapped == &old ? 256 : 556);
+    assert_int_equal(count_messages(), 556);
 }
 
 /* The level goes on in the new kernel, and the loop behind the upgrade has a level that can be undone. */
@@ -122,19 +121,20 @@ static void version_3_takes_over_inside_a_level(void **state)
     assert_int_equal(twin_number("/dsn/out/sent"), 2);
 }
 
-#define STORY(test) cmocka_unit_test_setup_teardown(test, open_rollup, close_rollup)
+#define STORY(test, kernel) \
+    cmocka_unit_test_prestate_setup_teardown(test, open_rollup, close_rollup, &(kernel))
 
-static int run_stories(const char *name, const struct blob *kernel)
+static int run_stories(void)
 {
     const struct CMUnitTest tests[] = {
-        STORY(a_limit_kept_half_of_a_transaction),
-        STORY(a_trap_lost_transactions_that_the_guest_had_read),
-        STORY(a_long_list_was_dropped),
-        STORY(version_3_takes_over_inside_a_level),
+        STORY(a_limit_keeps_no_half_of_a_transaction, new),
+        STORY(a_trap_loses_no_transaction_that_the_guest_has_read, new),
+        STORY(a_long_list_is_read, new),
+        STORY(version_3_takes_over_inside_a_level, new),
+        STORY(version_3_takes_over_inside_a_level, old),
     };
 
-    wrapped = kernel;
-    return cmocka_run_group_tests_name(name, tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, NULL, NULL);
 }
 
 int main(int argc, char **argv)
@@ -150,5 +150,5 @@ int main(int argc, char **argv)
     CHECK(wrapped_read_options(&options, blob_view(&old)) && options.version == 2);
     options.steps = STEPS;
     memcpy(old.data + WRAPPED_OPTIONS_AT, &options, sizeof options);
-    return run_stories("0.4.0", &old) + run_stories("today", &new) > 0;
+    return run_stories() > 0;
 }

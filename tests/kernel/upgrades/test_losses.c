@@ -1,8 +1,5 @@
-/* Goal: each rule that release 0.3.0 lacked prevents a loss, and leaves the nearest correct use as it was. Method: the same stories on
- * vault.c as that release built it, and as today's. */
+/* Goal: the rules of upgrades and of time each prevent a loss, and leave the nearest correct use as it is. */
 #include "tests/kernel/upgrades/world.h"
-
-static bool is_release;
 
 static void begin_with_funds(void)
 {
@@ -28,7 +25,7 @@ static bool is_exit_paid(void)
     return number_at("/withdrawals") == 1;
 }
 
-static void a_kernel_that_cannot_use_the_state_closed_every_exit(void **unused)
+static void a_kernel_that_cannot_use_the_state_closes_no_exit(void **unused)
 {
     static const enum version versions[] = {ONLY_TRAPS, MIGRATION_FAILS, OTHER_TABLE, NEXT_LAYOUT};
 
@@ -38,14 +35,14 @@ static void a_kernel_that_cannot_use_the_state_closed_every_exit(void **unused)
 
         begin_with_funds();
         upgrade_to(versions[i]);
-        assert_int_equal(is_upgraded(), is_correct || is_release);
-        assert_int_equal(is_exit_paid(), is_correct || !is_release);
+        assert_int_equal(is_upgraded(), is_correct);
+        assert_true(is_exit_paid());
         end();
     }
 }
 
-/* A handover that only comes early waits for its kernel in both. */
-static void a_lapse_or_a_cancellation_stopped_the_rollup(void **unused)
+/* A handover that only comes early waits for its kernel. */
+static void no_lapse_or_cancellation_stops_the_rollup(void **unused)
 {
     enum { LAPSED, CANCELLED, EARLY };
 
@@ -61,14 +58,14 @@ static void a_lapse_or_a_cancellation_stopped_the_rollup(void **unused)
         level();
         for (int days = 0; days < 100; days += 4)
             level_after(4 * DAY);
-        assert_int_equal(number_at("/index"), story == EARLY || !is_release);
+        assert_int_equal(number_at("/index"), 1);
         assert_int_equal(is_upgraded(), story == EARLY);
         end();
     }
 }
 
 /* Calls expire by the time that the application sees. */
-static void a_false_date_moved_the_clock_of_later_transactions(void **unused)
+static void a_false_date_moves_no_clock(void **unused)
 {
     (void)unused;
     for (int is_false = 0; is_false <= 1; is_false++) {
@@ -80,7 +77,7 @@ static void a_false_date_moved_the_clock_of_later_transactions(void **unused)
         const int64_t dated = rig.time + ahead;
         order(VAULT_NOTHING, ahead);
         level();
-        const bool is_taken = is_release || !is_false;
+        const bool is_taken = !is_false;
         assert_int_equal(has("/state/app/rang"), is_taken);
 
         durable_delete(storage(), durable_path("/state/app/clock"));
@@ -115,33 +112,30 @@ static int64_t hours_until(bool (*has_ended)(void))
     return hours;
 }
 
-static void short_blocks_halved_the_notice_and_the_timeout(void **unused)
+static void short_blocks_shorten_no_notice_or_timeout(void **unused)
 {
     (void)unused;
     for (uint32_t block_seconds = 3; block_seconds <= 6; block_seconds += 3) {
-        const int64_t divisor = is_release ? 6 / block_seconds : 1;
-
         world_begin(block_seconds);
         propose(FIRST);
         level();
-        assert_int_equal(hours_until(is_ripe), 7 * 24 / divisor);
+        assert_int_equal(hours_until(is_ripe), 7 * 24);
 
         world_begin(block_seconds);
         deposit(0, 1);
         level();
-        assert_int_equal(hours_until(is_forced), 12 / divisor);
+        assert_int_equal(hours_until(is_forced), 12);
     }
 }
 
-int run_release_tests(bool has_released_vault)
+int run_loss_tests(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_kernel_that_cannot_use_the_state_closed_every_exit),
-        cmocka_unit_test(a_lapse_or_a_cancellation_stopped_the_rollup),
-        cmocka_unit_test(a_false_date_moved_the_clock_of_later_transactions),
-        cmocka_unit_test(short_blocks_halved_the_notice_and_the_timeout),
+        cmocka_unit_test(a_kernel_that_cannot_use_the_state_closes_no_exit),
+        cmocka_unit_test(no_lapse_or_cancellation_stops_the_rollup),
+        cmocka_unit_test(a_false_date_moves_no_clock),
+        cmocka_unit_test(short_blocks_shorten_no_notice_or_timeout),
     };
 
-    is_release = has_released_vault;
-    return cmocka_run_group_tests_name(is_release ? "0.3.0" : "today", tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, NULL, NULL);
 }
