@@ -4,7 +4,6 @@ in place of the recorded one."""
 
 import released_kernels
 from tests.lib import release
-from tests.lib.bank import BRIDGE
 from tests.lib.harness import check, main, until
 from tests.lib.living import LivingCluster
 from tests.lib.rollup import FLAGS, check_history
@@ -43,9 +42,11 @@ class FirstDeployment(Deployment):
         self.dsn("kernel", "pack", "--kernel", self.new_kernel, "--committee", self.members.committee, "--output", path)
         todays = path.read_bytes()
         record = todays[-4 - int.from_bytes(todays[-4:], "little") + 1:][:32 + 8 + 1 + 68 * len(self.members.members)]
-        body = b"\1" + record[:32] + bytes([self.name == "reveal"]) + record[32:] + b"\0\0\5\1\xe8\3\0\0"  # a log of 1000
+        application = b"\0\0\5\1\xe8\3\0\0"  # a log of 1000
+        body = b"\1" + record[:32] + bytes([self.name == "reveal"]) + record[32:] + application
         section = b"\6config" + body + len(body).to_bytes(4, "little")
-        path.write_bytes(self.old_kernel.read_bytes() + bytes([0, len(section) % 128 + 128, len(section) // 128]) + section)
+        head = bytes([0, len(section) % 128 + 128, len(section) // 128])
+        path.write_bytes(self.old_kernel.read_bytes() + head + section)
         (self.home / "pages").mkdir()
         return path
 
