@@ -31,6 +31,13 @@ openssl = dependency('openssl')
 gnutls = dependency('gnutls')
 microhttpd = dependency('libmicrohttpd', version: '>= 0.9.71')
 libcurl = dependency('libcurl', version: '>= 7.87')
+if not meson.is_cross_build()
+  has_other_tls = cc.run('''#include <curl/curl.h>
+    #include <string.h>
+    int main(void) { return strncmp(curl_version_info(CURLVERSION_NOW)->ssl_version, "OpenSSL/", 8) != 0; }''',
+    dependencies: libcurl).returncode() == 1
+  assert(not has_other_tls, 'libcurl must use OpenSSL: install that variant of it, or set DSN_TOOLS=conda')
+endif
 libevent = dependency('libevent')
 rocksdb = dependency('rocksdb')
 protobuf_c = dependency('libprotobuf-c')

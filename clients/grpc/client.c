@@ -167,10 +167,7 @@ void client_secure(struct client *client, const struct tls_roots *roots, const c
         client->roots = strdup(roots->text);
         CHECK(client->roots != NULL);
     } else if (roots != NULL) {
-        struct system_roots system;
-
-        system_roots_find(&system, "");
-        client->roots = system_roots_for_grpc(&system);
+        client->roots = system_roots_for_grpc();
     }
     if (token == NULL || token[0] == '\0') return;
     size_t capacity = sizeof scheme + strlen(token);

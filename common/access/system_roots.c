@@ -2,9 +2,9 @@
 
 #include <dirent.h>
 #include <fnmatch.h>
+#include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <unistd.h>
 
 #include "common/config/config.h"
 #include "common/log.h"
@@ -15,17 +15,14 @@
 #define HEX           "[0-9a-f]"
 #define HASHED_NAME   HEX HEX HEX HEX HEX HEX HEX HEX ".[0-9]*"
 
-/* gRPC searches the same list in the same order. */
-static const char *const bundles[] = {
-    "/etc/ssl/certs/ca-certificates.crt",                /* Debian, Ubuntu, Arch, Gentoo, NixOS */
-    "/etc/pki/tls/certs/ca-bundle.crt",                  /* Red Hat, Amazon Linux */
-    "/etc/ssl/ca-bundle.pem",                            /* SUSE */
-    "/etc/pki/tls/cacert.pem",                           /* OpenELEC */
-    "/etc/pki/ca-trust/extracted/pem/tls-ca-bundle.pem", /* Fedora */
-    NULL,
-};
+/* Every distribution has this directory. Debian, SUSE, Arch and Alpine name its files by hash. Red Hat and NixOS put a bundle
+ * there, and so do minimal images of Debian. */
+#define SYSTEM_DIRECTORY "/etc/ssl/certs"
 
-static const char *const directories[] = {"/etc/ssl/certs", "/etc/pki/tls/certs", NULL};
+static const struct system_roots distribution = {
+    .bundles = {SYSTEM_DIRECTORY "/ca-certificates.crt", SYSTEM_DIRECTORY "/ca-bundle.crt"},
+    .directories = SYSTEM_DIRECTORY,
+};
 
 /* NULL if it is unset or empty. */
 static const char *variable(const char *name)
@@ -35,28 +32,17 @@ static const char *variable(const char *name)
     return value == NULL || value[0] == '\0' ? NULL : value;
 }
 
-static void choose(char ret[PATH_MAX],
-                   const char *named,
-                   const char *root,
-                   const char *const *paths)
-{
-    for (; named == NULL && *paths != NULL; paths++) {
-        (void)snprintf(ret, PATH_MAX, "%s%s", root, *paths);
-        if (access(ret, R_OK) == 0) return;
-    }
-    (void)snprintf(ret, PATH_MAX, "%s", named == NULL ? "" : named);
-}
-
-void system_roots_find(struct system_roots *ret, const char *root)
+struct system_roots system_roots_get(void)
 {
     const char *curl_bundle = variable("CURL_CA_BUNDLE");
     const char *bundle = curl_bundle != NULL ? curl_bundle : variable("SSL_CERT_FILE");
-    const char *named_directories = curl_bundle != NULL ? NULL : variable("SSL_CERT_DIR");
+    const char *directories = curl_bundle != NULL ? NULL : variable("SSL_CERT_DIR");
 
-    choose(ret->bundle, bundle, root, bundles);
-    choose(ret->directories, named_directories, root, directories);
-    ret->is_bundle_named = bundle != NULL;
-    ret->are_directories_named = named_directories != NULL;
+    struct system_roots roots = distribution;
+    if (bundle != NULL) roots = (struct system_roots){{bundle}, SYSTEM_DIRECTORY, true, false};
+    if (directories != NULL) roots.directories = directories;
+    roots.are_directories_named = directories != NULL;
+    return roots;
 }
 
 /* ---- as text --------------------------------------------------------------------------------- */
@@ -111,37 +97,28 @@ static void add_directory(struct blocks *blocks, const char *directory)
     (void)closedir(listing);
 }
 
-char *system_roots_text(const struct system_roots *roots)
+static void add_bundles(struct blocks *blocks, const struct system_roots *roots)
 {
-    struct blocks blocks = {malloc(PEM_BYTES_MAX + 1), 0};
-    char list[PATH_MAX];
-
-    CHECK(blocks.text != NULL);
-    if (roots->bundle[0] != '\0') add_file(&blocks, roots->bundle, true);
-    memcpy(list, roots->directories, sizeof list);
-    for (char *rest = list; rest != NULL;)
-        add_directory(&blocks, strsep(&rest, ":"));
-    blocks.text[blocks.len] = '\0';
-    return blocks.text;
+    for (const char *const *path = roots->bundles; *path != NULL; path++)
+        add_file(blocks, *path, roots->is_bundle_named);
 }
 
-char *system_roots_for_grpc(const struct system_roots *roots)
+char *system_roots_for_grpc(void)
 {
+    const struct system_roots roots = system_roots_get();
     const char *grpc_bundle = variable("GRPC_DEFAULT_SSL_ROOTS_FILE_PATH");
-    char own[PATH_MAX], list[PATH_MAX], *rest = list;
+    const char *own = grpc_bundle != NULL ? grpc_bundle : distribution.bundles[0];
+    const bool includes_own = grpc_bundle != NULL || strcmp(own, roots.bundles[0]) == 0;
+    char list[PATH_MAX], *rest = list;
 
-    if (grpc_bundle == NULL && variable("GRPC_SYSTEM_SSL_ROOTS_DIR") != NULL) return NULL;
-    choose(own, grpc_bundle, "", bundles);
-    const bool includes_own = grpc_bundle != NULL || strcmp(own, roots->bundle) == 0;
+    if (!roots.is_bundle_named && !roots.are_directories_named) return NULL;
     struct blocks blocks = {malloc(PEM_BYTES_MAX + 1), 0};
-
     CHECK(blocks.text != NULL);
-    if (includes_own && own[0] != '\0') add_file(&blocks, own, true);
+    if (includes_own) add_file(&blocks, own, grpc_bundle != NULL);
     const size_t own_len = blocks.len;
-    if (roots->bundle[0] != '\0' && (grpc_bundle == NULL || roots->is_bundle_named))
-        add_file(&blocks, roots->bundle, true);
-    memcpy(list, roots->directories, sizeof list);
-    while (rest != NULL && (grpc_bundle == NULL || roots->are_directories_named))
+    if (grpc_bundle == NULL || roots.is_bundle_named) add_bundles(&blocks, &roots);
+    (void)snprintf(list, sizeof list, "%s", roots.directories);
+    while (rest != NULL && (grpc_bundle == NULL || roots.are_directories_named))
         add_directory(&blocks, strsep(&rest, ":"));
 
     /* gRPC takes an empty text for an error of the program, and this one for no authority. */

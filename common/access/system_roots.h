@@ -1,7 +1,7 @@
-/* The certificate authorities that a client trusts without --tls-ca: those of the system's curl.
+/* The certificate authorities that a client trusts without --tls-ca.
  *
- *     bundle        CURL_CA_BUNDLE, else SSL_CERT_FILE, else the distribution's
- *     directories   SSL_CERT_DIR unless CURL_CA_BUNDLE is set, else the distribution's
+ *     bundles       CURL_CA_BUNDLE, else SSL_CERT_FILE, else those in /etc/ssl/certs
+ *     directories   SSL_CERT_DIR unless CURL_CA_BUNDLE is set, else /etc/ssl/certs
  *
  * The paths that libcurl and OpenSSL were compiled with do not serve. In a conda environment they name its own bundle,
  * and in the relocatable archive a directory of the build machine. */
@@ -12,22 +12,20 @@
 #include <stdbool.h>
 
 struct system_roots {
-    char bundle[PATH_MAX];      /* a PEM file; "": none */
-    char directories[PATH_MAX]; /* with files named by hash, separated by colons; "": none */
-    bool is_bundle_named;       /* by a variable */
+    const char *bundles[3];  /* PEM files, up to a NULL */
+    const char *directories; /* with files named by hash, separated by colons */
+    bool is_bundle_named;    /* by a variable; otherwise a bundle may be absent */
     bool are_directories_named;
 };
 
-/* `root` precedes the distributions' paths. It is "" except in tests. */
-void system_roots_find(struct system_roots *ret, const char *root);
+/* Valid until the environment changes. */
+struct system_roots system_roots_get(void);
 
-/* The same authorities as PEM text, which the caller frees. */
-char *system_roots_text(const struct system_roots *roots);
-
-/* That text for gRPC, which cannot search a directory. gRPC's own variable
- * GRPC_DEFAULT_SSL_ROOTS_FILE_PATH replaces the distribution's files.
+/* The same authorities as PEM text for gRPC, which cannot search a directory. The caller frees it. gRPC's own variable
+ * GRPC_DEFAULT_SSL_ROOTS_FILE_PATH replaces /etc/ssl/certs.
  *
- * NULL if gRPC finds the same by itself. It then parses them once, whereas it may parse a text for each channel. */
-char *system_roots_for_grpc(const struct system_roots *roots);
+ * NULL if no variable of curl changes them. gRPC then finds the distribution's bundle and parses it once, whereas it may parse
+ * a text for each channel. */
+char *system_roots_for_grpc(void);
 
 #endif

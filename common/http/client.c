@@ -469,10 +469,8 @@ struct http_call *http_call_start(struct event_base *base, const struct http_cal
         SET(CURLOPT_COPYPOSTFIELDS, options->body.len == 0 ? "" : (const char *)options->body.data);
     }
     SET(CURLOPT_SSLVERSION, (long)CURL_SSLVERSION_TLSv1_2);
-    if (options->tls != NULL && options->tls->text != NULL)
-        trust_store_apply_own(call->easy, options->tls->text);
-    else if (uses_tls(options))
-        trust_store_apply(call->easy);
+    if (uses_tls(options))
+        trust_store_apply(call->easy, options->tls != NULL ? options->tls->text : NULL);
 
     if (options->group != NULL)
         start_in_group(call, options->group);

@@ -203,7 +203,8 @@ test('lying_members',
   suite: 'unit', timeout: 240)
 
 test('system_roots',
-  executable('test_system_roots', 'common/access/test_system_roots.c', link_args: '-Wl,--wrap=X509_STORE_load_file',
+  executable('test_system_roots', 'common/access/test_system_roots.c',
+    link_args: '-Wl,--wrap=X509_STORE_load_file,--wrap=X509_STORE_load_path',
     include_directories: root, dependencies: [api_world_dep, common_dep, cmocka]),
   suite: 'unit', timeout: 120)
 

@@ -105,7 +105,7 @@ def status_tool(cluster, files):
     done = cluster.run(*command, *files.client_flags("reader"))
     check(done.stdout.count(" yes ") == NODES, f"dsn status: {done.stdout}")
     check("401" in cluster.run(*command, "--tls-ca", files.path("1.pem"), code=1).stdout, "dsn status without a token")
-    untrusted = "self-signed certificate|verification failed"  # libcurl's words with OpenSSL and with GnuTLS
+    untrusted = "self-signed certificate"
     check(re.search(untrusted, cluster.run(*command, *files.client_flags("reader", 2), code=1).stdout),
           "dsn status with another root")
 

@@ -1,6 +1,5 @@
 /* Goal: without --tls-ca, HTTPS and gRPC trust what the system's curl trusts, and nothing more. Method: a real server of each
  * kind with a self-signed certificate, which the variables of curl lead to or not. */
-#include <curl/curl.h>
 #include <event2/event.h>
 #include <openssl/pem.h>
 #include <stdlib.h>
@@ -20,14 +19,22 @@ static struct world world;
 static const struct tls_roots system_roots = {NULL};
 
 static int bundles_parsed;
+static bool is_rerooted; /* HTTPS then takes the working directory for the root directory */
 
 int load_file(X509_STORE *store, const char *file) __asm__("__real_X509_STORE_load_file");
 int count_and_load(X509_STORE *store, const char *file) __asm__("__wrap_X509_STORE_load_file");
+int load_path(X509_STORE *store, const char *path) __asm__("__real_X509_STORE_load_path");
+int reroot_and_load(X509_STORE *store, const char *path) __asm__("__wrap_X509_STORE_load_path");
 
 int count_and_load(X509_STORE *store, const char *file)
 {
     bundles_parsed++;
-    return load_file(store, file);
+    return load_file(store, file + (is_rerooted && file[0] == '/'));
+}
+
+int reroot_and_load(X509_STORE *store, const char *path)
+{
+    return load_path(store, path + (is_rerooted && path[0] == '/'));
 }
 
 /* The working directory is pki.path, so certificate N is N.pem. */
@@ -145,49 +152,48 @@ static void a_bundle_is_parsed_only_when_it_has_changed(void **state)
     bundles_parsed = 0;
     for (int i = 0; i < 3; i++)
         assert_true(https_connects(&system_roots));
-    /* A libcurl with GnuTLS parses the bundle itself. */
-    const char *library = curl_version_info(CURLVERSION_NOW)->ssl_version;
-    assert_int_equal(bundles_parsed, strncmp(library, "OpenSSL/", 8) == 0);
+    assert_int_equal(bundles_parsed, 1);
     assert_int_equal(unlink("bundle") | symlink("1.pem", "bundle"), 0);
     assert_false(https_connects(&system_roots));
 }
 
 static void grpc_gets_no_text_if_it_finds_the_same(void **state)
 {
-    struct system_roots roots;
-
     (void)state;
+    assert_null(system_roots_for_grpc());
     link_by_hash("same", 0);
     setenv("GRPC_DEFAULT_SSL_ROOTS_FILE_PATH", "0.pem", 1);
     setenv("SSL_CERT_FILE", "0.pem", 1);
     setenv("SSL_CERT_DIR", "same", 1);
-    system_roots_find(&roots, "");
-    assert_null(system_roots_for_grpc(&roots));
+    assert_null(system_roots_for_grpc());
+}
+
+/* A variable that comes and goes makes the client load the files again. */
+static bool https_connects_anew(void)
+{
+    setenv("SSL_CERT_FILE", "1.pem", 1);
+    (void)https_connects(&system_roots);
+    unsetenv("SSL_CERT_FILE");
+    return https_connects(&system_roots);
 }
 
 static void the_files_of_each_distribution_are_found(void **state)
 {
-    static const char *const layouts[][3] = {
-        {"debian", "debian/etc/ssl/certs", "debian/etc/ssl/certs/ca-certificates.crt"},
-        {"redhat", "redhat/etc/pki/tls/certs", "redhat/etc/pki/tls/certs/ca-bundle.crt"},
-        {"suse", "suse/etc/ssl/certs", "suse/etc/ssl/ca-bundle.pem"},
-    };
-    struct system_roots roots;
+    static const char *const bundles[] = {"etc/ssl/certs/ca-certificates.crt",
+                                          "etc/ssl/certs/ca-bundle.crt"};
 
     (void)state;
-    for (size_t i = 0; i < sizeof layouts / sizeof layouts[0]; i++) {
-        assert_true(directory_make(layouts[i][1], 0700));
-        assert_int_equal(symlink(pki.certificate[0], layouts[i][2]), 0);
-        system_roots_find(&roots, layouts[i][0]);
-        assert_string_equal(roots.directories, layouts[i][1]);
-        assert_string_equal(roots.bundle, layouts[i][2]);
-        const struct tls_roots text = {system_roots_for_grpc(&roots)};
-        assert_true(grpc_connects(&text));
-        free(text.text);
+    is_rerooted = true;
+    assert_true(directory_make("etc/ssl/certs", 0700));
+    for (size_t i = 0; i < sizeof bundles / sizeof bundles[0]; i++) {
+        assert_int_equal(symlink(pki.certificate[0], bundles[i]), 0);
+        assert_true(https_connects_anew());
+        assert_int_equal(unlink(bundles[i]), 0);
     }
-    system_roots_find(&roots, "bare");
-    assert_string_equal(roots.bundle, "");
-    assert_string_equal(roots.directories, "");
+    assert_false(https_connects_anew());
+    link_by_hash("etc/ssl/certs", 0);
+    assert_true(https_connects_anew());
+    is_rerooted = false;
 }
 
 static void with_identity(struct api_options *options)

@@ -297,11 +297,9 @@ static int call(const struct tls_roots *roots,
     return result.code;
 }
 
-/* In the words of libcurl with OpenSSL, or with GnuTLS. */
 static bool is_untrusted(const char *failure)
 {
-    return strstr(failure, "self-signed certificate") != NULL ||
-           strstr(failure, "verification failed") != NULL;
+    return strstr(failure, "self-signed certificate") != NULL;
 }
 
 static void tls_carries_requests_and_nothing_else_does(void **state)
