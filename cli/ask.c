@@ -64,7 +64,6 @@ static enum status send_request(struct answer *ret_answer,
         .timeout_ms = (uint32_t)(server->timeout_us / 1000),
         .reply_bytes_max = 64u << 20,
     };
-    bool tls;
 
     CHECK(question.base != NULL);
     *ret_answer = (struct answer){0, NULL};
@@ -72,9 +71,9 @@ static enum status send_request(struct answer *ret_answer,
     request.on_header = on_header;
     request.done = on_done;
     request.context = &question;
-    enum status status = address_read_flag(&client.address, &tls, server->flag, server->url, error);
+    enum status status = url_read_flag(&client.url, server->flag, server->url, error);
     if (status == OK)
-        status = client_access_load(&access, tls, server->tls_ca, "--token-file",
+        status = client_access_load(&access, client.url.is_https, server->tls_ca, "--token-file",
                                     server->token_file, error);
     client.tls = access.roots;
     client.token = access.token;

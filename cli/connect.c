@@ -46,12 +46,13 @@ enum status connect_channel(struct client_channel **ret,
 
 bool connect_names_host(const struct config_list *urls, const char *host, bool *ret_tls)
 {
-    struct address address;
+    struct url url;
 
     for (size_t i = 0; i < urls->count; i++)
-        if (address_parse_url(&address, ret_tls, urls->items[i]) == OK &&
-            strcmp(address.host, host) == 0)
+        if (url_parse(&url, urls->items[i]) == OK && strcmp(url.host, host) == 0) {
+            *ret_tls = url.is_https;
             return true;
+        }
     *ret_tls = client_access_any_tls(urls);
     return false;
 }
@@ -60,12 +61,12 @@ enum status connect_failure(const struct server *server)
 {
     struct connect_flags flags = {.tls_ca = server->tls_ca, .token_file = server->token_file};
     struct client_access access;
-    struct address address;
+    struct url url;
     struct error_line ignored;
 
-    if (address_read_flag(&address, &flags.tls, server->flag, server->url, &ignored) != OK ||
-        connect_access(&access, &flags, &ignored) != OK)
-        return ERR_CONFIG;
+    if (url_read_flag(&url, server->flag, server->url, &ignored) != OK) return ERR_CONFIG;
+    flags.tls = url.is_https;
+    if (connect_access(&access, &flags, &ignored) != OK) return ERR_CONFIG;
     client_access_clear(&access);
     return ERR_IO;
 }

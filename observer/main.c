@@ -133,7 +133,7 @@ struct program {
     struct settings settings;
     struct event_base *base;
     struct network network;
-    struct address sequencer;
+    struct url sequencer;
     struct server_access access;
     bool members_tls;
     struct client_access client_access;
@@ -271,7 +271,6 @@ static enum status open_program(void *context, struct event_base *base, struct e
     struct program *program = context;
     const struct settings *settings = &program->settings;
     const struct address address = settings->http_listen;
-    bool tls = false;
 
     program->base = base;
     enum status status = check_rollup_flags(settings, error);
@@ -283,9 +282,9 @@ static enum status open_program(void *context, struct event_base *base, struct e
     uint64_t from;
     status = read_from(&from, settings->from_id, error);
     if (status == OK && has_sequencer)
-        status = address_read_flag(&program->sequencer, &tls, "--sequencer-url",
-                                   settings->sequencer_url, error);
-    if (status == OK) status = open_access(program, tls, error);
+        status =
+            url_read_flag(&program->sequencer, "--sequencer-url", settings->sequencer_url, error);
+    if (status == OK) status = open_access(program, program->sequencer.is_https, error);
     if (status == OK) status = check_namespace(program, error);
     if (status == OK) status = open_members(program, error);
     if (status == OK) status = open_archive(program, error);
@@ -303,7 +302,7 @@ static enum status open_program(void *context, struct event_base *base, struct e
         .sequencer = has_sequencer ? &program->sequencer : NULL,
         .to_members = {program->members_tls ? program->client_access.roots : NULL,
                        program->client_access.token},
-        .to_sequencer = {tls ? program->sequencer_access.roots : NULL,
+        .to_sequencer = {program->sequencer.is_https ? program->sequencer_access.roots : NULL,
                          program->sequencer_access.token},
         .from = from,
     };

@@ -26,7 +26,7 @@ struct observer_options {
     struct evidence *evidence;
     struct relay *relay;
     const struct publisher *publisher; /* NULL: none */
-    const struct address *sequencer;   /* of a rollup, for its state; NULL: none */
+    const struct url *sequencer;       /* of a rollup, for its state; NULL: none */
     struct watch_access to_members;
     struct watch_access to_sequencer;
     bool is_replica; /* one of several behind a load balancer */

@@ -157,12 +157,10 @@ static void on_answer(void *context, const struct http_response *response)
     json_decref(json);
 }
 
-static void ask(struct question *question,
-                const struct address *address,
-                const struct watch_access *access)
+static void ask(struct question *question, const struct url *url, const struct watch_access *access)
 {
     const struct http_call_options options = {
-        .address = *address,
+        .url = *url,
         .tls = access->tls,
         .token = access->token,
         .method = "GET",
@@ -201,7 +199,7 @@ static void on_outcomes(void *context, const struct http_response *response)
 static void ask_about_rollup(struct watch *watch)
 {
     const struct http_call_options options = {
-        .address = *watch->options.sequencer,
+        .url = *watch->options.sequencer,
         .tls = watch->options.to_sequencer.tls,
         .token = watch->options.to_sequencer.token,
         .method = "GET",
@@ -261,7 +259,7 @@ static void ask_sequencer(struct watch *watch)
     static const char body[] = "{\"jsonrpc\":\"2.0\",\"id\":1,\"method\":\"sequencer_info\"}";
     struct question *question = &watch->questions[SEQUENCER];
     const struct http_call_options options = {
-        .address = *watch->options.sequencer,
+        .url = *watch->options.sequencer,
         .tls = watch->options.to_sequencer.tls,
         .token = watch->options.to_sequencer.token,
         .method = "POST",
@@ -296,8 +294,9 @@ static void on_tick(evutil_socket_t fd, short what, void *context)
     (void)what;
     for (authority_t i = 0; i < watch->members; i++) {
         const struct watch_access access = access_to(watch, i);
+        const struct url url = url_of_address(&options->committee->entries[i].http);
 
-        ask(&watch->questions[i], &options->committee->entries[i].http, &access);
+        ask(&watch->questions[i], &url, &access);
     }
     if (options->sequencer != NULL) ask_sequencer(watch);
     options->on_second(options->context);
@@ -417,7 +416,7 @@ bool watch_lacks_namespace(const struct watch *watch)
 
 void watch_address(const struct watch *watch, struct http_call_options *call, authority_t member)
 {
-    call->address = watch->options.committee->entries[member].http;
+    call->url = url_of_address(&watch->options.committee->entries[member].http);
     call->tls = watch->options.to_members.tls;
     call->token = access_to(watch, member).token;
 }

@@ -68,7 +68,7 @@ struct watch_access {
 struct watch_options {
     const struct committee_file *committee; /* outlives the watch */
     const struct lineage *lineage;          /* outlives the watch */
-    const struct address *sequencer;        /* NULL: none */
+    const struct url *sequencer;            /* NULL: none */
     struct watch_access to_members;
     struct watch_access to_sequencer;
 

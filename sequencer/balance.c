@@ -74,7 +74,7 @@ struct balance *balance_open(struct event_base *base, const struct balance_optio
 
     CHECK(balance != NULL);
     balance->client = (struct tezos_client){.base = base,
-                                            .address = options->node,
+                                            .url = options->node,
                                             .tls = options->tls,
                                             .timeout_ms = ANSWER_MS_MAX,
                                             .reply_bytes_max = ANSWER_BYTES_MAX};

@@ -10,7 +10,7 @@ struct event_base;
 struct tls_roots;
 
 struct balance_options {
-    struct address node;                /* of L1: octez-node's RPC */
+    struct url node;                    /* of L1: octez-node's RPC */
     const struct tls_roots *tls;        /* NULL: plain HTTP; outlives the rest, as the next line */
     const struct config_list *accounts; /* tz1... */
 };

@@ -53,11 +53,8 @@ static enum status parse_publisher(struct sequencer_options *options,
                                    const struct tls_roots *roots,
                                    struct error_line *error)
 {
-    bool tls;
-    enum status status =
-        address_read_flag(&options->publisher, &tls, "--publisher-url", url, error);
-    options->publisher_path = ""; /* the address carries the path */
-    options->publisher_tls = tls ? roots : NULL;
+    enum status status = url_read_flag(&options->publisher, "--publisher-url", url, error);
+    options->publisher_tls = options->publisher.is_https ? roots : NULL;
     return status;
 }
 
@@ -173,18 +170,17 @@ static enum status open_rollup(struct program *program,
                                struct error_line *error)
 {
     const struct settings *settings = &program->settings;
-    bool tls;
 
     if (settings->mock_rollup) return mocks_open_rollup(program->mocks, options, error);
-    enum status status = address_read_flag(&options->rollup_node, &tls, "--rollup-node-url",
-                                           settings->rollup_node_url, error);
-    if (status == OK && tls) options->rollup_node_tls = program->client_access.roots;
+    enum status status =
+        url_read_flag(&options->rollup_node, "--rollup-node-url", settings->rollup_node_url, error);
+    if (status == OK && options->rollup_node.is_https)
+        options->rollup_node_tls = program->client_access.roots;
     options->batcher = options->rollup_node;
     options->batcher_tls = options->rollup_node_tls;
     if (status == OK && is_set(settings->batcher_url)) {
-        status = address_read_flag(&options->batcher, &tls, "--batcher-url", settings->batcher_url,
-                                   error);
-        options->batcher_tls = tls ? program->client_access.roots : NULL;
+        status = url_read_flag(&options->batcher, "--batcher-url", settings->batcher_url, error);
+        options->batcher_tls = options->batcher.is_https ? program->client_access.roots : NULL;
     }
     options->publisher = options->batcher;
     options->publisher_tls = options->batcher_tls;
@@ -199,13 +195,11 @@ static enum status open_l1(struct program *program,
     const struct settings *settings = &program->settings;
     const bool has_accounts = settings->fee_accounts.count > 0;
     const char *url = is_set(settings->l1_node_url) ? settings->l1_node_url : L1_NODE_URL_LOCAL;
-    bool tls;
 
     if (!has_accounts && !is_set(settings->l1_node_url)) return OK;
-    const enum status status =
-        address_read_flag(&options->l1_node, &tls, "--l1-node-url", url, error);
+    const enum status status = url_read_flag(&options->l1_node, "--l1-node-url", url, error);
     if (status != OK) return status;
-    if (tls) options->l1_node_tls = program->client_access.roots;
+    if (options->l1_node.is_https) options->l1_node_tls = program->client_access.roots;
     const struct balance_options balance = {options->l1_node, options->l1_node_tls,
                                             &settings->fee_accounts};
     if (has_accounts) program->balance = balance_open(program->base, &balance);
@@ -270,7 +264,6 @@ static enum status open_program(void *context, struct event_base *base, struct e
         .kernel_is_pinned = is_set(settings->kernel),
         .sequencers = settings->sequencers,
         .self = settings->node_id - 1,
-        .publisher_path = "",
         .outcome_bytes_max = settings->outcome_bytes,
     };
     const struct address address = settings->http_listen;

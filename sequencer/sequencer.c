@@ -318,14 +318,6 @@ static void on_early_preblock(void *sequencer, const struct da_preblock *prebloc
     (void)count_messages(sequencer, preblock);
 }
 
-static bool publishes_through_batcher(const struct sequencer_options *options)
-{
-    return options->publisher_path[0] == '\0' &&
-           strcmp(address_path(&options->publisher), address_path(&options->batcher)) == 0 &&
-           options->publisher.port == options->batcher.port &&
-           strcmp(options->publisher.host, options->batcher.host) == 0;
-}
-
 static void open_modules(struct sequencer *sequencer)
 {
     const struct sequencer_options *options = &sequencer->options;
@@ -347,7 +339,7 @@ static void open_modules(struct sequencer *sequencer)
         .batching_keys = options->batching_keys,
         .sequencers = options->sequencers,
         .self = options->self,
-        .publishes_through_batcher = publishes_through_batcher(options),
+        .publishes_through_batcher = url_is_same(&options->publisher, &options->batcher),
         .on_read = end_head,
         .context = sequencer,
     });
@@ -402,7 +394,6 @@ struct sequencer *sequencer_open(struct event_base *base, const struct sequencer
         .node_tls = options->rollup_node_tls,
         .batcher_tls = options->batcher_tls,
         .publisher = options->publisher,
-        .publisher_path = options->publisher_path,
         .publisher_tls = options->publisher_tls,
         .on_head = on_head,
         .context = sequencer,
@@ -413,9 +404,8 @@ struct sequencer *sequencer_open(struct event_base *base, const struct sequencer
     sequencer->constants =
         rollup_constants_open(base, &sequencer->rollup, &options->l1_node, options->l1_node_tls);
     sequencer->protocol = rollup_protocol_open(
-        (struct tezos_client){
-            .base = base, .address = options->l1_node, .tls = options->l1_node_tls},
-        (struct tezos_client){.base = base, .address = rollup.node, .tls = rollup.node_tls});
+        (struct tezos_client){.base = base, .url = options->l1_node, .tls = options->l1_node_tls},
+        (struct tezos_client){.base = base, .url = rollup.node, .tls = rollup.node_tls});
     open_modules(sequencer);
     return sequencer;
 }

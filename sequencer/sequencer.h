@@ -28,14 +28,13 @@ struct sequencer_options {
     struct consensus *consensus;       /* likewise */
     struct config_list own_urls;       /* of its own members */
     namespace_t namespace;
-    struct address rollup_node;
-    struct address batcher;
+    struct url rollup_node;
+    struct url batcher;
     const struct tls_roots *rollup_node_tls; /* NULL: plain HTTP; outlives the sequencer */
     const struct tls_roots *batcher_tls;
-    struct address publisher; /* of slots */
-    const char *publisher_path;
+    struct url publisher; /* of slots */
     const struct tls_roots *publisher_tls;
-    struct address l1_node; /* for Tezos' constants and protocols; port 0: none */
+    struct url l1_node; /* for Tezos' constants and protocols; port 0: none */
     const struct tls_roots *l1_node_tls;
     struct config_list
         kernel_state; /* of a kernel that is not ours: paths, the prefix of ours first */

@@ -43,7 +43,7 @@ static void check_bridge(struct doctor *doctor, const struct rollup_case *rollup
 static void check_rollup(struct doctor *doctor,
                          struct protocol_case *protocol,
                          namespace_t ns,
-                         const struct address *node,
+                         const struct url *node,
                          struct bytes prefix,
                          bool or_no_prefix,
                          bool lacks_bridge)
@@ -76,17 +76,17 @@ static void check_rollup(struct doctor *doctor,
 /* Three flags and `entry` of --namespace-rollups name the rollup nodes of namespace 0. Each different URL is asked once. */
 static void check_first_namespace(struct doctor *doctor,
                                   struct protocol_case *protocol,
-                                  const struct address *entry)
+                                  const struct url *entry)
 {
     const struct doctor_settings *settings = &doctor->settings;
     const char *log = settings->bridge_log, *slash = strrchr(log, '/');
     const char *const flags[] = {"--bridge-node-url", "--rollup-node-url", "--retain-for"};
     const char *urls[2 + CONFIG_LIST_MAX] = {settings->bridge_node_url, settings->rollup_node_url};
     struct bytes prefix = {(const uint8_t *)log, slash == NULL ? 0 : (size_t)(slash - log)};
-    struct address node = {.port = 0};
+    struct url node = {.port = 0};
     struct error_line error;
     const bool lacks_bridge = settings->bridge_node_url[0] == '\0' && entry->port == 0;
-    bool tls, is_named = entry->port != 0;
+    bool is_named = entry->port != 0;
 
     if (is_named) check_rollup(doctor, protocol, 0, entry, prefix, false, false);
     memcpy(urls + 2, settings->retain_for.items, settings->retain_for.count * sizeof urls[0]);
@@ -97,9 +97,9 @@ static void check_first_namespace(struct doctor *doctor,
             first++;
         if (first < i || urls[i][0] == '\0') continue;
         is_named = true;
-        if (address_read_flag(&node, &tls, flags[u64_min(i, 2)], urls[i], &error) != OK)
+        if (url_read_flag(&node, flags[u64_min(i, 2)], urls[i], &error) != OK)
             wrong(doctor, "rollup", "correct the setting", "%s", error.text);
-        else if (!address_is_same(&node, entry)) /* retention also tries the root */
+        else if (!url_is_same(&node, entry)) /* retention also tries the root */
             check_rollup(doctor, protocol, 0, &node, prefix, i >= 2, lacks_bridge);
     }
     if (!is_named) check_rollup(doctor, protocol, 0, &node, prefix, false, true);
@@ -107,7 +107,7 @@ static void check_first_namespace(struct doctor *doctor,
 
 void doctor_check_rollups(struct doctor *doctor)
 {
-    struct address nodes[NAMESPACES_MAX] = {0};
+    struct url nodes[NAMESPACES_MAX] = {0};
     struct protocol_case protocol = {.l1_url = doctor->settings.l1_node_url,
                                      .tls_ca = doctor->settings.tls_ca,
                                      .timeout_us = doctor->settings.timeout,

@@ -65,7 +65,7 @@ void roll_call(struct answer *ret_answers,
     CHECK(base != NULL);
     for (uint32_t i = 0; i < file->committee.count; i++) {
         const struct http_call_options options = {
-            .address = file->entries[i].http,
+            .url = url_of_address(&file->entries[i].http),
             .tls = access->roots,
             .token = authority_set_has(&elected, (authority_t)i) ? NULL : access->token,
             .method = "GET",

@@ -159,10 +159,9 @@ void rollup_case_url(char ret_url[ROLLUP_URL_BYTES], const struct rollup_case *r
 {
     char host[ADDRESS_TEXT_BYTES_MAX];
 
-    address_format(host, &rollup->node);
+    url_format_address(host, &rollup->node);
     (void)snprintf(ret_url, ROLLUP_URL_BYTES, "%s://%s%.250s",
-                   address_is_https(&rollup->node) ? "https" : "http", host,
-                   address_path(&rollup->node));
+                   rollup->node.is_https ? "https" : "http", host, rollup->node.path);
 }
 
 struct rollup_finding rollup_check(const struct rollup_case *rollup)

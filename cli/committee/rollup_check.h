@@ -9,7 +9,7 @@
 struct rollup_case {
     const struct committee *first; /* of the network */
     namespace_t namespace;
-    struct address node;  /* port 0: the settings name none */
+    struct url node;      /* port 0: the settings name none */
     struct bytes prefix;  /* of the kernel's paths */
     bool or_no_prefix;    /* as in rollup_source */
     bool lacks_bridge;    /* the member reads no deposits of this namespace */

@@ -72,12 +72,11 @@ static enum status read_rewind(struct control_request *ret,
 /* A URL of another machine must not lead to a dsn dev here that has the same port. */
 static enum status read_port(uint32_t *ret_port, const char *url, struct error_line *error)
 {
-    struct address address;
-    bool tls;
+    struct url node;
 
-    if (address_read_flag(&address, &tls, "--rollup-node-url", url, error) != OK) return ERR_CONFIG;
-    *ret_port = address.port;
-    if (strcmp(address.host, "127.0.0.1") == 0 || strcmp(address.host, "localhost") == 0) return OK;
+    if (url_read_flag(&node, "--rollup-node-url", url, error) != OK) return ERR_CONFIG;
+    *ret_port = node.port;
+    if (strcmp(node.host, "127.0.0.1") == 0 || strcmp(node.host, "localhost") == 0) return OK;
     return error_line_set(error, ERR_CONFIG,
                           "--rollup-node-url: expected 127.0.0.1 or localhost, because only a dsn "
                           "dev on this machine can do this");

@@ -56,7 +56,7 @@ const char *election_rollup_url(char buffer[ROLLUP_URL_BYTES],
                                 const struct election_flags *flags,
                                 namespace_t ns)
 {
-    struct address nodes[NAMESPACES_MAX] = {0};
+    struct url nodes[NAMESPACES_MAX] = {0};
     struct error_line unused;
 
     if (ns == 0 && flags->rollup_node_url[0] != '\0') return flags->rollup_node_url;

@@ -112,12 +112,11 @@ static enum status check_wrapped(const struct election_session *session,
 {
     const struct election_flags *flags = &session->flags;
     const struct network *network = &session->petition.network;
-    struct address nodes[NAMESPACES_MAX] = {0};
+    struct url nodes[NAMESPACES_MAX] = {0};
     enum status status = config_read_rollup_nodes(nodes, &flags->namespace_rollups, error);
 
     if (status == OK && !flags->local && flags->rollup_node_url[0] != '\0')
-        status = address_read_flag(&nodes[0], &(bool){false}, "--rollup-node-url",
-                                   flags->rollup_node_url, error);
+        status = url_read_flag(&nodes[0], "--rollup-node-url", flags->rollup_node_url, error);
     for (namespace_t ns = 0; status == OK && ns < session->terms.wrapped; ns++) {
         const struct rollup_case rollup = {
             .first = &network->first.committee, .namespace = ns, .node = nodes[ns]};

@@ -76,11 +76,11 @@ static enum status copy_state(struct durable **ret_state,
                                           .kernel_state = &own_paths,
                                           .done = on_copied,
                                           .context = &copying};
-    bool tls;
 
     CHECK(copying.base != NULL);
-    enum status status = address_read_flag(&options.node, &tls, node->flag, node->url, error);
-    if (status == OK) status = client_access_load(&access, tls, node->tls_ca, "", "", error);
+    enum status status = url_read_flag(&options.node, node->flag, node->url, error);
+    if (status == OK)
+        status = client_access_load(&access, options.node.is_https, node->tls_ca, "", "", error);
     if (status == OK) {
         options.tls = access.roots;
         (void)rollup_copy_start(&options);

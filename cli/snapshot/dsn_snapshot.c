@@ -313,7 +313,7 @@ static void ask_for_end(struct export *export)
             connect_names_host(&export->settings->endpoint, file->entries[i].http.host, &tls) &&
             !is_elected;
         const struct http_call_options options = {
-            .address = file->entries[i].http,
+            .url = url_of_address(&file->entries[i].http),
             .tls = tls ? export->access->roots : NULL,
             .token = is_endpoint ? export->access->token : NULL, /* it is not for other hosts */
             .method = "GET",

@@ -199,12 +199,10 @@ static bool has_archive(const char *directory)
 
 static enum status check_endpoints(const struct config_list *urls, struct error_line *error)
 {
-    struct address address;
-    bool tls;
+    struct url url;
 
     for (size_t i = 0; i < urls->count; i++)
-        if (address_read_flag(&address, &tls, "--export-url", urls->items[i], error) != OK)
-            return ERR_CONFIG;
+        if (url_read_flag(&url, "--export-url", urls->items[i], error) != OK) return ERR_CONFIG;
     return OK;
 }
 

@@ -12,8 +12,7 @@ static const char *or_empty(const char *text)
 static enum dsn_result read_urls(struct config_list *ret, const char *list, struct dsn_error *error)
 {
     static const char between[] = ", ";
-    struct address address;
-    bool tls;
+    struct url parsed;
 
     for (list += strspn(list, between); *list != '\0'; list += strspn(list, between)) {
         const size_t len = strcspn(list, between);
@@ -23,7 +22,7 @@ static enum dsn_result read_urls(struct config_list *ret, const char *list, stru
             return fail(error, DSN_INVALID, "more than %u addresses", CLIENT_EXPORT_CHANNELS_MAX);
         char *url = ret->items[ret->count++] = strndup(list, len);
         CHECK(url != NULL);
-        if (address_parse_url(&address, &tls, url) != OK)
+        if (url_parse(&parsed, url) != OK)
             return fail(error, DSN_INVALID, "%s: expected http://host:port or https://host:port",
                         url);
         list += len;

@@ -132,12 +132,12 @@ struct client_event *client_wait(struct client *client, int timeout_ms)
 /* The gRPC target of a URL. gRPC fixes the path of each method, so the URL has none. */
 static bool parse_url(char *ret_target, size_t capacity, bool *ret_tls, const char *url)
 {
-    struct address address;
+    struct url parsed;
     char text[ADDRESS_TEXT_BYTES_MAX];
 
-    if (address_parse_url(&address, ret_tls, url) != OK) return false;
-    if (address.port == 0 || address_path(&address)[0] != '\0') return false;
-    address_format(text, &address);
+    if (url_parse(&parsed, url) != OK || parsed.port == 0 || parsed.path[0] != '\0') return false;
+    *ret_tls = parsed.is_https;
+    url_format_address(text, &parsed);
     return (size_t)snprintf(ret_target, capacity, "dns:///%s", text) < capacity;
 }
 

@@ -1,5 +1,5 @@
 /* Where something listens: "host:port", with a host name, an IPv4 address or an IPv6 address in
- * brackets. For endpoints "http://host:port" means the same, with an optional last slash. */
+ * brackets. */
 #ifndef COMMON_CONFIG_ADDRESS_H
 #define COMMON_CONFIG_ADDRESS_H
 
@@ -10,7 +10,6 @@
 #define ADDRESS_HOST_BYTES_MAX 254u /* longest DNS name, with the final 0 */
 #define ADDRESS_TEXT_BYTES_MAX (ADDRESS_HOST_BYTES_MAX + 2u + 6u)
 
-/* The address of a URL also carries its scheme and path, behind the host's final 0: see address_path. */
 struct address {
     char host[ADDRESS_HOST_BYTES_MAX]; /* without brackets */
     uint16_t port;                     /* 0 asks the system for a free port when listening */
@@ -21,25 +20,6 @@ enum status address_parse(struct address *ret, const char *text);
 
 /* From a host without a port, in which an IPv6 address may have brackets. False if it is too long. */
 bool address_of_host(struct address *ret, const char *host, uint16_t port);
-
-/* "http://host[:port][/path]", the same with https and `*ret_tls` true, or "host:port[/path]". The port defaults to the
- * scheme's. ERR_MALFORMED. */
-enum status address_parse_url(struct address *ret, bool *ret_tls, const char *text);
-
-/* The same as the value of a flag. ERR_CONFIG with a line that names it and the cause. */
-enum status address_read_flag(struct address *ret,
-                              bool *ret_tls,
-                              const char *flag,
-                              const char *url,
-                              struct error_line *error);
-
-/* Of an address that was read from a URL: the prefix of each request's path, "" or "/a/b", and whether the scheme is
- * https. Of any other address: "" and false. */
-const char *address_path(const struct address *address);
-bool address_is_https(const struct address *address);
-
-/* In host, port, scheme and path. */
-bool address_is_same(const struct address *a, const struct address *b);
 
 /* True for 127.0.0.0/8, ::1 and "localhost". */
 bool address_is_loopback(const struct address *address);

@@ -32,6 +32,7 @@
 #include "common/config/network_name.h"
 #include "common/config/quantity.h"
 #include "common/config/text_file.h"
+#include "common/config/url.h"
 
 /* Exit codes of every program: 0 done, 1 failed while running, 2 wrong flags, files or values. */
 #define EXIT_USAGE 2
@@ -137,7 +138,7 @@ void config_format_duration(char *ret, uint64_t microseconds);
 void config_format_size(char *ret, uint64_t bytes);
 
 /* The entries N=URL of --namespace-rollups, into `ret[N]`. The caller zeroes `ret`. ERR_CONFIG with a line. */
-enum status config_read_rollup_nodes(struct address ret[NAMESPACES_MAX],
+enum status config_read_rollup_nodes(struct url ret[NAMESPACES_MAX],
                                      const struct config_list *entries,
                                      struct error_line *error);
 

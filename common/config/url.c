@@ -1,4 +1,5 @@
-/* The URLs of address.h and config.h. libcurl parses them; this file refuses the parts that DSN cannot use. */
+#include "common/config/url.h"
+
 #include <curl/curl.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -6,46 +7,6 @@
 #include "common/config/config.h"
 
 #define URL_BYTES_MAX 512u
-
-/* A URL fills `host` with: the host, 0, one of these bytes, the path, 0. No host contains them. Scheme and path thus go
- * wherever the address is copied, and the 500 addresses of a committee take no room for them. */
-enum { MARK_HTTP = 1, MARK_HTTPS = 2 };
-
-/* The mark and the path; "" if the address is not of a URL. */
-static const char *tail_of(const struct address *address)
-{
-    const size_t at = strlen(address->host) + 1;
-
-    if (at + 1 >= sizeof address->host) return "";
-    const char *tail = address->host + at;
-    return *tail == MARK_HTTP || *tail == MARK_HTTPS ? tail : "";
-}
-
-const char *address_path(const struct address *address)
-{
-    const char *tail = tail_of(address);
-
-    return *tail == '\0' ? tail : tail + 1;
-}
-
-bool address_is_https(const struct address *address)
-{
-    return *tail_of(address) == MARK_HTTPS;
-}
-
-static bool set_tail(struct address *address, bool tls, const char *path)
-{
-    const size_t at = strlen(address->host) + 1;
-    size_t len = strlen(path);
-
-    while (len > 0 && path[len - 1] == '/')
-        len--;
-    if (at + len + 2 > sizeof address->host) return !tls && len == 0;
-    address->host[at] = tls ? MARK_HTTPS : MARK_HTTP;
-    memcpy(address->host + at + 1, path, len);
-    address->host[at + 1 + len] = '\0';
-    return true;
-}
 
 /* False if the URL has no such part, or it does not fit. */
 static bool get_part(char *ret, size_t capacity, CURLU *url, CURLUPart what)
@@ -58,9 +19,10 @@ static bool get_part(char *ret, size_t capacity, CURLU *url, CURLUPart what)
     return fits;
 }
 
-static const char *read_parts(struct address *ret, CURLU *url, bool tls)
+static const char *read_parts(struct url *ret, CURLU *url, bool tls)
 {
     char host[ADDRESS_TEXT_BYTES_MAX], zone[32], port[8], text[URL_BYTES_MAX];
+    struct address address;
 
     if (!get_part(host, sizeof host, url, CURLUPART_HOST) ||
         !get_part(port, sizeof port, url, CURLUPART_PORT))
@@ -69,9 +31,14 @@ static const char *read_parts(struct address *ret, CURLU *url, bool tls)
         snprintf(text, sizeof text, "%.*s%%%s]:%s", (int)strlen(host) - 1, host, zone, port);
     else
         snprintf(text, sizeof text, "%s:%s", host, port);
-    if (address_parse(ret, text) != OK) return "the host is not a name or an IP address";
-    if (!get_part(text, sizeof text, url, CURLUPART_PATH) || !set_tail(ret, tls, text))
-        return "host and path are longer than 251 bytes";
+    if (address_parse(&address, text) != OK) return "the host is not a name or an IP address";
+    size_t len = get_part(text, sizeof text, url, CURLUPART_PATH) ? strlen(text) : sizeof text;
+    while (len > 0 && len < sizeof text && text[len - 1] == '/')
+        len--;
+    if (len >= sizeof ret->path) return "the path is longer than 250 bytes";
+    *ret = url_of_address(&address);
+    ret->is_https = tls;
+    memcpy(ret->path, text, len);
     return NULL;
 }
 
@@ -94,12 +61,11 @@ static const char *check_form(const char *rest, bool has_scheme)
 }
 
 /* NULL, or what is wrong with the text. */
-static const char *read_url(struct address *ret, const char *text)
+static const char *read_url(struct url *ret, const char *text)
 {
     const bool tls = strncmp(text, "https://", 8) == 0;
     const size_t scheme_len = tls ? 8 : strncmp(text, "http://", 7) == 0 ? 7 : 0;
     char whole[URL_BYTES_MAX];
-    struct address address;
     size_t len = (size_t)snprintf(whole, sizeof whole, "%s%s", scheme_len ? "" : "http://", text);
 
     if (len >= sizeof whole) return "it is too long";
@@ -111,47 +77,56 @@ static const char *read_url(struct address *ret, const char *text)
     CURLU *url = curl_url();
     CHECK(url != NULL);
     const CURLUcode code = curl_url_set(url, CURLUPART_URL, whole, 0);
-    problem = code == CURLUE_OK ? read_parts(&address, url, tls) : curl_url_strerror(code);
+    problem = code == CURLUE_OK ? read_parts(ret, url, tls) : curl_url_strerror(code);
     curl_url_cleanup(url);
-    if (problem != NULL) return problem;
-    *ret = address;
-    return NULL;
+    return problem;
 }
 
-enum status address_parse_url(struct address *ret, bool *ret_tls, const char *text)
+enum status url_parse(struct url *ret, const char *text)
 {
-    if (read_url(ret, text) != NULL) return ERR_MALFORMED;
-    *ret_tls = address_is_https(ret);
-    return OK;
+    return read_url(ret, text) == NULL ? OK : ERR_MALFORMED;
 }
 
-enum status address_read_flag(struct address *ret,
-                              bool *ret_tls,
-                              const char *flag,
-                              const char *url,
-                              struct error_line *error)
+enum status url_read_flag(struct url *ret,
+                          const char *flag,
+                          const char *text,
+                          struct error_line *error)
 {
-    const char *problem = read_url(ret, url);
-    const char *user_end = strrchr(url, '@');
-    const char *shown = user_end == NULL ? url : user_end; /* passwords stay out of logs */
+    const char *problem = read_url(ret, text);
+    const char *user_end = strrchr(text, '@');
+    const char *shown = user_end == NULL ? text : user_end; /* passwords stay out of logs */
     const int shown_len = (int)u64_min(strcspn(shown, "?"), 200);
 
     if (problem == NULL && ret->port == 0) problem = "the port is 0";
-    *ret_tls = problem == NULL && address_is_https(ret);
     if (problem == NULL) return OK;
     return error_line_set(error, ERR_CONFIG,
                           "%s: %s%.*s: expected http://host[:port][/path] or https://...; %s", flag,
                           user_end == NULL ? "" : "...", shown_len, shown, problem);
 }
 
-bool address_is_same(const struct address *a, const struct address *b)
+struct url url_of_address(const struct address *address)
 {
-    return a->port == b->port && strcmp(a->host, b->host) == 0 &&
-           address_is_https(a) == address_is_https(b) &&
-           strcmp(address_path(a), address_path(b)) == 0;
+    struct url url = {.port = address->port};
+
+    memcpy(url.host, address->host, sizeof url.host);
+    return url;
 }
 
-enum status config_read_rollup_nodes(struct address ret[NAMESPACES_MAX],
+void url_format_address(char *ret, const struct url *url)
+{
+    struct address address = {.port = url->port};
+
+    memcpy(address.host, url->host, sizeof address.host);
+    address_format(ret, &address);
+}
+
+bool url_is_same(const struct url *a, const struct url *b)
+{
+    return a->port == b->port && strcmp(a->host, b->host) == 0 && a->is_https == b->is_https &&
+           strcmp(a->path, b->path) == 0;
+}
+
+enum status config_read_rollup_nodes(struct url ret[NAMESPACES_MAX],
                                      const struct config_list *entries,
                                      struct error_line *error)
 {
@@ -159,7 +134,6 @@ enum status config_read_rollup_nodes(struct address ret[NAMESPACES_MAX],
         char *rest;
         const unsigned long ns = strtoul(entries->items[i], &rest, 10);
         const bool has_number = rest != entries->items[i];
-        bool tls;
 
         rest += strspn(rest, " ");
         if (*rest != '=' || !has_number || ns >= NAMESPACES_MAX || ret[ns].port != 0)
@@ -167,8 +141,8 @@ enum status config_read_rollup_nodes(struct address ret[NAMESPACES_MAX],
                                   "--namespace-rollups: entry %zu: expected N=URL, with each N "
                                   "from 0 to %u at most once",
                                   i + 1, NAMESPACES_MAX - 1);
-        if (address_read_flag(&ret[ns], &tls, "--namespace-rollups",
-                              rest + 1 + strspn(rest + 1, " "), error) != OK)
+        if (url_read_flag(&ret[ns], "--namespace-rollups", rest + 1 + strspn(rest + 1, " "),
+                          error) != OK)
             return ERR_CONFIG;
     }
     return OK;

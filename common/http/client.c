@@ -53,7 +53,7 @@ struct http_call {
 /* An https URL is never called in the clear: without `tls`, the system's roots apply. */
 static bool uses_tls(const struct http_call_options *options)
 {
-    return options->tls != NULL || address_is_https(&options->address);
+    return options->tls != NULL || options->url.is_https;
 }
 
 /* The multi handles of answered calls, oldest first. Each holds its connection, for a later call on any thread. */
@@ -62,7 +62,7 @@ static struct {
     pid_t owner;
     size_t count;
     struct {
-        struct address address;
+        struct url url;
         CURLM *multi;
     } items[IDLE_MAX];
 } idle = {.lock = PTHREAD_MUTEX_INITIALIZER};
@@ -106,26 +106,26 @@ static CURLM *multi_new(void)
 }
 
 /* libcurl itself checks that the connection has the call's TLS settings. */
-static CURLM *idle_take_or_new(const struct address *address)
+static CURLM *idle_take_or_new(const struct url *url)
 {
     CURLM *multi = NULL;
 
     idle_lock();
     for (size_t i = idle.count; i > 0 && multi == NULL; i--) {
-        const struct address *kept = &idle.items[i - 1].address;
-        if (kept->port == address->port && strcmp(kept->host, address->host) == 0)
+        const struct url *kept = &idle.items[i - 1].url;
+        if (kept->port == url->port && strcmp(kept->host, url->host) == 0)
             multi = idle_remove(i - 1);
     }
     CHECK(pthread_mutex_unlock(&idle.lock) == 0);
     return multi != NULL ? multi : multi_new();
 }
 
-static void idle_keep(const struct address *address, CURLM *multi)
+static void idle_keep(const struct url *url, CURLM *multi)
 {
     curl_multi_setopt(multi, CURLMOPT_SOCKETFUNCTION, NULL);
     idle_lock();
     CURLM *oldest = idle.count == IDLE_MAX ? idle_remove(0) : NULL;
-    idle.items[idle.count].address = *address;
+    idle.items[idle.count].url = *url;
     idle.items[idle.count++].multi = multi;
     CHECK(pthread_mutex_unlock(&idle.lock) == 0);
     if (oldest != NULL) curl_multi_cleanup(oldest);
@@ -139,7 +139,7 @@ static void end_transfer(struct http_call *call, bool is_answered)
     if (call->shared != NULL)
         call->shared->calls--;
     else if (is_answered && call->shares_connection)
-        idle_keep(&call->options.address, call->multi);
+        idle_keep(&call->options.url, call->multi);
     else
         curl_multi_cleanup(call->multi);
     call->multi = NULL;
@@ -401,7 +401,7 @@ static void add_headers(struct http_call *call, const struct http_call_options *
 
 static void start_alone(struct http_call *call, struct event_base *base)
 {
-    call->multi = call->shares_connection ? idle_take_or_new(&call->options.address) : multi_new();
+    call->multi = call->shares_connection ? idle_take_or_new(&call->options.url) : multi_new();
     call->turn = event_new(base, -1, 0, on_turn, call);
     CHECK(call->multi != NULL && call->turn != NULL);
     curl_multi_setopt(call->multi, CURLMOPT_SOCKETFUNCTION, on_socket);
@@ -438,9 +438,9 @@ struct http_call *http_call_start(struct event_base *base, const struct http_cal
     call->body = evbuffer_new();
     CHECK(call->easy != NULL && call->body != NULL);
 
-    address_format(host, &options->address);
-    CHECK(asprintf(&url, "http%s://%s%s%s", uses_tls(options) ? "s" : "", host,
-                   address_path(&options->address), options->path) > 0);
+    url_format_address(host, &options->url);
+    CHECK(asprintf(&url, "http%s://%s%s%s", uses_tls(options) ? "s" : "", host, options->url.path,
+                   options->path) > 0);
     SET(CURLOPT_URL, url);
     free(url);
     SET(CURLOPT_PROXY, ""); /* nor one of the environment */

@@ -168,8 +168,8 @@ void http_group_free(struct http_group *group); /* without calls, and not from a
 
 struct http_call_options {
     struct http_group *group; /* NULL: none, as for every stream */
-    struct address address;
-    const struct tls_roots *tls; /* NULL: plain HTTP */
+    struct url url;
+    const struct tls_roots *tls; /* NULL: plain HTTP, or the system's roots for an https URL */
     const char *token;           /* bearer token; NULL or "": none */
     const char *method;          /* "GET" or "POST" */
     const char *path;            /* with the query, escaped: "/global/block/head/hash" */

@@ -37,7 +37,7 @@ void tezos_call_start(struct tezos_call *call,
                       const struct tezos_request *request)
 {
     const struct http_call_options options = {
-        .address = client->address,
+        .url = client->url,
         .tls = client->tls,
         .token = client->token,
         .method = request->body.len == 0 ? "GET" : "POST",

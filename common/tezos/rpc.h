@@ -15,8 +15,8 @@ struct tls_roots;
 
 struct tezos_client {
     struct event_base *base;
-    struct address address;
-    const struct tls_roots *tls; /* NULL: plain HTTP, or the system's roots for an https address */
+    struct url url;
+    const struct tls_roots *tls; /* NULL: plain HTTP, or the system's roots for an https URL */
     const char *token;           /* NULL or "": none */
     uint32_t timeout_ms;         /* of a request; with `on_chunk`, of silence */
     size_t reply_bytes_max;

@@ -47,16 +47,16 @@ struct node_options {
     uint32_t delays_us[AUTHORITIES_MAX]; /* mesh_peer_options */
     const char *http_address;            /* "127.0.0.1:64014"; NULL: none */
     bool http_any_host;
-    uint64_t retain_preblocks;                   /* newest pre-blocks kept; 0: all */
-    uint64_t retain_bytes;                       /* bound on the history's bytes; 0: none */
-    uint64_t retain_early_bytes;                 /* of a namespace without a rollup node yet */
-    struct address retain_for[HOLD_ROLLUPS_MAX]; /* rollup nodes that need pre-blocks (hold.h) */
+    uint64_t retain_preblocks;               /* newest pre-blocks kept; 0: all */
+    uint64_t retain_bytes;                   /* bound on the history's bytes; 0: none */
+    uint64_t retain_early_bytes;             /* of a namespace without a rollup node yet */
+    struct url retain_for[HOLD_ROLLUPS_MAX]; /* rollup nodes that need pre-blocks (hold.h) */
     size_t retain_for_count;
-    struct address bridge_node; /* bridge_watch.h */
+    struct url bridge_node; /* bridge_watch.h */
     const char *bridge_log;
-    struct address l1_node;                      /* for elections and constants; port 0: none */
-    struct address rollup_nodes[NAMESPACES_MAX]; /* rollups.h; port 0: none */
-    struct bytes rollup_prefix;                  /* of the kernel's paths in namespace 0 */
+    struct url l1_node;                      /* for elections and constants; port 0: none */
+    struct url rollup_nodes[NAMESPACES_MAX]; /* rollups.h; port 0: none */
+    struct bytes rollup_prefix;              /* of the kernel's paths in namespace 0 */
     struct pressure_options pressure;
     int argc; /* of the process, to read the configuration again */
     char *const *argv;

@@ -431,12 +431,11 @@ static const char *http_text(const struct settings *settings, const struct autho
 }
 
 /* Of an L1 or rollup node. With https, its certificate is verified against the system's roots. */
-static enum status read_url(struct address *ret, const char *flag, const char *url, char *ret_error)
+static enum status read_url(struct url *ret, const char *flag, const char *url, char *ret_error)
 {
     struct error_line error;
-    bool tls;
 
-    if (address_read_flag(ret, &tls, flag, url, &error) == OK) return OK;
+    if (url_read_flag(ret, flag, url, &error) == OK) return OK;
     snprintf(ret_error, NODE_ERROR_BYTES, "%.*s", (int)NODE_ERROR_BYTES - 1, error.text);
     return ERR_CONFIG;
 }
@@ -445,7 +444,7 @@ static enum status apply_retain_for(struct node_options *ret_options,
                                     const struct config_list *urls,
                                     char *ret_error)
 {
-    const struct address *entry = &ret_options->rollup_nodes[0]; /* of --namespace-rollups */
+    const struct url *entry = &ret_options->rollup_nodes[0]; /* of --namespace-rollups */
     bool adds_entry = entry->port != 0;
     const unsigned most = HOLD_ROLLUPS_MAX - adds_entry;
 
@@ -456,7 +455,7 @@ static enum status apply_retain_for(struct node_options *ret_options,
     for (size_t i = 0; i < urls->count; i++) {
         if (read_url(&ret_options->retain_for[i], "--retain-for", urls->items[i], ret_error) != OK)
             return ERR_CONFIG;
-        if (address_is_same(&ret_options->retain_for[i], entry)) adds_entry = false;
+        if (url_is_same(&ret_options->retain_for[i], entry)) adds_entry = false;
     }
     ret_options->retain_for_count = urls->count;
     if (adds_entry) ret_options->retain_for[ret_options->retain_for_count++] = *entry;
@@ -616,7 +615,7 @@ enum status settings_apply(struct node_options *ret_options,
     return apply_pressure(ret_options, settings, ret_error);
 }
 
-enum status settings_reread_rollup_nodes(struct address ret[NAMESPACES_MAX],
+enum status settings_reread_rollup_nodes(struct url ret[NAMESPACES_MAX],
                                          const struct node_options *options,
                                          struct error_line *error)
 {

@@ -78,7 +78,7 @@ enum status settings_apply(struct node_options *ret_options,
                            const struct settings *settings);
 
 /* --namespace-rollups as the configuration has it now; port 0: no entry. Errors of config_reload. */
-enum status settings_reread_rollup_nodes(struct address ret[NAMESPACES_MAX],
+enum status settings_reread_rollup_nodes(struct url ret[NAMESPACES_MAX],
                                          const struct node_options *options,
                                          struct error_line *error);
 

@@ -254,10 +254,11 @@ enum status mocks_open_rollup(struct mocks *mocks,
     }
     status = local_rollup_open(&mocks->rollup, mocks->run.base, &mock, error);
     if (status != OK) return status;
-    options->rollup_node = mock.address;
+    options->rollup_node = url_of_address(&mock.address);
     options->rollup_node.port = local_rollup_port(mocks->rollup);
     options->batcher = options->publisher = options->rollup_node;
-    options->publisher_path = "/publisher/1";                 /* its separate node for DAL slots */
+    /* Its separate node for DAL slots. */
+    (void)snprintf(options->publisher.path, sizeof options->publisher.path, "/publisher/1");
     if (mocks->is_wrapped) options->kernel_is_pinned = false; /* its author tries upgrades */
     return OK;
 }

@@ -53,7 +53,7 @@ static void on_answer(void *context, const struct http_response *response)
 static void post(struct kubo *kubo, const char *path, const char *header, struct bytes body)
 {
     const struct http_call_options options = {
-        .address = kubo->address,
+        .url = kubo->url,
         .tls = kubo->access.roots,
         .token = kubo->access.token,
         .method = "POST",

@@ -13,7 +13,7 @@ typedef void kubo_done(void *context, enum status status, const char *failure);
 struct kubo {
     /* The owner sets these. */
     struct event_base *base;
-    struct address address;
+    struct url url;
     struct client_access access;
     void *context;
 

@@ -178,7 +178,6 @@ enum status publisher_open(struct publisher **ret,
                            struct error_line *error)
 {
     struct progress progress;
-    bool tls = false;
 
     *ret = NULL;
     if (options->url[0] == '\0') return open_without_url(options, error);
@@ -191,11 +190,11 @@ enum status publisher_open(struct publisher **ret,
         .timer = event_new(base, -1, 0, on_timer, publisher),
     };
     CHECK(publisher->timer != NULL);
-    enum status status =
-        address_read_flag(&publisher->kubo.address, &tls, "--ipfs-api", options->url, error);
+    enum status status = url_read_flag(&publisher->kubo.url, "--ipfs-api", options->url, error);
     if (status == OK)
-        status = client_access_load(&publisher->kubo.access, tls, options->tls_ca,
-                                    "--ipfs-token-file", options->token_file, error);
+        status =
+            client_access_load(&publisher->kubo.access, publisher->kubo.url.is_https,
+                               options->tls_ca, "--ipfs-token-file", options->token_file, error);
     if (status == OK) status = progress_read(&progress, archive_directory(options->archive), error);
     if (status != OK) {
         publisher_close(publisher);

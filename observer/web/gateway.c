@@ -379,7 +379,7 @@ static void start(struct forward *forward)
                                    has_events && event_id != NULL ? resumed : NULL, NULL};
     const struct http_call_options call = {
         .group = is_stream ? NULL : gateway->calls,
-        .address = *parts->sequencer,
+        .url = *parts->sequencer,
         .tls = parts->to_sequencer.tls,
         .token = parts->to_sequencer.token,
         .method = request->method,

@@ -24,7 +24,7 @@ static const struct timeval patience = {.tv_usec = 50000};
 
 struct preimages {
     char *directory;
-    struct address address;
+    struct url url;
     struct event_base *base; /* for calls alone; NULL: no endpoint */
     struct event *enough;    /* of patience */
     struct http_call *call;  /* NULL: none */
@@ -48,9 +48,8 @@ static enum status parse_endpoint(struct preimages *preimages,
                                   const char *endpoint,
                                   struct error_line *error)
 {
-    bool tls;
     const enum status status =
-        address_read_flag(&preimages->address, &tls, "--preimages-endpoint", endpoint, error);
+        url_read_flag(&preimages->url, "--preimages-endpoint", endpoint, error);
 
     if (status != OK) return status;
     preimages->base = event_base_new();
@@ -167,7 +166,7 @@ static void start_call(struct preimages *preimages, const struct digest *digest)
 {
     char path[4096], name[NAME_BYTES + 1];
     const struct http_call_options options = {
-        .address = preimages->address,
+        .url = preimages->url,
         .method = "GET",
         .path = path,
         .timeout_ms = ANSWER_MS_MAX,

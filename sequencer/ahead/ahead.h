@@ -23,7 +23,7 @@ struct ahead_options {
     struct consensus *consensus;
     const struct committee *committee; /* the network's first */
     namespace_t namespace;
-    struct address rollup_node; /* to copy the state from */
+    struct url rollup_node; /* to copy the state from */
     const struct tls_roots *rollup_node_tls;
     struct config_list kernel_state; /* paths of a custom kernel */
     const char *kernel_cache;        /* directory of compiled kernels, or NULL */

@@ -191,7 +191,7 @@ static void on_address(void *context, const struct tezos_reply *reply)
 static void ask_address(struct copier *copier)
 {
     const struct tezos_client node = {.base = copier->options.base,
-                                      .address = copier->request.node,
+                                      .url = copier->request.node,
                                       .tls = copier->request.tls,
                                       .timeout_ms = ADDRESS_TIMEOUT_MS,
                                       .reply_bytes_max = ADDRESS_BYTES_MAX};

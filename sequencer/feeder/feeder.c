@@ -476,8 +476,8 @@ static void ask_peer(struct feeder *feeder, struct wait *wait)
     hex_encode(path + 3, wait->digest.bytes, sizeof wait->digest.bytes);
     memcpy(path + strlen(path), "?known=1", sizeof "?known=1");
     const struct http_call_options options = {
-        .address = feeder->options.peers[peer].address,
-        .tls = feeder->options.peers[peer].tls ? feeder->options.roots : NULL,
+        .url = feeder->options.peers[peer],
+        .tls = feeder->options.peers[peer].is_https ? feeder->options.roots : NULL,
         .method = "GET",
         .path = path,
         .timeout_ms = PEER_ANSWER_MS,
@@ -653,7 +653,7 @@ enum status feeder_open(struct feeder **ret,
     } else {
         const struct rollup_client_options client = {
             .node = *options->node,
-            .node_tls = options->node_tls ? options->roots : NULL,
+            .node_tls = options->node->is_https ? options->roots : NULL,
             .on_head = on_head,
             .context = feeder,
         };

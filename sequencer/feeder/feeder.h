@@ -31,15 +31,11 @@ struct feeder_options {
     const char *pages_directory;   /* of the rollup node */
     const char *data_directory;    /* of the feeder */
     struct bytes prefix;           /* of the paths of the rollup's kernel */
-    const struct address *node;    /* the rollup node; NULL: none, pages go by age alone */
+    const struct url *node;        /* the rollup node; NULL: none, pages go by age alone */
     const struct tls_roots *roots; /* of TLS to node and peers; outlives the feeder */
-    bool node_tls;
-    uint64_t keep_ms;   /* pages stay so long after they were written */
-    uint64_t bytes_max; /* of pages on disk; what is beyond waits */
-    struct {
-        struct address address;
-        bool tls;
-    } peers[FEEDER_PEERS_MAX];
+    uint64_t keep_ms;              /* pages stay so long after they were written */
+    uint64_t bytes_max;            /* of pages on disk; what is beyond waits */
+    struct url peers[FEEDER_PEERS_MAX];
     uint32_t peers_count;
 
     /* Asked for every page that is not on disk. Outlives the feeder; NULL: none. Without `consensus` they are the only

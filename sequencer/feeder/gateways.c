@@ -44,16 +44,14 @@ enum status gateways_init(struct gateways *gateways,
                           struct error_line *error)
 {
     enum status status = OK;
-    bool tls;
 
     if (urls->count > GATEWAYS_MAX)
         return error_line_set(error, ERR_CONFIG, "--ipfs-gateway: expected at most %u",
                               GATEWAYS_MAX);
     *gateways = (struct gateways){.base = base, .roots = roots, .count = (uint32_t)urls->count};
     for (size_t i = 0; i < urls->count && status == OK; i++) {
-        status = address_read_flag(&gateways->items[i].address, &tls, "--ipfs-gateway",
-                                   urls->items[i], error);
-        const char *last = strrchr(address_path(&gateways->items[i].address), '/');
+        status = url_read_flag(&gateways->items[i].url, "--ipfs-gateway", urls->items[i], error);
+        const char *last = strrchr(gateways->items[i].url.path, '/');
         gateways->items[i].is_ambiguous = last != NULL && strcmp(last, PREFIX) == 0;
         gateways->items[i].has_prefix = gateways->items[i].is_ambiguous;
     }
@@ -63,20 +61,20 @@ enum status gateways_init(struct gateways *gateways,
 static void log_failure(const struct gateways_fetch *fetch, const struct http_response *response)
 {
     uint64_t *quiet_until_us = &fetch->gateways->items[fetch->current].quiet_until_us;
-    const struct address *address = &fetch->gateways->items[fetch->current].address;
+    const struct url *url = &fetch->gateways->items[fetch->current].url;
     char host[ADDRESS_TEXT_BYTES_MAX], status[64 + ADDRESS_HOST_BYTES_MAX];
     const char *cause = status;
 
     if (clock_now_us() < *quiet_until_us) return;
     *quiet_until_us = clock_now_us() + QUIET_US;
-    (void)snprintf(status, sizeof status, "status %d for %s%s/CID", response->code,
-                   address_path(address), fetch->had_prefix ? "" : PREFIX);
+    (void)snprintf(status, sizeof status, "status %d for %s%s/CID", response->code, url->path,
+                   fetch->had_prefix ? "" : PREFIX);
     if (response->code == 0) cause = response->failure;
     if (response->is_busy) cause = "it is busy (status 429 or 503), and is asked again later";
     if (response->code == 200) cause = "refused bytes with another hash";
     if (response->code / 100 == 3)
         cause = "a redirect, which is not followed; for a local Kubo use 127.0.0.1, not localhost";
-    address_format(host, address);
+    url_format_address(host, url);
     log_warn("feeder: --ipfs-gateway %s: page %s: %s", host, fetch->cid, cause);
 }
 
@@ -129,7 +127,7 @@ static void on_timer(evutil_socket_t fd, short what, void *context)
 {
     struct gateways_fetch *fetch = context;
     const struct gateways *gateways = fetch->gateways;
-    const struct address *address = &gateways->items[fetch->current].address;
+    const struct url *url = &gateways->items[fetch->current].url;
     char path[32 + CID_TEXT_BYTES];
 
     (void)fd;
@@ -142,8 +140,8 @@ static void on_timer(evutil_socket_t fd, short what, void *context)
     (void)snprintf(path, sizeof path, "%s/%s?format=raw", fetch->had_prefix ? "" : PREFIX,
                    fetch->cid);
     const struct http_call_options options = {
-        .address = *address,
-        .tls = address_is_https(address) ? gateways->roots : NULL,
+        .url = *url,
+        .tls = url->is_https ? gateways->roots : NULL,
         .method = "GET",
         .path = path,
         .headers = (const char *const[]){"Accept: application/vnd.ipld.raw", NULL},

@@ -13,7 +13,7 @@ struct gateways {
     struct event_base *base;
     const struct tls_roots *roots;
     struct {
-        struct address address;
+        struct url url;
         struct http_backoff backoff;
         uint64_t quiet_until_us; /* no failure is logged before */
         /* The URL ends with /ipfs, which is usually the gateway's own prefix and may be a proxy's. Until a page comes, a

@@ -238,7 +238,7 @@ static enum status open_consensus(struct program *program, struct error_line *er
 static enum status open_feeder(struct program *program, struct error_line *error)
 {
     const struct settings *settings = &program->settings;
-    struct address node;
+    struct url node;
     struct feeder_options options = {
         .consensus = program->consensus,
         .lineage = program->network.lineage,
@@ -256,15 +256,13 @@ static enum status open_feeder(struct program *program, struct error_line *error
         return error_line_set(error, ERR_CONFIG, "--prefix: expected a storage path, such as /dsn");
     if (settings->rollup_node_url[0] != '\0') {
         options.node = &node;
-        status = address_read_flag(&node, &options.node_tls, "--rollup-node-url",
-                                   settings->rollup_node_url, error);
+        status = url_read_flag(&node, "--rollup-node-url", settings->rollup_node_url, error);
     }
     if (settings->peer_url.count > FEEDER_PEERS_MAX)
         return error_line_set(error, ERR_CONFIG, "--peer-url: expected at most %u",
                               FEEDER_PEERS_MAX);
     for (size_t i = 0; i < settings->peer_url.count && status == OK; i++)
-        status = address_read_flag(&options.peers[i].address, &options.peers[i].tls, "--peer-url",
-                                   settings->peer_url.items[i], error);
+        status = url_read_flag(&options.peers[i], "--peer-url", settings->peer_url.items[i], error);
     options.peers_count = (uint32_t)settings->peer_url.count;
     return status == OK ? feeder_open(&program->feeder, program->base, &options, error) : status;
 }

@@ -67,7 +67,7 @@ static void set_up(struct rollup_client *client, bool up, const char *what, cons
 
     client->up = up;
     if (!log_changed(&client->up_logged, up)) return;
-    address_format(address, &client->options.node);
+    url_format_address(address, &client->options.node);
     if (up) {
         log_info("rollup: node %s answers", address);
     } else {
@@ -135,12 +135,12 @@ static struct call *call_new(struct rollup_client *client, rollup_done *done, vo
 static void call_send(struct call *call)
 {
     const struct rollup_client_options *client = &call->client->options;
-    const struct address *const addresses[] = {&client->node, &client->batcher, &client->publisher};
+    const struct url *const urls[] = {&client->node, &client->batcher, &client->publisher};
     const struct tls_roots *const tls[] = {client->node_tls, client->batcher_tls,
                                            client->publisher_tls};
     const struct tezos_client server = {
         .base = call->client->base,
-        .address = *addresses[call->server],
+        .url = *urls[call->server],
         .tls = tls[call->server],
         .timeout_ms = call->server == PUBLISHER ? PUBLISH_TIMEOUT_MS : CALL_TIMEOUT_MS,
         .reply_bytes_max = RESPONSE_BYTES_MAX,
@@ -313,8 +313,7 @@ void rollup_set_slots(struct rollup_client *client,
     for (uint32_t i = 0; i < count; i++)
         json_array_append_new(list, json_integer(indexes[i]));
     json_t *json = json_pack("{s:o}", "indices", list);
-    snprintf(call->path, sizeof call->path, "%s/local/dal/slot/indices",
-             client->options.publisher_path);
+    snprintf(call->path, sizeof call->path, "/local/dal/slot/indices");
     call_post(call, PUBLISHER, json);
     json_decref(json);
 }
@@ -346,8 +345,7 @@ void rollup_publish(struct rollup_client *client,
         writer.len += sent - copied;
     }
     CHECK(!writer.failed);
-    snprintf(call->path, sizeof call->path, "%s/local/dal/batcher/injection",
-             client->options.publisher_path);
+    snprintf(call->path, sizeof call->path, "/local/dal/batcher/injection");
     start_waiting(client);
 }
 
@@ -355,7 +353,7 @@ void rollup_get_feeder(struct rollup_client *client, rollup_done *done, void *co
 {
     struct call *call = call_new(client, done, context);
 
-    snprintf(call->path, sizeof call->path, "%s/status", client->options.publisher_path);
+    snprintf(call->path, sizeof call->path, "/status");
     call_get(call, PUBLISHER);
 }
 
@@ -447,7 +445,7 @@ static void open_stream(struct rollup_client *client)
 {
     const struct tezos_client node = {
         .base = client->base,
-        .address = client->options.node,
+        .url = client->options.node,
         .tls = client->options.node_tls,
         .timeout_ms = STREAM_TIMEOUT_MS,
         .reply_bytes_max = ROLLUP_HEADS_BYTES_MAX,

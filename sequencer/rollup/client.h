@@ -18,10 +18,9 @@ struct tls_roots;
 struct rollup_client;
 
 struct rollup_client_options {
-    struct address node;
-    struct address batcher;
-    struct address publisher; /* of slots, with what comes before its paths: "" or "/..." */
-    const char *publisher_path;
+    struct url node;
+    struct url batcher;
+    struct url publisher;             /* of slots */
     const struct tls_roots *node_tls; /* NULL: plain HTTP; outlives the client */
     const struct tls_roots *batcher_tls;
     const struct tls_roots *publisher_tls;

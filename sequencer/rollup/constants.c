@@ -106,7 +106,7 @@ static void on_l1(void *context, const struct tezos_reply *reply)
     else if (reply->code == 404 && !watch->is_other_chain)
         tezos_get(&watch->l1_call, &watch->l1, "/chains/main/chain_id", on_chain_id, watch);
     if (log_changed(&watch->l1_logged, watch->l1_tries > 0)) {
-        address_format(address, &watch->l1.address);
+        url_format_address(address, &watch->l1.url);
         (void)snprintf(status, sizeof status, "status %d", reply->code);
         if (watch->l1_tries > 0)
             log_info("protocol: the L1 node %s reports Tezos' constants", address);
@@ -144,7 +144,7 @@ void rollup_constants_take_head(struct rollup_constants *watch)
     char path[TEZOS_PATH_BYTES];
 
     judge(watch);
-    if (watch->l1.address.port != 0 && !tezos_call_is_active(&watch->l1_call)) {
+    if (watch->l1.url.port != 0 && !tezos_call_is_active(&watch->l1_call)) {
         (void)snprintf(path, sizeof path, TEZOS_CONSTANTS_PATH, view->state.hash);
         tezos_get(&watch->l1_call, &watch->l1, path, on_l1, watch);
     }
@@ -161,7 +161,7 @@ void rollup_constants_take_head(struct rollup_constants *watch)
 
 struct rollup_constants *rollup_constants_open(struct event_base *base,
                                                struct rollup_view *view,
-                                               const struct address *l1_node,
+                                               const struct url *l1_node,
                                                const struct tls_roots *l1_node_tls)
 {
     struct rollup_constants *watch = calloc(1, sizeof *watch);
@@ -170,7 +170,7 @@ struct rollup_constants *rollup_constants_open(struct event_base *base,
     watch->view = view;
     watch->constants = tezos_constants_assumed();
     watch->l1 = (struct tezos_client){.base = base,
-                                      .address = *l1_node,
+                                      .url = *l1_node,
                                       .tls = l1_node_tls,
                                       .timeout_ms = L1_ANSWER_MS_MAX,
                                       .reply_bytes_max = L1_ANSWER_BYTES_MAX};

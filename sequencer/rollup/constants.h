@@ -13,7 +13,7 @@ struct rollup_constants;
 /* Keeps `view->slots` and `view->inbox` up to date. `l1_node` has port 0 if there is none. Never NULL. */
 struct rollup_constants *rollup_constants_open(struct event_base *base,
                                                struct rollup_view *view,
-                                               const struct address *l1_node,
+                                               const struct url *l1_node,
                                                const struct tls_roots *l1_node_tls);
 
 /* After the view's client is closed. */

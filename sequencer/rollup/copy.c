@@ -365,7 +365,7 @@ static void send_request(struct task *task)
     char path[TEZOS_PATH_BYTES];
     const struct tezos_client client = {
         .base = copy->options.base,
-        .address = copy->options.node,
+        .url = copy->options.node,
         .tls = copy->options.tls,
         .timeout_ms = copy->options.only != NULL ? VALUE_TIMEOUT_MS : TABLES_TIMEOUT_MS,
         .reply_bytes_max = JSON_ITEM_BYTES_MAX,

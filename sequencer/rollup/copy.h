@@ -24,7 +24,7 @@ typedef void rollup_copy_done(void *context, struct durable *durable, const char
 
 struct rollup_copy_options {
     struct event_base *base;
-    struct address node;
+    struct url node;
     const struct tls_roots *tls;
     const char *block; /* a hash, or "finalized" for values that do not change; copied */
     const struct config_list

@@ -241,8 +241,7 @@ static void ask_next(struct rollup_protocol *watch)
 void rollup_protocol_take_head(struct rollup_protocol *watch, const char *prefix)
 {
     if (watch->pause > 0) watch->pause--;
-    if (watch->l1.address.port == 0 || watch->pause > 0 || tezos_call_is_active(&watch->call))
-        return;
+    if (watch->l1.url.port == 0 || watch->pause > 0 || tezos_call_is_active(&watch->call)) return;
     watch->pause = PAUSE_HEADS;
     watch->supports_count = 0;
     watch->bridge_path[0] = '\0';

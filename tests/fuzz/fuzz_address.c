@@ -4,32 +4,29 @@
 #include <stdlib.h>
 
 #include "common/access/rate_limit.h"
-#include "common/config/address.h"
+#include "common/config/url.h"
 
 /* URLs of servers and what gRPC calls a client's address. */
 static void check_url(const char *text)
 {
-    struct address address;
-    struct address again;
+    struct url parsed;
+    struct url again;
     char plain[ADDRESS_TEXT_BYTES_MAX];
     char url[ADDRESS_TEXT_BYTES_MAX + 16];
-    bool tls = false;
-    bool tls_again = false;
 
-    if (address_parse_url(&address, &tls, text) != OK) return;
-    CHECK(tls == (strncmp(text, "https://", 8) == 0));
-    CHECK(strlen(address.host) >= 1);
-    CHECK(strlen(address.host) < ADDRESS_HOST_BYTES_MAX);
+    if (url_parse(&parsed, text) != OK) return;
+    CHECK(parsed.is_https == (strncmp(text, "https://", 8) == 0));
+    CHECK(strlen(parsed.host) >= 1);
+    CHECK(strlen(parsed.host) < ADDRESS_HOST_BYTES_MAX);
     /* The host goes into headers of requests. */
-    CHECK(strpbrk(address.host, "/?#@ \r\n") == NULL);
-    CHECK(strpbrk(address_path(&address), "?# \r\n") == NULL);
-    address_format(plain, &address);
-    (void)snprintf(url, sizeof url, "%s%s/", tls ? "https://" : "http://", plain);
-    CHECK(address_parse_url(&again, &tls_again, url) == OK);
-    CHECK(tls_again == tls);
-    CHECK(strcmp(again.host, address.host) == 0);
-    CHECK(again.port == address.port);
-    (void)address_is_loopback(&address);
+    CHECK(strpbrk(parsed.host, "/?#@ \r\n") == NULL);
+    CHECK(strpbrk(parsed.path, "?# \r\n") == NULL);
+    url_format_address(plain, &parsed);
+    (void)snprintf(url, sizeof url, "%s%s/", parsed.is_https ? "https://" : "http://", plain);
+    CHECK(url_parse(&again, url) == OK);
+    CHECK(again.is_https == parsed.is_https);
+    CHECK(strcmp(again.host, parsed.host) == 0);
+    CHECK(again.port == parsed.port);
 }
 
 /* The text ends where the address ends; what is none is the client without an address. */

@@ -82,9 +82,8 @@ static void open_sequencer(void)
     const struct sequencer_options options = {
         .committee = &committee,
         .consensus = &consensus,
-        .rollup_node = {"127.0.0.1", 1}, /* where nobody listens */
-        .batcher = {"127.0.0.1", 1},
-        .publisher_path = "",
+        .rollup_node = {.host = "127.0.0.1", .port = 1}, /* where nobody listens */
+        .batcher = {.host = "127.0.0.1", .port = 1},
         .batching_keys = 1,
         .sequencers = 1,
     };

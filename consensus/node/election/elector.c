@@ -97,7 +97,7 @@ static void on_l1_answer(void *context, const struct tezos_reply *reply);
 static void ask_l1(struct elector *elector)
 {
     const struct tezos_client client = {.base = elector->runtime->base,
-                                        .address = elector->runtime->options.l1_node,
+                                        .url = elector->runtime->options.l1_node,
                                         .timeout_ms = L1_TIMEOUT_MS,
                                         .reply_bytes_max = READING_ANSWER_BYTES_MAX};
 

@@ -18,12 +18,12 @@ static void publish(struct backlog *backlog)
 static bool may_have_other_rollups(const struct backlog *backlog)
 {
     const struct node_options *options = &backlog->runtime->options;
-    const struct address *node = &options->rollup_nodes[0];
+    const struct url *node = &options->rollup_nodes[0];
 
     if (backlog->namespace > 0) return false;
     for (size_t i = 0; i < options->retain_for_count; i++)
-        if (!address_is_same(&options->retain_for[i], node)) return true;
-    return options->bridge_node.port != 0 && !address_is_same(&options->bridge_node, node);
+        if (!url_is_same(&options->retain_for[i], node)) return true;
+    return options->bridge_node.port != 0 && !url_is_same(&options->bridge_node, node);
 }
 
 static void publish_wrapper(struct backlog *backlog)
@@ -85,7 +85,7 @@ void backlog_open(struct backlog *backlog,
                   const struct runtime *runtime,
                   const struct stores *stores,
                   namespace_t ns,
-                  const struct address *node)
+                  const struct url *node)
 {
     const struct rollup_watch_options options = {
         .node = *node,

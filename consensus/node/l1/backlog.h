@@ -21,7 +21,7 @@ void backlog_open(struct backlog *backlog,
                   const struct runtime *runtime,
                   const struct stores *stores,
                   namespace_t ns,
-                  const struct address *node);
+                  const struct url *node);
 void backlog_close(struct backlog *backlog);
 
 /* Call before the pre-block's tickets end, so that its bytes always count as unordered or as backlog. */

@@ -42,7 +42,7 @@ void bridge_watch_ask(struct bridge_watch *watch, struct event_base *base)
 {
     if (watch->source.log == NULL || tezos_call_is_active(&watch->poll.call)) return;
     watch->poll.client = (struct tezos_client){
-        .base = base, .address = watch->node, .timeout_ms = 10000, .reply_bytes_max = 65536};
+        .base = base, .url = watch->node, .timeout_ms = 10000, .reply_bytes_max = 65536};
     watch->poll.source = (struct rollup_source){.log = watch->source.log};
     rollup_poll_start(&watch->poll, "finalized", ROLLUP_ITEMS, on_count, watch);
 }

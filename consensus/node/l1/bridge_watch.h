@@ -11,7 +11,7 @@ struct event_base;
 
 /* Begins zero-filled but for the first four, which the caller sets. */
 struct bridge_watch {
-    struct address node;
+    struct url node;
     struct rollup_source source; /* without `log`, nobody is asked */
     void (*on_more)(void *context);
     void *context;

@@ -38,7 +38,7 @@ struct hold {
 /* Ends a poll. Nothing is concluded from a part of the answers. */
 static void take_index(struct rollup *rollup, bool good, uint64_t index)
 {
-    const struct address *node = &rollup->poll.client.address;
+    const struct url *node = &rollup->poll.client.url;
 
     if (log_changed(&rollup->logged, good ? LOGGED_GOOD : LOGGED_SILENT) && !good)
         log_warn("retention: the rollup node at %s:%u does not say what is %s; nothing more is "
@@ -91,7 +91,7 @@ static void on_commitment(void *context, const struct tezos_reply *reply)
 static void on_finalized_state(void *context, const struct rollup_read *read)
 {
     struct rollup *rollup = context;
-    const struct address *node = &rollup->poll.client.address;
+    const struct url *node = &rollup->poll.client.url;
 
     if (read->status != OK) {
         if (log_changed(&rollup->logged,
@@ -128,7 +128,7 @@ static void on_timer(evutil_socket_t fd, short what, void *context)
 struct hold *hold_open(struct event_base *base,
                        namespace_t ns,
                        struct bytes prefix,
-                       const struct address *rollups,
+                       const struct url *rollups,
                        size_t count)
 {
     struct hold *hold = calloc(1, sizeof *hold);
@@ -140,7 +140,7 @@ struct hold *hold_open(struct event_base *base,
         hold->rollups[i].poll.source =
             (struct rollup_source){.namespace = ns, .prefix = prefix, .or_no_prefix = true};
         hold->rollups[i].poll.client = (struct tezos_client){.base = base,
-                                                             .address = rollups[i],
+                                                             .url = rollups[i],
                                                              .timeout_ms = ANSWER_MS_MAX,
                                                              .reply_bytes_max = RESPONSE_BYTES_MAX};
     }

@@ -24,7 +24,7 @@ struct hold;
 struct hold *hold_open(struct event_base *base,
                        namespace_t ns,
                        struct bytes prefix,
-                       const struct address *rollups,
+                       const struct url *rollups,
                        size_t count);
 void hold_close(struct hold *hold); /* NULL is fine */
 

@@ -37,7 +37,7 @@ static void finish(struct rollup_watch *watch,
                    const struct pressure_head *head,
                    const char *problem)
 {
-    const struct address *node = &watch->options.node;
+    const struct url *node = &watch->options.node;
 
     watch->is_up = problem == NULL;
     watch->was_up |= watch->is_up;
@@ -76,7 +76,7 @@ static void take_constants(struct rollup_watch *watch, const struct rollup_value
     pressure_take_constants(&watch->head, tezos_slots(&watch->constants, &rollup),
                             tezos_inbox(&watch->constants));
     if (tezos_call_is_active(&watch->l1_call)) return;
-    l1.address = watch->options.l1_node;
+    l1.url = watch->options.l1_node;
     (void)snprintf(path, sizeof path, TEZOS_CONSTANTS_PATH, "head");
     tezos_get(&watch->l1_call, &l1, path, on_constants, watch);
 }
@@ -84,7 +84,7 @@ static void take_constants(struct rollup_watch *watch, const struct rollup_value
 static void on_state(void *context, const struct rollup_read *read)
 {
     struct rollup_watch *watch = context;
-    const struct address *node = &watch->options.node;
+    const struct url *node = &watch->options.node;
     const bool is_foreign = read->status == ERR_CONFIG;
 
     if (read->status == ERR_IO) {
@@ -161,7 +161,7 @@ struct rollup_watch *rollup_watch_open(struct event_base *base,
                                                 .namespace = options->namespace,
                                                 .prefix = options->prefix};
     watch->poll.client = (struct tezos_client){.base = base,
-                                               .address = options->node,
+                                               .url = options->node,
                                                .timeout_ms = TIMEOUT_MS,
                                                .reply_bytes_max = RESPONSE_BYTES_MAX};
     watch->timer = event_new(base, -1, EV_PERSIST, on_timer, watch);

@@ -19,8 +19,8 @@ enum rollup_node_state {
 
 /* The pointers outlive the watch. */
 struct rollup_watch_options {
-    struct address node;
-    struct address l1_node;            /* for Tezos' constants; port 0: they are assumed */
+    struct url node;
+    struct url l1_node;                /* for Tezos' constants; port 0: they are assumed */
     struct bytes prefix;               /* of the kernel's paths */
     const struct committee *committee; /* the network's first */
     namespace_t namespace;

@@ -4,7 +4,7 @@
 #include "consensus/node/settings.h"
 
 /* In place of the namespace's present rollup node, if it has one. */
-static void follow(struct rollups *rollups, namespace_t ns, const struct address *node)
+static void follow(struct rollups *rollups, namespace_t ns, const struct url *node)
 {
     const struct runtime *runtime = rollups->runtime;
     const struct node_options *options = &runtime->options;
@@ -42,7 +42,7 @@ void rollups_open(struct rollups *rollups,
     rollups->on_more = on_more;
     rollups->context = context;
     for (namespace_t ns = 0; ns < NAMESPACES_MAX; ns++) {
-        const struct address *node = &runtime->options.rollup_nodes[ns];
+        const struct url *node = &runtime->options.rollup_nodes[ns];
 
         if (ns > 0 && node->port == 0) continue;
         if (ns > epochs_last_namespace(rollups->epochs))
@@ -66,7 +66,7 @@ enum rollup_node_state rollups_node_state(const struct rollups *rollups, namespa
 }
 
 /* False if there is no file, or it is invalid. An editor may be writing it. */
-static bool reread(struct address ret[NAMESPACES_MAX], struct rollups *rollups)
+static bool reread(struct url ret[NAMESPACES_MAX], struct rollups *rollups)
 {
     struct error_line problem = {""};
     const enum status status =
@@ -80,16 +80,16 @@ static bool reread(struct address ret[NAMESPACES_MAX], struct rollups *rollups)
 
 static void follow_new_entries(struct rollups *rollups)
 {
-    struct address named[NAMESPACES_MAX];
+    struct url named[NAMESPACES_MAX];
     bool is_read = false;
 
     for (namespace_t ns = 1; ns <= epochs_last_namespace(rollups->epochs); ns++) {
-        const struct address *old = &rollups->bridges[ns].node, *node = &named[ns];
+        const struct url *old = &rollups->bridges[ns].node, *node = &named[ns];
 
         if (rollups_node_state(rollups, ns) == ROLLUP_NODE_OK) continue;
         if (!is_read && !reread(named, rollups)) return;
         is_read = true;
-        if (node->port == 0 || address_is_same(node, old)) continue;
+        if (node->port == 0 || url_is_same(node, old)) continue;
         log_info("rollups: the rollup node of namespace %u is now %s:%u", ns, node->host,
                  node->port);
         follow(rollups, ns, node);

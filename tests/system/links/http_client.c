@@ -153,8 +153,7 @@ static void on_turn(evutil_socket_t fd, short what, void *context)
 static void write_request(struct evbuffer *out, const struct http_call_options *options)
 {
     evbuffer_add_printf(out, "%s %s%s HTTP/1.1\r\nHost: %s:%u\r\n", options->method,
-                        address_path(&options->address), options->path, options->address.host,
-                        options->address.port);
+                        options->url.path, options->path, options->url.host, options->url.port);
     if (options->token != NULL && options->token[0] != '\0')
         evbuffer_add_printf(out, "Authorization: Bearer %s\r\n", options->token);
     for (size_t i = 0; options->headers != NULL && options->headers[i] != NULL; i++)
@@ -174,7 +173,9 @@ struct http_call *http_call_start(struct event_base *base, const struct http_cal
     call->options = *options;
     call->started_us = call->active_us = clock_now_us();
     call->body_bytes = SIZE_MAX;
-    link_socket_dial(&call->link, &options->address);
+    struct address address;
+    CHECK(address_of_host(&address, options->url.host, options->url.port));
+    link_socket_dial(&call->link, &address);
     write_request(call->link.output, options);
     call->readable = event_new(base, call->link.fd, EV_READ, on_turn, call);
     call->writable = event_new(base, call->link.fd, EV_WRITE, on_turn, call);

@@ -21,7 +21,7 @@ static struct reply request(const char *host, uint16_t port, const char *path, s
 {
     struct event_base *base = event_base_new();
     struct reply reply = {0};
-    struct http_call_options options = {.address.port = port,
+    struct http_call_options options = {.url.port = port,
                                         .method = body.data != NULL ? "POST" : "GET",
                                         .path = path,
                                         .body = body,
@@ -31,7 +31,7 @@ static struct reply request(const char *host, uint16_t port, const char *path, s
                                         .on_done = on_reply,
                                         .context = &reply};
 
-    (void)snprintf(options.address.host, sizeof options.address.host, "%s", host);
+    (void)snprintf(options.url.host, sizeof options.url.host, "%s", host);
     (void)http_call_start(base, &options);
     (void)event_base_dispatch(base);
     event_base_free(base);

@@ -66,7 +66,7 @@ static void on_done(void *context, const struct http_response *response)
 static void follow(struct subscriber *subscriber, struct event_base *base)
 {
     struct http_call_options options = {
-        .address.port = SEQUENCER_PORT,
+        .url.port = SEQUENCER_PORT,
         .method = "GET",
         .path = text("/v1/outcomes?after=%s", subscriber->cursor),
         .headers = (const char *const[]){"Accept: text/event-stream", NULL},
@@ -76,7 +76,7 @@ static void follow(struct subscriber *subscriber, struct event_base *base)
         .on_done = on_done,
         .context = subscriber};
 
-    (void)snprintf(options.address.host, sizeof options.address.host, "%s",
+    (void)snprintf(options.url.host, sizeof options.url.host, "%s",
                    sim_host_address(subscriber->sequencer->host));
     (void)http_call_start(base, &options);
     (void)event_base_dispatch(base);

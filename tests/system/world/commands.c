@@ -77,7 +77,7 @@ char *http_get_text(const char *host, uint16_t port, const char *path)
 {
     struct event_base *base = event_base_new();
     char *body = NULL;
-    struct http_call_options options = {.address.port = port,
+    struct http_call_options options = {.url.port = port,
                                         .method = "GET",
                                         .path = path,
                                         .timeout_ms = REPLY_MS_MAX,
@@ -85,7 +85,7 @@ char *http_get_text(const char *host, uint16_t port, const char *path)
                                         .on_done = on_reply,
                                         .context = &body};
 
-    (void)snprintf(options.address.host, sizeof options.address.host, "%s", host);
+    (void)snprintf(options.url.host, sizeof options.url.host, "%s", host);
     (void)http_call_start(base, &options);
     (void)event_base_dispatch(base);
     event_base_free(base);

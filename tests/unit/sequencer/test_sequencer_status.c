@@ -60,8 +60,7 @@ static int open_sequencer(void **state)
     const struct sequencer_options options = {
         .committee = &committee,
         .consensus = &consensus,
-        .rollup_node = {"127.0.0.1", 0},
-        .publisher_path = "",
+        .rollup_node = {.host = "127.0.0.1", .port = 0},
         .batching_keys = 1,
         .pressure = {.backlog_levels = 14, .batching_keys = 1},
         .sequencers = 1,

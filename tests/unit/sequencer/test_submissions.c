@@ -244,8 +244,7 @@ static void every_route_refuses_as_busy_and_forwards_nothing_then(void **state)
     struct consensus consensus = {&ops};
     const struct sequencer_options options = {.committee = &committee,
                                               .consensus = &consensus,
-                                              .rollup_node = {"127.0.0.1", 0},
-                                              .publisher_path = "",
+                                              .rollup_node = {.host = "127.0.0.1", .port = 0},
                                               .batching_keys = 1,
                                               .sequencers = 1};
     struct event_base *base = event_base_new();

@@ -71,7 +71,7 @@ static bool https_connects(const struct tls_roots *roots)
     int code = 0;
 
     http_call_start(base, &(struct http_call_options){
-                              .address = {"127.0.0.1", http_server_port(server)},
+                              .url = {.host = "127.0.0.1", .port = http_server_port(server)},
                               .tls = roots,
                               .method = "POST",
                               .path = "/",

@@ -1,4 +1,5 @@
 /* Goal: addresses are read in exactly the forms the header names. Method: a table of texts. */
+#include "common/config/url.h"
 #include "tests/unit/unit.h"
 
 #include <arpa/inet.h>
@@ -67,17 +68,29 @@ static void urls_may_have_a_path_and_no_port(void **state)
         {"http://[fe80::1%2]:81", "[fe80::1%2]:81", ""},
     };
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
-        struct address address;
+        struct url url;
         char text[ADDRESS_TEXT_BYTES_MAX];
-        bool tls;
 
-        assert_int_equal(address_parse_url(&address, &tls, cases[i][0]), OK);
-        address_format(text, &address);
+        assert_int_equal(url_parse(&url, cases[i][0]), OK);
+        url_format_address(text, &url);
         assert_string_equal(text, cases[i][1]);
-        assert_string_equal(address_path(&address), cases[i][2]);
-        assert_int_equal(tls, strncmp(cases[i][0], "https", 5) == 0);
-        assert_int_equal(address_is_https(&address), tls);
+        assert_string_equal(url.path, cases[i][2]);
+        assert_int_equal(url.is_https, strncmp(cases[i][0], "https", 5) == 0);
     }
+}
+
+static void a_long_host_has_room_for_the_longest_path(void **state)
+{
+    (void)state;
+    char text[600];
+    struct url url;
+
+    snprintf(text, sizeof text, "https://a%0200d/%0249d", 0, 0);
+    assert_int_equal(url_parse(&url, text), OK);
+    assert_true(url.is_https);
+    assert_int_equal(strlen(url.path), 250);
+    snprintf(text, sizeof text, "https://a/%0250d", 0);
+    assert_int_equal(url_parse(&url, text), ERR_MALFORMED);
 }
 
 static void a_refused_url_gets_its_cause(void **state)
@@ -96,12 +109,10 @@ static void a_refused_url_gets_its_cause(void **state)
         {"https://a/?key=secret", "query"},
     };
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
-        struct address address;
+        struct url url;
         struct error_line error;
-        bool tls;
 
-        assert_int_equal(address_read_flag(&address, &tls, "--url", cases[i][0], &error),
-                         ERR_CONFIG);
+        assert_int_equal(url_read_flag(&url, "--url", cases[i][0], &error), ERR_CONFIG);
         if (strstr(error.text, cases[i][1]) == NULL) fail_msg("%s", error.text);
         assert_null(strstr(error.text, "secret"));
     }
@@ -149,6 +160,7 @@ int main(void)
         cmocka_unit_test(a_host_may_have_brackets),
         cmocka_unit_test(other_forms_are_refused),
         cmocka_unit_test(urls_may_have_a_path_and_no_port),
+        cmocka_unit_test(a_long_host_has_room_for_the_longest_path),
         cmocka_unit_test(a_refused_url_gets_its_cause),
         cmocka_unit_test(numbers_resolve_to_socket_addresses),
     };

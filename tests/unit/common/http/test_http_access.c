@@ -277,7 +277,7 @@ static int call(const struct tls_roots *roots,
                 struct bytes body)
 {
     struct http_call_options options = {
-        .address = {.port = http_server_port(server)},
+        .url = {.port = http_server_port(server)},
         .tls = roots,
         .token = token,
         .method = body.len > 0 ? "POST" : "GET",
@@ -289,7 +289,7 @@ static int call(const struct tls_roots *roots,
     };
     struct event_base *base = event_base_new();
 
-    snprintf(options.address.host, sizeof options.address.host, "%s", host);
+    snprintf(options.url.host, sizeof options.url.host, "%s", host);
     memset(&result, 0, sizeof result);
     http_call_start(base, &options);
     event_base_dispatch(base); /* until the call has ended */

@@ -199,7 +199,7 @@ static void on_chunk(void *context, const uint8_t *data, size_t len)
 static struct http_call_options options_of(struct result *to)
 {
     memset(to, 0, sizeof *to);
-    return (struct http_call_options){.address = {"127.0.0.1", server.port},
+    return (struct http_call_options){.url = {.host = "127.0.0.1", .port = server.port},
                                       .method = "GET",
                                       .path = "/a?b=c%20d",
                                       .timeout_ms = 5000,
@@ -297,7 +297,7 @@ static void a_call_that_cannot_succeed_says_why(void **state)
     options.path = "/a b";
     assert_int_equal(call(&options)->code, 0);
     options = options_of(&result);
-    snprintf(options.address.host, sizeof options.address.host, "unknown.test");
+    snprintf(options.url.host, sizeof options.url.host, "unknown.test");
     assert_non_null(strstr(call(&options)->failure, "Could not resolve host: unknown.test"));
     options = options_of(&result);
     evconnlistener_free(server.listener);
@@ -371,17 +371,16 @@ static void the_path_and_scheme_of_a_url_apply_to_each_call(void **state)
     (void)state;
     struct http_call_options options = options_of(&result);
     char url[64];
-    bool tls;
 
     server.reply = "HTTP/1.1 200 OK\r\n\r\n";
     snprintf(url, sizeof url, "http://127.0.0.1:%u/mainnet/", server.port);
-    assert_int_equal(address_parse_url(&options.address, &tls, url), OK);
+    assert_int_equal(url_parse(&options.url, url), OK);
     assert_int_equal(call(&options)->code, 200);
     assert_non_null(strstr(server.request, "GET /mainnet/a?b=c%20d HTTP/1.1"));
 
     options = options_of(&result);
     snprintf(url, sizeof url, "https://127.0.0.1:%u", server.port);
-    assert_int_equal(address_parse_url(&options.address, &tls, url), OK);
+    assert_int_equal(url_parse(&options.url, url), OK);
     server.len = 0;
     result.call = http_call_start(base, &options);
     while (server.len == 0 && !result.done)
@@ -472,14 +471,14 @@ static void a_name_that_takes_its_time_holds_up_nothing(void **state)
     (void)state;
     static struct result slow;
     struct http_call_options options = options_of(&slow);
-    snprintf(options.address.host, sizeof options.address.host, "slow.test");
+    snprintf(options.url.host, sizeof options.url.host, "slow.test");
     http_call_start(base, &options);
 
     /* The loop goes on; calls to the name can be cancelled, and end in time. */
     assert_int_equal(ask("HTTP/1.1 200 OK\r\n\r\n")->code, 200);
     http_call_cancel(http_call_start(base, &options));
     options = options_of(&result);
-    snprintf(options.address.host, sizeof options.address.host, "slow.test");
+    snprintf(options.url.host, sizeof options.url.host, "slow.test");
     options.timeout_ms = 50;
     assert_string_equal(call(&options)->failure, "no reply in time");
     assert_false(slow.done);
