@@ -15,7 +15,7 @@ import unittest
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 BASIC = """sh bash env awk cat chmod cksum cp curl cut dirname grep ln mkdir mktemp mv readlink rm sha256sum tail
-    tee""".split()
+    tr""".split()
 INSTALLER = """for word; do [ "$previous" != --prefix ] || mkdir -p "$word/ssl" "$word/bin"; previous=$word; done"""
 
 
@@ -26,8 +26,7 @@ class Copy(unittest.TestCase):
         (self.folder / "bin").mkdir()
         for name in BASIC:
             (self.folder / "bin" / name).symlink_to(shutil.which(name))
-        self.variables = {"PATH": f"{self.folder}/bin", "DSN_CACHE": f"{self.folder}/cache",
-                          "PKG_CONFIG_LIBDIR": f"{self.folder}/pkgconfig"}
+        self.variables = {"PATH": f"{self.folder}/bin", "DSN_CACHE": f"{self.folder}/cache"}
 
     def program(self, name, script=""):
         path = self.folder / "bin" / name
@@ -51,9 +50,8 @@ class Tools(Copy):
         self.program("id", f'[ "$1" = -u ] && echo {user} || echo users')
         self.program("uname", "echo Linux x86_64")
         self.program("getconf", f"echo glibc {glibc}")
-        self.program("dpkg-query")
-        self.program("apt-get", '[ "$1" != indextargets ] || echo lists')
-        self.program("apt-cache", 'case $2 in chromium*) echo "Candidate: (none)" ;; *) echo "Candidate: 1.0" ;; esac')
+        self.program("dpkg-query", "echo installed dpkg")
+        self.program("apt-get")
         self.program("micromamba", INSTALLER)
 
     def test_the_system_and_the_user_decide(self):
@@ -103,22 +101,12 @@ class Tools(Copy):
         self.assertNotIn("conda-test.txt", self.calls)
         self.assertNotRegex((ROOT / "scripts/setup/conda-basic.txt").read_text(), "clang|shellcheck|actionlint")
 
-    def test_what_the_user_has_from_elsewhere_is_skipped(self):
+    def test_a_name_that_an_installed_package_provides_is_skipped(self):
         self.system("debian", "12")
-        everything = self.packages("podman")
-        (self.folder / "pkgconfig").mkdir()
-        (self.folder / "pkgconfig/libcurl.pc").touch()
-        for name in "busybox", "runc", "node", "cargo":
-            self.program(name)
-        skipped = {"libcurl4-openssl-dev", "busybox", "runc", "nodejs"}
-        self.program("clang")  # without its linker
-        self.program("rustc", "echo /no/such/target")
-        self.assertEqual(everything - self.packages("podman"), skipped)
-        self.program("wasm-ld")
-        self.program("llvm-link")
-        self.program("rustc", "echo /")
-        self.assertEqual(everything - self.packages("podman"),
-                         skipped | {"clang", "lld", "llvm", "rustc", "cargo", "libstd-rust-dev-wasm32"})
+        everything = self.packages()
+        self.program("dpkg-query", "echo 'installed nodejs nodejs-doc, npm (= 11)'; echo config-files haproxy; "
+                                   "echo not-installed git; echo installed clang-14")
+        self.assertEqual(everything - self.packages(), {"nodejs", "npm"})
 
     if shutil.which("apt-get"):
         def test_the_real_apt_tells_the_size_and_removes_nothing(self):
@@ -126,7 +114,7 @@ class Tools(Copy):
             real = shutil.which("apt-get")
             self.system("debian", "12")
             others = self.packages("basic") - {"busybox"}
-            self.program("dpkg-query", "echo " + "".join(f"'[installed {name}]'" for name in others))
+            self.program("dpkg-query", "".join(f"echo installed {name}\n" for name in others))
             common = "Version: 1\nArchitecture: all\nDescription: a shell\n"
             (self.folder / "Packages").write_text(f"Package: busybox\n{common}Conflicts: busybox-static\n"
                                                   "Filename: b.deb\nSize: 7000000\nInstalled-Size: 9000\n")
@@ -142,8 +130,8 @@ class Tools(Copy):
                          f'case "$*" in *" install "*) set -- --print-uris "$@" ;; esac; PATH=/usr/bin {real} "$@"')
 
             (self.folder / "status").write_text(f"Package: busybox-static\nStatus: install ok installed\n{common}")
-            self.assertIn("nothing was installed, because apt would have to remove busybox-static;",
-                          self.call("scripts/setup.sh", "basic", code=1))
+            self.assertRegex(self.call("scripts/setup.sh", "basic", code=1),
+                             r"(?s)REMOVED:\s+busybox-static\n.*remove is disabled.*\nsetup: [^\n]*DSN_TOOLS=conda")
             (self.folder / "status").write_text("")
             self.assertRegex(self.call("scripts/setup.sh", "basic"),
                              r"(?s)installing busybox\n.*Need to get 7000 kB.*9216 kB of additional disk space")
