@@ -25,6 +25,7 @@ if get_option('fuzz')
   add_project_arguments('-fsanitize=fuzzer-no-link', language: 'c')
 endif
 root = include_directories('.')
+downloads = files('scripts/downloads.txt')
 
 sodium = dependency('libsodium')
 openssl = dependency('openssl')

@@ -4,12 +4,14 @@ subdir('kernel')
 subdir('host')
 
 curves_source = custom_target(output: 'curves.path', capture: true,
+  depend_files: downloads,
   command: [find_program('../scripts/fetch_curves.sh'), meson.current_build_dir()])
 curves_directory = meson.current_build_dir() / 'curves'
 libsodium_source = custom_target('libsodium_source',
   depends: curves_source, # so that a kernel needs to depend only on this target
   output: 'libsodium.path',
   capture: true,
+  depend_files: downloads,
   command: [find_program('../scripts/fetch_libsodium.sh'), meson.current_build_dir()])
 libsodium_directory = meson.current_build_dir() / 'libsodium'
 subdir('kernel/wallets')
@@ -54,6 +56,7 @@ wrapper_wasm = custom_target('wrapper.wasm',
 wasmtime_files = custom_target('wasmtime',
   output: ['libdsn-wasmtime.so', 'LICENSE.wasmtime'],
   install: true, install_dir: ['lib/dsn', get_option('datadir') / 'doc/dsn'],
+  depend_files: downloads,
   command: [find_program('../scripts/fetch_wasmtime.sh'), host_machine.cpu_family(), '@OUTPUT@'])
 wasmtime = declare_dependency(link_with: wasmtime_files[0], link_args: '-Wl,-rpath,$ORIGIN/../lib/dsn')
 

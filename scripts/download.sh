@@ -1,75 +1,91 @@
-# shellcheck shell=sh
-# Downloads files whose SHA-256 is pinned. Sourced by the fetch_ scripts, which set `target` first.
+#!/bin/sh
+# download.sh NAME: prints the path of the file or program that downloads.txt pins under that name.
 #
-# Each function sets `file` to a path in $DSN_CACHE (default: ~/.cache/dsn), so every later run works without a network.
-
-# shellcheck disable=SC2154
-cache=${DSN_CACHE:-${HOME:-$target}/.cache/dsn}
-mkdir -p "$cache"
-work=$(mktemp -d)
-trap 'rm -rf "$work"' EXIT
+# The first call fetches it into $DSN_CACHE (default: ~/.cache/dsn), so every later one works without a network.
+# The exit code is 77 if a program needs micromamba, and there is none.
+set -eu
+here=$(cd "$(dirname "$0")" && pwd)
 
 fail() {
-    echo "${0##*/}: $1" >&2
-    exit 1
+    echo "download.sh: $1" >&2
+    exit "${2:-1}"
 }
 
-matches() { [ -f "$1" ] && echo "$2  $1" | sha256sum --check --status; }
+[ $# = 1 ] || fail "usage: download.sh NAME" 2
+read -r name source pin sha256 <<END
+$(awk -v name="$1" '$1 == name' "$here/downloads.txt")
+END
+[ -n "$name" ] || fail "$1: expected a name of $here/downloads.txt" 2
+cache=${DSN_CACHE:-${HOME:-$here/../build}/.cache/dsn}
+file=$cache/${pin##*/}
+[ "$source" != conda ] || file=$cache/$name-${pin#*=}/$name
+mkdir -p "${file%/*}"
+work=$(mktemp -d)
+trap 'rm -rf "$work"' EXIT
+fetched=$work/${pin##*/}
 
-# keep PATH: builds that run at the same time may both do this.
-keep() {
-    partial=$(mktemp "$file.XXXXXX")
-    cp "$1" "$partial"
-    chmod a+r "$partial"
-    mv "$partial" "$file"
-}
+matches() { [ -f "$1" ] && echo "$sha256  $1" | sha256sum --check --status; }
 
-# fetch_wheel NAME VERSION PLATFORM SHA256: from PyPI, with pip's settings.
-fetch_wheel() {
-    file=$cache/$1-$2-py3-none-$3.whl
-    ! matches "$file" "$4" || return 0
+# With pip's settings.
+from_pypi() {
+    IFS=- read -r package version _ _ platform <<END
+${pin%.whl}
+END
     python3 -m pip download --quiet --disable-pip-version-check --no-cache-dir --no-deps --only-binary :all: \
-        --platform "$3" --dest "$work" "$1==$2" ||
-        fail "pip cannot fetch ${file##*/}; without access to PyPI, put that file into $cache"
-    matches "$work/${file##*/}" "$4" || fail "${file##*/} does not have the pinned SHA-256, $4"
-    keep "$work/${file##*/}"
+        --platform "$platform" --dest "$work" "$package==$version" >&2 ||
+        fail "pip cannot fetch $pin; without access to PyPI, put that file into $cache"
 }
 
-# through_apt POOL_PATH SHA256: apt knows the system's mirrors and proxies. Ubuntu has some sources in universe.
+# apt knows the system's mirrors and proxies. Ubuntu has some sources in universe.
 through_apt() {
     command -v apt-get >/dev/null || return 1
     # shellcheck disable=SC2016 # apt's own syntax
     for mirror in $(apt-get indextargets --no-release-info --format '$(REPO_URI)' | awk '!seen[$0]++'); do
         for component in main universe; do
-            /usr/lib/apt/apt-helper -qq -o APT::Sandbox::User=root download-file "${mirror}pool/$component/$1" \
-                "$work/source" "SHA256:$2" >/dev/null 2>&1 && return
+            /usr/lib/apt/apt-helper -qq -o APT::Sandbox::User=root download-file "${mirror}pool/$component/$pin" \
+                "$fetched" "SHA256:$sha256" >/dev/null 2>&1 && return
         done
     done
     return 1
 }
 
-# Prints the URL of Debian's archive, which the reference library of package URLs knows.
-debian_archive() (
-    fetch_wheel packageurl_python 0.17.6 any 31a85c2717bc41dd818f3c62908685ff9eebcb68588213745b14a6ee9e7df7c9
-    PYTHONPATH=$file python3 -c 'from packageurl.contrib.purl2url import get_download_url
+debian_archive() {
+    library=$("$here/download.sh" packageurl) || exit
+    PYTHONPATH=$library python3 -c 'from packageurl.contrib.purl2url import get_download_url
 print(get_download_url("pkg:deb/debian/libsodium@1.0.18").partition("/pool/")[0])'
-)
-
-# fetch_debian POOL_PATH SHA256: an upstream tarball of Debian's archive, which has it while any release does. It comes
-# from $DSN_SOURCE_MIRROR if that is set, and otherwise from apt's mirrors or else from Debian itself.
-fetch_debian() {
-    file=$cache/${1##*/}
-    ! matches "$file" "$2" || return 0
-    rm -f "$work/source"
-    if [ -n "${DSN_SOURCE_MIRROR:-}" ] || ! through_apt "$1" "$2"; then
-        archive=${DSN_SOURCE_MIRROR:-$(debian_archive)}
-        for component in ${DSN_SOURCE_MIRROR:+universe} main; do
-            url=${archive%/}/pool/$component/$1
-            problem=$(curl --fail --silent --show-error --location --retry 3 --connect-timeout 30 --speed-time 60 \
-                --max-filesize 20M --output "$work/source" "$url" 2>&1) && problem= && break
-        done
-        [ -z "$problem" ] || fail "cannot download $url (${problem##*curl: }); put that file into $cache, or set DSN_SOURCE_MIRROR"
-        matches "$work/source" "$2" || fail "$url does not have the pinned SHA-256, $2"
-    fi
-    keep "$work/source"
 }
+
+# From $DSN_SOURCE_MIRROR if that is set, and otherwise from apt's mirrors or else from Debian itself. Debian has a
+# tarball while any of its releases does.
+from_debian() {
+    [ -n "${DSN_SOURCE_MIRROR:-}" ] || ! through_apt || return 0
+    archive=${DSN_SOURCE_MIRROR:-$(debian_archive)}
+    for component in ${DSN_SOURCE_MIRROR:+universe} main; do
+        url=${archive%/}/pool/$component/$pin
+        problem=$(curl --fail --silent --show-error --location --retry 3 --connect-timeout 30 --speed-time 60 \
+            --max-filesize 20M --output "$fetched" "$url" 2>&1) && return
+    done
+    fail "cannot download $url (${problem##*curl: }); put that file into $cache, or set DSN_SOURCE_MIRROR"
+}
+
+# These programs need only glibc, so one file is enough.
+from_conda() {
+    command -v micromamba >/dev/null || fail "$name comes from conda-forge, and micromamba is not installed" 77
+    micromamba create -q -y -p "$work/tool" --no-deps --override-channels -c conda-forge "$pin" >&2
+    fetched=$work/tool/bin/$name
+}
+
+case $source in
+conda) [ -x "$file" ] || from_conda ;;
+debian) matches "$file" || from_debian ;;
+wheel) matches "$file" || from_pypi ;;
+esac
+if [ -f "$fetched" ]; then
+    [ "$source" = conda ] || matches "$fetched" || fail "$pin does not have the pinned SHA-256, $sha256"
+    # Builds that run at the same time may both do this.
+    partial=$(mktemp "$file.XXXXXX")
+    cp --preserve=mode "$fetched" "$partial"
+    chmod a+rX "$partial"
+    mv "$partial" "$file"
+fi
+echo "$file"

@@ -1,5 +1,6 @@
 # libsodium's pinned sources, for files that include its Ed25519 arithmetic. Each such file but one must rename its functions.
 ref10_source = custom_target(output: 'libsodium.path', capture: true,
+  depend_files: downloads,
   command: [find_program('../../scripts/fetch_libsodium.sh'), meson.current_build_dir()])
 ref10_args = ['-DCONFIGURED=1'] + (cc.has_type('__int128') ? ['-DHAVE_TI_MODE'] : [])
 foreach folder : ['include/sodium', 'include/sodium/private', 'crypto_core/ed25519/ref10', 'crypto_sign/ed25519/ref10']

@@ -4,7 +4,7 @@
 set -eu
 cd "$(dirname "$0")/../.."
 cargo info --help >/dev/null 2>&1 || { echo "SKIPPED: cargo has no info command"; exit 77; }
-version=$(sed -n 's/^version=//p' scripts/fetch_wasmtime.sh)
+version=$(sed -n 's/^wasmtime-x86_64 .* wasmtime-\([^-]*\)-.*/\1/p' scripts/downloads.txt)
 ours=rollup-kernel/host/wasmtime_api.h
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT

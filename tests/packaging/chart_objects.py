@@ -7,8 +7,6 @@ import json
 import os
 import pathlib
 import re
-import shutil
-import subprocess
 import sys
 
 import yaml
@@ -17,6 +15,7 @@ sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2]))
 from tests.lib import pypi
 from tests.lib.harness import ROOT, Cluster, check, main, step
 from tests.lib.manual import manual
+from tests.lib.pinned import pinned_program
 from tests.lib.release import CHART_PROGRAMS
 
 CHART = ROOT / "packaging/helm/dsn-node"
@@ -93,23 +92,10 @@ WRONG = {
 }
 
 
-def find_helm(build):
-    folder = build / "tests/helm"
-    program = pathlib.Path(shutil.which("helm") or folder / "bin/helm")
-    if not program.exists():
-        if not shutil.which("micromamba"):
-            print("SKIPPED: neither helm nor micromamba is installed")
-            sys.exit(77)
-        install = ["micromamba", "create", "-q", "-y", "-p", folder, "--override-channels", "-c", "conda-forge"]
-        subprocess.run(["timeout", "200", *install, "kubernetes-helm"], stdin=subprocess.DEVNULL, check=False)
-    check(program.exists(), "micromamba cannot install helm")
-    return program
-
-
 def helm(cluster, words, values, code=0):
     path = cluster.new_file("values", ".json")
     path.write_text(json.dumps(REQUIRED | values))
-    program = find_helm(cluster.build)
+    program = pinned_program("helm")
     return cluster.run(program, *words.split(), CHART, "--values", path, "--kubeconfig", os.devnull, code=code)
 
 

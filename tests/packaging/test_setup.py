@@ -177,8 +177,8 @@ class Sources(Copy):
         place.mkdir(parents=True, exist_ok=True)
         (place / "bear_1+dfsg.tar").write_bytes(content)
         digest = hashlib.sha256(self.CONTENT).hexdigest()
-        script = f". scripts/download.sh; fetch_debian b/bear/bear_1+dfsg.tar {digest}"
-        return self.call("sh", "-euc", script, **options)
+        (self.folder / "scripts/downloads.txt").write_text(f"bear debian b/bear/bear_1+dfsg.tar {digest}\n")
+        return self.call("scripts/download.sh", "bear", **options)
 
     def cached(self):
         return {path.name: path.read_bytes() for path in (self.folder / "cache").iterdir()}
