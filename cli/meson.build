@@ -11,7 +11,7 @@ tools_common = static_library('tools_common',
   'load/stamp.c',
   'output.c',
   'snapshot/saved.c',
-  include_directories: root, dependencies: [proto_client, common_dep, jansson])
+  include_directories: root, dependencies: [proto_client, common_dep, jansson, libm])
 tools_dep = declare_dependency(link_with: tools_common,
   dependencies: [proto_client, proto_verify, common_dep])
 

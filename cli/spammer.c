@@ -126,12 +126,18 @@ static void print_load(const struct load *load, uint64_t started_us, bool json)
 
     load_get_counters(load, &counters);
     if (json)
-        printf("{\"sent\": %" PRIu64 ", \"sent_bytes\": %" PRIu64 ", \"acknowledged\": %" PRIu64
-               ", \"failed\": %" PRIu64 ", \"stream_errors\": %" PRIu64 ", \"late\": %" PRIu64
-               ", \"dropped\": %" PRIu64 ", \"seconds\": %.3f, \"tps\": %.1f}\n",
-               counters.sent, counters.sent_bytes, counters.acknowledged, counters.failed,
-               counters.stream_errors, counters.late, counters.dropped, seconds,
-               (double)counters.sent / seconds);
+        report_print_json((struct report_field[]){
+            {"sent", report_count(counters.sent)},
+            {"sent_bytes", report_count(counters.sent_bytes)},
+            {"acknowledged", report_count(counters.acknowledged)},
+            {"failed", report_count(counters.failed)},
+            {"stream_errors", report_count(counters.stream_errors)},
+            {"late", report_count(counters.late)},
+            {"dropped", report_count(counters.dropped)},
+            {"seconds", report_real(seconds, 1000)},
+            {"tps", report_real((double)counters.sent / seconds, 10)},
+            {NULL, NULL},
+        });
     else
         printf("sent %" PRIu64 " transactions (%" PRIu64
                " B) in %.1f s: %.0f tx/s; acknowledged %" PRIu64 ", failed %" PRIu64
@@ -338,11 +344,17 @@ static void print_single(const struct single *single, uint64_t started_us, bool 
     double p999 = (double)stats_percentile(&single->latency, 9990u) / 1000.0;
 
     if (json)
-        printf("{\"sent\": %" PRIu64 ", \"acknowledged\": %" PRIu64 ", \"failed\": %" PRIu64
-               ", \"seconds\": %.3f, \"p50_ms\": %.1f, \"p95_ms\": %.1f, \"p99_ms\": %.1f, "
-               "\"p999_ms\": "
-               "%.1f}\n",
-               single->sent, single->acknowledged, single->failed, seconds, p50, p95, p99, p999);
+        report_print_json((struct report_field[]){
+            {"sent", report_count(single->sent)},
+            {"acknowledged", report_count(single->acknowledged)},
+            {"failed", report_count(single->failed)},
+            {"seconds", report_real(seconds, 1000)},
+            {"p50_ms", report_real(p50, 10)},
+            {"p95_ms", report_real(p95, 10)},
+            {"p99_ms", report_real(p99, 10)},
+            {"p999_ms", report_real(p999, 10)},
+            {NULL, NULL},
+        });
     else if (single->acknowledged == 0)
         printf("sent %" PRIu64 ", acknowledged 0, failed %" PRIu64 " in %.1f s\n", single->sent,
                single->failed, seconds);

@@ -1,12 +1,34 @@
 #include "cli/load/report.h"
 
 #include <inttypes.h>
+#include <math.h>
 #include <stdio.h>
 #include <unistd.h>
 
 #include "common/clock.h"
 
 #define REFRESH_US 200000u
+
+void report_print_json(const struct report_field *fields)
+{
+    json_t *object = json_object();
+
+    for (; fields->name != NULL; fields++)
+        if (fields->value != NULL) json_object_set_new(object, fields->name, fields->value);
+    (void)json_dumpf(object, stdout, JSON_REAL_PRECISION(15));
+    (void)putchar('\n');
+    json_decref(object);
+}
+
+json_t *report_count(uint64_t value)
+{
+    return json_integer((json_int_t)u64_min(value, INT64_MAX));
+}
+
+json_t *report_real(double value, double scale)
+{
+    return json_real(isfinite(value) ? round(value * scale) / scale : 0);
+}
 
 void report_open(struct report *report, bool json, bool quiet)
 {
@@ -63,11 +85,18 @@ static void print_json(const struct item *item)
     char hex[2 * sizeof item->digest.bytes + 1] = "";
 
     if (item->has_digest) hex_encode(hex, item->digest.bytes, sizeof item->digest.bytes);
-    printf("{\"id\": %" PRIu64 ", \"digest\": \"%s\", \"txs\": %" PRIu64 ", \"bytes\": %" PRIu64
-           ", \"latency_ms\": %" PRIu64 ", \"foreign\": %" PRIu64 ", \"certs\": %" PRIu64
-           ", \"rounds\": %" PRIu64 ", \"timestamp\": %" PRIu64 "}\n",
-           item->id, hex, item->transactions, item->bytes, latency_of(item), item->foreign,
-           item->certificates, item->rounds, item->timestamp);
+    report_print_json((struct report_field[]){
+        {"id", report_count(item->id)},
+        {"digest", json_string(hex)},
+        {"txs", report_count(item->transactions)},
+        {"bytes", report_count(item->bytes)},
+        {"latency_ms", report_count(latency_of(item))},
+        {"foreign", report_count(item->foreign)},
+        {"certs", report_count(item->certificates)},
+        {"rounds", report_count(item->rounds)},
+        {"timestamp", report_count(item->timestamp)},
+        {NULL, NULL},
+    });
 }
 
 static void refresh(struct report *report)
@@ -125,15 +154,25 @@ void report_summary(struct report *report, bool json)
 
     if (report->form == REPORT_REFRESH) printf("\n");
     if (json) {
-        printf("{\"items\": %" PRIu64 ", \"first_id\": %" PRIu64 ", \"last_id\": %" PRIu64
-               ", \"gaps\": %" PRIu64 ", \"transactions\": %" PRIu64 ", \"bytes\": %" PRIu64
-               ", \"foreign\": %" PRIu64 ", \"seconds\": %.3f, \"tps\": %.1f, \"bps\": %.1f"
-               ", \"latency_ms\": %" PRIu64 ", \"consensus_latency_ms\": %" PRIu64
-               ", \"p50_ms\": %.1f, \"p95_ms\": %.1f, \"p99_ms\": %.1f, \"p999_ms\": %.1f}\n",
-               report->items, report->first_id, report->last_id, report->gaps, report->transactions,
-               report->bytes, report->foreign, seconds, tps, bps, mean_ms, consensus_ms,
-               percentile(report, 5000), percentile(report, 9500), percentile(report, 9900),
-               percentile(report, 9990));
+        report_print_json((struct report_field[]){
+            {"items", report_count(report->items)},
+            {"first_id", report_count(report->first_id)},
+            {"last_id", report_count(report->last_id)},
+            {"gaps", report_count(report->gaps)},
+            {"transactions", report_count(report->transactions)},
+            {"bytes", report_count(report->bytes)},
+            {"foreign", report_count(report->foreign)},
+            {"seconds", report_real(seconds, 1000)},
+            {"tps", report_real(tps, 10)},
+            {"bps", report_real(bps, 10)},
+            {"latency_ms", report_count(mean_ms)},
+            {"consensus_latency_ms", report_count(consensus_ms)},
+            {"p50_ms", report_real(percentile(report, 5000), 10)},
+            {"p95_ms", report_real(percentile(report, 9500), 10)},
+            {"p99_ms", report_real(percentile(report, 9900), 10)},
+            {"p999_ms", report_real(percentile(report, 9990), 10)},
+            {NULL, NULL},
+        });
     } else if (report->form != REPORT_JSON) {
         printf("%" PRIu64 " subdags (#%" PRIu64 " to #%" PRIu64 ", %" PRIu64 " gaps), %" PRIu64
                " transactions, %" PRIu64 " B in %.1f s: %.0f tx/s, %.0f B/s",

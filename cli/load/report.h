@@ -3,6 +3,8 @@
 #ifndef CLI_LOAD_REPORT_H
 #define CLI_LOAD_REPORT_H
 
+#include <jansson.h>
+
 #include "cli/load/item.h"
 #include "common/format/format.h"
 #include "common/stats.h"
@@ -36,5 +38,18 @@ void report_item(struct report *report, const struct item *item);
 
 /* Ends a refreshing line and prints the summary; as one JSON object when `json`. */
 void report_summary(struct report *report, bool json);
+
+struct report_field {
+    const char *name;
+    json_t *value; /* NULL: the field is left out */
+};
+
+/* Prints one line with an object of the fields up to a NULL name, and frees their values. */
+void report_print_json(const struct report_field *fields);
+
+json_t *report_count(uint64_t value);
+
+/* Rounded to a multiple of 1 / `scale`. */
+json_t *report_real(double value, double scale);
 
 #endif

@@ -3,7 +3,6 @@
 #include <errno.h>
 #include <event2/event.h>
 #include <inttypes.h>
-#include <jansson.h>
 #include <limits.h>
 #include <signal.h>
 #include <stdio.h>
@@ -15,6 +14,7 @@
 
 #include "cli/connect.h"
 #include "cli/dsn.h"
+#include "cli/load/report.h"
 #include "cli/snapshot/saved.h"
 #include "clients/grpc/members/members.h"
 #include "common/clock.h"
@@ -22,6 +22,7 @@
 #include "common/directory.h"
 #include "common/election/election.h"
 #include "common/http/http.h"
+#include "common/json_hex.h"
 #include "observer/archive/archive.h"
 
 /* Progress is checked this often. */
@@ -658,23 +659,22 @@ static enum status read_info(struct tally *ret, struct saved *saved)
 
 static void print_info(const struct tally *tally, const struct saved *saved)
 {
-    const struct network_name *network = saved_network(saved);
-    char id[2 * sizeof network->id + 1], committee[sizeof id];
+    const struct network_name *name = saved_network(saved);
 
-    printf("{\"first\": %" PRIu64 ", \"last\": %" PRIu64 ", \"transactions\": %" PRIu64
-           ", \"bytes\": %" PRIu64 ", \"first_ms\": %" PRIu64 ", \"last_ms\": %" PRIu64
-           ", \"sealed\": %s, ",
-           tally->first, tally->last, tally->transactions, tally->bytes, tally->first_ms,
-           tally->last_ms, saved_is_sealed(saved) ? "true" : "false");
-    if (tally->namespace > 0) printf("\"namespace\": %u, ", tally->namespace);
-    if (network == NULL) {
-        printf("\"version\": 1, \"network\": null, \"committee\": null}\n");
-        return;
-    }
-    hex_encode(id, network->id.bytes, sizeof network->id);
-    hex_encode(committee, network->committee.bytes, sizeof network->committee);
-    printf("\"version\": %u, \"network\": \"%s\", \"committee\": \"%s\"}\n", SAVED_VERSION, id,
-           committee);
+    report_print_json((struct report_field[]){
+        {"first", report_count(tally->first)},
+        {"last", report_count(tally->last)},
+        {"transactions", report_count(tally->transactions)},
+        {"bytes", report_count(tally->bytes)},
+        {"first_ms", report_count(tally->first_ms)},
+        {"last_ms", report_count(tally->last_ms)},
+        {"sealed", json_boolean(saved_is_sealed(saved))},
+        {"namespace", tally->namespace > 0 ? report_count(tally->namespace) : NULL},
+        {"version", report_count(name != NULL ? SAVED_VERSION : 1)},
+        {"network", name != NULL ? json_hex(&name->id, sizeof name->id) : json_null()},
+        {"committee", name != NULL ? json_hex(&name->committee, sizeof name->id) : json_null()},
+        {NULL, NULL},
+    });
 }
 
 int dsn_snapshot_info(int argc, char **argv)

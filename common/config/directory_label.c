@@ -74,11 +74,14 @@ enum status label_file_write(const struct label_file *label,
 
     hex_encode(id, name->id.bytes, sizeof name->id);
     hex_encode(committee, name->committee.bytes, sizeof name->committee);
-    (void)snprintf(text, sizeof text,
-                   "{\"kind\": \"%s\", \"version\": %u, \"network\": \"%s\", \"epoch\": %llu, "
-                   "\"committee\": \"%s\"}\n",
-                   label->kind, label->version, id, (unsigned long long)name->epoch, committee);
-    return file_replace(label->path, (struct bytes){(const uint8_t *)text, strlen(text)}, error);
+    json_t *json = json_pack("{s:s, s:I, s:s, s:I, s:s}", "kind", label->kind, "version",
+                             (json_int_t)label->version, "network", id, "epoch",
+                             (json_int_t)name->epoch, "committee", committee);
+    const size_t len = json_dumpb(json, text, sizeof text, 0);
+    json_decref(json);
+    CHECK(len > 0 && len < sizeof text);
+    text[len] = '\n';
+    return file_replace(label->path, (struct bytes){(const uint8_t *)text, len + 1}, error);
 }
 
 static struct label_file file_of(char path[PATH_MAX],
