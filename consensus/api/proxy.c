@@ -3,7 +3,6 @@
 #include <arpa/inet.h>
 #include <errno.h>
 #include <fcntl.h>
-#include <limits.h>
 #include <netinet/in.h>
 #include <poll.h>
 #include <signal.h>
@@ -94,21 +93,6 @@ enum status proxy_listen(struct proxy *proxy,
 /* An ordinary user's PATH lacks this directory. */
 #define HAPROXY_FALLBACK "/usr/sbin/haproxy"
 
-bool api_can_proxy(void)
-{
-    const char *folders = getenv("PATH");
-    char path[PATH_MAX];
-
-    for (const char *at = folders != NULL ? folders : "/bin:/usr/bin"; *at != '\0';) {
-        const size_t len = strcspn(at, ":");
-
-        (void)snprintf(path, sizeof path, "%.*s%shaproxy", (int)len, at, len > 0 ? "/" : "");
-        if (access(path, X_OK) == 0) return true;
-        at += len + (at[len] == ':');
-    }
-    return access(HAPROXY_FALLBACK, X_OK) == 0;
-}
-
 /* Runs between fork and exec, so it makes system calls only. */
 static _Noreturn void execute(pid_t parent,
                               char *const *arguments,
@@ -128,6 +112,20 @@ static _Noreturn void execute(pid_t parent,
     execvpe("haproxy", arguments, environment);
     execve(HAPROXY_FALLBACK, arguments, environment);
     _exit(EXIT_NOT_EXECUTED);
+}
+
+bool api_can_proxy(void)
+{
+    const char *arguments[] = {"haproxy", "-v", NULL};
+    const pid_t parent = getpid();
+    const pid_t child = fork();
+    int status = 0;
+
+    if (child == 0) {
+        (void)close(STDOUT_FILENO);
+        execute(parent, (char *const *)(uintptr_t)arguments, (char *[]){NULL}, NULL, 0);
+    }
+    return child > 0 && TEMP_FAILURE_RETRY(waitpid(child, &status, 0)) == child && status == 0;
 }
 
 static pid_t fork_child(const struct proxy *proxy, int rules, int pem)
