@@ -58,21 +58,6 @@ configure() {
     echo "$environment" >"$dir/conda-environment"
 }
 
-# Passes on ninja's messages in full, but only one of its status lines every five seconds.
-show_progress() {
-    local line shown=-5
-    while IFS= read -r line; do
-        case $line in
-        "ninja: Entering directory"*) continue ;;
-        "build: ["*)
-            [ $((SECONDS - shown)) -ge 5 ] || continue
-            shown=$SECONDS
-            ;;
-        esac
-        printf '%s\n' "$line"
-    done
-}
-
 wants_tests=true
 [[ " $* " != *" -Dtests=false "* ]] || wants_tests=false
 if [ ! -f "$dir/build.ninja" ]; then
@@ -92,9 +77,4 @@ targets=(${TARGETS:-$everything})
 
 # Silent when there is nothing to do. Progress goes to stderr, so that stdout belongs to whatever runs next.
 ninja -C "$dir" -n "${targets[@]}" 2>/dev/null | grep -q '^ninja: no work to do' && exit 0
-export NINJA_STATUS='build: [%f/%t] '
-if [ -t 2 ]; then
-    ninja -C "$dir" "${targets[@]}" >&2
-else
-    ninja -C "$dir" "${targets[@]}" | show_progress >&2
-fi
+ninja -C "$dir" "${targets[@]}" >&2
