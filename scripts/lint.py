@@ -17,6 +17,9 @@ import re
 import subprocess
 import sys
 
+sys.path.insert(0, os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
+from scripts.check.lint_new import present_files
+
 FUNCTION_LINES_MAX = 70
 FILE_LINES_MAX = 700
 CHECKS_PER_1000 = 30
@@ -118,19 +121,6 @@ def report(path, line, text):
 def read(path):
     with open(path, encoding="utf-8") as file:
         return file.read()
-
-
-def tracked_files():
-    try:
-        out = subprocess.run(["git", "ls-files"], capture_output=True, text=True, check=True).stdout
-        return [path for path in out.splitlines() if os.path.isfile(path)]
-    except (OSError, subprocess.CalledProcessError):
-        found = []
-        for folder, folders, files in os.walk("."):
-            ignored = (".",) if folder == "./docs" else (".", "build")
-            folders[:] = [f for f in folders if not f.startswith(ignored) and f != "node_modules"]
-            found += [os.path.join(folder, f)[2:] for f in files]
-        return found
 
 
 def strip(text):
@@ -279,7 +269,7 @@ def check_length(path, count, limits):
 
 def main():
     os.chdir(os.path.join(os.path.dirname(os.path.abspath(__file__)), ".."))
-    sources = [p for p in tracked_files() if p.endswith((".c", ".h"))]
+    sources = [p for p in sorted(present_files()) if p.endswith((".c", ".h"))]
     names = {os.path.basename(p) for p in sources}
     check_rooms(sources)
     limits = read_long_files()

@@ -13,22 +13,19 @@
 set -uo pipefail
 cd "$(dirname "$0")/.." || exit 1
 
-list() { # PATTERN...: tracked files, or in a tree without git all of them outside build folders
-    git ls-files "$@" 2>/dev/null && return
-    local names=()
-    for pattern in "$@"; do names+=(-o -name "$pattern"); done
-    find . \( -name 'build*' -o -name node_modules \) -prune -o \( "${names[@]:1}" \) -print
+list() { # REGEX
+    python3 -c 'from scripts.check.lint_new import present_files; print(*present_files(), sep="\n")' | grep "$1"
 }
 
 rules() { python3 scripts/lint.py && python3 scripts/check/imports.py; }
 
 format() {
     local PATH=$PWD/build/lint-tools/bin:$PATH
-    list '*.c' '*.h' | xargs -P "$(nproc)" -n 40 clang-format --dry-run -Werror
+    list '\.[ch]$' | xargs -P "$(nproc)" -n 40 clang-format --dry-run -Werror
 }
 
 shell() {
-    list '*.sh' | xargs shellcheck --severity=warning
+    list '\.sh$' | xargs shellcheck --severity=warning
 }
 
 workflows() { scripts/linters/actionlint.sh .github/workflows/*.yml; }
