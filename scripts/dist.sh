@@ -1,22 +1,24 @@
 #!/usr/bin/env bash
 # Builds DSN with the pinned tools, and packs what `make install` installs and the manual's site into build/dist.
 # The archive runs wherever it is unpacked, on Linux for x86-64 with glibc 2.28 or later.
+#
+# DIST_BUILD names the directory of the build. A release names the one that `DSN_TOOLS=conda make test` has tested.
 set -euo pipefail
 cd "$(dirname "$0")/.."
-build=build/pinned
+build=${DIST_BUILD:-build/pinned}
 out=build/dist
 
 environment=$(scripts/setup/conda.sh build)
 export PATH=$environment/bin:$PATH
 command -v npm >/dev/null || scripts/setup/conda.sh basic >/dev/null # the manual's site needs npm
 unset CC CFLAGS CPPFLAGS LDFLAGS PKG_CONFIG_PATH
-CONDA_TOOLS=$environment TARGETS=installable scripts/build.sh $build -Dtests=false
+CONDA_TOOLS=$environment TARGETS=installable scripts/build.sh "$build" -Dtests=false
 
 name=dsn-$(sed -n "s/^  version: '\(.*\)',$/\1/p" meson.build)-linux-x86_64
 mkdir -p $out
 stage=$(mktemp -d "$PWD/$out/stage.XXXXXX")
 trap 'rm -rf "$stage"' EXIT
-DESTDIR=$stage scripts/install.sh $build "/$name" --licences
+DESTDIR=$stage scripts/install.sh "$build" "/$name" --licences
 date=${SOURCE_DATE_EPOCH:-$(git log -1 --format=%ct 2>/dev/null || stat -c %Y meson.build)}
 SOURCE_DATE_EPOCH=$date scripts/docs/build.sh "$stage/$name/share/doc/dsn/html"
 # shellcheck disable=SC2016 # pkg-config's own variable
