@@ -16,7 +16,8 @@ ARGS ?=
 
 .PHONY: crowd bench-adoption bench-state bench-outcomes bench-epochs operations programs test-arm64
 
-MAIN_TARGETS := help-all programs build install docs clean demo run-evm test test-quick lint bench
+MAIN_TARGETS := help-all programs build install docs clean demo run-evm run-dsn kill-dsn run-sequencer run-listener \
+	run-spammer run-operator test test-quick lint bench
 
 help: ## the main targets
 	@awk -v only="$(MAIN_TARGETS)" -f scripts/make_help.awk Makefile
@@ -30,6 +31,11 @@ setup: ## install missing tools, with apt or from conda-forge (DSN_TOOLS=apt|con
 programs: ## build only the programs, into build/release/bin, without installing test tools
 	@./scripts/setup.sh build
 	@./scripts/build.sh $(BUILD) -Dtests=false
+
+.PHONY: build-sequencer
+build-sequencer: ## build only dsn-sequencer, into build/release/bin
+	@./scripts/setup.sh build
+	@TARGETS=sequencer/dsn-sequencer ./scripts/build.sh $(BUILD) -Dtests=false
 
 build: setup ## build every program and test into build/release
 	@./scripts/build.sh $(BUILD)
@@ -121,7 +127,7 @@ run-feeder: programs ## pages for the local rollup node, with MODE=reveal
 run-observer: programs ## an observer for the local network, at http://127.0.0.1:64000
 	@./scripts/cluster.sh observer $(ARGS)
 
-run-sequencer: programs ## a sequencer between the local cluster and the local rollup node
+run-sequencer: programs ## a sequencer between the local cluster and the local rollup node (ARGS=--mock-rollup: with its own)
 	@./scripts/cluster.sh sequencer $(ARGS)
 
 run-operator: ## the container that originates and runs a rollup on Tezos (ARGS=COMMAND)

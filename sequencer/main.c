@@ -329,11 +329,15 @@ int main(int argc, char **argv)
 {
     static struct program program; /* large */
     const struct service service = {settings_program.name, open_program, run, close_program};
-    struct settings settings = {0};
+    struct settings given = {0};
 
     hangup_defer();
-    int code = config_start(&settings, NULL, &settings_program, argc, argv);
+    int code = config_start(&given, NULL, &settings_program, argc, argv);
     if (code != CONFIG_RUN) return code;
+    static char local_committee[] = LOCAL_COMMITTEE;
+    struct settings settings = given;
+    if (given.mock_rollup && !given.mock_consensus && !is_set(given.committee))
+        settings.committee = local_committee;
     hangup_choose(service_has_access_files(&settings.access));
     crypto_set_recall(key_tables_recall,
                       NULL); /* the loop checks a certificate for each pre-block */
@@ -345,6 +349,6 @@ int main(int argc, char **argv)
         code = service_run(&service, &program);
     } while (code == EXIT_SUCCESS && mocks_end(mocks) == MOCKS_END_RELOAD);
     mocks_free(mocks);
-    config_free(&settings, &settings_program);
+    config_free(&given, &settings_program);
     return code;
 }

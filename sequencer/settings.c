@@ -61,7 +61,8 @@ static const struct config_field fields[] = {
     COMMITTEE_FIELD_WITH(struct settings,
                          committee,
                          "",
-                         "committee.json of the network; required without --mock-consensus"),
+                         "committee.json of the network; required without --mock-consensus; "
+                         "default with --mock-rollup: " LOCAL_COMMITTEE),
     {"namespace", CONFIG_U32, FIELD(namespace), "0", 0, NAMESPACES_MAX - 1, NULL,
      "namespace that the rollup's kernel was packed for", 0},
     {"trust_retired_keys", CONFIG_BOOL, FIELD(trust_retired_keys), "false", 0, 0, NULL,

@@ -9,6 +9,9 @@
 /* Asked if there are --fee-accounts and no --l1-node-url. */
 #define L1_NODE_URL_LOCAL "http://127.0.0.1:8732"
 
+/* Of `make run-dsn`, from the root of a clone. */
+#define LOCAL_COMMITTEE "build/local/committee.json"
+
 struct settings {
     char *rollup_node_url;
     char *batcher_url;

@@ -150,7 +150,8 @@ def make_help() -> None:
 
     every = set(re.findall(r"^([a-z][a-z0-9-]*):", (ROOT / "Makefile").read_text(), re.MULTILINE))
     main = listed("help")
-    check(len(main) <= 14 and {"help-all", "install", "test"} <= main, f"make help: {main}")
+    cluster = {"run-dsn", "kill-dsn", "run-sequencer", "run-listener", "run-spammer", "run-operator"}
+    check(len(main) <= 18 and {"help-all", "install", "test"} | cluster <= main, f"make help: {main}")
     check(listed("help-all") == every, f"make help-all: {listed('help-all') ^ every}")
     step("make help is short, and make help-all is whole")
 
