@@ -138,6 +138,7 @@ cluster_tests = {
   'cluster_own_proxy': ['node/own_proxy.py', 'cluster', 400],
   'cluster_passwords': ['node/passwords.py', 'cluster', 400],
   'cluster_proxy': ['node/proxy.py', 'cluster plain waits', 800],
+  'cluster_readme': ['node/readme.py', 'cluster release', 400],
   'cluster_rejoin_twice': ['node/rejoin_twice.py', 'cluster plain', 400],
   'cluster_retain': ['node/retain.py', 'full plain waits', 800],
   'cluster_short_refs': ['node/short_refs.py', 'full plain', 800],
