@@ -53,7 +53,7 @@ libm = cc.find_library('m')
 
 foreach folder : ['common', 'proto', 'clients/grpc',
     'consensus/order', 'consensus/core', 'consensus/pacing', 'consensus/succession', 'consensus/mesh', 'consensus/store',
-    'consensus/api', 'consensus/worker', 'consensus/compat/gaps', 'consensus/history', 'consensus/compat/migration',
+    'consensus/api', 'consensus/worker', 'consensus/history', 'consensus/migration',
     'consensus/signer', 'consensus/node',
     'devnet/l1', 'devnet/committee', 'devnet/mocks',
     'rollup-kernel', 'sequencer', 'observer', 'cli', 'clients/c', 'packaging']

@@ -6,7 +6,7 @@ install_data('../README.md', '../CHANGELOG.md', '../LICENSE', install_dir: get_o
 install_subdir('../docs', exclude_files: 'verify_proof.py', install_dir: get_option('datadir') / 'doc/dsn')
 install_data('../clients/python/dsn/proof.py', rename: 'verify_proof.py', install_dir: get_option('datadir') / 'doc/dsn/docs')
 # The manual links to these files beside the code.
-foreach folder : ['consensus', 'consensus/compat', 'consensus/core', 'consensus/store', 'devnet',
+foreach folder : ['consensus', 'consensus/core', 'consensus/migration', 'consensus/store', 'devnet',
     'rollup-kernel', 'rollup-kernel/host/wrap', 'rollup-kernel/kernel', 'scripts', 'sequencer/ahead', 'sequencer/plan',
     'tests', 'tests/bench', 'tests/cluster', 'tests/releases', 'tests/fuzz',
     'tests/kernel/wrap', 'tests/octez', 'tests/sim', 'tests/system', 'tests/system/rollups', 'tests/system/world', 'model',

@@ -23,7 +23,7 @@ size_t subdag_certificate_bytes(const struct certificate *certificate);
 #define SUBDAG_CERTIFICATE_BYTES_MAX \
     (121u + HEADER_BATCHES_MAX * 54u + AUTHORITIES_MAX * (34u + 65u) + VOTE_PATHS_BYTES_MAX)
 
-/* ExportRequest.format of this release. */
+/* ExportRequest.format. Without it, a migrated node of release 0.5.0 refuses the first request. */
 #define SUBDAG_FORMAT 2u
 
 /* As `paths.depth` of a certificate to be written: it is one of release 5b4c319, which has no such field. */

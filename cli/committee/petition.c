@@ -204,19 +204,10 @@ static void print_lost_guard(const struct petition *petition)
 
 static void print_lanes(const struct committee_file *now, const struct committee_file *next)
 {
-    if (next->lanes == 0 && now->lanes > 0) printf("lanes: 1\n");
-    if (next->lanes == 0) return;
-    if (next->lanes != now->lanes)
-        printf("lanes: %u (programs before release 0.4.0 cannot follow a committee with lanes)\n",
-               next->lanes);
-    if (next->has_scaled_windows != now->has_scaled_windows)
-        printf("lane windows: %s\n",
-               next->has_scaled_windows
-                   ? "scaled (programs before release 0.5.0 cannot follow this change)"
-                   : "fixed");
-    if (!next->has_scaled_windows && next->lanes != now->lanes)
-        printf("note: without --lane-windows scaled, one member that withholds headers can cancel "
-               "the gain of lanes\n");
+    if (next->lanes != now->lanes) printf("lanes: %u\n", committee_file_lanes(next));
+    if (next->lanes > 0 &&
+        (next->lanes != now->lanes || next->has_scaled_windows != now->has_scaled_windows))
+        printf("lane windows: %s\n", next->has_scaled_windows ? "scaled" : "fixed");
 }
 
 void petition_print(const struct petition *petition)
@@ -240,15 +231,12 @@ void petition_print(const struct petition *petition)
         printf("commit rule: %s\n",
                next->commit_rule != NULL ? next->commit_rule : "as each node is told");
     if (committee_file_header_bytes(next) != committee_file_header_bytes(now))
-        printf("header bytes: %u (programs of release 74df9e1 cannot follow this change)\n",
-               committee_file_header_bytes(next));
+        printf("header bytes: %u\n", committee_file_header_bytes(next));
     print_lanes(now, next);
     if (next->last_namespace != now->last_namespace)
-        printf("namespaces: 0 to %u (programs of release 74df9e1 cannot follow this change)\n",
-               next->last_namespace);
+        printf("namespaces: 0 to %u\n", next->last_namespace);
     if (memcmp(now->quotas, next->quotas, sizeof now->quotas) != 0)
-        printf("quotas: change to those below (programs of release 0.2.0 cannot follow a "
-               "committee with quotas)\n");
+        printf("quotas: change to those below\n");
     hex_encode(hex, &motion->change.upgrade.kernel, sizeof(struct digest));
     base58_encode(rollup, BASE58_ROLLUP, motion->change.upgrade.rollup);
     if (petition_terms(&terms, petition))
@@ -327,9 +315,7 @@ static uint8_t version_after(const struct upgrade *upgrade, const struct network
     return next_terms(&terms, upgrade, network) ? terms_version(&terms) : 2;
 }
 
-/* ERR_CONFLICT when the node at `running` could not sign or listen as that member of the next committee. A node that does
- * not know KNOCK_TRIAL gives no answer, so for it only the names are checked. Such a node cannot run an epoch with `header_bytes`,
- * `namespaces`, `quotas`, `lanes` or `lane_windows`, or with election terms above version 2. */
+/* ERR_CONFLICT when the node at `running` could not sign or listen as that member of the next committee. ERR_IO. */
 static enum status try_change(const struct petition *petition,
                               authority_t member,
                               const struct authority_entry *running,
@@ -358,28 +344,7 @@ static enum status try_change(const struct petition *petition,
     motion_encode(&writer, &petition->motion);
     if (version > 2) writer_u8(&writer, version);
     const struct knock knock = {KNOCK_TRIAL, now->committee.digest, writer_view(&writer)};
-    const enum status status = petition_ask_member(running, &knock, error);
-    if (version > 2 && status != OK &&
-        (status == ERR_IO || strstr(error->text, KNOCK_NO_MOTION) != NULL))
-        return error_line_set(error, ERR_CONFLICT,
-                              "%s: no node that supports election terms of version %u answers at "
-                              "its address, so upgrade it",
-                              entry->name, version);
-    if (status == ERR_IO && needs_trial)
-        return error_line_set(error, ERR_CONFLICT,
-                              "%s: no node that supports %s answers at its address, so upgrade it",
-                              entry->name, committee_file_later_field(next));
-    if (status == ERR_CONFLICT && strstr(error->text, "lanes: unknown field") != NULL)
-        return error_line_set(error, ERR_CONFLICT,
-                              "%s: its node does not support lanes, so upgrade it", entry->name);
-    if (status == ERR_CONFLICT && strstr(error->text, "lane_windows: unknown field") != NULL)
-        return error_line_set(error, ERR_CONFLICT,
-                              "%s: its node does not support scaled lane windows, so upgrade it",
-                              entry->name);
-    if (status == ERR_CONFLICT && strstr(error->text, "quotas: unknown field") != NULL)
-        return error_line_set(error, ERR_CONFLICT,
-                              "%s: its node does not support quotas, so upgrade it", entry->name);
-    return status == ERR_CONFLICT ? ERR_CONFLICT : OK;
+    return petition_ask_member(running, &knock, error);
 }
 
 static enum status refuse_unseating(struct error_line *error)

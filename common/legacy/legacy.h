@@ -10,7 +10,7 @@
  *   log header         magic u32 | version u16 | author u16 | length u32 | transactions u32 | created_at u64
  *                      | worker u32 | flags u32 (1: own) | synced below u64 | digest 32 | checksum u64
  *
- * Batches and DAG headers are signed, so they keep these bytes forever. See consensus/compat/README.md#migration-from-release-5b4c319. */
+ * Batches and DAG headers are signed, so they keep these bytes forever. See consensus/migration/README.md. */
 #ifndef COMMON_LEGACY_LEGACY_H
 #define COMMON_LEGACY_LEGACY_H
 

@@ -10,7 +10,7 @@
  *   KEYS       body: key 32 | network key 32. Answer: why the node could not begin the next epoch with them, or nothing
  *   TRIAL      body: reached u8 | signed motion, and the version u8 of the next epoch's election terms if that is above 2.
  *              `reached`: the node answers at its next primary address already. Answer: why it could not sign or listen
- *              after that change, or nothing. To a body with a version, a node before 0.5.0 answers KNOCK_NO_MOTION
+ *              after that change, or nothing.
  *   SEATS      answer: the election as this member sees it, in JSON (docs/spec/elections.md); nothing if it holds none.
  *              With a body: common/election/lapses.h */
 #ifndef COMMON_MEMBERSHIP_KNOCK_H

@@ -155,7 +155,6 @@ struct api_options {
     api_sign *sign;               /* may be NULL */
     void *sign_context;
     struct network_name network; /* calls for another one are refused; zero: none is */
-    bool has_old_followers;      /* release 5b4c319 knows this committee: notice.c */
     bool censors;                /* tests: calls (common/format/signed_call.h) */
     struct public_key censored;  /* of this key are refused */
 };

@@ -25,7 +25,6 @@
 enum {
     REQUEST_FROM_ID = 1,
     REQUEST_CERTIFIED = 2,
-    REQUEST_FORMAT = 3,
     REQUEST_KNOWN_EPOCH = 4,
     REQUEST_HANDOVER_PAGES = 5,
     SUBDAG_HANDOVERS = 7,
@@ -311,12 +310,11 @@ static void on_request(struct call *call, grpc_byte_buffer *message)
     }
     uint8_t memory[256];
     struct reader reader = call_read_small(memory, sizeof memory, message);
-    uint64_t from_id = 0, format = 0;
+    uint64_t from_id = 0;
     struct pb_field field;
     while (pb_next(&field, &reader)) {
         if (field.kind != PB_VARINT) continue;
         if (field.number == REQUEST_FROM_ID) from_id = field.value;
-        if (field.number == REQUEST_FORMAT) format = field.value;
         if (field.number == REQUEST_CERTIFIED) export->certified = field.value != 0;
         if (field.number == REQUEST_KNOWN_EPOCH) export->known_epoch = field.value;
         if (field.number == REQUEST_HANDOVER_PAGES) export->takes_pages = field.value != 0;
@@ -325,9 +323,6 @@ static void on_request(struct call *call, grpc_byte_buffer *message)
         call_finish(call, GRPC_STATUS_INVALID_ARGUMENT, "the request is malformed", NULL);
         return;
     }
-    if (format < SUBDAG_FORMAT && call->method == &exporter_with_notice &&
-        notice_refuses(call, from_id))
-        return;
     export->opened = true;
     export->next_send = from_id + 1;
     export->next_want = from_id + 1;
@@ -480,8 +475,6 @@ void exports_tick(struct api *api)
     api->exports_due_us = UINT64_MAX;
     for_each(api, cut_stalled, NULL);
 }
-
-const struct method exporter_with_notice = {"/exporter.Exporter/Export", start_export, TOKEN_READ};
 
 const struct method exporter_methods[] = {
     {"/exporter.Exporter/Export", start_export, TOKEN_READ},

@@ -160,21 +160,6 @@ const struct method *guard_namespace(struct port *port,
     return &unserved;
 }
 
-/* DSN's programs use gRPC's C core directly. A language binding puts its own name first, and may not repeat a request. */
-const struct method *guard_release(const struct api *api,
-                                   const struct method *method,
-                                   const grpc_metadata_array *metadata)
-{
-    static const char core[] = "grpc-c/";
-
-    if (!api->options.has_old_followers || method->start != exporter_with_notice.start)
-        return method;
-    const struct bytes agent = find_metadata(metadata, "user-agent");
-    return agent.len >= strlen(core) && memcmp(agent.data, core, strlen(core)) == 0
-               ? &exporter_with_notice
-               : method;
-}
-
 static bool limits_addresses(const struct submit *submit)
 {
     const struct api_door *door = submit->call->api->door;

@@ -93,26 +93,6 @@ void exports_on_gone(struct api *api, uint64_t index, bool certified, uint64_t n
 /* Cuts the subscribers that have stalled. */
 void exports_tick(struct api *api);
 
-/* Requests that got the notice to upgrade, and were not repeated yet. Beyond so many, followers get no notice. */
-#define API_NOTICES_MAX 256u
-
-struct notice {
-    struct rate_address address;
-    uint64_t from_id;
-    uint64_t until_us;
-};
-
-/* For an Export of an earlier release's program. True when it has finished the call. */
-bool notice_refuses(struct call *call, uint64_t from_id);
-
-/* Export, for a client that may be such a program. */
-extern const struct method exporter_with_notice;
-
-/* The method, or exporter_with_notice. */
-const struct method *guard_release(const struct api *api,
-                                   const struct method *method,
-                                   const grpc_metadata_array *metadata);
-
 /* Tells the watchers. */
 void health_on_change(struct api *api);
 
@@ -202,7 +182,6 @@ struct api {
     unsigned exports_count;
     uint64_t exports_due_us; /* no stream has stalled before: a turn does not look at them all */
     uint64_t congestion_due_us;
-    struct notice notices[API_NOTICES_MAX];
     struct want wants[API_WANTS_MAX];
     bool wants_missed; /* some want found no entry */
     struct share exports_share;

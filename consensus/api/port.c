@@ -66,7 +66,6 @@ static void on_accepted(struct queue_tag *tag, bool ok)
     if (ok) method = guard_network(port->api, method, &accept->metadata);
     namespace_t ns = 0;
     if (ok) method = guard_namespace(port, &ns, method, &accept->metadata);
-    if (ok) method = guard_release(port->api, method, &accept->metadata);
     grpc_call *call = accept->call;
     struct rate_address forwarded_for = {0};
     if (ok && port->api->proxy != NULL) forwarded_for = proxy_client_address(&accept->metadata);

@@ -198,7 +198,7 @@ static void recv_message(struct core *core, authority_t peer, struct bytes messa
 
     if (kind < sizeof receivers / sizeof receivers[0] && receivers[kind] != NULL)
         receivers[kind](core, peer, &reader);
-    else
+    else if (kind < WIRE_RETIRED_FIRST || kind > WIRE_RETIRED_LAST)
         core_refuse(core, REFUSED_UNKNOWN_KIND, peer);
 }
 

@@ -87,7 +87,7 @@ struct core_options {
     struct digest network; /* of the first committee; needed only with namespaces */
     /* The handovers that began this epoch. Index 0: it is the first epoch of that namespace. */
     struct preblock after[NAMESPACES_MAX];
-    /* 0, except in a migrated epoch (consensus/compat/README.md#migration-from-release-5b4c319). `after` is its last old pre-block then. */
+    /* 0, except in a migrated epoch (consensus/migration/README.md). `after` is its last old pre-block then. */
     round_t genesis_round;
     bool rejoin;         /* the store was lost: sign nothing until the floor is known (rejoin.c) */
     core_tracer *tracer; /* may be NULL */

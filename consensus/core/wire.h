@@ -28,12 +28,9 @@
  *   20 PROOF           1 u8 | certificate, or 0 u8 | header | signature 64
  *   21 MOTION          common/membership/motion.h: the sender holds it. For the driver, as is
  *   22 ABOUT           lines of name and value: version and parameters, first on each link
- *   23 WANT_GAP        after u64 | before u64         certificates of the pre-blocks between. For the driver, as is
- *   24 GAP             after u64 | before u64 | vec<index u64, quorum>
- *   25 WANT_ATTESTATIONS  vec<index u64>           of stored pre-blocks. For the driver, as is
- *   26 LATE_ATTESTATION   index u64 | signature 64
+ *   23 to 26           retired. A member of release 0.5.0 sends them, so they are dropped and not counted
  *   27 WANT_HISTORY    consensus/history/run.h. For the driver, as are 35 and 36
- *   28 END_REPORT, 29 END_VOTES                     consensus/compat/migration/ballot.h. For the driver
+ *   28 END_REPORT, 29 END_VOTES                     consensus/migration/ballot.h. For the driver
  *   30 WANT_EXECUTED   epoch u64 | member u16       of an epoch that has ended. For the driver, as is
  *   31 EXECUTED        epoch u64 | member u16 | its executed numbers (consensus/order/executed.h)
  *   bulk
@@ -82,10 +79,8 @@ enum wire_kind {
     WIRE_PROOF = 20,
     WIRE_MOTION = 21,
     WIRE_ABOUT = 22,
-    WIRE_WANT_GAP = 23,
-    WIRE_GAP = 24,
-    WIRE_WANT_ATTESTATIONS = 25,
-    WIRE_LATE_ATTESTATION = 26,
+    WIRE_RETIRED_FIRST = 23,
+    WIRE_RETIRED_LAST = 26,
     WIRE_WANT_HISTORY = 27,
     WIRE_END_REPORT = 28,
     WIRE_END_VOTES = 29,

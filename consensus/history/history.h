@@ -11,7 +11,6 @@
 #ifndef CONSENSUS_HISTORY_HISTORY_H
 #define CONSENSUS_HISTORY_HISTORY_H
 
-#include "consensus/compat/gaps/gaps.h"
 #include "consensus/history/exports.h"
 #include "consensus/history/fetch.h"
 #include "consensus/history/past.h"

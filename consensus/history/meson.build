@@ -1,5 +1,5 @@
 # Stored pre-blocks and certificates: serves them, keeps those of past epochs, and fetches missing ones.
-consensus_history_needs = [consensus_gaps_dep, consensus_api_dep, consensus_mesh_dep, consensus_store_dep, proto_verify, common_dep, libevent]
+consensus_history_needs = [consensus_core_dep, consensus_api_dep, consensus_mesh_dep, consensus_store_dep, proto_verify, common_dep, libevent]
 consensus_history = static_library('consensus_history',
   'catalog.c',
   'closed_store.c',

@@ -2,12 +2,7 @@
 
 #include <stdlib.h>
 
-#include "consensus/compat/gaps/gaps.h"
 #include "consensus/core/core.h"
-
-/* Of a link's budget, for a WANT_GAP: 200 a second. */
-#define GAP_US 5000u
-_Static_assert(GAP_ANSWER_BYTES_MAX <= WIRE_ANSWER_BYTES_MAX, "it is built in the same memory");
 
 struct serve {
     struct mesh *mesh;
@@ -144,15 +139,6 @@ void serve_begin(struct serve *serve, const struct core_action *action)
     begin_read(serve, request, token_of(action->peer, offset));
 }
 
-void serve_gap(struct serve *serve, authority_t peer, struct bytes body)
-{
-    struct gap gap;
-
-    mesh_charge(serve->mesh, peer, MESH_CONTROL, GAP_US);
-    if (serve->reading[peer] < SERVE_MAX && gap_read_question(&gap, body))
-        begin_read(serve, gap_scan(gap), token_of(peer, 0));
-}
-
 static void send_body(struct serve *serve, authority_t peer, struct bytes body)
 {
     struct buffer *frame = buffer_frame(body);
@@ -225,8 +211,6 @@ enum status serve_completed(struct serve *serve, struct storage_request *request
         send_certificates(serve, peer, request);
     else if (status == OK && request->table == TABLE_ORDERING)
         send_records(serve, peer, request);
-    else if (request->status == OK && request->table == TABLE_PREBLOCK_CERTIFICATES)
-        send_body(serve, peer, gap_write_answer(serve->memory, request));
     storage_request_free(request);
     return status;
 }

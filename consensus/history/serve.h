@@ -22,9 +22,6 @@ void serve_close(struct serve *serve); /* NULL is fine */
 /* A CORE_ACTION_SERVE_CERTIFICATES, _RANGE or _HEADER. */
 void serve_begin(struct serve *serve, const struct core_action *action);
 
-/* A WANT_GAP, with its kind, which the core knows nothing of (backfill.h). */
-void serve_gap(struct serve *serve, authority_t peer, struct bytes body);
-
 /* The answer of the storage thread to a READ_ROWS or SCAN_ROWS begun here. Takes it over. */
 enum status serve_completed(struct serve *serve, struct storage_request *request);
 

@@ -469,8 +469,6 @@ static enum status apply_migration(struct node_options *options,
     const struct committee_file *file = &options->network->first;
     authority_t member;
 
-    /* Release 5b4c319 had no offline keys. */
-    options->api.has_old_followers = !file->entries[0].has_offline_key;
     for (size_t i = 0; i < names->count; i++) {
         if (committee_file_named(&member, file, names->items[i]) != OK) {
             snprintf(ret_error, NODE_ERROR_BYTES,

@@ -118,7 +118,7 @@ static void take_answer(struct signer_line *line, const struct request_answer *a
     else if (status == ERR_MALFORMED && question->message.data[0] == SCOPE_BALLOT)
         log_warn("signer: %s cannot sign the ballots of an election; upgrade it",
                  line->options.path);
-    else if (status != OK && !(status == ERR_STALE && line->options.expects_stale))
+    else if (status != OK)
         log_warn("signer: refused: %s; has another node or store used it?", status_text(status));
     line->options.on_answer(line->options.context, &event);
     free(question);

@@ -26,7 +26,6 @@ struct signer_line_options {
     const struct core *core;
     const struct committee *committee;
     authority_t self;
-    bool expects_stale; /* it asks for old pre-blocks, so ERR_STALE is not logged */
     /* Both come from the loop, and must not close the line. */
     void (*on_answer)(void *context, struct core_event *event);
     /* ERR_IO: a question has waited for timeout_us. ERR_NOT_FOUND: the signer lacks the key. */

@@ -112,7 +112,6 @@ cluster_tests = {
   'namespace_rollups': ['namespaces/rollups.py', 'full plain', 800],
 
   'cluster_access': ['node/access.py', 'cluster', 800],
-  'cluster_backfill': ['node/backfill.py', 'cluster plain', 800],
   'cluster_checkpoint': ['node/checkpoint.py', 'full plain waits', 800],
   'cluster_config': ['node/config.py', 'cluster plain', 800],
   'cluster_dev': ['node/dev.py', 'cluster plain', 800, [wallets_built['payments'], kernel_token_library]],

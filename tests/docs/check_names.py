@@ -24,7 +24,7 @@ ARCHITECTURE = "docs/develop/architecture.md"
 WALKS = "consensus/README.md"
 RUNBOOK = "docs/operate/runbook.md"
 # Pages whose subject is earlier releases. The specification may also name one in a section that defines an old format.
-ABOUT_RELEASES = ("CHANGELOG.md", "docs/operate/upgrading.md", "docs/reference/versions.md", "consensus/compat/README.md",
+ABOUT_RELEASES = ("CHANGELOG.md", "docs/operate/upgrading.md", "docs/reference/versions.md", "consensus/migration/README.md",
                   "tests/releases/README.md")
 OLD_FORMAT_HEADING = re.compile(r"\b(old|older|earlier|legacy)\b", re.IGNORECASE)
 METRIC = re.compile(r"\b((?:narwhal|dsn|process)_[a-z][a-z0-9_]*[a-z0-9])")

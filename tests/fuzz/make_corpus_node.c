@@ -51,24 +51,6 @@ static void save_frames(void)
     corpus_save_writer("worker_frame", "want", &writer);
 }
 
-static void save_gaps(void)
-{
-    const struct quorum quorum = {.count = 3, .signers = {0, 1, 3}};
-    struct writer writer = writer_make(memory, sizeof memory);
-
-    writer_u8(&writer, WIRE_WANT_GAP);
-    writer_u64(&writer, 10);
-    writer_u64(&writer, 70);
-    corpus_save_writer("backfill_frame", "question", &writer);
-    memory[0] = WIRE_GAP;
-    writer_u8(&writer, 2);
-    for (uint64_t index = 30; index < 70; index += 20) {
-        writer_u64(&writer, index);
-        quorum_encode(&writer, &quorum);
-    }
-    corpus_save_writer("backfill_frame", "answer", &writer);
-}
-
 static void save_history(void)
 {
     const struct bytes item = epoch_item(epoch_preblock(2), 0, 0);
@@ -353,7 +335,6 @@ void make_corpus_node(void)
 {
     save_frames();
     save_wire();
-    save_gaps();
     save_executed();
     save_history();
     save_checkpoints();

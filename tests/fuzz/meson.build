@@ -8,7 +8,6 @@
 fuzz_drivers = {
   'access_files': common_dep,
   'address': common_dep,
-  'backfill_frame': consensus_history_dep,
   'base58': rollup_host_dep,
   'batch': common_dep,
   'batch_log': consensus_store_dep,

@@ -32,7 +32,7 @@ FORMATS = {
     "Protocol between members": "consensus/mesh/mesh.h",
     "Pre-block header": "common/format/preblock.h",
     "Envelope": "common/format/envelope.h",
-    "Progress of the upgrade from 5b4c319, `DATA/migration`": "consensus/compat/migration/state_file.c",
+    "Progress of the upgrade from 5b4c319, `DATA/migration`": "consensus/migration/state_file.c",
     "Observer's `ipfs.json`": "observer/ipfs/progress.c",
 }
 

@@ -59,10 +59,9 @@ sim_mains = {
   'sim': ['main.c', []],
   'scenario_regressions': [files('regressions/main.c', 'regressions/core.c', 'regressions/false_alarms.c',
     'regressions/lanes.c', 'regressions/rejoin.c'), []],
-  'scenario_sparse': [['scenario_sparse.c', crypto_fast_source], consensus_history_dep],
 }
 foreach name : ['blows', 'catch_up', 'closing', 'cost', 'fast_commit', 'handover', 'heal', 'hole', 'idle', 'latency', 'orphan',
-    'phantom', 'quota', 'recovery', 'return', 'seats', 'short_refs', 'shunned', 'slow', 'small_disks', 'withheld']
+    'phantom', 'quota', 'recovery', 'return', 'seats', 'short_refs', 'shunned', 'slow', 'small_disks', 'sparse', 'withheld']
   sim_mains += {'scenario_' + name: ['scenario_' + name + '.c', []]}
 endforeach
 sim_programs = {}

@@ -34,13 +34,6 @@ static enum status take_answer(struct epoch *epoch, struct storage_request *requ
         storage_request_free(request);
         return status == ERR_IO ? status : OK;
     }
-    if (gaps_owns(epoch->gaps, request)) {
-        bool may_move_limit;
-
-        status = gaps_completed(epoch->gaps, &may_move_limit, request);
-        if (may_move_limit) history_post_tip(&node->history);
-        return status;
-    }
     switch (request->kind) {
     case STORAGE_APPEND:
     case STORAGE_FIND_BATCH:

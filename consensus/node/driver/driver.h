@@ -6,7 +6,6 @@
 #ifndef CONSENSUS_NODE_DRIVER_DRIVER_H
 #define CONSENSUS_NODE_DRIVER_DRIVER_H
 
-#include "consensus/node/compat/gaps.h"
 #include "consensus/node/epochs/list.h"
 
 /* Shared by the drivers of all epochs. */
@@ -14,7 +13,6 @@ struct drivers {
     uint32_t doublings; /* of the batch interval */
     uint64_t steps;
     struct preblock_latency preblocks;
-    struct gaps_counters gaps;
 };
 
 /* The checks of epoch_open. It changes no file, and leaves nothing open. */

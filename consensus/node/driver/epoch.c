@@ -305,7 +305,6 @@ enum status epoch_open(struct epoch *epoch,
     if (runs) status = open_journal(epoch, ret_error);
     if (runs && status == OK) status = open_core(epoch, storage_store(epoch->storage), ret_error);
     if (status == OK) read_tip(epoch);
-    if (runs && status == OK) epoch->gaps = gaps_open(epoch, &node->drivers.gaps);
     return status;
 }
 
@@ -350,7 +349,6 @@ void epoch_turn(struct epoch *epoch)
     check_room(epoch);
     worker_turn(epoch->worker);
     motions_turn(node->motions, epoch);
-    gaps_turn(epoch->gaps);
 }
 
 bool epoch_is_signer_stalled(const struct epoch *epoch)
@@ -374,7 +372,6 @@ void epoch_stop(struct epoch *epoch)
     timer_free(driver->timer);
     worker_close(epoch->worker);
     serve_close(driver->serve);
-    gaps_close(epoch->gaps);
     carry_close(epoch);
     signer_line_close(driver->signer);
     (void)munmap(driver->core_memory, driver->core_bytes);
@@ -383,7 +380,6 @@ void epoch_stop(struct epoch *epoch)
     epoch->core = NULL;
     epoch->mesh = NULL;
     epoch->worker = NULL;
-    epoch->gaps = NULL;
 }
 
 void epoch_close(struct epoch *epoch)

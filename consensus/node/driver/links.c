@@ -33,11 +33,6 @@ static void on_frame(void *context,
         elector_receive_warning(node->elector, epoch, peer, (struct bytes){body + 1, len - 1});
     } else if (body[0] == WIRE_ABOUT) {
         rules_compare(epoch, peer, (struct bytes){body + 1, len - 1});
-    } else if (body[0] == WIRE_WANT_GAP) {
-        serve_gap(epoch->driver->serve, peer, (struct bytes){body, len});
-    } else if (body[0] == WIRE_GAP || body[0] == WIRE_WANT_ATTESTATIONS ||
-               body[0] == WIRE_LATE_ATTESTATION) {
-        gaps_receive(epoch->gaps, peer, (struct bytes){body, len});
     } else if (body[0] == WIRE_WANT_EXECUTED || body[0] == WIRE_EXECUTED) {
         carry_receive(epoch, peer, (struct bytes){body, len});
     } else {

@@ -55,7 +55,6 @@ static void perform_certify(struct epoch *epoch, const struct core_action *actio
     if (epoch->next == NULL && ns == 0)
         preblock_latency_certified(&node->drivers.preblocks, action->index, clock_now_us());
     chain->certified = u64_max(chain->certified, action->index);
-    if (ns == 0) gaps_note_certified(epoch->gaps, action->index);
     history_post_chain(&node->history, ns);
     if (chain->certified == chain->last) runtime_wake(epoch->runtime);
 }

@@ -54,7 +54,6 @@ struct epoch {
 
     /* The state of its parts. */
     struct driver *driver;
-    struct gaps *gaps; /* NULL unless it runs */
     struct rules rules;
     struct old_keys old_keys;
     struct own_batches own;

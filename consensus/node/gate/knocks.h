@@ -2,9 +2,9 @@
 #ifndef CONSENSUS_NODE_GATE_KNOCKS_H
 #define CONSENSUS_NODE_GATE_KNOCKS_H
 
-#include "consensus/node/compat/migrator.h"
 #include "consensus/node/election/elector.h"
 #include "consensus/node/epochs/motions.h"
+#include "consensus/node/preblocks/migrator.h"
 
 /* The caller sets the first five fields. */
 struct knocks {

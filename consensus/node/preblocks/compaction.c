@@ -1,7 +1,5 @@
 #include "consensus/node/preblocks/compaction.h"
 
-#include "consensus/node/compat/gaps.h"
-
 /* ---- copying --------------------------------------------------------------------------------- */
 
 static void write_run(struct compaction *compaction)
@@ -105,12 +103,8 @@ static struct range copyable(const struct epoch *epoch, uint64_t mark)
     const struct epoch_preblocks *chain = &epoch->preblocks[tagged_namespace(mark)];
     const struct stored_holes *holes = storage_holes(epoch->storage);
     const uint64_t begin = stored_holes_skip(holes, u64_max(mark, chain->first));
-    uint64_t end = u64_min(chain->certified + 1, stored_holes_next(holes, begin));
 
-    /* Recertification reads only the store, so it gets one try. Its peers may have pruned the gap for good. */
-    if (tagged_namespace(mark) == 0 && epoch->gaps != NULL)
-        end = u64_min(end, gaps_tried(epoch->gaps) + 1);
-    return (struct range){begin, end};
+    return (struct range){begin, u64_min(chain->certified + 1, stored_holes_next(holes, begin))};
 }
 
 /* Retired keys could have made the pre-blocks of an ended epoch that do not reach its handovers. */

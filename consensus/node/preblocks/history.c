@@ -1,6 +1,5 @@
 #include "consensus/node/preblocks/history.h"
 
-#include "consensus/node/compat/gaps.h"
 #include "consensus/node/preblocks/loss.h"
 #include "consensus/node/preblocks/retention.h"
 
@@ -15,23 +14,20 @@ static uint64_t find_fetching_end(const struct node_history *history, namespace_
     return tagged_number(transfer_status(history->transfer, ns).fetching_end);
 }
 
-/* A handover is shown with its certificate and its change, or not at all. Certified ones end at the first gap that is being
- * filled. */
+/* A handover is shown with its certificate and its change, or not at all. */
 void history_post_chain(struct node_history *history, namespace_t ns)
 {
     const struct epoch_list *epochs = history->stores.epochs;
     const struct epoch *tip = stores_tip_epoch(&history->stores);
     struct api *api = history->runtime->api;
     uint64_t made = tagged(ns, 0), certified = made;
-    uint64_t limit = ns == 0 ? migrator_certified_limit(history->migrator) : UINT64_MAX;
+    const uint64_t limit = ns == 0 ? migrator_certified_limit(history->migrator) : UINT64_MAX;
 
     if (tip != NULL) {
         const struct epoch_preblocks *chain = &tip->preblocks[ns];
 
         made = chain->last > 0 && !epoch_is_whole(tip) ? chain->last - 1 : chain->made;
         certified = u64_min(chain->certified, made);
-        for (const struct epoch *epoch = epochs->oldest; epoch != tip->next; epoch = epoch->next)
-            if (ns == 0 && epoch->gaps != NULL) limit = u64_min(limit, gaps_limit(epoch->gaps));
     }
     /* In this order, no reader sees a pre-block as neither held nor being fetched. */
     const uint64_t fetching_end = find_fetching_end(history, ns);

@@ -2,8 +2,8 @@
 #ifndef CONSENSUS_NODE_PREBLOCKS_HISTORY_H
 #define CONSENSUS_NODE_PREBLOCKS_HISTORY_H
 
-#include "consensus/node/compat/migrator.h"
 #include "consensus/node/preblocks/compaction.h"
+#include "consensus/node/preblocks/migrator.h"
 #include "consensus/node/preblocks/stores.h"
 #include "consensus/node/preblocks/transfer.h"
 

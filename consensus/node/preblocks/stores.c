@@ -1,7 +1,5 @@
 #include "consensus/node/preblocks/stores.h"
 
-#include "consensus/node/compat/gaps.h"
-
 struct ranges stores_held(const struct stores *stores, namespace_t ns)
 {
     struct ranges held = past_view(stores->past)->held[ns];
@@ -115,8 +113,7 @@ bool stores_awaits_certificate(const struct stores *stores, uint64_t index)
     const namespace_t ns = tagged_namespace(index);
     const struct epoch *epoch = epoch_of(stores, index);
 
-    return epoch != NULL && epoch->gaps != NULL &&
-           (index > epoch->preblocks[ns].certified || (ns == 0 && index > gaps_limit(epoch->gaps)));
+    return epoch != NULL && epoch->core != NULL && index > epoch->preblocks[ns].certified;
 }
 
 bool stores_read(void *context, uint64_t index, bool certified, void *request_context)

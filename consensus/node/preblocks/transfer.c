@@ -6,7 +6,7 @@
 #include "common/clock.h"
 #include "common/log.h"
 #include "common/timer.h"
-#include "consensus/node/compat/migrator.h"
+#include "consensus/node/preblocks/migrator.h"
 
 /* Of a link's budget: for a frame that is malformed or was not asked for, and for a run that fails verification. */
 #define USELESS_BYTES_PER_US 16u

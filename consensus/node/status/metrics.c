@@ -150,24 +150,6 @@ static void write_batches(FILE *out, const struct worker_counters *worker)
           "Peers' batches on their way to the disk.");
 }
 
-static void write_backfill(FILE *out, const struct backfill_counters *backfilled)
-{
-    counter(out, "dsn_backfill_fetched_total", backfilled->fetched,
-            "Missed certificates of pre-blocks that peers sent.");
-    counter(out, "dsn_backfill_refused_total", backfilled->refused,
-            "Invalid or unrequested backfill answers.");
-    counter(out, "dsn_backfill_given_up_total", backfilled->given_up,
-            "Pre-blocks in gaps that no peer could fill.");
-}
-
-static void write_recertify(FILE *out, const struct recertify_counters *recertified)
-{
-    counter(out, "dsn_recertify_made_total", recertified->made,
-            "Pre-block certificates made from late attestations.");
-    counter(out, "dsn_recertify_failed_total", recertified->failed,
-            "Recertification attempts that got no quorum.");
-}
-
 static void write_api(FILE *out, const struct api_counters *api)
 {
     static const char *const reasons[] = {
@@ -386,8 +368,6 @@ void node_metrics(FILE *out,
     write_rounds(out, &snapshot.core);
     write_core(out, &snapshot);
     write_batches(out, &snapshot.worker);
-    write_backfill(out, &snapshot.backfilled);
-    write_recertify(out, &snapshot.recertified);
     write_times(out, &snapshot);
     write_api(out, &snapshot.api);
     write_backpressure(out, &snapshot);

@@ -240,8 +240,6 @@ void publish_now(struct publisher *publisher)
         .spare_members = -1,
         .preblocks_certified = node->drivers.preblocks.latency,
         .handed_out = exports_handed_out(node->history.exports),
-        .backfilled = node->drivers.gaps.backfilled,
-        .recertified = node->drivers.gaps.recertified,
         .oldest_index = oldest_whole(node, 0),
         .mesh_refused = gate_refused(node->knocks.gate),
         .namespaces[0].pressure = node->rollups.backlogs[0].view,

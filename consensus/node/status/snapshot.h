@@ -50,8 +50,6 @@ struct snapshot {
     struct latency preblocks_certified;
     struct latency handed_out; /* exports_handed_out */
     struct worker_counters worker;
-    struct backfill_counters backfilled;
-    struct recertify_counters recertified;
     struct api_counters api;
     struct storage_stats storage;
     uint64_t oldest_index;

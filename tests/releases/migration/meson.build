@@ -1,4 +1,4 @@
-# Node stores, saved streams and mock sequencer state of release 5b4c319: consensus/compat/README.md#migration-from-release-5b4c319.
+# Node stores, saved streams and mock sequencer state of release 5b4c319: consensus/migration/README.md.
 kill_at_writes = shared_library('kill_at_writes', 'kill_at_writes.c', include_directories: root,
   dependencies: [common_dep, meson.get_compiler('c').find_library('dl', required: false)])
 migration_programs = [dsn_node, dsn_listener, dsn_tool, dsn_observer, dsn_sequencer, dsn_rollup, cluster_submit, kill_at_writes]

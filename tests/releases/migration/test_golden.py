@@ -73,27 +73,6 @@ def followers(network, items):
     network.check_state(items)
 
 
-def gets_notice(network, agent, request=b""):
-    """False when the Export request gets pre-blocks instead."""
-    body = network.new_file("request", "")
-    body.write_bytes(len(request).to_bytes(5, "big") + request)
-    curl = network.spawn(["curl", "-siN", "--noproxy", "*", "--http2-prior-knowledge", "-A", agent, "--data-binary",
-                          f"@{body}",
-                          "-H", "content-type: application/grpc", "-H", "te: trailers",
-                          network.url(1, EXPORT) + "/exporter.Exporter/Export"], body.name)
-    found = until(lambda: re.search(b"upgrade this program|twelve bytes", curl.log.read_bytes()), 30, curl.tail)
-    curl.kill()
-    return found[0].startswith(b"upgrade")
-
-
-def notices(network):
-    """Only the first of two equal requests of an old program is refused."""
-    check(not gets_notice(network, "grpc-python/1.51.1 grpc-c/29.0.0"), "a language binding gets the notice")
-    check(not gets_notice(network, "grpc-c/29.0.0", b"\x18\x02"), "a reader of format 2 gets the notice")
-    answers = [gets_notice(network, "grpc-c/29.0.0") for _ in range(3)]
-    check(answers == [True, False, True], f"notices to an old program: {answers}")
-
-
 def a_changed_original_is_refused(network, n):
     """As after going back: the kept store no longer ends where the node has reported."""
     kept = network.data(n) / KEPT
@@ -143,7 +122,6 @@ def crashed(network):
     wait_line(network.nodes[3], "3 own batches are sealed again")
     step("migrated")
     followers(network, items)
-    notices(network)
     a_handover_needs_force(network)
     network.terminate(*MEMBERS)
     network.check_originals()

@@ -1,7 +1,5 @@
 #include "tests/system/programs/limits.h"
 
-#include "consensus/compat/gaps/backfill_frame.h"
-#include "consensus/compat/gaps/span.h"
 #include "consensus/core/short_refs.h"
 #include "consensus/history/fetch.h"
 #include "consensus/history/ranges.h"
@@ -12,7 +10,6 @@ uint64_t limits_segment_bytes = 2u * 1024u * 1024u;
 uint32_t limits_gc_depth = GC_DEPTH;
 uint32_t limits_ranges = RANGES_MAX;
 uint32_t limits_fetch_us = FETCH_TIMEOUT_US;
-uint32_t limits_span = GAP_SPAN;
 uint32_t limits_short_refs_members = SHORT_REFS_MEMBERS_MIN;
 
 static uint64_t segment_bytes(const struct node_options *options)
@@ -22,11 +19,3 @@ static uint64_t segment_bytes(const struct node_options *options)
 }
 
 SIM_SEAM(disk_segment_bytes, segment_bytes);
-
-static uint32_t span(const struct committee *committee)
-{
-    (void)committee;
-    return limits_span;
-}
-
-SIM_SEAM(span_of, span);

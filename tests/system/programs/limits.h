@@ -17,9 +17,6 @@ extern uint32_t limits_ranges;
 /* FETCH_TIMEOUT_US. A supplier's time for one run shrinks with it. */
 extern uint32_t limits_fetch_us;
 
-/* The greatest distance between certificates. The product's is so small only in large committees. */
-extern uint32_t limits_span;
-
 /* SHORT_REFS_MEMBERS_MIN. */
 extern uint32_t limits_short_refs_members;
 

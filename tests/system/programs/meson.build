@@ -25,7 +25,7 @@ foreach file : ['core/accounts.c', 'core/batch_table.c', 'core/checkpoint.c', 'c
     'core/step/batches.c', 'core/step/checkpoints.c', 'core/step/epoch.c', 'core/step/ordering.c',
     'core/step/recovery.c', 'core/step/restore.c', 'history/fetch.c', 'history/ranges.c', 'history/supply.c',
     'order/fault_history.c', 'order/orderer.c', 'store/batch_log.c', 'store/batch_retain.c', 'store/retain.c', 'store/sweep.c', 'mesh/mesh.c',
-    'compat/migration/old_store.c']
+    'migration/old_store.c']
   variable_sources += files('../../../consensus' / file)
 endforeach
 variable_limits = static_library('variable_limits', variable_sources, include_directories: root, implicit_include_directories: false,

@@ -17,9 +17,9 @@ ROOT = Path(__file__).resolve().parents[3]
 
 # The code that can lose or misorder data. The mesh, the tools and settings cannot.
 PARTS = {
-    "Core, order, pacing, succession, gaps": ["consensus/core", "consensus/order", "consensus/pacing",
-                                              "consensus/succession", "consensus/compat/gaps"],
-    "Store, history, node, worker, API, signer": ["consensus/store", "consensus/history", "consensus/compat/migration",
+    "Core, order, pacing, succession": ["consensus/core", "consensus/order", "consensus/pacing",
+                                              "consensus/succession"],
+    "Store, history, node, worker, API, signer": ["consensus/store", "consensus/history", "consensus/migration",
                                                   "consensus/node", "consensus/worker", "consensus/api",
                                                   "consensus/signer"],
     "Sequencer and feeder": ["sequencer"],

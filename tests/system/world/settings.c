@@ -31,7 +31,6 @@ void setting_limits(const struct step *step)
     lower_limit(&limits_gc_depth, step_value(step, "gc_depth"));
     lower_limit(&limits_ranges, step_value(step, "ranges"));
     lower_limit(&limits_fetch_us, step_value(step, "fetch_ms") * SIM_MS);
-    lower_limit(&limits_span, step_value(step, "span"));
     lower_limit(&limits_short_refs_members, step_value(step, "short_refs_members"));
 }
 

@@ -14,7 +14,7 @@ const struct step_kind step_kinds[] = {
     {"committee", STEP_SETTING, 100, setting_committee,
      {OFTEN_LOW("members", 4, 7, 75), MAYBE("signers", 1, 4, 60), MAYBE("bonded", 1, 1, 50)}},
     {"limits", STEP_SETTING, 50, setting_limits,
-     {MAYBE("gc_depth", 6, 49, 20), MAYBE("ranges", 4, 63, 50), MAYBE("span", 1, 19, 50),
+     {MAYBE("gc_depth", 6, 49, 20), MAYBE("ranges", 4, 63, 50),
       MAYBE("short_refs_members", 4, 4, 40), MAYBE("fetch_ms", 1000, 9999, 50)}},
     {"pace", STEP_SETTING, 100, setting_pace,
      {AT_LEAST("round_ms", 6, 60), AT_LEAST("link_us", 100, 20000), MAYBE("batch_bytes", 1000, 100000, 70)}},
@@ -99,7 +99,7 @@ const struct step_kind storage_step_kinds[] = {
     {"committee", STEP_SETTING, 100, setting_committee,
      {OFTEN_LOW("members", 4, 7, 90), MAYBE("signers", 1, 4, 80), MAYBE("bonded", 1, 1, 50)}},
     {"limits", STEP_SETTING, 100, setting_limits,
-     {AT_LEAST("gc_depth", 6, 10), MAYBE("ranges", 4, 4, 10), MAYBE("span", 1, 1, 15)}},
+     {AT_LEAST("gc_depth", 6, 10), MAYBE("ranges", 4, 4, 10)}},
     {"pace", STEP_SETTING, 100, setting_pace,
      {AT_LEAST("round_ms", 20, 60), AT_LEAST("link_us", 100, 5000), MAYBE("batch_bytes", 1000, 100000, 70)}},
     {"disks", STEP_SETTING, 100, setting_disks,
@@ -145,7 +145,7 @@ const struct step_kind storage_step_kinds[] = {
 /* Changes storage_step_kinds. Member 0 alone keeps pre-blocks for a halted rollup, and falls behind too briefly
  * for a checkpoint, so that its peers prune the certificates that it lacks. */
 const struct step_kind holder_step_kinds[] = {
-    {"limits", STEP_SETTING, 100, setting_limits, {AT_LEAST("gc_depth", 6, 8), MAYBE("ranges", 4, 4, 10), MAYBE("span", 1, 1, 0)}},
+    {"limits", STEP_SETTING, 100, setting_limits, {AT_LEAST("gc_depth", 6, 8), MAYBE("ranges", 4, 4, 10)}},
     {"first_rollup", STEP_SETTING, 100, setting_first_rollup, {MAYBE("lag_ms", 100, 3000, 20), MAYBE("unaware", 14, 14, 0)}},
     {"retain_one", STEP_SETTING, 0, setting_retain_one, {{NULL}}},
     {"retain", STEP_SETTING, 100, setting_retain, {AT_LEAST("count", 1, 4), AT_LEAST("early_kib", 4, 31)}},

@@ -18,7 +18,7 @@ wait ms=200
 
 PRUNED = """\
 seed 1
-limits gc_depth=6 span=3
+limits gc_depth=6
 pace round_ms=40
 retain count=2
 first_rollup

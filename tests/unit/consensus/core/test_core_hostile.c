@@ -115,6 +115,26 @@ static uint64_t refusals(struct world *world, enum core_refusal reason)
     return status.refusals[reason];
 }
 
+/* Members of release 0.5.0 send kinds 23 to 26 while a committee upgrades. */
+static void retired_kinds_are_dropped_quietly(void **state)
+{
+    struct world *world = open_world();
+    struct seen seen = {.cuts = 0};
+    uint8_t body[17] = {0};
+
+    (void)state;
+    world_watch(world, see, &seen);
+    for (body[0] = 23; body[0] <= 26; body[0]++)
+        world_inject(world, 0, HOSTILE, (struct bytes){body, sizeof body});
+    for (int reason = 0; reason < CORE_REFUSALS; reason++)
+        assert_int_equal(refusals(world, (enum core_refusal)reason), 0);
+    assert_int_equal(seen.cuts, 0);
+    body[0] = 200;
+    world_inject(world, 0, HOSTILE, (struct bytes){body, sizeof body});
+    assert_int_equal(refusals(world, REFUSED_UNKNOWN_KIND), 1);
+    world_close(world);
+}
+
 /* As many certificates as a frame may hold, of headers that nobody else ever saw. Each would cost a quorum of checks:
  * the signatures of two are good, and the third is not. */
 static void send_junk_certificates(struct world *world)
@@ -571,6 +591,7 @@ int main(void)
         cmocka_unit_test(batch_cannot_be_kept_back_by_naming_it),
         cmocka_unit_test(evidence_is_bounded),
         cmocka_unit_test(who_passes_on_a_bad_signature_is_cut),
+        cmocka_unit_test(retired_kinds_are_dropped_quietly),
         cmocka_unit_test(certificates_nobody_asked_for_are_not_looked_at),
         cmocka_unit_test(a_bad_signature_in_an_answer_cuts_its_sender),
         cmocka_unit_test(who_sends_a_forged_proof_is_cut),

@@ -1,12 +1,12 @@
-#include "consensus/node/compat/migrator.h"
+#include "consensus/node/preblocks/migrator.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
 
 #include "common/clock.h"
 #include "common/log.h"
-#include "consensus/compat/migration/migration.h"
 #include "consensus/history/history.h"
+#include "consensus/migration/migration.h"
 
 /* Of a link's budget: for a message that is examined. An honest member sends three on a link. */
 #define MESSAGE_US 100000u
@@ -369,7 +369,7 @@ enum status migrator_open(struct migrator **ret_migrator,
     migration->only_checks = options->only_checks;
     migration->lineage = migrator->runtime->network->lineage;
     migration->self = has_key ? seat.self : AUTHORITIES_MAX;
-    migration->span = span_of(&migrator->file->committee);
+    migration->span = migration_span(&migrator->file->committee);
     explicit_bzero(&seat, sizeof seat);
     const enum status status = migration_open(migration, &options->mode, error);
     if (status != OK) return status;

@@ -2,7 +2,7 @@
 #include <stdlib.h>
 
 #include "common/log.h"
-#include "consensus/compat/migration/internal.h"
+#include "consensus/migration/internal.h"
 
 /* Run files between two lines of progress: about 1 GB. */
 #define RUNS_PER_LINE 256u

@@ -1,11 +1,11 @@
 /* The parts of a migration. */
-#ifndef CONSENSUS_COMPAT_MIGRATION_INTERNAL_H
-#define CONSENSUS_COMPAT_MIGRATION_INTERNAL_H
+#ifndef CONSENSUS_MIGRATION_INTERNAL_H
+#define CONSENSUS_MIGRATION_INTERNAL_H
 
 #include <limits.h>
 
 #include "common/digest_index.h"
-#include "consensus/compat/migration/migration.h"
+#include "consensus/migration/migration.h"
 #include "proto/proto.h"
 
 /* ---- state_file.c ---------------------------------------------------------------------------- */

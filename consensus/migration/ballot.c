@@ -1,4 +1,4 @@
-#include "consensus/compat/migration/ballot.h"
+#include "consensus/migration/ballot.h"
 
 #include "common/legacy/legacy.h"
 

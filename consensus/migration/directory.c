@@ -7,7 +7,7 @@
 #include <unistd.h>
 
 #include "common/log.h"
-#include "consensus/compat/migration/internal.h"
+#include "consensus/migration/internal.h"
 
 #define KEPT    "release-" LEGACY_RELEASE
 #define COPYING KEPT ".copying"

@@ -1,16 +1,16 @@
-/* Takes over a data directory of release 5b4c319. consensus/compat/README.md#migration-from-release-5b4c319 has the rules and the argument for safety.
+/* Takes over a data directory of release 5b4c319. consensus/migration/README.md has the rules and the argument for safety.
  *
  *   at a start   move the old store aside, copy its pre-blocks into run files             -> WAITING
  *   running      exchange reports, fetch up to the end, vote; the core does not run       -> AGREED
  *   at a start   store the end's certificate, seal own unordered batches again            -> DONE
  *
  * Each step can be repeated, and DATA/migration records the stage. Every function may block, and gives a line with an error. */
-#ifndef CONSENSUS_COMPAT_MIGRATION_MIGRATION_H
-#define CONSENSUS_COMPAT_MIGRATION_MIGRATION_H
+#ifndef CONSENSUS_MIGRATION_MIGRATION_H
+#define CONSENSUS_MIGRATION_MIGRATION_H
 
 #include "common/legacy/legacy.h"
-#include "consensus/compat/migration/ballot.h"
 #include "consensus/history/history.h"
+#include "consensus/migration/ballot.h"
 
 #define MIGRATION_MANUAL "docs/operate/upgrading.md"
 
@@ -31,6 +31,9 @@ struct migration {
     struct end_votes votes; /* none, this member's, or a quorum's */
     bool is_tail_checked;   /* the run files above own.last lead to votes.end */
 };
+
+/* The pre-block headers that fit one inbox message of the old kernel, beside a quorum of the smallest stakes: 1 to 20. */
+uint32_t migration_span(const struct committee *committee);
 
 /* Before any store is opened: performs the steps of a start, and sets `mode` to what today's store needs. Does nothing in a
  * directory that the old release never used. */

@@ -5,8 +5,8 @@
  *
  * A vote signs digest("end of release 5b4c319" | committee digest | pre-block digest) in the scope of checkpoints. No
  * checkpoint has these bytes. Its k-th attestation is on the pre-block k spans before the end. */
-#ifndef CONSENSUS_COMPAT_MIGRATION_BALLOT_H
-#define CONSENSUS_COMPAT_MIGRATION_BALLOT_H
+#ifndef CONSENSUS_MIGRATION_BALLOT_H
+#define CONSENSUS_MIGRATION_BALLOT_H
 
 #include "common/format/format.h"
 

@@ -3,7 +3,7 @@
 #include <stdlib.h>
 
 #include "common/crypto/hash_pages.h"
-#include "consensus/compat/migration/internal.h"
+#include "consensus/migration/internal.h"
 
 enum status migration_check_ancestor(const struct migration *migration,
                                      const struct preblock *last,

@@ -5,7 +5,7 @@
 
 #include "common/crypto/hash_pages.h"
 #include "common/file.h"
-#include "consensus/compat/migration/internal.h"
+#include "consensus/migration/internal.h"
 #include "tests/unit/unit.h"
 
 #define MEMBERS 4u
@@ -224,6 +224,26 @@ static void the_end_needs_all_reports_or_a_settled_quorum(void **state)
     assert_int_equal(choose("0s 0s 0s --", 0), 0);
     assert_int_equal(choose("9  5  6  5 ", 1), 6);
     assert_int_equal(choose("-- -- 6  5 ", 3), -1);
+}
+
+/* Members of earlier releases use the same spans, and their votes must make certificates together. */
+static void the_span_shrinks_with_the_quorum(void **state)
+{
+    static const uint32_t spans[][2] = {{4, 20}, {22, 20}, {23, 19}, {40, 15}, {65, 7}, {86, 1}};
+    struct committee equal = {0};
+
+    (void)state;
+    for (size_t i = 0; i < AUTHORITIES_MAX; i++)
+        equal.members[i].stake = 1;
+    for (size_t i = 0; i < sizeof spans / sizeof spans[0]; i++) {
+        equal.count = spans[i][0];
+        equal.quorum = equal.count - (equal.count - 1) / 3;
+        assert_int_equal(migration_span(&equal), spans[i][1]);
+    }
+    /* 86 members again, but the first one is a quorum alone, and the last in the order of stakes. */
+    equal.members[0].stake = 1000;
+    equal.quorum = 724;
+    assert_int_equal(migration_span(&equal), 1);
 }
 
 static void votes_certify_each_span_of_a_long_tail(void **state)
@@ -473,6 +493,7 @@ int main(void)
         TEST(an_invented_tail_is_refused),
         TEST(a_longer_chain_does_not_replace_a_reported_preblock),
         TEST(the_end_needs_all_reports_or_a_settled_quorum),
+        cmocka_unit_test(the_span_shrinks_with_the_quorum),
         TEST(votes_certify_each_span_of_a_long_tail),
         TEST(changed_votes_and_old_attestations_decide_nothing),
         TEST(a_start_deletes_a_tail_that_was_not_voted_for),

@@ -2,7 +2,7 @@
  * The checksum is over the first committee's digest and the bytes before it. */
 #include <stdlib.h>
 
-#include "consensus/compat/migration/internal.h"
+#include "consensus/migration/internal.h"
 
 #define VERSION        1u
 #define FILE_BYTES_MAX (3u + END_REPORT_BYTES + END_VOTES_BYTES_MAX + sizeof(struct digest))

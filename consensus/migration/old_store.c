@@ -1,6 +1,6 @@
 #include <stdlib.h>
 
-#include "consensus/compat/migration/internal.h"
+#include "consensus/migration/internal.h"
 
 #define OLD_RETAIN_ROUNDS_MIN ((round_t)4 * GC_DEPTH)
 

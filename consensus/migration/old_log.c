@@ -5,7 +5,7 @@
 #include <unistd.h>
 
 #include "common/crypto/hash_pages.h"
-#include "consensus/compat/migration/internal.h"
+#include "consensus/migration/internal.h"
 
 static void add_batch(struct old_log *log, const struct old_batch *found)
 {

@@ -6,6 +6,7 @@ consensus_migration = static_library('consensus_migration',
   'old_log.c',
   'old_store.c',
   'runs.c',
+  'span.c',
   'state_file.c',
   'tail.c',
   include_directories: root, dependencies: consensus_history_dep)

@@ -3,7 +3,7 @@
 
 #include "common/crypto/hash_pages.h"
 #include "common/log.h"
-#include "consensus/compat/migration/internal.h"
+#include "consensus/migration/internal.h"
 
 static void note_executed(void *context, struct bytes bytes)
 {

@@ -1,6 +1,6 @@
-/* Connects consensus/compat/migration to the first epoch's mesh. While it waits, that epoch's core gets no event. */
-#ifndef CONSENSUS_NODE_COMPAT_MIGRATOR_H
-#define CONSENSUS_NODE_COMPAT_MIGRATOR_H
+/* Connects consensus/migration to the first epoch's mesh. While it waits, that epoch's core gets no event. */
+#ifndef CONSENSUS_NODE_PREBLOCKS_MIGRATOR_H
+#define CONSENSUS_NODE_PREBLOCKS_MIGRATOR_H
 
 #include "consensus/node/epochs/list.h"
 
