@@ -67,10 +67,9 @@ enum status dsn_committee_add(struct committee_file *file,
                               const struct committee_file *added,
                               struct error_line *error);
 
-/* Applies --namespaces, --quotas and --remove. ERR_CONFIG. */
+/* Applies --namespaces and --remove. ERR_CONFIG. */
 enum status dsn_committee_edit(struct committee_file *file,
                                uint64_t namespaces,
-                               const struct config_list *quotas,
                                const struct config_list *leavers,
                                struct error_line *error);
 

@@ -75,6 +75,7 @@ dsn_sources = files(
   'committee/protocol_check.c',
   'committee/quota_check.c',
   'committee/quota_flag.c',
+  'committee/rule_flags.c',
   'committee/roll_call.c',
   'committee/rollup_check.c',
   'committee/space_check.c',

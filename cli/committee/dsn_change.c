@@ -8,12 +8,11 @@
 
 #include "cli/committee/lane_advice.h"
 #include "cli/committee/petition.h"
-#include "cli/committee/quota_flag.h"
+#include "cli/committee/rule_flags.h"
 #include "cli/dsn.h"
 #include "cli/kernel/announced.h"
 #include "cli/output.h"
 #include "common/clock.h"
-#include "common/format/lanes.h"
 #include "common/log.h"
 #include "rollup-kernel/host/host.h"
 
@@ -25,12 +24,9 @@ struct flags {
     uint64_t wait;
     struct config_list add;
     struct config_list remove;
-    char *commit_rule;
-    uint64_t header_bytes;
-    uint64_t lanes;
+    struct rule_flags rules;
     char *lane_windows;
     uint64_t namespaces;
-    struct config_list quotas;
     char *rollup;
     char *kernel;
     char *dir;
@@ -86,33 +82,16 @@ PROGRAM(
          "",
          "member.json files of the members to add; one with an existing name replaces that member"),
     FLAG(remove, CONFIG_LIST, "", "names of the members to remove"),
-    FLAG(commit_rule, CONFIG_STRING, "", "commit rule of the next epoch; empty: unchanged"),
-    FLAG(header_bytes,
-         CONFIG_SIZE,
-         "0",
-         "limit on the payload of a DAG header in the next epoch, from 2MiB to 8MiB; upgrade all "
-         "members and readers first; 0: unchanged"),
-    FLAG(lanes,
-         CONFIG_U64,
-         "0",
-         "lanes of the DAG in the next epoch, from 1 to 4; more lanes commit sooner between "
-         "continents; upgrade all members and readers first; 0: unchanged"),
+    RULE_FIELDS(struct flags),
     FLAG(lane_windows,
          CONFIG_STRING,
          "",
-         "scaled: the leader schedule's window and the admission window grow with the lanes; "
-         "upgrade all members and readers first; fixed: they do not; empty: unchanged"),
+         "scaled: give the present lanes scaled windows, as --lanes does"),
     FLAG(namespaces,
          CONFIG_U64,
          "0",
          "number of namespaces in the next epoch, with namespace 0; at most 32, and it cannot "
-         "fall; upgrade all members and readers first; 0: unchanged"),
-    FLAG(
-        quotas,
-        CONFIG_LIST,
-        "",
-        "quotas to set, each NAMESPACE:NAME=SIZE, such as 1:held=20GiB or all:daily=5MB; the names "
-        "are held, daily and burst, and 0 removes one; upgrade all members and readers first"),
+         "fall; 0: unchanged"),
     FLAG(rollup,
          CONFIG_STRING,
          "",
@@ -239,13 +218,11 @@ static enum status remove_member(struct committee_file *file,
 
 enum status dsn_committee_edit(struct committee_file *file,
                                uint64_t namespaces,
-                               const struct config_list *quotas,
                                const struct config_list *leavers,
                                struct error_line *error)
 {
     enum status status = namespaces > 0 ? set_namespaces(file, namespaces, error) : OK;
 
-    if (status == OK) status = quota_flag_apply(file, quotas, error);
     for (size_t i = 0; status == OK && i < leavers->count; i++)
         status = remove_member(file, leavers->items[i], error);
     return status;
@@ -277,36 +254,19 @@ static enum status use_key(authority_t *ret_member,
                                 "--offline-key: %s: is that of no present member", path);
 }
 
-static enum status set_lanes(struct committee_file *next, uint64_t lanes, struct error_line *error)
-{
-    const char *rule = commit_rule_named(LANES_COMMIT_RULE);
-
-    if (lanes > LANES_MAX)
-        return error_line_set(error, ERR_CONFIG, "--lanes: expected 1 to %u", LANES_MAX);
-    if (lanes > 0) next->lanes = lanes > 1 ? (uint32_t)lanes : 0;
-    if (next->lanes == 0) return OK;
-    if (next->commit_rule != NULL && next->commit_rule != rule)
-        return error_line_set(
-            error, ERR_CONFIG,
-            "%u lanes need the commit rule %s, not %s; give --commit-rule %s or --lanes 1",
-            next->lanes, rule, next->commit_rule, rule);
-    next->commit_rule = rule;
-    return OK;
-}
-
-/* After set_lanes. */
+/* After the lanes are set. */
 static enum status set_lane_windows(struct committee_file *next,
                                     const char *windows,
                                     struct error_line *error)
 {
-    const bool scales = strcmp(windows, LANE_WINDOWS_SCALED) == 0;
-
-    if (!scales && windows[0] != '\0' && strcmp(windows, "fixed") != 0)
-        return error_line_set(error, ERR_CONFIG, "--lane-windows: expected scaled or fixed");
-    if (scales && next->lanes == 0)
+    if (windows[0] == '\0') return OK;
+    if (strcmp(windows, LANE_WINDOWS_SCALED) != 0)
+        return error_line_set(error, ERR_CONFIG,
+                              "--lane-windows: expected scaled, which --lanes always sets");
+    if (next->lanes == 0)
         return error_line_set(error, ERR_CONFIG,
                               "--lane-windows: scaled needs more than one lane; give --lanes");
-    if (windows[0] != '\0' || next->lanes == 0) next->has_scaled_windows = scales;
+    next->has_scaled_windows = true;
     return OK;
 }
 
@@ -320,23 +280,13 @@ static enum status next(const struct flags *flags, struct error_line *error)
          !hex_decode(&upgrade.kernel, sizeof upgrade.kernel, kernel, strlen(kernel))))
         return error_line_set(error, ERR_CONFIG,
                               "--rollup, --kernel: expected sr1... and 64 hex digits");
-    const char *rule = commit_rule_named(flags->commit_rule);
-    if (flags->commit_rule[0] != '\0' && rule == NULL)
-        return error_line_set(error, ERR_CONFIG, "--commit-rule: expected " COMMIT_RULE_EXPECTED);
-    if (flags->header_bytes > 0 && (flags->header_bytes < HEADER_PAYLOAD_BYTES_MAX ||
-                                    flags->header_bytes > HEADER_RAISED_BYTES_MAX))
-        return error_line_set(error, ERR_CONFIG,
-                              "--header-bytes: expected a size from 2MiB to 8MiB");
 
     enum status status = petition_update(&petition, error);
     petition.next = petition.network.newest;
-    if (rule != NULL) petition.next.commit_rule = rule;
-    if (flags->header_bytes > 0) petition.next.header_bytes = (uint32_t)flags->header_bytes;
-    if (status == OK) status = set_lanes(&petition.next, flags->lanes, error);
-    if (status == OK) status = set_lane_windows(&petition.next, flags->lane_windows, error);
     if (status == OK)
-        status = dsn_committee_edit(&petition.next, flags->namespaces, &flags->quotas,
-                                    &flags->remove, error);
+        status = dsn_committee_edit(&petition.next, flags->namespaces, &flags->remove, error);
+    if (status == OK) status = rule_flags_apply(&petition.next, &flags->rules, error);
+    if (status == OK) status = set_lane_windows(&petition.next, flags->lane_windows, error);
     for (size_t i = 0; status == OK && i < flags->add.count; i++)
         status = add_member(&petition.next, flags->add.items[i], error);
     if (status == OK) status = petition_make(&petition, &upgrade, error);

@@ -7,6 +7,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "cli/committee/rule_flags.h"
 #include "cli/dsn.h"
 #include "common/config/config.h"
 #include "common/directory.h"
@@ -164,6 +165,7 @@ struct committee_new {
     char *host;
     uint32_t port_base;
     struct config_list stakes;
+    struct rule_flags rules;
 };
 
 static const struct config_field new_fields[] = {
@@ -177,6 +179,7 @@ static const struct config_field new_fields[] = {
      "node N uses the ports base + 10 N + 0 .. 4", 0},
     {"stakes", CONFIG_LIST, offsetof(struct committee_new, stakes), "", 0, 0, NULL,
      "stakes of the members in their order; 1 for those without one", 0},
+    RULE_FIELDS(struct committee_new),
 };
 
 static const struct config_program new_program = {
@@ -247,8 +250,9 @@ static enum status make_committee(struct committee_file *file,
     if (settings->stakes.count > 0 && settings->stakes.count < settings->nodes)
         fprintf(stderr, "dsn committee new: --stakes: %zu stakes for %u nodes; the others get 1\n",
                 settings->stakes.count, settings->nodes);
-    enum status status = make_directory(settings->dir, error);
+    enum status status = rule_flags_apply(file, &settings->rules, error);
 
+    if (status == OK) status = make_directory(settings->dir, error);
     snprintf(path, sizeof path, "%s/committee.json", settings->dir);
     if (status == OK && access(path, F_OK) == 0)
         return error_line_set(error, ERR_CONFLICT, "%s: exists already", path);

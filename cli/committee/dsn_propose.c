@@ -6,7 +6,7 @@
 #include <unistd.h>
 
 #include "cli/committee/lane_advice.h"
-#include "cli/committee/quota_flag.h"
+#include "cli/committee/rule_flags.h"
 #include "cli/dsn.h"
 #include "common/config/config.h"
 #include "common/format/format.h"
@@ -93,7 +93,7 @@ void dsn_committee_print(const struct committee_file *file)
     for (uint32_t i = 0; i < committee->count; i++)
         print_shared_host(file, i);
     print_offline_keys(file);
-    quota_flag_print(file);
+    rule_flags_print(file);
     hex_encode(hex, committee->digest.bytes, sizeof committee->digest.bytes);
     printf("digest %s\n", hex);
 }
@@ -121,6 +121,7 @@ enum status dsn_committee_assemble(struct committee_file *file,
     if (access(path, F_OK) == 0)
         return error_line_set(error, ERR_CONFLICT, "%s: exists already", path);
     key_seed_random(file->committee.network);
+    network_id_bind(file);
     char *text = committee_file_text(file);
     enum status status = committee_file_parse(file, path, text, strlen(text), error);
 
@@ -137,11 +138,13 @@ enum status dsn_committee_assemble(struct committee_file *file,
 
 struct propose {
     char *output;
+    struct rule_flags rules;
 };
 
 static const struct config_field propose_fields[] = {
     {"output", CONFIG_STRING, offsetof(struct propose, output), "committee.json", 0, 0, NULL,
      "file to create; never overwritten", 'o'},
+    RULE_FIELDS(struct propose),
 };
 
 static const struct config_program propose_program = {
@@ -151,7 +154,7 @@ static const struct config_program propose_program = {
     .about = "Combines the member.json files from dsn committee join, in the given order, into the "
              "committee file of a new network. All members must then compare its digest.",
     .fields = propose_fields,
-    .fields_count = 1,
+    .fields_count = sizeof propose_fields / sizeof propose_fields[0],
 };
 
 int dsn_committee_propose(int argc, char **argv)
@@ -171,6 +174,7 @@ int dsn_committee_propose(int argc, char **argv)
         status = committee_file_load(&added, arguments.items[i], &error);
         if (status == OK) status = dsn_committee_add(&file, &added, &error);
     }
+    if (status == OK) status = rule_flags_apply(&file, &settings.rules, &error);
     if (status == OK) status = dsn_committee_assemble(&file, settings.output, &error);
     config_free(&settings, &propose_program);
     return status == OK ? EXIT_SUCCESS : dsn_fail("dsn committee propose", &error, status);
@@ -302,6 +306,7 @@ int dsn_committee_check(int argc, char **argv)
 
     if (code != CONFIG_RUN) return code;
     enum status status = load_argument(&file, &arguments, &error);
+    if (status == OK) status = network_id_check(&file, arguments.items[0], &error);
     if (status == OK) dsn_committee_print(&file);
     if (status == OK) status = check_own(&file, settings.dir, &error);
     config_free(&settings, &check_program);

@@ -46,7 +46,7 @@ struct error_line lane_advice(const struct answer *answers, const struct committ
     if (best > lanes)
         (void)error_line_set(&line, OK,
                              "A round trip takes %" PRIu64
-                             " ms. With dsn committee next --lane-windows scaled --lanes %" PRIu64
+                             " ms. With dsn committee next --lanes %" PRIu64
                              ", transactions would commit about %" PRIu64
                              " ms sooner, for more CPU time and L1 fees.",
                              trip_ms, best, trip_ms / (2 * lanes) - trip_ms / (2 * best));
@@ -58,7 +58,8 @@ struct error_line lane_advice(const struct answer *answers, const struct committ
     else if (lanes > 1 && !file->has_scaled_windows)
         (void)error_line_set(&line, OK,
                              "One member that withholds headers can cancel the gain of lanes. Use "
-                             "dsn committee next --lane-windows scaled.");
+                             "dsn committee next --lanes %" PRIu64 ", which scales their windows.",
+                             lanes);
     return line;
 }
 
@@ -74,10 +75,10 @@ struct error_line lane_advice_unmeasured(const struct committee_file *file)
     const uint32_t lanes = loop_load_lanes_max(file->committee.count);
     struct error_line line = {0};
 
-    if (lanes > 1 && !has_one_host(file))
+    if (lanes > 1 && file->lanes == 0 && !has_one_host(file))
         (void)error_line_set(&line, OK,
-                             "members on several continents commit sooner with lanes: once they "
-                             "run, use dsn committee next --lane-windows scaled --lanes %u; a busy "
+                             "members on several continents commit sooner with lanes, which this "
+                             "command and dsn committee next set with --lanes %u; a busy "
                              "rollup then posts up to %u times as many pre-block headers, and pays "
                              "L1 fees for them in the modes inbox and dal",
                              lanes, lanes);

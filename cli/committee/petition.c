@@ -229,7 +229,7 @@ void petition_print(const struct petition *petition)
     }
     if (next->commit_rule != now->commit_rule)
         printf("commit rule: %s\n",
-               next->commit_rule != NULL ? next->commit_rule : "as each node is told");
+               next->commit_rule != NULL ? next->commit_rule : COMMIT_RULE_DEFAULT);
     if (committee_file_header_bytes(next) != committee_file_header_bytes(now))
         printf("header bytes: %u\n", committee_file_header_bytes(next));
     print_lanes(now, next);

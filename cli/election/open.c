@@ -1,6 +1,7 @@
 /* dsn election open: the proposal that opens, changes or ends an election. */
 #include "cli/ask.h"
 #include "cli/bridge/octez_client.h"
+#include "cli/committee/quota_flag.h"
 #include "cli/committee/rollup_check.h"
 #include "cli/election/control.h"
 #include "cli/election/seat_quota.h"
@@ -54,8 +55,8 @@ static enum status draft(struct election_session *session, uint8_t seats, struct
         base58_decode(terms->contract, BASE58_CONTRACT, flags->contract) != OK)
         return error_line_set(error, ERR_CONFIG, "--contract: expected a KT1 address");
     *next = session->petition.network.newest;
-    enum status status =
-        dsn_committee_edit(next, flags->namespaces, &flags->quotas, &flags->remove, error);
+    enum status status = dsn_committee_edit(next, flags->namespaces, &flags->remove, error);
+    if (status == OK) status = quota_flag_apply(next, &flags->quotas, error);
     if (status != OK) return status;
     terms->seats = seats;
     terms->wrapped = flags->wrapped ? (uint8_t)(next->last_namespace + 1) : 0;

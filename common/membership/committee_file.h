@@ -9,8 +9,8 @@
  *         "worker_address": "127.0.0.1:64013",        mesh, batches
  *         "http_address": "127.0.0.1:64014" }, ... ] }
  *
- * Each of these is required. A member may have an "offline_key" (motion.h), the file a "commit_rule" for all its nodes.
- * The file of a later epoch may have "header_bytes", "lanes", "lane_windows", "namespaces", their count, and "quotas":
+ * Each of these is required. A member may have an "offline_key" (motion.h). The file may have "commit_rule",
+ * "header_bytes", "lanes", "lane_windows", "namespaces", their count, and "quotas" (network_id.h limits the first epoch's):
  *   [ { "namespace": 1, "held_bytes": N, "daily_bytes": N, "burst_bytes": N }, ... ]
  * The order of the list is the order of the indexes. */
 #ifndef COMMON_MEMBERSHIP_COMMITTEE_FILE_H
@@ -36,6 +36,7 @@ struct authority_entry {
 };
 
 #define COMMIT_RULE_EXPECTED "bullshark, shoal, shoal-fast or all-anchors"
+#define COMMIT_RULE_DEFAULT  "all-anchors"
 extern const char *const commit_rule_names[]; /* ends with NULL */
 
 /* The one of them that reads as `name`, or NULL. */
@@ -44,7 +45,7 @@ const char *commit_rule_named(const char *name);
 /* About 140 KB: keep it on the heap or static. */
 struct committee_file {
     struct committee committee;
-    const char *commit_rule; /* one of commit_rule_names; NULL: each node is told */
+    const char *commit_rule; /* one of commit_rule_names; NULL: the default */
     uint32_t header_bytes;   /* raised limit on the payload of a DAG header; 0: not raised */
     uint32_t lanes;          /* 0: one */
     bool has_scaled_windows; /* only with lanes */
@@ -75,7 +76,7 @@ static inline uint32_t committee_file_window_scale(const struct committee_file *
 /* The only commit rule under which every lane has anchors in each round. */
 #define LANES_COMMIT_RULE "all-anchors"
 
-/* The newest optional field that the file has, of those that only a handover can set; NULL: none. */
+/* The newest optional field that the file has, of those that only a handover or a bound id can set; NULL: none. */
 const char *committee_file_later_field(const struct committee_file *file);
 
 /* Reads a file. ERR_IO, ERR_MALFORMED (not JSON) or ERR_CONFIG, with a line that names file and

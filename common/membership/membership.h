@@ -2,6 +2,7 @@
  *
  *   committee_file.h   one committee with its addresses
  *   network.h          the committees of all known epochs, and the handovers between them
+ *   network_id.h       the id of a network whose first epoch has rules of its own
  *   handovers.h        which of those a reader of one namespace takes from a server
  *   namespace_start.h  the committee with which a namespace began
  *   motion.h           a signed reconfiguration proposal
@@ -18,6 +19,7 @@
 #include "common/membership/motion.h"
 #include "common/membership/namespace_start.h"
 #include "common/membership/network.h"
+#include "common/membership/network_id.h"
 #include "common/membership/scout.h"
 
 #endif

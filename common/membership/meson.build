@@ -7,5 +7,6 @@ common_membership = static_library('common_membership',
   'motion.c',
   'namespace_start.c',
   'network.c',
+  'network_id.c',
   'scout.c',
   include_directories: root, dependencies: [jansson, libevent, sodium])

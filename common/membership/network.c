@@ -7,20 +7,16 @@
 
 #include "common/config/config.h"
 #include "common/membership/knock.h"
+#include "common/membership/network_id.h"
 
 enum status network_load(struct network *ret, const char *path, struct error_line *error)
 {
-    const enum status status = committee_file_load(&ret->first, path, error);
+    enum status status = committee_file_load(&ret->first, path, error);
     char beside[PATH_MAX];
 
     ret->lineage = NULL;
+    if (status == OK) status = network_id_check(&ret->first, path, error);
     if (status != OK) return status;
-    /* The committee's digest does not cover these fields, so only a handover makes them equal at all members. */
-    if (committee_file_later_field(&ret->first) != NULL)
-        return error_line_set(
-            error, ERR_CONFIG,
-            "%s: %s: not allowed in the first epoch; set it with dsn committee next", path,
-            committee_file_later_field(&ret->first));
     ret->newest = ret->first;
     ret->lineage = lineage_new(&ret->first.committee);
     snprintf(beside, sizeof beside, "%s" HANDOVERS_SUFFIX, path);

@@ -44,8 +44,8 @@ class Cluster(Nodes):
     def url(self, n, service):
         return f"{'https' if self.tls else 'http'}://{self.host(n)}:{self.port(n, service)}"
 
-    def make_committee(self):
-        self.run(*self.committee_arguments())
+    def make_committee(self, *flags):
+        self.run(*self.committee_arguments(), *flags)
 
     def run(self, *arguments, seconds=60, code=0):
         """Runs a program to its end; its stdout and stderr. `code`: None for any."""
@@ -96,9 +96,8 @@ class Cluster(Nodes):
             self.run_until(lambda done: done.returncode == 0,
                            self.tool("dsn"), "committee", word, "--committee", committee, *flags)
 
-        # A benchmark may run release 0.4.0, which has fixed windows only.
-        can_scale = "--lane-windows" in self.run(self.tool("dsn"), "committee", "next", "--help").stdout
-        operate("next", "--lanes", lanes, *(["--lane-windows", "scaled"] if can_scale else []), "--output", motion)
+        # A benchmark may run the last release, which needs --lane-windows.
+        operate("next", "--lanes", lanes, "--lane-windows", "scaled", "--output", motion)
         for n in members:
             operate("sign", motion, "--offline-key", self.home(n) / "offline-key")
         operate("submit", motion)

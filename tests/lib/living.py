@@ -22,9 +22,9 @@ class LivingCluster(Cluster):
         self.epoch = 0
         self.rollup_port, self.sequencer_port = self.base + 5, self.base + 6
 
-    def make_committee(self):
+    def make_committee(self, *flags):
         """Operators have a copy of their own: nobody else is helped by the handovers that they keep."""
-        super().make_committee()
+        super().make_committee(*flags)
         (self.directory / "operator.json").write_bytes(self.committee.read_bytes())
 
     def node_arguments(self, n, *flags):

@@ -13,14 +13,15 @@ NETWORKS = {
     "scaled": ((), [("--lanes", 2, "--lane-windows", "scaled", "--namespaces", 2)],
                {"lanes": 2, "schedule_window": 200}),
 }
+ONLY_UP_TO_0_5 = "flag", "fixed"  # later releases cannot create these
 CLOSED = "meta/RANGE", "meta/BATCHES", "epoch-1/meta/RANGE", "epoch-1/meta/BATCHES"  # in the network "rule"
 KILLED = 4
 LEFT_OUT = *(f"{name}/*.log" for name in NETWORKS), "*.saved", "motion-*"
 OWN_FILES = LEFT_OUT
 
 
-def members(stage, name):
-    return stage.fixed_members(name, PORT_BASE, *recorded.FEW_ROUNDS, *NETWORKS[name][0])
+def members(stage, name, *flags):
+    return stage.fixed_members(name, PORT_BASE, *recorded.FEW_ROUNDS, *flags)
 
 
 def namespaces(cluster, name):
@@ -30,8 +31,10 @@ def namespaces(cluster, name):
 def write(stage):
     stage.own(recorded.take_turn(PORT_BASE))
     chains = {}
-    for name, (_, handovers, _) in NETWORKS.items():
-        cluster = members(stage, name)
+    for name, (own_flags, handovers, _) in NETWORKS.items():
+        if name in ONLY_UP_TO_0_5 and not stage.commit.startswith("8e774df4"):
+            continue
+        cluster = members(stage, name, *own_flags)
         cluster.start_all("--init")
         for flags in handovers:
             for namespace in namespaces(cluster, name):
@@ -46,13 +49,28 @@ def write(stage):
     stage.remember(**chains)
 
 
+def check_next_epochs(cluster, name):
+    """What the release has chosen stays only as long as the committee says nothing else."""
+    def fast_anchors():  # the rule shoal has none
+        return sum(cluster.metric(n, "dsn_anchors_fast_total") for n in cluster.members)
+
+    if name == "flag":
+        check(fast_anchors() == 0, "the stores have lost their commit rule")
+        cluster.change()
+        until(fast_anchors, 60, "an epoch that names no rule has the default")
+    if name == "fixed":
+        for flags, window in ((), 100), (("--lanes", 4), 400):
+            cluster.change(*flags)
+            check(cluster.value(1, "schedule_window") == window, f"{flags}: the window is not {window}")
+
+
 def check_opens(stage):
     stage.own(recorded.take_turn(PORT_BASE))
     for name, chains in stage.recall().items():
         cluster = members(stage, name)
         if name == "flag":
-            said = cluster.run(*cluster.node_arguments(1, "--commit-rule", "bullshark"), code=2).stderr
-            check("has run under shoal" in said, f"the store has lost its commit rule: {said}")
+            said = cluster.run(*cluster.node_arguments(1, *NETWORKS[name][0]), code=2).stderr
+            check("--commit-rule: remove it" in said, said)
         cluster.start(1)
         until(lambda cluster=cluster: cluster.status(1), 60, cluster.nodes[1].tail)
         for namespace, digests in enumerate(chains):
@@ -70,5 +88,6 @@ def check_opens(stage):
         if name == "rule":
             said = cluster.operate("next", "--lanes", 2, "--output", cluster.new_file("motion", ""), code=2)
             check("need the commit rule all-anchors" in said, f"the committee has lost its commit rule: {said}")
+        check_next_epochs(cluster, name)
         cluster.terminate(*cluster.members)
         step(f"the network '{name}' continues its chain")

@@ -123,7 +123,7 @@ test('outcome_history',
   suite: 'unit', timeout: 120)
 
 foreach name, folder : {'catalog': 'consensus/history', 'fetch': 'consensus/history', 'namespace_records': 'consensus/core',
-    'committee_file': 'common/membership'}
+    'committee_file': 'common/membership', 'network_id': 'common/membership'}
   test(name,
     executable('test_' + name, folder / 'test_' + name + '.c',
       c_args: '-DGOLDEN="' + meson.project_source_root() / 'tests/golden' + '"',

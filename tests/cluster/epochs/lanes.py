@@ -1,5 +1,6 @@
 #!/usr/bin/env python3
-"""Handovers change the number of lanes under load. Members restart and rejoin, and readers verify the stream."""
+"""A network begins with four lanes, and handovers change their number under load. Members restart and rejoin, and
+readers verify the stream."""
 
 import json
 import pathlib
@@ -19,12 +20,25 @@ def refuse(cluster, expected, *flags):
     check(expected in said, said)
 
 
-def refuse_first_file(cluster):
-    edited = cluster.new_file("committee", ".json")
-    fields = json.loads(cluster.committee.read_text()) | {"commit_rule": "all-anchors", "lanes": 2}
-    edited.write_text(json.dumps(fields))
-    said = cluster.run(*cluster.node_arguments(1, "--init", "--committee", edited), code=2).stderr
-    check("lanes" in said and "dsn committee next" in said, said)
+def refuse_other_rules(cluster):
+    """The network's id covers them."""
+    fields = json.loads(cluster.committee.read_text())
+    check(fields["header_bytes"] == 4 << 20 and fields["quotas"] == [{"namespace": 0, "held_bytes": 1 << 30}], fields)
+    for edited in fields | {"lanes": 2}, {name: fields[name] for name in ("network", "epoch", "authorities")}:
+        path = cluster.save(edited)
+        for command in (cluster.node_arguments(1, "--init", "--committee", path),
+                        [cluster.tool("dsn"), "committee", "check", path, "--dir", cluster.home(1)]):
+            said = cluster.run(*command, code=2).stderr
+            check("the network was created with another" in said, said)
+
+
+def check_proposed(cluster):
+    path, dsn = cluster.directory / "proposed.json", (cluster.tool("dsn"), "committee")
+    cluster.run(*dsn, "propose", "--lanes", 3, "--output", path, *map(cluster.member_file, ALL))
+    said = cluster.run(*dsn, "check", path, "--dir", cluster.home(1)).stdout
+    check("3 lanes, with scaled windows" in said, said)
+    said = cluster.run(*dsn, "new", "--dir", cluster.directory / "refused", "--lanes", 5, code=2).stderr
+    check("--lanes: expected 1 to 4" in said and not (cluster.directory / "refused").exists(), said)
 
 
 def check_advice(cluster):
@@ -69,19 +83,19 @@ def check_observer(cluster, observer, lanes):
 def test(args, directory, clusters):
     cluster = LivingCluster(directory, args.build, count=4)
     clusters.append(cluster)
-    cluster.make_committee()
-    refuse_first_file(cluster)
+    cluster.make_committee("--lanes", 4, "--header-bytes", "4MiB", "--quotas", "0:held=1GiB")
+    refuse_other_rules(cluster)
+    check_proposed(cluster)
     check_advice(cluster)
     cluster.start_all("--init")
     refuse(cluster, "--lanes: expected 1 to 4", "--lanes", 5)
     refuse(cluster, "need the commit rule all-anchors", "--lanes", 2, "--commit-rule", "bullshark")
-    refuse(cluster, "--lane-windows: expected scaled or fixed", "--lanes", 2, "--lane-windows", 400)
-    refuse(cluster, "needs more than one lane", "--lane-windows", "scaled")
+    refuse(cluster, "--lane-windows: expected scaled", "--lanes", 2, "--lane-windows", "fixed")
+    refuse(cluster, "needs more than one lane", "--lanes", 1, "--lane-windows", "scaled")
     listener = cluster.verify(2)
     observer = Observer(cluster, "observer").start()
     load = cluster.submit([1, 2], "load", "--interval", "20ms")
 
-    cluster.change("--lanes", 4, "--lane-windows", "scaled")
     check_parents(cluster, 4, 400)
     check_observer(cluster, observer, 4)
     refuse(cluster, "need the commit rule all-anchors", "--commit-rule", "shoal")
@@ -96,11 +110,10 @@ def test(args, directory, clusters):
     cluster.wait_complete(4)
     step("four lanes, with a restart and a rejoin")
 
-    for lanes, window in (3, 300), (1, 100), (2, 100):
-        cluster.change("--lanes", lanes)
-        check_parents(cluster, lanes, window)
-    said = cluster.operate("next", "--lane-windows", "scaled", "--output", cluster.new_file("motion", ""))
-    check("lane windows: scaled (programs before release 0.5.0" in said, said)
+    for lanes, flags in (3, ("--lane-windows", "scaled")), (1, ()), (2, ()):
+        cluster.change("--lanes", lanes, *flags)
+        check_parents(cluster, lanes, 100 * lanes)
+    check_observer(cluster, observer, 2)
     promises = load.stop() + cluster.submit([4], "last", "--count", 1).finish()
     rejoined = cluster.verify(4, flags=("--certified",))
     for reader in listener, rejoined:

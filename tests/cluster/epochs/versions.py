@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 """Members tell each other their version and rules, and the commit rule changes only at an epoch."""
 
+import json
 import pathlib
 import sys
 
@@ -17,8 +18,11 @@ def test(args, directory, clusters):
     clusters.append(cluster)
     cluster.make_committee()
 
-    cluster.start(3, "--init")
-    cluster.start(4, "--init", "--commit-rule", "shoal")
+    said = cluster.run(*cluster.node_arguments(4, "--init", "--commit-rule", "shoal"), code=2).stderr
+    check("--commit-rule: remove it" in said and not cluster.data(4).exists(), said)
+    edited = cluster.save(json.loads(cluster.committee.read_text()) | {"commit_rule": "shoal"})
+    cluster.start(3, "--init", "--commit-rule", "all-anchors")
+    cluster.start(4, "--init", "--committee", edited)
     until(lambda: any("refused: commit_rule is" in cluster.nodes[n].log.read_text() for n in (3, 4)), 30, "refused by name")
     cluster.terminate(4)
     cluster.start(4)
@@ -31,7 +35,7 @@ def test(args, directory, clusters):
 
     clients[1].reach(1)  # a node that has ordered nothing may still change its rule
     cluster.terminate(1)
-    said = cluster.run(*cluster.node_arguments(1, "--commit-rule", "shoal"), code=2).stderr
+    said = cluster.run(*cluster.node_arguments(1, "--committee", edited), code=2).stderr
     check("has run under all-anchors, not shoal" in said, said)
     cluster.start(1)
     cluster.wait_ready()

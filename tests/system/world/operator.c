@@ -157,7 +157,7 @@ void operator_hand_over(const struct step *step)
     const char *flags = text(" --lanes %" PRIu64, lanes);
 
     if (lanes > 1)
-        flags = text("%s --lane-windows scaled --commit-rule " LANES_COMMIT_RULE, flags);
+        flags = text("%s --commit-rule " LANES_COMMIT_RULE, flags);
     else if (rule > 0)
         flags = text(" --lanes 1 --commit-rule %s", commit_rule_names[(rule - 1) % COMMIT_RULES]);
     change_by_quorum(text(" --header-bytes %" PRIu64 "%s", u64_min(mib, 8) * MIB, flags));

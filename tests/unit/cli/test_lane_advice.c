@@ -72,7 +72,7 @@ static struct error_line advise_distant(uint32_t members, uint32_t lanes)
 static void no_more_lanes_are_advised_than_the_event_loop_carries(void **state)
 {
     (void)state;
-    assert_non_null(strstr(advise_distant(40, 0).text, "--lane-windows scaled --lanes 4,"));
+    assert_non_null(strstr(advise_distant(40, 0).text, "next --lanes 4,"));
     assert_non_null(strstr(advise_distant(60, 0).text, "--lanes 2,"));
     assert_string_equal(advise_distant(89, 0).text, "");
 }
@@ -80,7 +80,7 @@ static void no_more_lanes_are_advised_than_the_event_loop_carries(void **state)
 static void lanes_are_told_to_scale_their_windows(void **state)
 {
     (void)state;
-    assert_non_null(strstr(advise_distant(7, 4).text, "next --lane-windows scaled."));
+    assert_non_null(strstr(advise_distant(7, 4).text, "next --lanes 4, which scales"));
 }
 
 int main(void)
