@@ -77,6 +77,7 @@ def check_observer(cluster, observer, lanes):
         return preblock["epoch"] == cluster.epoch and any(vertex["parents"] for vertex in preblock["vertices"])
 
     until(lambda: observer.get("/v1/status")["network"]["lanes"] == lanes, 60, "the observer knows the lanes")
+    until(observer.last, 60, "the observer has a pre-block")
     until(shows_parents, 60, "the observer finds a parent")
 
 
