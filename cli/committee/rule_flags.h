@@ -11,23 +11,23 @@ struct rule_flags {
     struct config_list quotas;
 };
 
-#define RULE_FIELD(type, name, kind, initial, help)                           \
+#define RULE_FIELD(TYPE, name, kind, initial, help)                           \
     {                                                                         \
-#name, kind, offsetof(type, rules.name), initial, 0, 0, NULL, help, 0 \
+#name, kind, offsetof(TYPE, rules.name), initial, 0, 0, NULL, help, 0 \
     }
 
-/* For a `type` that has them as `rules`. */
-#define RULE_FIELDS(type)                                                                          \
-    RULE_FIELD(type, commit_rule, CONFIG_STRING, "",                                               \
+/* For a `TYPE` that has them as `rules`. */
+#define RULE_FIELDS(TYPE)                                                                          \
+    RULE_FIELD(TYPE, commit_rule, CONFIG_STRING, "",                                               \
                "commit rule: " COMMIT_RULE_EXPECTED "; empty: unchanged, and " COMMIT_RULE_DEFAULT \
                " in a new network"),                                                               \
-        RULE_FIELD(type, header_bytes, CONFIG_SIZE, "0",                                           \
+        RULE_FIELD(TYPE, header_bytes, CONFIG_SIZE, "0",                                           \
                    "limit on the payload of a DAG header, from 2MiB to 8MiB; 0: unchanged, and "   \
                    "2MiB in a new network"),                                                       \
-        RULE_FIELD(type, lanes, CONFIG_U64, "0",                                                   \
+        RULE_FIELD(TYPE, lanes, CONFIG_U64, "0",                                                   \
                    "lanes of the DAG, from 1 to 4; more lanes commit sooner between continents; "  \
                    "0: unchanged, and 1 in a new network"),                                        \
-        RULE_FIELD(type, quotas, CONFIG_LIST, "",                                                  \
+        RULE_FIELD(TYPE, quotas, CONFIG_LIST, "",                                                  \
                    "quotas to set, each NAMESPACE:NAME=SIZE, such as 0:held=20GiB or "             \
                    "all:daily=5MB; the names are held, daily and burst, and 0 removes one")
 
