@@ -88,6 +88,7 @@ def check_opens(stage):
         if name == "rule":
             said = cluster.operate("next", "--lanes", 2, "--output", cluster.new_file("motion", ""), code=2)
             check("need the commit rule all-anchors" in said, f"the committee has lost its commit rule: {said}")
+        cluster.epoch = len(handovers)
         check_next_epochs(cluster, name)
         cluster.terminate(*cluster.members)
         step(f"the network '{name}' continues its chain")
