@@ -1,7 +1,7 @@
 /* What every request passes first: it must be meant for this chain, and its answer must not come from a stale state. */
 #include "common/dev_clock.h"
+#include "sequencer/api/json_rpc.h"
 #include "sequencer/api/octez.h"
-#include "sequencer/compat/json_rpc.h"
 
 static bool is_for_other_chain(const struct http_api *api, const struct http_request *request)
 {

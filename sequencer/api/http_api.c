@@ -12,8 +12,8 @@
 #include "common/tezos/tezos.h"
 #include "rollup-kernel/host/host.h"
 #include "sequencer/api/internal.h"
+#include "sequencer/api/json_rpc.h"
 #include "sequencer/api/octez.h"
-#include "sequencer/compat/json_rpc.h"
 
 /* {"data": hex} of the largest transaction, with some air. */
 #define BODY_BYTES_MAX (2u * TRANSACTION_BYTES_MAX + 4096u)

@@ -4,13 +4,13 @@
  *   storage.h     the state that a read sees, which can arrive value by value
  *   scan.h        one row or a range, with the rows that have not moved from state_put yet
  *   cursor.h      where a range goes on, as text
- *   compat/       rows that have moved, at the paths that they had */
+ *   old_paths.h   rows that have moved, at the paths that they had */
 #ifndef SEQUENCER_ROWS_ROWS_H
 #define SEQUENCER_ROWS_ROWS_H
 
-#include "sequencer/rows/compat/old_paths.h"
 #include "sequencer/rows/cursor.h"
 #include "sequencer/rows/fields.h"
+#include "sequencer/rows/old_paths.h"
 #include "sequencer/rows/scan.h"
 #include "sequencer/rows/storage.h"
 

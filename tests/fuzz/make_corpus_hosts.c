@@ -53,7 +53,7 @@ static void save_apis(void)
         "{\"jsonrpc\":\"2.0\",\"method\":\"sequencer_append\",\"params\":[\"00ff\"],\"id\":1}");
     save_kind("sequencer_http", "batch", 0,
               "[{\"jsonrpc\":\"2.0\",\"method\":\"sequencer_info\",\"id\":\"a\"},"
-              "{\"jsonrpc\":\"2.0\",\"method\":\"sequencer_get\",\"params\":{\"from\":1,\"to\":2},"
+              "{\"jsonrpc\":\"2.0\",\"method\":\"sequencer_read\",\"params\":{\"from\":1,\"to\":2},"
               "\"id\":null},"
               "{\"jsonrpc\":\"2.0\",\"method\":\"no\"}, 7, {\"id\": []}]");
     save_kind(

@@ -61,9 +61,8 @@ def transactions(world):
 def json_rpc(world):
     index = world.call("sequencer_append", "c0ffee")
     check(world.call("sequencer_info")["count"] >= index, "sequencer_info counts it")
-    for method in ("sequencer_read", "sequencer_get"):
-        items = world.call(method, index, index)
-        check([i["index"] for i in items] == [index] and items[0]["transactions"] == ["c0ffee"], f"{method}: {items}")
+    items = world.call("sequencer_read", index, index)
+    check([i["index"] for i in items] == [index] and items[0]["transactions"] == ["c0ffee"], f"read: {items}")
     check(world.call("sequencer_read", index + 1, index + 9) == [], "nothing beyond the last")
     index = world.call("sequencer_append", "0xdecade")
     check(world.call("sequencer_read", index, index)[0]["transactions"] == ["decade"], "hex behind 0x")

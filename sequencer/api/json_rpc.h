@@ -2,7 +2,7 @@
  *
  *   sequencer_append  [hex] or {"data": hex}             -> index of the pre-block it was committed in
  *   sequencer_read    [from, to] or {"from", "to"}       -> [{"index", "digest", "round", "timestamp",
- *                     (also sequencer_get)                   "transactions": [hex, ...]}, ...]
+ *                                                            "transactions": [hex, ...]}, ...]
  *                     pre-blocks from .. to, both included, read from consensus; the list is shorter when `to` is
  *                     beyond the last one, and after JSON_RPC_READ_MAX pre-blocks or JSON_RPC_READ_BYTES_MAX bytes
  *   sequencer_info    []                                 -> {"count", "accepted", "applied", "optimistic", "level",
@@ -13,8 +13,8 @@
  * Errors: -32700 not JSON, -32600 not a request, -32601 no such method, -32602 wrong parameters; -32001 the transaction was
  * refused, -32002 busy, -32003 consensus is down or does not have what was asked for, -32004 a node got the transaction
  * and did not answer: it may be executed. Backpressure is -32002 with "data": {"retry_after_ms"}. */
-#ifndef SEQUENCER_COMPAT_JSON_RPC_H
-#define SEQUENCER_COMPAT_JSON_RPC_H
+#ifndef SEQUENCER_API_JSON_RPC_H
+#define SEQUENCER_API_JSON_RPC_H
 
 #include <jansson.h>
 

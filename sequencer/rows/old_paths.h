@@ -1,7 +1,7 @@
 /* Programs that know nothing of tables read a balance at /state/app/NAME/KEY, and take a missing value for zero. So a row that has
  * moved from there into a table must still appear there. Statuses are as in scan.h. */
-#ifndef SEQUENCER_ROWS_COMPAT_OLD_PATHS_H
-#define SEQUENCER_ROWS_COMPAT_OLD_PATHS_H
+#ifndef SEQUENCER_ROWS_OLD_PATHS_H
+#define SEQUENCER_ROWS_OLD_PATHS_H
 
 #include "sequencer/rows/scan.h"
 

@@ -1,4 +1,4 @@
-#include "sequencer/rows/compat/old_paths.h"
+#include "sequencer/rows/old_paths.h"
 
 #include "common/wallet/wallet.h"
 
