@@ -3,6 +3,7 @@
  *
  *   /readonly/l1/tickets          /readonly/l1/token_tickets/TOKEN            what the rollup holds
  *   /readonly/l1/credits/OWNER    /readonly/l1/token_credits/OWNER/TOKEN      what an address can claim
+ *   /readonly/l1/version                                                      of the contract (ledger.c)
  *   /readonly/l1/paid/FIRST                                                   1 once that call is paid
  *
  * A function that returns text returns why the contract refuses, or NULL. A refusal changes nothing. */

@@ -13,8 +13,8 @@
 
 #define OUTBOX CONTRACT_ROOT "/outbox"
 
-/* In each kernel that supports version 3 of the contract (rollup-kernel/kernel/withdrawals.c). */
-#define VERSION_3_MARK "bridge_v3 token"
+/* The contract's version, or 0 while an installer hides the kernel. A stored rollup may lack it. */
+#define VERSION_PATH CONTRACT_ROOT "/version"
 
 /* Of a block: the last operation that it takes, and each automatic one, can add a message for each call. The direct
  * messages of one request can follow. */
@@ -47,7 +47,9 @@ struct ledger {
     struct ledger_options options;
     bool has_bridge;
     struct contract contract;
-    FILE *journal; /* operations as they are in memory */
+    bool follows_kernel;  /* with the contract's version */
+    bool records_version; /* in VERSION_PATH */
+    FILE *journal;        /* operations as they are in memory */
     char journal_path[PATH_MAX];
     size_t count;
     struct operation *operations[LEDGER_OPERATIONS_MAX];
@@ -65,6 +67,18 @@ static struct key message_key(int32_t level, uint32_t index)
 
     snprintf(key.text, sizeof key.text, OUTBOX "/%010d.%02u", level, index);
     return key;
+}
+
+/* An older kernel would lock what a later contract sends. The version is fixed once the kernel has stored its bridge. */
+static void follow_kernel(struct ledger *ledger, const struct rollup_block *head)
+{
+    struct bytes value;
+
+    if (!ledger->has_bridge || !ledger->follows_kernel ||
+        !durable_value(&value, head->state, durable_path("/kernel/boot.wasm")))
+        return;
+    ledger->contract.version = pack_bridge_version(value);
+    ledger->follows_kernel = !durable_value(&value, head->state, durable_path("/bridge"));
 }
 
 /* ---- operations ------------------------------------------------------------------------------ */
@@ -231,6 +245,7 @@ const char *ledger_deposit(struct ledger *ledger,
     struct writer writer = writer_make(operation.data, sizeof operation.data);
 
     if (!ledger->has_bridge) return NO_BRIDGE;
+    follow_kernel(ledger, head);
     const char *refusal = contract_write_deposit(&ledger->contract, &writer, deposit);
     if (refusal != NULL) return refusal;
     operation.len = writer.len;
@@ -376,6 +391,15 @@ static void notice_wrapper(struct ledger *ledger, const struct rollup_block *hea
         ledger->has_bridge = false;
 }
 
+static void record_version(const struct ledger *ledger, struct durable *state)
+{
+    if (!ledger->has_bridge || !ledger->records_version ||
+        durable_number(state, durable_path(VERSION_PATH)) > 0)
+        return;
+    durable_set_number(state, durable_path(VERSION_PATH),
+                       ledger->follows_kernel ? 0 : ledger->contract.version);
+}
+
 size_t ledger_next_block(const struct bytes **ret_messages,
                          struct ledger *ledger,
                          struct durable *state,
@@ -387,6 +411,8 @@ size_t ledger_next_block(const struct bytes **ret_messages,
     bool is_full = false;
 
     notice_wrapper(ledger, head);
+    follow_kernel(ledger, head);
+    record_version(ledger, state);
     for (uint32_t i = 0; i < head->outbox.count; i++) {
         const struct key key = message_key(head->level, i);
         durable_set(state, durable_path(key.text), head->outbox.messages[i]);
@@ -517,13 +543,22 @@ struct bytes ledger_message(const struct rollup_block *head, int32_t level, uint
 
 /* ---- life ------------------------------------------------------------------------------------ */
 
-/* An older kernel would lock what a later contract sends. */
-static uint32_t version_for(struct bytes kernel)
+static void choose_version(struct ledger *ledger,
+                           const struct rollup_identity *rollup,
+                           const struct rollup_block *head)
 {
-    return kernel.len > 0 &&
-                   memmem(kernel.data, kernel.len, VERSION_3_MARK, strlen(VERSION_3_MARK)) != NULL
-               ? 3
-               : 1;
+    const struct ledger_options *options = &ledger->options;
+    uint32_t *version = &ledger->contract.version;
+
+    ledger->records_version = head->level == rollup->origination_level ||
+                              durable_has(head->state, durable_path(VERSION_PATH)) > 0;
+    *version = options->version;
+    if (*version == 0)
+        *version = ledger->records_version
+                       ? (uint32_t)durable_number(head->state, durable_path(VERSION_PATH))
+                       : options->unrecorded_version;
+    ledger->follows_kernel = *version == 0;
+    follow_kernel(ledger, head);
 }
 
 /* A new rollup begins with the first committee again, and without announcements. */
@@ -556,7 +591,6 @@ enum status ledger_open(struct ledger **ret_ledger,
     ledger->has_bridge = durable_value(&kernel, head->state, durable_path("/kernel/boot.wasm")) &&
                          pack_read_config(&config, kernel) == OK && config.has_bridge;
     memcpy(ledger->contract.hash, config.bridge.contract, L1_HASH_BYTES);
-    ledger->contract.version = options->version > 0 ? options->version : version_for(kernel);
     /* An upgrade installs a kernel that need not be packed; the bridge stays in storage. */
     struct bytes stored;
     if (durable_value(&stored, head->state, durable_path("/bridge")) &&
@@ -565,6 +599,7 @@ enum status ledger_open(struct ledger **ret_ledger,
         memcpy(ledger->contract.hash, stored.data, L1_HASH_BYTES);
     }
     notice_wrapper(ledger, head);
+    choose_version(ledger, rollup, head);
     while (journal != NULL && fread(&operation, sizeof operation, 1, journal) == 1)
         if (operation.kind == TRANSFER && operation.len <= sizeof operation.data &&
             !is_decision(&operation))

@@ -24,8 +24,9 @@ struct ledger_options {
     uint32_t cement_levels; /* from an outbox to the cemented commitment that has it */
     uint32_t outbox_levels; /* that its messages can be executed from then on; 0: as on Tezos */
     const char *journal;    /* file of all transfers, which a new rollup gets again; NULL: none */
-    uint32_t version;       /* of the contract; 0: 3 if the kernel supports that, else 1 */
-    bool executes;          /* withdrawals, as Octez does with execute-outbox-messages-filter */
+    uint32_t version; /* of the contract; 0: the rollup's, or the newest that its kernel supports */
+    bool executes;    /* withdrawals, as Octez does with execute-outbox-messages-filter */
+    uint32_t unrecorded_version; /* of a stored rollup that records none; 0: the newest supported */
 };
 #define LEDGER_OUTBOX_LEVELS 151200u
 

@@ -124,6 +124,41 @@ static void a_guests_call_is_executed_once(void **state)
     durable_close(head.state);
 }
 
+/* Opens a ledger on `head`, and makes one block. Only versions 3 and 4 take a token. */
+static bool takes_tokens(struct rollup_block *head, struct ledger_options options)
+{
+    const struct contract_deposit deposit = {.funds = {.is_token = true, .amount = 1}};
+    const struct bytes *messages;
+    struct ledger *ledger;
+    struct error_line error;
+
+    assert_int_equal(ledger_open(&ledger, &options, &(struct rollup_identity){0}, head, &error),
+                     OK);
+    const bool is_taken = ledger_deposit(ledger, head, &deposit) == NULL;
+    (void)next_block(&messages, ledger, head);
+    ledger_close(ledger);
+    return is_taken;
+}
+
+static void a_stored_rollup_keeps_its_bridge(void **state)
+{
+    struct rollup_block recorded = {.level = 0, .state = durable_new()};
+    struct rollup_block unrecorded = {.level = 9, .state = durable_new()};
+
+    (void)state;
+    durable_set(recorded.state, durable_path("/bridge"), text_view("twenty-four bytes long.."));
+    durable_set(unrecorded.state, durable_path("/bridge"), text_view("twenty-four bytes long.."));
+    assert_true(takes_tokens(&recorded, (struct ledger_options){.version = 4}));
+    assert_false(takes_tokens(&recorded, (struct ledger_options){.version = 2}));
+    assert_true(takes_tokens(&recorded, (struct ledger_options){.unrecorded_version = 1}));
+
+    assert_true(takes_tokens(&unrecorded, (struct ledger_options){.version = 4}));
+    assert_false(takes_tokens(&unrecorded, (struct ledger_options){.unrecorded_version = 1}));
+    assert_true(takes_tokens(&unrecorded, (struct ledger_options){.unrecorded_version = 3}));
+    durable_close(recorded.state);
+    durable_close(unrecorded.state);
+}
+
 static void a_new_rollup_gets_the_same_items(void **state)
 {
     static const uint8_t direct[1 + L1_HASH_BYTES + 2] = {[21] = WRAPPED_TAG_DIRECT, 'm'};
@@ -268,6 +303,7 @@ int main(void)
         cmocka_unit_test(any_call_is_listed_as_octez_does),
         cmocka_unit_test(a_cut_or_endless_message_is_no_batch),
         cmocka_unit_test(a_guests_call_is_executed_once),
+        cmocka_unit_test(a_stored_rollup_keeps_its_bridge),
         cmocka_unit_test(a_new_rollup_gets_the_same_items),
         cmocka_unit_test(a_request_shares_a_block_as_far_as_it_fits),
         cmocka_unit_test(a_reorg_keeps_a_request_whole),
