@@ -121,9 +121,11 @@ static enum status exchange(struct answer *ret_answer,
     struct error_line ignored;
     enum status status = send_request(ret_answer, header, server, request, error);
     const char *found = header[0] != '\0' ? header : rollup_in(request.path, ret_answer->json);
-    /* A server of 0.2.0 names its rollup only when asked. */
-    const bool asks = found == NULL && expected_rollup[0] != '\0' &&
-                      is_about_rollup(request.path, ret_answer->code);
+    const bool is_unnamed = found == NULL && expected_rollup[0] != '\0' &&
+                            is_about_rollup(request.path, ret_answer->code);
+    /* An observer names no rollup when it has submitted directly to the members. */
+    const bool asks =
+        is_unnamed && ret_answer->code == 200 && strcmp(request.path, "/v1/transactions") == 0;
 
     if (asks) {
         (void)send_request(&info, header, server, (struct tezos_request){.path = INFO_PATH},
@@ -137,13 +139,12 @@ static enum status exchange(struct answer *ret_answer,
     if (is_foreign)
         (void)error_line_set(error, ERR_CONFIG, "%s: serves the rollup %.40s; expected %s",
                              server->flag, found, expected_rollup);
-    else if (asks && found == NULL)
+    else if (is_unnamed && found == NULL)
         (void)error_line_set(error, ERR_IO, "%s: does not say which rollup it serves",
                              server->flag);
     /* The server may have changed between the two requests, so a submission that was taken may still run. */
-    if (is_foreign && !(asks && request.body.len > 0 && ret_answer->code == 200))
-        status = ERR_CONFIG;
-    if (is_foreign || (asks && found == NULL)) {
+    if (is_foreign && !asks) status = ERR_CONFIG;
+    if (is_foreign || (is_unnamed && found == NULL)) {
         json_decref(ret_answer->json);
         *ret_answer = (struct answer){0, NULL};
     }

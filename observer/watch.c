@@ -183,11 +183,8 @@ static void on_outcomes(void *context, const struct http_response *response)
     const json_t *outcomes = json_object_get(json, "outcomes");
 
     watch->outcomes_call = NULL;
-    if (response->code == 404)
-        watch->sequencer.outcomes = WATCH_OUTCOMES_NO_ROUTE;
-    else if (json_is_boolean(outcomes))
-        watch->sequencer.outcomes = json_is_true(outcomes) ? WATCH_OUTCOMES_YES : WATCH_OUTCOMES_NO;
     if (json_is_boolean(outcomes)) {
+        watch->sequencer.outcomes = json_is_true(outcomes) ? WATCH_OUTCOMES_YES : WATCH_OUTCOMES_NO;
         watch->sequencer.is_wrapped = json_is_true(json_object_get(json, "wrapped"));
         watch->sequencer.wrapper =
             (uint32_t)json_integer_value(json_object_get(json, "wrapper_version"));

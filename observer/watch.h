@@ -46,7 +46,6 @@ struct watch_rollup {
 /* What the sequencer's GET /v1/rollup last said about its kernel. */
 enum watch_outcomes {
     WATCH_OUTCOMES_UNKNOWN,
-    WATCH_OUTCOMES_NO_ROUTE, /* a sequencer of an earlier release */
     WATCH_OUTCOMES_NO,
     WATCH_OUTCOMES_YES, /* stays, so that an outage does not switch the admission check off */
 };

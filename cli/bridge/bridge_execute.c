@@ -53,22 +53,7 @@ json_t *bridge_list_executable(const struct server *node, uint64_t level, struct
 
     if (level > 0) snprintf(query, sizeof query, "?outbox_level=%" PRIu64, level);
     snprintf(path, sizeof path, "/local/outbox/pending/executable%s", query);
-    int code;
-    json_t *list = ask_with_code(&code, node, path, NULL, error);
-    if (code != 404) return list;
-
-    /* An older dsn-rollup has only the whole list. */
-    list = ask(node, "/local/outbox/pending", NULL, error);
-    for (size_t i = json_array_size(list); i-- > 0;) {
-        const char *status;
-        json_int_t found;
-
-        if (json_unpack(json_array_get(list, i), "{s:s, s:I}", "status", &status, "outbox_level",
-                        &found) != 0 ||
-            strcmp(status, "executable") != 0 || (level > 0 && (uint64_t)found != level))
-            json_array_remove(list, i);
-    }
-    return list;
+    return ask(node, path, NULL, error);
 }
 
 json_t *bridge_list_outbox(const struct server *node, json_int_t level, struct error_line *error)

@@ -407,10 +407,8 @@ static void claim_locally(struct session *session,
     json_t *answer = session_ask(session, "/l1/claim",
                                  json_pack("{s:s, s:s*}", "source", owner, "token", token));
 
-    /* An older dsn-rollup has only `received`. */
-    if (!amount_parse(&funds.amount, text_view(json_text_of(answer, "amount"))))
-        funds.amount = (uint64_t)member_number(answer, "received");
-    if (funds.amount > 0) printf("%s claimed\n", funds_text(&funds).text);
+    if (amount_parse(&funds.amount, text_view(json_text_of(answer, "amount"))))
+        printf("%s claimed\n", funds_text(&funds).text);
     json_decref(answer);
 }
 

@@ -174,10 +174,7 @@ enum call_status sequencer_api_call_status(json_t **ret_outcome,
             answer.code == 200 ? read_call_status(answer.json, transaction) : CALL_STATUS_UNDECIDED;
         const bool is_unknown = json_has_text(answer.json, "status", "unknown");
 
-        if (answer.code == 404 || answer.code == 405)
-            (void)error_line_set(error, ERR_IO, "%s: it is of an earlier release, and cannot tell",
-                                 server.flag);
-        else if (answer.code == 200)
+        if (answer.code == 200)
             (void)error_line_set(error, ERR_IO, "%s",
                                  is_unknown ? "unknown: this sequencer lacks the history to tell"
                                             : "pending: no final answer within --timeout");

@@ -72,7 +72,6 @@ static bool accepts_tz1(const json_t *rollup)
     return false;
 }
 
-/* A sequencer that lists no versions takes only the first. */
 static enum wallet_version choose_version(const json_t *rollup)
 {
     const json_t *version;
@@ -101,7 +100,7 @@ static enum status sign_for(char ret_hex[TZ1_CALL_HEX_BYTES],
         .is_unsigned = settings->dry_run,
     };
     const json_t *fees = json_object_get(rollup, "fees");
-    const json_t *surcharges = json_object_get(rollup, "surcharges"); /* none from a release */
+    const json_t *surcharges = json_object_get(rollup, "surcharges");
     uint8_t address[L1_HASH_BYTES];
 
     if (time_ms <= 0 || order.rollup == NULL ||
@@ -112,7 +111,7 @@ static enum status sign_for(char ret_hex[TZ1_CALL_HEX_BYTES],
     if (settings->max_fee[0] != '\0') {
         if (tz1_read_max_fee(&order.max_fee, settings->max_fee, error) != OK) return ERR_CONFIG;
     } else if (!add_price(&order.max_fee, fees, "call", 1) ||
-               (surcharges != NULL && !add_price(&order.max_fee, surcharges, "tz1", 1)) ||
+               !add_price(&order.max_fee, surcharges, "tz1", 1) ||
                !add_price(&order.max_fee, fees, "byte",
                           TZ1_CALL_OVERHEAD_BYTES + strlen(order.action)) ||
                !add_price(&order.max_fee, fees, "million_steps", DEFAULT_MILLION_STEPS)) {

@@ -21,7 +21,6 @@ struct load_stream {
     uint32_t channel;
     struct client_stream *stream; /* NULL: to be opened at reopen_us */
     bool writable;
-    bool has_namespace; /* its server has confirmed it */
     bool lacks_namespace;
     bool is_overloaded; /* its server said so, and it has not been opened again */
     uint64_t reopen_us;
@@ -123,11 +122,6 @@ static void reopen(struct load *load, struct load_stream *stream, uint64_t now)
     stream->is_overloaded = false;
     stream->writable = client_stream_open(&stream->stream, load->channels[stream->channel], kind,
                                           load->options.window_bytes, 0, stream) == OK;
-    /* The first stream is empty, because a server of an earlier release would put the load into namespace 0. */
-    if (stream->writable && load->options.namespace > 0 && !stream->has_namespace) {
-        client_stream_finish(stream->stream);
-        stream->writable = false;
-    }
 }
 
 static void stream_done(struct load *load, const struct client_event *event)
@@ -138,7 +132,6 @@ static void stream_done(struct load *load, const struct client_event *event)
     stream->is_overloaded = event->code == CLIENT_RESOURCE_EXHAUSTED &&
                             strncmp(event->text, OVERLOAD, strlen(OVERLOAD)) == 0;
     if (event->code == CLIENT_OK) {
-        stream->has_namespace = true;
         load->counters.acknowledged += stream->sent;
     } else {
         load->counters.failed += stream->sent;

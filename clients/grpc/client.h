@@ -129,7 +129,7 @@ struct client_event {
     /* EXPORT_UP, EXPORT_DOWN, SUBDAG: which channel, in the order they were given */
     uint32_t channel;
     bool is_foreign; /* the server belongs to another network, or does not serve the namespace */
-    bool has_tip;    /* EXPORT_UP; false if the server is not ready, or of an earlier release */
+    bool has_tip;    /* EXPORT_UP; false if the server is not ready */
     struct client_tip tip;
 };
 
@@ -195,7 +195,7 @@ enum status client_submit(struct client_channel *channel,
                           void *user);
 
 /* The same for 2 to SUBMIT_MANY_MAX transactions in one call, at any level but PLAIN. A server takes or refuses them as a
- * whole. One of an earlier release answers UNIMPLEMENTED. */
+ * whole. */
 enum status client_submit_many(struct client_channel *channel,
                                enum client_level level,
                                const struct bytes *transactions,

@@ -3,7 +3,7 @@
 import {accountLink, link, shorten, tokenLink, withQuery} from './links.js';
 import {ask} from './observer.js';
 import {dateAndTime, fields, mono, note, section, table, tez, untrusted} from './parts.js';
-import {askIfKnown, messageOf} from './rollup.js';
+import {messageOf} from './rollup.js';
 import {make} from './text.js';
 
 /**
@@ -21,11 +21,10 @@ const DATE_MS_MAX = 8.64e15;
 const ZERO_ADDRESS = 'tz1Ke2h7sDdakHJQh8WX4Z372du1KChsksyU';      // of a field that the application never set
 
 /**
- * A sequencer of an earlier release has no such route.
  * @param {import('./links.js').Query} query
  * @returns {Promise<Table[]>}
  */
-export const askTables = async (query = {}) => (await askIfKnown(withQuery('tables', query)))?.tables ?? [];
+export const askTables = async (query = {}) => (await ask(withQuery('tables', query))).tables;
 
 /** @type {(name: string, query: import('./links.js').Query) => Promise<Page>} */
 export const askRows = (name, query) => ask(withQuery('tables/' + encodeURIComponent(name), query));

@@ -486,9 +486,6 @@ static bool refuse(const struct gateway *gateway,
                   "this observer serves no rollup: it runs without --sequencer-url");
     else if (sequencer->is_foreign)
         http_fail(request, 503, "sequencer_down", FOREIGN_TEXT);
-    else if (sequencer->outcomes == WATCH_OUTCOMES_NO_ROUTE && !options->is_submission)
-        http_fail(request, 501, "no_sequencer",
-                  "the observer's sequencer is of an earlier release, and has no rollup API");
     else if (!is_event_id(http_header(request, "Last-Event-ID")))
         http_fail(request, 400, "bad_request", "Last-Event-ID: expected the id of an event");
     else if (!has_place(gateway, request, options))

@@ -129,7 +129,7 @@ struct members_tip {
     uint64_t certified; /* the median, which a minority cannot move beyond the others' claims */
 };
 
-/* `tip` is NULL if no server named one, as those of earlier releases do not. */
+/* `tip` is NULL if no server named one. */
 typedef void members_on_tip(void *context, const struct members_tip *tip);
 
 /* Asks the pre-block ports, and calls `done` from the loop within 3 s. False, and no call, while another question is open. */

@@ -20,9 +20,6 @@
 #define GAP_US_EACH 200u
 #define GAP_US_MAX  20000u
 
-/* After a member of an earlier release has refused a call with several. */
-#define ALONE_US 60000000u
-
 _Static_assert(SUBMIT_TIMEOUT_MS * 1000u / GAP_US_MAX < SUBMITTER_CALLS_MAX,
                "a silent member does not use up the calls");
 
@@ -55,7 +52,6 @@ struct submitter {
     LIST_HEAD(, call) calls;
     uint32_t calls_count;
     uint64_t sent_us; /* of the last gathered call */
-    uint64_t alone_until_us;
     members_on_receipt *watch;
     void *watch_context;
     bool is_stopping;
@@ -200,8 +196,7 @@ void submitter_submit(struct submitter *submitter,
     const uint64_t now_us = clock_now_us();
     const uint64_t due_us =
         submitter->sent_us + u64_min((uint64_t)submitter->calls_count * GAP_US_EACH, GAP_US_MAX);
-    if (now_us >= due_us || now_us < submitter->alone_until_us ||
-        submitter->gathering->bytes > CALL_BYTES_MAX)
+    if (now_us >= due_us || submitter->gathering->bytes > CALL_BYTES_MAX)
         send_gathered(submitter);
     else if (submitter->gathering->count == 1)
         event_add(submitter->due, &(struct timeval){0, (suseconds_t)(due_us - now_us)});
@@ -283,8 +278,7 @@ static bool may_differ_alone(const struct client_event *event)
     return !event->is_foreign &&
            (event->code == CLIENT_INVALID_ARGUMENT || event->code == CLIENT_FAILED_PRECONDITION ||
             event->code == CLIENT_ALREADY_EXISTS || event->code == CLIENT_RESOURCE_EXHAUSTED ||
-            event->code == CLIENT_UNAUTHENTICATED || event->code == CLIENT_PERMISSION_DENIED ||
-            event->code == CLIENT_UNIMPLEMENTED);
+            event->code == CLIENT_UNAUTHENTICATED || event->code == CLIENT_PERMISSION_DENIED);
 }
 
 void submitter_take(struct submitter *submitter, const struct client_event *event)
@@ -295,9 +289,6 @@ void submitter_take(struct submitter *submitter, const struct client_event *even
 
     LIST_REMOVE(call, link);
     submitter->calls_count--;
-    if (is_split && event->code == CLIENT_UNIMPLEMENTED &&
-        !STAILQ_FIRST(&call->pendings)->retry.needs_check)
-        submitter->alone_until_us = clock_now_us() + ALONE_US;
     for (uint32_t i = 0; (pending = call_take(call)) != NULL; i++) {
         if (is_split)
             send_alone(submitter, pending);

@@ -76,11 +76,8 @@ def observer_url(observer: Observer) -> str:
 def before_a_kernel_with_outcomes(observer: Observer, port: int) -> None:
     expect_error(observer.ask("/v1/rollup"), 503, "sequencer_down")
     expect_ordered(observer, b"nobody listens")
-    old = ScriptedSequencer(port, (404, {"code": "not_found"}))
-    until(lambda: observer.ask("/v1/rollup")[0] == 501, 30, "the observer notices an earlier release")
-    expect_ordered(observer, b"earlier release")
-    old.rollup = (200, {"outcomes": False})
-    until(lambda: observer.ask("/v1/rollup")[0] == 200, 30, "the observer notices the upgrade")
+    old = ScriptedSequencer(port, (200, {"outcomes": False}))
+    until(lambda: observer.ask("/v1/rollup")[0] == 200, 30, "the observer reaches the sequencer")
     expect_ordered(observer, b"no outcomes")
     check(not old.asked, f"the sequencer got {old.asked}")
     old.close()
