@@ -113,7 +113,7 @@ read_settings
 [ ${#settings[@]} -gt 0 ] || refuse ": holds no setting"
 arguments=(run --rm --init -v dsn-operator:/operator)
 kernel=${KERNEL:-$(setting KERNEL "$kernel")}
-files=("$contracts"/*.tz)
+files=("$contracts/bridge_v4.tz")
 preimages=${PREIMAGES:-$(setting PREIMAGES "")}
 if [ -f "$kernel" ]; then
     arguments+=(-v "$(realpath "$kernel"):/kernel/kernel.wasm:ro")

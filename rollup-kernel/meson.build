@@ -34,7 +34,7 @@ libdsn_kernel = custom_target('libdsn_kernel.a',
   depends: libsodium_source,
   depend_files: [kernel_sources, kernel_headers, common_format_sources],
   command: [build_kernel, '--mode', 'library', '@OUTPUT@', libsodium_directory])
-install_data('kernel/dsn_kernel.h', 'contracts/bridge.tz', 'contracts/bridge_v2.tz', 'contracts/bridge_v3.tz', 'contracts/bridge_v4.tz',
+install_data('kernel/dsn_kernel.h', 'contracts/bridge_v4.tz',
   install_dir: get_option('datadir') / 'dsn')
 
 # Small enough for an origination, whatever it installs.

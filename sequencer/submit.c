@@ -184,7 +184,8 @@ void sequencer_advance_clock(struct sequencer *sequencer, const struct wallet_ca
                                      .nonce = clock_wall_ms(),
                                      .expires = 1,
                                      .signature = like->signature,
-                                     .action = text_view("clock")};
+                                     .action = text_view("clock"),
+                                     .version = like->version};
 
     if (clock_now_us() < sequencer->next_clock_us) return;
     sequencer->next_clock_us = clock_now_us() + CLOCK_INTERVAL_US;

@@ -225,13 +225,12 @@ static enum origination_verdict unknown(struct error_line *ret_line,
     return ORIGINATION_UNKNOWN;
 }
 
-enum origination_verdict origination_inspect(struct error_line *ret_line,
-                                             const struct l1_node *l1,
-                                             const char *address,
-                                             enum contract_kind expected)
+static enum origination_verdict judge_code(struct error_line *ret_line,
+                                           const struct l1_node *l1,
+                                           const char *address,
+                                           struct contract_code code,
+                                           enum contract_kind expected)
 {
-    const struct contract_code code = contract_code_read(l1, address);
-
     if (code.kind == CONTRACT_UNREAD && !exists(l1, address))
         return unknown(ret_line, address, "the L1 node does not show its code");
     if (code.is_unanswered) {
@@ -250,6 +249,30 @@ enum origination_verdict origination_inspect(struct error_line *ret_line,
                              address, code.version);
         return ORIGINATION_EMPTY;
     }
+    (void)error_line_set(ret_line, OK,
+                         "%s is version %" PRIu32 ", which counts as foreign code, because its "
+                         "originator may be able to take deposits",
+                         address, code.version);
+    return ORIGINATION_FOREIGN;
+}
+
+enum origination_verdict origination_inspect_code(struct error_line *ret_line,
+                                                  const struct l1_node *l1,
+                                                  const char *address,
+                                                  enum contract_kind expected)
+{
+    return judge_code(ret_line, l1, address, contract_code_read(l1, address), expected);
+}
+
+enum origination_verdict origination_inspect(struct error_line *ret_line,
+                                             const struct l1_node *l1,
+                                             const char *address,
+                                             enum contract_kind expected)
+{
+    const struct contract_code code = contract_code_read(l1, address);
+
+    if (code.kind != expected || code.discards_storage)
+        return judge_code(ret_line, l1, address, code, expected);
     const int64_t level = first_level(l1, address);
     json_t *operations = l1_node_get(l1, "%" PRId64 "/operations/3", level);
     const enum origination_verdict verdict = judge_block(operations, address);

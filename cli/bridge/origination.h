@@ -1,8 +1,7 @@
 /* Whether a bridge or bond contract started with empty big maps (docs/spec/old-formats.md).
  *
  * An originator chooses the initial storage, and can take everything in a contract whose maps it has filled. Version 4 of the
- * bridge and version 2 of the bonds discard that storage themselves. For earlier versions only the origination's receipt tells.
- * clients/python/dsn/origination.py, clients/js/origination.js and docker/operator/bridge.sh follow the same steps. */
+ * bridge and version 2 of the bonds discard that storage themselves. For earlier versions only the origination's receipt tells. */
 #ifndef CLI_BRIDGE_ORIGINATION_H
 #define CLI_BRIDGE_ORIGINATION_H
 
@@ -53,7 +52,14 @@ enum origination_verdict {
     ORIGINATION_UNANSWERED,
 };
 
-/* `ret_line` gives the verdict and its reason. For an earlier version, this takes about log2(level) requests. */
+/* Before a deposit. `ret_line` gives the verdict and its reason. An earlier version is ORIGINATION_FOREIGN.
+ * clients/python/dsn/origination.py, clients/js/origination.js and docker/operator/bridge.sh follow the same steps. */
+enum origination_verdict origination_inspect_code(struct error_line *ret_line,
+                                                  const struct l1_node *l1,
+                                                  const char *address,
+                                                  enum contract_kind expected);
+
+/* The same, but it judges an earlier version by its origination, which takes about log2(level) requests. */
 enum origination_verdict origination_inspect(struct error_line *ret_line,
                                              const struct l1_node *l1,
                                              const char *address,

@@ -2,7 +2,7 @@
 
 import { bytesToHex } from "@noble/hashes/utils.js";
 import { isFailure, isPermanent } from "./endpoints.js";
-import { Refused, Unreachable } from "./errors.js";
+import { Unreachable } from "./errors.js";
 import { readOutcome, wasApplied } from "./outcome.js";
 import { digestOf } from "./proof.js";
 
@@ -33,27 +33,16 @@ function readCallStatus(said, hash) {
   return { status, message: String(said.message), outcome, maySignAgain: status === "failed" || status === "never" };
 }
 
-/** @param {import("./server.js").Server} server @param {Uint8Array} transaction @param {number} ms
- * @returns {Promise<CallStatus>} */
-async function ask(server, transaction, ms) {
-  const hash = bytesToHex(digestOf(transaction));
-  try {
-    return await server.call("/v1/call-status", (/** @type {unknown} */ said) => readCallStatus(said, hash), ms, transaction);
-  } catch (failure) {
-    if (!(failure instanceof Refused && [404, 405].includes(failure.status))) throw failure;
-    return { status: "unknown", message: `${server.url} is of an earlier release, and cannot tell`, outcome: null, maySignAgain: false };
-  }
-}
-
 /** @param {import("./endpoints.js").Endpoints} endpoints @param {Uint8Array} transaction @param {number} waitMs */
 export async function askCallStatus(endpoints, transaction, waitMs) {
+  const hash = bytesToHex(digestOf(transaction));
   /** @type {Map<import("./server.js").Server, CallStatus>} Each server's last answer. */
   const undecided = new Map();
   /** @param {Error} failure */
   const givesUp = (failure) => (failure instanceof Undecided ? failure.answer.status === "unknown" : isPermanent(failure));
   try {
     return await endpoints.retry(async (server, ms) => {
-      const answer = await ask(server, transaction, ms);
+      const answer = await server.call("/v1/call-status", (/** @type {unknown} */ said) => readCallStatus(said, hash), ms, transaction);
       if (answer.status !== "pending" && answer.status !== "unknown") return answer;
       undecided.set(server, answer);
       throw new Undecided(answer);

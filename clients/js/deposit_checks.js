@@ -4,9 +4,8 @@ import { addressBytes } from "./address.js";
 import { DsnError, Unreachable } from "./errors.js";
 import { Server } from "./server.js";
 
-/** @import { Info, Origination, RollupOptions, State } from "./index.js" */
+/** @import { Info, Origination, RollupOptions } from "./index.js" */
 
-const HALT_PATH = "/fault/migration";
 const KIND_TZ5 = 4;
 
 /** @param {string} reason */
@@ -19,13 +18,10 @@ function refuse(reason, options, option) {
   warn(reason);
 }
 
-/** A sequencer of an earlier release reports no halt, but its state shows a failed upgrade.
- * @param {Info} info @param {(path: string) => Promise<State>} read @param {RollupOptions} options */
-export async function checkHalt({ halt }, read, options) {
-  if (halt?.cause === "handover") return warn(halt.reason); // deposits and exits run, and the operator can end it
-  if (halt) return refuse(halt.reason, options, "allowHalted");
-  const fault = await read(HALT_PATH).catch((failure) => warn(`could not check whether the rollup is halted: ${failure.message}`));
-  if (fault && fault.value !== null) refuse("the rollup is halted, and pays no exit", options, "allowHalted");
+/** @param {Info} info @param {RollupOptions} options */
+export function checkHalt({ halt }, options) {
+  if (halt?.cause === "handover") warn(halt.reason); // deposits and exits run, and the operator can end it
+  else if (halt) refuse(halt.reason, options, "allowHalted");
 }
 
 /** The source is also the refund address.
@@ -56,7 +52,6 @@ export function checkAnnouncements({ announcements }, options) {
 /** @param {Origination} origination @param {RollupOptions} options */
 export function checkBridge({ verdict, reason, isUnanswered }, options) {
   if (isUnanswered && !options.allowForeignBridge) throw new Unreachable(reason);
-  if (verdict === "planted") throw new DsnError(reason);
   if (verdict === "foreign") refuse(reason, options, "allowForeignBridge");
   if (verdict === "unknown") warn(reason);
 }

@@ -1,6 +1,6 @@
 // Fetches the handovers of proofs in pages, and each only once. docs/spec/verification.md#known-handovers.
 
-import { Refused, Unreachable } from "./errors.js";
+import { Unreachable } from "./errors.js";
 import { Lineage, ProofError, epochOf, isEqual, readCommittee, readProof } from "./proof.js";
 
 /** @typedef {(knownEpoch: number) => Promise<any>} Ask Returns the observer's proof for a known epoch. */
@@ -8,23 +8,6 @@ import { Lineage, ProofError, epochOf, isEqual, readCommittee, readProof } from 
 // Of a joined proof, which nothing has verified yet. 4,096 handovers of 40 members have 200 MB of hex, in 50 pages.
 const JOINED_DIGITS_MAX = 256 << 20;
 const JOINED_PAGES_MAX = 128;
-
-/** Older observers ignore the parameter, or refuse it.
- * @template T
- * @param {import("./server.js").Server} server
- * @param {string} path
- * @param {number} knownEpoch
- * @param {(answer: any) => T} read
- * @param {number} timeoutMs
- * @returns {Promise<T>} */
-export async function askProof(server, path, knownEpoch, read, timeoutMs) {
-  try {
-    return await server.call(`${path}&known_epoch=${knownEpoch}`, read, timeoutMs);
-  } catch (failure) {
-    if (!(failure instanceof Refused) || failure.status !== 400) throw failure;
-  }
-  return server.call(path, read, timeoutMs);
-}
 
 /** The proof with all handovers from `knownEpoch` on.
  * @param {Ask} ask

@@ -425,17 +425,15 @@ export interface Toolkit {
     getEntrypoints(contract: string): Promise<{ entrypoints: Record<string, unknown> }>;
     getRpcUrl?(): string;
     getScript?(contract: string): Promise<{ code: unknown }>;
-    getBlockHeader?(): Promise<{ level: number }>;
     getBalance?(contract: string, options: { block: string }): Promise<unknown>;
-    getBlock?(options: { block: string }): Promise<{ operations: any[][] }>;
   };
   signer?: { publicKeyHash(): Promise<string> };
   contract: { smartRollupExecuteOutboxMessage(parameters: any): Promise<{ confirmation(count: number): Promise<unknown> }> };
 }
 
-/** Whether a bridge's contract started with empty storage. `reason` is one line for the user. */
+/** `empty` is version 4 of DSN's bridge, which always starts with empty storage. Any other code is `foreign`. `reason` is one line for the user. */
 export interface Origination {
-  verdict: "empty" | "planted" | "foreign" | "unknown";
+  verdict: "empty" | "foreign" | "unknown";
   reason: string;
   /** L1 has the contract, and each request for its code failed. Hostile code could cause that, so a deposit fails. */
   isUnanswered?: boolean;
@@ -481,21 +479,21 @@ export interface Info {
   wrapper_version?: number;
   complete_from: number | null;
   wallets: Scheme[];
-  /** The versions of calls that the rollup takes. A sequencer of 0.2.0 lists none, and takes version 1. */
-  call_versions?: number[];
+  /** The versions of calls that the rollup takes. */
+  call_versions: number[];
   fees: { call: string; byte: string; million_steps: string };
-  surcharges?: Record<Scheme | "refund", string>;
+  surcharges: Record<Scheme | "refund", string>;
   /** How to show fees, and these `fields` of events. Null or absent if the application names no unit. */
   unit?: { name: string; decimals: number; fields: string[] } | null;
-  /** Null or absent if the server does not know. */
-  announcements?: Announcement[] | null;
-  halt?: Halt | null;
+  /** Null if the server does not know. */
+  announcements: Announcement[] | null;
+  halt: Halt | null;
   bridge: {
     contract: string;
     items: number;
-    /** The level of L1's head, and the items of the finalized block. A sequencer of 0.2.0 gives neither. */
-    level?: number;
-    final_items?: number;
+    /** The level of L1's head, and the items of the finalized block. */
+    level: number;
+    final_items: number;
     applied: number;
     locked: string;
     withdrawals: number;

@@ -11,10 +11,6 @@ const POLL_MS = 250;
 const SETTLE_LEVELS = 3; // one block includes an operation, and two more make it final
 const EARLIER_MAX = 64; // each takes a request
 
-/** A sequencer of 0.2.0 does not count them, but applies only final items.
- * @param {Log} log */
-const finalItems = (log) => log.final_items ?? log.applied;
-
 /** Create it before the operation is sent. */
 export class ItemSearch {
   first;
@@ -27,7 +23,7 @@ export class ItemSearch {
   /** @param {Log} log @param {number} knownFinal @param {import("./l1.js").RollupNode | null} node */
   constructor(log, knownFinal, node) {
     this.#node = node;
-    this.first = Math.max(finalItems(log), knownFinal) + 1;
+    this.first = Math.max(log.final_items, knownFinal) + 1;
     this.#headItems = log.items;
   }
 
@@ -54,13 +50,13 @@ export class ItemSearch {
     for (let next = this.first; ; ) {
       const leftMs = Math.max(end - Date.now(), 0);
       const log = doubtful.length > 0 ? await readLog(leftMs) : null;
-      if (!log || next <= finalItems(log)) {
+      if (!log || next <= log.final_items) {
         const number = next++;
         const outcome = await readItem(number, leftMs);
         if (!(await matches(outcome)) || (await this.#isEarlier(number))) continue;
         if (number <= this.#headItems) doubtful.push([number, outcome]);
         else if (claim(number)) return outcome;
-      } else if (this.#isSettled(log, next)) {
+      } else if (this.#isSettled(log)) {
         const [[number, outcome]] = doubtful.splice(-1);
         if (claim(number)) return outcome;
       } else if (leftMs > 0) {
@@ -81,9 +77,8 @@ export class ItemSearch {
   }
 
   /** True if no later item can be the operation.
-   * @param {Log} log @param {number} next */
-  #isSettled({ level, items }, next) {
-    if (level === undefined) return next > items;
+   * @param {Log} log */
+  #isSettled({ level }) {
     this.#settledLevel ||= level + SETTLE_LEVELS;
     return level >= this.#settledLevel;
   }

@@ -54,12 +54,9 @@ export class RollupNode {
     return this.#server.call(path, read, this.#timeoutMs, body && JSON.stringify(body));
   }
 
-  /** Passes if a proxy hides the route, because clients of 0.2.0 did not need it. */
   async checkRollup() {
-    const found = await this.ask("/global/smart_rollup_address", String).catch((failure) => {
-      if (![403, 404].includes(failure.status)) throw failure;
-    });
-    if (found !== undefined) new Origin("rollup", await this.#rollup()).check(this.#server.url, found);
+    const found = await this.ask("/global/smart_rollup_address", String);
+    new Origin("rollup", await this.#rollup()).check(this.#server.url, found);
   }
 
   /** An item at L1's head in hex, without its level, which a reorganisation can change.

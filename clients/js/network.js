@@ -4,8 +4,8 @@ import { bytesToHex, hexToBytes, utf8ToBytes } from "@noble/hashes/utils.js";
 import { Endpoints } from "./endpoints.js";
 import { Refused, Unsure } from "./errors.js";
 import { follow, pause } from "./follow.js";
-import { Handovers, askProof, joinPages } from "./handovers.js";
-import { ProofError, bare, checkNamespace, digestOf, headerOf, verifyLinked } from "./proof.js";
+import { Handovers, joinPages } from "./handovers.js";
+import { ProofError, bare, checkNamespace, digestOf, verifyLinked } from "./proof.js";
 import { Origin, Server } from "./server.js";
 
 const PLACES_MAX = 10_000; // find() asks for no further page once it has this many
@@ -38,11 +38,9 @@ function checkArguments(values) {
   }
 }
 
-const readLink = ({ link = [] }) => link.map(hexToBytes);
-
-function readListed({ items }) {
-  if (!items?.length) throw new Error("no headers that link the proof to the handover of its epoch");
-  return items.map(headerOf);
+function readLink({ link }) {
+  if (!link?.length) throw new Error("no headers that link the proof to the handover of its epoch");
+  return link.map(hexToBytes);
 }
 
 function readTransaction({ size, data, places, next }) {
@@ -70,7 +68,7 @@ function proofAsker(network, hash, options) {
   const { waitMs = 0, after = 0 } = options;
   checkArguments({ hash, options, waitMs, after });
   const path = `/v1/transactions/${bare(hash)}/proof?after=${after}&linked=1`;
-  return (epoch) => network.first((server) => askProof(server, path, epoch, (proof) => proof, network.timeoutMs), waitMs);
+  return (epoch) => network.first((server) => server.call(`${path}&known_epoch=${epoch}`, (proof) => proof, network.timeoutMs), waitMs);
 }
 
 export class Network {
@@ -118,13 +116,7 @@ export class Network {
     checkArguments({ committee, known });
     const ask = proofAsker(this, hash, options);
     const path = `/v1/transactions/${bare(hash)}/proof?after=${after}&link_after=`;
-    const listing = new Set(); // their proof route gives no link, so their list of pre-blocks has to
-    const fetchAt = async (server, index, epoch) => {
-      const link = listing.has(server) ? [] : await askProof(server, path + index, epoch, readLink, this.timeoutMs);
-      if (link.length > 0) return link;
-      listing.add(server);
-      return server.call(`/v1/preblocks?limit=100&after=${index}`, readListed, this.timeoutMs);
-    };
+    const fetchAt = (server, index, epoch) => server.call(`${path}${index}&known_epoch=${epoch}`, readLink, this.timeoutMs);
     const proven = await this.handovers.verify(committee, known, ask, (proof, lineage) =>
       verifyLinked(proof, lineage, strict, (index) => this.first((server) => fetchAt(server, index, lineage.newestEpoch), waitMs)));
     if (proven.hash !== bare(hash).toLowerCase()) throw new ProofError(`a proof of ${proven.hash}, expected one of ${hash}`);

@@ -1,19 +1,12 @@
-// Whether a bridge's contract started with empty big maps. docs/spec/old-formats.md.
+// Whether a bridge has the code of bridge_v4.tz, which discards the storage that its originator chose.
 
 import { sha256 } from "@noble/hashes/sha2.js";
 import { bytesToHex, utf8ToBytes } from "@noble/hashes/utils.js";
 
 /** @import { Origination, Toolkit } from "./index.js" */
 
-// By the SHA-256 of the JSON that L1 has as the contract's `code`, without any white space.
-const VERSIONS = new Map([
-  ["5fc0b3e11ee1569ecd7e6012f9274bde96d575c4256323b249336ae24f3151cf", 1],
-  ["36368f7eba657eadd4967404bfbf62edec8fb9e6435f48d3bba912e560d447c8", 2],
-  ["9b7372d9af80417a0326925b7aec9718c41f2e93f123ab55c36da78cdc4ab455", 3],
-  ["f05224708e23b624ea7eb4c6eb2088f03d8af411390c0192268c51065a003407", 4],
-]);
-const DISCARDS_STORAGE = 4; // the first version that does
-const COPIES_MAX = 16; // of a big map that are followed: one for each contract that passed it on
+// The SHA-256 of the JSON that L1 has as the contract's `code`, without any white space.
+const FINGERPRINT = "f05224708e23b624ea7eb4c6eb2088f03d8af411390c0192268c51065a003407";
 const CODE_ATTEMPTS = 3;
 const CODE_PAUSE_MS = 200;
 
@@ -21,34 +14,8 @@ const CODE_PAUSE_MS = 200;
  * @template T @param {() => Promise<T> | undefined} ask @returns {Promise<T | undefined>} */
 const attempt = (ask) => Promise.resolve().then(ask).catch(() => undefined);
 
-/** A factory makes a temporary map, and the origination copies it.
- * @param {any} first @param {any[]} temporary */
-function isNewAndEmpty(first, temporary) {
-  for (let copies = 0, map = first; map && copies <= COPIES_MAX; copies++) {
-    const { action, updates, source } = map.diff;
-    if (updates?.length !== 0) return false;
-    if (action === "alloc") return true;
-    map = temporary.find(({ id }) => id === source);
-  }
-  return false;
-}
-
-/** @param {any[]} operations @param {string} contract @returns {"empty" | "planted" | undefined} */
-function judgeBlock(operations, contract) {
-  for (const { kind, metadata } of operations.flatMap(({ contents }) => contents)) {
-    const steps = [{ kind, result: metadata?.operation_result }, ...(metadata?.internal_operation_results ?? [])];
-    const maps = steps.find(({ kind, result }) => kind === "origination" && result?.status === "applied" &&
-      result.originated_contracts?.[0] === contract)?.result.lazy_storage_diff;
-    if (!maps?.length) continue;
-    const temporary = steps.flatMap(({ result }) => result?.lazy_storage_diff ?? []).filter(({ id }) => id.startsWith("-"));
-    return maps.every((/** @type {any} */ map) => isNewAndEmpty(map, temporary)) ? "empty" : "planted";
-  }
-  return undefined;
-}
-
-/** @param {Toolkit | undefined} tezos @param {string} contract @param {number | string} block */
-const exists = async (tezos, contract, block) =>
-  (await attempt(() => tezos?.rpc.getBalance?.(contract, { block: String(block) }))) !== undefined;
+/** @param {Toolkit} tezos @param {string} contract */
+const exists = async (tezos, contract) => (await attempt(() => tezos.rpc.getBalance?.(contract, { block: "head" }))) !== undefined;
 
 /** Repeats a request that gives no code. `failure` is that of the last request.
  * @param {Toolkit} tezos @param {string} contract @returns {Promise<{ code?: string, failure?: unknown }>} */
@@ -68,59 +35,18 @@ async function readCode(tezos, contract) {
   }
 }
 
-/** A pruned level or a failed request gives a level that is too high, whose block then lacks the origination.
- * @param {Toolkit} tezos @param {string} contract @param {number | undefined} last what the previous search found */
-async function firstLevel(tezos, contract, last) {
-  if (last && (await exists(tezos, contract, last)) && !(await exists(tezos, contract, last - 1))) return last;
-  let [absent, present] = [0, (await attempt(() => tezos.rpc.getBlockHeader?.()))?.level ?? 0];
-  while (present > absent + 1) {
-    const level = Math.floor((absent + present) / 2);
-    if (await exists(tezos, contract, level)) present = level;
-    else absent = level;
-  }
-  return present;
-}
-
-/** @param {Toolkit | undefined} tezos @param {string} contract @param {Map<string, number>} firstLevels
- * @returns {Promise<Origination>} */
-async function lookUp(tezos, contract, firstLevels) {
+/** @param {Toolkit | undefined} tezos @param {string} contract @returns {Promise<Origination>} */
+export async function inspectOrigination(tezos, contract) {
   /** @param {string} reason @returns {Origination} */
   const unknown = (reason) => ({ verdict: "unknown", reason: `could not check that ${contract} started empty: ${reason}` });
   if (!tezos) return unknown("that needs the option tezos");
   const { code, failure } = await readCode(tezos, contract);
   /** @param {string} what @returns {Origination} */
-  const foreign = (what) => ({ verdict: "foreign", reason: `${contract} has ${what} code, so its originator may be able to take deposits` });
-  if (!code && tezos.rpc?.getScript && (await exists(tezos, contract, "head"))) {
-    return failure ? { ...unknown(`the request for its code failed; try again (${failure})`), isUnanswered: true } : foreign("unreadable");
+  const foreign = (what) => ({ verdict: "foreign", reason: `${contract} has ${what}, so its originator may be able to take deposits` });
+  if (!code && tezos.rpc?.getScript && (await exists(tezos, contract))) {
+    return failure ? { ...unknown(`the request for its code failed; try again (${failure})`), isUnanswered: true } : foreign("unreadable code");
   }
   if (!code) return unknown("the L1 node does not show its code");
-  const version = VERSIONS.get(bytesToHex(sha256(utf8ToBytes(code.replaceAll(" ", "")))));
-  if (!version) return foreign("foreign");
-  if (version >= DISCARDS_STORAGE) return { verdict: "empty", reason: `${contract} is version ${version}, which always starts empty` };
-
-  const level = await firstLevel(tezos, contract, firstLevels.get(contract));
-  firstLevels.set(contract, level);
-  const verdict = await attempt(() => tezos.rpc.getBlock?.({ block: String(level) }).then(({ operations }) => judgeBlock(operations[3], contract)));
-  if (!verdict) return unknown("the L1 node has no receipt of its origination; an archive node keeps it");
-  const how = verdict === "empty" ? "empty big maps" : "planted storage, so its originator may be able to take deposits";
-  return { verdict, reason: `${contract} is version ${version}, and started at level ${level} with ${how}` };
-}
-
-/** Keeps a verdict once it is certain, because finding an origination takes about log2(level) requests. */
-export class Originations {
-  /** @type {Map<string, Origination>} */
-  #certain = new Map();
-  /** @type {Map<string, number>} */
-  #firstLevels = new Map();
-
-  /** @param {Toolkit | undefined} tezos @param {string} contract */
-  async inspect(tezos, contract) {
-    const certain = this.#certain.get(contract);
-    if (certain) return certain;
-    // On another branch, a factory can give the same address other code or storage.
-    const isFinal = await exists(tezos, contract, "head~2");
-    const origination = await lookUp(tezos, contract, this.#firstLevels);
-    if (isFinal && ["empty", "planted"].includes(origination.verdict)) this.#certain.set(contract, Object.freeze(origination));
-    return origination;
-  }
+  if (bytesToHex(sha256(utf8ToBytes(code.replaceAll(" ", "")))) !== FINGERPRINT) return foreign("foreign code or a version before 4");
+  return { verdict: "empty", reason: `${contract} is version 4, which always starts empty` };
 }

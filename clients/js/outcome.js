@@ -27,10 +27,11 @@ export function readInfo(said) {
   expect(readBase58(said.address, ROLLUP_PREFIX, 20), "an sr1 address");
   expect(Number.isSafeInteger(said.time_ms) && Array.isArray(said.wallets), "time_ms and wallets");
   expect(["call", "byte", "million_steps"].every((name) => /^\d{1,20}$/.test(said.fees?.[name])), "three fees");
-  expect(Object.values(said.surcharges ?? {}).every((price) => /^\d{1,20}$/.test(price)), "surcharges in decimal");
-  expect(Array.isArray(said.call_versions ?? []), "a list of call_versions");
-  expect(Array.isArray(said.announcements ?? []), "a list of announcements");
-  expect(said.bridge === null || Number.isSafeInteger(said.bridge?.items), "a bridge or null");
+  expect(Object.values(said.surcharges).every((price) => /^\d{1,20}$/.test(price)), "surcharges in decimal");
+  expect(Array.isArray(said.call_versions), "a list of call_versions");
+  expect(said.announcements === null || Array.isArray(said.announcements), "a list of announcements or null");
+  expect(said.halt !== undefined, "a halt or null");
+  expect(said.bridge === null || ["items", "final_items", "level"].every((name) => Number.isSafeInteger(said.bridge?.[name])), "a bridge or null");
   return said;
 }
 

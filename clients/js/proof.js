@@ -284,15 +284,6 @@ export function readCommittee(document) {
   return { network: bare(String(committee.network)).toLowerCase(), epoch: committee.epoch, authorities };
 }
 
-/** The header of an item of GET /v1/preblocks. */
-export function headerOf(item) {
-  const uint = (value, size) => hexToBytes(BigInt(value).toString(16).padStart(2 * size, "0")).reverse();
-  const begin = item.namespace ? [uint(2, 1), uint(item.namespace, 1), uint(item.epoch, 7)] : [uint(1, 1), uint(item.epoch, 8)];
-  return concatBytes(...begin, uint(item.index, 8), hexToBytes(item.previous), hexToBytes(item.leader),
-    uint(item.round, 8), uint(item.timestamp, 8), hexToBytes(item.payload), uint(item.batches, 4), uint(item.transactions, 4),
-    uint(item.bytes, 8), uint(item.delayed, 8));
-}
-
 /** The proof's fields, decoded. */
 export function readProof(proof) {
   try {

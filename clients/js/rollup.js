@@ -11,14 +11,14 @@ import { DsnError, Refused, Unreachable, Unsure } from "./errors.js";
 import { pause } from "./follow.js";
 import { ItemSearch } from "./items.js";
 import { LocalL1, RollupNode, TezosL1 } from "./l1.js";
-import { Originations } from "./origination.js";
+import { inspectOrigination } from "./origination.js";
 import { readInfo, readOutcome, readPage, readState } from "./outcome.js";
 import { digestOf } from "./proof.js";
 import { checkAccount, checkAction } from "./receivers.js";
 import { accountOf, addressOf } from "./signers.js";
 import { Stream } from "./stream.js";
 import { Submission, isUntaken } from "./submission.js";
-import { TableRoutes, askState, checkNotMoved } from "./table_routes.js";
+import { TableRoutes, askState } from "./table_routes.js";
 import { Table, freshnessArgument, isLasting, stateNumber } from "./tables.js";
 import { AMOUNT_MAX, ticketToken, tokenBytes } from "./tokens.js";
 import { readWithdrawal, viewOf } from "./withdrawals.js";
@@ -81,7 +81,6 @@ export class Rollup {
   /** @type {Set<number>} The items that the running calls of deposit and force have taken as theirs. */
   #matched = new Set();
   #searches = 0;
-  #originations = new Originations();
   #tables = new TableRoutes((attempt, freshness) => this.#readState(attempt, freshness));
 
   /** @param {string | string[]} urls @param {RollupOptions} options */
@@ -170,15 +169,7 @@ export class Rollup {
   async state(path, options = {}) {
     textArgument("path", path, /^\//, "a path such as /state/app/NAME");
     const freshness = freshnessArgument(options);
-    return this.#readState(async (server, ms, after) => {
-      const countUnnamed = () => /** @type {import("./rollup_server.js").RollupServer} */ (server).unnamedAnswers;
-      const unnamed = countUnnamed();
-      const state = await askState(server, ms, after, freshness.final)("/v1/state", { path }, readState);
-      if (state.value === null && countUnnamed() !== unnamed) {
-        await checkNotMoved(askState(server, ms, state.preblock, freshness.final), server.url, path);
-      }
-      return state;
-    }, freshness);
+    return this.#readState((server, ms, after) => askState(server, ms, after, freshness.final)("/v1/state", { path }, readState), freshness);
   }
 
   /** @param {StateOptions} options */
@@ -236,7 +227,7 @@ export class Rollup {
     const [token, ticket] = typeof what === "string" ? [what, null] : [ticketToken(what), what];
     tokenBytes(token);
     const amount = integerArgument("amount", units, 1n, AMOUNT_MAX);
-    if (!bridgeOf(await this.info()).tokens) throw new DsnError("this rollup's kernel or sequencer predates tokens, so the deposit could be locked");
+    if (!bridgeOf(await this.info()).tokens) throw new DsnError("this rollup's kernel predates tokens, so the deposit could be locked");
     await checkAccount(receiver, (await this.#recentInfo()).info, this.#options);
     return this.#enter("deposit", (l1) => l1.depositToken(bytes, { token, ticket, amount }), waitMs, isDepositOf(bytes, token, amount));
   }
@@ -258,7 +249,7 @@ export class Rollup {
   }
 
   async inspectBridge() {
-    return this.#originations.inspect(this.#options.tezos, bridgeOf((await this.#recentInfo()).info).contract);
+    return inspectOrigination(this.#options.tezos, bridgeOf((await this.#recentInfo()).info).contract);
   }
 
   /** @param {string} id */
@@ -388,11 +379,11 @@ export class Rollup {
     }
     await checkAction(action, info, this.#options, signer);
     /** @type {import("./call.js").Call} */
-    const call = { version: info.call_versions?.includes(2) ? 2 : 1, rollup: info.address, action,
+    const call = { version: info.call_versions.includes(2) ? 2 : 1, rollup: info.address, action,
       nonce: viewOf(randomBytes(8)).getBigUint64(0), maxFee: 0n,
       expires: expiryArgument(expires ?? new Date(Date.now() + offsetMs + LIFETIME_MS)) };
     const price = BigInt(info.fees.call) + BigInt(info.fees.byte) * BigInt(encodeCall(call, account).length) +
-      BigInt(info.fees.million_steps) * DEFAULT_MILLION_STEPS + BigInt(info.surcharges?.[account.scheme] ?? 0);
+      BigInt(info.fees.million_steps) * DEFAULT_MILLION_STEPS + BigInt(info.surcharges[account.scheme] ?? 0);
     call.maxFee = integerArgument("maxFee", maxFee ?? price, 0n, U64_MAX);
     return { call, account };
   }
@@ -445,7 +436,7 @@ export class Rollup {
     const info = await this.info();
     if (name === "deposit") {
       if (payer) checkRefund(info, payer);
-      await checkHalt(info, (path) => this.state(path, { after: 0, waitMs: 0 }), this.#options);
+      checkHalt(info, this.#options);
       checkAnnouncements(info, this.#options);
     }
     const isOurs = async (/** @type {Outcome} */ item) => matches(item) && (!source || this.#isFrom(item, source, waitMs));

@@ -135,7 +135,7 @@ export class Server {
     const response = await fetchUntilAbort(this.url + this.session.addTo(path), options);
     this.checkNamespace(response, path);
     try {
-      await this.checkOrigin(response, path, deadline.ms);
+      this.checkOrigin(response, path);
     } catch (error) {
       response.body?.cancel().catch(() => {});
       throw error;
@@ -156,8 +156,8 @@ export class Server {
     throw new Refused(this.url + path, 409, { code: "wrong_namespace", message });
   }
 
-  /** An observer of 0.2.0 names no chain. */
-  async checkOrigin(response, path, _ms) {
+  /** A proxy's own answer names no chain. */
+  checkOrigin(response, path) {
     const found = this.origin && response.headers.get(`DSN-${this.origin.kind}`);
     if (found) this.origin.check(this.url + path, found);
   }

@@ -4,9 +4,8 @@ import { bytesToHex } from "@noble/hashes/utils.js";
 import { serverWaitMs, withQuery } from "./endpoints.js";
 import { DsnError, Refused } from "./errors.js";
 import { NAME, keyTexts, parseField, readFields } from "./fields.js";
-import { expect, readState } from "./outcome.js";
-import { LIST_PATH, findMoved } from "./stored_tables.js";
-import { CURSOR, encodeFilters, findTable, refusal } from "./tables.js";
+import { expect } from "./outcome.js";
+import { CURSOR, encodeFilters, findTable } from "./tables.js";
 
 /** @import { Field, Row, RowPage, TableInfo } from "./index.js" */
 /** @import { Server } from "./server.js" */
@@ -31,21 +30,6 @@ export const askState = (server, ms, after, final) => (path, parameters, read) =
     expect(!final || said.finality === "final", "a final state");
     return read(said);
   }, ms, undefined);
-
-/** Explains the failure if it says that a route is missing.
- * @param {unknown} failure @param {string} url @param {string} problem @returns {never} */
-function rethrow(failure, url, problem) {
-  if (!(failure instanceof Refused && failure.status === 404 && failure.code === "not_found")) throw failure;
-  throw refusal(url, 501, "too_old", `this server or its sequencer ${problem}; upgrade it, or use a NodeReader`);
-}
-
-/** For a path without a value. Only a server with routes for tables looks for the row that the value became.
- * @param {Ask} ask @param {string} url @param {string} path */
-export async function checkNotMoved(ask, url, path) {
-  const readList = async () => (await ask("/v1/state", { path: LIST_PATH }, readState)).value;
-  if (!(await findMoved(path, readList))) return;
-  await ask("/v1/tables", {}, Object).catch((failure) => rethrow(failure, url, `cannot read ${path}, which has moved to a table`));
-}
 
 /** @param {any} said @returns {TableInfo} */
 function readTable({ name, key, value, rows }) {
@@ -106,7 +90,7 @@ export class TableRoutes {
         return await use({ ask: askState(server, ms, Math.max(after, preblock), freshness.final), url: server.url, id });
       } catch (failure) {
         if (failure instanceof DsnError) this.#known.delete(id);
-        return rethrow(failure, server.url, "has no routes for tables");
+        throw failure;
       }
     }, freshness);
   }

@@ -3,6 +3,7 @@
 # Neither can change afterwards. docs/operate/tezos.md#3-originate-the-bridge-and-the-rollup.
 
 operation_bytes_max=32768
+bridge_fingerprint=f05224708e23b624ea7eb4c6eb2088f03d8af411390c0192268c51065a003407
 
 hex_of() { od -An -v -tx1 "$@" | tr -d ' \n'; }
 
@@ -138,8 +139,8 @@ unchecked() { echo "operator: warning: could not check that $bridge started empt
 
 refuse_code() {
     [ "${ALLOW_FOREIGN_BRIDGE:-}" = 1 ] ||
-        fail "the kernel's bridge $bridge has $1 code: run deploy_bridge, or set ALLOW_FOREIGN_BRIDGE=1" 2
-    echo "operator: warning: $bridge has $1 code, so clients refuse to deposit" >&2
+        fail "the kernel's bridge $bridge has $1: run deploy_bridge, or set ALLOW_FOREIGN_BRIDGE=1" 2
+    echo "operator: warning: $bridge has $1, so clients refuse to deposit" >&2
 }
 
 # Hostile code could make the request fail, so the script does not go on.
@@ -149,7 +150,7 @@ refuse_unanswered() {
     unchecked "the request for its code failed"
 }
 
-# Exits if the bridge has other code, or its originator planted storage. cli/bridge/origination.c explains the steps.
+# Exits unless the bridge has the code of bridge_v4.tz. cli/bridge/origination.c explains the steps.
 inspect_origination() {
     for pause in 0 1 1; do
         sleep "$pause"
@@ -159,34 +160,13 @@ inspect_origination() {
     done
     if [ -z "$code" ]; then
         case $(l1_json "head/context/contracts/$bridge/balance") in
-        '"'*) if [ -n "$script" ]; then refuse_code unreadable; else refuse_unanswered; fi ;;
+        '"'*) if [ -n "$script" ]; then refuse_code "unreadable code"; else refuse_unanswered; fi ;;
         *) unchecked "the L1 node does not show its code" ;;
         esac
         return
     fi
-    case $(printf %s "$code" | sha256sum | cut -d ' ' -f 1) in
-    f05224708e23b624ea7eb4c6eb2088f03d8af411390c0192268c51065a003407) return ;; # version 4
-    9b7372d9af80417a0326925b7aec9718c41f2e93f123ab55c36da78cdc4ab455) ;;
-    36368f7eba657eadd4967404bfbf62edec8fb9e6435f48d3bba912e560d447c8) ;;
-    5fc0b3e11ee1569ecd7e6012f9274bde96d575c4256323b249336ae24f3151cf) ;;
-    *) refuse_code foreign && return ;;
-    esac
-    absent=0 present=$(l1_number /chains/main/blocks/head/header level)
-    while [ "${present:-0}" -gt $((absent + 1)) ]; do
-        level=$(((absent + present) / 2))
-        case $(l1_json "$level/context/contracts/$bridge/balance") in
-        '"'*) present=$level ;;
-        *) absent=$level ;;
-        esac
-    done
-    # One line for each result. A quote inside a Michelson string is escaped, so no string can imitate a field.
-    results=$(l1_json "$present/operations/3" | awk '{ gsub(/"status":/, "\n"); print }' |
-        grep '^"applied".*"originated_contracts":\[[^]]*"'"$bridge"'".*"lazy_storage_diff":') || :
-    case $results in
-    "") unchecked "the L1 node has no receipt of its origination; an archive node keeps it" ;;
-    *'"updates":[{'*) fail "the kernel's bridge $bridge started with planted storage: run deploy_bridge" 2 ;;
-    *'"action":"copy"'*) fail "the kernel's bridge $bridge got its storage from another contract: run deploy_bridge" 2 ;;
-    esac
+    [ "$(printf %s "$code" | sha256sum | cut -d ' ' -f 1)" = "$bridge_fingerprint" ] ||
+        refuse_code "foreign code or a version before 4"
 }
 
 # A wrapped kernel has no contract of DSN. Only its operator knows which type the guest's own contracts expect.
@@ -226,14 +206,10 @@ inspect_bridge() {
     *"(Right "*) fail "the kernel's bridge $bridge is bound already: a new rollup needs deploy_bridge, and a kernel packed with that address" 2 ;;
     *"Left \"$(address)\""*) ;;
     *"(Left "*) fail "only another account can bind the kernel's bridge $bridge: run deploy_bridge" 2 ;;
-    *) return 0 ;; # version 1
+    *) return 0 ;; # a foreign contract without bind
     esac
-    [ "$(fact 'newest bridge version')" -ge 2 ] ||
-        fail "$kernel is too old for the bridge $bridge and would lose deposits: rebuild it, or run deploy_bridge with BRIDGE_VERSION=1" 2
-    # Version 2 has two big maps, and later versions have more.
-    [ "$(echo "$storage" | tr ' ' '\n' | grep -c '^[0-9][0-9]*$')" -le 2 ] ||
-        [ "$(fact 'newest bridge version')" -ge 3 ] ||
-        fail "$kernel is too old for bridge_v3.tz and bridge_v4.tz, and would lock tokens: rebuild it, or run deploy_bridge with BRIDGE_VERSION=2" 2
+    [ "$(fact 'newest bridge version')" -ge 4 ] ||
+        fail "$kernel is too old for the bridge $bridge, and would lose deposits: rebuild it" 2
     rollup_type="or bytes (or (pair address bytes $ticket) nat)"
     unbound=$bridge
 }

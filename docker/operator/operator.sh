@@ -4,7 +4,7 @@
 #   generate_key             make the keys that are missing; print the operator's address
 #   fund_keys TEZ            create a key for each job, and top each up to TEZ from the operator's account
 #   account_info             address and balance of each key
-#   deploy_bridge            originate the newest bridge contract that is beside the kernel; print its address
+#   deploy_bridge            originate the bridge contract, bridge_v4.tz; print its address
 #   deploy_rollup [--force]  originate the rollup with the packed kernel; --force: although there is one
 #   bind_bridge              bind the bridge to the rollup, if deploy_rollup was interrupted before it did
 #   run_node [FLAG...]       run the rollup node as operator, RPC on port 8932; the flags go to Octez
@@ -28,8 +28,7 @@
 #   RPC_ADDR        IPv4 address that the node listens on (default 127.0.0.1; 0.0.0.0 inside the container)
 #   RPC_PORT        port of run_node; PUBLISHER_PORT: port of run_publisher
 #   ROLLUP_ADDRESS  sr1... of the rollup; default: the one that deploy_rollup made here
-#   BRIDGE_VERSION  1 to 4: the contract that deploy_bridge originates
-#   ALLOW_FOREIGN_BRIDGE  1: deploy_rollup and bind_bridge take a bridge that does not have DSN's code
+#   ALLOW_FOREIGN_BRIDGE  1: deploy_rollup and bind_bridge take a bridge without the code of bridge_v4.tz
 #   ROLLUP_TYPE     Michelson type for deploy_rollup of a kernel without a bridge (default bytes). A wrapped kernel
 #                   has no default: it needs the type that its guest's contracts send to
 #   PREIMAGES       folder of further pages, which the nodes copy at their start: those that a wrapped guest reveals.
@@ -235,22 +234,14 @@ deploy_alone() {
 
 deploy_bridge() {
     need_key
-    beside=$(dirname "$kernel")
-    ls "$beside"/bridge*.tz >/dev/null 2>&1 || [ ! -r "$here/../bridge.tz" ] || beside=$here/.. # as installed
-    [ ! -r "$beside/bridge_v4.tz" ] || : "${BRIDGE_VERSION:=4}"
-    [ ! -r "$beside/bridge_v3.tz" ] || : "${BRIDGE_VERSION:=3}"
-    [ ! -r "$beside/bridge_v2.tz" ] || : "${BRIDGE_VERSION:=2}"
-    case ${BRIDGE_VERSION:-1} in
-    1) contract=$beside/bridge.tz storage='Pair {} {}' ;;
-    2) contract=$beside/bridge_v2.tz storage="Pair (Left \"$(address)\") {} {}" ;;
-    3) contract=$beside/bridge_v3.tz storage="Pair (Left \"$(address)\") {} {} {} {} {} {}" ;;
-    4) contract=$beside/bridge_v4.tz storage="Pair (Left \"$(address)\") {} {} {} {} {} {} None" ;;
-    *) fail "BRIDGE_VERSION: expected 1, 2, 3 or 4" 2 ;;
-    esac
+    [ "${BRIDGE_VERSION:-4}" = 4 ] || fail "BRIDGE_VERSION: only version 4 can be deployed; remove this setting" 2
+    contract=$here/../bridge_v4.tz # as installed; dsn-operator mounts it beside the kernel
+    [ -r "$contract" ] || contract=$(dirname "$kernel")/bridge_v4.tz
     [ -r "$contract" ] || fail "$contract: not there (see rollup-kernel/contracts)" 2
+    echo "operator: originating $contract" >&2
     deploy_alone
     client --wait 1 originate contract "bridge-$(date +%s)" transferring 0 from "$alias" running "file:$contract" \
-        --init "$storage" --burn-cap 2 | tee "$home/bridge.log"
+        --init "Pair (Left \"$(address)\") {} {} {} {} {} {} None" --burn-cap 2 | tee "$home/bridge.log"
     found=$(grep -o 'KT1[1-9A-HJ-NP-Za-km-z]\{33\}' "$home/bridge.log" | head -n 1)
     [ -n "$found" ] || fail "the client named no contract: $home/bridge.log"
     echo "bridge: $found"

@@ -21,6 +21,7 @@ static struct wallet_call call_of(uint8_t user)
         .scheme = scheme,
         .signer = {signer, signer_bytes[scheme]},
         .signature = {signature, scheme == WALLET_ETHEREUM ? 65 : 64},
+        .version = WALLET_V2,
     };
 }
 

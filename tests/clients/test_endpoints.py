@@ -33,10 +33,10 @@ def run(*words):
 
 
 class Served(Stubbed):
-    def serve(self, address, value, is_released=False, server=None):
+    def serve(self, address, value, server=None):
         """A new server, or another one behind the URL of `server`."""
         server = server or self.stub()
-        server.headers = {} if is_released else {"DSN-Rollup": address}
+        server.headers = {"DSN-Rollup": address}
         server.routes = {
             "/v1/rollup": [(200, INFO | {"address": address})], "/readyz": [(200, "ready")],
             "/v1/state": [(200, {"preblock": 7, "finality": "final", "value": f"{value:02x}"})],
@@ -54,23 +54,33 @@ class Rollups(Served):
             self.assertRaisesRegex(dsn.Error, f"serves the rollup {OTHER}, expected {INFO['address']}", read)
 
     def test_no_answer_of_another_rollup_counts(self):
-        for is_released, address in itertools.product((False, True), (INFO["address"], None)):
-            ours, theirs = self.serve(INFO["address"], 10, is_released), self.serve(OTHER, 89, is_released)
+        for address in INFO["address"], None:
+            ours, theirs = self.serve(INFO["address"], 10), self.serve(OTHER, 89)
             both, one = dsn.Rollup(ours.url, theirs.url, address=address), dsn.Rollup(ours.url, address=address)
             self.assertEqual((both.state("/a").number, one.state("/a").number), (10, 10))
             if address:
                 self.assertEqual(dsn.Rollup(theirs.url, ours.url, address=address).state("/a").number, 10)
             ours.routes = {path: [HANG_UP] for path in ours.routes} | {"/v1/outcomes/item-2": [HANG_UP]}
             self.assertRaisesRegex(dsn.Refused, "serves the rollup", both.state, "/a", wait=0)
-            self.serve(OTHER, 89, is_released, ours)
+            self.serve(OTHER, 89, ours)
             self.check_refuses(one)
             self.check_refuses(both)
 
-    def test_an_ordered_call_may_run_although_its_server_cannot_be_checked(self):
-        for info in HANG_UP, (200, INFO | {"address": OTHER}), (429, {"code": "busy", "message": "busy"}):
-            server = self.serve(INFO["address"], 1, is_released=True)
-            server.routes |= {"/v1/transactions": [ordered()], "/v1/rollup": [info]}
-            self.assertRaises(dsn.Unsure, dsn.Rollup(server.url, address=INFO["address"]).send, SIGNED, 0)
+    def test_no_answer_counts_that_names_no_rollup(self):
+        server = self.serve(INFO["address"], 1)
+        server.headers, server.routes["/v1/transactions"] = {}, [ordered()]
+        rollup = dsn.Rollup(server.url)
+        for read in lambda: rollup.state("/a", wait=600), lambda: rollup.outcome("item-2", wait=600):
+            self.assertRaisesRegex(dsn.Refused, "lacks the header DSN-Rollup", read)
+        self.assertRaises(dsn.Unsure, rollup.send, SIGNED, 0)
+        done = run("outcome", "item-1", "--sequencer-url", server.url, "--rollup", INFO["address"], "--timeout", "1s")
+        self.assertEqual((done.stdout, "does not say which rollup" in done.stderr), ("", True), done)
+
+    def test_nothing_goes_to_a_node_that_names_no_rollup(self):
+        node = self.stub()
+        node.routes = {"/l1/claim": [(200, {})]}
+        self.assertRaises(dsn.Refused, dsn.Rollup(self.stub().url, rollup_node_url=node.url).claim, SIGNER.address)
+        self.assertEqual({path for path, _, _ in node.requests}, {"/global/smart_rollup_address"})
 
     def test_nothing_goes_to_the_node_of_another_rollup(self):
         node = self.stub()
@@ -94,12 +104,15 @@ class Rollups(Served):
         self.assertRaisesRegex(dsn.Refused, "serves the chain bb, expected aa", network.ask, "/v1/status", dict, 0)
 
     def test_the_commands_refuse_another_rollup(self):
-        for is_released in False, True:
-            for address, code in (INFO["address"], 0), (OTHER, 2):
-                url = self.serve(address, 1, is_released).url
-                done = run("outcome", "item-1", "--sequencer-url", url, "--rollup", INFO["address"])
-                self.assertEqual((done.returncode, "serves the rollup" in done.stderr), (code, code == 2), done)
-            done = run("call", "--signed", SIGNED.hex(), "--sequencer-url", url, "--rollup", INFO["address"])
+        for address, code in (INFO["address"], 0), (OTHER, 2):
+            url = self.serve(address, 1).url
+            done = run("outcome", "item-1", "--sequencer-url", url, "--rollup", INFO["address"])
+            self.assertEqual((done.returncode, "serves the rollup" in done.stderr), (code, code == 2), done)
+        direct = self.serve(OTHER, 1)  # an observer that submits to the members
+        direct.headers, direct.routes["/v1/transactions"] = {}, [ordered()]
+        for each in url, direct.url:
+            done = run("call", "--signed", SIGNED.hex(), "--sequencer-url", each, "--rollup", INFO["address"],
+                       "--timeout", "2s")
             self.assertEqual((done.returncode != 0, done.stdout, "serves the rollup" in done.stderr), (True, "", True))
         self.assertIn("--rollup: expected", run("outcome", "item-1", "--sequencer-url", url, "--rollup", "sr1").stderr)
 
@@ -138,12 +151,11 @@ class Observers(Stubbed):
 @mock.patch("dsn.endpoints.ATTEMPT_SECONDS_MIN", 60)
 class Progress(Served):
     def test_a_ready_server_is_preferred(self):
-        for is_released in False, True:
-            stuck, good = self.serve(INFO["address"], 0, is_released), self.serve(INFO["address"], 5, is_released)
-            stuck.routes["/readyz"] = [UNREADY]
-            self.assertEqual(dsn.Rollup(stuck.url, good.url).state("/a").number, 5)
-            good.routes["/readyz"] = [UNREADY]
-            self.assertEqual(dsn.Rollup(stuck.url, good.url).state("/a").number, 0)
+        stuck, good = self.serve(INFO["address"], 0), self.serve(INFO["address"], 5)
+        stuck.routes["/readyz"] = [UNREADY]
+        self.assertEqual(dsn.Rollup(stuck.url, good.url).state("/a").number, 5)
+        good.routes["/readyz"] = [UNREADY]
+        self.assertEqual(dsn.Rollup(stuck.url, good.url).state("/a").number, 0)
 
     def test_an_observer_with_a_ready_sequencer_is_preferred(self):
         stuck, good = self.serve(INFO["address"], 0), self.serve(INFO["address"], 5)
@@ -160,9 +172,9 @@ class Progress(Served):
 
 
 class Positions(Stubbed):
-    def sequencer(self, amounts, is_released=False):
+    def sequencer(self, amounts):
         def info(items, final_items, level):
-            news = {} if is_released else {"final_items": final_items, "level": level}
+            news = {"final_items": final_items, "level": level}
             return INFO | {"bridge": INFO["bridge"] | {"items": items, "applied": final_items} | news}
 
         levels = itertools.count(20, 3)
@@ -172,8 +184,8 @@ class Positions(Stubbed):
         return self.stub(rollup=[(200, info(2, 1, 10))], **items), lambda _: info(*[len(amounts)] * 2, next(levels))
 
     def test_a_deposit_finds_its_item_after_a_reorganisation(self):
-        for (amounts, number), is_released in itertools.product(LOGS, (False, True)):
-            server, later = self.sequencer(amounts, is_released)
+        for amounts, number in LOGS:
+            server, later = self.sequencer(amounts)
 
             def send(_, server=server, later=later):
                 server.routes["/v1/rollup"] = [(200, later)]

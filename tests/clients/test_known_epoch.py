@@ -94,14 +94,9 @@ def known_handovers_are_not_fetched_and_still_end_their_epochs(scene):
     scene.expect(lambda _: dict(proof, link=[end[:306]]), "ok 7", [1, 1], known=end)
 
 
-def older_observers_ignore_or_refuse_the_parameter(scene):
-    def refusing(known):
-        return honest(4)(0) if known is None else {"code": "bad_request", "message": "unknown query parameter"}
-
+def handovers_that_are_known_already_do_no_harm(scene):
     scene.expect(lambda _: honest(3)(0), "ok 7", [0])
-    scene.expect(refusing, "ok 7", [3, None])
-    scene.expect(lambda _: honest(1)(0), "ok 7", [4])
-    scene.save(refusing, "saved", [0, None])
+    scene.expect(lambda _: honest(1)(0), "ok 7", [3])
 
 
 def no_committee_is_trusted_without_its_chain(scene):
@@ -145,7 +140,7 @@ def a_saved_proof_is_whole(scene):
 
 
 SCENES = (each_handover_is_fetched_once, known_handovers_are_not_fetched_and_still_end_their_epochs,
-          older_observers_ignore_or_refuse_the_parameter, no_committee_is_trusted_without_its_chain,
+          handovers_that_are_known_already_do_no_harm, no_committee_is_trusted_without_its_chain,
           the_memory_belongs_to_one_committee_file, a_chain_of_retired_keys_does_not_outlast_its_observer,
           pages_must_advance, a_saved_proof_is_whole)
 

@@ -18,22 +18,21 @@ import types
 import unittest.mock
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2]))
-from tests.lib.package import ROOT
+from tests.lib.package import ROOT, use_dependencies
 
 import dsn  # isort: skip
 
 BUILD = pathlib.Path(sys.argv.pop(1)).resolve()
-PACKAGES = BUILD / "tests/clients/keccak"
 TABLE = json.loads((ROOT / "tests/clients/receivers.json").read_text())
 KEYS = json.loads((ROOT / "tests/clients/keys.json").read_text())
 ROLLUP, USER = "sr16gW4duQ14BRJ1Yj4HzGxgxUsZXhU8j2S2", TABLE["cases"][0]["to"]
 FA2 = TABLE["funds"]["fa2"].split()[-1]
 INFO = {"address": ROLLUP, "preblock": 1, "finalized": 0, "time_ms": 1798481400000, "outcomes": True,
         "wallets": TABLE["wallets"], "fees": {"call": "0", "byte": "0", "million_steps": "0"},
+        "surcharges": {"tz1": "0"}, "call_versions": [1, 2], "announcements": [], "halt": None,
         "bridge": {"contract": TABLE["bridge"], "items": 0, "applied": 0, "locked": "0", "withdrawals": 0,
-                   "tokens": []}}
+                   "tokens": [], "final_items": 0, "level": 1}}
 VALUES = {"/wallets": "0b", "/bridge": dsn.address_bytes(TABLE["bridge"])[1:21].hex() + "01000000"}
-CHECKSUMMED = "0x5aAeb6053F3E94C9b9A09f33669435E7Ef1BeAed"
 PASSED = "the receiver has passed"
 NUMBERS = {"1,5 tez": "without a comma", "1e3 tez": "in digits", "-1 tez": "in digits", ".5 tez": "each side",
            "5. tez": "each side", " 1 tez": "one space", "0.0000001 tez": "fewer decimals",
@@ -62,9 +61,7 @@ class Stub(http.server.BaseHTTPRequestHandler):
         if path.endswith("/entrypoints/default"):
             kind = TABLE["default_entrypoints"].get(path.split("/")[-3])
             return self.answer(200, {"prim": kind}) if kind else self.answer(404)
-        if self.server.checks_case and "account=0x" in query and CHECKSUMMED not in query:
-            return self.answer(400, {"code": "bad_request", "message": "account: expected a valid checksum"})
-        known = {"/v1/rollup": INFO, "/global/smart_rollup_address": ROLLUP, "/v1/outcomes": {}}
+        known = {"/v1/rollup": INFO, "/global/smart_rollup_address": ROLLUP}
         return self.answer(200, known.get(path, VALUES.get(query.removeprefix("key="))))
 
     def do_POST(self):
@@ -78,6 +75,7 @@ class Stub(http.server.BaseHTTPRequestHandler):
     def answer(self, status, value=None):
         text = json.dumps(value).encode() if status == 200 or value else b""
         self.send_response(status)
+        self.send_header("DSN-Rollup", ROLLUP)
         self.send_header("Content-Length", str(len(text)))
         self.end_headers()
         self.wfile.write(text)
@@ -87,9 +85,8 @@ class Stub(http.server.BaseHTTPRequestHandler):
 
 
 class Base(unittest.TestCase):
-    def serve(self, checks_case=False):
+    def serve(self):
         server = http.server.ThreadingHTTPServer(("127.0.0.1", 0), Stub)
-        server.checks_case = checks_case
         threading.Thread(target=server.serve_forever, args=(0.01,), daemon=True).start()
         self.addCleanup(server.server_close)
         self.addCleanup(server.shutdown)
@@ -106,10 +103,7 @@ class Base(unittest.TestCase):
 class Python(Base):
     @classmethod
     def setUpClass(cls):
-        if not (PACKAGES / "Crypto").exists():
-            subprocess.run([sys.executable, "-m", "pip", "install", "--quiet", "--target", PACKAGES, "pycryptodome"],
-                           check=True)
-        sys.path.append(str(PACKAGES))
+        use_dependencies(BUILD / "tests/clients/python")
 
     def test_receivers(self):
         def sign(_):
@@ -133,17 +127,6 @@ class Python(Base):
         rollup, signer = dsn.Rollup(self.url, any_receiver=True), dsn.TezosSigner(KEYS[0]["text"])
         self.assertEqual(rollup.deposit_operation(TABLE["bridge"], 10**6)["amount"], "1000000")
         self.assertRaisesRegex(ValueError, "EIP-55", rollup.sign, signer, f"give [0x{'aA' * 20}] a vote")
-
-    def test_without_keccak_a_sequencer_that_checks_no_case_is_not_believed(self):
-        with unittest.mock.patch("dsn.checksum.find_keccak", lambda: None):
-            self.assertRaisesRegex(dsn.Error, "pip install pycryptodome", dsn.Rollup(self.url).deposit_operation,
-                                   "0x" + "aA" * 20, 10**6)
-
-    def test_without_keccak_one_sequencer_that_checks_the_case_is_enough(self):
-        rollup = dsn.Rollup(self.url, self.serve(checks_case=True))
-        with unittest.mock.patch("dsn.checksum.find_keccak", lambda: None):
-            self.assertEqual(rollup.deposit_operation(CHECKSUMMED, 10**6)["amount"], "1000000")
-            self.assertRaisesRegex(ValueError, "EIP-55", rollup.deposit_operation, CHECKSUMMED[:-1] + "c", 10**6)
 
     def test_keys(self):
         for case in KEYS:

@@ -35,7 +35,9 @@ SIGNED = bytes.fromhex(ALICE["transaction"])
 CONTRACT = "KT18amZmM5W7qDWVt2pH6uj7sCEd3kbzLrHT"
 INFO = {"address": VECTORS["rollup"], "preblock": 1, "finalized": 0, "time_ms": 1798481400000, "outcomes": True,
         "wallets": ["tz1"], "fees": {"call": "20", "byte": "1", "million_steps": "10"},
-        "bridge": {"contract": CONTRACT, "items": 0, "applied": 0, "locked": "0", "withdrawals": 0, "tokens": []}}
+        "surcharges": {"tz1": "0"}, "call_versions": [1, 2], "announcements": [], "halt": None,
+        "bridge": {"contract": CONTRACT, "items": 0, "final_items": 0, "level": 1, "applied": 0, "locked": "0",
+                   "withdrawals": 0, "tokens": []}}
 RETRIES = json.loads((ROOT / "tests/clients/retry_cases.json").read_text())
 TOKEN = f"{CONTRACT}:7"
 HANG_UP = 0, None
@@ -98,6 +100,7 @@ class Stubbed(unittest.TestCase):
         """Each route gives its answers in order, and repeats the last."""
         server = http.server.ThreadingHTTPServer(("127.0.0.1", 0), Handler)
         server.routes = {f"/v1/{name}": answers for name, answers in ({"rollup": [(200, INFO)]} | routes).items()}
+        server.routes["/global/smart_rollup_address"] = [(200, json.dumps(INFO["address"]))]
         server.requests, server.url = [], f"http://127.0.0.1:{server.server_port}"
         server.headers = {"DSN-Rollup": INFO["address"]}
         server.sent = lambda: [body for path, _, body in server.requests if path == "/v1/transactions"]
@@ -112,7 +115,7 @@ class Encoding(unittest.TestCase):
         for vector in VECTORS["calls"] + VECTORS_V2["calls"]:
             scheme, signature = vector["scheme"], bytes.fromhex(vector["signature"])
             call = dsn.Call(VECTORS["rollup"], vector["action"], int(vector["nonce"]), vector["expires"],
-                            int(vector["max_fee"]), *([2] if vector in VECTORS_V2["calls"] else []))
+                            int(vector["max_fee"]), *([] if vector in VECTORS_V2["calls"] else [1]))
             wallet = types.SimpleNamespace(scheme=scheme, public_key=bytes.fromhex(vector["signer"]))
             self.assertEqual(call.encode(wallet, signature).hex(), vector["transaction"])
             self.assertEqual(dsn.transaction_hash(call.encode(wallet, signature)), vector["hash"])
@@ -140,7 +143,7 @@ class Encoding(unittest.TestCase):
     def test_signatures_of_hardware_signers_are_normalized(self):
         for vector in [vector for vector in VECTORS["calls"] if vector["scheme"] in ("tz2", "ethereum")]:
             call = dsn.Call(VECTORS["rollup"], vector["action"], int(vector["nonce"]), vector["expires"],
-                            int(vector["max_fee"]))
+                            int(vector["max_fee"]), 1)
             good = bytes.fromhex(vector["signature"])
             high = good[:32] + (dsn.call.CURVE_ORDERS["tz2"] - int.from_bytes(good[32:64], "big")).to_bytes(32, "big")
             forms = [high] if vector["scheme"] == "tz2" else [
@@ -157,7 +160,7 @@ class Encoding(unittest.TestCase):
                     for name, fields in data["types"].items()]
         page = (ROOT / "docs/spec/formats.md").read_text()
         self.assertEqual(declared, re.findall(r"^    (\w+\(string.*?\))", page, re.M))
-        self.assertEqual((data["primaryType"], data["domain"]), ("Call", {"name": "DSN", "version": "1"}))
+        self.assertEqual((data["primaryType"], data["domain"]), ("Call", {"name": "DSN", "version": "2"}))
         self.assertEqual(data["message"],
                          {"action": "x", "rollup": VECTORS["rollup"], "expires": "never", "maxFee": 2, "nonce": 1})
 
@@ -215,8 +218,8 @@ class Client(Stubbed):
         rollup.prepare(types.SimpleNamespace(scheme="tz2", public_key=bytes(33)), "pay")
 
     def test_a_call_has_version_2_only_if_the_rollup_lists_it(self):
-        for listed, version in (None, 1), ([1], 1), ([1, 3], 1), ([1, 2, 3], 2):
-            server = self.stub(rollup=[(200, INFO | ({"call_versions": listed} if listed else {}))])
+        for listed, version in ([1], 1), ([1, 3], 1), ([1, 2, 3], 2):
+            server = self.stub(rollup=[(200, INFO | {"call_versions": listed})])
             call = dsn.Rollup(server.url).prepare(SIGNER, "pay")
             self.assertEqual(call.signed_by(SIGNER)[3], version)
             self.assertTrue(dsn.call.is_call(call.signed_by(SIGNER)))
@@ -258,12 +261,12 @@ class Client(Stubbed):
         for name, value in ("limit", 0), ("limit", 1001), ("limit", "5"), ("before", "x"), ("before", 5):
             self.assertRaisesRegex(ValueError, f"^{name}: expected", rollup.history, SIGNER.address, **{name: value})
 
-    def test_announcements_and_surcharges_are_read_if_the_server_has_them(self):
+    def test_announcements_and_surcharges_are_read(self):
         shown = {"kind": "kernel", "kernel": "11" * 32, "state": "notice", "notice_ends": 9, "seconds_left": 30,
                  "lapses": 99}
         today = INFO | {"surcharges": {"tz1": "7", "refund": "9"}, "announcements": [shown]}
         old, new = (dsn.Rollup(self.stub(rollup=[(200, info)]).url) for info in (INFO, today))
-        self.assertEqual((old.info().announcements, new.info().announcements), (None, [dsn.Announcement(**shown)]))
+        self.assertEqual((old.info().announcements, new.info().announcements), ([], [dsn.Announcement(**shown)]))
         self.assertEqual(new.prepare(SIGNER, "x").max_fee, old.prepare(SIGNER, "x").max_fee + 7)
 
     def test_a_pytezos_key_is_no_signer(self):
@@ -323,12 +326,12 @@ class Bridge(Stubbed):
             deposit = rollup.deposit_token if token else rollup.deposit
             self.assertEqual(deposit(SIGNER.address, *arguments, 2_000_000, source=SIGNER.address, **sending).item, 2)
 
-    def test_a_halt_stops_a_local_deposit(self):
-        rollup = dsn.Rollup(self.stub(state=[(200, {"preblock": 1, "finality": "final", "value": "61"})]).url)
-        self.assertRaisesRegex(dsn.Error, "is halted", rollup.deposit, SIGNER.address, 10**6)
-        self.assertRaisesRegex(dsn.Error, "is halted", rollup.deposit_token, SIGNER.address, TOKEN, 1)
+    def test_no_deposit_goes_ahead_if_the_server_omits_what_the_checks_need(self):
+        for name in "halt", "announcements":
+            rollup = dsn.Rollup(self.stub(rollup=[(200, {key: INFO[key] for key in INFO.keys() - {name}})]).url)
+            self.assertRaisesRegex(dsn.Unreachable, name, rollup.info, 0)
 
-    def test_a_halt_that_the_state_lacks_stops_a_deposit(self):
+    def test_a_halt_stops_a_deposit(self):
         halt = {"cause": "clock", "reason": "it is halted", "exits_work": True, "until_ms": 1}
         rollup = dsn.Rollup(self.stub(rollup=[(200, INFO | {"halt": halt})]).url)
         self.assertRaisesRegex(dsn.Error, "is halted; allow_halted", rollup.deposit, SIGNER.address, 10**6)
@@ -364,7 +367,7 @@ class Bridge(Stubbed):
         for answers, is_allowed, warning in ((self.announcing("kernel", "ready"), True, "has ended"),
                                              (self.announcing("kernel", "notice"), False, "before level 9"),
                                              (self.announcing("settings", "exits"), False, "new settings"),
-                                             ([(200, INFO)], False, "whether a new kernel is announced")):
+                                             ([(200, INFO | {"announcements": None})], False, "whether a new kernel")):
             rollup = dsn.Rollup(self.stub(rollup=answers).url, allow_pending_upgrade=is_allowed)
             with self.assertLogs("dsn") as logged:
                 self.assertEqual(rollup.deposit_operation(SIGNER.address, 10**6)["amount"], "1000000")

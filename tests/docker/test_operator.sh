@@ -104,8 +104,8 @@ expect 2 "unknown argument" deploy_rollup --forced
 BALANCE=9999.99 expect 1 "9999 tez" deploy_rollup
 KERNEL=/missing expect 2 "no packed kernel" deploy_rollup
 KERNEL_INFO="sha256: 00" expect 2 "KERNEL_INFO describes another file" deploy_rollup
-expect 2 "bridge.tz: not there" deploy_bridge
-cp rollup-kernel/contracts/bridge.tz "$work"
+expect 2 "bridge_v4.tz: not there" deploy_bridge
+cp rollup-kernel/contracts/bridge_v4.tz "$work"
 touch "$work/00ab"
 expect 0 "bridge: KT18am" deploy_bridge
 expect 0 "of type or bytes (pair bytes (ticket (pair nat (option bytes)))) with kernel file:" deploy_rollup

@@ -1,4 +1,4 @@
-"""Asks each tool that trusts a contract whether it started empty. Nothing that the tools send reaches L1."""
+"""Asks each tool that trusts a contract whether it has DSN's code and started empty. Nothing that the tools send reaches L1."""
 
 import hashlib
 import http.server
@@ -11,6 +11,7 @@ import threading
 
 import tests.lib.package  # noqa: F401
 from tests.lib.bank import USER, unbase58
+from tests.lib.contracts import CONTRACTS
 from tests.lib.harness import ROOT, check
 
 import dsn  # isort: skip
@@ -39,8 +40,12 @@ def recorded():
     return cases | {"other code": cases["other code"] | {"verdict": "foreign"}}
 
 
+def is_earlier_bridge(name):
+    return name.split()[0] in ("bridge", "bridge_v2", "bridge_v3")
+
+
 def source_hash(name):
-    return hashlib.sha256((ROOT / "rollup-kernel/contracts" / name).read_bytes()).hexdigest()
+    return hashlib.sha256(CONTRACTS[name].read_bytes()).hexdigest()
 
 
 class JsonServer(http.server.ThreadingHTTPServer):
@@ -58,6 +63,7 @@ class JsonServer(http.server.ThreadingHTTPServer):
                 except EOFError:
                     return
                 self.send_response(status)
+                self.send_header("DSN-Rollup", ROLLUP)
                 self.send_header("Content-Length", str(len(body)))
                 self.end_headers()
                 self.wfile.write(body)
@@ -81,7 +87,7 @@ def verdict_of(tool, text, is_refused, is_done):
     if is_refused and "the request for its code failed" in text:
         return "unanswered"
     if is_refused:
-        check("planted storage" in text or "from another contract" in text, f"{tool} fails: {text}")
+        check("planted storage" in text, f"{tool} fails: {text}")
         return "planted"
     return "unknown" if "could not check that KT1" in text else "empty"
 
@@ -106,12 +112,15 @@ class Tools:
     def answer_as_rollup(self, path):
         """As a rollup node and as a sequencer."""
         if "/fault/migration" in path:
-            return self.halt if "/durable/" in path else {"value": self.halt, "preblock": 1, "finality": "final"}
+            return self.halt
         if "/durable/" in path:
             return unbase58(self.address).hex() + "0a000000" if path.endswith("/bridge") else None
-        bridge = {"contract": self.address, "items": 0, "applied": 0, "locked": "0", "withdrawals": 0, "tokens": []}
+        bridge = {"contract": self.address, "items": 0, "applied": 0, "locked": "0", "withdrawals": 0, "tokens": [],
+                  "final_items": 0, "level": 1}
+        halt = self.halt and {"cause": "upgrade", "reason": "it is halted", "exits_work": False, "until_ms": None}
         info = {"address": ROLLUP, "preblock": 1, "finalized": 0, "time_ms": 0, "outcomes": True, "wallets": ["tz1"],
-                "fees": {"call": "0", "byte": "0", "million_steps": "0"}, "bridge": bridge}
+                "fees": {"call": "0", "byte": "0", "million_steps": "0"}, "bridge": bridge, "surcharges": {},
+                "call_versions": [1, 2], "announcements": [], "halt": halt}
         return {"/global/smart_rollup_address": ROLLUP, "/v1/rollup": info}[path.split("?")[0]]
 
     def run(self, name, *words, done="sent"):
@@ -119,9 +128,12 @@ class Tools:
         is_refused = said.returncode == (1 if "its code failed" in said.stderr else 2)
         return verdict_of(name, said.stderr, is_refused, done in said.stdout and said.returncode == 0)
 
-    def deposit(self, *flags):
+    def bridge(self, *words):
         return self.run("dsn bridge", self.cluster.tool("dsn"), "bridge", "--rollup-node-url", self.rollup.url,
-                        "--octez-client", self.client, "--source", USER, "deposit", 1, "aa", *flags)
+                        "--octez-client", self.client, "--source", USER, *words)
+
+    def deposit(self, *flags):
+        return self.bridge("deposit", 1, "aa", *flags)
 
     def doctor(self, l1_url=None, what="bridge"):
         cluster = self.cluster
@@ -173,6 +185,6 @@ class Tools:
     def expect(self, name, case, verdict):
         verdicts = (self.on_bonds if name.startswith("bonds") else self.on_bridge)(case["address"])
         expected = dict.fromkeys(verdicts, verdict)
-        if name == "bridge_v3 from a factory" and verdict == "empty":
-            expected["operator"] = "planted"  # the script does not follow copies of big maps
+        if is_earlier_bridge(name):  # only doctor looks for the origination
+            expected = dict.fromkeys(verdicts, "foreign") | {"doctor": verdict}
         check(verdicts == expected, f"{name}: expected {verdict}: {verdicts}")

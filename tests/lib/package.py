@@ -1,5 +1,6 @@
 """The clients as their users have them: the Python package on the path, the JavaScript one with what it needs from npm."""
 
+import importlib
 import pathlib
 import shutil
 import subprocess
@@ -10,6 +11,14 @@ PYTHON = ROOT / "clients/python"
 
 sys.path.append(str(PYTHON))
 sys.dont_write_bytecode = True
+
+
+def use_dependencies(folder):
+    """Installs what pyproject.toml requires into `folder`, and puts that on the path."""
+    if not (folder / "Crypto").exists():
+        subprocess.run([sys.executable, "-m", "pip", "install", "--quiet", "--target", folder, "pycryptodome"], check=True)
+    sys.path.append(str(folder))
+    importlib.invalidate_caches()
 
 
 def javascript(folder, source=ROOT / "clients/js"):

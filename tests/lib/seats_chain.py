@@ -23,7 +23,7 @@ if "pytezos" in sys.prefix:
     from pytezos.michelson.stack import MichelsonStack
     from pytezos.michelson.types import BytesType, OptionType, PairType
 
-SOURCES = {1: ROOT / "rollup-kernel/contracts/seats.tz", 2: ROOT / "rollup-kernel/contracts/seats_v2.tz"}
+SOURCES = {1: ROOT / "tests/contracts/seats.tz", 2: ROOT / "rollup-kernel/contracts/seats_v2.tz"}
 SEATS, NEXT_SEATS = "KT18amZmM5W7qDWVt2pH6uj7sCEd3kbzLrHT", "KT1K6visx5YoQvLGqzUPBc2UFatapUfEFegk"
 
 CLIENT = """#!{python} -IS

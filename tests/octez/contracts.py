@@ -26,9 +26,8 @@ def cost(what, receipt):
 class Bridge:
     def __init__(self, world, version):
         self.world, self.l1, self.version = world, world.l1, version
-        self.operator = world.operator = Operator(self.l1, f"v{version}", KERNEL=str(world.kernel),
-                                                  BRIDGE_VERSION=str(version))
-        self.contract = self.operator.run("deploy_bridge").split()[-1]
+        self.operator = world.operator = Operator(self.l1, f"v{version}", KERNEL=str(world.kernel))
+        self.contract = self.operator.originate_bridge(version)
         world.originate("--application", "own", "--bridge", self.contract, "--bridge-timeout", 1, installer=True,
                         kernel="tests/kernel/kernel_bank.wasm")
         self.rollup, self.node = world.address, self.operator.node
@@ -66,7 +65,7 @@ class Bridge:
         """Two refunds, in a message each."""
         self.call(3, "relay", f'Pair "{self.contract}" "{self.rollup}" 0x{REFUSED}', wallet)
         self.l1.wait(lambda: self.node.number("/withdrawals") == 1, "the first refund leaves")
-        cost(f"version {self.version}, deposit", self.dsn("deposit", 2, REFUSED))
+        cost(f"version {self.version}, deposit", self.dsn("deposit", 2, REFUSED, "--allow-foreign-bridge"))
         cost(f"version {self.version}, force", self.dsn("force", "78"))
 
     def execute(self):

@@ -3,6 +3,7 @@
 import re
 import shutil
 
+from tests.lib.contracts import CONTRACTS
 from tests.lib.harness import EXPORT, ROOT, TRANSACTIONS, check, free_port_base, step
 from tests.lib.living import LivingCluster
 from tests.lib.sandbox import SLOTS, Sandbox, get, local, request
@@ -49,6 +50,18 @@ class Operator:
     def run(self, *words):
         return self.l1.run(*SCRIPT, *words, **self.settings)
 
+    def originate_bridge(self, version):
+        """deploy_bridge has only version 4. deploy_rollup and deposits take the others only with their overrides."""
+        if version == 4:
+            return self.run("deploy_bridge").split()[-1]
+        binding = f'(Left "{self.address}")'
+        name, storage = {1: ("bridge.tz", "Pair {} {}"), 2: ("bridge_v2.tz", f"Pair {binding}" + " {}" * 2),
+                         3: ("bridge_v3.tz", f"Pair {binding}" + " {}" * 6)}[version]
+        said = self.l1.client("--wait", 1, "originate", "contract", f"{self.name}-bridge", "transferring", 0, "from",
+                              "user", "running", CONTRACTS[name], "--init", storage, "--burn-cap", 9)
+        self.settings["ALLOW_FOREIGN_BRIDGE"] = "1"
+        return re.search(r"New contract (KT1\w+)", said)[1]
+
     def spawn(self, command, *flags):
         return self.l1.spawn(f"{self.name}-{command}", *SCRIPT, command, *flags, **self.settings)
 
@@ -75,13 +88,12 @@ class Deployment:
     def dsn(self, *words):
         return self.l1.run(self.cluster.tool("dsn"), *words)
 
-    def prepare(self, mode, keys=1, fund=True, contracts=ROOT):
-        """Starts L1 and creates the keys. `contracts` is the source tree whose contracts the operator gets."""
+    def prepare(self, mode, keys=1, fund=True):
+        """Starts L1 and creates the keys."""
         self.mode, self.keys = mode, keys
         self.l1.start(dal=mode == "dal")
         self.cluster.make_committee()
-        for contract in (contracts / "rollup-kernel/contracts").glob("*.tz"):
-            shutil.copy(contract, self.kernel.parent)
+        shutil.copy(CONTRACTS["bridge_v4.tz"], self.kernel.parent)
         self.operator = Operator(self.l1, "operator", BATCHING_KEYS=str(keys), KERNEL=str(self.kernel))
         self.accounts = dict(re.findall(r"(\S+): (tz\w+),", self.operator.run("fund_keys", 100))) if fund else {}
         self.node = self.operator.node

@@ -15,7 +15,8 @@ from liar import BASE58, signature_bytes
 from seats import entries_of
 from tests.lib.sandbox import request
 from tests.lib.bonded import BondedCluster
-from tests.lib.harness import ROOT, check, step
+from tests.lib.contracts import CONTRACTS
+from tests.lib.harness import check, step
 from tests.lib.origination_tools import GOLDEN, Tools, source_hash
 
 TEZ = 10**6
@@ -31,7 +32,7 @@ SOME ; CREATE_CONTRACT { CODE } ; DIP { DROP } ; NIL operation ; SWAP ; CONS } ;
 
 
 def code_of(name):
-    return re.sub("#.*", "", (ROOT / f"rollup-kernel/contracts/{name}.tz").read_text())
+    return re.sub("#.*", "", CONTRACTS[f"{name}.tz"].read_text())
 
 
 def first_address(operation):

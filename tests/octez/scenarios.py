@@ -241,12 +241,12 @@ def upgrade(world):
     compare(world)
 
 
-def released_bridge(world, commit):
+def released_bridge(world, commit, version):
     """The release's newest contract and its kernel carry a deposit and a withdrawal, before and after the upgrade."""
     bank, l1 = "tests/kernel/kernel_bank.wasm", world.l1
     old, new = release.build(world.build, release.DSN, bank, commit=commit), world.build / bank
-    world.prepare("inbox", contracts=release.source(world.build, commit))
-    contract = world.operator.run("deploy_bridge").split()[-1]
+    world.prepare("inbox")
+    contract = world.operator.originate_bridge(version)
     world.originate("--application", "own", "--bridge", contract, "--bridge-timeout", 1, installer=True, build=old,
                     kernel=bank)
     world.start(member_flags=("--bridge-node-url", world.url), sequencer_flags=("--next-kernel", new))
@@ -256,7 +256,7 @@ def released_bridge(world, commit):
     def round_trip(count, kernel):
         check(world.node.value("/kernel/boot.wasm") == kernel.read_bytes().hex(), f"{kernel} does not run")
         locked = world.node.value("/state/locked")
-        world.dsn(*on_tezos, "deposit", 5, "aa")
+        world.dsn(*on_tezos, "deposit", 5, "aa", *["--allow-foreign-bridge"] * (version < 4))
         l1.wait(lambda: world.node.value("/state/locked") != locked, "the deposit is applied")
         check(request(next(iter(world.sequencers)) + "/broadcast", {"data": order})[0] == 200, "the order is refused")
         l1.wait(lambda: world.node.number("/withdrawals") == count, "the withdrawal is in the outbox")
@@ -272,28 +272,28 @@ def released_bridge(world, commit):
 
 def bridge_74df9e1(world):
     """The kernel of release 74df9e1 and version 1 of the contract: deposits and withdrawals around an upgrade."""
-    released_bridge(world, release.SECOND)
+    released_bridge(world, release.SECOND, 1)
 
 
 def bridge_0c1eeabe(world):
     """The kernel of release 0.2.0 and version 3 of the contract: deposits and withdrawals around an upgrade."""
-    released_bridge(world, release.THIRD)
+    released_bridge(world, release.THIRD, 3)
 
 
 def bridge_8e774df4(world):
     """The kernel of release 0.5.0 and version 4 of the contract: deposits and withdrawals around an upgrade."""
-    released_bridge(world, release.SIXTH)
+    released_bridge(world, release.SIXTH, 4)
 
 
 def payments_0c1eeabe(world):
     """The payments of release 0.2.0 upgrade to today's example under traffic. Balances stay, and no call runs again."""
     old = release.kernel(world.build, release.THIRD, payments_upgrade.APPLICATION)
     new = world.build / payments_upgrade.KERNEL
-    world.prepare("inbox", contracts=release.source(world.build, release.THIRD))
-    contract = world.operator.run("deploy_bridge").split()[-1]
+    world.prepare("inbox")
+    contract = world.operator.originate_bridge(3)
     world.originate("--application", "own", "--bridge", contract, "--bridge-timeout", 1, installer=True, kernel=old)
     world.start(member_flags=("--bridge-node-url", world.url), sequencer_flags=("--next-kernel", new))
-    rollup = dsn.Rollup(*world.sequencers, rollup_node_url=world.url, tezos_url=world.l1.url)
+    rollup = dsn.Rollup(*world.sequencers, rollup_node_url=world.url, tezos_url=world.l1.url, allow_foreign_bridge=True)
     users = payments_upgrade.Users(rollup, world.url, Assets(world.l1).fa2, sender(world))
     users.begin(world.l1.user)
     users.trade_during(lambda: upgrade_to(world, new))

@@ -36,7 +36,7 @@ class Election:
         said = self.dsn("bond", "originate", "--source", "user", "--notice", f"{NOTICE_LEVELS * self.l1.block_time}s")
         self.bonds = re.search(r"New contract (KT1\w+)", said)[1]
         said = self.l1.client("--wait", 1, "originate", "contract", "seats", "transferring", 0, "from", "user",
-                              "running", "text:" + (ROOT / "rollup-kernel/contracts/seats.tz").read_text(),
+                              "running", "text:" + (ROOT / "tests/contracts/seats.tz").read_text(),
                               "--init", f'Pair "{self.bonds}" {{}} None', "--burn-cap", 3)
         cost("originate version 1", said)
         self.contract = re.search(r"New contract (KT1\w+)", said)[1]

@@ -8,10 +8,9 @@ import pathlib
 import re
 import subprocess
 import sys
-import unittest.mock
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2]))
-from tests.lib.package import PYTHON
+from tests.lib.package import PYTHON, use_dependencies
 from tests.lib.dev_network import Dev
 from tests.lib.harness import ROOT, check, main, step, until
 from tests.lib.web import ask
@@ -103,15 +102,14 @@ def other_curves(rollup):
 
 
 def mistyped_receiver(rollup):
-    """The kernel refuses what a released client signs. A client without Keccak asks the sequencer."""
+    """The client refuses it, and so does the kernel."""
     signer, mistyped = dsn.TezosSigner(os.urandom(32)), ETHEREUM[:-1] + "c"
     rollup.deposit(signer.address, 2_000_000)
-    with unittest.mock.patch("dsn.checksum.find_keccak", lambda: None):
-        call = rollup.prepare(signer, f"pay 1 tez to {ETHEREUM}")
-        try:
-            check(False, f"a mistyped address got {rollup.deposit(mistyped, 10**6)}")
-        except ValueError as error:
-            check("EIP-55" in str(error), error)
+    call = rollup.prepare(signer, f"pay 1 tez to {ETHEREUM}")
+    try:
+        check(False, f"a mistyped address got {rollup.deposit(mistyped, 10**6)}")
+    except ValueError as error:
+        check("EIP-55" in str(error), error)
     outcome = rollup.send(dataclasses.replace(call, action=f"pay 1 tez to {mistyped}").signed_by(signer))
     check(not outcome.ok and "EIP-55" in outcome.reason, outcome)
     check(rollup.send(call.signed_by(signer)).ok, "a valid checksum is refused")
@@ -159,6 +157,7 @@ def wrong_filters(dev, rollup):
 
 
 def test(args, directory, clusters):
+    use_dependencies(args.build / "tests/payments/python")
     dev = Dev([args.build / "cli/dsn"], directory / "dev.log", "--data-dir", directory / "net",
               "--nodes", 1, "--block-time", "200ms", "--kernel", args.build / "tests/payments/kernel_payments.wasm")
     clusters.append(dev)

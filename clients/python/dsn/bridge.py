@@ -10,7 +10,7 @@ from dataclasses import dataclass
 from typing import Any
 
 from dsn.address import address_bytes, address_or_hex
-from dsn.errors import Error, Refused, Unreachable
+from dsn.errors import Error
 from dsn.server import Origin, Server
 from dsn.tokens import LIMIT, TICKET, TOKEN_BYTES, Ticket, token_bytes, token_text
 
@@ -118,15 +118,9 @@ class RollupNode:
         self.server, self.timeout, self.rollup = Server(url), timeout, rollup
 
     def check_rollup(self) -> None:
-        """Passes if a proxy hides the route, because clients of 0.2.0 did not need it."""
         if self.rollup is None:
             return
-        try:
-            found = self.server.call("/global/smart_rollup_address", str, self.timeout)
-        except (Refused, Unreachable) as failure:
-            if failure.status in (403, 404):
-                return
-            raise
+        found = self.server.call("/global/smart_rollup_address", str, self.timeout)
         Origin("rollup", self.rollup()).check(self.server.url, found)
 
     def read_item(self, number: int) -> str | None:

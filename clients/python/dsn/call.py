@@ -53,7 +53,7 @@ class Call:
     nonce: int
     expires: int  # in seconds since 1970, or NEVER
     max_fee: int
-    version: int = 1  # every rollup takes 1; Rollup.prepare() chooses 2 if the rollup takes it
+    version: int = 2  # Rollup.prepare() chooses 1 for a rollup that takes no other
 
     def __post_init__(self) -> None:
         if not base58_decode(self.rollup, ROLLUP_PREFIX, 20):

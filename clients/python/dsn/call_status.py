@@ -52,12 +52,7 @@ def ask_call_status(endpoints: Endpoints, transaction: bytes, wait: float) -> Ca
     undecided: dict[Server, CallStatus] = {}  # each server's last answer
 
     def attempt(server: Server, seconds: float) -> CallStatus:
-        try:
-            answer = server.call("/v1/call-status", lambda said: read_call_status(said, name), seconds, transaction)
-        except Refused as refusal:
-            if refusal.status not in (404, 405):
-                raise
-            answer = CallStatus("unknown", f"{server.url} is of an earlier release, and cannot tell", None)
+        answer = server.call("/v1/call-status", lambda said: read_call_status(said, name), seconds, transaction)
         if answer.status not in ("pending", "unknown"):
             return answer
         undecided[server] = answer

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import logging
-from collections.abc import Callable
 from dataclasses import dataclass
 
 from dsn.address import address_bytes
@@ -12,7 +11,6 @@ from dsn.errors import Error
 from dsn.outcome import Announcement, BridgeInfo, Halt
 from dsn.server import Server
 
-HALT_PATH = "/fault/migration"
 KIND_TZ5 = 4
 
 
@@ -60,21 +58,13 @@ class DepositChecks:
                 refuse(f"the notice of kernel {each.kernel} has ended, so that kernel can take a new deposit before "
                        "any exit", self.allow_pending_upgrade, "allow_pending_upgrade")
 
-    def check_halt(self, reported: Halt | None, read: Callable[[str], bytes | None]) -> None:
-        """A sequencer of an earlier release reports no halt, but its state shows a failed upgrade."""
-        if reported is not None and reported.cause == "handover":  # deposits and exits run, and the operator can end it
-            warn(reported.reason)
+    def check_halt(self, halt: Halt | None) -> None:
+        if halt is None:
             return
-        if reported is not None:
-            refuse(reported.reason, self.allow_halted, "allow_halted")
-            return
-        try:
-            is_halted = read(HALT_PATH) is not None
-        except Error as failure:
-            warn(f"could not check whether the rollup is halted: {failure}")
-            return
-        if is_halted:
-            refuse("the rollup is halted, and pays no exit", self.allow_halted, "allow_halted")
+        if halt.cause == "handover":  # deposits and exits run, and the operator can end it
+            warn(halt.reason)
+        else:
+            refuse(halt.reason, self.allow_halted, "allow_halted")
 
     def check_whitelist(self, rollup: str) -> None:
         if self.tezos is None:

@@ -5,9 +5,8 @@ from __future__ import annotations
 from collections.abc import Callable
 from typing import Any, TypeVar
 
-from dsn.errors import Refused, Unreachable
+from dsn.errors import Unreachable
 from dsn.proof import Document, Lineage, ProofError, epoch_of, need, read_committee, unhex
-from dsn.server import Server
 
 T = TypeVar("T")
 Ask = Callable[[int], dict[str, Any]]  # returns the observer's proof for a known epoch
@@ -15,16 +14,6 @@ Ask = Callable[[int], dict[str, Any]]  # returns the observer's proof for a know
 # Of a joined proof, which nothing has verified yet. 4,096 handovers of 40 members have 200 MB of hex, in 50 pages.
 JOINED_DIGITS_MAX = 256 << 20
 JOINED_PAGES_MAX = 128
-
-
-def ask_proof(server: Server, path: str, known_epoch: int, read: Callable[[Any], T], seconds: float) -> T:
-    """Older observers ignore the parameter, or refuse it."""
-    try:
-        return server.call(f"{path}&known_epoch={known_epoch}", read, seconds)
-    except Refused as refusal:
-        if refusal.status != 400:
-            raise
-    return server.call(path, read, seconds)
 
 
 def join_pages(ask: Ask, known_epoch: int) -> dict[str, Any]:

@@ -70,7 +70,5 @@ class ItemSearch:
 
     def _is_settled(self, log: BridgeInfo) -> bool:
         """True if no later item can be the operation."""
-        if log.level is None:  # a sequencer of 0.2.0
-            return self._next > log.items
         self._settled_level = self._settled_level or log.level + SETTLE_LEVELS
         return log.level >= self._settled_level

@@ -6,13 +6,13 @@ from binascii import unhexlify
 from collections.abc import Mapping
 from dataclasses import dataclass, replace
 from functools import partial
-from typing import Any, Callable, Dict, Iterator, List, Optional, Set, TypeVar, Union
+from typing import Any, Callable, Dict, Iterator, List, Optional, TypeVar, Union
 
 from dsn.endpoints import Endpoints
 from dsn.errors import Refused, Unreachable, Unsure
 from dsn.follow import PAUSE_SECONDS, PreBlock, follow
-from dsn.handovers import Handovers, ask_proof, join_pages, newest_epoch
-from dsn.proof import Document, Lineage, ProofError, Proven, check_namespace, read_headers, verify_with
+from dsn.handovers import Handovers, join_pages, newest_epoch
+from dsn.proof import Document, Lineage, ProofError, Proven, check_namespace, verify_with
 from dsn.server import Origin, Server
 
 T = TypeVar("T")
@@ -99,8 +99,8 @@ class Network:
         return join_pages(partial(self._ask_proof, name, wait, after), known_epoch)
 
     def _ask_proof(self, name: str, wait: float, after: int, known_epoch: int) -> Dict[str, Any]:
-        path = f"/v1/transactions/{name}/proof?after={after}&linked=1"
-        return self.first(lambda server: ask_proof(server, path, known_epoch, dict, self.timeout), wait)
+        path = f"/v1/transactions/{name}/proof?after={after}&linked=1&known_epoch={known_epoch}"
+        return self.first(lambda server: server.call(path, dict, self.timeout), wait)
 
     def verify(self, name: str, committee: Document, wait: float = 0.0, known: bytes = b"", *, after: int = 0,
                strict: bool = True) -> Proven:  # fmt: skip
@@ -110,14 +110,10 @@ class Network:
         name = check_query(name, wait, after)
         check_type("committee", committee, Mapping, bytes, bytearray)
         check_type("known", known, bytes, bytearray, memoryview)
-        listing: Set[Server] = set()  # their proof route gives no link, so their list of pre-blocks has to
 
         def fetch_at(server: Server, index: int, epoch: int) -> List[bytes]:
-            path = f"/v1/transactions/{name}/proof?after={after}&link_after={index}"
-            if server not in listing and (link := ask_proof(server, path, epoch, read_link, self.timeout)):
-                return link
-            listing.add(server)
-            return server.call(f"/v1/preblocks?limit=100&after={index}", read_listed, self.timeout)
+            path = f"/v1/transactions/{name}/proof?after={after}&link_after={index}&known_epoch={epoch}"
+            return server.call(path, read_link, self.timeout)
 
         def check(proof: Dict[str, Any], lineage: Lineage) -> Proven:
             def fetch(index: int) -> List[bytes]:
@@ -189,11 +185,7 @@ def check_query(name: str, wait: float, after: int) -> str:
 
 
 def read_link(answer: Any) -> List[bytes]:
-    return [unhexlify(header) for header in dict(answer).get("link", [])]
-
-
-def read_listed(answer: Any) -> List[bytes]:
-    if headers := read_headers(answer):
+    if headers := [unhexlify(header) for header in dict(answer).get("link", [])]:
         return headers
     raise ValueError("no headers that link the proof to the handover of its epoch")
 

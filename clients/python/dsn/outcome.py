@@ -82,8 +82,8 @@ class BridgeInfo:
     locked: int  # mutez
     withdrawals: int
     tokens: dict[str, int] | None = None  # locked amounts; None if the kernel takes no tokens
-    final_items: int = 0  # in the log of the finalized block; `applied` if the sequencer does not say
-    level: int | None = None  # of L1's head
+    final_items: int = 0  # in the log of the finalized block
+    level: int = 0  # of L1's head
     refunds_all_accounts: bool = False  # also tza, and the other kinds above tz5
 
 
@@ -184,23 +184,22 @@ def read_halt(said: Any) -> Halt | None:
 
 
 def read_info(said: Any) -> Info:
-    fees, bridge, announced = said["fees"], said["bridge"], said.get("announcements")
+    fees, bridge, announced = said["fees"], said["bridge"], said["announcements"]
     if bridge is not None:
         items, applied, locked, count = (int(bridge[name]) for name in ("items", "applied", "locked", "withdrawals"))
-        listed = bridge.get("tokens")
+        listed = bridge["tokens"]
         tokens = None if listed is None else {str(entry["token"]): int(entry["locked"]) for entry in listed}
         bridge = BridgeInfo(str(bridge["contract"]), items, applied, locked, count, tokens,
-                            int(bridge.get("final_items", applied)), optional(int, bridge.get("level")),
-                            bridge.get("refunds_all_accounts") is True)
+                            int(bridge["final_items"]), int(bridge["level"]), bridge.get("refunds_all_accounts") is True)
     return Info(str(said["address"]), int(said["preblock"]), int(said["finalized"]), int(said["time_ms"]),
                 bool(said["outcomes"]), [str(scheme) for scheme in said["wallets"]],
                 Fees(int(fees["call"]), int(fees["byte"]), int(fees["million_steps"])), bridge,
                 optional(str, said.get("rollup_node_url")),
-                surcharges={str(name): int(price) for name, price in dict(said.get("surcharges", {})).items()},
+                surcharges={str(name): int(price) for name, price in dict(said["surcharges"]).items()},
                 announcements=None if announced is None else [read_announcement(each) for each in announced],
                 wrapped=said.get("wrapped") is True, wrapper_version=optional(int, said.get("wrapper_version")),
-                call_versions=tuple(int(version) for version in said.get("call_versions", [1])),
-                halt=read_halt(said.get("halt")), rewinds=optional(int, said.get("rewinds")))
+                call_versions=tuple(int(version) for version in said["call_versions"]),
+                halt=read_halt(said["halt"]), rewinds=optional(int, said.get("rewinds")))
 
 
 def read_state(said: Any) -> State:

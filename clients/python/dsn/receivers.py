@@ -6,13 +6,10 @@ from __future__ import annotations
 import json
 import re
 from dataclasses import dataclass
-from functools import partial
 from typing import Any
 
-from dsn import checksum
 from dsn.address import ETHEREUM_TAG, address_bytes
-from dsn.endpoints import Endpoints
-from dsn.errors import Refused, Unreachable
+from dsn.errors import Unreachable
 from dsn.outcome import Info
 from dsn.server import Server
 
@@ -23,7 +20,6 @@ ADDRESS = re.compile("0x[0-9a-fA-F]{40}|(tz[1-57a]|KT1).{33}")
 NEAR_ADDRESS = re.compile("(?=0x|tz[1-57a]|KT1|sr1).{30,50}")
 # No code, or that of an account with a key that has delegated to a contract (EIP-7702).
 KEY_ACCOUNT_CODE = re.compile("0x(ef0100[0-9a-f]{40})?")
-MISTYPED_EXAMPLE = "0x" + "aA" * 20
 # Customary ones. Their text was chosen, so nobody has a key.
 SPELLED_BURN_ADDRESSES = [address_bytes("tz1burnburnburnburnburnburnburjAYjjX"),
                           address_bytes("tz1ZZZZZZZZZZZZZZZZZZZZZZZZZZZZNkiRg"),
@@ -40,24 +36,6 @@ def is_burn_address(data: bytes) -> bool:
     return data in SPELLED_BURN_ADDRESSES or (data[0] != 1 and not any(data[2:18]))
 
 
-def confirms_checksum(address: str, server: Server, seconds: float) -> bool:
-    """For a Python without Keccak. A sequencer of 0.2.0 accepts any case, so the same server must also refuse a
-    mistyped example."""
-
-    def accepts(account: str) -> bool:
-        try:
-            server.call(f"/v1/outcomes?account={account}&order=desc&limit=1", dict, seconds)
-        except Refused as refusal:
-            if refusal.status != 400:
-                raise
-            return False
-        return True
-
-    if accepts(MISTYPED_EXAMPLE):
-        raise Refused(server.url, 501, "too_old", f"it cannot check {address} (EIP-55): pip install pycryptodome")
-    return accepts(address)
-
-
 @dataclass(frozen=True)
 class Receivers:
     """Its methods raise ValueError for a receiver that is refused, and Error if a node gives no answer."""
@@ -66,10 +44,9 @@ class Receivers:
     tezos: Server | None
     ethereum_url: str | None
     timeout: float
-    endpoints: Endpoints
 
     def check_deposit(self, info: Info, receiver: str) -> None:
-        data = self._read(receiver)
+        data = address_bytes(receiver)
         if self.any_receiver:
             return
         scheme = "ethereum" if data[:2] == ETHEREUM_TAG else receiver[:3]
@@ -85,7 +62,7 @@ class Receivers:
         """The checksum of each address, and the receiver of "pay ... to" and "withdraw ... to"."""
         for word in re.findall("[0-9a-zA-Z]+", action):
             if ADDRESS.fullmatch(word):
-                self._read(word)
+                address_bytes(word)
         transfer = re.match("(pay|withdraw)(?= ).*? to ([0-9a-zA-Z]*)", action)
         if self.any_receiver or not transfer or not NEAR_ADDRESS.fullmatch(transfer[2]):
             return
@@ -96,7 +73,7 @@ class Receivers:
             self._check_payout(info, transfer[2], token[1] if token else "")
 
     def _check_payout(self, info: Info, receiver: str, token: str) -> None:
-        data = self._read(receiver)
+        data = address_bytes(receiver)
         is_fa2 = bool(token) and ":ticket:" not in token
         if data[0] > 1:
             raise refuse(receiver, "the receiver is no address on Tezos")
@@ -113,13 +90,6 @@ class Receivers:
             found, wanted = self._default_type(self.tezos, receiver), "ticket" if token else "unit"
             if not is_fa2 and found != wanted:
                 raise refuse(receiver, f"the receiver's default entrypoint takes no {wanted}")
-
-    def _read(self, address: str) -> bytes:
-        data = address_bytes(address)
-        if checksum.has_checksum(address) and not checksum.find_keccak():
-            if not self.endpoints.retry(partial(confirms_checksum, address), self.timeout):
-                raise refuse(address, checksum.PROBLEM)
-        return data
 
     def _is_contract(self, url: str, address: str) -> bool:
         def read(said: Any) -> bool:

@@ -29,7 +29,7 @@ from dsn.rollup_server import RollupServer
 from dsn.server import Server
 from dsn.stream import Stream
 from dsn.submission import Submission, is_untaken
-from dsn.table_routes import TableRoutes, ask_state, check_not_moved
+from dsn.table_routes import TableRoutes, ask_state
 from dsn.tables import Freshness, Table, TableInfo, is_lasting
 from dsn.tokens import Ticket
 
@@ -66,7 +66,7 @@ class Rollup:
         self._tezos = Server(tezos_url) if tezos_url else None
         self._originations = Originations(self._tezos, timeout, allow_foreign_bridge)
         self._checks = DepositChecks(self._tezos, timeout, allow_whitelist, allow_halted, allow_pending_upgrade)
-        self._receivers = Receivers(any_receiver, self._tezos, ethereum_url, timeout, self._endpoints)
+        self._receivers = Receivers(any_receiver, self._tezos, ethereum_url, timeout)
         self._tables = TableRoutes(self._read_state)
         self._contract = bridge
         self._lock = threading.Lock()
@@ -169,12 +169,7 @@ class Rollup:
         check_type("path", path, str)
 
         def attempt(server: Server, seconds: float, index: int) -> State:
-            assert isinstance(server, RollupServer)
-            unnamed = server.unnamed_answers
-            state = ask_state(server, seconds, index, final, "/v1/state", {"path": path}, read_state)
-            if state.value is None and server.unnamed_answers != unnamed:
-                check_not_moved(partial(ask_state, server, seconds, state.preblock, final), server.url, path)
-            return state
+            return ask_state(server, seconds, index, final, "/v1/state", {"path": path}, read_state)
 
         return self._read_state(attempt, Freshness(final, after, wait))
 
@@ -228,7 +223,7 @@ class Rollup:
         return operations
 
     def inspect_bridge(self) -> Origination:
-        """Whether the bridge has DSN's code, and started with empty storage. Asks the L1 node `tezos_url`."""
+        """Whether the bridge has version 4 of DSN's code, which always starts empty. Asks the L1 node `tezos_url`."""
         return self._originations.inspect(bridge_of(self._recent_info()[0]).contract)
 
     def force_operation(self, transaction: bytes) -> Operation:
@@ -389,14 +384,14 @@ class Rollup:
         if self._tezos:
             bridge.check_takes_tokens(self._tezos, bridge_of(info).contract, self._endpoints.timeout)
         if bridge_of(info).tokens is None:
-            raise Error("this rollup's kernel or sequencer predates tokens, so the deposit could be locked")
+            raise Error("this rollup's kernel predates tokens, so the deposit could be locked")
         check_refund(bridge_of(info), source)
         self._check_exits(info)
         return info
 
     def _check_exits(self, info: Info) -> None:
         """`info` must be new, because a notice may have ended since a reused one."""
-        self._checks.check_halt(info.halt, lambda path: self.state(path, after=0, wait=0).value)
+        self._checks.check_halt(info.halt)
         self._checks.check_announcements(info.announcements)
 
     def _check_on_tezos(self, info: Info) -> None:

@@ -7,7 +7,7 @@ import re
 from collections.abc import Callable
 from typing import Any, TypeVar
 
-from dsn.errors import Refused, Unreachable
+from dsn.errors import Refused
 from dsn.server import Origin, Server
 
 T = TypeVar("T")
@@ -26,7 +26,6 @@ class RollupServer(Server):
     def __init__(self, url: str, token: str | None, rollup: Origin) -> None:
         super().__init__(url, token)
         self.rollup = rollup
-        self.unnamed_answers = 0  # without the header DSN-Rollup, as from a sequencer of 0.2.0
         self.is_dev = False  # an answer has come from `dsn dev`
 
     def call(self, path: str, read: Callable[[Any], T], seconds: float, body: bytes | None = None) -> T:
@@ -36,27 +35,13 @@ class RollupServer(Server):
 
         return super().call(path, read_info if path == INFO_PATH else read, seconds, body)
 
-    def check_origin(self, response: http.client.HTTPResponse, path: str, seconds: float) -> None:
+    def check_origin(self, response: http.client.HTTPResponse, path: str) -> None:
         if path == "/readyz" and response.getheader("DSN-Sequencer") == "unready":
             raise Refused(self.url + path, 503, "not_ready", "the observer's sequencer is not ready")
         self.is_dev |= response.getheader("DSN-Dev") is not None
         if (named := response.getheader("DSN-Rollup")) is not None:
             self.rollup.check(self.url + path, read_address(named))
         elif path not in (INFO_PATH, "/readyz") and response.status in ROLLUP_STATUSES:
-            self.unnamed_answers += 1
-            self._check_released(response.status, path, seconds)
-
-    def _check_released(self, status: int, path: str, seconds: float) -> None:
-        """A server of 0.2.0 names its rollup only when asked. That comes after each answer, because another server
-        can take over the URL at any time."""
-        try:
-            self.call(INFO_PATH, dict, seconds)
-        except (Refused, Unreachable) as failure:
-            if isinstance(failure, Refused):
-                # A token may have only the right to submit. A URL without the API has said so already.
-                if failure.status == 403 or failure.status == status == 404:
-                    return
-                if failure.code == "wrong_rollup" and not (status == 200 and path == "/v1/transactions"):
-                    raise
-            # Not a refusal, and without its cause: either would mean that a submission had no effect.
-            raise Unreachable(f"{self.url}{path}: the answer's rollup is unknown: {failure}") from None
+            # A status below 500 would mean that a submission had no effect.
+            raise Refused(self.url + path, 501 if response.status == 200 else 409, "no_rollup",
+                          f"the answer with status {response.status} lacks the header DSN-Rollup")

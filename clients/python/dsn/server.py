@@ -111,7 +111,7 @@ class Server:
                 connection.request("GET" if body is None else "POST", target, body, headers)
                 response = connection.getresponse()
                 self.check_namespace(response, path)
-                self.check_origin(response, path, seconds)
+                self.check_origin(response, path)
                 self.session.note(response.getheader("DSN-Seen", ""))
                 if response.status != 200:
                     raise read_refusal(response, self.url + path)
@@ -125,8 +125,8 @@ class Server:
             message = f"the observer serves namespace {theirs:.10}; expected namespace {self.namespace}"
             raise Refused(self.url + path, 409, "wrong_namespace", message)
 
-    def check_origin(self, response: http.client.HTTPResponse, path: str, _seconds: float) -> None:
-        """An observer of 0.2.0 names no chain."""
+    def check_origin(self, response: http.client.HTTPResponse, path: str) -> None:
+        """A proxy's own answer names no chain."""
         if self.origin and (found := response.getheader(f"DSN-{self.origin.kind}")):
             self.origin.check(self.url + path, found)
 

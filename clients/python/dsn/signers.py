@@ -57,9 +57,3 @@ class EthereumSigner:
 
     def sign(self, call: Call) -> bytes:
         return bytes(self._account.sign_typed_data(full_message=call.typed_data()).signature)
-
-
-def read_secret(key: str | bytes) -> tuple[str, bytes]:
-    """Its scheme and its 32 bytes, as in release 0.2.0."""
-    scheme, secret = read_key(key)
-    return scheme, secret[:32]

@@ -13,11 +13,9 @@ from functools import partial
 from typing import Any, TypeVar
 
 from dsn.endpoints import server_wait_ms
-from dsn.errors import Error, Refused
+from dsn.errors import Error
 from dsn.fields import NAME, decode_fields, parse_field, read_fields, split_fields
-from dsn.outcome import read_state
 from dsn.server import Server
-from dsn.stored_tables import LIST_PATH, find_moved
 from dsn.tables import Freshness, Query, Row, RowPage, TableInfo, is_cursor, no_table
 
 T = TypeVar("T")
@@ -44,24 +42,6 @@ def ask_state(server: Server, seconds: float, after: int, final: bool, path: str
              "timeout_ms": server_wait_ms(seconds)}
     return server.call(f"{path}?{urllib.parse.urlencode(query, safe='/', quote_via=urllib.parse.quote)}", read_fresh,
                        seconds)
-
-
-def check_not_moved(ask: Ask, url: str, path: str) -> None:
-    """For a path without a value. Only a server with routes for tables looks for the row that the value became."""
-    if find_moved(path, lambda: ask("/v1/state", {"path": LIST_PATH}, read_state).value):
-        with needs_routes(url, f"cannot read {path}, which has moved to a table"):
-            ask("/v1/tables", {}, dict)
-
-
-@contextlib.contextmanager
-def needs_routes(url: str, problem: str) -> Iterator[None]:
-    try:
-        yield
-    except Refused as refusal:
-        if (refusal.status, refusal.code) != (404, "not_found"):
-            raise
-        message = f"this server or its sequencer {problem}; upgrade it, or use a NodeReader"
-        raise Refused(url, 501, "too_old", message) from None
 
 
 def read_tables(said: Any) -> list[TableInfo]:
@@ -108,8 +88,7 @@ class TableRoutes:
     def _run(self, use: Callable[[Server, Ask], T], freshness: Freshness, preblock: int) -> T:
         def attempt(server: Server, seconds: float, after: int) -> T:
             try:
-                with needs_routes(server.url, "has no routes for tables"):
-                    return use(server, partial(ask_state, server, seconds, max(after, preblock), freshness.final))
+                return use(server, partial(ask_state, server, seconds, max(after, preblock), freshness.final))
             except Error:
                 self._known.pop((server, freshness.final), None)
                 raise

@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 """test_stubs.py FOLDER [TEST...]: both clients read tables from stub servers. The golden vectors of fields, rows that
-have not moved, damaged pages, and servers that are old, stale or foreign. FOLDER gets the JavaScript client."""
+have not moved, damaged pages, and servers that are stale or foreign. FOLDER gets the JavaScript client."""
 
 import http.server
 import json
@@ -57,7 +57,7 @@ class Stub(http.server.HTTPServer):
 
 
 class Api(Stub):
-    """Each route gives its answers in order, and repeats the last. Without `rollup` it answers as 0.2.0 does."""
+    """Each route gives its answers in order, and repeats the last."""
 
     def __init__(self, routes, rollup=ROLLUP):
         super().__init__(rollup)
@@ -286,22 +286,12 @@ def test_damaged_pages(driver):
     check(refused > 0, "no damage was found")
 
 
-def test_old_servers(driver):
+def test_a_missing_value_is_no_zero_if_the_server_names_no_rollup(driver):
     path = f"/state/app/old.1/{CALL['sender_bytes']}"
     missing = {"preblock": 1, "finality": "optimistic", "value": None}
-    old = Api({path: [missing], "/tables": [missing]}, rollup=None)
-    client = driver.open("Rollup", old.url)
-    fails("too_old", "no routes for tables", client.tables)
-    fails("too_old", "no routes for tables", client.table("t").get, 1)
-    driver.expect(client.stateU64("old.1", CALL["sender"]), 0, "a kernel without tables")
-    old.routes["/tables"] = [missing | {"value": f"dsn-tables 1\n{BALANCES}\n".encode().hex()}]
-    fails("too_old", "has moved to a table", client.stateU64, "old.1", CALL["sender"])
-
-    new = Api({path: [missing | {"value": "00" * 7 + "05"}], "/v1/tables": [listing([{"name": "a", "type": "u8"}])]})
-    driver.expect(driver.open("Rollup", old.url, new.url).stateU64("old.1", CALL["sender"]), 5, "the next server")
-    check(len(driver.open("Rollup", old.url, new.url).tables()) == 1, "the next server lists the table")
-    old.routes["/v1/tables"] = new.routes["/v1/tables"]
-    driver.expect(client.stateU64("old.1", CALL["sender"]), 0, "a new server whose header a proxy drops")
+    unnamed, named = Api({path: [missing]}, rollup=None), Api({path: [missing | {"value": "00" * 7 + "05"}]})
+    fails("no_rollup", "lacks the header", driver.open("Rollup", unnamed.url).stateU64, "old.1", CALL["sender"])
+    driver.expect(driver.open("Rollup", unnamed.url, named.url).stateU64("old.1", CALL["sender"]), 5, "the next server")
 
 
 def test_fresh_answers(driver):

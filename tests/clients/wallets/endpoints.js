@@ -13,7 +13,7 @@ const MUTEZ = 2_000_000;
 const event = (name, id) => `id: ${id}\nevent: ${name}\ndata: ${JSON.stringify(outcomeOf())}\n\n`;
 
 /** Changing the result's `address` puts another server behind its URL. */
-async function sequencer(t, address, value, isReleased = false) {
+async function sequencer(t, address, value) {
   const state = { address, routes: {
     "/v1/rollup": () => ({ ...INFO, address: state.address }),
     "/readyz": () => "ready",
@@ -23,7 +23,8 @@ async function sequencer(t, address, value, isReleased = false) {
     "/v1/outcomes": ({ response }) => void response.write(event("head", "1.0") + event("final", `${value}.0`)),
   } };
   const answer = (request) => {
-    if (!isReleased) request.response.setHeader("DSN-Rollup", state.address);
+    if (state.isUnnamed) request.response.removeHeader("DSN-Rollup");
+    else request.response.setHeader("DSN-Rollup", state.address);
     return (state.routes[request.url.pathname] ?? refuse(404, "not_found"))(request);
   };
   return Object.assign(state, await serve(t, { "/v1/rollup": answer, "*": answer }));
@@ -32,8 +33,8 @@ async function sequencer(t, address, value, isReleased = false) {
 const valueAt = async (rollup, waitMs) => (await rollup.state("/a", { waitMs })).value[0];
 
 test("no answer of another rollup counts", async (t) => {
-  for (const [isReleased, address] of [[false, INFO.address], [true, INFO.address], [false], [true]]) {
-    const [ours, theirs] = [await sequencer(t, INFO.address, 1, isReleased), await sequencer(t, OTHER, 9, isReleased)];
+  for (const address of [INFO.address, undefined]) {
+    const [ours, theirs] = [await sequencer(t, INFO.address, 1), await sequencer(t, OTHER, 9)];
     const [both, one] = [new Rollup([ours.url, theirs.url], { address }), new Rollup(ours.url, { address })];
     assert.deepEqual([await valueAt(both), await valueAt(one)], [1, 1]);
     if (address) assert.equal(await valueAt(new Rollup([theirs.url, ours.url], { address })), 1);
@@ -49,12 +50,18 @@ test("no answer of another rollup counts", async (t) => {
   }
 });
 
-test("an ordered call may run although its server cannot be checked", async (t) => {
-  for (const info of [disconnect, () => ({ ...INFO, address: OTHER }), refuse(429, "busy")]) {
-    const server = await sequencer(t, INFO.address, 1, true);
-    Object.assign(server.routes, { "/v1/rollup": info, "/v1/transactions": ordered() });
-    await assert.rejects(new Rollup(server.url, { address: INFO.address }).send(transaction, { waitMs: 0 }), { name: "Unsure" });
-  }
+test("no answer counts that names no rollup", async (t) => {
+  const server = Object.assign(await sequencer(t, INFO.address, 1), { isUnnamed: true });
+  server.routes["/v1/transactions"] = ordered();
+  const [rollup, waitMs] = [new Rollup(server.url), 600_000];
+  for (const read of [() => valueAt(rollup, waitMs), () => rollup.outcome("item-2", { waitMs })]) await assert.rejects(read, { code: "no_rollup" });
+  await assert.rejects(rollup.send(transaction, { waitMs: 0 }), { name: "Unsure" });
+});
+
+test("nothing goes to a node that names no rollup", async (t) => {
+  const node = await serve(t, { "/global/smart_rollup_address": refuse(404, "not_found"), "/l1/claim": () => ({}) });
+  await assert.rejects(new Rollup((await serve(t)).url, { rollupNodeUrl: node.url }).claim(sender), { status: 404 });
+  assert.equal(node.seen("/l1/claim").length, 0);
 });
 
 test("nothing goes to the node of another rollup", async (t) => {
@@ -105,7 +112,7 @@ test("an observer with a ready sequencer is preferred", async (t) => {
 });
 
 test("a stream leaves a server that is not ready, and reads follow", { timeout: 120_000 }, async (t) => {
-  const [stuck, good] = [await sequencer(t, INFO.address, 0, true), await sequencer(t, INFO.address, 5, true)];
+  const [stuck, good] = [await sequencer(t, INFO.address, 0), await sequencer(t, INFO.address, 5)];
   let nowMs = 0;
   t.mock.method(performance, "now", () => (nowMs += 5000));
   stuck.routes["/v1/outcomes"] = ({ response }) => {
@@ -124,10 +131,10 @@ test("a stream leaves a server that is not ready, and reads follow", { timeout: 
 });
 
 /** When the deposit is sent, item 1 is final and item 2 is not. Then the final log has these amounts. */
-async function reorganised(t, amounts, { isReleased = false, step = 3, routes = {} } = {}) {
+async function reorganised(t, amounts, { step = 3, routes = {} } = {}) {
   let [items, applied, level] = [2, 1, 10];
   const { url } = await serve(t, {
-    "/v1/rollup": () => ({ ...INFO, bridge: { ...INFO.bridge, items, applied, ...(isReleased ? {} : { final_items: applied, level: (level += step) }) } }),
+    "/v1/rollup": () => ({ ...INFO, bridge: { ...INFO.bridge, items, applied, final_items: applied, level: (level += step) } }),
     "/l1/deposit": () => ({ items: (items = applied = amounts.length) }),
     "/global/smart_rollup_address": () => INFO.address,
     ...routes,
@@ -139,10 +146,8 @@ async function reorganised(t, amounts, { isReleased = false, step = 3, routes = 
 
 test("a deposit finds its item after a reorganisation", async (t) => {
   for (const [amounts, number] of [[[MUTEZ, MUTEZ], 2], [[MUTEZ, MUTEZ, 9], 2], [[MUTEZ, MUTEZ, MUTEZ], 3], [[MUTEZ, 9, MUTEZ], 3]]) {
-    for (const isReleased of [false, true]) {
-      const rollup = await reorganised(t, amounts, { isReleased });
-      assert.equal((await rollup.deposit(sender, MUTEZ, { waitMs: 60_000 })).item, number);
-    }
+    const rollup = await reorganised(t, amounts);
+    assert.equal((await rollup.deposit(sender, MUTEZ, { waitMs: 60_000 })).item, number);
   }
 });
 

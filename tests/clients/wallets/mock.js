@@ -11,7 +11,8 @@ export const VECTORS_V2 = JSON.parse(readFileSync(new URL("wallet_calls_v2.json"
 export const CONTRACT = "KT1RJ6PbjHpwc3M5rw5s2Nbmefwbuwbdxton";
 export const INFO = { address: VECTORS.rollup, preblock: 3, finalized: 1, time_ms: 1798481400000, outcomes: true, complete_from: 1,
   wallets: ["tz1", "tz2", "tz3", "ethereum"], fees: { call: "20", byte: "2", million_steps: "30" },
-  bridge: { contract: CONTRACT, items: 4, applied: 4, locked: "0", withdrawals: 0, tokens: [] } };
+  surcharges: {}, call_versions: [1, 2], announcements: [], halt: null,
+  bridge: { contract: CONTRACT, items: 4, final_items: 4, level: 1, applied: 4, locked: "0", withdrawals: 0, tokens: [] } };
 
 export const hex = (bytes) => Buffer.from(bytes).toString("hex");
 export const hashOf = (bytes) => hex(blake2b(bytes, { dkLen: 32 }));
@@ -36,7 +37,8 @@ export async function serve(t, routes = {}) {
     const url = new URL(incoming.url, "http://mock");
     const request = { url, query: Object.fromEntries(url.searchParams), body: await buffer(incoming), headers: incoming.headers, response };
     requests.push(request);
-    const handler = { "/v1/rollup": () => INFO, ...routes }[url.pathname] ?? routes["*"] ?? refuse(404, "not_found");
+    response.setHeader("DSN-Rollup", INFO.address);
+    const handler = { "/v1/rollup": () => INFO, "/global/smart_rollup_address": () => INFO.address, ...routes }[url.pathname] ?? routes["*"] ?? refuse(404, "not_found");
     const answer = await handler(request);
     if (answer !== undefined) response.setHeader("Content-Type", "application/json").end(JSON.stringify(answer));
   });

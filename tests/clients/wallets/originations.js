@@ -1,4 +1,4 @@
-// The bridge's initial storage, through a real Taquito toolkit and an L1 that repeats what Octez answered.
+// The checks before a deposit, through a real Taquito toolkit and an L1 that repeats what Octez answered.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
@@ -9,46 +9,43 @@ import { ORIGINATIONS } from "./tezos.js";
 
 const { sender } = VECTORS.calls[0];
 
-/** The node has pruned the levels below `oldest`. A test may change `l1` later. The wallet throws "sent". */
+/** A test may change `l1` later. The wallet throws "sent". */
 async function rollupOf(t, l1, options = {}) {
   const answer = (request) => {
-    const { level, script, operations, head = 1000, oldest = 0 } = l1;
-    l1.requests++;
-    const [block, ...rest] = request.url.pathname.split("/").slice(4);
-    if (rest.at(-1) === "whitelist") return l1.whitelist ?? null;
-    if (rest.at(-1) === "script" && l1.failures-- > 0) return refuse(502, "bad_gateway")(request);
-    const at = block.startsWith("head") ? head - Number(block.slice(5)) : Number(block);
-    const answers = { "": { operations: [[], [], [], at === level ? operations : []] }, header: { level: at },
-      ...(at >= level && { script, balance: "0" }) };
-    return (at >= oldest && answers[rest.at(-1) ?? ""]) || refuse(404, "not_found")(request);
+    const last = request.url.pathname.split("/").at(-1);
+    if (last === "whitelist") return l1.whitelist ?? null;
+    if (last === "script" && l1.failures-- > 0) return refuse(502, "bad_gateway")(request);
+    return (l1.script && { script: l1.script, balance: "0" }[last]) ?? refuse(404, "not_found")(request);
   };
-  const { url } = await serve(t, { "/v1/rollup": () => ({ ...INFO, halt: l1.halt, announcements: "announced" in l1 ? l1.announced : [],
-    bridge: { ...INFO.bridge, contract: l1.address } }),
-    "/v1/state": () => ({ preblock: 3, finality: "final", value: l1.fault ?? null }), "*": answer });
+  const { url } = await serve(t, { "/v1/rollup": () => ({ ...INFO, halt: l1.halt ?? null, announcements: "announced" in l1 ? l1.announced : [],
+    bridge: { ...INFO.bridge, contract: l1.address } }), "*": answer });
   const tezos = new TezosToolkit(url);
   t.mock.method(tezos.wallet, "transfer", () => assert.fail("sent"));
   t.mock.method(tezos.wallet, "pkh", async () => sender);
   return new Rollup(url, { tezos, ...options });
 }
 
-test("no deposit goes to a bridge with planted storage, and one that cannot be checked gets a warning", async (t) => {
+test("only version 4 gets a deposit, and the ways out of every bridge stay open", async (t) => {
   const { mock } = t.mock.method(console, "warn", () => {});
-  const cases = Object.entries(ORIGINATIONS).map(([name, each]) => [name, each, !name.startsWith("bridge") ? "foreign" : each.verdict]);
-  cases.push(["pruned", ORIGINATIONS["bridge_v3 with a credit"], "unknown", 900], ["pruned", ORIGINATIONS["bridge_v4 with everything"], "empty", 900]);
-  for (const [name, origination, verdict, oldest] of cases) {
-    const [rollup, warnings] = [await rollupOf(t, { ...origination, oldest }), mock.callCount()];
-    assert.equal((await rollup.inspectBridge()).verdict, verdict, name);
-    await assert.rejects(rollup.deposit(sender, 1_000_000), { planted: /planted storage/, foreign: /foreign code/ }[verdict] ?? /sent/, name);
-    assert.equal(mock.callCount() - warnings, Number(verdict === "unknown"), name);
-    if (verdict === "planted") await assert.rejects(rollup.depositToken(sender, `${CONTRACT}:0`, 1), /planted storage/, name);
+  for (const [name, origination] of Object.entries(ORIGINATIONS)) {
+    const [rollup, isNewest] = [await rollupOf(t, origination), name.startsWith("bridge_v4")];
+    assert.equal((await rollup.inspectBridge()).verdict, isNewest ? "empty" : "foreign", name);
+    await assert.rejects(rollup.deposit(sender, 1_000_000), isNewest ? /sent/ : /foreign code.*allowForeignBridge/, name);
+    if (!isNewest) await assert.rejects(rollup.depositToken(sender, `${CONTRACT}:0`, 1), /foreign code/, name);
+    await assert.rejects(rollup.force("00"), /sent/, name);
+    await assert.rejects(rollup.claim(sender), /sent/, name);
   }
+  assert.equal(mock.callCount(), 0);
+  await assert.rejects((await rollupOf(t, ORIGINATIONS.bridge_v3, { allowForeignBridge: true })).deposit(sender, 1_000_000), /sent/);
+  await assert.rejects((await rollupOf(t, { address: CONTRACT })).deposit(sender, 1_000_000), /sent/);
+  assert.match(mock.calls.map((call) => call.arguments).join(), /foreign code.*does not show its code/);
 });
 
 test("a foreign bridge, a whitelist and a halt are refused, each unless its own option is set", async (t) => {
   t.mock.method(console, "warn", () => {});
   const all = { allowForeignBridge: true, allowWhitelist: true, allowHalted: true };
   for (const [option, change] of [["allowForeignBridge", ORIGINATIONS["other code"]], ["allowForeignBridge", { script: {} }],
-    ["allowWhitelist", { whitelist: [sender] }], ["allowHalted", { fault: "61" }], ["allowHalted", { halt: { reason: "it is halted" } }]]) {
+    ["allowWhitelist", { whitelist: [sender] }], ["allowHalted", { halt: { reason: "it is halted" } }]]) {
     const l1 = { ...ORIGINATIONS["bridge_v4 with everything"], ...change };
     const refusing = await rollupOf(t, l1, { ...all, [option]: false });
     await assert.rejects(refusing.deposit(sender, 1_000_000), new RegExp(option));
@@ -98,24 +95,4 @@ test("a failed request for the code is repeated, and is never taken for foreign 
   assert.equal(mock.callCount(), 0);
   await assert.rejects(deposit({ ...honest, failures: Infinity }, { allowForeignBridge: true }), /sent/);
   assert.equal(mock.callCount(), 1);
-});
-
-test("only a final origination's verdict is kept, and a rolling node is searched once", async (t) => {
-  const [honest, planted] = [ORIGINATIONS.bridge_v3, ORIGINATIONS["bridge_v3 with a credit"]];
-  const otherBranch = JSON.parse(JSON.stringify(honest.operations).replaceAll(honest.address, planted.address));
-  const l1 = { ...planted };
-  let rollup = await rollupOf(t, l1);
-  const expect = async (verdict, requestsMax, change) => {
-    Object.assign(l1, change, { requests: 0 });
-    assert.equal((await rollup.inspectBridge()).verdict, verdict);
-    assert.ok(l1.requests <= requestsMax, `${l1.requests} requests`);
-  };
-  await expect("empty", 30, { head: planted.level + 1, operations: otherBranch });
-  await expect("planted", 30, { head: planted.level + 2, operations: planted.operations });
-  await expect("planted", 0);
-
-  rollup = await rollupOf(t, l1);
-  await expect("unknown", 30, { head: 10_000_000, oldest: 9_000_000 });
-  await expect("unknown", 5);
-  await expect("planted", 30, { oldest: 0 });
 });

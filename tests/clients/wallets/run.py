@@ -10,6 +10,7 @@ import sys
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[3]))
 from tests.lib.package import ROOT, javascript
+from tests.lib.contracts import CONTRACTS
 from tests.clients.wallets import python_tokens
 
 ORIGINATIONS = ROOT / "tests/golden/originations.json.xz"
@@ -22,7 +23,7 @@ def main(folder):
     client.unlink(missing_ok=True)
     client.symlink_to(javascript(folder / "client"))
     for path in [*VECTORS.values(), ROOT / "tests/clients/receivers.json", ROOT / "tests/clients/keys.json",
-                 ROOT / "tests/clients/retry_cases.json", *ROOT.glob("rollup-kernel/contracts/*.tz")]:
+                 ROOT / "tests/clients/retry_cases.json", *CONTRACTS.values()]:
         shutil.copy(path, folder)
     (folder / "originations.json").write_bytes(lzma.decompress(ORIGINATIONS.read_bytes()))
     for version, path in VECTORS.items():

@@ -54,8 +54,8 @@ const ETHEREUM = {
 };
 
 const SIGNERS = Object.entries({ ...TEZOS, ...ETHEREUM });
-for (const [name, make, golden, call_versions] of SIGNERS.flatMap((row) => [[...row, VECTORS], [...row, VECTORS_V2, [1, 2]]])) {
-  test(`${name} signs the golden calls of version ${call_versions ? 2 : 1}`, async (t) => {
+for (const [name, make, golden, call_versions] of SIGNERS.flatMap((row) => [[...row, VECTORS, [1]], [...row, VECTORS_V2, [1, 2]]])) {
+  test(`${name} signs the golden calls of version ${call_versions.at(-1)}`, async (t) => {
     const rollup = new Rollup((await serve(t, { "/v1/rollup": () => ({ ...INFO, call_versions }) })).url);
     const vectors = golden.calls.filter(({ scheme }) => (scheme === "ethereum") === name in ETHEREUM);
     let nonce;
@@ -94,7 +94,7 @@ for (const scheme of ["tz2", "ethereum"]) {
 }
 
 test("a call has version 2 only if the rollup lists it, and both versions can be sent", async (t) => {
-  for (const [call_versions, version] of [[undefined, 1], [[1], 1], [[1, 3], 1], [[1, 2, 3], 2]]) {
+  for (const [call_versions, version] of [[[1], 1], [[1, 3], 1], [[1, 2, 3], 2]]) {
     const rollup = new Rollup((await serve(t, { "/v1/rollup": () => ({ ...INFO, call_versions }), "/v1/transactions": ordered() })).url);
     const call = await rollup.sign(new InMemorySigner(TZ1.secret_key), "pay");
     assert.equal(call[3], version);

@@ -53,7 +53,7 @@ def online(cluster: LivingCluster, port: int, name: str, code: int, text: str) -
 
 
 def lying_observer(cluster: LivingCluster, answer: dict[str, Any], text: str) -> None:
-    """It gives this answer to every request. With `items` and no `link`, it is like an observer of release 74df9e1."""
+    """It gives this answer to every request. The clients read its `link`, and the offline verifiers its `items`."""
 
     class Handler(http.server.BaseHTTPRequestHandler):
         def do_GET(self) -> None:
@@ -62,8 +62,9 @@ def lying_observer(cluster: LivingCluster, answer: dict[str, Any], text: str) ->
     with http.server.HTTPServer(("127.0.0.1", 0), Handler) as server:
         threading.Thread(target=server.serve_forever, args=(0.05,), daemon=True).start()
         code = int(text != "false")
-        online(cluster, server.server_port, proofs.formats.digest(bytes.fromhex(answer["transaction"])).hex(),
-               code, text)
+        if "items" not in answer:
+            online(cluster, server.server_port, proofs.formats.digest(bytes.fromhex(answer["transaction"])).hex(),
+                   code, text)
         if "link" not in answer:
             offline(cluster, answer, code, "link" if code else "", "--observer-url", f"http://127.0.0.1:{server.server_port}")
             if code:

@@ -8,6 +8,7 @@ import sys
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[3]))
 from tests.lib.bank import unbase58
+from tests.lib.contracts import CONTRACTS
 from tests.lib.harness import ROOT, Cluster, check, main
 from tests.lib.wrapped import GUEST
 
@@ -43,29 +44,28 @@ def decisions(cluster, build, has_dsn):
     cluster.run(*pack, directory / "packed.wasm", "--bridge", CONTRACT)
     (directory / "old.wasm").write_bytes((directory / "packed.wasm").read_bytes().replace(b"bridge_v2", b"123456789"))
     (directory / "tez.wasm").write_bytes((directory / "packed.wasm").read_bytes().replace(b"bridge_v3", b"123456789"))
-    shutil.copytree(ROOT / "rollup-kernel/contracts", directory, dirs_exist_ok=True)
+    for contract in CONTRACTS.values():
+        shutil.copy(contract, directory)
 
     def expect(text, kernel, *variables, command="deploy_rollup", code=0):
         done = cluster.run(
             "env", f"PATH={directory}:{tools}", f"OPERATOR_HOME={directory}", "NETWORK=test", "NODE_URI=none",
-            f"KERNEL={directory}/{kernel}.wasm", 'STORAGE=Pair (Left "tz1abc") 4 5', *variables,
+            f"KERNEL={directory}/{kernel}.wasm", 'STORAGE=Pair (Left "tz1abc") 4 5 6 7 8 9 None', *variables,
             "sh", ROOT / "docker/operator/operator.sh", command, "--force", code=code)
         check(text in done.stdout + done.stderr, f"{kernel} {variables}: {done.stdout}{done.stderr}")
         check(code == 0 or not done.stdout, f"a refusal sends nothing: {done.stdout}")
         return done.stdout
 
     expect('bridge_v4.tz --init Pair (Left "tz1abc") {} {} {} {} {} {} None --', "packed", command="deploy_bridge")
-    expect('bridge_v3.tz --init Pair (Left "tz1abc") {} {} {} {} {} {} --', "packed", "BRIDGE_VERSION=3",
-           command="deploy_bridge")
-    expect('bridge_v2.tz --init Pair (Left "tz1abc") {} {} --', "packed", "BRIDGE_VERSION=2", command="deploy_bridge")
-    expect("bridge.tz --init Pair {} {}", "packed", "BRIDGE_VERSION=1", command="deploy_bridge")
-    expect("expected 1, 2, 3 or 4", "packed", "BRIDGE_VERSION=5", command="deploy_bridge", code=2)
+    expect("bridge_v4.tz --init", "packed", "BRIDGE_VERSION=4", command="deploy_bridge")
+    for version in 1, 2, 3, 5:
+        expect("only version 4", "packed", f"BRIDGE_VERSION={version}", command="deploy_bridge", code=2)
     check(BIND not in expect("of type bytes with", "plain"), "no bridge")
     expect("of type nat with", "plain", "ROLLUP_TYPE=nat")
     expect("did not originate", "packed", command="bind_bridge", code=2)
     for kernel in "packed", "installer":
-        check(BIND not in expect("of type or bytes (pair bytes", kernel, "STORAGE=Pair 4 5"), "version 1")
-        check(BIND in expect("of type or bytes (or (pair address bytes", kernel, "ROLLUP_ADDRESS=sr1x"), "version 2")
+        check(BIND not in expect("of type or bytes (pair bytes", kernel, "STORAGE=Pair 4 5"), "no bind")
+        check(BIND in expect("of type or bytes (or (pair address bytes", kernel, "ROLLUP_ADDRESS=sr1x"), "version 4")
     expect(BIND, "installer", command="bind_bridge")
     (directory / "mounted").mkdir()
     shutil.copy(directory / "installer.wasm", directory / "mounted")
@@ -84,13 +84,7 @@ def decisions(cluster, build, has_dsn):
     check(BIND in expect("of type or bytes (or (pair address bytes", "namespace"), "a configuration with a namespace")
     expect("of type or bytes (pair bytes", "old", "STORAGE=Pair 4 5")
     expect("too old", "old", code=2)
-    version_3 = 'STORAGE=Pair (Left "tz1abc")\n     4 5 6 7 8 9'
-    check(BIND in expect("of type or bytes (or (pair address bytes", "installer", version_3), "version 3")
-    check(BIND in expect("of type or bytes (or (pair address bytes", "tez"), "a kernel without tokens, and version 2")
-    expect("too old for bridge_v3.tz", "tez", version_3, code=2)
-    version_4 = version_3 + " None"
-    check(BIND in expect("of type or bytes (or (pair address bytes", "packed", version_4), "version 4")
-    expect("too old for bridge_v3.tz and bridge_v4.tz", "tez", version_4, code=2)
+    expect("too old", "tez", code=2)
     for kernel, version in ("packed", 4), ("tez", 2), ("old", 1):
         said = cluster.run(cluster.tool("dsn"), "kernel", "info", directory / f"{kernel}.wasm").stdout
         check(f"newest bridge version: {version}" in said, said)
@@ -98,10 +92,7 @@ def decisions(cluster, build, has_dsn):
     expect("bound already", "packed", f'STORAGE=Pair (Right "{ROLLUP}") 4 5', code=2)
     expect("another account", "packed", 'STORAGE=Pair (Left "tz1def") 4 5', code=2)
     (directory / "bridge_v4.tz").unlink()
-    expect("bridge_v3.tz --init", "packed", command="deploy_bridge")
-    (directory / "bridge_v3.tz").unlink()
-    expect("bridge_v2.tz --init", "packed", command="deploy_bridge")
-    expect("bridge_v3.tz: not there", "packed", "BRIDGE_VERSION=3", command="deploy_bridge", code=2)
+    expect("bridge_v4.tz: not there", "packed", command="deploy_bridge", code=2)  # and no earlier one instead
     (directory / "cut.wasm").write_bytes(packed[:-9])
     expect("expected a WebAssembly module", "cut", code=2)
     shutil.copy(build / "tests/kernel/kernel_bank.wasm", directory / "bare.wasm")

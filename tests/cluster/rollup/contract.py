@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""rollup-kernel/contracts/bridge*.tz in PyTezos' interpreter, around dsn-rollup: what the contract sends is what the kernel gets,
+"""Each version of the bridge in PyTezos' interpreter, around dsn-rollup: what the contract sends is what the kernel gets,
 what the kernel sends is what the contract pays, and dsn-rollup's own bridge does and refuses the same. Messages expire, and are
 sent again."""
 
@@ -12,7 +12,8 @@ import sys
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[3]))
 from tests.lib.bank import BRIDGE, USER, Rollup, unbase58
-from tests.lib.harness import ROOT, Cluster, check, main, step, until
+from tests.lib.contracts import CONTRACTS
+from tests.lib.harness import Cluster, check, main, step, until
 from tests.lib.origination_tools import ROLLUP, JsonServer, Tools
 from tests.lib.pypi import install
 from tests.lib.web import ask, fetch
@@ -52,7 +53,7 @@ class Contract:
     """Maps stand for its big maps, which the interpreter would look up on a node."""
 
     def __init__(self, name="bridge.tz", storage="Pair {} {}", change=("", "")):
-        text = (ROOT / "rollup-kernel/contracts" / name).read_text().replace(*change)
+        text = CONTRACTS[name].read_text().replace(*change)
         self.script = parse(text.replace("big_map", "map").replace("BIG_MAP", "MAP"))
         self.storage = parse(storage)
 
@@ -446,7 +447,7 @@ def test(args, directory, clusters):
     clusters.append(cluster)
     cluster.make_committee()
     rollup, contract = Rollup(cluster, 1), Contract()
-    rollup.start("--block-time", "300ms", "--outbox-levels", 17)
+    rollup.start("--block-time", "300ms", "--outbox-levels", 17, "--bridge-version", 1)
     address = rollup.get("/global/smart_rollup_address")
     the_way_in(rollup, contract, address)
     a_message_expires(rollup, contract, the_way_out(rollup, contract, address))
@@ -457,9 +458,11 @@ def test(args, directory, clusters):
     the_way_in(rollup, contract, address)
     version_2_refunds(rollup, contract, address)
     newer_kinds_are_refunded(rollup)
-    check("tokens need --bridge-version 3" in rollup.dsn("deposit", 1, "72", f"{OTHER}:7", code=1), "version 2 has no tokens")
+    rollup.process.kill()
+    rollup.start("--block-time", "100ms")
+    check("tokens need --bridge-version 3" in rollup.dsn("deposit", 1, "72", f"{OTHER}:7", code=1), "it keeps version 2, without tokens")
 
-    restart(rollup, directory, "--bridge-version", 4)
+    restart(rollup, directory)  # the default, although the installer hides the kernel at first
     contract = Twins(address)
     version_4_trusts_no_originator(contract, address)
     foreign_code_can_take_a_deposit(address)

@@ -1,16 +1,16 @@
 #!/usr/bin/env python3
-"""No tool trusts a contract that started with planted storage, and each says when it cannot tell. L1 repeats what Octez
+"""No tool trusts a contract that may have planted storage, and each says when it cannot tell. L1 repeats what Octez
 answered in tests/octez/planted.py. tests/clients/wallets/originations.js has the same cases for JavaScript."""
 
 import itertools
-import json
 import pathlib
 import sys
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[3]))
 from tests.lib.bank import BRIDGE, USER
 from tests.lib.bonded import BondedCluster
-from tests.lib.harness import ROOT, check, main
+from tests.lib.contracts import CONTRACTS
+from tests.lib.harness import check, main
 from tests.lib.origination_tools import JsonServer, Tools, recorded, source_hash
 
 import dsn  # isort: skip
@@ -21,14 +21,13 @@ class RecordedL1(JsonServer):
         super().__init__(self.answer)
         self.cases = {case["address"]: case for case in cases.values()}
         self.blocks = {case["level"]: case["operations"] for case in cases.values()}
-        self.head, self.oldest, self.requests = max(self.blocks), 0, 0
+        self.head, self.oldest = max(self.blocks), 0
         self.whitelist = None
         self.script_failures = iter(())  # for each request of a script, an exception or None
 
     def answer(self, path):
         block, _, rest = path.removeprefix("/chains/main/blocks/").partition("/")
         level = int(block) if block.isdecimal() else self.head - int(block.partition("~")[2] or 0)
-        self.requests += 1
         if level < self.oldest:
             raise LookupError(path)
         if rest == "header":
@@ -44,33 +43,29 @@ class RecordedL1(JsonServer):
         return (answers if level >= case["level"] else {})[rest.split("/")[3]]
 
 
-def kept_verdicts(tools, cases):
-    """What one Python client remembers between deposits."""
-    honest, planted = cases["bridge_v3"], cases["bridge_v3 with a credit"]
-    l1, tools.address = RecordedL1(cases), planted["address"]
+def earlier_bridges_take_no_deposit_and_let_users_leave(tools, cases):
+    """Without the override, no tool sends funds to versions 1 to 3. The ways out need no override."""
+    deposits = (lambda rollup: rollup.deposit(USER, 10**6, send=sys.exit),
+                lambda rollup: rollup.deposit_token(USER, f"{BRIDGE}:0", 1, source=USER, send_batch=sys.exit))
+    for name in "bridge", "bridge_v2", "bridge_v3", "bridge_v3 with a credit":
+        tools.address, sent = cases[name]["address"], []
+        found = {tools.deposit(), *map(tools.python, deposits)}
+        check(found == {"foreign"}, f"{name}: a deposit gets {found}")
+        found = (tools.deposit("--allow-foreign-bridge"), tools.python(allow_foreign_bridge=True),
+                 tools.operator("ALLOW_FOREIGN_BRIDGE=1"))
+        check(set(found) == {"empty"}, f"{name}: with the override: {found}")
 
-    def expect(verdict, requests_max, why):
-        before = l1.requests
-        found = rollup.inspect_bridge().verdict, l1.requests - before
-        check(found[0] == verdict and found[1] <= requests_max, f"{why}: verdict and requests are {found}")
-
-    rollup, l1.head = dsn.Rollup(tools.rollup.url, tezos_url=l1.url), planted["level"] + 1
-    other_branch = json.dumps(honest["operations"]).replace(honest["address"], planted["address"])
-    l1.blocks[planted["level"]] = json.loads(other_branch)
-    expect("empty", 30, "a branch that is not final")
-    l1.head, l1.blocks[planted["level"]] = l1.head + 1, planted["operations"]
-    expect("planted", 30, "after a reorganisation")
-    expect("planted", 0, "a final origination")
-
-    rollup, l1.head, l1.oldest = dsn.Rollup(tools.rollup.url, tezos_url=l1.url), 10**7, 9 * 10**6
-    expect("unknown", 30, "a rolling node")
-    expect("unknown", 5, "the same node again")
-    l1.oldest = 0
-    expect("planted", 30, "the node has the old blocks")
+        found = {tools.bridge("force", "78"), tools.bridge("claim", USER)}
+        check(found == {"empty"}, f"{name}: an exit gets {found}")
+        rollup = dsn.Rollup(tools.rollup.url, tezos_url=tools.l1_url)
+        sent.append(rollup.force_operation(b"exit"))
+        rollup.claim(USER, send=sent.append)
+        found = [(each["destination"], each["parameters"]["entrypoint"]) for each in sent]
+        check(found == [(tools.address, "force"), (tools.address, "claim")], f"{name}: the client sends {found}")
 
 
 def refusals(tools, l1, cases):
-    """Each refusal has its own override, and no override allows planted storage."""
+    """Each refusal has its own override."""
     names = {"foreign": "allow_foreign_bridge", "whitelist": "allow_whitelist", "halted": "allow_halted"}
 
     def deposits(*allowed):
@@ -94,8 +89,7 @@ def refusals(tools, l1, cases):
     l1.whitelist, tools.halt = None, b"the rollup is halted".hex()
     expect("halted")
     check(tools.doctor(what="stakers") == "empty", "dsn doctor")
-    tools.address, tools.halt = cases["bridge_v3 with a credit"]["address"], None
-    check(deposits(*names) == {"planted"}, "planted storage with every override")
+    tools.halt = None
 
 
 def failed_requests(tools, l1, cases):
@@ -118,7 +112,7 @@ def failed_requests(tools, l1, cases):
 
 def test(args, directory, clusters):
     cases = recorded()
-    for path in (ROOT / "rollup-kernel/contracts").glob("*.tz"):
+    for path in CONTRACTS.values():
         check(source_hash(path.name) in [case["source"] for case in cases.values()],
               f"{path.name} is new or changed: the tools need its fingerprint, and the golden file a new recording")
     cluster, l1 = BondedCluster(directory, args.build), RecordedL1(cases)
@@ -128,13 +122,9 @@ def test(args, directory, clusters):
     for name, case in cases.items():
         tools.expect(name, case, "foreign" if name.startswith("seats") else case["verdict"])  # as a bridge
 
-    kept_verdicts(tools, cases)
+    earlier_bridges_take_no_deposit_and_let_users_leave(tools, cases)
     failed_requests(tools, l1, cases)
     refusals(tools, l1, cases)
-    tools.address = cases["bridge_v3 with a credit"]["address"]
-    for make in (lambda rollup: rollup.deposit(USER, 10**6, send=sys.exit),
-                 lambda rollup: rollup.deposit_token(USER, f"{BRIDGE}:0", 1, source=USER, send_batch=sys.exit)):
-        check(tools.python(make) == "planted", "a deposit of the Python client")
     check((tools.doctor(l1_url=""), tools.python(has_l1=False)) == ("unknown", "unknown"), "without an L1 node")
     leave = "--contract", cases["bonds with a bond"]["address"], "--octez-client", tools.client, "--source", USER
     tools.storage.write_text(f"Pair 0x{cluster.network.hex()} 86400 4")
