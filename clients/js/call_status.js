@@ -2,7 +2,7 @@
 
 import { bytesToHex } from "@noble/hashes/utils.js";
 import { isFailure, isPermanent } from "./endpoints.js";
-import { Unreachable } from "./errors.js";
+import { Refused, Unreachable } from "./errors.js";
 import { readOutcome, wasApplied } from "./outcome.js";
 import { digestOf } from "./proof.js";
 
@@ -39,7 +39,8 @@ export async function askCallStatus(endpoints, transaction, waitMs) {
   /** @type {Map<import("./server.js").Server, CallStatus>} Each server's last answer. */
   const undecided = new Map();
   /** @param {Error} failure */
-  const givesUp = (failure) => (failure instanceof Undecided ? failure.answer.status === "unknown" : isPermanent(failure));
+  const givesUp = (failure) => (failure instanceof Undecided ? failure.answer.status === "unknown"
+    : isPermanent(failure) || (failure instanceof Refused && failure.status === 404));
   try {
     return await endpoints.retry(async (server, ms) => {
       const answer = await server.call("/v1/call-status", (/** @type {unknown} */ said) => readCallStatus(said, hash), ms, transaction);

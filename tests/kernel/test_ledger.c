@@ -127,7 +127,11 @@ static void a_guests_call_is_executed_once(void **state)
 /* Opens a ledger on `head`, and makes one block. Only versions 3 and 4 take a token. */
 static bool takes_tokens(struct rollup_block *head, struct ledger_options options)
 {
-    const struct contract_deposit deposit = {.funds = {.is_token = true, .amount = 1}};
+    static const uint8_t account[L1_ADDRESS_BYTES];
+    const struct contract_deposit deposit = {.source = account + 1,
+                                             .refund = account,
+                                             .receiver = text_view("receiver"),
+                                             .funds = {.is_token = true, .amount = 1}};
     const struct bytes *messages;
     struct ledger *ledger;
     struct error_line error;

@@ -3,4 +3,5 @@
 import pathlib
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
-CONTRACTS = {path.name: path for folder in ("rollup-kernel", "tests") for path in (ROOT / folder).glob("contracts/*.tz")}
+CONTRACTS = {path.name: path for folder in ("rollup-kernel", "tests")
+             for path in (ROOT / folder).glob("contracts/*.tz")}

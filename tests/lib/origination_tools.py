@@ -1,4 +1,4 @@
-"""Asks each tool that trusts a contract whether it has DSN's code and started empty. Nothing that the tools send reaches L1."""
+"""Asks each tool that trusts a contract whether it started empty. Nothing that the tools send reaches L1."""
 
 import hashlib
 import http.server

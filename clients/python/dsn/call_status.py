@@ -59,7 +59,9 @@ def ask_call_status(endpoints: Endpoints, transaction: bytes, wait: float) -> Ca
         raise Undecided(answer)
 
     def gives_up(failure: Error) -> bool:
-        return failure.answer.status == "unknown" if isinstance(failure, Undecided) else is_permanent(failure)
+        if isinstance(failure, Undecided):
+            return failure.answer.status == "unknown"
+        return is_permanent(failure) or (isinstance(failure, Refused) and failure.status == 404)
 
     try:
         return endpoints.retry(attempt, wait, gives_up)

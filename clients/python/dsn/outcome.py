@@ -190,7 +190,8 @@ def read_info(said: Any) -> Info:
         listed = bridge["tokens"]
         tokens = None if listed is None else {str(entry["token"]): int(entry["locked"]) for entry in listed}
         bridge = BridgeInfo(str(bridge["contract"]), items, applied, locked, count, tokens,
-                            int(bridge["final_items"]), int(bridge["level"]), bridge.get("refunds_all_accounts") is True)
+                            int(bridge["final_items"]), int(bridge["level"]),
+                            bridge.get("refunds_all_accounts") is True)
     return Info(str(said["address"]), int(said["preblock"]), int(said["finalized"]), int(said["time_ms"]),
                 bool(said["outcomes"]), [str(scheme) for scheme in said["wallets"]],
                 Fees(int(fees["call"]), int(fees["byte"]), int(fees["million_steps"])), bridge,
