@@ -78,7 +78,7 @@ for (const [name, make, golden, call_versions] of SIGNERS.flatMap((row) => [[...
 for (const scheme of ["tz2", "ethereum"]) {
   test(`the ${scheme} signatures of hardware signers are normalized`, async (t) => {
     const order = 0xfffffffffffffffffffffffffffffffebaaedce6af48a03bbfd25e8cd0364141n;
-    const rollup = new Rollup((await serve(t)).url);
+    const rollup = new Rollup((await serve(t, { "/v1/rollup": () => ({ ...INFO, call_versions: [1] }) })).url);
     const { signature, sender, public_key, action, nonce, max_fee, expires, transaction } = VECTORS.calls.find((vector) => vector.scheme === scheme);
     const high = signature.slice(0, 64) + (order - BigInt(`0x${signature.slice(64, 128)}`)).toString(16);
     const v = parseInt(signature.slice(128), 16);
