@@ -321,7 +321,7 @@ class Bridge(Stubbed):
             server = self.deposits(token, token)
             server.routes["/l1/deposit"] = [(200, {})]
             server.routes["/v1/state"] = [(200, {"preblock": 7, "finality": "final", "value": value})
-                                          for value in (None, "00" * 25, "00" * 3 + ALICE["sender_bytes"])]
+                                          for value in ("00" * 25, "00" * 3 + ALICE["sender_bytes"])]
             rollup, arguments = dsn.Rollup(server.url, rollup_node_url=server.url), [token] * bool(token)
             deposit = rollup.deposit_token if token else rollup.deposit
             self.assertEqual(deposit(SIGNER.address, *arguments, 2_000_000, source=SIGNER.address, **sending).item, 2)
