@@ -40,7 +40,7 @@ build-sequencer: ## build only dsn-sequencer, into build/release/bin
 build: setup ## build every program and test into build/release
 	@./scripts/build.sh $(BUILD)
 
-test: ## unit, kernel, fuzz and simulator tests, and one for each guarantee; ends with "N passed, N failed" (TESTS="unit cluster_dal": only these)
+test: ## unit, fuzz and simulator tests, and one for each guarantee; ends with "N passed, N failed" (TESTS="unit cluster_dal": only these)
 	@./scripts/setup.sh basic
 	@./scripts/test.sh --install-linters $(TESTS)
 

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Checks the tests of `make test` and of `make test-ci` against tests/README.md, and prints both lists."""
+"""Checks the tiers of the tests against the guarantees in tests/README.md."""
 
 import argparse
 import fnmatch
@@ -9,33 +9,35 @@ import sys
 from collections.abc import Iterator
 
 from guarantees import Row, tests_by_row
-from selection import Case, choose_basic, choose_rest, read_cases
+from selection import Case, choose_quick, read_cases
 from verdicts import read_allowed
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 SAFETY = ["sim_mutations_*", "sim_regressions", "cluster_power*", "cluster_handovers", "system_regressions"]
-BASIC_TOOLS = {"busybox", "haproxy"}  # the optional tools that `scripts/setup.sh basic` installs
 
 
-def check_rows(rows: list[tuple[Row, list[Case]]], basic: list[Case]) -> Iterator[str]:
+def check_rows(rows: list[tuple[Row, list[Case]]]) -> Iterator[str]:
     for row, tests in rows:
-        if not row.targets and not any(test in basic for test in tests):
-            yield (f"tests/README.md:{row.line}: `make test` runs no test of this row; "
-                   "expected a test outside the suite full, or the row's make target if it needs root or minutes")
+        if not row.targets and all(test.tier == "full" for test in tests):
+            yield (f"tests/README.md:{row.line}: CI runs no test of this row; "
+                   "expected a test of the tier quick or ci, or the row's make target if it needs root or minutes")
+    covered = {row.guarantee for row, tests in rows if any(test.tier == "quick" for test in tests)}
+    for guarantee in sorted({row.guarantee for row, _ in rows} - covered):
+        yield f"tests/README.md: `make test` runs no test of \"{guarantee}\"; expected one of the tier quick"
 
 
-def check_tools(basic: list[Case]) -> Iterator[str]:
+def check_tools(quick: list[Case]) -> Iterator[str]:
     needs = [*read_allowed(ROOT / "tests/optional_tools.txt"), ("lint_*", "linters")]
     for pattern, tool in needs:
-        for case in basic:
-            if tool not in BASIC_TOOLS and fnmatch.fnmatchcase(case.name, pattern):
-                yield f"`make test` would run {case.name}, which needs {tool}; its row must cite another test first"
+        for name in fnmatch.filter([case.name for case in quick], pattern):
+            yield f"{name} needs {tool}, which `make test` does not install; expected the tier ci"
 
 
-def check_ci(cases: list[Case], in_ci: list[Case]) -> Iterator[str]:
-    """CI has every short test, the tests that guard safety, and every plan of a past fault."""
+def check_ci(cases: list[Case]) -> Iterator[str]:
+    """CI has the tests that guard safety, and every plan of a past fault."""
+    in_ci = [case for case in cases if case.tier != "full"]
     names = {case.name for case in in_ci}
-    missing = {case.name for case in cases if not case.suites & {"full", "evm"}} - names
+    missing: set[str] = set()
     for pattern in SAFETY:
         missing |= set(fnmatch.filter([case.name for case in cases], pattern) or [pattern]) - names
     plans = {pathlib.Path(word).name for case in in_ci for word in case.command}
@@ -50,15 +52,9 @@ def check_ci(cases: list[Case], in_ci: list[Case]) -> Iterator[str]:
 def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("build", type=pathlib.Path, help="the release build")
-    parser.add_argument("sanitized", type=pathlib.Path, nargs="?", help="the sanitizer build, to list its tests too")
-    args = parser.parse_args()
-    cases = read_cases(args.build.resolve())
-    rows = tests_by_row(cases, args.build.resolve())
-    basic = choose_basic(cases, (tests for _, tests in rows))
-    rest = choose_rest(cases, read_cases(args.sanitized.resolve()) if args.sanitized else [], basic)
-    for target, chosen in ("test", basic), ("test-ci", rest):
-        print("\n".join(sorted(f"make {target}: {case.title}" for case in chosen)))
-    faults = [*check_rows(rows, basic), *check_tools(basic), *check_ci(cases, basic + rest)]
+    build = parser.parse_args().build.resolve()
+    cases = read_cases(build)
+    faults = [*check_rows(tests_by_row(cases, build)), *check_tools(choose_quick(cases)), *check_ci(cases)]
     for fault in faults:
         print("FAILED ", fault, file=sys.stderr)
     return 1 if faults else 0

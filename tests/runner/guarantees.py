@@ -22,19 +22,22 @@ ONLY_INSPECT = ("system_symbols", "hardening")
 @dataclasses.dataclass(frozen=True)
 class Row:
     line: int
+    guarantee: str  # the heading above it
     citations: list[tuple[pathlib.Path, str]]  # a file, and a name in it or ""
     targets: list[str]  # of the Makefile
 
 
 def read_rows(page: pathlib.Path = PAGE) -> list[Row]:
-    rows = []
+    rows, guarantee = [], ""
     lines = page.read_text().splitlines()
     for number, (line, following) in enumerate(zip(lines, [*lines[1:], ""], strict=True), 1):
-        if line.startswith("| ") and not following.startswith("|-"):
+        if line.startswith("## "):
+            guarantee = line.removeprefix("## ")
+        elif line.startswith("| ") and not following.startswith("|-"):
             tests = line.split(" | ")[-1]
             cited = re.findall(r"`(tests/[^`:]+):?([^`]*)`", tests)
             targets = re.findall(r"`make ([\w-]+)", tests)
-            rows.append(Row(number, [(ROOT / file, name) for file, name in cited], targets))
+            rows.append(Row(number, guarantee, [(ROOT / file, name) for file, name in cited], targets))
     return rows
 
 
@@ -72,7 +75,6 @@ def runs_part(case: Case, name: str) -> bool:
 
 
 def tests_by_row(cases: list[Case], build: pathlib.Path) -> list[tuple[Row, list[Case]]]:
-    """Each row's tests are in the order of its citations."""
     by_file = tests_by_file(cases, build)
 
     def cited(file: pathlib.Path, name: str) -> list[Case]:

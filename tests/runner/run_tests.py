@@ -15,8 +15,7 @@ import tempfile
 import time
 
 from execution import IdleCpus, Outcome, execute
-from guarantees import tests_by_row
-from selection import Case, choose, choose_basic, choose_rest, read_cases, targets
+from selection import Case, choose_ci, choose_full, choose_quick, longest_first, read_cases, targets
 from tools import lacking, setup_installs_all
 from verdicts import Verdict, judge, read_allowed
 
@@ -72,22 +71,23 @@ def environment(case: Case, is_full: bool) -> dict[str, str]:
     return variables | (SIMULATOR_ENVIRONMENT if "sim" in case.suites else {}) | case.environment
 
 
-def select(args: argparse.Namespace) -> tuple[list[Case], bool]:
-    """The tests of this run, and whether the tools of `make test` are enough for them."""
+def select(args: argparse.Namespace) -> list[Case]:
     directories = [PLAIN, SANITIZED] if args.ci or args.full else [PLAIN]
     with concurrent.futures.ThreadPoolExecutor() as pool:
         list(pool.map(lambda directory: build(directory, ["build.ninja"]), directories))
-    plain, sanitized = read_cases(PLAIN), read_cases(SANITIZED) if SANITIZED in directories else []
-    basic = choose_basic(plain, (tests for _, tests in tests_by_row(plain, PLAIN)))
-    cases = choose(plain, sanitized, args.full)
+    plain = read_cases(PLAIN)
+    if args.full:
+        cases = choose_full(plain, read_cases(SANITIZED))
+    elif args.ci:
+        cases = choose_ci(plain, read_cases(SANITIZED))
+    else:
+        cases = longest_first(plain) if args.patterns else choose_quick(plain)
+    if not args.patterns:
+        return cases
     for pattern in args.patterns:
-        if not any(matches(case, pattern) for case in cases):
+        if not any(matches(case, pattern, args.full) for case in cases):
             sys.exit(f"test: no test or suite of this run matches {pattern}")
-    if args.patterns:
-        cases = [case for case in cases if any(matches(case, pattern) for pattern in args.patterns)]
-    elif not args.full:
-        cases = choose_rest(plain, sanitized, basic) if args.ci else basic
-    return cases, all(case in basic for case in cases)
+    return [case for case in cases if any(matches(case, pattern, args.full) for pattern in args.patterns)]
 
 
 def prepare(cases: list[Case], is_full: bool) -> tuple[list[Case], dict[str, str]]:
@@ -106,7 +106,10 @@ def prepare(cases: list[Case], is_full: bool) -> tuple[list[Case], dict[str, str
     return cases, not_run
 
 
-def matches(case: Case, pattern: str) -> bool:
+def matches(case: Case, pattern: str, is_full: bool) -> bool:
+    """Outside a full run, only its exact name chooses a test of the tier `full`."""
+    if case.tier == "full" and not is_full:
+        return pattern == case.name
     return pattern in case.suites or fnmatch.fnmatchcase(case.name, pattern)
 
 
@@ -158,9 +161,9 @@ def main() -> int:
     parser.add_argument("patterns", nargs="*", metavar="TEST",
                         help="only these tests or suites; a test's name may have wildcards")
     parser.add_argument("--ci", action="store_true",
-                        help="the short tests that `make test` leaves out, and the runs with sanitizers")
+                        help="the tier ci, and the runs with sanitizers")
     parser.add_argument("--full", action="store_true",
-                        help="add the suite full, and run each test whole in both builds")
+                        help="every tier, and each test whole in both builds")
     parser.add_argument("--install-linters", action="store_true",
                         help="run `scripts/setup.sh lint` if a test needs more than the tools of `make test`")
     parser.add_argument("--jobs", type=int, default=2 * len(os.sched_getaffinity(0)),
@@ -171,8 +174,8 @@ def main() -> int:
     for number in (signal.SIGINT, signal.SIGTERM, signal.SIGHUP):
         signal.signal(number, lambda *_: sys.exit("test: interrupted"))
     begun = time.monotonic()
-    cases, are_basic = select(args)
-    if args.install_linters and not are_basic:
+    cases = select(args)
+    if args.install_linters and any(case.tier != "quick" for case in cases):
         install_tools()
     cases, not_run = prepare(cases, args.full)
     built = time.monotonic()

@@ -3,14 +3,12 @@
 import dataclasses
 import json
 import pathlib
+import sys
 from collections.abc import Iterable
 from fractions import Fraction
 
-# `make test` runs these suites in the release build, except for their tests that are also in `ci` or `full`.
-BASIC_SUITES = frozenset({"unit", "kernel", "fuzz", "sim"})
-
-# Suites that `make test-ci` runs without sanitizers, unless a test is also in the suite `sanitize`.
-PLAIN_SUITES = frozenset({"sim", "lint", "plain"})
+# Each test is in exactly one of these suites. docs/develop/testing.md says what runs them.
+TIERS = frozenset({"quick", "ci", "full"})
 
 # Suites whose tests start no network.
 COMPUTING_SUITES = frozenset({"sim", "fuzz", "lint", "golden", "kernel", "evm"})
@@ -32,6 +30,13 @@ class Case:
     timeout: float
     priority: int
     is_parallel: bool
+
+    @property
+    def tier(self) -> str:
+        tiers = self.suites & TIERS
+        if len(tiers) != 1:
+            sys.exit(f"test: {self.name} declares {len(tiers)} tiers; expected one of quick, ci and full in its suite")
+        return min(tiers)
 
     @property
     def title(self) -> str:
@@ -56,31 +61,27 @@ def read_cases(build: pathlib.Path) -> list[Case]:
     ]
 
 
-def choose(plain: list[Case], sanitized: list[Case], is_full: bool) -> list[Case]:
-    """Every test in both builds, or else each short test once, with sanitizers where it can afford them."""
-    if is_full:
-        cases = plain + [case for case in sanitized if "lint" not in case.suites]
-    else:
-        cases = [case for case in sanitized if "sanitize" in case.suites or not case.suites & PLAIN_SUITES]
-        taken = {case.name for case in cases if "full" not in case.suites}
-        cases += [case for case in plain if case.name not in taken]
-        cases = [case for case in cases if "full" not in case.suites]
+def choose_quick(plain: list[Case]) -> list[Case]:
+    return longest_first([case for case in plain if case.tier == "quick"])
+
+
+def choose_ci(plain: list[Case], sanitized: list[Case]) -> list[Case]:
+    """The tier `ci`, and each run under sanitizers that a test outside the tier `full` asks for."""
+    by_name = {case.name: case for case in sanitized}
+    cases = []
+    for case in plain:
+        if case.tier != "full" and "sanitize" in case.suites:
+            if case.name not in by_name:
+                sys.exit(f"test: {case.name} is in the suite sanitize, but the sanitizer build does not define it")
+            cases.append(by_name[case.name])
+        elif case.tier == "ci":
+            cases.append(case)
     return longest_first(cases)
 
 
-def choose_basic(plain: list[Case], rows: Iterable[list[Case]]) -> list[Case]:
-    """The tests of `make test`: the basic suites, and the first test of each row that has none among those."""
-    names = {case.name for case in plain if case.suites & BASIC_SUITES and not case.suites & {"ci", "full"}}
-    for tests in rows:
-        short = [case.name for case in tests if "full" not in case.suites]
-        if names.isdisjoint(short):
-            names.update(short[:1])
-    return longest_first([case for case in plain if case.name in names])
-
-
-def choose_rest(plain: list[Case], sanitized: list[Case], basic: list[Case]) -> list[Case]:
-    """The tests of `make test-ci`. `make test-evm` has the suite `evm`."""
-    return [case for case in choose(plain, sanitized, is_full=False) if case not in basic and "evm" not in case.suites]
+def choose_full(plain: list[Case], sanitized: list[Case]) -> list[Case]:
+    """Every test in each build that defines it."""
+    return longest_first(plain + [case for case in sanitized if "lint" not in case.suites])
 
 
 def longest_first(cases: list[Case]) -> list[Case]:

@@ -8,9 +8,10 @@ import tempfile
 import unittest
 import unittest.mock
 
+from check_safety_tests import check_rows
 from execution import execute
-from guarantees import ROOT, read_rows, runs_part
-from selection import Case, choose, choose_basic, choose_rest
+from guarantees import ROOT, Row, read_rows, runs_part
+from selection import Case, choose_ci, choose_full, choose_quick
 from tools import lacking
 from verdicts import judge, read_allowed
 
@@ -21,35 +22,39 @@ def case(name, build, script="", suites="", timeout=600, is_parallel=True):
 
 
 class Selection(unittest.TestCase):
-    BOTH = {"a": "unit", "b": "sim", "c": "sim sanitize", "d": "cluster plain", "e": "sim full", "f": "lint"}
+    BOTH = {"a": "quick sanitize", "b": "quick", "c": "ci sanitize", "d": "ci", "e": "full sanitize", "f": "lint ci"}
 
-    def chosen(self, is_full):
-        plain = [case(name, "p", suites=suites) for name, suites in (self.BOTH | {"g": "cluster"}).items()]
-        sanitized = [case(name, "s", suites=suites) for name, suites in self.BOTH.items()]
-        return sorted(f"{item.name}{item.build}" for item in choose(plain, sanitized, is_full))
+    def setUp(self):
+        self.plain = [case(name, "p", suites=suites) for name, suites in (self.BOTH | {"g": "ci"}).items()]
+        self.sanitized = [case(name, "s", suites=suites) for name, suites in self.BOTH.items()]
 
-    def test_each_test_runs_once(self):
-        self.assertEqual(self.chosen(False), "as bp cs dp fp gp".split())
+    def test_each_run_has_its_tiers_and_builds(self):
+        for chosen, expected in ((choose_quick(self.plain), "ap bp"),
+                                 (choose_ci(self.plain, self.sanitized), "as cs dp fp gp"),
+                                 (choose_full(self.plain, self.sanitized), "ap as bp bs cp cs dp ds ep es fp gp")):
+            self.assertEqual(sorted(f"{item.name}{item.build}" for item in chosen), expected.split())
 
-    def test_a_full_run_uses_both_builds(self):
-        self.assertEqual(self.chosen(True), "ap as bp bs cp cs dp ds ep es fp gp".split())
+    def test_a_test_needs_exactly_one_tier(self):
+        for suites in "unit", "quick full":
+            self.assertRaisesRegex(SystemExit, "x declares . tiers", choose_quick, [case("x", "p", suites=suites)])
 
-    def test_make_test_has_one_test_of_each_row_and_ci_has_the_others(self):
-        suites = self.BOTH | {"g": "cluster", "h": "cluster plain", "i": "cluster full", "j": "evm"}
-        plain = {name: case(name, "p", suites=suite) for name, suite in suites.items()}
-        sanitized = [case(name, "s", suites=suite) for name, suite in self.BOTH.items()]
-        rows = [[plain[name] for name in row] for row in ("gb", "idh", "hd", "i")]
-        basic = choose_basic(list(plain.values()), rows)
-        rest = choose_rest(list(plain.values()), sanitized, basic)
-        self.assertEqual([sorted(f"{item.name}{item.build}" for item in chosen) for chosen in (basic, rest)],
-                         ["ap bp cp dp".split(), "as cs fp gp hp".split()])
+    def test_a_missing_run_under_sanitizers_is_an_error(self):
+        self.assertRaisesRegex(SystemExit, "a is in the suite sanitize", choose_ci, self.plain, self.sanitized[1:])
+
+    def test_each_row_needs_a_test_in_ci_and_each_guarantee_a_quick_one(self):
+        quick, ci, full = (case("x", "p", suites=tier) for tier in ("quick", "ci", "full"))
+        rows = [(Row(1, "A", [], []), [full, ci]), (Row(2, "A", [], []), [quick]), (Row(3, "A", [], ["soak"]), []),
+                (Row(4, "A", [], []), [full]), (Row(5, "B", [], []), [ci])]
+        row, guarantee = check_rows(rows)
+        self.assertIn("README.md:4: CI runs no test", row)
+        self.assertIn('runs no test of "B"', guarantee)
 
     def test_a_row_has_citations_and_targets(self):
         page = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory())) / "README.md"
-        page.write_text("| Fault | Tests |\n|---|---|\n| `make a` | `tests/b.py:c d`, `tests/e.c` (`make f-g`) |")
+        page.write_text("## H\n| Fault | Tests |\n|---|---|\n| `make a` | `tests/b.py:c d`, `tests/e.c` (`make f-g`) |")
         (row,) = read_rows(page)
         self.assertEqual(dataclasses.astuple(row),
-                         (3, [(ROOT / "tests/b.py", "c d"), (ROOT / "tests/e.c", "")], ["f-g"]))
+                         (4, "H", [(ROOT / "tests/b.py", "c d"), (ROOT / "tests/e.c", "")], ["f-g"]))
 
     def test_a_script_with_arguments_runs_only_the_part_that_they_name(self):
         for arguments, expected in {"": True, "--full-disk": True, "empty_rounds": False}.items():
