@@ -103,6 +103,7 @@ class Proxy(http.server.BaseHTTPRequestHandler):
         reply = send(self.server.sequencer + self.path, body)
         with contextlib.suppress(OSError):
             self.send_response(reply.status or 503)
+            self.send_header("DSN-Rollup", reply.headers.get("DSN-Rollup", ""))
             self.end_headers()
             self.wfile.write(reply.body)
 

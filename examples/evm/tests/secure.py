@@ -22,6 +22,7 @@ def proxy(sequencer: str, tokens: set[str]) -> http.server.ThreadingHTTPServer:
             reply = send(sequencer + self.path)
             with contextlib.suppress(OSError):
                 self.send_response(reply.status)
+                self.send_header("DSN-Rollup", reply.headers.get("DSN-Rollup", ""))
                 self.send_header("Content-Length", str(len(reply.body)))
                 self.end_headers()
                 self.wfile.write(reply.body)

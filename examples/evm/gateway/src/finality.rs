@@ -46,8 +46,10 @@ pub async fn run(gateway: &Gateway) -> Result<()> {
 pub async fn check_rollup(gateway: &Gateway, head: &Head) -> Result<()> {
     let (snapshot, served) = (gateway.history.snapshot()?, gateway.sequencer.rollup());
     let (known, newest) = (snapshot.rollup()?, snapshot.newest);
-    // An older sequencer does not name its rollup.
-    if known.as_ref().is_some_and(|known| *known == served || served.is_empty()) {
+    if served.is_empty() {
+        return Err(Code::Unavailable.error("the sequencer's answer lacks the header DSN-Rollup"));
+    }
+    if known.as_ref() == Some(&served) {
         return Ok(());
     }
     let mut marks = vec![];

@@ -47,11 +47,9 @@ pub struct Preblock {
     /// In milliseconds.
     pub timestamp: u64,
     pub transactions: Vec<Bytes>,
-    /// How many items of the bridge's log come before the transactions. An older sequencer omits this and the next.
-    #[serde(default)]
+    /// How many items of the bridge's log come before the transactions.
     pub delayed: u64,
     /// The position of each batch's first transaction.
-    #[serde(default)]
     pub batch_starts: Vec<usize>,
 }
 

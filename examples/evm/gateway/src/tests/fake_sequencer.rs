@@ -25,8 +25,8 @@ pub struct Fake {
     pub to_forbid: usize,
     /// The number of requests for a slot.
     pub slot_reads: usize,
-    /// For the header `DSN-Rollup`, unless it is empty.
-    pub rollup: &'static str,
+    /// For the header `DSN-Rollup`. The default is "sr1ours".
+    pub rollup: Option<&'static str>,
     pub committees: usize,
     /// Further fields of some pre-blocks, by their indexes.
     pub fields: BTreeMap<u64, Value>,
@@ -51,9 +51,8 @@ fn serve(fake: &Mutex<Fake>, mut stream: &TcpStream) -> std::io::Result<()> {
 
     let Some(route) = lines.first().and_then(|line| line.split(' ').nth(1)) else { return Ok(()) };
     let (status, answer) = fake.lock().unwrap().answer(route, &body);
-    let rollup =
-        Some(fake.lock().unwrap().rollup).filter(|it| !it.is_empty()).map(|it| format!("DSN-Rollup: {it}\r\n"));
-    write!(stream, "HTTP/1.1 {status} -\r\n{}connection: close\r\n\r\n{answer}", rollup.unwrap_or_default())
+    let rollup = fake.lock().unwrap().rollup.unwrap_or("sr1ours");
+    write!(stream, "HTTP/1.1 {status} -\r\nDSN-Rollup: {rollup}\r\nconnection: close\r\n\r\n{answer}")
 }
 
 impl Fake {
@@ -86,7 +85,8 @@ impl Fake {
         if route == "/" {
             let first = serde_json::from_slice::<Value>(body).unwrap()["params"]["from"].as_u64().unwrap();
             let later = self.ordered.iter().skip(first as usize - 1).take(2).zip(first..).map(|(message, index)| {
-                let mut preblock = json!({"timestamp": 0, "transactions": [hex::encode(message)]});
+                let mut preblock =
+                    json!({"timestamp": 0, "transactions": [hex::encode(message)], "delayed": 0, "batch_starts": [0]});
                 for (name, value) in self.fields.get(&index).and_then(Value::as_object).into_iter().flatten() {
                     preblock[name] = value.clone();
                 }

@@ -14,7 +14,6 @@ impl World {
     /// Its blocks 1 and 2 are finalized, and block 3 is not.
     async fn finalized(limits: Limits) -> Self {
         let world = Self::open(Default::default(), new_directory(), limits);
-        world.fake().rollup = "sr1ours";
         world.order(&[pay_carol(0, 1), pay_carol(1, 1)]);
         world.finalize();
         world.order(&[pay_carol(2, 1)]);
@@ -31,7 +30,7 @@ impl World {
     /// A chain with the same setup file, whose kernel may have only its newest block.
     fn serve_another_chain(&self, rollup: &'static str, length: u64, has_deleted: bool) {
         let chain = Chain { seconds: 7, ..Chain::default() };
-        *self.fake() = super::Fake { chain, rollup, preblock: length, ..Default::default() };
+        *self.fake() = super::Fake { chain, rollup: Some(rollup), preblock: length, ..Default::default() };
         (0..length).for_each(|_| drop(self.make_block(&[])));
         if has_deleted && length > 0 {
             self.keep_only_the_newest_block();
@@ -57,17 +56,18 @@ async fn another_chain_changes_nothing_even_after_a_crash() {
         for (length, has_deleted) in [(0, false), (1, false), (2, true), (3, false), (9, false), (9, true), (300, true)]
         {
             // Only the address tells a chain that has forgotten every hash of the history.
-            if length == 300 && rollup != "sr1other" {
+            if length == 300 && rollup == "sr1ours" {
                 continue;
             }
             let first = World::finalized(Limits::default()).await;
             let (world, ours) = (first.restarted(), first.fake().chain.clone());
             world.serve_another_chain(rollup, length, has_deleted);
-            let expected = if length == 0 && rollup != "sr1other" { Code::Unavailable } else { Code::OtherChain };
+            let is_undecided = rollup.is_empty() || (length == 0 && rollup == "sr1ours");
+            let expected = if is_undecided { Code::Unavailable } else { Code::OtherChain };
             assert_eq!(world.refusal().await, expected, "{rollup} {length}");
             assert_eq!(world.blocks(), first.blocks(), "{rollup} {length}");
 
-            *world.fake() = super::Fake { chain: ours, rollup: "sr1ours", preblock: 3, ..Default::default() };
+            *world.fake() = super::Fake { chain: ours, preblock: 3, ..Default::default() };
             world.follow().await;
         }
     }
@@ -99,7 +99,7 @@ async fn the_history_itself_refuses_to_remove_a_finalized_block() {
 async fn a_backfill_ends_the_gateway_at_a_finalized_block_of_another_chain() {
     let world = World::finalized(Limits::default()).await;
     let (ours, peer) = (world.blocks(), world.another(1000));
-    world.serve_another_chain("", 300, false);
+    world.serve_another_chain("sr1ours", 300, false);
     peer.follow().await;
     world.keep_only_the_newest_block();
     world.follow().await;
