@@ -4,16 +4,16 @@ if get_option('b_sanitize') == 'none'
     test('application_' + name, find_program(name == 'sdk' ? 'kernel.py' : name + '.py'),
       args: ['--build', meson.project_build_root()] + (name == 'sdk' ? ['--language', 'rust'] : []),
       depends: [application_testing, dsn_tool, dsn_node, dsn_observer, dsn_sequencer, libsodium_source, libdsn_kernel],
-      suite: name in ['epochs', 'game', 'payments_rust'] ? 'full' : 'cluster', timeout: 600)
+      suite: name in ['epochs', 'game', 'payments_rust'] ? 'full' : ['cluster', 'ci'], timeout: 600)
   endforeach
-  foreach language, suite : {'c': 'cluster', 'rust': 'full'}
+  foreach language, suite : {'c': ['cluster', 'ci'], 'rust': 'full'}
     test('application_poll_' + language, find_program('poll.py'),
       args: ['--build', meson.project_build_root(), '--language', language], suite: suite, timeout: 600,
       depends: [dsn_tool, dsn_node, dsn_observer, dsn_sequencer, libsodium_source])
     foreach name : ['funds', 'step_limit']
       arguments = ['--build', meson.project_build_root(), '--language', language]
       test('application_@0@_native_@1@'.format(name, language), find_program(name + '.py'), args: arguments + '--native',
-        suite: 'cluster', timeout: 600, depends: [application_testing, dsn_tool])
+        suite: ['cluster', 'ci'], timeout: 600, depends: [application_testing, dsn_tool])
       test('application_@0@_@1@'.format(name, language), find_program(name + '.py'), args: arguments, suite: 'full',
         timeout: 600, depends: [application_testing, dsn_tool, dsn_node, dsn_observer, dsn_sequencer, libsodium_source])
     endforeach
@@ -33,14 +33,14 @@ if get_option('b_sanitize') == 'none'
       depends: [application_testing, dsn_tool, dsn_node, dsn_observer, dsn_sequencer, libsodium_source])
   endforeach
   test('application_migration_native', find_program('migration.py'), args: ['--build', meson.project_build_root(), '--native'],
-    depends: [application_testing, dsn_tool], suite: 'cluster', timeout: 600)
+    depends: [application_testing, dsn_tool], suite: ['cluster', 'ci'], timeout: 600)
 endif
 
 if get_option('b_sanitize') == 'none'
   foreach name : ['chosen', 'generated']
     test('application_rows_' + name, find_program('rows' / name + '.py'), args: ['--build', meson.project_build_root()],
-      depends: application_testing, suite: 'kernel', timeout: 900)
+      depends: application_testing, suite: ['kernel', 'ci'], timeout: 900)
   endforeach
 endif
 
-test('application_rust_parity', find_program('rust_parity.py'), suite: 'lint')
+test('application_rust_parity', find_program('rust_parity.py'), suite: ['lint', 'ci'])

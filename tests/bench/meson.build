@@ -7,4 +7,4 @@ if get_option('b_sanitize') == 'none'
   executable('store_bench', 'store_bench.c', include_directories: root, dependencies: consensus_store_dep)
   executable('yardstick', 'yardstick.c', include_directories: root, dependencies: [common_dep, openssl])
 endif
-test('bench_rollup_rate', find_program('test_rollup_rate.py'), suite: 'unit')
+test('bench_rollup_rate', find_program('test_rollup_rate.py'), suite: ['unit', 'quick'])

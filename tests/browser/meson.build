@@ -1,8 +1,10 @@
 # The observer's page, as visitors use it. Another browser than the build's own is none: the sanitizers would only slow the rest.
 if get_option('b_sanitize') == 'none'
   test('browser_page', find_program('page.py'), args: ['--build', meson.project_build_root()],
-    depends: [dsn_node, dsn_tool, cluster_submit, dsn_rollup, dsn_sequencer, dsn_observer], suite: 'cluster', timeout: 900)
-  test('browser_manual', find_program('manual.py'), args: ['--build', meson.project_build_root()], suite: 'cluster', timeout: 400)
+    depends: [dsn_node, dsn_tool, cluster_submit, dsn_rollup, dsn_sequencer, dsn_observer],
+    suite: ['cluster', 'ci'], timeout: 900)
+  test('browser_manual', find_program('manual.py'), args: ['--build', meson.project_build_root()],
+    suite: ['cluster', 'ci'], timeout: 400)
   test('browser_namespace', find_program('namespace.py'), args: ['--build', meson.project_build_root()],
     depends: [dsn_node, dsn_tool, cluster_submit, dsn_observer], suite: 'full', timeout: 400)
   test('browser_handover', find_program('handover.py'), args: ['--build', meson.project_build_root()],
@@ -10,7 +12,7 @@ if get_option('b_sanitize') == 'none'
   test('browser_balanced', find_program('balanced.py'), args: ['--build', meson.project_build_root()],
     depends: [dsn_node, dsn_tool, dsn_observer], suite: 'full', timeout: 400)
   test('browser_explorer', find_program('explorer.py'), args: ['--build', meson.project_build_root()],
-    depends: [dsn_node, dsn_tool, dsn_observer], suite: 'cluster', timeout: 400)
+    depends: [dsn_node, dsn_tool, dsn_observer], suite: ['cluster', 'ci'], timeout: 400)
   test('browser_seats', find_program('seats.py'), args: ['--build', meson.project_build_root()],
     depends: [dsn_tool, dsn_observer], suite: 'full', timeout: 400)
   test('browser_wrapped', find_program('wrapped.py'), args: ['--build', meson.project_build_root()],
@@ -25,10 +27,12 @@ if get_option('b_sanitize') == 'none'
     command: [build_kernel, '@OUTPUT@', libsodium_directory])
   test('browser_payments', find_program('payments.py'),
     args: ['--build', meson.project_build_root(), '--kernel', kernel_payments_page.full_path()],
-    depends: [kernel_payments_page, dsn_node, dsn_tool, dsn_sequencer, dsn_observer], suite: 'cluster', timeout: 900)
+    depends: [kernel_payments_page, dsn_node, dsn_tool, dsn_sequencer, dsn_observer],
+    suite: ['cluster', 'ci'], timeout: 900)
   test('browser_ledger', find_program('ledger.py'),
     args: ['--build', meson.project_build_root(), '--kernel', kernel_payments_page.full_path()],
-    depends: [kernel_payments_page, dsn_node, dsn_tool, dsn_rollup, dsn_sequencer, dsn_observer], suite: 'cluster', timeout: 400)
+    depends: [kernel_payments_page, dsn_node, dsn_tool, dsn_rollup, dsn_sequencer, dsn_observer],
+    suite: ['cluster', 'ci'], timeout: 400)
   test('browser_connect', find_program('connect.py'),
     args: ['--build', meson.project_build_root(), '--kernel', kernel_payments_page.full_path()],
     depends: [kernel_payments_page, dsn_node, dsn_tool, dsn_sequencer, dsn_observer], suite: 'full', timeout: 900)

@@ -20,27 +20,29 @@ docs_operations = [meson.project_source_root() / 'docs/reference/flags.md',
 docs_programs = [protocol_examples, dsn_node, dsn_signer, dsn_sequencer, dsn_feeder, dsn_observer, dsn_rollup, dsn_listener, dsn_spammer]
 docs_build = [meson.project_source_root() / 'docs/build/rollup.md',
   'start=' + find_program('cat').full_path() + ',' + meson.project_source_root() / 'examples/start/application.c']
-test('docs_protocol', docs_blocks, suite: 'golden', timeout: 120, depends: protocol_examples, args: docs_protocol)
-test('docs_operations', docs_blocks, suite: 'golden', timeout: 120, depends: docs_programs, args: docs_operations)
-test('docs_build', docs_blocks, suite: 'golden', timeout: 120, args: docs_build)
+test('docs_protocol', docs_blocks,
+  suite: ['golden', 'ci', 'sanitize'], timeout: 120, depends: protocol_examples, args: docs_protocol)
+test('docs_operations', docs_blocks,
+  suite: ['golden', 'ci', 'sanitize'], timeout: 120, depends: docs_programs, args: docs_operations)
+test('docs_build', docs_blocks, suite: ['golden', 'ci', 'sanitize'], timeout: 120, args: docs_build)
 
 # The formats once more, from the specification alone.
-test('docs_second_reading', find_program('second_reading.py'), suite: 'golden', timeout: 120,
+test('docs_second_reading', find_program('second_reading.py'), suite: ['golden', 'ci', 'sanitize'], timeout: 120,
   args: meson.project_source_root() / 'docs')
 
 # The --help of every program and command.
-test('docs_help', find_program('check_help.py'), suite: 'golden', timeout: 120,
+test('docs_help', find_program('check_help.py'), suite: ['golden', 'ci', 'sanitize'], timeout: 120,
   args: [dsn_tool, dsn_node, dsn_signer, dsn_sequencer, dsn_feeder, dsn_observer, dsn_rollup, dsn_listener, dsn_spammer])
 
 # dsn help, suggestions, removed variables and completion.
-test('docs_command', find_program('check_command.py'), suite: 'golden', timeout: 300,
+test('docs_command', find_program('check_command.py'), suite: ['golden', 'ci', 'sanitize'], timeout: 300,
   args: [dsn_tool, dsn_node, dsn_sequencer, dsn_feeder, dsn_observer, dsn_rollup, dsn_listener, dsn_spammer])
 
 # Names that the manual lists: metrics, make targets, files that pages point to.
-test('docs_names', find_program('check_names.py'), suite: 'lint')
+test('docs_names', find_program('check_names.py'), suite: ['lint', 'ci'])
 
 # The site of `make docs` builds, and refuses a broken link.
-test('docs_site', find_program('check_site.py'), suite: 'lint', timeout: 300)
+test('docs_site', find_program('check_site.py'), suite: ['lint', 'ci'], timeout: 300)
 
 # ninja docs-update: writes the blocks anew.
 run_target('docs-update', depends: docs_programs,

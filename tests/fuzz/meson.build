@@ -117,7 +117,7 @@ foreach name, dependencies : fuzz_drivers
     executable('fuzz_' + name + '_replay', sources, 'replay_main.c', link_with: fuzz_lib,
       link_args: fuzz_link_args.get(name, []), include_directories: root, dependencies: [dependencies, fast_link]),
     args: [meson.current_source_dir() / 'corpus' / name, fuzz_changes.get(name, 2000).to_string()],
-    suite: 'fuzz', timeout: 120)
+    suite: ['fuzz', 'quick', 'sanitize'], timeout: 120)
   if get_option('fuzz')
     executable('fuzz_' + name, sources, link_with: fuzz_lib,
       link_args: ['-fsanitize=fuzzer', fuzz_link_args.get(name, [])], include_directories: root,

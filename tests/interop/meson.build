@@ -4,4 +4,5 @@ api_server = executable('api_server', 'api_server.c',
 
 # A client from another ecosystem. Fetches two packages from npm the first time.
 test('interop_grpc_js', find_program('run.sh'),
-  args: [meson.current_build_dir() / 'npm', api_server, make_certificate], suite: 'interop', timeout: 400)
+  args: [meson.current_build_dir() / 'npm', api_server, make_certificate],
+  suite: ['interop', 'ci', 'sanitize'], timeout: 400)

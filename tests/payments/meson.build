@@ -13,12 +13,13 @@ payments_args = ['--build', meson.project_build_root(), '--slow', cluster_slow]
 test('verified',
   executable('test_verified', '../unit/sequencer/ahead/test_verified.c', include_directories: root,
     dependencies: [sequencer_dep, kernel_rig_dep, cmocka]),
-  args: [wallets_vectors, kernel_payments], suite: 'kernel', timeout: 300)
+  args: [wallets_vectors, kernel_payments], suite: ['kernel', 'ci', 'sanitize'], timeout: 300)
 
-test('payments_flow', find_program('flow.py'), args: payments_args, depends: payments_programs, suite: 'cluster', timeout: 600)
+test('payments_flow', find_program('flow.py'), args: payments_args, depends: payments_programs,
+  suite: ['cluster', 'ci', 'sanitize'], timeout: 600)
 test('payments_seeded', find_program('seeded.py'), args: payments_args + ['--payments', '1000', '--kills-only'],
-  depends: payments_programs, suite: ['full', 'plain'], timeout: 900)
+  depends: payments_programs, suite: 'full', timeout: 900)
 test('payments_seeded_full', find_program('seeded.py'), args: payments_args, depends: payments_programs,
-  suite: ['full', 'plain'], timeout: 3600)
+  suite: 'full', timeout: 3600)
 test('payments_calls', find_program('calls.py'), args: payments_args, depends: [payments_programs, wrong_clock],
-  suite: ['cluster', 'plain'], timeout: 900)
+  suite: ['cluster', 'ci'], timeout: 900)

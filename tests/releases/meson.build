@@ -4,17 +4,17 @@ release_programs = [dsn_node, dsn_signer, dsn_listener, dsn_spammer, dsn_tool, d
   dsn_feeder, cluster_submit, libdsn, libdsn_kernel]
 foreach name : ['surface', 'version']
   test('release_' + name, find_program('test_' + name + '.py'), args: release_args, depends: release_programs,
-    suite: name == 'version' ? 'releases' : ['releases', 'plain'], timeout: 400)
+    suite: name == 'version' ? ['releases', 'ci', 'sanitize'] : ['releases', 'ci'], timeout: 400)
 endforeach
-test('release_names', find_program('test_names.py'), suite: ['releases', 'plain'], timeout: 400)
+test('release_names', find_program('test_names.py'), suite: ['releases', 'ci'], timeout: 400)
 
 foreach commit : ['74df9e1', '0c1eeabe', '1964893e', 'de3e412f', '8e774df4']
   test('release_data_' + commit, find_program('test_data.py'), args: release_args + ['--release', commit],
-    depends: release_programs, suite: ['releases', 'plain'], timeout: 400)
+    depends: release_programs, suite: ['releases', 'ci'], timeout: 400)
 endforeach
 
-foreach commit, suites : {'74df9e1': ['releases', 'plain'], '0c1eeabe': 'full', '1964893e': 'full',
-    'de3e412f': ['releases', 'plain']}
+foreach commit, suites : {'74df9e1': ['releases', 'ci'], '0c1eeabe': 'full', '1964893e': 'full',
+    'de3e412f': ['releases', 'ci']}
   test('release_lost_batches_' + commit, find_program('test_lost_batches.py'), args: release_args + ['--release', commit],
     depends: release_programs, suite: suites, timeout: 400)
 endforeach
@@ -30,11 +30,11 @@ last_parts = stored_parts + {'copy': [], 'dal': [], 'election': [], 'epochs': []
 foreach commit, parts : {'1964893e': stored_parts, 'de3e412f': stored_parts + {'election': []}, '8e774df4': last_parts}
   foreach part, needed : parts
     test('release_stored_@0@_@1@'.format(part, commit), find_program('test_stored.py'),
-      args: release_args + [part, '--release', commit], depends: [release_programs, needed], suite: ['releases', 'plain'],
+      args: release_args + [part, '--release', commit], depends: [release_programs, needed], suite: ['releases', 'ci'],
       timeout: 400)
   endforeach
 endforeach
-test('release_file_kinds', find_program('test_file_kinds.py'), suite: ['releases', 'plain'], timeout: 400)
+test('release_file_kinds', find_program('test_file_kinds.py'), suite: ['releases', 'ci'], timeout: 400)
 
 # These build the last release, or the kernels of earlier ones.
 if get_option('b_sanitize') == 'none'
@@ -62,7 +62,7 @@ endif
 kernel_programs = [dsn_node, dsn_listener, dsn_tool, dsn_rollup, dsn_sequencer, dsn_feeder, cluster_submit]
 foreach commit : ['5b4c319', '74df9e1']
   test('release_kernel_' + commit, find_program('test_kernels.py'), args: release_args + ['--release', commit],
-    depends: kernel_programs, suite: ['releases', 'plain'], timeout: 400)
+    depends: kernel_programs, suite: ['releases', 'ci'], timeout: 400)
 endforeach
 foreach commit : ['5b4c319', '74df9e1', '0c1eeabe', '1964893e', 'de3e412f']
   test('release_live_kernel_' + commit, find_program('test_kernels.py'), args: release_args + ['--release', commit, '--live'],
@@ -72,17 +72,18 @@ test('release_live_payments', find_program('test_payments.py'), args: release_ar
   depends: [dsn_node, dsn_tool, dsn_rollup, dsn_sequencer, cluster_submit, wallets_built['payments']])
 test('failed_upgrade', find_program('test_failed_upgrade.py'), args: release_args, suite: 'full', timeout: 900,
   depends: [dsn_node, dsn_tool, dsn_rollup, dsn_sequencer, cluster_submit, wallets_built['payments']])
-test('release_table_cursors', find_program('test_table_cursors.py'), args: release_args, suite: ['releases', 'plain'],
+test('release_table_cursors', find_program('test_table_cursors.py'), args: release_args, suite: ['releases', 'ci'],
   depends: [dsn_node, dsn_tool, dsn_rollup, dsn_sequencer, dsn_observer, kernel_any_state], timeout: 900)
 if get_option('b_sanitize') == 'none'
-  test('halts', find_program('test_halts.py'), args: release_args, suite: 'releases', timeout: 900,
+  test('halts', find_program('test_halts.py'), args: release_args, suite: ['releases', 'ci'], timeout: 900,
     depends: [dsn_node, dsn_tool, dsn_rollup, dsn_sequencer, dsn_observer, bad_machine, kernel_vault, wallets_built['payments']])
-  test('without_undo', find_program('test_without_undo.py'), args: release_args, suite: 'releases', timeout: 900,
+  test('without_undo', find_program('test_without_undo.py'), args: release_args,
+    suite: ['releases', 'ci'], timeout: 900,
     depends: [dsn_node, dsn_tool, dsn_rollup, dsn_sequencer, dsn_observer, bad_machine, kernel_vault, kernel_token_library])
   foreach name, needed : {'adoption': [test_upgrades, kernel_vault], 'wrapper': [test_wrap_whole, wrapped_guest]}
     test('release_' + name, find_program('test_takeover.py'), args: release_args + name, depends: needed,
-      suite: 'releases', timeout: 600)
+      suite: ['releases', 'ci'], timeout: 600)
   endforeach
-  test('kernel_wrap_losses', test_wrap_losses, args: wrapped_guest, suite: 'kernel', timeout: 600)
+  test('kernel_wrap_losses', test_wrap_losses, args: wrapped_guest, suite: ['kernel', 'ci'], timeout: 600)
 endif
 subdir('migration')

@@ -48,7 +48,7 @@ test('sim_parts',
     '../../common/check.c', '../../common/clock.c', '../../common/log.c', '../../common/log_output.c',
     crypto_fast_source, 'deployment/mesh_rules.c', 'disk.c',
     'queue.c', 'random.c', 'table.c', include_directories: root, dependencies: [cmocka, threads]),
-  suite: 'unit')
+  suite: ['unit', 'quick', 'sanitize'])
 
 count_checks = '-Wl,--wrap=crypto_verify,--wrap=crypto_sign' # check_work.c
 sim_link = declare_dependency(link_with: [sim_parts, sim_crypto_fast], include_directories: root, link_args: count_checks,
@@ -178,15 +178,15 @@ subdir('succession')
 
 if sim_is_plain
   test('sim_mutations_cited', find_program('mutations.py'), depends: mutated_programs,
-    args: ['--programs', meson.current_build_dir(), '--jobs', '1', '--cited'], suite: 'sim', timeout: 900)
+    args: ['--programs', meson.current_build_dir(), '--jobs', '1', '--cited'], suite: ['sim', 'ci'], timeout: 900)
   foreach shard : ['1', '2', '3', '4']
     test('sim_mutations_' + shard, find_program('mutations.py'), depends: mutated_programs,
       args: ['--programs', meson.current_build_dir(), '--jobs', '1', '--no-cited', '--shard', shard + '/4'],
       suite: ['sim', 'ci'], timeout: 900)
   endforeach
-  test('sim_mutation_runner', find_program('test_mutations.py'), suite: 'sim', timeout: 120)
+  test('sim_mutation_runner', find_program('test_mutations.py'), suite: ['sim', 'quick'], timeout: 120)
   test('lint_seeds', find_program('lint_seeds.py'), args: meson.project_build_root(),
-    depends: sim_programs['scenario_regressions'], suite: 'lint')
+    depends: sim_programs['scenario_regressions'], suite: ['lint', 'ci'])
 endif
 
 # ---- Random searches. A seed that found a bug goes to mutations.ini, not here (lint_seeds.py). ----
@@ -240,13 +240,13 @@ foreach nodes : ['4', '7']
 endforeach
 foreach name, search : sim_is_plain ? sim_searches : {}
   test(name, sim_programs[search[0]], args: ['--seeds', '1..@0@'.format(search[1]), search[3].split()],
-    suite: search[0] == 'sim_shallow' and name != 'sim_shallow' ? ['sim', 'full'] : 'sim', timeout: 300)
+    suite: search[0] == 'sim_shallow' and name != 'sim_shallow' ? ['sim', 'full'] : ['sim', 'quick'], timeout: 300)
   test(name + '_full', sim_programs[search[0]], args: ['--seeds', '1..@0@'.format(search[2]), search[3].split()],
     suite: ['sim', 'full'], timeout: 600)
 endforeach
 foreach seeds : not sim_is_plain ? [] : ['1..30', '31..250', '251..500', '501..750', '751..1000']
   test('sim_seeds_' + seeds.replace('..', '_'), sim_programs['sim'], args: ['--seeds', seeds, '--seconds', '30'],
-    suite: seeds.startswith('1..') ? 'sim' : ['sim', 'full'], timeout: 600)
+    suite: seeds.startswith('1..') ? ['sim', 'quick'] : ['sim', 'full'], timeout: 600)
 endforeach
 
 # ---- Scenarios ----
@@ -286,7 +286,7 @@ sim_scenarios = {
   'sim_heal': ['heal', 'short', ''],
 }
 foreach name, scenario : sim_is_plain ? sim_scenarios : {}
-  test(name, sim_programs['scenario_' + scenario[0]], args: scenario[1].split(), suite: 'sim', timeout: 300)
+  test(name, sim_programs['scenario_' + scenario[0]], args: scenario[1].split(), suite: ['sim', 'quick'], timeout: 300)
   if scenario.length() > 2
     test(name + '_full', sim_programs['scenario_' + scenario[0]], args: scenario[2].split(), suite: ['sim', 'full'],
       timeout: 600)
@@ -308,12 +308,12 @@ sim_lane_scenarios = {
 }
 foreach name, scenario : sim_is_plain ? sim_lane_scenarios : {}
   test('sim_lanes_' + name, sim_programs['scenario_' + scenario[0]], args: scenario[1].split(), env: {'SIM_LANES': '4'},
-    suite: scenario[2] ? 'sim' : ['sim', 'full'], timeout: 600)
+    suite: scenario[2] ? ['sim', 'quick'] : ['sim', 'full'], timeout: 600)
 endforeach
 
 # ---- Under ASan and UBSan ----
 
-test('sim_regressions', sim_programs['scenario_regressions'], suite: ['sim', 'sanitize'], timeout: 300)
+test('sim_regressions', sim_programs['scenario_regressions'], suite: ['sim', 'quick', 'sanitize'], timeout: 300)
 foreach name, options : {
   'all_faults': '--seeds 1..2 --faults all',
   'handover': '--seeds 1..3 --nodes 4 --handover 1 --bridge 1 --signer 1',
@@ -321,9 +321,9 @@ foreach name, options : {
   'checkpoints': '--seeds 1..2 --nodes 4 ' + forgetful + 'crash,wipe,rot',
 }
   test('sim_sanitized_' + name, sim_programs['sim'], args: options.split(), env: {'SIM_SEEDS': ''},
-    suite: ['sim', 'sanitize'], timeout: 300)
+    suite: ['sim', 'quick', 'sanitize'], timeout: 300)
 endforeach
 if not sim_is_plain
   test('sim_sanitized_full', sim_programs['sim'], args: ['--seeds', '1..100', '--seconds', '30'], env: {'SIM_SEEDS': ''},
-    suite: ['sim', 'sanitize', 'full'], timeout: 900)
+    suite: ['sim', 'full'], timeout: 900)
 endif

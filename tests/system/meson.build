@@ -22,4 +22,5 @@ subdir('mutations')
 subdir('world/runner')
 
 alias_target('system_simulation', system, system_programs)
-test('system_repeats', find_program('selftest/repeats.py'), args: system, depends: system_programs, suite: 'sim', timeout: 120)
+test('system_repeats', find_program('selftest/repeats.py'), args: system, depends: system_programs,
+  suite: ['sim', 'ci'], timeout: 120)

@@ -5,8 +5,10 @@ merger_tests = {}
 foreach name : ['code', 'module', 'random', 'setup']
   merger_tests += {name: executable('test_merger_' + name, 'test_' + name + '.c', dependencies: merger_guests,
     c_args: '-DGOLDEN="' + meson.project_source_root() / 'tests/golden' + '"')}
-  test('merger_' + name, merger_tests[name], env: {'TMPDIR': meson.current_build_dir()}, suite: 'kernel', timeout: 120)
+  test('merger_' + name, merger_tests[name], env: {'TMPDIR': meson.current_build_dir()},
+    suite: ['kernel', 'quick', 'sanitize'], timeout: 120)
 endforeach
 test('merger_large', merger_tests['module'], args: '--large', suite: 'full', timeout: 600)
 test('merger_random_long', merger_tests['random'], args: '100', suite: 'full', timeout: 600)
-test('merger_command', find_program('command.py'), args: [dsn_tool, wat2wasm.full_path()], suite: 'kernel', timeout: 120)
+test('merger_command', find_program('command.py'), args: [dsn_tool, wat2wasm.full_path()],
+  suite: ['kernel', 'quick', 'sanitize'], timeout: 120)

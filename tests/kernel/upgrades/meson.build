@@ -12,7 +12,7 @@ kernel_vault = vaults[0]
 test_upgrades = executable('test_kernel_upgrades', 'test_failures.c', 'test_governance.c', 'test_losses.c', 'test_quorum.c',
   'test_time.c', 'follower.c', 'governor.c', 'tezos.c', 'world.c', link_whole: border, dependencies: [kernel_rig_dep, sequencer_dep],
   c_args: '-DGOLDEN_GOVERNANCE="' + meson.project_source_root() / 'tests/golden/governance_v1.bin' + '"')
-test('kernel_upgrades', test_upgrades, args: vaults, suite: 'kernel', timeout: 600)
+test('kernel_upgrades', test_upgrades, args: vaults, suite: ['kernel', 'ci'], timeout: 600)
 test('kernel_hostile_quorum', test_upgrades, args: [vaults, '1000', '1000'], suite: 'full', timeout: 1800)
 test('kernel_upgrades_3s', test_upgrades, args: vaults, env: short_blocks, suite: 'full', timeout: 600)
 test('kernel_hostile_quorum_3s', test_upgrades, args: [vaults, '2000', '100'], env: short_blocks, suite: 'full', timeout: 900)

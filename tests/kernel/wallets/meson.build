@@ -3,7 +3,7 @@ wallets_vectors = files('vectors.txt')
 test('kernel_wallets',
   executable('test_kernel_wallets', 'test_wallets.c', include_directories: root,
     dependencies: [kernel_wallets_native, common_dep, openssl, cmocka]),
-  args: wallets_vectors, suite: 'kernel', timeout: 300)
+  args: wallets_vectors, suite: ['kernel', 'quick', 'sanitize'], timeout: 300)
 
 wallets_kernels = {
   'probe_all': {'KERNEL': meson.current_source_dir() / 'probe.c', 'WALLETS': 'tz1 tz2 tz3 ethereum'},
@@ -26,8 +26,8 @@ wallets_node = node.found() ? node : find_program('false')
 wallets_args = [files('wasm.mjs'), wallets_vectors, '15', wallets_counted['probe_all'], '8', wallets_counted['probe_ethereum']]
 transfers_args = [files('transfers.mjs'), wallets_counted['payments'], kernel_limits_counted, wallets_counted['probe_all']]
 if get_option('b_sanitize') == 'none' # they run no native code
-  test('kernel_wallets_wasm', wallets_node, args: wallets_args, suite: 'kernel', timeout: 300)
-  test('kernel_transfer_cost', wallets_node, args: transfers_args, suite: 'kernel', timeout: 300)
+  test('kernel_wallets_wasm', wallets_node, args: wallets_args, suite: ['kernel', 'ci'], timeout: 300)
+  test('kernel_transfer_cost', wallets_node, args: transfers_args, suite: ['kernel', 'ci'], timeout: 300)
 endif
 run_target('transfer-cost', command: [wallets_node, transfers_args])
 
@@ -39,7 +39,7 @@ foreach name, verifier : {
 }
   ed25519_tests += executable('test_ed25519_' + name, 'test_ed25519.c', include_directories: root,
     link_args: '-Wl,--wrap=crypto_hash_sha512_final', dependencies: [verifier, common_dep, openssl])
-  test('ed25519_' + name, ed25519_tests[-1], args: ['1', '8'], suite: 'kernel', timeout: 300)
+  test('ed25519_' + name, ed25519_tests[-1], args: ['1', '8'], suite: ['kernel', 'quick', 'sanitize'], timeout: 300)
 endforeach
 ed25519_probe = custom_target(output: 'ed25519_probe.wasm', depends: libsodium_source,
   env: {'KERNEL': meson.current_source_dir() / 'ed25519_probe.c', 'WALLETS': 'tz1'},

@@ -5,7 +5,8 @@ migration_programs = [dsn_node, dsn_listener, dsn_tool, dsn_observer, dsn_sequen
 migration_args = ['--build', meson.project_build_root(), '--slow', cluster_slow]
 foreach part : ['crashed', 'killed', 'idle', 'lost', 'files']
   test('migration_' + part, find_program('test_golden.py'), args: migration_args + [part],
-    depends: migration_programs, suite: part in ['crashed', 'killed'] ? ['releases', 'plain'] : 'releases', timeout: 400)
+    depends: migration_programs,
+    suite: part in ['crashed', 'killed'] ? ['releases', 'ci'] : ['releases', 'ci', 'sanitize'], timeout: 400)
 endforeach
 if get_option('b_sanitize') == 'none'
   test('migration_live_restored', find_program('test_restored.py'), args: migration_args, depends: migration_programs,

@@ -4,6 +4,7 @@ sim_deployment = executable('sim_deployment', 'cpus.c', 'faulty.c', 'intake.c', 
   'mesh_rules.c', 'regions.c', 'report.c', link_with: sim_tcp_parts, dependencies: sim_link)
 sim_tcp = executable('sim_tcp', 'one_link.c', link_with: sim_tcp_parts, dependencies: sim_link)
 if sim_is_plain
-  test('sim_deployment', find_program('test_deployment.py'), args: sim_deployment, suite: 'sim', timeout: 600)
-  test('sim_tcp', find_program('test_tcp.py'), args: [sim_tcp, sim_deployment], suite: 'sim', timeout: 300)
+  test('sim_deployment', find_program('test_deployment.py'), args: sim_deployment,
+    suite: ['sim', 'quick'], timeout: 600)
+  test('sim_tcp', find_program('test_tcp.py'), args: [sim_tcp, sim_deployment], suite: ['sim', 'quick'], timeout: 300)
 endif

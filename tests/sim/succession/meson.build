@@ -2,7 +2,7 @@
 succession_sim_sources = files('main.c', 'member.c')
 succession_sim = executable('succession_sim', succession_sim_sources, include_directories: root,
   link_with: [sim_parts, sim_crypto_fast], dependencies: consensus_succession_dep)
-test('sim_succession', succession_sim, args: ['--count', '3000'], suite: 'sim', timeout: 300)
+test('sim_succession', succession_sim, args: ['--count', '3000'], suite: ['sim', 'quick'], timeout: 300)
 if sim_is_plain
   mutated_programs += executable('succession_sim_mutated', succession_sim_sources, link_whole: sim_mutated_core,
     link_with: [sim_parts, sim_crypto_fast], dependencies: [consensus_succession_dep, consensus_core_dep])

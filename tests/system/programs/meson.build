@@ -34,7 +34,7 @@ variable_objects = {
   'dsn-node': variable_limits.extract_all_objects(recursive: false),
   'dsn-signer': variable_limits.extract_objects(files('../../../consensus/core/checkpoint.c')),
 }
-test('system_limits', find_program('check_limits.py'), args: variable_sources, suite: 'sim')
+test('system_limits', find_program('check_limits.py'), args: variable_sources, suite: ['sim', 'ci'])
 
 variable_objects += {'hostile-node': variable_objects['dsn-node']}
 hostile_sources = files('hostile/member.c', 'hostile/reports.c', 'hostile/streams.c', 'hostile/submissions.c')
