@@ -46,7 +46,7 @@ def flag_rows(text: str) -> list[tuple[str, ...]]:
     for line in text.splitlines()[2:]:
         _, flag, default, value, meaning = line[2:-2].split(" | ", 4)
         meaning, _, real_default = meaning.partition("; 0 means the default, ")
-        meaning = re.sub(r"release [0-9a-f]{7}\b", "[an earlier release](versions.md)", meaning)
+        meaning = re.sub(r"release [0-9a-f]{7}\b", "[an old store](../operate/upgrading.md)", meaning)
         rows.append((flag, real_default or default, short_value(value), meaning))
     return rows
 

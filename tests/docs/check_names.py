@@ -7,6 +7,7 @@ import os
 import pathlib
 import re
 import sys
+from collections.abc import Iterator
 
 ROOT = pathlib.Path(__file__).resolve().parent.parent.parent
 sys.path.insert(0, str(ROOT / "scripts"))
@@ -24,9 +25,20 @@ ARCHITECTURE = "docs/develop/architecture.md"
 WALKS = "consensus/README.md"
 RUNBOOK = "docs/operate/runbook.md"
 # Pages whose subject is earlier releases. The specification may also name one in a section that defines an old format.
-ABOUT_RELEASES = ("CHANGELOG.md", "docs/operate/upgrading.md", "docs/reference/versions.md", "consensus/migration/README.md",
+ABOUT_RELEASES = ("CHANGELOG.md", "docs/operate/upgrading.md", "consensus/migration/README.md",
                   "tests/releases/README.md")
 OLD_FORMAT_HEADING = re.compile(r"\b(old|older|earlier|legacy)\b", re.IGNORECASE)
+TABLE_OF_FORMATS = ("docs/reference/versions.md", "## Formats")
+# A space also matches a line break.
+ALLUSION = re.compile(r"\b(?:{})\b".format("|".join((
+    "(?:earlier|older|old|past|previous|former|first|this) (?:DSN )?releases?",
+    "older (?:client|feeder|gateway|kernel|member|node|observer|program|sequencer|server|signer)s?",
+    "earlier names?",
+    "versions? [12](?: and 2)? of the wrapper",
+    "too old to (?:read|undo)",
+    "for compatibility",
+    "predates",
+)).replace(" ", r"\s+")), re.IGNORECASE)
 METRIC = re.compile(r"\b((?:narwhal|dsn|process)_[a-z][a-z0-9_]*[a-z0-9])")
 # Words of that shape that are no metrics.
 NOT_METRICS = {"dsn_allow_upgrades", "dsn_next", "dsn_open_namespace", "dsn_retry_after_ms", "dsn_some_name",
@@ -213,21 +225,33 @@ def sizes() -> None:
             findings.append(f"{page.relative_to(ROOT)}: {size} bytes of prose; split the page by topic")
 
 
+def sections_about_today(page: pathlib.Path) -> Iterator[tuple[int, str]]:
+    """Each section that may not speak of past releases, with the number of its first line."""
+    name, line = str(page.relative_to(ROOT)), 1
+    if name in ABOUT_RELEASES:
+        return
+    for section in re.split(r"(?m)^(?=#+ )", read(page)):
+        title = section.partition("\n")[0]
+        defines_old_format = page.parent.name == "spec" and OLD_FORMAT_HEADING.search(title)
+        if not defines_old_format and (name, title) != TABLE_OF_FORMATS:
+            yield line, section
+        line += section.count("\n")
+
+
 def past_releases() -> None:
-    """The past releases are the changelog's headings after the first, and the commits that have golden data."""
+    """No page names a past release: a heading of the changelog after the first, or a commit that has golden data.
+    The users' pages do not allude to one either. Contributors need that, to describe the tests of stored data."""
     names = re.findall(r"^## (\S+)", read(ROOT / "CHANGELOG.md"), re.MULTILINE)[1:]
     names += [path.name[:7] for path in (ROOT / "tests/golden").iterdir() if re.fullmatch("[0-9a-f]{7,}", path.name)]
     release = re.compile(rf"(?<![\w.])({'|'.join(map(re.escape, names))})(?!\.?\d)")
     for page in PAGES:
-        name = str(page.relative_to(ROOT))
-        if name in ABOUT_RELEASES:
-            continue
-        allowed = False
-        for number, line in enumerate(read(page).splitlines(), 1):
-            if re.match("#+ ", line):
-                allowed = page.parent.name == "spec" and bool(OLD_FORMAT_HEADING.search(line))
-            if not allowed and (match := release.search(line)):
-                findings.append(f"{name}:{number}: names the past release {match[1]}; describe today's product")
+        is_for_users = page in MANUAL and page.parent.name != "develop"
+        for line, section in sections_about_today(page):
+            for match in (*release.finditer(section), *(ALLUSION.finditer(section) if is_for_users else ())):
+                number = line + section.count("\n", 0, match.start())
+                words = " ".join(match[0].split())
+                findings.append(f"{page.relative_to(ROOT)}:{number}: '{words}' is about a past release; describe "
+                                "today's product, or move it to docs/operate/upgrading.md")
 
 
 def columns():
