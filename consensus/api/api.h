@@ -155,8 +155,8 @@ struct api_options {
     api_sign *sign;               /* may be NULL */
     void *sign_context;
     struct network_name network; /* calls for another one are refused; zero: none is */
-    bool censors;                /* tests: calls (common/format/signed_call.h) */
-    struct public_key censored;  /* of this key are refused */
+    bool censors;                /* tests: transactions */
+    struct public_key censored;  /* with this key are refused */
 };
 
 /* Defaults for everything but the addresses. */

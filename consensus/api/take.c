@@ -153,15 +153,14 @@ static bool has_stray_envelope(const struct submit *submit, struct bytes canonic
     return false;
 }
 
+/* A wallet call of a tz1 account contains its key. */
 static bool has_call_of(struct bytes canonical, const struct public_key *key)
 {
     struct reader reader = reader_make(canonical.data, canonical.len);
     struct bytes transaction;
-    struct signed_call call;
 
     while (batch_next_entry(&transaction, &reader))
-        if (signed_call_decode(&call, transaction) && memcmp(&call.sender, key, sizeof *key) == 0)
-            return true;
+        if (memmem(transaction.data, transaction.len, key, sizeof *key) != NULL) return true;
     return false;
 }
 

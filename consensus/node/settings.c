@@ -151,7 +151,7 @@ static const struct config_field fields[] = {
      "is posted to L1, until it measures a higher rate",
      0},
     {"test_censor", CONFIG_STRING, FIELD(test_censor), "", 0, 0, NULL,
-     "for tests: refuse calls signed by this key (hex), and ignore the bridge", 0},
+     "for tests: refuse transactions with this key (hex) in them, and ignore the bridge", 0},
     {"test_old_keys", CONFIG_DURATION, FIELD(test_old_keys), "2m", 0, 600000000, NULL,
      "for tests: time after a handover for which replaced network keys may still connect to past "
      "epochs",

@@ -1,25 +1,25 @@
 /* Finalizing submissions by epoch: signers say what the value of a project is, and when the epoch is over, the value that
  * most of them said is final. Anybody can prove that a submission was counted.
  *
- *   parameters   administrator's key 32 | seconds of an epoch u32 (an hour when not given)
- *   calls        signer 32 | allowed u8                of the administrator
- *                epoch u64 | project 8 | value 32      of a signer: once for each project, while the epoch is open
+ *   parameters   administrator's address 22 | seconds of an epoch u32 (an hour when not given)
+ *   actions      allow ADDRESS, forbid ADDRESS                  of the administrator
+ *                submit VALUE for project 7 in epoch 500000     of a signer: once for each project, while the epoch is open
  *
  *   state        open                  the epoch at hand u64: seconds since 1970, divided
- *                signer/KEY            01: allowed
+ *                signer/ADDRESS        01: allowed
  *                value/EPOCH PROJECT   value 32 | submissions u64: the most frequent one, final when the epoch is over
  *                leaves/EPOCH          of each submission BLAKE2b-256(00 | signer | epoch | project | value), as they came
  *                root/EPOCH            of the Merkle tree over them; prove.py shows the way from a leaf to it
  *
- * Integers are big-endian. Keys in the state are in hex; EPOCH takes 16 digits. */
-#include "rollup-kernel/application/application.h"
+ * Integers are big-endian. Keys in the state are in hex; EPOCH and PROJECT take 16 digits, and a VALUE 64. */
+#include "rollup-kernel/application/calls.h"
 
 /* Of one epoch, by all signers: its tree is made in memory, and in one go. */
 #define SUBMISSIONS_MAX 4096u
 
 struct place {
-    uint64_t epoch; /* big-endian */
-    uint8_t project[8];
+    uint64_t epoch; /* both are big-endian */
+    uint64_t project;
 };
 
 struct choice {
@@ -27,12 +27,7 @@ struct choice {
     struct digest value;
 };
 
-struct submission {
-    struct public_key signer;
-    struct choice choice;
-};
-
-static struct public_key administrator;
+static struct dsn_address administrator;
 static uint32_t seconds;
 
 static void init(struct bytes parameters)
@@ -99,46 +94,64 @@ static void count_choice(const struct choice *choice)
     state_put("value", KEY(choice->place), &best, sizeof best);
 }
 
-static void submit(const struct submission *submission, uint64_t open)
+static struct choice take_choice(struct bytes action)
 {
-    const struct place *place = &submission->choice.place;
-    const struct bytes once = {KEY(*submission).data, sizeof submission->signer + sizeof *place};
+    const struct bytes value = dsn_take_word(&action);
+    struct choice choice;
+
+    dsn_require(hex_decode(&choice.value, sizeof choice.value, (const char *)value.data, value.len),
+                "expected a value of 64 hex digits");
+    dsn_require(dsn_take(&action, "for project"), "expected \"for project\"");
+    choice.place.project = big_endian(dsn_take_number(&action, 0));
+    dsn_require(dsn_take(&action, "in epoch"), "expected \"in epoch\"");
+    choice.place.epoch = big_endian(dsn_take_number(&action, 0));
+    dsn_require(action.len == 0, "expected nothing after the epoch");
+    return choice;
+}
+
+static void submit(const struct dsn_address *signer, struct choice choice, uint64_t open)
+{
     const uint8_t leaf = 0;
-    const struct bytes parts[] = {{&leaf, 1}, KEY(*submission)};
+    const struct bytes parts[] = {{&leaf, 1}, KEY(*signer), KEY(choice)};
+    uint8_t once[sizeof *signer + sizeof choice.place];
     struct digest digest;
 
-    if (big_endian(place->epoch) != open || state_size("signer", KEY(submission->signer)) == 0)
-        return;
-    if (state_size("done", once) > 0) return;
-    if (state_size("leaves", KEY(place->epoch)) == SUBMISSIONS_MAX * sizeof digest) return;
-    state_put("done", once, &leaf, 1);
-    crypto_hash(&digest, parts, 2);
-    state_append("leaves", KEY(place->epoch), &digest, sizeof digest);
-    count_choice(&submission->choice);
+    memcpy(once, signer, sizeof *signer);
+    memcpy(once + sizeof *signer, &choice.place, sizeof choice.place);
+    dsn_require(state_size("signer", KEY(*signer)) > 0, "you are no signer");
+    dsn_require(big_endian(choice.place.epoch) == open, "that epoch is not open");
+    dsn_require(state_size("done", KEY(once)) == 0, "you have submitted a value for that project");
+    dsn_require(state_size("leaves", KEY(choice.place.epoch)) < SUBMISSIONS_MAX * sizeof digest,
+                "the epoch is full");
+    state_put("done", KEY(once), &leaf, 1);
+    crypto_hash(&digest, parts, 3);
+    state_append("leaves", KEY(choice.place.epoch), &digest, sizeof digest);
+    count_choice(&choice);
 }
 
-static void allow(const uint8_t signer[32], uint8_t allowed)
+static void administer(const struct dsn_address *sender, struct bytes action)
 {
-    const struct bytes key = {signer, 32};
+    const uint8_t is_allowed = dsn_take(&action, "allow");
 
-    state_delete("signer", key);
-    if (allowed == 1) state_put("signer", key, &allowed, 1);
+    dsn_require(is_allowed || dsn_take(&action, "forbid"), "expected submit, allow or forbid");
+    const struct dsn_address signer = dsn_take_address(&action);
+
+    dsn_require(action.len == 0, "expected nothing after the address");
+    dsn_require(memcmp(sender, &administrator, sizeof administrator) == 0,
+                "only the administrator chooses signers");
+    state_delete("signer", KEY(signer));
+    if (is_allowed) state_put("signer", KEY(signer), &is_allowed, 1);
 }
 
-static void apply(struct bytes transaction, const struct application_context *context)
+static void call(const struct dsn_call *call, const struct application_context *context)
 {
     const uint64_t open = find_epoch(context->preblock);
-    struct submission submission;
-    struct signed_call call;
+    struct bytes action = call->action;
 
-    if (!call_open(&call, transaction)) return;
-    if (call.data.len == sizeof submission.choice) {
-        submission.signer = call.sender;
-        memcpy(&submission.choice, call.data.data, call.data.len);
-        submit(&submission, open);
-    } else if (call.data.len == 33 && memcmp(&call.sender, &administrator, 32) == 0) {
-        allow(call.data.data, call.data.data[32]);
-    }
+    if (dsn_take(&action, "submit"))
+        submit(&call->sender, take_choice(action), open);
+    else
+        administer(&call->sender, action);
 }
 
 static void end_block(const struct preblock *preblock)
@@ -146,4 +159,4 @@ static void end_block(const struct preblock *preblock)
     (void)find_epoch(preblock);
 }
 
-const struct application application = {.init = init, .apply = apply, .end_block = end_block};
+const struct application application = {.init = init, .call = call, .end_block = end_block};

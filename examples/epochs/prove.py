@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""prove.py SIGNER EPOCH PROJECT VALUE [URL]: that a submission was counted. Keys, projects and values are in hex.
+"""prove.py SIGNER EPOCH PROJECT VALUE [URL]: that a submission was counted. All but the epoch are in hex, as in the state.
 
 Prints the way from its leaf to the epoch's root in the rollup: whoever has the root and these lines needs nothing else."""
 import hashlib

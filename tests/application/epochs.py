@@ -23,19 +23,27 @@ def test(args, directory, worlds):
     with open(folder / "application.c", "a", encoding="utf-8") as source:  # names that DSN has too
         source.write("int token_parse, report_add;\nint *const used[] = {&token_parse, &report_add};\n")
     terminal.expect("make test", "passed")
-    administrator = terminal.type(f"{dsn} keygen --output administrator.key")
+
+    def make_account(name):
+        """Its address as text, and in hex."""
+        terminal.type(f"{dsn} keygen --output {name}.key")
+        address = terminal.type(f"{dsn} account {name}.key")
+        return address, terminal.type(f"{dsn} bridge address {address}")
+
+    _, administrator = make_account("administrator")
     terminal.run(f"make run PARAMETERS={administrator}{SECONDS:08x}")
     step("the rollup runs")
 
-    signers = [terminal.type(f"{dsn} keygen --output {i}.key") for i in range(SIGNERS)]
-    for signer in signers:
-        terminal.type(f"{dsn} call --sign-key administrator.key {signer}01")
+    addresses, signers = zip(*map(make_account, range(SIGNERS)))
+    for address in addresses:
+        terminal.type(f"{dsn} call --sign-key administrator.key --action 'allow {address}'")
     values = [f"{i % 2:064x}" for i in range(SIGNERS)]
 
     def submit_all():
         """The epoch, unless it ended meanwhile."""
         now = int(time.time()) // SECONDS
-        calls = (f"{dsn} call --sign-key {i}.key {now:016x}{PROJECT}{value} &" for i, value in enumerate(values))
+        calls = (f"{dsn} call --sign-key {i}.key --action 'submit {value} for project {int(PROJECT, 16)} in epoch {now}' &"
+                 for i, value in enumerate(values))
         terminal.type(" ".join(calls) + " wait")
         return time.time() // SECONDS == now and now
     epoch = until(submit_all, 30, "all signers submit within one epoch")
@@ -44,7 +52,7 @@ def test(args, directory, worlds):
     read = f"curl -s 'http://127.0.0.1:{terminal.port}/state/value?path=/state/app"
     terminal.expect(f"{read}/value/{epoch:016x}{PROJECT}'", f"{values[0]}{SIGNERS // 2 + 1:016x}")
     until(lambda: time.time() // SECONDS > epoch, 2 * SECONDS, "the epoch ends")
-    terminal.type(f"{dsn} call --sign-key administrator.key 00")
+    terminal.type(f"{dsn} call --sign-key administrator.key --action 'forbid {addresses[0]}'")
     until(lambda: len(terminal.type(f"{read}/root/{epoch:016x}'")) == 64, 20, "the epoch has a root")
     roots = set()
     for signer, value in zip(signers, values):

@@ -55,8 +55,8 @@ class World:
     def status(self):
         return json.loads(ask(self.url + "/status")[1])
 
-    def call(self, data, code=0):
-        return self.cluster.run(self.cluster.tool("dsn"), "call", "--sequencer-url", self.url, "--sign-key", self.key, data, code=code)
+    def call(self, data):
+        return ask(self.url + "/", {"jsonrpc": "2.0", "id": 1, "method": "sequencer_append", "params": [data]})[1]
 
     @contextlib.contextmanager
     def adding_items(self, total):
@@ -80,7 +80,7 @@ def an_honest_committee_orders(world):
     with world.adding_items(1):
         rollup.dsn("deposit", "10", world.user)
     until(lambda: world.cluster.metric(1, "dsn_bridge_items_ordered") == 1, 60, "the idle committee orders the deposit")
-    world.call(rollup.withdrawal(1_000_000))
+    check("result" in json.loads(world.call(rollup.withdrawal(1_000_000))), "the withdrawal is ordered")
     with world.adding_items(2):
         rollup.dsn("force", "--sign-key", world.key, "0x" + rollup.withdrawal(2_000_000))
     until(lambda: world.cluster.metric(1, "dsn_bridge_items_ordered") == 2, 60, "and a forced transaction")
@@ -101,7 +101,8 @@ def a_censor_delays(world):
     cluster, rollup = world.cluster, world.rollup
     cluster.kill9(1, 2, 3, 4)
     cluster.start_all("--test-censor", world.user)
-    until(lambda: "censored" in world.call(rollup.withdrawal(1), code=1).stderr, 30, "the user is refused")
+    wallet_call = b"DSC\1\0".hex() + world.user + bytes(20 + 64).hex() + b"leave".hex()
+    until(lambda: "censored" in world.call(wallet_call), 30, "the user is refused")
     with world.adding_items(103):
         rollup.dsn("force", "--sign-key", world.key, rollup.withdrawal(3_000_000))
         for junk in range(100):
