@@ -97,13 +97,6 @@ enum status dsn_committee_assemble(struct committee_file *file,
                                    const char *path,
                                    struct error_line *error);
 
-/* A signed call with the data in `text`; both in hex. Alive until the next one. */
-enum status dsn_sign_call(const char **ret_hex,
-                          const char *key_file,
-                          const uint8_t rollup[SIGNED_CALL_ROLLUP_BYTES],
-                          const char *text,
-                          struct error_line *error);
-
 /* A fresh key in a new file of mode 0600. */
 enum status dsn_make_key(struct public_key *ret_key, const char *path, struct error_line *error);
 

@@ -44,6 +44,7 @@ dsn_sources = files(
   'bridge/halt.c',
   'bridge/octez_client.c',
   'bridge/origination.c',
+  'bridge/signed_data.c',
   'bridge/whitelist.c',
   'call/account_key.c',
   'call/dsn_account.c',

@@ -37,7 +37,7 @@ calls=$(sources_in common/wallet address base58 call outcome receiver text)
 core=$(sources_in $kernel apply blake2b bridge bundle chain config crypto dsn_kernel handover inbox module pages scalar \
     settings sha512 slots storage exits pace receivers results upgrade upgrade_failure verify withdrawal_message withdrawals work \
     governance successor)
-loop=$(sources_in $kernel/apps calls outbox run state)
+loop=$(sources_in $kernel/apps outbox run state)
 builtin=$(sources_in $kernel/apps counter log)
 wrapper=$(sources_in $kernel/wrapper clock delayed entry environment level life message_calls offer outbox plan pointers \
     progress queue root run_limits setup store_calls undo)

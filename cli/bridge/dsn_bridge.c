@@ -10,6 +10,7 @@
 #include "cli/bridge/bridge_session.h"
 #include "cli/bridge/bridge_token.h"
 #include "cli/bridge/octez_client.h"
+#include "cli/bridge/signed_data.h"
 #include "cli/bridge/tez_text.h"
 #include "cli/call/outcome_text.h"
 #include "cli/call/tz1_key.h"
@@ -384,7 +385,7 @@ static void force(struct session *session, const char *const *arguments)
     } else if (settings->sign_key[0] != '\0' && !is_signed_already(session, hex) &&
                session->status == OK) {
         session->status =
-            dsn_sign_call(&hex, settings->sign_key, session->address, hex, &session->error);
+            signed_data_make(&hex, settings->sign_key, session->address, hex, &session->error);
     }
     const struct bytes call = {memory, strlen(text_hex_digits(hex)) / 2};
     const bool is_call = call.len <= sizeof memory &&

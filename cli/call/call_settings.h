@@ -22,7 +22,4 @@ _Static_assert(offsetof(struct call_settings, outcome) == 0, "OUTCOME_FIELDS nee
 /* For --action, --signed or --status. Prints everything, and returns the exit code. */
 int wallet_call_run(const struct call_settings *settings);
 
-/* Tells on stderr how to send these bytes again, once. */
-void wallet_call_explain_resend(const char *hex);
-
 #endif

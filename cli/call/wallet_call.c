@@ -14,7 +14,8 @@
 
 static const struct bytes no_body;
 
-void wallet_call_explain_resend(const char *hex)
+/* Tells on stderr how to send these bytes again, once. */
+static void explain_resend(const char *hex)
 {
     static bool is_explained;
 
@@ -46,7 +47,7 @@ static void on_resend(struct bytes transaction)
 
     hex_encode(hex, transaction.data, transaction.len);
     fprintf(stderr, COMMAND ": no outcome yet; sending the same bytes again\n");
-    wallet_call_explain_resend(hex);
+    explain_resend(hex);
 }
 
 /* Adds `count` times a price. False if the price is no decimal text, or the sum is too large. */
@@ -236,7 +237,7 @@ static int submit(const struct call_settings *settings, struct bytes transaction
         break;
     case SUBMISSION_UNKNOWN:
         (void)dsn_fail(COMMAND, &error, ERR_IO);
-        wallet_call_explain_resend(hex);
+        explain_resend(hex);
         code = EXIT_UNKNOWN;
         break;
     }

@@ -157,7 +157,6 @@ static const struct help_example {
     {"dsn call", "--sign-key alice.key --action 'pay 1.5 tez to tz1...' --dry-run"},
     {"dsn call", "--sign-key alice.key --action 'pay 1.5 tez to tz1...' --sign-only >call.hex"},
     {"dsn call", "--signed $(cat call.hex) --final"},
-    {"dsn call", "--sign-key alice.key 68656c6c6f"},
     {"dsn outcome", "item-1"},
     {"dsn outcome", "--final --timeout 2m $HASH"},
     {"dsn state", "--list /state/app"},

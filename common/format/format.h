@@ -8,7 +8,7 @@
  *   preblock.h   one numbered, chained, signed item of the sequence
  *   namespace.h  which of the committee's sequences it is in
  *   change.h     what the last one of an epoch hands over to
- *   envelope.h   a transaction with its sender's signature      signed_call.h  and one that applications open
+ *   envelope.h   a transaction with its sender's signature      signed_call.h  and one for `dsn bridge force`
  *   micheline.h  what a rollup and its bridge on L1 send each other
  *   rollup_settings.h  where a rollup takes its payload from, and which kernel is announced
  *   crypto.h     hashes and signatures, whoever computes them   bytes.h, bcs.h   cursors over memory

@@ -3,8 +3,8 @@
  *   sender 32 | nonce u64 | data | signature 64
  *
  * The signature is Ed25519 by `sender` over the intent of scope 17 and BLAKE2b-256 of the rollup's address (20 bytes) and all
- * bytes before it. Unlike an envelope, which ends at the node that takes it, a call is ordered whole: it is for the
- * application, which opens it (rollup-kernel/application/application.h). */
+ * bytes before it. Unlike an envelope, which ends at the node that takes it, a call is ordered whole: it is for an
+ * application that takes no wallet calls. Only `dsn bridge force` signs it. */
 #ifndef COMMON_FORMAT_SIGNED_CALL_H
 #define COMMON_FORMAT_SIGNED_CALL_H
 

@@ -1,7 +1,7 @@
 # The SDK: the part of the source tree that builds and tests an application, at the same relative paths.
 # rollup-kernel/application/application.mk and `dsn new-app` know where it is installed.
 foreach folder : ['common/format', 'common/tables', 'common/wallet', 'common/wrapped', 'rollup-kernel/application', 'rollup-kernel/kernel', 'rollup-kernel/rust',
-    'examples/start', 'examples/start-rust', 'examples/token-rust', 'examples/epochs', 'examples/payments',
+    'examples/start', 'examples/start-rust', 'examples/epochs', 'examples/payments',
     'examples/payments-rust', 'examples/order-book', 'examples/guest']
   install_subdir('../..' / folder, install_dir: sdk_directory / folder, strip_directory: true,
     exclude_files: ['meson.build', 'wallets/meson.build', 'Cargo.lock'],

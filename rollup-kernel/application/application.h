@@ -182,14 +182,4 @@ bool withdraw(const uint8_t address[L1_ADDRESS_BYTES], uint64_t mutez);
  * the contract sends no such address; then the account that signed on L1 gets the tez. */
 void refund(struct bytes receiver, uint64_t mutez, const struct application_context *context);
 
-/* ---- who sent it ----------------------------------------------------------------------------------------------------
- *
- * The network orders whatever it is given. Who stands behind a transaction is for the application to find out, and this is a
- * way: signed calls (common/format/signed_call.h), as `dsn call` makes them. A call counts in one rollup, and once: the
- * nonces of a sender must rise, with gaps as it likes. New applications should take wallet calls instead (calls.h). */
-
-/* False if the transaction is no call, is not signed by its sender for this rollup, or comes again. Last nonces are the
- * table `nonce` of the state. If the call is the whole transaction, its nonce stays spent when `apply` fails. */
-bool call_open(struct signed_call *ret_call, struct bytes transaction);
-
 #endif

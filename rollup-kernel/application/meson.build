@@ -16,7 +16,7 @@ runtime_native_sources += common_tables_sources + files('../kernel/apps/tables.c
 application_testing = static_library('application_testing', '../../tests/application/testing.c',
   '../../tests/application/checked/place.c', '../../tests/application/checked/rows.c',
   '../../tests/application/calls.c', runtime_native_sources, common_wallet_sources,
-  '../kernel/apps/calls.c', '../kernel/apps/outbox.c', '../kernel/apps/state.c', '../kernel/storage.c',
+  '../kernel/apps/outbox.c', '../kernel/apps/state.c', '../kernel/storage.c',
   '../kernel/bridge.c', '../kernel/receivers.c', '../kernel/withdrawal_message.c', '../kernel/withdrawals.c', '../kernel/work.c',
   '../kernel/pace.c', '../kernel/upgrade_failure.c',
   '../kernel/blake2b.c', '../kernel/results.c', '../host/durable.c', '../host/durable_node.c',

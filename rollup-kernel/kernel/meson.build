@@ -16,7 +16,6 @@ kernel_headers = application_headers + common_wallet_sources + common_tables_sou
   '../../scripts/kernel_meter.py',
   'apply.h',
   'apps/builtin.h',
-  'apps/calls.h',
   'apps/outbox.h',
   'byte_order.h',
   'blake2b.h',

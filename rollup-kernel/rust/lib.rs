@@ -175,31 +175,6 @@ pub fn hash(data: &[u8]) -> [u8; 32] {
     digest
 }
 
-/// What somebody has signed for this rollup.
-pub struct Call<'a> {
-    pub sender: [u8; 32],
-    pub data: &'a [u8],
-}
-
-/// None if the transaction is no call, is not signed by its sender for this rollup, or comes again.
-pub fn call_open(transaction: &[u8]) -> Option<Call<'_>> {
-    #[repr(C)]
-    struct SignedCall {
-        sender: [u8; 32],
-        nonce: u64,
-        data: Bytes,
-        signature: [u8; 64],
-    }
-    extern "C" {
-        fn call_open(ret_call: *mut SignedCall, transaction: Passed) -> bool;
-    }
-    let mut call = SignedCall { sender: [0; 32], nonce: 0, data: Bytes::of(&[]), signature: [0; 64] };
-    if !unsafe { call_open(&mut call, pass(&Bytes::of(transaction))) } {
-        return None;
-    }
-    Some(Call { sender: call.sender, data: unsafe { call.data.view() } })
-}
-
 // ---- C ----------------------------------------------------------------------------------------
 
 /// `struct bytes`, which C passes by its address in wasm32, and as two words elsewhere.

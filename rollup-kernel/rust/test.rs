@@ -12,9 +12,6 @@ use std::vec::Vec;
 
 pub use crate::test_outcome::{emitted, outcome, EmittedEvent, Outcome};
 
-#[repr(C)]
-struct PublicKey([u8; 32]);
-
 #[repr(C, align(16))]
 struct Amount([u8; 16]);
 
@@ -31,13 +28,10 @@ extern "C" {
     fn test_withdrawn(address: *const u8) -> u64;
     fn test_deposit_token(deposit: &RawDeposit) -> bool;
     fn test_withdrawn_token(ret_amount: &mut Amount, address: *const u8, token: &Token);
-    fn test_key(user: u8) -> PublicKey;
     fn test_address(user: u8) -> Address;
     fn test_wallet_call(user: u8, action: *const u8) -> bool;
     fn dsn_test_forced_call(user: u8, action: *const u8) -> bool;
     fn test_reason() -> *const c_char;
-    fn test_call(user: u8, data: *const u8, len: usize) -> bool;
-    fn test_sign(ret_transaction: *mut u8, user: u8, nonce: u64, data: *const u8, len: usize) -> usize;
     fn test_message(number: u64, ret_message: *mut u8, capacity: usize) -> usize;
 }
 
@@ -134,29 +128,7 @@ pub fn withdrawn_token(address: &[u8; 22], token: &Token) -> u128 {
     u128::from_le_bytes(amount.0)
 }
 
-/// Users 0 to 255 have keys,
-#[doc(alias = "test_key")]
-pub fn key(user: u8) -> [u8; 32] {
-    unsafe { test_key(user).0 }
-}
-
-/// and sign calls.
-#[doc(alias = "test_call")]
-pub fn call(user: u8, data: &[u8]) -> bool {
-    unsafe { test_call(user, data.as_ptr(), data.len()) }
-}
-
-/// The transaction of such a call with any nonce, for [`apply`].
-#[doc(alias = "test_sign")]
-pub fn sign(user: u8, nonce: u64, data: &[u8]) -> Vec<u8> {
-    const OVERHEAD_BYTES_MAX: usize = 256;
-    let mut transaction = std::vec![0; OVERHEAD_BYTES_MAX + data.len()];
-    let len = unsafe { test_sign(transaction.as_mut_ptr(), user, nonce, data.as_ptr(), data.len()) };
-    transaction.truncate(len);
-    transaction
-}
-
-/// Each user also has a tz1 account,
+/// Each of the users 0 to 255 has a tz1 account,
 #[doc(alias("test_address", "test_address_text"))]
 pub fn address(user: u8) -> Address {
     unsafe { test_address(user) }

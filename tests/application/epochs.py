@@ -27,7 +27,7 @@ def test(args, directory, worlds):
     def make_account(name):
         """Its address as text, and in hex."""
         terminal.type(f"{dsn} keygen --output {name}.key")
-        address = terminal.type(f"{dsn} account {name}.key")
+        address = terminal.type(f"{dsn} account --sign-key {name}.key")
         return address, terminal.type(f"{dsn} bridge address {address}")
 
     _, administrator = make_account("administrator")

@@ -21,8 +21,8 @@ if get_option('b_sanitize') == 'none'
 endif
 
 if get_option('b_sanitize') == 'none'
-  foreach name, rust : {'token': '', 'token_current_rust': '1.96.0'}
-    test('application_' + name, find_program('rust_token.py'), args: ['--build', meson.project_build_root()],
+  foreach name, rust : {'reproducible': '', 'reproducible_current_rust': '1.96.0'}
+    test('application_' + name, find_program('rust_reproducible.py'), args: ['--build', meson.project_build_root()],
       env: {'RUST_VERSION': rust}, depends: [application_testing, dsn_tool, dsn_sequencer, libsodium_source],
       suite: 'full', timeout: 600)
   endforeach

@@ -29,7 +29,6 @@ struct preblock test_preblock;
 static struct durable *storage;
 static struct bytes parameters;
 static struct application_context context;
-static uint64_t nonce;
 static uint32_t timers_run;
 
 /* ---- the machine: storage of the host library, as the kernel sees it ------------------------- */
@@ -212,7 +211,6 @@ void test_begin(struct bytes given)
     parameters = (struct bytes){kept, given.len};
     test_preblock = (struct preblock){.index = 1, .timestamp = 1700000000000};
     context = (struct application_context){.preblock = &test_preblock};
-    nonce = 0;
     durable_close(storage);
     storage = durable_new();
     storage_write("/stage/cursor", NULL, 0);
@@ -369,53 +367,4 @@ uint32_t test_pass_time(uint64_t ms)
 const struct durable *test_storage(void)
 {
     return storage;
-}
-
-/* ---- users ----------------------------------------------------------------------------------- */
-
-static void make_keys(struct public_key *ret_public, struct secret_key *ret_secret, uint8_t user)
-{
-    uint8_t seed[32];
-
-    memset(seed, user, sizeof seed);
-    crypto_key_pair(ret_public, ret_secret, seed);
-}
-
-struct public_key test_key(uint8_t user)
-{
-    struct public_key key;
-    struct secret_key secret;
-
-    make_keys(&key, &secret, user);
-    return key;
-}
-
-size_t test_sign(uint8_t *ret_transaction,
-                 uint8_t user,
-                 uint64_t number,
-                 const void *data,
-                 size_t len)
-{
-    uint8_t rollup[SIGNED_CALL_ROLLUP_BYTES];
-    struct signed_call call = {.nonce = number, .data = {data, len}};
-    struct writer writer = writer_make(ret_transaction, SIGNED_CALL_OVERHEAD_BYTES + len);
-    struct secret_key secret;
-    struct digest digest;
-
-    make_keys(&call.sender, &secret, user);
-    memset(rollup, TEST_ROLLUP, sizeof rollup);
-    signed_call_digest(&digest, &call, rollup);
-    crypto_sign(&call.signature, SCOPE_CALL, &digest, &secret);
-    signed_call_encode(&writer, &call);
-    return writer.len;
-}
-
-bool test_call(uint8_t user, const void *data, size_t len)
-{
-    uint8_t *transaction = malloc(SIGNED_CALL_OVERHEAD_BYTES + len);
-
-    if (transaction == NULL) abort();
-    const bool done = test_apply(transaction, test_sign(transaction, user, ++nonce, data, len));
-    free(transaction);
-    return done;
 }

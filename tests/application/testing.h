@@ -55,15 +55,6 @@ uint64_t test_withdrawn(const uint8_t address[L1_ADDRESS_BYTES]);
 /* Message `number` to L1, from 1 on, of the pre-blocks that have ended; its length, 0 when there is none. */
 size_t test_message(uint64_t number, void *ret_message, size_t capacity);
 
-/* Users 0 to 255 have keys, and sign calls: with the next nonce, or with any, to be changed before it is applied. */
-struct public_key test_key(uint8_t user);
-bool test_call(uint8_t user, const void *data, size_t len);
-size_t test_sign(uint8_t *ret_transaction,
-                 uint8_t user,
-                 uint64_t nonce,
-                 const void *data,
-                 size_t len);
-
 /* All of the storage, for tests of DSN itself. */
 struct durable;
 const struct durable *test_storage(void);

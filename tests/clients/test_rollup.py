@@ -481,18 +481,11 @@ class Command(Stubbed):
             self.assertEqual((done.returncode, done.stdout[:len(beginning)]), (code, beginning))
             self.assertEqual(f"--signed {SIGNED.hex()}" in done.stderr, code == 3)
 
-    def test_unanswered_data_can_be_resent(self):
-        server = self.stub()
-        server.routes["/"] = [(200, {"result": {"rollup": VECTORS["rollup"]}}), HANG_UP]
-        done = self.call(server, "68", key=ALICE["secret"])
-        self.assertEqual(done.returncode, 1)
-        self.assertIn(f"dsn call --signed {json.loads(server.requests[1][2])['params'][0]}\n", done.stderr)
-
     def test_bad_input_sends_nothing(self):
         server = self.stub()
-        cases = (((), "expected one of"), (("--action", "a", "00"), "expected one of"), (("--signed", "0g"), "hex"),
+        cases = (((), "expected one of"), (("00",), "argument"), (("--signed", "0g"), "hex"),
                  (("--action", "é"), "--action: expected"), (("--action", "a", "--max-fee", "1.5"), "--max-fee"),
-                 (("00", "--dry-run"), "only with"), (("--action", "a", "--dry-run", "--final"), "at most one"))
+                 (("--status", "00", "--dry-run"), "only with"), (("--action", "a", "--dry-run", "--final"), "at most one"))
         for words, text in cases:
             done = self.call(server, *words)
             self.assertEqual((done.returncode, done.stderr.count("\n"), text in done.stderr), (2, 1, True), done)

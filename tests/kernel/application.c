@@ -1,5 +1,5 @@
 /* An application that does what a transaction says, whatever it says: every helper of the state, with keys that are too long
- * and values of several slices; calls; variables that are saved; traps in the middle of it all.
+ * and values of several slices; variables that are saved; traps in the middle of it all.
  *
  *   operation u8 | name u8 | length of the key u8 | key | value */
 #include "rollup-kernel/application/application.h"
@@ -14,14 +14,6 @@ static volatile uint8_t ballast[436576];
 static void init(struct bytes parameters)
 {
     done = ballast[parameters.len];
-}
-
-static void call(struct bytes value)
-{
-    struct signed_call call;
-
-    if (call_open(&call, value))
-        state_put("called", KEY(call.sender), call.data.data, (uint32_t)call.data.len);
 }
 
 /* A value of another name, from its middle on. */
@@ -69,7 +61,7 @@ static void apply(struct bytes transaction, const struct application_context *co
     if (operation == 3) state_delete(name, NO_KEY);
     if (operation == 4) state_put_u64(name, key, state_get_u64(name, key) + value.len);
     if (operation == 5) copy(name, key);
-    if (operation == 6) call(value);
+    if (operation == 6) state_put("b", key, value.data, (uint32_t)value.len / 2);
     if (operation == 7) state_put_u64("at", NO_KEY, context->preblock->timestamp);
     if (operation == 8) outbox_add(value.data, (uint32_t)value.len);
     CHECK(operation != 9);

@@ -6,6 +6,7 @@
  *   message                      (these seven bytes) send them to L1
  *   o                            trap the engine if `count`, of what went well so far, is odd */
 #include "rollup-kernel/application/application.h"
+#include "tests/kernel/signed_data.h"
 
 /* Since the last save. */
 static struct digest trace;
@@ -60,7 +61,7 @@ static void apply(struct bytes transaction, const struct application_context *co
 {
     struct signed_call call;
 
-    take(transaction.len < 200 && call_open(&call, transaction) ? call.data : transaction, 0,
+    take(transaction.len < 200 && open_signed_data(&call, transaction) ? call.data : transaction, 0,
          context);
 }
 

@@ -260,11 +260,8 @@ static void deposit_token(const struct dsn_deposit *given,
 
 static void apply(struct bytes transaction, const struct application_context *context)
 {
-    struct signed_call earlier;
-
     (void)context;
     add("others", NO_KEY, transaction.len);
-    if (call_open(&earlier, transaction)) act(&earlier.data, NULL);
 }
 
 static void admit(struct bytes transaction, const struct application_context *context)

@@ -8,6 +8,7 @@
  * `count` is gathered in a variable, so it is wrong if a run ends without calling save. */
 #include "rollup-kernel/application/application.h"
 #include "rollup-kernel/kernel/host.h"
+#include "tests/kernel/signed_data.h"
 
 static uint64_t unsaved;
 
@@ -31,7 +32,7 @@ static void apply(struct bytes transaction, const struct application_context *co
     struct signed_call call;
 
     (void)context;
-    if (call_open(&call, transaction)) transfer(&call);
+    if (open_signed_data(&call, transaction)) transfer(&call);
     if (letter == 'w') work_begin();
     if (letter == 'T') dsn_charge(UINT32_MAX);
     if (letter == 'f' && state_size("first", NO_KEY) == 0)

@@ -7,7 +7,7 @@ kernel_rig_dep = declare_dependency(link_with: [kernel_rig_base, kernel_rig],
 
 # The same rig around the kernel's C code compiled natively, for the sanitizers and the fuzzer.
 kernel_native_sources = ['native.c']
-foreach name : ['apply', 'apps/calls', 'apps/counter', 'apps/log', 'apps/outbox', 'apps/run', 'apps/state', 'blake2b', 'bridge',
+foreach name : ['apply', 'apps/counter', 'apps/log', 'apps/outbox', 'apps/run', 'apps/state', 'blake2b', 'bridge',
     'bundle', 'chain', 'dsn_kernel', 'handover', 'inbox', 'pages', 'settings', 'slots', 'storage', 'upgrade', 'verify',
     'exits', 'governance', 'pace', 'receivers', 'results', 'successor', 'upgrade_failure', 'withdrawal_message', 'withdrawals', 'work']
   kernel_native_sources += '../../rollup-kernel/kernel/' + name + '.c'
@@ -135,7 +135,7 @@ short_blocks = {'TEST_BLOCK_SECONDS': '3'}
 kernel_bank = custom_target('kernel_bank.wasm',
   output: 'kernel_bank.wasm',
   depends: libsodium_source,
-  depend_files: [kernel_sources, kernel_headers, common_format_sources, files('bank.c')],
+  depend_files: [kernel_sources, kernel_headers, common_format_sources, files('bank.c', 'signed_data.h')],
   env: {'APPLICATION': meson.current_source_dir() / 'bank.c'},
   command: [build_kernel, '@OUTPUT@', libsodium_directory])
 kernel_bank_library = custom_target('kernel_bank.so', output: 'kernel_bank.so', input: kernel_bank, build_by_default: true,
@@ -312,7 +312,7 @@ run_target('kernel-cost', depends: [kernel_scenario, kernel_counted],
 kernel_limits = custom_target('kernel_limits.wasm',
   output: 'kernel_limits.wasm',
   depends: libsodium_source,
-  depend_files: [kernel_sources, kernel_headers, common_format_sources, files('cost_application.c')],
+  depend_files: [kernel_sources, kernel_headers, common_format_sources, files('cost_application.c', 'signed_data.h')],
   env: {'APPLICATION': meson.current_source_dir() / 'cost_application.c'},
   command: [build_kernel, '@OUTPUT@', libsodium_directory])
 kernel_limits_counted = custom_target('kernel_limits_counted.wasm', output: 'kernel_limits_counted.wasm',

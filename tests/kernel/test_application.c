@@ -18,7 +18,6 @@
 #define PREBLOCKS    3u
 #define BATCHES      2u
 #define OPERATIONS   10u /* of application.c; the last one traps */
-#define CALL         6u
 #define INVALID_NAME 3u
 #define OVERLONG_KEY (STATE_KEY_BYTES_MAX + 1)
 
@@ -129,15 +128,8 @@ static size_t make_operation(uint8_t *ret, uint64_t *random, bool traps)
     writer_u8(&writer, (uint8_t)key);
     writer_copy(&writer, data, key);
     const uint32_t len = random_below(random, random_below(random, 5) == 0 ? sizeof data : 50);
-    if (operation != CALL) {
-        writer_copy(&writer, data, len);
-        return writer.len;
-    }
-    uint8_t *call = ret + writer.len;
-    const size_t call_len = test_sign(call, (uint8_t)random_below(random, 2),
-                                      1 + random_below(random, 9), data, len % 50);
-    if (random_below(random, 4) == 0) call[random_below(random, (uint32_t)call_len)] ^= 1;
-    return writer.len + call_len - random_below(random, 10) / 9;
+    writer_copy(&writer, data, len);
+    return writer.len;
 }
 
 /* A rollup that gets to hear `operations` per batch; what traps natively is expected to be skipped. */
@@ -246,43 +238,6 @@ static void one_trap_anywhere_changes_nothing(void **state)
     finish();
 }
 
-/* The kernel runs the same code (above), so here natively. */
-static void a_call_counts_once_and_is_its_senders_for_this_rollup(void **state)
-{
-    static const uint8_t elsewhere[SIGNED_CALL_ROLLUP_BYTES] = {1};
-    uint8_t transaction[SIGNED_CALL_OVERHEAD_BYTES + 5];
-    const struct bytes whole = {transaction, sizeof transaction};
-    struct writer writer = writer_make(transaction, sizeof transaction);
-    struct secret_key secret;
-    struct signed_call call;
-    struct digest digest;
-
-    (void)state;
-    begin();
-    assert_int_equal(test_sign(transaction, 1, 7, "hello", 5), whole.len);
-    for (size_t at = 0; at < whole.len; at++) {
-        transaction[at] ^= 1;
-        assert_false(call_open(&call, whole));
-        transaction[at] ^= 1;
-        assert_false(call_open(&call, (struct bytes){transaction, at}));
-    }
-    assert_true(call_open(&call, whole));
-    assert_int_equal(call.data.len, 5);
-    assert_memory_equal(call.data.data, "hello", 5);
-    assert_false(call_open(&call, whole));
-    test_sign(transaction, 1, 6, "hello", 5);
-    assert_false(call_open(&call, whole));
-    test_sign(transaction, 2, 6, "hello", 5); /* of somebody else */
-    assert_true(call_open(&call, whole));
-
-    crypto_key_pair(&call.sender, &secret, (const uint8_t[32]){3});
-    call.nonce = 8;
-    signed_call_digest(&digest, &call, elsewhere);
-    crypto_sign(&call.signature, SCOPE_CALL, &digest, &secret);
-    signed_call_encode(&writer, &call);
-    assert_false(call_open(&call, whole));
-}
-
 /* A kernel does nothing with a configuration for an application that it does not have. */
 static void a_kernel_has_only_its_own_application(void **state)
 {
@@ -304,7 +259,6 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(the_kernel_comes_to_the_native_state),
         cmocka_unit_test(one_trap_anywhere_changes_nothing),
-        cmocka_unit_test(a_call_counts_once_and_is_its_senders_for_this_rollup),
         cmocka_unit_test(a_kernel_has_only_its_own_application),
     };
 

@@ -254,29 +254,6 @@ static void a_trap_of_the_engine_spends_the_call_and_costs_no_other(void **state
     calls_end();
 }
 
-static void a_failed_call_of_the_earlier_format_spends_its_nonce(void **state)
-{
-    struct signed_call call = {.nonce = 5, .data = text_view("check 0")};
-    uint8_t bytes[SIGNED_CALL_OVERHEAD_BYTES + 7];
-    struct writer writer = writer_make(bytes, sizeof bytes);
-    struct secret_key secret;
-    struct digest digest;
-
-    (void)state;
-    calls_begin();
-    crypto_key_pair(&call.sender, &secret, (const uint8_t[32]){3});
-    signed_call_digest(&digest, &call, calls_rig.chain->address);
-    crypto_sign(&call.signature, SCOPE_CALL, &digest, &secret);
-    signed_call_encode(&writer, &call);
-    calls_order(&(struct blob){.data = bytes, .len = writer.len});
-    calls_order(&(struct blob){.data = bytes, .len = writer.len});
-    assert_int_equal(calls_apply(CALLS_START), 2);
-    assert_outcome(calls_outcome(0), "failed", "trap");
-    assert_outcome(calls_outcome(1), "applied", "none"); /* call_open refused it */
-    assert_int_equal(calls_number("/state/app/others"), writer.len);
-    calls_end();
-}
-
 /* Later kernels must read what this one stored, and later sequencers what it reports. */
 static void stored_calls_and_records_match_the_golden_file(void **state)
 {
@@ -677,7 +654,6 @@ int main(void)
         cmocka_unit_test(a_failure_of_init_gives_its_reason),
         cmocka_unit_test(only_the_bridge_gives_a_refund_address),
         cmocka_unit_test(a_trap_of_the_engine_spends_the_call_and_costs_no_other),
-        cmocka_unit_test(a_failed_call_of_the_earlier_format_spends_its_nonce),
         cmocka_unit_test(stored_calls_and_records_match_the_golden_file),
         cmocka_unit_test(a_failed_deposit_is_refunded),
         cmocka_unit_test(the_maximum_fee_is_never_exceeded),

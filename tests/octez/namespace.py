@@ -58,7 +58,7 @@ def namespace(world):
     cluster.change(remove=[4])
     world.submit("after", 20)
     world.dsn("keygen", "--output", key := world.directory / "user.key")
-    world.dsn("call", "--sequencer-url", sequencer, "--sign-key", key, withdrawal)
+    check(request(sequencer + "/broadcast", {"data": withdrawal})[0] == 200, "the sequencer refuses the withdrawal")
     expect("a handover and a call are applied, and nothing of namespace 0", 3, 2, 7)
     check(node.number("/epoch") == 2, "the kernel is in another epoch than the committee")
 

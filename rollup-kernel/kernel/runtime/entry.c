@@ -1,4 +1,3 @@
-#include "rollup-kernel/kernel/apps/calls.h"
 #include "rollup-kernel/kernel/runtime/sandbox.h"
 
 void dsn_sandbox_entry(const struct callback *callback)
@@ -9,19 +8,13 @@ void dsn_sandbox_entry(const struct callback *callback)
     case CALLBACK_INIT:
         application.init(callback->data);
         return;
-    case CALLBACK_SPEND:
     case CALLBACK_MIGRATE:
     case CALLBACK_TIMER: /* a branch of its own would add a step to every callback, and so change fees and digests */
-        if (callback->timer != NULL) {
+        if (callback->timer != NULL)
             application.timer(callback->timer, context);
-            break;
-        }
-        if (callback->migration != NULL) {
+        else
             callback->migration->is_done = application.migrate(&callback->migration->request);
-            break;
-        }
-        signed_call_spend();
-        return;
+        break;
     case CALLBACK_APPLY:
         application.apply(callback->data, context);
         break;

@@ -1,6 +1,5 @@
 #include "rollup-kernel/kernel/runtime/runtime.h"
 
-#include "rollup-kernel/kernel/apps/calls.h"
 #include "rollup-kernel/kernel/apps/outbox.h"
 #include "rollup-kernel/kernel/bridge.h"
 #include "rollup-kernel/kernel/dsn_kernel.h"
@@ -79,10 +78,6 @@ static bool run(const struct runtime_item *item, struct callback callback)
     journal_undo();
     report_drop_events();
     report_end(OUTCOME_FAILED, result.cause, report_reason());
-    if (signed_call_is_open()) {
-        (void)sandbox_run(&(struct callback){.kind = CALLBACK_SPEND}, SANDBOX_STEPS_MAX);
-        journal_commit();
-    }
     return false;
 }
 
@@ -173,7 +168,6 @@ static void add_result(const struct outcome *outcome)
 struct outcome *runtime_apply(const struct runtime_item *item)
 {
     report_begin(item->kind);
-    signed_call_begin(item->data);
     outbox_item_source = item->context.source;
     timers_begin_item(item->context.preblock);
     if (item->kind != OUTCOME_DEPOSIT && item->kind != OUTCOME_FORCED) receivers_end_item();

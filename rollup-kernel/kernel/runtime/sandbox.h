@@ -31,7 +31,6 @@ enum callback_kind {
     CALLBACK_DEPOSIT_TOKEN,
     CALLBACK_CALL,
     CALLBACK_CHARGE,
-    CALLBACK_SPEND, /* signed_call_spend */
     CALLBACK_TIMER,
     CALLBACK_MIGRATE,
 };

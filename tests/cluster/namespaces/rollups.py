@@ -18,6 +18,7 @@ from tests.lib.harness import TRANSACTIONS, check, main, step
 from tests.lib.living import LivingCluster
 from tests.lib.namespace_rollup import NamespaceRollup
 from tests.lib.quorum import Quorum
+from tests.lib.web import answer_of
 
 
 class Counter(NamespaceRollup):
@@ -97,8 +98,8 @@ def a_deposit_is_ordered(cluster, bank, key):
     bank.bridge("deposit", 10, "aa")
     bank.wait(lambda: bank.value("/state/bridge")[-8:] == (1).to_bytes(8, "little"), "a header orders the deposit")
     cluster.run(cluster.tool("dsn"), "keygen", "--output", key)
-    cluster.run(cluster.tool("dsn"), "call", "--sequencer-url", bank.api, "--sign-key", key, bank.withdrawal(3))
-    bank.wait(lambda: bank.number("/state/locked") == 7 * 10**6, "a signed call withdraws")
+    answer_of(bank.api + "/broadcast", {"data": bank.withdrawal(3)})
+    bank.wait(lambda: bank.number("/state/locked") == 7 * 10**6, "a transaction withdraws")
     step("the committee orders a deposit in namespace 1")
 
 

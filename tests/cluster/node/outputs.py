@@ -108,7 +108,7 @@ def wrong_flags_are_no_outage(cluster, url):
     for n in 1, 2, 3:
         cluster.run(dsn, "upgrade", "sign", *committee, "--kernel", "none", "--key", cluster.home(n) / "key", upgrade)
     for *words, flag in (("submit", "--text", "x", "--transactions-url"),
-                         ("call", "--sign-key", key, "00", "--sequencer-url"),
+                         ("call", "--sign-key", key, "--action", "x", "--sequencer-url"),
                          ("bridge", "withdrawals", "--rollup-node-url"),
                          ("bond", "slash", *committee, "--contract", BRIDGE, "--source", "me",
                           "--octez-client", "false", "--observer-url"),

@@ -338,8 +338,6 @@ def explains_refusals(cluster, url):
     dsn, owner = cluster.tool("dsn"), "tz1KqTpEZ7Yob7QbPE4Hy4Wo8fHG8LhKxZSx"
     said = cluster.run(dsn, "bridge", "claim", owner, "--rollup-node-url", url, code=1).stderr
     check(f"nothing to claim for {owner}" in said, said)
-    said = cluster.run(dsn, "call", "--sequencer-url", url, "--sign-key", "unread", "00", code=1).stderr
-    check("this URL is not a sequencer" in said, said)
     step("refusals")
 
 

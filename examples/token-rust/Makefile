@@ -1,2 +1,0 @@
-DSN := ../..
-include $(DSN)/rollup-kernel/application/application.mk
