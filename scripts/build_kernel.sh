@@ -154,6 +154,19 @@ compile_each "$format" "$@"
 set -- $defines "$@"
 compile_each "$sources" "$@"
 
+# declare_features FILE: appends the section that rollup-kernel/host/kernel_features.h describes.
+case $mode/" $* " in
+wrapper/*) features="governance " ;;
+*" -DAPPLICATION_OWN "*) features="config governance bridge bridge-2 tokens new-kinds " ;;
+*) features="config " ;;
+esac
+[ $mode != application ] || features="${features}application trial "
+declare_features() {
+    content=$(printf '\14dsn-features%s' "dsn namespaces appointed $features")
+    [ ${#content} -lt 128 ] || refuse "the section of features needs a length of two bytes"
+    printf '\0%b%s' "\\0$(printf %o ${#content})" "$content" >>"$1"
+}
+
 # The library is one object, in which only the interface has a name, so that a kernel may call its own functions as it
 # likes. Many bring memcpy and its kin: ours give way to them.
 if [ $mode = library ]; then
@@ -162,6 +175,7 @@ if [ $mode = library ]; then
     interface=$interface,dsn_allow_tokens,dsn_deposited_token,dsn_withdraw_token,dsn_keep_results,dsn_add_result
     opt -passes=internalize -internalize-public-api-list=$interface "$work/linked.bc" -o "$work/library.bc"
     clang $target -c -x ir "$work/library.bc" -o "$work/dsn_kernel.o"
+    declare_features "$work/dsn_kernel.o" # the linker copies it into the kernel
     clang $common -fno-lto $warnings -c "$kernel/memory.c" -o "$work/memory.o"
     rm -f "$output"
     llvm-ar rcsD "$output" "$work/dsn_kernel.o" "$work/memory.o"
@@ -294,6 +308,10 @@ if ! wasm-objdump -d "$work/kernel.wasm" | awk '
     link --no-demangle -o "$work/named.wasm"
     python3 scripts/kernel_refusal.py "$work/named.wasm" >&2
     exit 1
+fi
+# A custom kernel, such as the installer, may leave DSN's code out.
+if [ $mode != custom ] || llvm-nm --undefined-only "$kept/kernel.o" | grep -qw dsn_open; then
+    declare_features "$work/kernel.wasm"
 fi
 is_mvp "$work/kernel.wasm"
 mv "$work/kernel.wasm" "$output"

@@ -45,15 +45,11 @@ struct sale sale_of_file(const char *path, namespace_t ns)
 
 enum replacement replacement_of_kernel(struct bytes wasm, bool is_governed)
 {
-    /* Every release's application kernels have this storage path, and libdsn_kernel.a does not. */
-    static const char staging[] = "/stage/app/";
-
     /* Kernels of release 5b4c319 have no upgrades. */
     if (pack_is_wrapped(wasm) || pack_is_foreign(wasm) || pack_takes_first_layout(wasm) ||
         (is_governed && pack_obeys_governance(wasm)))
         return REPLACEMENT_NEVER;
-    if (pack_is_stock_kernel(wasm) ||
-        memmem(wasm.data, wasm.len, staging, sizeof staging - 1) != NULL)
+    if (pack_is_stock_kernel(wasm) || kernel_has(wasm, KERNEL_APPLICATION))
         return REPLACEMENT_ALWAYS;
     return REPLACEMENT_IF_ALLOWED;
 }

@@ -333,13 +333,8 @@ static enum status write_installer(const char *folder,
     return pages.status;
 }
 
-static bool contains(struct bytes wasm, const char *text)
-{
-    return memmem(wasm.data, wasm.len, text, strlen(text)) != NULL;
-}
-
 /* A kernel starts only with the kind of application that it was built for (has_application in
- * rollup-kernel/kernel/dsn_kernel.c). Every DSN kernel holds the debug line for that failure. */
+ * rollup-kernel/kernel/dsn_kernel.c). */
 static enum status check_application(struct bytes wasm,
                                      const char *path,
                                      const struct config *config,
@@ -347,7 +342,7 @@ static enum status check_application(struct bytes wasm,
 {
     const bool is_own = !pack_is_stock_kernel(wasm);
 
-    if (!contains(wasm, "no config") ||
+    if (!kernel_has(wasm, KERNEL_CONFIG) ||
         is_own == (config->application[0] == CONFIG_APPLICATION_OWN))
         return OK;
     return error_line_set(error, ERR_CONFIG, "%s: %s", path,

@@ -29,9 +29,9 @@ next_length() {
     value=$sum
 }
 
-# read_sections FILE: sets `data`, `config` and `root` to the offset and length of those sections' contents, or to nothing.
+# read_sections FILE: sets `features`, `config` and `root` to the offset and length of those sections' contents, or to nothing.
 read_sections() {
-    module=$1 size=$(($(wc -c <"$1"))) at=8 data='' config='' root=''
+    module=$1 size=$(($(wc -c <"$1"))) at=8 features='' config='' root=''
     case $(hex_of -N 8 "$module") in
     0061736d01000000) ;;
     0061736d*) return ;; # another version of WebAssembly, so DSN has not packed it
@@ -43,15 +43,13 @@ read_sections() {
         next_length
         [ $((at + value)) -le "$size" ] || fail "$kernel: cut or damaged; expected a WebAssembly module" 2
         case $kind.$([ "$kind" -ne 0 ] || section "$at 7" | hex_of) in
-        11.*) data="$at $value" ;;
+        0.0c64736e2d6665) features="$((at + 13)) $((value - 13))" ;; # dsn-features
         0.06636f6e666967) config="$((at + 7)) $((value - 7))" ;;
         0.04726f6f74*) [ "$value" -ne 37 ] || root="$((at + 5)) 32" ;;
         esac
         at=$((at + value))
     done
 }
-
-has_text() { [ -n "$data" ] && section "$data" | LC_ALL=C tr -c 'a-z0-9_/ ' '\n' | grep -qF "$1"; }
 
 # join_pages NAME DEPTH: the content below a page of the installer. BusyBox has no b2sum; the rollup node checks the hashes too.
 join_pages() (
@@ -68,12 +66,10 @@ join_pages() (
     esac
 )
 
-# rollup-kernel/kernel/config.h has the layout, and rollup-kernel/host/pack.c explains the texts.
+# rollup-kernel/kernel/config.h has the layout, and rollup-kernel/host/kernel_features.h the features.
 describe_bridge() {
-    if has_text "no config" && has_text /mode && ! has_text /settings/next; then
-        echo "bridge: none" # the first release
-        return
-    fi
+    [ -n "$features" ] ||
+        fail "$kernel declares no features: rebuild it, or set KERNEL_INFO to the output of dsn kernel info" 2
     at=${config% *}
     next_byte
     case $value in
@@ -91,9 +87,10 @@ describe_bridge() {
     [ "$value" -eq 1 ] || { echo "bridge: none" && return; }
     contract=$(client normalize data "0x01$(section "$at 20" | hex_of)00" of type address | grep -o 'KT1[0-9A-Za-z]*') ||
         fail "octez-client did not convert the address of the kernel's bridge"
-    version=1
-    ! has_text "bridge_v2 paid" || version=2
-    [ "$version" -eq 1 ] || ! has_text "bridge_v3 token" || version=4
+    case $(section "$features") in
+    *" tokens "*) version=4 ;;
+    *) version=1 ;;
+    esac
     printf 'bridge: %s\nnewest bridge version: %s\n' "$contract" "$version"
 }
 

@@ -37,7 +37,7 @@
 #                   Default: those that call the entrypoint withdraw of any contract
 #   LOG_CONFIG      logging of the octez programs (their TEZOS_LOG), such as "* -> info"
 #   KERNEL          packed kernel (default /kernel/kernel.wasm, see dsn kernel pack), or an installer with its pages beside it
-#   KERNEL_INFO     output of dsn kernel info for that file; optional, because the script can read the file itself
+#   KERNEL_INFO     output of dsn kernel info for that file; needed only if the file declares no features
 set -eu
 
 alias=operator

@@ -8,6 +8,7 @@ rollup_host_sources = files(
   'first_layout.c',
   'kernel_code.c',
   'kernel_compile.c',
+  'kernel_features.c',
   'kernel_file.c',
   'kernel_imports.c',
   'kernel_load.c',

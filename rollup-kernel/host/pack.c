@@ -3,16 +3,14 @@
 #include <stdlib.h>
 
 #include "common/format/format.h"
-#include "common/format/governance.h"
-#include "common/format/seat_terms.h"
 #include "common/format/upgrade_records.h"
 #include "common/wallet/wallet.h"
 #include "common/wrapped/wrapped.h"
 #include "rollup-kernel/host/embedded.h"
 #include "rollup-kernel/host/first_layout.h"
+#include "rollup-kernel/host/kernel_features.h"
 
 #define SECTION_CUSTOM 0u
-#define SECTION_DATA   11u
 #define SECTION_CONFIG "config"
 #define SECTION_ROOT   "root"
 
@@ -54,49 +52,26 @@ bool pack_is_wrapped(struct bytes wasm)
     return wrapped_read_options(&options, wasm);
 }
 
-/* Whether the module's data section contains `text`. A wrapped kernel has its guest's data there, which must not count. */
-static bool has_text(struct bytes wasm, const char *text)
-{
-    struct reader reader = reader_make(wasm.data, wasm.len);
-
-    if (pack_is_wrapped(wasm)) return false;
-    (void)reader_view(&reader, sizeof module_magic);
-    while (!reader.failed && reader.left > 0) {
-        const uint8_t kind = reader_u8(&reader);
-        const struct bytes content = reader_view(&reader, bcs_read_length(&reader, UINT32_MAX));
-        if (kind == SECTION_DATA && content.len > 0)
-            return memmem(content.data, content.len, text, strlen(text)) != NULL;
-    }
-    return false;
-}
-
-/* Every DSN kernel has this debug line. The installer does not. */
-static bool reads_config(struct bytes wasm)
-{
-    return has_text(wasm, "no config");
-}
-
-/* Every later kernel has settings. */
 bool pack_takes_first_layout(struct bytes wasm)
 {
-    return reads_config(wasm) && has_text(wasm, "/mode") && !has_text(wasm, "/settings/next");
+    return kernel_has(wasm, KERNEL_FIRST_LAYOUT);
 }
 
 bool pack_lacks_namespaces(struct bytes wasm)
 {
-    return reads_config(wasm) && !has_text(wasm, "/namespace");
+    return kernel_has(wasm, KERNEL_CONFIG) && !kernel_has(wasm, KERNEL_NAMESPACES);
 }
 
 uint32_t pack_bridge_version(struct bytes wasm)
 {
-    if (!has_text(wasm, "bridge_v2 paid")) return 1;
+    if (!kernel_has(wasm, KERNEL_BRIDGE_2)) return 1;
     /* Version 4 has the messages of version 3. */
-    return has_text(wasm, "bridge_v3 token") ? 4 : 2;
+    return kernel_has(wasm, KERNEL_TOKENS) ? 4 : 2;
 }
 
 bool pack_lacks_new_kinds(struct bytes wasm)
 {
-    return has_text(wasm, "/state/bridge") && !has_text(wasm, "/stage/kinds");
+    return kernel_has(wasm, KERNEL_BRIDGE) && !kernel_has(wasm, KERNEL_NEW_KINDS);
 }
 
 struct config_namespace pack_namespace(const struct committee *first, namespace_t ns)
@@ -114,7 +89,7 @@ static enum status decode_body(struct config *ret_config, struct bytes body, str
     if (pack_takes_first_layout(wasm)) return first_layout_decode(ret_config, body);
     const enum status status = pack_read_root(&root, wasm) ? config_decode_wrapped(ret_config, body)
                                                            : config_decode(ret_config, body);
-    if (status == OK || reads_config(wasm)) return status;
+    if (status == OK || kernel_has(wasm, KERNEL_CONFIG)) return status;
     return first_layout_decode(ret_config, body) == OK ? OK : status;
 }
 
@@ -131,16 +106,12 @@ static void write_section(struct writer *writer, const char *name, struct bytes 
 
 bool pack_is_stock_kernel(struct bytes wasm)
 {
-    static const char any[] = "no config", own[] = "/state/bridge";
-
-    return !pack_is_wrapped(wasm) && memmem(wasm.data, wasm.len, any, sizeof any - 1) != NULL &&
-           memmem(wasm.data, wasm.len, own, sizeof own - 1) == NULL;
+    return kernel_has(wasm, KERNEL_CONFIG) && !kernel_has(wasm, KERNEL_BRIDGE);
 }
 
 bool pack_is_foreign(struct bytes wasm)
 {
-    return !pack_is_wrapped(wasm) && !(has_text(wasm, "no config") && has_text(wasm, "/accepted") &&
-                                       has_text(wasm, "/authorities"));
+    return !kernel_has(wasm, KERNEL_FOLLOWS_DSN);
 }
 
 bool pack_own_application(struct config *config, const char *parameters)
@@ -262,18 +233,17 @@ bool pack_runs_trial(struct bytes wasm)
 {
     struct upgrade_declaration declaration;
 
-    return upgrade_read_declaration(&declaration, wasm) && has_text(wasm, UPGRADE_PREVIOUS_PATH);
+    return upgrade_read_declaration(&declaration, wasm) && kernel_has(wasm, KERNEL_TRIAL);
 }
 
 bool pack_counts_appointed(struct bytes wasm)
 {
-    return memmem(wasm.data, wasm.len, SEAT_TERMS_KEY, sizeof SEAT_TERMS_KEY) != NULL;
+    return kernel_has(wasm, KERNEL_APPOINTED);
 }
 
 bool pack_obeys_governance(struct bytes wasm)
 {
-    return memmem(wasm.data, wasm.len, SUCCESSOR_PATH "/base", sizeof SUCCESSOR_PATH "/base") !=
-           NULL;
+    return kernel_has(wasm, KERNEL_GOVERNANCE);
 }
 
 bool pack_read_governance(uint8_t ret_contract[CONFIG_CONTRACT_BYTES], struct bytes wasm)

@@ -74,8 +74,8 @@ bool pack_is_wrapped(struct bytes wasm);
 /* Sets the application and the bridge that a wrapped kernel needs. `timeout` is T, in L1 levels. */
 void pack_wrapped(struct config *config, uint32_t timeout);
 
-/* True for a DSN kernel that has the applications log and counter, and none of its own. Every DSN kernel holds the debug
- * line "no config", and only one with its own application links the bridge, with its storage path. */
+/* True for a DSN kernel that has the applications log and counter, and none of its own.
+ */
 bool pack_is_stock_kernel(struct bytes wasm);
 
 /* True for a module that has none of DSN's code, so that only wrap_kernel can put it behind DSN. */

@@ -171,7 +171,7 @@ static enum dsn_event take_deposit(struct dsn_item *item)
         item->mutez = (uint64_t)deposited.amount;
         return DSN_DEPOSIT;
     }
-    /* pack_bridge_version recognizes a kernel that supports the contract by this text. */
+    /* Keep this text: without a declaration, host/kernel_features.c looks for it. */
     debug_number("bridge_v3 token", item->number);
     if (allows_tokens) return DSN_DEPOSIT;
     return withdrawals_add(dsn_refund_address(), &deposited) ? DSN_AGAIN : DSN_IDLE;

@@ -198,7 +198,7 @@ void withdrawals_acknowledge(uint64_t first)
     paid_path(&path, first);
     storage_write_at(&path, 0, &next.level, sizeof next.level);
     if (first > withdrawals_last_paid()) storage_write_u64(LAST_PAID_PATH, first);
-    /* pack_bridge_version recognizes a kernel that supports the contract by this text. */
+    /* Keep this text: without a declaration, host/kernel_features.c looks for it. */
     debug_number("bridge_v2 paid", first);
 }
 

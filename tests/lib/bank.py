@@ -2,7 +2,7 @@
 
 import json
 
-from tests.lib.harness import free_port_base, until
+from tests.lib.harness import check, free_port_base, until
 from tests.lib.rollup import durable
 from tests.lib.web import ask
 
@@ -47,6 +47,12 @@ class Rollup:
 
     def withdrawal(self, mutez, receiver=USER):
         return b"w".hex() + self.dsn("address", receiver) + mutez.to_bytes(8, "little").hex()
+
+
+def older(kernel: bytes, text: bytes) -> bytes:
+    """As an earlier release built it: without a declaration of features, and without the text that shows one of them."""
+    check(text in kernel, f"the kernel lacks {text!r}")
+    return kernel.replace(b"dsn-features", b"dsn-anything").replace(text, text[:1] + b"x" * (len(text) - 1))
 
 
 def unbase58(text):

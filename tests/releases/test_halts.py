@@ -7,7 +7,7 @@ import struct
 import time
 
 import mixed  # noqa: F401
-from tests.lib.bank import BRIDGE
+from tests.lib.bank import BRIDGE, older
 from tests.lib.harness import check, main, step, until
 from tests.lib.living import LivingCluster
 from tests.lib.observer import Observer
@@ -126,7 +126,7 @@ def test(args, directory, clusters):
     cluster.set_clock("l1.clock", 0)
     cluster.make_committee()
     # As a kernel of an earlier release, this one leaves no copy where the next one looks.
-    earlier = patched(args.build / KERNEL, directory / "earlier.wasm", b"/trial", b"/other")
+    (earlier := directory / "earlier.wasm").write_bytes(older((args.build / KERNEL).read_bytes(), b"/trial"))
     failing = patched(args.build / "tests/kernel/upgrades/kernel_vault.wasm", directory / "failing.wasm",
                       b"behaviour:-", b"behaviour:m")
     rollup = Deployment(cluster, "payments", (earlier, failing),

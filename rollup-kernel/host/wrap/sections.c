@@ -1,4 +1,6 @@
 /* Writes the merged module. */
+#include "rollup-kernel/host/embedded.h"
+#include "rollup-kernel/host/kernel_features.h"
 #include "rollup-kernel/host/wrap/merge.h"
 
 static struct bytes text(const char *name)
@@ -301,6 +303,8 @@ void merge_emit_module(struct merge *merge, const struct wrap_request *request)
     writer_u8(writer, sizeof WRAPPED_NAME - 1 + sizeof options);
     writer_copy(writer, WRAPPED_NAME, sizeof WRAPPED_NAME - 1);
     writer_copy(writer, &options, sizeof options);
+    emit_byte(&merge->out, SECTION_CUSTOM);
+    emit_bytes(&merge->out, kernel_features_section(embedded_wrapper_wasm()));
     emit_section(merge, SECTION_TYPES, emit_types);
     emit_section(merge, SECTION_IMPORTS, emit_imports);
     emit_section(merge, SECTION_FUNCTIONS, emit_functions);

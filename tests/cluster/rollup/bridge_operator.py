@@ -7,7 +7,7 @@ import shutil
 import sys
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[3]))
-from tests.lib.bank import unbase58
+from tests.lib.bank import older, unbase58
 from tests.lib.contracts import CONTRACTS
 from tests.lib.harness import ROOT, Cluster, check, main
 from tests.lib.wrapped import GUEST
@@ -42,12 +42,16 @@ def decisions(cluster, build, has_dsn):
     pack += "--kernel", build / "tests/kernel/kernel_bank.wasm", "--installer", directory, "--output"
     cluster.run(*pack, directory / "plain.wasm")
     cluster.run(*pack, directory / "packed.wasm", "--bridge", CONTRACT)
-    (directory / "old.wasm").write_bytes((directory / "packed.wasm").read_bytes().replace(b"bridge_v2", b"123456789"))
-    (directory / "tez.wasm").write_bytes((directory / "packed.wasm").read_bytes().replace(b"bridge_v3", b"123456789"))
+    (directory / "old.wasm").write_bytes(older((directory / "packed.wasm").read_bytes(), b"bridge_v2"))
+    (directory / "tez.wasm").write_bytes(older((directory / "packed.wasm").read_bytes(), b"bridge_v3"))
     for contract in CONTRACTS.values():
         shutil.copy(contract, directory)
 
     def expect(text, kernel, *variables, command="deploy_rollup", code=0):
+        if kernel in ("old", "tez") and not has_dsn and not any("KERNEL_INFO" in each for each in variables):
+            expect("declares no features", kernel, "KERNEL_INFO=", code=2)
+            info = cluster.run(cluster.tool("dsn"), "kernel", "info", directory / f"{kernel}.wasm").stdout
+            variables += (f"KERNEL_INFO={info}",)
         done = cluster.run(
             "env", f"PATH={directory}:{tools}", f"OPERATOR_HOME={directory}", "NETWORK=test", "NODE_URI=none",
             f"KERNEL={directory}/{kernel}.wasm", 'STORAGE=Pair (Left "tz1abc") 4 5 6 7 8 9 None', *variables,

@@ -11,7 +11,7 @@ import sys
 import threading
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[3]))
-from tests.lib.bank import BRIDGE, USER
+from tests.lib.bank import BRIDGE, USER, older
 from tests.lib.harness import Cluster, check, main, step
 from tests.lib.origination_tools import recorded
 
@@ -177,7 +177,7 @@ def moves_tokens(dsn, directory):
 def set_kernel(cluster, is_old):
     """Today's kernel without the path of its kinds of accounts stands for one that predates tza."""
     kernel = (cluster.build / "tests/kernel/kernel_bank.wasm").read_bytes()
-    routes[VALUE + "/kernel/boot.wasm"] = (kernel.replace(b"/stage/kinds", b"/stage/other") if is_old else kernel).hex()
+    routes[VALUE + "/kernel/boot.wasm"] = (older(kernel, b"/stage/kinds") if is_old else kernel).hex()
 
 
 def needs_a_refund(dsn, cluster):

@@ -11,7 +11,7 @@ import shutil
 import sys
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[3]))
-from tests.lib.bank import BRIDGE, USER, Rollup, unbase58
+from tests.lib.bank import BRIDGE, USER, Rollup, older, unbase58
 from tests.lib.contracts import CONTRACTS
 from tests.lib.harness import Cluster, check, main, step, until
 from tests.lib.origination_tools import ROLLUP, JsonServer, Tools
@@ -416,7 +416,7 @@ def a_mock_rollup_suits_its_kernel(cluster, rollup):
     """It takes tokens only if the kernel supports them."""
     rollup.process.kill()
     kernel = cluster.directory / "older.wasm"
-    kernel.write_bytes((cluster.build / "tests/kernel/kernel_bank.wasm").read_bytes().replace(b"bridge_v3", b"123456789")
+    kernel.write_bytes(older((cluster.build / "tests/kernel/kernel_bank.wasm").read_bytes(), b"bridge_v3")
                        .replace(b"/stage/kinds", b"/stage/other"))
     sequencer = cluster.spawn([cluster.build / "sequencer/dsn-sequencer", "--mock-consensus", "--mock-rollup", "--kernel", kernel,
                                "--mock-rollup-port", rollup.port, "--rpc-port", rollup.port + 1, "--data-dir", cluster.directory / "mock"],

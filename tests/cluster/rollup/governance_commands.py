@@ -8,7 +8,7 @@ import pathlib
 import sys
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[3]))
-from tests.lib.bank import BRIDGE, USER, Rollup
+from tests.lib.bank import BRIDGE, USER, Rollup, older
 from tests.lib.harness import Cluster, check, main, step, until
 from tests.lib.held_finality import held_finality
 from tests.lib.living import LivingCluster
@@ -73,7 +73,7 @@ def pack(cluster: Cluster, kernel: pathlib.Path, *flags: object, code: int = 0) 
 
 def earlier_kernel(cluster: Cluster) -> pathlib.Path:
     path: pathlib.Path = cluster.new_file("earlier", ".wasm")
-    path.write_bytes((cluster.build / BANK).read_bytes().replace(b"/successor/base", b"/something/else"))
+    path.write_bytes(older((cluster.build / BANK).read_bytes(), b"/successor/base"))
     return path
 
 

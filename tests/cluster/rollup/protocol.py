@@ -11,6 +11,7 @@ import threading
 import urllib.request
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[3]))
+from tests.lib.bank import older
 from tests.lib.harness import check, main, step, until
 from tests.lib.living import LivingCluster
 from tests.lib.rollup import Rollup
@@ -154,7 +155,7 @@ def an_older_kernel(world):
     value = "/head/durable/wasm_2_0_0/value?key="
     boot, bridge = value + "/kernel/boot.wasm", value + "/bridge"
     new = (world.cluster.build / "tests/kernel/kernel_bank.wasm").read_bytes()
-    old, before = new.replace(b"/stage/kinds", b"/stage/other"), world.tezos.answers
+    old, before = older(new, b"/stage/kinds"), world.tezos.answers
     none, loses = "ok protocol no vote .*", "loses the failed deposit of a tza account"
     wrong = f"WRONG protocol under PtVienna, the kernel at {world.url} {loses}"
     coming = "note protocol PtVienna.*", "ok .* tested with PtVienna", "ok .* has PtVienna", "ok .* has PtVienna"

@@ -8,7 +8,7 @@ import struct
 import sys
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[3]))
-from tests.lib.bank import BRIDGE, USER, unbase58
+from tests.lib.bank import BRIDGE, USER, older, unbase58
 from tests.lib.formats import digest, page_tree
 from tests.lib.harness import Cluster, check, main
 from tests.lib.origination_tools import ROLLUP, JsonServer, recorded
@@ -198,7 +198,7 @@ def later_kernels(world):
 
 def announced_without_undo(world):
     """A kernel that lacks the section is no danger, because the running kernel refuses it."""
-    no_trial = world.write("no_trial", world.built.read_bytes().replace(b"/trial", b"/other"))
+    no_trial = world.write("no_trial", older(world.built.read_bytes(), b"/trial"))
     no_section = world.write("no_section", no_trial.read_bytes().replace(b"dsn-upgrade", b"old-release"))
     for kernel, flags, wrong in (no_trial, (), "upgrade"), (no_trial, ("--min-notice", "0s"), ""), (no_section, (), ""):
         world.root, world.announced = world.root_of(kernel), range(FINAL - 5, FINAL + 1)
@@ -363,7 +363,7 @@ def bridges(world):
                          ("binding", rollup_type(BYTES | {"annots": ["%default"]}, TICKET))):
         world.origination["parameters_ty"] = value
         world.expect(f"the type {value}", wrong=wrong)
-    old = world.write("old", world.built.read_bytes().replace(b"bridge_v3 token", b"bridge_v3 tokeN"))
+    old = world.write("old", older(world.built.read_bytes(), b"bridge_v3 token"))
     world.root, world.announced = world.root_of(old), range(FINAL - 5, FINAL + 1)
     world.expect("a kernel without tokens is announced", "--upgrades", old, wrong="binding")
     world.values["/kernel/boot.wasm"] = old.read_bytes()
@@ -408,7 +408,7 @@ def governance(world):
     for flags, wrong in ((), "running"), (("--min-notice", "0s"), ""):
         world.originate(world.write("earlier", old))
         world.expect("a kernel of an earlier release", *flags, wrong=wrong)
-    world.originate(world.write("appended", world.packed.read_bytes().replace(b"/trial", b"/other")))
+    world.originate(world.write("appended", older(world.packed.read_bytes(), b"/trial")))
     world.expect("a kernel that has the section, but runs no trial", wrong="running")
     packed = bytearray(world.packed.read_bytes())
     packed[packed.rindex(bytes(20) + struct.pack("<I", 7200)) + 23] = 1
@@ -449,7 +449,7 @@ def a_governance(world):
         world.values |= {"/governance": unbase58(GOVERNANCE)} | (values or {})
 
     packed = world.pack("governed", "--bridge", BRIDGE, "--governance", GOVERNANCE)
-    earlier = world.write("ungoverned", world.built.read_bytes().replace(b"/successor/base", b"/something/else"))
+    earlier = world.write("ungoverned", older(world.built.read_bytes(), b"/successor/base"))
     govern()
     check(f"{GOVERNANCE}; no replacement" in world.expect("a governance"), "it is not shown")
     govern({"/successor": struct.pack("<Q", 77) + bytes(33)})
@@ -503,7 +503,7 @@ def short_blocks(world):
     for stored in 2, 6:
         world.values["/time"] = struct.pack("<QII", 1, FINAL, stored)
         expect_notice(f"a kernel that has measured {stored} s", 3 * NOTICE)
-    old = world.write("old", world.built.read_bytes().replace(b"/trial", b"/other"))
+    old = world.write("old", older(world.built.read_bytes(), b"/trial"))
     for levels, wrong, flags in ((3 * NOTICE, "", ()), (3 * NOTICE, "", ("--upgrades", world.cluster.build / PLAIN)),
                                  (NOTICE, "notice", ("--upgrades", old))):
         world.final = FIRST + 3
