@@ -32,7 +32,7 @@ _Static_assert(sizeof(struct config_namespace) == CONFIG_NAMESPACE_BYTES, "it ha
 
 /* The value of /format: what a poster may send. A kernel without that value takes format 1. */
 #define POSTING_FORMAT_SEGMENTS    1u /* segments, pages and DSN1 slots */
-#define POSTING_FORMAT_BUNDLES     2u /* also bundles and DSN2 slots */
+#define POSTING_FORMAT_BUNDLES     2u /* pages, bundles and DSN2 slots */
 #define POSTING_FORMAT_LARGE_SLOTS 3u /* also when L1's slots have more than 96 pages */
 
 /* In mode `reveal` the kernel reveals headers at most this far ahead of the last applied one. */

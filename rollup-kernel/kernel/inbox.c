@@ -27,7 +27,6 @@
 #define INTERNAL_MIGRATION 4u
 #define INTERNAL_SLOTS     5u
 #define FRAME_TARGETTED    0u
-#define TAG_SEGMENT        1u
 #define TAG_PAGE           2u
 #define TAG_BUNDLE         3u
 #define TAG_SETTINGS       5u
@@ -51,7 +50,6 @@ struct entry {
     uint32_t len;
     bool done;
     union {
-        struct segment segment;
         struct page_entry page;
         struct {
             struct bundle bundle;
@@ -114,7 +112,7 @@ void inbox_open(uint8_t *arena)
     verify_signatures = inbox.end_len = inbox.deferred.next = inbox.deferred.end = 0;
     storage_read("/deferred", &inbox.deferred, sizeof inbox.deferred);
     inbox.applied = apply_index();
-    inbox.committee.count = 0; /* loaded when the first segment comes */
+    inbox.committee.count = 0; /* loaded when the first bundle comes */
     reveal_metadata(&metadata, sizeof metadata);
     memcpy(inbox.address, metadata.address, sizeof inbox.address);
     storage_delete_at("/incoming"); /* of a run that trapped */
@@ -173,9 +171,8 @@ static bool parse(struct entry *entry)
         inbox.end_len = (uint32_t)body.len;
         memcpy(inbox.end, body.data, body.len);
     }
-    if (tag > TAG_SETTINGS) return false;
+    if (tag < TAG_BUNDLE || tag > TAG_SETTINGS) return false;
     if (inbox.committee.count == 0) handover_read_committee(&inbox.committee);
-    if (tag == TAG_SEGMENT) return segment_parse(&entry->segment, body, inbox.committee.epoch);
     if (tag == TAG_BUNDLE) return parse_bundle(entry, body);
     if (!may_verify()) return true;
     if (tag == UPGRADE_TAG) upgrade_take(body, &inbox.committee, inbox.deferred.level);
@@ -203,23 +200,6 @@ static void keep(uint8_t *message, uint32_t len)
     inbox.used += arena_align(len) + arena_align(sizeof *entry);
 }
 
-/* Takes segments in inbox order until none connects any more. */
-static void take_segments(void)
-{
-    bool again = true;
-
-    while (again) {
-        again = false;
-        for (struct entry *entry = inbox.first; entry != NULL && may_verify();
-             entry = entry->next) {
-            if (entry->done || entry->message[FRAME_BYTES] != TAG_SEGMENT) continue;
-            enum segment_verdict verdict = segment_take(&entry->segment, &inbox.committee);
-            entry->done = verdict != SEGMENT_UNCONNECTED;
-            again = again || verdict == SEGMENT_ACCEPTED;
-        }
-    }
-}
-
 static void defer(void)
 {
     struct path path;
@@ -239,7 +219,6 @@ static void flush(void)
         entry->done = true;
     }
     chain_advance();
-    take_segments();
     if (may_verify()) {
         pages_store(inbox.applied);
         upgrade_store_pages();

@@ -1,9 +1,10 @@
-/* The first run of a level: reads the whole inbox, accepts segments, stores pages.
+/* The first run of a level: reads the whole inbox, accepts headers, stores pages.
  *
  * Own messages are external messages in the Targetted frame of this rollup:
  *
  *   01 | 00 | rollup address 20 | tag u8 | body
- *   tag 01 segment: verify.h        tag 02 page: index u64 | attempt u8 | raw page
+ *   tag 01 is ignored: only posting format 1 needs segments
+ *   tag 02 page: index u64 | attempt u8 | raw page
  *   tag 03 bundle: bundle.h
  *   tag 04 another kernel: upgrade.h
  *   tag 05 settings: settings.h, in force as it is read
@@ -11,8 +12,8 @@
  *   tags 07 and 08, in this order: the end and the start of a bundle that takes two messages
  *
  * Of the others, slots.h, bridge.h and governance.h take theirs. Order inside the level does not matter: messages stay in memory
- * until the inbox is empty, then bundles are taken from the highest index down, then segments until none connects, then pages
- * are stored. A level that holds more than the arena is processed in parts. */
+ * until the inbox is empty, then bundles are taken from the highest index down, and then pages are stored.
+ * A level that holds more than the arena is processed in parts. */
 #ifndef KERNEL_INBOX_H
 #define KERNEL_INBOX_H
 

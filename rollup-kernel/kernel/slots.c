@@ -11,7 +11,7 @@
 
 #define REVEAL_SLOT_PAGE 2u
 
-#define MAGIC            "DSN" /* and the version, "1" or "2" */
+#define MAGIC            "DSN2"
 #define HEADER_BYTES     (4u + 32u + 8u + 8u)
 
 /* The slots of one publisher, as they are stored. */
@@ -174,13 +174,12 @@ static bool find_next(struct slots *slots, struct slot *ret_slot, uint64_t appli
             struct slot *slot = &slots_list[i];
             if (slot->published == 0 || slot->published + SLOT_AGE_MIN > slots->level) continue;
             if (slot->published + SLOT_AGE_MAX < slots->level ||
-                (slot->first > 0 && slot->last <= applied)) {
+                (slot->first > 0 && (slot->last <= applied || !slot->has_bundle))) {
                 *slot = free_slot;
                 changed = true;
                 continue;
             }
             if (slot->first > applied + 1) continue;
-            if (!slot->has_bundle && slot->last > chain_accepted.index) continue;
             if (found && !is_before(slot, ret_slot)) continue;
             found = true;
             *ret_slot = *slot;
@@ -209,14 +208,13 @@ static uint32_t read_page(const struct slot *slot, uint32_t page, uint8_t *ret_p
 static void look(const struct slots *slots, struct slot *slot)
 {
     struct reader reader = reader_make(slots->arena, read_page(slot, 0, slots->arena));
-    const struct bytes magic = reader_view(&reader, 3);
+    const struct bytes magic = reader_view(&reader, 4);
 
-    slot->has_bundle = (uint8_t)(reader_u8(&reader) - '1');
+    slot->has_bundle = true;
     const struct bytes network = reader_view(&reader, sizeof slots->network);
     slot->first = reader_u64(&reader);
     slot->last = reader_u64(&reader);
-    if (!reader.failed && slot->first > 0 && slot->has_bundle <= 1 &&
-        memcmp(magic.data, MAGIC, 3) == 0 &&
+    if (!reader.failed && slot->first > 0 && memcmp(magic.data, MAGIC, 4) == 0 &&
         memcmp(network.data, &slots->network, sizeof slots->network) == 0)
         return;
     *slot = free_slot;
@@ -249,16 +247,13 @@ static void take_bundle(struct bytes body, uint64_t applied)
 }
 
 /* The slot's bundle into storage, and its pages into the table. */
-static void take_slot(const struct slots *slots,
-                      const struct slot *slot,
-                      uint32_t len,
-                      uint64_t applied)
+static void take_slot(const struct slots *slots, uint32_t len, uint64_t applied)
 {
     struct reader reader = reader_make(slots->arena + HEADER_BYTES, len - HEADER_BYTES);
     struct page_entry *entry = (struct page_entry *)(void *)(slots->arena + SLOT_BYTES_MAX);
     const struct page_entry *end = entry + SLOT_ENTRIES_MAX;
 
-    if (slot->has_bundle) take_bundle(reader_view(&reader, reader_u32(&reader)), applied);
+    take_bundle(reader_view(&reader, reader_u32(&reader)), applied);
     pages_reset(applied);
     for (;;) {
         uint64_t index = reader_u64(&reader);
@@ -289,7 +284,7 @@ bool slots_read(struct slots *slots, uint64_t applied)
         }
         uint32_t len = read_slot(slots, &slot);
         if (len > HEADER_BYTES) {
-            take_slot(slots, &slot, len, applied);
+            take_slot(slots, len, applied);
             return true;
         }
         replace(slots, &free_slot);

@@ -4,11 +4,11 @@
  * indexes in /settings are remembered; all others are never asked for, as each costs every rollup node a download, and a
  * question about a slot whose fate is open ends the node. Nothing that a poster writes leads to a question.
  *
- *   slot    "DSN1" | network 32 | first index u64 | last index u64 | groups, then zeros
- *           "DSN2" | network 32 | first index u64 | last index u64 | length u32 | bundle | groups, then zeros
+ *   slot    "DSN2" | network 32 | first index u64 | last index u64 | length u32 | bundle | groups, then zeros
  *   group   index u64 | pages u16 | pages x (length u16 | raw page)
  *
- * A DSN2 slot brings its own headers (bundle.h). A DSN1 slot waits until they are accepted.
+ * A slot brings its own headers (bundle.h). A DSN1 slot has none and is dropped, also if the previous kernel listed it.
+ * The sequencer publishes its pre-blocks again, because they are not applied.
  *
  * A slot is read when the next pre-block lacks pages and lies in its range: whole, into memory, where its pages are found
  * like those of the inbox. Only certified headers lead to them, so nobody has to trust the publisher: garbage, or a lie

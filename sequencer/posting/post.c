@@ -39,7 +39,6 @@ struct post {
     struct log_change batcher_logged;
 
     uint64_t fed; /* mode `reveal`: the pre-block up to which the feeder has pages */
-    bool feeder_has_headers;
     struct log_change feeder_logged;
 };
 
@@ -48,7 +47,7 @@ static enum da_headers headers_route(const struct post *post)
     if (post->rollup->state.format < POSTING_FORMAT_BUNDLES) return DA_HEADERS_SEGMENTS;
     if (rollup_view_mode(post->rollup) == CONFIG_MODE_DAL) return DA_HEADERS_IN_SLOTS;
     if (rollup_view_mode(post->rollup) == CONFIG_MODE_INBOX) return DA_HEADERS_BUNDLES;
-    return post->feeder_has_headers ? DA_HEADERS_REVEALED : DA_HEADERS_SEGMENTS;
+    return DA_HEADERS_REVEALED;
 }
 
 static uint64_t inbox_last(const struct post *post)
@@ -140,6 +139,8 @@ static void on_fed(void *context, const json_t *json, const char *failure)
 
     post->posting = false;
     if (failure == NULL && !json_is_integer(last)) failure = "not the status of a dsn-feeder";
+    if (failure == NULL && !json_is_true(json_object_get(json, "headers")))
+        failure = "that feeder serves no headers; upgrade it"; /* the rollup would wait for one */
     if (log_changed(&post->feeder_logged, failure != NULL)) {
         if (failure != NULL)
             log_warn("poster: pages are revealed, and no feeder answers at --publisher-url: %s",
@@ -149,7 +150,6 @@ static void on_fed(void *context, const json_t *json, const char *failure)
     }
     if (failure != NULL || post->rollup->stopped) return;
     post->fed = (uint64_t)json_integer_value(last);
-    post->feeder_has_headers = json_is_true(json_object_get(json, "headers"));
     post_set_routes(post, post->dal_inbox_last);
     inject(post);
 }

@@ -32,7 +32,7 @@ static void prepare(void)
         chain_append(&chain, batches, 2, 0);
     }
     rig_open(&rig, &chain, MODEL_LOG, 0, NULL);
-    rig_segment(&rig, 1, ACCEPTED);
+    rig_headers(&rig, 1, ACCEPTED);
     rig_pages(&rig, 1);
     must(rig_level(&rig));
     begin = durable_snapshot(pvm_durable(rig.pvm));

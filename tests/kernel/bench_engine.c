@@ -48,7 +48,7 @@ int main(void)
         batch_random(&batch, &random, 1000, 200);
         chain_append(&chain, &batch, 1, 0);
         empty += level_us();
-        rig_segment(&rig, index, index);
+        rig_headers(&rig, index, index);
         certificate += level_us();
         rig_pages(&rig, index);
         transactions += level_us();

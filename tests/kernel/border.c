@@ -114,7 +114,7 @@ void append(void)
 
 void post(uint64_t index)
 {
-    rig_segment(&rig, index, index);
+    rig_headers(&rig, index, index);
     rig_pages(&rig, index);
 }
 

@@ -49,7 +49,7 @@ static void post(struct rig *rig, size_t item, uint64_t index)
         rig_internal(rig, &message);
     }
     for (; index <= chain.count; index++) {
-        rig_segment(rig, index, index);
+        rig_headers(rig, index, index);
         rig_pages(rig, index);
     }
     run_level(rig);

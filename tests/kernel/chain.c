@@ -391,45 +391,6 @@ void blob_quorum(struct blob *blob,
     }
 }
 
-void message_segment(struct blob *ret_message,
-                     const struct chain *chain,
-                     uint64_t first,
-                     uint64_t last,
-                     const uint8_t *signers,
-                     uint32_t signers_count)
-{
-    must(first >= 1 && last <= chain->count && first <= last);
-    message_frame(ret_message, chain, 1);
-    blob_length(ret_message, (uint32_t)(last - first + 1));
-    for (uint64_t index = first; index <= last; index++) {
-        blob_add(ret_message, chain->preblocks[index - 1].header, 153);
-    }
-    blob_quorum(ret_message, chain, 10, chain->preblocks[last - 1].digest, signers, signers_count);
-}
-
-void message_segment_quorum(struct blob *ret_message,
-                            const struct chain *chain,
-                            uint64_t first,
-                            uint64_t last)
-{
-    uint8_t signers[CHAIN_MEMBERS_MAX];
-
-    /* Not always the same members: the ones from `last` on, in ascending order. */
-    uint32_t skipped = chain->members - chain->quorum;
-    uint32_t count = 0;
-    for (uint32_t i = 0; i < chain->members; i++) {
-        bool skip =
-            skipped > 0 && (i + last) % 2 == 0 && chain->members - i > chain->quorum - count;
-        if (skip) {
-            skipped--;
-        } else if (count < chain->quorum) {
-            signers[count++] = (uint8_t)i;
-        }
-    }
-    must(count == chain->quorum);
-    message_segment(ret_message, chain, first, last, signers, count);
-}
-
 void message_page(struct blob *ret_message,
                   const struct chain *chain,
                   uint64_t index,
@@ -440,21 +401,6 @@ void message_page(struct blob *ret_message,
     blob_little(ret_message, index, 8);
     blob_u8(ret_message, attempt);
     blob_add(ret_message, page->data, page->len);
-}
-
-void message_header(struct blob *ret_message, const struct chain *chain, const uint8_t header[153])
-{
-    uint8_t signers[CHAIN_MEMBERS_MAX];
-    uint8_t digest[32];
-
-    for (uint32_t i = 0; i < chain->quorum; i++) {
-        signers[i] = (uint8_t)i;
-    }
-    hash(digest, header, 153);
-    message_frame(ret_message, chain, 1);
-    blob_length(ret_message, 1);
-    blob_add(ret_message, header, 153);
-    blob_quorum(ret_message, chain, 10, digest, signers, chain->quorum);
 }
 
 static void blob_number(struct blob *blob, uint64_t value)
@@ -474,6 +420,48 @@ static uint64_t field(const uint8_t *header, size_t at, size_t width)
     return value;
 }
 
+/* Without `batches`, the record has the payload's root. */
+static void blob_record(struct blob *blob,
+                        const uint8_t *header,
+                        const uint8_t *before,
+                        const struct chain_batch *batches,
+                        uint32_t count)
+{
+    static const size_t differences[] = {81, 89, 145}; /* round, timestamp, delayed */
+
+    if (before == NULL) {
+        blob_number(blob, field(header, 9, 8));
+        blob_add(blob, header + 17, 32);
+    }
+    blob_add(blob, header + 49, 32);
+    for (size_t i = 0; i < 3; i++)
+        blob_number(blob, field(header, differences[i], 8) - field(before, differences[i], 8));
+    blob_number(blob, field(header, 133, 4));
+    blob_number(blob, count);
+    for (uint32_t b = 0; b < count; b++) {
+        blob_number(blob, batches[b].bytes.len);
+        blob_add(blob, batches[b].bytes.data, batches[b].bytes.len);
+    }
+    if (count > 0) return;
+    blob_add(blob, header + 97, 32);
+    blob_number(blob, field(header, 129, 4));
+    blob_number(blob, field(header, 137, 8));
+}
+
+static void blob_records(struct blob *blob,
+                         const struct chain *chain,
+                         uint64_t first,
+                         uint64_t last,
+                         bool with_payload)
+{
+    for (uint64_t index = first; index <= last; index++) {
+        const struct chain_preblock *preblock = &chain->preblocks[index - 1];
+
+        blob_record(blob, preblock->header, index > first ? preblock[-1].header : NULL,
+                    preblock->batches, with_payload ? preblock->batches_count : 0);
+    }
+}
+
 void blob_bundle(struct blob *blob,
                  const struct chain *chain,
                  uint64_t first,
@@ -481,31 +469,74 @@ void blob_bundle(struct blob *blob,
                  unsigned flags)
 {
     static const uint8_t signers[CHAIN_MEMBERS_MAX] = {0, 1, 2, 3, 4, 5, 6, 7, 8, 9};
-    static const size_t differences[] = {81, 89, 145}; /* round, timestamp, delayed */
-    const uint8_t *before = NULL;
 
     blob_quorum(blob, chain, 10, chain->preblocks[last - 1].digest, signers,
                 flags & BUNDLE_SIGNED ? chain->quorum : 0);
-    blob_number(blob, first);
-    blob_add(blob, chain->preblocks[first - 1].header + 17, 32);
-    for (uint64_t index = first; index <= last; index++) {
-        const struct chain_preblock *preblock = &chain->preblocks[index - 1];
-        const uint8_t *header = preblock->header;
-        const uint32_t batches = flags & BUNDLE_PAYLOAD ? preblock->batches_count : 0;
+    blob_records(blob, chain, first, last, flags & BUNDLE_PAYLOAD);
+}
 
-        blob_add(blob, header + 49, 32);
-        for (size_t i = 0; i < 3; i++)
-            blob_number(blob, field(header, differences[i], 8) - field(before, differences[i], 8));
-        blob_number(blob, field(header, 133, 4));
-        blob_number(blob, batches);
-        for (uint32_t b = 0; b < batches; b++) {
-            blob_number(blob, preblock->batches[b].bytes.len);
-            blob_add(blob, preblock->batches[b].bytes.data, preblock->batches[b].bytes.len);
+void message_headers_by(struct blob *ret_message,
+                        const struct chain *chain,
+                        uint64_t first,
+                        uint64_t last,
+                        const uint8_t *signers,
+                        uint32_t signers_count)
+{
+    must(first >= 1 && last <= chain->count && first <= last);
+    message_frame(ret_message, chain, 3);
+    blob_quorum(ret_message, chain, 10, chain->preblocks[last - 1].digest, signers, signers_count);
+    blob_records(ret_message, chain, first, last, false);
+}
+
+void message_headers(struct blob *ret_message,
+                     const struct chain *chain,
+                     uint64_t first,
+                     uint64_t last)
+{
+    uint8_t signers[CHAIN_MEMBERS_MAX];
+
+    /* Not always the same members: the ones from `last` on, in ascending order. */
+    uint32_t skipped = chain->members - chain->quorum;
+    uint32_t count = 0;
+    for (uint32_t i = 0; i < chain->members; i++) {
+        bool skip =
+            skipped > 0 && (i + last) % 2 == 0 && chain->members - i > chain->quorum - count;
+        if (skip) {
+            skipped--;
+        } else if (count < chain->quorum) {
+            signers[count++] = (uint8_t)i;
         }
-        before = header;
-        if (batches > 0) continue;
-        blob_add(blob, header + 97, 32);
-        blob_number(blob, field(header, 129, 4));
-        blob_number(blob, field(header, 137, 8));
     }
+    must(count == chain->quorum);
+    message_headers_by(ret_message, chain, first, last, signers, count);
+}
+
+void message_header_by(struct blob *ret_message,
+                       const struct chain *chain,
+                       const uint8_t header[153],
+                       const uint8_t *signers,
+                       uint32_t signers_count)
+{
+    uint8_t digest[32];
+
+    hash(digest, header, 153);
+    message_frame(ret_message, chain, 3);
+    blob_quorum(ret_message, chain, 10, digest, signers, signers_count);
+    blob_record(ret_message, header, NULL, NULL, 0);
+}
+
+void message_header(struct blob *ret_message, const struct chain *chain, const uint8_t header[153])
+{
+    uint8_t signers[CHAIN_MEMBERS_MAX];
+
+    for (uint32_t i = 0; i < chain->quorum; i++) {
+        signers[i] = (uint8_t)i;
+    }
+    message_header_by(ret_message, chain, header, signers, chain->quorum);
+}
+
+void chain_other_header(uint8_t ret_header[153], const struct chain *chain, uint64_t index)
+{
+    memcpy(ret_header, chain->preblocks[index - 1].header, 153);
+    ret_header[49] ^= 0xff; /* the leader */
 }

@@ -134,18 +134,18 @@ void batch_random(struct chain_batch *ret_batch,
                   uint32_t transactions,
                   uint32_t bytes_max);
 
-/* External payloads (without the kind byte 01). A segment of headers first .. last, signed by
+/* External payloads (without the kind byte 01). A bundle of the headers first .. last, signed by
  * `signers`. */
-void message_segment(struct blob *ret_message,
+void message_headers_by(struct blob *ret_message,
+                        const struct chain *chain,
+                        uint64_t first,
+                        uint64_t last,
+                        const uint8_t *signers,
+                        uint32_t signers_count);
+void message_headers(struct blob *ret_message,
                      const struct chain *chain,
                      uint64_t first,
-                     uint64_t last,
-                     const uint8_t *signers,
-                     uint32_t signers_count);
-void message_segment_quorum(struct blob *ret_message,
-                            const struct chain *chain,
-                            uint64_t first,
-                            uint64_t last);
+                     uint64_t last);
 void message_page(struct blob *ret_message,
                   const struct chain *chain,
                   uint64_t index,
@@ -153,8 +153,16 @@ void message_page(struct blob *ret_message,
                   const struct blob *page);
 void message_frame(struct blob *ret_message, const struct chain *chain, unsigned tag);
 
-/* A segment of one header of any content, signed by the first members that are a quorum. */
+/* A bundle of one header of any content, signed by the first members that are a quorum. */
 void message_header(struct blob *ret_message, const struct chain *chain, const uint8_t header[153]);
+void message_header_by(struct blob *ret_message,
+                       const struct chain *chain,
+                       const uint8_t header[153],
+                       const uint8_t *signers,
+                       uint32_t signers_count);
+
+/* For junk: a header that is not in the chain. The chain's own would need no signatures once its successor is known. */
+void chain_other_header(uint8_t ret_header[153], const struct chain *chain, uint64_t index);
 
 /* Appends the bundle of the pre-blocks first .. last, with batches and a quorum as `flags` say. */
 #define BUNDLE_PAYLOAD 1u

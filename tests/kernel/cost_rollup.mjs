@@ -116,13 +116,14 @@ export class Rollup extends Machine {
     const count = batches.reduce((sum, batch) => sum + batch.count, 0);
     const header = join([1], zeros(8), little(++this.index, 8), this.previous, Buffer.alloc(32, 1), little(this.index, 8),
       little(1, 8), root, little(batches.length, 4), little(count, 4), little(1, 8), zeros(8));
+    const record = (round, time) => join(Buffer.alloc(32, 1), uleb(round), [time, 0], uleb(count), [0], root, uleb(batches.length), [1]);
+    this.headers.push({ header, asFirst: join(uleb(this.index), this.previous, record(this.index, 1)), asNext: record(1, 0) });
     this.previous = this.hash(header);
-    this.headers.push(header);
   }
 
   // Publishes DAL slots, each a list of pages for pre-block 1, and returns the message that attests them.
   publish(slots) {
-    this.slots = slots.map((pages) => Buffer.concat([join('DSN1', zeros(32), ...times(3, () => little(1, 8)),
+    this.slots = slots.map((pages) => Buffer.concat([join('DSN2', zeros(32), little(1, 8), little(1, 8), zeros(4), little(1, 8),
       little(pages.length, 2), ...pages.map((page) => join(little(page.length, 2), page)))], SLOT_BYTES));
     const bits = [0xbf];
     for (let left = slots.length - 6; left > 0; left -= 7) bits.push(left > 7 ? 0xff : 2 ** left - 1);
@@ -132,12 +133,13 @@ export class Rollup extends Machine {
 
   // Plays a level, and adds its applying runs to `levels`.
   play(messages = []) {
-    const segments = times(Math.ceil(this.headers.length / 24), () => {
+    const bundles = times(Math.ceil(this.headers.length / 24), () => {
       const headers = this.headers.splice(0, 24);
-      return join([0], ADDRESS, [1, headers.length], ...headers, [1, 0, 1], this.signature(10, headers.at(-1)));
+      return join([0], ADDRESS, [3, 1, 0, 1], this.signature(10, headers.at(-1).header),
+        ...headers.map((each, i) => (i === 0 ? each.asFirst : each.asNext)));
     });
     this.runs = [];
-    this.runLevel(this.level + 1, [...segments, ...messages]);
+    this.runLevel(this.level + 1, [...bundles, ...messages]);
     this.levels.push(this.runs.slice(1));
   }
 }

@@ -3,7 +3,7 @@
  *
  *   DIRECTORY/kernel.wasm      packed, log application, committee of 7
  *   DIRECTORY/reveal.wasm      the same in mode reveal
- *   DIRECTORY/reveal.json      { segments: [hex, ...], pages: {66 hex digits: hex} }: all of the chain
+ *   DIRECTORY/reveal.json      { bundles: [hex, ...], pages: {66 hex digits: hex} }: all of the chain
  *   DIRECTORY/cost.json        { address, levels: [{name, count, payloads: [hex, ...]}, ...] }: what kernel-cost
  *                              measures, each level after the ones before it
  *   DIRECTORY/scenario.json    { address, levels: [[hex payload, ...], ...], applied, state: {path:
@@ -103,8 +103,8 @@ static void add_forged(struct rig *rig, bool first)
 {
     for (int i = 0; i < COST_FORGED; i++) {
         struct blob blob;
-        message_segment_quorum(&blob, rig->chain, 26, 26);
-        size_t signature = blob.len - (first ? 5 * 64 : 64);
+        message_headers(&blob, rig->chain, 26, 26);
+        size_t signature = 22 + 1 + 5 + 1 + (first ? 0 : 4 * 64);
         blob.data[signature + (size_t)i % 32] ^= 1;
         rig_junk(rig, &blob);
     }
@@ -128,10 +128,10 @@ static void write_cost(const char *directory)
     fprintf(file, "\",\"levels\":[");
     print_cost_level(file, &rig, "first level of all: the configuration is stored", 1);
     print_cost_level(file, &rig, "level without own messages", 1);
-    rig_segment(&rig, 1, 1);
-    print_cost_level(file, &rig, "segment of 1 header", 1);
-    rig_segment(&rig, 2, 25);
-    print_cost_level(file, &rig, "segment of 24 headers", 1);
+    rig_headers(&rig, 1, 1);
+    print_cost_level(file, &rig, "bundle of 1 header", 1);
+    rig_headers(&rig, 2, 25);
+    print_cost_level(file, &rig, "bundle of 24 headers", 1);
     const struct chain_preblock *preblock = &chain.preblocks[0];
     /* The manifest and the hash page first: then the level with the content pages is only those, but one. */
     rig_page(&rig, 1, preblock->pages_count - 1, 0);
@@ -144,9 +144,9 @@ static void write_cost(const char *directory)
     print_cost_level(file, &rig, "transaction of 512 bytes applied in log, its pages read",
                      COST_TRANSACTIONS);
     add_forged(&rig, true);
-    print_cost_level(file, &rig, "100 forged segments, first signature bad", 1);
+    print_cost_level(file, &rig, "100 forged bundles, first signature bad", 1);
     add_forged(&rig, false);
-    print_cost_level(file, &rig, "100 forged segments, last signature bad", 1);
+    print_cost_level(file, &rig, "100 forged bundles, last signature bad", 1);
     fprintf(file, "]}\n");
     fclose(file);
     rig_close(&rig);
@@ -167,9 +167,9 @@ static void write_reveal(const char *directory, struct chain *chain)
     rig_close(&rig);
 
     file = create(directory, "reveal.json");
-    fprintf(file, "{\"segments\":[");
+    fprintf(file, "{\"bundles\":[");
     for (uint64_t index = 1; index <= chain->count; index++) {
-        message_segment_quorum(&message, chain, index, index);
+        message_headers(&message, chain, index, index);
         fprintf(file, "%s\"", index == 1 ? "" : ",");
         print_hex(file, message.data, message.len);
         fprintf(file, "\"");

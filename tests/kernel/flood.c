@@ -21,7 +21,7 @@
 #define STORY_LEVELS    24
 #define LEVEL_JUNK_MAX  2600u
 #define VALID_MAX       256u /* messages of a story that mutations start from */
-#define SEGMENTS_VALID  40u
+#define BUNDLES_VALID   40u
 #define TRAPPING_LEADER 40
 
 struct totals {
@@ -40,8 +40,8 @@ struct story {
     struct chain chain;
     struct rig rig;
     uint8_t fork[153];
-    struct blob segments[SEGMENTS_VALID]; /* valid */
-    struct blob forged[SEGMENTS_VALID];   /* signed, but not as it must be */
+    struct blob bundles[BUNDLES_VALID]; /* certified, and posted only after a change */
+    struct blob forged[BUNDLES_VALID];  /* signed, but not as it must be */
     struct blob pages[VALID_MAX];
     size_t pages_count;
 };
@@ -102,7 +102,7 @@ static void make_forged(struct blob *ret_blob)
     uint32_t count = story.chain.quorum;
     uint8_t header[153];
 
-    memcpy(header, story.chain.preblocks[index - 1].header, sizeof header);
+    chain_other_header(header, &story.chain, index);
     switch (below(7)) {
     case 0:
         count--;
@@ -130,16 +130,16 @@ static void make_forged(struct blob *ret_blob)
         message_header(ret_blob, &story.chain, header);
         return;
     }
-    message_segment(ret_blob, &story.chain, index, index, signers, count);
+    message_header_by(ret_blob, &story.chain, header, signers, count);
 }
 
 static void make_messages(void)
 {
-    for (size_t i = 0; i < SEGMENTS_VALID; i++) {
-        const uint64_t first = any_index();
-        const uint64_t last = first + below(3);
-        message_segment_quorum(&story.segments[i], &story.chain, first,
-                               last < story.chain.count ? last : story.chain.count);
+    for (size_t i = 0; i < BUNDLES_VALID; i++) {
+        uint8_t header[153];
+
+        chain_other_header(header, &story.chain, any_index());
+        message_header(&story.bundles[i], &story.chain, header);
         make_forged(&story.forged[i]);
     }
     story.pages_count = 0;
@@ -164,9 +164,9 @@ static void noise(struct blob *blob, uint32_t len)
         blob_u8(blob, below(256));
 }
 
-static struct blob mutated_segment(void)
+static struct blob mutated_bundle(void)
 {
-    struct blob blob = copy_of(&story.segments[below(SEGMENTS_VALID)]);
+    struct blob blob = copy_of(&story.bundles[below(BUNDLES_VALID)]);
 
     switch (below(3)) {
     case 0:
@@ -212,11 +212,11 @@ static void add_junk(void)
 
     switch (below(16)) {
     case 0:
-        blob = copy_of(&story.forged[below(SEGMENTS_VALID)]);
+        blob = copy_of(&story.forged[below(BUNDLES_VALID)]);
         break;
     case 1:
     case 2:
-        blob = mutated_segment();
+        blob = mutated_bundle();
         break;
     case 3:
     case 4:
@@ -224,7 +224,7 @@ static void add_junk(void)
         blob = mutated_page();
         break;
     case 6: /* another rollup's frame, or another protocol's */
-        blob = copy_of(&story.segments[below(SEGMENTS_VALID)]);
+        blob = copy_of(&story.bundles[below(BUNDLES_VALID)]);
         blob.data[below(21)] ^= (uint8_t)(1u << below(8));
         break;
     case 7: /* an unknown tag */
@@ -234,7 +234,7 @@ static void add_junk(void)
         break;
     case 9: /* noise that begins as something known */
     case 10:
-        message_frame(&blob, &story.chain, 1 + below(2));
+        message_frame(&blob, &story.chain, 1 + below(3));
         noise(&blob, below(600));
         break;
     case 11: /* as long as a message may be */
@@ -249,7 +249,7 @@ static void add_junk(void)
 
 /* ---- levels ---------------------------------------------------------------------------------- */
 
-/* Segments of any range, gaps and old ones too; pages around the pre-block being applied, some before their segment
+/* Bundles of any range, gaps and old ones too; pages around the pre-block being applied, some before their bundle
  * and lost, some twice; a fork now and then. */
 static void add_valid(void)
 {
@@ -258,7 +258,7 @@ static void add_valid(void)
     for (uint32_t left = below(4); left > 0; left--) {
         const uint64_t first = any_index();
         const uint64_t last = first + below(4);
-        rig_segment(&story.rig, first, last < count ? last : count);
+        rig_headers(&story.rig, first, last < count ? last : count);
     }
     for (uint32_t left = below(50); left > 0; left--) {
         uint64_t index = story.rig.model.applied + 1 + below(3);
@@ -266,7 +266,8 @@ static void add_valid(void)
         const uint32_t pages = (uint32_t)story.chain.preblocks[index - 1].pages_count;
         rig_page(&story.rig, index, (int)below(pages), below(3));
     }
-    if (below(8) == 0) {
+    /* Ahead of the accepted header, the result would depend on where a flood divides the level into runs. */
+    if (below(8) == 0 && story.fork[9] <= story.rig.model.accepted) {
         struct blob blob;
         message_header(&blob, &story.chain, story.fork);
         rig_add(&story.rig, &blob, (struct model_message){MODEL_FORK, 0, 0, story.fork});
@@ -275,7 +276,7 @@ static void add_valid(void)
 
 static void add_whole(uint64_t first, uint64_t last)
 {
-    rig_segment(&story.rig, first, last);
+    rig_headers(&story.rig, first, last);
     for (uint64_t index = first; index <= last; index++)
         rig_pages(&story.rig, index);
 }
@@ -343,8 +344,8 @@ static bool run_story(uint64_t seed)
     totals.skipped += story.rig.model.skipped;
     totals.runs += pvm_runs(story.rig.pvm);
     totals.traps += pvm_traps(story.rig.pvm);
-    for (size_t i = 0; i < SEGMENTS_VALID; i++) {
-        blob_free(&story.segments[i]);
+    for (size_t i = 0; i < BUNDLES_VALID; i++) {
+        blob_free(&story.bundles[i]);
         blob_free(&story.forged[i]);
     }
     for (size_t i = 0; i < story.pages_count; i++)

@@ -28,14 +28,14 @@ static void add(struct blob *input, struct blob *message)
     blob_free(message);
 }
 
-static void add_segment(struct blob *input,
+static void add_headers(struct blob *input,
                         const struct chain *chain,
                         uint64_t first,
                         uint64_t last)
 {
     struct blob message;
 
-    message_segment_quorum(&message, chain, first, last);
+    message_headers(&message, chain, first, last);
     add(input, &message);
 }
 
@@ -67,18 +67,18 @@ int main(int argc, char **argv)
         batch_random(&batches[1], &random, 40, 300);
         chain_append(&chain, batches, 2, 0);
     }
-    struct blob pages = {0}, segments = {0}, both = {0}, old = {0};
+    struct blob pages = {0}, headers = {0}, both = {0}, old = {0};
     add_pages(&pages, &chain, 2);
     save(argv[1], "pages", &pages);
-    add_segment(&segments, &chain, 4, 4);
-    add_segment(&segments, &chain, 2, 3);
-    save(argv[1], "segments", &segments);
-    add_segment(&both, &chain, 3, 4);
+    add_headers(&headers, &chain, 4, 4);
+    add_headers(&headers, &chain, 2, 3);
+    save(argv[1], "headers", &headers);
+    add_headers(&both, &chain, 3, 4);
     add_pages(&both, &chain, 2);
     add_pages(&both, &chain, 3);
     save(argv[1], "all", &both);
-    add_segment(&old, &chain, 1, 1);
-    add_segment(&old, &chain, 1, 2);
+    add_headers(&old, &chain, 1, 1);
+    add_headers(&old, &chain, 1, 2);
     save(argv[1], "old", &old);
     struct blob bundles = {0}, message;
     for (uint64_t index = 3; index <= 4; index++) {
@@ -89,7 +89,7 @@ int main(int argc, char **argv)
     save(argv[1], "bundles", &bundles);
     blob_free(&bundles);
     blob_free(&pages);
-    blob_free(&segments);
+    blob_free(&headers);
     blob_free(&both);
     blob_free(&old);
     chain_close(&chain);

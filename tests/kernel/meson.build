@@ -300,7 +300,7 @@ test('rollup_rpc', node.found() ? node : find_program('false'),
   args: [files('rpc.mjs'), dsn_rollup, meson.current_build_dir()], depends: [kernel_scenario, wat_kernels],
   suite: ['kernel', 'quick', 'sanitize'], timeout: 120)
 
-# ninja kernel-cost: instructions per segment, page and transaction.
+# ninja kernel-cost: instructions per bundle, page and transaction.
 kernel_counted = custom_target('kernel_counted.wasm',
   output: 'kernel_counted.wasm',
   input: kernel_wasm,

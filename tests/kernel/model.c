@@ -48,41 +48,57 @@ void model_copy(struct model *ret_copy, const struct model *model)
     }
 }
 
-/* The kernel can tell a fork from an old segment where it still knows its own digest: of the last accepted
- * pre-block, of those that wait to be applied, and of the one that comes next. */
+static bool is_certified(const struct model *model, uint64_t index)
+{
+    return index <= model->accepted ||
+           (index <= model->chain->count && model->certified[index - 1] != NULL);
+}
+
 static void see_fork(struct model *model, const uint8_t *header)
 {
-    uint64_t index = header_index(header);
-
-    if (index <= model->applied && index != model->accepted) return;
     if (model->fork == NULL) model->fork = header;
 }
 
-/* In inbox order, again and again until none connects any more. Each connects once. */
-static void accept_segments(struct model *model, const struct model_message *messages, size_t count)
+static uint64_t last_of(const struct model_message *message)
 {
-    bool *done = calloc(count + 1, sizeof *done);
-    bool again = true;
+    if (message->kind == MODEL_FORK) return header_index(message->fork);
+    return message->kind == MODEL_HEADERS ? message->last : 0;
+}
 
-    while (again) {
-        again = false;
-        for (size_t i = 0; i < count; i++) {
-            const struct model_message *message = &messages[i];
-            if (done[i] || (message->kind != MODEL_SEGMENT && message->kind != MODEL_FORK))
-                continue;
-            uint64_t first =
-                message->kind == MODEL_FORK ? header_index(message->fork) : message->first;
-            if (first > model->accepted + 1) continue;
-            done[i] = true;
-            if (message->kind == MODEL_FORK) {
-                see_fork(model, message->fork);
-            } else if (message->last > model->accepted) {
-                model->accepted = message->last;
-                again = true;
-            }
-        }
+static void take_bundle(struct model *model, const struct model_message *message)
+{
+    const uint64_t last = last_of(message);
+
+    if (message->kind == MODEL_FORK) {
+        if (last <= model->accepted)
+            see_fork(model, message->fork);
+        else
+            model->certified[last - 1] = message->fork;
+        return;
     }
-    free(done);
+    /* In mode 1 the kernel asks for the headers before the first. */
+    for (uint64_t index = last; index > model->accepted; index--) {
+        if (index < message->first && (model->mode != 1 || is_certified(model, index))) break;
+        model->certified[index - 1] = model->chain->preblocks[index - 1].header;
+    }
+}
+
+/* From the highest down, and equal ones in inbox order. Then what connects is accepted. A fork drops all that waits. */
+static void accept_headers(struct model *model, const struct model_message *messages, size_t count)
+{
+    for (uint64_t last = model->chain->count; last > model->applied; last--)
+        for (size_t i = 0; i < count; i++)
+            if (last_of(&messages[i]) == last) take_bundle(model, &messages[i]);
+    while (is_certified(model, model->accepted + 1)) {
+        const uint8_t *header = model->certified[model->accepted];
+
+        if (header != model->chain->preblocks[model->accepted].header) {
+            see_fork(model, header);
+            memset(model->certified, 0, sizeof model->certified);
+            return;
+        }
+        model->accepted++;
+    }
 }
 
 /* A page is stored when its parent is, or comes in the same level, and so on up to the header. */
@@ -95,7 +111,7 @@ static void store_pages(struct model *model, const struct model_message *message
         for (size_t i = 0; i < count; i++) {
             const struct model_message *message = &messages[i];
             if (message->kind != MODEL_PAGE) continue;
-            if (message->first <= model->applied || message->first > model->accepted) continue;
+            if (message->first <= model->applied || !is_certified(model, message->first)) continue;
             bool *stored = model->stored[message->first - 1];
             int parent = model->chain->preblocks[message->first - 1].pages[message->last].parent;
             if (stored[message->last] || (parent >= 0 && !stored[parent])) continue;
@@ -104,7 +120,7 @@ static void store_pages(struct model *model, const struct model_message *message
         }
     }
     /* Two pages of equal bytes are one page in storage. */
-    for (uint64_t index = model->applied + 1; index <= model->accepted; index++) {
+    for (uint64_t index = model->applied + 1; index <= model->chain->count; index++) {
         const struct chain_preblock *preblock = &model->chain->preblocks[index - 1];
         bool *stored = model->stored[index - 1];
         for (int a = 0; a < preblock->pages_count; a++) {
@@ -284,7 +300,7 @@ static uint32_t next_slot(const struct model *model)
         const struct model_slot *other = &model->slots[best];
         const int32_t age = model->level - slot->published;
         if (age < 3 || age > 120) continue;
-        if (slot->first > model->applied + 1 || slot->last > model->accepted) continue;
+        if (slot->first > model->applied + 1) continue;
         if (slot->first > 0 && slot->last <= model->applied) continue;
         if (best < model->slots_count &&
             (slot->published > other->published ||
@@ -300,7 +316,7 @@ static void read_slots(struct model *model)
 {
     uint32_t at;
 
-    while (model->applied < model->accepted && (at = next_slot(model)) < model->slots_count) {
+    while ((at = next_slot(model)) < model->slots_count) {
         const struct model_slot slot = model->slots[at];
         model->slots[at] = model->slots[--model->slots_count];
         if (slot.first == 0 || slot.broken) continue;
@@ -311,7 +327,7 @@ static void read_slots(struct model *model)
 
 void model_level(struct model *model, const struct model_message *messages, size_t count)
 {
-    accept_segments(model, messages, count);
+    accept_headers(model, messages, count);
     store_pages(model, messages, count);
     apply(model);
     read_slots(model);
@@ -419,10 +435,14 @@ static void put_pending(const struct model *model, struct durable *tree)
     char path[160];
     char hex[65];
 
-    for (uint64_t index = model->applied + 1; index <= model->accepted; index++) {
+    for (uint64_t index = model->applied + 1; index <= model->chain->count; index++) {
         const struct chain_preblock *preblock = &model->chain->preblocks[index - 1];
-        snprintf(path, sizeof path, "/pending/%llu", (unsigned long long)index);
-        put(tree, path, preblock->header, sizeof preblock->header);
+        const bool is_accepted = index <= model->accepted;
+        snprintf(path, sizeof path, "/%s/%llu", is_accepted ? "pending" : "certified",
+                 (unsigned long long)index);
+        if (is_certified(model, index))
+            put(tree, path, is_accepted ? preblock->header : model->certified[index - 1],
+                sizeof preblock->header);
         for (int p = 0; p < preblock->pages_count; p++) {
             if (!model->stored[index - 1][p]) continue;
             const struct chain_page *page = &preblock->pages[p];

@@ -1,6 +1,6 @@
 /* What the kernel's durable state must be, predicted without running any of its code.
  *
- * The model is told what each message of a level is (a certified segment, a page of the chain, a
+ * The model is told what each message of a level is (a certified bundle, a page of the chain, a
  * certified fork, or nothing the kernel may heed) and follows the rules of docs/spec/kernel.md as sets:
  * which indexes are accepted, which pages of which pre-block are stored, how far is applied. From
  * that it writes the whole expected tree, which is then compared with the kernel's, path by path
@@ -70,18 +70,19 @@ struct model {
     uint32_t skips_count;
     uint32_t faulty;
     uint32_t faulty_published;
-    const uint8_t *fork;                      /* 153 bytes, the first seen */
-    bool *stored[CHAIN_PREBLOCKS_MAX];        /* by page */
-    struct model_slot slots[MODEL_SLOTS_MAX]; /* that may still be read */
+    const uint8_t *fork;                           /* 153 bytes, the first seen */
+    const uint8_t *certified[CHAIN_PREBLOCKS_MAX]; /* headers, where they are not accepted yet */
+    bool *stored[CHAIN_PREBLOCKS_MAX];             /* by page */
+    struct model_slot slots[MODEL_SLOTS_MAX];      /* that may still be read */
     uint32_t slots_count;
 };
 
 /* One message of a level, as far as the rules go. A fork is a certified header that names another
  * predecessor than the chain has; it is kept until the model is closed. */
 struct model_message {
-    enum { MODEL_NOTHING, MODEL_SEGMENT, MODEL_PAGE, MODEL_FORK } kind;
-    uint64_t first; /* of a segment; index of a page */
-    uint64_t last;  /* of a segment; page number of a page */
+    enum { MODEL_NOTHING, MODEL_HEADERS, MODEL_PAGE, MODEL_FORK } kind;
+    uint64_t first; /* of a bundle; index of a page */
+    uint64_t last;  /* of a bundle; page number of a page */
     const uint8_t *fork;
 };
 

@@ -208,12 +208,12 @@ void rig_add(struct rig *rig, struct blob *blob, struct model_message meaning)
     memset(blob, 0, sizeof *blob);
 }
 
-void rig_segment(struct rig *rig, uint64_t first, uint64_t last)
+void rig_headers(struct rig *rig, uint64_t first, uint64_t last)
 {
     struct blob blob;
 
-    message_segment_quorum(&blob, rig->chain, first, last);
-    rig_add(rig, &blob, (struct model_message){MODEL_SEGMENT, first, last, NULL});
+    message_headers(&blob, rig->chain, first, last);
+    rig_add(rig, &blob, (struct model_message){MODEL_HEADERS, first, last, NULL});
 }
 
 void rig_page(struct rig *rig, uint64_t index, int page, unsigned attempt)

@@ -81,7 +81,7 @@ void rig_close(struct rig *rig);
 void rig_add(struct rig *rig, struct blob *blob, struct model_message meaning);
 
 /* Shorthands: valid ones, and one the kernel must not heed. */
-void rig_segment(struct rig *rig, uint64_t first, uint64_t last);
+void rig_headers(struct rig *rig, uint64_t first, uint64_t last);
 void rig_page(struct rig *rig, uint64_t index, int page, unsigned attempt);
 void rig_pages(struct rig *rig, uint64_t index); /* all of a pre-block, roots last */
 void rig_junk(struct rig *rig, struct blob *blob);

@@ -329,13 +329,13 @@ async function postAndSee(message) {
   return (await value('/accepted')) === before ? null : id;
 }
 
-// Segments of the scenario that the kernel accepts one after the other.
-async function goodSegments(count) {
+// Bundles of the scenario that the kernel accepts one after the other.
+async function goodBundles(count) {
   const good = [];
   blockTime = '20ms';
   node = await start('--kernel', kernel, '--data-dir', join(directory, 'good'));
   await until('installed kernel', () => value('/accepted'));
-  for (const message of messages.filter((hex) => hex.slice(42, 44) === '01')) {
+  for (const message of JSON.parse(readFileSync(join(fixture, 'reveal.json'), 'utf8')).bundles.map(reframe)) {
     if (good.length < count && (await postAndSee(message))) good.push(message);
   }
   await stop();
@@ -345,15 +345,15 @@ async function goodSegments(count) {
 
 // When all that an undone block held is lost, the state is what it was before, and stays so.
 async function testUndoneState() {
-  const segments = await goodSegments(5);
+  const bundles = await goodBundles(5);
   blockTime = '250ms'; // to be in time with a reorg
   node = await start('--kernel', kernel, '--data-dir', join(directory, 'undone'));
   await until('installed kernel', () => value('/accepted'));
   let lost = false;
-  for (const segment of segments) {
+  for (const bundle of bundles) {
     const before = await value('/accepted');
-    const id = await postAndSee(segment);
-    assert.ok(id, 'a good segment is accepted again');
+    const id = await postAndSee(bundle);
+    assert.ok(id, 'a good bundle is accepted again');
     // Undone until it is lost, or too old to be undone.
     for (let n = 0; n < 30 && !lost; n++) {
       const status = await get(`/local/batcher/queue/${id}`);
@@ -372,7 +372,7 @@ async function testUndoneState() {
     }
     if (lost) break;
   }
-  assert.ok(lost, 'no segment was undone and lost');
+  assert.ok(lost, 'no bundle was undone and lost');
   await stop();
   blockTime = '50ms';
 }
@@ -444,7 +444,7 @@ async function testErrorsAndHangs() {
 
 // Mode reveal: pages come from an endpoint that at first does not have them, then lies, then answers.
 async function testReveal() {
-  const { segments, pages } = JSON.parse(readFileSync(join(fixture, 'reveal.json'), 'utf8'));
+  const { bundles, pages } = JSON.parse(readFileSync(join(fixture, 'reveal.json'), 'utf8'));
   let mood = 'none';
   const asked = { none: 0, lies: 0, good: 0 };
   const server = createServer((request, response) => {
@@ -460,7 +460,7 @@ async function testReveal() {
   node = await start('--kernel', join(fixture, 'reveal.wasm'), '--data-dir', join(directory, 'reveal'),
     '--preimages-endpoint', `http://127.0.0.1:${server.address().port}/preimages/`);
   await until('installed kernel', () => value('/accepted'));
-  assert.equal((await post(segments.map(reframe))).status, 200);
+  assert.equal((await post(bundles.map(reframe))).status, 200);
   await until('a question', () => asked.none > 0);
   assert.equal(await index(), 0); // and the RPC answers while the level waits
   await until('a late node', async () => (await get('/health')).l1.blocks_late > 2);
@@ -468,7 +468,7 @@ async function testReveal() {
   await until('another question', () => asked.lies > 0);
   assert.equal(await index(), 0);
   mood = 'good';
-  await until('all applied', async () => (await index()) === segments.length);
+  await until('all applied', async () => (await index()) === bundles.length);
   assert.ok(readdirSync(join(directory, 'reveal', 'preimages')).length > 20);
   server.close();
   await stop();

@@ -21,37 +21,22 @@ void scenario_chain(struct chain *ret_chain, uint64_t seed, uint32_t members)
     }
 }
 
-/* A valid segment of some pre-block with something wrong in it. */
-static void junk_segment(struct blob *blob, const struct chain *chain, uint64_t *random)
+/* A certified bundle of one header, with something wrong in it. */
+static void junk_bundle(struct blob *blob, const struct chain *chain, uint64_t *random)
 {
-    uint64_t first = 1 + random_below(random, chain->count);
-    uint64_t last = first + random_below(random, 2);
+    const uint32_t flaw = random_below(random, 6);
     uint8_t signers[CHAIN_MEMBERS_MAX] = {0, 1, 2, 3, 4, 5, 6, 7};
+    uint8_t header[153];
 
-    if (last > chain->count) last = chain->count;
-    switch (random_below(random, 5)) {
-    case 0: /* 2f signers */
-        message_segment(blob, chain, first, last, signers, chain->quorum - 1);
-        break;
-    case 1: /* one twice */
-        signers[2] = signers[1];
-        message_segment(blob, chain, first, last, signers, chain->quorum);
-        break;
-    case 2: /* not ascending */
-        signers[0] = 1;
-        signers[1] = 0;
-        message_segment(blob, chain, first, last, signers, chain->quorum);
-        break;
-    case 3: /* one nobody knows */
-        signers[4] = (uint8_t)(chain->members + random_below(random, 100));
-        message_segment(blob, chain, first, last, signers, chain->quorum);
-        break;
-    default: /* one flipped bit */
-        message_segment(blob, chain, first, last, signers, chain->quorum);
+    chain_other_header(header, chain, 1 + random_below(random, chain->count));
+    if (flaw == 1) signers[2] = signers[1];               /* one twice */
+    if (flaw == 2) memcpy(signers, (uint8_t[]){1, 0}, 2); /* not ascending */
+    if (flaw == 3) signers[4] = (uint8_t)(chain->members + random_below(random, 100)); /* unknown */
+    message_header_by(blob, chain, header, signers, chain->quorum - (flaw == 0));
+    if (flaw == 4)
         blob->data[21 + random_below(random, (uint32_t)blob->len - 21)] ^=
             (uint8_t)(1u << random_below(random, 8));
-        break;
-    }
+    if (flaw == 5) blob->len = random_below(random, (uint32_t)blob->len);
 }
 
 static void junk_page(struct blob *blob, const struct chain *chain, uint64_t *random)
@@ -73,22 +58,18 @@ void scenario_junk(struct rig *rig, uint64_t *random)
     struct blob blob = {0};
     uint32_t kind = random_below(random, 6);
 
-    if (kind == 0) {
-        junk_segment(&blob, rig->chain, random);
+    if (kind == 0 || kind == 4) {
+        junk_bundle(&blob, rig->chain, random);
     } else if (kind == 1) {
         junk_page(&blob, rig->chain, random);
     } else if (kind == 2) { /* another rollup's frame */
-        message_segment_quorum(&blob, rig->chain, 1, 1);
+        message_headers(&blob, rig->chain, 1, 1);
         blob.data[1 + random_below(random, 20)] ^= 1;
     } else if (kind == 3) { /* an unknown tag */
         message_frame(&blob, rig->chain, 3 + random_below(random, 253));
         for (uint32_t left = random_below(random, 200); left > 0; left--) {
             blob_u8(&blob, random_below(random, 256));
         }
-    } else if (kind == 4) { /* a valid message cut short */
-        message_segment_quorum(&blob, rig->chain, 1 + random_below(random, rig->chain->count / 2),
-                               rig->chain->count / 2);
-        blob.len = random_below(random, (uint32_t)blob.len);
     } else { /* noise of any length, empty included */
         for (uint32_t left = random_below(random, 600); left > 0; left--) {
             blob_u8(&blob, random_below(random, 256));
@@ -105,12 +86,12 @@ bool scenario_level(struct rig *rig, int level, uint64_t *random)
     for (uint32_t left = random_below(random, 12); left > 0; left--) {
         scenario_junk(rig, random);
     }
-    /* Segments of any range, and pages of pre-blocks around the one being applied: some come before
-     * their segment does and are lost, some twice, in any order. */
+    /* Bundles of any range, and pages of pre-blocks around the one being applied: some come before
+     * their bundle does and are lost, some twice, in any order. */
     for (uint32_t left = 1 + random_below(random, 3); left > 0; left--) {
         uint64_t first = 1 + random_below(random, (uint32_t)count);
         uint64_t last = first + random_below(random, 4);
-        rig_segment(rig, first, last < count ? last : count);
+        rig_headers(rig, first, last < count ? last : count);
     }
     for (uint32_t left = random_below(random, 60); left > 0; left--) {
         uint64_t index = rig->model.applied + 1 + random_below(random, 3);
@@ -121,12 +102,12 @@ bool scenario_level(struct rig *rig, int level, uint64_t *random)
     if (level % 2 == 1 || level > 2 * PREBLOCKS) { /* one pre-block whole, so that it goes on */
         uint64_t index = rig->model.applied + 1;
         if (index <= count) {
-            rig_segment(rig, index, index);
+            rig_headers(rig, index, index);
             rig_pages(rig, index);
         }
     }
     if (level == 2 * PREBLOCKS + 3) {
-        rig_segment(rig, rig->model.applied < count ? rig->model.applied + 1 : count, count);
+        rig_headers(rig, rig->model.applied < count ? rig->model.applied + 1 : count, count);
         for (uint64_t index = rig->model.applied + 1; index <= count; index++) {
             rig_pages(rig, index);
         }

@@ -84,11 +84,19 @@ struct slots_slot *slots_publish(struct slots *slots,
     slot->first = first;
     slot->last = last;
     slot->lost = -1;
-    blob_add(&slot->content, "DSN1", 4);
+    blob_add(&slot->content, "DSN2", 4);
     blob_add(&slot->content, slots->rig->chain->network, 32);
     blob_little(&slot->content, first, 8);
     blob_little(&slot->content, last, 8);
+    blob_little(&slot->content, 0, 4); /* no bundle */
     return slot;
+}
+
+void slot_set_bundle(struct slots_slot *slot, const struct blob *bundle)
+{
+    slot->content.len -= 4;
+    blob_little(&slot->content, bundle->len, 4);
+    blob_add(&slot->content, bundle->data, bundle->len);
 }
 
 void slot_add(struct slots_slot *slot,

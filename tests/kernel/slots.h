@@ -53,6 +53,9 @@ struct slots_slot *slots_publish(struct slots *slots,
                                  uint64_t first,
                                  uint64_t last);
 
+/* Before any group. The model does not learn of it. */
+void slot_set_bundle(struct slots_slot *slot, const struct blob *bundle);
+
 /* A group of pages of one pre-block. */
 void slot_add(struct slots_slot *slot,
               const struct chain *chain,

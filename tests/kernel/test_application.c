@@ -165,7 +165,7 @@ static void make_story(uint64_t seed, uint32_t operations, bool traps)
 
 static void post(uint64_t first, uint64_t last)
 {
-    rig_segment(&rig, first, last);
+    rig_headers(&rig, first, last);
     for (uint64_t index = first; index <= last; index++)
         rig_pages(&rig, index);
 }

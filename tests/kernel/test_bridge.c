@@ -169,7 +169,7 @@ static void add_preblock(uint64_t delayed, uint32_t count, uint32_t transactions
 static void post_header(void)
 {
     model.accepted++;
-    rig_segment(&rig, model.accepted, model.accepted);
+    rig_headers(&rig, model.accepted, model.accepted);
 }
 
 /* The manifest, and the first batches. */
@@ -228,7 +228,7 @@ static void redo_ahead(void)
     durable_write(tree, durable_path("/bridge"), 20, (struct bytes){(const uint8_t *)"\0\0\0", 4});
     pvm_reset(rig.pvm, tree);
     for (uint64_t index = 1; index <= chain.count + 20u; index++) {
-        if (index <= chain.count) rig_segment(&rig, index, index);
+        if (index <= chain.count) rig_headers(&rig, index, index);
         if (index <= chain.count) rig_pages(&rig, index);
         run();
     }
@@ -321,8 +321,8 @@ static void a_quorum_cannot_order_what_l1_never_had(void **state)
     add_item(order_of('x'), 7);
     add_preblock(2, 0, 0, 'x');
     add_preblock(0, 0, 0, 'x');
-    rig_segment(&rig, 1, 1);
-    rig_segment(&rig, 1, 2); /* nor behind a header that looks harmless */
+    rig_headers(&rig, 1, 1);
+    rig_headers(&rig, 1, 2); /* nor behind a header that looks harmless */
     levels(T + 2);
     assert_int_equal(number_at("/accepted"), 0);
     assert_int_equal(number_at("/state/locked"), 7);
@@ -537,7 +537,7 @@ static void a_trap_anywhere_loses_and_doubles_nothing(void **state)
         pvm_reset(rig.pvm, durable_snapshot(before));
         trap_arm(0, &gap, 1);
         for (rig.level = first, sent = 0; rig.level < first + T + 4;) {
-            rig_segment(&rig, 1, 1);
+            rig_headers(&rig, 1, 1);
             post_batches(1, rig.level < first + 2 ? 1 + (rig.level > first) : 2);
             run();
             collect_outbox(known, &count);

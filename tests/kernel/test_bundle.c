@@ -1,5 +1,5 @@
 /* Bundles against a poster that forges, reorders, withholds and floods. The kernel must store only
- * certified bytes, and must reach the state that the model predicts for segments and pages. */
+ * certified bytes, and must reach the state that the model predicts for headers and pages. */
 #include "rollup-kernel/kernel/inbox.h"
 #include "tests/kernel/border.h"
 #include "tests/kernel/slots.h"
@@ -30,7 +30,7 @@ static void expect_nothing_stored(void)
     assert_false(has("/certified") || has("/pending") || has("/pages") || has("/deferred"));
 }
 
-/* The whole storage equals the model's after the same chain came as segments and pages. */
+/* The whole storage equals the model's after the same chain came as headers and pages. */
 static void expect_all_applied(void)
 {
     rig.model.accepted = rig.model.applied = chain.count;
@@ -79,7 +79,7 @@ static void one_certificate_covers_headers_of_later_levels(void **state)
     add_bundle(2, 39, PAYLOAD);
     levels(1);
     assert_int_equal(number_at("/accepted"), 0);
-    post(1); /* a segment connects them, too */
+    post(1);
     levels(1);
     expect_all_applied();
     end();
@@ -218,9 +218,7 @@ static void a_slot_brings_its_own_headers(void **state)
         struct slots_slot *slot = slots_publish(&slots, 1, 0, 1, 2);
         struct blob bundle = {0};
         blob_bundle(&bundle, &chain, 1, 2, is_signed ? SIGNED | PAYLOAD : PAYLOAD);
-        slot->content.data[3] = '2';
-        blob_little(&slot->content, bundle.len, 4);
-        blob_add(&slot->content, bundle.data, bundle.len);
+        slot_set_bundle(slot, &bundle);
         blob_free(&bundle);
         levels(3);
         slots_name(&slots, &is_signed, 1);
@@ -236,34 +234,30 @@ static void a_slot_brings_its_own_headers(void **state)
 /* Each forgery has three signatures. The real pages come first, and their bundle last, in two messages. */
 static void forged_certificates_cost_runs_and_keep_nothing_out(void **state)
 {
+    struct blob part;
+
     (void)state;
-    for (int is_segment = 0; is_segment < 2; is_segment++) {
-        struct blob part;
-        begin(INBOX);
-        append_many(2);
-        rig_pages(&rig, 1);
-        rig_pages(&rig, 2);
-        for (uint32_t i = 0; i < INBOX_SIGNATURES_MAX - 10; i++) {
-            if (is_segment)
-                rig_segment(&rig, 1, 1);
-            else
-                add_bundle(2, 2, SIGNED);
-            rig.blobs[rig.count - 1].data[FRAME + 60] ^= 1;
-        }
-        add_bundle(1, 2, SIGNED);
-        struct blob whole = rig.blobs[--rig.count];
-        message_frame(&part, &chain, 7);
-        blob_add(&part, whole.data + 100, whole.len - 100);
-        rig_junk(&rig, &part);
-        whole.data[FRAME - 1] = 8;
-        whole.len = 100;
-        rig_junk(&rig, &whole);
-        const uint64_t runs = pvm_runs(rig.pvm);
-        levels(1);
-        assert_int_equal(pvm_runs(rig.pvm) - runs, 3 + 1);
-        expect_all_applied();
-        end();
+    begin(INBOX);
+    append_many(2);
+    rig_pages(&rig, 1);
+    rig_pages(&rig, 2);
+    for (uint32_t i = 0; i < INBOX_SIGNATURES_MAX - 10; i++) {
+        add_bundle(2, 2, SIGNED);
+        rig.blobs[rig.count - 1].data[FRAME + 60] ^= 1;
     }
+    add_bundle(1, 2, SIGNED);
+    struct blob whole = rig.blobs[--rig.count];
+    message_frame(&part, &chain, 7);
+    blob_add(&part, whole.data + 100, whole.len - 100);
+    rig_junk(&rig, &part);
+    whole.data[FRAME - 1] = 8;
+    whole.len = 100;
+    rig_junk(&rig, &whole);
+    const uint64_t runs = pvm_runs(rig.pvm);
+    levels(1);
+    assert_int_equal(pvm_runs(rig.pvm) - runs, 3 + 1);
+    expect_all_applied();
+    end();
 }
 
 /* The item came at level 0, and the inbox of this level ends in a deferred run. */

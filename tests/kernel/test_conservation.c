@@ -195,7 +195,7 @@ static void post_partly(void)
     const uint64_t index = number_at("/index") + 1;
 
     if (index > chain.count) return;
-    rig_segment(&rig, index, index);
+    rig_headers(&rig, index, index);
     for (int page = 0; page < chain.preblocks[index - 1].pages_count; page++)
         if (below(4) > 0) rig_page(&rig, index, page, 0);
 }

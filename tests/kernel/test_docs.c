@@ -75,9 +75,9 @@ static void build_example(void)
     field("its digest, which the committee signs:", preblock->digest, 32);
 
     rig_open(&rig, &chain, MODEL_LOG, 0, NULL);
-    message_segment_quorum(&message, &chain, 1, 1);
-    field("segment message, as the external payload:", message.data, message.len);
-    rig_add(&rig, &message, (struct model_message){MODEL_SEGMENT, 1, 1, NULL});
+    message_headers(&message, &chain, 1, 1);
+    field("bundle message, as the external payload:", message.data, message.len);
+    rig_add(&rig, &message, (struct model_message){MODEL_HEADERS, 1, 1, NULL});
     message_page(&message, &chain, 1, 0, &preblock->pages[1].bytes);
     field("page message with the manifest, attempt 0:", message.data, message.len);
     rig_add(&rig, &message, (struct model_message){MODEL_PAGE, 1, 1, NULL});

@@ -157,7 +157,7 @@ static void preblocks_that_were_accepted_in_time_count(void **state)
 {
     (void)state;
     begin_late();
-    rig_segment(&rig, order(withdrawal(), 1), 1);
+    rig_headers(&rig, order(withdrawal(), 1), 1);
     levels(2 * EXPIRY);
     assert_false(is_ripe());
     rig_pages(&rig, 1);
@@ -173,7 +173,7 @@ static void withheld_preblocks_do_not_keep_an_announcement(void **state)
 {
     (void)state;
     begin_late();
-    rig_segment(&rig, order(withdrawal(), 1), 1);
+    rig_headers(&rig, order(withdrawal(), 1), 1);
     levels(2);
     rig.level += chain_stretch(WEEK);
     levels(1);

@@ -157,7 +157,7 @@ static bool certifies(uint32_t signers)
     struct blob message;
 
     append();
-    message_segment(&message, &chain, chain.count, chain.count, list, list_of(list, signers));
+    message_headers_by(&message, &chain, chain.count, chain.count, list, list_of(list, signers));
     rig_junk(&rig, &message);
     levels(1);
     const bool is_taken = number_at("/accepted") == chain.count;

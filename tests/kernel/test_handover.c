@@ -34,7 +34,7 @@ static void the_body_comes_in_each_mode(void **state)
         begin(mode);
         slots_attach(&slots, &rig);
         append_epoch(100);
-        rig_segment(&rig, 1, 2);
+        rig_headers(&rig, 1, 2);
         rig_pages(&rig, 1);
         if (mode == 2) slot_add(slots_publish(&slots, 1, 0, 2, 2), &chain, 2, 0, 3);
         levels(3);
@@ -64,14 +64,14 @@ static void only_the_next_committee_goes_on_and_not_before_its_time(void **state
     levels(1);
     expect_handed_over();
 
-    message_segment_quorum(&message, &old, 1, 2);
+    message_headers(&message, &old, 1, 2);
     rig_junk(&rig, &message);
     for (uint8_t epoch = 7; epoch <= 8; epoch++) {
         chain.preblocks[2].header[1] = epoch;
         message_header(&message, &old, chain.preblocks[2].header);
         rig_junk(&rig, &message);
     }
-    rig_segment(&rig, 2, 3);
+    rig_headers(&rig, 2, 3);
     levels(1);
     expect_handed_over();
     post(3);
@@ -80,7 +80,7 @@ static void only_the_next_committee_goes_on_and_not_before_its_time(void **state
     end();
 }
 
-/* In the handover's segment, in one of its own, or in one that repeats the handover. */
+/* In the handover's bundle, in one of its own, or in one that repeats the handover. */
 static void what_the_old_epoch_signs_behind_its_end_is_a_fork(void **state)
 {
     (void)state;
@@ -88,10 +88,10 @@ static void what_the_old_epoch_signs_behind_its_end_is_a_fork(void **state)
         begin(0);
         append_epoch(4);
         append();
-        if (first > 1) rig_segment(&rig, 1, 2);
-        rig_segment(&rig, first, 3);
+        if (first > 1) rig_headers(&rig, 1, 2);
+        rig_headers(&rig, first, 3);
         levels(1);
-        assert_int_equal(number_at("/accepted"), first > 1 ? 2 : 0);
+        assert_int_equal(number_at("/accepted"), 2);
         assert_true(holds("/fault/fork", chain.preblocks[2].header, 153));
         end();
     }
@@ -191,7 +191,7 @@ static void a_trap_anywhere_changes_nothing(void **state)
     (void)state;
     begin(0);
     append_epoch(100);
-    rig_segment(&rig, 1, 2);
+    rig_headers(&rig, 1, 2);
     rig_pages(&rig, 1);
     rig_pages(&rig, 2);
     trap_everywhere(expect_handed_over);

@@ -26,7 +26,7 @@ static int begin(void **state)
     (void)state;
     scenario_chain(&chain, 77, 7);
     rig_open(&rig, &chain, MODEL_LOG, 0, NULL);
-    rig_segment(&rig, 1, ACCEPTED_BEFORE);
+    rig_headers(&rig, 1, ACCEPTED_BEFORE);
     rig_pages(&rig, 1);
     rig_pages(&rig, 2);
     assert_true(rig_level(&rig));
@@ -39,7 +39,7 @@ static int finish(void **state)
 {
     (void)state;
     assert_int_equal(rig.model.accepted, ACCEPTED_BEFORE);
-    rig_segment(&rig, 4, 6);
+    rig_headers(&rig, 4, 6);
     for (uint64_t index = 3; index <= 6; index++) {
         rig_pages(&rig, index);
     }
@@ -58,13 +58,13 @@ static void level_when_full(void)
     if (rig.count >= LEVEL_MESSAGES) assert_true(rig_level(&rig));
 }
 
-static void a_flipped_byte_anywhere_in_a_segment(void **state)
+static void a_flipped_byte_anywhere_in_a_bundle(void **state)
 {
     struct blob original, blob;
     uint64_t random = 1;
 
     (void)state;
-    message_segment_quorum(&original, &chain, 4, 6);
+    message_headers(&original, &chain, 4, 6);
     for (size_t at = 0; at < original.len; at++) {
         memset(&blob, 0, sizeof blob);
         blob_add(&blob, original.data, original.len);
@@ -81,7 +81,7 @@ static void every_truncation_of_a_valid_message(void **state)
     struct blob original, blob;
 
     (void)state;
-    message_segment_quorum(&original, &chain, 4, 5);
+    message_headers(&original, &chain, 4, 5);
     for (size_t len = 0; len < original.len; len++) {
         memset(&blob, 0, sizeof blob);
         blob_add(&blob, original.data, len);
@@ -110,7 +110,7 @@ static void signers(const uint8_t *list, uint32_t count)
 {
     struct blob blob;
 
-    message_segment(&blob, &chain, 4, 5, list, count);
+    message_headers_by(&blob, &chain, 4, 5, list, count);
     rig_junk(&rig, &blob);
 }
 
@@ -142,9 +142,8 @@ static void signatures_over_something_else(void **state)
 
     (void)state;
     for (int kind = 0; kind < 3; kind++) {
-        message_frame(&blob, &chain, 1);
-        blob_u8(&blob, 1);
-        blob_add(&blob, chain.preblocks[3].header, 153);
+        struct blob unsigned_bundle = {0};
+        message_frame(&blob, &chain, 3);
         uint8_t digest[32];
         memcpy(digest, chain.preblocks[kind == 0 ? 4 : 3].digest, 32);
         if (kind == 1) digest[31] ^= 1;
@@ -157,6 +156,9 @@ static void signatures_over_something_else(void **state)
             memmove(signatures, signatures + 64, 64);
             memcpy(signatures + 64, first, 64);
         }
+        blob_bundle(&unsigned_bundle, &chain, 4, 4, 0);
+        blob_add(&blob, unsigned_bundle.data + 2, unsigned_bundle.len - 2);
+        blob_free(&unsigned_bundle);
         rig_junk(&rig, &blob);
     }
     assert_true(rig_level(&rig));
@@ -192,67 +194,28 @@ static void certified_headers_of_another_epoch_or_version(void **state)
 static void gaps_and_impossible_indexes(void **state)
 {
     uint8_t header[153];
-    struct blob blob;
 
     (void)state;
-    rig_segment(&rig, 5, 6); /* 4 is missing: the model knows */
-    message_segment_quorum(&blob, &chain, 6, 6);
-    rig_junk(&rig, &blob);
+    rig_headers(&rig, 5, 6); /* 4 is missing: the model knows */
     memcpy(header, chain.preblocks[3].header, sizeof header);
     memset(header + 9, 0, 8); /* index 0 */
     signed_header(header, nothing);
     memset(header + 9, 0xff, 8); /* index 2^64-1 */
     signed_header(header, nothing);
-
-    /* Indexes that wrap around inside one segment, or do not follow each other. */
-    for (int kind = 0; kind < 2; kind++) {
-        const uint8_t all[] = {0, 1, 2, 3, 4};
-        message_frame(&blob, &chain, 1);
-        blob_u8(&blob, 2);
-        memset(header + 9, kind == 0 ? 0xff : 0, 8);
-        blob_add(&blob, header, sizeof header);
-        blob_add(&blob, chain.preblocks[kind == 0 ? 0 : 3].header, 153);
-        blob_quorum(&blob, &chain, 10, chain.preblocks[kind == 0 ? 0 : 3].digest, all, 5);
-        rig_junk(&rig, &blob);
-    }
     assert_true(rig_level(&rig));
 }
 
-/* A quorum signs a header whose index does not follow the one it names. */
-static void an_index_that_jumps_inside_a_segment(void **state)
+/* A sequencer may post one just before an upgrade. It posts the headers again as a bundle, like `finish`. */
+static void a_certified_message_of_format_1(void **state)
 {
-    const uint8_t all[] = {0, 1, 2, 3, 4};
+    struct blob blob;
 
     (void)state;
-    for (int to = 0; to < 9; to++) {
-        uint8_t second[153], digest[32];
-        struct blob blob;
-        if (to == 5) continue; /* the one that follows 4 */
-        memcpy(second, chain.preblocks[4].header, sizeof second);
-        second[9] = (uint8_t)to;
-        crypto_generichash(digest, sizeof digest, second, sizeof second, NULL, 0);
-        message_frame(&blob, &chain, 1);
-        blob_u8(&blob, 2);
-        blob_add(&blob, chain.preblocks[3].header, 153);
-        blob_add(&blob, second, sizeof second);
-        blob_quorum(&blob, &chain, 10, digest, all, 5);
-        rig_junk(&rig, &blob);
-        assert_true(rig_level(&rig));
-    }
-}
-
-/* The last header is right, but one before it is not the one that it names. */
-static void a_chain_that_is_broken_inside_a_segment(void **state)
-{
-    const uint8_t all[] = {0, 1, 2, 3, 4};
-
-    (void)state;
-    for (int byte = 17; byte < 153; byte += 8) {
-        struct blob blob;
-        message_segment(&blob, &chain, 4, 6, all, 5);
-        blob.data[23 + 153 + byte] ^= 1; /* header 5 */
-        rig_junk(&rig, &blob);
-    }
+    message_frame(&blob, &chain, 1);
+    blob_u8(&blob, 1);
+    blob_add(&blob, chain.preblocks[3].header, 153);
+    blob_quorum(&blob, &chain, 10, chain.preblocks[3].digest, (const uint8_t[]){0, 1, 2, 3, 4}, 5);
+    rig_junk(&rig, &blob);
     assert_true(rig_level(&rig));
 }
 
@@ -267,18 +230,18 @@ static void index_zero_before_anything_is_accepted(void **state)
     memset(header + 9, 0, 8);
     signed_header(header, nothing);
     assert_true(rig_level(&rig));
-    rig_segment(&rig, 1, ACCEPTED_BEFORE); /* what `finish` expects */
+    rig_headers(&rig, 1, ACCEPTED_BEFORE); /* what `finish` expects */
     rig_pages(&rig, 1);
     rig_pages(&rig, 2);
     assert_true(rig_level(&rig));
 }
 
-static void old_segments(void **state)
+static void old_bundles(void **state)
 {
     (void)state;
     for (uint64_t first = 1; first <= 3; first++) {
         for (uint64_t last = first; last <= 3; last++) {
-            rig_segment(&rig, first, last);
+            rig_headers(&rig, first, last);
         }
     }
     assert_true(rig_level(&rig));
@@ -318,7 +281,7 @@ static void a_fork_of_a_pending_preblock_is_seen(void **state)
     static uint8_t header[153];
 
     (void)state;
-    rig_segment(&rig, 4, 5);
+    rig_headers(&rig, 4, 5);
     assert_true(rig_level(&rig));
     memcpy(header, chain.preblocks[3].header,
            sizeof header); /* 4 is pending, 5 is the last accepted */
@@ -340,7 +303,7 @@ static void forged_forks_leave_nothing(void **state)
         memcpy(header, chain.preblocks[index - 1].header, sizeof header);
         header[60] ^= 1;
         message_header(&blob, &chain, header);
-        blob.data[blob.len - 1] ^= 1;
+        blob.data[60] ^= 1; /* the first signature */
         rig_junk(&rig, &blob);
     }
     assert_true(rig_level(&rig));
@@ -399,7 +362,7 @@ static void foreign_frames_and_unknown_tags(void **state)
     struct blob original, blob;
 
     (void)state;
-    message_segment_quorum(&original, &chain, 4, 5);
+    message_headers(&original, &chain, 4, 5);
     for (size_t at = 0; at <= 20; at++) { /* frame byte and address */
         for (int bit = 0; bit < 8; bit++) {
             memset(&blob, 0, sizeof blob);
@@ -409,7 +372,7 @@ static void foreign_frames_and_unknown_tags(void **state)
         }
     }
     for (unsigned tag = 0; tag < 256; tag++) {
-        if (tag == 1) continue; /* as a page it must be ignored, too */
+        if (tag == 3 || tag == 8) continue; /* as a page it must be ignored, too */
         memset(&blob, 0, sizeof blob);
         blob_add(&blob, original.data, original.len);
         blob.data[21] = (uint8_t)tag;
@@ -434,7 +397,7 @@ static void random_bytes_of_every_length(void **state)
         rig_junk(&rig, &blob);
         /* And behind a valid frame with a valid tag. */
         if (len < 4000) {
-            message_frame(&blob, &chain, 1 + len % 2);
+            message_frame(&blob, &chain, 1 + len % 3);
             for (uint32_t b = 0; b < len; b++) {
                 blob_u8(&blob, random_below(&random, 256));
             }
@@ -451,16 +414,12 @@ static void lengths_that_lie(void **state)
 
     (void)state;
     for (unsigned count = 0; count < 256; count++) {
-        if (count == 2) continue;
-        message_segment_quorum(&blob, &chain, 4, 5);
-        blob.data[22] = (uint8_t)count; /* headers */
-        rig_junk(&rig, &blob);
         if (count == 5) continue;
-        message_segment_quorum(&blob, &chain, 4, 5);
-        blob.data[23 + 2 * 153] = (uint8_t)count; /* signers */
+        message_headers(&blob, &chain, 4, 5);
+        blob.data[22] = (uint8_t)count; /* signers */
         rig_junk(&rig, &blob);
-        message_segment_quorum(&blob, &chain, 4, 5);
-        blob.data[24 + 2 * 153 + 5] = (uint8_t)count; /* signatures */
+        message_headers(&blob, &chain, 4, 5);
+        blob.data[23 + 5] = (uint8_t)count; /* signatures */
         rig_junk(&rig, &blob);
         level_when_full();
     }
@@ -471,7 +430,7 @@ static void lengths_that_lie(void **state)
 static void internal_messages_of_unknown_tags(void **state)
 {
     static const uint8_t slots[] = {0, 5, 0, 0, 0, 9, 0, 8, 0, 1, 0xf0, 0, 0x0f, 0xb0, 0, 0, 0, 0};
-    struct blob blob, segment;
+    struct blob blob, bundle;
 
     (void)state;
     for (unsigned tag = 5; tag < 256; tag++) {
@@ -480,12 +439,12 @@ static void internal_messages_of_unknown_tags(void **state)
         blob.data[1] = (uint8_t)tag;
         rig_internal(&rig, &blob);
     }
-    /* Not even a good segment counts there. */
-    message_segment_quorum(&segment, &chain, 4, 5);
+    /* Not even a good bundle counts there. */
+    message_headers(&bundle, &chain, 4, 5);
     blob_u8(&blob, 0);
     blob_u8(&blob, 5);
-    blob_add(&blob, segment.data, segment.len);
-    blob_free(&segment);
+    blob_add(&blob, bundle.data, bundle.len);
+    blob_free(&bundle);
     rig_internal(&rig, &blob);
     assert_true(rig_level(&rig));
 }
@@ -495,16 +454,15 @@ static void internal_messages_of_unknown_tags(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        HOSTILE(a_flipped_byte_anywhere_in_a_segment),
+        HOSTILE(a_flipped_byte_anywhere_in_a_bundle),
         HOSTILE(every_truncation_of_a_valid_message),
         HOSTILE(certificates_that_are_no_quorum),
         HOSTILE(signatures_over_something_else),
         HOSTILE(certified_headers_of_another_epoch_or_version),
         HOSTILE(gaps_and_impossible_indexes),
-        HOSTILE(an_index_that_jumps_inside_a_segment),
-        HOSTILE(a_chain_that_is_broken_inside_a_segment),
+        HOSTILE(a_certified_message_of_format_1),
         HOSTILE(index_zero_before_anything_is_accepted),
-        HOSTILE(old_segments),
+        HOSTILE(old_bundles),
         HOSTILE(forks_leave_only_evidence),
         HOSTILE(a_fork_of_a_pending_preblock_is_seen),
         HOSTILE(forged_forks_leave_nothing),

@@ -24,7 +24,7 @@ static void applies_in_order(enum model_application application, unsigned mode, 
     rig_open(&rig, &chain, application, mode, NULL);
     assert_true(rig_level(&rig)); /* the first level installs the configuration */
     for (uint64_t index = 1; index <= chain.count; index++) {
-        rig_segment(&rig, index, index);
+        rig_headers(&rig, index, index);
         if (mode == 0) rig_pages(&rig, index);
         assert_true(rig_level(&rig));
         assert_int_equal(rig.model.applied, index);
@@ -72,7 +72,7 @@ static void a_missing_preimage_holds_the_level_and_changes_nothing(void **state)
     scenario_chain(&chain, 42, 7);
     rig_open(&rig, &chain, MODEL_LOG, 1, NULL);
     assert_true(rig_level(&rig));
-    message_segment_quorum(&message, &chain, 1, 1);
+    message_headers(&message, &chain, 1, 1);
     struct bytes external = {message.data, message.len};
     pvm_begin(rig.pvm, &level, &external, 1);
     rig.reveals_refused = true;
@@ -85,7 +85,7 @@ static void a_missing_preimage_holds_the_level_and_changes_nothing(void **state)
 
     rig.reveals_refused = false;
     assert_int_equal(pvm_finish(rig.pvm), PVM_LEVEL_DONE);
-    struct model_message meaning = {MODEL_SEGMENT, 1, 1, NULL};
+    struct model_message meaning = {MODEL_HEADERS, 1, 1, NULL};
     model_level(&rig.model, &meaning, 1);
     assert_true(model_agrees(&rig.model, pvm_durable(rig.pvm)));
     blob_free(&message);
@@ -103,7 +103,7 @@ static void pages_may_trickle_in_one_per_level(void **state)
     scenario_chain(&chain, 3, 4);
     rig_open(&rig, &chain, MODEL_LOG, 0, NULL);
     for (uint64_t index = 1; index <= 4; index++) {
-        rig_segment(&rig, index, index);
+        rig_headers(&rig, index, index);
         assert_true(rig_level(&rig));
         for (int page = chain.preblocks[index - 1].pages_count; page-- > 0;) {
             rig_page(&rig, index, page, 0);
@@ -124,7 +124,7 @@ static void a_level_may_bring_everything_in_reverse(void **state)
     rig_open(&rig, &chain, MODEL_LOG, 0, NULL);
     for (uint64_t index = chain.count; index >= 1; index--) {
         if (index <= 4) rig_pages(&rig, index);
-        rig_segment(&rig, index, index);
+        rig_headers(&rig, index, index);
     }
     assert_true(rig_level(&rig));
     assert_int_equal(rig.model.accepted, chain.count);
@@ -133,18 +133,18 @@ static void a_level_may_bring_everything_in_reverse(void **state)
     chain_close(&chain);
 }
 
-static void a_segment_may_repeat_what_is_accepted(void **state)
+static void a_bundle_may_repeat_what_is_accepted(void **state)
 {
     struct chain chain;
 
     (void)state;
     scenario_chain(&chain, 6, 7);
     rig_open(&rig, &chain, MODEL_LOG, 0, NULL);
-    rig_segment(&rig, 1, 3);
+    rig_headers(&rig, 1, 3);
     assert_true(rig_level(&rig));
-    rig_segment(&rig, 1, 5);
-    rig_segment(&rig, 3, 6);
-    rig_segment(&rig, 2, 2);
+    rig_headers(&rig, 1, 5);
+    rig_headers(&rig, 3, 6);
+    rig_headers(&rig, 2, 2);
     assert_true(rig_level(&rig));
     assert_int_equal(rig.model.accepted, 6);
     rig_close(&rig);
@@ -161,7 +161,7 @@ static void a_level_larger_than_the_arena_is_worked_off_in_parts(void **state)
     rig_open(&rig, &chain, MODEL_LOG, 0, NULL);
     assert_true(rig_level(&rig));
     /* Needed ones first, so that the first part has to be worked off, not forgotten. */
-    rig_segment(&rig, 1, chain.count);
+    rig_headers(&rig, 1, chain.count);
     for (int page = chain.preblocks[0].pages_count; page-- > 0;) {
         rig_page(&rig, 1, page, 0);
     }
@@ -197,7 +197,7 @@ static void the_log_keeps_as_many_blocks_as_it_is_told(void **state)
         scenario_chain(&chain, 61, 4);
         rig_open_log(&rig, &chain, keep, 0, NULL);
         for (uint64_t index = 1; index <= 7; index++) {
-            rig_segment(&rig, index, index);
+            rig_headers(&rig, index, index);
             rig_pages(&rig, index);
             assert_true(rig_level(&rig));
         }
@@ -224,7 +224,7 @@ static void wrong_counts_and_bad_batches_are_counted_and_survived(void **state)
     batch_random(&batches[2], &random, 2, 30);
     chain_append(&chain, batches, 3, 0);
     rig_open(&rig, &chain, MODEL_LOG, 0, NULL);
-    rig_segment(&rig, 1, 2);
+    rig_headers(&rig, 1, 2);
     rig_pages(&rig, 1);
     rig_pages(&rig, 2);
     assert_true(rig_level(&rig));
@@ -336,7 +336,7 @@ static void trap_in_the_application(enum model_application application)
     rig_open(&rig, &chain, application, 0, &test_kernel);
     rig.model.traps = true;
     for (uint64_t index = 1; index <= chain.count; index++) {
-        rig_segment(&rig, index, index);
+        rig_headers(&rig, index, index);
         rig_pages(&rig, index);
         assert_true(rig_level(&rig));
         assert_int_equal(rig.model.applied, index);
@@ -369,7 +369,7 @@ static void a_preblock_whose_end_traps_is_left_behind(void **state)
     }
     rig_open(&rig, &chain, MODEL_COUNTER, 0, &test_kernel);
     for (uint64_t index = 1; index <= chain.count; index++) {
-        rig_segment(&rig, index, index);
+        rig_headers(&rig, index, index);
         rig_pages(&rig, index);
         (void)rig_level(
             &rig); /* the model knows nothing of ends that trap: it prints differences */
@@ -398,7 +398,7 @@ int main(void)
         cmocka_unit_test(a_missing_preimage_holds_the_level_and_changes_nothing),
         cmocka_unit_test(pages_may_trickle_in_one_per_level),
         cmocka_unit_test(a_level_may_bring_everything_in_reverse),
-        cmocka_unit_test(a_segment_may_repeat_what_is_accepted),
+        cmocka_unit_test(a_bundle_may_repeat_what_is_accepted),
         cmocka_unit_test(a_level_larger_than_the_arena_is_worked_off_in_parts),
         cmocka_unit_test(the_log_keeps_as_many_blocks_as_it_is_told),
         cmocka_unit_test(wrong_counts_and_bad_batches_are_counted_and_survived),

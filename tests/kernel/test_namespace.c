@@ -7,7 +7,7 @@
 
 #define TAG_BUNDLE 3u
 
-enum encoding { SEGMENT, BUNDLE, REVEALED, SLOT, ENCODINGS };
+enum encoding { HEADERS, BUNDLE, REVEALED, SLOT, ENCODINGS };
 
 static struct slots slots;
 
@@ -19,8 +19,8 @@ static void deliver(const struct chain *source,
 {
     struct blob message = {0};
 
-    if (encoding == SEGMENT) {
-        message_segment_quorum(&message, source, first, last);
+    if (encoding == HEADERS) {
+        message_headers(&message, source, first, last);
         rig_junk(&rig, &message);
         for (uint64_t index = first; source == &chain && index <= last; index++)
             rig_pages(&rig, index);
@@ -28,9 +28,7 @@ static void deliver(const struct chain *source,
         struct slots_slot *slot = slots_publish(&slots, 1, 0, first, last);
 
         blob_bundle(&message, source, first, last, BUNDLE_SIGNED | BUNDLE_PAYLOAD);
-        slot->content.data[3] = '2';
-        blob_little(&slot->content, message.len, 4);
-        blob_add(&slot->content, message.data, message.len);
+        slot_set_bundle(slot, &message);
         blob_free(&message);
         levels(3);
         slots_name(&slots, (uint32_t[]){slots.count - 1}, 1);
@@ -102,10 +100,10 @@ static void only_its_own_handover_ends_the_epoch(void **state)
     struct blob body = body_make(4);
     chain_open(&neighbour, 1, 4);
     chain_append_handover(&neighbour, &body);
-    deliver(&neighbour, 1, 1, SEGMENT);
+    deliver(&neighbour, 1, 1, HEADERS);
     expect_applied(0);
     chain_append_handover(&chain, &body);
-    deliver(&chain, 1, 1, SEGMENT);
+    deliver(&chain, 1, 1, HEADERS);
     assert_int_equal(number_at("/epoch"), 8);
     change_committee();
     append();
@@ -123,7 +121,7 @@ static void the_bridge_stores_its_header_without_the_namespace(void **state)
     (void)state;
     begin_bridge(5);
     append();
-    deliver(&chain, 1, 1, SEGMENT);
+    deliver(&chain, 1, 1, HEADERS);
     memcpy(expected + 16, chain.preblocks[0].header + 1, 152);
     assert_true(holds("/state/bridge", expected, sizeof expected));
     end();

@@ -61,7 +61,7 @@ static void preblocks_are_applied_from_a_slot(void **state)
 {
     (void)state;
     open_rig(1, MODEL_LOG);
-    rig_segment(&rig, 1, 3);
+    rig_headers(&rig, 1, 3);
     struct slots_slot *slot = slots_publish(&slots, 1, 0, 1, 3);
     for (uint64_t index = 1; index <= 3; index++)
         add_whole(slot, index);
@@ -77,23 +77,40 @@ static void preblocks_are_applied_from_a_slot(void **state)
     close_rig();
 }
 
-/* The header comes when it comes. */
-static void a_slot_waits_for_its_headers(void **state)
+/* A sequencer may publish one just before an upgrade. The previous kernel may have looked at it, and listed it. */
+static void a_slot_of_format_1_is_dropped_and_replaced(void **state)
 {
     (void)state;
-    open_rig(2, MODEL_LOG);
-    struct slots_slot *slot = slots_publish(&slots, 2, 1, 1, 2);
-    add_whole(slot, 1);
-    add_whole(slot, 2);
-    name_next(0);
-    levels(10);
-    rig_segment(&rig, 1, 1);
-    levels(1);
-    assert_int_equal(rig.model.applied, 0);
-    rig_segment(&rig, 2, 2);
-    levels(1);
-    assert_int_equal(rig.model.applied, 2);
-    close_rig();
+    for (int was_listed = 0; was_listed < 2; was_listed++) {
+        open_rig(2, MODEL_LOG);
+        rig_headers(&rig, 1, 1);
+        struct slots_slot *slot = slots_publish(&slots, 2, 1, 1, 1);
+        slot->content.data[3] = '1';
+        slot->content.len -= 4;
+        add_whole(slot, 1);
+        slot->first = 0;
+        name_next(0);
+        levels(1);
+        if (was_listed) {
+            struct bytes stored;
+            struct blob list = {0};
+
+            assert_true(durable_value(&stored, pvm_durable(rig.pvm), durable_path("/slots/1")));
+            blob_add(&list, stored.data, stored.len);
+            list.data[0] = list.data[8] = 1; /* its range */
+            durable_set(pvm_durable(rig.pvm), durable_path("/slots/1"),
+                        (struct bytes){list.data, list.len});
+            blob_free(&list);
+        }
+        levels(5);
+        assert_int_equal(rig.model.applied, 0);
+        assert_int_equal(slots.asked, !was_listed);
+        add_whole(slots_publish(&slots, 2, 1, 1, 1), 1);
+        name_next(1);
+        levels(3);
+        assert_int_equal(rig.model.applied, 1);
+        close_rig();
+    }
 }
 
 /* The second half of a pre-block is in another slot, which comes later, or through the inbox. */
@@ -103,7 +120,7 @@ static void what_a_slot_has_stays_until_the_rest_is_there(void **state)
     for (int by_inbox = 0; by_inbox < 2; by_inbox++) {
         open_rig(3, MODEL_COUNTER);
         const int pages = chain.preblocks[3].pages_count;
-        rig_segment(&rig, 1, 4);
+        rig_headers(&rig, 1, 4);
         for (uint64_t index = 1; index <= 3; index++)
             rig_pages(&rig, index);
         slot_add(slots_publish(&slots, 1, 0, 1, 4), &chain, 4, pages / 2, pages - pages / 2);
@@ -130,7 +147,7 @@ static void garbage_and_lies_cost_one_reading(void **state)
 
     (void)state;
     open_rig(4, MODEL_LOG);
-    rig_segment(&rig, 1, 2);
+    rig_headers(&rig, 1, 2);
     slots_publish(&slots, 1, 0, 1, 2)->content.data[0] ^= 1; /* not ours */
     slots.slots[0].first = 0;
     slots_publish(&slots, 2, 0, 1, 2)->content.data[5] ^= 1; /* of another network */
@@ -162,7 +179,7 @@ static void others_slots_are_not_read(void **state)
 
     (void)state;
     open_rig(5, MODEL_LOG);
-    rig_segment(&rig, 1, 1);
+    rig_headers(&rig, 1, 1);
     add_whole(slots_publish(&slots, 1, SLOT_STRANGER, 1, 1), 1);
     add_whole(slots_publish(&slots, 8, 0, 1, 1), 1);
     add_whole(slots_publish(&slots, 255, 1, 1, 1), 1);
@@ -179,13 +196,14 @@ static void a_slot_gets_too_old(void **state)
 {
     (void)state;
     open_rig(6, MODEL_LOG);
-    add_whole(slots_publish(&slots, 1, 0, 1, 1), 1);
+    add_whole(slots_publish(&slots, 1, 0, 2, 2), 2);
     name_next(0);
     levels(121);
-    assert_int_equal(slots.asked, 1); /* its first page, which says that it has no headers */
-    rig_segment(&rig, 1, 1);
+    assert_int_equal(slots.asked, 1); /* its first page, which says that its turn has not come */
+    rig_headers(&rig, 1, 2);
+    rig_pages(&rig, 1);
     levels(3);
-    assert_int_equal(rig.model.applied, 0);
+    assert_int_equal(rig.model.applied, 1);
     assert_int_equal(slots.asked, 1);
     close_rig();
 }
@@ -198,7 +216,7 @@ static void play_shape(struct slots_shape shape, size_t beyond)
 
     open_rig(1, MODEL_LOG);
     slots.shape = shape;
-    rig_segment(&rig, 1, 1);
+    rig_headers(&rig, 1, 1);
     for (int i = 0; i < chain.preblocks[0].pages_count; i++)
         needed += 2 + chain.preblocks[0].pages[i].bytes.len;
     struct slots_slot *slot = slots_publish(&slots, 1, 0, 1, 1);
@@ -248,7 +266,7 @@ static void malformed_messages_of_the_protocol_are_survived(void **state)
         rig_internal(&rig, &message);
         levels(1);
     }
-    rig_segment(&rig, 1, 1);
+    rig_headers(&rig, 1, 1);
     rig_pages(&rig, 1);
     levels(5);
     assert_int_equal(rig.model.applied, 1);
@@ -316,13 +334,13 @@ static void play(uint64_t seed, const struct rig_kernel *kernel, uint32_t budget
             scenario_junk(&rig, &random);
         if (random_below(&random, 3) == 0 && rig.model.accepted < chain.count) {
             uint64_t last = rig.model.accepted + 1 + random_below(&random, 3);
-            rig_segment(&rig, rig.model.accepted + 1, last < chain.count ? last : chain.count);
+            rig_headers(&rig, rig.model.accepted + 1, last < chain.count ? last : chain.count);
         }
         if (random_below(&random, 12) == 0 && rig.model.applied < chain.count)
             rig_pages(&rig, rig.model.applied + 1);
         if (!rig_level(&rig)) fail_msg("seed %llu level %d", (unsigned long long)seed, level);
     }
-    if (rig.model.accepted < chain.count) rig_segment(&rig, rig.model.accepted + 1, chain.count);
+    if (rig.model.accepted < chain.count) rig_headers(&rig, rig.model.accepted + 1, chain.count);
     for (uint64_t index = rig.model.applied + 1; index <= chain.count; index++)
         rig_pages(&rig, index); /* the inbox takes over */
     levels(1);
@@ -368,7 +386,7 @@ static void a_transaction_that_traps_in_a_slot_costs_only_itself(void **state)
     }
     open_chain(MODEL_LOG, &test_kernel);
     rig.model.traps = true;
-    rig_segment(&rig, 1, 4);
+    rig_headers(&rig, 1, 4);
     struct slots_slot *slot = slots_publish(&slots, 1, 0, 1, 4);
     for (uint64_t index = 1; index <= 4; index++)
         add_whole(slot, index);
@@ -394,7 +412,7 @@ static void a_level_has_so_many_runs(void **state)
     durable_set(pvm_durable(rig.pvm), durable_path("/readonly/runs"),
                 (struct bytes){runs.data, runs.len});
     blob_free(&runs);
-    rig_segment(&rig, 1, 1);
+    rig_headers(&rig, 1, 1);
     rig_pages(&rig, 1);
     rig_begin(&rig);
     const uint64_t before = pvm_runs(rig.pvm);
@@ -406,7 +424,7 @@ static void a_level_has_so_many_runs(void **state)
         rig_begin(&rig);
         assert_int_equal(pvm_finish(rig.pvm), PVM_LEVEL_DONE);
     }
-    struct model_message messages[CHAIN_BATCHES_MAX * 2] = {{MODEL_SEGMENT, 1, 1, NULL}};
+    struct model_message messages[CHAIN_BATCHES_MAX * 2] = {{MODEL_HEADERS, 1, 1, NULL}};
     size_t count = 1;
     for (int page = 0; page < chain.preblocks[0].pages_count; page++)
         messages[count++] = (struct model_message){MODEL_PAGE, 1, (uint64_t)page, NULL};
@@ -422,7 +440,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(preblocks_are_applied_from_a_slot),
-        cmocka_unit_test(a_slot_waits_for_its_headers),
+        cmocka_unit_test(a_slot_of_format_1_is_dropped_and_replaced),
         cmocka_unit_test(what_a_slot_has_stays_until_the_rest_is_there),
         cmocka_unit_test(garbage_and_lies_cost_one_reading),
         cmocka_unit_test(others_slots_are_not_read),

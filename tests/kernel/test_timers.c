@@ -100,7 +100,7 @@ static bool is_done(const struct rig *rig)
 static void post_all(struct rig *rig, uint64_t first)
 {
     for (uint64_t index = first; index <= history.chain.count; index++) {
-        rig_segment(rig, index, index);
+        rig_headers(rig, index, index);
         rig_pages(rig, index);
     }
     do
@@ -262,7 +262,7 @@ static uint32_t run_random_l1(uint64_t random)
                 add_script(next_transaction(), &random, 0, false);
             if (random_below(&random, 2) == 0) history.chain.delayed = history.items_count;
             append(history.chain.interval_ms + random_below(&random, 6));
-            rig_segment(&l1, history.chain.count, history.chain.count);
+            rig_headers(&l1, history.chain.count, history.chain.count);
         }
         while (with_pages < history.chain.count && random_below(&random, 3) == 0)
             rig_pages(&l1, ++with_pages);
@@ -439,7 +439,7 @@ static void timers_can_begin_behind_an_empty_batch(void **unused)
     begin();
     batch_add(&batches[1], (uint8_t[]){SCRIPT_CANCEL, 0}, 2);
     const struct chain_preblock *preblock = chain_append(&history.chain, batches, 2, 0);
-    rig_segment(&l1, 1, 1);
+    rig_headers(&l1, 1, 1);
     for (int page = 0; page < preblock->pages_count; page++)
         if (page != preblock->batches[1].root_page) rig_page(&l1, 1, page, 0);
     force_script(SCRIPT(SCRIPT_SET, SCRIPT_NOW, 0));

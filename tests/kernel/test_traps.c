@@ -56,7 +56,7 @@ static void make_chain(bool traps)
     batch_random(&batches[0], &random, traps ? 0 : 1, 20);
     if (traps) batch_add(&batches[0], MODEL_TRAP "2", 5);
     chain_append(&chain, batches, 1, 0);
-    memcpy(fork_header, chain.preblocks[2].header, sizeof fork_header);
+    memcpy(fork_header, chain.preblocks[1].header, sizeof fork_header);
     fork_header[20] ^= 1;
 }
 
@@ -71,21 +71,23 @@ static void post(int level)
 
     switch (level) {
     case 0:
-        rig_segment(&rig, 1, 2);
+        rig_headers(&rig, 1, 2);
         post_pages(1);
         for (int page = 1; page < chain.preblocks[1].pages_count && rig.model.mode != 1; page++) {
             rig_page(&rig, 2, page, 0); /* all but the first batch's */
         }
         break;
     case 1:
-        message_header(&blob, &chain, fork_header);
-        rig_add(&rig, &blob, (struct model_message){MODEL_FORK, 0, 0, fork_header});
-        rig_segment(&rig, 3, 3);
+        if (rig.model.accepted >= 2) {
+            message_header(&blob, &chain, fork_header);
+            rig_add(&rig, &blob, (struct model_message){MODEL_FORK, 0, 0, fork_header});
+        }
+        rig_headers(&rig, 3, 3);
         post_pages(2);
         post_pages(3);
         break;
     default: /* the end of the story, and what mends one that lost messages */
-        rig_segment(&rig, 1, PREBLOCKS);
+        rig_headers(&rig, 1, PREBLOCKS);
         for (uint64_t index = 1; index <= PREBLOCKS; index++) {
             post_pages(index);
         }

@@ -9,7 +9,7 @@
 #include "common/format/format.h"
 #include "common/membership/membership.h"
 #include "common/wallet/wallet.h"
-#include "sequencer/plan/da_batch.h"
+#include "sequencer/plan/da_bundle.h"
 
 static void check_done(enum status status, const char *what, const struct error_line *error)
 {
@@ -82,8 +82,12 @@ int main(int argc, char **argv)
     sign(&quorum, &digest, &file.committee, argv + 5);
     const struct bytes content = writer_view(&batch);
     CHECK(da_preblock_make(&preblock, &header, &quorum, &content, 1) == OK);
-    print_hex(message, da_segment_message(message, address,
-                                          (const struct da_preblock *const *)&preblock, 1));
+    struct writer bundle = writer_make(message, sizeof message);
+    da_write_frame(&bundle, address, DA_TAG_BUNDLE);
+    da_bundle_begin(&bundle, &quorum, &header);
+    da_bundle_add(&bundle, NULL, preblock, false);
+    CHECK(!bundle.failed);
+    print_hex(message, bundle.len);
     for (uint32_t i = 0; i < preblock->pages_count; i++) {
         const struct bytes page = da_page_bytes(preblock, &preblock->pages[i]);
         print_hex(page.data, page.len);

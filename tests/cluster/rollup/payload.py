@@ -116,9 +116,9 @@ def a_quorum_withholds(cluster, rollup):
     index, digest = rollup.applied(), rollup.value("/digest")
     keys = [cluster.home(member) / "key" for member in quorum_of(cluster)]
     address = json.loads(rollup.get(cluster.rollup_port, "/global/smart_rollup_address"))
-    segment, *pages = cluster.run(cluster.build / "tests/cluster/withhold", cluster.committee, address, index, digest,
+    bundle, *pages = cluster.run(cluster.build / "tests/cluster/withhold", cluster.committee, address, index, digest,
                                   *keys).stdout.split()
-    rollup.post(cluster.rollup_port, "/local/batcher/injection", [segment])
+    rollup.post(cluster.rollup_port, "/local/batcher/injection", [bundle])
     names = ["00" + hashlib.blake2b(bytes.fromhex(page), digest_size=32).hexdigest() for page in pages]
     log = cluster.directory / "rollup.log"
     until(lambda: f"waiting for preimage {names[0]}" in log.read_text(errors="replace"), 60, "the rollup says which page")

@@ -21,7 +21,7 @@ void poster_open(struct poster *ret_poster,
 
 void poster_close(struct poster *poster)
 {
-    blobs_free(&poster->segments);
+    blobs_free(&poster->bundles);
     chain_close(&poster->chain);
 }
 
@@ -57,8 +57,8 @@ static void sign(struct poster *poster, struct chain_preblock *preblock, uint64_
     writer_u64(&writer, time_ms);
     crypto_hash_one(&digest, preblock->header, sizeof preblock->header);
     memcpy(preblock->digest, digest.bytes, sizeof digest.bytes);
-    message_segment_quorum(blobs_add(&poster->segments, "", 0), &poster->chain, preblock->index,
-                           preblock->index);
+    message_headers(blobs_add(&poster->bundles, "", 0), &poster->chain, preblock->index,
+                    preblock->index);
 }
 
 void poster_certify(struct poster *poster, uint64_t time_ms, uint64_t items)
@@ -126,14 +126,14 @@ bool poster_post(struct poster *poster, struct slots *slots, uint64_t epoch, uin
     for (; added < count && poster->posted < chain->count; added++) {
         const struct chain_preblock *preblock = &chain->preblocks[poster->posted];
         const int page = preblock->pages_count - 1 - poster->pages_posted; /* the roots first */
-        struct blob segment = {0};
+        struct blob bundle = {0};
 
         if (epoch_of(chain, preblock) > epoch) break;
         if (poster->pages_posted < 0) {
-            const struct blob *kept = &poster->segments.items[poster->posted];
+            const struct blob *kept = &poster->bundles.items[poster->posted];
 
-            blob_add(&segment, kept->data, kept->len);
-            rig_junk(slots->rig, &segment);
+            blob_add(&bundle, kept->data, kept->len);
+            rig_junk(slots->rig, &bundle);
         } else if (poster->mode == POSTER_INBOX) {
             rig_page(slots->rig, preblock->index, page, 0);
         } else {

@@ -15,9 +15,9 @@ struct poster {
     struct chain_batch batches[CHAIN_BATCHES_MAX];
     uint32_t batches_count;
 
-    struct blobs segments; /* one for each pre-block, signed in its epoch */
-    uint32_t posted;       /* whole pre-blocks */
-    int pages_posted;      /* of the next one; -1: nor its segment */
+    struct blobs bundles; /* one for each pre-block, signed in its epoch */
+    uint32_t posted;      /* whole pre-blocks */
+    int pages_posted;     /* of the next one; -1: nor its bundle */
 };
 
 /* A chain of four members with room for `preblocks`, whose rollup forces items after `timeout` levels. */
@@ -41,7 +41,7 @@ void poster_certify(struct poster *poster, uint64_t time_ms, uint64_t items);
 /* Certifies a handover to other keys, which names this kernel for the rollup if `kernel_root` is not NULL. */
 void poster_hand_over(struct poster *poster, uint64_t time_ms, const uint8_t *kernel_root);
 
-/* Adds at most so many segments and pages to the next level of `slots->rig`, up to the end of the rollup's epoch. False if it
+/* Adds at most so many bundles and pages to the next level of `slots->rig`, up to the end of the rollup's epoch. False if it
  * added nothing. */
 bool poster_post(struct poster *poster, struct slots *slots, uint64_t epoch, uint32_t count);
 

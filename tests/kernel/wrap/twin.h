@@ -32,7 +32,7 @@ struct twin {
     /* What a test may set. */
     uint8_t address[CHAIN_ADDRESS_BYTES];
     struct poster *poster;
-    uint32_t posts;   /* segments and pages in an L1 level */
+    uint32_t posts;   /* bundles and pages in an L1 level */
     uint32_t reboots; /* in an L1 level */
     uint64_t time;    /* of the next L1 level */
     struct preimages *preimages;

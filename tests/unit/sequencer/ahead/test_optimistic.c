@@ -130,7 +130,7 @@ static void test_no_certificates_in_any_mode(void **state)
         for (uint64_t index = 1; index <= PREBLOCKS; index++) {
             give(index);
             if (optimistic_is_full(optimistic)) event_base_dispatch(base);
-            rig_segment(&rig, index, index);
+            rig_headers(&rig, index, index);
             rig_pages(&rig, index);
             assert_true(rig_level(&rig));
         }

@@ -84,7 +84,7 @@ static int set_up(void **unused)
 
         batch_random(&batch, &random, 1, 144);
         chain_append(&world.chain, &batch, 1, 0);
-        rig_segment(&world.rig, index, index);
+        rig_headers(&world.rig, index, index);
         rig_pages(&world.rig, index);
         assert_true(rig_level(&world.rig));
     }

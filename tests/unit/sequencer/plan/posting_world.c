@@ -233,21 +233,19 @@ static bool is_shown(const void *poster, uint64_t index, uint32_t place)
     return da_poster_is_shown(poster, index, get(poster, index)->places[place].page);
 }
 
-static void start_sequencer(uint32_t self)
+/* As the sequencer does when /format changes: the poster stays, and the publisher begins anew. */
+static void set_format(uint32_t self)
 {
     static const enum da_headers routes[] = {DA_HEADERS_BUNDLES, DA_HEADERS_REVEALED,
                                              DA_HEADERS_IN_SLOTS};
     const struct posting *setup = &world.setup;
-    struct da_poster *poster =
-        da_poster_new(&(struct da_poster_options){.batching_keys = setup->keys,
-                                                  .sequencers = setup->sequencers,
-                                                  .self = self,
-                                                  .window_bytes = setup->window_bytes});
+    const bool is_first =
+        setup->segments > 0 && world.level < FIRST_LEVEL + (int32_t)setup->segments;
     struct dal_poster_options options = {
         .source = {.capacity = DAL_SLOT_CAPACITY,
                    .get = get,
-                   .has_header = setup->segments ? NULL : has_header,
-                   .context = poster},
+                   .has_header = is_first ? NULL : has_header,
+                   .context = world.posters[self]},
         .publishers = setup->sequencers,
         .self = self,
         .lag = DAL_LAG_MAX,
@@ -255,10 +253,22 @@ static void start_sequencer(uint32_t self)
     };
 
     memcpy(options.slots, world.config.settings.slots, sizeof options.slots);
-    da_poster_set_headers(poster, setup->segments ? DA_HEADERS_SEGMENTS : routes[setup->mode]);
-    if (setup->mode != CONFIG_MODE_INBOX) da_poster_set_inbox_last(poster, 0);
-    world.posters[self] = poster;
+    da_poster_set_headers(world.posters[self],
+                          is_first ? DA_HEADERS_SEGMENTS : routes[setup->mode]);
     world.publishers[self] = dal_poster_new(&options);
+}
+
+static void start_sequencer(uint32_t self)
+{
+    const struct posting *setup = &world.setup;
+
+    world.posters[self] =
+        da_poster_new(&(struct da_poster_options){.batching_keys = setup->keys,
+                                                  .sequencers = setup->sequencers,
+                                                  .self = self,
+                                                  .window_bytes = setup->window_bytes});
+    set_format(self);
+    if (setup->mode != CONFIG_MODE_INBOX) da_poster_set_inbox_last(world.posters[self], 0);
 }
 
 static void stop_sequencer(uint32_t self)
@@ -282,6 +292,10 @@ static void read_head(uint32_t self)
     struct bytes name;
     size_t count = 0;
 
+    if (world.setup.segments > 0 && world.level == FIRST_LEVEL + (int32_t)world.setup.segments) {
+        dal_poster_free(world.publishers[self]);
+        set_format(self);
+    }
     for (; durable_nth_key(&name, pvm_durable(world.pvm), durable_path("/certified"), count);
          count++)
         for (size_t i = 0; i < name.len; i++)

@@ -9,7 +9,7 @@
 /* Zero means the default. */
 struct posting {
     enum config_mode mode;
-    bool segments;         /* post in format 1 */
+    uint32_t segments;     /* levels of posting in format 1, as if an upgrade had gone unnoticed */
     uint32_t members;      /* 4 */
     uint32_t absent_stake; /* of one more member, which never signs */
     uint32_t keys;         /* 1 */

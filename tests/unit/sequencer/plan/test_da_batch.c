@@ -24,7 +24,7 @@ static void chain_segment(struct blob *ret_segment,
                           uint64_t first,
                           uint64_t last)
 {
-    message_segment_quorum(ret_segment, &chain, first, last);
+    message_headers(ret_segment, &chain, first, last);
     size_t prefix = INBOX_FRAME_BYTES + 1 + 1 + PREBLOCK_HEADER_BYTES * (last - first + 1);
     struct reader reader = reader_make(ret_segment->data + prefix, ret_segment->len - prefix);
     quorum_decode(ret_quorum, &reader);

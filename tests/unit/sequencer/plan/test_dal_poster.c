@@ -248,7 +248,7 @@ static int32_t play(uint32_t each, uint32_t dead, int32_t levels_max)
                      levels_max);
         const uint64_t before = certified;
         certified = u64_min(certified + each, PREBLOCKS);
-        if (certified > before) rig_segment(&rig, before + 1, certified);
+        if (certified > before) rig_headers(&rig, before + 1, certified);
         for (uint64_t index = number("/index") + 1; index <= by_inbox && index <= certified;
              index++)
             rig_pages(&rig, index);
@@ -323,7 +323,7 @@ static void a_slot_that_the_node_takes_late_is_published_once(void **state)
     begin("", 1);
     run_level();
     certified = 1;
-    rig_segment(&rig, 1, 1);
+    rig_headers(&rig, 1, 1);
     for (plan_slots(owner); orders[owner].plan.count == 0; plan_slots(owner))
         assert_true(++owner < CHAIN_PUBLISHERS);
     for (int32_t level = 0; level < 7; level++) {

@@ -120,7 +120,7 @@ static void play(bool backwards, struct slots_shape shape)
     slots_attach(&slots, &rig);
     slots.shape = shape;
     run_level();
-    rig_segment(&rig, 1, PREBLOCKS);
+    rig_headers(&rig, 1, PREBLOCKS);
     for (uint32_t i = 0; i < made_count; i++) {
         const uint32_t from = backwards ? made_count - 1 - i : i;
         const uint8_t index =

@@ -26,14 +26,24 @@ static void a_key_carries_25_small_transactions_a_second(void **state)
 
 static void large_pre_blocks_need_no_round_trip(void **state)
 {
-    (void)state;
-    for (int segments = 0; segments < 2; segments++) {
-        const struct posting_result result = RUN(.segments = segments, .keys = 3, .levels = 6,
-                                                 .preblocks = 3, .batches = 2, .transactions = 95);
+    const struct posting_result result =
+        RUN(.keys = 3, .levels = 6, .preblocks = 3, .batches = 2, .transactions = 95);
 
-        assert_int_equal(result.latency, 2);
-        assert_true(result.payload_bytes * 100 > result.inbox_bytes * 90);
-    }
+    (void)state;
+    assert_int_equal(result.latency, 2);
+    assert_true(result.payload_bytes * 100 > result.inbox_bytes * 90);
+}
+
+/* The kernel ignores it all. The run fails unless every transaction is applied once. */
+static void what_was_posted_in_format_1_is_posted_again(void **state)
+{
+    (void)state;
+    for (enum config_mode mode = CONFIG_MODE_INBOX; mode <= CONFIG_MODE_DAL; mode++)
+        for (uint32_t levels = 1; levels <= 9; levels += 4)
+            assert_in_range(RUN(.mode = mode, .segments = levels, .levels = 4, .preblocks = 4,
+                                .transactions = 100, .mixed = true)
+                                .latency,
+                            levels + 2, levels + 12);
 }
 
 static void a_late_operation_does_not_void_the_others(void **state)
@@ -98,8 +108,8 @@ static void publishers_share_a_heavy_load(void **state)
 static void a_slot_of_tiny_pages_is_read_whole(void **state)
 {
     (void)state;
-    assert_int_equal(RUN(.mode = CONFIG_MODE_DAL, .segments = true, .keys = 6, .levels = 1,
-                         .preblocks = 1000, .batches = 2, .distance = 20)
+    assert_int_equal(RUN(.mode = CONFIG_MODE_DAL, .keys = 6, .levels = 1, .preblocks = 1000,
+                         .batches = 2, .distance = 20)
                          .again,
                      0);
 }
@@ -163,7 +173,7 @@ static void faults_and_restarts_lose_nothing(void **state)
         uint64_t random = seed;
         struct posting setup = {
             .mode = (enum config_mode)(seed % 3),
-            .segments = seed % 4 == 0,
+            .segments = seed % 4 == 0 ? 4 : 0,
             .levels = 8,
             .preblocks = 12,
             .batches = 4,
@@ -204,9 +214,9 @@ static void the_formats_are_those_of_the_golden_files(void **state)
                                                .transactions = 400, .mixed = true)
                                                .first_posted);
     expect_golden(GOLDEN "/segment_message.bin",
-                  RUN(.segments = true, .levels = 1, .preblocks = 3).first_posted);
-    expect_golden(GOLDEN "/slot_dsn1.bin", RUN(.mode = CONFIG_MODE_DAL, .segments = true,
-                                               .levels = 1, .preblocks = 2, .transactions = 200)
+                  RUN(.segments = 1, .levels = 1, .preblocks = 3).first_posted);
+    expect_golden(GOLDEN "/slot_dsn1.bin", RUN(.mode = CONFIG_MODE_DAL, .segments = 9, .levels = 1,
+                                               .preblocks = 2, .transactions = 200)
                                                .first_posted);
 }
 
@@ -215,6 +225,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_key_carries_25_small_transactions_a_second),
         cmocka_unit_test(large_pre_blocks_need_no_round_trip),
+        cmocka_unit_test(what_was_posted_in_format_1_is_posted_again),
         cmocka_unit_test(a_late_operation_does_not_void_the_others),
         cmocka_unit_test(a_change_of_turn_adds_no_latency),
         cmocka_unit_test(slots_cost_what_their_bytes_cost),
