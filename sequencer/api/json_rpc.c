@@ -430,7 +430,7 @@ static void dispatch(struct json_rpc *rpc, struct exchange *exchange, const json
         call_fail(call, RPC_NOT_A_REQUEST, "not a JSON-RPC 2.0 request");
     } else if (strcmp(method, "sequencer_append") == 0) {
         append(rpc, call, parameters);
-    } else if (strcmp(method, "sequencer_read") == 0) {
+    } else if (strcmp(method, "sequencer_read") == 0 || strcmp(method, "sequencer_get") == 0) {
         read_preblocks(rpc, call, parameters);
     } else if (strcmp(method, "sequencer_info") == 0) {
         info(rpc, call);

@@ -63,6 +63,7 @@ def json_rpc(world):
     check(world.call("sequencer_info")["count"] >= index, "sequencer_info counts it")
     items = world.call("sequencer_read", index, index)
     check([i["index"] for i in items] == [index] and items[0]["transactions"] == ["c0ffee"], f"read: {items}")
+    check(world.call("sequencer_get", index, index) == items, "the second name of the method")
     check(world.call("sequencer_read", index + 1, index + 9) == [], "nothing beyond the last")
     index = world.call("sequencer_append", "0xdecade")
     check(world.call("sequencer_read", index, index)[0]["transactions"] == ["decade"], "hex behind 0x")
