@@ -1,4 +1,4 @@
-/* What goes between a rollup and its bridge contract on Tezos (rollup-kernel/contracts/bridge.tz), in binary Micheline.
+/* What goes between a rollup and its bridge contract on Tezos (rollup-kernel/contracts), in binary Micheline.
  *
  *   ticket        Pair BRIDGE (Pair (Pair 0 None) MUTEZ)
  *   in            Left TRANSACTION, or Right (Pair RECEIVER ticket)
