@@ -8,6 +8,8 @@
 #include "rollup-kernel/kernel/runtime/report.h"
 #include "rollup-kernel/kernel/wallets/wallets.h"
 
+bool dsn_test_signs_version_1;
+
 /* Without a nonce, an expiry, a fee and an action. */
 static struct wallet_call call_of(uint8_t user)
 {
@@ -21,7 +23,7 @@ static struct wallet_call call_of(uint8_t user)
         .scheme = scheme,
         .signer = {signer, signer_bytes[scheme]},
         .signature = {signature, scheme == WALLET_ETHEREUM ? 65 : 64},
-        .version = WALLET_V2,
+        .version = dsn_test_signs_version_1 ? WALLET_V1 : WALLET_V2,
     };
 }
 

@@ -22,6 +22,9 @@ bool test_wallet_callf(uint8_t user, const char *format, ...) __attribute__((for
 /* The same for a call that is forced through L1. */
 bool dsn_test_forced_call(uint8_t user, const char *action);
 
+/* Calls have version 2 unless this is set. */
+extern bool dsn_test_signs_version_1;
+
 /* test_deposit and test_withdrawn for a token. */
 bool test_deposit_token(const struct dsn_deposit *deposit);
 void test_withdrawn_token(dsn_amount *ret_amount,

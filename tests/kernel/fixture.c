@@ -177,9 +177,14 @@ static void write_reveal(const char *directory, struct chain *chain)
     }
     fprintf(file, "],\"pages\":{");
     for (uint32_t i = 0; i < chain->count; i++) {
+        fprintf(file, "%s\n\"00", i == 0 ? "" : ",");
+        print_hex(file, chain->preblocks[i].digest, sizeof chain->preblocks[i].digest);
+        fprintf(file, "\":\"");
+        print_hex(file, chain->preblocks[i].header, sizeof chain->preblocks[i].header);
+        fprintf(file, "\"");
         for (int p = 0; p < chain->preblocks[i].pages_count; p++) {
             const struct chain_page *page = &chain->preblocks[i].pages[p];
-            fprintf(file, "%s\n\"00", i == 0 && p == 0 ? "" : ",");
+            fprintf(file, ",\n\"00");
             print_hex(file, page->digest, sizeof page->digest);
             fprintf(file, "\":\"");
             print_hex(file, page->bytes.data, page->bytes.len);

@@ -305,8 +305,10 @@ static void the_stored_tables_match_the_golden_file(void **state)
     (void)state;
     begin_with_orders();
     table_put(&balances, &alice, &(uint64_t){1500000});
+    dsn_test_signs_version_1 = true;
     assert_true(test_wallet_call(1, "long"));
     assert_false(test_wallet_call(1, "s"));
+    dsn_test_signs_version_1 = false;
     for (size_t i = 0; i < sizeof paths / sizeof paths[0]; i++) {
         assert_true(durable_value(&value, test_storage(), durable_path(paths[i])));
         writer_u32(&writer, (uint32_t)value.len);

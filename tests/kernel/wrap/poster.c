@@ -155,6 +155,10 @@ size_t poster_reveal(const struct poster *poster, uint8_t *ret_page, const struc
     for (uint32_t i = 0; i < poster->chain.count; i++) {
         const struct chain_preblock *preblock = &poster->chain.preblocks[i];
 
+        if (memcmp(preblock->digest, digest->bytes, sizeof preblock->digest) == 0) {
+            memcpy(ret_page, preblock->header, sizeof preblock->header);
+            return sizeof preblock->header;
+        }
         for (int p = 0; p < preblock->pages_count; p++) {
             const struct chain_page *page = &preblock->pages[p];
 

@@ -24,8 +24,14 @@ static void chain_segment(struct blob *ret_segment,
                           uint64_t first,
                           uint64_t last)
 {
-    message_headers(ret_segment, &chain, first, last);
-    size_t prefix = INBOX_FRAME_BYTES + 1 + 1 + PREBLOCK_HEADER_BYTES * (last - first + 1);
+    static const uint8_t signers[] = {0, 2, 3, 5, 6};
+
+    message_frame(ret_segment, &chain, 1);
+    blob_length(ret_segment, (uint32_t)(last - first + 1));
+    for (uint64_t index = first; index <= last; index++)
+        blob_add(ret_segment, chain.preblocks[index - 1].header, PREBLOCK_HEADER_BYTES);
+    const size_t prefix = ret_segment->len;
+    blob_quorum(ret_segment, &chain, 10, chain.preblocks[last - 1].digest, signers, sizeof signers);
     struct reader reader = reader_make(ret_segment->data + prefix, ret_segment->len - prefix);
     quorum_decode(ret_quorum, &reader);
     assert_true(reader_done(&reader));

@@ -45,6 +45,11 @@ static const struct da_preblock *get(const void *context, uint64_t index)
     return index >= 1 && index <= certified ? preblocks[index] : NULL;
 }
 
+static bool has_header(const void *context, uint64_t index)
+{
+    return get(context, index) != NULL;
+}
+
 static uint64_t number(const char *path)
 {
     struct bytes value;
@@ -142,6 +147,7 @@ static void begin(const char *spec_text, uint64_t seed)
                                              .source = {.capacity = DAL_SLOT_CAPACITY, .get = get},
                                              .lag = DAL_LAG_MAX,
                                              .is_shown = is_shown};
+        options.source.has_header = has_header;
         memcpy(options.source.network.bytes, chain.network, sizeof options.source.network.bytes);
         memcpy(options.slots, settings.slots, DAL_SLOTS / 8); /* as many as L1 has */
         posters[i] = dal_poster_new(&options);

@@ -29,6 +29,11 @@ static const struct da_preblock *get(const void *context, uint64_t index)
     return index >= 1 && index <= PREBLOCKS ? preblocks[index] : NULL;
 }
 
+static bool has_header(const void *context, uint64_t index)
+{
+    return get(context, index) != NULL;
+}
+
 static void make_preblock(uint64_t index)
 {
     const struct chain_preblock *source = &chain.preblocks[index - 1];
@@ -83,7 +88,7 @@ static int tear_down(void **state)
 static void make_slots(uint32_t capacity)
 {
     struct dal_cursor cursor = {1, 0};
-    struct dal_source source = {.capacity = capacity, .get = get};
+    struct dal_source source = {.capacity = capacity, .get = get, .has_header = has_header};
 
     memcpy(source.network.bytes, chain.network, sizeof source.network.bytes);
     for (made_count = 0;

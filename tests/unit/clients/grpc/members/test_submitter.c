@@ -31,7 +31,6 @@ static struct world {
     struct answer answers[SENT];
 } world;
 
-static _Atomic bool is_old; /* the servers lack the method */
 static _Atomic uint32_t calls, calls_of_many;
 static _Thread_local uint64_t stopped_us; /* 0: the clock runs */
 static uint64_t instant_us;               /* of the last submissions */
@@ -55,8 +54,7 @@ grpc_call *__wrap_client_make_call(struct client_channel *channel, const char *m
     (void)ms;
     calls++;
     calls_of_many += is_many;
-    return __real_client_make_call(channel, is_many && is_old ? "/dsn.Transactions/None" : method,
-                                   0);
+    return __real_client_make_call(channel, method, 0);
 }
 
 uint64_t __wrap_clock_now_us(void)
@@ -179,20 +177,6 @@ static void a_bad_transaction_does_not_harm_the_others(void **state)
     assert_int_equal(taken_by(0), SENT - 1);
 }
 
-static void a_member_of_an_earlier_release_gets_them_one_by_one(void **state)
-{
-    (void)state;
-    is_old = true;
-    for (uint32_t round = 1; round <= 2; round++) {
-        submit_all(SENT);
-        await_answers();
-        for (uint8_t i = 0; i < SENT; i++)
-            expect_ordered(i, 0);
-        assert_int_equal(calls_of_many, 1);
-        assert_int_equal(taken_by(0), round * SENT);
-    }
-}
-
 static void what_no_member_took_goes_to_the_next(void **state)
 {
     (void)state;
@@ -276,7 +260,6 @@ static int set_up(void **state)
 
     stopped_us = *state != NULL ? ++instant_us : 0;
     world = (struct world){.base = event_base_new()};
-    is_old = false;
     calls = calls_of_many = 0;
     api.export_address = api.transactions_address = "127.0.0.1:0";
     for (uint32_t i = 0; i < SERVERS; i++) {
@@ -315,7 +298,6 @@ int main(void)
     const struct CMUnitTest tests[] = {
         TEST(each_transaction_of_a_call_gets_its_own_receipt),
         TEST(a_bad_transaction_does_not_harm_the_others),
-        TEST(a_member_of_an_earlier_release_gets_them_one_by_one),
         TEST(what_no_member_took_goes_to_the_next),
         TEST(what_a_member_may_have_taken_is_not_sent_again),
         TEST(closing_tells_what_was_sent_from_what_was_not),
