@@ -43,7 +43,7 @@ export class Rollup extends Machine {
     const config = join([1], record, [0], bridge, settings, [1, application]);
     this.storage.values.set('/kernel/boot.wasm', join(config, little(config.length, 4)));
     Object.assign(this, { hash, previous: hash(record), index: 0, level: 100 });
-    Object.assign(this, { pages: new Map(), slots: [], headers: [], levels: [] });
+    Object.assign(this, { pages: new Map(), headerPages: new Map(), slots: [], headers: [], levels: [] });
   }
 
   imports() {
@@ -53,7 +53,10 @@ export class Rollup extends Machine {
     };
     const host = {
       ...super.imports(),
-      reveal_preimage: (at, _, to) => answer(this.pages.get(join(this.memory(at + 1, 32)).toString('hex')), to),
+      reveal_preimage: (at, _, to) => {
+        const digest = join(this.memory(at + 1, 32)).toString('hex');
+        return answer(this.pages.get(digest) ?? this.headerPages.get(digest), to);
+      },
       reveal: (at, length, to) => {
         const [slot, , page] = this.memory(at, length).subarray(5);
         return answer(this.slots[slot].subarray(page * SLOT_PAGE_BYTES, (page + 1) * SLOT_PAGE_BYTES), to);
@@ -119,6 +122,7 @@ export class Rollup extends Machine {
     const record = (round, time) => join(Buffer.alloc(32, 1), uleb(round), [time, 0], uleb(count), [0], root, uleb(batches.length), [1]);
     this.headers.push({ header, asFirst: join(uleb(this.index), this.previous, record(this.index, 1)), asNext: record(1, 0) });
     this.previous = this.hash(header);
+    this.headerPages.set(this.previous.toString('hex'), header);
   }
 
   // Publishes DAL slots, each a list of pages for pre-block 1, and returns the message that attests them.

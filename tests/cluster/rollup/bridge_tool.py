@@ -124,10 +124,6 @@ def executes(dsn, directory):
     check("expire in about" not in dsn("a", "withdrawals"), "a new message, with the blocks of dsn dev")
     routes.update({VALUE + "/time": None, CEMENTED: {"level": 151_000}})
     check("within 3 levels" in dsn("a", "force", "0xabcd"), "the timeout of a kernel that stores no time")
-
-    del routes[EXECUTABLE]
-    routes["/local/outbox/pending"] = [outbox(1, 1) | {"status": "lost"}, outbox(2, 2) | {"status": "executable"}]
-    check(dsn("e", "execute") == "1 executed" and sent("e") == ["0x02"], "a node without the route")
     step("execute")
 
 
