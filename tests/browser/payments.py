@@ -222,14 +222,17 @@ def retries(visit, receiver, pictures):
         window.isHeld = true;
         window.fetch = async (url, options) => {
           const response = await honest(url, options);
+          const headers = { "DSN-Rollup": response.headers.get("DSN-Rollup") };
           if (String(url).includes("/v1/call-status") && isHeld) {
-            return Response.json({ ...await response.json(), status: "pending", outcome: null });
+            return Response.json({ ...await response.json(), status: "pending", outcome: null }, { headers });
           }
           if (!String(url).includes("/v1/transactions") || sent.push(String(options.body)) > 2) return response;
           const said = await response.json();
           const outcome = { ...said.outcome, status: "refused", cause: "expired", reason: "the call has expired" };
-          if (sent.length === 1) return Response.json({ code: "refused", message: "", outcome }, { status: 422 });
-          return Response.json({ ...said, outcome: { ...said.outcome, status: "duplicate" } });
+          if (sent.length === 1) {
+            return Response.json({ code: "refused", message: "", outcome }, { status: 422, headers });
+          }
+          return Response.json({ ...said, outcome: { ...said.outcome, status: "duplicate" } }, { headers });
         };""")
     visit.submit("pay", "0.25", receiver)
     visit.sees("#message", "has expired. It may still be applied")
