@@ -63,7 +63,8 @@ class JsonServer(http.server.ThreadingHTTPServer):
                 except EOFError:
                     return
                 self.send_response(status)
-                self.send_header("DSN-Rollup", ROLLUP)
+                if "/chains/" not in self.path:
+                    self.send_header("DSN-Rollup", ROLLUP)
                 self.send_header("Content-Length", str(len(body)))
                 self.end_headers()
                 self.wfile.write(body)

@@ -56,8 +56,6 @@ def write(cluster, commit):
 
 def check_opens(cluster):
     home = cluster.directory
-    packed = pack(cluster, "again.wasm", "--installer", home / "pages")
-    check(packed == (home / "packed.wasm").read_bytes(), "today's dsn packs the release's kernel differently")
     process = start(cluster, "10m")
     for path, old in json.loads((home / "answers.json").read_text()).items():
         check(get(cluster, path) == old, f"block {path} is {get(cluster, path)}, and was {old}")
@@ -66,5 +64,11 @@ def check_opens(cluster):
     process = start(cluster, "50ms")
     until(lambda: runs(cluster) > before, 60, "the kernel goes on")
     process.kill()
+
+
+def check_packs(cluster):
+    home = cluster.directory
+    packed = pack(cluster, "again.wasm", "--installer", home / "pages")
+    check(packed == (home / "packed.wasm").read_bytes(), "today's dsn packs the release's kernel differently")
     start(cluster, "50ms", "pages/installer.wasm", "installed", ("--preimages", home / "pages"))
     until(lambda: runs(cluster), 60, "the installer installs the kernel")

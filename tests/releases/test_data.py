@@ -201,6 +201,8 @@ def test(args, directory, clusters):
     for commit in (release.FIRST, release.SECOND) if args.release == release.SECOND else (args.release,):
         clusters.append(Cluster(mixed.unpack(commit, "rollup", directory / commit), args.build, count=0))
         stored_rollup.check_opens(clusters[-1])
+        if commit != release.FIRST:
+            stored_rollup.check_packs(clusters[-1])
         step(f"packed kernel and rollup directory of {commit}")
     file_kinds.check_known(directory, own=[f"{commit}/*" for commit in release.ALL])
 

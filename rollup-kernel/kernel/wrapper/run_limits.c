@@ -96,8 +96,8 @@ bool limits_has_used_extra_stack(void)
     return has_extra_stack && guest_stack_excess() >= 0;
 }
 
-/* On Tezos, work that nests without end traps, and the guest goes on. An undo would bring stored work of that kind back for ever. So
- * where stored work may be the cause, the wrapper's last frame counts as Tezos' own. */
+/* An undo would bring stored work that nests without end back for ever. So where stored work may be the cause, the wrapper's last
+ * frame counts as a trap, after which the guest goes on. */
 static enum wrapped_stop refine(enum wrapped_stop stop)
 {
     const int32_t excess = guest_stack_excess();

@@ -144,6 +144,8 @@ def named_too_early(cluster, args):
     halt = until(lambda: world.status()["halt"], 90, "the sequencer reports the wait")
     check((halt["cause"], halt["exits_work"]) == ("handover", True), halt)
     quorum.upgrade("post", "--kernel", rollup.kernel, "--epoch", cluster.epoch - 1, *quorum.file)
+    until(lambda: "executable" in rollup.dsn("withdrawals"), 60, "the exit can be paid, for which the kernel waits")
+    rollup.dsn("execute")
     until(lambda: rollup.number("/index") == last, 90, lambda: f"it goes on after the notice: {world.status()}")
     world.agree("announced at last", 1)
     until(lambda: world.status()["halt"] is None, 60, "the halt ends")
