@@ -485,7 +485,8 @@ class Command(Stubbed):
         server = self.stub()
         cases = (((), "expected one of"), (("00",), "argument"), (("--signed", "0g"), "hex"),
                  (("--action", "é"), "--action: expected"), (("--action", "a", "--max-fee", "1.5"), "--max-fee"),
-                 (("--status", "00", "--dry-run"), "only with"), (("--action", "a", "--dry-run", "--final"), "at most one"))
+                 (("--status", "00", "--dry-run"), "only with"),
+                 (("--action", "a", "--dry-run", "--final"), "at most one"))
         for words, text in cases:
             done = self.call(server, *words)
             self.assertEqual((done.returncode, done.stderr.count("\n"), text in done.stderr), (2, 1, True), done)

@@ -25,7 +25,7 @@ def builds(site):
             check((page.parent / source).is_file(), f"{page} loads {source}, which is not in the site")
         prose = re.sub(r"(?s)<(pre|code|script)\b.*?</\1>", "", text)
         check(not re.search(r"\|---|```|\]\(", prose), f"{page} shows Markdown that was not rendered")
-    check("vec&lt;pre-block header" in (site / "docs/spec/posting.html").read_text(), "a format became a tag")
+    check("vec&lt;key 32" in (site / "docs/spec/formats.html").read_text(), "a format became a tag")
     check("<pre><span></span><code>sudo install -D --owner" in (site / "docs/operate/node.html").read_text(),
           "commands in a list became prose")
     step("the site has every page, and loads only its own files")

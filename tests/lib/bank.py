@@ -50,7 +50,7 @@ class Rollup:
 
 
 def older(kernel: bytes, text: bytes) -> bytes:
-    """As an earlier release built it: without a declaration of features, and without the text that shows one of them."""
+    """As an earlier release built it: without declared features, and without the text that shows one of them."""
     check(text in kernel, f"the kernel lacks {text!r}")
     return kernel.replace(b"dsn-features", b"dsn-anything").replace(text, text[:1] + b"x" * (len(text) - 1))
 
