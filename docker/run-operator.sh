@@ -136,7 +136,7 @@ done
 case $1 in
 deploy_rollup | bind_bridge)
     [ -n "$kernel" ] || fail "KERNEL is not set: the packed kernel, or its installer"
-    # dsn checks more of the file than the container's script can. That of release 0.2.0 lacks this command.
+    # dsn checks more of the file than the container's script can.
     if dsn kernel info --help &>/dev/null; then
         info=$(dsn kernel info "$kernel") || exit 2
         settings+=("KERNEL_INFO=$info")

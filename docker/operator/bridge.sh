@@ -115,7 +115,7 @@ describe_kernel() {
     fi
 }
 
-# dsn checks more of the file, so it is preferred. That of release 0.2.0 lacks this command.
+# dsn checks more of the file, so it is preferred.
 read_kernel() {
     if [ -n "${KERNEL_INFO:-}" ]; then
         :

@@ -111,7 +111,7 @@ expect 0 "bridge: KT18am" deploy_bridge
 expect 0 "of type or bytes (pair bytes (ticket (pair nat (option bytes)))) with kernel file:" deploy_rollup
 [ "$(cat "$work/home/testnet/kernel.hex")" = 0061736dff ] || { echo "kernel.hex is wrong" >&2 && failed=1; }
 expect 2 "there is a rollup already: sr1RYur" deploy_rollup
-printf '#!/bin/sh\nexit 2\n' >"$work/bin/dsn" # of release 0.2.0, in front of any that is installed
+printf '#!/bin/sh\nexit 2\n' >"$work/bin/dsn" # hides any that is installed
 chmod +x "$work/bin/dsn"
 KERNEL_INFO='' expect 0 "rollup: sr1RYur" deploy_rollup --force
 KERNEL_INFO=$KERNEL_INFO$'\npacked: no' expect 0 "warning: KERNEL names no committee: run dsn kernel pack" deploy_rollup --force

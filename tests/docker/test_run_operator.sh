@@ -64,7 +64,7 @@ installed() { ENGINE=$work/engine installed/bin/run-operator.sh "$@"; }
 printf '#!/bin/sh\necho "facts of $3"\n' >installed/bin/dsn
 chmod +x installed/bin/dsn
 holds grep -qx "KERNEL_INFO=facts of $work/k.wasm" <(installed deploy_rollup)
-for code in 2 127; do # the dsn of release 0.2.0, and none
+for code in 2 127; do # a dsn that fails, and none
     printf '#!/bin/sh\nexit %s\n' "$code" >installed/bin/dsn
     for command in deploy_rollup bind_bridge; do
         holds [ "$(installed "$command" | grep -e NETWORK -e KERNEL)" = NETWORK=test ]

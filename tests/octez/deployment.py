@@ -114,6 +114,9 @@ class Deployment:
             flags += "--installer", self.kernel.parent
             self.operator.settings["KERNEL"] = str(self.kernel.parent / "installer.wasm")
         self.pack(self.kernel, "--mode", self.mode, *flags, **source)
+        if b"dsn-features" not in self.kernel.read_bytes():  # as dsn-operator does for the container
+            info = self.l1.run(self.build / "cli/dsn", "kernel", "info", self.operator.settings["KERNEL"])
+            self.operator.settings["KERNEL_INFO"] = info
         self.address = self.operator.run("deploy_rollup").split()[-1]
         step(f"originated {self.address} in mode {self.mode}: a kernel of {self.kernel.stat().st_size} bytes")
 

@@ -76,9 +76,6 @@ def decisions(cluster, build, has_dsn):
     (directory / "mounted/pages").symlink_to(directory)
     if not has_dsn:
         expect(BIND, "mounted/installer")  # where dsn-operator mounts many pages
-        (tools / "dsn").write_text("#!/bin/sh\necho 'dsn: kernel: no such command' >&2; exit 2")
-        (tools / "dsn").chmod(0o755)
-        expect(BIND, "installer")  # with the dsn of release 0.2.0
     packed = (directory / "packed.wasm").read_bytes()
     size = int.from_bytes(packed[-4:], "little")
     body = (ROOT / "tests/golden/kernel_config_v2.bin").read_bytes()[:34] + packed[-3 - size:-4]
