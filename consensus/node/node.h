@@ -37,7 +37,8 @@ struct node_options {
     bool has_rejoin_flag; /* also once the node has started again by itself, with another mode */
     struct authority_set migrate_without; /* other members of the first committee */
     enum sync_mode sync;
-    struct core_parameters parameters; /* but those of the committee */
+    struct core_parameters parameters; /* but the rule, */
+    const char *commit_rule;           /* which is this where a committee names none */
     struct api_options api;            /* of `access` only the limits: the node fills the rest */
     struct access_files access_files;  /* read at the start and at SIGHUP */
     struct mesh_options mesh;       /* listen addresses and congestion; the node fills the rest */

@@ -71,7 +71,9 @@ static const struct config_field fields[] = {
      "HTTP address for metrics, health and status; default: the port of http_address, on loopback",
      0},
     {"commit_rule", CONFIG_CHOICE, FIELD(commit_rule), COMMIT_RULE_DEFAULT, 0, 0, commit_rule_names,
-     "chooses nothing, and only the default is accepted; the committee sets the commit rule", 0},
+     "commit rule of a running network whose committee names none; must be equal on all nodes. "
+     "With --init, only the committee can choose one",
+     0},
     {"header_delay_min", CONFIG_DURATION, FIELD(header_delay_min), "0us", 0, 0, NULL,
      "minimum round delay: the shortest average time between this node's DAG headers; 0 means the "
      "default, 6ms",
@@ -561,13 +563,12 @@ enum status settings_apply(struct node_options *ret_options,
         (settings->limit_key_tps > 0 || settings->limit_key_bytes > 0))
         status = error_line_set(&error, ERR_CONFIG,
                                 "--limit-key-tps and --limit-key-bytes need --allow-file");
-    if (commit_rule_names[settings->commit_rule] != commit_rule_named(COMMIT_RULE_DEFAULT))
-        status =
-            error_line_set(&error, ERR_CONFIG,
-                           "--commit-rule: remove it, because the committee sets the rule, with "
-                           "dsn committee new or next --commit-rule %s; a store keeps its rule "
-                           "until its epoch ends",
-                           commit_rule_names[settings->commit_rule]);
+    if (settings->init &&
+        commit_rule_names[settings->commit_rule] != commit_rule_named(COMMIT_RULE_DEFAULT))
+        status = error_line_set(&error, ERR_CONFIG,
+                                "--commit-rule: not with --init; let the committee set the rule, "
+                                "with dsn committee new or next --commit-rule %s",
+                                commit_rule_names[settings->commit_rule]);
     ret_options->network = ret_network;
     if (status == OK) status = apply_signer(&ret_options->keyring, &error, settings);
     if (status == OK) {
@@ -590,6 +591,7 @@ enum status settings_apply(struct node_options *ret_options,
         return status;
     }
     const struct authority_entry *self = &ret_options->entry;
+    ret_options->commit_rule = commit_rule_names[settings->commit_rule];
     ret_options->data_directory = settings->data_dir;
     ret_options->mode = settings->init     ? STORE_INIT
                         : settings->rejoin ? STORE_REJOIN

@@ -56,8 +56,11 @@ def check_next_epochs(cluster, name):
 
     if name == "flag":
         check(fast_anchors() == 0, "the stores have lost their commit rule")
-        cluster.change()
-        until(fast_anchors, 60, "an epoch that names no rule has the default")
+        cluster.change()  # members that still ran the release would follow their flags
+        cluster.submit([1], "in the next epoch", "--count", 1).finish()
+        check(fast_anchors() == 0, "an epoch that names no rule has left the flag's")
+        cluster.change("--commit-rule", "all-anchors")
+        until(fast_anchors, 60, "the committee's rule wins over the flag")
     if name == "fixed":
         for flags, window in ((), 100), (("--lanes", 4), 400):
             cluster.change(*flags)
@@ -67,10 +70,10 @@ def check_next_epochs(cluster, name):
 def check_opens(stage):
     stage.own(recorded.take_turn(PORT_BASE))
     for name, chains in stage.recall().items():
-        cluster = members(stage, name)
+        cluster = members(stage, name, *NETWORKS[name][0])
         if name == "flag":
-            said = cluster.run(*cluster.node_arguments(1, *NETWORKS[name][0]), code=2).stderr
-            check("--commit-rule: remove it" in said, said)
+            said = cluster.run(*cluster.node_arguments(1, "--commit-rule", "all-anchors"), code=2).stderr
+            check("has run under shoal" in said, f"a member that drops the flag would leave the others: {said}")
         cluster.start(1)
         until(lambda cluster=cluster: cluster.status(1), 60, cluster.nodes[1].tail)
         for namespace, digests in enumerate(chains):

@@ -19,17 +19,15 @@ static const struct commit_parameters commit_rules[] = {
 
 #define RULES_COUNT (sizeof commit_rules / sizeof commit_rules[0])
 
-/* `kept`: META_RULE. Up to release 0.5.0 a flag could choose a rule that the committee does not name. A store that has ordered
- * under it, or whose epoch has ended, stays with it. */
-static size_t choose_rule(const struct epoch *epoch, uint64_t kept, bool has_ordered)
+/* `kept`: META_RULE. The flag is for the present epoch: one that has ended stays with the rule that it had. */
+static size_t choose_rule(const struct epoch *epoch, uint64_t kept)
 {
     const bool has_ended = lineage_end(epoch->runtime->network->lineage, epoch->number) != NULL;
     const char *name = epoch->file.commit_rule;
     size_t rule = 0;
 
-    if (name == NULL && (has_ordered || has_ended) && kept > 0 && kept <= RULES_COUNT)
-        return (size_t)kept - 1;
-    if (name == NULL) name = commit_rule_named(COMMIT_RULE_DEFAULT);
+    if (name == NULL && has_ended && kept > 0 && kept <= RULES_COUNT) return (size_t)kept - 1;
+    if (name == NULL) name = epoch->runtime->options.commit_rule;
     while (commit_rule_names[rule] != name)
         rule++;
     return rule;
@@ -46,13 +44,12 @@ enum status rules_keep(struct epoch *epoch,
                        char *ret_error)
 {
     const uint64_t kept = store_number(store, META_RULE);
-    const bool has_ordered = store_number(store, META_ORDERING) > 0;
 
-    epoch->rules.commit_rule = choose_rule(epoch, kept, has_ordered);
+    epoch->rules.commit_rule = choose_rule(epoch, kept);
     const uint8_t row[8] = {(uint8_t)(epoch->rules.commit_rule + 1)};
     if (kept == row[0]) return OK;
-    /* Who has ordered nothing yet may mend a wrong committee file. */
-    if (kept == 0 || !has_ordered) {
+    /* Who has ordered nothing yet may mend a wrong flag. */
+    if (kept == 0 || store_number(store, META_ORDERING) == 0) {
         store_batch_put(batch, TABLE_META, META_RULE, (struct bytes){row, sizeof row});
         return OK;
     }

@@ -15,8 +15,8 @@ struct rules {
     struct authority_set suppliers;                      /* peers that answer WANT_HISTORY */
 };
 
-/* Call first. Chooses the epoch's commit rule, and adds it to `batch` unless the store has it. A store never orders under two
- * rules. ERR_CONFIG: the committee names another rule than that under which the node has ordered. */
+/* Call first. Chooses the epoch's commit rule, and adds it to `batch` unless the store has it. ERR_CONFIG: the node has
+ * ordered in this epoch under another rule. */
 enum status rules_keep(struct epoch *epoch,
                        struct store *store,
                        struct store_batch *batch,

@@ -177,10 +177,10 @@ def one_sleeps_too_long(cluster):
     step("who slept through three epochs fetches what it missed")
 
 
-def a_restart_follows_the_rule(cluster):
+def a_flag_follows_the_rule(cluster):
     """Which is new in this epoch."""
     cluster.terminate(2)
-    cluster.start(2)
+    cluster.start(2, "--commit-rule", "shoal")
     cluster.handed_over(0)
     check("is left out" not in log_of(cluster, 2), "the epochs before are refused for their rule")
 
@@ -282,7 +282,7 @@ def test(args, directory, clusters):
     check_dense(items)
     check_delivered(items, promises)
     step(f"{len(promises)} receipts in {cluster.epoch + 1} epochs, each found once")
-    a_restart_follows_the_rule(cluster)
+    a_flag_follows_the_rule(cluster)
     one_claims_the_keys_of_another(cluster)
     old_stores_go(cluster)
 

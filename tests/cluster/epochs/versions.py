@@ -19,7 +19,7 @@ def test(args, directory, clusters):
     cluster.make_committee()
 
     said = cluster.run(*cluster.node_arguments(4, "--init", "--commit-rule", "shoal"), code=2).stderr
-    check("--commit-rule: remove it" in said and not cluster.data(4).exists(), said)
+    check("--commit-rule: not with --init" in said and not cluster.data(4).exists(), said)
     edited = cluster.save(json.loads(cluster.committee.read_text()) | {"commit_rule": "shoal"})
     cluster.start(3, "--init", "--commit-rule", "all-anchors")
     cluster.start(4, "--init", "--committee", edited)
