@@ -115,18 +115,12 @@ static void set_defaults(struct loader *loader)
     }
 }
 
-/* DSN_HTTP_LISTEN may be meant for another program. It must not supply the host to one that was given only a port. */
-static bool has_variable_for_part(const struct config_program *program,
-                                  const struct config_field *field)
+/* An address whose host and port are fields of their own has no variable. DSN_HTTP_LISTEN is the node's, and would open the
+ * loopback port of each other program in that environment. */
+static bool has_parts(const struct config_program *program, const struct config_field *field)
 {
-    for (size_t i = 0; field->kind == CONFIG_ADDRESS && i < program->fields_count; i++) {
-        const struct config_field *part = &program->fields[i];
-        char name[CONFIG_NAME_BYTES_MAX];
-
-        if (part == field || part->offset != field->offset) continue;
-        config_variable_name(name, part);
-        if (getenv(name) != NULL) return true;
-    }
+    for (size_t i = 0; field->kind == CONFIG_ADDRESS && i < program->fields_count; i++)
+        if (&program->fields[i] != field && program->fields[i].offset == field->offset) return true;
     return false;
 }
 
@@ -141,7 +135,7 @@ static enum status load_environment(struct loader *loader)
 
         config_variable_name(name, field);
         const char *text = getenv(name);
-        if (text == NULL || has_variable_for_part(loader->program, field)) continue;
+        if (text == NULL || has_parts(loader->program, field)) continue;
         begin_value(loader, field, values);
         if (!config_set_text(field, values, text))
             return refuse(loader, name, field, config_cause(field, text));

@@ -81,8 +81,9 @@ def removed_names() -> None:
                 said = run(line, 2).stderr
                 check(f"{variable}: this program does not read it; set {wanted}," in said, f"{line}: {said}")
     with unittest.mock.patch.dict(os.environ, DSN_HTTP_LISTEN="x"):
-        for program in "dsn-node", "dsn-sequencer", "dsn-feeder", "dsn-observer", "dsn-rollup":
-            check("DSN_HTTP_LISTEN: expected host:port" in run(program, 2).stderr, f"{program} ignores the variable")
+        check("DSN_HTTP_LISTEN: expected host:port" in run("dsn-node", 2).stderr, "the node ignores its variable")
+        for program in "dsn-sequencer", "dsn-feeder", "dsn-observer", "dsn-rollup":
+            check("DSN_HTTP_LISTEN" not in run(program, 2).stderr, f"{program} takes the node's address")
     flag = "--test-old-keys"
     check(flag not in run("dsn-node --help").stdout and flag in run("dsn-node --help-all").stdout, flag)
     step("no program ignores a variable that would make its start safer")

@@ -73,7 +73,9 @@ static void variables_set_the_address(void **state)
 {
     (void)state;
     setenv("DSN_HTTP_LISTEN", "h:1", 1);
-    expect("{\"rpc_port\": 3}", "", "h 1 a []");
+    expect("{}", "", "127.0.0.1 8080 a []");
+    expect("{\"rpc_port\": 3}", "", "127.0.0.1 3 a []");
+    expect("{}", "--rpc-port 4", "127.0.0.1 4 a []");
     setenv("DSN_RPC_PORT", "2", 1);
     expect("{}", "", "127.0.0.1 2 a []");
     setenv("DSN_RPC_ADDR", "i", 1);
