@@ -26,9 +26,13 @@ void bridge_refuse_deposit(struct session *session,
 static void check_contract(struct session *session, const struct l1_node *l1)
 {
     struct error_line line;
+    /* The override is for code that the user trusts, and not for planted storage. */
     const enum origination_verdict verdict =
-        origination_inspect_code(&line, l1, session->contract, CONTRACT_BRIDGE);
+        session->settings.allow_foreign_bridge
+            ? origination_inspect(&line, l1, session->contract, CONTRACT_BRIDGE)
+            : origination_inspect_code(&line, l1, session->contract, CONTRACT_BRIDGE);
 
+    session_require(session, verdict != ORIGINATION_PLANTED, ERR_CONFIG, line.text);
     if (verdict == ORIGINATION_UNANSWERED && !session->settings.allow_foreign_bridge)
         session_require(session, false, ERR_IO, line.text);
     else if (verdict == ORIGINATION_UNKNOWN || verdict == ORIGINATION_UNANSWERED)

@@ -53,7 +53,7 @@ def earlier_bridges_take_no_deposit_and_let_users_leave(tools, cases):
         check(found == {"foreign"}, f"{name}: a deposit gets {found}")
         found = (tools.deposit("--allow-foreign-bridge"), tools.python(allow_foreign_bridge=True),
                  tools.operator("ALLOW_FOREIGN_BRIDGE=1"))
-        check(set(found) == {"empty"}, f"{name}: with the override: {found}")
+        check(found == (cases[name]["verdict"], "empty", "empty"), f"{name}: with the override: {found}")
 
         found = {tools.bridge("force", "78"), tools.bridge("claim", USER)}
         check(found == {"empty"}, f"{name}: an exit gets {found}")
