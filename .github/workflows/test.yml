@@ -24,7 +24,7 @@ jobs:
     steps:
       - uses: actions/checkout@v4
         with:
-          fetch-depth: 0 # the compatibility tests build earlier releases
+          fetch-depth: 0 # tests read files of earlier releases
       - uses: mamba-org/setup-micromamba@v2
         with:
           init-shell: none

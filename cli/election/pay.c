@@ -54,8 +54,7 @@ static enum status ask_for_lapses(struct lapses *lists,
         }
     }
     if (committee_stake(committee, &recording) < committee->validity)
-        log_warn("election: too few members record work, which release 0.4.0 does not, so all "
-                 "time in the committee is paid");
+        log_warn("election: too few members record work, so all time in the committee is paid");
     return OK;
 }
 

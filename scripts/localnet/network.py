@@ -1,6 +1,5 @@
 """Starts the programs of a layout and waits until they are ready."""
 
-import functools
 import subprocess
 import sys
 from collections.abc import Mapping
@@ -45,16 +44,10 @@ class Network(Layout):
             self.processes.stop()
             raise
 
-    @functools.cached_property
-    def backpressure_flags(self) -> list[str]:
-        """A benchmark's --against may name an earlier release, which has no backpressure."""
-        is_known = "--backlog-levels" in run([self.node_arguments(1)[0], "--help"])
-        return ["--rollup-node-url", self.urls["rollup"]] if is_known else []
-
     def start_node(self, n: int, *flags: object) -> None:
         program, *rest = self.node_arguments(n, *flags)
         init = [] if self.data(n).is_dir() else ["--init"]
-        self.processes.spawn(f"node-{n}", [program, *init, *self.backpressure_flags, *rest])
+        self.processes.spawn(f"node-{n}", [program, *init, "--rollup-node-url", self.urls["rollup"], *rest])
 
     def prepare(self, service: str) -> Command:
         """Packs the kernel if the service needs that, and returns the service's command line."""
