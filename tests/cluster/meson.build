@@ -119,7 +119,7 @@ cluster_tests = {
   'cluster_doctor_verdicts': ['node/doctor_verdicts.py', 'ci sanitize', 800],
   'cluster_failover': ['node/failover.py', 'ci sanitize', 400],
   'cluster_hangup': ['node/hangup.py', 'ci sanitize', 400],
-  'cluster_happy': ['node/happy.py', 'quick sanitize', 800],
+  'cluster_happy': ['node/happy.py', 'ci sanitize', 800],
   'cluster_launcher': ['node/launcher.py', 'ci', 400],
   'cluster_long_links': ['node/long_links.py', 'ci sanitize waits', 800],
   'cluster_lost_files': ['node/lost_files.py', 'ci sanitize', 800],

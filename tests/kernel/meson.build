@@ -35,7 +35,7 @@ test('kernel',
   executable('test_kernel', 'test_kernel.c', include_directories: root, dependencies: kernel_rig_dep,
     c_args: kernel_traps_args),
   depends: [kernel_traps, kernel_traps_library],
-  suite: ['kernel', 'quick'], timeout: 300)
+  suite: ['kernel', 'ci'], timeout: 300)
 
 test('kernel_hostile',
   executable('test_kernel_hostile', 'test_hostile.c', include_directories: root,
@@ -55,7 +55,7 @@ test('kernel_native_hostile',
 test('kernel_slots',
   executable('test_kernel_slots', 'test_slots.c', include_directories: root, dependencies: kernel_rig_dep,
     c_args: kernel_traps_args),
-  depends: [kernel_traps, kernel_traps_library], suite: ['kernel', 'quick'], timeout: 300)
+  depends: [kernel_traps, kernel_traps_library], suite: ['kernel', 'ci'], timeout: 300)
 test('kernel_native_slots',
   executable('test_kernel_native_slots', 'test_slots.c', include_directories: root,
     dependencies: kernel_native_rig_dep, c_args: '-DRIG_NATIVE'),
@@ -75,7 +75,7 @@ test('kernel_traps',
   executable('test_kernel_traps', 'test_traps.c', 'trap.c', include_directories: root, dependencies: kernel_rig_dep,
     c_args: kernel_traps_args),
   depends: [kernel_traps, kernel_traps_library],
-  suite: ['kernel', 'quick'], timeout: 300)
+  suite: ['kernel', 'ci'], timeout: 300)
 test('kernel_native_traps',
   executable('test_kernel_native_traps', 'test_traps.c', 'trap.c', include_directories: root,
     dependencies: kernel_native_rig_dep, c_args: '-DRIG_NATIVE'),
@@ -298,7 +298,7 @@ endforeach
 # The local rollup node through its RPC, killed and restarted on the way.
 test('rollup_rpc', node.found() ? node : find_program('false'),
   args: [files('rpc.mjs'), dsn_rollup, meson.current_build_dir()], depends: [kernel_scenario, wat_kernels],
-  suite: ['kernel', 'quick', 'sanitize'], timeout: 120)
+  suite: ['kernel', 'ci', 'sanitize'], timeout: 120)
 
 # ninja kernel-cost: instructions per bundle, page and transaction.
 kernel_counted = custom_target('kernel_counted.wasm',
@@ -345,7 +345,7 @@ subdir('examples')
 
 test('inbox_recordings', find_program('inbox_rules/test_recordings.py'), args: ['--build', meson.project_build_root()],
   env: {'PYTHONPATH': meson.project_source_root()}, depends: [inbox_recording_tools, wrap_compare],
-  suite: ['kernel', 'quick', 'sanitize'], timeout: 300)
+  suite: ['kernel', 'ci', 'sanitize'], timeout: 300)
 
 # The money of examples/payments.
 kernel_payments_library = custom_target('kernel_payments.so', output: 'kernel_payments.so', input: wallets_built['payments'],
@@ -416,7 +416,7 @@ executable('inbox_corpus', 'inbox_corpus.c', include_directories: root, dependen
   build_by_default: false)
 
 test('kernel_lowering', find_program('check_lowering.sh'), args: libsodium_directory, depends: libsodium_source,
-  suite: ['kernel', 'quick', 'sanitize'], timeout: 300)
+  suite: ['kernel', 'ci', 'sanitize'], timeout: 300)
 
 # The same sources give the same bytes, wherever they are built.
 test('kernel_reproducible', find_program('check_reproducible.sh'),

@@ -9,8 +9,8 @@ foreach name : ['code', 'module', 'random', 'setup']
     suite: ['kernel', 'quick', 'sanitize'], timeout: 120)
 endforeach
 test('kernel_features', executable('test_kernel_features', 'test_features.c', dependencies: merger_guests),
-  args: [kernel_bank, kernel_token_library, kernel_other], suite: ['kernel', 'quick', 'sanitize'])
+  args: [kernel_bank, kernel_token_library, kernel_other], suite: ['kernel', 'ci', 'sanitize'])
 test('merger_large', merger_tests['module'], args: '--large', suite: 'full', timeout: 600)
 test('merger_random_long', merger_tests['random'], args: '100', suite: 'full', timeout: 600)
 test('merger_command', find_program('command.py'), args: [dsn_tool, wat2wasm.full_path()],
-  suite: ['kernel', 'quick', 'sanitize'], timeout: 120)
+  suite: ['kernel', 'ci', 'sanitize'], timeout: 120)

@@ -35,7 +35,7 @@ test('kernel_wrap_undo_long', test_wrap_undo, args: [wrap_ledger, '20', '600'], 
 
 wrap_compare = executable('wrap_compare', 'compare.c', dependencies: wrap_twin_dep)
 test('kernel_wrap_compare', wrap_compare,
-  args: [wrap_guests[0], files('example.txt')], suite: ['kernel', 'quick', 'sanitize'], timeout: 120)
+  args: [wrap_guests[0], files('example.txt')], suite: ['kernel', 'ci', 'sanitize'], timeout: 120)
 
 # examples/guest, as its author runs it. These are declared here because they need wrap_compare.
 if get_option('b_sanitize') == 'none'
