@@ -24,6 +24,7 @@ BY_FEES = ("gasUsed", "cumulativeGasUsed", "l1Fee", "blockHash")
 BY_FEES_IN_HEADER = ("hash", "parentHash", "mixHash", "stateRoot", "receiptsRoot", "extraData", "gasLimit", "size",
                      "parentBeaconBlockRoot")
 # docs/reference/versions.md has the reasons.
+SECOND_NAMES = "--sequencer", "--token-file", "--listen", "--data"  # which --help no longer shows
 CHANGED_DEFAULTS = {"--history-blocks default 1000000": "--history-blocks default keeps all",
                     "--history-mib default 16384": "--history-mib default keeps all",
                     "--empty-blocks default 5": "--empty-blocks default none",
@@ -68,7 +69,8 @@ def continued(world, commit):
         check((chain.add(1), chain.withdraw()) == (8, 2), "the contract or the withdrawals began anew")
     file_kinds.check_known(stage.directory, own=["terminal.log"])
     usage = world.project.run(evm.GATEWAY, "--help")
-    missing = [flag for flag in facts["flags"] if CHANGED_DEFAULTS.get(flag, flag) not in recording.flags(usage)]
+    kept = [flag for flag in facts["flags"] if flag.split()[0] not in SECOND_NAMES]
+    missing = [flag for flag in kept if CHANGED_DEFAULTS.get(flag, flag) not in recording.flags(usage)]
     check(not missing, f"these flags or defaults of the gateway have disappeared: {missing}")
 
 
