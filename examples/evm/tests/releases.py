@@ -23,8 +23,8 @@ PROGRAMS = release.NODE, release.DSN, release.ROLLUP, release.SEQUENCER
 BY_FEES = ("gasUsed", "cumulativeGasUsed", "l1Fee", "blockHash")
 BY_FEES_IN_HEADER = ("hash", "parentHash", "mixHash", "stateRoot", "receiptsRoot", "extraData", "gasLimit", "size",
                      "parentBeaconBlockRoot")
-# docs/reference/versions.md has the reasons.
 SECOND_NAMES = "--sequencer", "--token-file", "--listen", "--data"  # which --help no longer shows
+# The changelog has the reasons.
 CHANGED_DEFAULTS = {"--history-blocks default 1000000": "--history-blocks default keeps all",
                     "--history-mib default 16384": "--history-mib default keeps all",
                     "--empty-blocks default 5": "--empty-blocks default none",
