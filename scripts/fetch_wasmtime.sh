@@ -13,4 +13,5 @@ trap 'rm -rf "$work"' EXIT
 python3 -m zipfile --extract "$wheel" "$work"
 cp "$work"/wasmtime-*.dist-info/licenses/LICENSE "$license"
 # Without a soname, programs would refer to the library by its path in the build directory.
+rm -f "$library" # a running program would crash if its library changed in place
 patchelf --set-soname "$(basename "$library")" --output "$library" "$work/wasmtime/linux-$cpu/_libwasmtime.so"
