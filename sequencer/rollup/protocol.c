@@ -121,10 +121,8 @@ static void publish(struct rollup_protocol *watch)
 
     (void)log_changed(&watch->failure_logged, false);
     log_running(watch);
-    watch->figures = (struct rollup_protocol_figures){
-        .levels = -1,
-        .seconds = -1,
-        .upgrades = !tezos_is_tested(outlook->running) + (watch->running_kernel != KERNEL_READY)};
+    const double due = !tezos_is_tested(outlook->running) + (watch->running_kernel != KERNEL_READY);
+    watch->figures = (struct rollup_protocol_figures){.levels = -1, .seconds = -1};
     for (uint32_t i = 0; i < outlook->count; i++) {
         const struct tezos_change *change = &outlook->changes[i];
 
@@ -137,6 +135,7 @@ static void publish(struct rollup_protocol *watch)
             watch->figures = (struct rollup_protocol_figures){(double)change->levels,
                                                               (double)change->seconds, upgrades};
     }
+    if (watch->figures.upgrades < due) watch->figures.upgrades = due;
     memcpy(watch->news, news, sizeof news);
 }
 

@@ -200,6 +200,8 @@ def an_upgrade_and_a_refusal(world):
 
     world.tell(l1_answers(UNTESTED, built_in=[UNTESTED]))
     world.wait_figures(protocol_pending_levels=-1, protocol_upgrades_needed=1)
+    world.tell(l1_answers(UNTESTED, upgrades=[(LEVEL + 99, VIENNA)], built_in=[VIENNA]) | {"/openapi": [VIENNA]})
+    world.wait_figures(protocol_pending_levels=100, protocol_upgrades_needed=1)
     world.tell(l1_answers(VIENNA))
     world.wait_figures(protocol_upgrades_needed=0)
     step("the alert goes on under an untested protocol")
