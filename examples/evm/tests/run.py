@@ -1,8 +1,10 @@
 """Checks examples/evm with Ethereum's own tools (make test-evm)."""
 
 import argparse
+import concurrent.futures
 import contextlib
 import pathlib
+import re
 import shutil
 import subprocess
 import sys
@@ -100,6 +102,9 @@ PARTS = {each.__name__: each for each in (unit, foundry, libraries, hardhat, dif
                                           stored_de3e412f, stored_8e774df4, upgraded, upgraded_de3e412f,
                                           upgraded_8e774df4, election, lost, adversary, mutants)}
 LONG_PARTS = "upgraded", "upgraded_de3e412f", "upgraded_8e774df4", "election", "adversary", "mutants"
+# Without named parts, these groups and the remaining parts run side by side, because each of them mostly waits.
+GROUPS = (("unit", "fees", "costs", "exits"), ("start", "guide", "failures"),
+          ("history", "keeping", "lost", "stored", "stored_de3e412f", "stored_8e774df4"))
 
 
 def part(name):
@@ -118,10 +123,30 @@ def options(parser):
     parser.add_argument("--mutations", nargs="+", type=int, help="their places in mutations.ini, from 1; default: all")
 
 
+def run_group(names):
+    """Returns how many of the parts passed."""
+    done = subprocess.run([sys.executable, *sys.argv[:1], *names, *sys.argv[1:]], stdout=subprocess.PIPE,
+                          stderr=subprocess.STDOUT, text=True, errors="replace", check=False)
+    print(done.stdout, end="", flush=True)
+    counts = re.findall(r"^(\d+) passed, \d+ failed$", done.stdout, re.MULTILINE)
+    return len(names) if done.returncode == 0 else min(len(names) - 1, int(counts[-1]) if counts else 0)
+
+
+def run_all(is_long):
+    names = [name for name in PARTS if is_long or name not in LONG_PARTS]
+    rest = [name for name in names if not any(name in group for group in GROUPS)]
+    with concurrent.futures.ThreadPoolExecutor(len(GROUPS) + 1) as pool:
+        passed = sum(pool.map(run_group, [rest, *GROUPS]))
+    print(f"{passed} passed, {len(names) - passed} failed")
+    check(passed == len(names), "the lines with FAILED name the parts")
+
+
 def test(args, directory, _):
     evm.build()
-    default = [name for name in PARTS if args.long or name not in LONG_PARTS]
-    names, failed = list(dict.fromkeys(args.parts or default)), []
+    if not args.parts:
+        run_all(args.long)
+        return
+    names, failed = list(dict.fromkeys(args.parts)), []
     with contextlib.closing(World(args, directory)) as world:
         for name in names:
             step(f"{name}: {PARTS[name].__doc__}")
