@@ -5,7 +5,8 @@
  * - The number of a function's spill slot wraps near 2^24 (GHSA-grwg-pjfq-cww7). Wasmtime does not tell a frame's size,
  *   but each slot has a store. That takes at least 7 bytes at such offsets, so 4 MiB of code has under 600,000 slots.
  *
- * These take 4.6 MiB, which a stack of 8 MiB has left: a function touches its whole frame before it checks the stack limit.
+ * Without floats and SIMD a slot has 8 bytes, so these take 4.6 MiB. A stack of 8 MiB has that left, which it needs, because a
+ * function touches its whole frame before it checks the stack limit.
  *
  * The kernel's own size bounds neither. A br_table with L labels that each move V locals takes 15 L V bytes of code. */
 #ifndef HOST_KERNEL_CODE_H

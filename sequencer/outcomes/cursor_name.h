@@ -1,8 +1,7 @@
 /* The text of a cursor: the seven numbers of place.h, and a name of the history that the places belong to.
  *
- * The name is written as zeros before the numbers. A sequencer of 0.2.0 skips such zeros and refuses any other addition, and
- * its clients must be able to resume there during a rolling upgrade. An observer of 0.2.0 forwards at most 128 bytes of
- * Last-Event-ID, which limits the zeros. So every way to place them is a name, by the combinatorial number system: with z(k)
+ * The name is written as zeros before the numbers. Clients store cursors, so this form stays. A cursor has at most 128 bytes,
+ * which limits the zeros. So every way to place them is a name, by the combinatorial number system: with z(k)
  * zeros before the first k numbers together, the name is the sum of the binomials C(z(k) + k - 1, k).
  *
  * The name is 10,000 * mark + sum. The mark is a residue of the digest of the last pre-block that the reader has seen, or 0 if

@@ -53,11 +53,11 @@ enum status rules_keep(struct epoch *epoch,
         store_batch_put(batch, TABLE_META, META_RULE, (struct bytes){row, sizeof row});
         return OK;
     }
-    snprintf(
-        ret_error, NODE_ERROR_BYTES,
-        "commit_rule: this epoch has run under %s, not %s; rules change with dsn committee next",
-        kept <= RULES_COUNT ? commit_rule_names[kept - 1] : "another",
-        commit_rule_names[epoch->rules.commit_rule]);
+    snprintf(ret_error, NODE_ERROR_BYTES,
+             "commit_rule: this epoch has run under %s, not %s; restore that rule, and change it "
+             "with dsn committee next",
+             kept <= RULES_COUNT ? commit_rule_names[kept - 1] : "another",
+             commit_rule_names[epoch->rules.commit_rule]);
     return ERR_CONFIG;
 }
 
