@@ -413,10 +413,12 @@ async function testErrorsAndHangs() {
   const done = counts.injections_done_and_answered_500;
   assert.ok(done > 0 && counts.injections_refused > 0, JSON.stringify(counts));
   await levelsPass(3);
+  const before = await get('/global/tezos_level');
   let known = 0;
   for (const content of contents) {
     const [id] = (await post([content])).body;
-    if ((await get(`/local/batcher/queue/${id}`)).status === 'included') known++;
+    const { status, layer1 } = await get(`/local/batcher/queue/${id}`);
+    if (status === 'included' && layer1.level <= before) known++;
   }
   assert.equal(known, done, 'what was done although 500 was answered');
 
