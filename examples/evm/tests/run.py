@@ -142,10 +142,13 @@ def run_all(is_long):
 
 
 def test(args, directory, _):
-    evm.build()
     if not args.parts:
+        # The last steps of each build use one core. The part unit shows a failure of this one.
+        with subprocess.Popen([evm.EXAMPLE / "scripts/unit.sh", "--no-run"], stderr=subprocess.DEVNULL):
+            evm.build()
         run_all(args.long)
         return
+    evm.build()
     names, failed = list(dict.fromkeys(args.parts)), []
     with contextlib.closing(World(args, directory)) as world:
         for name in names:
