@@ -413,7 +413,7 @@ async function testErrorsAndHangs() {
   const done = counts.injections_done_and_answered_500;
   assert.ok(done > 0 && counts.injections_refused > 0, JSON.stringify(counts));
   await levelsPass(3);
-  const before = await get('/global/tezos_level');
+  const before = await level();
   let known = 0;
   for (const content of contents) {
     const [id] = (await post([content])).body;
