@@ -4,7 +4,7 @@ if get_option('b_sanitize') == 'none'
     depends: [dsn_node, dsn_tool, cluster_submit, dsn_rollup, dsn_sequencer, dsn_observer],
     suite: ['cluster', 'ci'], timeout: 900)
   test('browser_manual', find_program('manual.py'), args: ['--build', meson.project_build_root()],
-    suite: ['cluster', 'ci'], timeout: 400)
+    suite: ['cluster', 'full'], timeout: 400)
   test('browser_namespace', find_program('namespace.py'), args: ['--build', meson.project_build_root()],
     depends: [dsn_node, dsn_tool, cluster_submit, dsn_observer], suite: 'full', timeout: 400)
   test('browser_handover', find_program('handover.py'), args: ['--build', meson.project_build_root()],
@@ -32,7 +32,7 @@ if get_option('b_sanitize') == 'none'
   test('browser_ledger', find_program('ledger.py'),
     args: ['--build', meson.project_build_root(), '--kernel', kernel_payments_page.full_path()],
     depends: [kernel_payments_page, dsn_node, dsn_tool, dsn_rollup, dsn_sequencer, dsn_observer],
-    suite: ['cluster', 'ci'], timeout: 400)
+    suite: ['cluster', 'full'], timeout: 400)
   test('browser_connect', find_program('connect.py'),
     args: ['--build', meson.project_build_root(), '--kernel', kernel_payments_page.full_path()],
     depends: [kernel_payments_page, dsn_node, dsn_tool, dsn_sequencer, dsn_observer], suite: 'full', timeout: 900)

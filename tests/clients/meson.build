@@ -30,6 +30,6 @@ if get_option('b_sanitize') == 'none'
     suite: ['cluster', 'full'], timeout: 900)
 endif
 test('clients_endpoints', find_program('test_endpoints.py'), args: [dsn_tool],
-  suite: ['interop', 'ci', 'sanitize'], timeout: 300)
+  suite: ['interop', 'ci'], timeout: 300)
 test('clients_python_rollup', find_program('test_rollup.py'), args: [dsn_tool],
-  suite: ['interop', 'ci', 'sanitize'], timeout: 300)
+  suite: ['interop', 'ci'], timeout: 300)

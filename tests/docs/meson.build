@@ -31,11 +31,11 @@ test('docs_second_reading', find_program('second_reading.py'), suite: ['golden',
   args: meson.project_source_root() / 'docs')
 
 # The --help of every program and command.
-test('docs_help', find_program('check_help.py'), suite: ['golden', 'ci', 'sanitize'], timeout: 120,
+test('docs_help', find_program('check_help.py'), suite: ['golden', 'ci'], timeout: 120,
   args: [dsn_tool, dsn_node, dsn_signer, dsn_sequencer, dsn_feeder, dsn_observer, dsn_rollup, dsn_listener, dsn_spammer])
 
 # dsn help, suggestions, removed variables and completion.
-test('docs_command', find_program('check_command.py'), suite: ['golden', 'ci', 'sanitize'], timeout: 300,
+test('docs_command', find_program('check_command.py'), suite: ['golden', 'ci'], timeout: 300,
   args: [dsn_tool, dsn_node, dsn_sequencer, dsn_feeder, dsn_observer, dsn_rollup, dsn_listener, dsn_spammer])
 
 # Names that the manual lists: metrics, make targets, files that pages point to.

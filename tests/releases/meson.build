@@ -78,7 +78,7 @@ if get_option('b_sanitize') == 'none'
   test('halts', find_program('test_halts.py'), args: release_args, suite: ['releases', 'ci'], timeout: 900,
     depends: [dsn_node, dsn_tool, dsn_rollup, dsn_sequencer, dsn_observer, bad_machine, kernel_vault, wallets_built['payments']])
   test('without_undo', find_program('test_without_undo.py'), args: release_args,
-    suite: ['releases', 'ci'], timeout: 900,
+    suite: ['releases', 'full'], timeout: 900,
     depends: [dsn_node, dsn_tool, dsn_rollup, dsn_sequencer, dsn_observer, bad_machine, kernel_vault, kernel_token_library])
   foreach name, needed : {'adoption': [test_upgrades, kernel_vault], 'wrapper': [test_wrap_whole, wrapped_guest]}
     test('release_' + name, find_program('test_takeover.py'), args: release_args + name, depends: needed,

@@ -35,7 +35,7 @@ test('sequencer_outcomes', find_program('outcomes.py'),
 test('sequencer_own_member', find_program('own_member.py'),
   args: ['--build', meson.project_build_root(), '--slow', sequencer_slow],
   depends: [dsn_sequencer, dsn_rollup, dsn_node, dsn_tool, cluster_submit, liar, kernel_outcomes, wrapped_guest],
-  suite: ['cluster', 'ci', 'sanitize'], timeout: 600)
+  suite: ['cluster', 'ci'], timeout: 600)
 test('sequencer_crowd', find_program('crowd.py'), args: ['--build', meson.project_build_root()],
   depends: [dsn_sequencer, dsn_observer, dsn_rollup, dsn_node, dsn_tool, kernel_outcomes], suite: 'full', timeout: 900)
 if get_option('b_sanitize') == 'none'
@@ -64,4 +64,4 @@ kernel_any_state = custom_target(output: 'kernel_any_state.wasm', depends: libso
   command: [build_kernel, '@OUTPUT@', libsodium_directory, '-DAPPLICATION_OWN'])
 test('sequencer_tables', find_program('tables.py'), args: ['--build', meson.project_build_root()],
   depends: [dsn_sequencer, dsn_observer, dsn_node, dsn_tool, kernel_any_state],
-  suite: ['cluster', 'ci', 'sanitize'], timeout: 600)
+  suite: ['cluster', 'ci'], timeout: 600)

@@ -13,4 +13,4 @@ test('kernel_features', executable('test_kernel_features', 'test_features.c', de
 test('merger_large', merger_tests['module'], args: '--large', suite: 'full', timeout: 600)
 test('merger_random_long', merger_tests['random'], args: '100', suite: 'full', timeout: 600)
 test('merger_command', find_program('command.py'), args: [dsn_tool, wat2wasm.full_path()],
-  suite: ['kernel', 'ci', 'sanitize'], timeout: 120)
+  suite: ['kernel', 'ci'], timeout: 120)
