@@ -13,7 +13,7 @@ if get_option('b_sanitize') == 'none'
     foreach name : ['funds', 'step_limit']
       arguments = ['--build', meson.project_build_root(), '--language', language]
       test('application_@0@_native_@1@'.format(name, language), find_program(name + '.py'), args: arguments + '--native',
-        suite: ['cluster', 'ci'], timeout: 600, depends: [application_testing, dsn_tool])
+        suite: suite, timeout: 600, depends: [application_testing, dsn_tool])
       test('application_@0@_@1@'.format(name, language), find_program(name + '.py'), args: arguments, suite: 'full',
         timeout: 600, depends: [application_testing, dsn_tool, dsn_node, dsn_observer, dsn_sequencer, libsodium_source])
     endforeach
@@ -39,7 +39,7 @@ endif
 if get_option('b_sanitize') == 'none'
   foreach name : ['chosen', 'generated']
     test('application_rows_' + name, find_program('rows' / name + '.py'), args: ['--build', meson.project_build_root()],
-      depends: application_testing, suite: ['kernel', 'ci'], timeout: 900)
+      depends: application_testing, suite: ['kernel', name == 'chosen' ? 'ci' : 'full'], timeout: 900)
   endforeach
 endif
 
