@@ -1,7 +1,7 @@
 # The packages are the same in every build.
 if get_option('b_sanitize') == 'none'
   test('packages', find_program('packages.py'), args: ['--build', meson.project_build_root()],
-    depends: installable, suite: ['cluster', 'full'], timeout: 900)
+    depends: installable, suite: ['cluster', 'ci'], timeout: 900)
   test('roots', find_program('roots.py'), args: ['--build', meson.project_build_root()],
     depends: installable, suite: 'full', timeout: 3600)
   test('any_linux', find_program('any_linux.py'), args: ['--build', meson.project_build_root()],

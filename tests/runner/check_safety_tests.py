@@ -13,7 +13,7 @@ from selection import Case, choose_quick, read_cases
 from verdicts import read_allowed
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
-SAFETY = ["sim_mutations_cited", "sim_regressions", "cluster_power*", "cluster_handovers", "system_regressions"]
+SAFETY = ["sim_mutations_*", "sim_regressions", "cluster_power*", "cluster_handovers", "system_regressions"]
 
 
 def check_rows(rows: list[tuple[Row, list[Case]]]) -> Iterator[str]:

@@ -182,7 +182,7 @@ if sim_is_plain
   foreach shard : ['1', '2', '3', '4']
     test('sim_mutations_' + shard, find_program('mutations.py'), depends: mutated_programs,
       args: ['--programs', meson.current_build_dir(), '--jobs', '1', '--no-cited', '--shard', shard + '/4'],
-      suite: ['sim', 'full'], timeout: 900)
+      suite: ['sim', 'ci'], timeout: 900)
   endforeach
   test('sim_mutation_runner', find_program('test_mutations.py'), suite: ['sim', 'quick'], timeout: 120)
   test('lint_seeds', find_program('lint_seeds.py'), args: meson.project_build_root(),
