@@ -155,8 +155,8 @@ enum status contract_check_trust(struct bond_command *command)
     const enum status status = contract_check(command);
 
     if (status != OK) return status;
-    return origination_require("dsn bond", command->settings.octez_client,
-                               command->settings.contract, CONTRACT_BONDS, &command->error);
+    return origination_require(command->settings.octez_client, command->settings.contract,
+                               CONTRACT_BONDS, &command->error);
 }
 
 enum status contract_read_bond(struct bond_command *command,

@@ -161,9 +161,7 @@ static void check_upgrade(struct session *session)
                          "the admin's new kernel controls all deposits in %" PRIu64
                          " hours, and an exit takes about %u",
                          left / 3600, EXIT_SECONDS / 3600);
-    bridge_refuse_deposit(session, &line,
-                          left > EXIT_SECONDS || session->settings.allow_pending_upgrade,
-                          "--allow-pending-upgrade");
+    bridge_refuse_pending(session, &line, left <= EXIT_SECONDS);
 }
 
 /* The zero address, the precompiles and the withdrawal address. */

@@ -100,6 +100,14 @@ void bridge_refuse_deposit(struct session *session,
                            bool is_allowed,
                            const char *flag);
 
+/* The same for an announcement. `is_too_late`: no new exit would come before it. */
+void bridge_refuse_pending(struct session *session,
+                           const struct error_line *line,
+                           bool is_too_late);
+
+/* Before a forced transaction: fails unless its fee goes to DSN's bridge, of any version. */
+void bridge_guard_fee(struct session *session);
+
 /* Withdrawals that are listed at once. */
 #define BRIDGE_LISTED_MAX 100u
 

@@ -1,4 +1,5 @@
-/* What `dsn bridge deposit` refuses (docs/build/verify.md#what-every-deposit-checks). */
+/* What `dsn bridge deposit` refuses (docs/build/verify.md#what-every-deposit-checks). The simulated L1 has no real
+ * funds, so it refuses only what would lose the deposit at once. */
 #include <inttypes.h>
 
 #include "cli/bridge/bridge_session.h"
@@ -6,18 +7,13 @@
 #include "cli/bridge/whitelist.h"
 #include "common/tezos/tezos.h"
 
-static void warn(const struct error_line *line)
-{
-    (void)fprintf(stderr, "dsn bridge: warning: %s\n", line->text);
-}
-
 void bridge_refuse_deposit(struct session *session,
                            const struct error_line *line,
                            bool is_allowed,
                            const char *flag)
 {
     if (is_allowed)
-        warn(line);
+        (void)fprintf(stderr, "dsn bridge: warning: %s\n", line->text);
     else
         session->status =
             error_line_set(&session->error, ERR_CONFIG, "%s; %s deposits anyway", line->text, flag);
@@ -26,17 +22,14 @@ void bridge_refuse_deposit(struct session *session,
 static void check_contract(struct session *session, const struct l1_node *l1)
 {
     struct error_line line;
-    /* The override is for code that the user trusts, and not for planted storage. */
+    /* The override is for code that the user trusts, and not for planted storage, which a node that fails could hide. */
     const enum origination_verdict verdict =
         session->settings.allow_foreign_bridge
             ? origination_inspect(&line, l1, session->contract, CONTRACT_BRIDGE)
             : origination_inspect_code(&line, l1, session->contract, CONTRACT_BRIDGE);
 
     session_require(session, verdict != ORIGINATION_PLANTED, ERR_CONFIG, line.text);
-    if (verdict == ORIGINATION_UNANSWERED && !session->settings.allow_foreign_bridge)
-        session_require(session, false, ERR_IO, line.text);
-    else if (verdict == ORIGINATION_UNKNOWN || verdict == ORIGINATION_UNANSWERED)
-        warn(&line);
+    session_require(session, verdict != ORIGINATION_UNKNOWN, ERR_IO, line.text);
     if (verdict == ORIGINATION_FOREIGN)
         bridge_refuse_deposit(session, &line, session->settings.allow_foreign_bridge,
                               "--allow-foreign-bridge");
@@ -48,9 +41,7 @@ void bridge_guard_whitelist(struct session *session)
     struct error_line line;
 
     if (session->status != OK || session_is_local(session)) return;
-    const enum whitelist_verdict verdict = whitelist_inspect(&line, &l1, session->rollup);
-    if (verdict == WHITELIST_UNKNOWN) warn(&line);
-    if (verdict == WHITELIST_SET)
+    if (whitelist_inspect(&line, &l1, session->rollup) != WHITELIST_NONE)
         bridge_refuse_deposit(session, &line, session->settings.allow_whitelist,
                               "--allow-whitelist");
 }
@@ -67,18 +58,29 @@ static void check_halt(struct session *session)
         session_require(session, status == OK, status, line.text);
 }
 
-/* Forced exits work under any settings, so these are no reason to refuse. */
-static void warn_of_settings(struct session *session)
+void bridge_refuse_pending(struct session *session, const struct error_line *line, bool is_too_late)
+{
+    bridge_refuse_deposit(session, line,
+                          session->settings.allow_pending_upgrade ||
+                              (session_is_local(session) && !is_too_late),
+                          "--allow-pending-upgrade");
+}
+
+static void check_settings(struct session *session)
 {
     json_t *settings = session_ask_value(session, "/settings/next");
+    struct error_line line;
     uint32_t level;
 
     if (json_string_length(settings) > 2 * sizeof level &&
-        hex_decode((uint8_t *)&level, sizeof level, json_string_value(settings), 2 * sizeof level))
-        fprintf(stderr,
-                "dsn bridge: warning: new settings take effect at level %u; a staker whose node "
-                "cannot follow them cannot defend deposits\n",
-                level);
+        hex_decode((uint8_t *)&level, sizeof level, json_string_value(settings),
+                   2 * sizeof level)) {
+        (void)error_line_set(&line, OK,
+                             "new settings take effect at level %u; a staker whose node cannot "
+                             "follow them cannot defend deposits",
+                             level);
+        bridge_refuse_pending(session, &line, false);
+    }
     json_decref(settings);
 }
 
@@ -133,8 +135,7 @@ static void check_upgrade(struct session *session)
                          root, when,
                          has_ended ? "its notice has ended, so no new exit comes first"
                                    : "only exits asked for during its notice come first");
-    bridge_refuse_deposit(session, &line, !has_ended || session->settings.allow_pending_upgrade,
-                          "--allow-pending-upgrade");
+    bridge_refuse_pending(session, &line, has_ended);
 }
 
 /* The source is also the refund address. */
@@ -155,8 +156,24 @@ void bridge_guard_deposit(struct session *session)
     if (session->status == OK) check_refund(session);
     if (session->status == OK) check_halt(session);
     if (session->status == OK) check_upgrade(session);
-    if (session->status == OK) warn_of_settings(session);
+    if (session->status == OK) check_settings(session);
     if (session_is_local(session)) return;
     if (session->status == OK) check_contract(session, &l1);
     bridge_guard_whitelist(session);
+}
+
+void bridge_guard_fee(struct session *session)
+{
+    const struct l1_node l1 = {.octez_client = session->settings.octez_client};
+
+    if (session->status != OK || session_is_local(session) ||
+        session->settings.allow_foreign_bridge)
+        return;
+    const struct contract_code code = contract_code_read(&l1, session->contract);
+    if (code.kind != CONTRACT_BRIDGE)
+        session->status = error_line_set(
+            &session->error, code.is_unanswered ? ERR_IO : ERR_CONFIG,
+            "%s %s; --allow-foreign-bridge pays it the fee anyway", session->contract,
+            code.is_unanswered ? "is unchecked: the request for its code failed"
+                               : "has foreign code");
 }

@@ -54,13 +54,13 @@ static const struct config_field fields[] = {
      "through --l1-node-url or --octez-client",
      0},
     {"allow_foreign_bridge", CONFIG_BOOL, FIELD(allow_foreign_bridge), "false", 0, 0, NULL,
-     "deposit although the bridge's contract does not have DSN's code", 0},
+     "deposit or force although the bridge's contract does not have DSN's code", 0},
     {"allow_whitelist", CONFIG_BOOL, FIELD(allow_whitelist), "false", 0, 0, NULL,
      "deposit although only listed stakers can defend the rollup", 0},
     {"allow_halted", CONFIG_BOOL, FIELD(allow_halted), "false", 0, 0, NULL,
      "deposit although the rollup is halted", 0},
     {"allow_pending_upgrade", CONFIG_BOOL, FIELD(allow_pending_upgrade), "false", 0, 0, NULL,
-     "deposit although the notice of a new kernel has ended", 0},
+     "deposit although a new kernel or new settings are announced", 0},
     RECEIVER_FIELDS(struct bridge_settings),
     CLIENT_ACCESS_FIELDS(struct bridge_settings),
 };
@@ -87,6 +87,7 @@ static const struct config_program program = {
         "TOKEN is KT1...:ID for FA2. A ticket is KT1...:ticket:NUMBER:none or "
         "KT1...:ticket:NUMBER:0xBYTES by its contents, or KT1...:ticket:HASH as the rollup names "
         "it.\n\n"
+        "With --octez-client, deposit and force need --rollup.\n\n"
         "A wrapped kernel has no contract of DSN. For it, force sends DATA as a direct message, "
         "and withdrawals and execute take its guest's outbox messages. For the EVM example, "
         "deposit takes tez for a 0x address, and force pays 1 tez for a signed transaction and "
@@ -249,8 +250,10 @@ static void print_id(struct session *session, struct bridge_item_search *search)
 
 static struct receiver_check begin_check(struct session *session)
 {
-    struct receiver_check check = {&session->settings.receivers, program.name,
-                                   session->settings.tls_ca, 0, session->contract};
+    struct receiver_check check = {.flags = &session->settings.receivers,
+                                   .tls_ca = session->settings.tls_ca,
+                                   .bridge = session->contract,
+                                   .is_simulated = session_is_local(session)};
 
     (void)session_read_value(session, &check.schemes, sizeof check.schemes, "/wallets");
     return check;
@@ -310,8 +313,11 @@ static void deposit(struct session *session, const char *const *arguments)
 }
 
 /* The kernel pays a new kind of account once an item of its log has shown that kind, as this one does for its source. */
-static void check_kind(struct session *session, const char *action)
+static void check_kind(struct session *session, struct bytes words)
 {
+    char action[WALLET_ACTION_BYTES_MAX + 1];
+
+    (void)snprintf(action, sizeof action, "%.*s", (int)words.len, (const char *)words.data);
     const char *to = strstr(action, " to ");
     uint8_t kinds[32] = {0}, source[L1_ACCOUNT_BYTES];
     struct dsn_address receiver;
@@ -325,16 +331,15 @@ static void check_kind(struct session *session, const char *action)
         return;
     const uint8_t kind = receiver.bytes[1];
     if (!session_require(session, !session_lacks_new_kinds(session), ERR_CONFIG,
-                         "--action: the rollup's kernel predates the receiver's kind of account"))
+                         "the rollup's kernel predates the receiver's kind of account"))
         return;
     (void)session_read_value(session, kinds, sizeof kinds, "/state/kinds");
-    session_require(
-        session,
-        (kinds[kind / 8] >> kind % 8 & 1) != 0 ||
-            (session_read_source(source, session) && source[0] == kind),
-        ERR_CONFIG,
-        "--action: the kernel has not seen the receiver's kind of account on L1 yet, and "
-        "would refuse the withdrawal; use a --source of that kind");
+    session_require(session,
+                    (kinds[kind / 8] >> kind % 8 & 1) != 0 ||
+                        (session_read_source(source, session) && source[0] == kind),
+                    ERR_CONFIG,
+                    "the kernel has not seen the receiver's kind of account on L1 yet, and "
+                    "would refuse the withdrawal; use a --source of that kind");
 }
 
 /* Needs no sequencer, so it works when the committee is hostile or gone. The call has version 1, which every kernel takes. */
@@ -350,7 +355,7 @@ static void sign_action(char ret_hex[TZ1_CALL_HEX_BYTES], struct session *sessio
     const struct receiver_check check = begin_check(session);
     if (session->status == OK)
         session->status = receiver_check_action(&check, order.action, &session->error);
-    if (session->status == OK) check_kind(session, order.action);
+    if (session->status == OK) check_kind(session, text_view(order.action));
     if (session->status == OK) session->status = tz1_key_sign(ret_hex, &order, &session->error);
     if (session_has_source(session))
         fprintf(stderr, "dsn bridge: to repeat this call safely, force these bytes: %s\n", ret_hex);
@@ -375,6 +380,7 @@ static void force(struct session *session, const char *const *arguments)
     char signed_hex[TZ1_CALL_HEX_BYTES] = "";
     uint8_t memory[WALLET_CALL_BYTES_MAX];
     struct bridge_item_search search;
+    struct wallet_call decoded;
 
     if (!session_require(session, (hex == NULL) != (settings->action[0] == '\0'), ERR_CONFIG,
                          "force: expected either DATA or --action"))
@@ -390,6 +396,9 @@ static void force(struct session *session, const char *const *arguments)
     const struct bytes call = {memory, strlen(text_hex_digits(hex)) / 2};
     const bool is_call = call.len <= sizeof memory &&
                          text_hex_decode(memory, call.len, text_view(hex)) && wallet_is_call(call);
+    if (is_call && arguments[0] != NULL && wallet_call_decode(&decoded, call))
+        check_kind(session, decoded.action);
+    bridge_guard_fee(session);
     if (is_call) search = begin_search(session, call, (struct funds){0});
     const uint64_t levels = session_forcing_levels(session);
     send_in(session, "force", BRIDGE_MUTEZ_MIN, hex);
@@ -505,7 +514,14 @@ static void run_command(struct session *session,
                         const struct command *command,
                         const char *const *arguments)
 {
-    if (command->run != address) find_bridge(session, command->run != execute);
+    session_require(session,
+                    session_is_local(session) || session->settings.rollup[0] != '\0' ||
+                        (command->run != deposit && command->run != force),
+                    ERR_CONFIG,
+                    "--rollup: required with --octez-client, because a rollup node could name any "
+                    "rollup; expected the address sr1... that dsn verify-rollup has checked");
+    if (command->run != address && session->status == OK)
+        find_bridge(session, command->run != execute);
     const bool is_evm = session->status == OK && session->is_wrapped && command->run_evm != NULL &&
                         bridge_evm_find(session);
     if (session->status != OK) return;

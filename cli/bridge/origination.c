@@ -233,10 +233,8 @@ static enum origination_verdict judge_code(struct error_line *ret_line,
 {
     if (code.kind == CONTRACT_UNREAD && !exists(l1, address))
         return unknown(ret_line, address, "the L1 node does not show its code");
-    if (code.is_unanswered) {
-        (void)unknown(ret_line, address, "the request for its code failed; try again");
-        return ORIGINATION_UNANSWERED;
-    }
+    if (code.is_unanswered)
+        return unknown(ret_line, address, "the request for its code failed; try again");
     /* An originator can write code that is too deep for a JSON parser. */
     if (code.kind != expected) {
         (void)error_line_set(ret_line, OK,
@@ -290,8 +288,7 @@ enum origination_verdict origination_inspect(struct error_line *ret_line,
     return verdict;
 }
 
-enum status origination_require(const char *program,
-                                const char *octez_client,
+enum status origination_require(const char *octez_client,
                                 const char *address,
                                 enum contract_kind expected,
                                 struct error_line *error)
@@ -300,8 +297,7 @@ enum status origination_require(const char *program,
     struct error_line line;
     const enum origination_verdict verdict = origination_inspect(&line, &l1, address, expected);
 
-    if (verdict == ORIGINATION_PLANTED) return error_line_set(error, ERR_CONFIG, "%s", line.text);
-    if (verdict != ORIGINATION_EMPTY)
-        (void)fprintf(stderr, "%s: warning: %s\n", program, line.text);
-    return OK;
+    if (verdict == ORIGINATION_EMPTY) return OK;
+    return error_line_set(error, verdict == ORIGINATION_UNKNOWN ? ERR_IO : ERR_CONFIG, "%s",
+                          line.text);
 }

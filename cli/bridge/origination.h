@@ -47,9 +47,6 @@ enum origination_verdict {
     ORIGINATION_PLANTED,
     ORIGINATION_FOREIGN, /* L1 shows other code than expected */
     ORIGINATION_UNKNOWN,
-
-    /* L1 has the contract, and each request for its code failed. Hostile code could cause that, so no deposit goes ahead. */
-    ORIGINATION_UNANSWERED,
 };
 
 /* Before a deposit. `ret_line` gives the verdict and its reason. An earlier version is ORIGINATION_FOREIGN.
@@ -65,9 +62,8 @@ enum origination_verdict origination_inspect(struct error_line *ret_line,
                                              const char *address,
                                              enum contract_kind expected);
 
-/* For a command that has checked the contract's code. ERR_CONFIG if it is planted; a warning in `program`'s name if that is unknown. */
-enum status origination_require(const char *program,
-                                const char *octez_client,
+/* As origination_inspect. ERR_IO if the verdict is unknown, and ERR_CONFIG for any other but ORIGINATION_EMPTY. */
+enum status origination_require(const char *octez_client,
                                 const char *address,
                                 enum contract_kind expected,
                                 struct error_line *error);

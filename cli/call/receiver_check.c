@@ -14,13 +14,15 @@
 #define DELEGATION_LEN 48u
 
 struct receiver_check receiver_check_make(const struct receiver_flags *flags,
-                                          const char *command,
                                           const char *tls_ca,
                                           const json_t *rollup)
 {
     const json_t *wallets = json_object_get(rollup, "wallets");
     const json_t *bridge = json_object_get(json_object_get(rollup, "bridge"), "contract");
-    struct receiver_check check = {flags, command, tls_ca, 0, json_string_value(bridge)};
+    struct receiver_check check = {.flags = flags,
+                                   .tls_ca = tls_ca,
+                                   .bridge = json_string_value(bridge),
+                                   .is_simulated = json_object_get(rollup, "rewinds") != NULL};
 
     for (size_t i = 0; i < json_array_size(wallets); i++) {
         const char *name = json_string_value(json_array_get(wallets, i));
@@ -88,12 +90,10 @@ static enum status check_entrypoint(const struct receiver_check *check,
     char path[128];
     int code;
 
-    if (node.url[0] == '\0') {
-        fprintf(stderr,
-                "%s: warning: without --l1-node-url, it is unknown whether %s can receive\n",
-                check->command, contract);
-        return OK;
-    }
+    if (node.url[0] == '\0' && check->is_simulated) return OK;
+    if (node.url[0] == '\0')
+        return refuse(error, text_view(contract),
+                      "could not check that this contract can receive: that needs --l1-node-url");
     (void)snprintf(path, sizeof path,
                    "/chains/main/blocks/head/context/contracts/%.36s/entrypoints/default",
                    contract);
@@ -164,10 +164,8 @@ static enum status check_hex(const struct receiver_check *check,
 
     if (check->schemes == 0 || check->flags->any_receiver) return OK;
     if (text[0] == '\0')
-        fprintf(stderr,
-                "%s: warning: RECEIVER is empty; an application that expects an address refunds "
-                "the deposit, less its fee for a refund\n",
-                check->command);
+        return error_line_set(error, ERR_CONFIG,
+                              "RECEIVER is empty; --any-receiver deposits anyway");
     if (hex_decode(address.bytes, sizeof address.bytes, hex, digits))
         return check_account(check, &address, false, error);
     if (hex != text || digits == 2 * L1_HASH_BYTES)

@@ -20,20 +20,19 @@ struct receiver_flags {
     {"ethereum_url", CONFIG_STRING, offsetof(type, receivers.ethereum_url), "", 0, 0, NULL,        \
      "Ethereum node that tells whether a 0x receiver is a contract; empty: not checked", 0},       \
     {"l1_node_url", CONFIG_STRING, offsetof(type, receivers.l1_node_url), "", 0, 0, NULL,          \
-     "L1 node that tells whether a KT1 can receive a withdrawal; empty: only a warning", 0}
+     "L1 node that tells whether a KT1 can receive a withdrawal; empty: a KT1 is refused", 0}
 /* clang-format on */
 
 struct receiver_check {
     const struct receiver_flags *flags;
-    const char *command; /* for warnings */
     const char *tls_ca;
     uint8_t schemes;    /* as /wallets has them; 0 if the rollup takes no wallet calls */
     const char *bridge; /* KT1..., or NULL */
+    bool is_simulated;  /* so L1 has no contracts to ask */
 };
 
 /* `rollup` is the answer of /v1/rollup, and must outlive the result. */
 struct receiver_check receiver_check_make(const struct receiver_flags *flags,
-                                          const char *command,
                                           const char *tls_ca,
                                           const json_t *rollup);
 

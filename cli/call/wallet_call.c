@@ -119,7 +119,7 @@ static enum status sign_for(char ret_hex[TZ1_CALL_HEX_BYTES],
         return error_line_set(error, ERR_IO, "the rollup's fees give no default; pass --max-fee");
     }
     const struct receiver_check check =
-        receiver_check_make(&settings->receivers, COMMAND, settings->outcome.tls_ca, rollup);
+        receiver_check_make(&settings->receivers, settings->outcome.tls_ca, rollup);
     const enum status status = receiver_check_action(&check, order.action, error);
     return status == OK ? tz1_key_sign(ret_hex, &order, error) : status;
 }

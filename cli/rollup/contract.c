@@ -158,7 +158,7 @@ void audit_bridge(struct audit *audit)
     const enum origination_verdict verdict =
         origination_inspect(&line, &(struct l1_node){.server = &server}, contract, CONTRACT_BRIDGE);
 
-    if (verdict == ORIGINATION_UNKNOWN || verdict == ORIGINATION_UNANSWERED)
+    if (verdict == ORIGINATION_UNKNOWN)
         audit_report(audit, AUDIT_UNCHECKED, "bridge", NULL, "%s", line.text);
     else
         audit_report(audit, verdict == ORIGINATION_EMPTY ? AUDIT_OK : AUDIT_WRONG, "bridge",

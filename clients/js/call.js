@@ -14,6 +14,8 @@ const SECP256K1_ORDER = 0xfffffffffffffffffffffffffffffffebaaedce6af48a03bbfd25e
 
 /** @type {Scheme[]} In the order of their bytes. */
 export const SCHEMES = ["tz1", "tz2", "tz3", "ethereum"];
+// For each scheme: 5 bytes of header, the signer, 20 bytes of numbers and the signature.
+const ACTION_OFFSETS = [[32, 64], [33, 64], [33, 64], [20, 65]].map(([signer, signature]) => 5 + signer + 20 + signature);
 
 /** @param {number | bigint} value @param {number} size */
 const bigEndian = (value, size) => hexToBytes(value.toString(16).padStart(2 * size, "0"));
@@ -23,6 +25,13 @@ const expiryOf = ({ expires }) => (expires === NEVER ? "never" : new Date(expire
 
 /** @param {Uint8Array} transaction */
 export const isCall = (transaction) => MAGIC.every((byte, i) => transaction[i] === byte) && [1, 2].includes(transaction[MAGIC.length]);
+
+/** Empty unless it is a wallet call.
+ * @param {Uint8Array} transaction */
+export function actionOf(transaction) {
+  const start = ACTION_OFFSETS[transaction[MAGIC.length + 1]];
+  return isCall(transaction) && start ? new TextDecoder().decode(transaction.subarray(start)) : "";
+}
 
 /** A packed Micheline string. Temple and Kukai show it as text only if the hex is in lower case.
  * @param {Call} call */

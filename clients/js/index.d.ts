@@ -202,7 +202,7 @@ export class Rollup {
   /** Sends signed bytes through L1 once, for 1 tez. Resolves with the outcome of the copy that ran, this one or another. */
   force(transaction: Uint8Array | string, options?: Wait): Promise<Outcome>;
 
-  /** Asks `tezos` whether the bridge has DSN's code and started empty. A deposit throws if not, and warns if that is unknown. */
+  /** Asks `tezos` whether the bridge has DSN's code and started empty. A deposit throws if not, or if that is unknown. */
   inspectBridge(): Promise<Origination>;
 
   /** How far `withdrawal-N` has come. */
@@ -325,7 +325,8 @@ export interface RollupOptions {
   token?: string;
   /** For one exchange. The default is 15,000. */
   timeoutMs?: number;
-  /** Sends the bridge's operations to Tezos. Without it they go to the local rollup node, as under `dsn dev`. */
+  /** Sends the bridge's operations to Tezos. Those that pay also need `address` and `bridge`. Without it they go to the local rollup
+   * node, as under `dsn dev`. */
   tezos?: Toolkit;
   /** The default is the one that the observer publishes. */
   rollupNodeUrl?: string;
@@ -343,7 +344,7 @@ export interface RollupOptions {
   allowWhitelist?: boolean;
   /** Deposits although the rollup is halted. */
   allowHalted?: boolean;
-  /** Deposits although the notice of a new kernel has ended, so that no exit would come before that kernel. */
+  /** Deposits although a new kernel or new settings are announced. */
   allowPendingUpgrade?: boolean;
   /** The tz address that pays on the local L1, without `tezos`. */
   localSource?: string;
@@ -426,6 +427,8 @@ export interface Toolkit {
     getRpcUrl?(): string;
     getScript?(contract: string): Promise<{ code: unknown }>;
     getBalance?(contract: string, options: { block: string }): Promise<unknown>;
+    getBlockHeader?(): Promise<{ level: number }>;
+    getBlock?(options: { block: string }): Promise<{ operations: any[][] }>;
   };
   signer?: { publicKeyHash(): Promise<string> };
   contract: { smartRollupExecuteOutboxMessage(parameters: any): Promise<{ confirmation(count: number): Promise<unknown> }> };
@@ -433,9 +436,9 @@ export interface Toolkit {
 
 /** `empty` is version 4 of DSN's bridge, which always starts with empty storage. Any other code is `foreign`. `reason` is one line for the user. */
 export interface Origination {
-  verdict: "empty" | "foreign" | "unknown";
+  verdict: "empty" | "planted" | "foreign" | "unknown";
   reason: string;
-  /** L1 has the contract, and each request for its code failed. Hostile code could cause that, so a deposit fails. */
+  /** L1 has the contract, and each request for its code failed. */
   isUnanswered?: boolean;
 }
 

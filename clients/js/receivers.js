@@ -90,11 +90,23 @@ async function checkPayout(receiver, token, info, { tezos }) {
   if (receiver.startsWith("tz5")) throw refuse(receiver, "the receiver is a tz5 account, which Tezos abolishes");
   if (receiver === info.bridge?.contract) throw refuse(receiver, "the receiver is the bridge, which cannot claim");
   if (isFa2 && token.startsWith(receiver)) throw refuse(receiver, "the receiver is the token's own contract");
-  const url = bytes[0] === 1 && tezos?.rpc?.getRpcUrl?.();
-  if (!url) return;
+  const url = tezos?.rpc?.getRpcUrl?.();
+  if (bytes[0] !== 1 || (!url && info.rewinds !== undefined)) return; // `dsn dev` has no contracts to ask
+  if (!url) throw refuse(receiver, "could not check that this contract can receive: that needs the option tezos");
   // The bridge pays tez and tickets to the default entrypoint. An FA2 token calls no receiver.
   const [found, wanted] = [await defaultTypeOf(url, receiver), token ? "ticket" : "unit"];
   if (!isFa2 && found !== wanted) throw refuse(receiver, `the receiver's default entrypoint takes no ${wanted}`);
+}
+
+/** Forcing costs 1 tez, also if the kernel refuses the withdrawal. `readKinds` reads /state/kinds.
+ * @param {string} action @param {Info} info @param {RollupOptions} options @param {() => Promise<Uint8Array | null>} readKinds */
+export async function checkForced(action, { bridge }, { anyReceiver }, readKinds) {
+  const receiver = action.match(/^withdraw(?= ).*? to (tz[7a][0-9a-zA-Z]{33})/)?.[1];
+  if (anyReceiver || !receiver || !bridge) return;
+  if (!bridge.refunds_all_accounts) throw refuse(receiver, "the rollup's kernel or sequencer predates this kind of account");
+  const kind = addressBytes(receiver, "receiver")[1];
+  if ((((await readKinds())?.[kind >> 3] ?? 0) >> (kind & 7)) & 1) return;
+  throw refuse(receiver, "the kernel has not seen this kind of account on L1 yet, and would refuse the withdrawal; first deposit from such an account");
 }
 
 /** The checksum of each address, and the receiver of "pay ... to" and "withdraw ... to".

@@ -3,9 +3,9 @@
 import { bytesToHex, randomBytes } from "@noble/hashes/utils.js";
 import { addressBytes, addressText } from "./address.js";
 import { badArgument, bytesArgument, durationArgument, integerArgument, textArgument } from "./arguments.js";
-import { NEVER, encodeCall, isCall, normalized } from "./call.js";
+import { NEVER, actionOf, encodeCall, isCall, normalized } from "./call.js";
 import { askCallStatus } from "./call_status.js";
-import { checkAnnouncements, checkBridge, checkHalt, checkRefund, checkWhitelist } from "./deposit_checks.js";
+import { checkAnnouncements, checkBridge, checkHalt, checkPinned, checkRefund, checkWhitelist } from "./deposit_checks.js";
 import { RollupEndpoints, isFailure, isPermanent, serverWaitMs, withQuery } from "./endpoints.js";
 import { DsnError, Refused, Unreachable, Unsure } from "./errors.js";
 import { pause } from "./follow.js";
@@ -14,7 +14,7 @@ import { LocalL1, RollupNode, TezosL1 } from "./l1.js";
 import { inspectOrigination } from "./origination.js";
 import { readInfo, readOutcome, readPage, readState } from "./outcome.js";
 import { digestOf } from "./proof.js";
-import { checkAccount, checkAction } from "./receivers.js";
+import { checkAccount, checkAction, checkForced } from "./receivers.js";
 import { accountOf, addressOf } from "./signers.js";
 import { Stream } from "./stream.js";
 import { Submission, isUntaken } from "./submission.js";
@@ -238,6 +238,7 @@ export class Rollup {
     if (bytes.length === 0 || bytes.length > FORCED_BYTES_MAX) throw badArgument("transaction", `1 to ${FORCED_BYTES_MAX} bytes`, bytes.length);
     const hash = bytesToHex(digestOf(bytes));
     try {
+      await checkForced(actionOf(bytes), (await this.#recentInfo()).info, this.#options, async () => (await this.state("/state/kinds")).value);
       const outcome = await this.#enter("force", (l1) => l1.enter("force", bytes, BRIDGE_MUTEZ_MIN), waitMs, (item) => item.hash === hash);
       if (!["duplicate", "refused"].includes(this.#checkInfo(outcome).status)) return outcome;
       // The kernel refuses an expired copy, also of a call that ran, and maybe with another signature.
@@ -249,7 +250,7 @@ export class Rollup {
   }
 
   async inspectBridge() {
-    return inspectOrigination(this.#options.tezos, bridgeOf((await this.#recentInfo()).info).contract);
+    return inspectOrigination(bridgeOf((await this.#recentInfo()).info).contract, this.#options);
   }
 
   /** @param {string} id */
@@ -427,6 +428,7 @@ export class Rollup {
   async #enter(name, send, waitMs, matches) {
     durationArgument("waitMs", waitMs);
     const l1 = await this.#l1();
+    checkPinned(this.#options);
     if (name === "deposit" && this.#options.tezos) {
       checkBridge(await this.inspectBridge(), this.#options);
       await checkWhitelist((await this.#recentInfo()).info.address, this.#options, this.#endpoints.timeoutMs);
@@ -435,7 +437,7 @@ export class Rollup {
     const source = payer && addressBytes(payer, "source");
     const info = await this.info();
     if (name === "deposit") {
-      if (payer) checkRefund(info, payer);
+      checkRefund(info, payer || undefined);
       checkHalt(info, this.#options);
       checkAnnouncements(info, this.#options);
     }

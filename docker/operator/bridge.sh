@@ -3,7 +3,6 @@
 # Neither can change afterwards. docs/operate/tezos.md#3-originate-the-bridge-and-the-rollup.
 
 operation_bytes_max=32768
-bridge_fingerprint=f05224708e23b624ea7eb4c6eb2088f03d8af411390c0192268c51065a003407
 
 hex_of() { od -An -v -tx1 "$@" | tr -d ' \n'; }
 
@@ -132,7 +131,7 @@ read_kernel() {
 # l1_json PATH: the answer for a path below /chains/main/blocks, without white space; nothing if there is none.
 l1_json() { client rpc get "/chains/main/blocks/$1" 2>/dev/null | tr -d ' \n'; }
 
-unchecked() { echo "operator: warning: could not check that $bridge started empty: $1" >&2; }
+unchecked() { fail "could not check that $bridge started empty: $1"; }
 
 refuse_code() {
     [ "${ALLOW_FOREIGN_BRIDGE:-}" = 1 ] ||
@@ -140,14 +139,27 @@ refuse_code() {
     echo "operator: warning: $bridge has $1, so clients refuse to deposit" >&2
 }
 
-# Hostile code could make the request fail, so the script does not go on.
-refuse_unanswered() {
-    [ "${ALLOW_FOREIGN_BRIDGE:-}" = 1 ] ||
-        fail "could not check that $bridge started empty: the request for its code failed; try again" 1
-    unchecked "the request for its code failed"
+# Exits unless an earlier version started with empty big maps.
+inspect_receipt() {
+    absent=0 present=$(l1_number /chains/main/blocks/head/header level)
+    while [ "${present:-0}" -gt $((absent + 1)) ]; do
+        level=$(((absent + present) / 2))
+        case $(l1_json "$level/context/contracts/$bridge/balance") in
+        '"'*) present=$level ;;
+        *) absent=$level ;;
+        esac
+    done
+    # One line for each result. A quote inside a Michelson string is escaped, so no string can imitate a field.
+    results=$(l1_json "$present/operations/3" | awk '{ gsub(/"status":/, "\n"); print }' |
+        grep '^"applied".*"originated_contracts":\[[^]]*"'"$bridge"'".*"lazy_storage_diff":') || :
+    case $results in
+    "") unchecked "the L1 node has no receipt of its origination; an archive node keeps it" ;;
+    *'"updates":[{'*) fail "the kernel's bridge $bridge started with planted storage: run deploy_bridge" 2 ;;
+    *'"action":"copy"'*) fail "the kernel's bridge $bridge may have planted storage from another contract: run deploy_bridge" 2 ;;
+    esac
 }
 
-# Exits unless the bridge has the code of bridge_v4.tz. cli/bridge/origination.c explains the steps.
+# Exits unless the bridge has the code of bridge_v4.tz, or the override allows its code. cli/bridge/origination.c explains the steps.
 inspect_origination() {
     for pause in 0 1 1; do
         sleep "$pause"
@@ -157,13 +169,21 @@ inspect_origination() {
     done
     if [ -z "$code" ]; then
         case $(l1_json "head/context/contracts/$bridge/balance") in
-        '"'*) if [ -n "$script" ]; then refuse_code "unreadable code"; else refuse_unanswered; fi ;;
+        '"'*) if [ -n "$script" ]; then refuse_code "unreadable code"; else unchecked "the request for its code failed; try again"; fi ;;
         *) unchecked "the L1 node does not show its code" ;;
         esac
         return
     fi
-    [ "$(printf %s "$code" | sha256sum | cut -d ' ' -f 1)" = "$bridge_fingerprint" ] ||
+    case $(printf %s "$code" | sha256sum | cut -d ' ' -f 1) in
+    f05224708e23b624ea7eb4c6eb2088f03d8af411390c0192268c51065a003407) ;;
+    9b7372d9af80417a0326925b7aec9718c41f2e93f123ab55c36da78cdc4ab455 | \
+        36368f7eba657eadd4967404bfbf62edec8fb9e6435f48d3bba912e560d447c8 | \
+        5fc0b3e11ee1569ecd7e6012f9274bde96d575c4256323b249336ae24f3151cf)
         refuse_code "foreign code or a version before 4"
+        inspect_receipt
+        ;;
+    *) refuse_code "foreign code" ;;
+    esac
 }
 
 # A wrapped kernel has no contract of DSN. Only its operator knows which type the guest's own contracts expect.

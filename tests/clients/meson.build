@@ -8,7 +8,7 @@ if get_option('b_sanitize') == 'none'
     suite: ['interop', 'ci'], timeout: 600)
   test('clients_receivers', find_program('test_receivers.py'),
     args: [meson.project_build_root(), 'Python', 'Command.test_receivers_in_hex', 'Command.test_keys',
-      'Command.test_an_empty_receiver_gets_a_warning', 'Command.test_without_wallets_20_bytes_are_no_ethereum_address'],
+      'Command.test_unchecked_receivers_need_the_override', 'Command.test_without_wallets_20_bytes_are_no_ethereum_address'],
     depends: dsn_tool, suite: ['interop', 'ci'], timeout: 600)
   test('clients_receivers_full', find_program('test_receivers.py'),
     args: [meson.project_build_root(), 'Command.test_receivers', 'Kernel'],

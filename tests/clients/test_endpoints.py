@@ -12,7 +12,8 @@ import time
 import unittest
 from unittest import mock
 
-from test_rollup import ALICE, DSN, HANG_UP, INFO, SIGNED, SIGNER, Stubbed, ordered, outcome, refused
+from test_rollup import (ALICE, CONTRACT, DSN, HANG_UP, INFO, SIGNED, SIGNER, Stubbed, on_tezos, ordered, outcome,
+                         refused)
 
 import dsn  # isort: skip
 
@@ -190,12 +191,12 @@ class Positions(Stubbed):
             def send(_, server=server, later=later):
                 server.routes["/v1/rollup"] = [(200, later)]
 
-            self.assertEqual(dsn.Rollup(server.url).deposit(SIGNER.address, MUTEZ, send=send).item, number)
+            self.assertEqual(on_tezos(server).deposit(SIGNER.address, MUTEZ, source=CONTRACT, send=send).item, number)
 
     def test_an_equal_item_is_not_returned_before_the_deposit_can_be_final(self):
         server, _ = self.sequencer([MUTEZ, MUTEZ])
         with self.assertRaisesRegex(dsn.Unsure, "item-2 or a later one"):
-            dsn.Rollup(server.url).deposit(SIGNER.address, MUTEZ, send=list, wait=0)
+            on_tezos(server).deposit(SIGNER.address, MUTEZ, source=CONTRACT, send=list, wait=0)
 
     def test_an_earlier_equal_deposit_is_not_taken_for_a_lost_one(self):
         for before, is_lost in (logged(MUTEZ), True), (logged(9), False):
@@ -203,8 +204,9 @@ class Positions(Stubbed):
             node.routes[HEAD_VALUE] = [(200, json.dumps(before)), (200, json.dumps("01" + logged(MUTEZ)[2:]))]
 
             def deposit(server=server, later=later, node=node):
-                return dsn.Rollup(server.url, rollup_node_url=node.url).deposit(
-                    SIGNER.address, MUTEZ, send=lambda _: server.routes.update({"/v1/rollup": [(200, later)]}), wait=60)
+                return on_tezos(server, rollup_node_url=node.url).deposit(
+                    SIGNER.address, MUTEZ, source=CONTRACT, wait=60,
+                    send=lambda _: server.routes.update({"/v1/rollup": [(200, later)]}))
 
             if is_lost:
                 server.routes["/v1/outcomes/item-3"] = [(400, {"code": "bad_request", "message": "ends the wait"})]

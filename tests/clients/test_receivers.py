@@ -31,8 +31,10 @@ INFO = {"address": ROLLUP, "preblock": 1, "finalized": 0, "time_ms": 17984814000
         "wallets": TABLE["wallets"], "fees": {"call": "0", "byte": "0", "million_steps": "0"},
         "surcharges": {"tz1": "0"}, "call_versions": [1, 2], "announcements": [], "halt": None,
         "bridge": {"contract": TABLE["bridge"], "items": 0, "applied": 0, "locked": "0", "withdrawals": 0,
-                   "tokens": [], "final_items": 0, "level": 1}}
+                   "tokens": [], "final_items": 0, "level": 1, "refunds_all_accounts": True}}
 VALUES = {"/wallets": "0b", "/bridge": dsn.address_bytes(TABLE["bridge"])[1:21].hex() + "01000000"}
+UNCHECKED = {"address": ROLLUP, "bridge": TABLE["bridge"], "allow_foreign_bridge": True, "allow_whitelist": True}
+TO_CONTRACT = f"withdraw 1 tez to {next(key for key, kind in TABLE['default_entrypoints'].items() if kind == 'unit')}"
 PASSED = "the receiver has passed"
 NUMBERS = {"1,5 tez": "without a comma", "1e3 tez": "in digits", "-1 tez": "in digits", ".5 tez": "each side",
            "5. tez": "each side", " 1 tez": "one space", "0.0000001 tez": "fewer decimals",
@@ -114,7 +116,7 @@ class Python(Base):
         for action, cause in actions():
             with self.subTest(action):
                 self.assertRaisesRegex(ValueError, cause or PASSED, rollup.call, signer, action)
-        rollup = dsn.Rollup(self.url, rollup_node_url=self.url, ethereum_url=self.url)
+        rollup = dsn.Rollup(self.url, rollup_node_url=self.url, ethereum_url=self.url, **UNCHECKED)
         for to, cause in deposits():
             with self.subTest(to):
                 error = ValueError if cause else dsn.Refused
@@ -123,8 +125,14 @@ class Python(Base):
                 self.assertRaisesRegex(ValueError, cause or PASSED, rollup.deposit_token, to, FA2, 1, source=USER,
                                        send_batch=sign)
 
+    def test_a_contract_needs_an_l1_node(self):
+        signer = dsn.TezosSigner(KEYS[0]["text"])
+        self.assertRaisesRegex(ValueError, "needs tezos_url", dsn.Rollup(self.url).sign, signer, TO_CONTRACT)
+        with unittest.mock.patch.dict(INFO, rewinds=0):
+            self.assertIn(TO_CONTRACT.encode(), dsn.Rollup(self.url).sign(signer, TO_CONTRACT))
+
     def test_any_receiver_keeps_the_checksums(self):
-        rollup, signer = dsn.Rollup(self.url, any_receiver=True), dsn.TezosSigner(KEYS[0]["text"])
+        rollup, signer = dsn.Rollup(self.url, any_receiver=True, **UNCHECKED), dsn.TezosSigner(KEYS[0]["text"])
         self.assertEqual(rollup.deposit_operation(TABLE["bridge"], 10**6)["amount"], "1000000")
         self.assertRaisesRegex(ValueError, "EIP-55", rollup.sign, signer, f"give [0x{'aA' * 20}] a vote")
 
@@ -169,11 +177,15 @@ class Command(Base):
                               ("it is a contract", TABLE["bridge"], FA2), (None, "61")):
             self.expect(cause, "bridge", "deposit", "1", *words, "--source", USER)
 
-    def test_an_empty_receiver_gets_a_warning(self):
-        """An application can give it a meaning, such as the payer's own account."""
-        deposit = "bridge", "deposit", "1", "", "--source", USER
-        self.assertRegex(self.expect(None, *deposit), "warning: RECEIVER is empty.* less its fee for a refund")
-        self.assertNotIn("warning", self.expect(None, *deposit, "--any-receiver"))
+    def test_unchecked_receivers_need_the_override(self):
+        """An application can give an empty one a meaning, such as the payer's own account."""
+        call = "call", "--sign-key", self.key, "--sign-only", "--action", TO_CONTRACT, "--l1-node-url", ""
+        for cause, words in (("RECEIVER is empty", ("bridge", "deposit", "1", "", "--source", USER)),
+                             ("needs --l1-node-url", call)):
+            self.expect(cause, *words)
+            self.expect(None, *words, "--any-receiver")
+        with unittest.mock.patch.dict(INFO, rewinds=0):
+            self.expect(None, *call)
 
     def test_without_wallets_20_bytes_are_no_ethereum_address(self):
         with unittest.mock.patch.dict(VALUES, {"/wallets": None}):

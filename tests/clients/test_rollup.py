@@ -8,6 +8,7 @@ import concurrent.futures
 import contextlib
 import http.server
 import json
+import lzma
 import pathlib
 import re
 import subprocess
@@ -37,7 +38,11 @@ INFO = {"address": VECTORS["rollup"], "preblock": 1, "finalized": 0, "time_ms": 
         "wallets": ["tz1"], "fees": {"call": "20", "byte": "1", "million_steps": "10"},
         "surcharges": {"tz1": "0"}, "call_versions": [1, 2], "announcements": [], "halt": None,
         "bridge": {"contract": CONTRACT, "items": 0, "final_items": 0, "level": 1, "applied": 0, "locked": "0",
-                   "withdrawals": 0, "tokens": []}}
+                   "withdrawals": 0, "tokens": [], "refunds_all_accounts": True}}
+PINNED = {"address": INFO["address"], "bridge": CONTRACT}
+TZA = "tzaPhaTwNim6Ami148TskLqvqGXZ6R1sG5hU"
+ORIGINATIONS = json.loads(lzma.decompress((ROOT / "tests/golden/originations.json.xz").read_bytes()))
+SCRIPT = ORIGINATIONS["bridge_v4 with everything"]["script"]
 RETRIES = json.loads((ROOT / "tests/clients/retry_cases.json").read_text())
 TOKEN = f"{CONTRACT}:7"
 HANG_UP = 0, None
@@ -93,6 +98,17 @@ class Handler(http.server.BaseHTTPRequestHandler):
 
     def log_message(self, *_):
         pass
+
+
+def on_tezos(server, **options):
+    """A client whose server also answers as an L1 node with a genuine bridge."""
+    context = "/chains/main/blocks/head/context"
+    answers = {f"contracts/{CONTRACT}/script": SCRIPT,
+               f"contracts/{CONTRACT}/entrypoints": {"entrypoints": {"deposit_fa2": {}}},
+               f"smart_rollups/smart_rollup/{INFO['address']}/whitelist": None}
+    for path, answer in answers.items():
+        server.routes.setdefault(f"{context}/{path}", [(200, answer)])
+    return dsn.Rollup(server.url, **PINNED | {"tezos_url": server.url} | options)
 
 
 class Stubbed(unittest.TestCase):
@@ -296,7 +312,7 @@ class Client(Stubbed):
             return [(200, outcome(item=number, deposit={"amount": str(mutez), "receiver": SIGNER.address}))]
 
         server, sent = self.stub(**{"outcomes/item-1": item(1, 9), "outcomes/item-2": item(2, 2_000_000)}), []
-        self.assertEqual(dsn.Rollup(server.url).deposit(SIGNER.address, 2_000_000, send=sent.append).item, 2)
+        self.assertEqual(on_tezos(server).deposit(SIGNER.address, 2_000_000, source=CONTRACT, send=sent.append).item, 2)
         value = {"prim": "Pair", "args": [{"string": VECTORS["rollup"]}, {"bytes": ALICE["sender_bytes"]}]}
         self.assertEqual(sent, [{"kind": "transaction", "destination": CONTRACT, "amount": "2000000",
                                  "parameters": {"entrypoint": "deposit", "value": value}}])
@@ -309,11 +325,18 @@ class Bridge(Stubbed):
         return self.stub(**{f"outcomes/item-{number}": [(200, outcome(item=number, deposit=deposit | {"token": token}))]
                             for number, token in enumerate(tokens, 1)})
 
+    def ways_to_deposit(self):
+        """On Tezos. Nothing may be sent."""
+        return (lambda rollup: rollup.deposit(SIGNER.address, 10**6, source=CONTRACT, send=self.fail),
+                lambda rollup: rollup.deposit_operation(SIGNER.address, 10**6),
+                lambda rollup: rollup.deposit_token(SIGNER.address, TOKEN, 1, source=CONTRACT, send_batch=self.fail),
+                lambda rollup: rollup.deposit_token_operations(SIGNER.address, TOKEN, 1, source=CONTRACT))
+
     def test_each_deposit_finds_its_own_item(self):
         """The stub always counts no items, as a sequencer that is behind would."""
-        rollup, sent = dsn.Rollup(self.deposits(None, TOKEN, TOKEN, TOKEN, None).url), []
+        rollup, sent = on_tezos(self.deposits(None, TOKEN, TOKEN, TOKEN, None)), []
         items = [rollup.deposit_token(SIGNER.address, TOKEN, 2_000_000, source=SIGNER.address, send_batch=sent.append)
-                 for _ in range(2)] + [rollup.deposit(SIGNER.address, 2_000_000, send=list)]
+                 for _ in range(2)] + [rollup.deposit(SIGNER.address, 2_000_000, source=CONTRACT, send=list)]
         self.assertEqual(([item.item for item in items], [len(batch) for batch in sent]), ([2, 3, 5], [3, 3]))
 
     def test_another_payer_has_another_item(self):
@@ -322,7 +345,7 @@ class Bridge(Stubbed):
             server.routes["/l1/deposit"] = [(200, {})]
             server.routes["/v1/state"] = [(200, {"preblock": 7, "finality": "final", "value": value})
                                           for value in ("00" * 25, "00" * 3 + ALICE["sender_bytes"])]
-            rollup, arguments = dsn.Rollup(server.url, rollup_node_url=server.url), [token] * bool(token)
+            rollup, arguments = on_tezos(server, rollup_node_url=server.url), [token] * bool(token)
             deposit = rollup.deposit_token if token else rollup.deposit
             self.assertEqual(deposit(SIGNER.address, *arguments, 2_000_000, source=SIGNER.address, **sending).item, 2)
 
@@ -337,13 +360,6 @@ class Bridge(Stubbed):
         self.assertRaisesRegex(dsn.Error, "is halted; allow_halted", rollup.deposit, SIGNER.address, 10**6)
         self.assertRaisesRegex(dsn.Error, "is halted; allow_halted", rollup.deposit_token, SIGNER.address, TOKEN, 1)
 
-    def test_a_handover_that_waits_gives_a_deposit_only_a_warning(self):
-        halt = {"cause": "handover", "reason": "it is halted", "exits_work": True, "until_ms": None}
-        rollup = dsn.Rollup(self.stub(rollup=[(200, INFO | {"halt": halt})]).url)
-        with self.assertLogs("dsn") as logged:
-            self.assertEqual(rollup.deposit_operation(SIGNER.address, 10**6)["amount"], "1000000")
-        self.assertIn("WARNING:dsn:it is halted", logged.output)
-
     def announcing(self, kind, state):
         shown = {"kind": kind, "kernel": "11" * 32, "state": state, "notice_ends": 9, "seconds_left": 0, "lapses": 99}
         return [(200, INFO | {"announcements": [shown]})]
@@ -357,21 +373,26 @@ class Bridge(Stubbed):
                             lambda rollup: rollup.deposit_token(SIGNER.address, TOKEN, 1),
                             lambda rollup: rollup.deposit_token_operations(SIGNER.address, TOKEN, 1, source=CONTRACT)):
                 server.routes["/v1/rollup"] = self.announcing("kernel", "notice")
-                rollup = dsn.Rollup(server.url, allow_halted=True)
+                rollup = on_tezos(server, allow_halted=True)
                 rollup.info()  # which is reused for calls
                 server.routes["/v1/rollup"] = self.announcing("kernel", state)
                 self.assertRaisesRegex(dsn.Error, "has ended.*allow_pending_upgrade", deposit, rollup)
             rollup.force_operation(SIGNED)
 
-    def test_other_announcements_give_a_deposit_only_a_warning(self):
-        for answers, is_allowed, warning in ((self.announcing("kernel", "ready"), True, "has ended"),
-                                             (self.announcing("kernel", "notice"), False, "before level 9"),
-                                             (self.announcing("settings", "exits"), False, "new settings"),
-                                             ([(200, INFO | {"announcements": None})], False, "whether a new kernel")):
-            rollup = dsn.Rollup(self.stub(rollup=answers).url, allow_pending_upgrade=is_allowed)
-            with self.assertLogs("dsn") as logged:
-                self.assertEqual(rollup.deposit_operation(SIGNER.address, 10**6)["amount"], "1000000")
-            self.assertIn(warning, "".join(logged.output))
+    def test_only_the_simulated_l1_takes_a_deposit_while_something_is_pending(self):
+        halt = {"cause": "handover", "reason": "it is halted", "exits_work": True, "until_ms": None}
+        for answers, cause, option in ((self.announcing("kernel", "notice"), "before level 9", "allow_pending_upgrade"),
+                                       (self.announcing("settings", "exits"), "new settings", "allow_pending_upgrade"),
+                                       ([(200, INFO | {"announcements": None})], "whether", "allow_pending_upgrade"),
+                                       ([(200, INFO | {"halt": halt})], "it is halted", "allow_halted")):
+            server = self.deposits(None)
+            server.routes |= {"/v1/rollup": answers, "/l1/deposit": [(200, {})]}
+            for deposit in self.ways_to_deposit():
+                self.assertRaisesRegex(dsn.Error, f"{cause}.*{option}", deposit, on_tezos(server))
+            with self.assertLogs("dsn"):
+                operation = on_tezos(server, **{option: True}).deposit_operation(SIGNER.address, 10**6)
+                item = dsn.Rollup(server.url, rollup_node_url=server.url).deposit(SIGNER.address, 2_000_000).item
+            self.assertEqual((operation["amount"], item), ("1000000", 1))
 
     def test_no_token_goes_to_an_older_contract_or_kernel(self):
         server, sent = self.stub(), []
@@ -384,10 +405,11 @@ class Bridge(Stubbed):
         self.assertEqual(sent, [])
 
     def test_no_deposit_comes_from_an_account_that_the_kernel_cannot_refund(self):
-        tza, sent = "tzaPhaTwNim6Ami148TskLqvqGXZ6R1sG5hU", []
+        tza, sent = TZA, []
+        silent = {name: value for name, value in INFO["bridge"].items() if name != "refunds_all_accounts"}
 
         def rollup_with(**said):
-            return dsn.Rollup(self.stub(rollup=[(200, INFO | {"bridge": INFO["bridge"] | said})]).url)
+            return on_tezos(self.stub(rollup=[(200, INFO | {"bridge": silent | said})]))
 
         for rollup in rollup_with(), rollup_with(refunds_all_accounts=False):
             for deposit, arguments, senders in ((rollup.deposit, [10**6], {"send": sent.append}),
@@ -395,6 +417,7 @@ class Bridge(Stubbed):
                 for more in {}, senders:
                     self.assertRaisesRegex(dsn.Error, "predates tza accounts", deposit, SIGNER.address, *arguments,
                                            source=tza, **more)
+            self.assertRaisesRegex(ValueError, "^source", rollup.deposit_operation, SIGNER.address, 10**6)
             for source in SIGNER.address, "tz5MUbvw3ozyhmR8Bqkk1Ne8FFAVV3gZ88yM", CONTRACT:
                 self.assertEqual(rollup.deposit_operation(SIGNER.address, 10**6, source=source)["amount"], "1000000")
         self.assertEqual(sent, [])
@@ -411,9 +434,47 @@ class Bridge(Stubbed):
 
     def test_nothing_goes_to_another_rollup_or_bridge(self):
         url = self.stub().url
-        dsn.Rollup(url, address=VECTORS["rollup"], bridge=CONTRACT).deposit_operation(SIGNER.address, 10**6)
         self.assertRaisesRegex(dsn.Error, "expected sr1", dsn.Rollup(url, address="sr1").sign, SIGNER, "pay")
         self.assertRaisesRegex(dsn.Error, "expected KT1", dsn.Rollup(url, bridge="KT1").deposit, SIGNER.address, 10**6)
+
+    def test_nothing_is_paid_to_addresses_that_only_a_server_names(self):
+        for missing in PINNED:
+            rollup = on_tezos(self.stub(), **{missing: None}, allow_foreign_bridge=True, allow_whitelist=True)
+            for pay in (*self.ways_to_deposit(), lambda rollup: rollup.force_operation(SIGNED),
+                        lambda rollup: rollup.force(SIGNED, send=self.fail)):
+                self.assertRaisesRegex(dsn.Error, "needs the options `address`.*`bridge`", pay, rollup)
+
+    def test_a_check_that_cannot_run_stops_a_deposit(self):
+        down = self.stub()
+        down.routes[f"/chains/main/blocks/head/context/contracts/{CONTRACT}/entrypoints"] = [
+            (200, {"entrypoints": {"deposit_fa2": {}}})]
+        for options, cause in (({"tezos_url": None}, "started empty: that needs tezos_url"),
+                               ({"tezos_url": None, "allow_foreign_bridge": True}, "who may stake.*needs tezos_url"),
+                               ({"tezos_url": down.url}, "does not show its code"),
+                               ({"tezos_url": down.url, "allow_foreign_bridge": True}, "does not show its code")):
+            for deposit in self.ways_to_deposit():
+                self.assertRaisesRegex(dsn.Error, cause, deposit, on_tezos(self.stub(), **options))
+        server = self.stub()
+        rollups = "/chains/main/blocks/head/context/smart_rollups/smart_rollup"
+        server.routes[f"{rollups}/{INFO['address']}/whitelist"] = [BUSY]
+        for deposit in self.ways_to_deposit():
+            self.assertRaisesRegex(dsn.Error, "does not show its whitelist", deposit, on_tezos(server))
+        self.assertRaisesRegex(ValueError, "^source", on_tezos(self.stub()).deposit, SIGNER.address, 10**6,
+                               send=self.fail)
+
+    def test_no_fee_is_paid_for_a_withdrawal_that_the_kernel_would_refuse(self):
+        seen = (1 << dsn.address_bytes(TZA)[1]).to_bytes(32, "little").hex()
+        for scheme, size in ("tz1", 32), ("tz2", 33), ("tz3", 33), ("ethereum", 20):
+            call = dsn.Call(INFO["address"], f"withdraw 1 tez to {TZA}", 0, 0, 0).encode(
+                types.SimpleNamespace(scheme=scheme, public_key=bytes(size)))
+            server = self.stub(state=[(200, {"preblock": 7, "finality": "final", "value": value})
+                                      for value in (None, "00" * 32, seen)])
+            for sending in {}, {"send": self.fail}:
+                self.assertRaisesRegex(ValueError, "has not seen", on_tezos(server).force, call, **sending)
+            self.assertEqual(on_tezos(server).force_operation(call)["amount"], "1000000")
+        server.routes["/v1/rollup"] = [(200, INFO | {"bridge": INFO["bridge"] | {"refunds_all_accounts": False}})]
+        self.assertRaisesRegex(ValueError, "predates", on_tezos(server).force_operation, call)
+        self.assertEqual(on_tezos(server, any_receiver=True).force_operation(call)["amount"], "1000000")
 
     def test_a_deposit_without_an_answer_may_have_been_made(self):
         server = self.stub()
@@ -426,7 +487,7 @@ class Bridge(Stubbed):
         for status, by_hash in ("no_route", outcome()), ("applied", expired):
             server = self.stub(**{"outcomes/item-1": [(200, expired)], f"outcomes/{ALICE['hash']}": [(200, by_hash)],
                                   "call-status": [table_answer(status)]})
-            self.assertTrue(dsn.Rollup(server.url).force(SIGNED, send=list).ok)
+            self.assertTrue(on_tezos(server).force(SIGNED, send=list).ok)
 
     def test_a_withdrawal_of_a_token_and_one_that_was_undone(self):
         amount = (2**64 + 5).to_bytes(16, "little")

@@ -85,12 +85,13 @@ def verdict_of(tool, text, is_refused, is_done):
     check(is_refused != is_done, f"{tool} must either refuse or go on: {text}")
     if is_refused and (refusal := re.search("(foreign|unreadable) code|whitelist|halted", text)):
         return "foreign" if refusal[1] else refusal[0]
-    if is_refused and "the request for its code failed" in text:
-        return "unanswered"
+    if is_refused and re.search("could not check that KT1|its code failed", text):
+        return "unknown"
     if is_refused:
         check("planted storage" in text, f"{tool} fails: {text}")
         return "planted"
-    return "unknown" if "could not check that KT1" in text else "empty"
+    check("could not check that" not in text, f"{tool} goes on although it could not check: {text}")
+    return "empty"
 
 
 class Tools:
@@ -117,7 +118,7 @@ class Tools:
         if "/durable/" in path:
             return unbase58(self.address).hex() + "0a000000" if path.endswith("/bridge") else None
         bridge = {"contract": self.address, "items": 0, "applied": 0, "locked": "0", "withdrawals": 0, "tokens": [],
-                  "final_items": 0, "level": 1}
+                  "final_items": 0, "level": 1, "refunds_all_accounts": True}
         halt = self.halt and {"cause": "upgrade", "reason": "it is halted", "exits_work": False, "until_ms": None}
         info = {"address": ROLLUP, "preblock": 1, "finalized": 0, "time_ms": 0, "outcomes": True, "wallets": ["tz1"],
                 "fees": {"call": "0", "byte": "0", "million_steps": "0"}, "bridge": bridge, "surcharges": {},
@@ -126,12 +127,12 @@ class Tools:
 
     def run(self, name, *words, done="sent"):
         said = self.cluster.run(*words, code=None)
-        is_refused = said.returncode == (1 if "its code failed" in said.stderr else 2)
+        is_refused = said.returncode == (1 if re.search("could not check that|its code failed", said.stderr) else 2)
         return verdict_of(name, said.stderr, is_refused, done in said.stdout and said.returncode == 0)
 
     def bridge(self, *words):
         return self.run("dsn bridge", self.cluster.tool("dsn"), "bridge", "--rollup-node-url", self.rollup.url,
-                        "--octez-client", self.client, "--source", USER, *words)
+                        "--rollup", ROLLUP, "--octez-client", self.client, "--source", USER, *words)
 
     def deposit(self, *flags):
         return self.bridge("deposit", 1, "aa", *flags)
@@ -156,19 +157,21 @@ class Tools:
                         "NODE_URI=none", "KERNEL=/dev/null", f"KERNEL_INFO={info}", *settings, "sh",
                         ROOT / "docker/operator/operator.sh", "deploy_rollup", "--force")
 
+    def client_of_rollup(self, **options):
+        return dsn.Rollup(self.rollup.url, address=ROLLUP, bridge=self.address, **options)
+
     def python(self, make=lambda rollup: rollup.deposit_operation(USER, 10**6), has_l1=True, **options):
-        rollup, lines = dsn.Rollup(self.rollup.url, tezos_url=self.l1_url if has_l1 else None, **options), []
+        rollup, lines = self.client_of_rollup(tezos_url=self.l1_url if has_l1 else None, **options), []
         logging.getLogger("dsn").filters = [lambda record: lines.append(record.getMessage())]
         try:
             make(rollup)
         except dsn.Error as error:
             verdict = verdict_of("Python", str(error), True, False)
-            check(isinstance(error, dsn.Unreachable) == (verdict == "unanswered"), f"the class of {error!r}")
+            check(isinstance(error, dsn.Unreachable) == (verdict == "unknown" and has_l1), f"the class of {error!r}")
         else:
             verdict = verdict_of("Python", "".join(lines), False, True)
         if not options and verdict not in ("whitelist", "halted"):
-            expected = verdict.replace("unanswered", "unknown")
-            check(rollup.inspect_bridge().verdict == expected, f"inspect_bridge does not say {verdict}")
+            check(rollup.inspect_bridge().verdict == verdict, f"inspect_bridge does not say {verdict}")
         return verdict
 
     def on_bridge(self, address):

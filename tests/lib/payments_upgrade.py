@@ -51,7 +51,7 @@ class Users:
 
     def begin(self, source: str | None = None) -> None:
         send = self.send
-        self.rollup.deposit(self.alice.address, 30 * TEZ, send=send, wait=WAIT)
+        self.rollup.deposit(self.alice.address, 30 * TEZ, source=source, send=send, wait=WAIT)
         self.rollup.deposit_token(self.alice.address, self.token, 10**25, source=source, wait=WAIT,
                                   send_batch=(lambda operations: send(*operations)) if send else None)
         self.books.update({(self.alice.address, None): 30 * TEZ, (self.alice.address, self.token): 10**25})

@@ -151,10 +151,11 @@ def scenario(world, environment, keys):
     world.cluster.make_committee()
     terminal = Terminal(world, environment, keys)
     start_rollup(world, terminal)
-    rollup = dsn.Rollup(*world.sequencers, rollup_node_url=world.url)
+    rollup = world.client()
     signer = new_signer(world.l1, "ed25519")
     since = world.l1.level()
-    check(rollup.deposit(signer.address, 5 * 10**6, send=sender(world), wait=WAIT).ok, "the deposit failed")
+    deposited = rollup.deposit(signer.address, 5 * 10**6, source=world.l1.user, send=sender(world), wait=WAIT)
+    check(deposited.ok, "the deposit failed")
     level = pay(world, rollup, signer)
     batchers = {world.accounts[name] for name in ("spare", *(f"batcher-{n + 1}" for n in range(keys)))}
     senders = {each["source"] for each in world.l1.operations("smart_rollup_add_messages", since)}

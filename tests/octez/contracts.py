@@ -41,7 +41,7 @@ class Bridge:
 
     def dsn(self, *words, source="user"):
         said = self.world.dsn("bridge", "--rollup-node-url", self.node.url, "--octez-client", "octez-client",
-                              "--source", source, *words)
+                              "--rollup", self.rollup, "--source", source, *words)
         return self.confirmed(said)
 
     def call(self, tez, entrypoint, argument, contract=None):

@@ -3,10 +3,13 @@
 import re
 import shutil
 
+import tests.lib.package  # noqa: F401
 from tests.lib.contracts import CONTRACTS
 from tests.lib.harness import EXPORT, ROOT, TRANSACTIONS, check, free_port_base, step
 from tests.lib.living import LivingCluster
 from tests.lib.sandbox import SLOTS, Sandbox, get, local, request
+
+import dsn  # isort: skip
 
 SCRIPT = "sh", ROOT / "docker/operator/operator.sh"
 
@@ -87,6 +90,13 @@ class Deployment:
 
     def dsn(self, *words):
         return self.l1.run(self.cluster.tool("dsn"), *words)
+
+    def client(self, **options):
+        """The Python client, with all that a deposit needs."""
+        self.l1.wait(lambda: self.node.value("/bridge"), "the kernel names its bridge")
+        bridge = dsn.address.address_text(b"\1" + bytes.fromhex(self.node.value("/bridge"))[:20] + b"\0")
+        return dsn.Rollup(*self.sequencers, rollup_node_url=self.url, tezos_url=self.l1.url, address=self.address,
+                          bridge=bridge, **options)
 
     def prepare(self, mode, keys=1, fund=True):
         """Starts L1 and creates the keys."""

@@ -15,7 +15,7 @@ def explorer(world):
     rollup, send = start(world)
     l1, signer = world.l1, new_signer(world.l1, "ed25519")
     observer = Observer(world.cluster, "observer", free_port_base(1), "--sequencer-url", *world.sequencers)
-    check(rollup.deposit(signer.address, 5 * 10**6, send=send, wait=WAIT).ok, "the deposit failed")
+    check(rollup.deposit(signer.address, 5 * 10**6, source=l1.user, send=send, wait=WAIT).ok, "the deposit failed")
     with contextlib.closing(Browser(world.directory, free_port_base(1))) as browser:
         visit = Visit(browser, f"http://127.0.0.1:{observer.port}", world.directory)
         rollup.send(rollup.sign(signer, f"withdraw 2 tez to {l1.user}", max_fee=1000), WAIT)

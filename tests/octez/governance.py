@@ -60,6 +60,7 @@ def governance(world: Deployment) -> None:
     members = "--bridge-node-url", world.url
     world.start(member_flags=members, node_flags=ARCHIVE)
     on_tezos = "bridge", "--rollup-node-url", world.url, "--source", l1.user, "--octez-client", "octez-client"
+    on_tezos += "--rollup", world.address
     order = b"w".hex() + world.dsn("bridge", "address", l1.user) + (3 * 10**6).to_bytes(8, "little").hex()
     world.dsn(*on_tezos, "deposit", 5, "aa")
     l1.wait(lambda: world.node.number("/state/locked"), "the deposit is applied")

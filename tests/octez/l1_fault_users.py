@@ -25,7 +25,7 @@ class WalletUsers:
     def __init__(self, world, mode):
         _, send_operations = start(world, KERNEL, node_flags=ARCHIVE, mode=mode)
         self.world, self.payments = world, []  # (mutez, the outcome that acknowledged it)
-        self.rollup = dsn.Rollup(*world.sequencers, rollup_node_url=world.url, tezos_url=world.l1.url)
+        self.rollup = world.client()
         funded = self.rollup.deposit(PAYER.address, FUNDS, source=world.l1.user, send=send_operations, wait=WAIT)
         check(funded.ok, "the deposit failed")
 

@@ -118,7 +118,7 @@ class Ledger:
 
     def bridge(self, *words, source="user"):
         return self.world.dsn("bridge", "--rollup-node-url", self.world.url, "--octez-client", "octez-client",
-                              "--source", source, *words)
+                              "--rollup", self.world.address, "--source", source, *words)
 
     def submit(self, url, *messages):
         """As one transaction. Several messages must have more than 4,095 bytes."""

@@ -111,7 +111,7 @@ class Payers:
         self.saver = dsn.TezosSigner(bytes([9] * 32)).address
         self.receiver, _ = l1.new_key("receiver")
         self.calls = []
-        send(*(rollup.deposit_operation(signer.address, 200 * TEZ) for signer in self.signers))
+        send(*(rollup.deposit_operation(signer.address, 200 * TEZ, source=l1.user) for signer in self.signers))
         rollup.outcome(f"item-{len(self.signers)}", wait=WAIT)
 
     def call(self, signer, action, payee=None, mutez=0):
@@ -180,6 +180,7 @@ def refund_tz5_among_others(world, rollup, contract):
 def serve_tza_account(world, rollup, payers):
     l1, address = world.l1, world.l1.new_tza_account("keyring", 100)
     bridge = "bridge", "--rollup-node-url", world.url, "--source", "keyring", "--octez-client", "octez-client"
+    bridge += "--rollup", world.address
     early = payers.call(payers.signers[0], f"withdraw 3 tez to {address}")
     check(not early.ok and "kind" in early.reason, f"a withdrawal to a kind that L1 has not shown: {early}")
     item = f"item-{world.node.number('/log') + 1}"

@@ -43,6 +43,7 @@ def namespace(world):
     follow(world, config)
     sequencer, = world.start_sequencer("sequencer", world.url, "--namespace", 1, "--kernel", world.kernel)
     on_tezos = "bridge", "--rollup-node-url", world.url, "--source", l1.user, "--octez-client", "octez-client"
+    on_tezos += "--rollup", world.address
     withdrawal = b"w".hex() + world.dsn("bridge", "address", l1.user) + (3 * 10**6).to_bytes(8, "little").hex()
 
     def expect(what, preblocks, events, tez):

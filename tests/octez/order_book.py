@@ -65,9 +65,10 @@ def run_order_book(world: Deployment, upgrade_to: Callable[[Deployment, pathlib.
     contract = world.operator.run("deploy_bridge").split()[-1]
     world.originate("--application", "own", "--bridge", contract, "--bridge-timeout", 1, installer=True, kernel=old)
     world.start(member_flags=("--bridge-node-url", world.url), sequencer_flags=("--next-kernel", new))
-    rollup = dsn.Rollup(*world.sequencers, rollup_node_url=world.url, tezos_url=world.l1.url)
+    rollup = world.client()
     signer = new_signer(world.l1, "ed25519")
-    check(rollup.deposit(signer.address, 5 * 10**6, send=sender(world), wait=WAIT).ok, "the deposit failed")
+    deposited = rollup.deposit(signer.address, 5 * 10**6, source=world.l1.user, send=sender(world), wait=WAIT)
+    check(deposited.ok, "the deposit failed")
     for _ in range(LASTING_ORDERS):
         check(rollup.call(signer, f"buy 1 of {TOKEN} at 0.1 tez for 3600 s", wait=WAIT).ok, "the order failed")
     expire_and_compare(world, rollup, signer)

@@ -51,8 +51,7 @@ def start(world, kernel=KERNEL, node_flags=(), mode="inbox", sequencer_flags=(),
     world.originate("--application", "own", "--bridge", contract, "--bridge-timeout", bridge_timeout,
                     installer=True, kernel=kernel)
     world.start(member_flags=("--bridge-node-url", world.url), node_flags=node_flags, sequencer_flags=sequencer_flags)
-    return dsn.Rollup(*world.sequencers, rollup_node_url=world.url, tezos_url=world.l1.url,
-                      any_receiver=True), sender(world)  # for refunds
+    return world.client(any_receiver=True), sender(world)  # for refunds
 
 
 def new_signer(l1, curve):
@@ -98,7 +97,7 @@ def leave(world, signer):
     key.write_text(world.l1.client("show", "address", "ed25519", "--show-secret").split("unencrypted:")[1].strip())
     key.chmod(0o600)
     world.dsn("bridge", "--rollup-node-url", world.url, "--source", world.l1.user, "--octez-client", "octez-client",
-              "force", "--sign-key", key, "--max-fee", 1000, "--action",
+              "--rollup", world.address, "force", "--sign-key", key, "--max-fee", 1000, "--action",
               f"withdraw {mutez / 10**6} tez to {world.l1.user}")
     world.l1.wait(lambda: balances.get(signer.address).value["balance"] < 1000, "the balance is withdrawn", 30)
     return mutez
@@ -118,7 +117,7 @@ def payments(world):
         return transaction
 
     for signer in signers:
-        check(rollup.deposit(signer.address, 5 * 10**6, send=send, wait=WAIT).ok, "the deposit failed")
+        check(rollup.deposit(signer.address, 5 * 10**6, source=l1.user, send=send, wait=WAIT).ok, "the deposit failed")
         paid = call(signer, f"pay 1 tez to {signers[0].address}")
         call(signer, f"pay 99 tez to {signers[0].address}", "application")
         call(signer, f"withdraw 2 tez to {l1.user}")
@@ -126,7 +125,7 @@ def payments(world):
 
     for fault, cause in FAULTS.items():
         call(signers[0], f"1 {fault} pay 1 tez to {signers[1].address}", cause)
-    refused = rollup.deposit(rollup.info().bridge.contract, 10**6, send=send, wait=WAIT)
+    refused = rollup.deposit(rollup.info().bridge.contract, 10**6, source=l1.user, send=send, wait=WAIT)
     check([(each.to, each.amount) for each in refused.withdrawals] == [(l1.user, 10**6)], f"no refund: {refused}")
     send(rollup.force_operation(paid))
     copy = rollup.outcome(f"item-{refused.item + 1}", wait=WAIT)

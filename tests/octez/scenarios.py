@@ -23,7 +23,7 @@ from manual import manual
 from migration import migration, migration_dal, migration_wrapped
 from namespace import namespace
 from order_book import run_order_book
-from payments import dsn, payments, sender
+from payments import payments, sender
 from planted import planted
 from seats import seats
 from tests.lib.sandbox import get, request
@@ -184,6 +184,7 @@ def bridge(world):
                     kernel="tests/kernel/kernel_bank.wasm")
     world.start(member_flags=("--bridge-node-url", world.url))
     on_tezos = "bridge", "--rollup-node-url", world.url, "--source", l1.user, "--octez-client", "octez-client"
+    on_tezos += "--rollup", world.address
 
     def withdrawal(tez):
         return b"w".hex() + world.dsn("bridge", "address", l1.user) + (tez * 10**6).to_bytes(8, "little").hex()
@@ -251,6 +252,7 @@ def released_bridge(world, commit, version):
                     kernel=bank)
     world.start(member_flags=("--bridge-node-url", world.url), sequencer_flags=("--next-kernel", new))
     on_tezos = "bridge", "--rollup-node-url", world.url, "--source", l1.user, "--octez-client", "octez-client"
+    on_tezos += "--rollup", world.address
     order = b"w".hex() + world.dsn("bridge", "address", l1.user) + (3 * 10**6).to_bytes(8, "little").hex()
 
     def round_trip(count, kernel):
@@ -293,7 +295,7 @@ def payments_0c1eeabe(world):
     contract = world.operator.originate_bridge(3)
     world.originate("--application", "own", "--bridge", contract, "--bridge-timeout", 1, installer=True, kernel=old)
     world.start(member_flags=("--bridge-node-url", world.url), sequencer_flags=("--next-kernel", new))
-    rollup = dsn.Rollup(*world.sequencers, rollup_node_url=world.url, tezos_url=world.l1.url, allow_foreign_bridge=True)
+    rollup = world.client(allow_foreign_bridge=True)
     users = payments_upgrade.Users(rollup, world.url, Assets(world.l1).fa2, sender(world))
     users.begin(world.l1.user)
     users.trade_during(lambda: upgrade_to(world, new))
@@ -311,7 +313,7 @@ def failed_migration(world):
     world.originate("--application", "own", "--bridge", contract, "--bridge-timeout", 1, installer=True,
                     kernel=payments_upgrade.KERNEL)
     world.start(member_flags=("--bridge-node-url", world.url))
-    rollup = dsn.Rollup(*world.sequencers, rollup_node_url=world.url, tezos_url=world.l1.url)
+    rollup = world.client()
     users = failed_upgrade.TableUsers(rollup, world.url, Assets(world.l1).fa2, sender(world))
     users.begin(world.l1.user)
     failed_upgrade.fail_under_traffic(users, world.cluster, lambda: upgrade_to(world, failing))

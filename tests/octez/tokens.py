@@ -85,6 +85,7 @@ def tokens(world):
     signers = [new_signer(l1, curve) for curve in ("ed25519", "secp256k1", "p256")]
     payee, unit = signers[0].address, 10**24
     on_tezos = "bridge", "--rollup-node-url", world.url, "--source", "user", "--octez-client", "octez-client"
+    on_tezos += "--rollup", world.address
 
     def deposit(receiver, token, amount):
         def send_batch(operations):
@@ -102,8 +103,8 @@ def tokens(world):
     l1.wait(lambda: world.node.number("/withdrawals") == 16, "sixteen refunds are sent")
 
     for signer in signers:
-        rollup.deposit(signer.address, 3 * 10**6, send=lambda operation: cost("deposit of tez", send(operation)),
-                       wait=WAIT)
+        rollup.deposit(signer.address, 3 * 10**6, source=l1.user, wait=WAIT,
+                       send=lambda operation: cost("deposit of tez", send(operation)))
         check(deposit(signer.address, assets.fa2, 5 * unit).ok, "the deposit failed")
         call(signer, f"pay {unit} of {assets.fa2} to {payee}")
         call(signer, f"pay {99 * unit} of {assets.fa2} to {payee}", "the balance is too low")

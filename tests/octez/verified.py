@@ -47,9 +47,9 @@ def originate(world, name, *flags, contract=None, installer=None):
     return rollup, bridge, folder / "packed.wasm"
 
 
-def deposit(world, node_url, *flags):
+def deposit(world, node_url, rollup):
     return world.dsn("bridge", "--rollup-node-url", node_url, "--source", world.l1.user, "--octez-client",
-                     "octez-client", "deposit", 5, "aa", *flags)
+                     "octez-client", "--rollup", rollup, "deposit", 5, "aa")
 
 
 def refuses(world, why, rollup, bridge, kernel, override=None, **verdicts):
@@ -60,7 +60,7 @@ def refuses(world, why, rollup, bridge, kernel, override=None, **verdicts):
     report = expect(world.cluster, why, "--l1-node-url", world.l1.url, "--rollup", rollup, "--kernel", kernel,
                     "--min-notice", "1d", **verdicts)
     if override:
-        fails(f"{override} deposits anyway", deposit, world, JsonServer(answer_as_node).url)
+        fails(f"{override} deposits anyway", deposit, world, JsonServer(answer_as_node).url, rollup)
         check(world.l1.balance(bridge) == 0, "a refused deposit was sent")
     step(f"{why}: {re.search('WRONG.*', report)[0]}")
 
@@ -91,7 +91,7 @@ def run_verified(world, upgrade_to):
         return expect(world.cluster, why, "--l1-node-url", l1.url, "--rollup-node-url", world.node.url, "--rollup",
                       world.address, "--kernel", world.build / KERNEL, "--min-notice", "1s", *flags, **verdicts)
 
-    deposit(world, world.url)
+    deposit(world, world.url, world.address)
     l1.wait(lambda: world.node.number("/state/locked", "finalized"), "the deposit is final")
     step("an honest rollup:\n" + verify("an honest rollup", "--committee", world.cluster.committee))
     level = l1.level()

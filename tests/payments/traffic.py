@@ -56,7 +56,9 @@ class Traffic:
         self.node = dsn.bridge.RollupNode(network.urls["rollup"], 60)
         self.signers, self.expires = {signer.address: signer for signer in signers}, expires
         # Two bursts run at a time, each at another URL: a server takes 128 connections from one address.
-        self.clients = [dsn.Rollup(*order, rollup_node_url=network.urls["rollup"], any_receiver=True)  # for refunds
+        info = dsn.Rollup(*urls).info(WAIT)
+        self.clients = [dsn.Rollup(*order, rollup_node_url=network.urls["rollup"], address=info.address,
+                                   bridge=info.bridge.contract, any_receiver=True)  # for refunds
                         for order in (urls, urls[::-1])]
         self.readers = [dsn.Rollup(url) for url in urls]
         self.hasty = dsn.Rollup(urls[0], timeout=0.005)

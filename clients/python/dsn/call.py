@@ -147,6 +147,14 @@ def is_call(transaction: bytes) -> bool:
     return transaction.startswith(tuple(MAGICS.values()))
 
 
+def action_of(transaction: bytes) -> str:
+    """Empty unless it is a wallet call."""
+    for tag, signer, signature in SCHEMES.values():
+        if is_call(transaction) and transaction[len(MAGIC):].startswith(bytes([tag])):
+            return transaction[len(MAGIC) + 1 + signer + NUMBERS.size + signature:].decode(errors="replace")
+    return ""
+
+
 def transaction_hash(transaction: bytes) -> str:
     """The id of its outcome."""
     return hashlib.blake2b(transaction, digest_size=32).hexdigest()

@@ -5,12 +5,13 @@ from __future__ import annotations
 
 import json
 import re
+from collections.abc import Callable
 from dataclasses import dataclass
 from typing import Any
 
 from dsn.address import ETHEREUM_TAG, address_bytes
 from dsn.errors import Unreachable
-from dsn.outcome import Info
+from dsn.outcome import BridgeInfo, Info
 from dsn.server import Server
 
 CANNOT_SIGN = "the receiver cannot sign calls: "
@@ -72,6 +73,17 @@ class Receivers:
             token = re.search(r" of (KT1\w{33}:\S+)", action)
             self._check_payout(info, transfer[2], token[1] if token else "")
 
+    def check_forced(self, bridge: BridgeInfo, action: str, read_kinds: Callable[[], bytes | None]) -> None:
+        """Forcing costs 1 tez, also if the kernel refuses the withdrawal. `read_kinds` reads /state/kinds."""
+        withdrawal = re.match("withdraw(?= ).*? to (tz[7a][0-9a-zA-Z]{33})", action)
+        if self.any_receiver or not withdrawal:
+            return
+        if not bridge.refunds_all_accounts:
+            raise refuse(withdrawal[1], "the rollup's kernel or sequencer predates this kind of account")
+        if not int.from_bytes(read_kinds() or b"", "little") >> address_bytes(withdrawal[1])[1] & 1:
+            raise refuse(withdrawal[1], "the kernel has not seen this kind of account on L1 yet, and would refuse the "
+                                        "withdrawal; first deposit from such an account")
+
     def _check_payout(self, info: Info, receiver: str, token: str) -> None:
         data = address_bytes(receiver)
         is_fa2 = bool(token) and ":ticket:" not in token
@@ -85,6 +97,8 @@ class Receivers:
             raise refuse(receiver, "the receiver is the bridge, which cannot claim")
         if is_fa2 and token.startswith(receiver):
             raise refuse(receiver, "the receiver is the token's own contract")
+        if data[0] == 1 and not self.tezos and info.rewinds is None:  # `dsn dev` has no contracts to ask
+            raise refuse(receiver, "could not check that this contract can receive: that needs tezos_url")
         if data[0] == 1 and self.tezos:
             # The bridge pays tez and tickets to the default entrypoint. An FA2 token calls no receiver.
             found, wanted = self._default_type(self.tezos, receiver), "ticket" if token else "unit"

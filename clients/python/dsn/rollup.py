@@ -15,9 +15,9 @@ from typing import Any, TypeVar
 from dsn import bridge
 from dsn.address import address_bytes, address_text
 from dsn.bridge import Operation, RollupNode, Send, SendBatch, WithdrawalStatus
-from dsn.call import Call, Signer, is_call, scheme_of, transaction_hash
+from dsn.call import Call, Signer, action_of, is_call, scheme_of, transaction_hash
 from dsn.call_status import CallStatus, ask_call_status
-from dsn.deposit_checks import DepositChecks, check_refund, warn
+from dsn.deposit_checks import DepositChecks, check_refund
 from dsn.endpoints import RollupEndpoints, is_permanent, server_wait_ms
 from dsn.errors import Error, Refused, Unreachable, Unsure
 from dsn.items import ItemSearch
@@ -48,8 +48,8 @@ class Rollup:
     """One URL is enough; the others are tried when it fails. `timeout` is for one exchange, and each `wait` for a whole
     method with its retries, both in seconds. Threads can share the object. Its reads reflect every outcome that it has
     returned. It takes answers only from the rollup `address`, or else from the first one that answers. It signs and
-    deposits nothing if the URL names another `bridge`. Each `allow_` option turns one refusal of a deposit into a
-    warning."""
+    deposits nothing if the URL names another `bridge`. An operation that pays on Tezos needs both options, and a
+    deposit also `tezos_url`. Each `allow_` option overrides one refusal of a deposit."""
 
     def __init__(self, *urls: str, token: str | None = None, timeout: float = 15.0,
                  rollup_node_url: str | None = None, tezos_url: str | None = None, address: str | None = None,
@@ -69,6 +69,7 @@ class Rollup:
         self._receivers = Receivers(any_receiver, self._tezos, ethereum_url, timeout)
         self._tables = TableRoutes(self._read_state)
         self._contract = bridge
+        self._is_pinned = bool(address and bridge)
         self._lock = threading.Lock()
         self._seen = 0  # the highest pre-block of an outcome
         self._seen_item = 0
@@ -206,16 +207,16 @@ class Rollup:
     # ---- the bridge ----
 
     def deposit_operation(self, receiver: str, mutez: int, *, source: str | None = None) -> Operation:
-        """With `source`, the account that will sign, it checks that the kernel can refund that account."""
+        """`source` is the account that will sign. It is needed unless the kernel can refund every account."""
         info = self.info()
-        operation = self._deposit_operation(info, receiver, mutez, source)
+        operation = self._deposit_operation(info, receiver, mutez, source, is_simulated=False)
         self._check_on_tezos(info)
         return operation
 
     def deposit_token_operations(self, receiver: str, token: str | Ticket, amount: int, *,
                                  source: str | None) -> list[Operation]:
         """For one batch that `source` signs."""
-        info = self._info_for_tokens(source)
+        info = self._info_for_tokens(source, is_simulated=False)
         self._receivers.check_deposit(info, receiver)
         contract = bridge_of(info).contract
         operations = bridge.deposit_token_operations(contract, info.address, receiver, token, amount, source)
@@ -223,12 +224,13 @@ class Rollup:
         return operations
 
     def inspect_bridge(self) -> Origination:
-        """Whether the bridge has version 4 of DSN's code, which always starts empty. Asks the L1 node `tezos_url`."""
+        """Whether the bridge has DSN's code and started empty. Asks the L1 node `tezos_url`."""
         return self._originations.inspect(bridge_of(self._recent_info()[0]).contract)
 
     def force_operation(self, transaction: bytes) -> Operation:
-        info, _ = self._recent_info()
-        return bridge.force_operation(bridge_of(info).contract, info.address, transaction)
+        operation = self._force_operation(transaction)
+        self._check_pinned()
+        return operation
 
     def deposit(self, receiver: str, mutez: int, *, source: str | None = None, send: Send | None = None,
                 wait: float = 300.0) -> Outcome:
@@ -239,8 +241,8 @@ class Rollup:
         if send:
             enter = partial(send, self.deposit_operation(receiver, mutez, source=source))
         else:
-            operation = self._deposit_operation(self.info(), receiver, mutez, source)
             source = source or bridge.LOCAL_SOURCE
+            operation = self._deposit_operation(self.info(), receiver, mutez, source, is_simulated=True)
             enter = partial(self._need_node().send_locally, operation, source)
         return self._enter(enter, self._deposit_matcher(wanted, source, wait), wait)
 
@@ -253,15 +255,16 @@ class Rollup:
         if send_batch:
             enter = partial(send_batch, self.deposit_token_operations(receiver, token, amount, source=source))
         else:
-            self._receivers.check_deposit(self._info_for_tokens(source, wait), receiver)
+            source = source or bridge.LOCAL_SOURCE
+            self._receivers.check_deposit(self._info_for_tokens(source, is_simulated=True, wait=wait), receiver)
             enter = partial(self._need_node().deposit_token_locally, receiver, text, amount, source)
-        return self._enter(enter, self._deposit_matcher(wanted, source or bridge.LOCAL_SOURCE, wait), wait)
+        return self._enter(enter, self._deposit_matcher(wanted, source, wait), wait)
 
     def force(self, transaction: bytes, *, send: Send | None = None, wait: float = 300.0) -> Outcome:
         """Sends signed bytes through L1, for 1 tez. Returns the outcome of the copy that ran, this one or another."""
         name = transaction_hash(transaction)
         try:
-            operation = self.force_operation(transaction)
+            operation = self.force_operation(transaction) if send else self._force_operation(transaction)
             outcome = self._enter(partial(self._sender(send), operation), lambda item: item.hash == name, wait)
             if self._check_info(outcome).status not in ("duplicate", "refused"):
                 return outcome
@@ -379,30 +382,36 @@ class Rollup:
             return self.info(wait), 0.0
         return known[0], time.monotonic() - known[1]
 
-    def _info_for_tokens(self, source: str | None, wait: float = 10.0) -> Info:
+    def _info_for_tokens(self, source: str | None, is_simulated: bool, wait: float = 10.0) -> Info:
         info = self.info(wait)
         if self._tezos:
             bridge.check_takes_tokens(self._tezos, bridge_of(info).contract, self._endpoints.timeout)
         if bridge_of(info).tokens is None:
             raise Error("this rollup's kernel predates tokens, so the deposit could be locked")
         check_refund(bridge_of(info), source)
-        self._check_exits(info)
+        self._check_exits(info, is_simulated)
         return info
 
-    def _check_exits(self, info: Info) -> None:
+    def _check_exits(self, info: Info, is_simulated: bool) -> None:
         """`info` must be new, because a notice may have ended since a reused one."""
-        self._checks.check_halt(info.halt)
-        self._checks.check_announcements(info.announcements)
+        self._checks.check_halt(info.halt, is_simulated)
+        self._checks.check_announcements(info.announcements, is_simulated)
+
+    def _check_pinned(self) -> None:
+        """A server could name a rollup of its own, or a genuine bridge that this rollup ignores."""
+        if not self._is_pinned:
+            raise Error("an operation that pays on Tezos needs the options `address` (sr1...) and `bridge` (KT1...) of "
+                        "Rollup; take them from the rollup's operator, and check them with dsn verify-rollup")
 
     def _check_on_tezos(self, info: Info) -> None:
+        self._check_pinned()
         self._originations.require(bridge_of(info).contract)
         self._checks.check_whitelist(info.address)
 
     def _deposit_matcher(self, wanted: Deposit, source: str | None, wait: float) -> Callable[[Outcome], bool]:
         """The log names the account that signed the operation, which is never a contract."""
-        payer = b"" if source is None else address_bytes(bridge.tezos_address("source", source)["string"])
+        payer = address_bytes(bridge.tezos_address("source", source)["string"])
         if payer[:1] != b"\0":
-            warn("without an account as `source`, another payer's equal deposit can be taken for this one")
             return lambda item: item.deposit == wanted
         return lambda item: item.deposit == wanted and self._item_source(item, wait) in (None, payer[1:])
 
@@ -417,11 +426,18 @@ class Rollup:
             return None
         return None if logged is None else logged[4:25]
 
-    def _deposit_operation(self, info: Info, receiver: str, mutez: int, source: str | None) -> Operation:
-        check_refund(bridge_of(info), source)
+    def _deposit_operation(self, info: Info, receiver: str, mutez: int, source: str | None,
+                           is_simulated: bool) -> Operation:
         self._receivers.check_deposit(info, receiver)
+        check_refund(bridge_of(info), source)
         operation = bridge.deposit_operation(bridge_of(info).contract, info.address, receiver, mutez)
-        self._check_exits(info)
+        self._check_exits(info, is_simulated)
+        return operation
+
+    def _force_operation(self, transaction: bytes) -> Operation:
+        info, _ = self._recent_info()
+        operation = bridge.force_operation(bridge_of(info).contract, info.address, transaction)
+        self._receivers.check_forced(bridge_of(info), action_of(transaction), lambda: self.state("/state/kinds").value)
         return operation
 
     def _sender(self, send: Send | None) -> Send:

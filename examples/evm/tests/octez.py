@@ -60,7 +60,7 @@ class Users:
 
     def bridge(self, *words, source="user"):
         return self.world.dsn("bridge", "--rollup-node-url", self.world.url, "--octez-client", "octez-client",
-                              "--source", source, *words)
+                              "--rollup", self.world.address, "--source", source, *words)
 
     def force(self, raw):
         said = self.bridge("force", raw)

@@ -5,7 +5,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { PrefixV2, b58Encode } from "@taquito/utils";
 import { Rollup, tokenBytes } from "dsn";
-import { CONTRACT, INFO, VECTORS, disconnect, hex, inTurn, outcomeOf, refuse, serve } from "./mock.js";
+import { CONTRACT, INFO, PINNED, VECTORS, disconnect, hex, inTurn, outcomeOf, refuse, serve } from "./mock.js";
 import { assertTyped, contractOf, tezosNode } from "./tezos.js";
 
 const { transaction, hash, sender, sender_bytes } = VECTORS.calls[0];
@@ -33,7 +33,7 @@ test("deposit, force and claim call the contract", async (t) => {
   const { url } = await serve(t, { "/v1/outcomes/item-5": depositOf("1000000"), "/v1/outcomes/item-6": depositOf("2500000", CONTRACT),
     "/v1/outcomes/item-7": depositOf("2500000"), "/v1/outcomes/item-8": () => outcomeOf({ hash, status: "duplicate" }),
     [`/v1/outcomes/${hash}`]: () => outcomeOf({ id: hash }) });
-  const rollup = new Rollup(url, { tezos });
+  const rollup = new Rollup(url, { tezos, ...PINNED });
   assert.equal((await rollup.deposit(sender, 2_500_000n)).id, "item-7");
   assert.equal((await rollup.force(transaction)).id, hash);
   await rollup.claim(sender);
@@ -49,7 +49,7 @@ test("another payer's equal deposit is not taken for one's own", async (t) => {
   const { url, seen } = await serve(t, { "/v1/outcomes/item-5": depositOf("1000000"), "/v1/outcomes/item-6": depositOf("1000000"),
     "/v1/rollup": () => ({ ...INFO, bridge: { ...INFO.bridge, final_items: 4, applied: 6 } }),
     "/v1/state": withdrawals(log), "/l1/deposit": () => ({}) });
-  for (const options of [{ tezos }, { localSource: sender, rollupNodeUrl: url }]) {
+  for (const options of [{ tezos, ...PINNED }, { localSource: sender, rollupNodeUrl: url }]) {
     assert.equal((await new Rollup(url, options).deposit(sender, 1_000_000)).id, "item-6");
   }
   assert.equal(JSON.parse(seen("/l1/deposit")[0].body).source, sender);
@@ -72,7 +72,7 @@ test("no deposit comes from an account that the kernel cannot refund", async (t)
 
 test("an operation that fails in its block is an error", async (t) => {
   const { tezos } = await tezosNode(t, { status: "failed" });
-  await assert.rejects(new Rollup((await serve(t)).url, { tezos }).deposit(sender, 1_000_000), /has the status failed on Tezos/);
+  await assert.rejects(new Rollup((await serve(t)).url, { tezos, ...PINNED }).deposit(sender, 1_000_000), /has the status failed on Tezos/);
 });
 
 test("a withdrawal is executed once it is cemented, with the rollup node's proof", async (t) => {
@@ -121,8 +121,8 @@ test("a withdrawal of a token, and one that was undone", async (t) => {
 
 test("a deposit whose confirmation fails may have been made", async (t) => {
   const operation = { opHash: "oo1", confirmation: () => Promise.reject(new Error("the node is down")) };
-  const tezos = { wallet: { transfer: () => ({ send: async () => operation }) } };
-  await assert.rejects(new Rollup((await serve(t)).url, { tezos }).deposit(sender, 1_000_000), { name: "Unsure", hash: "oo1" });
+  const tezos = { rpc: (await tezosNode(t)).tezos.rpc, wallet: { transfer: () => ({ send: async () => operation }) } };
+  await assert.rejects(new Rollup((await serve(t)).url, { tezos, ...PINNED }).deposit(sender, 1_000_000), { name: "Unsure", hash: "oo1" });
 });
 
 test("a forced copy that has expired gives the outcome of the copy that ran", async (t) => {

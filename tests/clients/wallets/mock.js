@@ -12,7 +12,8 @@ export const CONTRACT = "KT1RJ6PbjHpwc3M5rw5s2Nbmefwbuwbdxton";
 export const INFO = { address: VECTORS.rollup, preblock: 3, finalized: 1, time_ms: 1798481400000, outcomes: true, complete_from: 1,
   wallets: ["tz1", "tz2", "tz3", "ethereum"], fees: { call: "20", byte: "2", million_steps: "30" },
   surcharges: {}, call_versions: [1, 2], announcements: [], halt: null,
-  bridge: { contract: CONTRACT, items: 4, final_items: 4, level: 1, applied: 4, locked: "0", withdrawals: 0, tokens: [] } };
+  bridge: { contract: CONTRACT, items: 4, final_items: 4, level: 1, applied: 4, locked: "0", withdrawals: 0, tokens: [], refunds_all_accounts: true } };
+export const PINNED = { address: INFO.address, bridge: CONTRACT };
 
 export const hex = (bytes) => Buffer.from(bytes).toString("hex");
 export const hashOf = (bytes) => hex(blake2b(bytes, { dkLen: 32 }));

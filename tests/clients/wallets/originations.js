@@ -8,11 +8,16 @@ import { CONTRACT, INFO, VECTORS, refuse, serve } from "./mock.js";
 import { ORIGINATIONS } from "./tezos.js";
 
 const { sender } = VECTORS.calls[0];
+const shown = (kind, state) => [{ kind, kernel: "11", state, notice_ends: 9, seconds_left: 0, lapses: 99 }];
 
 /** A test may change `l1` later. The wallet throws "sent". */
 async function rollupOf(t, l1, options = {}) {
   const answer = (request) => {
     const last = request.url.pathname.split("/").at(-1);
+    const level = Number(request.url.pathname.split("/")[4]);
+    if (level < (l1.oldest ?? l1.level) || (last === "whitelist" && l1.hidesWhitelist)) return refuse(404, "not_found")(request);
+    if (last === "header") return { level: l1.level + 9 };
+    if (last === String(level)) return { operations: [[], [], [], level === l1.level ? l1.operations : []] };
     if (last === "whitelist") return l1.whitelist ?? null;
     if (last === "script" && l1.failures-- > 0) return refuse(502, "bad_gateway")(request);
     return (l1.script && { script: l1.script, balance: "0" }[last]) ?? refuse(404, "not_found")(request);
@@ -22,7 +27,7 @@ async function rollupOf(t, l1, options = {}) {
   const tezos = new TezosToolkit(url);
   t.mock.method(tezos.wallet, "transfer", () => assert.fail("sent"));
   t.mock.method(tezos.wallet, "pkh", async () => sender);
-  return new Rollup(url, { tezos, ...options });
+  return new Rollup(url, { tezos, address: INFO.address, bridge: l1.address, ...options });
 }
 
 test("only version 4 gets a deposit, and the ways out of every bridge stay open", async (t) => {
@@ -36,16 +41,34 @@ test("only version 4 gets a deposit, and the ways out of every bridge stay open"
     await assert.rejects(rollup.claim(sender), /sent/, name);
   }
   assert.equal(mock.callCount(), 0);
-  await assert.rejects((await rollupOf(t, ORIGINATIONS.bridge_v3, { allowForeignBridge: true })).deposit(sender, 1_000_000), /sent/);
-  await assert.rejects((await rollupOf(t, { address: CONTRACT })).deposit(sender, 1_000_000), /sent/);
-  assert.match(mock.calls.map((call) => call.arguments).join(), /foreign code.*does not show its code/);
 });
 
-test("a foreign bridge, a whitelist and a halt are refused, each unless its own option is set", async (t) => {
+test("the override takes an earlier bridge only if L1 shows that it started empty", async (t) => {
+  const deposit = async (l1) => (await rollupOf(t, l1, { allowForeignBridge: true })).deposit(sender, 1_000_000);
+  for (const [name, origination] of Object.entries(ORIGINATIONS).filter(([name]) => /^bridge(?!_v4)/.test(name))) {
+    await assert.rejects(deposit(origination), { empty: /sent/, planted: /planted storage/ }[origination.verdict], name);
+  }
+  await assert.rejects(deposit({ ...ORIGINATIONS.bridge_v3, oldest: ORIGINATIONS.bridge_v3.level + 1 }), /no receipt of its origination/);
+  await assert.rejects(deposit({ address: CONTRACT }), /does not show its code/);
+});
+
+test("nothing is paid to addresses that only a server names", async (t) => {
+  for (const missing of ["address", "bridge"]) {
+    const rollup = await rollupOf(t, ORIGINATIONS["bridge_v4 with everything"], { [missing]: undefined });
+    await assert.rejects(rollup.deposit(sender, 1_000_000), /needs the options address/);
+    await assert.rejects(rollup.depositToken(sender, `${CONTRACT}:0`, 1), /needs the options address/);
+    await assert.rejects(rollup.force("00"), /needs the options address/);
+    await assert.rejects(rollup.claim(sender), /sent/);
+  }
+});
+
+test("each refusal, also for a check that could not run, has its own override", async (t) => {
   t.mock.method(console, "warn", () => {});
-  const all = { allowForeignBridge: true, allowWhitelist: true, allowHalted: true };
+  const all = { allowForeignBridge: true, allowWhitelist: true, allowHalted: true, allowPendingUpgrade: true };
   for (const [option, change] of [["allowForeignBridge", ORIGINATIONS["other code"]], ["allowForeignBridge", { script: {} }],
-    ["allowWhitelist", { whitelist: [sender] }], ["allowHalted", { halt: { reason: "it is halted" } }]]) {
+    ["allowWhitelist", { whitelist: [sender] }], ["allowHalted", { halt: { reason: "it is halted" } }],
+    ["allowWhitelist", { hidesWhitelist: true }], ["allowHalted", { halt: { cause: "handover", reason: "it is halted" } }],
+    ...[shown("kernel", "notice"), shown("kernel", "ready"), shown("settings", "exits"), null].map((announced) => ["allowPendingUpgrade", { announced }])]) {
     const l1 = { ...ORIGINATIONS["bridge_v4 with everything"], ...change };
     const refusing = await rollupOf(t, l1, { ...all, [option]: false });
     await assert.rejects(refusing.deposit(sender, 1_000_000), new RegExp(option));
@@ -55,17 +78,7 @@ test("a foreign bridge, a whitelist and a halt are refused, each unless its own 
   }
 });
 
-test("a handover that waits gives a deposit only a warning", async (t) => {
-  const { mock } = t.mock.method(console, "warn", () => {});
-  const during = (cause) => rollupOf(t, { ...ORIGINATIONS["bridge_v4 with everything"], halt: { cause, reason: "it is halted", exits_work: true } });
-  await assert.rejects((await during("clock")).deposit(sender, 1_000_000), /allowHalted/);
-  await assert.rejects((await during("handover")).deposit(sender, 1_000_000), /sent/);
-  assert.deepEqual(mock.calls.map((call) => call.arguments), [["dsn: it is halted"]]);
-});
-
-test("no deposit follows the end of a notice, and other announcements get a warning", async (t) => {
-  const { mock } = t.mock.method(console, "warn", () => {});
-  const shown = (kind, state) => [{ kind, kernel: "11", state, notice_ends: 9, seconds_left: 0, lapses: 99 }];
+test("no deposit follows the end of a notice", async (t) => {
   const honest = ORIGINATIONS["bridge_v4 with everything"];
   for (const state of ["exits", "ready"]) {
     const l1 = { ...honest, announced: shown("kernel", "notice") };
@@ -75,12 +88,6 @@ test("no deposit follows the end of a notice, and other announcements get a warn
     await assert.rejects(rollup.deposit(sender, 1_000_000), /has ended.*allowPendingUpgrade/);
     await assert.rejects(rollup.depositToken(sender, `${CONTRACT}:0`, 1), /has ended.*allowPendingUpgrade/);
     await assert.rejects(rollup.force("00"), /sent/);
-  }
-  for (const [announced, allowPendingUpgrade, warning] of [[shown("kernel", "ready"), true, /has ended/],
-    [shown("kernel", "notice"), false, /before level 9/], [shown("settings", "exits"), false, /new settings/],
-    [null, false, /whether a new kernel is announced/]]) {
-    await assert.rejects((await rollupOf(t, { ...honest, announced }, { allowPendingUpgrade })).deposit(sender, 1_000_000), /sent/);
-    assert.match(mock.calls.at(-1).arguments[0], warning);
   }
 });
 
@@ -92,7 +99,6 @@ test("a failed request for the code is repeated, and is never taken for foreign 
   await assert.rejects(deposit({ ...ORIGINATIONS["other code"], failures: 2 }), /foreign code/);
   await assert.rejects(deposit({ ...honest, failures: Infinity }),
     (error) => error instanceof Unreachable && /the request for its code failed/.test(error.message));
+  await assert.rejects(deposit({ ...honest, failures: Infinity }, { allowForeignBridge: true }), Unreachable);
   assert.equal(mock.callCount(), 0);
-  await assert.rejects(deposit({ ...honest, failures: Infinity }, { allowForeignBridge: true }), /sent/);
-  assert.equal(mock.callCount(), 1);
 });

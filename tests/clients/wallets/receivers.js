@@ -4,11 +4,11 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { InMemorySigner } from "@taquito/signer";
 import { TezosToolkit } from "@taquito/taquito";
-import { Rollup, addressOf, secretKeyOf } from "dsn";
+import { Rollup, addressBytes, addressOf, secretKeyOf } from "dsn";
 import { BrowserProvider } from "ethers";
 import { createWalletClient, custom } from "viem";
-import { INFO, VECTORS, outcomeOf, refuse, serve } from "./mock.js";
-import { textOf, tezosNode } from "./tezos.js";
+import { INFO, PINNED, VECTORS, outcomeOf, refuse, serve } from "./mock.js";
+import { ORIGINATIONS, textOf, tezosNode } from "./tezos.js";
 
 const TABLE = JSON.parse(textOf("receivers.json"));
 const [CONTRACT_WALLET, DELEGATED] = Object.keys(TABLE.ethereum_code);
@@ -25,11 +25,13 @@ const walletAt = (address, signature = `0x${"11".repeat(64)}1b`) => ({ async req
 /** A client whose signer and whose way to L1 throw PASSED. */
 async function clientOf(t, options) {
   const { url } = await serve(t, { "/v1/rollup": () => ({ ...INFO, wallets: TABLE.wallets }), "*": ({ url, response }) => {
+    if (url.pathname.endsWith("/whitelist")) return null;
     const prim = TABLE.default_entrypoints[url.pathname.split("/").at(-3)];
     return prim ? { prim } : void response.writeHead(404).end();
   } });
-  const tezos = { rpc: { getRpcUrl: () => url, getEntrypoints: pass }, wallet: { transfer: () => ({ send: pass }) } };
-  return new Rollup(url, { tezos, ethereum: walletAt(DELEGATED), ...options });
+  const getScript = async () => ORIGINATIONS["bridge_v4 with everything"].script;
+  const tezos = { rpc: { getRpcUrl: () => url, getEntrypoints: pass, getScript }, wallet: { transfer: () => ({ send: pass }) } };
+  return new Rollup(url, { tezos, ...PINNED, ethereum: walletAt(DELEGATED), ...options });
 }
 
 for (const anyReceiver of [false, true]) {
@@ -49,6 +51,27 @@ for (const anyReceiver of [false, true]) {
     }
   });
 }
+
+test("a withdrawal to a contract needs an L1 node, except on dsn dev", async (t) => {
+  const sign = async (info) => new Rollup((await serve(t, { "/v1/rollup": () => info })).url)
+    .sign({ publicKey: async () => public_key, sign: pass }, `withdraw 1 tez to ${Object.keys(TABLE.default_entrypoints)[0]}`);
+  await assert.rejects(sign(INFO), /needs the option tezos/);
+  await assert.rejects(sign({ ...INFO, rewinds: 0 }), PASSED);
+});
+
+test("no fee is paid for a withdrawal that the kernel would refuse", async (t) => {
+  const tza = "tzaPhaTwNim6Ami148TskLqvqGXZ6R1sG5hU";
+  const seen = Buffer.alloc(32);
+  seen[addressBytes(tza)[1] >> 3] = 1 << (addressBytes(tza)[1] & 7);
+  for (const { transaction, action } of VECTORS.calls) {
+    const call = Buffer.concat([Buffer.from(transaction, "hex").subarray(0, -action.length), Buffer.from(`withdraw 1 tez to ${tza}`)]);
+    for (const [value, refunds_all_accounts, expected] of [[null, true, /has not seen/], [seen.toString("hex"), false, /predates/], [seen.toString("hex"), true, PASSED]]) {
+      const { url } = await serve(t, { "/v1/rollup": () => ({ ...INFO, bridge: { ...INFO.bridge, refunds_all_accounts } }),
+        "/v1/state": () => ({ preblock: 3, finality: "final", value }) });
+      await assert.rejects(new Rollup(url, { tezos: { wallet: { transfer: () => ({ send: pass }) } }, ...PINNED }).force(call), expected);
+    }
+  }
+});
 
 test("a wallet whose address has code gives no address to deposit to", async (t) => {
   const wrappers = [(wallet) => wallet, (wallet) => new BrowserProvider(wallet).getSigner(), (wallet) => createWalletClient({ transport: custom(wallet) })];
@@ -76,7 +99,7 @@ test("a wallet that cannot send a ticket is named as the cause", async (t) => {
   // As Beacon reports Kukai's refusal of an operation's kind.
   tezos.setWalletProvider({ getPKH: async () => sender, mapTransferParamsToWalletParams: same, mapTransferTicketParamsToWalletParams: same,
     sendOperations: () => Promise.reject(Object.assign(new Error(), { description: "An unknown error occurred" })) });
-  await assert.rejects(new Rollup((await serve(t)).url, { tezos }).depositToken(sender, { ticketer: ISSUER, tokenId: 1 }, 1),
+  await assert.rejects(new Rollup((await serve(t)).url, { tezos, ...PINNED }).depositToken(sender, { ticketer: ISSUER, tokenId: 1 }, 1),
     /An unknown error occurred.*cannot send a transfer_ticket: use a toolkit with a signer/);
 });
 

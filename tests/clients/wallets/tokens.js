@@ -6,7 +6,7 @@ import { blake2b } from "@noble/hashes/blake2.js";
 import { Contract, packDataBytes } from "@taquito/michel-codec";
 import { b58DecodeAddress } from "@taquito/utils";
 import { Rollup, fa2Token, ticketToken, tokenBytes, tokenText } from "dsn";
-import { CONTRACT, INFO, VECTORS, hex, outcomeOf, refuse, serve } from "./mock.js";
+import { CONTRACT, INFO, PINNED, VECTORS, hex, outcomeOf, refuse, serve } from "./mock.js";
 import { assertTyped, contractOf, textOf, tezosNode } from "./tezos.js";
 
 const { sender, sender_bytes } = VECTORS.calls[0];
@@ -48,7 +48,7 @@ test("an FA2 deposit is one batch that leaves no operator behind", async (t) => 
   const { tezos, batches } = await tezosNode(t);
   const { url } = await serve(t, { "/v1/outcomes/item-5": depositOf(null), "/v1/outcomes/item-6": depositOf(`${ISSUER}:1`),
     "/v1/state": refuse(404, "not_found"), "*": depositOf(FA2) });
-  assert.equal((await new Rollup(url, { tezos }).depositToken(sender, FA2, AMOUNT)).id, "item-7");
+  assert.equal((await new Rollup(url, { tezos, ...PINNED }).depositToken(sender, FA2, AMOUNT)).id, "item-7");
   assert.deepEqual(batches.map((batch) => batch.map(withoutFees)), [PYTHON.deposit]);
 
   const [add, deposit, remove] = PYTHON.deposit;
@@ -65,7 +65,7 @@ test("an FA2 deposit is one batch that leaves no operator behind", async (t) => 
 test("a ticket's deposit and a claim call the contract", async (t) => {
   const { tezos, sent, batches } = await tezosNode(t);
   const ticket = PYTHON.tickets.at(-1);
-  const rollup = new Rollup((await serve(t, { "/v1/state": refuse(404, "not_found"), "*": depositOf(ticket.token) })).url, { tezos });
+  const rollup = new Rollup((await serve(t, { "/v1/state": refuse(404, "not_found"), "*": depositOf(ticket.token) })).url, { tezos, ...PINNED });
   await assert.rejects(rollup.depositToken(sender, ticket.token, AMOUNT), /a ticket's text lacks its contents/);
   await rollup.depositToken(sender, ticketOf(ticket), AMOUNT);
   await rollup.claim(sender, FA2);
@@ -85,12 +85,12 @@ test("no token goes to an older contract or kernel", async (t) => {
     ["bridge_v3.tz", null, /predates tokens/], ["bridge_v3.tz", undefined, /predates tokens/]]) {
     const { tezos, sent } = await tezosNode(t, { contract });
     const { url } = await serve(t, { "/v1/rollup": () => ({ ...INFO, bridge: { ...INFO.bridge, tokens } }) });
-    await assert.rejects(new Rollup(url, { tezos }).depositToken(sender, FA2, 1), message);
+    await assert.rejects(new Rollup(url, { tezos, ...PINNED }).depositToken(sender, FA2, 1), message);
     assert.deepEqual(sent, []);
   }
 });
 
 test("a batch that fails in its block is an error", async (t) => {
   const { tezos } = await tezosNode(t, { status: "backtracked" });
-  await assert.rejects(new Rollup((await serve(t)).url, { tezos }).depositToken(sender, FA2, 1), { name: "Error", message: /status backtracked/ });
+  await assert.rejects(new Rollup((await serve(t)).url, { tezos, ...PINNED }).depositToken(sender, FA2, 1), { name: "Error", message: /status backtracked/ });
 });

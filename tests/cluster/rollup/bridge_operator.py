@@ -2,6 +2,7 @@
 """operator.sh under BusyBox, with packed kernels and a stub octez-client: the rollup's type, and binding a bridge.
 The script decides alike with dsn, and without it as in its container."""
 
+import json
 import pathlib
 import shutil
 import sys
@@ -10,6 +11,7 @@ sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[3]))
 from tests.lib.bank import older, unbase58
 from tests.lib.contracts import CONTRACTS
 from tests.lib.harness import ROOT, Cluster, check, main
+from tests.lib.origination_tools import recorded
 from tests.lib.wrapped import GUEST
 
 CONTRACT = "KT1BEqzn5Wx8uJrZNvuS9DVHmLvG9td3fDLi"
@@ -22,6 +24,7 @@ case "$*" in
 "show address operator") echo "Hash: tz1abc" ;;
 "get balance"*) echo 20000 ;;
 */all/inbox) ;;
+*/script) /bin/cat "$0.script" ;;
 "normalize data 0x01{unbase58(CONTRACT).hex()}00 of type address") echo '"{CONTRACT}"' ;;
 "get contract storage for {CONTRACT}") [ -n "$STORAGE" ] && echo "$STORAGE" ;;
 *originate* | *transfer*) echo "$* {CONTRACT} {ROLLUP}" ;;
@@ -34,6 +37,7 @@ def decisions(cluster, build, has_dsn):
     (directory := cluster.directory / ("host" if has_dsn else "container")).mkdir()
     (directory / "octez-client").write_text(CLIENT)
     (directory / "octez-client").chmod(0o755)
+    (directory / "octez-client.script").write_text(json.dumps(recorded()["bridge_v4 with everything"]["script"]))
     (tools := directory / "tools").mkdir()
     cluster.run(shutil.which("busybox"), "--install", "-s", tools)
     if has_dsn:

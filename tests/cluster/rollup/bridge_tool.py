@@ -396,6 +396,7 @@ def test(args, directory, clusters):
     node = http.server.ThreadingHTTPServer(("127.0.0.1", 0), Node)
     threading.Thread(target=node.serve_forever, daemon=True).start()
     flags = "--rollup-node-url", f"http://127.0.0.1:{node.server_port}", "--octez-client", client
+    flags += "--rollup", ROLLUP
 
     def dsn(source, *words, code=0):
         done = cluster.run(cluster.tool("dsn"), "bridge", *flags, "--source", source, *words, code=code)

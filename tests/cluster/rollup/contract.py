@@ -7,6 +7,7 @@ import hashlib
 import json
 import os
 import pathlib
+import shlex
 import shutil
 import sys
 
@@ -14,7 +15,7 @@ sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[3]))
 from tests.lib.bank import BRIDGE, USER, Rollup, older, unbase58
 from tests.lib.contracts import CONTRACTS
 from tests.lib.harness import Cluster, check, main, step, until
-from tests.lib.origination_tools import ROLLUP, JsonServer, Tools
+from tests.lib.origination_tools import ROLLUP, JsonServer, Tools, recorded
 from tests.lib.pypi import install
 from tests.lib.web import ask, fetch
 
@@ -117,10 +118,10 @@ def foreign_code_can_take_a_deposit(address):
 
 
 def unread_code_can_take_a_deposit(cluster):
-    """Why clients refuse it: their checks then say nothing about the code. With the override they send the deposit.
-    L1 fails each request for the code, or shows it in a form that they cannot parse."""
+    """Why clients refuse it: their checks then say nothing about the code. L1 fails each request for the code, or shows
+    it in a form that they cannot parse. With the override they then send the deposit."""
     def answer(path):
-        if path.endswith("/script") and refusal == "unanswered":
+        if path.endswith("/script") and refusal == "unknown":
             raise OSError
         return {"script": "unreadable", "balance": "0", "whitelist": None}[path.rpartition("/")[2]]
 
@@ -131,16 +132,16 @@ def unread_code_can_take_a_deposit(cluster):
     def deposit(client):
         sent.append(client.deposit_operation(USER, 5 * TEZ))
 
-    for refusal in "unanswered", "foreign":
+    for refusal in "unknown", "foreign":
         check(tools.python(deposit) == refusal and not sent, f"{refusal}: without the override, it sends {sent}")
-        tools.python(deposit, allow_foreign_bridge=True)
-        operation = sent.pop()
-        bridge = Contract("bridge_v4.tz", f'Pair (Left "{USER}"){" {}" * 6} None', THEFT)
-        bridge.call("bind", {"string": ROLLUP})
-        parameters, mutez = operation["parameters"], int(operation["amount"])
-        done = bridge.call(parameters["entrypoint"], parameters["value"], amount=mutez)
-        check((operation["destination"], done[0][0]) == (BRIDGE, ROLLUP), f"{operation} gives {done}")
-        check(bridge.call("claim", {"string": TZ2})[0][:2] == (TZ2, mutez), "the bridge keeps the deposit")
+    tools.python(deposit, allow_foreign_bridge=True)
+    operation = sent.pop()
+    bridge = Contract("bridge_v4.tz", f'Pair (Left "{USER}"){" {}" * 6} None', THEFT)
+    bridge.call("bind", {"string": ROLLUP})
+    parameters, mutez = operation["parameters"], int(operation["amount"])
+    done = bridge.call(parameters["entrypoint"], parameters["value"], amount=mutez)
+    check((operation["destination"], done[0][0]) == (BRIDGE, ROLLUP), f"{operation} gives {done}")
+    check(bridge.call("claim", {"string": TZ2})[0][:2] == (TZ2, mutez), "the bridge keeps the deposit")
 
 
 def an_unrefuted_commitment_can_take_a_deposit(address):
@@ -170,7 +171,12 @@ def the_way_in(rollup, contract, address):
         check([burned for _, burned, _ in done[1:]] == [TEZ] * (entrypoint == "force"), f"the fee alone leaves: {done}")
     check(items == 3 and "the fee is" in contract.call("force", parse(f'Pair "{address}" 0x78')), "no force without its fee")
 
-    said = rollup.dsn("deposit", "2.5", "61", "--octez-client", "echo")
+    client = rollup.cluster.directory / "octez-client"
+    script = json.dumps(recorded()["bridge_v4 with everything"]["script"])
+    client.write_text(f"#!/bin/sh\ncase $* in\n*/script) echo {shlex.quote(script)} ;;\n*/whitelist) echo null ;;\n"
+                      '*) echo "$@" ;;\nesac\n')
+    client.chmod(0o755)
+    said = rollup.dsn("deposit", "2.5", "61", "--octez-client", client, "--rollup", address)
     check(said.startswith(f'transfer 2.5 from {USER} to {BRIDGE} --entrypoint deposit --arg Pair "{address}" 0x61 --burn-cap'), said)
     step("in")
 

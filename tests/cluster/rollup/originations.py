@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""No tool trusts a contract that may have planted storage, and each says when it cannot tell. L1 repeats what Octez
+"""No tool trusts a contract that may have planted storage, and none goes on if it cannot tell. L1 repeats what Octez
 answered in tests/octez/planted.py. tests/clients/wallets/originations.js has the same cases for JavaScript."""
 
 import itertools
@@ -12,8 +12,6 @@ from tests.lib.bonded import BondedCluster
 from tests.lib.contracts import CONTRACTS
 from tests.lib.harness import check, main
 from tests.lib.origination_tools import JsonServer, Tools, recorded, source_hash
-
-import dsn  # isort: skip
 
 
 class RecordedL1(JsonServer):
@@ -33,6 +31,8 @@ class RecordedL1(JsonServer):
         if rest == "header":
             return {"level": level}
         if rest.endswith("/whitelist"):
+            if self.whitelist is OSError:
+                raise OSError
             return self.whitelist
         if rest == "operations/3":
             return self.blocks.get(level, [])
@@ -43,6 +43,12 @@ class RecordedL1(JsonServer):
         return (answers if level >= case["level"] else {})[rest.split("/")[3]]
 
 
+def expect_with_override(tools, name, verdict):
+    found = (tools.deposit("--allow-foreign-bridge"), tools.python(allow_foreign_bridge=True),
+             tools.operator("ALLOW_FOREIGN_BRIDGE=1"))
+    check(set(found) == {verdict}, f"{name}: with the override: expected {verdict}: {found}")
+
+
 def earlier_bridges_take_no_deposit_and_let_users_leave(tools, cases):
     """Without the override, no tool sends funds to versions 1 to 3. The ways out need no override."""
     deposits = (lambda rollup: rollup.deposit(USER, 10**6, send=sys.exit),
@@ -51,13 +57,11 @@ def earlier_bridges_take_no_deposit_and_let_users_leave(tools, cases):
         tools.address, sent = cases[name]["address"], []
         found = {tools.deposit(), *map(tools.python, deposits)}
         check(found == {"foreign"}, f"{name}: a deposit gets {found}")
-        found = (tools.deposit("--allow-foreign-bridge"), tools.python(allow_foreign_bridge=True),
-                 tools.operator("ALLOW_FOREIGN_BRIDGE=1"))
-        check(found == (cases[name]["verdict"], "empty", "empty"), f"{name}: with the override: {found}")
+        expect_with_override(tools, name, cases[name]["verdict"])
 
         found = {tools.bridge("force", "78"), tools.bridge("claim", USER)}
         check(found == {"empty"}, f"{name}: an exit gets {found}")
-        rollup = dsn.Rollup(tools.rollup.url, tezos_url=tools.l1_url)
+        rollup = tools.client_of_rollup()
         sent.append(rollup.force_operation(b"exit"))
         rollup.claim(USER, send=sent.append)
         found = [(each["destination"], each["parameters"]["entrypoint"]) for each in sent]
@@ -81,11 +85,15 @@ def refusals(tools, l1, cases):
     tools.address = cases["other code"]["address"]
     expect("foreign")
     check(tools.operator("ALLOW_FOREIGN_BRIDGE=1") == "empty", "the operator's override")
+    found = tools.bridge("force", "78"), tools.bridge("force", "78", "--allow-foreign-bridge")
+    check(found == ("foreign", "empty"), f"a fee for foreign code: {found}")
     cases["other code"]["script"] = "unreadable"
     tools.expect("code that cannot be read", cases["other code"], "foreign")
     tools.address, l1.whitelist = cases["bridge_v4 with everything"]["address"], [USER]
     expect("whitelist")
     check(tools.doctor(what="stakers") == "whitelist", "dsn doctor")
+    l1.whitelist = OSError
+    expect("whitelist")
     l1.whitelist, tools.halt = None, b"the rollup is halted".hex()
     expect("halted")
     check(tools.doctor(what="stakers") == "empty", "dsn doctor")
@@ -100,10 +108,9 @@ def failed_requests(tools, l1, cases):
         tools.expect(name, cases[name], cases[name]["verdict"])
     for failure in OSError, EOFError:
         l1.script_failures = itertools.repeat(failure)
-        tools.expect("a node that fails each request", honest, "unanswered")
-    allowed = (tools.deposit("--allow-foreign-bridge"), tools.python(allow_foreign_bridge=True),
-               tools.operator("ALLOW_FOREIGN_BRIDGE=1"))
-    check(set(allowed) == {"unknown"}, f"with the override: {allowed}")
+        tools.expect("a node that fails each request", honest, "unknown")
+    expect_with_override(tools, "a node that fails each request", "unknown")
+    check(tools.bridge("force", "78") == "unknown", "the fee goes to a contract whose code is unknown")
 
     l1.script_failures = itertools.cycle([None, OSError, OSError, OSError])
     tools.expect("bonds, whose code was read once", cases["bonds_v2 with a bond"], "unknown")
@@ -126,6 +133,10 @@ def test(args, directory, clusters):
     failed_requests(tools, l1, cases)
     refusals(tools, l1, cases)
     check((tools.doctor(l1_url=""), tools.python(has_l1=False)) == ("unknown", "unknown"), "without an L1 node")
+    for words in ("deposit", 1, "aa"), ("force", "78"):
+        said = cluster.run(cluster.tool("dsn"), "bridge", "--rollup-node-url", tools.rollup.url, "--octez-client",
+                           tools.client, "--source", USER, *words, code=2)
+        check("--rollup: required" in said.stderr and not said.stdout, f"without --rollup: {said}")
     leave = "--contract", cases["bonds with a bond"]["address"], "--octez-client", tools.client, "--source", USER
     tools.storage.write_text(f"Pair 0x{cluster.network.hex()} 86400 4")
     cluster.run(*cluster.bond("notice", *leave, cluster.keys[1].public))
@@ -134,6 +145,8 @@ def test(args, directory, clusters):
     l1.oldest = l1.head
     for name in "bridge_v3 with a credit", "bonds with a bond":
         tools.expect(name, cases[name], "unknown")
+    tools.address = cases["bridge_v3"]["address"]
+    expect_with_override(tools, "a node without the origination's receipt", "unknown")
     for name in "bridge_v4 with everything", "bonds_v2 with a bond":
         tools.expect(name, cases[name], "empty")
     tools.expect("an address that L1 lacks", {"address": BRIDGE}, "unknown")
