@@ -32,6 +32,7 @@ struct settings {
     bool summary_json;
     bool certified;
     bool complete;
+    bool skip_pruned;
     bool verify;
     char *committee;
     uint32_t namespace;
@@ -68,16 +69,18 @@ static const struct config_field fields[] = {
     {"certified", CONFIG_BOOL, FIELD(certified), "false", 0, 0, NULL,
      "deliver a pre-block only when a certificate covers it", 0},
     {"complete", CONFIG_BOOL, FIELD(complete), "false", 0, 0, NULL,
-     "exit with code 1 if pre-blocks were pruned, instead of skipping them", 0},
+     "with --from-id 0, exit with code 1 if the first pre-blocks were pruned", 0},
+    {"skip_pruned", CONFIG_BOOL, FIELD(skip_pruned), "false", 0, 0, NULL,
+     "go on after any pruned pre-blocks, instead of exiting with code 1", 0},
     {"verify", CONFIG_BOOL, FIELD(verify), "false", 0, 0, NULL,
-     "verify the stream against --committee; exit with code 1 at the first invalid pre-block", 0},
-    COMMITTEE_FIELD_WITH(
-        struct settings,
-        committee,
-        "",
-        "committee.json, for --verify; a server of another network then refuses the call"),
+     "refuse to start without --committee", 0},
+    COMMITTEE_FIELD_WITH(struct settings,
+                         committee,
+                         "",
+                         "committee.json to verify the stream against; exit with code 1 at the "
+                         "first invalid pre-block; empty: believe the server"),
     {"trust_retired_keys", CONFIG_BOOL, FIELD(trust_retired_keys), "false", 0, 0, NULL,
-     "with --verify, accept pre-blocks that the keys of an earlier committee could have forged; "
+     "with --committee, accept pre-blocks that the keys of an earlier committee could have forged; "
      "use it only with servers that you trust",
      0},
     {"save", CONFIG_STRING, FIELD(save), "", 0, 0, NULL,
@@ -112,7 +115,7 @@ struct listener {
     struct client *client;
     struct roster *roster;
     struct follower *follower;
-    struct network *network; /* with --verify */
+    struct network *network; /* with --committee */
     struct saved *saved;
     struct writer passed; /* handovers of items that were not saved, as fields for the next one */
     FILE *csv;
@@ -120,6 +123,7 @@ struct listener {
     uint64_t now_ms;
     uint64_t started_ms; /* wall clock */
     bool tip;            /* skip what was proposed before that */
+    bool has_start;      /* --from-id names a pre-block */
     bool live;
     bool warm;        /* the warm-up is over */
     bool reached;     /* somebody exported to us */
@@ -270,13 +274,15 @@ static bool is_warming_up(struct listener *listener)
     return false;
 }
 
-/* What comes next is not kept any more. Goes on where a node says that it can, unless nothing may be
- * missing. */
+/* What comes next is not kept any more. Goes on where a node says that it can, if the user has named no start and
+ * nothing is shown yet. */
 static bool goes_on(struct listener *listener, uint64_t oldest)
 {
     const uint64_t next = follower_taken(listener->follower) + 1;
 
     if (listener->settings.complete || oldest <= next) return false;
+    if (!listener->settings.skip_pruned && (listener->has_start || listener->report.items > 0))
+        return false;
     if (!listener->tip || listener->live)
         log_warn("pre-blocks #%" PRIu64 " to #%" PRIu64
                  " are not kept any more: going on from #%" PRIu64 "%s",
@@ -357,9 +363,11 @@ static int open_verify(struct listener *listener)
 {
     struct error_line error;
 
-    if (!listener->settings.verify) return CONFIG_RUN;
     if (listener->settings.committee[0] == 0)
-        return dsn_failf(program.name, ERR_CONFIG, "--verify needs --committee");
+        return listener->settings.verify
+                   ? dsn_failf(program.name, ERR_CONFIG, "--verify needs --committee")
+                   : CONFIG_RUN;
+    listener->settings.verify = true;
     /* Without vertices, only a pre-block certificate vouches for an item. */
     listener->settings.certified |= listener->settings.namespace > 0;
     listener->network = calloc(1, sizeof *listener->network);
@@ -436,6 +444,7 @@ static int open_stream(struct listener *listener)
         return dsn_failf(program.name, ERR_CONFIG, "--export-url: %s", error.text);
     for (size_t i = 0; i < count; i++)
         log_info("Connecting to %s...", settings->endpoint.items[i]);
+    listener->has_start = from > 0;
     open_follower(listener, listener->tip ? 0 : from);
     return CONFIG_RUN;
 }

@@ -122,20 +122,21 @@ enum status sequencer_api_outcome(json_t **ret_outcome,
         server.timeout_us += ATTEMPT_US; /* the sequencer ends the wait */
         if (ask_bytes(&answer, &server, path, (struct bytes){NULL, 0}, error) != OK)
             return ERR_CONFIG;
+        const bool is_early = answer.code == 503 && json_has_text(answer.json, "code", "behind");
+        json_t *outcome = is_early ? json_object_get(answer.json, "outcome") : answer.json;
         const bool is_found =
-            answer.code == 200 && json_is_string(json_object_get(answer.json, "status"));
+            (answer.code == 200 || is_early) && json_is_string(json_object_get(outcome, "status"));
         if (is_found) {
             json_decref(*ret_outcome);
-            *ret_outcome = json_incref(answer.json);
+            *ret_outcome = json_incref(outcome);
         }
-        const bool is_done =
-            is_found && (!is_final || json_has_text(answer.json, "finality", "final"));
+        const bool is_done = is_found && (!is_final || json_has_text(outcome, "finality", "final"));
         const bool is_refusal = !is_transient(answer.code) && answer.code != 404;
         goes_on = !is_done && !is_refusal && pause_after(api, answer.json);
         json_decref(answer.json);
         if (is_done) return OK;
         if (is_refusal) return answer.code == 400 ? ERR_CONFIG : ERR_IO;
-        if (answer.code == 200 || answer.code == 404)
+        if (is_found || answer.code == 200 || answer.code == 404)
             (void)error_line_set(error, ERR_NOT_FOUND, "%s: no%s outcome within --timeout", id,
                                  *ret_outcome != NULL ? " final" : "");
     }

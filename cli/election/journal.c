@@ -1,5 +1,12 @@
 #include "cli/election/journal.h"
 
+#include <dirent.h>
+#include <errno.h>
+#include <libgen.h>
+#include <limits.h>
+#include <sys/stat.h>
+#include <time.h>
+
 #include "cli/bond/contract.h"
 #include "cli/bridge/tez_text.h"
 #include "common/json_fields.h"
@@ -11,6 +18,8 @@
 
 /* Each share is rounded down by less than 1 mutez. This allows for owners whose share became 0, and who have no transfer. */
 #define UNLISTED_OWNERS_MAX 1000u
+
+#define DAY_S               86400
 
 #define ADDRESS_CHARS       36u
 
@@ -206,6 +215,61 @@ enum status journal_read(json_t **ret,
     return OK;
 }
 
+static enum status write_journal(const json_t *journal, const char *path, struct error_line *error)
+{
+    char *text = json_dumps(journal, JSON_INDENT(2));
+
+    CHECK(text != NULL);
+    const enum status status = file_replace(path, text_view(text), error);
+    free(text);
+    return status;
+}
+
+/* True if the file is a journal, and more than half of the shorter period is also in the other. Months differ in length, so
+ * consecutive payments overlap a little. The file's last change stands for the end of its period, which is never later. */
+static bool covers(const char *path, json_int_t days)
+{
+    struct text_file file = {NULL, 0};
+    struct error_line unused;
+    struct stat about;
+
+    if (stat(path, &about) != 0 || !S_ISREG(about.st_mode) || about.st_size > JOURNAL_BYTES_MAX)
+        return false;
+    const uint64_t period_s = (uint64_t)days * DAY_S;
+    const uint64_t age_s = u64_minus((uint64_t)time(NULL), (uint64_t)about.st_mtime);
+    if (age_s >= period_s || text_file_read(&file, path, JOURNAL_BYTES_MAX, false, &unused) != OK)
+        return false;
+    json_t *other =
+        text_json_parse((struct bytes){(const uint8_t *)file.text, file.len}, 0, path, &unused);
+    const uint64_t other_s = (uint64_t)json_integer_value(json_object_get(other, "days")) * DAY_S;
+    const bool is_journal = head_problem(other) == NULL;
+
+    json_decref(other);
+    text_file_free(&file);
+    return is_journal && period_s - age_s > u64_min(period_s, other_s) / 2;
+}
+
+enum status journal_create(const json_t *journal, const char *path, struct error_line *error)
+{
+    char copy[PATH_MAX], other[2 * PATH_MAX];
+    enum status status = OK;
+
+    (void)snprintf(copy, sizeof copy, "%s", path);
+    const char *name = dirname(copy);
+    DIR *folder = opendir(name);
+    if (folder == NULL) return error_line_set(error, ERR_IO, "%s: %s", name, strerror(errno));
+    for (const struct dirent *entry; status == OK && (entry = readdir(folder)) != NULL;) {
+        (void)snprintf(other, sizeof other, "%s/%s", name, entry->d_name);
+        if (covers(other, json_integer_value(json_object_get(journal, "days"))))
+            status = error_line_set(error, ERR_CONFIG,
+                                    "--journal-file: %s is already for these days; expected that "
+                                    "journal, or another folder for a second payment",
+                                    other);
+    }
+    (void)closedir(folder);
+    return status == OK ? write_journal(journal, path, error) : status;
+}
+
 enum status journal_record(const json_t *journal,
                            json_t *transfer,
                            enum transfer_state state,
@@ -221,9 +285,5 @@ enum status journal_record(const json_t *journal,
         if (written_state(each) != TRANSFER_DUE) set_state(each, journal_state(each));
     }
     set_state(transfer, state);
-    char *text = json_dumps(journal, JSON_INDENT(2));
-    CHECK(text != NULL);
-    const enum status status = file_replace(path, text_view(text), error);
-    free(text);
-    return status;
+    return write_journal(journal, path, error);
 }

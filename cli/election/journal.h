@@ -29,6 +29,9 @@ enum status journal_read(json_t **ret,
                          uint32_t days,
                          struct error_line *error);
 
+/* Writes a new journal durably. ERR_CONFIG if another one in its folder has paid for the same time. ERR_IO. */
+enum status journal_create(const json_t *journal, const char *path, struct error_line *error);
+
 /* TRANSFER_STATES if it has no valid one. */
 enum transfer_state journal_state(const json_t *transfer);
 

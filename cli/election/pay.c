@@ -1,6 +1,7 @@
 /* dsn election pay. Each owner gets its own transfer, because a contract that refuses tez would fail a whole batch.
  *
- * A transfer is "unknown" on disk before it is sent, and "paid" afterwards. Only one that is "due" is ever sent. */
+ * A transfer is "unknown" on disk before it is sent, and "paid" afterwards. Only one that is "due" is ever sent, and never by
+ * the run that creates the journal, so a mistyped name pays nobody. */
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
@@ -151,9 +152,10 @@ static enum status plan(json_t *journal, struct election_session *session, struc
 static enum status send_due(const json_t *journal,
                             const char *path,
                             const struct election_flags *flags,
+                            bool is_new,
                             struct error_line *error)
 {
-    bool sends = !flags->dry_run, are_paid = true;
+    bool sends = !flags->dry_run && !is_new, are_paid = true;
     json_t *transfer;
     size_t i;
 
@@ -176,11 +178,16 @@ static enum status send_due(const json_t *journal,
         are_paid = are_paid && journal_state(transfer) == TRANSFER_PAID;
     }
     if (are_paid || flags->dry_run) return OK;
+    if (is_new)
+        return error_line_set(error, ERR_IO,
+                              "%s: is a new journal, and nothing was sent; repeat this command to "
+                              "send these transfers",
+                              path);
     return error_line_set(
         error, ERR_IO,
         "%s: L1 may still include an unknown transfer, so wait an hour and look it "
         "up there; set its state to paid if it is there, and to due if not; then repeat this "
-        "command with --resume",
+        "command",
         path);
 }
 
@@ -205,6 +212,7 @@ static enum status run_pay(struct election_session *session, struct error_line *
     const uint64_t mutez = mutez_of(flags->tez);
     char path[PATH_MAX], lock_path[PATH_MAX + sizeof ".lock"];
     json_t *journal = NULL;
+    bool is_new = false;
     enum status status;
 
     if (mutez == 0)
@@ -224,9 +232,11 @@ static enum status run_pay(struct election_session *session, struct error_line *
             path);
     } else {
         journal = journal_new(mutez, flags->days);
+        is_new = true;
         status = plan(journal, session, error);
+        if (status == OK && !flags->dry_run) status = journal_create(journal, path, error);
     }
-    if (status == OK) status = send_due(journal, path, flags, error);
+    if (status == OK) status = send_due(journal, path, flags, is_new, error);
     json_decref(journal);
     (void)close(lock);
     return status;
@@ -240,9 +250,9 @@ int dsn_election_pay(int argc, char **argv)
         ELECTION_CLIENT,
         ELECTION_FIELD(tez, NULL, "the sum to divide"),
         ELECTION_RANGE(days, CONFIG_U32, "30", 1, LAPSES_DAYS, "days to pay for, which end now"),
-        ELECTION_FIELD(
-            journal_file, NULL,
-            "file that records this payment; with the same file, no transfer is sent twice"),
+        ELECTION_FIELD(journal_file, NULL,
+                       "file that records this payment; a first run only creates it, and with the "
+                       "same file no transfer is sent twice"),
         ELECTION_FLAG(resume, CONFIG_BOOL, "false", "fail if --journal-file does not exist"),
         ELECTION_FLAG(dry_run, CONFIG_BOOL, "false", "only show the transfers"),
     };

@@ -45,6 +45,7 @@ struct pack_settings {
     uint32_t bridge_timeout;
     char *governance;
     bool allow_open_committee;
+    bool force;
     bool
         names_application; /* on the command line: its default does not hold for a wrapped kernel */
 };
@@ -98,6 +99,8 @@ static const struct config_field pack_fields[] = {
     {"allow_open_committee", CONFIG_BOOL, offsetof(struct pack_settings, allow_open_committee),
      "false", 0, 0, NULL,
      "pack although whoever buys the seats of the network's election could replace the kernel", 0},
+    {"force", CONFIG_BOOL, offsetof(struct pack_settings, force), "false", 0, 0, NULL,
+     "pack a kernel that does not load, or that has a known fault which loses funds", 0},
 };
 
 static const struct config_program pack_program = {
@@ -370,6 +373,26 @@ static enum status set_committee(struct config *config,
     return status;
 }
 
+static enum status check_faults(struct bytes wasm,
+                                const char *path,
+                                const struct config *config,
+                                struct error_line *error)
+{
+    struct wrapped_options options;
+
+    if (config->has_bridge && pack_lacks_new_kinds(wasm))
+        return error_line_set(error, ERR_CONFIG,
+                              "%s: would lose the failed deposit of a tza account; rebuild it with "
+                              "this release, or pass --force",
+                              path);
+    if (wrapped_read_options(&options, wasm) && options.version <= 2)
+        return error_line_set(error, ERR_CONFIG,
+                              "%s: under wrapper version %u, users can corrupt the guest's state; "
+                              "wrap the bare guest again with dsn kernel wrap, or pass --force",
+                              path, options.version);
+    return kernel_check_loads(path, wasm, error);
+}
+
 static void warn_of_sale(const char *first, const char *second)
 {
     fprintf(stderr, "%s: warning: %s%s%s\n", pack_program.name, first,
@@ -385,18 +408,20 @@ static enum status check_sale(const struct pack_settings *settings,
 
     if (replacement == REPLACEMENT_NEVER) return OK;
     const struct sale sale = sale_of_file(settings->committee, (namespace_t)settings->namespace);
-    if (sale.verdict == SALE_UNKNOWN)
-        warn_of_sale(sale.line.text, "");
-    else if (sale.verdict != SALE_OPEN && sale.is_declared_wrapped)
+    if (sale.verdict == SALE_UNKNOWN && !settings->allow_open_committee)
+        return error_line_set(error, ERR_CONFIG,
+                              "--committee: %.300s; --allow-open-committee packs anyway",
+                              sale.line.text);
+    if (sale.verdict != SALE_OPEN && sale.is_declared_wrapped)
         warn_of_sale("this kernel is not wrapped", SALE_DECLARED);
     if (sale.verdict != SALE_OPEN) return OK;
-    if (replacement == REPLACEMENT_ALWAYS && !settings->allow_open_committee)
+    const char *danger = replacement == REPLACEMENT_ALWAYS ? SALE_DANGER : SALE_DANGER_IF_ALLOWED;
+    if (!settings->allow_open_committee)
         return error_line_set(error, ERR_CONFIG,
-                              "--committee: %.200s; " SALE_DANGER "; expected a --kernel of dsn "
+                              "--committee: %.200s; %s; expected a --kernel of dsn "
                               "kernel wrap, --governance, or --allow-open-committee",
-                              sale.line.text);
-    warn_of_sale(sale.line.text,
-                 replacement == REPLACEMENT_ALWAYS ? SALE_DANGER : SALE_DANGER_IF_ALLOWED);
+                              sale.line.text, danger);
+    warn_of_sale(sale.line.text, danger);
     return OK;
 }
 
@@ -438,14 +463,14 @@ static enum status pack(const struct pack_settings *settings,
         (void)error_line_set(error, ERR_CONFIG, "%s: cannot be packed: %s", path,
                              status == ERR_CONFLICT ? "it is packed already" : status_text(status));
     if (status == OK) status = check_application((struct bytes){wasm, len}, path, &config, error);
+    if (status == OK && !settings->force)
+        status = check_faults((struct bytes){wasm, len}, path, &config, error);
     if (status == OK) status = check_sale(settings, (struct bytes){wasm, len}, error);
     if (status == OK)
         status =
             output_write(settings->output, OUTPUT_KERNEL, (struct bytes){packed, *ret_len}, error);
     if (status == OK && settings->installer[0] != '\0')
         status = write_installer(settings->installer, (struct bytes){packed, *ret_len}, error);
-    if (status == OK) kernel_warn_of_wrapper(pack_program.name, (struct bytes){wasm, len});
-    if (status == OK) kernel_warn_if_invalid(pack_program.name, path, (struct bytes){wasm, len});
     free(wasm);
     free(packed);
     return status;
@@ -501,6 +526,19 @@ static const struct config_program compile_program = {
     .fields_count = 1,
 };
 
+static enum status compile(const char *output, struct bytes wasm, struct error_line *error)
+{
+    struct kernel_module *module;
+    enum status status = kernel_module_new(&module, wasm, error->text, sizeof error->text);
+
+    if (status != OK) return status;
+    status = kernel_module_check_start(module, error->text, sizeof error->text);
+    if (status == OK)
+        status = kernel_compile_write(output, module, wasm, error->text, sizeof error->text);
+    kernel_module_close(module);
+    return status;
+}
+
 int dsn_kernel_compile(int argc, char **argv)
 {
     struct compile_settings settings;
@@ -516,9 +554,7 @@ int dsn_kernel_compile(int argc, char **argv)
         status = error_line_set(&error, ERR_CONFIG, "expected one KERNEL.wasm; see --help");
     if (status == OK) status = output_check("--output", settings.output, OUTPUT_LIBRARY, &error);
     if (status == OK) status = kernel_file_read(&wasm, &len, arguments.items[0], &error);
-    if (status == OK)
-        status = kernel_compile(settings.output, (struct bytes){wasm, len}, error.text,
-                                sizeof error.text);
+    if (status == OK) status = compile(settings.output, (struct bytes){wasm, len}, &error);
     free(wasm);
     config_free(&settings, &compile_program);
     return status == OK ? EXIT_SUCCESS : dsn_fail(compile_program.name, &error, status);

@@ -50,7 +50,7 @@ static const struct config_field message_fields[] = {
     PROPOSAL_NODE_FIELDS(
         "",
         "rollup node, to check that its kernel accepts a quorum of the appointed "
-        "members in an election, and that a governed rollup allows the change; empty: not checked"),
+        "members in an election, which needs it, and that a governed rollup allows the change"),
 };
 
 static const struct config_program propose_program = PROPOSAL_PROGRAM(

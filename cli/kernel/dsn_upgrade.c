@@ -28,6 +28,11 @@ struct flags {
 
 #define FIELD(member) offsetof(struct flags, member)
 
+#define FORCE_FIELD(help)                                                \
+    {                                                                    \
+        "force", CONFIG_BOOL, FIELD(force), "false", 0, 0, NULL, help, 0 \
+    }
+
 static const struct config_field propose_fields[] = {
     PROPOSAL_HEAD_FIELDS("announcement"),
     {"kernel", CONFIG_STRING, FIELD(kernel), "", 0, 0, NULL,
@@ -44,7 +49,8 @@ static const struct config_field propose_fields[] = {
      "the rollup's Michelson type; empty: that of bridge version 2 or later, or else bytes", 0},
     PROPOSAL_NODE_FIELDS("",
                          "rollup node that shows whether the rollup would activate the kernel; "
-                         "empty: only dsn upgrade post checks that"),
+                         "a kernel without the section dsn-upgrade needs one"),
+    FORCE_FIELD("propose a kernel although the rollup may not load or activate it"),
 };
 
 static const struct config_field sign_fields[] = {
@@ -55,6 +61,7 @@ static const struct config_field sign_fields[] = {
      "the kernel.wasm that this member has built and tested, or none", 0},
     WITHOUT_UNDO_FIELD(struct flags),
     PROPOSAL_NODE_FIELDS("", "rollup node that shows what the kernel changes about a governance"),
+    FORCE_FIELD("sign a kernel although it does not load in a sequencer"),
 };
 
 static const struct config_field post_fields[] = {
@@ -63,8 +70,7 @@ static const struct config_field post_fields[] = {
     WITHOUT_UNDO_FIELD(struct flags),
     PROPOSAL_EPOCH_FIELD,
     PROPOSAL_NODE_FIELDS("http://127.0.0.1:8932", "rollup node with a batcher"),
-    {"force", CONFIG_BOOL, FIELD(force), "false", 0, 0, NULL,
-     "post a kernel although the rollup would not activate it", 0},
+    FORCE_FIELD("post a kernel although the rollup may not load or activate it"),
 };
 
 static const struct config_program propose_program = PROPOSAL_PROGRAM(
@@ -199,8 +205,8 @@ static enum status read_kernel(struct kernel *ret_kernel,
             error, ERR_CONFIG,
             "--kernel: %s: expected WebAssembly that exports kernel_run and a memory", path);
     if (flags->without_undo) next_kernel_declare(&ret_kernel->data, &ret_kernel->len);
-    kernel_warn_if_invalid("dsn upgrade", path, view_of(ret_kernel));
-    return next_kernel_check_size(view_of(ret_kernel), path, error);
+    if (next_kernel_check_size(view_of(ret_kernel), path, error) != OK) return ERR_CONFIG;
+    return flags->force ? OK : kernel_check_loads(path, view_of(ret_kernel), error);
 }
 
 static bool is_named(const struct proposal *proposal, struct digest root)
@@ -263,9 +269,8 @@ static bool ask_needs_section(bool *ret_needs,
 }
 
 /* Such an announcement stops deposits once its notice ends, and dsn verify-rollup needs its file for ever. A rollup whose
- * kernel runs no trial takes the same file, so without a node this only warns. */
-static enum status check_is_taken(const struct config_program *program,
-                                  const struct kernel *kernel,
+ * kernel runs no trial takes the same file, so that needs its node. */
+static enum status check_is_taken(const struct kernel *kernel,
                                   const struct flags *flags,
                                   const char *rollup,
                                   struct error_line *error)
@@ -274,13 +279,12 @@ static enum status check_is_taken(const struct config_program *program,
     bool needs_section = false;
 
     if (kernel->data == NULL || flags->force || next_kernel_has_section(view_of(kernel))) return OK;
-    if (!ask_needs_section(&needs_section, flags, rollup, &reason)) {
-        fprintf(stderr,
-                "%s: warning: %s lacks the section dsn-upgrade, which an application's kernel "
-                "requires since release 0.4.0; not checked whether this rollup does: %s\n",
-                program->name, flags->kernel, reason.text);
-        return OK;
-    }
+    if (!ask_needs_section(&needs_section, flags, rollup, &reason))
+        return error_line_set(
+            error, ERR_CONFIG,
+            "--kernel: %s: lacks the section dsn-upgrade; could not check whether "
+            "this rollup requires it: %.250s; --force takes it anyway",
+            flags->kernel, reason.text);
     if (!needs_section) return OK;
     return error_line_set(error, ERR_CONFIG,
                           "--kernel: %s: could not undo a failed upgrade, so the rollup would not "
@@ -317,7 +321,7 @@ static enum status check_announcement(const struct config_program *program,
         memcmp(contract, values->bridge_terms.contract, L1_HASH_BYTES) == 0)
         return error_line_set(error, ERR_CONFIG, "--kernel: its governance is the rollup's bridge");
     warn_of_change(program, kernel);
-    return check_is_taken(program, kernel, flags, rollup, error);
+    return check_is_taken(kernel, flags, rollup, error);
 }
 
 static enum status write_body(struct writer *writer, const void *context, struct error_line *error)

@@ -22,11 +22,13 @@ void kernel_warn_of_wrapper(const char *program, struct bytes wasm)
                 : "");
 }
 
-void kernel_warn_if_invalid(const char *program, const char *path, struct bytes wasm)
+enum status kernel_check_loads(const char *path, struct bytes wasm, struct error_line *error)
 {
     struct error_line reason;
 
-    if (!kernel_module_check(wasm, reason.text, sizeof reason.text))
-        fprintf(stderr, "%s: warning: %s does not load in a sequencer, and may not on L1: %s\n",
-                program, path, reason.text);
+    if (kernel_module_check(wasm, reason.text, sizeof reason.text)) return OK;
+    return error_line_set(error, ERR_CONFIG,
+                          "%s does not load in a sequencer, and may not on L1: %.250s; --force "
+                          "takes it anyway",
+                          path, reason.text);
 }

@@ -238,13 +238,11 @@ static enum status choose_quorum(struct quorum *ret_quorum,
     if (collect(ret_quorum, proposal, &signers->appointed) < signers->appointed.quorum)
         return error_line_set(error, ERR_MISSING, "%.300s, or %" PRIu64 " of appointed members",
                               lack.text, signers->appointed.quorum);
-    if (flags->rollup_node_url[0] == '\0') {
-        fprintf(stderr,
-                "warning: only a quorum of the appointed members has signed; a kernel ignores that "
-                "if it is of a release before 0.5.0, or has not seen the election's terms; "
-                "--rollup-node-url checks it\n");
-        return OK;
-    }
+    if (flags->rollup_node_url[0] == '\0')
+        return error_line_set(error, ERR_CONFIG,
+                              "%.200s: only a quorum of the appointed members has signed; expected "
+                              "--rollup-node-url, to check that the kernel accepts that",
+                              proposal->path);
     enum status status = ask_is_node_of(&node, proposal->address, &why);
     if (status == OK) status = deciders_check(&node, flags->prefix, signers->all.epoch, &why);
     if (status == OK) return OK;

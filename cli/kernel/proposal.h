@@ -102,7 +102,7 @@ proposal_step proposal_sign;
 struct server proposal_node(const struct proposal_flags *flags);
 
 /* The external message. ERR_MISSING without a quorum. If only the appointed members' quorum has signed, it asks the rollup
- * node whether the kernel accepts that, with the errors of deciders_check, or warns if there is no node. */
+ * node whether the kernel accepts that, with the errors of deciders_check, or ERR_CONFIG if there is no node. */
 enum status proposal_write(const struct proposal *proposal,
                            struct writer *writer,
                            const struct proposal_flags *flags,

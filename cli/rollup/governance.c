@@ -108,9 +108,8 @@ void audit_election(struct audit *audit)
     };
 
     if (audit->network.lineage == NULL) {
-        if (audit->node_level == 0 || audit->values.epoch > 0)
-            audit_report(audit, AUDIT_NOTE, "election", NULL,
-                         "not checked without --committee whether the committee is for sale");
+        audit_report(audit, AUDIT_UNCHECKED, "election", NULL,
+                     "only --committee shows whether the committee is for sale");
         return;
     }
     const namespace_t ns = audit->node_level > 0 ? audit->deciders.rollup.values.namespace

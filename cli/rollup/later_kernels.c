@@ -279,7 +279,7 @@ static void check_returns(struct audit *audit, const struct digest *running)
                          given->path, what);
         else if (!is_known)
             audit_report(
-                audit, AUDIT_NOTE, "return", TRUSTS_NODE,
+                audit, AUDIT_UNCHECKED, "return", TRUSTS_NODE,
                 "%s %s; only an archive rollup node shows whether it was replaced before: %s",
                 given->path, what, audit->failure.text);
     }

@@ -75,7 +75,9 @@ static const struct config_field import_fields[] = {
     {"data_dir", CONFIG_STRING, FIELD(data_dir), NULL, 0, 0, NULL,
      "archive directory of a stopped observer; created if missing", 0},
     {"trust_retired_keys", CONFIG_BOOL, FIELD(trust_retired_keys), "false", 0, 0, NULL,
-     "do not warn of pre-blocks that retired keys could have forged", 0},
+     "import pre-blocks that the keys of an earlier committee could have forged; use it only for a "
+     "snapshot that you made",
+     0},
 };
 
 #define PROGRAM(word, text, table, words)                                   \
@@ -509,7 +511,7 @@ struct import {
     struct tally tally;
     uint64_t before; /* last pre-block that was there */
     uint64_t last;   /* of the file, when it is beyond that */
-    uint64_t proven; /* last pre-block with a certificate that retired keys could not have made */
+    bool trusts_retired;
     bool has_items;
     bool has_older; /* the file begins before the archive */
 };
@@ -520,7 +522,6 @@ static bool on_import_item(void *context, const struct verify_item *item, struct
 
     if (!archive_add(import->archive, item, subdag, clock_wall_ms())) return false;
     archive_tend(import->archive, clock_wall_ms());
-    if (item->certified && !item->is_forgeable) import->proven = item->preblock.index;
     add_up(&import->tally, &item->preblock, subdag.len);
     return true;
 }
@@ -554,6 +555,7 @@ static enum status import_item(struct import *import,
             .on_item = on_import_item,
             .context = import};
         import->certified = certified_open(&options);
+        certified_distrust_retired(import->certified, !import->trusts_retired);
     }
     const enum status status = certified_take(import->certified, text, opened.id, subdag);
     return status == OK
@@ -580,6 +582,12 @@ static enum status run_import(struct import *import,
         return error_line_set(
             error, ERR_CONFLICT,
             "an archive grows at its end: import what is older into an empty directory");
+    if (import->certified != NULL && certified_awaits_handover(import->certified))
+        return error_line_set(error, ERR_QUORUM,
+                              "retired keys could have forged the pre-blocks from %" PRIu64
+                              " on; expected a snapshot with the rest of their epoch, or "
+                              "--trust-retired-keys if you made this one",
+                              certified_last(import->certified) + 1);
     if (import->last > archive_last(import->archive))
         return error_line_set(error, ERR_QUORUM, "no certificate in it covers pre-block %" PRIu64,
                               import->last);
@@ -620,17 +628,12 @@ int dsn_snapshot_import(int argc, char **argv)
     if (status == OK) status = archive_check_directory(settings.data_dir, true, &error);
     if (status == OK) status = archive_open(&import.archive, &options, &error);
     if (status == OK) {
+        import.trusts_retired = settings.trust_retired_keys;
         status = run_import(&import, saved, network.lineage, &error);
         if (archive_close(import.archive))
             print_tally(stdout, &import.tally, "imported");
         else
             status = error_line_set(&error, ERR_IO, "%s: cannot be written", settings.data_dir);
-        if (import.proven < import.tally.last && !settings.trust_retired_keys)
-            fprintf(stderr,
-                    "dsn snapshot import: warning: retired keys could have forged the pre-blocks "
-                    "from %" PRIu64 " on; import the rest of their epoch, or add "
-                    "--trust-retired-keys if you made this snapshot\n",
-                    u64_max(import.proven + 1, import.tally.first));
         if (status != OK) status = ERR_IO; /* exit code 1: it began, and what was good is there */
     }
     certified_close(import.certified);

@@ -162,7 +162,11 @@ export class Rollup {
       return outcome;
     };
     const query = waitMs > 0 ? { wait: final ? "final" : "optimistic" } : null;
-    return this.#note(await this.#ask(`/v1/outcomes/${id.replace(/^0x/, "").toLowerCase()}`, query, read, waitMs));
+    try {
+      return this.#note(await this.#ask(`/v1/outcomes/${id.replace(/^0x/, "").toLowerCase()}`, query, read, waitMs));
+    } catch (failure) {
+      throw failure instanceof Refused && failure.code === "behind" ? new Unreachable(failure.message) : failure;
+    }
   }
 
   /** @param {string} path @param {StateOptions} options */

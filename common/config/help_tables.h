@@ -76,7 +76,7 @@ static const struct help_example {
     {"dsn-observer", "--committee committee.json --data-dir archive"},
     {"dsn-rollup", "--kernel packed.wasm --data-dir rollup --block-time 6s"},
     {"dsn-listener", "--from-id tip --json"},
-    {"dsn-listener", "--verify --committee committee.json --count 100 --save stream"},
+    {"dsn-listener", "--committee committee.json --count 100 --save stream"},
     {"dsn-spammer", "--rate 2000 --size 512 --duration 10s"},
     {"dsn dev", "--data-dir net"},
     {"dsn dev", "--kernel build/kernel.wasm --block-time 200ms"},

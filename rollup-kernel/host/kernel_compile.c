@@ -33,23 +33,33 @@ static int write_file(const char *path, struct bytes code, const struct trailer 
     return file_write_atomic(path, parts, 2, FILE_CACHE) == OK ? 0 : errno;
 }
 
-enum status kernel_compile(const char *output, struct bytes wasm, char *ret_error, size_t error_len)
+enum status kernel_compile_write(const char *output,
+                                 const struct kernel_module *module,
+                                 struct bytes wasm,
+                                 char *ret_error,
+                                 size_t error_len)
 {
-    struct kernel_module *module;
     size_t len;
-    const enum status status = kernel_module_new(&module, wasm, ret_error, error_len);
-
-    if (status != OK) return status;
     uint8_t *data = kernel_module_serialize(&len, module);
     const struct bytes code = {data, len};
     const struct trailer trailer = make_trailer(wasm, code);
     const int failure = write_file(output, code, &trailer);
 
     free(data);
-    kernel_module_close(module);
     if (failure == 0) return OK;
     snprintf(ret_error, error_len, "cannot write %s: %s", output, strerror(failure));
     return ERR_IO;
+}
+
+enum status kernel_compile(const char *output, struct bytes wasm, char *ret_error, size_t error_len)
+{
+    struct kernel_module *module;
+    enum status status = kernel_module_new(&module, wasm, ret_error, error_len);
+
+    if (status != OK) return status;
+    status = kernel_compile_write(output, module, wasm, ret_error, error_len);
+    kernel_module_close(module);
+    return status;
 }
 
 static struct kernel_module *read_module(FILE *file, size_t code_len, struct bytes wasm)

@@ -17,6 +17,13 @@ enum status kernel_compile(const char *output,
                            char *ret_error,
                            size_t error_len);
 
+/* Its second step, for the module of `wasm`. ERR_IO. */
+enum status kernel_compile_write(const char *output,
+                                 const struct kernel_module *module,
+                                 struct bytes wasm,
+                                 char *ret_error,
+                                 size_t error_len);
+
 /* What kernel_compile made of `wasm`. NULL when the file is missing, damaged or not for this
  * machine: compile it again. */
 struct kernel_module *kernel_compile_load(const char *path, struct bytes wasm);

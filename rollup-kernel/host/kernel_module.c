@@ -163,7 +163,8 @@ static enum engine_end classify(struct engine_call *call, const wasm_trap_t *tra
 static wasmtime_error_t *instantiate_and_call(wasm_trap_t **ret_trap,
                                               bool *ret_has_started,
                                               const struct kernel_module *module,
-                                              wasmtime_context_t *context)
+                                              wasmtime_context_t *context,
+                                              bool only_starts)
 {
     wasmtime_instance_t instance;
     wasmtime_extern_t function;
@@ -172,7 +173,7 @@ static wasmtime_error_t *instantiate_and_call(wasm_trap_t **ret_trap,
         wasmtime_instance_pre_instantiate(module->linked, context, &instance, ret_trap);
 
     *ret_has_started = error == NULL && *ret_trap == NULL;
-    if (!*ret_has_started) return error;
+    if (!*ret_has_started || only_starts) return error;
     const bool found =
         wasmtime_instance_export_get(context, &instance, RUN_EXPORT, strlen(RUN_EXPORT), &function);
     CHECK(found);
@@ -199,8 +200,8 @@ static enum engine_end run_module(const struct kernel_module *module,
     wasmtime_store_limiter(store, MEMORY_BYTES_MAX, TABLE_ELEMENTS_MAX, DEFAULT_LIMIT,
                            DEFAULT_LIMIT, DEFAULT_LIMIT);
     errno = 0;
-    wasmtime_error_t *error =
-        instantiate_and_call(&trap, &has_started, module, wasmtime_store_context(store));
+    wasmtime_error_t *error = instantiate_and_call(
+        &trap, &has_started, module, wasmtime_store_context(store), call->host == NULL);
     enum engine_end end = imports.end;
 
     /* A lack of memory on this machine must not become a trap or a -1 in the rollup's state. */
@@ -218,6 +219,22 @@ static enum engine_end run_module(const struct kernel_module *module,
     if (trap != NULL) wasm_trap_delete(trap);
     wasmtime_store_delete(store);
     return end;
+}
+
+enum status kernel_module_check_start(const struct kernel_module *module,
+                                      char *ret_error,
+                                      size_t error_len)
+{
+    struct engine_call call = {.host = NULL};
+    char failure[FAILURE_BYTES];
+    const enum engine_end end = run_module(module, &call, failure);
+
+    if (end == ENGINE_RETURNED || end == ENGINE_SUSPENDED) return OK;
+    (void)snprintf(ret_error, error_len, "%s",
+                   call.error != NULL
+                       ? call.error
+                       : "the kernel traps before kernel_run, in a segment or its start function");
+    return end == ENGINE_NOT_STARTED ? ERR_MALFORMED : ERR_IO;
 }
 
 static bool is_run_function(const wasm_exporttype_t *export)

@@ -18,6 +18,11 @@ enum status kernel_module_new(struct kernel_module **ret_module,
                               char *ret_error,
                               size_t error_len);
 
+/* Runs the segments and the start function, up to its first call of the host. ERR_MALFORMED if they trap, or ERR_IO. */
+enum status kernel_module_check_start(const struct kernel_module *module,
+                                      char *ret_error,
+                                      size_t error_len);
+
 /* The machine code, which the caller frees. */
 uint8_t *kernel_module_serialize(size_t *ret_len, const struct kernel_module *module);
 

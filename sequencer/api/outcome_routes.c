@@ -52,6 +52,11 @@ static bool answer_outcome(void *owner, void *context, bool is_last)
     }
     if (is_doubtful)
         fail_incomplete(request, &view, is_found && row.outcome.status == OUTCOME_DUPLICATE);
+    else if (is_found && wants_final > 0 && !outcomes_is_final(&view, row.place))
+        http_reply_json(request, 503,
+                        json_pack("{s:s, s:s, s:o}", "code", "behind", "message",
+                                  "the outcome is not final yet", "outcome",
+                                  outcome_json(&row, &view)));
     else if (is_found)
         http_reply_json(request, 200, outcome_json(&row, &view));
     else

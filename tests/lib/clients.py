@@ -15,9 +15,11 @@ class Listener:
     """dsn-listener --json, with the time of each line."""
 
     def __init__(self, cluster, endpoints, *flags, from_id=0):
+        """Retention may overtake it, unless it has --complete. An earlier release has no flag for that."""
         self.saved = cluster.new_file("stream", ".saved")
         self.process = Process(
-            [cluster.tool("dsn-listener"), "--json", "--export-url", ",".join(endpoints), "--from-id", from_id,
+            ["env", "DSN_SKIP_PRUNED=true",
+             cluster.tool("dsn-listener"), "--json", "--export-url", ",".join(endpoints), "--from-id", from_id,
              "--save", self.saved, *flags],
             cluster.new_file("listener", ".log"), pipe=True)
         cluster.processes.append(self.process)

@@ -19,6 +19,8 @@ class Quorum:
         return (done.stderr + done.stdout).strip()
 
     def decide(self, what, proposing, signing=()):
+        if what == "upgrade" and "--rollup-node-url" not in proposing:
+            proposing += "--rollup-node-url", self.url
         said = self.dsn(what, "propose", "--rollup", self.address, "--until", 1000000,
                         "--output", self.file[-1], *proposing)
         for n in self.cluster.running():

@@ -293,7 +293,8 @@ def payments_0c1eeabe(world):
     new = world.build / payments_upgrade.KERNEL
     world.prepare("inbox")
     contract = world.operator.originate_bridge(3)
-    world.originate("--application", "own", "--bridge", contract, "--bridge-timeout", 1, installer=True, kernel=old)
+    world.originate("--application", "own", "--bridge", contract, "--bridge-timeout", 1, "--force", installer=True,
+                    kernel=old)
     world.start(member_flags=("--bridge-node-url", world.url), sequencer_flags=("--next-kernel", new))
     rollup = world.client(allow_foreign_bridge=True)
     users = payments_upgrade.Users(rollup, world.url, Assets(world.l1).fa2, sender(world))

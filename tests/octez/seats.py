@@ -155,9 +155,11 @@ def seats(world):
     step("only version 2 drops an entry whose bond has fallen")
 
     before = l1.balance(election.owner)
+    pay = ("election", "pay", "--source", "user", "--tez", 900, "--days", 30, "--journal-file",
+           world.directory / "journal.json")
+    fails("nothing was sent", election.dsn, *pay)
     for _ in range(2):
-        election.dsn("election", "pay", "--source", "user", "--tez", 900, "--days", 30, "--journal-file",
-                     world.directory / "journal.json")
+        election.dsn(*pay)
     check(l1.balance(election.owner) == before + 900 * TEZ, "the owner must get its share once")
 
     evidence = world.directory / "evidence.json"

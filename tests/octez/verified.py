@@ -10,7 +10,7 @@ from tests.lib.bank import unbase58
 from tests.lib.verify_rollup import expect, with_section
 
 KERNEL = "tests/kernel/kernel_bank.wasm"
-NEED_NODE = "commitments committee halt"
+NEED_NODE = "commitments committee halt election"  # the last needs --committee
 
 
 def planting_installer(world):
@@ -101,5 +101,5 @@ def run_verified(world, upgrade_to):
     committee = "--committee", world.cluster.directory / "operator.json"
     world.dsn("committee", "update", *committee)
     step("after an upgrade:\n" + verify("after an upgrade", "--upgrades", new, *committee))
-    verify("by the rollup node's history", "--upgrades", new, "--scan-levels", 0)
-    verify("an upgrade that was not published", wrong="kernels running")
+    verify("by the rollup node's history", "--upgrades", new, "--scan-levels", 0, *committee)
+    verify("an upgrade that was not published", *committee, wrong="kernels running")

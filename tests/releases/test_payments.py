@@ -17,7 +17,7 @@ def test(args, directory, clusters):
     clusters.append(cluster := LivingCluster(directory, args.build, count=4))
     cluster.make_committee()
     (directory / "kernels").mkdir()
-    packing = ["--application", "own", "--bridge", BRIDGE, "--bridge-timeout", 2]
+    packing = ["--application", "own", "--bridge", BRIDGE, "--bridge-timeout", 2, "--force"]
     rollup = Deployment(cluster, "payments", kernels, packing)
     rollup.start_node(args.build, "--bridge-version", 3)
     cluster.start_all("--init", "--bridge-node-url", rollup.url)

@@ -163,7 +163,12 @@ class Rollup:
             return outcome
 
         query = {"wait": "final" if final else "optimistic"} if wait else {}
-        return self._note(self._ask(f"/v1/outcomes/{name.removeprefix('0x').lower()}", query, read, wait))
+        try:
+            return self._note(self._ask(f"/v1/outcomes/{name.removeprefix('0x').lower()}", query, read, wait))
+        except Refused as refusal:
+            if refusal.code == "behind":
+                raise Unreachable(str(refusal)) from refusal
+            raise
 
     def state(self, path: str, *, final: bool = False, after: int | None = None, wait: float = 60.0) -> State:
         """The value after pre-block `after` or a later one. The default is that of the newest outcome returned."""

@@ -112,7 +112,7 @@ def three_keep_control(net):
 
     expect(net.needed(), "members of stake 4, or appointed members of stake 3")
     expect(net.settings((1, 2, 5), code=2), "or 3 of appointed members")
-    expect(net.settings(THREE), "warning: only a quorum of the appointed members")
+    expect(net.settings(THREE, code=2), "only a quorum of the appointed members", "expected --rollup-node-url")
     asking = "--rollup-node-url", net.node_url
     expect(net.settings(THREE, *asking, "--prefix", "/other", code=2), "needs --prefix")
     address, net.quorum.address = net.quorum.address, ROLLUP

@@ -176,11 +176,15 @@ def parts_of_an_epoch(cluster: LivingCluster, last: int) -> None:
     for process in cluster.processes:
         process.kill()
 
-    def warns(name: str, *words: object) -> bool:
-        return TRUST in cluster.run(*snapshot(cluster, "import", "--data-dir", cluster.directory / name, *words)).stderr
+    def load(name: str, *words: object, code: int = 0) -> str:
+        done = cluster.run(*snapshot(cluster, "import", "--data-dir", cluster.directory / name, *words), code=code)
+        return str(done.stderr)
 
-    check(warns("series", head), "no warning of a snapshot that ends before the handover")
-    check(not (warns("series", tail) or warns("early", TRUST, head) or warns("late", tail)), "a needless warning")
+    check(TRUST in load("series", head, code=1), "a snapshot that ends before the handover")
+    kept = Observer(cluster, "series", free_port_base(2))
+    check(kept.last() == 0, f"the archive has {kept.last()} pre-blocks that retired keys could have forged")
+    for words in ("early", TRUST, head), ("late", tail), ("both", TRUST, head), ("both", tail):
+        check(TRUST not in load(*words), f"{words}: a needless warning")
     urls = [f"http://127.0.0.1:{Observer(cluster, name, free_port_base(2)).port + 1}" for name in ("early", "late")]
     whole = Observer(cluster, "whole", free_port_base(2), "--export-url", ",".join(urls))
     until(lambda: whole.last() >= last, 120, whole.process.tail)

@@ -78,6 +78,9 @@ def same_stream(cluster, listener, oldest):
     refused = cluster.run(cluster.tool("dsn-listener"), "--export-url", cluster.url(4, EXPORT), "--complete", code=1)
     named = re.search(r"the oldest id is (\d+)", refused.stderr)
     check(named and int(named[1]) >= oldest, f"asked for what is not kept: {refused.stderr!r}")
+    one = cluster.tool("dsn-listener"), "--export-url", cluster.url(4, EXPORT), "--count", 1
+    check("the oldest id is" in cluster.run(*one, "--from-id", 1, code=1).stderr, "a named start is skipped")
+    cluster.run(*one)
 
 
 def check_left_behind(cluster, follower, listener):

@@ -110,7 +110,7 @@ def a_later_certificate_is_as_good(cluster):
     until(lambda: cluster.submit([3], cluster.new_file("more", "").name, "--count", 1).finish()[0].index > 30, 60, "31 pre-blocks")
     address = f"127.0.0.1:{cluster.base + 6}"
     bare = cluster.spawn([cluster.build / "tests/cluster/liar", cluster.url(1, EXPORT), address, "bare", 30], "bare")
-    done = cluster.run(cluster.tool("dsn-listener"), "--export-url", f"http://{address}", "--certified", "--verify", "--committee",
+    done = cluster.run(cluster.tool("dsn-listener"), "--export-url", f"http://{address}", "--certified", "--committee",
                        cluster.committee, "--count", 31)
     check("31 verified" in done.stdout, f"30 pre-blocks under a later certificate: {done.stdout}")
     bare.kill()

@@ -27,7 +27,7 @@ def other_kinds_stay(cluster):
         "settings": (dsn, "settings", "propose", "--rollup", ROLLUP, "--number", 1, "--until", 9, "--mode", "inbox",
                      "--output"),
         "upgrade": (dsn, "upgrade", "propose", "--rollup", ROLLUP, "--number", 1, "--until", 9, "--kernel", kernel,
-                    "--output"),
+                    "--force", "--output"),
     }
     for name, command in commands.items():
         for _ in range(2):  # the second run replaces the first run's file

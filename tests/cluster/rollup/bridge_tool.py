@@ -193,7 +193,7 @@ def needs_a_refund(dsn, cluster):
 def warns(dsn, cluster):
     kernel = cluster.build / "rollup-kernel/kernel.wasm"
     proposal = "--rollup", ROLLUP, "--until", 1, "--kernel", kernel, "--output", cluster.directory / "proposal"
-    running = cluster.run(cluster.tool("dsn"), "upgrade", "propose", *proposal).stdout.split()[-1]
+    running = cluster.run(cluster.tool("dsn"), "upgrade", "propose", "--force", *proposal).stdout.split()[-1]
     routes[VALUE + "/kernel/boot.wasm"] = kernel.read_bytes().hex()
     other = "11" * 32
     routes["/global/block/head/level"], allow = 69, "--allow-pending-upgrade"

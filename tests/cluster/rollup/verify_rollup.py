@@ -72,7 +72,7 @@ class World:
 
     def root_of(self, kernel):
         (self.folder / "proposal").unlink(missing_ok=True)
-        return self.dsn("upgrade", "propose", "--rollup", ROLLUP, "--until", 1, "--kernel", kernel,
+        return self.dsn("upgrade", "propose", "--rollup", ROLLUP, "--until", 1, "--kernel", kernel, "--force",
                         "--output", self.folder / "proposal").stdout.split()[-1]
 
     def pack(self, name, *flags, kernel=None):
@@ -320,11 +320,15 @@ def a_kernel_that_would_be_left_out(world):
     check("would not activate" in propose(*node, code=2), "propose takes the plain kernel")
     for kernel, *flags in (plain, "--without-undo"), (world.next,), ("none",):
         check(propose(*node, *flags, kernel=kernel) == propose(*flags, kernel=kernel) == "", f"{kernel}: a warning")
-    check("not checked" in propose(*node, rollup=OTHER_ROLLUP), "no warning for another rollup's node")
-    check("not checked" in propose(), "no warning without a node")
+    check("could not check" in propose(*node, rollup=OTHER_ROLLUP, code=2), "another rollup's node")
+    check("could not check" in propose(code=2), "no node")
+    propose("--force")
     for n in 1, 2, 3:
         world.dsn("upgrade", "sign", *committee, "--kernel", plain, "--key", world.cluster.home(n) / "key", proposal)
     check("would not activate" in post(code=2), "post takes the plain kernel")
+    world.oldest = FINAL + 1
+    check("could not check" in post(code=2), "a node without the rollup's state")
+    world.reset()
     post("--force")
     takers = {"/fault/migration": b"the rollup is halted"}, {"/kernel/boot.wasm": plain.read_bytes()}
     for values in takers:
@@ -440,7 +444,9 @@ def committee_for_sale(world):
     world.expect("terms of a later release", unchecked="election")
     handovers.unlink()
     world.values["/epoch"], world.values["/authorities/1"] = struct.pack(">Q", 1), world.values["/authorities/0"]
-    check("--committee" in line_of(world.expect("a handover, and no --committee", "--committee", "")), "no note")
+    world.expect("a handover, and no --committee", "--committee", "", unchecked="election")
+    world.reset()
+    world.expect("no --committee", "--committee", "", unchecked="election")
 
 
 def a_governance(world):
@@ -511,6 +517,11 @@ def short_blocks(world):
 
 
 def bad_input(world):
+    old = world.write("old", older(world.built.read_bytes(), b"/stage/kinds"))
+    pack = ("kernel", "pack", "--kernel", old, "--committee", world.cluster.committee, "--application", "own",
+            "--output", world.folder / "refused", "--bridge", BRIDGE)
+    check("tza" in world.dsn(*pack, code=2).stderr and not (world.folder / "refused").exists(), "an old kernel")
+    world.dsn(*pack, "--force")
     for code, text, *flags in ((2, "is an installer", "--kernel", world.folder / "pages/installer.wasm"),
                                (2, "expected a DSN kernel", "--kernel", world.write("empty", b"")),
                                (2, "missing", "--upgrades", world.folder / "missing"),

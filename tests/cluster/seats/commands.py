@@ -5,11 +5,13 @@ Four nodes make the handovers, in which a quorum seats two keys by hand. Scripte
 
 import fcntl
 import json
+import os
 import pathlib
 import re
 import shutil
 import socketserver
 import sys
+import time
 import threading
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[3]))
@@ -184,6 +186,8 @@ def paying(net):
     chain.bonds = bonds_with({net.keys[5]: (OWNER, TEZ, None), net.keys[6]: (ACCUSER, 0, None)}, net.digest)
     net.dsn(f"due: 900 tez to {OWNER}", *pay, "--dry-run")
     chain.bonds = bonds_with({net.keys[5]: (OWNER, TEZ, None), net.keys[6]: (ACCUSER, 9 * TEZ, None)}, net.digest)
+    net.dsn("nothing was sent", *pay, code=1)
+    check(not chain.received, f"a run without a journal has sent {chain.received}")
     chain.unconfirmed = {OWNER}
     for receivers in [OWNER], [OWNER, ACCUSER], [OWNER, ACCUSER]:
         net.dsn("unknown: ", *pay, code=1)
@@ -191,6 +195,12 @@ def paying(net):
     journal.write_text(journal.read_text().replace("unknown", "paid"))
     net.dsn("paid: ", *pay)
     net.dsn("the same --tez", *pay[:-1], 901, code=2)
+    mistyped = journal.with_name("jornal")
+    for _ in range(2):
+        net.dsn("already for these days", *pay, "--journal-file", mistyped, code=2)
+    os.utime(journal, (time.time() - 28 * 86400,) * 2)
+    net.dsn("nothing was sent", *pay, "--journal-file", mistyped, code=1)  # the next month's payment
+    mistyped.unlink()
     (_, longer), (_, shorter) = chain.received
     check(longer > shorter and 0 <= 900 * TEZ - longer - shorter <= 1, f"{chain.received}")
     shutil.copy(ROOT / "tests/golden/pay_journal_v1.json", journal)

@@ -96,13 +96,16 @@ def isolating_is_shown():
     has(dsn("kernel", "info", "other.wasm"), "isolate: yes\n", "wrapper version: 3\n")
 
 
-def earlier_wrappers_get_a_warning():
+def earlier_wrappers_are_refused():
     wrapped = (home / "wrapped.wasm").read_bytes()
     for version in 1, 2, 3:
         (home / "old.wasm").write_bytes(wrapped.replace(b"dsn.wrapped\3", b"dsn.wrapped%c" % version, 1))
-        packed = dsn("kernel", "pack", "--kernel", "old.wasm", "--committee", "net/committee.json", "-o", "packed.wasm")
-        for said in packed, dsn("kernel", "info", "packed.wasm"):
-            assert ("can lose equal deposits" in said) == (version == 1), said
+        pack = "kernel", "pack", "--kernel", "old.wasm", "--committee", "net/committee.json", "-o", "packed.wasm"
+        refusal = dsn(*pack, code=2 if version < 3 else 0)
+        dsn(*pack, "--force")
+        info = dsn("kernel", "info", "packed.wasm")
+        assert ("can lose equal deposits" in info) == (version == 1), info
+        for said in refusal, info:
             assert ("users can corrupt the guest's state" in said) == (version < 3), said
 
 
@@ -123,7 +126,8 @@ def a_kernel_that_does_not_load_is_named():
     for words in (("kernel", "pack", "--committee", "net/committee.json", "-o", "packed.wasm"),
                   ("upgrade", "propose", "--rollup", "sr1RYurGZtN8KNSpkMcCt9CgWeUaNkzsAfXf", "--until", "9",
                    "-o", "up.json")):
-        has(dsn(*words, "--kernel", "long.wasm"), "warning: long.wasm does not load", "more than five bytes")
+        has(dsn(*words, "--kernel", "long.wasm", code=2), "long.wasm does not load", "more than five bytes")
+        dsn(*words, "--kernel", "long.wasm", "--force")
 
 
 with tempfile.TemporaryDirectory() as folder:
@@ -135,4 +139,4 @@ with tempfile.TemporaryDirectory() as folder:
     a_setup_has_pages_and_warnings()
     a_kernel_that_does_not_load_is_named()
     isolating_is_shown()
-    earlier_wrappers_get_a_warning()
+    earlier_wrappers_are_refused()
