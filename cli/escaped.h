@@ -1,5 +1,4 @@
-/* Text that an application chose, for a terminal. A terminal would obey control characters, also those from U+0080, so each
- * is printed as \xNN. */
+/* Text that an application chose, for a terminal. Each character that a terminal would obey is printed as \xNN or \uNNNN. */
 #ifndef CLI_ESCAPED_H
 #define CLI_ESCAPED_H
 
@@ -10,5 +9,12 @@ void escaped_print(const char *text, size_t len);
 
 /* The number of characters that escaped_print prints. */
 size_t escaped_width(const char *text, size_t len);
+
+struct shell_word {
+    char text[4096];
+};
+
+/* For a command that the user pastes: one word that a shell does not expand. */
+struct shell_word escaped_for_shell(const char *text);
 
 #endif

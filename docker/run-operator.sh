@@ -10,7 +10,7 @@
 #   ENGINE       docker or podman
 #
 # KERNEL, PREIMAGES and the images may also be in that file. The other settings under "Environment" below must be.
-# Keys and data are in the volume dsn-operator.
+# Keys and data are in the volume dsn-operator. The nodes run in a network of that name.
 set -euo pipefail
 self=$(readlink -f "$0")
 here=$(dirname "$self")
@@ -77,7 +77,15 @@ setting() {
     echo "$value"
 }
 
-publish() { arguments+=(-p "127.0.0.1:$1:$1"); }
+# A caller of the port spends tez, so the node shares no network with other containers. Docker isolates each network, and
+# ignores the option. Podman needs it, and takes the value strict from netavark 1.7 on.
+publish() {
+    "$engine" network inspect dsn-operator &>/dev/null ||
+        "$engine" network create --opt isolate=strict dsn-operator &>/dev/null ||
+        "$engine" network create --opt isolate=true dsn-operator >/dev/null ||
+        "$engine" network inspect dsn-operator >/dev/null || fail "the network dsn-operator was not created" 1
+    arguments+=(--network dsn-operator -p "127.0.0.1:$1:$1")
+}
 
 # Replaces this shell by the engine.
 start() {

@@ -43,12 +43,13 @@ int bond_command_run(const struct config_program *program,
     return status == OK ? EXIT_SUCCESS : dsn_fail(program->name, &command.error, status);
 }
 
-void bond_update_network(struct bond_command *command)
+bool bond_update_network(struct bond_command *command)
 {
-    if (network_ask(&command->network, &command->error) != OK)
-        (void)fprintf(stderr,
-                      "dsn bond: no member answers, so epoch %" PRIu64 " may not be the newest\n",
-                      command->network.newest.committee.epoch);
+    if (network_ask(&command->network, &command->error) == OK) return true;
+    (void)fprintf(stderr,
+                  "dsn bond: no member answers, so epoch %" PRIu64 " may not be the newest\n",
+                  command->network.newest.committee.epoch);
+    return false;
 }
 
 enum status bond_read_key(struct bond_command *command, struct public_key *ret, const char *text)

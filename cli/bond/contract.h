@@ -72,8 +72,8 @@ int bond_command_run(const struct config_program *program,
                      char **argv,
                      enum status (*run)(struct bond_command *command));
 
-/* Asks the members for handovers, and warns if none answers. */
-void bond_update_network(struct bond_command *command);
+/* Asks the members for handovers, and says so if none answers. It then returns false. */
+bool bond_update_network(struct bond_command *command);
 
 enum status bond_read_key(struct bond_command *command, struct public_key *ret, const char *text);
 

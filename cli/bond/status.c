@@ -27,7 +27,7 @@ static enum status run_status(struct bond_command *command)
         return error_line_set(&command->error, ERR_CONFIG, "--tez: expected an amount such as 2.5");
     enum status status = contract_check_trust(command);
     if (status != OK) return status;
-    if (!has_keys) bond_update_network(command);
+    const bool knows_keys = has_keys || bond_update_network(command);
     const size_t count = has_keys ? command->arguments.count : file->committee.count;
     const int width = has_keys ? 12 : dsn_committee_name_width(file, 12);
     printf("epoch %" PRIu64 ", notice period %" PRIu64 " s\n", file->committee.epoch,
@@ -52,6 +52,9 @@ static enum status run_status(struct bond_command *command)
     if (command->notice_s < command->settings.notice / 1000000)
         return error_line_set(&command->error, ERR_IO,
                               "the notice period is shorter than --notice");
+    if (!knows_keys)
+        return error_line_set(&command->error, ERR_IO,
+                              "could not check who the members are now; name their keys instead");
     return OK;
 }
 

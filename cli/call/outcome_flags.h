@@ -5,6 +5,8 @@
 #include "cli/ask.h"
 #include "common/access/access.h"
 
+#define OUTCOME_DEFAULT_URL "http://127.0.0.1:8080"
+
 struct outcome_flags {
     bool is_final;
     bool json;
@@ -23,7 +25,7 @@ struct outcome_flags {
      "wait until the outcome is final", 0},                                                        \
     {"json", CONFIG_BOOL, OUTCOME_FLAG(json), "false", 0, 0, NULL,                                 \
      "print the outcome as one JSON object", 0},                                                   \
-    {"sequencer_url", CONFIG_STRING, OUTCOME_FLAG(sequencer_url), "http://127.0.0.1:8080", 0, 0,   \
+    {"sequencer_url", CONFIG_STRING, OUTCOME_FLAG(sequencer_url), OUTCOME_DEFAULT_URL, 0, 0,       \
      NULL, url_help, 0},                                                                           \
     {"rollup", CONFIG_STRING, OUTCOME_FLAG(rollup), "", 0, 0, NULL, ASK_ROLLUP_HELP, 0},           \
     {"timeout", CONFIG_DURATION, OUTCOME_FLAG(timeout), "30s", 1000, timeout_us_max, NULL,         \

@@ -121,7 +121,9 @@ enum status submit_check_receipt(const struct submit_check *check, struct error_
     const struct authority_set elected = terms_elected(&network.newest);
     if (committee_stake(&network.newest.committee, &elected) > 0) {
         if (loaded != OK)
-            log_warn("the receipt is not checked: %s", line.text);
+            status = error_line_set(error, ERR_IO,
+                                    "the transaction was sent, but its receipt is not checked: %s",
+                                    line.text);
         else if (is_elected(check, &network))
             status = judge(check, &network, error);
     }

@@ -6,6 +6,7 @@
 #include "cli/call/sequencer_api.h"
 #include "cli/call/tz1_key.h"
 #include "cli/dsn.h"
+#include "cli/escaped.h"
 
 #define COMMAND "dsn call"
 
@@ -13,6 +14,27 @@
 #define DEFAULT_MILLION_STEPS 10u
 
 static const struct bytes no_body;
+
+/* Of the call that is being sent. */
+static const struct outcome_flags *sent_with;
+
+/* Ends a printed command with the flags that lead it to the same rollup. error_line_set hides a URL's password. */
+static void print_server_flags(void)
+{
+    const char *const flags[][3] = {
+        {"--sequencer-url", sent_with->sequencer_url, OUTCOME_DEFAULT_URL},
+        {"--rollup", sent_with->rollup, ""},
+        {"--tls-ca", sent_with->tls_ca, ""},
+        {"--token-file", sent_with->token_file, ""}};
+    struct error_line value;
+
+    for (size_t i = 0; i < sizeof flags / sizeof flags[0]; i++) {
+        if (strcmp(flags[i][1], flags[i][2]) == 0) continue;
+        (void)error_line_set(&value, OK, "%s", flags[i][1]);
+        (void)fprintf(stderr, " %s %s", flags[i][0], escaped_for_shell(value.text).text);
+    }
+    (void)fputc('\n', stderr);
+}
 
 /* Tells on stderr how to send these bytes again, once. */
 static void explain_resend(const char *hex)
@@ -23,8 +45,9 @@ static void explain_resend(const char *hex)
     is_explained = true;
     fprintf(stderr,
             COMMAND ": the call may still run, and signing it again could run it twice. To retry, "
-                    "send the same bytes:\n    dsn call --signed %s\n",
+                    "send the same bytes:\n    dsn call --signed %s",
             hex);
+    print_server_flags();
 }
 
 /* After anything but a success or a final failure. */
@@ -37,8 +60,9 @@ static void explain_status(struct bytes transaction)
     (void)fflush(stdout);
     (void)fprintf(stderr,
                   COMMAND ": a copy of this call may be applied. Sign it again only when this "
-                          "exits with %d:\n    dsn call --status %s\n",
+                          "exits with %d:\n    dsn call --status %s",
                   EXIT_MAY_SIGN_AGAIN, hex);
+    print_server_flags();
 }
 
 static void on_resend(struct bytes transaction)
@@ -198,8 +222,9 @@ static int report_ordered(bool *ret_is_settled,
     if (status == ERR_IO && !wallet_is_call(transaction) && !settings->outcome.is_final)
         return code;
     if (status != OK) {
-        fprintf(stderr, COMMAND ": %s\n" COMMAND ": the call is ordered; see dsn outcome %s\n",
+        fprintf(stderr, COMMAND ": %s\n" COMMAND ": the call is ordered; see dsn outcome %s",
                 error.text, id);
+        print_server_flags();
         code = EXIT_UNKNOWN;
     }
     return code;
@@ -225,6 +250,7 @@ static int submit(const struct call_settings *settings, struct bytes transaction
     bool is_settled = false;
     int code = EXIT_FAILURE;
 
+    sent_with = &settings->outcome;
     switch (sequencer_api_submit(&answer, &api, transaction, on_resend, &error)) {
     case SUBMISSION_ORDERED:
         code = report_ordered(&is_settled, settings, &api, transaction, answer);

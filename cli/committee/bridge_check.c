@@ -20,6 +20,10 @@ static struct bridge_finding check_contract(const struct l1_node *l1, const uint
     found.is_note = verdict != ORIGINATION_EMPTY && verdict != ORIGINATION_PLANTED;
     if (verdict == ORIGINATION_PLANTED || verdict == ORIGINATION_FOREIGN)
         found.finding.remedy = "tell users to withdraw, and start a rollup with a new bridge";
+    if (verdict == ORIGINATION_UNKNOWN && l1->server->url[0] != '\0') {
+        found.is_note = false;
+        found.finding.remedy = "name an octez-node of the rollup's chain that can show this";
+    }
     return found;
 }
 
@@ -34,7 +38,10 @@ static struct bridge_finding check_whitelist(const struct l1_node *l1, const str
     if (rollup_read_address(hash, address))
         verdict = whitelist_inspect(&found.finding.line, l1, json_string_value(address));
     json_decref(address);
-    found.is_note = verdict != WHITELIST_NONE;
+    found.is_note = verdict == WHITELIST_SET;
+    if (verdict == WHITELIST_UNKNOWN)
+        found.finding.remedy =
+            "name an octez-node that allows the routes below context/smart_rollups";
     if (verdict == WHITELIST_SET)
         found.finding.remedy = "tell users to withdraw, and originate a rollup without a whitelist";
     return found;
@@ -59,6 +66,10 @@ size_t bridge_check(struct bridge_finding ret_findings[BRIDGE_FINDINGS_MAX],
     if (read.values.present == 0) return 0;
     if (!read.is_wrapped) /* a wrapper has no contract */
         ret_findings[count++] = check_contract(&l1, read.values.bridge);
-    if (l1_url[0] != '\0') ret_findings[count++] = check_whitelist(&l1, &node);
+    if (l1_url[0] != '\0')
+        ret_findings[count++] = check_whitelist(&l1, &node);
+    else
+        ret_findings[count++] = (struct bridge_finding){
+            "stakers", true, {.line = {"not checked: who may stake; that needs --l1-node-url"}}};
     return count;
 }

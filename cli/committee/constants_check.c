@@ -139,4 +139,5 @@ void constants_check(struct constants_findings *ret_findings,
     (void)snprintf(summary, sizeof summary, "read %" PRIu32 " of %d constants%s", reported,
                    TEZOS_CONSTANTS, l1_url[0] == '\0' ? "; --l1-node-url gives the others" : "");
     add(ret_findings, rollup->namespace, summary, NULL);
+    ret_findings->items[ret_findings->count - 1].is_unchecked = reported < TEZOS_CONSTANTS;
 }

@@ -9,7 +9,7 @@
 static void report(struct doctor *doctor, const char *what, const struct rollup_finding *finding)
 {
     if (finding->remedy == NULL)
-        good(what, "%s", finding->line.text);
+        (finding->is_unchecked ? note : good)(what, "%s", finding->line.text);
     else
         wrong(doctor, what, finding->remedy, "%s", finding->line.text);
 }
@@ -48,6 +48,7 @@ static void check_rollup(struct doctor *doctor,
                          bool or_no_prefix,
                          bool lacks_bridge)
 {
+    const struct sale sale = sale_of_network(&doctor->network, ns);
     const struct rollup_case rollup = {
         .first = &doctor->network.first.committee,
         .namespace = ns,
@@ -55,7 +56,7 @@ static void check_rollup(struct doctor *doctor,
         .prefix = prefix,
         .or_no_prefix = or_no_prefix,
         .lacks_bridge = lacks_bridge,
-        .is_for_sale = sale_of_network(&doctor->network, ns).verdict == SALE_OPEN,
+        .is_for_sale = sale.verdict == SALE_OPEN,
         .status = doctor->self < AUTHORITIES_MAX ? doctor->answers[doctor->self].json : NULL,
         .timeout_us = doctor->settings.timeout,
     };
@@ -67,6 +68,7 @@ static void check_rollup(struct doctor *doctor,
         rollup_case_url(protocol->nodes[protocol->nodes_count++], &rollup);
     }
     report(doctor, "rollup", &finding);
+    if (sale.verdict == SALE_UNKNOWN) note("rollup", "%s", sale.line.text);
     check_bridge(doctor, &rollup);
     constants_check(&constants, &rollup, doctor->settings.l1_node_url, doctor->settings.tls_ca);
     for (size_t i = 0; i < constants.count; i++)

@@ -137,8 +137,9 @@ static void check_committee(struct doctor *doctor)
         return;
     }
     const bool is_told = network_ask(network, &error) == OK;
-    good("committee", "epoch %llu, %u members%s", (unsigned long long)newest->epoch, newest->count,
-         is_told ? "" : ", as far as is known here");
+    (is_told ? good : note)("committee", "epoch %llu, %u members%s",
+                            (unsigned long long)newest->epoch, newest->count,
+                            is_told ? "" : ", as far as is known here");
     if (loop_load_warning(&error, newest->count, committee_file_lanes(&network->newest)))
         note("committee", "%s", error.text);
 }
@@ -199,6 +200,9 @@ static void check_keys(struct doctor *doctor)
     if (has_network_key && !holds(doctor, settings->network_key, network_key, &member->network_key))
         wrong(doctor, "key", "use the file that was made together with the signing key",
               "%s is not this member's network key", settings->network_key);
+    else if (!has_network_key || !holds(doctor, settings->key, key, &member->key))
+        note("key", "member %u, %s; only one of its two keys is checked", doctor->self + 1u,
+             file->entries[doctor->self].name);
     else
         good("key", "member %u, %s", doctor->self + 1u, file->entries[doctor->self].name);
     if (has_signer && file->last_namespace > 0 &&
@@ -418,7 +422,7 @@ static void check_member(struct doctor *doctor, authority_t i, const int *knocks
         return;
     }
     if (version == NULL)
-        good(entry->name, "can be reached; its version is not shown to us (%s)", answer->failure);
+        note(entry->name, "can be reached; its version is not shown to us (%s)", answer->failure);
     else if (strcmp(version, DSN_VERSION) == 0)
         good(entry->name, "can be reached, version %s", version);
     else if (authority_set_has(&elected, i))

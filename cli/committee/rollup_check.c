@@ -36,6 +36,14 @@ static struct rollup_finding found(const struct rollup_case *rollup,
     return finding;
 }
 
+static struct rollup_finding unchecked(const struct rollup_case *rollup, const char *reason)
+{
+    struct rollup_finding finding = found(rollup, NULL, "not checked: %s", reason);
+
+    finding.is_unchecked = true;
+    return finding;
+}
+
 /* ---- the member's node ----------------------------------------------------------------------- */
 
 /* The namespace's entry in /status. A network with one namespace has these fields at the top. */
@@ -64,11 +72,11 @@ static struct rollup_finding judge_unnamed(const struct rollup_case *rollup)
     const char *state = own_state(rollup);
 
     if (state != NULL && strcmp(state, "ok") == 0)
-        return found(rollup, NULL, "the running node follows a rollup node");
+        return unchecked(rollup, "the running node follows a rollup node that these settings lack");
     if (state != NULL && strcmp(state, "none") != 0)
         return found(rollup, "give dsn doctor the node's own flags, and it shows the cause",
                      "the running node reports its rollup node as %s", state);
-    if (rollup->namespace == 0) return found(rollup, NULL, "these settings name no rollup node");
+    if (rollup->namespace == 0) return unchecked(rollup, "these settings name no rollup node");
     return found(rollup, NAME_THE_NODE,
                  "no rollup node, so this member reports no deposits, applies no backpressure and "
                  "may prune what the rollup needs");
@@ -102,19 +110,17 @@ static struct rollup_finding judge_progress(const struct rollup_case *rollup,
         return found(rollup, "start a sequencer with this --namespace, or wait for its first post",
                      "the rollup has applied none of %" PRIu64 " pre-blocks", certified);
     const uint32_t wrapper = read->progress.options.version;
-    if (read->is_wrapped && wrapper <= 2) /* it works, so the exit code is 0 */
-        return found(rollup, NULL,
+    if (read->is_wrapped && wrapper <= 2)
+        return found(rollup, "wrap the guest again: docs/operate/upgrading.md#a-wrapped-rollup",
                      "%s has applied %" PRIu64 " pre-blocks to a wrapped kernel of version %u, "
-                     "%sunder which users can corrupt the guest's state: see "
-                     "docs/operate/upgrading.md#a-wrapped-rollup",
+                     "%sunder which users can corrupt the guest's state",
                      url, applied, wrapper,
                      wrapper == 1 ? "which can lose deposits and transactions, and " : "");
     if (rollup->is_for_sale &&
         !deciders_exclude_quorum(&(struct server){url, url, "", "", rollup->timeout_us}, read))
-        return found(rollup, NULL,
-                     "%s has applied %" PRIu64 " pre-blocks; warning: the committee is for sale "
-                     "and the kernel is not wrapped, so " SALE_DANGER
-                     ": reduce the seats with dsn election open",
+        return found(rollup, "reduce the seats with dsn election open",
+                     "%s has applied %" PRIu64 " pre-blocks; the committee is for sale "
+                     "and the kernel is not wrapped, so " SALE_DANGER,
                      url, applied);
     return found(rollup, NULL, "%s has applied %" PRIu64 " pre-blocks%s", url, applied,
                  read->is_wrapped ? " to a wrapped kernel" : "");

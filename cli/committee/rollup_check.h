@@ -21,6 +21,7 @@ struct rollup_case {
 struct rollup_finding {
     struct error_line line;
     const char *remedy; /* NULL: nothing is wrong */
+    bool is_unchecked;  /* without a remedy: the check lacks its input, so the line is no `ok` */
 };
 
 #define ROLLUP_URL_BYTES (2 * ADDRESS_TEXT_BYTES_MAX)

@@ -2,6 +2,7 @@
 
 #include <inttypes.h>
 
+#include "cli/escaped.h"
 #include "common/election/election.h"
 #include "common/log.h"
 
@@ -85,21 +86,22 @@ void dev_election_log_steps(const struct plan *plan, const struct workspace *wor
     char url[32], rollup[64] = "--bridge-node-url ";
 
     if (plan->seats == 0) return;
+    const struct shell_word word = escaped_for_shell(committee);
     (void)snprintf(url, sizeof url, "http://127.0.0.1:%u", plan->rollup_port);
     if (plan->namespace > 0)
         (void)snprintf(rollup, sizeof rollup, "--namespace-rollups %u=", plan->namespace);
     log_info("dev: an election is open, and a seat can change every %" PRIu64
              " s; each candidate needs its own directory and five ports",
              plan->period / SECOND_US);
-    log_info("dev: to join:     dsn election join --committee \"%s\" --dir candidate --ip "
+    log_info("dev: to join:     dsn election join --committee %s --dir candidate --ip "
              "127.0.0.1 --port-base %u",
-             committee, plan->port_base + 10 * (workspace->nodes + 1));
+             word.text, plan->port_base + 10 * (workspace->nodes + 1));
     log_info(
-        "dev: to start:    dsn-node --committee \"%s\" --member candidate/member.json --key "
+        "dev: to start:    dsn-node --committee %s --member candidate/member.json --key "
         "candidate/key --network-key candidate/network-key --data-dir candidate/data --l1-node-url "
         "%s %s%s --init",
-        committee, url, rollup, url);
-    log_info("dev: to apply:    dsn election apply --committee \"%s\" --dir candidate "
+        word.text, url, rollup, url);
+    log_info("dev: to apply:    dsn election apply --committee %s --dir candidate "
              "--rollup-node-url %s --tez 10000",
-             committee, url);
+             word.text, url);
 }

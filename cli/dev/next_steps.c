@@ -2,6 +2,7 @@
 
 #include "cli/dev/accounts.h"
 #include "cli/dev/rewind.h"
+#include "cli/escaped.h"
 #include "common/log.h"
 
 /* Of the simulated L1, where every address exists. */
@@ -53,8 +54,8 @@ void next_steps_log(const struct running *running, const json_t *rollup, const j
         log_info("dev: the kernel runs wrapped; its debug output appears here when L1 has run it");
     log_info("dev: to watch:    open http://%s in a browser", observer);
     if (takes_tz1_calls(rollup) && has_alice) {
-        log_info("dev: to call:     dsn call --sign-key \"%s/alice.key\" --action 'WORDS'%s",
-                 plan->data_dir, sequencer_flag);
+        log_info("dev: to call:     dsn call --sign-key %s/alice.key --action 'WORDS'%s",
+                 escaped_for_shell(plan->data_dir).text, sequencer_flag);
     } else if (takes_tz1_calls(rollup)) {
         log_info("dev: to sign:     dsn keygen -o alice.key; "
                  "ALICE=$(dsn account --sign-key alice.key)");

@@ -75,9 +75,7 @@ static const struct config_field import_fields[] = {
     {"data_dir", CONFIG_STRING, FIELD(data_dir), NULL, 0, 0, NULL,
      "archive directory of a stopped observer; created if missing", 0},
     {"trust_retired_keys", CONFIG_BOOL, FIELD(trust_retired_keys), "false", 0, 0, NULL,
-     "import pre-blocks that the keys of an earlier committee could have forged; use it only for a "
-     "snapshot that you made",
-     0},
+     "import pre-blocks that retired keys could have forged; only for your own snapshot", 0},
 };
 
 #define PROGRAM(word, text, table, words)                                   \

@@ -4,6 +4,7 @@
 #include <stdio.h>
 
 #include "common/log.h"
+#include "common/terminal_text.h"
 
 enum status error_line_set(struct error_line *error, enum status status, const char *format, ...)
 {
@@ -13,9 +14,16 @@ enum status error_line_set(struct error_line *error, enum status status, const c
     va_end(arguments);
     log_hide_passwords(error->text);
 
-    for (char *c = error->text; *c != '\0'; c++) {
-        if ((unsigned char)*c < 0x20 || *c == 0x7f) *c = '?';
+    const size_t len = strlen(error->text);
+    size_t kept = 0;
+    for (size_t at = 0; at < len; kept++) {
+        uint32_t code;
+        const size_t control = terminal_control_len(&code, error->text + at, len - at);
+
+        error->text[kept] = control > 0 ? '?' : error->text[at];
+        at += control > 0 ? control : 1;
     }
+    error->text[kept] = '\0';
     return status;
 }
 

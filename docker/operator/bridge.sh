@@ -179,8 +179,8 @@ inspect_origination() {
     9b7372d9af80417a0326925b7aec9718c41f2e93f123ab55c36da78cdc4ab455 | \
         36368f7eba657eadd4967404bfbf62edec8fb9e6435f48d3bba912e560d447c8 | \
         5fc0b3e11ee1569ecd7e6012f9274bde96d575c4256323b249336ae24f3151cf)
+        [ "${ALLOW_FOREIGN_BRIDGE:-}" != 1 ] || inspect_receipt
         refuse_code "foreign code or a version before 4"
-        inspect_receipt
         ;;
     *) refuse_code "foreign code" ;;
     esac
@@ -194,11 +194,11 @@ inspect_wrapped() {
     rollup_type=$ROLLUP_TYPE
 }
 
-# It may have a committee in its code, or adopt DSN later, so only one that L1 cannot take is refused.
+# It may have a committee in its code, or adopt DSN later, so --force takes one that L1 can take.
 inspect_unpacked() {
     advice="KERNEL names no committee: run dsn kernel pack --installer on it, after dsn kernel wrap if it was not built with DSN"
     [ "$(wc -c <"$kernel")" -lt "$operation_bytes_max" ] || fail "$advice" 2
-    echo "operator: warning: $advice" >&2
+    [ "${force:-}" != no ] || fail "$advice; deploy_rollup --force originates it anyway" 2
 }
 
 # Sets rollup_type, and `unbound` to the contract that must be bound, if any.

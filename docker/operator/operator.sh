@@ -5,7 +5,7 @@
 #   fund_keys TEZ            create a key for each job, and top each up to TEZ from the operator's account
 #   account_info             address and balance of each key
 #   deploy_bridge            originate the bridge contract, bridge_v4.tz; print its address
-#   deploy_rollup [--force]  originate the rollup with the packed kernel; --force: although there is one
+#   deploy_rollup [--force]  originate the rollup with the packed kernel; --force: although there is one, or it is not packed
 #   bind_bridge              bind the bridge to the rollup, if deploy_rollup was interrupted before it did
 #   run_node [FLAG...]       run the rollup node as operator, RPC on port 8932; the flags go to Octez
 #   run_publisher [FLAG...]  mode dal: run a second rollup node that publishes DAL slots, RPC on port 8933
@@ -19,9 +19,9 @@
 # Environment:
 #   NETWORK         name of the L1 network; keys and data of each are apart (required)
 #   NODE_URI        RPC of an L1 node of that network, which allows all RPCs (required)
-#   OPERATOR_KEY    secret key URI, such as unencrypted:edsk...; imported once, instead of generate_key
+#   OPERATOR_KEY    URI of a remote or encrypted key; imported once, instead of generate_key. For others use import_keys
 #   BATCHING_KEYS   1 to 16 (default 1): keys that put messages into the inbox, one 32 KiB operation a block each.
-#                   fund_keys adds a spare one. Without fund_keys, a single key is the operator's own
+#                   fund_keys adds a spare one
 #   DAL_NODE_URI    mode dal: RPC of a DAL node that follows every slot index of the rollup
 #   FEEDER_URI      mode reveal: the dsn-feeder that serves pages
 #   SNAPSHOT        file or URL of a snapshot that a node without state imports at its start
@@ -70,6 +70,11 @@ echo "$rpc_addr." | tr '\n' ' ' | grep -qxE '((25[0-5]|2[0-4][0-9]|1[0-9][0-9]|[
     fail "RPC_ADDR: expected an IPv4 address such as 127.0.0.1; Octez takes no host name" 2
 [ -z "${OUTBOX_CONTRACTS:-}" ] || echo "$OUTBOX_CONTRACTS," | tr '\n' ' ' | grep -qxE '(KT1[1-9A-HJ-NP-Za-km-z]{33},)+ ' ||
     fail "OUTBOX_CONTRACTS: expected KT1 addresses, separated by commas" 2
+case ${OPERATOR_KEY:-} in
+unencrypted:* | edsk* | spsk* | p2sk* | BLsk*)
+    fail "OPERATOR_KEY: other programs could read an unencrypted key there; remove this setting, and use import_keys unless the key is imported already" 2
+    ;;
+esac
 home=${OPERATOR_HOME:-/operator}/$NETWORK
 client_dir=$home/client
 node_dir=$home/rollup-node
@@ -140,8 +145,11 @@ need_batchers() {
     done
 }
 
-# The client takes the key as an argument, so it can be read in the host's list of processes for a moment;
-# a key made by generate_key is never seen anywhere.
+# Otherwise the key of the bond would pay for messages, and traffic could drain the account that defends commitments.
+need_job_key() {
+    has_key "$1" || fail "no key $1: run fund_keys 100, so that the key of the bond pays for no messages" 2
+}
+
 import_key() {
     if [ -n "${OPERATOR_KEY:-}" ] && ! has_key; then
         client import secret key "$alias" "$OPERATOR_KEY" >/dev/null
@@ -149,7 +157,7 @@ import_key() {
 }
 
 need_key() {
-    has_key || fail "no key: set OPERATOR_KEY, or run generate_key or import_keys" 2
+    has_key || fail "no key: run generate_key or import_keys" 2
 }
 
 address() { client show address "${1:-$alias}" | sed -n 's/^Hash: //p'; }
@@ -322,22 +330,19 @@ exec_node() {
 
 run_node() {
     need_key
-    need_batchers
-    batching=$(batchers)
-    if has_key spare; then batching="${batching:-batcher-1} spare"; fi
+    rollup_address >/dev/null
     # The key without a purpose is Octez' default: it takes every purpose that no other key has.
     operators=$alias
-    for key in $batching; do operators="$operators batching:$key"; done
-    outbox_filter=
-    if has_key executor; then
-        operators="$operators executing_outbox:executor"
-        outbox_filter='{"transaction": {"destination": "any", "entrypoint": ["withdraw"]}}'
-        if [ -n "${OUTBOX_CONTRACTS:-}" ]; then
-            contracts=$(echo "$OUTBOX_CONTRACTS" | sed 's/,/", "/g')
-            outbox_filter="{\"transaction\": {\"destination\": [\"$contracts\"], \"entrypoint\": \"any\"}}"
-        fi
-    else
-        echo "operator: no spare key, and no automatic execution of withdrawals: run fund_keys" >&2
+    for key in $(numbered_batchers) spare; do
+        need_job_key "$key"
+        operators="$operators batching:$key"
+    done
+    need_job_key executor
+    operators="$operators executing_outbox:executor"
+    outbox_filter='{"transaction": {"destination": "any", "entrypoint": ["withdraw"]}}'
+    if [ -n "${OUTBOX_CONTRACTS:-}" ]; then
+        contracts=$(echo "$OUTBOX_CONTRACTS" | sed 's/,/", "/g')
+        outbox_filter="{\"transaction\": {\"destination\": [\"$contracts\"], \"entrypoint\": \"any\"}}"
     fi
     # This node would sign DAL slots with its batching keys, and the kernel ignores those slots.
     acl='"blacklist": ["/local/dal/**"]'
@@ -362,12 +367,8 @@ send_message() {
     [ $((${#message} % 2)) -eq 0 ] || fail "send_message: an odd number of hex digits" 2
     [ "${#message}" -le 8190 ] || fail "send_message: longer than 4095 bytes" 2
     need_key
-    sender=messenger
-    if ! has_key "$sender"; then
-        echo "operator: using the operator's key, which can conflict with a running node: run fund_keys" >&2
-        sender=$alias
-    fi
-    client --wait 1 send smart rollup message "hex:[ \"$message\" ]" from "$sender"
+    need_job_key messenger
+    client --wait 1 send smart rollup message "hex:[ \"$message\" ]" from messenger
 }
 
 command=${1:-}

@@ -530,7 +530,28 @@ class Command(Stubbed):
         server = self.stub(transactions=[HANG_UP, UNCERTAIN, BUSY, refused("fee"), ordered()])
         done = self.call(server, "--action", "pay")
         self.assertEqual((done.returncode, server.sent()), (0, server.sent()[:1] * 5))
-        self.assertIn(f"dsn call --signed {server.sent()[0].hex()}\n", done.stderr)
+        self.assertIn(f"dsn call --signed {server.sent()[0].hex()} --sequencer-url {server.url}\n", done.stderr)
+
+    def test_printed_text_stays_text(self):
+        server = self.stub(transactions=[(504, {"code": "uncertain", "message": "a\u009bb\u202ec\u00e9"})])
+        with tempfile.TemporaryDirectory(suffix="it's $(x)") as folder:
+            (token := pathlib.Path(folder) / "token").touch(0o600)
+            token.write_text("0123456789abcdef" * 4)
+            done = self.call(server, "--signed", SIGNED.hex(), "--timeout", "100ms", "--token-file", token)
+        self.assertIn("a?b?c\u00e9", done.stderr)
+        printed = subprocess.check_output(["sh", "-c", f"printf '%s\\n' {done.stderr.splitlines()[-1]}"], text=True)
+        self.assertEqual(printed.splitlines(), ["dsn", "call", "--status", SIGNED.hex(), "--sequencer-url", server.url,
+                                                "--token-file", str(token)])
+        done = self.call(self.stub(transactions=[ordered(status="failed", cause="trap", reason="a\u202eb")]),
+                         "--signed", SIGNED.hex())
+        self.assertIn("a\\u202eb", done.stdout)
+
+    def test_an_outcome_that_is_not_final_in_time(self):
+        behind = 503, {"code": "behind", "message": "not final yet", "outcome": outcome()}
+        server = self.stub(transactions=[ordered()], **{f"outcomes/{ALICE['hash']}": [behind]})
+        done = self.call(server, "--signed", SIGNED.hex(), "--final", "--timeout", "1s")
+        self.assertEqual((done.returncode, done.stdout.split("\n")[0]), (3, "applied (optimistic)"), done)
+        self.assertRaises(dsn.Unreachable, dsn.Rollup(server.url).outcome, ALICE["hash"], final=True, wait=0.1)
 
     def test_exit_codes(self):
         cases = (([UNCERTAIN], 3, ""), ([refused("fee")], 1, "failed (not ordered): why\n"),

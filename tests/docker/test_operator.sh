@@ -114,7 +114,8 @@ expect 2 "there is a rollup already: sr1RYur" deploy_rollup
 printf '#!/bin/sh\nexit 2\n' >"$work/bin/dsn" # hides any that is installed
 chmod +x "$work/bin/dsn"
 KERNEL_INFO='' expect 0 "rollup: sr1RYur" deploy_rollup --force
-KERNEL_INFO=$KERNEL_INFO$'\npacked: no' expect 0 "warning: KERNEL names no committee: run dsn kernel pack" deploy_rollup --force
+KERNEL_INFO=$KERNEL_INFO$'\npacked: no' expect 0 "rollup: sr1RYur" deploy_rollup --force
+NETWORK=other KERNEL_INFO=$KERNEL_INFO$'\npacked: no' expect 2 "KERNEL names no committee: run dsn kernel pack" deploy_rollup
 head -c 32768 /dev/zero >"$work/large.wasm"
 KERNEL=$work/large.wasm KERNEL_INFO="sha256: $(sha256sum <"$work/large.wasm" | cut -d ' ' -f 1)"$'\npacked: no' \
     expect 2 "after dsn kernel wrap" deploy_rollup --force
@@ -125,6 +126,18 @@ wrapped+=$'packed: yes\ninstaller: yes'
 KERNEL_INFO=$wrapped expect 2 "ROLLUP_TYPE is not set" deploy_rollup --force
 KERNEL_INFO=$wrapped ROLLUP_TYPE="ticket string" expect 0 "of type ticket string with kernel" deploy_rollup --force
 holds [ -z "$(grep -e bind -e 'contract storage' "$RECORD")" ]
+for command in run_node "send_message 00ff"; do
+    # shellcheck disable=SC2086 # words
+    expect 2 "run fund_keys" $command
+    holds [ -z "$(grep -e octez-smart-rollup-node -e 'rollup message' "$RECORD")" ]
+done
+for amount in "" 0 010 1.5 -1 10000000000; do expect 2 "expected a whole number of tez" fund_keys "$amount"; done
+expect 0 'using [{"destination":"batcher-1","amount":"7"},{"destination":"spare","amount":"7"},' fund_keys 10
+expect 0 "reveal key for executor" fund_keys 3
+! grep "multiple transfers" "$RECORD" || failed=1
+REFUSED_KEY=spare expect 1 "was not revealed" fund_keys 3
+expect 0 "operators operator batching:batcher-1 batching:spare executing_outbox:executor --data" run_node
+expect 0 '"entrypoint":["withdraw"]' run_node
 mkdir "$work/pre images" "$work/pages"
 touch "$work/pre images/0099" "$work/pages/0098"
 PREIMAGES="$work/pre images" expect 0 "--slow-vm-fallback" run_node
@@ -133,31 +146,21 @@ PREIMAGES=$work/none expect 2 "is no folder" run_node
 expect 0 "run operator for sr1RYurGZtN8KNSpkMcCt9CgWeUaNkzsAfXf with operators operator" run_node
 [ -f "$work/home/testnet/rollup-node/wasm_2_0_0/00ab" ] || { echo "the node lacks the installer's page" >&2 && failed=1; }
 BATCHING_KEYS=17 expect 2 "BATCHING_KEYS: expected a number from 1 to 16" run_node
-BATCHING_KEYS=3 expect 2 "no key batcher-1: run generate_key" run_node
+BATCHING_KEYS=3 expect 2 "no key batcher-2: run fund_keys" run_node
 BATCHING_KEYS=3 expect 0 "gen keys batcher-3" generate_key
 BATCHING_KEYS=3 expect 0 "batcher-3: tz1def, 3" account_info
 BATCHING_KEYS=3 expect 0 \
-    "with operators operator batching:batcher-1 batching:batcher-2 batching:batcher-3 --data" \
+    "with operators operator batching:batcher-1 batching:batcher-2 batching:batcher-3 batching:spare" \
     run_node
 mkdir -p "$work/home/testnet/rollup-node"
 expect 0 "rollup: sr1RYur" deploy_rollup --force
 [ ! -e "$work/home/testnet/rollup-node" ] || { echo "the old rollup's data is still in place" >&2 && failed=1; }
 ROLLUP_ADDRESS=sr1other expect 0 "run operator for sr1other" run_node
-expect 0 'send smart rollup message hex:[ "00ff" ] from operator' send_message 00ff
+expect 0 'send smart rollup message hex:[ "00ff" ] from messenger' send_message 00ff
 expect 2 "expected one message in hex" send_message xyz
 expect 2 "odd number" send_message 00f
 expect 2 "expected one message" send_message
-expect 0 '"execute-outbox-messages-filter":[]' run_node
 
-for amount in "" 0 010 1.5 -1 10000000000; do expect 2 "expected a whole number of tez" fund_keys "$amount"; done
-expect 0 'using [{"destination":"batcher-1","amount":"7"},{"destination":"spare","amount":"7"},' fund_keys 10
-expect 0 "reveal key for executor" fund_keys 3
-! grep "multiple transfers" "$RECORD" || failed=1
-REFUSED_KEY=spare expect 1 "was not revealed" fund_keys 3
-expect 0 "from messenger" send_message 00ff
-expect 0 "operators operator batching:batcher-1 batching:spare executing_outbox:executor --data" run_node
-BATCHING_KEYS=2 expect 0 "batching:batcher-1 batching:batcher-2 batching:spare" run_node
-expect 0 '"entrypoint":["withdraw"]' run_node
 contract=KT18amZmM5W7qDWVt2pH6uj7sCEd3kbzLrHT
 OUTBOX_CONTRACTS=$contract,$contract expect 0 "\"destination\":[\"$contract\",\"$contract\"],\"entrypoint\":\"any\"" run_node
 for list in KT1 "$contract," "$contract\"" "$contract"$'\n"'; do
@@ -264,5 +267,7 @@ holds diff -r "$work/lost/client" "$home/client"
 holds cmp "$work/lost/rollup-address" "$home/rollup-address"
 
 rm "$work/key"
-OPERATOR_KEY=unencrypted:edsk1 expect 0 "import secret key operator unencrypted:edsk1" account_info
+OPERATOR_KEY=unencrypted:edsk1 expect 2 "use import_keys" account_info
+holds [ -z "$(grep edsk1 "$RECORD" "$work/out")" ]
+OPERATOR_KEY=tcp://signer:7732/tz1abc expect 0 "import secret key operator tcp://signer:7732/tz1abc" account_info
 exit "$failed"

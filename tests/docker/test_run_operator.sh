@@ -11,6 +11,8 @@ cat >"$work/engine" <<'STUB'
 #!/bin/sh
 echo "$*" >>"$0.record"
 case " $* " in
+" network inspect "*) exit 1 ;;
+" network create "*) exit "${NETWORK_EXIT:-0}" ;;
 " build "*) exit "${BUILD_EXIT:-0}" ;;
 *" export_keys - ") echo secret && exit "${EXIT:-0}" ;;
 *" -i "*" import_keys - ") exec cat ;;
@@ -53,7 +55,9 @@ touch k.wasm 00ab
 unset KERNEL
 holds [ "$(operator run_node | grep -c KERNEL)" = 0 ]
 holds grep -q -- "/k.wasm:/kernel/kernel.wasm:ro .*/00ab:/kernel/00ab:ro" "$work/engine.record"
-holds grep -q -- "-p 127.0.0.1:8942:8942" "$work/engine.record"
+holds grep -q -- "--network dsn-operator -p 127.0.0.1:8942:8942" "$work/engine.record"
+holds grep -q "^network create .* dsn-operator" "$work/engine.record"
+holds grep -q "was not created" <(NETWORK_EXIT=1 operator run_node)
 holds grep -q -- "build -q --build-arg OCTEZ_IMAGE=ours -t" "$work/engine.record"
 ROLLUP_NODE_IMAGE=node operator account_info >/dev/null
 holds grep -q -- "--build-arg OCTEZ_IMAGE=ours --build-arg ROLLUP_NODE_IMAGE=node" "$work/engine.record"

@@ -145,8 +145,9 @@ class Tools:
         verdicts = [line for line in said.stdout.splitlines() if line.split()[1] == what]
         check(len(verdicts) == 1, f"dsn doctor: {said.stdout}{said.stderr}")
         is_wrong = verdicts[0].split()[0] == "WRONG"
-        check(is_wrong == ("planted" in verdicts[0]), f"only planted storage changes the exit code: {verdicts[0]}")
-        if is_wrong or re.search("warning: |its code failed", verdicts[0]):
+        fails = "planted" in verdicts[0] or ("could not check" in verdicts[0] and l1_url != "")
+        check(is_wrong == fails, f"only planted storage and a failing node change the exit code: {verdicts[0]}")
+        if is_wrong or "warning: " in verdicts[0]:
             return verdict_of("dsn doctor", verdicts[0], True, False)
         return {"ok": "empty", "note": "unknown"}[verdicts[0].split()[0]]
 
@@ -183,7 +184,7 @@ class Tools:
         self.storage.write_text(f"Pair 0x{cluster.network.hex()} 86400 4")
         flags = "--contract", address, "--octez-client", self.client
         deposit = "--source", USER, "--tez", 1, "--proof", cluster.prove(1, address, USER)
-        return {"status": self.run("status", *cluster.bond("status", *flags), done="tez of"),
+        return {"status": self.run("status", *cluster.bond("status", *flags), cluster.keys[1].public, done="tez of"),
                 "deposit": self.run("deposit", *cluster.bond("deposit", *flags, *deposit))}
 
     def expect(self, name, case, verdict):

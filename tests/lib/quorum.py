@@ -14,15 +14,14 @@ class Quorum:
         self.address = json.loads(ask(url + "/global/smart_rollup_address")[1])
         self.file = "--committee", cluster.directory / "operator.json", cluster.directory / "proposal.json"
 
-    def dsn(self, *words, code=0):
-        done = self.cluster.run(self.cluster.tool("dsn"), *words, code=code)
+    def dsn(self, *words, code=0, variables=()):
+        done = self.cluster.run("env", *variables, self.cluster.tool("dsn"), *words, code=code)
         return (done.stderr + done.stdout).strip()
 
     def decide(self, what, proposing, signing=()):
-        if what == "upgrade" and "--rollup-node-url" not in proposing:
-            proposing += "--rollup-node-url", self.url
+        """It asks no rollup node. An earlier release has no flag for that, and ignores the variable."""
         said = self.dsn(what, "propose", "--rollup", self.address, "--until", 1000000,
-                        "--output", self.file[-1], *proposing)
+                        "--output", self.file[-1], *proposing, variables=["DSN_FORCE=true"])
         for n in self.cluster.running():
             self.dsn(what, "sign", "--key", self.cluster.home(n) / "key", *signing, *self.file)
         return said

@@ -67,7 +67,7 @@ def bonds(world):
         proof = cluster.prove(n, contract.contract, l1.user)
         fails('with "bad signature"', contract.call, "deposit", f"Pair 0x{proof[:64]} 0x{proof[64:]}", 1)
         cost("deposit", contract.dsn("deposit", "--tez", 1000, "--proof", proof))
-    step(contract.dsn("status", "--tez", 1000))
+    step(contract.dsn("status", "--tez", 1000, *(key.public for key in cluster.keys.values())))
     contract.bad_evidence()
     honest = cluster.keys[1].public
     for n in 2, 1:

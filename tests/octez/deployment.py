@@ -12,6 +12,7 @@ from tests.lib.sandbox import SLOTS, Sandbox, get, local, request
 import dsn  # isort: skip
 
 SCRIPT = "sh", ROOT / "docker/operator/operator.sh"
+NO_CONTRACT = "KT18amZmM5W7qDWVt2pH6uj7sCEd3kbzLrHT"
 
 
 class RollupNode:
@@ -66,6 +67,9 @@ class Operator:
         return re.search(r"New contract (KT1\w+)", said)[1]
 
     def spawn(self, command, *flags):
+        if "executor" not in self.run("account_info"):  # the scenario wants no automatic execution of withdrawals
+            self.run("fund_keys", 100)
+            self.settings["OUTBOX_CONTRACTS"] = NO_CONTRACT
         return self.l1.spawn(f"{self.name}-{command}", *SCRIPT, command, *flags, **self.settings)
 
     def start(self, command, *flags):

@@ -102,7 +102,7 @@ def inbox_rules(world: Deployment) -> None:
     other = re.findall(r"sr1\w+", said)[0]
     shutil.copy(world.build / RECORDER, world.kernel)
     world.operator.settings["ROLLUP_TYPE"] = TYPE
-    world.address = world.operator.run("deploy_rollup").split()[-1]
+    world.address = world.operator.run("deploy_rollup", "--force").split()[-1]
     world.operator.spawn("run_node")
 
     with concurrent.futures.ThreadPoolExecutor() as pool:

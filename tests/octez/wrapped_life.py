@@ -23,7 +23,7 @@ def install(ledger, kernel):
 def start_bare(world, ledger):
     world.operator.settings |= {"ROLLUP_TYPE": TYPE, "PREIMAGES": str(ledger.pages), "OUTBOX_CONTRACTS": OTHER_CONTRACT}
     ledger.write_installer(world.kernel)
-    world.address = world.operator.run("deploy_rollup").split()[-1]
+    world.address = world.operator.run("deploy_rollup", "--force").split()[-1]
     world.operator.spawn("run_node")
     expect_bare(world, ledger, "the rollup is bare")
     ledger.send(ledger.deposit("alice", 10**6))

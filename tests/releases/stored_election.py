@@ -3,6 +3,7 @@ journals of two payments."""
 
 import json
 import lzma
+import os
 import re
 import subprocess
 
@@ -107,9 +108,10 @@ def check_journals(election):
     check([pay(election, journal.name, 0)[0] for _ in range(2)] == [everything, []],
           "a due transfer is not sent once")
     check(pay(election, "new.json", 2)[0] == [], "the release's journals are for the same days")
-    (election.directory / "next").mkdir()
-    said = pay(election, "next/new.json", 1)[1]
-    check_new_payment(pay(election, "next/new.json", 0)[0], said)
+    for name in "paid.json", "interrupted.json":
+        os.utime(election.directory / name, (0, 0))
+    said = pay(election, "new.json", 1)[1]
+    check_new_payment(pay(election, "new.json", 0)[0], said)
     step("dsn election pay goes on with the release's journals, and accepts its contracts")
 
 

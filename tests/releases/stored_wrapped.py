@@ -59,7 +59,7 @@ def check_version_1(cluster, rollup):
 def check_warnings(cluster, rollup, words):
     check(len(re.findall(f"WARN .*{words}", rollup.sequencer.log.read_text())) == 1, rollup.sequencer.tail())
     home = cluster.home(1)
-    cluster.run_until(lambda done: re.search(f"^ok +rollup .* of {words}", done.stdout, re.M),
+    cluster.run_until(lambda done: re.search(f"^WRONG +rollup .* of {words}", done.stdout, re.M),
                       cluster.tool("dsn"), "doctor", "--committee", cluster.committee, "--key", home / "key",
                       "--network-key", home / "network-key", "--data-dir", cluster.data(1), "--bridge-node-url",
                       rollup.url)

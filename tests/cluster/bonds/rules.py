@@ -93,7 +93,8 @@ def only_a_member_or_candidate_gets_a_bond(cluster, tool):
 
 
 def status(tool, key):
-    check(tool.run("status", "--tez", 100).count(f"100.000005 tez of {OWNER}") == 4, "four bonds")
+    said = tool.run("status", "--tez", 100, code=1)  # no member says whether the committee has changed
+    check(said.count(f"100.000005 tez of {OWNER}") == 4, "four bonds")
     tool.refuses("less than 101 tez", "status", key.public, "--tez", 101, code=1)
     tool.refuses("shorter than --notice", "status", key.public, "--notice", "721h", code=1)
     for text, bond in ("no bond", "None"), ("free at 2027", LEAVING), ("slashed", BONDED.replace("100000005", "0")):

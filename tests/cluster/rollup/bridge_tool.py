@@ -190,7 +190,7 @@ def needs_a_refund(dsn, cluster):
     step("no deposit from an account that the kernel cannot refund")
 
 
-def warns(dsn, cluster):
+def heeds_announcements(dsn, cluster):
     kernel = cluster.build / "rollup-kernel/kernel.wasm"
     proposal = "--rollup", ROLLUP, "--until", 1, "--kernel", kernel, "--output", cluster.directory / "proposal"
     running = cluster.run(cluster.tool("dsn"), "upgrade", "propose", "--force", *proposal).stdout.split()[-1]
@@ -199,7 +199,7 @@ def warns(dsn, cluster):
     routes["/global/block/head/level"], allow = 69, "--allow-pending-upgrade"
     for level, root, warning in (0, "00" * 32, None), (0, running, None), (70, other, "from level 70"):
         routes[VALUE + "/upgrade"] = struct.pack("<QQ", 1, level).hex() + root
-        said = dsn("a", "deposit", 1, "61")
+        said = dsn("a", "deposit", 1, "61", code=2 if warning else 0)
         check(f"{root} {warning}" in said if warning else said == "1 tez deposited", said)
     for level, warning in (69, "from level 69"), (0, "at any time"):
         routes[VALUE + "/upgrade"] = struct.pack("<QQ", 1, level).hex() + other
@@ -216,8 +216,10 @@ def warns(dsn, cluster):
     routes[VALUE + "/settings/next"] = struct.pack("<I", 300).hex() + "00" * 54
     for head in 69, 300:
         routes["/global/block/head/level"] = head
-        check("new settings take effect at level 300" in dsn("a", "deposit", 1, "61"), "pending settings")
-    step("warnings")
+        check("new settings take effect at level 300" in dsn("a", "deposit", 1, "61", code=2), "pending settings")
+        check("1 tez deposited" in dsn("a", "deposit", 1, "61", allow), "the override")
+    del routes[VALUE + "/settings/next"]
+    step("announcements")
 
 
 def shows_an_announcement(cluster, url):
@@ -408,7 +410,7 @@ def test(args, directory, clusters):
     reads_receivers(dsn, directory)
     forces_only_a_payable_withdrawal(dsn, cluster)
     explains_tz5(dsn, directory)
-    warns(dsn, cluster)
+    heeds_announcements(dsn, cluster)
     shows_an_announcement(cluster, flags[1])
     shows_the_end_of_a_wait(cluster, flags[1])
     explains_refusals(cluster, flags[1])

@@ -94,6 +94,8 @@ def refusals(tools, l1, cases):
     check(tools.doctor(what="stakers") == "whitelist", "dsn doctor")
     l1.whitelist = OSError
     expect("whitelist")
+    check(tools.doctor(what="stakers") == "whitelist", "dsn doctor")
+    check(tools.doctor(l1_url="", what="stakers") == "unknown", "dsn doctor without an L1 node")
     l1.whitelist, tools.halt = None, b"the rollup is halted".hex()
     expect("halted")
     check(tools.doctor(what="stakers") == "empty", "dsn doctor")
@@ -137,8 +139,11 @@ def test(args, directory, clusters):
         said = cluster.run(cluster.tool("dsn"), "bridge", "--rollup-node-url", tools.rollup.url, "--octez-client",
                            tools.client, "--source", USER, *words, code=2)
         check("--rollup: required" in said.stderr and not said.stdout, f"without --rollup: {said}")
-    leave = "--contract", cases["bonds with a bond"]["address"], "--octez-client", tools.client, "--source", USER
     tools.storage.write_text(f"Pair 0x{cluster.network.hex()} 86400 4")
+    said = cluster.run(*cluster.bond("status", "--contract", cases["bonds_v2 with a bond"]["address"], "--octez-client",
+                                     tools.client), code=1)
+    check("who the members are" in said.stderr, f"no member answers: {said}")
+    leave = "--contract", cases["bonds with a bond"]["address"], "--octez-client", tools.client, "--source", USER
     cluster.run(*cluster.bond("notice", *leave, cluster.keys[1].public))
 
     l1.head += 1

@@ -256,7 +256,7 @@ def returns(world):
     for last, wrong in (third, ""), (first, "return"):
         play((second, "runs"), (last, "ripe"))
         world.oldest = FINAL - 50
-        report = world.expect("a rollup node that prunes", *given, wrong=wrong, unchecked="kernels")
+        report = world.expect("a rollup node that prunes", *given, wrong=wrong, unchecked="kernels return")
         check("only an archive rollup node shows whether it was replaced" in report, report)
 
 

@@ -11,8 +11,8 @@ import re
 import shutil
 import socketserver
 import sys
-import time
 import threading
+import time
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[3]))
 from tests.lib.bond_interpreter import ACCUSER, OWNER, enter_pytezos

@@ -4,6 +4,7 @@
 Beside four appointed members, one seat is guarded and two are not."""
 
 import pathlib
+import re
 import sys
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[3]))
@@ -43,12 +44,13 @@ def pack_refuses_a_kernel_that_buyers_could_replace(net):
     step("pack refuses DSN's kernels, in every namespace")
 
 
-def pack_refuses_nothing_else(net):
+def pack_takes_only_what_it_can_clear(net):
     wrapped = net.directory / "wrapped.wasm"
     net.run(net.tool("dsn"), "kernel", "wrap", net.build / GUEST, "--output", wrapped, "--pace=false")
     check(net.pack("--kernel", wrapped) == "", "a wrapped kernel")
     check(net.pack("--kernel", net.build / GUEST) == "", "a kernel without DSN's code")
-    check("dsn_allow_upgrades" in net.pack(*net.application(CUSTOM)), "a custom kernel may allow no upgrades")
+    check("dsn_allow_upgrades" in net.pack(*net.application(CUSTOM), code=2), "a custom kernel may allow upgrades")
+    net.pack(*net.application(CUSTOM), "--allow-open-committee")
     for seats in 0, 1:
         write_terms(net, seats)
         check(net.pack() == "", f"{seats} seats")
@@ -56,9 +58,9 @@ def pack_refuses_nothing_else(net):
     check("declare" in net.pack(), "the members could open more seats without another check")
     check(net.pack("--namespace", 1) == "", "a namespace that is not declared as wrapped")
     handovers = write_terms(net, 2, wrapped=1, version=4)
-    check("not checked" in net.pack(), "terms of a later release")
+    check("not checked" in net.pack(code=2), "terms of a later release")
     handovers.write_text("damaged")
-    check("not checked" in net.pack(), "damaged handovers")
+    check("not checked" in net.pack(code=2), "damaged handovers")
     handovers.unlink()
     check(net.pack() == "", "no handovers")
     step("pack takes every other kernel and network")
@@ -76,7 +78,8 @@ def a_running_rollup_gets_warnings(net):
                          "--rollup-node-url", f"http://127.0.0.1:{url}", "--timeout", "60s", code=1)
         for said in signed.stderr, doctor.stdout:
             check(("for sale" in said) == (seats == 2), f"{seats} seats: {said}")
-    step("upgrade sign and doctor warn")
+        check(bool(re.search("^WRONG .*for sale", doctor.stdout, re.M)) == (seats == 2), doctor.stdout)
+    step("upgrade sign warns, and doctor fails")
 
 
 def signers_see_the_loss_of_the_guard(seats):
@@ -93,7 +96,7 @@ def test(args, directory, clusters):
     clusters.append(net := Network(directory, args.build, count=4))
     net.make_committee()
     pack_refuses_a_kernel_that_buyers_could_replace(net)
-    pack_refuses_nothing_else(net)
+    pack_takes_only_what_it_can_clear(net)
     a_running_rollup_gets_warnings(net)
     (directory / "scripted").mkdir()
     clusters.append(seats := ScriptedSeats(directory / "scripted", args.build))

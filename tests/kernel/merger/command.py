@@ -118,6 +118,17 @@ def a_setup_has_pages_and_warnings():
     has(dsn(*wrap), "warning: setup.yaml:2: value:", "0x was skipped")
 
 
+def compile_refuses_a_kernel_that_cannot_start():
+    host = '(import "smart_rollup_core" "write_debug" (func $debug (param i32 i32)))'
+    for code, head, tail in ((2, "", "(start $run)"), (2, "", '(data (i32.const 65536) "x")'), (0, "", ""),
+                             (0, host, "(func $s i32.const 0 i32.const 0 call $debug) (start $s)")):
+        (home / "start.wat").write_text(
+            f'(module {head} (memory (export "m") 1) (func $run (export "kernel_run") unreachable) {tail})')
+        subprocess.run([WAT2WASM, "start.wat"], cwd=home, check=True)
+        said = dsn("kernel", "compile", "start.wasm", "-o", "start.cwasm", code=code)
+        assert ("traps before kernel_run" in said) == (code != 0) != (home / "start.cwasm").exists(), said
+
+
 def a_kernel_that_does_not_load_is_named():
     plain = (home / "plain.wasm").read_bytes()
     (home / "long.wasm").write_bytes(plain.replace(bytes.fromhex("0503010001"), bytes.fromhex("05080100818080808000")))
@@ -138,5 +149,6 @@ with tempfile.TemporaryDirectory() as folder:
     packing_needs_no_flag()
     a_setup_has_pages_and_warnings()
     a_kernel_that_does_not_load_is_named()
+    compile_refuses_a_kernel_that_cannot_start()
     isolating_is_shown()
     earlier_wrappers_are_refused()
