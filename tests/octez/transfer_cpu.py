@@ -42,7 +42,7 @@ def start_rollup(world: Any, *packing: str, kernel: pathlib.Path) -> Any:
     """Returns the rollup node's process."""
     world.prepare("reveal", fund=False)
     world.operator.settings["ROLLUP_TYPE"] = "bytes"
-    world.originate(*packing, installer=True, kernel=kernel)
+    world.originate(*packing, "--force", installer=True, kernel=kernel)  # also of earlier releases
     # The sandbox cements after 20 levels, so a node would collect garbage far more often than on Tezos.
     world.start(member_flags=("--backlog-levels", 0, "--retain-for", world.url),
                 node_flags=("--history-mode", "archive"))

@@ -88,7 +88,7 @@ class Observer:
         self.export_url = f"http://127.0.0.1:{self.port + 1}"
         archive = "--committee", site.copy_committee(self.home), "--data-dir", self.home / "archive"
         for snapshot in snapshots:
-            site.run(site.tool("dsn"), "snapshot", "import", *archive, snapshot)
+            site.run(site.tool("dsn"), "snapshot", "import", "--trust-retired-keys", *archive, snapshot)
         self.process: Process = site.spawn(
             [site.build / "observer/dsn-observer", *archive, "--http-port", self.port,
              "--export-listen", f"127.0.0.1:{self.port + 1}",
