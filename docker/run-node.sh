@@ -1,11 +1,10 @@
 #!/bin/sh
 # run-node.sh [flags]: node ID with the committee, keys and data of its volumes.
 #
-# A store is made once per key and network, never again: only while /keys/fresh (from make-network.sh) is
-# there, which goes before the store is made. A container that lost its data volume is therefore refused,
-# and must be started once with --rejoin:
+# The first store is made only while /keys/fresh (from make-network.sh) is there. A container without its data
+# volume is refused. If that volume is lost, start the container once with --init:
 #
-#   docker compose run node-3 run-node.sh --rejoin
+#   docker compose run node-3 run-node.sh --init
 set -eu
 
 id=${ID:?run-node: set ID to the number of the node, from 1}

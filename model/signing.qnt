@@ -130,6 +130,16 @@ module signing {
     s' = { ...s, nodes: s.nodes.set(m, directory(first, true)) },
   }
 
+  // The store of one epoch is an old copy, or empty, and a peer shows a signature that it lacks. The model leaves out a
+  // loss that no answer shows: that member is faulty (docs/spec/recovery.md#checking-the-store).
+  action noticeOldStore(m: Member, e: Epoch, r: Round): bool = {
+    val nodes = withStore(m, e, { ...NO_STORE, isMade: true, highest: r, isRejoining: true })
+    all {
+      storeOf(m, e).isMade and r <= storeOf(m, e).highest,
+      s' = { ...s, nodes: nodes.setBy(m, node => if (s.slot._1 == e) { ...node, vote: 0 } else node) },
+    }
+  }
+
   // A faulty peer can show the certificate of any round that has one.
   action answer(m: Member, e: Epoch, peer: Member, r: Round): bool = {
     val store = storeOf(m, e)
@@ -170,7 +180,7 @@ module signing {
     nondet header = HEADERS.oneOf()
     any {
       fetch(m, e, r), propose(m, e, r), vote(m, header), sync(m), send(m, header), attest(m), beginNext(m),
-      crash(m), startFromCheckpoint(m, e, r), loseDirectory(m, e), answer(m, e, peer, r),
+      crash(m), startFromCheckpoint(m, e, r), loseDirectory(m, e), noticeOldStore(m, e, r), answer(m, e, peer, r),
     }
   }
 

@@ -180,8 +180,8 @@ static void recv_message(struct core *core, authority_t peer, struct bytes messa
         [WIRE_POSITION] = core_recv_position,
         [WIRE_PREBLOCK_CERTIFICATE] = core_recv_preblock_certificate,
         [WIRE_WANT_PREBLOCK_CERTIFICATE] = core_recv_want_preblock_certificate,
-        [WIRE_REJOIN_QUERY] = core_recv_rejoin_query,
-        [WIRE_REJOIN_ANSWER] = core_recv_rejoin_answer,
+        [WIRE_REJOIN_QUERY] = core_recv_query,
+        [WIRE_REJOIN_ANSWER] = core_recv_answer,
         [WIRE_BATCH_ACK] = core_recv_batch_ack,
         [WIRE_NO_BATCH] = core_recv_no_batch,
         [WIRE_CHECKPOINT_SIGNATURE] = core_recv_checkpoint_signature,
@@ -239,8 +239,9 @@ static void note_ready(struct core *core)
 {
     struct authority_set heard = {{0, 0}};
 
-    if (core->ready || core->rejoin.active || core->halted) return;
+    if (core->ready || core->rejoin.active || core->check.is_open || core->halted) return;
     if (core_quorum_round(core) < core->floor) return;
+    if (core_quorum_round(core) < core_passed_round(core)) return;
     authority_set_add(&heard, core->self);
     for (authority_t a = 0; a < core->committee->count; a++) {
         if (core->synchronizer.peers[a].heard) authority_set_add(&heard, a);
@@ -250,6 +251,7 @@ static void note_ready(struct core *core)
         core_quorum_round(core) + core->synchronizer.ahead_rounds)
         return;
     core->ready = true;
+    core->check.may_rejoin = false;
     (void)core_act(core, CORE_ACTION_READY);
 }
 

@@ -89,7 +89,8 @@ struct core_options {
     struct preblock after[NAMESPACES_MAX];
     /* 0, except in a migrated epoch (consensus/migration/README.md). `after` is its last old pre-block then. */
     round_t genesis_round;
-    bool rejoin;         /* the store was lost: sign nothing until the floor is known (rejoin.c) */
+    bool rejoin;       /* the store was lost: sign nothing until the floor is known (rejoin.c) */
+    bool checks_store; /* store_check.c; false only where a test knows that the key has never run */
     core_tracer *tracer; /* may be NULL */
     void *tracer_context;
 };
@@ -390,7 +391,8 @@ bool core_is_full(const struct core *core, authority_t author);
     X(REFUSED, "refused message from")           \
     X(REJOINED, "rejoined above")                \
     X(CHECKPOINT, "checkpoint final")            \
-    X(RESTORED, "starts again from checkpoint")
+    X(RESTORED, "starts again from checkpoint")  \
+    X(FORGOTTEN, "rejoins, for a signature of")
 enum core_trace_kind {
 #define CORE_TRACE_ENUM(name, text) TRACE_##name,
     CORE_TRACE_TABLE(CORE_TRACE_ENUM)

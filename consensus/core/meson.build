@@ -43,6 +43,7 @@ consensus_core_step_sources = files(
   'step/rounds.c',
   'step/signed.c',
   'step/signing.c',
+  'step/store_check.c',
   'step/sync.c',
   'step/votes.c')
 consensus_core = static_library('consensus_core', consensus_core_sources, consensus_core_step_sources,

@@ -16,6 +16,8 @@
  *   10 WANT_PREBLOCK_CERTIFICATE  index u64           "my last certified index"
  *   11 REJOIN_QUERY    nonce u64
  *   12 REJOIN_ANSWER   nonce u64 | vec<certificate> (0 or 1): proof of the highest round known
+ *                      to WIRE_STORE_CHECK_NONCE also what the asker has signed:
+ *                      vec<header, signature 64> (0 or 1) | vec<header, vote list>
  *   13 BATCH_ACK       digest 32                      the batch is durable at the sender
  *   14 CHECKPOINT_SIGNATURE  round u64 | digest 32 | authority u16 | signature 64
  *   15 CHECKPOINT      checkpoint 202 | quorum        a final one
@@ -55,6 +57,9 @@
 
 #include "common/format/format.h"
 #include "consensus/core/records.h"
+
+/* Of a REJOIN_QUERY by a member that checks its store. No rejoin has it. */
+#define WIRE_STORE_CHECK_NONCE 0u
 
 enum wire_kind {
     WIRE_HEADER = 1,

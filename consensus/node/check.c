@@ -154,9 +154,7 @@ static void check_data_dir(struct check_report *report, const struct node_option
                      options->mode == STORE_EXISTING ? "it opens" : "the node can create it"))
         return;
     else if (is_new)
-        pass(finding, CHECK_NOTED,
-             "there is none yet: the first start needs --init, or --rejoin if this key has run "
-             "before");
+        pass(finding, CHECK_NOTED, "there is none yet: the first start needs --init");
     else if (options->mode == STORE_REJOIN && has_store)
         pass(finding, CHECK_NOTED, "--rejoin will replace the store that is there");
     else if (is_in_use)

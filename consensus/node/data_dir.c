@@ -9,6 +9,7 @@
 
 #include "common/directory.h"
 #include "common/log.h"
+#include "consensus/node/alarm_file.h"
 #include "consensus/node/epochs/marks.h"
 #include "consensus/node/internal.h"
 #include "consensus/node/rejoin_mark.h"
@@ -186,8 +187,7 @@ static enum status check_repeated_rejoin(struct node *node,
     if (status == OK)
         return error_line_set(error, ERR_DUPLICATE,
                               "%s: has rejoined at its last start, and the store is intact; start "
-                              "without --rejoin. If it is a restored snapshot, keep the flag and "
-                              "delete its file \"" REJOIN_MARK_FILE "\"",
+                              "without --rejoin",
                               node->runtime.options.data_directory);
     return status == ERR_IO || status == ERR_CONFIG || status == ERR_VERSION ? status : OK;
 }
@@ -213,7 +213,25 @@ enum status data_dir_check_formats(const struct node *node, struct error_line *e
     return status;
 }
 
-enum status data_dir_open(struct node *node, struct error_line *error)
+/* A --rejoin that was on before the alarm is no answer to it. */
+static enum status check_alarm(const struct node *node, struct error_line *error)
+{
+    const char *directory = node->runtime.options.data_directory;
+    const bool is_left_on = rejoin_mark_is_there(directory);
+    struct stored_alarm alarm;
+
+    if (alarm_file_read(&alarm, directory) != OK ||
+        alarm.epoch < epochs_newest_number(&node->epochs) ||
+        (node->runtime.options.mode == STORE_REJOIN && !is_left_on))
+        return OK;
+    return error_line_set(error, ERR_CONFLICT,
+                          "%s: has stopped with a safety alarm: %s. Remove its cause "
+                          "(docs/operate/runbook.md#safety-alarms), then %sstart with --rejoin",
+                          directory, alarm.reason,
+                          is_left_on ? "delete the file \"" REJOIN_MARK_FILE "\" and " : "");
+}
+
+static enum status open_stores(struct node *node, struct error_line *error)
 {
     const enum store_mode mode = node->runtime.options.mode;
     const uint64_t first = epochs_first_number(&node->epochs);
@@ -237,6 +255,15 @@ enum status data_dir_open(struct node *node, struct error_line *error)
     status = add_epoch(node, first, mode, error);
     if (status == OK && !only_checks(node))
         node->epochs.marks.forgot = store_is_rejoined(storage_store(node->epochs.newest->storage));
+    return status;
+}
+
+enum status data_dir_open(struct node *node, struct error_line *error)
+{
+    enum status status = check_alarm(node, error);
+
+    if (status == OK) status = open_stores(node, error);
+    if (status == OK && !only_checks(node)) alarm_file_remove(node->runtime.options.data_directory);
     return status;
 }
 

@@ -14,6 +14,7 @@
 #include "common/key_tables/key_tables.h"
 #include "common/log.h"
 #include "consensus/api/api.h"
+#include "consensus/node/alarm_file.h"
 #include "consensus/node/node.h"
 #include "consensus/node/rejoin_mark.h"
 #include "consensus/node/settings.h"
@@ -77,11 +78,14 @@ static void log_rejoin(const char *data_directory)
 static int run(struct node_options *options)
 {
     char error[NODE_ERROR_BYTES];
+    struct stored_alarm alarm;
     struct node *node;
     bool again = true;
     enum status status = OK;
 
     options->has_rejoin_flag = options->mode == STORE_REJOIN;
+    if (alarm_file_read(&alarm, options->data_directory) == OK)
+        (void)has_epoch_ended(options->network);
     while (again) {
         status = node_open(&node, error, options);
         if (status != OK) return fail(error, exit_code(status));
@@ -90,11 +94,12 @@ static int run(struct node_options *options)
         status = node_run(node);
         again = node_restarts(node);
         node_close(node);
+        if (status == ERR_CONFLICT && options->has_rejoin_flag)
+            rejoin_mark_write(options->data_directory);
         if (status == ERR_CONFLICT) again = has_epoch_ended(options->network);
         options->mode = STORE_EXISTING; /* when it begins anew */
     }
-    if (status == ERR_CORRUPT || status == ERR_CONFLICT)
-        rejoin_mark_remove(options->data_directory);
+    if (status == ERR_CORRUPT) rejoin_mark_remove(options->data_directory);
     return status == OK ? EXIT_SUCCESS : EXIT_FAILURE;
 }
 

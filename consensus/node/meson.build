@@ -1,6 +1,7 @@
 # The driver: turns of the loop between the core and its adapters.
 consensus_node = static_library('consensus_node',
   'access.c',
+  'alarm_file.c',
   'check.c',
   'data_dir.c',
   'disk.c',

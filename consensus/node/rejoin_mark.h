@@ -1,11 +1,9 @@
 /* The file DATA/rejoined, by which a node notices that --rejoin was left on.
  *
- * A node with that flag writes the file when it first takes transactions. A start without the flag deletes it, and so does a
- * stop for corruption or an alarm. While the file is there, --rejoin refuses a store that opens.
+ * A node with that flag writes the file when it first takes transactions, or stops with an alarm. A start without the flag
+ * deletes it, and so does a stop for corruption. While the file is there, --rejoin refuses a store that opens.
  *
- * The file states its own inode and time of birth, so it does not count in a copy of the directory. A snapshot of the volume
- * keeps both, and the node cannot tell a restored one from its own store. That is why it refuses and does not resume: a
- * restored store lacks the latest votes, and the node could sign twice. */
+ * The file states its own inode and time of birth, so it does not count in a copy of the directory. */
 #ifndef CONSENSUS_NODE_REJOIN_MARK_H
 #define CONSENSUS_NODE_REJOIN_MARK_H
 

@@ -40,7 +40,7 @@ static const struct config_field fields[] = {
      "file with the network key, which authenticates links between members", 0},
     {"data_dir", CONFIG_STRING, FIELD(data_dir), NULL, 0, 0, NULL, "directory of the store", 0},
     {"init", CONFIG_BOOL, FIELD(init), "false", 0, 0, NULL,
-     "create the store at the first start; never use it after a store was lost", 0},
+     "create the store; the node rejoins if peers show that the key has signed before", 0},
     {"rejoin", CONFIG_BOOL, FIELD(rejoin), "false", 0, 0, NULL,
      "replace a lost or corrupt store; the node signs nothing until a quorum has reported its "
      "current round",

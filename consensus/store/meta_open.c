@@ -314,8 +314,7 @@ static enum status check_directory(char *ret_error, const struct store_options *
         return store_refuse(ret_error, ERR_IO, "%s: not a directory", directory);
     if (options->mode != STORE_EXISTING || holds_store(directory)) return OK;
     return store_refuse(ret_error, ERR_NOT_FOUND,
-                        "%s: no store here; --init creates one for a key that never ran, --rejoin "
-                        "replaces a lost one",
+                        "%s: no store here; --init creates one, and --rejoin replaces a lost one",
                         directory);
 }
 

@@ -129,7 +129,7 @@ spec:
             - |
               trap 'exit 1' TERM
               [ ! -e /data/store ] || exit 0
-              echo "No store. If this key has never run: touch /data/init; else: touch /data/rejoin"
+              echo "No store. To create one: touch /data/init"
               until [ -e /data/init ] || [ -e /data/rejoin ]; do sleep 1; done
           resources: {"limits":{"memory":"4Gi"},"requests":{"cpu":"1","memory":"1Gi"}}
           volumeMounts:

@@ -55,16 +55,17 @@ def snapshot(stored):
 
 
 def signer_guard(stored):
-    """A node without its store asks for a second header of round 1."""
+    """A quorum has lost its stores, so only the signer can keep a node from a second header of round 1."""
     cluster = stored.cluster
     for n in cluster.members:
         (cluster.directory / f"signer-{n}.log").unlink(missing_ok=True)
         cluster.start_signer(n)
     first = cluster.directory / "first-committee.json"
     shutil.copy(cluster.committee, first)
-    cluster.start(1, "--init", "--committee", first, "--data-dir", cluster.directory / "empty")
+    for n in (1, 2, 3):
+        cluster.start(n, "--init", "--committee", first, "--data-dir", cluster.directory / f"empty-{n}")
     wait_line(cluster.signers[1], "header of round 1: ")
-    cluster.kill9(1)
+    cluster.kill9(1, 2, 3)
 
 
 def node_stores(stored):

@@ -1,8 +1,9 @@
-/* Who started from an old copy of its store stops when it is shown what it forgot: it keeps no certificate that it has
+/* Who started from an old copy of its store rejoins or stops when it is shown what it forgot: it keeps no certificate that it has
  * checked, of a round that it would know, with a signature of its own on a header that its store does not know. */
 #include "common/format/codec.h"
 #include "common/format/crypto.h"
 #include "consensus/core/records.h"
+#include "consensus/core/step/state.h"
 #include "consensus/core/voter.h"
 #include "tests/sim/world.h"
 
@@ -57,6 +58,7 @@ static bool would_know(const struct sim_node *node, round_t round)
     struct core_status status;
 
     core_get_status(node->core, &status);
+    if (round <= core_passed_round(node->core)) return false;
     return round > status.gc_round && round > status.floor && round + VOTER_ROUNDS > status.round;
 }
 
@@ -86,6 +88,7 @@ void check_memory_record(struct sim_node *node, const struct core_action *action
 {
     if (action->table == TABLE_VOTES) know_vote(node, action->key, action->value);
     if (action->table == TABLE_OWN_HEADERS) know_header(node, action->key, action->value);
-    if (action->table == TABLE_CERTIFICATES && !node->wiped && !node->alarmed)
+    if (action->table == TABLE_CERTIFICATES && !node->wiped && !node->alarmed &&
+        !node->core->rejoin.active)
         check_certificate(node, action->value);
 }

@@ -276,6 +276,7 @@ static void strike_with_old_copy(struct world *world, struct sim_node *node)
         return;
     }
     old_copy_put_back(node);
+    node->skips_check = world->options.seed % 2 == 1;
     restart_after(world, node, random_between(random, 1, 500000));
 }
 

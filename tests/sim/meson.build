@@ -60,8 +60,9 @@ sim_mains = {
   'scenario_regressions': [files('regressions/main.c', 'regressions/core.c', 'regressions/false_alarms.c',
     'regressions/lanes.c', 'regressions/rejoin.c'), []],
 }
-foreach name : ['blows', 'catch_up', 'closing', 'cost', 'fast_commit', 'handover', 'heal', 'hole', 'idle', 'latency', 'orphan',
-    'phantom', 'quota', 'recovery', 'return', 'seats', 'short_refs', 'shunned', 'slow', 'small_disks', 'sparse', 'withheld']
+foreach name : ['blows', 'catch_up', 'closing', 'cost', 'fast_commit', 'handover', 'heal', 'hole', 'idle', 'latency', 'old_store',
+    'orphan', 'phantom', 'quota', 'recovery', 'return', 'seats', 'short_refs', 'shunned', 'slow', 'small_disks', 'sparse',
+    'withheld']
   sim_mains += {'scenario_' + name: ['scenario_' + name + '.c', []]}
 endforeach
 sim_programs = {}
@@ -81,6 +82,7 @@ mutated_files = [
   'consensus/core/step/sync.c', 'consensus/core/step/lists.c', 'consensus/core/certifier.c', 'common/format/votes.c',
   'consensus/order/dag.c', 'consensus/order/dag_walk.c', 'consensus/order/executed.c',
   'consensus/order/orderer.c', 'consensus/core/step/recovery.c', 'consensus/core/step/rejoin.c',
+  'consensus/core/step/store_check.c', 'consensus/core/step/votes.c',
   'consensus/order/reports.c', 'consensus/order/schedule.c', 'consensus/core/voter.c',
   'consensus/order/closing.c', 'consensus/order/preblock_cutter.c', 'consensus/core/step/epoch.c',
   'consensus/core/batch_table.c', 'consensus/core/batch_fetch.c', 'consensus/core/step/quotas.c',
@@ -280,6 +282,7 @@ sim_scenarios = {
   'sim_turns': ['blows', 'turns'],
   'sim_absence': ['blows', 'absence --nodes 4', 'absence'],
   'sim_old_copies': ['blows', 'old-copies --every 200 --nodes 4', 'old-copies --every 200'],
+  'sim_old_store': ['old_store', '--seeds 1..12', '--seeds 25..1000'],
   'sim_cost': ['cost', 'short', ''],
   'sim_one_slow_member': ['slow', '7', ''],
   'sim_catch_up_with_faulty_suppliers': ['catch_up', 'silent short omitting forging', '--seeds 1 20'],

@@ -345,6 +345,7 @@ void node_start(struct sim_node *node)
                                    .last_namespace = world_last_namespace(world),
                                    .network = world->committee.digest,
                                    .rejoin = node->wiped,
+                                   .checks_store = node->life > 0 && !node->skips_check,
                                    .tracer = on_trace,
                                    .tracer_context = node};
 

@@ -36,9 +36,12 @@ struct sim_node {
     bool ready;    /* CORE_ACTION_READY in this life: clients submit */
     bool wiped;    /* lost its store and is not ready yet: counts against the fault budget */
     bool restored; /* started from an old copy of its store: faulty for the rest of the run */
-    bool alarmed;  /* raised an alarm in this life, and is about to stop */
-    bool rotten;   /* its disk rots: counts against the fault budget for the rest of the run */
-    uint32_t life; /* counts starts */
+    bool
+        is_accountable; /* though restored: a scenario knows that peers can show it what it forgot */
+    bool skips_check;   /* as if no peer that answers had seen what it forgot */
+    bool alarmed;       /* raised an alarm in this life, and is about to stop */
+    bool rotten;        /* its disk rots: counts against the fault budget for the rest of the run */
+    uint32_t life;      /* counts starts */
     uint64_t
         wiped_us[EXECUTED_RUNS]; /* when it lost its store last, the newest first; 0: it did not */
     void *memory;

@@ -246,6 +246,7 @@ static void go_back(struct old_copies *totals,
     run_to_round(witness, begin + rounds);
     for (uint32_t i = 0; i < count; i++) {
         old_copy_put_back(members[i]);
+        members[i]->is_accountable = true;
         restart_after(members[i], 1000 + 3000 * (uint64_t)i);
     }
     world_recover(&world, LOAD_US);
@@ -257,9 +258,8 @@ static void go_back(struct old_copies *totals,
     world_close(&world);
 }
 
-/* Who did not stop with an alarm is where everybody is, or the run had failed. Who went on until its old copy
- * was put back is shown what it signed since, and stops; of who stopped soon after the copy nobody remembers
- * anything, and it takes part again. */
+/* Every member notices what it forgot, or finds that the network has passed those rounds. It ends where everybody is, or the
+ * run had failed. */
 static void old_copies(uint32_t nodes, uint64_t awake, uint64_t rounds, bool forget)
 {
     struct old_copies totals = {0};
@@ -287,8 +287,7 @@ static void old_copies(uint32_t nodes, uint64_t awake, uint64_t rounds, bool for
            (unsigned long long)totals.restored, (unsigned long long)totals.alarms,
            (unsigned long long)caught_up, (unsigned long long)totals.from_checkpoints,
            (double)totals.slowest_us / 1e6);
-    if (awake == rounds ? totals.alarms < totals.restored
-                        : caught_up == 0 || (forget && totals.from_checkpoints == 0)) {
+    if (totals.alarms > 0 || (rounds == CUT_ROUNDS && totals.from_checkpoints == 0)) {
         fprintf(stderr, "scenario_blows: that is not how these members were to end\n");
         exit(FAILURE_SAFETY);
     }

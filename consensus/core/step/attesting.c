@@ -212,9 +212,14 @@ static void check_own_attestation(struct core *core,
                                   const struct preblock_proof *proof)
 {
     if (core->rejoin.active || core->floor > 0 || proof->index <= chain->attestor.made) return;
+    /* It may be from before the start, and no attestation of ours can contradict it. */
+    if (!core->check.may_rejoin && core->check.highest > 0 &&
+        proof->header.round <= core->check.highest)
+        return;
     for (uint32_t i = 0; i < proof->quorum.count; i++) {
         if (proof->quorum.signers[i] != core->self) continue;
-        core_alarm(core, "an attestation signed with our key that we did not give");
+        core_note_forgotten(core, proof->header.round,
+                            "an attestation signed with our key that we did not give");
     }
 }
 

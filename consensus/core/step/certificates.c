@@ -32,27 +32,27 @@ static bool is_own_header(const struct core *core, round_t round, const struct d
 
 /* A quorum with our own valid signature on a header we have no record of: we signed it in a past
  * that the store does not know, or somebody has our key. */
-static void check_own_signature(struct core *core,
-                                const struct certificate *certificate,
-                                const struct digest *digest)
+const char *core_forgotten_in(const struct core *core,
+                              const struct certificate *certificate,
+                              const struct digest *digest)
 {
     const struct header *header = &certificate->header;
     const struct vote_record *record = voter_find(&core->voter, header->round, header->author);
     bool signed_by_us = false;
 
-    if (core->rejoin.active || header->round <= core->floor) return;
+    if (core->rejoin.active || header->round <= core->floor) return NULL;
+    if (header->author == core->self) {
+        if (would_know_own(core, header->round) && !is_own_header(core, header->round, digest))
+            return "a certificate of a header signed with our key that we did not make";
+        return NULL;
+    }
     for (uint32_t i = 0; i < certificate->quorum.count; i++) {
         if (certificate->quorum.signers[i] == core->self) signed_by_us = true;
     }
-    if (!signed_by_us) return;
-    if (header->author == core->self) {
-        if (would_know_own(core, header->round) && !is_own_header(core, header->round, digest))
-            core_alarm(core, "a certificate of a header signed with our key that we did not make");
-        return;
-    }
-    if (record != NULL && digest_equal(&record->header, digest)) return;
-    if (!voter_would_know(&core->voter, header->round, dag_gc_round(core->dag))) return;
-    core_alarm(core, "a certificate holds a vote signed with our key that we did not give");
+    if (!signed_by_us) return NULL;
+    if (record != NULL && digest_equal(&record->header, digest)) return NULL;
+    if (!voter_would_know(&core->voter, header->round, dag_gc_round(core->dag))) return NULL;
+    return "a certificate holds a vote signed with our key that we did not give";
 }
 
 static void note_proof(struct core *core, const struct certificate *certificate)
@@ -90,7 +90,8 @@ static void after_growth(struct core *core)
     if (core_quorum_round(core) <= core->proposer.round) return;
     proposer_note_round(&core->proposer, core_quorum_round(core), core->now_us);
     core_prove_passed_by(core);
-    /* Who rejoins takes no part in rounds: they say nothing about whether its question was heard. */
+    /* Who rejoins or checks its store takes no part in rounds: they say nothing about whether its question was heard. */
+    if (core->check.is_open) return;
     if (!core->rejoin.active) core_restart_retry(core);
 }
 
@@ -198,7 +199,12 @@ bool core_accept_certificate(struct core *core,
     enum status status;
 
     if (header->round <= dag_gc_round(core->dag)) return false;
-    if (verified) check_own_signature(core, certificate, digest);
+    /* An implied header is certified too, so its author has signed it. */
+    if (verified || header->author == core->self) {
+        const char *forgotten = core_forgotten_in(core, certificate, digest);
+
+        if (forgotten != NULL) core_note_forgotten(core, header->round, forgotten);
+    }
     if (verified) note_proof(core, certificate);
     if (known != NULL && digest_equal(&known->digest, digest)) {
         return accept_known(core, certificate, digest, verified);

@@ -91,17 +91,20 @@ static void store_evidence(struct core *core,
 
 /* A valid signature of ours on a header we have no record of: somebody else has our key or our
  * past. */
-static void check_own(struct core *core, const struct header *header, const struct digest *digest)
+void core_check_own_header(struct core *core,
+                           const struct header *header,
+                           const struct digest *digest)
 {
     if (core->rejoin.active || header->round <= core->floor) return;
     if (core->own_header.round == header->round && digest_equal(&core->own_digest, digest)) return;
     if (core->proposer.highest < header->round) {
-        core_alarm(core, "a header signed with our key that we did not make");
+        core_note_forgotten(core, header->round,
+                            "a header signed with our key that we did not make");
         return;
     }
     const struct certifier_slot *slot = certifier_slot(&core->certifier, header->round, core->self);
     if (slot == NULL || slot->headers_count == 0) return;
-    core_alarm(core, "another header than ours signed with our key");
+    core_note_forgotten(core, header->round, "another header than ours signed with our key");
 }
 
 void core_recv_header(struct core *core, authority_t peer, struct reader *reader)
@@ -145,7 +148,7 @@ void core_recv_header(struct core *core, authority_t peer, struct reader *reader
         return;
     }
     if (header.author == core->self) {
-        check_own(core, &header, &digest);
+        core_check_own_header(core, &header, &digest);
         return;
     }
     status = core_take_header(core, &header, &digest, &signature, !vouched);

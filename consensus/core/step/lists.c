@@ -180,7 +180,8 @@ static void check_own_list(struct core *core, authority_t peer, const struct vot
         if (slot == NULL || certifier_find(slot, &list->headers[a]) == NULL) continue;
         if (vote != NULL && digest_equal(vote, &list->headers[a])) continue;
         if (list_is_signed(core, peer, list))
-            core_alarm(core, "a vote signed with our key that we did not give");
+            core_note_forgotten(core, list->round,
+                                "a vote signed with our key that we did not give");
         return;
     }
 }

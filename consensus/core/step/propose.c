@@ -92,6 +92,7 @@ void core_header_signed(struct core *core, const struct signature *signature)
 static void propose(struct core *core, const struct header *header, bool work)
 {
     CHECK(header->round > core->proposer.highest);
+    core->check.may_rejoin = false;
     proposer_note_proposed(&core->proposer, header->round, work, core->now_us);
     if (core->options.has_signer) {
         core->proposal = *header;
@@ -309,7 +310,7 @@ uint64_t core_propose(struct core *core)
     uint64_t deadline;
 
     if (core->halted || !core_may_sign(core, next)) return UINT64_MAX;
-    if (core->proposal.round > 0) return UINT64_MAX;
+    if (core->check.is_open || core->proposal.round > 0) return UINT64_MAX;
     if (!proposer_has_free_lane(&core->proposer) || core_is_over(core)) return UINT64_MAX;
     if (round > core->options.genesis_round &&
         committee_stake(core->committee, &parents) < core->committee->quorum) {

@@ -497,6 +497,7 @@ void core_start(struct core *core)
     /* A store made by --rejoin says so for ever; once it has its floor, that is over. */
     if ((core->options.rejoin && core->floor == 0) || core->rejoin.active) core_rejoin_start(core);
     if (core->rejoin.active) accounts_assume_used(&core->accounts, core->self);
+    core_check_store(core);
     core_ask_again(core);
     name_recovered(core);
     core_prove_passed_by(core);

@@ -6,7 +6,7 @@
  * highest of them; the floor R* + 2 becomes durable before anything above it is signed.
  *
  * Why it is enough: whoever signed at round r had Q parents of r - 1, and any Q other answers
- * include an honest author of one of them. That author proves round r - 2 at least (may_answer),
+ * include an honest author of one of them. That author proves round r - 2 at least (core_may_answer),
  * so r <= R* + 2. With K lanes each of these steps is K rounds. */
 
 void core_rejoin_start(struct core *core)
@@ -24,7 +24,7 @@ void core_rejoin_start(struct core *core)
     crypto_hash_one(&digest, secret, writer.len);
     reader = reader_make(digest.bytes, sizeof digest.bytes);
     core->rejoin.active = true;
-    core->rejoin.nonce = reader_u64(&reader);
+    core->rejoin.nonce = u64_max(reader_u64(&reader), WIRE_STORE_CHECK_NONCE + 1);
     core->rejoin.answered = (struct authority_set){{0, 0}};
     core->rejoin.highest = core->options.genesis_round;
     core_persist_meta(core, META_REJOINING, 1);
@@ -39,13 +39,30 @@ void core_rejoin_query(struct core *core, authority_t peer)
     core_send_or_broadcast(core, peer, core_written(core, &writer));
 }
 
+/* The store stays: all that it holds is true. After a signature of this life, which may contradict a forgotten one, we
+ * cannot tell an old store from a second process with our key. */
+void core_note_forgotten(struct core *core, round_t round, const char *alarm)
+{
+    if (core->rejoin.active || core->halted) return;
+    if (!core->check.may_rejoin) {
+        if (round > core_passed_round(core)) core_alarm(core, alarm);
+        return;
+    }
+    core->check.is_open = false;
+    core->check.may_rejoin = false;
+    core_note(core, TRACE_FORGOTTEN, core->self, round, 0, NULL);
+    core_rejoin_start(core);
+    accounts_assume_used(&core->accounts, core->self);
+    core_rejoin_query(core, core->self);
+}
+
 /* An answer must be at most one round below every header that this member has ever proposed. The store has the parents
  * of its headers, except of those that a rejoin or a start from a checkpoint made it forget. These are at or below the
  * signing watermark, or at most one above gc_round.
  *
  * Silence cannot halt the network. A member that may propose in the next round also answers, so if too few answer, too
  * few propose. The asker could not replace one of them, because its watermark would be at or above that round. */
-static bool may_answer(const struct core *core)
+bool core_may_answer(const struct core *core)
 {
     const round_t proved = u64_max(core->proof.header.round, core->options.genesis_round);
 
@@ -61,8 +78,8 @@ void core_recv_rejoin_query(struct core *core, authority_t peer, struct reader *
         core_refuse(core, REFUSED_MALFORMED, peer);
         return;
     }
-    if (!may_answer(core)) return;  /* the asker repeats its query */
-    proposer_wake(&core->proposer); /* it signs two rounds from here */
+    if (!core_may_answer(core)) return; /* the asker repeats its query */
+    proposer_wake(&core->proposer);     /* it signs two rounds from here */
     writer = core_writer(core, CERTIFICATE_BYTES_MAX + 16);
     wire_write_rejoin_answer(&writer, nonce, core->proof.header.round == 0 ? NULL : &core->proof);
     core_send(core, peer, core_written(core, &writer));

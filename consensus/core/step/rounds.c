@@ -35,9 +35,15 @@ const struct certifier_header *core_own_header(const struct core *core, round_t 
     return slot == NULL || slot->headers_count == 0 ? NULL : &slot->headers[0];
 }
 
+round_t core_passed_round(const struct core *core)
+{
+    return u64_minus(core->check.highest, 2 * core_lanes(core));
+}
+
 bool core_may_sign(const struct core *core, round_t round)
 {
     if (!core->started || core->halted || core->rejoin.active) return false;
+    if (round <= core_passed_round(core)) return false;
     return round > core->floor && round > dag_gc_round(core->dag);
 }
 

@@ -5,6 +5,7 @@
  *   signed.c        the signer's answers
  *   recovery.c      stored records in, START
  *   sync.c          WANT, WANT_RANGE, POSITION, chunks, retransmission, peers up and down
+ *   store_check.c   asking peers at a start whether the store is lost or old
  *   propose.c       own headers
  *   votes.c         our votes
  *   headers.c       HEADER: first-seen headers, evidence
@@ -129,6 +130,14 @@ struct core_rejoin {
     round_t highest;
 };
 
+struct core_store_check {
+    bool is_open; /* no quorum has answered: no new vote is given, and no header made */
+    bool
+        may_rejoin; /* nothing since the start has relied on the store: no signature and no client */
+    struct authority_set answered; /* with this member */
+    round_t highest;               /* that an answer has proved */
+};
+
 /* A start from a checkpoint under way (restore.c). */
 struct core_restore {
     struct checkpoint_proof target; /* round 0: none */
@@ -200,6 +209,7 @@ struct core {
     struct chain *chains; /* by namespace */
     struct chain *chains_end;
     struct core_rejoin rejoin;
+    struct core_store_check check;
     struct core_restore restore;
 
     round_t floor;            /* nothing is signed at or below it */
@@ -660,6 +670,32 @@ void core_rejoin_start(struct core *core);
 void core_rejoin_query(struct core *core, authority_t peer);
 void core_recv_rejoin_query(struct core *core, authority_t peer, struct reader *reader);
 void core_recv_rejoin_answer(struct core *core, authority_t peer, struct reader *reader);
+bool core_may_answer(const struct core *core);
+
+/* The store lacks a valid signature of ours in this round. The node rejoins, or raises the alarm if it is too late. */
+void core_note_forgotten(struct core *core, round_t round, const char *alarm);
+
+/* ---- store_check.c, and what it needs of other files ----------------------------------------- */
+
+void core_check_store(struct core *core);
+void core_ask_about_store(struct core *core, authority_t peer);
+
+/* REJOIN_QUERY and REJOIN_ANSWER, of a check or of a rejoin. */
+void core_recv_query(struct core *core, authority_t peer, struct reader *reader);
+void core_recv_answer(struct core *core, authority_t peer, struct reader *reader);
+
+/* The network had left this round behind at the start. Nothing is signed at or below it, whatever the store knows. */
+round_t core_passed_round(const struct core *core);
+
+/* For a header with our valid signature that the certifier does not have. */
+void core_check_own_header(struct core *core,
+                           const struct header *header,
+                           const struct digest *digest);
+
+/* The text of an alarm if the certificate claims a signature of ours that the store lacks, else NULL. */
+const char *core_forgotten_in(const struct core *core,
+                              const struct certificate *certificate,
+                              const struct digest *digest);
 
 /* ---- quotas.c -------------------------------------------------------------------------------- */
 

@@ -87,6 +87,7 @@ static bool is_passed_by(const struct core *core)
 static bool is_waiting(const struct core *core)
 {
     if (core->committee->count == 1) return false;
+    if (core->check.is_open) return true;
     if (core->rejoin.active || !core_may_sign(core, core_quorum_round(core) + 1)) return true;
     for (const struct chain *chain = core->chains; chain < core->chains_end; chain++)
         if (chain->attestor.certified < chain->attestor.made) return true;
@@ -99,6 +100,7 @@ static uint64_t retransmit(struct core *core)
     if (core->now_us < core->retry_at_us) return core->retry_at_us;
     send_state(core, core->self);
     if (core->rejoin.active) core_rejoin_query(core, core->self);
+    core_ask_about_store(core, core->self);
     core->retry_delay_us = u64_min(2 * core->retry_delay_us, CORE_RETRY_US_MAX);
     core->retry_at_us = core->now_us + core->retry_delay_us;
     return core->retry_at_us;
@@ -139,6 +141,7 @@ void core_peer_up(struct core *core, authority_t peer)
     core->synchronizer.peers[peer].up = true;
     core->synchronizer.peers[peer].heard = false;
     proposer_wake(&core->proposer);
+    core_ask_about_store(core, peer);
     core_send_fullness(core, peer);
     send_state(core, peer);
     if (core->rejoin.active) core_rejoin_query(core, peer);

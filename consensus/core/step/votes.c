@@ -25,6 +25,7 @@ static void give_vote(struct core *core, struct certifier_slot *slot)
     CHECK(core_may_sign(core, slot->round));
     CHECK(slot->author != core->self);
     if (core_is_proof(core, known) && !core_is_signed(core, known)) return;
+    core->check.may_rejoin = false;
     voter_record(&core->voter, &ref);
     core_count_payload(core, known->header);
     persist_header(core, &ref, known->header, &known->signature);
@@ -107,14 +108,14 @@ static bool judge_candidate(struct core *core, struct core_candidate *candidate)
                                    .batches = &core->batches,
                                    .orderer = core->orderer,
                                    .implied = core->synchronizer.implied,
-                                   .floor = core->floor,
+                                   .floor = u64_max(core->floor, core_passed_round(core)),
                                    .header_bytes = core->options.parameters.header_bytes,
                                    .wall_ms = core->wall_ms,
                                    .tolerance_ms = core->options.parameters.clock_tolerance_ms};
     enum vote_verdict verdict;
 
     if (slot == NULL || slot->headers_count == 0) return true;
-    if (core->rejoin.active || core->halted) return false;
+    if (core->rejoin.active || core->check.is_open || core->halted) return false;
     verdict =
         voter_judge(&core->voter, &context, slot->headers[0].header, &slot->headers[0].digest);
     if (verdict == VOTE_WAIT_CLOCK && candidate->verdict != VOTE_WAIT_CLOCK)

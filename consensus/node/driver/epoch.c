@@ -85,6 +85,10 @@ static void log_decision(void *context, const struct core_trace *trace)
     char text[200];
 
     (void)context;
+    if (trace->kind == TRACE_FORGOTTEN)
+        log_warn("node: rejoining: peers hold a signature of our key in round %llu that the store "
+                 "lacks. The store was lost or is an old copy, or the key has run elsewhere",
+                 (unsigned long long)trace->round);
     if (!log_is_on(LOG_LEVEL_TRACE)) return;
     core_trace_text(text, sizeof text, trace);
     log_trace("core: %s", text);
@@ -128,6 +132,7 @@ static enum status open_core(struct epoch *epoch, struct store *store, char *ret
         .network = epoch->runtime->network->first.committee.digest,
         .tracer = log_decision,
         .rejoin = store_is_rejoined(store),
+        .checks_store = true,
     };
 
     options.parameters.rule = rules_commit_parameters(epoch);

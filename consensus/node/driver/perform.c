@@ -1,5 +1,6 @@
 #include "common/clock.h"
 #include "consensus/core/core.h"
+#include "consensus/node/alarm_file.h"
 #include "consensus/node/driver/internal.h"
 
 static void perform_send(struct epoch *epoch, const struct core_action *action)
@@ -94,7 +95,10 @@ static void perform_sign(struct epoch *epoch, struct bytes message)
 /* The keys of an epoch that has ended may be anybody's by now. */
 static void perform_alarm(struct epoch *epoch, const char *reason)
 {
-    if (epoch->end == NULL) runtime_stop(epoch->runtime, ERR_CONFLICT, reason);
+    if (epoch->end == NULL) {
+        alarm_file_write(epoch->runtime->options.data_directory, epoch->number, reason);
+        runtime_stop(epoch->runtime, ERR_CONFLICT, reason);
+    }
     epoch->alarm = reason;
     runtime_wake(epoch->runtime);
 }

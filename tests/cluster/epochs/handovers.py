@@ -80,6 +80,8 @@ def a_thief(cluster):
     cluster.kill9(0)
     cluster.nodes[1].signal(signal.SIGCONT)
     check(cluster.nodes[1].wait(60) == 1 and "signed with our key" in log_of(cluster, 1), cluster.nodes[1].tail())
+    said = cluster.run(*cluster.node_arguments(1), code=2).stderr
+    check("safety alarm" in said and "signed with our key" in said, f"a restart forgets the alarm: {said}")
     steal("stolen")
     refusals = [log_of(cluster, n).count(NO_KEY) for n in ALL[1:]]
     cluster.operate("rekey", *cluster.alone(1), "--dir", cluster.home(1))

@@ -13,15 +13,17 @@ from tests.lib.signers import SignerCluster, wait_line
 
 
 def second_node(cluster):
-    """Two members stay in round 1, so that node 2 would see two headers of it."""
-    cluster.start(1, "--init")
-    cluster.start(2, "--init", "--log-level", "trace")
-    wait_line(cluster.nodes[2], "voted for")
-    cluster.kill9(1)
-    cluster.start(1, "--init", "--data-dir", cluster.directory / "empty", "--log-level", "trace")
-    wait_line(cluster.signers[1], "header of round 1: conflicts")
-    wait_line(cluster.nodes[1], "voted for")
+    """Only its signer remembers the first header of member 1: the peers that saw it were stand-ins, and are gone."""
+    cluster.start(1, "--init", "--log-level", "trace")
+    for n in (2, 3):
+        cluster.start(n, "--init", "--signer", "", "--key", cluster.vault(n) / "key",
+                      "--data-dir", cluster.directory / f"stand-in-{n}")
+    wait_line(cluster.nodes[1], "proposed header")
+    cluster.kill9(1, 2, 3)
+    cluster.start(1, "--init", "--data-dir", cluster.directory / "empty")
+    cluster.start(2, "--init")
     cluster.start(3, "--init")
+    wait_line(cluster.signers[1], "header of round 1: conflicts")
     cluster.start(4, "--init")
     cluster.wait_ready([2, 3, 4])
     check_one_vertex_per_slot(cluster, [2, 3, 4])

@@ -5,8 +5,8 @@ Four nodes order transactions. Node 4 is stopped and every third transaction in 
 Started again it serves the whole history as the others do, to a member that lost its store and to listeners:
 what is rotten it fetches from the others. Then, while it runs, all tables of its store are damaged: asked for
 history it gives nothing that is wrong, stops and says what to do, and comes back with --rejoin. Last, its store
-is put back to what it was some rounds before: it is shown what it signed since, stops, and with --rejoin
-takes part again.
+is put back to what it was some rounds before, and then lost and made anew with --init. Each time it is shown what
+it has signed, and rejoins by itself. A stored alarm keeps it down until a --rejoin that was not left on.
 """
 
 import pathlib
@@ -91,29 +91,53 @@ def refuse(cluster, listener):
     step("it rejoined: same history")
 
 
+def rejoins_by_itself(cluster, name, *flags):
+    before = cluster.nodes[4].log.read_text().count("node: rejoining")
+    cluster.start(4, *flags)
+    cluster.wait_ready([4], 60)
+    check(cluster.nodes[4].log.read_text().count("node: rejoining") > before, f"{name}: {cluster.nodes[4].tail()}")
+    step(f"node 4 rejoins by itself on {name}")
+    return cluster.submit([4], name, "--count", 5).finish()
+
+
 def put_back(cluster, listener):
     cluster.terminate(4)
     aside = cluster.data(4).with_name("data-aside")
     shutil.copytree(cluster.data(4), aside)
     cluster.start(4)
     cluster.wait_ready([4])
+    check("node: rejoining" not in cluster.nodes[4].log.read_text(), "node 4 distrusts its own store")
     promises = cluster.submit([4], "since", "--count", 5).finish()
     cluster.terminate(4)
     shutil.rmtree(cluster.data(4))
     aside.rename(cluster.data(4))
-    cluster.start(4)
-    code = cluster.nodes[4].wait(30)
-    tail = cluster.nodes[4].tail()
-    check(code == 1 and "signed with our key" in tail, f"node 4 on an old copy of its store ends with {code}: {tail}")
-    step(f"an old copy of node 4's store is put back: {tail.splitlines()[-1][25:]}")
-    shutil.rmtree(cluster.data(4) / "lost")  # of the rejoin before
-    cluster.start(4, "--rejoin")
-    cluster.wait_ready([4], 60)
-    promises += cluster.submit([4], "later", "--count", 5).finish()
+    promises += rejoins_by_itself(cluster, "an-old-copy")
+    cluster.terminate(4)
+    shutil.rmtree(cluster.data(4))
+    promises += rejoins_by_itself(cluster, "an-empty-disk", "--init")
+    check(len(promises) == 15, f"{len(promises)} of 15 transactions are acknowledged")
     listener.reach(promises[-1].index)
     same_history(cluster, 4, listener)
     check_delivered(listener.stop(), promises)
-    step(f"it rejoined: same history, {len(promises)} promises kept")
+    step(f"same history, {len(promises)} promises kept")
+
+
+def alarm_stays(cluster):
+    def is_refused(text, *flags):
+        said = cluster.run(*cluster.node_arguments(4, *flags), code=2).stderr
+        check("safety alarm: two certificates" in said and text in said, said)
+
+    alarm = pathlib.Path(__file__).resolve().parents[2] / "golden/alarm_v1.txt"
+    cluster.terminate(4)
+    shutil.copy(alarm, cluster.data(4) / "alarm")
+    is_refused("then start with --rejoin")
+    cluster.start(4, "--rejoin")
+    cluster.wait_ready([4], 60)
+    check(not (cluster.data(4) / "alarm").exists(), "--rejoin keeps the alarm")
+    cluster.terminate(4)
+    shutil.copy(alarm, cluster.data(4) / "alarm")
+    is_refused('delete the file "rejoined"', "--rejoin")
+    step("only a --rejoin after the alarm ends it")
 
 
 def test(args, directory, clusters):
@@ -130,6 +154,7 @@ def test(args, directory, clusters):
     repair(cluster, listener)
     refuse(cluster, listener)
     put_back(cluster, listener)
+    alarm_stays(cluster)
 
 
 if __name__ == "__main__":

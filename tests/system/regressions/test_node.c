@@ -112,7 +112,7 @@ static void rejoin_replaces_a_store_only_on_purpose(void *unused)
     CHECK(sim_disk_copy(host, "/var/4", host, "/backup"));
     CHECK(replaces_store(host, "--rejoin"));
 
-    /* A damaged store, and what the refusal advises for a snapshot. */
+    /* A damaged store, and a launcher that deletes the mark. */
     CHECK(sim_disk_remove(host, "/var/4/meta"));
     CHECK(replaces_store(host, "--rejoin"));
     CHECK(sim_disk_remove(host, "/var/4/rejoined"));

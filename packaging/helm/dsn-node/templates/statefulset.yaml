@@ -52,8 +52,7 @@ spec:
         fsGroup: 10001
         fsGroupChangePolicy: OnRootMismatch
         seccompProfile: {type: RuntimeDefault}
-      # Only a person knows whether an empty volume is the first. The answer is a file on that volume, which is
-      # lost with it, and goes before the store is made.
+      # An empty volume may be the wrong one, so a person asks for the store, with a file that goes before it is made.
       initContainers:
         {{- if .Values.loadBbr }}
         {{- include "dsn.loadBbr" . | nindent 8 }}
@@ -66,7 +65,7 @@ spec:
             - |
               trap 'exit 1' TERM
               [ ! -e /data/store ] || exit 0
-              echo "No store. If this key has never run: touch /data/init; else: touch /data/rejoin"
+              echo "No store. To create one: touch /data/init"
               until [ -e /data/init ] || [ -e /data/rejoin ]; do sleep 1; done
           resources: {{ toJson .Values.resources }}
           volumeMounts:

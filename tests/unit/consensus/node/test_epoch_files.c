@@ -1,9 +1,10 @@
-/* Goal: the files `epochs` and `executed-N` keep their formats, and damaged ones are refused. Method: golden files, and
+/* Goal: the files `epochs`, `executed-N` and `alarm` keep their formats, and damaged ones are refused. Method: golden files, and
  * changed copies of them in a temporary directory. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <unistd.h>
 
+#include "consensus/node/alarm_file.h"
 #include "consensus/node/epochs/executed_file.h"
 #include "consensus/node/epochs/marks.h"
 #include "tests/unit/unit.h"
@@ -60,6 +61,27 @@ static void marks_keep_their_format(void **state)
     assert_int_equal(marks_read(&read, directory, &error), OK);
     assert_true(read.from == 3 && read.next == 10 && read.forgot && read.open_count == 2);
     assert_int_equal(marks_successor(&read, 4), 9);
+}
+
+static void an_alarm_keeps_its_format_and_a_damaged_one_still_counts(void **state)
+{
+    static const char reason[] = "two certificates for one author and round";
+    static const char *const unreadable[] = {"", "version 1\nepoch 3\n", "version 2\nepoch 3\nx\n"};
+    struct stored_alarm alarm;
+    (void)state;
+
+    alarm_file_write(directory, 3, reason);
+    expect_golden("alarm", GOLDEN "/alarm_v1.txt");
+    assert_int_equal(alarm_file_read(&alarm, directory), OK);
+    assert_int_equal(alarm.epoch, 3);
+    assert_string_equal(alarm.reason, reason);
+    for (size_t i = 0; i < sizeof unreadable / sizeof unreadable[0]; i++) {
+        put("alarm", unreadable[i], strlen(unreadable[i]));
+        assert_int_equal(alarm_file_read(&alarm, directory), OK);
+        assert_true(alarm.epoch == UINT64_MAX);
+    }
+    alarm_file_remove(directory);
+    assert_int_equal(alarm_file_read(&alarm, directory), ERR_NOT_FOUND);
 }
 
 static void marks_of_version_1_have_their_last_epochs_open(void **state)
@@ -136,6 +158,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(marks_keep_their_format),
+        cmocka_unit_test(an_alarm_keeps_its_format_and_a_damaged_one_still_counts),
         cmocka_unit_test(marks_of_version_1_have_their_last_epochs_open),
         cmocka_unit_test(wrong_marks_are_refused),
         cmocka_unit_test(executed_numbers_are_read_only_from_an_intact_file),

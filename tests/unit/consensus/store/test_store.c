@@ -224,8 +224,7 @@ static void a_missing_store_is_refused_naming_both_flags(void **state)
     const struct store_options options = world_store_options(world, STORE_EXISTING);
 
     refused(world, &options, ERR_NOT_FOUND,
-            "%s: no store here; --init creates one for a key that never ran, --rejoin replaces a "
-            "lost one");
+            "%s: no store here; --init creates one, and --rejoin replaces a lost one");
     world_close(world);
 }
 
@@ -429,8 +428,7 @@ static void an_interrupted_creation_leaves_a_missing_store(void **state)
     assert_int_equal(rename(made, world_path(world, "meta.new")), 0);
     free(made);
     refused(world, &options, ERR_NOT_FOUND,
-            "%s: no store here; --init creates one for a key that never ran, --rejoin replaces a "
-            "lost one");
+            "%s: no store here; --init creates one, and --rejoin replaces a lost one");
     struct store *store = open_mode(world, STORE_INIT);
     put(store, TABLE_META, "k", "v");
     store_close(store);
