@@ -37,7 +37,7 @@ struct flags {
     char *http_host;
     uint32_t port_base;
     bool force;
-    const char *file; /* the argument */
+    struct config_arguments files;
 };
 
 #define FLAG(name, kind, initial, help)                                         \
@@ -56,12 +56,14 @@ struct flags {
         FLAG(output, CONFIG_STRING, "",                                                       \
              "work offline, and write the proposal to this file for dsn committee submit"),   \
         SUBMITTING
-#define PROGRAM(word, takes_file, text, ...)                          \
+#define PROGRAM(word, files_max, text, ...)                           \
     static const struct config_field word##_fields[] = {__VA_ARGS__}; \
     static const struct config_program word##_program = {             \
         .name = "dsn committee " #word,                               \
-        .arguments = takes_file ? "MOTION" : NULL,                    \
-        .arguments_max = takes_file,                                  \
+        .arguments = (files_max) > 1 ? "MOTION..."                    \
+                     : (files_max)   ? "MOTION"                       \
+                                     : NULL,                            \
+        .arguments_max = files_max,                                   \
         .about = text,                                                \
         .fields = word##_fields,                                      \
         .fields_count = sizeof word##_fields / sizeof word##_fields[0]}
@@ -105,7 +107,8 @@ PROGRAM(
 PROGRAM(
     sign,
     1,
-    "Shows the proposal in the file MOTION, and adds a member's signature to it. Works offline.",
+    "Shows the proposal in the file MOTION, and adds a member's signature to it. Works offline, "
+    "unless committee.json.handovers is out of date: then it fetches and saves the handovers.",
     COMMITTEE,
     FLAG(offline_key,
          CONFIG_STRING,
@@ -113,9 +116,9 @@ PROGRAM(
          "file with the member's offline key, or its signing key if it has none; empty: only show "
          "the proposal"));
 PROGRAM(submit,
-        1,
+        CONFIG_LIST_MAX,
         "Sends the signed proposal in the file MOTION to the members, and waits for the handover "
-        "to the next committee.",
+        "to the next committee. The signatures of all given copies count.",
         COMMITTEE,
         FLAG(offline_key,
              CONFIG_STRING,
@@ -297,17 +300,24 @@ static enum status next(const struct flags *flags, struct error_line *error)
     return status;
 }
 
-static enum status sign(const struct flags *flags, struct error_line *error)
+/* Into the first file. */
+static enum status sign_and_show(const struct flags *flags, struct error_line *error)
 {
-    enum status status = petition_read(&petition, flags->file, error);
-    authority_t member;
+    enum status status = OK;
 
-    if (status == OK && flags->offline_key[0] != '\0') {
-        status = use_key(&member, flags->offline_key, true, error);
-        if (status == OK) status = petition_write(&petition, flags->file, error);
+    if (flags->offline_key[0] != '\0') {
+        status = use_key(&(authority_t){0}, flags->offline_key, true, error);
+        if (status == OK) status = petition_write(&petition, flags->files.items[0], error);
     }
     if (status == OK) petition_print(&petition);
     return status;
+}
+
+static enum status sign(const struct flags *flags, struct error_line *error)
+{
+    const enum status status = petition_read(&petition, flags->files.items[0], error);
+
+    return status == OK ? sign_and_show(flags, error) : status;
 }
 
 static enum status check_and_submit(const struct flags *flags, struct error_line *error)
@@ -316,6 +326,7 @@ static enum status check_and_submit(const struct flags *flags, struct error_line
     enum status status =
         election_judge_motion(&mover, &petition.motion, &petition.network, clock_wall_ms(), error);
 
+    if (status == ERR_QUORUM) return petition_explain(&petition, status, error);
     if (status == OK && !flags->force && !petition_terms(&(struct election_terms){0}, &petition))
         status = announced_check(&flags->source, &petition.motion.change.upgrade, error);
     if (status == OK && !flags->force) status = petition_check_nodes(&petition, error);
@@ -336,18 +347,21 @@ static enum status sign_last(const struct flags *flags, struct error_line *error
     if (status != ERR_QUORUM) return status; /* with ERR_QUORUM, every listed signature is valid */
     for (uint32_t i = 0; i < signatures->count; i++)
         stake += now->members[signatures->signers[i]].stake;
-    if (stake >= now->validity) return sign(flags, error);
-    return error_line_set(error, ERR_CONFIG,
-                          "--offline-key: %s: too few members have signed it; read and sign it "
-                          "with dsn committee sign",
-                          flags->file);
+    if (stake >= now->validity) return sign_and_show(flags, error);
+    (void)error_line_set(error, ERR_CONFIG,
+                         "--offline-key: %s: too few members have signed it; read and sign it "
+                         "with dsn committee sign",
+                         flags->files.items[0]);
+    return petition_explain(&petition, ERR_CONFIG, error);
 }
 
 static enum status submit(const struct flags *flags, struct error_line *error)
 {
     enum status status = petition_update(&petition, error);
 
-    if (status == OK) status = petition_read(&petition, flags->file, error);
+    if (status == OK) status = petition_read(&petition, flags->files.items[0], error);
+    for (size_t i = 1; status == OK && i < flags->files.count; i++)
+        status = petition_merge(&petition, flags->files.items[i], error);
     if (status == OK && flags->offline_key[0] != '\0') status = sign_last(flags, error);
     if (status == OK && flags->offline_key[0] == '\0')
         lane_advice_warn(petition.next.committee.count, committee_file_lanes(&petition.next));
@@ -494,17 +508,17 @@ static int run(const struct config_program *program,
                int argc,
                char **argv)
 {
-    struct config_arguments arguments = {0};
+    struct config_arguments files = {0};
     struct flags flags = {0};
     struct error_line error;
-    const int code = config_start(&flags, &arguments, program, argc, argv);
+    const int code = config_start(&flags, &files, program, argc, argv);
 
     if (code != CONFIG_RUN) return code;
     petition.path = flags.committee;
-    flags.file = arguments.items[0];
+    flags.files = files;
     enum status status =
         network_load(&petition.network, flags.committee, &error) == OK ? OK : ERR_CONFIG;
-    if (arguments.count != program->arguments_max)
+    if (files.count == 0 && program->arguments_max > 0)
         status = error_line_set(&error, ERR_CONFIG, "expected the file of a motion");
     if (status == OK && flags.output != NULL) /* before rekey makes keys */
         status = output_check("--output", flags.output, OUTPUT_MOTION, &error);

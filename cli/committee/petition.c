@@ -12,6 +12,7 @@
 #include "cli/dsn.h"
 #include "cli/output.h"
 #include "common/clock.h"
+#include "common/election/ballot.h"
 #include "common/log.h"
 #include "rollup-kernel/host/host.h"
 
@@ -20,18 +21,22 @@
 
 #define NOT_GUARDED "NOT GUARDED: whoever buys enough seats can halt or fork the network"
 
-enum status petition_update(struct petition *petition, struct error_line *error)
+enum status petition_learn(struct network *network, const char *path, struct error_line *error)
 {
-    const uint64_t before = petition->network.newest.committee.epoch;
-    const enum status status = network_ask(&petition->network, error);
+    const uint64_t before = network->newest.committee.epoch;
+    const enum status status = network_ask(network, error);
     struct error_line line;
-    char path[PATH_MAX];
+    char beside[PATH_MAX];
 
-    snprintf(path, sizeof path, "%s" HANDOVERS_SUFFIX, petition->path);
-    if (petition->network.newest.committee.epoch > before &&
-        network_write(&petition->network, path, &line) != OK)
+    snprintf(beside, sizeof beside, "%s" HANDOVERS_SUFFIX, path);
+    if (network->newest.committee.epoch > before && network_write(network, beside, &line) != OK)
         log_warn("the handovers are not kept: %s", line.text);
     return status;
+}
+
+enum status petition_update(struct petition *petition, struct error_line *error)
+{
+    return petition_learn(&petition->network, petition->path, error);
 }
 
 /* ---- the motion ------------------------------------------------------------------------------ */
@@ -88,32 +93,109 @@ enum status petition_make(struct petition *petition,
     return election_check_change(&petition->motion.change, &petition->network, error);
 }
 
+/* The motion views `memory`, of MOTION_BYTES_MAX. */
+static enum status read_motion(struct motion *ret,
+                               uint8_t *memory,
+                               const char *path,
+                               struct error_line *error)
+{
+    struct text_file file;
+    const enum status status = text_file_read(&file, path, MOTION_BYTES_MAX, false, error);
+
+    if (status != OK) return status;
+    struct reader reader = reader_make(memcpy(memory, file.text, file.len), file.len);
+    text_file_free(&file);
+    motion_decode(ret, &reader);
+    if (reader_done(&reader)) return OK;
+    return error_line_set(
+        error, ERR_MALFORMED,
+        "%s: expected a file of dsn committee next; that file is binary, and an editor or a "
+        "transfer as text changes it: copy it again byte for byte",
+        path);
+}
+
+/* A change names its epoch, so a signer's number means the same key in every copy. */
+static void take_signatures(struct petition *petition, const struct quorum *offered)
+{
+    const struct committee_file *now = &petition->network.newest;
+    struct quorum *all = &petition->motion.signatures;
+    const struct quorum before = *all;
+    const struct signature *of[AUTHORITIES_MAX] = {0};
+
+    for (uint32_t i = 0; i < before.count; i++)
+        of[before.signers[i]] = &before.signatures[i];
+    for (uint32_t i = 0; i < offered->count; i++) {
+        const authority_t member = offered->signers[i];
+
+        if (member >= now->committee.count)
+            signatories_leave_out(&petition->left_out, "a signature", "no member has its number");
+        else if (crypto_verify(SCOPE_MOTION, &petition->motion.change.root, motion_key(now, member),
+                               &offered->signatures[i]))
+            of[member] = &offered->signatures[i];
+        else
+            signatories_leave_out(&petition->left_out, now->entries[member].name,
+                                  "this motion is not signed by its offline key");
+    }
+    all->count = 0;
+    for (uint32_t member = 0; member < now->committee.count; member++) {
+        if (of[member] == NULL) continue;
+        all->signers[all->count] = (uint8_t)member;
+        all->signatures[all->count++] = *of[member];
+    }
+}
+
 enum status petition_read(struct petition *petition, const char *path, struct error_line *error)
 {
     const struct committee *now = &petition->network.newest.committee;
-    const struct quorum *signatures = &petition->motion.signatures;
-    struct text_file file;
-    const enum status status = text_file_read(&file, path, sizeof petition->memory, false, error);
+    const struct change *change = &petition->motion.change;
+    const enum status status = read_motion(&petition->motion, petition->memory, path, error);
 
     if (status != OK) return status;
-    struct reader reader = reader_make(memcpy(petition->memory, file.text, file.len), file.len);
-    text_file_free(&file);
-    motion_decode(&petition->motion, &reader);
-    if (!reader_done(&reader))
+    const bool is_unreached =
+        change->next.epoch > now->epoch + 1 && petition_update(petition, error) != OK;
+    const struct quorum offered = petition->motion.signatures;
+
+    if (!change_follows(change, now) ||
+        committee_verify_signers(now, &offered) == ERR_UNKNOWN_AUTHORITY)
         return error_line_set(
-            error, ERR_MALFORMED,
-            "%s: expected a file of dsn committee next; that file is binary, and an editor or a "
-            "transfer as text changes it: copy it again byte for byte",
-            path);
-    if (!change_follows(&petition->motion.change, now) ||
-        committee_verify_signers(now, signatures) == ERR_UNKNOWN_AUTHORITY)
-        return error_line_set(error, ERR_EPOCH,
-                              "%s: leads to epoch %" PRIu64 ", and does not follow epoch %" PRIu64
-                              " of %s",
-                              path, petition->motion.change.next.epoch, now->epoch, petition->path);
-    const struct change *change = &petition->motion.change;
+            error, ERR_EPOCH,
+            "%s: leads to epoch %" PRIu64 ", and does not follow epoch %" PRIu64 " of %s%s", path,
+            change->next.epoch, now->epoch, petition->path,
+            is_unreached ? "; no member answers, so copy a newer file " HANDOVERS_SUFFIX
+                           " beside it"
+                         : "");
+    if (!ballot_is_needed(change)) { /* else they are ballots, which only ballot_judge checks */
+        petition->motion.signatures.count = 0;
+        take_signatures(petition, &offered);
+    }
     const enum status parsed = committee_file_of_change(&petition->next, change, error);
     return parsed == OK ? election_check_change(change, &petition->network, error) : parsed;
+}
+
+enum status petition_merge(struct petition *petition, const char *path, struct error_line *error)
+{
+    static uint8_t memory[MOTION_BYTES_MAX];
+    static struct motion copy; /* large */
+    const enum status status = read_motion(&copy, memory, path, error);
+
+    if (status != OK) return status;
+    if (!digest_equal(&copy.change.root, &petition->motion.change.root))
+        return error_line_set(error, ERR_CONFIG, "%s: is another motion than the first file", path);
+    take_signatures(petition, &copy.signatures);
+    return OK;
+}
+
+enum status petition_explain(const struct petition *petition,
+                             enum status status,
+                             struct error_line *error)
+{
+    const struct quorum *signatures = &petition->motion.signatures;
+    struct signatories signatories = petition->left_out;
+
+    for (uint32_t i = 0; i < signatures->count; i++)
+        signatories_count(&signatories,
+                          petition->network.newest.entries[signatures->signers[i]].name);
+    return signatories_explain(error, status, &signatories);
 }
 
 /* Alive until the next call. */
@@ -250,12 +332,13 @@ void petition_print(const struct petition *petition)
     printf("change %s\nsigned by:", hex);
     for (uint32_t i = 0; i < motion->signatures.count; i++)
         printf(" %s", now->entries[motion->signatures.signers[i]].name);
-    printf("%s\n", motion->signatures.count == 0 ? " nobody yet"
-                   : committee_verify_signers(&now->committee, &motion->signatures) == OK
-                       ? ": a quorum"
-                   : election_is_quorum(&motion->signatures, &petition->network)
-                       ? ": a quorum of the appointed members"
-                       : "");
+    printf("%s%s\n",
+           motion->signatures.count == 0                                          ? " nobody yet"
+           : committee_verify_signers(&now->committee, &motion->signatures) == OK ? ": a quorum"
+           : election_is_quorum(&motion->signatures, &petition->network)
+               ? ": a quorum of the appointed members"
+               : "",
+           petition->left_out.uncounted);
     (void)fflush(stdout);
 }
 

@@ -2,6 +2,7 @@
 #ifndef CLI_COMMITTEE_PETITION_H
 #define CLI_COMMITTEE_PETITION_H
 
+#include "cli/signatories.h"
 #include "common/config/config.h"
 #include "common/election/election.h"
 #include "common/membership/membership.h"
@@ -13,9 +14,11 @@ struct petition {
     struct committee_file next;
     struct motion motion;
     uint8_t memory[MOTION_BYTES_MAX]; /* that the motion views */
+    struct signatories left_out;      /* of the files that were read */
 };
 
 /* Asks the members for handovers, and keeps them beside committee.json if it may. Errors of network_ask. */
+enum status petition_learn(struct network *network, const char *path, struct error_line *error);
 enum status petition_update(struct petition *petition, struct error_line *error);
 
 /* The unsigned motion for `next` as the epoch after the newest, after terms_fit. Errors of committee_file_parse and
@@ -24,9 +27,18 @@ enum status petition_make(struct petition *petition,
                           const struct upgrade *upgrade,
                           struct error_line *error);
 
-/* Sets `motion` and `next`. ERR_IO, ERR_MALFORMED, ERR_CONFIG, or ERR_EPOCH: it is not for the newest epoch. Errors of
- * election_check_change. */
+/* Sets `motion` and `next`, with the valid signatures. It calls petition_update if the motion is ahead of the known
+ * epochs. ERR_IO, ERR_MALFORMED, ERR_CONFIG, or ERR_EPOCH: it is not for the newest epoch. Errors of election_check_change. */
 enum status petition_read(struct petition *petition, const char *path, struct error_line *error);
+
+/* Adds the valid signatures of a copy of that motion. ERR_IO, ERR_MALFORMED, or ERR_CONFIG: it is another motion. */
+enum status petition_merge(struct petition *petition, const char *path, struct error_line *error);
+
+/* Appends to the error who has signed, and who does not count. Returns `status`. */
+enum status petition_explain(const struct petition *petition,
+                             enum status status,
+                             struct error_line *error);
+
 enum status petition_write(const struct petition *petition,
                            const char *path,
                            struct error_line *error);

@@ -69,10 +69,10 @@ static const struct config_program sign_program = PROPOSAL_PROGRAM(
 static const struct config_program message_program = PROPOSAL_PROGRAM(
     "dsn settings message",
     "Prints the message that a quorum has signed, as hex for the inbox: POST [\"HEX\"] to "
-    "/local/batcher/injection of a rollup node.",
+    "/local/batcher/injection of a rollup node. The signatures of all given copies count.",
     message_fields,
-    "CHANGE.json",
-    1);
+    "CHANGE.json...",
+    CONFIG_LIST_MAX);
 
 /* ---- the body -------------------------------------------------------------------------------- */
 

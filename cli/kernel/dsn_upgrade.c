@@ -89,11 +89,12 @@ static const struct config_program sign_program = PROPOSAL_PROGRAM(
     1);
 static const struct config_program post_program = PROPOSAL_PROGRAM(
     "dsn upgrade post",
-    "Posts a signed announcement and the kernel's pages to L1. Without a file, posts only the "
-    "pages of the kernel that is announced. Repeating it only costs fees.",
+    "Posts a signed announcement and the kernel's pages to L1. The signatures of all given "
+    "copies count. Without a file, posts only the pages of the kernel that is announced. Repeating "
+    "it only costs fees.",
     post_fields,
-    "[UPGRADE.json]",
-    1);
+    "[UPGRADE.json...]",
+    CONFIG_LIST_MAX);
 
 /* ---- the body -------------------------------------------------------------------------------- */
 

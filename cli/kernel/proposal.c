@@ -6,9 +6,13 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "cli/committee/petition.h"
 #include "cli/kernel/deciders.h"
+#include "cli/kernel/proposal_signatures.h"
 #include "cli/output.h"
 #include "common/election/election.h"
+
+#define FILE_VERSION 2
 
 /* Far above a body and a hundred signatures. */
 #define FILE_BYTES_MAX (1u << 20)
@@ -24,9 +28,15 @@ static enum status proposal_load(struct proposal *ret, const char *path, struct 
     const enum status status = text_json_read(&json, path, file, FILE_BYTES_MAX, error);
     (void)fclose(file);
     if (status != OK) return ERR_CONFIG;
+    if (json_integer_value(json_object_get(json, "version")) > FILE_VERSION) {
+        json_decref(json);
+        return error_line_set(error, ERR_CONFIG, "%s: is of a later release; upgrade dsn", path);
+    }
     bool good = json_unpack(json, "{s:s, s:s, s:O}", "rollup", &rollup, "body", &body, "signatures",
                             &ret->signatures) == 0 &&
-                json_is_object(ret->signatures) && strlen(rollup) < sizeof ret->rollup &&
+                json_is_object(ret->signatures) &&
+                json_object_size(ret->signatures) <= PROPOSAL_SIGNATURES_MAX &&
+                strlen(rollup) < sizeof ret->rollup &&
                 base58_decode(ret->address, BASE58_ROLLUP, rollup) == OK &&
                 strlen(body) <= 2 * sizeof ret->body && strlen(body) % 2 == 0;
     if (good) {
@@ -46,8 +56,8 @@ static enum status proposal_save(const struct proposal *proposal,
     char hex[2 * PROPOSAL_BODY_BYTES_MAX + 1];
 
     hex_encode(hex, proposal->body, proposal->body_len);
-    json_t *json = json_pack("{s:s, s:s, s:O}", "rollup", proposal->rollup, "body", hex,
-                             "signatures", proposal->signatures);
+    json_t *json = json_pack("{s:i, s:s, s:s, s:O}", "version", FILE_VERSION, "rollup",
+                             proposal->rollup, "body", hex, "signatures", proposal->signatures);
     char *text = json_dumps(json, JSON_INDENT(2));
     CHECK(text != NULL);
     const enum status status =
@@ -57,38 +67,36 @@ static enum status proposal_save(const struct proposal *proposal,
     return status;
 }
 
-/* What members sign. */
-static void proposal_digest(struct digest *ret, const struct proposal *proposal)
+static enum status proposal_merge(struct proposal *proposal,
+                                  const char *path,
+                                  struct error_line *error)
 {
-    const struct bytes parts[3] = {{&proposal->kind->tag, 1},
-                                   {proposal->address, L1_HASH_BYTES},
-                                   {proposal->body, proposal->body_len}};
+    struct proposal copy = {.kind = proposal->kind};
+    enum status status = proposal_load(&copy, path, error);
 
-    crypto_hash(ret, parts, 3);
+    if (status == OK && (memcmp(copy.address, proposal->address, sizeof copy.address) != 0 ||
+                         copy.body_len != proposal->body_len ||
+                         memcmp(copy.body, proposal->body, copy.body_len) != 0))
+        status = error_line_set(error, ERR_CONFIG, "%s: is another proposal than %s", path,
+                                proposal->path);
+    if (status == OK) proposal_merge_signatures(proposal, &copy);
+    json_decref(copy.signatures);
+    return status;
 }
 
-/* The good signatures in the file, by ascending member; what they weigh. */
+/* As many of the valid signatures as the committee's quorum takes, by ascending member; what they weigh. */
 static stake_t collect(struct quorum *ret_quorum,
-                       const struct proposal *proposal,
+                       const struct quorum *valid,
                        const struct committee *committee)
 {
-    struct digest digest;
     stake_t stake = 0;
 
-    proposal_digest(&digest, proposal);
     ret_quorum->count = 0;
-    for (uint32_t i = 0; i < committee->count && stake < committee->quorum; i++) {
-        struct signature *signature = &ret_quorum->signatures[ret_quorum->count];
-        char number[16];
-        snprintf(number, sizeof number, "%u", i + 1);
-        const char *hex = json_string_value(json_object_get(proposal->signatures, number));
-        if (committee->members[i].stake == 0) continue;
-        if (hex == NULL || !hex_decode(signature->bytes, sizeof signature->bytes, hex, strlen(hex)))
-            continue;
-        if (!crypto_verify(proposal->kind->scope, &digest, &committee->members[i].key, signature))
-            continue;
-        ret_quorum->signers[ret_quorum->count++] = (uint8_t)i;
-        stake += committee->members[i].stake;
+    for (uint32_t i = 0; i < valid->count && stake < committee->quorum; i++) {
+        if (committee->members[valid->signers[i]].stake == 0) continue;
+        ret_quorum->signers[ret_quorum->count] = valid->signers[i];
+        ret_quorum->signatures[ret_quorum->count++] = valid->signatures[i];
+        stake += committee->members[valid->signers[i]].stake;
     }
     return stake;
 }
@@ -103,29 +111,31 @@ static const struct committee *find_committee(const struct lineage *lineage, con
 }
 
 struct signers {
-    struct committee all;
+    struct network network;
+    struct committee_file all;
     struct committee appointed;
     bool has_appointed; /* with a smaller quorum */
 };
 
+/* Close the network in any case. If `asks` and no member answers, the handovers beside committee.json must do. */
 static enum status load_signers(struct signers *ret,
                                 const struct proposal_flags *flags,
+                                bool asks,
                                 struct error_line *error)
 {
-    static struct network network;
+    struct network *network = &ret->network;
     const char *epoch = flags->epoch != NULL ? flags->epoch : "";
-    enum status status = network_load(&network, flags->committee, error);
-    const struct committee *found = status == OK ? find_committee(network.lineage, epoch) : NULL;
+    const enum status status = network_load(network, flags->committee, error);
 
-    if (found != NULL) {
-        ret->all = *found;
-        ret->has_appointed = terms_appointed(&ret->appointed, network.lineage, found->epoch) &&
-                             ret->appointed.quorum < found->quorum;
-    } else if (status == OK) {
-        status = error_line_set(error, ERR_CONFIG, "--epoch: %s: no such one is known", epoch);
-    }
-    network_close(&network);
-    return status;
+    if (status != OK) return status;
+    if (asks) (void)petition_learn(network, flags->committee, error);
+    const struct committee *found = find_committee(network->lineage, epoch);
+
+    if (found == NULL)
+        return error_line_set(error, ERR_CONFIG, "--epoch: %s: no such one is known", epoch);
+    ret->has_appointed = terms_appointed(&ret->appointed, network->lineage, found->epoch) &&
+                         ret->appointed.quorum < found->quorum;
+    return network_file(&ret->all, network, found->epoch, error);
 }
 
 int proposal_command(void *flags,
@@ -142,10 +152,12 @@ int proposal_command(void *flags,
     const int code = config_start(flags, &files, program, argc, argv);
 
     if (code != CONFIG_RUN) return code;
-    if (files.count == 1)
+    if (files.count > 0)
         status = proposal_load(&proposal, files.items[0], &error);
     else if (program->arguments != NULL && program->arguments[0] != '[')
         status = error_line_set(&error, ERR_CONFIG, "expected %s", program->arguments);
+    for (size_t i = 1; status == OK && i < files.count; i++)
+        status = proposal_merge(&proposal, files.items[i], &error);
     if (status == OK) status = step(&proposal, flags, &error);
     json_decref(proposal.signatures);
     config_free(flags, program);
@@ -173,38 +185,47 @@ enum status proposal_propose(struct proposal *proposal,
     return status;
 }
 
+static enum status find_signer(uint32_t *ret_member,
+                               struct signers *ret_signers,
+                               const struct public_key *key,
+                               const struct proposal_flags *flags,
+                               bool asks,
+                               struct error_line *error)
+{
+    const struct committee *all = &ret_signers->all.committee;
+    const enum status status = load_signers(ret_signers, flags, asks, error);
+
+    network_close(&ret_signers->network);
+    if (status != OK) return status;
+    *ret_member = proposal_member_of(all, key);
+    if (*ret_member < all->count) return OK;
+    return error_line_set(error, ERR_CONFIG, "--key: %s: no member has this key in epoch %" PRIu64,
+                          flags->key, all->epoch);
+}
+
+/* It works offline, unless the key may be of an epoch that this machine has not heard of. */
 enum status proposal_sign(struct proposal *proposal, const void *context, struct error_line *error)
 {
     const struct proposal_flags *flags = context;
     static struct signers signers;
-    const struct committee *all = &signers.all;
+    const struct committee *all = &signers.all.committee;
     uint8_t seed[KEY_SEED_BYTES];
     struct public_key key;
     struct secret_key secret;
-    struct signature signature;
-    struct digest digest;
-    char hex[2 * sizeof signature.bytes + 1], number[16];
     uint32_t member = 0;
 
-    enum status status = load_signers(&signers, flags, error);
-    if (status == OK) status = key_file_read(seed, flags->key, error);
+    enum status status = key_file_read(seed, flags->key, error);
     if (status != OK) return status;
     crypto_key_pair(&key, &secret, seed);
-    while (member < all->count && memcmp(&all->members[member].key, &key, sizeof key) != 0)
-        member++;
-    if (member == all->count)
-        return error_line_set(error, ERR_CONFIG,
-                              "--key: %s: no member has this key in epoch %" PRIu64, flags->key,
-                              all->epoch);
-    proposal_digest(&digest, proposal);
-    crypto_sign(&signature, proposal->kind->scope, &digest, &secret);
-    hex_encode(hex, signature.bytes, sizeof signature.bytes);
-    snprintf(number, sizeof number, "%u", member + 1);
-    json_object_set_new(proposal->signatures, number, json_string(hex));
+    status = find_signer(&member, &signers, &key, flags, false, error);
+    if (status != OK) status = find_signer(&member, &signers, &key, flags, true, error);
+    if (status != OK) return status;
+    proposal_add_signature(proposal, &key, &secret);
     proposal->kind->print(proposal);
     status = proposal_save(proposal, proposal->path, error);
     if (status == OK)
-        printf("signed by member %s, %zu in all\n", number, json_object_size(proposal->signatures));
+        printf("signed by %s, %zu in this file\n", signers.all.entries[member].name,
+               json_object_size(proposal->signatures));
     if (status == OK && signers.has_appointed)
         printf("needed: appointed members of stake %" PRIu64 ", or any of stake %" PRIu64
                "; a kernel of a release before 0.5.0 accepts only the latter\n",
@@ -220,22 +241,23 @@ struct server proposal_node(const struct proposal_flags *flags)
 
 /* Every kernel accepts a quorum of all stake, so that comes first. */
 static enum status choose_quorum(struct quorum *ret_quorum,
+                                 const struct quorum *valid,
                                  const struct proposal *proposal,
                                  const struct signers *signers,
                                  const struct proposal_flags *flags,
                                  struct error_line *error)
 {
     const struct server node = proposal_node(flags);
-    const stake_t stake = collect(ret_quorum, proposal, &signers->all);
+    const stake_t stake = collect(ret_quorum, valid, &signers->all.committee);
     struct error_line lack, why;
 
-    if (stake >= signers->all.quorum) return OK;
+    if (stake >= signers->all.committee.quorum) return OK;
     (void)error_line_set(&lack, ERR_MISSING,
                          "%s: signed by a stake of %" PRIu64 ", and %" PRIu64 " are needed",
-                         proposal->path, stake, signers->all.quorum);
+                         proposal->path, stake, signers->all.committee.quorum);
     *error = lack;
     if (!signers->has_appointed) return ERR_MISSING;
-    if (collect(ret_quorum, proposal, &signers->appointed) < signers->appointed.quorum)
+    if (collect(ret_quorum, valid, &signers->appointed) < signers->appointed.quorum)
         return error_line_set(error, ERR_MISSING, "%.300s, or %" PRIu64 " of appointed members",
                               lack.text, signers->appointed.quorum);
     if (flags->rollup_node_url[0] == '\0')
@@ -244,7 +266,8 @@ static enum status choose_quorum(struct quorum *ret_quorum,
                               "--rollup-node-url, to check that the kernel accepts that",
                               proposal->path);
     enum status status = ask_is_node_of(&node, proposal->address, &why);
-    if (status == OK) status = deciders_check(&node, flags->prefix, signers->all.epoch, &why);
+    if (status == OK)
+        status = deciders_check(&node, flags->prefix, signers->all.committee.epoch, &why);
     if (status == OK) return OK;
     return error_line_set(error, status, "%.200s: %.200s", lack.text, why.text);
 }
@@ -255,10 +278,16 @@ enum status proposal_write(const struct proposal *proposal,
                            struct error_line *error)
 {
     static struct signers signers;
-    static struct quorum quorum;
-    enum status status = load_signers(&signers, flags, error);
+    static struct quorum valid, quorum;
+    struct signatories signatories;
+    enum status status = load_signers(&signers, flags, true, error);
 
-    if (status == OK) status = choose_quorum(&quorum, proposal, &signers, flags, error);
+    if (status == OK)
+        proposal_count_signatures(&valid, &signatories, proposal, &signers.all, &signers.network);
+    network_close(&signers.network);
+    if (status != OK) return status;
+    status = choose_quorum(&quorum, &valid, proposal, &signers, flags, error);
+    if (status == ERR_MISSING) return signatories_explain(error, status, &signatories);
     if (status != OK) return status;
     writer_u8(writer, 0);
     writer_copy(writer, proposal->address, sizeof proposal->address);

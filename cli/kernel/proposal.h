@@ -1,6 +1,7 @@
 /* A message that a quorum of the present committee signs for one rollup: other settings, or another kernel. One member proposes,
- * each signs and hands the file on, and whoever has a quorum in it puts the message into the inbox. The file is JSON:
- * {"rollup": "sr1...", "body": hex, "signatures": {"NUMBER OF THE MEMBER": hex}}. All errors come with a line. */
+ * each signs a copy, and whoever has the copies of a quorum puts the message into the inbox. The file is JSON:
+ * {"version": 2, "rollup": "sr1...", "body": hex, "signatures": {"PUBLIC KEY": hex}}. Version 1 has no `version`, and members'
+ * numbers in place of keys. All errors come with a line. */
 #ifndef CLI_KERNEL_PROPOSAL_H
 #define CLI_KERNEL_PROPOSAL_H
 
@@ -81,8 +82,8 @@ struct proposal {
     json_t *signatures;
 };
 
-/* A subcommand: reads its flags into `flags` and, if it takes an argument, the proposal of that file, which is empty otherwise.
- * Then takes the step; returns the exit code. */
+/* A subcommand: reads its flags into `flags` and, if it takes arguments, the proposal of those files with the signatures of all.
+ * Without a file the proposal is empty. Then takes the step; returns the exit code. */
 typedef enum status proposal_step(struct proposal *proposal,
                                   const void *flags,
                                   struct error_line *error);

@@ -79,6 +79,7 @@ cluster_tests = {
   'cluster_decided_motion': ['epochs/decided_motion.py', 'ci release waits', 400],
   'cluster_epochs': ['epochs/epochs.py', 'full release', 800],
   'cluster_followers': ['epochs/followers.py', 'full', 400, libdsn_probe],
+  'cluster_copies': ['epochs/copies.py', 'ci', 400],
   'cluster_gaps': ['epochs/gaps.py', 'ci release waits', 1200, libdsn_probe],
   'cluster_handovers': ['epochs/handovers.py', 'ci', 800],
   'cluster_history': ['epochs/history.py', 'full', 800],

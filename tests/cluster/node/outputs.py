@@ -83,7 +83,7 @@ def edited_proposal_is_signed(cluster):
     path.write_bytes(b"\xef\xbb\xbf" + path.read_bytes().replace(b"\n", b"\r\n"))
     said = cluster.run(cluster.tool("dsn"), "settings", "sign", "--committee", cluster.committee, "--key",
                        cluster.home(1) / "key", path).stdout
-    check("signed by member 1, 1 in all" in said, said)
+    check("signed by node-1, 1 in this file" in said, said)
 
 
 def kernels_can_start(cluster):
