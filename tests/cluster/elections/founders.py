@@ -85,7 +85,8 @@ class Founders(ElectionCluster):
     def upgrade(self, signers):
         kernel = self.directory / "next.wasm"
         kernel.write_bytes((self.build / release.KERNEL).read_bytes().replace(b"/head", b"/last"))
-        root = self.sign("upgrade", signers, ("--kernel", kernel), ("--kernel", kernel)).split()[-1]
+        named = "--kernel", kernel
+        root = self.sign("upgrade", signers, (*named, "--rollup-node-url", self.node_url), named).split()[-1]
         self.quorum.upgrade("post", "--kernel", kernel, *self.quorum.file)
         self.run_until(lambda done: done.returncode == 0, self.tool("dsn"), "upgrade", "status", "--rollup-node-url",
                        self.node_url)

@@ -20,7 +20,7 @@ class Guide:
         text = (ROOT / "docs/operate/elections.md").read_text().replace("\\\n", "")
         self.export, *self.lines = "".join(re.findall(r"(?ms)^```sh\n(.*?)^```$", text)).splitlines()
         self.cluster, self.unused = cluster, set(self.lines)
-        folders = [cluster.directory, *(cluster.build / "consensus" / name for name in ("tools", "node", "signer"))]
+        folders = [cluster.directory, *(cluster.build / name for name in ("cli", "consensus/node", "consensus/signer"))]
         self.variables = {"PATH": ":".join([*map(str, folders), os.environ["PATH"]]), "BONDS": BONDS, "OWNER": OWNER,
                           "IP": "127.0.0.1", "L1": chain.url, "DSN_LOCAL": "true", "DSN_PERIOD": "8s",
                           "DSN_PORT_BASE": cluster.port(5, 0)}
@@ -95,6 +95,8 @@ def test(args, directory, clusters):
     guide.run(pause.replace("3d", "0") + "\n" + pause.replace("3d", "0").replace("acme", "bolt"))
     # A slow newcomer may already have lost its seat for silence, so the payment is the proof that it had one.
     until(lambda: all(cluster.value(n, "epoch") >= 2 for n in range(1, 6)), 90, "the newcomer is elected")
+    guide.follow("election pay", code=1)
+    check(not chain.received, f"the first run has sent {chain.received}")
     guide.follow("election pay")
     check(chain.received == [(OWNER, 900 * TEZ)], f"{chain.received}")
     step("the newcomer is elected and paid")
