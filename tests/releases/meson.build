@@ -47,6 +47,7 @@ if get_option('b_sanitize') == 'none'
     'examples': ['test_examples.py', []],
     'rolling': ['test_rolling.py', []],
     'short_refs': ['../cluster/node/short_refs.py', ['--mixed']],
+    'store_check': ['test_store_check.py', []],
     'wallets': ['test_wallets.py', []],
   }
     test('release_live_' + name, find_program(command[0]), args: release_args + command[1],
