@@ -122,8 +122,8 @@ static struct pressure_verdict judge_runs(const struct backpressure *backpressur
 {
     if (guest.messages == 0 || view->limit_bytes == 0)
         return (struct pressure_verdict){.action = PRESSURE_ADMIT};
-    const uint64_t levels =
-        view->limit_bytes / view->level_bytes - backpressure->backlog_levels / 2;
+    const uint64_t levels = u64_max(
+        u64_minus(view->limit_bytes / view->level_bytes, backpressure->backlog_levels / 2), 1);
     const uint64_t limit = levels * PVM_REBOOTS_MAX;
     const uint64_t used = guest.runs + guest.ordered_messages + backpressure->reserved_messages;
     /* A list leaves room for shorter ones, but fits a backlog that is half empty. */

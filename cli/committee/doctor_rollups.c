@@ -87,8 +87,9 @@ static void check_first_namespace(struct doctor *doctor,
     struct bytes prefix = {(const uint8_t *)log, slash == NULL ? 0 : (size_t)(slash - log)};
     struct url node = {.port = 0};
     struct error_line error;
-    const bool lacks_bridge = settings->bridge_node_url[0] == '\0' && entry->port == 0;
-    bool is_named = entry->port != 0;
+    const bool lacks_bridge = settings->bridge_node_url[0] == '\0' &&
+                              settings->rollup_node_url[0] == '\0' && entry->port == 0;
+    bool is_named = entry->port != 0, has_none = false;
 
     if (is_named) check_rollup(doctor, protocol, 0, entry, prefix, false, false);
     memcpy(urls + 2, settings->retain_for.items, settings->retain_for.count * sizeof urls[0]);
@@ -97,14 +98,18 @@ static void check_first_namespace(struct doctor *doctor,
 
         while (strcmp(urls[first], urls[i]) != 0)
             first++;
-        if (first < i || urls[i][0] == '\0') continue;
+        has_none |= i >= 2 && strcmp(urls[i], "none") == 0;
+        if (first < i || urls[i][0] == '\0' || (i >= 2 && strcmp(urls[i], "none") == 0)) continue;
         is_named = true;
         if (url_read_flag(&node, flags[u64_min(i, 2)], urls[i], &error) != OK)
             wrong(doctor, "rollup", "correct the setting", "%s", error.text);
         else if (!url_is_same(&node, entry)) /* retention also tries the root */
             check_rollup(doctor, protocol, 0, &node, prefix, i >= 2, lacks_bridge);
     }
-    if (!is_named) check_rollup(doctor, protocol, 0, &node, prefix, false, true);
+    if (!is_named && has_none)
+        good("rollup", "namespace 0: these settings say that it has no rollup");
+    else if (!is_named)
+        check_rollup(doctor, protocol, 0, &node, prefix, false, true);
 }
 
 void doctor_check_rollups(struct doctor *doctor)

@@ -253,8 +253,7 @@ static void shorten_to_what_exists(char *path)
 
 static void check_space(struct doctor *doctor, const char *directory)
 {
-    const struct space_finding finding =
-        space_check(&doctor->node, directory, doctor->network.newest.last_namespace > 0);
+    const struct space_finding finding = space_check(&doctor->node, directory);
 
     if (finding.remedy != NULL)
         wrong(doctor, "space", finding.remedy, "%s", finding.line.text);

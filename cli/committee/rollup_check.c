@@ -78,8 +78,8 @@ static struct rollup_finding judge_unnamed(const struct rollup_case *rollup)
                      "the running node reports its rollup node as %s", state);
     if (rollup->namespace == 0) return unchecked(rollup, "these settings name no rollup node");
     return found(rollup, NAME_THE_NODE,
-                 "no rollup node, so this member reports no deposits, applies no backpressure and "
-                 "may prune what the rollup needs");
+                 "no rollup node, so this member reports no deposits, and does not know the "
+                 "rollup's backlog or what it needs");
 }
 
 /* ---- the rollup node ------------------------------------------------------------------------- */
@@ -99,7 +99,7 @@ static struct rollup_finding judge_progress(const struct rollup_case *rollup,
         return found(rollup, "restart the node with these settings; a flag overrides its --config",
                      "%s works, but the running node reports its rollup node as %s", url, state);
     if (rollup->lacks_bridge && (values->present & ROLLUP_BRIDGE) != 0)
-        return found(rollup, "set --bridge-node-url to this member's own rollup node",
+        return found(rollup, "set --rollup-node-url to this member's own rollup node",
                      "the rollup has %s, and this member reports none of its deposits",
                      read->is_wrapped ? "a wrapped kernel" : "a bridge");
     if (oldest > applied + 1)

@@ -10,8 +10,6 @@ struct space_finding {
     bool is_note;       /* there is room now, but not for the limit */
 };
 
-struct space_finding space_check(const struct check_report *node,
-                                 const char *directory,
-                                 bool has_namespaces);
+struct space_finding space_check(const struct check_report *node, const char *directory);
 
 #endif

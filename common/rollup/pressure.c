@@ -53,6 +53,7 @@
 #define BACKLOG_RETRY_MS_MAX 600000u
 
 #define STALE_REASON         "this server's rollup node is down or behind L1"
+#define ASSUMED_REASON       "this server's rollup node has not yet shown a rollup of this network"
 
 /* Consecutive pre-blocks of the backlog: one, unless the queue was full. */
 struct run {
@@ -378,9 +379,8 @@ static uint64_t pace_wait_us(const struct pressure *pressure, uint64_t now_us)
 
 struct pressure_view pressure_view(const struct pressure *pressure, uint64_t now_us)
 {
-    struct pressure_view view = {0};
+    struct pressure_view view = {.is_assumed = pressure->samples_count == 0};
 
-    if (pressure->samples_count == 0) return view;
     view.backlog_bytes =
         posted_bytes(pressure, pressure->ordered) - posted_bytes(pressure, pressure->applied);
     view.level_bytes = level_bytes(pressure);
@@ -389,6 +389,10 @@ struct pressure_view pressure_view(const struct pressure *pressure, uint64_t now
     if (pressure->options.backlog_levels > 0)
         view.limit_bytes =
             (pressure->options.backlog_levels + lag_levels(pressure)) * view.level_bytes;
+    /* Fees cannot be priced without the mode. An inbox byte costs the most. */
+    if (view.is_assumed && pressure->options.budget_tez > 0)
+        view.limit_bytes = u64_min(view.limit_bytes > 0 ? view.limit_bytes : UINT64_MAX,
+                                   (uint64_t)pressure->options.budget_tez * 1000000u);
     view.pace_wait_us = pace_wait_us(pressure, now_us);
     view_fees(&view, pressure, now_us);
     return view;
@@ -455,6 +459,8 @@ static struct pressure_verdict refuse_full(const struct pressure_view *view,
     if (bytes > largest)
         (void)snprintf(reason, sizeof reason, "send at most %" PRIu64 " bytes in one message",
                        largest);
+    else if (view->is_assumed) /* the first answer may come at any moment */
+        return refusal(PRESSURE_REFUSE_BACKLOG, 0, ASSUMED_REASON);
     else if (view->is_stale)
         (void)snprintf(reason, sizeof reason, STALE_REASON);
     else

@@ -96,7 +96,8 @@ void pressure_note_head(struct pressure *pressure,
 /* A sequencer's running total of fees, including reposts. It counts when it exceeds the estimate from ordered bytes. */
 void pressure_note_posted(struct pressure *pressure, uint64_t total_mutez, uint64_t now_us);
 
-/* A value that can be copied to another thread. All zero until the first head, which admits everything. */
+/* A value that can be copied to another thread. Until the first head, the rollup counts as one in mode inbox that has applied
+ * nothing. */
 struct pressure_view {
     uint64_t backlog_bytes;
     uint64_t limit_bytes; /* 0: no limit */
@@ -107,6 +108,7 @@ struct pressure_view {
     uint64_t budget_mutez;
     uint64_t budget_wait_us; /* until spending is below the budget; 0: it is */
     uint64_t pace_wait_us;   /* until the backlog is within the rollup's pace; 0: it is */
+    bool is_assumed;         /* there was no head yet */
     bool is_stale;           /* set by the caller: its rollup node is down or behind L1 */
 };
 struct pressure_view pressure_view(const struct pressure *pressure, uint64_t now_us);

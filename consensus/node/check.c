@@ -212,9 +212,8 @@ void check_node(struct check_report *ret,
 
     *ret = (struct check_report){0};
     if (!read_config(&settings, &ret->of[CHECK_CONFIG], guest, argc, argv)) return;
-    ret->retain = settings.retain;
     ret->retain_bytes = settings.retain_bytes;
-    if (settings.retain_bytes > 0) ret->stored_bytes = stored_bytes(settings.data_dir);
+    ret->stored_bytes = stored_bytes(settings.data_dir);
     settings.signer_timeout = u64_min(settings.signer_timeout, timeout_us);
     /* The node's log would tell of a start that does not happen. */
     while (level > LOG_LEVEL_ERROR && !log_is_on(level))

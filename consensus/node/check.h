@@ -4,6 +4,7 @@
 #define CONSENSUS_NODE_CHECK_H
 
 #include "common/config/config.h"
+#include "consensus/node/preblocks/space.h"
 
 /* The flags of dsn-node. */
 extern const struct config_program settings_program;
@@ -30,9 +31,8 @@ struct check_report {
         enum check_verdict verdict;
         struct error_line line;
     } of[CHECK_TOPICS];
-    uint64_t retain; /* these three are 0 unless the configuration was read */
-    uint64_t retain_bytes;
-    uint64_t stored_bytes; /* in the data directory; measured only with `retain_bytes` */
+    uint64_t retain_bytes; /* these two are 0 unless the configuration was read */
+    uint64_t stored_bytes; /* in the data directory */
 };
 
 /* `guest` is the caller's table of flags, whose host is settings_program. A signer gets at most `timeout_us` to answer. Once in a

@@ -1,6 +1,7 @@
 #include "consensus/node/disk.h"
 
 #include <fcntl.h>
+#include <inttypes.h>
 #include <stdio.h>
 #include <sys/stat.h>
 #include <sys/statvfs.h>
@@ -84,6 +85,45 @@ bool disk_release_reserve(const char *directory)
     return true;
 }
 
+/* If the file system does not answer, the last measurement stands. */
+static void measure(struct node_history *history, uint64_t taken_bytes, uint64_t wanted_bytes)
+{
+    const uint64_t bytes = free_bytes(history->runtime->options.data_directory);
+
+    if (bytes != UINT64_MAX)
+        space_update(&history->space, retention_used_bytes(history), u64_minus(bytes, taken_bytes),
+                     wanted_bytes);
+}
+
+enum status disk_open(struct node_history *history, char *ret_error)
+{
+    const struct node_options *options = &history->runtime->options;
+
+    measure(history, 0, 0);
+    if (history->space.limit_bytes > 0 || options->retain_bytes > 0) return OK;
+    snprintf(ret_error, NODE_ERROR_BYTES,
+             "%s: the file system does not tell its free space; set --retain-bytes",
+             options->data_directory);
+    return ERR_CONFIG;
+}
+
+void disk_turn(struct node_history *history, uint64_t wanted_bytes)
+{
+    const struct space *space = &history->space;
+    const char *directory = history->runtime->options.data_directory;
+    const bool was_low = space->level >= SPACE_LOW;
+
+    (void)disk_keep_reserve(directory);
+    measure(history, 0, wanted_bytes);
+    if (space->level >= SPACE_LOW && !was_low)
+        log_warn("retention: only %" PRIu64
+                 " MiB are free in %s, so this member refuses submissions",
+                 space->free_bytes / MIB, directory);
+    if (space->level == SPACE_GONE)
+        runtime_stop(history->runtime, ERR_IO,
+                     "the disk is nearly full; the next start prunes what no rollup needs");
+}
+
 /* It changes whenever a pre-block or a file is deleted, or a run is written. */
 static uint64_t fingerprint(const struct node_history *history)
 {
@@ -95,20 +135,20 @@ static uint64_t fingerprint(const struct node_history *history)
     return sum;
 }
 
+/* The reserve is deleted meanwhile, and has to fit again. */
 static void prune_all(struct node_history *history, const struct holds *holds)
 {
     const struct runtime *runtime = history->runtime;
-    const char *directory = runtime->options.data_directory;
 
     for (uint32_t idle = 0; !runtime->stopping;) {
         const uint64_t before = fingerprint(history);
 
+        measure(history, RESERVE_BYTES, 0);
         retention_turn(history, holds);
         (void)event_base_loopexit(runtime->base, &(struct timeval){.tv_usec = TURN_US});
         (void)event_base_dispatch(runtime->base);
         idle = fingerprint(history) == before ? idle + 1 : 0;
-        if (idle >= (free_bytes(directory) > 2 * RESERVE_BYTES ? IDLE_TURNS : IDLE_TURNS_IF_FULL))
-            return;
+        if (idle >= (history->space.level < SPACE_LOW ? IDLE_TURNS : IDLE_TURNS_IF_FULL)) return;
     }
 }
 
@@ -118,11 +158,12 @@ static const char *other_remedy(const struct node_history *history)
 
     snprintf(path, sizeof path, "%s/lost", history->runtime->options.data_directory);
     if (access(path, F_OK) == 0) return "move away its folder lost, which has an earlier store";
-    if (!retention_has_limit(&history->runtime->options))
-        return "start with --retain or --retain-bytes";
     switch (retention_obstacle(history)) {
     case RETENTION_LIMIT:
         return "start with a lower --retain or --retain-bytes";
+    case RETENTION_UNNAMED:
+        return "name each namespace's rollup node, so that the node can prune; a network without a "
+               "rollup says so with --retain-for none";
     case RETENTION_ROLLUP:
         return "let the rollups catch up. No lower limit helps, because they may need the rest";
     case RETENTION_CONSENSUS:
@@ -136,14 +177,16 @@ enum status disk_make_room(struct node_history *history, const struct holds *hol
 {
     const struct runtime *runtime = history->runtime;
     const char *directory = runtime->options.data_directory;
+    char path[PATH_MAX];
 
-    if (retention_has_limit(&runtime->options)) {
-        log_warn("retention: the disk of %s is full; pruning before the node starts", directory);
-        prune_all(history, holds);
-    }
-    if (disk_keep_reserve(directory) && !runtime->stopping) return OK;
+    log_warn("retention: the disk of %s is full; pruning before the node starts", directory);
+    (void)unlink(reserve_path(path, directory));
+    prune_all(history, holds);
+    const bool has_reserve = disk_keep_reserve(directory);
+    measure(history, 0, 0);
+    if (has_reserve && history->space.level < SPACE_GONE && !runtime->stopping) return OK;
     snprintf(ret_error, NODE_ERROR_BYTES,
-             "%s: the disk is full, and retention frees too little; free %u MiB, or %s", directory,
-             RESERVE_BYTES / MIB, other_remedy(history));
+             "%s: the disk is full, and retention frees too little; add space, or %s", directory,
+             other_remedy(history));
     return ERR_IO;
 }

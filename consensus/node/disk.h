@@ -14,13 +14,19 @@ uint64_t disk_size_bytes(const char *directory);
 /* Of the batch log: a node frees whole segments, so they are a small part of --retain-bytes and of the file system. */
 uint64_t disk_segment_bytes(const struct node_options *options);
 
-/* Once a second, and after a failed start: allocates as much of the reserve as it can, if space is low. True: none is lacking. */
+/* After the stores are opened: sets `space`. ERR_CONFIG with a line if nothing would limit the history. */
+enum status disk_open(struct node_history *history, char *ret_error);
+
+/* Once a second, and after a fetch: keeps the reserve, sets `space`, and stops the node at SPACE_GONE. `wanted_bytes` as for space_update. */
+void disk_turn(struct node_history *history, uint64_t wanted_bytes);
+
+/* Allocates as much of the reserve as it can, if space is low. True: none is lacking. */
 bool disk_keep_reserve(const char *directory);
 
 /* Before the stores are opened. True if the disk is full; the reserve is then deleted. */
 bool disk_release_reserve(const char *directory);
 
-/* After that, before any epoch starts: runs the loop and prunes until nothing more goes. ERR_IO with a line if the disk is
+/* After that or at SPACE_GONE, before any epoch starts: runs the loop and prunes until nothing more goes. ERR_IO with a line if the disk is
  * still full. */
 enum status disk_make_room(struct node_history *history,
                            const struct holds *holds,

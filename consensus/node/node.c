@@ -67,6 +67,7 @@ static void on_housekeeping(evutil_socket_t fd, short what, void *context)
 
     (void)fd;
     (void)what;
+    disk_turn(&node->history, node->quotas.wanted_bytes);
     rollups_turn(&node->rollups);
     for (struct epoch *epoch = node->epochs.oldest; epoch != NULL; epoch = epoch->next)
         if (epoch->core != NULL) epoch_turn(epoch);
@@ -74,7 +75,6 @@ static void on_housekeeping(evutil_socket_t fd, short what, void *context)
     if (elector_turn(node->elector)) on_bridge(node);
     retention_turn(&node->history, &node->rollups.holds);
     loss_turn(&node->history.stores, node->runtime.options.data_directory);
-    (void)disk_keep_reserve(node->runtime.options.data_directory);
     runtime_wake(&node->runtime);
     publish_now(node->publisher);
 }
@@ -88,11 +88,13 @@ static void on_publishing(evutil_socket_t fd, short what, void *context)
     publish_now(node->publisher);
 }
 
-/* A namespace may have become too large to be kept, and so to be fetched, from its beginning. */
+/* A namespace may have become too large to be kept, and so to be fetched, from its beginning. A fetch can also
+ * fill a small disk between two turns. */
 static void on_fetched(void *context)
 {
     struct node *node = context;
 
+    disk_turn(&node->history, node->quotas.wanted_bytes);
     if (quotas_turn(&node->quotas)) on_bridge(node);
     publish_now(node->publisher);
 }
@@ -190,9 +192,11 @@ static void open_parts(struct node *node)
 static enum status open_all(struct node *node, char *ret_error)
 {
     const char *directory = node->runtime.options.data_directory;
-    const bool is_full = disk_release_reserve(directory);
+    bool is_full = disk_release_reserve(directory);
     enum status status = succession_open(node, ret_error);
 
+    if (status == OK) status = disk_open(&node->history, ret_error);
+    is_full |= node->history.space.level == SPACE_GONE;
     if (status == OK && !is_full) status = open_gate(node, ret_error);
     if (status == OK) status = open_api(node, ret_error);
     if (status == OK) open_parts(node);

@@ -26,6 +26,9 @@
 
 #define NODE_ERROR_BYTES 512u
 
+/* The default of --retain-early, which no disk reaches. */
+#define RETAIN_EARLY_ALL (UINT64_C(1000) << 40)
+
 struct node_options {
     struct network *network; /* outlives the node, which adds handovers to it */
     struct keyring keyring;
@@ -50,15 +53,17 @@ struct node_options {
     uint64_t retain_preblocks;               /* newest pre-blocks kept; 0: all */
     uint64_t retain_bytes;                   /* bound on the history's bytes; 0: none */
     uint64_t retain_early_bytes;             /* of a namespace without a rollup node yet */
-    struct url retain_for[HOLD_ROLLUPS_MAX]; /* rollup nodes that need pre-blocks (hold.h) */
+    struct url retain_for[HOLD_ROLLUPS_MAX]; /* all that are named for namespace 0 (hold.h) */
     size_t retain_for_count;
+    bool has_no_rollup;     /* in namespace 0: --retain-for none */
     struct url bridge_node; /* bridge_watch.h */
     const char *bridge_log;
     struct url l1_node;                      /* for elections and constants; port 0: none */
     struct url rollup_nodes[NAMESPACES_MAX]; /* rollups.h; port 0: none */
     struct bytes rollup_prefix;              /* of the kernel's paths in namespace 0 */
     struct pressure_options pressure;
-    int argc; /* of the process, to read the configuration again */
+    bool allows_absent_rollup; /* no backlog limit before a rollup node's first answer */
+    int argc;                  /* of the process, to read the configuration again */
     char *const *argv;
 };
 

@@ -111,32 +111,39 @@ static const struct config_field fields[] = {
     {"export_stall", CONFIG_DURATION, FIELD(export_stall), "30s", 1000000, 0, NULL,
      "disconnect a subscriber that reads nothing for this time", 0},
     {"retain", CONFIG_U64, FIELD(retain), "0", 0, 0, NULL,
-     "number of newest pre-blocks to keep; 0: all", 0},
+     "number of newest pre-blocks to keep, besides those that a rollup needs; 0: as many as fit "
+     "the disk",
+     0},
     {"retain_bytes", CONFIG_SIZE, FIELD(retain_bytes), "0", 0, 0, NULL,
-     "size limit of the stored history; 0: no limit", 0},
-    {"retain_early", CONFIG_SIZE, FIELD(retain_early), "64MiB", 0, 0, NULL,
-     "while this member has no rollup node for a namespace above 0, keep all of that namespace's "
-     "pre-blocks until they reach this size; 0: prune as usual",
+     "size limit of the stored history; 0: as much as fits the disk", 0},
+    {"retain_early", CONFIG_SIZE, FIELD(retain_early), "1000TiB", 0, 0, NULL,
+     "allow pruning a namespace above 0 without a rollup node once it has this size; by default "
+     "all of it is kept",
      0},
     {"retain_for", CONFIG_LIST, FIELD(retain_for), "", 0, 0, NULL,
-     "URLs of rollup nodes; keep every pre-block that their rollups have not finalized, despite "
-     "--retain and --retain-bytes",
+     "URLs of further rollup nodes; keep every pre-block that their rollups have not finalized. "
+     "none: namespace 0 has no rollup, so any pre-block may be pruned",
      0},
     {"bridge_node_url", CONFIG_STRING, FIELD(bridge_node_url), "", 0, 0, NULL,
-     "this member's own rollup node, from which it learns of deposits and forced transactions", 0},
+     "rollup node from which the member learns of deposits and forced transactions; default: "
+     "--rollup-node-url",
+     0},
     {"bridge_log", CONFIG_STRING, FIELD(bridge_log), "/log", 0, 0, NULL,
      "storage path at which the kernel logs deposits and forced transactions; PREFIX/log for a "
      "custom kernel that gives libdsn_kernel.a the storage prefix PREFIX",
      0},
     {"rollup_node_url", CONFIG_STRING, FIELD(rollup_node_url), "", 0, 0, NULL,
-     "rollup node from which the member learns the rollup's backlog; default: --bridge-node-url, "
-     "or else --retain-for if that has one URL",
+     "this member's own rollup node, from which it learns of deposits, the backlog and which "
+     "pre-blocks to keep; default: --bridge-node-url, or else the first of --retain-for",
+     0},
+    {"allow_absent_rollup", CONFIG_BOOL, FIELD(allow_absent_rollup), "false", 0, 0, NULL,
+     "for a local network that may never get a rollup: apply no backlog limit until the rollup "
+     "node has answered",
      0},
     {"namespace_rollups", CONFIG_LIST, FIELD(namespace_rollups), "", 0, 0, NULL,
-     "N=URL: this member's own rollup node for namespace N. 0=URL adds to --retain-for, and is the "
-     "default of --bridge-node-url and --rollup-node-url. The member rereads this list from "
-     "--config "
-     "while a namespace above 0 has no working rollup node",
+     "N=URL: this member's own rollup node for namespace N. 0=URL is the default of "
+     "--rollup-node-url and --bridge-node-url. The member rereads this list from --config while a "
+     "namespace above 0 has no working rollup node",
      0},
     {.name = "l1_node_url",
      .kind = CONFIG_STRING,
@@ -440,28 +447,6 @@ static enum status read_url(struct url *ret, const char *flag, const char *url, 
     return ERR_CONFIG;
 }
 
-static enum status apply_retain_for(struct node_options *ret_options,
-                                    const struct config_list *urls,
-                                    char *ret_error)
-{
-    const struct url *entry = &ret_options->rollup_nodes[0]; /* of --namespace-rollups */
-    bool adds_entry = entry->port != 0;
-    const unsigned most = HOLD_ROLLUPS_MAX - adds_entry;
-
-    if (urls->count > most) {
-        snprintf(ret_error, NODE_ERROR_BYTES, "--retain-for: expected at most %u URLs", most);
-        return ERR_CONFIG;
-    }
-    for (size_t i = 0; i < urls->count; i++) {
-        if (read_url(&ret_options->retain_for[i], "--retain-for", urls->items[i], ret_error) != OK)
-            return ERR_CONFIG;
-        if (url_is_same(&ret_options->retain_for[i], entry)) adds_entry = false;
-    }
-    ret_options->retain_for_count = urls->count;
-    if (adds_entry) ret_options->retain_for[ret_options->retain_for_count++] = *entry;
-    return OK;
-}
-
 static enum status apply_migration(struct node_options *options,
                                    const struct config_list *names,
                                    char *ret_error)
@@ -485,52 +470,96 @@ static enum status apply_migration(struct node_options *options,
     return ERR_CONFIG;
 }
 
-static enum status apply_bridge(struct node_options *options,
-                                const struct settings *settings,
-                                char *ret_error)
+static enum status refuse(char *ret_error, const char *problem)
 {
-    const char *censored = settings->test_censor;
-    const char *problem = NULL;
-
-    options->api.censors = censored[0] != '\0';
-    if (options->api.censors) {
-        if (!hex_decode(&options->api.censored, sizeof options->api.censored, censored,
-                        strlen(censored)))
-            problem = "--test-censor: expected a key, 64 hex digits";
-    } else if (settings->bridge_node_url[0] != '\0') {
-        options->bridge_log = settings->bridge_log;
-        return read_url(&options->bridge_node, "--bridge-node-url", settings->bridge_node_url,
-                        ret_error);
-    } else if (options->rollup_nodes[0].port != 0) {
-        options->bridge_log = settings->bridge_log;
-        options->bridge_node = options->rollup_nodes[0];
-    }
-    if (problem != NULL) snprintf(ret_error, NODE_ERROR_BYTES, "%s", problem);
-    return problem == NULL ? OK : ERR_CONFIG;
+    snprintf(ret_error, NODE_ERROR_BYTES, "%s", problem);
+    return ERR_CONFIG;
 }
 
-/* After the flags that it defaults to. It replaces the entry 0 of --namespace-rollups, which they read. */
-static enum status apply_pressure(struct node_options *options,
-                                  const struct settings *settings,
-                                  char *ret_error)
+/* Every rollup node that a flag names for namespace 0 also holds its pre-blocks. */
+static enum status add_hold(struct node_options *options, const struct url *node, char *ret_error)
 {
-    const char *url = settings->rollup_node_url, *log = settings->bridge_log;
-    const char *slash = strrchr(log, '/'), *problem = NULL;
+    for (size_t i = 0; i < options->retain_for_count; i++)
+        if (url_is_same(&options->retain_for[i], node)) return OK;
+    if (options->retain_for_count == HOLD_ROLLUPS_MAX) {
+        snprintf(ret_error, NODE_ERROR_BYTES,
+                 "--retain-for: expected at most %u URLs, with those of the other flags",
+                 HOLD_ROLLUPS_MAX);
+        return ERR_CONFIG;
+    }
+    options->retain_for[options->retain_for_count++] = *node;
+    return OK;
+}
+
+static enum status read_rollup_node(struct url *ret,
+                                    struct node_options *options,
+                                    const char *flag,
+                                    const char *url,
+                                    char *ret_error)
+{
+    return read_url(ret, flag, url, ret_error) == OK ? add_hold(options, ret, ret_error)
+                                                     : ERR_CONFIG;
+}
+
+/* Begins with the entry 0 of --namespace-rollups in `rollup_nodes`. A node of --retain-for may be somebody else's, so it is never
+ * asked for deposits. */
+static enum status apply_rollup_nodes(struct node_options *options,
+                                      const struct settings *settings,
+                                      char *ret_error)
+{
+    const struct url entry = options->rollup_nodes[0];
+    struct url *watched = &options->rollup_nodes[0], *bridge = &options->bridge_node, node;
+    enum status status = entry.port != 0 ? add_hold(options, &entry, ret_error) : OK;
+
+    *bridge = entry;
+    if (status == OK && settings->bridge_node_url[0] != '\0')
+        status = read_rollup_node(bridge, options, "--bridge-node-url", settings->bridge_node_url,
+                                  ret_error);
+    if (status == OK && settings->rollup_node_url[0] != '\0')
+        status = read_rollup_node(watched, options, "--rollup-node-url", settings->rollup_node_url,
+                                  ret_error);
+    for (size_t i = 0; status == OK && i < settings->retain_for.count; i++) {
+        const char *url = settings->retain_for.items[i];
+
+        if (strcmp(url, "none") == 0)
+            options->has_no_rollup = true;
+        else
+            status = read_rollup_node(&node, options, "--retain-for", url, ret_error);
+    }
+    if (bridge->port == 0) *bridge = *watched;
+    if (watched->port == 0) *watched = options->retain_for[0];
+    return status;
+}
+
+static enum status apply_rollups(struct node_options *options,
+                                 const struct settings *settings,
+                                 char *ret_error)
+{
+    const char *log = settings->bridge_log, *slash = strrchr(log, '/');
+    const char *censored = settings->test_censor;
 
     options->pressure = settings->pressure;
+    options->allows_absent_rollup = settings->allow_absent_rollup;
     options->rollup_prefix =
         (struct bytes){(const uint8_t *)log, slash == NULL ? 0 : (size_t)(slash - log)};
-    if (url[0] == '\0' && options->rollup_nodes[0].port != 0) return OK;
-    if (url[0] == '\0') url = settings->bridge_node_url;
-    if (url[0] == '\0' && settings->retain_for.count == 1) url = settings->retain_for.items[0];
-    if (url[0] == '\0') {
-        if (settings->pressure.budget_tez > 0 && settings->namespace_rollups.count == 0)
-            problem = "--daily-fee-budget needs --rollup-node-url";
-    } else {
-        return read_url(&options->rollup_nodes[0], "--rollup-node-url", url, ret_error);
-    }
-    if (problem != NULL) snprintf(ret_error, NODE_ERROR_BYTES, "%s", problem);
-    return problem == NULL ? OK : ERR_CONFIG;
+    options->api.censors = censored[0] != '\0';
+    if (options->api.censors && !hex_decode(&options->api.censored, sizeof options->api.censored,
+                                            censored, strlen(censored)))
+        return refuse(ret_error, "--test-censor: expected a key, 64 hex digits");
+    if (apply_rollup_nodes(options, settings, ret_error) != OK) return ERR_CONFIG;
+    if (options->bridge_node.port != 0 && !options->api.censors) options->bridge_log = log;
+    if (options->retain_for_count > 0)
+        return options->has_no_rollup
+                   ? refuse(ret_error, "--retain-for none: not with a rollup node of namespace 0")
+                   : OK;
+    if (settings->pressure.budget_tez > 0 && settings->namespace_rollups.count == 0)
+        return refuse(ret_error, "--daily-fee-budget needs --rollup-node-url");
+    if ((settings->retain > 0 || settings->retain_bytes > 0) && !options->has_no_rollup)
+        return refuse(
+            ret_error,
+            "--retain and --retain-bytes need to know which pre-blocks a rollup needs: add "
+            "--rollup-node-url URL, or --retain-for none if namespace 0 has no rollup");
+    return OK;
 }
 
 struct access_files settings_access_files(const struct settings *settings)
@@ -611,12 +640,10 @@ enum status settings_apply(struct node_options *ret_options,
     if (check_batch_delays(&ret_options->api, ret_error) != OK) return ERR_CONFIG;
     if (apply_migration(ret_options, &settings->migrate_without, ret_error) != OK)
         return ERR_CONFIG;
-    if (apply_bridge(ret_options, settings, ret_error) != OK) return ERR_CONFIG;
-    if (apply_retain_for(ret_options, &settings->retain_for, ret_error) != OK) return ERR_CONFIG;
     if (settings->l1_node_url[0] != '\0' &&
         read_url(&ret_options->l1_node, "--l1-node-url", settings->l1_node_url, ret_error) != OK)
         return ERR_CONFIG;
-    return apply_pressure(ret_options, settings, ret_error);
+    return apply_rollups(ret_options, settings, ret_error);
 }
 
 enum status settings_reread_rollup_nodes(struct url ret[NAMESPACES_MAX],

@@ -42,6 +42,7 @@ struct settings {
     uint64_t retain_early;
     struct config_list retain_for;
     char *rollup_node_url;
+    bool allow_absent_rollup;
     struct config_list namespace_rollups;
     struct pressure_options pressure;
     char *bridge_node_url;

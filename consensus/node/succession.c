@@ -211,7 +211,7 @@ static void leave(struct node *node)
                  : is_expected(node) ? "the new keys of this member are beside the old ones"
                  : node->rollups.holds.of[0] != NULL
                      ? "it is stopped, as --namespace-rollups lacks a namespace"
-                     : "it is stopped, as no --retain-for names a rollup");
+                     : "it is stopped, as it names no rollup node");
         elector_log_leaving(node->elector, node->epochs.newest);
     } else if (may_end && rollups_have_passed(&node->rollups, node->epochs.newest) &&
                clock_now_us() - node->epochs.left_us >= LEAVING_US_MIN) {

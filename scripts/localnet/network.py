@@ -47,7 +47,8 @@ class Network(Layout):
     def start_node(self, n: int, *flags: object) -> None:
         program, *rest = self.node_arguments(n, *flags)
         init = [] if self.data(n).is_dir() else ["--init"]
-        self.processes.spawn(f"node-{n}", [program, *init, "--rollup-node-url", self.urls["rollup"], *rest])
+        rollup = ["--rollup-node-url", self.urls["rollup"], "--allow-absent-rollup"]
+        self.processes.spawn(f"node-{n}", [program, *init, *rollup, *rest])
 
     def prepare(self, service: str) -> Command:
         """Packs the kernel if the service needs that, and returns the service's command line."""

@@ -20,7 +20,7 @@ def serve_as_rollup(record: str, applied: Callable[[], int]) -> int:
 
     class Handler(http.server.BaseHTTPRequestHandler):
         def do_GET(self) -> None:
-            answer = (None if "commitment" in self.path else 1 if self.path.endswith("/level")
+            answer = ({"level": 0} if "commitment" in self.path else 1 if self.path.endswith("/level")
                       else BLOCK if self.path.endswith("/hash") else "02" if self.path.endswith("/format")
                       else None if self.path.endswith("/bridge")
                       else record if "/authorities/" in self.path or self.path.endswith("/namespace")

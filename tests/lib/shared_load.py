@@ -10,7 +10,7 @@ from tests.lib.living import LivingCluster
 class SharedCluster(LivingCluster):
     def begin(self, namespaces, *flags):
         self.make_committee()
-        self.start_all("--init", "--retain-bytes", "256MiB", *flags)
+        self.start_all("--init", "--retain-bytes", "256MiB", "--retain-for", "none", "--retain-early", 0, *flags)
         if namespaces > 1:
             self.change("--namespaces", namespaces)
 

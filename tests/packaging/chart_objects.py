@@ -152,15 +152,8 @@ def check_member(cluster, member):
     text = helm(cluster, "template acme", values).stdout
     check("0.0.0.0" not in text and text.count("[::]:") == 5 and "PreferDualStack" in text, f"ipv6: {text}")
     check("PodDisruptionBudget" not in text and "--retain-bytes=80GiB" in text, text)
-    for values, warns in [
-        ({}, True),
-        ({"extraArgs": ["--retain-for=http://rollup.invalid"]}, True),
-        ({"retainBytes": "80GiB"}, False),
-        ({"extraArgs": ["--retain", 1000]}, False),
-        ({"extraArgs": ["--retain-bytes=1GiB"]}, False),
-    ]:
-        notes = helm(cluster, "install acme --dry-run=client", values).stdout.partition("NOTES:")[2]
-        check("/data/init" in notes and ("WARNING" in notes) == warns, f"{values}: {notes}")
+    notes = helm(cluster, "install acme --dry-run=client", {}).stdout.partition("NOTES:")[2]
+    check("/data/init" in notes, notes)
 
 
 def containers_of(objects):

@@ -16,8 +16,9 @@ def read(cluster, first, last):
 
 def write(stage):
     cluster = stage.new_members("--header-delay-min", "2ms")
+    knows_none = "none:" in cluster.run(*cluster.node_arguments(1, "--help")).stdout
     for n in PEERS:
-        cluster.start(n, "--init", "--retain", 20)
+        cluster.start(n, "--init", "--retain", 20, *(("--retain-for", "none") if knows_none else ()))
     cluster.start(KEEPER, "--init")
     cluster.wait_ready()
 

@@ -152,7 +152,7 @@ def check_opens(stage):
         rollup.settle(last)
 
     # They report nothing of L1's log, so the transfer goes on waiting.
-    cluster.start_all("--rollup-node-url", rollup.url, "--backlog-levels", 0)
+    cluster.start_all("--retain-for", rollup.url, "--backlog-levels", 0)
     is_version_1 = stage.commit == release.FOURTH
     if is_version_1:
         messages += inject_for_version_1(rollup)

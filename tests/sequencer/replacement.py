@@ -124,6 +124,7 @@ def test(args: argparse.Namespace, directory: pathlib.Path, clusters: list[Clust
     world.decide(old.rollup["address"], world.new.committee)
     until(lambda: pending(old), 30, "the replacement is shown")
     world.dsn("submit", "--transactions-url", world.new.url(1, TRANSACTIONS), "--text", "early")
+    check(world.new.metric(1, "dsn_backlog_limit_bytes") > 0, "the new members have no backlog limit")
     new_url = world.start_sequencer(world.new, "--kernel", directory / "new/packed.wasm",
                                     "--next-kernel", directory / "old/packed.wasm")
     until(lambda: CLOSED in ask(new_url + "/readyz")[1], 60, "the new sequencer waits")

@@ -153,7 +153,7 @@ def wait_for_absent_holder(world, payments):
     pruners, holder = (1, 2, 3), 4
     world.kill9(*pruners)
     for n in pruners:
-        world.start(n, "--retain", 20)
+        world.start(n, "--retain", 20, "--retain-for", "none")
     world.wait_ready()
     with forgetting(world, payments) as user:
         payments = [*payments, pay(user)]

@@ -61,7 +61,7 @@ def one_rollup(world):
     world.reach(1, "saved_index")
 
     world.kill9(1)
-    world.start(1, "--retain", 20)
+    world.start(1, "--retain", 20, "--retain-for", "none")
     world.wait_ready()
     restart(world, "the store is rebuilt", ROOT, world.final(ROOT), post=True)
 

@@ -32,7 +32,7 @@ unit_tests = {
     'api_namespaces', 'intake', 'intake_namespaces', 'window'], api_world_dep, 120],
   'consensus/signer': [['guard'], [consensus_signer_dep, proto_bond, declare_dependency(link_args: '-Wl,--wrap=fdatasync')], 120],
   'consensus/worker': [['repairs', 'tickets', 'wanted'], consensus_worker_dep, 30],
-  'consensus/node': [['ledger', 'own_batches', 'readiness', 'seen_settings'], consensus_node_dep, 30],
+  'consensus/node': [['ledger', 'own_batches', 'readiness', 'seen_settings', 'space'], consensus_node_dep, 30],
   'cli': [['connect'], [tools_dep, jansson], 30],
   'observer/archive': [['archive'], [observer_archive_dep, verify_world_dep], 120],
   'sequencer': [['guest_admission', 'injections', 'scratch', 'sequencer_status', 'submissions'], sequencer_dep, 60],

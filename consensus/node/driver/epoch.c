@@ -141,7 +141,7 @@ static enum status open_core(struct epoch *epoch, struct store *store, char *ret
     elector_set_parameters(&options.parameters, epoch->runtime->network);
     options.parameters.header_bytes = committee_file_header_bytes(&epoch->file);
     /* A round limit would only delay the day on which the disk of a node that keeps everything is full. */
-    if (retention_has_limit(&epoch->runtime->options))
+    if (retention_may_prune(&epoch->runtime->options))
         options.parameters.disk_bytes = disk_size_bytes(epoch->runtime->options.data_directory);
     set_quotas(&options.parameters, epoch);
     for (namespace_t ns = 0; ns <= options.last_namespace; ns++)
@@ -320,6 +320,7 @@ enum status epoch_start(struct epoch *epoch, char *ret_error)
     if (status != OK) return status;
     open_parts(epoch);
     check_room(epoch);
+    rollups_begin_epoch(&epoch->driver->node->rollups);
     (void)quotas_turn(&epoch->driver->node->quotas);
     epoch_feed(epoch, &(struct core_event){.kind = CORE_EVENT_START});
     /* Only now does the core know the time, and so how much of each burst is used. */

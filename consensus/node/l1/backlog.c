@@ -3,13 +3,16 @@
 #include "common/clock.h"
 #include "consensus/node/l1/rollup_watch.h"
 
-static void publish(struct backlog *backlog)
+void backlog_publish(struct backlog *backlog)
 {
+    if (backlog->pressure == NULL) return;
     const struct epoch *epoch = epochs_present(backlog->epochs);
 
     backlog->view = pressure_view(backlog->pressure, clock_now_us());
     backlog->view.is_stale = !rollup_watch_is_current(backlog->watch);
-    if (epoch != NULL && backlog->view.level_bytes > 0)
+    if (backlog->view.is_assumed && backlog->runtime->options.allows_absent_rollup)
+        backlog->view.limit_bytes = 0;
+    if (epoch != NULL)
         api_set_pressure(backlog->runtime->api, &backlog->view, epoch->file.committee.count,
                          epoch->seat.self, backlog->namespace);
 }
@@ -23,7 +26,7 @@ static bool may_have_other_rollups(const struct backlog *backlog)
     if (backlog->namespace > 0) return false;
     for (size_t i = 0; i < options->retain_for_count; i++)
         if (!url_is_same(&options->retain_for[i], node)) return true;
-    return options->bridge_node.port != 0 && !url_is_same(&options->bridge_node, node);
+    return false;
 }
 
 static void publish_wrapper(struct backlog *backlog)
@@ -41,7 +44,7 @@ static void on_poll(void *context, const struct pressure_head *head)
     struct backlog *backlog = context;
 
     if (head != NULL) pressure_note_head(backlog->pressure, head, clock_now_us());
-    publish(backlog);
+    backlog_publish(backlog);
     publish_wrapper(backlog);
 }
 
@@ -49,7 +52,7 @@ void backlog_add(struct backlog *backlog, const struct preblock *header)
 {
     if (backlog->pressure == NULL) return;
     pressure_note_ordered(backlog->pressure, header->index, header->bytes, clock_now_us());
-    publish(backlog);
+    backlog_publish(backlog);
 }
 
 static void note_stored(void *context, const struct preblock_record *record)
@@ -107,7 +110,7 @@ void backlog_open(struct backlog *backlog,
     }
     rollup_watch_close(backlog->watch);
     backlog->watch = rollup_watch_open(runtime->base, &options);
-    publish(backlog);
+    backlog_publish(backlog);
 }
 
 void backlog_close(struct backlog *backlog)

@@ -24,6 +24,9 @@ void backlog_open(struct backlog *backlog,
                   const struct url *node);
 void backlog_close(struct backlog *backlog);
 
+/* Tells the gRPC thread the present view. */
+void backlog_publish(struct backlog *backlog);
+
 /* Call before the pre-block's tickets end, so that its bytes always count as unordered or as backlog. */
 void backlog_add(struct backlog *backlog, const struct preblock *header);
 

@@ -34,8 +34,8 @@ void hold_expect(struct hold *hold, const struct committee *committee);
 /* One for each namespace; NULL: no rollup node is named. The indexes below are tagged. */
 struct holds {
     struct hold *of[NAMESPACES_MAX];
-    uint32_t
-        awaited; /* a bit for each namespace that is kept for a rollup still to come (quotas.h) */
+    /* A bit for each namespace that is kept for a rollup that is unnamed or still to come (quotas.h). */
+    uint32_t awaited;
 };
 
 /* The last pre-block that no rollup needs any more; UINT64_MAX: there are none. */

@@ -2,7 +2,6 @@
 
 #include <inttypes.h>
 #include <stdlib.h>
-#include <sys/statvfs.h>
 
 #include "common/clock.h"
 #include "common/election/election.h"
@@ -11,6 +10,9 @@
 
 /* A smaller --retain-bytes is below any store's size. It asks to prune all that may go, and says nothing about the disk. */
 #define RETAIN_BYTES_MIN (1024u * 1024u)
+
+/* With several namespaces, pruning keeps so many times a rollup's held bytes free. Twice is what disk_limit_bytes asks. */
+#define FREE_PER_HELD 3u
 
 /* A rollup that keeps up can have this much under way. */
 #define LOCAL_LIMIT_BYTES_MIN (4u * 1024u * 1024u)
@@ -109,18 +111,22 @@ static void judge(struct quotas *quotas, namespace_t ns)
 {
     struct held *held = &quotas->of[ns];
     const bool is_spent = quotas->rollups->backlogs[ns].view.budget_wait_us > 0;
-    const bool is_full = held->bytes > 0 && held->bytes >= held->limit_bytes;
+    const bool is_full = quotas->history->space.level >= SPACE_LOW ||
+                         (held->bytes > 0 && held->bytes >= held->limit_bytes);
 
     held->state = is_full ? QUOTA_FULL : is_spent ? QUOTA_SPENT : QUOTA_OPEN;
     quotas->full = (quotas->full & ~(1u << ns)) | (uint32_t)(held->state != QUOTA_OPEN) << ns;
     tell(quotas, ns);
 }
 
-/* A namespace that only waits for a possible rollup is pruned at its limit, and not refused. */
+/* A namespace without a rollup node may still have a rollup, or get one, unless a setting says otherwise. */
 static bool is_held(const struct quotas *quotas, namespace_t ns)
 {
-    return quotas->rollups->holds.of[ns] != NULL ||
-           (ns > 0 && quota_of(quotas, ns)->held_bytes > 0);
+    const struct node_options *options = &runtime_of(quotas)->options;
+
+    if (quotas->rollups->holds.of[ns] != NULL) return true;
+    if (ns == 0) return !options->has_no_rollup;
+    return options->retain_early_bytes >= RETAIN_EARLY_ALL || quota_of(quotas, ns)->held_bytes > 0;
 }
 
 void quotas_add(struct quotas *quotas, const struct preblock_record *record)
@@ -155,13 +161,14 @@ static uint64_t measure(struct quotas *quotas, namespace_t ns, uint64_t retained
                               epochs_of(quotas)->newest->preblocks[ns].made, retained_bytes);
 }
 
-/* Half of the free space, because compaction copies what is held. */
-static uint64_t disk_limit_bytes(const struct quotas *quotas)
+/* One of several namespaces gets half of the free space, because compaction copies what is held, and the others must go on. */
+static uint64_t disk_limit_bytes(const struct quotas *quotas, uint64_t held_bytes)
 {
-    struct statvfs disk;
+    const struct space *space = &quotas->history->space;
 
-    if (statvfs(runtime_of(quotas)->options.data_directory, &disk) != 0) return UINT64_MAX;
-    return (uint64_t)disk.f_bavail * disk.f_frsize / 2;
+    if (space->limit_bytes == 0) return UINT64_MAX; /* disk_open has required --retain-bytes */
+    if (epochs_last_namespace(epochs_of(quotas)) == 0) return held_bytes + space->open_bytes;
+    return u64_min(held_bytes + space->open_bytes, space->free_bytes / 2);
 }
 
 /* What the others leave of --retain-bytes, and at least an equal share. */
@@ -194,6 +201,7 @@ static void keep_beginning(struct quotas *quotas,
     struct holds *holds = &quotas->rollups->holds;
     const bool was_kept = (holds->awaited >> ns & 1u) != 0;
     const bool is_small =
+        ns > 0 &&
         retained_bytes < u64_min(limit_bytes, runtime_of(quotas)->options.retain_early_bytes);
     const bool keeps =
         holds->of[ns] == NULL && (is_held(quotas, ns) || (is_small && has_beginning(quotas, ns)));
@@ -201,7 +209,7 @@ static void keep_beginning(struct quotas *quotas,
     holds->awaited = (holds->awaited & ~(1u << ns)) | (uint32_t)keeps << ns;
     if (was_kept && !keeps && holds->of[ns] == NULL && !is_small)
         log_warn("retention: namespace %u has %" PRIu64 " bytes and no rollup node, so its first "
-                 "pre-blocks may be pruned now; a quota of held_bytes would keep them",
+                 "pre-blocks may be pruned now, as --retain-early allows",
                  ns, retained_bytes);
 }
 
@@ -246,19 +254,23 @@ bool quotas_turn(struct quotas *quotas)
 {
     if (quotas->history == NULL || epochs_of(quotas)->newest == NULL) return false;
     const struct catalog_bytes retained = retention_bytes(quotas->history);
-    const uint64_t disk_bytes = disk_limit_bytes(quotas);
     const namespace_t last = epochs_last_namespace(epochs_of(quotas));
     const uint32_t before = quotas->full;
     uint64_t all_held = 0, all_retained = 0;
 
     note_refusals(quotas, last);
+    quotas->wanted_bytes = 0;
     for (namespace_t ns = 0; ns <= last; ns++) {
         quotas->of[ns].bytes = measure(quotas, ns, retained.of[ns]);
         all_held += quotas->of[ns].bytes;
         all_retained += retained.of[ns];
+        if (last > 0 && hold_first_reported(&quotas->rollups->holds, ns) != UINT64_MAX)
+            quotas->wanted_bytes =
+                u64_max(quotas->wanted_bytes, FREE_PER_HELD * quotas->of[ns].bytes);
     }
     for (namespace_t ns = 0; ns <= last; ns++) {
         struct held *held = &quotas->of[ns];
+        const uint64_t disk_bytes = disk_limit_bytes(quotas, held->bytes);
         const uint64_t agreed = quota_of(quotas, ns)->held_bytes;
         const uint64_t local =
             u64_max(local_limit_bytes(quotas, all_held - held->bytes), LOCAL_LIMIT_BYTES_MIN);
@@ -267,10 +279,9 @@ bool quotas_turn(struct quotas *quotas)
         judge(quotas, ns);
         log_state(held, ns, held->logged);
         held->logged = held->state;
-        if (ns > 0)
-            keep_beginning(
-                quotas, ns, retained.of[ns],
-                u64_min(disk_bytes, local_limit_bytes(quotas, all_retained - retained.of[ns])));
+        keep_beginning(
+            quotas, ns, retained.of[ns],
+            u64_min(disk_bytes, local_limit_bytes(quotas, all_retained - retained.of[ns])));
     }
     log_round_limit(quotas);
     return quotas->full != before;

@@ -29,6 +29,8 @@ struct quotas {
     uint32_t full;    /* core_event.full */
     uint32_t refused; /* as the gRPC thread was told */
     uint64_t logged_round_bytes;
+    uint64_t
+        wanted_bytes; /* of free space, so that no rollup is refused for history that none needs */
     struct held of[NAMESPACES_MAX];
 };
 

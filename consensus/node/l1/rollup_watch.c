@@ -50,8 +50,9 @@ static void finish(struct rollup_watch *watch,
             log_warn("backpressure: the rollup node at %s:%u %s; new pre-blocks count as backlog",
                      node->host, node->port, problem);
         else
-            log_info("backpressure: off while the rollup node at %s:%u %s", node->host, node->port,
-                     problem);
+            log_info(
+                "backpressure: all pre-blocks count as backlog while the rollup node at %s:%u %s",
+                node->host, node->port, problem);
     }
     watch->options.on_poll(watch->options.context, head);
 }

@@ -1,4 +1,5 @@
-/* Polls a rollup node for what backpressure needs to know (common/rollup/pressure.h). A rollup of another committee is ignored. */
+/* Polls a rollup node for what backpressure needs to know (common/rollup/pressure.h). A rollup of another committee has applied
+ * nothing of this one. */
 #ifndef CONSENSUS_NODE_L1_ROLLUP_WATCH_H
 #define CONSENSUS_NODE_L1_ROLLUP_WATCH_H
 

@@ -102,13 +102,20 @@ static void report_missing_nodes(struct rollups *rollups)
     const namespace_t last = epochs_last_namespace(rollups->epochs);
 
     for (namespace_t ns = 0; last > 0 && ns <= last; ns++) {
-        if (rollups->is_reported[ns] || rollups_node_state(rollups, ns) != ROLLUP_NODE_NONE)
+        if (rollups->is_reported[ns] || rollups_node_state(rollups, ns) != ROLLUP_NODE_NONE ||
+            (ns == 0 && rollups->runtime->options.has_no_rollup))
             continue;
         rollups->is_reported[ns] = true;
         log_warn("rollups: namespace %u has no rollup node, so this member reports none of its "
-                 "deposits, applies no backpressure and may prune what it needs; set %s",
-                 ns, ns == 0 ? "--retain-for and --bridge-node-url" : "--namespace-rollups");
+                 "deposits, and does not know its backlog or what it needs; set %s",
+                 ns, ns == 0 ? "--rollup-node-url" : "--namespace-rollups");
     }
+}
+
+void rollups_begin_epoch(struct rollups *rollups)
+{
+    for (namespace_t ns = 0; ns < NAMESPACES_MAX; ns++)
+        backlog_publish(&rollups->backlogs[ns]);
 }
 
 void rollups_turn(struct rollups *rollups)

@@ -32,6 +32,9 @@ void rollups_open(struct rollups *rollups,
                   void *context);
 void rollups_close(struct rollups *rollups);
 
+/* Before an epoch takes submissions, so that the backlog's limit does not wait for a rollup node's answer. */
+void rollups_begin_epoch(struct rollups *rollups);
+
 /* Once a second, before anything is pruned. */
 void rollups_turn(struct rollups *rollups);
 

@@ -4,6 +4,7 @@
 
 #include "consensus/node/preblocks/compaction.h"
 #include "consensus/node/preblocks/migrator.h"
+#include "consensus/node/preblocks/space.h"
 #include "consensus/node/preblocks/stores.h"
 #include "consensus/node/preblocks/transfer.h"
 
@@ -19,6 +20,8 @@ struct node_history {
     struct transfer *transfer;
     struct exports *exports;
     struct compaction compaction;
+    struct space space;                      /* as disk_turn last found it */
+    bool has_met_disk_limit;                 /* since the start */
     uint64_t last[NAMESPACES_MAX];           /* api_post_last */
     uint64_t turn_certified[NAMESPACES_MAX]; /* at the last retention_turn; 0: there was none */
 };

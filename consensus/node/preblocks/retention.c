@@ -1,5 +1,9 @@
 #include "consensus/node/preblocks/retention.h"
 
+#include <inttypes.h>
+
+#include "common/log.h"
+
 /* A peer that was away catches up from the DAG certificates of whole rounds, or else from a checkpoint. A store keeps so
  * many rounds whole for each of its pre-blocks, which ordinary traffic stays below; and so many more if it has no limit. */
 #define ROUNDS_PER_PREBLOCK  16u
@@ -47,14 +51,29 @@ static struct usage find_usage(const struct node_history *history)
     return usage;
 }
 
-/* A namespace within its equal share never loses a pre-block for another one's bytes. */
+uint64_t retention_used_bytes(const struct node_history *history)
+{
+    return find_usage(history).total;
+}
+
+/* The lower of --retain-bytes and what the disk allows; 0: neither is known. */
+static uint64_t limit_bytes(const struct node_history *history)
+{
+    const uint64_t flag = history->runtime->options.retain_bytes, disk = history->space.limit_bytes;
+
+    return flag == 0 || disk == 0 ? flag + disk : u64_min(flag, disk);
+}
+
+/* A namespace within its equal share loses a pre-block for another one's bytes only if the disk stays short. Its old pre-blocks
+ * may keep the others' segments from being deleted. */
 static bool has_too_many_bytes(const struct node_history *history,
                                const struct usage *usage,
                                namespace_t ns)
 {
-    const uint64_t limit = history->runtime->options.retain_bytes;
+    const uint64_t limit = limit_bytes(history);
     const uint32_t count = epochs_last_namespace(history->stores.epochs) + 1u;
 
+    if (history->space.level >= SPACE_SHORT) return true;
     return limit > 0 && usage->total > limit && (count == 1 || usage->of[ns] > limit / count);
 }
 
@@ -94,7 +113,7 @@ static uint64_t find_mark(const struct node_history *history,
     if (has_too_many_bytes(history, usage, ns)) {
         mark = u64_max(mark, exports_oldest(history->exports, ns));
         mark = u64_max(mark, u64_min(mark + step_above_limit(history, mark), certified));
-    } else if (options->retain_bytes > 0) {
+    } else if (options->retain_bytes > 0 || history->has_met_disk_limit) {
         /* A store may still have what was pruned, and compaction must not copy that. */
         mark = u64_max(mark, past_view(history->stores.past)->floors.of[ns]);
     }
@@ -118,7 +137,9 @@ static uint64_t first_uncopied(const struct epoch *epoch,
 }
 
 /* How many of its newest rounds a store keeps whole. */
-static uint64_t whole_rounds(const struct epoch *epoch, const struct storage_stats *stats)
+static uint64_t whole_rounds(const struct node_history *history,
+                             const struct epoch *epoch,
+                             const struct storage_stats *stats)
 {
     const struct node_options *options = &epoch->runtime->options;
     const struct committee *committee = &epoch->file.committee;
@@ -129,11 +150,12 @@ static uint64_t whole_rounds(const struct epoch *epoch, const struct storage_sta
         count += stats->chains[ns].count;
         bytes += stats->chains[ns].bytes + stats->chains[ns].meta_bytes;
     }
-    const uint64_t by_bytes = u64_max(bytes, options->retain_bytes) / 4 / round_bytes;
+    const uint64_t by_bytes = u64_max(bytes, limit_bytes(history)) / 4 / round_bytes;
     const uint64_t by_count =
         ROUNDS_PER_PREBLOCK * u64_max(count, u64_min(options->retain_preblocks, UINT32_MAX));
     if (options->retain_bytes == 0)
-        return by_count + (options->retain_preblocks == 0 ? ROUNDS_WITHOUT_LIMIT : 0);
+        return u64_min(by_bytes,
+                       by_count + (options->retain_preblocks == 0 ? ROUNDS_WITHOUT_LIMIT : 0));
     return options->retain_preblocks == 0 ? by_bytes : u64_min(by_bytes, by_count);
 }
 
@@ -149,10 +171,11 @@ static bool owes_nothing(const struct epoch *epoch, const struct storage_stats *
     return carry_is_over(epoch);
 }
 
-static void prune_store(struct epoch *epoch,
-                        const struct past_view *past,
+static void prune_store(const struct node_history *history,
+                        struct epoch *epoch,
                         const struct chain_marks *marks)
 {
+    const struct past_view *past = past_view(history->stores.past);
     struct storage_stats stats;
 
     storage_get_stats(epoch->storage, &stats);
@@ -169,7 +192,7 @@ static void prune_store(struct epoch *epoch,
         if (epoch_is_whole(epoch) || uncopied > first)
             epoch_forget_below(epoch, u64_min(uncopied, chain->made + 1));
     }
-    (void)storage_submit_sweep(epoch->client, 1 + whole_rounds(epoch, &stats),
+    (void)storage_submit_sweep(epoch->client, 1 + whole_rounds(history, epoch, &stats),
                                owes_nothing(epoch, &stats));
 }
 
@@ -178,12 +201,32 @@ bool retention_has_limit(const struct node_options *options)
     return options->retain_preblocks > 0 || options->retain_bytes > 0;
 }
 
+bool retention_may_prune(const struct node_options *options)
+{
+    if (retention_has_limit(options)) return true;
+    for (namespace_t ns = 0; ns < NAMESPACES_MAX; ns++)
+        if (options->rollup_nodes[ns].port != 0 && !options->allows_absent_rollup) return true;
+    return options->has_no_rollup;
+}
+
+static void note_disk_limit(struct node_history *history, const struct usage *usage)
+{
+    const uint64_t limit = history->space.limit_bytes;
+
+    if (history->has_met_disk_limit || limit == 0 || usage->total <= limit) return;
+    history->has_met_disk_limit = true;
+    log_info("retention: the disk has room for %" PRIu64
+             " MiB of history; from now on the oldest pre-blocks that no rollup needs are pruned",
+             limit >> 20);
+}
+
 void retention_turn(struct node_history *history, const struct holds *holds)
 {
     if (history->stores.epochs->newest == NULL || migrator_holds_history(history->migrator)) return;
     const struct usage usage = find_usage(history);
     struct chain_marks marks;
 
+    note_disk_limit(history, &usage);
     for (namespace_t ns = 0; ns < NAMESPACES_MAX; ns++) {
         const uint64_t certified = history->stores.epochs->newest->preblocks[ns].certified;
 
@@ -193,8 +236,8 @@ void retention_turn(struct node_history *history, const struct holds *holds)
     }
     past_turn(history->stores.past, &marks);
     for (struct epoch *epoch = history->stores.epochs->oldest; epoch != NULL; epoch = epoch->next)
-        prune_store(epoch, past_view(history->stores.past), &marks);
-    if (retention_has_limit(&history->runtime->options))
+        prune_store(history, epoch, &marks);
+    if (retention_has_limit(&history->runtime->options) || history->has_met_disk_limit)
         compaction_turn(&history->compaction, &marks);
     history_post_tip(history);
 }
@@ -240,19 +283,21 @@ bool retention_may_skip(const struct node_history *history, const struct epoch *
     struct storage_stats stats;
     struct core_status status;
 
-    if (!retention_has_limit(&history->runtime->options) ||
-        migrator_holds_history(history->migrator))
-        return false;
+    if (migrator_holds_history(history->migrator)) return false;
+    if (history->space.level >= SPACE_SHORT) return true;
+    if (!retention_has_limit(&history->runtime->options)) return false;
     core_get_status(epoch->core, &status);
     if (status.checkpoint == 0 && epoch == history->stores.epochs->oldest) return true;
     storage_get_stats(epoch->storage, &stats);
-    return u64_minus(status.anchor_round, status.checkpoint) > whole_rounds(epoch, &stats) ||
+    return u64_minus(status.anchor_round, status.checkpoint) >
+               whole_rounds(history, epoch, &stats) ||
            is_far_above_limits(history);
 }
 
 uint64_t retention_first_to_fetch(const struct node_history *history, namespace_t ns)
 {
     if (migrator_holds_history(history->migrator)) return 0;
+    if (history->space.level >= SPACE_SHORT) return UINT64_MAX;
     const struct usage usage = find_usage(history);
     const uint64_t first =
         has_too_many_bytes(history, &usage, ns) ? UINT64_MAX : mark_by_count(history, ns);
@@ -288,7 +333,8 @@ enum retention_obstacle retention_obstacle(const struct node_history *history)
 
         if (held.count == 0 || !is_old_enough(history, held.items[0].begin)) continue;
         if (held.items[0].begin <= hold_last_prunable(history->holds, ns)) return RETENTION_LIMIT;
-        obstacle = RETENTION_ROLLUP;
+        if (obstacle != RETENTION_UNNAMED)
+            obstacle = history->holds->of[ns] != NULL ? RETENTION_ROLLUP : RETENTION_UNNAMED;
     }
     return obstacle;
 }

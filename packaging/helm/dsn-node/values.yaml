@@ -18,11 +18,11 @@ ipv6: false
 # Set it if members are in different regions. An init container of members and observers then loads the host's module
 # tcp_bbr, and makes BBR the pod's default. It is privileged, which the Pod Security levels baseline and restricted refuse.
 loadBbr: false
-# The node deletes its oldest pre-blocks beyond this size, such as 80GiB. Leave a fifth of storage.size free, or half with
-# several rollups. Empty: it keeps everything, and stops when the volume is full.
+# A lower limit of the history, such as 20GiB. It needs "--rollup-node-url" or "--retain-for=none" in extraArgs.
+# Empty: the node keeps its history until the volume is nearly full.
 retainBytes: ""
 # More flags of dsn-node, as in ["--accepted-tokens", "/keys/tokens"].
-# With a rollup, add "--rollup-node-url", "http://HOST:8932" for backpressure.
+# With a rollup, add "--rollup-node-url", "http://HOST:8932". Without it the node prunes nothing.
 # With "--tls-certificate" the HTTP port and its probes use TLS; set proxy.tlsSecret as well.
 extraArgs: []
 resources:

@@ -249,7 +249,7 @@ def one_claims_the_keys_of_another(cluster):
 
 def old_stores_go(cluster):
     cluster.terminate(2)
-    cluster.start(2, "--retain", 1)
+    cluster.start(2, "--retain", 1, "--retain-for", "none")
     kept = {f"epoch-{cluster.epoch - back}" for back in range(3)}
     until(lambda: {path.name for path in cluster.data(2).iterdir() if path.is_dir()} == kept, 60, "old stores are deleted")
     cluster.terminate(2)

@@ -74,7 +74,7 @@ def watch(cluster, rollup, loads, seconds):
 def play(args, cluster, quotas):
     stalled, working = RollupNode(cluster, STALLED), RollupNode(cluster, WORKING)
     stalled.is_up = False
-    cluster.flags += ["--retain-bytes", RETAINED, "--backlog-levels", 0,
+    cluster.flags += ["--retain-bytes", RETAINED, "--retain-for", "none", "--backlog-levels", 0,
                       "--namespace-rollups", f"{stalled.entry},{working.entry}"]
     cluster.make_faulty()
     cluster.start_all("--init")

@@ -30,7 +30,7 @@ def test(args, directory, clusters):
     cluster = LivingCluster(directory, args.build, count=4)
     clusters.append(cluster)
     # A rollup node that never answers: its namespace keeps everything.
-    flags = ("--retain", KEPT, "--retain-early", 0,
+    flags = ("--retain", KEPT, "--retain-for", "none", "--retain-early", 0,
              "--namespace-rollups", f"{STALLED}=http://127.0.0.1:{cluster.rollup_port}")
     cluster.make_committee()
     cluster.start_all("--init", *flags)

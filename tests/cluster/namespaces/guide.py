@@ -171,13 +171,16 @@ def make_mistakes(guide):
     step("a wrong URL, an invalid file, a late rollup node and the wrong rollup are named")
 
 
+PRUNING = "--retain", 1, "--retain-for", "none"
+
+
 def pose_as_the_first_rollup(guide):
     """Member 4 keeps only one pre-block, and its rollup node shows a rollup of namespace 0 with a bridge."""
     record = http_get(f"{guide.rollup_url}/global/block/head/durable/wasm_2_0_0/value?key=/authorities/1", 60)[1]
     guide.proxies[4].changes = {"=/namespace": None, "=/authorities/0": json.loads(record)}
     guide.cluster.submit([1], "first", "--count", 1).finish()
     guide.doctor_says("WRONG", "namespace 1: http://127.0.0.1:8942: the rollup belongs to namespace 0", n=4)
-    guide.doctor_says("WRONG", "has a bridge", "--rollup-node-url http://127.0.0.1:8942", n=4)
+    guide.doctor_says("WRONG", "has a bridge", "--retain-for http://127.0.0.1:8942", n=4)
     guide.doctor_says("WRONG", "needs pre-block 1, and this member's oldest is 2",
                       "--bridge-node-url http://127.0.0.1:8942", n=4)
 
@@ -187,7 +190,7 @@ def test(args, directory, clusters):
     cluster.make_committee()
     clusters.append(guide := Guide(cluster))
     for n in cluster.members:
-        cluster.start(n, "--init", "--config", guide.config(n), "--retain", 1 if n == 4 else 0)
+        cluster.start(n, "--init", "--config", guide.config(n), *(PRUNING if n == 4 else ()))
     cluster.wait_ready()
     add_the_namespace(guide, cluster)
     for line in *ORIGINATION, SERVICES[0]:

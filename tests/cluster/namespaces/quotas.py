@@ -32,7 +32,8 @@ def unknown(cluster, _):
     """The committee file has no quota, and the rollup node never answers."""
     rollup = RollupNode(cluster, 1)
     rollup.is_up = False
-    cluster.flags += ["--retain-bytes", "4MiB", "--namespace-rollups", rollup.entry]
+    cluster.flags += ["--retain-bytes", "4MiB", "--retain-for", "none", "--backlog-levels", 0,
+                      "--namespace-rollups", rollup.entry]
     cluster.make_faulty()
     cluster.start_all("--init")
     cluster.change("--namespaces", 2)
@@ -65,7 +66,7 @@ def unknown(cluster, _):
 def uncemented(cluster, _):
     rollup = RollupNode(cluster, 1, REVEAL)
     rollup.applied = 1 << 32
-    cluster.start_all("--init", "--retain", 5, "--namespace-rollups", rollup.entry)
+    cluster.start_all("--init", "--retain", 5, "--retain-for", "none", "--namespace-rollups", rollup.entry)
     cluster.change("--namespaces", 2, "--quotas", "1:held=1MiB")
     receipts = fill(cluster, 1, 1)
     until(lambda: all(cluster.chain(n, 1)["quota"] == "full" for n in HONEST), 30, "all are full")
@@ -146,7 +147,7 @@ def visible(cluster, _):
 
 def early(cluster, _):
     """Namespace 1 has no quota, 2 has one, and 0 shows how far the members could prune."""
-    cluster.flags += ["--retain", 5, "--retain-early", "256KiB"]
+    cluster.flags += ["--retain", 5, "--retain-for", "none", "--retain-early", "256KiB"]
     cluster.start_all("--init")
     cluster.change("--namespaces", 3, "--quotas", "2:held=512KiB")
     receipts = {1: cluster.order(1, 1, 20), 2: fill(cluster, 1, 2)}

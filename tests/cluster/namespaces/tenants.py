@@ -34,8 +34,10 @@ class RollupNode(http.server.ThreadingHTTPServer):
             return (self.values | {"/index": f"{self.applied:016x}"}).get(path.partition("key=")[2])
         if path.endswith("/hash"):
             return BLOCK
+        if path.endswith("/last_cemented_commitment"):
+            return {"level": 0}
         if path.endswith("/level"):
-            return 0 if "cemented" in path else 1 + int(time.monotonic() - self.begun)
+            return 1 + int(time.monotonic() - self.begun)
         return {} if path == "/health" else None
 
     def handle_error(self, *_):

@@ -97,7 +97,7 @@ def check_left_behind(cluster, follower, listener):
 
 
 def test(args, directory, clusters):
-    cluster = Cluster(directory, args.build, COUNT, flags=("--retain", KEPT))
+    cluster = Cluster(directory, args.build, COUNT, flags=("--retain", KEPT, "--retain-for", "none"))
     clusters.append(cluster)
     cluster.make_committee()
     cluster.start_all("--init")

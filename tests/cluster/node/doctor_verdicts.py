@@ -70,6 +70,7 @@ def refused_settings(cluster: Cluster) -> list[Settings]:
     tokens.write_text("a line that is no token\n")
     tokens.chmod(0o600)
     return [{"retain_byte": "10GB"}, {"retain_bytes": "10G"}, {"sync": "sometimes"}, {"id": 2}, {"init": True},
+            {"retain": 5}, {"retain_bytes": "1GB"},
             {"init": True, "rejoin": True}, {"tls_certificate": missing, "tls_key": missing}, {"tls_key": missing},
             {"accepted_tokens": str(tokens)}, {"allow_file": missing}, {"limit_key_tps": 5}, {"member": missing},
             {"daily_fee_budget": 1}, {"link_delay": ["9:1"]}, {"migrate_without": ["nobody"]}, {"congestion": "x" * 99},
@@ -81,7 +82,7 @@ def beside_a_running_node(cluster: Cluster, trial: Trial) -> None:
         check(len(trial.complaints(changes)) == 1, f"{changes} passes while the node runs")
     check(not trial.complaints({}) and cluster.is_ready(1), "the node's own configuration is refused")
     check("there is a store already" in trial.complaints({}, "--init")[0], "a flag of the node")
-    check(not trial.complaints({"id": 2}, "--id=1", "--no-rejoin", "--retain", "5"), "flags rank above the file")
+    check(not trial.complaints({"id": 2}, "--id=1", "--no-rejoin", "--sync", "always"), "flags rank above the file")
     lines = trial.doctor({"timeout": "2s"})
     check(any(line.startswith("note") and "timeout" in line for line in lines), "a field that only the doctor has")
     step("the doctor refuses the same while the node runs")
@@ -92,7 +93,8 @@ def settings(cluster: Cluster, trial: Trial) -> None:
         trial.compare(changes, starts=False)
     trial.compare({"worker_listen": f"127.0.0.1:{cluster.port(1, PRIMARY)}"}, starts=False, has_own_words=True)
     trial.compare({"data_dir": str(cluster.directory / "no/parent"), "init": True}, starts=False, has_own_words=True)
-    trial.compare({"id": 1, "retain_bytes": "10GB", "batch_delay_max": "20ms"}, starts=True)
+    trial.compare({"retain_for": ["none"], "rollup_node_url": "http://127.0.0.1:1"}, starts=False)
+    trial.compare({"id": 1, "retain_bytes": "10GB", "retain_for": ["none"], "batch_delay_max": "20ms"}, starts=True)
     trial.compare({"data_dir": str(cluster.directory / "new"), "init": True}, starts=True)
     step("settings get the node's verdict")
 

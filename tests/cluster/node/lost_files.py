@@ -14,7 +14,7 @@ from tests.lib.harness import ROOT, check, check_delivered, check_dense, main, s
 from tests.lib.living import LivingCluster
 
 PEERS = (1, 2, 3)
-SMALL_SEGMENTS = ("--retain-bytes", "16MiB")  # of 2 MiB; the tests stay below the limit
+SMALL_SEGMENTS = ("--retain-bytes", "16MiB", "--retain-for", "none")  # of 2 MiB; the tests stay below the limit
 
 
 def log_of(cluster):
@@ -147,7 +147,7 @@ def peers_have_pruned(cluster, chains):
     count = cluster.value(1, "preblock_index") - first + 1
     cluster.terminate(*PEERS)
     for n in PEERS:
-        cluster.start(n, "--retain", count)
+        cluster.start(n, "--retain", count, "--retain-for", "none")
     for n in PEERS:
         until(lambda n=n: not (cluster.data(n) / "meta").exists(), 60, f"node {n} prunes the first epoch")
         cluster.wait_ready([n])

@@ -2,7 +2,7 @@
 """A member keeps what its retention says, and its store stays bounded.
 
     empty_rounds   rounds without a pre-block leave no certificates
-    full_disk      a member whose disk is full frees space at its next start with a limit (as root only)
+    full_disk      without a limit, a member prunes or refuses before a real file system is full (as root only)
 """
 
 import argparse
@@ -43,7 +43,7 @@ def empty_rounds(args, directory, clusters):
         return len(json.loads(cluster.fetch(n, f"/dag?from={first}"))["vertices"])
 
     for n in PEERS:
-        cluster.start(n, "--init")
+        cluster.start(n, "--init", "--retain-for", "none")
     cluster.wait_ready(PEERS)
     cluster.submit([1], "first", "--count", 3, "--window", 1).finish()
     cluster.terminate(3)
@@ -51,6 +51,7 @@ def empty_rounds(args, directory, clusters):
     until(lambda: cluster.value(1, "round") > 500, 240, "one member keeps the rounds going")
     until(lambda: stored(1, 100) == 0, 60, "rounds 100 to 131 are deleted")
     cluster.terminate(3)
+    cluster.flags += ["--retain-for", "none"]
     cluster.start(3)
     cluster.start(KEEPER, "--init")
     until(lambda: cluster.is_ready(KEEPER) and cluster.status(KEEPER).get("oldest_index") == 1, 120,
@@ -73,27 +74,33 @@ def full_disk(args, directory, clusters):
     data.mkdir()
     namespaces.mount_small(data, "96m")
     cluster.start_all("--init")
-    for _ in range(3):  # as a supervisor would
-        load = cluster.submit([1], cluster.new_file("load", "").name, "--window", 1, size=60_000)
-        check(cluster.nodes[1].wait(240) == 1, cluster.nodes[1].tail())
-        load.process.kill()
-        cluster.start(1)
-    cluster.kill9(1)
-    check(shutil.disk_usage(data).free < 16 << 20, f"the disk is not full: {shutil.disk_usage(data)}")
-    step("the disk is full, and restarts with the same flags do not help")
+    load = cluster.submit([1], "load", "--window", 1, size=60_000)
+    until(lambda: cluster.status(1)["quota"] == "full", 240, cluster.nodes[1].tail)
+    load.process.kill()
+    check(shutil.disk_usage(data).free > 4 << 20, f"the disk is full: {shutil.disk_usage(data)}")
+    check(cluster.value(1, "oldest_index") == 1, f"{cluster.status(1)}")
+    step("a member that names no rollup node deletes nothing, and refuses submissions")
 
-    held = "--retain", 1, "--retain-for", rollup_url(cluster, lambda: 0)
-    for flags, advice in (("--retain-bytes", "1GB"), "start with a lower --retain"), (held, "let the rollups catch up"):
+    cluster.terminate(1)
+    with (data / "other").open("wb") as other:
+        other.write(bytes(shutil.disk_usage(data).free - (1 << 20)))
+    applied = [0]
+    named = "--rollup-node-url", rollup_url(cluster, lambda: applied[0]), "--backlog-levels", 0
+    for flags, advice in ((), "--retain-for none"), (named, "let the rollups catch up"):
         cluster.start(1, *flags)
         check(cluster.nodes[1].wait(120) == 1 and advice in cluster.nodes[1].tail(), cluster.nodes[1].tail())
-    step("with a limit that frees nothing, it says what keeps the pre-blocks")
+    step("once another program has taken the rest, it says what keeps the pre-blocks")
 
-    cluster.start(1, "--retain-bytes", "8MiB")
+    applied[0] = 1 << 40
+    cluster.start(1, *named)
     cluster.wait_ready()
-    check(shutil.disk_usage(data).free > 24 << 20, f"too little is freed: {shutil.disk_usage(data)}")
-    step(f"{shutil.disk_usage(data).free >> 20} MiB are free when the member is ready")
-    cluster.submit([1], "more", "--count", 2000, "--window", 1, size=60_000).finish(240)
-    step(f"it orders more than the disk holds; {shutil.disk_usage(data).free >> 20} MiB are free")
+    check(cluster.value(1, "oldest_index") > 1, f"{cluster.status(1)}")
+    (data / "other").unlink()
+    until(lambda: cluster.status(1)["quota"] == "open", 60, cluster.nodes[1].tail)
+    for _ in range(20):  # pruning takes a turn, which a fast machine could outrun
+        cluster.submit([1], cluster.new_file("load", "").name, "--count", 100, "--window", 1, size=60_000).finish(240)
+        until(lambda: shutil.disk_usage(data).free > 28 << 20, 60, lambda: f"{shutil.disk_usage(data)}")
+    step(f"when the rollup has caught up it orders more than the disk holds; {shutil.disk_usage(data)}")
     cluster.terminate(1)
     namespaces.unmount(data)
 

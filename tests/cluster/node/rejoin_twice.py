@@ -39,7 +39,7 @@ def test(args, directory, clusters):
     clusters.append(cluster)
     cluster.make_committee()
     for n in PEERS:
-        cluster.start(n, "--init", "--retain", 2)
+        cluster.start(n, "--init", "--retain", 2, "--retain-for", "none")
     start(cluster, "--rejoin")
     promises = cluster.submit([4], "early", "--count", 5, "--window", 1).finish()
     load = cluster.submit([1], "load", "--interval", "10ms", "--window", 4)  # an idle network makes few rounds

@@ -115,9 +115,10 @@ def test(args, directory, clusters):
     cluster.make_committee()
     Rollup.record, Rollup.applied = "ff" * 32 + committee_record(cluster.committee)[64:], 1 << 60  # of another network
     for n in range(1, COUNT):
-        cluster.start(n, "--init")
+        cluster.start(n, "--init", "--retain-for", "none")
     cluster.start(4, "--init", "--retain-for", f"http://127.0.0.1:{server.server_port}/mainnet/",
-                  "--bridge-log", "/dsn/log")
+                  "--bridge-log", "/dsn/log", "--backlog-levels", 0)
+    cluster.flags += ["--retain-for", "none"]
     cluster.wait_ready()
     listener = cluster.verify(1, 2, 3, 4)
     load = cluster.submit((1, 2, 3, 4), "load", "--interval", "10ms")

@@ -8,12 +8,15 @@ import json
 import os
 import pathlib
 import re
+import socket
 import sys
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[3]))
 from tests.lib.bank import Rollup
+from tests.lib.committee_record import committee_record
 from tests.lib.harness import TRANSACTIONS, Cluster, check, free_port_base, main, step, until
 from tests.lib.observer import Observer
+from tests.lib.rollup_double import serve_as_rollup
 from tests.lib.web import ask, send
 
 MEMBERS = 1, 2, 3, 4
@@ -41,7 +44,7 @@ class World:
         self.cluster, self.acknowledged = cluster, 0
         self.rollup = rollup = Rollup(cluster, 10000)
         rollup.start("--block-time", "200ms", "--faults", "drop=100%")
-        cluster.flags += ["--bridge-node-url", rollup.url, "--daily-fee-budget", "1"]
+        cluster.flags += ["--rollup-node-url", rollup.url, "--daily-fee-budget", "1"]
         cluster.start_all("--init")
         self.sequencer = f"http://127.0.0.1:{rollup.port + 1}"
         cluster.spawn(cluster.sequencer_command(rollup.port + 1, rollup.url), "sequencer")
@@ -113,6 +116,21 @@ def members_refuse_even_after_a_restart(world):
     world.until_members("dsn_backlog_refusals_total", lambda count: count > 0)
 
 
+def an_unknown_backlog_counts_as_unapplied(world):
+    """As while a replacement of the committee waits, or when a member starts before its rollup node."""
+    cluster = world.cluster
+    other = serve_as_rollup("ff" * 32 + committee_record(cluster.committee)[64:], lambda: 1 << 40)
+    with socket.create_server(("127.0.0.1", 0)) as silent:
+        for port in other, silent.getsockname()[1]:
+            cluster.kill9(4)
+            cluster.start(4, "--rollup-node-url", f"http://127.0.0.1:{port}")
+            cluster.wait_ready()
+            check("has not yet shown a rollup of this network" in (said := world.refusal_of(4, 100_000)), said)
+    cluster.kill9(4)
+    cluster.start(4)
+    cluster.wait_ready()
+
+
 def readiness_follows_progress(world):
     until(lambda: "stuck" in ask(world.sequencer + "/readyz")[1], 90, lambda: str(world.status()))
     world.rollup.dsn("deposit", "1", "00")
@@ -158,8 +176,9 @@ def test(args, directory, clusters):
     clusters.append(cluster)
     cluster.make_committee()
     world = World(cluster)
-    for part in (a_burst_is_refused, members_refuse_even_after_a_restart, readiness_follows_progress,
-                 the_budget_is_enforced, commitments_are_measured, a_degraded_rollup_node_is_noticed):
+    for part in (a_burst_is_refused, members_refuse_even_after_a_restart, an_unknown_backlog_counts_as_unapplied,
+                 readiness_follows_progress, the_budget_is_enforced, commitments_are_measured,
+                 a_degraded_rollup_node_is_noticed):
         part(world)
         step(part.__name__.replace("_", " "))
 

@@ -155,8 +155,7 @@ static void full_disk_gets_advice_that_can_help(void *unused)
     (void)sim_process_wait(node, SIM_NEVER);
     (void)sim_disk_remove(host, "/var/1/reserve");
     sim_disk_resize(host, sim_disk_used(host, "/") + (16u << 20));
-    check_advice(host, NULL, "or start with --retain or");
-    check_advice(host, "--retain=1", "No lower limit helps, because consensus");
+    check_advice(host, NULL, "No lower limit helps, because consensus");
     check_advice(host, "--rejoin", "its folder lost");
 }
 

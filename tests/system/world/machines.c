@@ -47,6 +47,7 @@ void machine_set_retention(struct machine *machine, struct retention retention)
     const bool must_be_fast = retention.count > 0 || retention.bytes > 0 || world.has_sequencers;
 
     machine->retention = retention;
+    machine->has_denied_rollup |= retention.count > 0 || retention.bytes > 0;
     sim_disk_faults(machine->host)->read_us =
         machine->has_signer
             ? 0
@@ -66,10 +67,12 @@ struct machine *machine_create(void)
         .name = text("m%u", number),
         .port_base = PORT_BASE,
         .has_signer = number < settings->signers,
+        .has_small_disk = (settings->small_disks >> number & 1) != 0,
         .start_flag = "--init",
     };
     machine->host =
-        sim_host_create(machine->name, text("10.0.0.%u", number + 1), settings->disk_bytes);
+        sim_host_create(machine->name, text("10.0.0.%u", number + 1),
+                        machine->has_small_disk ? settings->small_bytes : settings->disk_bytes);
     sim_disk_faults(machine->host)->sync_us = settings->sync_us;
     machine_set_retention(machine, (settings->exceptions >> number & 1) != 0
                                        ? settings->exception[number]
@@ -104,10 +107,19 @@ void machine_configure(struct machine *machine)
     json_decref(config);
 }
 
+/* Each of these must do all that a rollup node is for. A node with a limit and no URL must say that there is no rollup. */
+static const char *rollup_flags(const struct machine *machine)
+{
+    static const char *const flags[] = {"--rollup-node-url", "--bridge-node-url"};
+    const char *url = rollup_url(machine, 0);
+
+    if (url != NULL) return text(" %s %s", flags[machine->number % 2], url);
+    return machine->has_denied_rollup ? " --retain-for none" : "";
+}
+
 static const char *node_command(const struct machine *machine)
 {
     const struct settings *settings = &world.settings;
-    const char *url = rollup_url(machine, 0);
     char *line;
     FILE *out = open_memstream(&line, &(size_t){0});
 
@@ -126,7 +138,7 @@ static const char *node_command(const struct machine *machine)
     fprintf(out, " --retain-bytes %" PRIu64, machine->retention.bytes);
     fprintf(out, " --l1-node-url http://%s:%u", WORLD_ADDRESS, L1_PORT_BASE + machine->number);
     if (settings->early_bytes > 0) fprintf(out, " --retain-early %" PRIu64, settings->early_bytes);
-    if (url != NULL) fprintf(out, " --retain-for %s --bridge-node-url %s", url, url);
+    fputs(rollup_flags(machine), out);
     if (machine->start_flag != NULL) fprintf(out, " %s", machine->start_flag);
     CHECK(fclose(out) == 0);
     return line;
@@ -252,7 +264,7 @@ static void run_monitor(void *argument)
         machine->status = (struct node_status){.reason = "it does not answer"};
         if (json != NULL && sim_process_status(asked) == SIM_RUNNING) take_status(machine, json);
         json_decref(json);
-        if (sim_now() >= machine->may_fail_until &&
+        if (sim_now() >= machine->may_fail_until && !machine->has_small_disk &&
             sim_disk_used(host, "/") + FREE_BYTES_MIN > sim_disk_size(host))
             sim_disk_resize(host, sim_disk_used(host, "/") + 2 * FREE_BYTES_MIN);
     }

@@ -41,6 +41,9 @@ struct machine {
     struct sim_host *host;
     uint16_t port_base;
     bool has_signer;
+    bool has_small_disk;
+    bool
+        has_denied_rollup; /* it has had a limit, so without a rollup node it runs with --retain-for none */
     struct retention retention;
     uint32_t follows; /* a bit for each namespace whose rollup node the node is known to ask */
 

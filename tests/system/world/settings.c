@@ -49,6 +49,12 @@ void setting_disks(const struct step *step)
     world.settings.read_us = step_value(step, "read_us");
 }
 
+void setting_small_disks(const struct step *step)
+{
+    world.settings.small_disks = (uint32_t)step_value(step, "machines");
+    world.settings.small_bytes = step_value(step, "mib") * MIB;
+}
+
 void setting_retain(const struct step *step)
 {
     world.settings.retention =

@@ -84,6 +84,7 @@ const struct step_kind step_kinds[] = {
 
 /* No seed draws these, because whether they can succeed depends on the other steps. */
 const struct step_kind scripted_step_kinds[] = {
+    {"small_disks", STEP_SETTING, 0, setting_small_disks, {MAYBE("machines", 1, 65535, 0), AT_LEAST("mib", 40, 1024)}},
     {"rejoin_under_traffic", STEP_BLOCKING, 0, operator_rejoin_under_traffic, {MEMBER, MAYBE("within_ms", 1, 600000, 0)}},
     {NULL, STEP_SETTING, 0, NULL, {{NULL}}},
 };

@@ -29,7 +29,7 @@ step_function world_wait, world_rest;
 
 /* settings.c */
 step_function setting_committee, setting_limits, setting_pace, setting_disks, setting_retain,
-    setting_retain_one, setting_first_rollup;
+    setting_retain_one, setting_first_rollup, setting_small_disks;
 
 /* clients.c */
 step_function clients_set_traffic, clients_burst;

@@ -35,7 +35,10 @@ struct settings {
     uint64_t round_us, link_us, batch_bytes;
     uint64_t segment_bytes, disk_bytes, sync_us, read_us;
     struct retention retention;
-    uint64_t early_bytes;
+    uint64_t early_bytes; /* --retain-early; 0: the default */
+    uint32_t
+        small_disks; /* a bit for each machine whose disk has `small_bytes`, and is never enlarged */
+    uint64_t small_bytes;
     uint32_t exceptions; /* a bit for each machine that has its `exception` as its retention */
     struct retention exception[MEMBERS_MAX];
     uint64_t backlog_levels;

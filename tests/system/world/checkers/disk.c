@@ -1,6 +1,6 @@
 /* A member's disk is bounded by its flags. It refuses the transactions of a namespace for whose rollup it holds too much, and
  * at rest its data directory shrinks to what docs/operate/node.md says. While it catches up, the directory grows by no more
- * than that, however much its peers keep. */
+ * than that, however much its peers keep. Without any flag, and whatever the rollups do, a node never fills its disk. */
 #include "consensus/core/batch_table.h"
 #include "consensus/history/run_file.h"
 #include "tests/system/programs/limits.h"
@@ -27,6 +27,9 @@
 
 /* What a member may have asked its peers for when it reaches its limit. */
 #define UNDER_WAY_BYTES (RUN_BYTES + BATCH_FETCH_BYTES)
+
+/* Of a disk that nothing else writes to and nobody enlarges. */
+#define FREE_BYTES_MIN (256 * KIB)
 
 static uint64_t fullest_percent;
 
@@ -291,6 +294,9 @@ static void on_status(const struct machine *machine)
     struct catch_up *catch_up = &catch_ups[machine->number];
 
     if (!sim_disk_exists(machine->host, DATA_DIRECTORY)) return;
+    if (machine->has_small_disk &&
+        sim_disk_used(machine->host, "/") + FREE_BYTES_MIN > sim_disk_size(machine->host))
+        sim_fail("disk: %s has filled its disk", machine->name);
     const uint64_t used = usage_of(machine).payload;
     if (catch_up->wipes != machine->wipes) *catch_up = (struct catch_up){.wipes = machine->wipes};
     if (!is_catching_up(machine) || may_keep_all(machine) || machine->is_leaving) {

@@ -28,6 +28,19 @@ static void on_metrics(const struct machine *machine, const char *metrics)
     }
 }
 
+/* One member cannot keep the others from ordering more than it may delete. Two can. */
+static bool stops_for_space(const struct machine *machine, const struct service *service)
+{
+    static const struct machine *only;
+    const char *line = command_last_line(service->process);
+
+    if (!machine->has_small_disk || (strstr(line, "the disk is nearly full") == NULL &&
+                                     strstr(line, "let the rollups catch up") == NULL))
+        return false;
+    if (only == NULL) only = machine;
+    return only == machine;
+}
+
 static void on_service_exit(const struct machine *machine, const struct service *service)
 {
     const int status = sim_process_status(service->process);
@@ -39,6 +52,7 @@ static void on_service_exit(const struct machine *machine, const struct service 
         return;
     if (status == EXIT_SUCCESS && machine->is_leaving) return;
     if ((status == EXIT_FAILURE || status == EXIT_USAGE) && machine->is_rotten) return;
+    if (status == EXIT_FAILURE && stops_for_space(machine, service)) return;
     if (status == EXIT_FAILURE && sim_now() < machine->may_fail_until) return;
     sim_fail("exit: %s on %s ended with status %d: %s", sim_process_name(service->process),
              machine->name, status, command_last_line(service->process));

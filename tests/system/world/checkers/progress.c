@@ -17,9 +17,11 @@
 static bool may_stay_full(namespace_t ns, const struct transaction *refused)
 {
     const struct rollup *rollup = &world.namespaces[ns].rollup;
+    const bool is_held =
+        world.namespaces[ns].held_quota > 0 ||
+        (ns > 0 ? world.settings.early_bytes == 0 : world.settings.small_disks != 0);
 
-    return world.namespaces[ns].held_quota > 0 &&
-           (rollup->url[0] == '\0' || rollup->unaware != 0) &&
+    return is_held && (rollup->url[0] == '\0' || rollup->unaware != 0) &&
            strstr(refused->refusal, "RESOURCE_EXHAUSTED") != NULL;
 }
 

@@ -1,9 +1,7 @@
 /* A member keeps what docs/operate/node.md and namespaces.md say. It may answer that a pre-block is gone only if its flags
- * let it prune that pre-block, or if it never had it and no other member is bound to have it. */
+ * or its disk let it prune that pre-block and no rollup may need it, or if it never had it and no other member is bound to have it. */
 #include "consensus/history/ranges.h"
 #include "tests/system/world/checkers/checkers.h"
-
-#define EARLY_BYTES_DEFAULT (64 * MIB)
 
 /* A node can be ahead of the record by what it has not sent yet, so a refusal is judged this much later. */
 #define VERDICT_DELAY (3 * SIM_SECOND)
@@ -42,20 +40,32 @@ bool retention_has_served(const struct machine *machine, namespace_t ns, uint64_
     return ranges_have(&holding_of(machine, ns)->served, index);
 }
 
-/* A namespace without a rollup node is kept from pre-block 1 while it is small. Half of each limit is a margin for what the
+/* A namespace without a rollup node is kept from pre-block 1, unless a setting says otherwise. Half of each limit is a margin for what the
  * node has and the record does not yet. */
 static bool is_kept_for_later(const struct machine *machine, namespace_t ns)
 {
-    const uint64_t early_bytes = world.settings.early_bytes;
-    uint64_t limit = early_bytes > 0 ? early_bytes : EARLY_BYTES_DEFAULT;
+    uint64_t limit = world.settings.early_bytes;
 
-    if (world.namespaces[ns].held_quota > 0) return true;
+    if (ns == 0) return !machine->has_denied_rollup;
+    if (limit == 0 || world.namespaces[ns].held_quota > 0) return true;
     if (machine->retention.bytes > 0)
         limit = u64_min(limit, machine->retention.bytes / world.namespaces_count);
     limit = u64_min(limit,
                     u64_minus(sim_disk_size(machine->host), sim_disk_used(machine->host, "/")) / 2);
-    return ns > 0 && machine->number < world.settings.members && machine->wipes == 0 &&
+    return machine->number < world.settings.members && machine->wipes == 0 &&
            machine->checkpoint_starts == 0 && record_log_bytes(ns, 1, UINT64_MAX) < limit / 2;
+}
+
+/* On disks of the simulated sizes, a node prunes once it has used half of its room, or earlier to make room for what one of
+ * several namespaces holds. A quarter more is a margin for the time between two looks. */
+static bool is_disk_tight(const struct machine *machine)
+{
+    const uint64_t used = sim_disk_used(machine->host, "/");
+    const uint64_t stored =
+        u64_minus(used, sim_disk_used(machine->host, DATA_DIRECTORY "/reserve"));
+
+    return u64_minus(sim_disk_size(machine->host), used) <
+           stored * (world.namespaces_count > 1 ? 4 : 1) * 5 / 4;
 }
 
 uint64_t retention_first_kept(const struct machine *machine, namespace_t ns)
@@ -65,7 +75,7 @@ uint64_t retention_first_kept(const struct machine *machine, namespace_t ns)
     struct holding *holding = holding_of(machine, ns);
     const bool may_follow = rollup->url[0] != '\0' && (rollup->unaware >> machine->number & 1) == 0;
     const uint64_t end = u64_max(record_tip(ns), machine->status.made[ns]) + 1;
-    const uint64_t by_limits = retention->bytes > 0   ? end
+    const uint64_t by_limits = retention->bytes > 0 || is_disk_tight(machine) ? end
                                : retention->count > 0 ? u64_max(u64_minus(end, retention->count), 1)
                                                       : 1;
     const uint64_t by_rollup = u64_min(by_limits, rollup->finalized + 1);

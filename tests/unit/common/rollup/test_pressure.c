@@ -379,13 +379,36 @@ static void a_long_backlog_counts_from_the_first_head(void **state)
     (void)state;
     for (uint64_t index = 1; index <= 100000; index++)
         pressure_note_ordered(pressure, index, 60, 0);
-    assert_int_equal(judge_at(pressure, 0).action, PRESSURE_ADMIT);
+    assert_string_equal(judge_at(pressure, 0).text,
+                        "rollup backlog: this server's rollup node has not yet shown a rollup of "
+                        "this network; retry in 1 s");
     for (uint64_t applied = 0; applied <= 100000; applied += 10000) {
         pressure_note_head(pressure, &(struct pressure_head){.applied = applied, .format = 2}, 0);
         assert_int_equal(pressure_view(pressure, 0).backlog_bytes, (100000 - applied) * 100);
         assert_int_equal(judge_at(pressure, 0).action == PRESSURE_ADMIT, applied == 100000);
     }
     pressure_free(pressure);
+}
+
+static void no_limit_is_off_before_the_first_head(void **state)
+{
+    static const struct {
+        struct pressure_options options;
+        uint64_t limit_bytes;
+    } cases[] = {{{.backlog_levels = 14}, 14 * KEY},
+                 {{.budget_tez = 2}, 2000000},
+                 {{.backlog_levels = 1000, .budget_tez = 2}, 2000000}};
+
+    (void)state;
+    for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+        struct pressure *pressure = pressure_new(&cases[i].options);
+
+        pressure_note_ordered(pressure, 1, cases[i].limit_bytes - 1000, 0);
+        assert_int_equal(judge_at(pressure, 0).action, PRESSURE_ADMIT);
+        pressure_note_ordered(pressure, 2, 1000, 0);
+        assert_int_equal(judge_at(pressure, 0).action, PRESSURE_REFUSE_BACKLOG);
+        pressure_free(pressure);
+    }
 }
 
 static void dal_capacity_is_bound_by_publishers_and_by_indexes(void **state)
@@ -432,6 +455,7 @@ int main(void)
         cmocka_unit_test(the_budget_covers_the_last_24_hours),
         cmocka_unit_test(fees_follow_the_mode_and_the_format),
         cmocka_unit_test(a_long_backlog_counts_from_the_first_head),
+        cmocka_unit_test(no_limit_is_off_before_the_first_head),
         cmocka_unit_test(dal_capacity_is_bound_by_publishers_and_by_indexes),
         cmocka_unit_test(health_counts_players_and_not_the_coordinator),
     };
