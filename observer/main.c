@@ -54,9 +54,10 @@ static const struct config_field fields[] = {
      "transaction ports of members; default: those in the committee file", 0},
     {"sequencer_url", CONFIG_STRING, FIELD(sequencer_url), "", 0, 0, NULL,
      "sequencer that checks submissions and serves the rollup's state; empty: none", 0},
-    {"require_sequencer", CONFIG_BOOL, FIELD(require_sequencer), "false", 0, 0, NULL,
-     "send submissions only through the sequencer; without this flag, the observer may send them "
-     "unchecked to members until it learns that the kernel records outcomes",
+    {"require_sequencer", CONFIG_BOOL, FIELD(require_sequencer), "true", 0, 0, NULL,
+     "send submissions only through the sequencer, or without --sequencer-url take them only from "
+     "this machine and with --accepted-tokens; false: strangers may reach the members unchecked, "
+     "unless the kernel is known to record outcomes",
      0},
     {"public_rollup_node_url", CONFIG_STRING, FIELD(public_rollup_node_url), "", 0, 0, NULL,
      "URL of a rollup node that clients may use, published in /v1/rollup; empty: none", 0},
@@ -144,6 +145,7 @@ struct program {
     struct archive *archive;
     struct publisher *publisher;
     struct relay *relay;
+    struct resends *resends;
     struct observer *observer;
     struct web *web;
 };
@@ -255,9 +257,9 @@ static enum status check_rollup_flags(const struct settings *settings, struct er
     const char *url = settings->public_rollup_node_url;
     bool is_url = strncmp(url, "http://", 7) == 0 || strncmp(url, "https://", 8) == 0;
 
-    if (settings->sequencer_url[0] == '\0' && (settings->require_sequencer || url[0] != '\0'))
-        return error_line_set(error, ERR_CONFIG, "%s: only with --sequencer-url",
-                              url[0] != '\0' ? "--public-rollup-node-url" : "--require-sequencer");
+    if (settings->sequencer_url[0] == '\0' && url[0] != '\0')
+        return error_line_set(error, ERR_CONFIG,
+                              "--public-rollup-node-url: only with --sequencer-url");
     for (const char *at = url; *at != '\0'; at++)
         if (*at <= ' ' || *at > '~' || *at == '@') is_url = false;
     if (url[0] == '\0' || is_url) return OK;
@@ -291,12 +293,14 @@ static enum status open_program(void *context, struct event_base *base, struct e
     if (status == OK) status = open_publisher(program, error);
     if (status == OK) status = open_evidence(program, error);
     if (status != OK) return status;
+    program->resends = resends_open(base, RESENDS_LIMITS);
     const struct observer_options options = {
         .network = &program->network,
         .members = program->members,
         .archive = program->archive,
         .evidence = program->evidence,
         .relay = program->relay,
+        .resends = program->resends,
         .publisher = program->publisher,
         .is_replica = settings->replica,
         .sequencer = has_sequencer ? &program->sequencer : NULL,
@@ -308,6 +312,7 @@ static enum status open_program(void *context, struct event_base *base, struct e
     };
     program->observer = observer_open(program->base, &options);
     const struct web_options web = {settings->allow_any_host, settings->require_sequencer,
+                                    program->access.set.tokens != NULL,
                                     settings->public_rollup_node_url};
     return web_open(&program->web, program->base, &address, program->observer, &program->access,
                     web, error);
@@ -317,6 +322,7 @@ static void close_program(void *context)
 {
     struct program *program = context;
 
+    resends_close(program->resends);
     web_close(program->web);
     observer_close(program->observer);
     evidence_close(program->evidence);

@@ -91,6 +91,12 @@ static void count(struct observer *observer, const struct preblock *preblock)
         add_delays(observer, preblock->transactions, preblock->timestamp);
 }
 
+static bool show_to_resends(void *resends, uint32_t position, struct bytes transaction)
+{
+    resends_note_transaction(resends, position, transaction);
+    return true;
+}
+
 static void keep_pace(struct observer *observer)
 {
     const bool pause = archive_is_crowded(observer->options.archive);
@@ -119,6 +125,9 @@ static bool on_item(void *context, const struct verify_item *item, struct bytes 
     }
     if (observer->listener.on_preblock != NULL)
         observer->listener.on_preblock(observer->listener.context, item->preblock.index);
+    if (resends_note_preblock(observer->options.resends, &item->preblock, clock_now_us()))
+        content_read(subdag, &(struct content_reader){.on_transaction = show_to_resends,
+                                                      .context = observer->options.resends});
     archive_trim(observer->options.archive, clock_wall_ms());
     keep_pace(observer);
     return true;

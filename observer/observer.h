@@ -16,6 +16,7 @@
 #include "observer/ipfs/publisher.h"
 #include "observer/relay.h"
 #include "observer/watch.h"
+#include "proto/submission/resends.h"
 
 #define OBSERVER_TIP UINT64_MAX
 
@@ -25,6 +26,7 @@ struct observer_options {
     struct archive *archive;
     struct evidence *evidence;
     struct relay *relay;
+    struct resends *resends;
     const struct publisher *publisher; /* NULL: none */
     const struct url *sequencer;       /* of a rollup, for its state; NULL: none */
     struct watch_access to_members;

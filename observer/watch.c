@@ -102,6 +102,11 @@ static void read_rollup(struct watch_rollup *rollup, const json_t *json)
                                                        json_string_length(reason)});
     rollup->exits_work = json_is_true(json_object_get(halt, "exits_work"));
     rollup->waiting_max = number(json, "waiting_requests_limit");
+    const char *ticket = json_string_value(json_object_get(json, "ticket"));
+    uint8_t prefix[RESENDS_PREFIX_DIGITS / 2];
+    rollup->ticket[0] = '\0';
+    if (ticket != NULL && hex_decode(prefix, sizeof prefix, ticket, strlen(ticket)))
+        hex_encode(rollup->ticket, prefix, sizeof prefix);
     snprintf(rollup->waits_for, sizeof rollup->waits_for, "%s", waits_for == NULL ? "" : waits_for);
 }
 

@@ -10,6 +10,7 @@
 #include "common/format/upgrade_records.h"
 #include "common/http/http.h"
 #include "common/membership/membership.h"
+#include "proto/submission/resends.h"
 
 struct event_base;
 struct lineage;
@@ -41,6 +42,7 @@ struct watch_rollup {
     char halt[UPGRADE_REASON_BYTES_MAX + 1]; /* why it runs no ordered transaction; "": it does */
     bool exits_work;                         /* during that halt */
     uint64_t waiting_max;                    /* requests of one client; 0: not stated */
+    char ticket[RESENDS_PREFIX_DIGITS + 1];  /* "": it issues none */
 };
 
 /* What the sequencer's GET /v1/rollup last said about its kernel. */

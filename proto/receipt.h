@@ -22,6 +22,10 @@
 #define ANSWER_NOT_READY "the node is not ready"
 #define ANSWER_CLOSED    "the node is stopping, and takes no more"
 
+/* Of dsn.Transactions/Recover: the id, and the text with ABORTED, before its number. */
+#define SUBMIT_ID_BYTES  16u
+#define ANSWER_NOT_TAKEN "no call with this id was taken; milliseconds remembered: "
+
 /* As written here, at the most. */
 #define RECEIPT_BYTES_MAX 192u
 #define SUMMARY_BYTES_MAX 32u

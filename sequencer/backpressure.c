@@ -5,7 +5,9 @@
 #include <stdlib.h>
 
 #include "common/clock.h"
+#include "common/log.h"
 #include "sequencer/rollup/rollup.h"
+#include "sequencer/shares.h"
 
 /* Reservations expire this long after the last one, in case a member lost a transaction. */
 #define RESERVED_US_MAX    30000000u
@@ -13,8 +15,18 @@
 #define GUEST_RETRY_MS_MIN 1000u
 #define GUEST_RETRY_MS_MAX 30000u
 
+/* The fees are stored when they have grown by this part of the budget, so a crash forgets no more. */
+#define UNSAVED_DIVISOR 1000u
+
 struct backpressure {
     struct pressure *pressure;
+    struct shares *shares; /* NULL without a budget */
+    bool is_auto;
+    enum config_mode mode;
+    uint64_t start_us, start_wall_us;
+    const char *fees_path; /* NULL: they are not kept */
+    uint64_t saved_mutez;
+    struct log_change saving_logged;
     uint32_t backlog_levels;
     uint32_t references; /* the owner's, and one for each forwarded submission */
     uint64_t counted;    /* pre-blocks; after a restart, one stream begins far ahead of the other */
@@ -23,6 +35,7 @@ struct backpressure {
     uint64_t reserved_us;
     uint64_t refused_backlog;
     uint64_t refused_budget;
+    uint64_t refused_share;
 };
 
 struct forwarded {
@@ -30,24 +43,75 @@ struct forwarded {
     struct submission submission;
     size_t bytes;
     uint32_t messages;
+    uint64_t share_cost; /* 0: none */
 };
+
+/* Monotonic, but from 1970, so that the periods of fees are the same after a restart. */
+static uint64_t now_us_of(const struct backpressure *backpressure)
+{
+    return backpressure->start_wall_us + (clock_now_us() - backpressure->start_us);
+}
 
 struct backpressure *backpressure_new(const struct pressure_options *options)
 {
     struct backpressure *backpressure = calloc(1, sizeof *backpressure);
+    struct pressure_options chosen = *options;
 
     CHECK(backpressure != NULL);
-    backpressure->pressure = pressure_new(options);
+    backpressure->is_auto = options->budget_tez == BACKPRESSURE_AUTO;
+    if (backpressure->is_auto) chosen.budget_tez = BACKPRESSURE_AUTO_TEZ;
+    backpressure->pressure = pressure_new(&chosen);
+    if (chosen.budget_tez > 0) backpressure->shares = shares_new(chosen.budget_tez);
+    backpressure->start_us = clock_now_us();
+    backpressure->start_wall_us = clock_wall_us();
     backpressure->backlog_levels = options->backlog_levels;
     backpressure->references = 1;
     return backpressure;
 }
 
-void backpressure_release(struct backpressure *backpressure)
+void backpressure_keep_fees(struct backpressure *backpressure,
+                            const struct spending *earlier,
+                            const char *path)
+{
+    backpressure->fees_path = path;
+    for (uint32_t i = 0; i < earlier->count; i++)
+        pressure_add_spent(backpressure->pressure, earlier->periods[i], now_us_of(backpressure));
+}
+
+static void save_fees(struct backpressure *backpressure, bool is_last)
+{
+    const uint64_t now_us = now_us_of(backpressure);
+    struct spending spending;
+    struct error_line error;
+
+    if (backpressure->fees_path == NULL) return;
+    const struct pressure_view view = pressure_view(backpressure->pressure, now_us);
+    const uint64_t step =
+        is_last ? 0 : u64_max(view.budget_mutez, view.spent_mutez) / UNSAVED_DIVISOR;
+
+    if (view.spent_mutez == backpressure->saved_mutez ||
+        (view.spent_mutez > backpressure->saved_mutez &&
+         view.spent_mutez - backpressure->saved_mutez < step))
+        return;
+    spending.count = pressure_list_spent(backpressure->pressure, spending.periods, now_us);
+    const bool is_saved = spending_write(&spending, backpressure->fees_path, &error) == OK;
+    if (is_saved) backpressure->saved_mutez = view.spent_mutez;
+    if (log_changed(&backpressure->saving_logged, !is_saved) && !is_saved)
+        log_warn("fee budget: %s; trying again at each level", error.text);
+}
+
+static void release(struct backpressure *backpressure)
 {
     if (--backpressure->references > 0) return;
     pressure_free(backpressure->pressure);
+    shares_free(backpressure->shares);
     free(backpressure);
+}
+
+void backpressure_close(struct backpressure *backpressure)
+{
+    save_fees(backpressure, true);
+    release(backpressure);
 }
 
 static void unreserve(struct backpressure *backpressure, uint64_t bytes, uint64_t messages)
@@ -63,7 +127,8 @@ void backpressure_note_preblock(struct backpressure *backpressure,
     if (backpressure == NULL || header->index != backpressure->counted + 1) return;
     backpressure->counted++;
     unreserve(backpressure, header->bytes, messages);
-    pressure_note_ordered(backpressure->pressure, header->index, header->bytes, clock_now_us());
+    pressure_note_ordered(backpressure->pressure, header->index, header->bytes,
+                          now_us_of(backpressure));
 }
 
 void backpressure_note_state(struct backpressure *backpressure,
@@ -80,8 +145,11 @@ void backpressure_note_state(struct backpressure *backpressure,
     pressure_take_wrapper(&head, state->is_wrapped, state->cursor);
     pressure_take_constants(&head, slots, inbox);
     backpressure->counted = u64_max(backpressure->counted, state->applied);
-    pressure_note_head(backpressure->pressure, &head, clock_now_us());
-    pressure_note_posted(backpressure->pressure, (uint64_t)(fees_tez * 1e6), clock_now_us());
+    pressure_note_head(backpressure->pressure, &head, now_us_of(backpressure));
+    pressure_note_posted(backpressure->pressure, (uint64_t)(fees_tez * 1e6),
+                         now_us_of(backpressure));
+    backpressure->mode = head.mode;
+    save_fees(backpressure, false);
 }
 
 /* Frees `forwarded`, and returns the client's submission. */
@@ -90,9 +158,13 @@ static struct submission settle(struct forwarded *forwarded, enum submitted resu
     const struct submission submission = forwarded->submission;
     struct backpressure *backpressure = forwarded->backpressure;
 
-    if (result != SUBMITTED_OK && result != SUBMITTED_UNCERTAIN)
+    if (result != SUBMITTED_OK && result != SUBMITTED_UNCERTAIN) {
         unreserve(backpressure, forwarded->bytes, forwarded->messages);
-    backpressure_release(backpressure);
+        if (forwarded->share_cost > 0)
+            shares_give_back(backpressure->shares, &submission.sender.address,
+                             forwarded->share_cost, clock_now_us());
+    }
+    release(backpressure);
     free(forwarded);
     return submission;
 }
@@ -118,20 +190,20 @@ static void on_busy(void *context, const char *text, uint32_t retry_ms)
  * that is about twice what is on its way to L1 for a guest at full pace. */
 static struct pressure_verdict judge_runs(const struct backpressure *backpressure,
                                           const struct pressure_view *view,
-                                          struct backpressure_guest guest)
+                                          struct backpressure_load load)
 {
-    if (guest.messages == 0 || view->limit_bytes == 0)
+    if (load.messages == 0 || view->limit_bytes == 0)
         return (struct pressure_verdict){.action = PRESSURE_ADMIT};
     const uint64_t levels = u64_max(
         u64_minus(view->limit_bytes / view->level_bytes, backpressure->backlog_levels / 2), 1);
     const uint64_t limit = levels * PVM_REBOOTS_MAX;
-    const uint64_t used = guest.runs + guest.ordered_messages + backpressure->reserved_messages;
+    const uint64_t used = load.runs + load.ordered_messages + backpressure->reserved_messages;
     /* A list leaves room for shorter ones, but fits a backlog that is half empty. */
-    const uint64_t needed = u64_min(2 * (uint64_t)guest.messages - 1, limit / 2);
+    const uint64_t needed = u64_min(2 * (uint64_t)load.messages - 1, limit / 2);
 
     if (used + needed <= limit) return (struct pressure_verdict){.action = PRESSURE_ADMIT};
     const uint64_t wait_ms =
-        u64_minus(guest.runs + needed, limit) * (view->level_us / 1000) / PVM_REBOOTS_MAX;
+        u64_minus(load.runs + needed, limit) * (view->level_us / 1000) / PVM_REBOOTS_MAX;
     struct pressure_verdict verdict = {
         .action = PRESSURE_REFUSE_BACKLOG,
         .retry_ms = (uint32_t)u64_min(u64_max(wait_ms, GUEST_RETRY_MS_MIN), GUEST_RETRY_MS_MAX)};
@@ -143,14 +215,23 @@ static struct pressure_verdict judge_runs(const struct backpressure *backpressur
     return verdict;
 }
 
-/* Reserves the bytes and messages if it admits them. */
+static struct pressure_view view_of(const struct backpressure *backpressure, bool is_paid)
+{
+    struct pressure_view view = pressure_view(backpressure->pressure, now_us_of(backpressure));
+
+    if (backpressure->is_auto && is_paid) view.budget_mutez = view.budget_wait_us = 0;
+    return view;
+}
+
+/* Reserves the bytes and messages, and charges the share, if it admits them. */
 static struct pressure_verdict judge(struct backpressure *backpressure,
-                                     size_t bytes,
-                                     struct backpressure_guest guest,
+                                     const struct forwarded *forwarded,
+                                     struct backpressure_load load,
                                      bool is_stale)
 {
-    const uint64_t now_us = clock_now_us();
-    struct pressure_view view = pressure_view(backpressure->pressure, now_us);
+    const uint64_t now_us = now_us_of(backpressure);
+    const size_t bytes = forwarded->bytes;
+    struct pressure_view view = view_of(backpressure, load.is_paid);
 
     if (now_us - backpressure->reserved_us > RESERVED_US_MAX)
         backpressure->reserved_bytes = backpressure->reserved_messages = 0;
@@ -158,12 +239,17 @@ static struct pressure_verdict judge(struct backpressure *backpressure,
     const struct pressure_request request = {.bytes = bytes,
                                              .unordered_bytes = backpressure->reserved_bytes};
     struct pressure_verdict verdict = pressure_judge(&view, &request);
-    if (verdict.action == PRESSURE_ADMIT) verdict = judge_runs(backpressure, &view, guest);
+    if (verdict.action == PRESSURE_ADMIT) verdict = judge_runs(backpressure, &view, load);
     backpressure->refused_backlog += verdict.action == PRESSURE_REFUSE_BACKLOG;
     backpressure->refused_budget += verdict.action == PRESSURE_REFUSE_BUDGET;
+    if (verdict.action == PRESSURE_ADMIT && forwarded->share_cost > 0) {
+        verdict = shares_take(backpressure->shares, &forwarded->submission.sender.address,
+                              forwarded->share_cost, clock_now_us());
+        backpressure->refused_share += verdict.action != PRESSURE_ADMIT;
+    }
     if (verdict.action == PRESSURE_ADMIT) {
         backpressure->reserved_bytes += bytes;
-        backpressure->reserved_messages += guest.messages;
+        backpressure->reserved_messages += load.messages;
         backpressure->reserved_us = now_us;
     }
     return verdict;
@@ -172,22 +258,25 @@ static struct pressure_verdict judge(struct backpressure *backpressure,
 void backpressure_submit(struct backpressure *backpressure,
                          struct consensus *consensus,
                          struct bytes transaction,
-                         struct backpressure_guest guest,
+                         struct backpressure_load load,
                          const struct submission *submission,
                          bool is_stale)
 {
     struct submission wrapped = *submission;
 
     if (backpressure != NULL) {
-        const struct pressure_verdict verdict =
-            judge(backpressure, transaction.len, guest, is_stale);
+        struct forwarded admitted = {backpressure, *submission, transaction.len, load.messages, 0};
+
+        if (backpressure->shares != NULL && submission->sender.is_remote && !load.is_paid)
+            admitted.share_cost = shares_cost(backpressure->mode, transaction.len, load.messages);
+        const struct pressure_verdict verdict = judge(backpressure, &admitted, load, is_stale);
         if (verdict.action != PRESSURE_ADMIT) {
             submission_end_busy(submission, verdict.text, verdict.retry_ms);
             return;
         }
         struct forwarded *forwarded = malloc(sizeof *forwarded);
         CHECK(forwarded != NULL);
-        *forwarded = (struct forwarded){backpressure, *submission, transaction.len, guest.messages};
+        *forwarded = admitted;
         backpressure->references++;
         wrapped.done = on_done;
         wrapped.busy = on_busy;
@@ -196,13 +285,15 @@ void backpressure_submit(struct backpressure *backpressure,
     consensus_submit(consensus, transaction.data, transaction.len, &wrapped);
 }
 
-struct backpressure_figures backpressure_figures(const struct backpressure *backpressure)
+struct backpressure_figures backpressure_figures(const struct backpressure *backpressure,
+                                                 bool has_fees)
 {
     if (backpressure == NULL) return (struct backpressure_figures){0};
     return (struct backpressure_figures){
-        .view = pressure_view(backpressure->pressure, clock_now_us()),
-        .unready = pressure_unready(backpressure->pressure, clock_now_us()),
+        .view = view_of(backpressure, has_fees),
+        .unready = pressure_unready(backpressure->pressure, now_us_of(backpressure)),
         .refused_backlog = backpressure->refused_backlog,
         .refused_budget = backpressure->refused_budget,
+        .refused_share = backpressure->refused_share,
     };
 }

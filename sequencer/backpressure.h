@@ -4,21 +4,33 @@
  * earlier than the pre-block, so only a refusal releases the reservation.
  *
  * A wrapped rollup's backlog is also limited in runs of its guest, of which an L1 level has 1,000. The optimistic state shows what
- * L1 has yet to do. A message that has not run there counts as one run. */
+ * L1 has yet to do. A message that has not run there counts as one run.
+ *
+ * A transaction that pays the operator nothing also counts against its remote sender's share of the fee budget (shares.h). */
 #ifndef SEQUENCER_BACKPRESSURE_H
 #define SEQUENCER_BACKPRESSURE_H
 
 #include "common/rollup/rollup.h"
 #include "common/tezos/tezos.h"
 #include "sequencer/source/source.h"
+#include "sequencer/spending.h"
+
+/* As `budget_tez`: the default budget, which never refuses a transaction that pays. */
+#define BACKPRESSURE_AUTO     UINT32_MAX
+#define BACKPRESSURE_AUTO_TEZ 50u
 
 struct backpressure;
 struct rollup_state;
 
 struct backpressure *backpressure_new(const struct pressure_options *options); /* never NULL */
 
+/* Counts these earlier fees, and from now on keeps all in that file. `path` outlives it. */
+void backpressure_keep_fees(struct backpressure *backpressure,
+                            const struct spending *earlier,
+                            const char *path);
+
 /* Submissions in progress may end later. */
-void backpressure_release(struct backpressure *backpressure);
+void backpressure_close(struct backpressure *backpressure);
 
 /* With NULL as their first argument, the functions below measure nothing and admit everything. */
 
@@ -34,8 +46,10 @@ void backpressure_note_state(struct backpressure *backpressure,
                              struct tezos_inbox inbox,
                              double fees_tez);
 
-/* All zeros unless the kernel is wrapped. */
-struct backpressure_guest {
+struct backpressure_load {
+    bool is_paid; /* by the kernel's fees, or the sequencer's own */
+
+    /* All zeros unless the kernel is wrapped. */
     uint32_t messages;         /* of the transaction */
     uint64_t ordered_messages; /* that the optimistic state lacks */
     uint64_t runs; /* by which L1 is behind that state; a level's work counts as a level's runs */
@@ -45,7 +59,7 @@ struct backpressure_guest {
 void backpressure_submit(struct backpressure *backpressure,
                          struct consensus *consensus,
                          struct bytes transaction,
-                         struct backpressure_guest guest,
+                         struct backpressure_load load,
                          const struct submission *submission,
                          bool is_stale);
 
@@ -54,7 +68,11 @@ struct backpressure_figures {
     const char *unready; /* pressure_unready */
     uint64_t refused_backlog;
     uint64_t refused_budget;
+    uint64_t refused_share;
 };
-struct backpressure_figures backpressure_figures(const struct backpressure *backpressure);
+
+/* `has_fees`: the kernel's, so that the default budget is not shown. */
+struct backpressure_figures backpressure_figures(const struct backpressure *backpressure,
+                                                 bool has_fees);
 
 #endif

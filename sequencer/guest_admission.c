@@ -63,14 +63,14 @@ bool sequencer_refuse_for_guest(const struct sequencer *sequencer,
     return true;
 }
 
-struct backpressure_guest sequencer_guest_load(const struct sequencer *sequencer,
-                                               struct bytes transaction)
+struct backpressure_load sequencer_guest_load(const struct sequencer *sequencer,
+                                              struct bytes transaction)
 {
-    if (!sequencer->rollup.is_wrapped) return (struct backpressure_guest){0};
+    if (!sequencer->rollup.is_wrapped) return (struct backpressure_load){0};
     const struct rollup_state *l1 = &sequencer->rollup.state;
     const struct wrapped_progress progress = served_progress(sequencer);
     const uint64_t index = ahead_figures(sequencer->ahead).optimistic;
-    struct backpressure_guest load = {
+    struct backpressure_load load = {
         .messages = submission_messages(transaction, sequencer_wrapper(sequencer))};
 
     if (progress.magic == 0) return load;

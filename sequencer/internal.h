@@ -14,6 +14,8 @@ struct sequencer {
     struct rollup_constants *constants;
     struct rollup_protocol *protocol;
     struct backpressure *backpressure;
+    struct resends *resends;
+    struct inputs inputs; /* of a pre-block, for `resends` */
     struct chain *chain;
     struct posting *posting;
     struct ahead *ahead;
@@ -41,6 +43,9 @@ void sequencer_forward_own(void *sequencer,
                            struct bytes transaction,
                            const struct submission *submission);
 
+/* The kernel has an admission check, and charges for calls. */
+bool sequencer_has_fees(const struct sequencer *sequencer);
+
 /* The wrapper that runs this pre-block has at least this version; 0: not known. */
 uint32_t sequencer_least_wrapper(const struct sequencer *sequencer, uint64_t index);
 
@@ -48,8 +53,8 @@ uint32_t sequencer_least_wrapper(const struct sequencer *sequencer, uint64_t ind
 bool sequencer_refuse_for_guest(const struct sequencer *sequencer,
                                 struct bytes transaction,
                                 const struct submission *submission);
-struct backpressure_guest sequencer_guest_load(const struct sequencer *sequencer,
-                                               struct bytes transaction);
+struct backpressure_load sequencer_guest_load(const struct sequencer *sequencer,
+                                              struct bytes transaction);
 
 /* Why the sequencer is not ready; NULL when it is. */
 const char *sequencer_unready(const struct rollup_view *rollup,

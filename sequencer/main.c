@@ -44,6 +44,8 @@ struct program {
     char copy_directory[1024 + 16];
     char outcome_directory[1024 + 16];
     char calls_directory[1024 + 16];
+    char fees_path[1024 + 16];
+    struct spending earlier_fees;
     int scratch_lock; /* if `temporary` */
     bool temporary;   /* it is removed at the end */
 };
@@ -165,6 +167,18 @@ static void name_stores(struct program *program, struct sequencer_options *optio
     options->calls_directory = program->calls_directory;
 }
 
+static enum status read_fees(struct program *program,
+                             struct sequencer_options *options,
+                             struct error_line *error)
+{
+    if (!is_set(program->settings.data_dir) || program->settings.budget_tez == 0) return OK;
+    (void)snprintf(program->fees_path, sizeof program->fees_path, "%s/" SPENDING_FILE,
+                   program->directory);
+    options->fees_path = program->fees_path;
+    options->earlier_fees = &program->earlier_fees;
+    return spending_read(&program->earlier_fees, program->fees_path, error);
+}
+
 static enum status open_rollup(struct program *program,
                                struct sequencer_options *options,
                                struct error_line *error)
@@ -283,6 +297,7 @@ static enum status open_program(void *context, struct event_base *base, struct e
     if (status == OK) status = open_consensus(program, error);
     if (status == OK) status = open_kernel(program, error);
     name_stores(program, &options);
+    if (status == OK) status = read_fees(program, &options, error);
     if (status == OK) status = open_rollup(program, &options, error);
     if (status == OK) status = open_l1(program, &options, error);
     if (status != OK) return status;

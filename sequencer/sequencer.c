@@ -300,6 +300,15 @@ static uint64_t count_messages(const struct sequencer *sequencer,
                             sequencer_least_wrapper(sequencer, preblock->header.index));
 }
 
+static void show_to_resends(struct sequencer *sequencer, const struct da_preblock *preblock)
+{
+    struct bytes transaction;
+
+    if (!resends_note_preblock(sequencer->resends, &preblock->header, clock_now_us())) return;
+    for (uint32_t i = 0; inputs_find_at(&transaction, &sequencer->inputs, preblock, i); i++)
+        resends_note_transaction(sequencer->resends, i, transaction);
+}
+
 static void on_preblock(void *context, const struct da_preblock *preblock)
 {
     struct sequencer *sequencer = context;
@@ -310,6 +319,8 @@ static void on_preblock(void *context, const struct da_preblock *preblock)
     wakeups_note_preblock(sequencer->wakeups, &preblock->header);
     if (!ahead_note_certified(sequencer->ahead, preblock, &line))
         sequencer_alarm(sequencer, line.text);
+    else
+        show_to_resends(sequencer, preblock);
 }
 
 /* An answer needs the places of its transactions for `has_read` and `dropped`. */
@@ -385,6 +396,9 @@ struct sequencer *sequencer_open(struct event_base *base, const struct sequencer
     sequencer->base = base;
     sequencer->options = *options;
     sequencer->backpressure = backpressure_new(&options->pressure);
+    if (options->fees_path != NULL)
+        backpressure_keep_fees(sequencer->backpressure, options->earlier_fees, options->fees_path);
+    sequencer->resends = resends_open(base, RESENDS_LIMITS);
     sequencer->rollup.prefix =
         options->kernel_state.count > 0 ? options->kernel_state.items[0] : "";
     sequencer->level_us = LEVEL_US_INITIAL;
@@ -415,6 +429,7 @@ void sequencer_close(struct sequencer *sequencer)
     if (sequencer == NULL) return;
     sequencer->rollup.stopped = true;
     held_close(sequencer->held);
+    resends_close(sequencer->resends);
     rollup_client_close(sequencer->rollup.client);
     rollup_monitor_close(sequencer->monitor);
     rollup_constants_close(sequencer->constants);
@@ -424,7 +439,7 @@ void sequencer_close(struct sequencer *sequencer)
     wakeups_close(sequencer->wakeups);
     guest_inputs_free(sequencer->guest_inputs);
     chain_free(sequencer->chain);
-    backpressure_release(sequencer->backpressure);
+    backpressure_close(sequencer->backpressure);
     free(sequencer);
 }
 

@@ -11,6 +11,7 @@
 #ifndef SEQUENCER_SEQUENCER_H
 #define SEQUENCER_SEQUENCER_H
 
+#include "proto/submission/resends.h"
 #include "sequencer/ahead/ahead.h"
 #include "sequencer/backpressure.h"
 #include "sequencer/balance.h"
@@ -40,7 +41,9 @@ struct sequencer_options {
         kernel_state; /* of a kernel that is not ours: paths, the prefix of ours first */
     uint32_t batching_keys;
     struct pressure_options pressure;
-    uint32_t sequencers; /* S, and which of them this is */
+    const char *fees_path;               /* NULL: they are not kept; outlives the sequencer */
+    const struct spending *earlier_fees; /* with that; used while opening */
+    uint32_t sequencers;                 /* S, and which of them this is */
     uint32_t self;
     const struct balance *balance; /* for the status; NULL: not watched */
     const char *kernel_cache;      /* directory of compiled kernels, or NULL */
@@ -67,6 +70,19 @@ bool sequencer_has_stopped(const struct sequencer *sequencer);
 
 struct consensus *sequencer_consensus(struct sequencer *sequencer);
 
+const struct resends *sequencer_resends(const struct sequencer *sequencer);
+
+/* Comes before the check, whose answer may differ once an earlier copy has run. As resends_attach. */
+bool sequencer_attach_resend(struct sequencer *sequencer,
+                             struct bytes transaction,
+                             const struct submission *submission);
+
+/* The kernel runs copies of it only once. */
+bool sequencer_is_call(const struct sequencer *sequencer, struct bytes transaction);
+
+/* It is unknown whether the kernel has an admission check, or what the rollup has cost. Public senders are then refused. */
+bool sequencer_is_blind(const struct sequencer *sequencer);
+
 /* The admission check, as held_check. */
 void sequencer_check(struct sequencer *sequencer,
                      uint32_t client,
@@ -83,7 +99,7 @@ void sequencer_forward(struct sequencer *sequencer,
                        struct bytes transaction,
                        const struct submission *submission);
 
-/* Both. A refusal is SUBMITTED_REFUSED. A call that ran before is SUBMITTED_OK, with a receipt that has only its pre-block. */
+/* All three. A refusal is SUBMITTED_REFUSED. A call that ran before is SUBMITTED_OK, with a receipt that has only its pre-block. */
 void sequencer_submit(struct sequencer *sequencer,
                       uint32_t client,
                       const uint8_t *transaction,

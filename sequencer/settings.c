@@ -4,7 +4,7 @@
 #include "common/access/access.h"
 #include "common/config/fields.h"
 #include "common/http/http.h"
-#include "common/rollup/rollup.h"
+#include "sequencer/backpressure.h"
 
 #define FIELD(member) .offset = offsetof(struct settings, member)
 
@@ -44,8 +44,8 @@ static const struct config_field fields[] = {
      "number of the rollup node's batching keys; each posts one operation per L1 level", 0},
     {"backlog_levels", CONFIG_U32, FIELD(backlog_levels), PRESSURE_LEVELS_DEFAULT, 0,
      PRESSURE_LEVELS_MAX, NULL, PRESSURE_LEVELS_HELP, 0},
-    {"daily_fee_budget", CONFIG_U32, FIELD(budget_tez), "0", 0, UINT32_MAX, NULL,
-     PRESSURE_BUDGET_HELP, 0},
+    {"daily_fee_budget", CONFIG_U32, FIELD(budget_tez), "auto", 0, BACKPRESSURE_AUTO - 1, NULL,
+     PRESSURE_BUDGET_HELP "; auto: 50, but no limit for calls that pay the kernel's fees", 0},
     {"l1_node_url", CONFIG_STRING, FIELD(l1_node_url), "", 0, 0, NULL,
      "octez-node to ask for Tezos' constants, coming protocols and the balances of --fee-accounts; "
      "empty: none, or " L1_NODE_URL_LOCAL " with --fee-accounts",

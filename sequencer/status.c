@@ -177,7 +177,8 @@ void sequencer_get_status(struct sequencer *sequencer, struct sequencer_status *
         .posting = posting_figures(sequencer->posting),
         .ahead = ahead_figures(sequencer->ahead),
         .balance_tez = balance_least(sequencer->options.balance),
-        .backpressure = backpressure_figures(sequencer->backpressure),
+        .backpressure =
+            backpressure_figures(sequencer->backpressure, sequencer_has_fees(sequencer)),
         .wakeups = wakeups_figures(sequencer->wakeups),
         .health = sequencer->rollup.health,
         .monitor = rollup_monitor_figures(sequencer->monitor, sequencer->rollup.head_level),

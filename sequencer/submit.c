@@ -1,4 +1,4 @@
-/* The way of a transaction from the API to a member: the admission check, then backpressure. */
+/* The way of a transaction from the API to a member: resends, the admission check, then backpressure. */
 #include <stdlib.h>
 
 #include "common/clock.h"
@@ -11,6 +11,8 @@
 
 #define RETIRING_TEXT \
     "the rollup's governance is about to replace this committee; submit to the new one"
+
+#define UNCHECKED_TEXT "the sequencer has no state on which it can check the transaction"
 
 /* A call in flight, until its member answers. */
 struct forwarded_call {
@@ -32,7 +34,8 @@ static const char *find_obstacle(const struct sequencer *sequencer)
 
 static void forward(struct sequencer *sequencer,
                     struct bytes transaction,
-                    const struct submission *submission)
+                    const struct submission *submission,
+                    bool is_paid)
 {
     const char *blocked = find_obstacle(sequencer);
 
@@ -40,9 +43,11 @@ static void forward(struct sequencer *sequencer,
         submission->done(submission->context, SUBMITTED_DOWN, NULL, blocked);
     } else if (!sequencer_refuse_for_guest(sequencer, transaction, submission)) {
         const bool is_down = !rollup_client_is_up(sequencer->rollup.client);
+        struct backpressure_load load = sequencer_guest_load(sequencer, transaction);
+
+        load.is_paid = is_paid;
         backpressure_submit(sequencer->backpressure, sequencer->options.consensus, transaction,
-                            sequencer_guest_load(sequencer, transaction), submission,
-                            is_down || rollup_view_is_behind(&sequencer->rollup));
+                            load, submission, is_down || rollup_view_is_behind(&sequencer->rollup));
     }
 }
 
@@ -75,25 +80,71 @@ static void on_call_busy(void *context, const char *text, uint32_t retry_ms)
     submission_end_busy(&submission, text, retry_ms);
 }
 
+bool sequencer_has_fees(const struct sequencer *sequencer)
+{
+    const struct outcome_features *features = ahead_features(sequencer->ahead);
+
+    return features != NULL && (features->flags & OUTCOME_HAS_ADMISSION) != 0 &&
+           (features->fees.call > 0 || features->fees.byte > 0 || features->fees.million_steps > 0);
+}
+
+bool sequencer_is_call(const struct sequencer *sequencer, struct bytes transaction)
+{
+    const struct outcome_features *features = ahead_features(sequencer->ahead);
+
+    return features != NULL && features->schemes != 0 && wallet_is_call(transaction);
+}
+
+bool sequencer_is_blind(const struct sequencer *sequencer)
+{
+    const char *reason;
+
+    return !sequencer->rollup.has_state ||
+           (!sequencer->rollup.is_wrapped && ahead_state(sequencer->ahead, &reason) == NULL);
+}
+
+const struct resends *sequencer_resends(const struct sequencer *sequencer)
+{
+    return sequencer->resends;
+}
+
+bool sequencer_attach_resend(struct sequencer *sequencer,
+                             struct bytes transaction,
+                             const struct submission *submission)
+{
+    return !sequencer_is_call(sequencer, transaction) &&
+           resends_attach(sequencer->resends, transaction, submission);
+}
+
 void sequencer_forward(struct sequencer *sequencer,
                        const struct check *check,
                        struct bytes transaction,
                        const struct submission *submission)
 {
+    struct submission wrapped = *submission;
     struct wallet_call decoded;
 
     if (check->result == CHECK_BUSY) {
         submission_end_busy(submission, check->text, BUSY_RETRY_MS);
+    } else if (check->result == CHECK_SKIPPED && submission->sender.is_public &&
+               (sequencer_is_blind(sequencer) || sequencer_has_fees(sequencer))) {
+        const char *blocked = find_obstacle(sequencer);
+
+        submission->done(submission->context, SUBMITTED_DOWN, NULL,
+                         blocked != NULL ? blocked : UNCHECKED_TEXT);
     } else if (check->is_in_flight) {
         struct forwarded_call *call = malloc(sizeof *call);
 
         CHECK(call != NULL && wallet_call_decode(&decoded, transaction));
         *call = (struct forwarded_call){in_flight_retain(ahead_in_flight(sequencer->ahead)),
                                         call_key_of(&decoded), *submission};
-        forward(sequencer, transaction,
-                &(struct submission){on_call_done, call, submission->committed, on_call_busy});
-    } else {
-        forward(sequencer, transaction, submission);
+        wrapped.done = on_call_done;
+        wrapped.busy = on_call_busy;
+        wrapped.context = call;
+        forward(sequencer, transaction, &wrapped, sequencer_has_fees(sequencer));
+    } else if (sequencer_is_call(sequencer, transaction) ||
+               !resends_attach_or_add(sequencer->resends, transaction, &wrapped)) {
+        forward(sequencer, transaction, &wrapped, false);
     }
 }
 
@@ -149,6 +200,7 @@ void sequencer_submit(struct sequencer *sequencer,
                       size_t len,
                       const struct submission *submission)
 {
+    if (sequencer_attach_resend(sequencer, (struct bytes){transaction, len}, submission)) return;
     struct checked_submission *checked = malloc(sizeof *checked);
 
     CHECK(checked != NULL);
@@ -160,7 +212,7 @@ void sequencer_forward_own(void *sequencer,
                            struct bytes transaction,
                            const struct submission *submission)
 {
-    forward(sequencer, transaction, submission);
+    forward(sequencer, transaction, submission, true);
 }
 
 static void ignore_answer(void *context,
@@ -190,5 +242,5 @@ void sequencer_advance_clock(struct sequencer *sequencer, const struct wallet_ca
     if (clock_now_us() < sequencer->next_clock_us) return;
     sequencer->next_clock_us = clock_now_us() + CLOCK_INTERVAL_US;
     forward(sequencer, call_without_signature(memory, call),
-            &(struct submission){.done = ignore_answer});
+            &(struct submission){.done = ignore_answer}, true);
 }

@@ -13,6 +13,7 @@
 #include "cli/load/signer.h"
 #include "cli/load/stamp.h"
 #include "clients/grpc/client.h"
+#include "clients/grpc/recover.h"
 #include "common/access/access.h"
 #include "common/clock.h"
 #include "common/config/config.h"
@@ -74,6 +75,8 @@ struct submit {
     struct client_channel *channel;
     uint32_t first; /* level of the first submission */
     uint64_t sent_ms;
+    uint64_t deadline_us;
+    struct recoverable recoverable;                            /* of the last submission */
     struct bytes transaction;                                  /* the last that was sent */
     struct client_event *receipts[CLIENT_LEVEL_COMMITTED + 1]; /* by level */
 };
@@ -92,8 +95,44 @@ static enum status submit_one(struct submit *submit, uint32_t level)
         data = envelope;
     }
     submit->transaction = (struct bytes){data, len};
-    return client_submit(submit->channel, (enum client_level)level, data, len,
-                         (uint32_t)(settings->timeout / 1000), (void *)(uintptr_t)level);
+    submit->recoverable = recoverable_new();
+    return client_submit_with_id(
+        submit->channel, (enum client_level)level, submit->transaction, &submit->recoverable,
+        (uint32_t)u64_max(u64_minus(submit->deadline_us, clock_now_us()) / 1000, 1),
+        (void *)(uintptr_t)level);
+}
+
+static void take_answer(struct submit *submit)
+{
+    struct client_event *event;
+
+    while ((event = client_wait(submit->client, -1)) == NULL)
+        continue;
+    client_event_free(submit->client, submit->receipts[(uintptr_t)event->user]);
+    submit->receipts[(uintptr_t)event->user] = event;
+}
+
+/* Asks the member what became of a transaction whose answer was lost, and submits it again if it never arrived. */
+static enum status recover(struct submit *submit)
+{
+    const uint32_t level = submit->settings->level;
+
+    while (retry_classify(submit->receipts[level]) == RETRY_UNCERTAIN) {
+        struct client_event *answer;
+        const enum recovery recovery =
+            recover_submission(&answer, submit->client, submit->channel, (enum client_level)level,
+                               &submit->recoverable, submit->deadline_us);
+
+        if (recovery == RECOVERY_RECEIPT) {
+            client_event_free(submit->client, submit->receipts[level]);
+            submit->receipts[level] = answer;
+        }
+        if (recovery != RECOVERY_UNTAKEN) break;
+        const enum status status = submit_one(submit, level);
+        if (status != OK) return status;
+        take_answer(submit);
+    }
+    return OK;
 }
 
 static enum status submit_all(struct submit *submit)
@@ -101,18 +140,15 @@ static enum status submit_all(struct submit *submit)
     uint32_t waiting = 0;
 
     submit->sent_ms = clock_wall_ms();
+    submit->deadline_us = clock_now_us() + submit->settings->timeout;
     for (uint32_t level = submit->first; level <= submit->settings->level; level++) {
         enum status status = submit_one(submit, level);
         if (status != OK) return status;
         waiting++;
     }
-    while (waiting > 0) {
-        struct client_event *event = client_wait(submit->client, -1);
-        if (event == NULL) continue;
-        submit->receipts[(uintptr_t)event->user] = event;
-        waiting--;
-    }
-    return OK;
+    for (; waiting > 0; waiting--)
+        take_answer(submit);
+    return recover(submit);
 }
 
 /* Time of a level, when its probe came into the same batch. */

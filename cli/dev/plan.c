@@ -434,6 +434,7 @@ struct address plan_sequencer(struct child *ret,
     child_add(ret, "--rpc-port=%u", plan->sequencer_port);
     if (plan->allow_any_host) child_add(ret, "--allow-any-host");
     child_add(ret, "--mock-rollup");
+    child_add(ret, "--daily-fee-budget=0");
     child_add(ret, "--mock-rollup-port=%u", plan->rollup_port);
     child_add(ret, "--block-time=%" PRIu64 "us", plan->block_time);
     child_add(ret, "--kernel=%s", plan->kernel);
@@ -469,7 +470,6 @@ struct address plan_observer(struct child *ret,
     if (plan->allow_any_host) child_add(ret, "--allow-any-host");
     child_add(ret, "--export-listen=" LOOPBACK ":%u", plan->port_base + 1);
     child_add(ret, "--sequencer-url=http://%s", text);
-    child_add(ret, "--require-sequencer");
     child_add(ret, "--public-rollup-node-url=http://" LOOPBACK ":%u", plan->rollup_port);
     return client_address(plan, plan->port_base);
 }

@@ -111,8 +111,9 @@ struct dsn_receipt {
  * without them. Its refusal needs other members' confirmation. Its receipt is returned only once a certified pre-block has
  * the transaction, whatever `level` is.
  *
- * It goes to the next server only while no honest one can have taken it. After DSN_UNCERTAIN sending it again may order it
- * twice: an application for which that matters puts a number of its own into its transactions. DSN_INVALID,
+ * It goes to the next server only while no honest one can have taken it. If an answer is lost, it asks that member again. After
+ * DSN_UNCERTAIN, the next call with the same client and bytes continues that submission, unless the member is an elected one
+ * or of a release without ids (docs/reference/grpc.md#recovering). DSN_INVALID,
  * DSN_REFUSED, DSN_BUSY, DSN_UNREACHABLE, DSN_UNCERTAIN. */
 enum dsn_result dsn_submit(struct dsn *client,
                            struct dsn_receipt *ret_receipt,

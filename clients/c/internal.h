@@ -6,6 +6,7 @@
 
 #include "clients/c/dsn.h"
 #include "clients/grpc/client.h"
+#include "clients/grpc/recover.h"
 #include "common/access/access.h"
 #include "common/config/config.h"
 #include "common/membership/membership.h"
@@ -26,6 +27,17 @@ struct confirmation {
     uint32_t skip;             /* servers that were left */
 };
 
+/* A submission that a member may have taken. The next one of the same bytes continues it. */
+struct doubt {
+    struct digest hash;
+    struct recoverable recoverable;
+    uint64_t epoch;          /* the newest at the submission */
+    char url[URL_BYTES_MAX]; /* "": this entry is free */
+};
+
+/* When there are more, the oldest is forgotten. */
+#define DOUBTS_MAX 1024u
+
 /* Streams read first committee, addresses and access, which do not change, and have a link of their own: so they can be
  * used while transactions are sent. Links meet only in link_share. */
 struct dsn {
@@ -38,6 +50,8 @@ struct dsn {
     char token[TOKEN_BYTES_MAX + 1];
     struct link link;
     struct confirmation confirmation;
+    struct doubt doubts[DOUBTS_MAX];
+    uint32_t doubts_end;  /* the entries that were ever used */
     uint32_t current;     /* the server that is asked first */
     uint32_t retry_ms;    /* of the last submission */
     bool lacks_namespace; /* its servers did; a later committee may have it */

@@ -123,7 +123,7 @@ static void note_acceptance(const struct retry *retry)
 
 /* ---- answers --------------------------------------------------------------------------------- */
 
-static enum retry_outcome classify(const struct client_event *answer)
+enum retry_outcome retry_classify(const struct client_event *answer)
 {
     switch (answer->code) {
     case CLIENT_OK:
@@ -218,7 +218,7 @@ static bool judge_refusal(struct retry *retry,
 
 bool retry_judge(struct retry *retry, const struct client_event *answer)
 {
-    const enum retry_outcome outcome = classify(answer);
+    const enum retry_outcome outcome = retry_classify(answer);
     const bool is_doubted = retry->needs_check && outcome == RETRY_UNREACHABLE;
 
     CHECK(outcome != RETRY_ACCEPTED || !retry->needs_check);

@@ -57,6 +57,9 @@ struct retry {
     uint32_t retry_ms; /* 0 unless RETRY_BUSY */
 };
 
+/* Of one appointed member's answer alone. */
+enum retry_outcome retry_classify(const struct client_event *answer);
+
 /* The server for the next attempt. */
 struct client_channel *retry_channel(struct retry *retry);
 

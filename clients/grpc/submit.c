@@ -1,6 +1,7 @@
 #include <stdlib.h>
 
 #include "clients/grpc/internal.h"
+#include "clients/grpc/recover.h"
 #include "common/clock.h"
 #include "proto/proto.h"
 
@@ -19,7 +20,7 @@ struct submission {
     grpc_metadata_array initial;
     struct ending ending;
     enum client_level level;
-    uint32_t count; /* of transactions */
+    uint32_t count; /* of transactions; 0 for Recover */
     uint32_t timeout_ms;
     uint64_t started_us;
     void *user;
@@ -127,8 +128,9 @@ static void on_start(struct queue_tag *tag, bool unused)
     struct submission *submission = QUEUE_ITEM(tag, struct submission, start_tag);
     const char *method = submission->level == CLIENT_LEVEL_PLAIN
                              ? "/narwhal.Transactions/SubmitTransaction"
-                         : submission->count > 1 ? "/dsn.Transactions/SubmitManyAndWait"
-                                                 : "/dsn.Transactions/SubmitAndWait";
+                         : submission->count == 0 ? "/dsn.Transactions/Recover"
+                         : submission->count > 1  ? "/dsn.Transactions/SubmitManyAndWait"
+                                                  : "/dsn.Transactions/SubmitAndWait";
     submission->call = client_make_call(submission->channel, method, submission->timeout_ms);
     grpc_metadata_array_init(&submission->initial);
     ending_init(&submission->ending);
@@ -151,11 +153,12 @@ static enum status submit(struct client_channel *channel,
                           enum client_level level,
                           const struct bytes *transactions,
                           uint32_t count,
+                          const uint8_t *id,
                           uint32_t timeout_ms,
                           void *user)
 {
     struct client *client = channel->client;
-    size_t size = 0;
+    size_t size = id != NULL ? pb_bytes_bytes(SUBMIT_ID_BYTES) : 0;
     for (uint32_t i = 0; i < count; i++) {
         if (transactions[i].len > CLIENT_RECEIVE_BYTES_MAX) return ERR_TOO_LARGE;
         size += pb_bytes_bytes(transactions[i].len);
@@ -180,6 +183,7 @@ static enum status submit(struct client_channel *channel,
     for (uint32_t i = 0; i < count; i++)
         pb_write_bytes(&writer, 1, transactions[i]);
     if (level > CLIENT_LEVEL_DEFAULT) pb_write_uint(&writer, 2, (uint64_t)level);
+    if (id != NULL) pb_write_bytes(&writer, 3, (struct bytes){id, SUBMIT_ID_BYTES});
     CHECK(!writer.failed);
     submission->request = grpc_raw_byte_buffer_create(&slice, 1);
     grpc_slice_unref(slice);
@@ -195,7 +199,19 @@ enum status client_submit(struct client_channel *channel,
                           uint32_t timeout_ms,
                           void *user)
 {
-    return submit(channel, level, &(struct bytes){transaction, len}, 1, timeout_ms, user);
+    return submit(channel, level, &(struct bytes){transaction, len}, 1, NULL, timeout_ms, user);
+}
+
+enum status client_submit_with_id(struct client_channel *channel,
+                                  enum client_level level,
+                                  struct bytes transaction,
+                                  const struct recoverable *recoverable,
+                                  uint32_t timeout_ms,
+                                  void *user)
+{
+    CHECK(level != CLIENT_LEVEL_PLAIN);
+    return submit(channel, level, &transaction, transaction.data != NULL, recoverable->id,
+                  timeout_ms, user);
 }
 
 enum status client_submit_many(struct client_channel *channel,
@@ -206,7 +222,7 @@ enum status client_submit_many(struct client_channel *channel,
                                void *user)
 {
     CHECK(count >= 2 && count <= SUBMIT_MANY_MAX && level != CLIENT_LEVEL_PLAIN);
-    return submit(channel, level, transactions, count, timeout_ms, user);
+    return submit(channel, level, transactions, count, NULL, timeout_ms, user);
 }
 
 void submissions_cancel(struct client *client)

@@ -25,8 +25,8 @@ export class Refused extends DsnError {
   }
 }
 
-/** A transaction was sent, and nobody said what became of it: it may have been ordered, now or in a while. Look for `hash`
- * before you send it again, as a second submission is executed a second time. */
+/** A transaction was sent, and nobody said what became of it: it may have been ordered, now or in a while. Look for `hash`,
+ * or give the same bytes to the same client again, which continues this submission. */
 export class Unsure extends DsnError {
   name = "Unsure";
 

@@ -7,8 +7,8 @@ export class Network {
   constructor(urls: string | string[], options?: { token?: string; /** for one exchange */ timeoutMs?: number;
     /** observers and proofs of another one are refused; default: 0 */ namespace?: number });
 
-  /** Resolves when the transaction is ordered. It is sent again only after an answer that it was not taken; when nobody says
-   * what became of it, that is `Unsure`. */
+  /** Resolves when the transaction is ordered. After an uncertain answer it is resent in a way that cannot run it twice.
+   * After `waitMs` that is `Unsure`, and the next call with these bytes continues. */
   submit(transaction: string | Uint8Array, options?: { waitMs?: number }): Promise<Receipt>;
 
   /** Its places in the pre-blocks after index `after`; in the first of those, from `position` on. `Refused` (404) when no
@@ -130,7 +130,7 @@ export class Refused extends DsnError {
   retryAfterMs?: number;
 }
 
-/** A transaction was sent, and nobody said what became of it. Look for `hash` before you send it again. */
+/** A transaction was sent, and nobody said what became of it. Look for `hash`, or give it to the same client again. */
 export class Unsure extends DsnError {
   hash: string;
 }

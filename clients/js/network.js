@@ -1,7 +1,7 @@
 // A DSN network, through its observers. What each function gives is in index.d.ts.
 
-import { bytesToHex, hexToBytes, utf8ToBytes } from "@noble/hashes/utils.js";
-import { Endpoints } from "./endpoints.js";
+import { bytesToHex, hexToBytes, randomBytes, utf8ToBytes } from "@noble/hashes/utils.js";
+import { Endpoints, isPermanent } from "./endpoints.js";
 import { Refused, Unsure } from "./errors.js";
 import { follow, pause } from "./follow.js";
 import { Handovers, joinPages } from "./handovers.js";
@@ -9,6 +9,7 @@ import { ProofError, bare, checkNamespace, digestOf, verifyLinked } from "./proo
 import { Origin, Server } from "./server.js";
 
 const PLACES_MAX = 10_000; // find() asks for no further page once it has this many
+const UNSURE_MAX = 10_000; // submissions that a Network can continue
 
 const isBytes = (value) => ArrayBuffer.isView(value) && value.BYTES_PER_ELEMENT === 1;
 const INDEX = ["an integer from 0", (value) => Number.isSafeInteger(value) && value >= 0];
@@ -71,7 +72,19 @@ function proofAsker(network, hash, options) {
   return (epoch) => network.first((server) => server.call(`${path}&known_epoch=${epoch}`, (proof) => proof, network.timeoutMs), waitMs);
 }
 
+/** All requests with one ticket are one submission. */
+function post({ server, ticket, body, hash }, end, timeoutMs) {
+  const read = ({ preblock, has_read: hasRead, dropped }) => ({
+    hash, preblock, ...(typeof hasRead === "boolean" && { hasRead }), ...(typeof dropped === "boolean" && { dropped }),
+  });
+  const ms = Math.max(end - Date.now(), 1000);
+  if (!ticket) return server.call("/v1/transactions", read, ms, body);
+  return server.call(`/v1/transactions?ticket=${ticket}`, read, Math.min(ms, timeoutMs), body);
+}
+
 export class Network {
+  #unsure = new Map(); // by hash: who got it, and with which ticket
+
   constructor(urls, options = {}) {
     const { token, timeoutMs = 30_000, namespace = 0 } = options;
     checkArguments({ options, timeoutMs });
@@ -85,16 +98,20 @@ export class Network {
     this.endpoints = new Endpoints(this.servers, timeoutMs, { keepsOrder: true });
   }
 
-  /** Sends it to an observer that says it is ready, and again only after an answer that it was not taken. */
+  /** Sends it to an observer that says it is ready, and after an uncertain answer only there again, with its ticket. */
   async submit(transaction, options = {}) {
     const { waitMs = 60_000 } = options;
     checkArguments({ transaction, options, waitMs });
     const body = typeof transaction === "string" ? utf8ToBytes(transaction) : transaction;
     const end = Date.now() + waitMs;
+    const hash = bytesToHex(digestOf(body));
+    const earlier = this.#unsure.get(hash);
+    if (this.#unsure.delete(hash)) return this.#resend({ ...earlier, body, hash }, end);
     for (;;) {
       const answer = await this.first((server) => this.offer(server, body, end), end - Date.now());
       if (!(answer instanceof Refused)) return answer;
-      if (answer.status !== 429 || Date.now() + (answer.retryAfterMs ?? 0) > end) throw answer;
+      const mayPass = answer.status === 429 || answer.code === "stale_ticket";
+      if (!mayPass || Date.now() + (answer.retryAfterMs ?? 0) > end) throw answer;
       await pause(answer.retryAfterMs);
     }
   }
@@ -102,7 +119,9 @@ export class Network {
   async find(hash, options = {}) {
     const { waitMs = 0, after = 0, position = 0 } = options;
     checkArguments({ hash, options, waitMs, after, position });
-    return this.first((server) => findAt(server, bare(hash), { after, position }, this.timeoutMs), waitMs);
+    const found = await this.first((server) => findAt(server, bare(hash), { after, position }, this.timeoutMs), waitMs);
+    this.#unsure.delete(bare(hash).toLowerCase());
+    return found;
   }
 
   async proof(hash, options = {}) {
@@ -134,16 +153,30 @@ export class Network {
   async offer(server, body, end) {
     const hash = bytesToHex(digestOf(body));
     await server.ready(this.timeoutMs);
+    const sent = { server, ticket: server.ticketPrefix && server.ticketPrefix + bytesToHex(randomBytes(16)), body, hash };
     try {
-      const read = ({ preblock, has_read: hasRead, dropped }) => ({
-        hash, preblock, ...(typeof hasRead === "boolean" && { hasRead }), ...(typeof dropped === "boolean" && { dropped }),
-      });
-      return await server.call("/v1/transactions", read, Math.max(end - Date.now(), 1000), body);
+      return await post(sent, end, this.timeoutMs);
     } catch (failure) {
-      if (failure.code === "consensus_down") throw failure; // no member took it
-      if (!(failure instanceof Refused) || failure.status >= 500) throw new Unsure(hash, failure);
-      return failure;
+      if (failure.code === "consensus_down" || failure.code === "sequencer_down") throw failure; // not taken
+      if (failure instanceof Refused && failure.status < 500) return failure;
+      if (!sent.ticket) throw new Unsure(hash, failure);
+      return this.#resend(sent, end, failure);
     }
+  }
+
+  /** A refusal now says nothing about the earlier copies, so only a receipt ends the doubt. */
+  async #resend(sent, end, failure) {
+    while (!failure || (!isPermanent(failure) && Date.now() + (failure.retryAfterMs ?? 0) < end)) {
+      if (failure) await pause(failure.retryAfterMs);
+      try {
+        return await post(sent, end, this.timeoutMs);
+      } catch (again) {
+        failure = again;
+      }
+    }
+    this.#unsure.set(sent.hash, { server: sent.server, ticket: sent.ticket });
+    if (this.#unsure.size > UNSURE_MAX) this.#unsure.delete(this.#unsure.keys().next().value);
+    throw new Unsure(sent.hash, failure);
   }
 
   /** What the first observer gives for which the attempt does not fail; all in turn, for `waitMs`. */

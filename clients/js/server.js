@@ -125,6 +125,7 @@ export class Server {
     this.url = url.replace(/\/+$/, "");
     this.headers = token ? { Authorization: `Bearer ${token}` } : {};
     this.session = new Session();
+    this.ticketPrefix = ""; // of the last ready(); empty if a resend to this server could run twice
   }
 
   /** The body of an answer of which the head has come, and is not a refusal. */
@@ -141,6 +142,7 @@ export class Server {
       throw error;
     }
     this.session.note(response.headers.get("DSN-Seen"));
+    if (path === "/readyz") this.ticketPrefix = /^[0-9a-f]{32}$/.exec(response.headers.get("DSN-Ticket"))?.[0] ?? "";
     const pieces = readText(response, signal);
     if (response.status !== 200) throw await readRefusal(response, pieces, this.url + path);
     return pieces;

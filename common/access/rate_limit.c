@@ -40,6 +40,17 @@ void rate_bucket_take(struct rate_bucket *bucket,
     take(&bucket->full_ns[1], rates->bytes, cost->bytes, now_ns);
 }
 
+void rate_bucket_give_back(struct rate_bucket *bucket,
+                           const struct rates *rates,
+                           const struct rate_cost *cost)
+{
+    struct rate_bucket taken = {{0}};
+
+    rate_bucket_take(&taken, rates, cost, 0);
+    for (size_t i = 0; i < 2; i++)
+        bucket->full_ns[i] = u64_minus(bucket->full_ns[i], taken.full_ns[i]);
+}
+
 /* ---- a table --------------------------------------------------------------------------------- */
 
 #define WAYS 8u /* places in which an address may be */
@@ -159,4 +170,12 @@ void rate_table_take(struct rate_table *table,
                      uint64_t now_ns)
 {
     rate_bucket_take(find(table, address, now_ns), &table->rates, cost, now_ns);
+}
+
+void rate_table_give_back(struct rate_table *table,
+                          const struct rate_address *address,
+                          const struct rate_cost *cost,
+                          uint64_t now_ns)
+{
+    rate_bucket_give_back(find(table, address, now_ns), &table->rates, cost);
 }

@@ -44,6 +44,11 @@ void rate_bucket_take(struct rate_bucket *bucket,
                       const struct rate_cost *cost,
                       uint64_t now_ns);
 
+/* Undoes rate_bucket_take. */
+void rate_bucket_give_back(struct rate_bucket *bucket,
+                           const struct rates *rates,
+                           const struct rate_cost *cost);
+
 /* ---- many ------------------------------------------------------------------------------------ */
 
 /* Buckets of equal rates by address. The table has a fixed size. A bucket that is full says nothing
@@ -77,5 +82,10 @@ void rate_table_take(struct rate_table *table,
                      const struct rate_address *address,
                      const struct rate_cost *cost,
                      uint64_t now_ns);
+
+void rate_table_give_back(struct rate_table *table,
+                          const struct rate_address *address,
+                          const struct rate_cost *cost,
+                          uint64_t now_ns);
 
 #endif

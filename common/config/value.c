@@ -121,6 +121,12 @@ static bool store_text(const struct config_field *field, void *at, const char *t
 {
     uint64_t number = 0;
 
+    /* A number whose default is "auto" leaves the choice to the program, which finds UINT32_MAX. */
+    if (field->kind == CONFIG_U32 && field->initial != NULL &&
+        strcmp(field->initial, "auto") == 0 && strcmp(text, "auto") == 0) {
+        memset(at, 0xff, sizeof(uint32_t));
+        return true;
+    }
     switch (field->kind) {
     case CONFIG_BOOL:
         return store_bool(at, text);

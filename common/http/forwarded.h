@@ -27,4 +27,17 @@ void forwarded_add_header(struct forwarded *forwarded, const char *name, const c
 /* Logs, at most once a minute, that the client is not known. Any thread. */
 void forwarded_warn(const struct forwarded *forwarded);
 
+struct http_request;
+
+enum forwarded_origin {
+    FORWARDED_LOCAL,   /* a program on this machine */
+    FORWARDED_RELAYED, /* the same, through a proxy */
+    FORWARDED_REMOTE,
+};
+
+/* Where a request began, for what strangers may not do (server.c). A proxy on this machine is believed even if it is not a trusted
+ * one, because its clients would otherwise count as local. */
+enum forwarded_origin forwarded_find_origin(struct sockaddr_in6 *ret_client,
+                                            const struct http_request *request);
+
 #endif

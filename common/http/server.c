@@ -221,6 +221,29 @@ static const struct sockaddr *find_client(struct forwarded *memory, const struct
                : INFO(exchange->connection, CLIENT_ADDRESS)->client_addr;
 }
 
+enum forwarded_origin forwarded_find_origin(struct sockaddr_in6 *ret_client,
+                                            const struct http_request *request)
+{
+    const struct exchange *exchange = request->exchange;
+    const struct sockaddr *peer = INFO(exchange->connection, CLIENT_ADDRESS)->client_addr;
+    struct forwarded forwarded;
+
+    if (!find_forwarded_client(&forwarded, exchange) &&
+        access_is_local(&(struct access_request){.peer = peer}))
+        (void)MHD_get_connection_values(exchange->connection, MHD_HEADER_KIND, add_forwarded,
+                                        &forwarded);
+    if (forwarded.has_client) {
+        *ret_client = forwarded.client;
+        return access_is_local(&(struct access_request){.peer = (const void *)ret_client})
+                   ? FORWARDED_RELAYED
+                   : FORWARDED_REMOTE;
+    }
+    *ret_client = (struct sockaddr_in6){.sin6_family = AF_INET6};
+    const struct rate_address address = rate_address_of(peer);
+    memcpy(&ret_client->sin6_addr, address.bytes, sizeof address.bytes);
+    return request->is_local && !forwarded.has_unreadable ? FORWARDED_LOCAL : FORWARDED_REMOTE;
+}
+
 void http_charge(const struct http_request *request, uint32_t transactions)
 {
     struct forwarded forwarded;

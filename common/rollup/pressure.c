@@ -42,7 +42,7 @@
 
 /* Fees are kept by quarter of an hour: the current one and the 24 hours before it. */
 #define PERIOD_US UINT64_C(900000000)
-#define PERIODS   97u
+#define PERIODS   PRESSURE_PERIODS
 
 /* A member admits at the start of its turn. The rest of the turn is for ordering what it admitted. */
 #define TURN_MS              500u
@@ -224,6 +224,28 @@ void pressure_note_posted(struct pressure *pressure, uint64_t total_mutez, uint6
 {
     current_fees(pressure, now_us)->posted += u64_minus(total_mutez, pressure->posted_mutez);
     pressure->posted_mutez = total_mutez;
+}
+
+uint32_t pressure_list_spent(const struct pressure *pressure,
+                             struct pressure_spent ret[PRESSURE_PERIODS],
+                             uint64_t now_us)
+{
+    uint32_t count = 0;
+
+    for (const struct fees *fees = pressure->fees; fees < pressure->fees + PERIODS; fees++)
+        if (fees->estimated + fees->posted > 0 && fees->period + PERIODS > now_us / PERIOD_US)
+            ret[count++] =
+                (struct pressure_spent){fees->period * PERIOD_US, fees->estimated, fees->posted};
+    return count;
+}
+
+void pressure_add_spent(struct pressure *pressure, struct pressure_spent spent, uint64_t now_us)
+{
+    if (spent.at_us / PERIOD_US + PERIODS <= now_us / PERIOD_US) return;
+    struct fees *fees = current_fees(pressure, u64_min(spent.at_us, now_us));
+
+    fees->estimated += spent.estimated_mutez;
+    fees->posted += spent.posted_mutez;
 }
 
 /* Sums from the newest period back. The period that reaches the budget is the one that has to expire. */

@@ -96,6 +96,18 @@ void pressure_note_head(struct pressure *pressure,
 /* A sequencer's running total of fees, including reposts. It counts when it exceeds the estimate from ordered bytes. */
 void pressure_note_posted(struct pressure *pressure, uint64_t total_mutez, uint64_t now_us);
 
+/* The fees of a quarter of an hour, for a program that keeps them across a restart. Its `now_us` must then count from 1970. */
+#define PRESSURE_PERIODS 97u
+struct pressure_spent {
+    uint64_t at_us;
+    uint64_t estimated_mutez;
+    uint64_t posted_mutez;
+};
+uint32_t pressure_list_spent(const struct pressure *pressure,
+                             struct pressure_spent ret[PRESSURE_PERIODS],
+                             uint64_t now_us);
+void pressure_add_spent(struct pressure *pressure, struct pressure_spent spent, uint64_t now_us);
+
 /* A value that can be copied to another thread. Until the first head, the rollup counts as one in mode inbox that has applied
  * nothing. */
 struct pressure_view {

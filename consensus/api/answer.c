@@ -68,7 +68,7 @@ static bool write_receipt(struct writer *writer,
     return true;
 }
 
-static void answer_unary(struct intake_waiter *waiter, const struct intake_result *result)
+void submit_answer_unary(struct intake_waiter *waiter, const struct intake_result *result)
 {
     struct submit *submit = LINK_ITEM(waiter, struct submit, waiter);
     if (result->failed != NULL) {
@@ -80,6 +80,7 @@ static void answer_unary(struct intake_waiter *waiter, const struct intake_resul
     bool is_signed = true;
     for (uint32_t i = 0; submit_has_receipts(submit) && is_signed && i < submit->accepted; i++)
         is_signed = write_receipt(&writer, submit, result, i);
+    recover_leave(submit, is_signed);
     if (!is_signed)
         submit_fail(submit, GRPC_STATUS_UNAVAILABLE, "taken, but the signer gives no receipt");
     else
@@ -115,7 +116,8 @@ void submit_wait_for(struct submit *submit, const struct intake_place *place)
     submit->accepted += place->transactions;
     if (submit_is_unary(submit)) {
         submit->offset = place->offset;
-        submit->waiter.tell = answer_unary;
+        submit->waiter.tell = submit_answer_unary;
+        recover_note_taken(submit, place);
         if (submit->level == API_LEVEL_ACCEPTED)
             intake_hurry(call_intake(submit->call), place->ticket);
         intake_wait(api->intake, &submit->waiter, place->ticket, submit->level);

@@ -137,6 +137,7 @@ static enum status prepare(struct api *api, const struct api_options *options)
     api->options.access =
         (struct api_access){.network = options->access.network}; /* the rest was borrowed */
     exports_init(api);
+    api->records = recover_open();
     enum status status = intake_open(&api->intake, options, post_batch, api);
     if (status != OK) return status;
     status = mailbox_open(&api->requests, API_REQUESTS_MAX);
@@ -169,6 +170,7 @@ static void destroy(struct api *api)
     }
     mailbox_close(api->requests);
     epoch_ends_close(&api->ends);
+    recover_close(api->records);
     intake_close(api->intake);
     api_door_free(api->door);
     api_tls_close(api->tls);

@@ -75,6 +75,9 @@ extern const struct method exporter_methods[];
 extern const struct method health_methods[];
 extern const struct method reflection_methods[];
 
+struct records *recover_open(void);          /* never NULL */
+void recover_close(struct records *records); /* before the intake; NULL is fine */
+
 /* Calls blocked on the intake go on while it has room. */
 void submit_resume(struct api *api);
 
@@ -155,6 +158,7 @@ struct api {
     struct mailbox *requests;           /* to the loop thread */
     pthread_t thread;
     struct intake *intake;
+    struct records *records; /* recover.c */
     struct port export_port;
     struct port transactions_port;
     struct api_door *door; /* NULL: open to everybody */

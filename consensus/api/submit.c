@@ -1,4 +1,4 @@
-/* narwhal.Transactions and dsn.Transactions. Five methods, two shapes: one message and an answer
+/* narwhal.Transactions and dsn.Transactions. Five methods submit, in two shapes: one message and an answer
  * when its batch reached a level, or a stream of messages and an answer when all batches they went
  * into did. */
 #include "consensus/api/submit.h"
@@ -201,6 +201,7 @@ static void on_end(struct call *call)
     unblock(submit);
     grpc_byte_buffer_destroy(release(submit));
     submit_unwait(submit);
+    recover_leave(submit, false);
     if (!submit_is_unary(submit)) call->api->streams--;
     free(submit->hashes);
     free(submit);
@@ -248,6 +249,31 @@ static void start_wait(struct call *call)
 static void start_many(struct call *call)
 {
     start_watched(call, SUBMIT_MANY);
+}
+
+static void on_recover_message(struct call *call, grpc_byte_buffer *message)
+{
+    struct submit *submit = call->state;
+    struct refusal refusal = {.code = GRPC_STATUS_INVALID_ARGUMENT,
+                              .text = "the call carries no message"};
+    const bool good = message != NULL && submit_read_id(submit, &refusal, message);
+
+    grpc_byte_buffer_destroy(message);
+    if (!good)
+        submit_refuse(submit, &refusal);
+    else if (call->api->stopping)
+        submit_fail(submit, GRPC_STATUS_UNAVAILABLE, "the node is stopping");
+    else
+        recover_answer(submit);
+}
+
+/* It takes nothing in, so the node need not be ready. */
+static void start_recover(struct call *call)
+{
+    (void)submit_start(call, SUBMIT_WAIT);
+    call->received = on_recover_message;
+    call_watch(call);
+    call_receive(call);
 }
 
 static void start_stream(struct call *call)
@@ -338,5 +364,6 @@ const struct method transactions_methods[] = {
     {"/dsn.Transactions/SubmitBatch", start_batches, TOKEN_SUBMIT},
     {"/dsn.Transactions/SubmitAndWait", start_wait, TOKEN_SUBMIT},
     {"/dsn.Transactions/SubmitManyAndWait", start_many, TOKEN_SUBMIT},
+    {"/dsn.Transactions/Recover", start_recover, TOKEN_SUBMIT},
     {NULL, NULL, TOKEN_ADMIN},
 };

@@ -17,6 +17,9 @@ struct submit {
     uint32_t offset;       /* unary: of its first transaction in the batch */
     struct digest *hashes; /* for the receipts, one for each accepted transaction */
     uint64_t accepted;
+    bool has_id;
+    struct digest id;      /* the hash of the request's, which clients choose */
+    struct record *record; /* that it waits for; or NULL */
     /* streams */
     struct link waits;
     uint64_t last_ticket; /* of the newest wait */
@@ -41,10 +44,27 @@ static inline bool submit_is_unary(const struct submit *submit)
 /* ---- take.c ---------------------------------------------------------------------------------- */
 
 /* Takes in a received message, as a whole or not at all; calls submit_wait_for for each batch that
- * took a part of it. */
+ * took a part of it. After recover_join the call may have ended when it returns true. */
 bool submit_take_message(struct submit *submit,
                          struct refusal *ret_refusal,
                          grpc_byte_buffer *message);
+
+/* Reads the id and the level of a call of Recover. */
+bool submit_read_id(struct submit *submit, struct refusal *ret_refusal, grpc_byte_buffer *message);
+
+/* ---- recover.c: all of it does nothing for a call without an id ------------------------------ */
+
+bool recover_knows_id(const struct submit *submit);
+void recover_note_taken(struct submit *submit, const struct intake_place *place);
+
+/* True if an earlier call with the same transaction got no answer. This one then takes nothing in, and needs recover_wait. */
+bool recover_join(struct submit *submit);
+
+/* These two may end the call. The second is the method Recover. */
+void recover_wait(struct submit *submit);
+void recover_answer(struct submit *submit);
+
+void recover_leave(struct submit *submit, bool is_answered);
 
 /* ---- backpressure.c -------------------------------------------------------------------------- */
 
@@ -89,6 +109,9 @@ void submit_refuse(struct submit *submit, const struct refusal *refusal);
 
 /* A stream is answered when the client has closed it and no batch is waited for. */
 void submit_answer_stream(struct submit *submit);
+
+/* The `tell` of a unary call's waiter, which ends the call. */
+void submit_answer_unary(struct intake_waiter *waiter, const struct intake_result *result);
 
 /* Has the submission told when the batch reached its level. */
 void submit_wait_for(struct submit *submit, const struct intake_place *place);

@@ -13,6 +13,7 @@
 enum {
     TRANSACTIONS = 1, /* of Transaction, TransactionBatch and both requests alike */
     REQUEST_LEVEL = 2,
+    REQUEST_ID = 3,
 };
 
 static uint32_t transactions_max(const struct submit *submit)
@@ -38,13 +39,30 @@ static bool transaction_is_good(struct refusal *refusal, struct bytes transactio
     return refuse(refusal, text);
 }
 
+/* The fields of a request besides its transactions. */
+static bool read_option(struct submit *submit,
+                        struct refusal *refusal,
+                        const struct pb_field *field)
+{
+    if (field->number == REQUEST_LEVEL && field->kind == PB_VARINT && submit_has_receipts(submit)) {
+        if (field->value > API_LEVEL_COMMITTED + 1) return refuse(refusal, "unknown level");
+        if (field->value > 0) submit->level = (enum api_level)(field->value - 1);
+    }
+    if (field->number == REQUEST_ID && field->kind == PB_BYTES && submit->kind == SUBMIT_WAIT &&
+        field->bytes.len > 0) {
+        if (field->bytes.len != SUBMIT_ID_BYTES) return refuse(refusal, "id: expected 16 bytes");
+        crypto_hash(&submit->id, &field->bytes, 1);
+        submit->has_id = true;
+    }
+    return true;
+}
+
 /* Rewrites a message in any valid encoding as a canonical batch into `writer`, which has room for
  * as many bytes as the message has: canonical is the shortest. */
 static bool make_canonical(struct writer *writer,
-                           enum api_level *level,
                            struct refusal *refusal,
                            struct bytes message,
-                           const struct submit *submit)
+                           struct submit *submit)
 {
     bool many = submit->kind == SUBMIT_BATCHES || submit->kind == SUBMIT_MANY;
     uint32_t count = 0;
@@ -52,11 +70,7 @@ static bool make_canonical(struct writer *writer,
     struct reader reader = reader_make(message.data, message.len);
     struct pb_field field;
     while (pb_next(&field, &reader)) {
-        if (field.number == REQUEST_LEVEL && field.kind == PB_VARINT &&
-            submit_has_receipts(submit)) {
-            if (field.value > API_LEVEL_COMMITTED + 1) return refuse(refusal, "unknown level");
-            if (field.value > 0) *level = (enum api_level)(field.value - 1);
-        }
+        if (!read_option(submit, refusal, &field)) return false;
         if (field.number != TRANSACTIONS || field.kind != PB_BYTES) continue;
         single = field.bytes; /* of several, the last one holds: the rule of protobuf */
         if (!many) continue;
@@ -65,6 +79,7 @@ static bool make_canonical(struct writer *writer,
         count++;
     }
     if (!reader_done(&reader)) return refuse(refusal, "the message is malformed");
+    if (recover_knows_id(submit)) return refuse(refusal, "the id was used before; call Recover");
     if (!many) {
         if (!transaction_is_good(refusal, single)) return false;
         batch_append(writer, single.data, single.len);
@@ -114,6 +129,7 @@ static void take_canonical(struct submit *submit, struct bytes canonical)
     const size_t bytes_max = intake_entries_bytes_max(call_intake(submit->call));
 
     if (submit_has_receipts(submit)) note_hashes(submit, canonical);
+    if (recover_join(submit)) return;
     while (batch_next_entry(&transaction, &reader)) {
         if ((size_t)(reader.next - begin) > bytes_max) {
             take_chunk(submit, begin, (size_t)(end - begin));
@@ -203,7 +219,7 @@ static bool take_slowly(struct submit *submit, struct refusal *refusal, grpc_byt
     uint8_t *memory = malloc(bytes.len + 1);
     CHECK(memory != NULL);
     struct writer writer = writer_make(memory, bytes.len);
-    bool good = make_canonical(&writer, &submit->level, refusal, bytes, submit);
+    bool good = make_canonical(&writer, refusal, bytes, submit);
     if (good) good = take_checked(submit, refusal, writer_view(&writer));
     free(memory);
     grpc_slice_unref(slice);
@@ -263,6 +279,25 @@ static bool take_many(struct submit *submit, struct refusal *refusal, grpc_byte_
     return true;
 }
 
+bool submit_read_id(struct submit *submit, struct refusal *refusal, grpc_byte_buffer *message)
+{
+    grpc_byte_buffer_reader parts;
+    struct pb_field field;
+    bool good = true;
+
+    if (!grpc_byte_buffer_reader_init(&parts, message))
+        return refuse(refusal, "the message cannot be read");
+    grpc_slice slice = grpc_byte_buffer_reader_readall(&parts);
+    grpc_byte_buffer_reader_destroy(&parts);
+    struct reader reader = reader_make(GRPC_SLICE_START_PTR(slice), GRPC_SLICE_LENGTH(slice));
+    while (good && pb_next(&field, &reader))
+        good = read_option(submit, refusal, &field);
+    if (good && (!reader_done(&reader) || !submit->has_id))
+        good = refuse(refusal, "expected a request with an id");
+    grpc_slice_unref(slice);
+    return good;
+}
+
 bool submit_take_message(struct submit *submit, struct refusal *refusal, grpc_byte_buffer *message)
 {
     struct guard_meter meter;
@@ -271,5 +306,6 @@ bool submit_take_message(struct submit *submit, struct refusal *refusal, grpc_by
     bool good = submit->kind == SUBMIT_MANY ? take_many(submit, refusal, message)
                                             : take_message(submit, refusal, message);
     guard_charge(submit, &meter, message);
+    if (good && submit->record != NULL && submit->accepted == 0) recover_wait(submit);
     return good;
 }

@@ -1,5 +1,6 @@
 #include "observer/web/gateway.h"
 
+#include <arpa/inet.h>
 #include <event2/event.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -8,6 +9,7 @@
 
 #include "common/clock.h"
 #include "common/dev_clock.h"
+#include "common/http/forwarded.h"
 #include "common/log.h"
 #include "common/served/served.h"
 #include "common/wallet/wallet.h"
@@ -91,10 +93,20 @@ static bool is_queued(const struct forward *forward)
            forward->list == &forward->gateway->long_queue;
 }
 
+static void report_end(struct gateway_options *options,
+                       enum submitted result,
+                       uint64_t preblock,
+                       const char *text)
+{
+    if (options->on_end != NULL) options->on_end(options->end_context, result, preblock, text);
+    options->on_end = NULL;
+}
+
 static void forward_free(struct forward *forward)
 {
     struct gateway *gateway = forward->gateway;
 
+    report_end(&forward->options, SUBMITTED_DOWN, 0, "");
     TAILQ_REMOVE(forward->list, forward, link);
     gateway->count--;
     gateway->forwarded -= !is_queued(forward);
@@ -118,6 +130,8 @@ static void fail(struct forward *forward, bool is_untaken, const char *text, con
         log_warn("observer: cannot forward to --sequencer-url: %s", reason);
     if (is_untaken && options->fall_back != NULL)
         options->fall_back(options->context, forward->request);
+    else if (!is_untaken && options->on_end != NULL)
+        report_end(&forward->options, SUBMITTED_UNCERTAIN, 0, text);
     else if (!is_untaken && options->is_submission)
         submission_fail(forward->request, SUBMITTED_UNCERTAIN, text);
     else
@@ -220,6 +234,8 @@ static void answer(struct forward *forward, const struct http_response *response
              "the answer is malformed; is this URL a sequencer?");
     else if (log_changed(&forward->gateway->failing_logged, false))
         log_info("observer: the sequencer answers");
+    if (response->code == 200 && forward->options.on_end != NULL)
+        report_end(&forward->options, SUBMITTED_OK, preblock_of(forward, response), "");
 }
 
 /* The observer does not know which rollup its clients want, so they get the sequencer's word to check. */
@@ -358,6 +374,19 @@ static void on_deadline(evutil_socket_t fd, short what, void *context)
     forward_free(forward);
 }
 
+/* A remote sender must not pass for a local one at the sequencer, even behind a proxy that is not a trusted one. */
+static void name_client(char *ret, size_t capacity, const struct forward *forward)
+{
+    struct sockaddr_in6 sender;
+    char text[INET6_ADDRSTRLEN];
+    const bool is_remote = forward->options.is_submission &&
+                           forwarded_find_origin(&sender, forward->request) == FORWARDED_REMOTE;
+
+    (void)snprintf(ret, capacity, "X-Forwarded-For: %s",
+                   is_remote ? inet_ntop(AF_INET6, &sender.sin6_addr, text, sizeof text)
+                             : forward->client);
+}
+
 static void start(struct forward *forward)
 {
     struct gateway *gateway = forward->gateway;
@@ -369,7 +398,7 @@ static void start(struct forward *forward)
     char *target = target_of(forward);
     char forwarded[100], chain[100], resumed[EVENT_ID_BYTES_MAX + 20];
 
-    (void)snprintf(forwarded, sizeof forwarded, "X-Forwarded-For: %s", forward->client);
+    name_client(forwarded, sizeof forwarded, forward);
     (void)snprintf(chain, sizeof chain, HTTP_CHAIN_HEADER ": %s", forward->gateway->chain);
     (void)snprintf(resumed, sizeof resumed, "Last-Event-ID: %s", event_id != NULL ? event_id : "");
     /* A POST has a connection of its own. The side that closes it keeps its port busy, and the sequencer has only one. */
@@ -499,7 +528,10 @@ void gateway_forward(struct gateway *gateway,
                      struct http_request *request,
                      struct gateway_options options)
 {
-    if (refuse(gateway, request, &options)) return;
+    if (refuse(gateway, request, &options)) {
+        report_end(&options, SUBMITTED_DOWN, 0, "");
+        return;
+    }
     struct forward *forward = calloc(1, sizeof *forward);
     CHECK(forward != NULL);
     *forward = (struct forward){.gateway = gateway, .options = options, .request = request};

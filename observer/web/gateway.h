@@ -30,6 +30,11 @@ struct gateway_options {
     /* Changes an answer with status 200. NULL: it is passed on as it is. */
     void (*amend)(void *context, json_t *answer);
     void *context;
+
+    /* Called once, if it is not NULL. With SUBMITTED_UNCERTAIN the sequencer's answer is lost, and the callee answers the request.
+     * Otherwise it is answered, with SUBMITTED_OK as ordered in that pre-block. */
+    void (*on_end)(void *context, enum submitted result, uint64_t preblock, const char *text);
+    void *end_context;
 };
 
 /* How the observer shares its descriptors. */

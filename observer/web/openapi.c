@@ -15,6 +15,10 @@ static const struct parameter {
 } parameters[] = {
     {"preblock", "index or digest", "^([0-9]{1,18}|[0-9a-f]{64})$", 0},
     {"hash", "BLAKE2b-256 of the transaction's bytes", "^[0-9a-f]{64}$", 0},
+    {"ticket",
+     "the header DSN-Ticket of /readyz and 32 random hex digits, the same for each resend; none: "
+     "this is no resend",
+     "^([0-9a-f]{64}|none)$", 0},
     {"before", "the pre-blocks before this index, the newest first", NULL, INT64_MAX},
     {"after", "only what is after this pre-block; of lists the oldest first", NULL, INT64_MAX},
     {"time", "up to the first one of this time or later, ms since the Unix epoch", NULL, INT64_MAX},

@@ -79,6 +79,7 @@ static void get_readyz(void *context, struct http_request *request)
         http_set_header(request, "DSN-Sequencer",
                         watch_rollup(observer_watch(web->observer))->is_ready ? "ready"
                                                                               : "unready");
+    web_issue_ticket(web, request);
     if (archive_is_damaged(web->archive))
         http_fail(request, 503, "not_ready", "the archive is damaged; the log says where");
     else if (archive_failure(web->archive) != NULL)
@@ -174,7 +175,7 @@ static const struct openapi_route routes[] = {
      NULL},
     {{"POST", "/v1/transactions", web_post_transaction, TRANSACTION_BYTES_MAX, HTTP_ANY_QUERY},
      "Submits the body; answers when it is ordered, with its outcome",
-     "",
+     "ticket",
      "Submitted"},
     {{"POST", "/v1/dry-run", web_forward, TRANSACTION_BYTES_MAX,
       "after timeout_ms * final preblock"},

@@ -8,7 +8,8 @@ struct web;
 
 struct web_options {
     bool any_host;               /* as in http_server_options */
-    bool requires_sequencer;     /* submissions never go straight to the members */
+    bool requires_sequencer;     /* no stranger's submission goes straight to the members */
+    bool has_tokens;             /* so no client is a stranger */
     const char *rollup_node_url; /* published in /v1/rollup; "": none. Outlives the web */
 };
 

@@ -96,6 +96,9 @@ void web_get_rows(void *context, struct http_request *request);
 void web_get_outcomes(void *context, struct http_request *request);
 void web_post_transaction(void *context, struct http_request *request);
 
+/* Sets RESENDS_HEADER, if one server will remember all submissions with that ticket. */
+void web_issue_ticket(const struct web *web, struct http_request *request);
+
 /* The routes of common/served/served.h. */
 void web_post_injection(void *context, struct http_request *request);
 void web_forward_octez(void *context, struct http_request *request);

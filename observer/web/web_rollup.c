@@ -4,6 +4,7 @@
 #include "common/rollup/rollup.h"
 #include "common/served/served.h"
 #include "common/tables/tables.h"
+#include "common/wallet/wallet.h"
 #include "observer/web/web_internal.h"
 
 #define OUTCOME_ID_BYTES_MAX 80u
@@ -165,27 +166,105 @@ static void submit_to_members(void *context, struct http_request *request)
 {
     const struct web *web = context;
     const uint32_t wrapper = watch_sequencer(observer_watch(web->observer))->wrapper;
+    struct resends *resends = observer_parts(web->observer)->resends;
     struct submission submission;
     struct error_line error;
 
-    if (!submission_of_post(&submission, request)) return;
+    if (!submission_of_post(&submission, request) ||
+        resends_refuse_stale(resends, request, &submission.ticket))
+        return;
+    if (submission.sender.is_remote && web->options.requires_sequencer &&
+        !web->options.has_tokens) {
+        http_fail(
+            request, 403, "permission_denied",
+            "this observer takes no submissions from other machines; its operator can give it "
+            "--sequencer-url, or --no-require-sequencer if the network has no rollup");
+        return;
+    }
     if (submission_check_for_guest(request->body, wrapper, &error) != OK) {
         submission_fail(request, SUBMITTED_REFUSED, error.text);
         return;
     }
     if (web->sessions != NULL) add_stamp(&submission, web->sessions, request);
+    if (resends_attach_or_add(resends, request->body, &submission)) return;
     members_submit(observer_parts(web->observer)->members, request->body.data, request->body.len,
                    &submission);
 }
 
-/* A kernel without outcomes has no admission check, so its transactions need not depend on the sequencer. Those for a wrapped
- * kernel go there while it is up, because it answers only when the guest has run them. */
+/* A submission to the sequencer. If the answer is lost, only the observer knows that the client is uncertain. */
+struct watched {
+    struct submission answer, of_resends;
+    const struct sessions *sessions; /* as in struct stamped; or NULL */
+    bool is_answered;
+};
+
+static void on_watched_done(void *context,
+                            enum submitted result,
+                            const struct receipt *receipt,
+                            const char *text)
+{
+    struct watched *watched = context;
+
+    if (!watched->is_answered && result == SUBMITTED_OK && watched->sessions != NULL)
+        sessions_stamp(watched->sessions, watched->answer.context, receipt->index);
+    if (!watched->is_answered) watched->answer.done(watched->answer.context, result, receipt, text);
+    free(watched);
+}
+
+static void on_watched_end(void *context,
+                           enum submitted result,
+                           uint64_t preblock,
+                           const char *text)
+{
+    struct watched *watched = context;
+
+    watched->is_answered = result != SUBMITTED_UNCERTAIN;
+    watched->of_resends.done(watched->of_resends.context, result,
+                             &(struct receipt){.index = preblock}, text);
+}
+
+static void forward_watched(const struct web *web,
+                            struct http_request *request,
+                            struct gateway_options options)
+{
+    struct submission submission;
+
+    if (!submission_of_post(&submission, request)) return;
+    struct watched *watched = malloc(sizeof *watched);
+    CHECK(watched != NULL);
+    *watched = (struct watched){
+        submission, {.done = on_watched_done, .context = watched}, web->sessions, false};
+    if (resends_attach_or_add(observer_parts(web->observer)->resends, request->body,
+                              &watched->of_resends))
+        return;
+    options.on_end = on_watched_end;
+    options.end_context = watched;
+    gateway_forward(web->gateway, request, options);
+}
+
+/* Replicas share a sequencer but no memory. With a fall-back, either could get the submission. */
+void web_issue_ticket(const struct web *web, struct http_request *request)
+{
+    const struct observer_options *parts = observer_parts(web->observer);
+    const char *theirs = watch_rollup(observer_watch(web->observer))->ticket;
+    char own[RESENDS_PREFIX_DIGITS + 1];
+
+    resends_issue(parts->resends, own);
+    if (parts->sequencer == NULL && !parts->is_replica)
+        http_set_header(request, RESENDS_HEADER, own);
+    else if (web->options.requires_sequencer && theirs[0] != '\0')
+        http_set_header(request, RESENDS_HEADER, theirs);
+}
+
+/* With --no-require-sequencer, transactions for a kernel without outcomes do not depend on the sequencer. Those for a wrapped kernel
+ * go there while it is up, because it answers only when the guest has run them. */
 void web_post_transaction(void *context, struct http_request *request)
 {
     struct web *web = context;
     const struct watch_sequencer *sequencer = watch_sequencer(observer_watch(web->observer));
-    const bool is_required = web->options.requires_sequencer || sequencer->has_other_namespace ||
-                             sequencer->outcomes == WATCH_OUTCOMES_YES;
+    const bool is_required =
+        (web->options.requires_sequencer && observer_parts(web->observer)->sequencer != NULL) ||
+        sequencer->has_other_namespace || sequencer->outcomes == WATCH_OUTCOMES_YES;
     const bool is_preferred =
         observer_parts(web->observer)->sequencer != NULL && !sequencer->is_foreign &&
         (sequencer->outcomes == WATCH_OUTCOMES_UNKNOWN || sequencer->is_wrapped);
@@ -197,7 +276,10 @@ void web_post_transaction(void *context, struct http_request *request)
         .context = web};
 
     http_charge(request, submission_messages(request->body, sequencer->wrapper) - 1);
-    if (is_required || is_preferred)
+    if (is_required && http_query_flag(request, "ticket") == NULL &&
+        (sequencer->outcomes == WATCH_OUTCOMES_NO || !wallet_is_call(request->body)))
+        forward_watched(web, request, options);
+    else if (is_required || is_preferred)
         gateway_forward(web->gateway, request, options);
     else
         submit_to_members(web, request);

@@ -3,6 +3,7 @@
 #ifndef PROTO_SUBMISSION_SUBMISSION_H
 #define PROTO_SUBMISSION_SUBMISSION_H
 
+#include "common/access/access.h"
 #include "proto/proto.h"
 
 struct error_line;
@@ -17,6 +18,19 @@ enum submitted {
     SUBMITTED_UNCERTAIN, /* a node got it and did not say what came of it: it may be executed */
 };
 
+/* The parameter `ticket`, which tells a resend from a new submission of the same bytes (resends.h). */
+struct ticket {
+    enum { TICKET_ABSENT, TICKET_GIVEN, TICKET_NONE /* certainly no resend */ } kind;
+    uint8_t bytes[32];
+};
+
+/* Zeros for this program itself, and for one on its machine that asks directly. */
+struct sender {
+    bool is_public; /* it is remote, or came through an observer or proxy */
+    bool is_remote;
+    struct rate_address address;
+};
+
 struct submission {
     /* Once. `receipt` with SUBMITTED_OK, else NULL; it names the pre-block when that was asked for. */
     void (*done)(void *context,
@@ -28,6 +42,9 @@ struct submission {
 
     /* Optional. Called instead of `done` with SUBMITTED_BUSY when there is a retry time. */
     void (*busy)(void *context, const char *text, uint32_t retry_ms);
+
+    struct ticket ticket;
+    struct sender sender;
 };
 
 /* Ends a submission as busy. With `retry_ms` 0 the client is told one second. */
@@ -54,8 +71,10 @@ uint32_t submission_messages(struct bytes transaction, uint32_t wrapper);
 /* ---- transactions over HTTP ------------------------------------------------------------------ */
 
 /* The submission that answers a POST /v1/transactions, whose body is the transaction, with receipt_to_answer.
- * False with the reply made: the body is none. */
+ * False with the reply made: the body or the ticket is none. */
 bool submission_of_post(struct submission *ret, struct http_request *request);
+
+struct sender submission_sender(const struct http_request *request);
 
 /* Replies to a request whose submission did not end with SUBMITTED_OK. */
 void submission_fail(struct http_request *request, enum submitted result, const char *text);

@@ -173,7 +173,8 @@ class World(Network):
 
     def sequencer_flags(self, number):
         turns = ["--sequencers", self.args.publishers, "--node-id", number] if self.mode == "dal" else []
-        return ["--batching-keys", self.args.batching_keys, "--trusted-proxy", "127.0.0.1", *turns]
+        return ["--batching-keys", self.args.batching_keys, "--trusted-proxy", "127.0.0.1", "--daily-fee-budget", 0,
+                *turns]
 
     def start_services(self) -> None:
         self.start_service("rollup")

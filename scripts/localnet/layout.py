@@ -121,7 +121,7 @@ class Layout(Nodes):
 
     def observer_arguments(self) -> Command:
         return self.observer_command(self.directory / "observer", self.ports["observer"],
-                                     "--sequencer-url", self.urls["sequencer"],
+                                     "--sequencer-url", self.urls["sequencer"], "--no-require-sequencer",
                                      "--public-rollup-node-url", self.urls["rollup"])
 
     def spammer_arguments(self) -> Command:

@@ -85,6 +85,10 @@ static bool answer_when_current(void *owner, void *context, bool is_last)
         uses_optimistic_state(api, request) ? sequencer_lag_us(api->sequencer) : 0;
 
     waits_until(api->waits, WAIT_CURRENT, 0);
+    /* A sequencer that has just started soon has its state. */
+    if (!is_last && is_submission(request) && sequencer_is_blind(api->sequencer) &&
+        submission_sender(request).is_public)
+        return false;
     if (lag_us == 0)
         pass(api, request);
     else if (!is_last && lag_us <= SEQUENCER_LAG_US_MAX)

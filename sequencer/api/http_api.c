@@ -56,8 +56,10 @@ static void submit(struct http_api *api,
 {
     struct error_line syntax;
     json_t *body = text_json_parse(request->body, JSON_DECODE_ANY, "body", &syntax);
-    const struct submission submission = {
-        .done = done, .context = request, .busy = submission_reply_busy};
+    const struct submission submission = {.done = done,
+                                          .context = request,
+                                          .busy = submission_reply_busy,
+                                          .sender = submission_sender(request)};
     size_t count;
     const char *digits = json_rpc_digits(&count, json_object_get(body, "data"));
     const size_t len = count / 2;
@@ -228,7 +230,10 @@ static void get_readyz(void *context, struct http_request *request)
 {
     struct http_api *api = context;
     struct sequencer_status status;
+    char ticket[RESENDS_PREFIX_DIGITS + 1];
 
+    resends_issue(sequencer_resends(api->sequencer), ticket);
+    http_set_header(request, RESENDS_HEADER, ticket);
     sequencer_get_status(api->sequencer, &status);
     if (status.unready != NULL) {
         http_fail(request, 503, "not_ready", "%s", status.unready);
@@ -242,8 +247,8 @@ static void get_readyz(void *context, struct http_request *request)
 }
 
 /* Every figure once: its metric is dsn_sequencer_NAME, its field in /status is NAME. */
-#define FIGURES_MAX      79u
-#define ROLLUP_FIGURES   23u
+#define FIGURES_MAX      80u
+#define ROLLUP_FIGURES   24u
 #define PROGRESS_FIGURES 22u
 
 /* Backpressure, commitments and announced changes. */
@@ -264,6 +269,8 @@ static size_t collect_rollup_figures(struct metric *ret, const struct sequencer_
          "Estimated L1 fees of the last 24 hours."},
         {"fee_refusals_total", "counter", (double)status->backpressure.refused_budget,
          "Submissions refused because of the fee budget."},
+        {"fee_share_refusals_total", "counter", (double)status->backpressure.refused_share,
+         "Submissions refused because of their sender's share of the fee budget."},
         {"rollup_blocks_late", "gauge", status->health.blocks_late,
          "L1 blocks that the rollup node has not processed."},
         {"rollup_degraded", "gauge", status->health.is_degraded,
@@ -513,6 +520,9 @@ static void get_status(void *context, struct http_request *request)
         json_string("places are final when certified; values when L1 has them: /state/final"));
     json_object_set_new(object, "waiting_requests_limit",
                         json_integer(http_server_waiting_max(api->server)));
+    char ticket[RESENDS_PREFIX_DIGITS + 1];
+    resends_issue(sequencer_resends(api->sequencer), ticket);
+    json_object_set_new(object, "ticket", json_string(ticket));
     json_object_set_new(object, "ways", ways_json(status.posting.ways));
     json_object_set_new(object, "waits_for",
                         json_string(sequencer_wait_name(status.posting.waits_for)));

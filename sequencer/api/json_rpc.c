@@ -186,8 +186,11 @@ static void append(struct json_rpc *rpc, struct call *call, const json_t *parame
     size_t count;
     const char *digits = json_rpc_digits(&count, parameter(parameters, 0, "data"));
     const size_t len = count / 2;
-    const struct submission submission = {
-        .done = on_appended, .context = call, .committed = true, .busy = on_append_busy};
+    const struct submission submission = {.done = on_appended,
+                                          .context = call,
+                                          .committed = true,
+                                          .busy = on_append_busy,
+                                          .sender = submission_sender(call->exchange->request)};
     uint8_t *transaction = malloc(len + 1);
 
     CHECK(transaction != NULL);

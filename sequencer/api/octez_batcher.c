@@ -236,8 +236,11 @@ static void on_busy(void *context, const char *text, uint32_t retry_ms)
 static void submit(struct injecting *injecting)
 {
     const struct http_api *api = injecting->api;
-    const struct submission submission = {
-        .done = on_ordered, .context = injecting, .committed = true, .busy = on_busy};
+    const struct submission submission = {.done = on_ordered,
+                                          .context = injecting,
+                                          .committed = true,
+                                          .busy = on_busy,
+                                          .sender = submission_sender(injecting->request)};
     const struct durable *state = request_state(api, injecting->request);
     struct injection *injection = injecting->injection;
     const size_t capacity = u64_min(injection->bytes, TRANSACTION_BYTES_MAX);

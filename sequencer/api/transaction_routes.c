@@ -11,6 +11,7 @@ struct posted {
     struct http_api *api;
     struct sequencer *sequencer;
     struct http_request *request;
+    struct submission submission;
     struct receipt receipt;
     uint32_t wrapper; /* at the submission; it can change before the answer */
 };
@@ -115,8 +116,7 @@ static void on_busy(void *context, const char *text, uint32_t retry_ms)
 static void on_checked(void *context, struct check *check, struct bytes transaction)
 {
     struct posted *posted = context;
-    const struct submission submission = {
-        .done = on_ordered, .context = posted, .committed = true, .busy = on_busy};
+    const struct submission submission = posted->submission;
 
     if (check->result == CHECK_REPEATED) {
         reply_ordered(posted->request, &(struct receipt){.index = check->preblock}, check->outcome);
@@ -134,13 +134,21 @@ static void on_checked(void *context, struct check *check, struct bytes transact
 void api_post_transaction(void *context, struct http_request *request)
 {
     struct http_api *api = context;
-    struct submission unused;
+    struct submission submission;
 
-    if (!submission_of_post(&unused, request)) return;
+    if (!submission_of_post(&submission, request) ||
+        (!sequencer_is_call(api->sequencer, request->body) &&
+         resends_refuse_stale(sequencer_resends(api->sequencer), request, &submission.ticket)))
+        return;
     struct posted *posted = malloc(sizeof *posted);
     CHECK(posted != NULL);
-    *posted = (struct posted){.api = api, .sequencer = api->sequencer, .request = request};
+    submission.done = on_ordered;
+    submission.busy = on_busy;
+    submission.context = posted;
+    *posted = (struct posted){
+        .api = api, .sequencer = api->sequencer, .request = request, .submission = submission};
     posted->wrapper = sequencer_wrapper(api->sequencer);
+    if (sequencer_attach_resend(api->sequencer, request->body, &submission)) return;
     http_charge(request, submission_messages(request->body, posted->wrapper) - 1);
     sequencer_check(api->sequencer, http_client_number(request), request->body, on_checked, posted);
 }

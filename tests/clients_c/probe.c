@@ -7,7 +7,7 @@
  *                                                  POSITION HASH LINE"; URLs of pre-blocks may follow
  *
  * Until it is killed, or a stream has ended. PROBE_NAMESPACE in the environment selects a namespace, and
- * PROBE_ONCE ends it after one submission. */
+ * PROBE_ONCE ends it after one submission. With PROBE_SAME it submits PREFIX-0 until that has two receipts. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -51,7 +51,9 @@ static int follow(struct dsn *dsn, uint64_t after, bool trusts)
 
 static int submit(struct dsn *dsn, const char *prefix, uint32_t timeout_ms)
 {
-    for (uint32_t number = 0; !ferror(stdout); number++) {
+    const bool is_same = getenv("PROBE_SAME") != NULL;
+
+    for (uint32_t number = 0, receipts = 0; !ferror(stdout); number += !is_same) {
         struct dsn_receipt receipt = {0};
         struct dsn_error error = {""};
         char text[64];
@@ -65,6 +67,8 @@ static int submit(struct dsn *dsn, const char *prefix, uint32_t timeout_ms)
         if (result == DSN_BUSY) printf(" retry_after_ms=%" PRIu32, dsn_retry_after_ms(dsn));
         printf("\n");
         if (getenv("PROBE_ONCE") != NULL) break;
+        receipts += result == DSN_OK;
+        if (is_same && receipts == 2) break;
     }
     return 0;
 }

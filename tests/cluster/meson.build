@@ -146,6 +146,7 @@ cluster_tests = {
   'cluster_answers': ['observer/answers.py', 'ci', 600, wallets_built['payments']],
   'cluster_full_disk': ['observer/full_disk.py', 'full', 900],
   'cluster_gateway': ['observer/gateway.py', 'ci sanitize', 400],
+  'cluster_resends': ['observer/resends.py', 'ci waits', 600, libdsn_probe],
   'cluster_observer': ['observer/observer.py', 'ci', 800],
   'cluster_observer_api': ['observer/observer_api.py', 'ci sanitize waits', 800],
   'cluster_observer_election': ['observer/election.py', 'ci sanitize waits', 400],

@@ -21,5 +21,9 @@ test('payments_seeded', find_program('seeded.py'), args: payments_args + ['--pay
   depends: payments_programs, suite: 'full', timeout: 900)
 test('payments_seeded_full', find_program('seeded.py'), args: payments_args, depends: payments_programs,
   suite: 'full', timeout: 3600)
+test('cluster_junk', find_program('../cluster/observer/junk.py'), args: payments_args,
+  depends: [payments_programs, cluster_submit, wrapped_guest], suite: ['cluster', 'ci'], timeout: 600)
+test('cluster_junk_long', find_program('../cluster/observer/junk.py'), args: payments_args + ['--seconds', '300'],
+  depends: [payments_programs, cluster_submit, wrapped_guest], suite: 'full', timeout: 1800)
 test('payments_calls', find_program('calls.py'), args: payments_args, depends: [payments_programs, wrong_clock],
   suite: ['cluster', 'ci'], timeout: 900)

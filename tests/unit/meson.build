@@ -14,6 +14,7 @@ unit_tests = {
   'common/access': [['access_files', 'rate_limit', 'replay_window'], [common_dep, pki_dep], 30],
   'common/http': [['http_access', 'http_client', 'http_crowd', 'http_server', 'waiters'], [common_dep, pki_dep], 60],
   'proto': [['certified', 'epochs', 'long_runs', 'proof', 'receipt', 'subdag', 'verify'], [proto_verify, proto_messages, verify_world_dep], 180],
+  'proto/submission': [['resends'], proto_submission, 30],
   'proto/json': [['evidence_json'], [proto_json], 30],
   'clients/grpc': [['retry', 'roster'], [proto_client, verify_world_dep], 60],
   'clients/grpc/members': [['members'], [proto_members, consensus_api_dep, verify_world_dep], 120],
@@ -71,6 +72,12 @@ foreach name : ['optimistic', 'replay', 'state_store']
       '../golden/state_store_v2.records') : [],
     suite: ['unit', 'quick', 'sanitize'], timeout: 120)
 endforeach
+
+test('shares',
+  executable('test_shares', 'sequencer/test_shares.c',
+    c_args: '-DGOLDEN="' + meson.project_source_root() / 'tests/golden' + '"',
+    include_directories: root, dependencies: [sequencer_dep, cmocka]),
+  suite: ['unit', 'quick', 'sanitize'], timeout: 60)
 
 test('admission',
   executable('test_admission', 'sequencer/test_admission.c', '../kernel/calls_rig.c', '../kernel/bridge_model.c',

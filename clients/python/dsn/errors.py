@@ -32,7 +32,7 @@ class Refused(Error):
 
 class Unsure(Error):
     """A transaction was sent, and nobody said what became of it: it may have been ordered, now or in a while. Look for
-    `hash` before you send it again, as a second submission is executed a second time."""
+    `hash`, or give the same bytes to the same client again, which continues this submission."""
 
     def __init__(self, name: str, reason: Error):
         super().__init__(f"transaction {name} was sent, and no answer came: {reason}")

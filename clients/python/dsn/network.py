@@ -6,9 +6,9 @@ from binascii import unhexlify
 from collections.abc import Mapping
 from dataclasses import dataclass, replace
 from functools import partial
-from typing import Any, Callable, Dict, Iterator, List, Optional, TypeVar, Union
+from typing import Any, Callable, Dict, Iterator, List, Optional, Tuple, TypeVar, Union
 
-from dsn.endpoints import Endpoints
+from dsn.endpoints import Endpoints, is_permanent
 from dsn.errors import Refused, Unreachable, Unsure
 from dsn.follow import PAUSE_SECONDS, PreBlock, follow
 from dsn.handovers import Handovers, join_pages, newest_epoch
@@ -18,6 +18,7 @@ from dsn.server import Origin, Server
 T = TypeVar("T")
 
 PLACES_MAX = 10_000  # find() asks for no further page once it has this many
+UNSURE_MAX = 10_000  # submissions that a Network can continue
 
 
 @dataclass(frozen=True)
@@ -69,18 +70,23 @@ class Network:
         self.servers = self._endpoints.servers
         self.timeout = timeout
         self._handovers = Handovers(namespace)
+        self._unsure: Dict[str, Tuple[Server, str]] = {}  # by hash: who got it, and with which ticket
 
     def submit(self, transaction: bytes, wait: float = 60.0) -> Receipt:
-        """Returns when it is ordered. Sends it to an observer that says it is ready, and again only after an answer that it was
-        not taken. When nobody says what became of it, that is Unsure."""
+        """Returns when it is ordered. Sends it to an observer that says it is ready. If the answer is uncertain,
+        resends it there in a way that cannot run it twice. After `wait` that is Unsure, and the next call with these
+        bytes continues."""
         check_type("transaction", transaction, bytes, bytearray, memoryview)
         check_seconds("wait", wait)
         end = time.monotonic() + wait
+        if earlier := self._unsure.pop(hash_of(transaction), None):
+            return self._resend(*earlier, transaction, end, None)
         while True:
             answer = self.first(lambda server: self.offer(server, transaction, end), end - time.monotonic())
             if isinstance(answer, Receipt):
                 return answer
-            if answer.status != 429 or time.monotonic() + (answer.retry_after or 0) > end:
+            may_pass = answer.status == 429 or answer.code == "stale_ticket"
+            if not may_pass or time.monotonic() + (answer.retry_after or 0) > end:
                 raise answer
             time.sleep(answer.retry_after or PAUSE_SECONDS)
 
@@ -89,7 +95,10 @@ class Network:
         (404) when no observer has one: with `wait`, only after so many seconds."""
         name = check_query(name, wait, after)
         check_index("position", position)
-        return self.first(lambda server: find_at(server, name, {"after": after, "position": position}, self.timeout), wait)
+        cursor = {"after": after, "position": position}
+        found = self.first(lambda server: find_at(server, name, cursor, self.timeout), wait)
+        self._unsure.pop(name.lower(), None)
+        return found
 
     def proof(self, name: str, wait: float = 0.0, *, after: int = 0, known_epoch: int = 0) -> Dict[str, Any]:
         """Of its first place after pre-block `after`. To hand on, or to keep: what verify_proof() checks. It omits the
@@ -140,25 +149,52 @@ class Network:
 
     def offer(self, server: Server, transaction: bytes, end: float) -> Union[Receipt, Refused]:
         """Submits to one observer. Raises Refused or Unreachable only where the next observer may be tried."""
-        name = hashlib.blake2b(transaction, digest_size=32).hexdigest()
-        server.ready(self.timeout)
+        ticket = server.ready(self.timeout).new_ticket()
         try:
-            seconds = max(end - time.monotonic(), 1.0)
-            return server.call("/v1/transactions",
-                               lambda said: Receipt(name, int(said["preblock"]), said.get("has_read"), said.get("dropped")),
-                               seconds, transaction)
-        except Unreachable as failure:
-            raise Unsure(name, failure) from failure
-        except Refused as refusal:
-            if refusal.code == "consensus_down":  # no member took it
+            return self._post(server, ticket, transaction, end)
+        except (Refused, Unreachable) as failure:
+            if isinstance(failure, Refused) and failure.code in ("consensus_down", "sequencer_down"):  # not taken
                 raise
-            if refusal.status >= 500:
-                raise Unsure(name, refusal) from refusal
-            return refusal
+            if isinstance(failure, Refused) and failure.status < 500:
+                return failure
+            if not ticket:
+                raise Unsure(hash_of(transaction), failure) from failure
+            return self._resend(server, ticket, transaction, end, failure)
+
+    def _post(self, server: Server, ticket: str, transaction: bytes, end: float) -> Receipt:
+        def read(said: Any) -> Receipt:
+            return Receipt(hash_of(transaction), int(said["preblock"]), said.get("has_read"), said.get("dropped"))
+
+        seconds = max(end - time.monotonic(), 1.0)
+        if not ticket:
+            return server.call("/v1/transactions", read, seconds, transaction)
+        return server.call(f"/v1/transactions?ticket={ticket}", read, min(seconds, self.timeout), transaction)
+
+    def _resend(self, server: Server, ticket: str, transaction: bytes, end: float,
+                failure: Union[Refused, Unreachable, None]) -> Receipt:
+        """A refusal now says nothing about the earlier copies, so only a receipt ends the doubt."""
+        while True:
+            if failure is not None:
+                pause = (failure.retry_after if isinstance(failure, Refused) else None) or PAUSE_SECONDS
+                if is_permanent(failure) or time.monotonic() + pause > end:
+                    break
+                time.sleep(pause)
+            try:
+                return self._post(server, ticket, transaction, end)
+            except (Refused, Unreachable) as again:
+                failure = again
+        self._unsure[hash_of(transaction)] = (server, ticket)
+        for oldest in list(self._unsure)[:-UNSURE_MAX]:
+            self._unsure.pop(oldest, None)
+        raise Unsure(hash_of(transaction), failure) from failure
 
     def first(self, attempt: Callable[[Server], T], wait: float) -> T:
         """What the first observer gives for which the attempt does not fail; all in turn, for `wait` seconds."""
         return self._endpoints.retry(lambda server, _: attempt(server), wait)
+
+
+def hash_of(transaction: bytes) -> str:
+    return hashlib.blake2b(transaction, digest_size=32).hexdigest()
 
 
 def check_type(name: str, value: object, *types: type) -> None:

@@ -5,6 +5,7 @@ import http.client
 import io
 import json
 import re
+import secrets
 import socket
 import time
 import urllib.parse
@@ -94,6 +95,7 @@ class Server:
         self.url = url.rstrip("/")
         self.headers = {"Authorization": f"Bearer {token}"} if token else {}
         self.session = Session()
+        self._ticket_prefix = ""  # of the last ready(); empty if a resend to this server could run twice
 
     @contextlib.contextmanager
     def exchange(
@@ -141,8 +143,14 @@ class Server:
 
     def ready(self, seconds: float) -> "Server":
         """Itself, when members give it pre-blocks."""
-        with self.exchange("/readyz", seconds):
+        with self.exchange("/readyz", seconds) as (response, _):
+            prefix = response.getheader("DSN-Ticket", "")
+            self._ticket_prefix = prefix if re.fullmatch("[0-9a-f]{32}", prefix) else ""
             return self
+
+    def new_ticket(self) -> str:
+        """After ready(). All requests with one ticket are one submission. Empty if the server issues none."""
+        return self._ticket_prefix and self._ticket_prefix + secrets.token_hex(16)
 
     def events(self, path: str, silence: float) -> Generator[Tuple[str, Any], None, None]:
         """(name, data) of each server-sent event, for as long as they come, at most `silence` seconds apart."""

@@ -19,6 +19,7 @@ sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[3]))
 from tests.lib.harness import Cluster, check, main, step, until
 from tests.lib.observer import Observer
 from tests.lib.scripted_sequencer import ROLLUP, Exchange, ScriptedSequencer
+from tests.lib.web import send
 
 STREAM = {"Accept": "text/event-stream"}
 READS = ("/v1/rollup", "/v1/outcomes", "/v1/outcomes/item-1", "/v1/state?path=/a", "/v1/tables", "/v1/tables/a")
@@ -46,12 +47,20 @@ def wait_for_pending(observer: Observer, count: int) -> None:
     )
 
 
+def submit_as_stranger(observer: Observer) -> int:
+    return send(observer_url(observer) + "/v1/transactions", b"junk", {"X-Forwarded-For": "192.0.2.1"}).status
+
+
 def without_a_sequencer(cluster: Cluster) -> None:
     observer = Observer(cluster, "alone", cluster.base + 2)
     for path in READS:
         expect_error(observer.ask(path), 501, "no_sequencer")
     expect_error(observer.ask("/v1/dry-run", b"x"), 501, "no_sequencer")
     expect_ordered(observer, b"alone")
+    check(submit_as_stranger(observer) == 403, "a stranger reaches the members")
+    observer.process.kill()
+    observer.start("--no-require-sequencer")
+    check(submit_as_stranger(observer) == 200, "--no-require-sequencer keeps a stranger out")
     observer.process.kill()
     program = [
         cluster.build / "observer/dsn-observer",
@@ -61,12 +70,12 @@ def without_a_sequencer(cluster: Cluster) -> None:
         cluster.directory / "no",
     ]
     for flags, said in (
-        (["--require-sequencer"], "only with --sequencer-url"),
+        (["--public-rollup-node-url", "https://node.example"], "only with --sequencer-url"),
         (["--sequencer-url", observer_url(observer), "--public-rollup-node-url", "javascript:1"], "expected an http"),
     ):
         done = cluster.run(*program, *flags, code=2)
         check(said in done.stderr, f"{flags}: {done.stderr}")
-    step("without a sequencer, the rollup's routes say so and submissions go to the members")
+    step("without a sequencer, the rollup's routes say so and this machine's submissions go to the members")
 
 
 def observer_url(observer: Observer) -> str:
@@ -221,9 +230,9 @@ def failures_are_told_apart(observer: Observer, sequencer: ScriptedSequencer) ->
     step("a sequencer that fails lets nothing past its admission check")
 
 
-def the_flag_holds_after_a_restart(observer: Observer) -> None:
+def the_default_holds_after_a_restart(observer: Observer) -> None:
     observer.process.kill()
-    observer.flags += ("--require-sequencer", "--allow-any-host")
+    observer.flags = (*observer.flags[:-1], "--allow-any-host")
     observer.start()
     expect_error(observer.ask("/v1/transactions", b"unchecked"), 503, "sequencer_down")
     expect_error(
@@ -233,7 +242,7 @@ def the_flag_holds_after_a_restart(observer: Observer) -> None:
         request(observer, "/v1/status", {"Origin": "https://dapp.example"}).status == 200,
         "--allow-any-host has no effect",
     )
-    step("--require-sequencer holds from the start")
+    step("by default the sequencer is required from the start")
 
 
 def stops_with_requests_open(observer: Observer, port: int) -> None:
@@ -274,6 +283,7 @@ def test(args: argparse.Namespace, directory: pathlib.Path, clusters: list[Clust
         "127.0.0.1",
         "--public-rollup-node-url",
         "https://node.example",
+        "--no-require-sequencer",
     )
     before_a_kernel_with_outcomes(observer, port)
     sequencer = ScriptedSequencer(port)
@@ -282,7 +292,7 @@ def test(args: argparse.Namespace, directory: pathlib.Path, clusters: list[Clust
     a_slow_client_gets_the_whole_stream(observer, sequencer)
     streams_leave_places(observer, sequencer)
     failures_are_told_apart(observer, sequencer)
-    the_flag_holds_after_a_restart(observer)
+    the_default_holds_after_a_restart(observer)
     stops_with_requests_open(observer, port)
 
 

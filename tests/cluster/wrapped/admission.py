@@ -104,7 +104,8 @@ def rate_limits(cluster: Cluster, rollup: WrappedRollup) -> None:
         expect_counted(rollup.api + path, body, client)
     expect_counted(rollup.api + "/", [append_call(listed(*[b""] * 8))] * 32, 10)
 
-    observer = Observer(cluster, "observer", cluster.base, "--sequencer-url", rollup.api, *LIMITED)
+    observer = Observer(cluster, "observer", cluster.base, "--sequencer-url", rollup.api, *LIMITED,
+                        "--no-require-sequencer")
     url, clients = f"http://127.0.0.1:{observer.port}/v1/transactions", iter(range(20, 250))
 
     def refuses_alone() -> bool:

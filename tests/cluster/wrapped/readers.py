@@ -117,7 +117,7 @@ def through_the_observer(cluster, rollup):
     check(status == 200 and "has_run" in answer, f"the sequencer was not asked: {answer}")
     rollup.sequencer.kill()
     status, answer = observer.ask("/v1/transactions", b"without the sequencer")
-    check(status == 200 and "has_run" not in answer, f"the members were not asked: {status} {answer}")
+    check(status == 503 and answer["code"] == "sequencer_down", f"the members were asked: {status} {answer}")
     step("the observer and both clients submit, wait and read")
 
 

@@ -96,15 +96,16 @@ static struct answer ask_library(struct payment *payment)
 }
 
 /* In a fully open network, junk can fill the backlog. A seat that gets a transaction can keep it without an answer. A named
- * one's refusal stands if no other member takes the transaction. */
-static bool is_excused(int code, uint64_t asked)
+ * one's refusal stands if no other member takes the transaction, and it delays the state of the sequencer that restarts to name it. */
+static bool is_excused(const struct answer *answer, uint64_t asked)
 {
+    const int code = answer->code;
     const bool has_fault = asked < world.faults_end + AFTERMATH;
     const bool is_named = library_options.transaction_urls != NULL;
 
     if (has_fault && is_named) return true;
     if (code == 429) return !seats.is_guarded && seats.has_junk;
-    if (code == 503) return has_fault;
+    if (code == 503) return has_fault || (is_named && strstr(answer->text, "has no state") != NULL);
     return (code == 504 || code == 0) && (has_fault || is_named || !seats.is_guarded);
 }
 
@@ -167,7 +168,7 @@ static void pay(struct answer (*ask)(struct payment *payment))
         }
         world_note("  %s answers %d for call %u: %s", answer.source, answer.code,
                    payment->call->number, answer.text);
-        if (!is_excused(answer.code, asked))
+        if (!is_excused(&answer, asked))
             sim_fail("refusal: %s answers %d for call %u: %s", answer.source, answer.code,
                      payment->call->number, answer.text);
         busy_count += answer.code == 429;

@@ -236,7 +236,7 @@ static bool admits(struct backpressure *backpressure,
     bool is_admitted = false;
 
     backpressure_submit(backpressure, &(struct consensus){.ops = &ops}, text_view("x"),
-                        (struct backpressure_guest){messages, ordered, runs},
+                        (struct backpressure_load){false, messages, ordered, runs},
                         &(struct submission){.done = on_done, .context = &is_admitted}, false);
     return is_admitted;
 }
@@ -272,11 +272,11 @@ static void the_guest_may_be_behind_by_half_of_the_backlogs_levels(void **state)
     assert_false(admits(least, 1, 0, 0));
     backpressure_note_preblock(least, &(struct preblock){.index = 1}, 1200);
     assert_true(admits(least, 1, 0, 999));
-    assert_int_equal(backpressure_figures(least).refused_backlog, 1);
-    backpressure_release(inbox);
-    backpressure_release(dal);
-    backpressure_release(least);
-    backpressure_release(unlimited);
+    assert_int_equal(backpressure_figures(least, false).refused_backlog, 1);
+    backpressure_close(inbox);
+    backpressure_close(dal);
+    backpressure_close(least);
+    backpressure_close(unlimited);
 }
 
 int main(void)

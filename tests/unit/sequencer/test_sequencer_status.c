@@ -41,7 +41,7 @@ static void submit(struct consensus *consensus,
     (void)consensus;
     (void)transaction;
     (void)len;
-    submission->done(submission->context, SUBMITTED_OK, NULL, "");
+    submission->done(submission->context, SUBMITTED_OK, &(struct receipt){0}, "");
 }
 
 static bool is_up(const struct consensus *consensus)
@@ -153,7 +153,8 @@ static void the_backlog_counts_each_pre_block_of_both_streams_once(void **state)
     chain_add(sequencer->chain, &preblock);
     for (preblock.header.index = 11; preblock.header.index <= 30; preblock.header.index++)
         chain_add(sequencer->chain, &preblock);
-    assert_int_equal(backpressure_figures(sequencer->backpressure).view.backlog_bytes, 20 * 1000);
+    assert_int_equal(backpressure_figures(sequencer->backpressure, false).view.backlog_bytes,
+                     20 * 1000);
 }
 
 static void a_rollup_with_another_chain_stops_the_sequencer(void **state)

@@ -174,7 +174,9 @@ impl Sequencer {
         let _place = self.submissions.acquire().await;
         // These say nothing about the transactions, which must wait until the operator has corrected the token.
         let passing = [StatusCode::UNAUTHORIZED, StatusCode::FORBIDDEN];
-        let answer = self.endpoint.request_despite::<Answer>(&passing, Method::POST, "/v1/transactions", submission);
+        // Nonces make a copy harmless, so it need not wait for an earlier one that a member may have lost.
+        let route = "/v1/transactions?ticket=none";
+        let answer = self.endpoint.request_despite::<Answer>(&passing, Method::POST, route, submission);
         Ok(answer.await?.preblock)
     }
 
