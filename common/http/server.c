@@ -221,27 +221,35 @@ static const struct sockaddr *find_client(struct forwarded *memory, const struct
                : INFO(exchange->connection, CLIENT_ADDRESS)->client_addr;
 }
 
+static bool is_loopback(const struct in6_addr *address)
+{
+    return IN6_IS_ADDR_LOOPBACK(address) ||
+           (IN6_IS_ADDR_V4MAPPED(address) && address->s6_addr[12] == 127);
+}
+
 enum forwarded_origin forwarded_find_origin(struct sockaddr_in6 *ret_client,
                                             const struct http_request *request)
 {
     const struct exchange *exchange = request->exchange;
-    const struct sockaddr *peer = INFO(exchange->connection, CLIENT_ADDRESS)->client_addr;
+    const void *peer = INFO(exchange->connection, CLIENT_ADDRESS)->client_addr;
+    const struct sockaddr_in6 here = {.sin6_family = AF_INET6, .sin6_addr = IN6ADDR_LOOPBACK_INIT};
     struct forwarded forwarded;
 
-    if (!find_forwarded_client(&forwarded, exchange) &&
-        access_is_local(&(struct access_request){.peer = peer}))
+    *ret_client = (struct sockaddr_in6){.sin6_family = AF_INET6};
+    if (((const struct sockaddr *)peer)->sa_family == AF_INET6)
+        ret_client->sin6_addr = ((const struct sockaddr_in6 *)peer)->sin6_addr;
+    else
+        memcpy(&ret_client->sin6_addr, rate_address_of(peer).bytes, sizeof ret_client->sin6_addr);
+    if (!find_forwarded_client(&forwarded, exchange) && is_loopback(&ret_client->sin6_addr))
         (void)MHD_get_connection_values(exchange->connection, MHD_HEADER_KIND, add_forwarded,
                                         &forwarded);
-    if (forwarded.has_client) {
-        *ret_client = forwarded.client;
-        return access_is_local(&(struct access_request){.peer = (const void *)ret_client})
-                   ? FORWARDED_RELAYED
-                   : FORWARDED_REMOTE;
-    }
-    *ret_client = (struct sockaddr_in6){.sin6_family = AF_INET6};
-    const struct rate_address address = rate_address_of(peer);
-    memcpy(&ret_client->sin6_addr, address.bytes, sizeof address.bytes);
-    return request->is_local && !forwarded.has_unreadable ? FORWARDED_LOCAL : FORWARDED_REMOTE;
+    if (forwarded.has_client) *ret_client = forwarded.client;
+    if (!is_loopback(&ret_client->sin6_addr) || forwarded.has_unreadable) return FORWARDED_REMOTE;
+    if (forwarded.has_client) return FORWARDED_RELAYED;
+    const struct access_request names = {.host = http_header(request, "Host"),
+                                         .origin = http_header(request, "Origin"),
+                                         .peer = (const struct sockaddr *)&here};
+    return access_is_local(&names) ? FORWARDED_LOCAL : FORWARDED_REMOTE;
 }
 
 void http_charge(const struct http_request *request, uint32_t transactions)

@@ -58,6 +58,8 @@ def without_a_sequencer(cluster: Cluster) -> None:
     expect_error(observer.ask("/v1/dry-run", b"x"), 501, "no_sequencer")
     expect_ordered(observer, b"alone")
     check(submit_as_stranger(observer) == 403, "a stranger reaches the members")
+    relayed = send(observer_url(observer) + "/v1/transactions", b"relayed", {"X-Forwarded-For": "127.0.0.1"})
+    check(relayed.status == 200, f"a client on this machine is refused behind a proxy: {relayed.body!r}")
     observer.process.kill()
     observer.start("--no-require-sequencer")
     check(submit_as_stranger(observer) == 200, "--no-require-sequencer keeps a stranger out")
