@@ -57,7 +57,7 @@ static enum status send_request(struct answer *ret_answer,
                                 struct error_line *error)
 {
     struct question question = {server, event_base_new(), error, ret_answer, ret_rollup};
-    struct client_access access = {NULL, ""};
+    struct client_access access = {0};
     struct tezos_call call = {0};
     struct tezos_client client = {
         .base = question.base,
@@ -75,7 +75,7 @@ static enum status send_request(struct answer *ret_answer,
     if (status == OK)
         status = client_access_load(&access, client.url.is_https, server->tls_ca, "--token-file",
                                     server->token_file, error);
-    client.tls = access.roots;
+    client.tls = client.url.is_https ? access.roots : NULL;
     client.token = access.token;
     if (status == OK) {
         tezos_call_start(&call, &client, &request);

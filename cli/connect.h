@@ -12,6 +12,7 @@ struct connect_flags {
     const char *tls_ca; /* "": the system's roots */
     const char *token_file;
     const char *token_flag; /* its name in errors; NULL: --token-file */
+    const char *client_key; /* NULL: none */
     bool tls;               /* some server needs TLS; a `tls_ca` implies it */
 
     /* For connect_client. */
@@ -19,10 +20,11 @@ struct connect_flags {
     namespace_t namespace;
 };
 
-/* The flags of settings that have CLIENT_ACCESS_FIELDS, a list `endpoint`, a `committee` and a `namespace`. */
+/* The flags of settings that have CLIENT_ACCESS_FIELDS, CLIENT_KEY_FIELD, a list `endpoint`, a `committee` and a `namespace`. */
 #define CONNECT_FLAGS(settings)                                                  \
     ((struct connect_flags){.tls_ca = (settings)->tls_ca,                        \
                             .token_file = (settings)->token_file,                \
+                            .client_key = (settings)->client_key,                \
                             .tls = client_access_any_tls(&(settings)->endpoint), \
                             .committee = (settings)->committee,                  \
                             .namespace = (namespace_t)(settings)->namespace})
@@ -37,6 +39,16 @@ enum status connect_client(struct client **ret,
                            const struct connect_flags *flags,
                            struct error_line *error);
 
+/* After connect_client with a credential for each member: the network, as its members tell it. Otherwise NULL. */
+struct network *connect_network(void);
+
+/* With such a network, replaces the default of --transactions-url by at most `max` members that admit this client. ERR_IO:
+ * none does. */
+enum status connect_find_members(struct config_list *urls,
+                                 size_t max,
+                                 struct client *client,
+                                 struct error_line *error);
+
 /* A channel to a URL of --export-url or --transactions-url. */
 enum status connect_channel(struct client_channel **ret,
                             struct client *client,
@@ -45,8 +57,5 @@ enum status connect_channel(struct client_channel **ret,
 
 /* The status of an `ask` that returned NULL: ERR_CONFIG if the server's flags are wrong, else ERR_IO. `ask` has set the line. */
 enum status connect_failure(const struct server *server);
-
-/* Whether one of the URLs has this host. `ret_tls` is whether that URL has TLS, or else whether any has. */
-bool connect_names_host(const struct config_list *urls, const char *host, bool *ret_tls);
 
 #endif

@@ -18,6 +18,8 @@ int dsn_committee_join(int argc, char **argv);
 int dsn_committee_propose(int argc, char **argv);
 int dsn_committee_check(int argc, char **argv);
 int dsn_committee_show(int argc, char **argv);
+int dsn_committee_admit(int argc, char **argv);
+int dsn_committee_ca(int argc, char **argv);
 int dsn_committee_update(int argc, char **argv);
 int dsn_committee_next(int argc, char **argv);
 int dsn_committee_sign(int argc, char **argv);

@@ -14,6 +14,7 @@
 #include "cli/output.h"
 #include "cli/snapshot/saved.h"
 #include "clients/grpc/client.h"
+#include "clients/grpc/members/members.h"
 #include "common/access/access.h"
 #include "common/clock.h"
 #include "common/config/config.h"
@@ -44,6 +45,7 @@ struct settings {
     bool trust_retired_keys;
     char *tls_ca;
     char *token_file;
+    char *client_key;
 };
 
 #define FIELD(member) .offset = offsetof(struct settings, member)
@@ -94,6 +96,7 @@ static const struct config_field fields[] = {
     {"idle", CONFIG_DURATION, FIELD(idle), "0us", 0, 0, NULL,
      "warn when no pre-block arrives for this time; 0: never", 0},
     CLIENT_ACCESS_FIELDS(struct settings),
+    CLIENT_KEY_FIELD(struct settings),
     NAMESPACE_FIELD(struct settings),
 };
 
@@ -436,13 +439,20 @@ static int open_stream(struct listener *listener)
     struct error_line error;
     const enum status status = connect_client(&listener->client, &CONNECT_FLAGS(settings), &error);
     if (status != OK) return dsn_fail(program.name, &error, status);
-    const struct roster_options roster = {.client = listener->client,
-                                          .port = ROSTER_PREBLOCKS,
-                                          .urls = &settings->endpoint,
-                                          .is_uncertified = !settings->certified};
+    const struct network *network = connect_network() != NULL && listener->network != NULL
+                                        ? listener->network
+                                        : connect_network();
+    const struct roster_options roster = {
+        .client = listener->client,
+        .port = ROSTER_PREBLOCKS,
+        .urls = members_named_urls(&settings->endpoint, network != NULL),
+        .lineage = network != NULL ? network->lineage : NULL,
+        .first = network != NULL ? &network->first : NULL,
+        .named_only = true,
+        .is_uncertified = !settings->certified};
     if (roster_open(&listener->roster, &roster, &error) != OK)
         return dsn_failf(program.name, ERR_CONFIG, "--export-url: %s", error.text);
-    for (size_t i = 0; i < count; i++)
+    for (size_t i = 0; i < roster.urls->count; i++)
         log_info("Connecting to %s...", settings->endpoint.items[i]);
     listener->has_start = from > 0;
     open_follower(listener, listener->tip ? 0 : from);

@@ -13,7 +13,7 @@ tools_common = static_library('tools_common',
   'snapshot/saved.c',
   include_directories: root, dependencies: [proto_client, common_dep, jansson, libm])
 tools_dep = declare_dependency(link_with: tools_common,
-  dependencies: [proto_client, proto_verify, common_dep])
+  dependencies: [proto_client, proto_members, proto_verify, common_dep])
 
 dsn_listener = executable('dsn-listener', commit_source, 'listener.c', include_directories: root, dependencies: tools_dep, install: true)
 dsn_spammer = executable('dsn-spammer', commit_source, 'spammer.c', include_directories: root, dependencies: tools_dep, install: true)
@@ -61,7 +61,9 @@ dsn_sources = files(
   'commands.c',
   'committee/bridge_check.c',
   'committee/constants_check.c',
+  'committee/doctor_access.c',
   'committee/doctor_rollups.c',
+  'committee/dsn_ca.c',
   'committee/dsn_change.c',
   'committee/dsn_committee.c',
   'committee/dsn_doctor.c',
@@ -72,6 +74,7 @@ dsn_sources = files(
   'committee/lane_advice.c',
   'committee/link_check.c',
   'committee/machine.c',
+  'committee/member_folder.c',
   'committee/petition.c',
   'committee/protocol_check.c',
   'committee/quota_check.c',

@@ -37,6 +37,7 @@ struct settings {
     bool json;
     char *tls_ca;
     char *token_file;
+    char *client_key;
     char *sign_key;
     char *committee;
     uint32_t namespace;
@@ -79,6 +80,7 @@ static const struct config_field fields[] = {
     {"json", CONFIG_BOOL, FIELD(json), "false", 0, 0, NULL, "print the summary as one JSON object",
      0},
     CLIENT_ACCESS_FIELDS(struct settings),
+    CLIENT_KEY_FIELD(struct settings),
     {"sign_key", CONFIG_STRING, FIELD(sign_key), "", 0, 0, NULL,
      "key file from dsn keygen that signs each transaction's envelope; needs --committee", 0},
     COMMITTEE_FIELD_WITH(struct settings,
@@ -397,12 +399,15 @@ static int run_single(const struct settings *settings, struct presence *presence
 }
 
 /* Reads the files that say who we are; an exit code with the line printed when they do not. */
-static int open_presence(struct presence *presence, const struct settings *settings)
+static int open_presence(struct presence *presence, struct settings *settings)
 {
     struct error_line error;
     uint64_t largest = settings->size > 0 ? settings->size : settings->max_size;
 
-    const enum status status = connect_client(&presence->client, &CONNECT_FLAGS(settings), &error);
+    enum status status = connect_client(&presence->client, &CONNECT_FLAGS(settings), &error);
+    if (status == OK)
+        status =
+            connect_find_members(&settings->endpoint, CONFIG_LIST_MAX, presence->client, &error);
     if (status != OK) return dsn_fail(program.name, &error, status);
     presence->signs = settings->sign_key[0] != '\0';
     if (!presence->signs) return CONFIG_RUN;
@@ -415,7 +420,7 @@ static int open_presence(struct presence *presence, const struct settings *setti
     return CONFIG_RUN;
 }
 
-static int run(const struct settings *settings)
+static int run(struct settings *settings)
 {
     static struct presence presence;
     const bool streams =

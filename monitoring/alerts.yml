@@ -195,6 +195,13 @@ groups:
           summary: "{{ $labels.instance }} cannot do its work; its /readyz says why."
           runbook: docs/operate/runbook.md#sequencernotready
 
+      - alert: MemberRefusesClient
+        expr: dsn_sequencer_refusing_members > 0 or dsn_observer_refusing_members > 0 or dsn_feeder_refusing_members > 0
+        labels: {severity: ticket}
+        annotations:
+          summary: "A member does not admit the key or token of {{ $labels.instance }}; its log says which."
+          runbook: docs/operate/runbook.md#memberrefusesclient
+
       - alert: BalanceLow
         expr: >-
           dsn_sequencer_balance_tez >= 0

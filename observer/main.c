@@ -38,6 +38,7 @@ struct settings {
     char *tls_ca;
     bool members_tls;
     char *node_token_file;
+    char *client_key;
     char *sequencer_token_file;
 };
 
@@ -85,7 +86,7 @@ static const struct config_field fields[] = {
      "file (mode 0600) with the bearer token to send to --ipfs-api; empty: none", 0},
     {"export_listen", CONFIG_STRING, FIELD(export_listen), "127.0.0.1:64001", 0, 0, NULL,
      "gRPC address that streams pre-blocks, like a member's export port", 0},
-    {"grpc_proxy", CONFIG_BOOL, FIELD(grpc_proxy), "false", 0, 0, NULL,
+    {"grpc_proxy", CONFIG_BOOL, FIELD(grpc_proxy), "true", 0, 0, NULL,
      "run HAProxy in front of --export-listen, unless that is on loopback", 0},
     {"readers", CONFIG_U32, FIELD(readers), "1000", 1, 100000, NULL,
      "maximum number of concurrent gRPC streams", 0},
@@ -113,10 +114,8 @@ static const struct config_field fields[] = {
      0},
     SKIP_PROXY_FIELD(struct settings, access.skip_proxy),
     TLS_CA_FIELD(struct settings, tls_ca),
-    {"members_tls", CONFIG_BOOL, FIELD(members_tls), "false", 0, 0, NULL,
-     "use TLS for the addresses in the committee file; implied by https in --export-url or "
-     "--transactions-url",
-     0},
+    CLIENT_KEY_FIELD(struct settings),
+    MEMBERS_TLS_FIELD(struct settings, members_tls),
     NODE_TOKEN_FIELD(struct settings, node_token_file),
     {"sequencer_token_file", CONFIG_STRING, FIELD(sequencer_token_file), "", 0, 0, NULL,
      "file (mode 0600) with the bearer token to send to the sequencer; empty: none", 0},
@@ -163,6 +162,8 @@ static enum status open_members(struct program *program, struct error_line *erro
         .skips_handovers = true,
         .tls = program->members_tls,
         .access = &program->client_access,
+        .checks_reading = true,
+        .checks_submitting = settings->sequencer_url[0] == '\0',
     };
     program->servers = options;
     return members_open(&program->members, program->base, &options, error);
@@ -183,8 +184,10 @@ static enum status open_access(struct program *program,
     if (status != OK) return status;
     program->members_tls = settings->members_tls || client_access_any_tls(&settings->export_url) ||
                            client_access_any_tls(&settings->transactions_url);
-    return client_access_load(&program->client_access, program->members_tls, settings->tls_ca,
-                              "--node-token-file", settings->node_token_file, error);
+    status = client_access_load(&program->client_access, program->members_tls, settings->tls_ca,
+                                "--node-token-file", settings->node_token_file, error);
+    if (status != OK) return status;
+    return client_access_add_key(&program->client_access, settings->client_key, error);
 }
 
 /* Before a new archive gets the label of a mistyped namespace. If no member answers, the export ports refuse it later. */
@@ -304,8 +307,7 @@ static enum status open_program(void *context, struct event_base *base, struct e
         .publisher = program->publisher,
         .is_replica = settings->replica,
         .sequencer = has_sequencer ? &program->sequencer : NULL,
-        .to_members = {program->members_tls ? program->client_access.roots : NULL,
-                       program->client_access.token},
+        .to_members = {&program->client_access, &settings->export_url, program->members_tls},
         .to_sequencer = {program->sequencer.is_https ? program->sequencer_access.roots : NULL,
                          program->sequencer_access.token},
         .from = from,

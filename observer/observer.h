@@ -29,7 +29,7 @@ struct observer_options {
     struct resends *resends;
     const struct publisher *publisher; /* NULL: none */
     const struct url *sequencer;       /* of a rollup, for its state; NULL: none */
-    struct watch_access to_members;
+    struct watch_members to_members;
     struct watch_access to_sequencer;
     bool is_replica; /* one of several behind a load balancer */
     uint64_t from;   /* an empty archive begins after this pre-block, or at OBSERVER_TIP */

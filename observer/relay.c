@@ -60,6 +60,10 @@ enum status relay_open(struct relay **ret,
     options.exports_max = readers_max;
     options.access = *access;
     options.network = network_name_of(lineage_first(lineage));
+    if (options.has_proxy && api_check_proxy(error) != OK) {
+        free(relay);
+        return ERR_CONFIG;
+    }
     const enum status status = api_open(&relay->api, &options);
     if (status != OK) {
         free(relay);

@@ -8,6 +8,7 @@
 #include "common/clock.h"
 #include "common/election/election.h"
 #include "common/log.h"
+#include "common/membership/member_access.h"
 
 #define ANSWER_MS_MAX    3000u
 #define ANSWER_BYTES_MAX (256u * 1024u)
@@ -32,7 +33,7 @@ struct watch {
     struct event_base *base;
     struct event *tick;
     uint32_t members;
-    struct authority_set elected; /* anybody can win a seat, so they get no token */
+    struct member_access access[AUTHORITIES_MAX];
     struct question questions[AUTHORITIES_MAX + 1];
     struct watch_member member[AUTHORITIES_MAX];
     struct watch_rollup rollup;
@@ -279,14 +280,6 @@ static void ask_sequencer(struct watch *watch)
         question->call = http_call_start(watch->base, &options);
 }
 
-static struct watch_access access_to(const struct watch *watch, authority_t member)
-{
-    struct watch_access access = watch->options.to_members;
-
-    if (authority_set_has(&watch->elected, member)) access.token = NULL;
-    return access;
-}
-
 static void on_tick(evutil_socket_t fd, short what, void *context)
 {
     struct watch *watch = context;
@@ -295,10 +288,10 @@ static void on_tick(evutil_socket_t fd, short what, void *context)
     (void)fd;
     (void)what;
     for (authority_t i = 0; i < watch->members; i++) {
-        const struct watch_access access = access_to(watch, i);
-        const struct url url = url_of_address(&options->committee->entries[i].http);
+        const struct member_access *member = &watch->access[i];
+        const struct url url = url_of_address(&member->address);
 
-        ask(&watch->questions[i], &url, &access);
+        ask(&watch->questions[i], &url, &(struct watch_access){member->tls, member->token});
     }
     if (options->sequencer != NULL) ask_sequencer(watch);
     options->on_second(options->context);
@@ -307,6 +300,8 @@ static void on_tick(evutil_socket_t fd, short what, void *context)
 void watch_renew(struct watch *watch)
 {
     const struct committee_file *file = watch->options.committee;
+    const struct watch_members *to = &watch->options.to_members;
+    const struct authority_set elected = terms_elected(file);
     struct watch_member next[AUTHORITIES_MAX] = {0};
     authority_t place;
 
@@ -320,9 +315,13 @@ void watch_renew(struct watch *watch)
             json_decref(watch->member[i].submissions);
     }
     watch->members = file->committee.count;
-    watch->elected = terms_elected(file);
-    for (uint32_t i = 0; i < watch->members; i++)
+    for (authority_t i = 0; i < watch->members; i++) {
+        const struct member_target target = {file, i, authority_set_has(&elected, i), to->urls,
+                                             to->tls};
+
         memcpy(next[i].name, file->entries[i].name, sizeof next[i].name);
+        member_access_get(&watch->access[i], to->access, &target, MEMBER_STATUS);
+    }
     memcpy(watch->member, next, sizeof next);
 }
 
@@ -418,7 +417,7 @@ bool watch_lacks_namespace(const struct watch *watch)
 
 void watch_address(const struct watch *watch, struct http_call_options *call, authority_t member)
 {
-    call->url = url_of_address(&watch->options.committee->entries[member].http);
-    call->tls = watch->options.to_members.tls;
-    call->token = access_to(watch, member).token;
+    call->url = url_of_address(&watch->access[member].address);
+    call->tls = watch->access[member].tls;
+    call->token = watch->access[member].token;
 }

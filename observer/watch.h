@@ -66,11 +66,18 @@ struct watch_access {
     const char *token;           /* NULL: none */
 };
 
+/* The same for members, by the rules of common/membership/member_access.h. All of it outlives the watch. */
+struct watch_members {
+    const struct client_access *access;
+    const struct config_list *urls;
+    bool tls;
+};
+
 struct watch_options {
     const struct committee_file *committee; /* outlives the watch */
     const struct lineage *lineage;          /* outlives the watch */
     const struct url *sequencer;            /* NULL: none */
-    struct watch_access to_members;
+    struct watch_members to_members;
     struct watch_access to_sequencer;
 
     /* After each round of questions. */

@@ -99,6 +99,17 @@ static enum status open_namespace(struct program *program, struct error_line *er
     return OK;
 }
 
+static bool uses_tls(const struct settings *settings)
+{
+    return client_access_any_tls(&settings->export_url) ||
+           client_access_any_tls(&settings->transactions_url) ||
+           client_access_any_tls(&settings->own_node_url) ||
+           strncmp(settings->rollup_node_url, "https://", 8) == 0 ||
+           strncmp(settings->batcher_url, "https://", 8) == 0 ||
+           strncmp(settings->l1_node_url, "https://", 8) == 0 ||
+           strncmp(settings->publisher_url, "https://", 8) == 0;
+}
+
 static enum status open_consensus(struct program *program, struct error_line *error)
 {
     const struct settings *settings = &program->settings;
@@ -111,6 +122,9 @@ static enum status open_consensus(struct program *program, struct error_line *er
         .contents_only = true,
         .skips_handovers = true,
         .access = &program->client_access,
+        .checks_reading = true,
+        .checks_submitting = true,
+        .tls = settings->members_tls || (is_set(settings->tls_ca) && !uses_tls(settings)),
     };
 
     enum status status = mocks_open_committee(program->mocks, &program->consensus, error);
@@ -220,17 +234,6 @@ static enum status open_l1(struct program *program,
     return OK;
 }
 
-static bool uses_tls(const struct settings *settings)
-{
-    return client_access_any_tls(&settings->export_url) ||
-           client_access_any_tls(&settings->transactions_url) ||
-           client_access_any_tls(&settings->own_node_url) ||
-           strncmp(settings->rollup_node_url, "https://", 8) == 0 ||
-           strncmp(settings->batcher_url, "https://", 8) == 0 ||
-           strncmp(settings->l1_node_url, "https://", 8) == 0 ||
-           strncmp(settings->publisher_url, "https://", 8) == 0;
-}
-
 /* Reads the files of both sides: who may come to us, and how we come to others. */
 static enum status open_access(struct program *program,
                                const struct address *address,
@@ -240,11 +243,13 @@ static enum status open_access(struct program *program,
     char text[ADDRESS_TEXT_BYTES_MAX];
 
     address_format(text, address);
-    const enum status status = service_open_access(&program->access, &settings->access,
-                                                   (namespace_t)settings->namespace, text, error);
+    enum status status = service_open_access(&program->access, &settings->access,
+                                             (namespace_t)settings->namespace, text, error);
     if (status != OK) return status;
-    return client_access_load(&program->client_access, uses_tls(settings), settings->tls_ca,
-                              "--node-token-file", settings->node_token_file, error);
+    status = client_access_load(&program->client_access, uses_tls(settings), settings->tls_ca,
+                                "--node-token-file", settings->node_token_file, error);
+    if (status != OK) return status;
+    return client_access_add_key(&program->client_access, settings->client_key, error);
 }
 
 static enum status open_wakeups(struct wakeups_settings *wakeups,

@@ -155,6 +155,7 @@ struct sequencer_status {
     const uint8_t *address; /* of the rollup, DA_ADDRESS_BYTES; NULL: not known yet */
     bool rollup_up;
     bool consensus_up;
+    uint32_t refusing_members;
     bool is_lagging; /* its state, for longer than SEQUENCER_LAG_US_MAX */
     int32_t level;
     double level_seconds; /* measured time between levels */

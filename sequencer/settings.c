@@ -133,6 +133,8 @@ static const struct config_field fields[] = {
      0},
     SKIP_PROXY_FIELD(struct settings, access.skip_proxy),
     TLS_CA_FIELD(struct settings, tls_ca),
+    CLIENT_KEY_FIELD(struct settings),
+    MEMBERS_TLS_FIELD(struct settings, members_tls),
     NODE_TOKEN_FIELD(struct settings, node_token_file),
     {"wakeup_interval", CONFIG_DURATION, FIELD(wakeup_interval), "500ms", 0, 3600000000, NULL,
      "minimum wait after a pre-block before the sequencer submits a wake-up transaction, so that "

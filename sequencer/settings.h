@@ -49,7 +49,9 @@ struct settings {
     uint32_t max_subkeys;
     bool trust_retired_keys;
     char *tls_ca;
+    bool members_tls;
     char *node_token_file;
+    char *client_key;
     uint64_t wakeup_interval;
     char *wakeup_key;
 };

@@ -161,6 +161,7 @@ void sequencer_get_status(struct sequencer *sequencer, struct sequencer_status *
         .address = sequencer_address(sequencer),
         .rollup_up = rollup_client_is_up(sequencer->rollup.client),
         .consensus_up = consensus_is_up(sequencer->options.consensus),
+        .refusing_members = consensus_refusing(sequencer->options.consensus),
         .is_lagging = ahead_state(sequencer->ahead, &reason) != NULL &&
                       sequencer_lag_us(sequencer) > SEQUENCER_LAG_US_MAX,
         .level = sequencer->rollup.state.level,

@@ -29,6 +29,7 @@ struct submit_settings {
     bool probes;
     char *tls_ca;
     char *token_file;
+    char *client_key;
     char *sign_key;
     char *committee;
     uint32_t namespace;
@@ -50,6 +51,7 @@ static const struct config_field fields[] = {
      "probe1 and probe2",
      0},
     CLIENT_ACCESS_FIELDS(struct submit_settings),
+    CLIENT_KEY_FIELD(struct submit_settings),
     {"sign_key", CONFIG_STRING, offsetof(struct submit_settings, sign_key), "", 0, 0, NULL,
      "key file from dsn keygen that signs the transaction's envelope; needs --committee", 0},
     COMMITTEE_FIELD_WITH(struct submit_settings,
@@ -170,6 +172,7 @@ static struct connect_flags flags_of(const struct submit_settings *settings)
 {
     return (struct connect_flags){.tls_ca = settings->tls_ca,
                                   .token_file = settings->token_file,
+                                  .client_key = settings->client_key,
                                   .tls = strncmp(settings->endpoint, "https://", 8) == 0,
                                   .committee = settings->committee,
                                   .namespace = (namespace_t)settings->namespace};
@@ -212,13 +215,16 @@ static int print_receipt(const struct submit *submit)
     return EXIT_SUCCESS;
 }
 
-static enum status open_client(struct submit *submit, struct error_line *error)
+static enum status open_client(struct submit *submit, char **url, struct error_line *error)
 {
     static struct signer signer;
     const struct submit_settings *settings = submit->settings;
     const struct connect_flags flags = flags_of(settings);
-    const enum status status = connect_client(&submit->client, &flags, error);
+    struct config_list urls = {{*url}, 1};
+    enum status status = connect_client(&submit->client, &flags, error);
 
+    if (status == OK) status = connect_find_members(&urls, 1, submit->client, error);
+    *url = urls.items[0];
     if (status != OK) return status;
     if (settings->sign_key[0] != '\0') {
         if (signer_open(&signer, settings->sign_key, settings->committee, error) != OK)
@@ -240,7 +246,7 @@ int dsn_submit(int argc, char **argv)
     if (code != CONFIG_RUN) return code;
     submit.first = settings.probes && settings.level > CLIENT_LEVEL_ACCEPTED ? CLIENT_LEVEL_ACCEPTED
                                                                              : settings.level;
-    status = open_client(&submit, &error);
+    status = open_client(&submit, &settings.endpoint, &error);
     if (status != OK) {
         code = dsn_fail(program.name, &error, status);
     } else {

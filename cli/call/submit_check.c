@@ -52,13 +52,13 @@ static enum status read_preblock(struct reading *reading,
 {
     const struct timeval timeout = {(time_t)(check->timeout_us / 1000000),
                                     (suseconds_t)(check->timeout_us % 1000000)};
-    struct connect_flags flags = check->flags;
+    const struct connect_flags flags = check->flags;
     struct client_access access;
     struct members *members;
 
-    flags.token_file = "";
     enum status status = connect_access(&access, &flags, error);
     if (status != OK) return status;
+    access.token[0] = '\0'; /* it is only for the URL */
     reading->base = event_base_new();
     CHECK(reading->base != NULL);
     const struct members_options options = {.primaries = &(struct config_list){.count = 0},

@@ -25,6 +25,9 @@ struct doctor_settings {
     bool tls;
     char *tls_ca;
     char *node_token_file;
+    char *admitted;
+    char *accepted_tokens;
+    char *tls_certificate;
 };
 
 struct doctor {
@@ -90,6 +93,15 @@ static inline void wrong(struct doctor *doctor,
     printf("%-17s -> %s\n", "", remedy);
     doctor->has_findings = true;
 }
+
+/* Where the node listens, as dsn-node decides it. `port` is an index of `listen`. */
+#define DOCTOR_HTTP_PORT 4u
+struct address doctor_own_address(const struct doctor *doctor, size_t port);
+
+/* Fills `answers`, with the TLS and the credentials that the node's settings imply. */
+void doctor_call_members(struct doctor *doctor);
+
+void doctor_check_offline_key(struct doctor *doctor);
 
 /* The rollup nodes of each namespace, with their bridges and Tezos' constants. */
 void doctor_check_rollups(struct doctor *doctor);

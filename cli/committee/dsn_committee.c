@@ -1,12 +1,14 @@
 /* dsn committee join, new: members with their keys. What a member sends to the others, member.json, is a committee file with
  * itself as the only member; a network from one hand is made of such members, too. */
 #include <errno.h>
+#include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "cli/committee/member_folder.h"
 #include "cli/committee/rule_flags.h"
 #include "cli/dsn.h"
 #include "common/config/config.h"
@@ -23,6 +25,9 @@ struct join {
     char *dir;
     uint32_t port_base;
     uint32_t stake;
+    char *offline_key;
+    char *committee;
+    struct folder_flags folder;
 };
 
 static const struct config_field join_fields[] = {
@@ -35,7 +40,16 @@ static const struct config_field join_fields[] = {
     {"http_host", CONFIG_STRING, offsetof(struct join, http_host), "", 0, 0, NULL,
      "host at which dsn status and observers reach its HTTP port; empty: --host", 0},
     {"dir", CONFIG_STRING, offsetof(struct join, dir), NULL, 0, 0, NULL,
-     "directory for key, network-key, offline-key and member.json; nothing is overwritten", 0},
+     "directory for the node's keys, settings and member.json; nothing is overwritten", 0},
+    {"offline_key", CONFIG_STRING, offsetof(struct join, offline_key), "", 0, 0, NULL,
+     "file to create for the offline key; empty: DIR.offline-key, or DIR/offline-key if --host is "
+     "on loopback",
+     0},
+    FOLDER_FIELDS(struct join, folder),
+    COMMITTEE_FIELD_WITH(struct join,
+                         committee,
+                         "",
+                         "committee.json of the running network to join; empty: a new network"),
     {"port_base", CONFIG_U32, offsetof(struct join, port_base), "64010", 1, 65531, NULL,
      "first of the node's five consecutive ports", 0},
     {"stake", CONFIG_U32, offsetof(struct join, stake), "1", 1, 0, NULL,
@@ -44,7 +58,8 @@ static const struct config_field join_fields[] = {
 
 static const struct config_program join_program = {
     .name = "dsn committee join",
-    .about = "Generates one member's keys, and member.json. That file is public: send it to the "
+    .about = "Generates one member's keys, its node's settings, and member.json. That file is "
+             "public: send it to the "
              "member who runs dsn committee propose.",
     .fields = join_fields,
     .fields_count = sizeof join_fields / sizeof join_fields[0],
@@ -99,17 +114,38 @@ enum status dsn_committee_place(struct authority_entry *entry,
     return status;
 }
 
+/* Beside the directory, so that it does not travel with it to the node's machine. A network on loopback has only one. */
+static void name_offline_key(char ret[PATH_MAX], const struct join *settings)
+{
+    char real[PATH_MAX];
+    struct address host;
+    const bool is_local = address_of_host(&host, settings->host, 0) && address_is_loopback(&host);
+    const char *directory = settings->dir;
+    size_t len = strlen(directory);
+
+    while (len > 1 && directory[len - 1] == '/')
+        len--;
+    if (len > 0 && directory[len - 1] == '.' && realpath(directory, real) != NULL)
+        len = strlen(directory = real);
+    if (settings->offline_key[0] != '\0')
+        snprintf(ret, PATH_MAX, "%s", settings->offline_key);
+    else
+        snprintf(ret, PATH_MAX, "%.*s%coffline-key", (int)u64_min(len, PATH_MAX / 2), directory,
+                 is_local ? '/' : '.');
+}
+
 static enum status make_keys(struct committee_file *file,
                              const struct join *settings,
                              struct error_line *error)
 {
-    static const char *const names[] = {"key", "network-key", "offline-key"};
+    static const char *const names[] = {"key", "network-key"};
     struct member *member = &file->committee.members[0];
-    struct public_key *keys[] = {&member->key, &member->network_key, &file->entries[0].offline_key};
-    enum status status = OK;
-    char path[4096];
+    struct public_key *keys[] = {&member->key, &member->network_key};
+    char path[PATH_MAX];
 
     file->entries[0].has_offline_key = true;
+    name_offline_key(path, settings);
+    enum status status = dsn_make_key(&file->entries[0].offline_key, path, error);
     for (size_t i = 0; status == OK && i < sizeof keys / sizeof keys[0]; i++) {
         snprintf(path, sizeof path, "%s/%s", settings->dir, names[i]);
         status = dsn_make_key(keys[i], path, error);
@@ -123,6 +159,7 @@ static enum status make_member(struct committee_file *file,
                                const struct join *settings)
 {
     const struct dsn_hosts hosts = {settings->host, settings->client_host, settings->http_host};
+    const bool is_newcomer = settings->committee[0] != '\0';
     struct authority_entry *entry = &file->entries[0];
     char path[4096];
 
@@ -135,24 +172,33 @@ static enum status make_member(struct committee_file *file,
         return error_line_set(error, ERR_CONFLICT, "%s: exists already", path);
     file->committee.count = 1;
     file->committee.members[0].stake = settings->stake;
+    if (status == OK) status = member_folder_check(&settings->folder, error);
     if (status == OK) status = make_directory(settings->dir, error);
+    if (status == OK && is_newcomer)
+        status = member_folder_put_network(settings->dir, settings->committee, error);
     if (status == OK) status = make_keys(file, settings, error);
+    if (status == OK)
+        status = member_folder_write(settings->dir, &settings->folder,
+                                     is_newcomer ? FOLDER_NEWCOMER : FOLDER_FOUNDER, error);
     return status == OK ? committee_file_save(file, path, error) : status;
 }
 
 int dsn_committee_join(int argc, char **argv)
 {
     static struct committee_file file; /* large */
+    char offline_key[PATH_MAX];
     struct join settings;
     struct error_line error;
     int code = config_start(&settings, NULL, &join_program, argc, argv);
 
     if (code != CONFIG_RUN) return code;
     const enum status status = make_member(&file, &error, &settings);
+    name_offline_key(offline_key, &settings);
     if (status == OK)
         printf("%s/member.json: send it to whoever makes the committee file\n"
-               "%s/offline-key: take it off this machine; it alone can replace the other two\n",
-               settings.dir, settings.dir);
+               "%s/node.json: the settings for dsn-node --config\n"
+               "%s: take it off this machine; it alone can replace the node's keys\n",
+               settings.dir, settings.dir, offline_key);
     config_free(&settings, &join_program);
     return status == OK ? EXIT_SUCCESS : dsn_fail("dsn committee join", &error, status);
 }
@@ -166,6 +212,7 @@ struct committee_new {
     uint32_t port_base;
     struct config_list stakes;
     struct rule_flags rules;
+    struct folder_flags folder;
 };
 
 static const struct config_field new_fields[] = {
@@ -180,6 +227,7 @@ static const struct config_field new_fields[] = {
     {"stakes", CONFIG_LIST, offsetof(struct committee_new, stakes), "", 0, 0, NULL,
      "stakes of the members in their order; 1 for those without one", 0},
     RULE_FIELDS(struct committee_new),
+    FOLDER_FIELDS(struct committee_new, folder),
 };
 
 static const struct config_program new_program = {
@@ -213,14 +261,17 @@ static enum status make_node(struct committee_file *file,
     char name[AUTHORITY_NAME_BYTES_MAX];
     char number[16] = "";
     char host[ADDRESS_HOST_BYTES_MAX + 1]; /* one more than a good one has */
-    char directory[4096];
+    char directory[4096], none[] = "";
     struct join join = {.name = name,
                         .host = host,
                         .client_host = host,
                         .http_host = host,
                         .dir = directory,
                         .port_base = settings->port_base + 10 * node,
-                        .stake = 1};
+                        .stake = 1,
+                        .offline_key = none,
+                        .committee = none,
+                        .folder = settings->folder};
 
     if (join.port_base + 4 > UINT16_MAX)
         return error_line_set(error, ERR_CONFIG, "--port-base: node %u would need port %u", node,
@@ -258,7 +309,14 @@ static enum status make_committee(struct committee_file *file,
         return error_line_set(error, ERR_CONFLICT, "%s: exists already", path);
     for (uint32_t node = 1; status == OK && node <= settings->nodes; node++)
         status = make_node(file, error, settings, node);
-    return status == OK ? dsn_committee_assemble(file, path, error) : status;
+    if (status == OK) status = dsn_committee_assemble(file, path, error);
+    for (uint32_t node = 1; status == OK && node <= settings->nodes; node++) {
+        char directory[4096];
+
+        snprintf(directory, sizeof directory, "%s/node-%u", settings->dir, node);
+        status = member_folder_put_network(directory, path, error);
+    }
+    return status;
 }
 
 int dsn_committee_new(int argc, char **argv)

@@ -30,7 +30,6 @@
 #define FIELD(member) offsetof(struct doctor_settings, member)
 
 /* The ports, in the order of `listen`. */
-#define HTTP_PORT 4u
 static const char *const port_flags[] = {"primary_listen", "worker_listen", "export_listen",
                                          "transactions_listen", "http_listen"};
 
@@ -52,6 +51,11 @@ static const struct config_field fields[] = {
      "same as the flag of dsn-node", 0},
     {"http_listen", CONFIG_ADDRESS, FIELD(listen[4]), "", 0, 0, NULL,
      "same as the flag of dsn-node", 0},
+    {"admitted", CONFIG_STRING, FIELD(admitted), "", 0, 0, NULL, "same as the flag of dsn-node", 0},
+    {"accepted_tokens", CONFIG_STRING, FIELD(accepted_tokens), "", 0, 0, NULL,
+     "same as the flag of dsn-node", 0},
+    {"tls_certificate", CONFIG_STRING, FIELD(tls_certificate), "", 0, 0, NULL,
+     "same as the flag of dsn-node", 0},
     {"retain_for", CONFIG_LIST, FIELD(retain_for), "", 0, 0, NULL, "same as the flag of dsn-node",
      0},
     {"bridge_node_url", CONFIG_STRING, FIELD(bridge_node_url), "", 0, 0, NULL,
@@ -69,7 +73,7 @@ static const struct config_field fields[] = {
     {"timeout", CONFIG_DURATION, FIELD(timeout), "3s", 1000, 60000000, NULL,
      "how long to wait for a member or a rollup node", 0},
     {"tls", CONFIG_BOOL, FIELD(tls), "false", 0, 0, NULL,
-     "connect to the members' HTTP ports with TLS; implied by --tls-ca", 0},
+     "connect to the members' HTTP ports with TLS; implied by --tls-ca and --tls-certificate", 0},
     TLS_CA_FIELD(struct doctor_settings, tls_ca),
     NODE_TOKEN_FIELD(struct doctor_settings, node_token_file),
 };
@@ -223,7 +227,6 @@ static void report_node(struct doctor *doctor, bool is_explained)
              "correct it, or the node does not start; dsn-node --help lists the settings"},
         [CHECK_SETTINGS] = {"settings", "correct it, or the node does not start"},
         [CHECK_ACCESS] = {"access", "correct the file or its name, or the node does not start"},
-        [CHECK_PROXY] = {"proxy", "install HAProxy, or the node does not start"},
         [CHECK_STORE] = {"store", "the node does not start like this; see docs/operate/node.md "
                                   "before you delete anything"},
         [CHECK_HISTORY] = {"history",
@@ -319,7 +322,7 @@ static void check_clock(struct doctor *doctor)
 /* ---- ports ----------------------------------------------------------------------------------- */
 
 /* Where this node listens, as dsn-node decides it. */
-static struct address own_address(const struct doctor *doctor, size_t port)
+struct address doctor_own_address(const struct doctor *doctor, size_t port)
 {
     const struct authority_entry *self = &doctor->network.newest.entries[doctor->self];
     const struct address *const others[] = {&self->primary, &self->worker, &self->exporter,
@@ -327,7 +330,7 @@ static struct address own_address(const struct doctor *doctor, size_t port)
     struct address address = *others[port];
 
     if (doctor->settings.listen[port].host[0] != '\0') return doctor->settings.listen[port];
-    if (port == HTTP_PORT && !address_is_loopback(&address))
+    if (port == DOCTOR_HTTP_PORT && !address_is_loopback(&address))
         snprintf(address.host, sizeof address.host, "127.0.0.1");
     return address;
 }
@@ -336,7 +339,7 @@ static struct address own_address(const struct doctor *doctor, size_t port)
 static bool has_own_node(const struct doctor *doctor)
 {
     const struct committee *committee = &doctor->network.newest.committee;
-    const struct address primary = own_address(doctor, 0);
+    const struct address primary = doctor_own_address(doctor, 0);
     const struct knock knock = {
         KNOCK_KEYS,
         doctor->network.first.committee.digest,
@@ -362,11 +365,11 @@ static void check_ports(struct doctor *doctor)
         return;
     }
     if (has_own_node(doctor)) {
-        good("ports", "the node runs on them; its status is not shown to us (%s)", own->failure);
+        note("ports", "the node runs on them; its status is not shown to us (%s)", own->failure);
         return;
     }
     for (size_t i = 0; i < sizeof port_flags / sizeof port_flags[0]; i++) {
-        const struct address address = own_address(doctor, i);
+        const struct address address = doctor_own_address(doctor, i);
         struct error_line error;
 
         if (address_listen(&held[held_count], &address, &error) == OK) {
@@ -486,22 +489,18 @@ int dsn_doctor(int argc, char **argv)
     const struct connect_flags flags = {.tls_ca = settings->tls_ca,
                                         .token_file = settings->node_token_file,
                                         .token_flag = "--node-token-file",
-                                        .tls = settings->tls};
+                                        .tls =
+                                            settings->tls || settings->tls_certificate[0] != '\0'};
     const enum status status = connect_access(&doctor.access, &flags, &error);
     if (status != OK) return dsn_fail("dsn doctor", &error, status);
     check_node(&doctor.node, &program, argc, argv, settings->timeout);
     check_committee(&doctor);
     check_keys(&doctor);
+    doctor_check_offline_key(&doctor);
     report_node(&doctor, doctor.has_findings);
     check_disk(&doctor);
     check_files_limit(&doctor);
-    if (doctor.self < AUTHORITIES_MAX)
-        doctor.network.newest.entries[doctor.self].http = own_address(&doctor, HTTP_PORT);
-    if (doctor.network.newest.committee.count > 0)
-        roll_call(doctor.answers, &doctor.network, &doctor.access, settings->timeout);
-    if (doctor.self < AUTHORITIES_MAX)
-        roll_call_expect_name(&doctor.answers[doctor.self],
-                              doctor.network.newest.entries[doctor.self].name);
+    if (doctor.network.newest.committee.count > 0) doctor_call_members(&doctor);
     check_clock(&doctor);
     if (doctor.self < AUTHORITIES_MAX) check_ports(&doctor);
     if (doctor.network.newest.committee.count > 0) check_members(&doctor);

@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 #include "cli/committee/lane_advice.h"
+#include "cli/committee/member_folder.h"
 #include "cli/committee/rule_flags.h"
 #include "cli/dsn.h"
 #include "common/config/config.h"
@@ -225,7 +226,8 @@ static const struct config_program check_program = {
     .name = "dsn committee check",
     .arguments = "FILE",
     .arguments_max = 1,
-    .about = "Shows a committee file, and fails unless it lists your member exactly as it joined.",
+    .about = "Shows a committee file, and fails unless it lists your member exactly as it joined. "
+             "Then copies it to the member's directory, for node.json.",
     .fields = check_fields,
     .fields_count = 1,
 };
@@ -309,6 +311,7 @@ int dsn_committee_check(int argc, char **argv)
     if (status == OK) status = network_id_check(&file, arguments.items[0], &error);
     if (status == OK) dsn_committee_print(&file);
     if (status == OK) status = check_own(&file, settings.dir, &error);
+    if (status == OK) status = member_folder_put_network(settings.dir, arguments.items[0], &error);
     config_free(&settings, &check_program);
     return status == OK ? EXIT_SUCCESS : dsn_fail("dsn committee check", &error, status);
 }

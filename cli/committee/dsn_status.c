@@ -13,6 +13,7 @@
 #include "common/access/access.h"
 #include "common/config/config.h"
 #include "common/config/fields.h"
+#include "common/membership/member_access.h"
 
 struct status_settings {
     char *committee;
@@ -21,6 +22,7 @@ struct status_settings {
     bool tls;
     char *tls_ca;
     char *token_file;
+    char *client_key;
 };
 
 static const struct config_field fields[] = {
@@ -35,6 +37,7 @@ static const struct config_field fields[] = {
     {"tls", CONFIG_BOOL, offsetof(struct status_settings, tls), "false", 0, 0, NULL,
      "connect with TLS; implied by --tls-ca", 0},
     CLIENT_ACCESS_FIELDS(struct status_settings),
+    CLIENT_KEY_FIELD(struct status_settings),
 };
 
 static const struct config_program program = {
@@ -192,6 +195,13 @@ static bool is_quorum_ready(const struct answer *answers, const struct committee
     return stake >= committee->quorum;
 }
 
+static bool has_all(const struct answer *answers, const struct committee *committee)
+{
+    for (uint32_t i = 0; i < committee->count; i++)
+        if (answers[i].json == NULL) return false;
+    return true;
+}
+
 /* Again as long as somebody speaks of a later epoch, and a handover bears him out. */
 static void call_present(struct answer *answers,
                          struct network *network,
@@ -204,10 +214,13 @@ static void call_present(struct answer *answers,
     do {
         known = network->newest.committee.epoch;
         roll_call_free(answers);
-        roll_call(answers, network, access, timeout_us);
+        roll_call(answers, network, access, NULL, timeout_us);
         for (uint32_t i = 0; i < network->newest.committee.count; i++)
             claimed = u64_max(claimed, number(answers[i].json, "epoch"));
-        if (claimed > known && network_ask(network, &error) != OK)
+        /* A member with a new network key cannot be reached with the old one. */
+        if (access->has_key && !has_all(answers, &network->newest.committee))
+            (void)network_ask(network, &error);
+        else if (claimed > known && network_ask(network, &error) != OK)
             fprintf(stderr, "dsn status: the members may have changed: %s\n", error.text);
     } while (network->newest.committee.epoch != known);
 }
@@ -227,14 +240,17 @@ int dsn_status(int argc, char **argv)
     static struct answer answers[AUTHORITIES_MAX];
     struct status_settings settings;
     struct error_line error;
-    struct client_access access = {NULL, ""};
+    struct client_access access = {0};
     int code = config_start(&settings, NULL, &program, argc, argv);
 
     if (code != CONFIG_RUN) return code;
-    const struct connect_flags flags = {
-        .tls_ca = settings.tls_ca, .token_file = settings.token_file, .tls = settings.tls};
+    const struct connect_flags flags = {.tls_ca = settings.tls_ca,
+                                        .token_file = settings.token_file,
+                                        .client_key = settings.client_key,
+                                        .tls = settings.tls};
     if (connect_access(&access, &flags, &error) != OK ||
-        load_network(&network, settings.committee, &error) != OK) {
+        load_network(&network, settings.committee, &error) != OK ||
+        member_access_check_token(&access, &network.newest, "--token-file", &error) != OK) {
         client_access_clear(&access);
         network_close(&network);
         config_free(&settings, &program);

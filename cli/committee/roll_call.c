@@ -7,6 +7,7 @@
 #include "common/election/election.h"
 #include "common/http/http.h"
 #include "common/log.h"
+#include "common/membership/member_access.h"
 
 #define ANSWER_BYTES_MAX (1u << 20)
 
@@ -26,6 +27,9 @@ static void on_done(void *context, const struct http_response *response)
     answer->code = response->code;
     if (response->failure != NULL)
         snprintf(answer->failure, sizeof answer->failure, "%s", response->failure);
+    else if (response->code == 401 || response->code == 403)
+        snprintf(answer->failure, sizeof answer->failure,
+                 "does not admit this key or token to read (HTTP code %d)", response->code);
     else
         snprintf(answer->failure, sizeof answer->failure, "not a status, but HTTP code %d",
                  response->code);
@@ -54,6 +58,7 @@ static void drop_stranger(struct answer *answer, const struct committee *committ
 void roll_call(struct answer *ret_answers,
                const struct network *network,
                const struct client_access *access,
+               const struct roll_call_own *own,
                uint64_t timeout_us)
 {
     static struct question questions[AUTHORITIES_MAX];
@@ -64,10 +69,19 @@ void roll_call(struct answer *ret_answers,
 
     CHECK(base != NULL);
     for (uint32_t i = 0; i < file->committee.count; i++) {
+        const struct member_target target = {.file = file,
+                                             .member = (authority_t)i,
+                                             .is_elected =
+                                                 authority_set_has(&elected, (authority_t)i),
+                                             .tls = access->roots != NULL};
+        struct member_access member;
+
+        member_access_get(&member, access, &target, MEMBER_STATUS);
+        const bool is_own = own != NULL && own->member == i;
         const struct http_call_options options = {
-            .url = url_of_address(&file->entries[i].http),
-            .tls = access->roots,
-            .token = authority_set_has(&elected, (authority_t)i) ? NULL : access->token,
+            .url = url_of_address(is_own ? &own->address : &member.address),
+            .tls = is_own ? own->tls : member.tls,
+            .token = is_own ? own->token : member.token,
             .method = "GET",
             .path = "/status",
             .timeout_ms = (uint32_t)(timeout_us / 1000),

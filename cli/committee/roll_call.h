@@ -17,10 +17,19 @@ struct answer {
     uint64_t heard_ms;
 };
 
-/* Nodes of other networks count as no answer. Elected members get no token. `answers` takes AUTHORITIES_MAX. */
+/* How to reach the HTTP port of the member on this machine. */
+struct roll_call_own {
+    authority_t member;
+    struct address address;
+    const struct tls_roots *tls; /* NULL: plain */
+    const char *token;
+};
+
+/* Nodes of other networks count as no answer. `answers` takes AUTHORITIES_MAX, and `own` may be NULL. */
 void roll_call(struct answer *ret_answers,
                const struct network *network,
                const struct client_access *access,
+               const struct roll_call_own *own,
                uint64_t timeout_us);
 void roll_call_free(struct answer *answers);
 

@@ -31,7 +31,8 @@ static enum status run_join(struct election_session *session, struct error_line 
         !entry_set_address(&entry, &first))
         return error_line_set(error, ERR_CONFIG, "--ip: expected a numeric IPv4 or IPv6 address");
     if (election_require_open(session, error) != OK ||
-        entry_check(&entry, &session->terms, error) != OK)
+        entry_check(&entry, &session->terms, error) != OK ||
+        member_folder_check(&flags->folder, error) != OK)
         return ERR_CONFIG;
     if (access(path_of(session, "member.json"), F_OK) == 0)
         return error_line_set(error, ERR_CONFLICT, "%s/member.json: exists already", flags->dir);
@@ -40,13 +41,16 @@ static enum status run_join(struct election_session *session, struct error_line 
     enum status status = dsn_make_key(&entry.key, path_of(session, "key"), error);
     if (status == OK)
         status = dsn_make_key(&entry.network_key, path_of(session, "network-key"), error);
+    if (status == OK) status = member_folder_put_network(flags->dir, flags->committee, error);
+    if (status == OK)
+        status = member_folder_write(flags->dir, &flags->folder, FOLDER_CANDIDATE, error);
     if (status != OK) return status;
     entry_describe(&file.entries[0], &entry);
     file.committee.members[0] = (struct member){
         .key = entry.key, .network_key = entry.network_key, .stake = session->terms.stake};
     status = committee_file_save(&file, path_of(session, "member.json"), error);
     if (status == OK)
-        printf("name %s\nkey %s\nstart dsn-node with --member %s/member.json\n",
+        printf("name %s\nkey %s\nstart dsn-node with --config %s/node.json and --signer\n",
                file.entries[0].name, bond_hex(&entry.key, sizeof entry.key).text, flags->dir);
     return status;
 }
@@ -56,12 +60,14 @@ int dsn_election_join(int argc, char **argv)
     static const struct config_field fields[] = {
         ELECTION_COMMITTEE,
         ELECTION_FIELD(ip, NULL, "public IP address of the node; it cannot change once elected"),
-        ELECTION_FIELD(dir, NULL, "directory for key, network-key and member.json"),
+        ELECTION_FIELD(dir, NULL, "directory for the node's keys, settings and member.json"),
+        FOLDER_FIELDS(struct election_flags, folder),
         ELECTION_RANGE(port_base, CONFIG_U32, "64010", ENTRY_PORT_MIN, ENTRY_PORT_MAX,
                        "first of the node's five consecutive ports"),
     };
-    static const struct config_program program = ELECTION_PROGRAM(
-        "join", "Generates a candidate's keys and its member.json. Nothing is overwritten.");
+    static const struct config_program program =
+        ELECTION_PROGRAM("join", "Generates a candidate's keys, its node's settings and "
+                                 "member.json. Nothing is overwritten.");
 
     return election_run(&program, argc, argv, run_join);
 }

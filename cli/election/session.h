@@ -4,6 +4,7 @@
 
 #include "cli/bond/contract.h"
 #include "cli/bridge/tez_text.h"
+#include "cli/committee/member_folder.h"
 #include "cli/committee/petition.h"
 #include "cli/election/commands.h"
 #include "common/election/election.h"
@@ -16,6 +17,7 @@ struct election_flags {
     uint32_t stake, minimum, namespaces, port_base, days, posting_accounts;
     uint32_t mode; /* 0: not given; else 1 + enum config_mode */
     uint64_t period, pause, seat_quota;
+    struct folder_flags folder;
     bool local, wrapped, dry_run, resume, new_contract;
 };
 

@@ -70,7 +70,7 @@ static enum status copy_state(struct durable **ret_state,
 {
     static const struct config_list own_paths;
     struct copying copying = {event_base_new(), NULL, error};
-    struct client_access access = {NULL, ""};
+    struct client_access access = {0};
     struct rollup_copy_options options = {.base = copying.base,
                                           .block = block,
                                           .kernel_state = &own_paths,
@@ -82,7 +82,7 @@ static enum status copy_state(struct durable **ret_state,
     if (status == OK)
         status = client_access_load(&access, options.node.is_https, node->tls_ca, "", "", error);
     if (status == OK) {
-        options.tls = access.roots;
+        options.tls = options.node.is_https ? access.roots : NULL;
         (void)rollup_copy_start(&options);
         event_base_dispatch(copying.base);
         status = copying.state != NULL ? OK : ERR_IO;

@@ -23,6 +23,7 @@
 #include "common/election/election.h"
 #include "common/http/http.h"
 #include "common/json_hex.h"
+#include "common/membership/member_access.h"
 #include "observer/archive/archive.h"
 
 /* Progress is checked this often. */
@@ -49,6 +50,7 @@ struct settings {
     bool trust_retired_keys;
     char *tls_ca;
     char *token_file;
+    char *client_key;
 };
 
 #define FIELD(member) offsetof(struct settings, member)
@@ -67,6 +69,7 @@ static const struct config_field export_fields[] = {
      "servers that you trust",
      0},
     CLIENT_ACCESS_FIELDS(struct settings),
+    CLIENT_KEY_FIELD(struct settings),
 };
 
 static const struct config_field import_fields[] = {
@@ -301,6 +304,7 @@ static void on_status(void *context, const struct http_response *response)
 static void ask_for_end(struct export *export)
 {
     const struct committee_file *file = &export->network->newest;
+    const struct config_list *urls = &export->settings->endpoint;
     struct error_line ignored;
 
     if (export->knows_end || export->questions_open > 0) return;
@@ -308,15 +312,16 @@ static void ask_for_end(struct export *export)
     export->questions_open = members_ask_tip(export->members, on_tip, export);
     const struct authority_set elected = terms_elected(file);
     for (uint32_t i = 0; i < file->committee.count; i++) {
-        bool tls;
         const bool is_elected = authority_set_has(&elected, (authority_t)i);
-        const bool is_endpoint =
-            connect_names_host(&export->settings->endpoint, file->entries[i].http.host, &tls) &&
-            !is_elected;
+        const struct member_target target = {file, (authority_t)i, is_elected, urls,
+                                             client_access_any_tls(urls)};
+        struct member_access member;
+
+        member_access_get(&member, export->access, &target, MEMBER_STATUS);
         const struct http_call_options options = {
-            .url = url_of_address(&file->entries[i].http),
-            .tls = tls ? export->access->roots : NULL,
-            .token = is_endpoint ? export->access->token : NULL, /* it is not for other hosts */
+            .url = url_of_address(&member.address),
+            .tls = member.tls,
+            .token = member.token,
             .method = "GET",
             .path = "/status",
             .timeout_ms = STATUS_MS_MAX,

@@ -215,7 +215,9 @@ static enum status run(struct fetch *fetch)
     if (status == OK)
         status = handovers_load_network(&fetch->network, settings->committee, settings->namespace,
                                         error);
-    if (status == OK) status = connect_access(&fetch->access, &CONNECT_FLAGS(settings), error);
+    if (status == OK)
+        status = client_access_load(&fetch->access, client_access_any_tls(&settings->endpoint),
+                                    settings->tls_ca, "--token-file", settings->token_file, error);
     if (status == OK) status = archive_check_directory(settings->data_dir, true, error);
     if (status != OK) return ERR_CONFIG;
     if (has_archive(settings->data_dir)) {

@@ -67,9 +67,10 @@ struct dsn_options {
     const char *preblock_urls;
     const char *transaction_urls;
 
-    bool tls;               /* speak TLS with the addresses of the committee's file */
-    const char *ca_file;    /* PEM, for https; empty: what the system trusts */
-    const char *token_file; /* bearer token to show, in a file of mode 0600; empty: none */
+    bool tls;            /* speak TLS with the addresses of the committee's file */
+    const char *ca_file; /* PEM, for https; empty: what the system trusts */
+    const char
+        *token_file; /* mode 0600: a bearer token for the named servers, or lines MEMBER TOKEN */
 };
 
 /* Reads the files. Connects to nobody yet. DSN_INVALID. */
@@ -83,6 +84,14 @@ enum dsn_result dsn_open_namespace(struct dsn **ret_client,
                                    const struct dsn_options *options,
                                    uint32_t ns,
                                    struct dsn_error *error);
+
+/* The same for members that have admitted the key in `key_file`, from dsn keygen. They are reached over TLS that the committee's
+ * file vouches for, so the client needs no URL, `ca_file` or `token_file`. NULL is the same as no key. */
+enum dsn_result dsn_open_with_key(struct dsn **ret_client,
+                                  const struct dsn_options *options,
+                                  uint32_t ns,
+                                  const char *key_file,
+                                  struct dsn_error *error);
 
 /* After its streams. NULL is fine. */
 void dsn_close(struct dsn *client);

@@ -46,8 +46,7 @@ struct dsn {
     struct config_list preblocks;
     struct config_list transactions;
     bool tls;
-    struct tls_roots *roots;
-    char token[TOKEN_BYTES_MAX + 1];
+    struct client_access access;
     struct link link;
     struct confirmation confirmation;
     struct doubt doubts[DOUBTS_MAX];

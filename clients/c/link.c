@@ -47,7 +47,7 @@ void link_share(struct link *link, struct dsn *dsn)
 
 bool link_may_read(const struct dsn *dsn)
 {
-    return dsn->token[0] == '\0' || dsn->preblocks.count > 0 || dsn->transactions.count == 0;
+    return dsn->access.token[0] == '\0' || dsn->preblocks.count > 0 || dsn->transactions.count == 0;
 }
 
 enum dsn_result link_open(struct link *ret_link,
@@ -61,8 +61,10 @@ enum dsn_result link_open(struct link *ret_link,
 
     if (client_open(&link.client, 0) != OK)
         return fail(error, DSN_INVALID, "no thread or descriptor is to be had");
-    client_secure(link.client, dsn->roots,
-                  !is_for_receipts || link_may_read(dsn) ? dsn->token : NULL);
+    struct client_access access = dsn->access;
+    if (is_for_receipts && !link_may_read(dsn)) access.token[0] = '\0';
+    client_secure(link.client, &access);
+    explicit_bzero(&access, sizeof access);
     client_expect(link.client, &dsn->network.first.committee);
     link.lineage = lineage_new(&dsn->network.first.committee);
     lineage_set_namespace(link.lineage, lineage_namespace(dsn->network.lineage));

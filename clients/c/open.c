@@ -1,4 +1,3 @@
-#include <sodium/utils.h>
 #include <stdlib.h>
 
 #include "clients/c/internal.h"
@@ -50,16 +49,17 @@ static enum dsn_result read_committee(struct dsn *dsn,
 
 static enum dsn_result read_access(struct dsn *dsn,
                                    const struct dsn_options *options,
+                                   const char *key_file,
                                    struct dsn_error *error)
 {
-    const char *token_file = or_empty(options->token_file);
     struct error_line line;
 
-    if (token_file[0] != '\0' && token_file_read(dsn->token, token_file, &line) != OK)
-        return fail(error, DSN_INVALID, "%s", line.text);
-    if (tls_roots_load(&dsn->roots, or_empty(options->ca_file), &line) != OK)
-        return fail(error, DSN_INVALID, "%s", line.text);
-    return DSN_OK;
+    if (client_access_load(&dsn->access, true, or_empty(options->ca_file), "--token-file",
+                           or_empty(options->token_file), &line) == OK &&
+        client_access_add_key(&dsn->access, key_file, &line) == OK)
+        return DSN_OK;
+    /* The line begins with a program's flag. */
+    return fail(error, DSN_INVALID, "%s", strchr(line.text, ' ') + 1);
 }
 
 enum dsn_result dsn_open(struct dsn **ret_client,
@@ -74,6 +74,15 @@ enum dsn_result dsn_open_namespace(struct dsn **ret_client,
                                    uint32_t ns,
                                    struct dsn_error *error)
 {
+    return dsn_open_with_key(ret_client, options, ns, NULL, error);
+}
+
+enum dsn_result dsn_open_with_key(struct dsn **ret_client,
+                                  const struct dsn_options *options,
+                                  uint32_t ns,
+                                  const char *key_file,
+                                  struct dsn_error *error)
+{
     if (ns >= NAMESPACES_MAX)
         return fail(error, DSN_INVALID, "namespace %u: expected 0 to %u", ns, NAMESPACES_MAX - 1);
     if (or_empty(options->committee_file)[0] == '\0')
@@ -86,7 +95,7 @@ enum dsn_result dsn_open_namespace(struct dsn **ret_client,
     if (result == DSN_OK)
         result = read_urls(&dsn->transactions, or_empty(options->transaction_urls), error);
     if (result == DSN_OK) result = read_committee(dsn, options, (namespace_t)ns, error);
-    if (result == DSN_OK) result = read_access(dsn, options, error);
+    if (result == DSN_OK) result = read_access(dsn, options, key_file, error);
     if (result == DSN_OK) result = link_open(&dsn->link, dsn, ROSTER_TRANSACTIONS, false, error);
     if (result != DSN_OK) {
         dsn_close(dsn);
@@ -105,7 +114,6 @@ void dsn_close(struct dsn *client)
     (void)pthread_mutex_destroy(&client->lock);
     free_urls(&client->preblocks);
     free_urls(&client->transactions);
-    tls_roots_free(client->roots);
-    sodium_memzero(client->token, sizeof client->token);
+    client_access_clear(&client->access);
     free(client);
 }

@@ -63,7 +63,7 @@ static void learn_epoch(struct dsn *client, const struct receipt *receipt, uint6
     dsn_stream_close(stream);
 }
 
-/* When nobody takes transactions: true if that is because there are other members by now. */
+/* When nobody takes transactions: true if that is because there are other members, or network keys, by now. */
 static bool find_successors(struct dsn *client, uint64_t deadline_us)
 {
     struct link *link = &client->link;
@@ -319,7 +319,8 @@ enum dsn_result dsn_submit(struct dsn *client,
         if (result != DSN_OK) client->current++;
         doubt = find_doubt(client, bytes);
     } while (doubt != NULL ||
-             ((result == DSN_UNREACHABLE || client->lacks_namespace) &&
+             ((result == DSN_UNREACHABLE || client->lacks_namespace ||
+               (result == DSN_REFUSED && client->access.has_key)) &&
               find_successors(client, deadline_us) && link_left_ms(deadline_us) > 0));
     return result;
 }

@@ -95,9 +95,10 @@ static const char *explain(const char *details)
     if (strstr(details, "wrong version number") != NULL)
         return "it speaks no TLS there (http:// in place of https://?)";
     if (strstr(details, "certificate verify failed") != NULL)
-        return "its TLS certificate has expired, or no trusted authority signed it";
+        return "its TLS certificate has expired, or neither a trusted authority nor that member "
+               "signed it";
     if (strstr(details, "failed to connect") != NULL && strstr(details, "Socket closed") != NULL)
-        return "it closes connections at once (https:// in place of http://?)";
+        return "it closes connections at once (https:// in place of http://? or --client-key?)";
     return details;
 }
 
@@ -157,8 +158,9 @@ grpc_op client_greeting(const struct client_channel *channel,
     grpc_op op = {.op = GRPC_OP_SEND_INITIAL_METADATA};
     size_t count = 0;
 
-    if (client->authorization != NULL && !channel->hides_token)
-        metadata[count++] = static_metadata("authorization", client->authorization);
+    if (GRPC_SLICE_LENGTH(channel->authorization) > 0)
+        metadata[count++] = (grpc_metadata){.key = grpc_slice_from_static_string("authorization"),
+                                            .value = channel->authorization};
     if (client->network[0] != '\0')
         metadata[count++] = static_metadata(METADATA_NETWORK, client->network);
     if (client->namespace > 0)

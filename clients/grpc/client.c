@@ -6,13 +6,14 @@
 #endif
 #include <poll.h>
 #include <signal.h>
-#include <sodium/utils.h>
 #include <stdio.h>
 #include <stdlib.h>
 
 #include "clients/grpc/internal.h"
 #include "common/access/access.h"
 #include "common/clock.h"
+#include "common/election/election.h"
+#include "common/membership/member_access.h"
 #include "common/membership/membership.h"
 #include "proto/proto.h"
 
@@ -129,16 +130,14 @@ struct client_event *client_wait(struct client *client, int timeout_ms)
 
 /* ---- channels -------------------------------------------------------------------------------- */
 
-/* The gRPC target of a URL. gRPC fixes the path of each method, so the URL has none. */
-static bool parse_url(char *ret_target, size_t capacity, bool *ret_tls, const char *url)
+/* gRPC fixes the path of each method, so the URL has none. */
+static bool parse_url(struct address *ret_address, bool *ret_tls, const char *url)
 {
     struct url parsed;
-    char text[ADDRESS_TEXT_BYTES_MAX];
 
     if (url_parse(&parsed, url) != OK || parsed.port == 0 || parsed.path[0] != '\0') return false;
     *ret_tls = parsed.is_https;
-    url_format_address(text, &parsed);
-    return (size_t)snprintf(ret_target, capacity, "dns:///%s", text) < capacity;
+    return address_of_host(ret_address, parsed.host, parsed.port);
 }
 
 static grpc_arg argument(const char *key, int value)
@@ -154,26 +153,15 @@ static void run_channel_close(struct queue_tag *tag, bool ok)
     struct client_channel *channel = QUEUE_ITEM(tag, struct client_channel, close_tag);
     client_exports_leave(channel->client, channel);
     grpc_channel_destroy(channel->grpc);
+    grpc_slice_unref(channel->authorization);
     free(channel);
 }
 
-void client_secure(struct client *client, const struct tls_roots *roots, const char *token)
+void client_secure(struct client *client, const struct client_access *access)
 {
-    static const char scheme[] = "Bearer ";
     CHECK(client->channels == 0);
-    CHECK(!client->has_roots && client->authorization == NULL);
-    client->has_roots = roots != NULL;
-    if (roots != NULL && roots->text != NULL) {
-        client->roots = strdup(roots->text);
-        CHECK(client->roots != NULL);
-    } else if (roots != NULL) {
-        client->roots = system_roots_for_grpc();
-    }
-    if (token == NULL || token[0] == '\0') return;
-    size_t capacity = sizeof scheme + strlen(token);
-    client->authorization = malloc(capacity);
-    CHECK(client->authorization != NULL);
-    (void)snprintf(client->authorization, capacity, "%s%s", scheme, token);
+    client_access_clear(&client->access);
+    client_access_copy(&client->access, access);
 }
 
 void client_expect(struct client *client, const struct committee *committee)
@@ -205,15 +193,36 @@ enum status client_expect_file(struct client *client, const char *path, struct e
     return status == OK ? OK : error_line_set(error, ERR_CONFIG, "--committee: %s", line.text);
 }
 
-enum status client_channel_open(struct client_channel **ret_channel,
-                                struct client *client,
-                                const char *url)
+static grpc_channel_credentials *make_credentials(struct client *client,
+                                                  const struct tls_roots *tls)
 {
-    char target[300];
-    bool tls;
-    if (!parse_url(target, sizeof target, &tls, url)) return ERR_CONFIG;
-    if (tls && !client->has_roots) return ERR_CONFIG;
+    if (tls == NULL) return grpc_insecure_credentials_create();
+    if (tls->text != NULL) return grpc_ssl_credentials_create(tls->text, NULL, NULL, NULL);
+    if (client->system_roots == NULL) client->system_roots = system_roots_for_grpc();
+    return grpc_ssl_credentials_create(client->system_roots, NULL, NULL, NULL);
+}
+
+static grpc_slice make_authorization(const char *token)
+{
+    char text[sizeof "Bearer " + TOKEN_BYTES_MAX];
+
+    if (token[0] == '\0') return grpc_empty_slice();
+    (void)snprintf(text, sizeof text, "Bearer %s", token);
+    return grpc_slice_from_copied_string(text);
+}
+
+static enum status open_channel(struct client_channel **ret_channel,
+                                struct client *client,
+                                const struct address *address,
+                                const struct tls_roots *tls,
+                                const char *token)
+{
+    const char *name = tls != NULL ? tls->name : NULL;
+    char host[ADDRESS_TEXT_BYTES_MAX], target[sizeof "dns:///" + sizeof host];
+
     if (client->channels >= CLIENT_CHANNELS_MAX) return ERR_FULL;
+    address_format(host, address);
+    (void)snprintf(target, sizeof target, "dns:///%s", host);
     grpc_arg args[] = {
         argument(GRPC_ARG_MAX_RECEIVE_MESSAGE_LENGTH, CLIENT_RECEIVE_BYTES_MAX),
         /* Each channel has a connection of its own, and no proxy between. */
@@ -233,15 +242,18 @@ enum status client_channel_open(struct client_channel **ret_channel,
         argument(GRPC_ARG_HTTP2_MAX_FRAME_SIZE, 1 << 20),
         argument(GRPC_ARG_TCP_READ_CHUNK_SIZE, 256 << 10),
         argument(GRPC_ARG_TCP_MAX_READ_CHUNK_SIZE, 1 << 20),
+        /* The last one, which counts only with a name. */
+        {.type = GRPC_ARG_STRING,
+         .key = (char *)(uintptr_t)GRPC_SSL_TARGET_NAME_OVERRIDE_ARG,
+         .value.string = (char *)(uintptr_t)name},
     };
-    grpc_channel_args channel_args = {sizeof args / sizeof args[0], args};
+    grpc_channel_args channel_args = {sizeof args / sizeof args[0] - (name == NULL), args};
     struct client_channel *channel = calloc(1, sizeof *channel);
     CHECK(channel != NULL);
     channel->client = client;
     channel->close_tag.run = run_channel_close;
-    grpc_channel_credentials *credentials =
-        tls ? grpc_ssl_credentials_create(client->roots, NULL, NULL, NULL)
-            : grpc_insecure_credentials_create();
+    channel->authorization = make_authorization(token);
+    grpc_channel_credentials *credentials = make_credentials(client, tls);
     CHECK(credentials != NULL);
     channel->grpc = grpc_channel_create(target, credentials, &channel_args);
     grpc_channel_credentials_release(credentials);
@@ -249,6 +261,46 @@ enum status client_channel_open(struct client_channel **ret_channel,
     client->channels++;
     *ret_channel = channel;
     return OK;
+}
+
+enum status client_channel_open(struct client_channel **ret_channel,
+                                struct client *client,
+                                const char *url)
+{
+    return client_channel_open_named(ret_channel, client, url, NULL);
+}
+
+enum status client_channel_open_member(struct client_channel **ret_channel,
+                                       struct client *client,
+                                       const struct member_access *member)
+{
+    return open_channel(ret_channel, client, &member->address, member->tls, member->token);
+}
+
+enum status client_channel_open_named(struct client_channel **ret_channel,
+                                      struct client *client,
+                                      const char *url,
+                                      const struct committee_file *file)
+{
+    const struct client_access *access = &client->access;
+    struct member_target target = {.file = file};
+    struct member_access member;
+    struct address address;
+
+    if (!parse_url(&address, &target.tls, url)) return ERR_CONFIG;
+    if (file != NULL && client_access_knows_members(access)) {
+        const struct authority_set elected = terms_elected(file);
+
+        if (member_access_find(&target.member, file, &elected, url)) {
+            target.is_elected = authority_set_has(&elected, target.member);
+            member_access_get(&member, access, &target, MEMBER_EXPORT);
+            if ((member.tls != NULL) == target.tls)
+                return open_channel(ret_channel, client, &address, member.tls, member.token);
+        }
+    }
+    if (target.tls && access->roots == NULL) return ERR_CONFIG;
+    return open_channel(ret_channel, client, &address, target.tls ? access->roots : NULL,
+                        access->token);
 }
 
 void client_channel_close(struct client_channel *channel)
@@ -308,9 +360,7 @@ void client_close(struct client *client)
     client_exports_free(client);
     queue_close(client->queue);
     mailbox_close(client->events);
-    if (client->authorization != NULL)
-        sodium_memzero(client->authorization, strlen(client->authorization));
-    free(client->authorization);
-    free(client->roots);
+    client_access_clear(&client->access);
+    free(client->system_roots);
     free(client);
 }

@@ -48,7 +48,8 @@
 #define CLIENT_EXPORT_CHANNELS_MAX 16u
 
 struct client;
-struct tls_roots;
+struct client_access;
+struct member_access;
 struct client_channel;
 struct client_stream;
 struct client_export;
@@ -85,8 +86,9 @@ enum client_level {
 };
 
 /* SINGLE: narwhal.Transactions/SubmitTransactionStream, a transaction per message. BATCHED:
- * dsn.Transactions/SubmitBatch, a batch (common/format/batch.h form, any size up to 4 MiB) per message. */
-enum client_stream_kind { CLIENT_STREAM_SINGLE, CLIENT_STREAM_BATCHED };
+ * dsn.Transactions/SubmitBatch, a batch (common/format/batch.h form, any size up to 4 MiB) per message. NO_EXPORT:
+ * exporter.Exporter/Export, to be finished without a message; the server's refusal shows whether it admits this reader. */
+enum client_stream_kind { CLIENT_STREAM_SINGLE, CLIENT_STREAM_BATCHED, CLIENT_STREAM_NO_EXPORT };
 
 enum client_event_kind {
     CLIENT_EVENT_SUBMITTED,
@@ -138,6 +140,13 @@ static inline bool client_lacks_namespace(const struct client_event *event)
     return event->is_foreign && event->code != CLIENT_PERMISSION_DENIED;
 }
 
+/* The server does not admit this client's token. It answers a bad envelope with the same codes. */
+static inline bool client_is_not_admitted(int code, const char *text)
+{
+    return (code == CLIENT_UNAUTHENTICATED || code == CLIENT_PERMISSION_DENIED) &&
+           strstr(text, " token ") != NULL;
+}
+
 /* ---- life ------------------------------------------------------------------------------------ */
 
 /* Starts the thread. `submissions_max` bounds client_submit; 0: 1024. ERR_IO when the thread or the
@@ -159,9 +168,9 @@ struct client_event *client_wait(struct client *client, int timeout_ms);
 
 /* ---- channels -------------------------------------------------------------------------------- */
 
-/* What the channels opened afterwards use: `roots` for URLs with https (NULL: such are refused) and
- * a bearer token (NULL or "": none). Both are copied. Once, before the first channel. */
-void client_secure(struct client *client, const struct tls_roots *roots, const char *token);
+/* What the client trusts, and its credentials; copied. Without roots, URLs with https are refused. Once, before the first
+ * channel. */
+void client_secure(struct client *client, const struct client_access *access);
 
 /* Servers of other networks then refuse all calls, with PERMISSION_DENIED. Before the first channel. */
 void client_expect(struct client *client, const struct committee *committee);
@@ -179,6 +188,17 @@ void client_set_namespace(struct client *client, namespace_t ns);
 enum status client_channel_open(struct client_channel **ret_channel,
                                 struct client *client,
                                 const char *url);
+
+/* The same for a member, with the TLS and the token of member_access_get in place of the client's own. ERR_FULL. */
+enum status client_channel_open_member(struct client_channel **ret_channel,
+                                       struct client *client,
+                                       const struct member_access *member);
+
+/* The same as one of these two, for a URL that the user named. `file` says which member that is, and may be NULL. */
+enum status client_channel_open_named(struct client_channel **ret_channel,
+                                      struct client *client,
+                                      const char *url,
+                                      const struct committee_file *file);
 
 /* Operations that use it go on with the connection they have. NULL is fine. */
 void client_channel_close(struct client_channel *channel);

@@ -49,10 +49,9 @@ struct client {
     uint32_t channels;
     uint32_t streams_count;
     uint32_t exports_count;
-    bool has_roots;
-    char *roots; /* PEM; NULL: gRPC's own */
+    struct client_access access;
+    char *system_roots; /* PEM; NULL: gRPC's own, or not needed yet */
     /* both, unchanged once there are channels */
-    char *authorization;                   /* "Bearer TOKEN"; NULL: none */
     char network[NETWORK_NAME_TEXT_BYTES]; /* "": any */
     namespace_t namespace;
     char namespace_text[sizeof "255"];
@@ -71,7 +70,7 @@ struct client {
 struct client_channel {
     struct client *client;
     grpc_channel *grpc;
-    bool hides_token; /* set before its first call */
+    grpc_slice authorization; /* "Bearer TOKEN", or empty */
     struct queue_tag close_tag;
 };
 

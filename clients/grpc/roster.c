@@ -8,6 +8,7 @@
 #include "common/access/access.h"
 #include "common/clock.h"
 #include "common/election/election.h"
+#include "common/membership/member_access.h"
 #include "common/membership/membership.h"
 
 /* Members that are used of one committee: appointed ones, and all together. Then those that have a channel at a time. */
@@ -22,7 +23,8 @@ _Static_assert(CONFIG_LIST_MAX + LEARNT_MAX == ROSTER_PLACES_MAX, "every server 
 struct server {
     char url[URL_BYTES];
     struct client_channel *channel;
-    uint64_t used; /* the last turn that chose it */
+    struct public_key pin; /* the network key that the channel is for; zero: any */
+    uint64_t used;         /* the last turn that chose it */
     struct roster_record record;
 };
 
@@ -76,41 +78,62 @@ static struct server *make_room(struct roster *roster)
     return oldest;
 }
 
-static void format_url(char ret[URL_BYTES],
-                       const struct roster *roster,
-                       const struct authority_entry *entry)
+static struct public_key pin_of(const struct roster *roster, const struct member *member)
 {
-    const struct roster_options *options = &roster->options;
-    char text[ADDRESS_TEXT_BYTES_MAX];
-
-    address_format(text,
-                   options->port == ROSTER_PREBLOCKS ? &entry->exporter : &entry->transactions);
-    (void)snprintf(ret, URL_BYTES, "%s://%s", options->tls ? "https" : "http", text);
+    return client_access_knows_members(&roster->options.client->access) ? member->network_key
+                                                                        : (struct public_key){0};
 }
 
-/* An elected member may have the address of a former appointed one, so it does not inherit that channel. */
+/* An elected member may have the address of a former appointed one, so it does not inherit that channel. Nor does a new key. */
 static void take_member(struct roster *roster,
                         const struct committee_file *file,
                         authority_t member,
                         bool is_elected)
 {
+    const struct roster_options *options = &roster->options;
+    const struct member_target target = {file, member, is_elected, options->urls, options->tls};
     const stake_t stake = file->committee.members[member].stake;
-    struct server server = {.used = roster->turn,
+    struct server server = {.pin = pin_of(roster, &file->committee.members[member]),
+                            .used = roster->turn,
                             .record = {.is_elected = is_elected, .stake = stake}};
+    struct member_access access;
+    char address[ADDRESS_TEXT_BYTES_MAX];
 
-    format_url(server.url, roster, &file->entries[member]);
+    member_access_get(&access, &options->client->access, &target,
+                      options->port == ROSTER_PREBLOCKS ? MEMBER_EXPORT : MEMBER_TRANSACTIONS);
+    address_format(address, &access.address);
+    (void)snprintf(server.url, sizeof server.url, "%s://%s", access.tls != NULL ? "https" : "http",
+                   address);
     for (uint32_t i = 0; i < roster->count; i++) {
         struct server *known = &roster->servers[i];
 
         if (strcmp(known->url, server.url) != 0) continue;
-        if (i >= roster->named && known->record.is_elected != is_elected) continue;
+        if (i >= roster->named && (known->record.is_elected != is_elected ||
+                                   memcmp(&known->pin, &server.pin, sizeof server.pin) != 0))
+            continue;
         known->used = roster->turn;
         known->record.stake = stake;
         return;
     }
-    if (client_channel_open(&server.channel, roster->options.client, server.url) != OK) return;
-    server.channel->hides_token = is_elected;
-    *make_room(roster) = server;
+    if (client_channel_open_member(&server.channel, options->client, &access) == OK)
+        *make_room(roster) = server;
+}
+
+/* A named server gets a new channel when its member, or that member's network key, is another one. */
+static void pin_named(struct roster *roster,
+                      struct server *named,
+                      const struct committee_file *file,
+                      authority_t member)
+{
+    const struct public_key pin = pin_of(roster, &file->committee.members[member]);
+    struct client_channel *channel;
+
+    if (memcmp(&named->pin, &pin, sizeof pin) == 0 ||
+        client_channel_open_named(&channel, roster->options.client, named->url, file) != OK)
+        return;
+    client_channel_close(named->channel);
+    named->channel = channel;
+    named->pin = pin;
 }
 
 /* Finds out whether the newest committee is open, and which of its members the user has named. */
@@ -120,19 +143,17 @@ static void take_election(struct roster *roster,
 {
     const struct committee *committee = &file->committee;
     const stake_t elected_stake = committee_stake(committee, elected);
-    char url[URL_BYTES];
+    authority_t member;
 
     roster->has_elected = elected_stake > 0;
     roster->is_open = committee->total - elected_stake < committee->validity;
     for (struct server *named = roster->servers; named < roster->servers + roster->named; named++) {
         named->record.is_elected = roster->is_open && roster->options.port == ROSTER_TRANSACTIONS;
         named->record.stake = 0;
-        for (authority_t i = 0; i < committee->count && named->record.stake == 0; i++) {
-            format_url(url, roster, &file->entries[i]);
-            if (strcmp(url, named->url) != 0) continue;
-            named->record.is_elected = authority_set_has(elected, i);
-            named->record.stake = committee->members[i].stake;
-        }
+        if (!member_access_find(&member, file, elected, named->url)) continue;
+        named->record.is_elected = authority_set_has(elected, member);
+        named->record.stake = committee->members[member].stake;
+        pin_named(roster, named, file, member);
     }
 }
 
@@ -141,7 +162,7 @@ static bool may_ask(const struct roster *roster, const struct committee *committ
     if (roster->named == 0) return true;
     if (roster->options.named_only) return false;
     return (roster->options.adds_first || committee != lineage_first(roster->options.lineage)) &&
-           roster->options.client->authorization == NULL;
+           roster->options.client->access.token[0] == '\0';
 }
 
 /* The senders of one namespace prefer the same member, so that their transactions share batches. It is an appointed one if
@@ -384,6 +405,10 @@ static enum status take_named(struct roster *roster, struct error_line *error)
         (void)snprintf(server->url, sizeof server->url, "%s", urls->items[i]);
         roster->count = ++roster->named;
     }
+    if (urls->count == 0 && roster->options.first != NULL &&
+        member_access_check_token(&roster->options.client->access, roster->options.first,
+                                  "no URL is given", error) != OK)
+        return ERR_CONFIG;
     if (urls->count > max || roster_count(roster) == 0)
         return error_line_set(error, ERR_CONFIG, "expected 1 to %u URLs", max);
     return OK;

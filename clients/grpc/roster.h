@@ -7,9 +7,8 @@
  * Appointed members come before elected ones. Unless the committee is open, transactions go to no elected member that the user
  * has not named.
  *
- * A bearer token goes only where the user said: with a token and named servers nobody else is asked. Who names none has left
- * the choice to the committee, and so to its successors, but for elected members. A server keeps its place, the `channel` of
- * events, while it is used. For the program's thread. */
+ * common/membership/member_access.h says which TLS and token a member gets. With named servers and a token that names no member,
+ * nobody else is asked. A server keeps its place, the `channel` of events, while it is used. For the program's thread. */
 #ifndef CLIENTS_GRPC_ROSTER_H
 #define CLIENTS_GRPC_ROSTER_H
 

@@ -187,17 +187,18 @@ static void on_done(struct queue_tag *tag, bool ok)
 
 static void run_start(struct queue_tag *tag, bool ok)
 {
+    static const char *const methods[] = {
+        [CLIENT_STREAM_SINGLE] = "/narwhal.Transactions/SubmitTransactionStream",
+        [CLIENT_STREAM_BATCHED] = "/dsn.Transactions/SubmitBatch",
+        [CLIENT_STREAM_NO_EXPORT] = "/exporter.Exporter/Export",
+    };
     (void)ok;
     struct client_stream *stream = QUEUE_ITEM(tag, struct client_stream, start_tag);
     struct client *client = stream->client;
     stream->next = client->streams;
     if (stream->next != NULL) stream->next->previous = stream;
     client->streams = stream;
-    stream->call = client_make_call(stream->channel,
-                                    stream->kind == CLIENT_STREAM_SINGLE
-                                        ? "/narwhal.Transactions/SubmitTransactionStream"
-                                        : "/dsn.Transactions/SubmitBatch",
-                                    stream->timeout_ms);
+    stream->call = client_make_call(stream->channel, methods[stream->kind], stream->timeout_ms);
     grpc_metadata_array_init(&stream->initial);
     ending_init(&stream->ending);
     grpc_metadata metadata[GREETING_ENTRIES];

@@ -5,7 +5,8 @@
  *             token_table.h    bearer tokens and their rights     allow_list.h      submitters by their keys
  *             rate_limit.h     limits per address and per key     replay_window.h   an envelope's nonce, once
  *   clients   client_access.h  what a program trusts and shows     system_roots.h    the authorities that the system trusts
- *   both      tls_files.h      certificates and roots from PEM files */
+ *   both      tls_files.h      certificates and roots from PEM files
+ *             admitted.h       tokens from a client's key          member_certificate.h   TLS from a member's network key */
 #ifndef COMMON_ACCESS_ACCESS_H
 #define COMMON_ACCESS_ACCESS_H
 

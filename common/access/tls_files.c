@@ -215,9 +215,19 @@ enum status tls_roots_load(struct tls_roots **ret_roots, const char *file, struc
     }
     struct tls_roots *roots = malloc(sizeof *roots);
     CHECK(roots != NULL);
-    roots->text = text.text;
+    *roots = (struct tls_roots){.text = text.text};
     *ret_roots = roots;
     return OK;
+}
+
+struct tls_roots *tls_roots_copy(const struct tls_roots *roots)
+{
+    struct tls_roots *copy = malloc(sizeof *copy);
+
+    CHECK(copy != NULL);
+    *copy = *roots;
+    if (roots->text != NULL) CHECK((copy->text = strdup(roots->text)) != NULL);
+    return copy;
 }
 
 void tls_roots_free(struct tls_roots *roots)

@@ -43,13 +43,15 @@ bool tls_holder_give(struct tls_holder *holder,
 
 /* What a client trusts; does not change. */
 struct tls_roots {
-    char *text; /* PEM; NULL: the system's (system_roots.h) */
+    char *text;       /* PEM; NULL: the system's (system_roots.h) */
+    const char *name; /* not owned; to ask for and to check in place of the URL's host, or NULL */
 };
 
 /* `file` is a PEM file of certificates; NULL or "": the system's. */
 enum status tls_roots_load(struct tls_roots **ret_roots,
                            const char *file,
                            struct error_line *error);
+struct tls_roots *tls_roots_copy(const struct tls_roots *roots);
 void tls_roots_free(struct tls_roots *roots); /* NULL is fine */
 
 #endif

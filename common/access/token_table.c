@@ -17,10 +17,10 @@ struct entry {
 
 struct token_table {
     size_t count;
-    struct entry entries[TOKENS_MAX];
+    struct entry entries[2 * TOKENS_MAX]; /* of two files, after token_table_merge */
 };
 
-static bool is_token(struct bytes word)
+bool token_is_valid(struct bytes word)
 {
     static const char allowed[] =
         "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-._~+/=";
@@ -96,7 +96,7 @@ static const char *read_grants(struct entry *entry, const struct text_line *line
             return "a right is not one of read, submit, admin, or namespaces=N,N";
     }
     if (entry->namespaces == 0) entry->namespaces = UINT32_MAX;
-    return entry->rights == 0 ? "expected read, submit or admin after the token" : NULL;
+    return entry->rights == 0 ? "expected read, submit or admin at the end of the line" : NULL;
 }
 
 static bool is_taken(const struct token_table *table, const struct entry *entry)
@@ -111,21 +111,28 @@ static bool is_taken(const struct token_table *table, const struct entry *entry)
     return false;
 }
 
-/* NULL, or what is wrong with the line. */
-static const char *add_line(struct token_table *table, const struct text_line *line)
+struct token_table *token_table_new(void)
+{
+    struct token_table *table = calloc(1, sizeof *table);
+
+    CHECK(table != NULL);
+    return table;
+}
+
+const char *token_table_add(struct token_table *table, const struct text_line *line)
 {
     struct entry entry = {.rights = 0};
 
     if (!text_is_name(line->words[0], TOKEN_NAME_BYTES_MAX))
         return "expected a name of at most 32 letters, digits, dots, dashes and underscores";
-    if (line->count < 2 || !is_token(line->words[1]))
+    if (line->count < 2 || !token_is_valid(line->words[1]))
         return "expected a token of 16 to 256 letters, digits and -._~+/= after the name";
     const char *wrong = read_grants(&entry, line);
     if (wrong != NULL) return wrong;
     entry.name_len = (uint8_t)line->words[0].len;
     memcpy(entry.name, line->words[0].data, line->words[0].len);
     crypto_hash_one(&entry.digest, line->words[1].data, line->words[1].len);
-    if (is_taken(table, &entry)) return "the name or the token is taken by a line above";
+    if (is_taken(table, &entry)) return "the name, key or token is taken by a line above";
     if (table->count == TOKENS_MAX) return "more than 1024 tokens";
     table->entries[table->count++] = entry;
     return NULL;
@@ -140,11 +147,10 @@ enum status token_table_parse(struct token_table **ret_table,
     struct text_line line;
     const char *wrong = NULL;
     enum status status;
-    struct token_table *table = calloc(1, sizeof *table);
+    struct token_table *table = token_table_new();
 
-    CHECK(table != NULL);
     while (wrong == NULL && (status = text_lines_next(&line, &lines)) != ERR_NOT_FOUND)
-        wrong = status == OK ? add_line(table, &line) : lines.problem;
+        wrong = status == OK ? token_table_add(table, &line) : lines.problem;
     if (wrong == NULL && table->count > 0) {
         *ret_table = table;
         return OK;
@@ -175,6 +181,14 @@ struct token_table *token_table_clone(const struct token_table *table)
     CHECK(clone != NULL);
     *clone = *table;
     return clone;
+}
+
+void token_table_merge(struct token_table *table, const struct token_table *other)
+{
+    if (other == NULL) return;
+    CHECK(table->count <= TOKENS_MAX && other->count <= TOKENS_MAX);
+    memcpy(table->entries + table->count, other->entries, other->count * sizeof *other->entries);
+    table->count += other->count;
 }
 
 void token_table_free(struct token_table *table)
@@ -236,26 +250,4 @@ void token_table_restrict(struct token_table *table, namespace_t ns)
 {
     for (size_t i = 0; i < table->count; i++)
         if ((table->entries[i].namespaces >> ns & 1u) == 0) table->entries[i].rights = 0;
-}
-
-enum status token_file_read(char *ret_token, const char *path, struct error_line *error)
-{
-    struct text_file file;
-    struct text_line line;
-    enum status status = text_file_read(&file, path, 4096, true, error);
-
-    if (status != OK) return status;
-    struct text_lines lines = {.rest = {(const uint8_t *)file.text, file.len}};
-    status = text_lines_next(&line, &lines);
-    bool good = status == OK && line.count == 1 && is_token(line.words[0]);
-    if (good) {
-        memcpy(ret_token, line.words[0].data, line.words[0].len);
-        ret_token[line.words[0].len] = '\0';
-        good = text_lines_next(&line, &lines) == ERR_NOT_FOUND;
-    }
-    text_file_free(&file);
-    if (good) return OK;
-    if (lines.problem != NULL) return text_lines_error(error, path, &lines, lines.problem);
-    return error_line_set(error, ERR_MALFORMED,
-                          "%s: expected one token of 16 to 256 letters, digits and -._~+/=", path);
 }

@@ -48,6 +48,15 @@ enum status token_table_load(struct token_table **ret_table,
                              const char *path,
                              struct error_line *error);
 
+/* For a table that is not in use yet. token_table_add returns NULL, or what is wrong with the line. */
+struct token_table *token_table_new(void);
+const char *token_table_add(struct token_table *table, const struct text_line *line);
+
+/* Once, after the last token_table_add. The two may use the same names. NULL is fine for `other`. */
+void token_table_merge(struct token_table *table, const struct token_table *other);
+
+bool token_is_valid(struct bytes word);
+
 struct token_table *token_table_clone(const struct token_table *table); /* NULL of NULL */
 void token_table_free(struct token_table *table);                       /* NULL is fine */
 
@@ -65,11 +74,5 @@ bool token_table_has_namespace(const struct token_table *table,
 
 /* For a server of one namespace, before the table is in use: tokens that are bound to others lose their rights. */
 void token_table_restrict(struct token_table *table, namespace_t ns);
-
-/* ---- the client's side ----------------------------------------------------------------------- */
-
-/* A file (mode 0600) that holds one token and nothing else. `ret_token` takes TOKEN_BYTES_MAX + 1
- * bytes. */
-enum status token_file_read(char *ret_token, const char *path, struct error_line *error);
 
 #endif

@@ -1,6 +1,7 @@
 #include "common/config/config.h"
 
 #include <errno.h>
+#include <libgen.h>
 #include <stdlib.h>
 #include <sys/stat.h>
 
@@ -155,6 +156,21 @@ static const struct config_field *find_field(struct loader *loader,
     return NULL;
 }
 
+/* It follows a link to the file, such as one in /etc/dsn. */
+static void expand_folder(json_t *json, const char *path)
+{
+    const char *text = json_string_value(json);
+    char *expanded;
+
+    if (text == NULL || strncmp(text, CONFIG_FOLDER, strlen(CONFIG_FOLDER)) != 0) return;
+    char *real = realpath(path, NULL);
+    if (real == NULL) return;
+    CHECK(asprintf(&expanded, "%s/%s", dirname(real), text + strlen(CONFIG_FOLDER)) > 0);
+    CHECK(json_string_set_nocheck(json, expanded) == 0);
+    free(expanded);
+    free(real);
+}
+
 static enum status load_object(struct loader *loader, const char *path, json_t *root)
 {
     const char *key;
@@ -180,6 +196,7 @@ static enum status load_object(struct loader *loader, const char *path, json_t *
         }
         begin_value(loader, field, values);
         snprintf(where, sizeof where / 2, "%s: %s", path, key);
+        expand_folder(json, path);
         if (!config_set_json(field, values, json))
             return refuse(loader, where, field, config_json_cause(field, json));
     }

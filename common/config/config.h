@@ -37,6 +37,9 @@
 /* Exit codes of every program: 0 done, 1 failed while running, 2 wrong flags, files or values. */
 #define EXIT_USAGE 2
 
+/* A text in a configuration file that begins so is a path in the file's own folder. */
+#define CONFIG_FOLDER "{dir}/"
+
 /* Items of one list, and arguments of one command line. */
 #define CONFIG_LIST_MAX 64u
 

@@ -31,7 +31,13 @@
 
 #define NODE_TOKEN_FIELD(T, member)                                                                \
     FIELDS_ROW("node_token_file", CONFIG_STRING, T, member, "",                                    \
-               "file (mode 0600) with the bearer token to send to members; empty: none")
+               "file (mode 0600) with a line MEMBER TOKEN for each member, or with one token for "  \
+               "the members that URLs name; empty: none")
+
+#define MEMBERS_TLS_FIELD(T, member)                                                               \
+    FIELDS_ROW("members_tls", CONFIG_BOOL, T, member, "false",                                     \
+               "use TLS with certificate authorities for the addresses in the committee file; "    \
+               "implied by a URL of a member with https, and by a token outside loopback")
 
 #define ACCEPTED_TOKENS_FIELD(T, member)                                                           \
     FIELDS_ROW("accepted_tokens", CONFIG_STRING, T, member, "",                                    \

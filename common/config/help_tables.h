@@ -3,7 +3,7 @@
 #ifndef COMMON_CONFIG_HELP_TABLES_H
 #define COMMON_CONFIG_HELP_TABLES_H
 
-#define HELP_PATTERNS_MAX 8u
+#define HELP_PATTERNS_MAX 12u
 
 /* A flag belongs to the first group with a matching fnmatch pattern, in every program. */
 static const struct help_group {
@@ -17,8 +17,8 @@ static const struct help_group {
     {"retention", {"retain*", "keep*"}},
     {"L1 capacity and fees", {"backlog_*", "*fee_*", "batching_keys"}},
     {"access control",
-     {"*tls*", "*token_file", "accepted_tokens", "allow_*", "envelope_life", "limit_*",
-      "trusted_proxy", "skip_proxy"}},
+     {"*tls*", "*token_file", "accepted_tokens", "admitted", "client_key", "open_ports", "allow_*",
+      "envelope_life", "limit_*", "trusted_proxy", "skip_proxy"}},
     {"consensus tuning",
      {"commit_rule", "*_delay_m??", "anchor_*", "idle_delay", "retry_delay", "batch_*",
       "congestion"}},
@@ -38,7 +38,8 @@ static const struct help_value {
     {.name = "DIR", .patterns = {"installer"}, .program = "dsn kernel pack"},
     {.name = "DIR", .patterns = {"dir", "*_dir", "preimages"}},
     {.name = "FILE",
-     .patterns = {"*_file", "*_tokens", "config", "committee", "member", "add", "setup"}},
+     .patterns = {"*_file", "*_tokens", "config", "committee", "member", "add", "setup",
+                  "admitted"}},
     {.name = "FILE", .patterns = {"key", "*_key", "tls_*", "signer", "socket", "octez_client"}},
     {.name = "FILE", .patterns = {"kernel", "next_kernel", "upgrade_to", "upgrades", "installer"}},
     {.name = "FILE", .patterns = {"*output", "save", "proof", "log_kernel_debug"}},
@@ -106,11 +107,13 @@ static const struct help_example {
     {"dsn committee join", "--name acme --host dsn.acme.example --dir acme"},
     {"dsn committee propose", "acme.json bolt.json corp.json dyna.json"},
     {"dsn committee check", "--dir acme committee.json"},
+    {"dsn committee admit", "--dir acme operator KEY"},
+    {"dsn committee ca", "--committee committee.json acme"},
     {"dsn committee show", "committee.json"},
     {"dsn committee update", "--committee committee.json"},
     {"dsn committee next",
      "--committee committee.json --add cato/member.json --remove bolt --output motion"},
-    {"dsn committee sign", "--committee committee.json --offline-key acme/offline-key motion"},
+    {"dsn committee sign", "--committee committee.json --offline-key acme.offline-key motion"},
     {"dsn committee submit", "--committee committee.json motion"},
     {"dsn committee rekey", "--committee committee.json --offline-key offline-key --dir acme"},
     {"dsn committee move",

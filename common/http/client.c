@@ -42,6 +42,7 @@ struct http_call {
     struct event *turn; /* at the time when libcurl wants one */
     struct evbuffer *body;
     struct curl_slist *headers;
+    struct curl_slist *connect_to;
     bool busy;      /* inside on_chunk or on_done */
     bool cancelled; /* while busy: freed when they have returned */
     bool shares_connection;
@@ -151,6 +152,7 @@ static void call_free(struct http_call *call)
     if (call->turn != NULL) event_free(call->turn);
     evbuffer_free(call->body);
     curl_slist_free_all(call->headers);
+    curl_slist_free_all(call->connect_to);
     free(call);
 }
 
@@ -425,11 +427,26 @@ static void start_in_group(struct http_call *call, struct http_group *group)
     event_active(call->shared->turn, EV_TIMEOUT, 0);
 }
 
+static void set_url(struct http_call *call, const struct http_call_options *options)
+{
+    const char *name = options->tls != NULL ? options->tls->name : NULL;
+    char host[ADDRESS_TEXT_BYTES_MAX], rule[sizeof "::" + sizeof host], *url;
+
+    url_format_address(host, &options->url);
+    CHECK(asprintf(&url, "http%s://%s%s%s", uses_tls(options) ? "s" : "",
+                   name != NULL ? name : host, options->url.path, options->path) > 0);
+    SET(CURLOPT_URL, url);
+    free(url);
+    if (name == NULL) return;
+    (void)snprintf(rule, sizeof rule, "::%s", host);
+    CHECK((call->connect_to = curl_slist_append(NULL, rule)) != NULL);
+    SET(CURLOPT_CONNECT_TO, call->connect_to);
+}
+
 /* What goes without saying to libcurl: no redirects, no ~/.netrc, certificates are verified. */
 struct http_call *http_call_start(struct event_base *base, const struct http_call_options *options)
 {
     struct http_call *call = calloc(1, sizeof *call);
-    char host[ADDRESS_TEXT_BYTES_MAX], *url;
 
     CHECK(call != NULL);
     call->options = *options;
@@ -438,11 +455,7 @@ struct http_call *http_call_start(struct event_base *base, const struct http_cal
     call->body = evbuffer_new();
     CHECK(call->easy != NULL && call->body != NULL);
 
-    url_format_address(host, &options->url);
-    CHECK(asprintf(&url, "http%s://%s%s%s", uses_tls(options) ? "s" : "", host, options->url.path,
-                   options->path) > 0);
-    SET(CURLOPT_URL, url);
-    free(url);
+    set_url(call, options);
     SET(CURLOPT_PROXY, ""); /* nor one of the environment */
     SET(CURLOPT_NOSIGNAL, 1L);
     /* Without it, a timeout blocks the loop until the resolver answers. The lookup's thread is detached instead. */

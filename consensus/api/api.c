@@ -132,8 +132,8 @@ static enum status prepare(struct api *api, const struct api_options *options)
     link_init(&api->slowed);
     link_init(&api->watchers);
     api->door = api_door_new(&options->access);
-    if (options->access.tls != NULL) api->tls = api_tls_open(options->access.tls);
-    if (options->has_proxy) api->proxy = proxy_new(api->tls);
+    api->tls = api_tls_open(&options->access);
+    if (options->has_proxy) api->proxy = proxy_new(api->tls, options->status_port);
     api->options.access =
         (struct api_access){.network = options->access.network}; /* the rest was borrowed */
     exports_init(api);

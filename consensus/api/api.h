@@ -120,13 +120,14 @@ enum api_refusal {
 
 /* Who may use the ports; all zero: everybody. docs/reference/grpc.md. */
 struct api_access {
-    struct token_table *tokens; /* bearer tokens; NULL: nobody is asked for one */
-    struct allow_list *allow;   /* transactions come in envelopes of these keys; NULL: bare */
-    struct digest network;      /* that envelopes are for: the committee digest */
-    uint64_t envelope_life_ms;  /* longest time from now to an envelope's expiry */
-    struct rates address_rates; /* per client address; 0: none */
-    struct rates key_rates;     /* per key, where the list names no others */
-    struct tls_identity *tls;   /* NULL: plain. Cannot be switched on or off later */
+    struct token_table *tokens;      /* bearer tokens; NULL: nobody is asked for one */
+    struct allow_list *allow;        /* transactions come in envelopes of these keys; NULL: bare */
+    struct digest network;           /* that envelopes are for: the committee digest */
+    uint64_t envelope_life_ms;       /* longest time from now to an envelope's expiry */
+    struct rates address_rates;      /* per client address; 0: none */
+    struct rates key_rates;          /* per key, where the list names no others */
+    struct tls_identity *tls;        /* NULL: plain. Cannot be switched on or off later */
+    struct tls_identity *member_tls; /* the same, of common/access/member_certificate.h */
 };
 
 /* Signs in place of a key of which only the public half is here; on the gRPC thread. False: the client gets no receipt. */
@@ -140,12 +141,15 @@ struct api_options {
     const char *export_address;       /* "127.0.0.1:64011"; port 0 lets the system choose */
     const char *transactions_address; /* "127.0.0.1:64012"; NULL: nothing is taken in */
     bool has_proxy;                   /* HAProxy serves both addresses: proxy.h */
-    bool allows_compression;          /* of messages from clients */
-    enum api_level level;             /* acknowledgement of the calls that do not name one */
-    size_t batch_bytes;               /* a batch is sealed at this size; 1 .. BATCH_BYTES_MAX */
-    uint64_t batch_delay_us_min;      /* idle: an open batch waits this long at the most */
-    uint64_t batch_delay_us_max;      /* under load: the beat */
-    struct api_access access;         /* borrowed until api_open returns */
+    uint16_t status_port;             /* of HTTP on loopback, for the proxy; 0: none */
+    bool opens_export;                /* these two ask nobody for a token */
+    bool opens_transactions;
+    bool allows_compression;      /* of messages from clients */
+    enum api_level level;         /* acknowledgement of the calls that do not name one */
+    size_t batch_bytes;           /* a batch is sealed at this size; 1 .. BATCH_BYTES_MAX */
+    uint64_t batch_delay_us_min;  /* idle: an open batch waits this long at the most */
+    uint64_t batch_delay_us_max;  /* under load: the beat */
+    struct api_access access;     /* borrowed until api_open returns */
     uint64_t export_stall_us;     /* a subscriber that takes nothing for so long is cut; 0: 30 s */
     uint32_t exports_max;         /* 0: API_EXPORTS_MAX */
     uint32_t many_receipts_rate;  /* 0: API_MANY_RECEIPTS_RATE */
@@ -184,8 +188,8 @@ struct api;
  * true). */
 enum status api_open(struct api **ret_api, const struct api_options *options);
 
-/* Whether api_open will find HAProxy, which `has_proxy` needs. */
-bool api_can_proxy(void);
+/* ERR_CONFIG with a line if api_open would not find HAProxy, which `has_proxy` needs. */
+enum status api_check_proxy(struct error_line *error);
 
 /* The ports really bound. */
 uint16_t api_export_port(const struct api *api);

@@ -9,6 +9,7 @@
 
 /* ---- calls ----------------------------------------------------------------------------------- */
 
+/* Clients tell the refusal of a token from that of an envelope by the word "token" (client_is_not_admitted). */
 static void refuse_unknown_token(struct call *call)
 {
     call->api->counters.refused_access[API_REFUSED_TOKEN]++;
@@ -142,7 +143,7 @@ const struct method *guard_namespace(struct port *port,
     if (!parse_namespace(&ns, find_metadata(metadata, METADATA_NAMESPACE))) return &unreadable;
     if (ns >= served.first && ns <= served.last) {
         *ret_ns = (namespace_t)ns;
-        if (port->api->door != NULL &&
+        if (port_is_guarded(port) &&
             !api_door_token_has_namespace(port->api->door, *ret_ns,
                                           find_metadata(metadata, "authorization")))
             return &unbound;

@@ -48,6 +48,9 @@ struct port {
     bool down; /* gRPC has shut it down */
 };
 
+/* Whether its calls need the door's tokens. */
+bool port_is_guarded(const struct port *port);
+
 /* Binds and starts accepting. ERR_CONFIG, ERR_IO (logged). */
 enum status port_open(struct port *port,
                       struct api *api,

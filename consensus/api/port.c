@@ -55,13 +55,21 @@ static void request_call(struct accept *accept)
                                    &accept->tag) == GRPC_CALL_OK);
 }
 
+bool port_is_guarded(const struct port *port)
+{
+    const struct api *api = port->api;
+
+    return api->door != NULL && !(port == &api->export_port ? api->options.opens_export
+                                                            : api->options.opens_transactions);
+}
+
 static void on_accepted(struct queue_tag *tag, bool ok)
 {
     struct accept *accept = QUEUE_ITEM(tag, struct accept, tag);
     struct port *port = accept->port;
     port->accepting--;
     const struct method *method = ok ? find_method(port, accept->details.method) : NULL;
-    if (ok && port->api->door != NULL)
+    if (ok && port_is_guarded(port))
         method = guard_method(port->api->door, method, &accept->metadata);
     if (ok) method = guard_network(port->api, method, &accept->metadata);
     namespace_t ns = 0;
@@ -161,7 +169,7 @@ enum status port_open(struct port *port,
     port->server = make_server(port);
     CHECK(port->server != NULL);
     grpc_server_register_completion_queue(port->server, queue_completions(api->queue), NULL);
-    grpc_server_credentials *credentials = api->tls != NULL
+    grpc_server_credentials *credentials = api->tls != NULL && api->proxy == NULL
                                                ? api_tls_credentials(api->tls)
                                                : grpc_insecure_server_credentials_create();
     int number = grpc_server_add_http2_port(

@@ -442,8 +442,8 @@ void api_set_pace(struct api *api, struct api_pace pace)
 
 void api_set_access(struct api *api, const struct api_access *access)
 {
-    CHECK((api->tls == NULL) == (access->tls == NULL));
-    if (api->tls != NULL) api_tls_set(api->tls, access->tls);
+    CHECK((api->tls == NULL) == (access->tls == NULL && access->member_tls == NULL));
+    if (api->tls != NULL) api_tls_set(api->tls, access);
     struct api_door *door = api_door_new(access);
     if (door == NULL) return;
     struct command *command = make_command(api, COMMAND_ACCESS);

@@ -24,7 +24,7 @@
 #define START_MS_MAX      60000
 #define DRAIN_MS_MAX      500
 #define EXIT_NOT_EXECUTED 127
-#define VARIABLES_MAX     (2 * PROXY_PORTS + 2)
+#define VARIABLES_MAX     (2 * PROXY_PORTS + API_TLS_CERTIFICATES + 1)
 #define VARIABLE_BYTES    64
 
 /* The headers of glibc 2.28 and Linux 4.18 lack these. They are the same on amd64 and arm64. */
@@ -40,17 +40,18 @@ struct proxy {
     uint64_t tls_version;       /* that `child` has */
     int listeners[PROXY_PORTS]; /* -1: no such port */
     uint16_t backends[PROXY_PORTS];
+    uint16_t status_port;
     pid_t child;    /* 0: none */
     pid_t draining; /* its predecessor, which serves the calls that it had */
     uint64_t check_us;
 };
 
-struct proxy *proxy_new(struct api_tls *tls)
+struct proxy *proxy_new(struct api_tls *tls, uint16_t status_port)
 {
     struct proxy *proxy = malloc(sizeof *proxy);
 
     CHECK(proxy != NULL);
-    *proxy = (struct proxy){.tls = tls, .listeners = {-1, -1}};
+    *proxy = (struct proxy){.tls = tls, .listeners = {-1, -1}, .status_port = status_port};
     return proxy;
 }
 
@@ -114,7 +115,7 @@ static _Noreturn void execute(pid_t parent,
     _exit(EXIT_NOT_EXECUTED);
 }
 
-bool api_can_proxy(void)
+enum status api_check_proxy(struct error_line *error)
 {
     const char *arguments[] = {"haproxy", "-v", NULL};
     const pid_t parent = getpid();
@@ -125,16 +126,21 @@ bool api_can_proxy(void)
         (void)close(STDOUT_FILENO);
         execute(parent, (char *const *)(uintptr_t)arguments, (char *[]){NULL}, NULL, 0);
     }
-    return child > 0 && TEMP_FAILURE_RETRY(waitpid(child, &status, 0)) == child && status == 0;
+    if (child > 0 && TEMP_FAILURE_RETRY(waitpid(child, &status, 0)) == child && status == 0)
+        return OK;
+    return error_line_set(error, ERR_CONFIG,
+                          "--grpc-proxy: haproxy is not installed; install it, because it keeps "
+                          "strangers from exhausting this program's memory");
 }
 
-static pid_t fork_child(const struct proxy *proxy, int rules, int pem)
+static pid_t fork_child(const struct proxy *proxy, int rules, const int *pems, size_t pems_count)
 {
     static const char *const names[PROXY_PORTS] = {"EXPORT", "TRANSACTIONS"};
+    static const char *const pem_names[API_TLS_CERTIFICATES] = {"TLS_PEM", "SECOND_PEM"};
     char variables[VARIABLES_MAX][VARIABLE_BYTES], path[VARIABLE_BYTES];
     char *environment[VARIABLES_MAX + 1] = {0};
     const char *arguments[] = {"haproxy", "-db", "-q", "-m", "512", "-f", path, NULL};
-    const int fds[] = {rules, pem, proxy->listeners[PROXY_EXPORT],
+    const int fds[] = {rules, pems[0], pems[1], proxy->listeners[PROXY_EXPORT],
                        proxy->listeners[PROXY_TRANSACTIONS]};
     size_t count = 0;
 
@@ -146,10 +152,12 @@ static pid_t fork_child(const struct proxy *proxy, int rules, int pem)
         (void)snprintf(variables[count++], VARIABLE_BYTES, "%s_NODE=127.0.0.1:%u", names[i],
                        proxy->backends[i]);
     }
-    if (proxy->tls != NULL) {
-        (void)snprintf(variables[count++], VARIABLE_BYTES, "TLS_PEM=/proc/self/fd/%d", pem);
-        (void)snprintf(variables[count++], VARIABLE_BYTES, "NODE_TLS=1");
-    }
+    for (size_t i = 0; i < pems_count; i++)
+        (void)snprintf(variables[count++], VARIABLE_BYTES, "%s=/proc/self/fd/%d", pem_names[i],
+                       pems[i]);
+    if (proxy->status_port != 0)
+        (void)snprintf(variables[count++], VARIABLE_BYTES, "STATUS_NODE=127.0.0.1:%u",
+                       proxy->status_port);
     for (size_t i = 0; i < count; i++)
         environment[i] = variables[i];
 
@@ -166,11 +174,13 @@ static void spawn(struct proxy *proxy)
 {
     const struct bytes text = embedded_proxy_rules();
     const int rules = memfd_create("grpc-proxy.cfg", MFD_CLOEXEC);
-    const int pem = memfd_create("grpc-proxy.pem", MFD_CLOEXEC);
-    const bool has_files =
-        rules >= 0 && pem >= 0 && write(rules, text.data, text.len) == (ssize_t)text.len &&
-        (proxy->tls == NULL || api_tls_write(proxy->tls, pem, &proxy->tls_version));
-    const pid_t child = has_files ? fork_child(proxy, rules, pem) : -1;
+    const int pems[API_TLS_CERTIFICATES] = {memfd_create("grpc-proxy.pem", MFD_CLOEXEC),
+                                            memfd_create("grpc-proxy.pem", MFD_CLOEXEC)};
+    const size_t pems_count =
+        proxy->tls != NULL ? api_tls_write(proxy->tls, pems, &proxy->tls_version) : 0;
+    const bool has_files = rules >= 0 && write(rules, text.data, text.len) == (ssize_t)text.len &&
+                           (proxy->tls == NULL || pems_count > 0);
+    const pid_t child = has_files ? fork_child(proxy, rules, pems, pems_count) : -1;
 
     CHECK(proxy->child == 0);
     if (child > 0)
@@ -178,7 +188,8 @@ static void spawn(struct proxy *proxy)
     else
         log_error("--grpc-proxy: cannot start haproxy: %s", strerror(errno));
     if (rules >= 0) (void)close(rules);
-    if (pem >= 0) (void)close(pem);
+    for (size_t i = 0; i < API_TLS_CERTIFICATES; i++)
+        if (pems[i] >= 0) (void)close(pems[i]);
 }
 
 /* True if the process has exited since the last call; `*pid` is then 0. */

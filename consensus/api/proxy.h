@@ -21,8 +21,9 @@ enum proxy_port { PROXY_EXPORT, PROXY_TRANSACTIONS, PROXY_PORTS };
 
 struct proxy;
 
-/* `tls` may be NULL, and outlives the proxy. */
-struct proxy *proxy_new(struct api_tls *tls);
+/* `tls` may be NULL, and outlives the proxy, which ends TLS. GET requests to the export port go to the loopback port
+ * `status_port`, unless that is 0. */
+struct proxy *proxy_new(struct api_tls *tls, uint16_t status_port);
 
 /* Binds `address` for calls that go to the loopback port `*port`, and sets `*port` to the public one. ERR_CONFIG, ERR_IO. */
 enum status proxy_listen(struct proxy *proxy,

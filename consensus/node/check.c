@@ -9,6 +9,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "common/access/admitted.h"
 #include "common/log.h"
 #include "consensus/node/data_dir.h"
 #include "consensus/node/internal.h"
@@ -59,7 +60,13 @@ static void check_access(struct check_finding *finding, const struct settings *s
 {
     const struct access_files files = settings_access_files(settings);
     struct access_set set;
+    struct text_file admitted;
 
+    if (settings->admitted[0] != '\0') {
+        if (!settle(finding, admitted_read(&admitted, settings->admitted, &finding->line), ""))
+            return;
+        text_file_free(&admitted);
+    }
     if (settings_has_access_files(settings) || settings->tls_key[0] != '\0') {
         if (settle(finding, access_set_load(&set, &files, &finding->line),
                    "the node can read its access files"))
@@ -193,8 +200,6 @@ static void check_settings(struct check_report *report, const struct settings *s
     _Static_assert(sizeof finding->line.text >= NODE_ERROR_BYTES, "it takes the node's line");
     if (settle(finding, settings_apply(&options, &network, finding->line.text, settings),
                "they fit each other, the committee and the keys")) {
-        if (options.api.has_proxy && !api_can_proxy())
-            pass(&report->of[CHECK_PROXY], CHECK_REFUSED, "--grpc-proxy: haproxy is not installed");
         check_data_dir(report, &options);
     }
     explicit_bzero(&options.keyring, sizeof options.keyring);

@@ -13,7 +13,6 @@ enum check_topic {
     CHECK_CONFIG,   /* the fields of the file, the variables and the flags */
     CHECK_SETTINGS, /* how they fit each other, the committee and the keys */
     CHECK_ACCESS,   /* the certificate, the tokens and the submitters */
-    CHECK_PROXY,
     CHECK_STORE,
     CHECK_HISTORY, /* whether the files have all that the store names */
     CHECK_TOPICS,

@@ -4,6 +4,7 @@
 #define CONSENSUS_NODE_INTERNAL_H
 
 #include "common/http/http.h"
+#include "consensus/node/access.h"
 #include "consensus/node/driver/driver.h"
 #include "consensus/node/election/elector.h"
 #include "consensus/node/epochs/motions.h"
@@ -18,7 +19,7 @@
 
 struct node {
     struct runtime runtime;
-    struct server_access access; /* api has copies, or borrows */
+    struct node_access access; /* api has copies, or borrows */
 
     struct epoch_list epochs;
     struct succession succession;
@@ -35,6 +36,7 @@ struct node {
     struct snapshot_board *board;
     struct publisher *publisher;
     struct node_http *http;
+    struct node_http *proxied_http; /* the status for admitted clients */
 
     uint64_t checked_lost; /* with only_checks: the batches that the stores lack */
 

@@ -60,6 +60,15 @@ static void on_bridge(void *context)
     if (epoch != NULL) epoch_feed(epoch, &(struct core_event){.kind = CORE_EVENT_TIMER});
 }
 
+static void turn_access(struct node *node)
+{
+    const struct epoch *newest = node->epochs.newest;
+
+    node_access_turn(&node->access, &node->runtime,
+                     newest != NULL ? newest->seat.network_seed
+                                    : node->runtime.options.keyring.network.seed);
+}
+
 /* Once a second. */
 static void on_housekeeping(evutil_socket_t fd, short what, void *context)
 {
@@ -68,6 +77,7 @@ static void on_housekeeping(evutil_socket_t fd, short what, void *context)
     (void)fd;
     (void)what;
     disk_turn(&node->history, node->quotas.wanted_bytes);
+    turn_access(node);
     rollups_turn(&node->rollups);
     for (struct epoch *epoch = node->epochs.oldest; epoch != NULL; epoch = epoch->next)
         if (epoch->core != NULL) epoch_turn(epoch);
@@ -136,6 +146,11 @@ static enum status open_api(struct node *node, char *ret_error)
 {
     struct api_options *options = &node->runtime.options.api;
 
+    turn_access(node);
+    if (node->access.guard != NULL &&
+        node_http_open_proxied(&node->proxied_http, &options->status_port, ret_error,
+                               &node->runtime, node->board, node->access.guard) != OK)
+        return ERR_IO;
     const enum status status = api_open(&node->runtime.api, options);
 
     if (status == OK || explain_address(ret_error, "export_listen", options->export_address) ||
@@ -246,7 +261,8 @@ enum status node_open(struct node **ret_node, char *ret_error, const struct node
     if (status == OK) {
         open_events(node);
         publish_now(node->publisher);
-        status = node_http_open(&node->http, ret_error, &node->runtime, node->board, &node->access);
+        status = node_http_open(&node->http, ret_error, &node->runtime, node->board,
+                                &node->access.files);
     }
     if (status == OK) node_announce(node);
     if (status == OK) status = succession_start(node, ret_error);
@@ -279,6 +295,7 @@ void node_close(struct node *node)
     if (node->runtime.tickets != NULL) tickets_stop(node->runtime.tickets);
     submissions_refuse(node->submissions);
     node_http_close(node->http);
+    node_http_close(node->proxied_http);
     knocks_close(&node->knocks);
     for (struct epoch *epoch = node->epochs.oldest; epoch != NULL; epoch = epoch->next)
         epoch_stop(epoch);
@@ -295,7 +312,7 @@ void node_close(struct node *node)
     motions_close(node->motions);
     tickets_close(node->runtime.tickets);
     rollups_close(&node->rollups);
-    server_access_close(&node->access);
+    node_access_close(&node->access);
     publish_close(node->publisher);
     snapshot_board_free(node->board);
     event_base_free(node->runtime.base);

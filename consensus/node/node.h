@@ -44,6 +44,7 @@ struct node_options {
     const char *commit_rule;           /* which is this where a committee names none */
     struct api_options api;            /* of `access` only the limits: the node fills the rest */
     struct access_files access_files;  /* read at the start and at SIGHUP */
+    const char *admitted_file;         /* access.h; NULL: none */
     struct mesh_options mesh;       /* listen addresses and congestion; the node fills the rest */
     bool follows_entry[MESH_LINKS]; /* no flag says where to listen */
     uint64_t old_keys_us;           /* old_keys.c */

@@ -11,6 +11,7 @@
 #include "common/http/http.h"
 #include "common/log.h"
 #include "common/membership/loop_load.h"
+#include "consensus/node/ports.h"
 #include "consensus/pacing/pacing.h"
 #include "consensus/signer/signer.h"
 
@@ -63,10 +64,14 @@ static const struct config_field fields[] = {
     {"transactions_listen", CONFIG_ADDRESS, FIELD(transactions_listen), "", 0, 0, NULL,
      "gRPC address that accepts transactions; default: transactions_address in the committee file",
      0},
-    {"grpc_proxy", CONFIG_BOOL, FIELD(grpc_proxy), "false", 0, 0, NULL,
-     "run HAProxy to protect the gRPC ports, unless --export-listen and --transactions-listen are "
-     "both on loopback",
+    {"admitted", CONFIG_STRING, FIELD(admitted), "", 0, 0, NULL,
+     "file of the client keys that may use the gRPC ports, from dsn committee admit; it enables "
+     "TLS with this member's network key, and is read again when it changes",
      0},
+    {"open_ports", CONFIG_LIST, FIELD(open_ports), "", 0, 0, NULL,
+     "gRPC ports that anybody may use: export, transactions or both", 0},
+    {"grpc_proxy", CONFIG_BOOL, FIELD(grpc_proxy), "true", 0, 0, NULL,
+     "run HAProxy in front of the gRPC ports, if one is not on loopback or --admitted is set", 0},
     {"http_listen", CONFIG_ADDRESS, FIELD(http_listen), "", 0, 0, NULL,
      "HTTP address for metrics, health and status; default: the port of http_address, on loopback",
      0},
@@ -397,8 +402,6 @@ static void apply_api(struct api_options *ret,
     *ret = base;
     ret->export_address = address_text(&settings->export_listen, &self->exporter);
     ret->transactions_address = address_text(&settings->transactions_listen, &self->transactions);
-    ret->has_proxy = settings->grpc_proxy && !(address_is_loopback(&settings->export_listen) &&
-                                               address_is_loopback(&settings->transactions_listen));
     ret->allows_compression = settings->allow_compression;
     ret->level = (enum api_level)settings->acknowledge;
     ret->batch_bytes = (size_t)or_default(settings->batch_size, base.batch_bytes);
@@ -575,7 +578,7 @@ struct access_files settings_access_files(const struct settings *settings)
 bool settings_has_access_files(const struct settings *settings)
 {
     return settings->tls_certificate[0] != '\0' || settings->token_file[0] != '\0' ||
-           settings->allow_file[0] != '\0';
+           settings->allow_file[0] != '\0' || settings->admitted[0] != '\0';
 }
 
 enum status settings_apply(struct node_options *ret_options,
@@ -628,6 +631,11 @@ enum status settings_apply(struct node_options *ret_options,
     ret_options->sync = settings->sync == 0 ? SYNC_ALWAYS : SYNC_PROCESS;
     apply_core(&ret_options->parameters, settings);
     apply_api(&ret_options->api, settings, self);
+    if (ports_protect(&ret_options->api, settings, self, &error) != OK) {
+        snprintf(ret_error, NODE_ERROR_BYTES, "%.500s", error.text);
+        return ERR_CONFIG;
+    }
+    ret_options->admitted_file = settings->admitted[0] != '\0' ? settings->admitted : NULL;
     ret_options->api.access.network = ret_network->first.committee.digest;
     ret_options->api.network = network_name_of(&ret_network->first.committee);
     ret_options->access_files = settings_access_files(settings);

@@ -54,6 +54,8 @@ struct settings {
     char *tls_certificate;
     char *tls_key;
     char *token_file;
+    char *admitted;
+    struct config_list open_ports;
     char *allow_file;
     bool allow_any_host;
     bool allow_compression;

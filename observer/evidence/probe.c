@@ -92,7 +92,7 @@ enum status probe_open(struct probe **ret,
 
     if (client_open(&client, 0) != OK)
         return error_line_set(error, ERR_IO, "--detect-conflicts: cannot start a gRPC client");
-    client_secure(client, servers->access->roots, servers->access->token);
+    client_secure(client, servers->access);
     client_expect(client, &servers->network->first.committee);
     const struct roster_options roster = {
         .client = client,

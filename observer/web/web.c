@@ -108,6 +108,8 @@ static void write_metrics(void *context, FILE *out)
         {"transactions_total", "counter", (double)status.transactions,
          "Transactions found and indexed."},
         {"members_up", "gauge", status.is_up, "1 while a member gives pre-blocks."},
+        {"refusing_members", "gauge", members_refusing(observer_parts(web->observer)->members),
+         "Members that do not admit its key or token."},
         {"accused_keys", "gauge",
          (double)json_array_size(evidence_list(observer_parts(web->observer)->evidence)),
          "Keys that signed two conflicting statements."},

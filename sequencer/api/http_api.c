@@ -403,6 +403,8 @@ static size_t collect_figures(struct metric *ret,
         {"http_limited_total", "counter", (double)refusals->limits, "Requests over a limit."},
         {"rollup_up", "gauge", status->rollup_up, "1 while the rollup node answers."},
         {"consensus_up", "gauge", status->consensus_up, "1 while a consensus node answers."},
+        {"refusing_members", "gauge", status->refusing_members,
+         "Members that do not admit its key or token."},
         {"ready", "gauge", status->unready == NULL, "1 when /readyz says 200."},
     };
 

@@ -32,6 +32,8 @@ struct settings {
     uint64_t disk;
     char *tls_ca;
     char *token_file;
+    char *client_key;
+    bool members_tls;
 };
 
 #define FIELD(member) .offset = offsetof(struct settings, member)
@@ -73,6 +75,8 @@ static const struct config_field fields[] = {
      "and at the limit it stops fetching",
      0},
     CLIENT_ACCESS_FIELDS(struct settings),
+    CLIENT_KEY_FIELD(struct settings),
+    MEMBERS_TLS_FIELD(struct settings, members_tls),
 };
 
 static const struct config_program program_info = {
@@ -162,6 +166,9 @@ static void write_metrics(void *context, FILE *out)
     const struct feeder_status status = feeder_get_status(program->feeder);
     const struct metric figures[] = {
         {"ready", "gauge", unready(&status) == NULL, "1 when /readyz says 200."},
+        {"refusing_members", "gauge",
+         program->consensus != NULL ? consensus_refusing(program->consensus) : 0,
+         "Members that do not admit its key or token."},
         {"last_preblock", "gauge", (double)status.last,
          "Pre-block up to which all pages are or were on disk."},
         {"applied_preblock", "gauge", (double)status.applied,
@@ -216,6 +223,14 @@ static enum status open_namespace(struct network *network, namespace_t ns, struc
     return OK;
 }
 
+static bool uses_tls(const struct settings *settings)
+{
+    return client_access_any_tls(&settings->export_url) ||
+           client_access_any_tls(&settings->peer_url) ||
+           client_access_any_tls(&settings->ipfs_gateway) ||
+           strncmp(settings->rollup_node_url, "https://", 8) == 0;
+}
+
 static enum status open_consensus(struct program *program, struct error_line *error)
 {
     const struct settings *settings = &program->settings;
@@ -225,6 +240,8 @@ static enum status open_consensus(struct program *program, struct error_line *er
         .contents_only = true,
         .skips_handovers = true,
         .access = &program->access,
+        .checks_reading = true,
+        .tls = settings->members_tls || (settings->tls_ca[0] != '\0' && !uses_tls(settings)),
     };
 
     enum status status =
@@ -287,13 +304,9 @@ static enum status check_sources(const struct settings *settings, struct error_l
 static enum status open_sources(struct program *program, struct error_line *error)
 {
     const struct settings *settings = &program->settings;
-    const bool tls = client_access_any_tls(&settings->export_url) ||
-                     client_access_any_tls(&settings->peer_url) ||
-                     client_access_any_tls(&settings->ipfs_gateway) ||
-                     strncmp(settings->rollup_node_url, "https://", 8) == 0;
-
-    enum status status = client_access_load(&program->access, tls, settings->tls_ca, "--token-file",
-                                            settings->token_file, error);
+    enum status status = client_access_load(&program->access, uses_tls(settings), settings->tls_ca,
+                                            "--token-file", settings->token_file, error);
+    if (status == OK) status = client_access_add_key(&program->access, settings->client_key, error);
     if (status == OK)
         status = gateways_init(&program->gateways, program->base, &settings->ipfs_gateway,
                                program->access.roots, error);

@@ -38,6 +38,7 @@ struct consensus_ops {
                    size_t len,
                    const struct submission *submission);
     bool (*is_up)(const struct consensus *consensus);
+    uint32_t (*refusing)(const struct consensus *consensus); /* NULL: it has no access control */
     void (*report)(struct consensus *consensus,
                    uint64_t items);              /* NULL: members look for themselves */
     void (*rotate)(struct consensus *consensus); /* NULL: there is one source */
@@ -105,6 +106,12 @@ static inline void consensus_submit(struct consensus *consensus,
 static inline void consensus_report(struct consensus *consensus, uint64_t items)
 {
     if (consensus->ops->report != NULL) consensus->ops->report(consensus, items);
+}
+
+/* How many members do not admit this program's credential. */
+static inline uint32_t consensus_refusing(const struct consensus *consensus)
+{
+    return consensus->ops->refusing != NULL ? consensus->ops->refusing(consensus) : 0;
 }
 
 /* True while pre-blocks would arrive. */

@@ -91,6 +91,11 @@ static bool remote_is_up(const struct consensus *consensus)
     return members_is_up(((const struct remote *)consensus)->members);
 }
 
+static uint32_t remote_refusing(const struct consensus *consensus)
+{
+    return members_refusing(((const struct remote *)consensus)->members);
+}
+
 static void remote_rotate(struct consensus *consensus)
 {
     members_rotate(((struct remote *)consensus)->members);
@@ -109,6 +114,7 @@ static const struct consensus_ops remote_ops = {
     .close_stream = remote_close_stream,
     .submit = remote_submit,
     .is_up = remote_is_up,
+    .refusing = remote_refusing,
     .rotate = remote_rotate,
     .open_own = remote_open_own,
 };

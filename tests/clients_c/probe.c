@@ -7,7 +7,8 @@
  *                                                  POSITION HASH LINE"; URLs of pre-blocks may follow
  *
  * Until it is killed, or a stream has ended. PROBE_NAMESPACE in the environment selects a namespace, and
- * PROBE_ONCE ends it after one submission. With PROBE_SAME it submits PREFIX-0 until that has two receipts. */
+ * PROBE_ONCE ends it after one submission. With PROBE_SAME it submits PREFIX-0 until that has two receipts.
+ * PROBE_KEY names a client key. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -84,10 +85,11 @@ int main(int argc, char **argv)
     (void)setvbuf(stdout, NULL, _IOLBF, 0);
     *(follows ? &options.preblock_urls : &options.transaction_urls) = argv[4];
     if (argc > 6) options.preblock_urls = argv[6];
-    const char *ns = getenv("PROBE_NAMESPACE");
+    const char *ns = getenv("PROBE_NAMESPACE"), *key = getenv("PROBE_KEY");
     const enum dsn_result opened =
-        ns == NULL ? dsn_open(&dsn, &options, &error)
-                   : dsn_open_namespace(&dsn, &options, (uint32_t)strtoul(ns, NULL, 10), &error);
+        key != NULL  ? dsn_open_with_key(&dsn, &options, 0, key, &error)
+        : ns == NULL ? dsn_open(&dsn, &options, &error)
+                     : dsn_open_namespace(&dsn, &options, (uint32_t)strtoul(ns, NULL, 10), &error);
     if (opened != DSN_OK) {
         fprintf(stderr, "%s\n", error.text);
         return 1;

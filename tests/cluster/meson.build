@@ -109,6 +109,7 @@ cluster_tests = {
   'namespace_rollups': ['namespaces/rollups.py', 'full', 800],
 
   'cluster_access': ['node/access.py', 'ci sanitize', 800],
+  'cluster_admission': ['node/admission.py', 'ci sanitize waits', 800, libdsn_probe],
   'cluster_checkpoint': ['node/checkpoint.py', 'full waits', 800],
   'cluster_config': ['node/config.py', 'ci', 800],
   'cluster_dev': ['node/dev.py', 'ci', 800, [wallets_built['payments'], kernel_token_library]],

@@ -41,8 +41,8 @@ ALLUSION = re.compile(r"\b(?:{})\b".format("|".join((
 )).replace(" ", r"\s+")), re.IGNORECASE)
 METRIC = re.compile(r"\b((?:narwhal|dsn|process)_[a-z][a-z0-9_]*[a-z0-9])")
 # Words of that shape that are no metrics.
-NOT_METRICS = {"dsn_allow_upgrades", "dsn_next", "dsn_open_namespace", "dsn_retry_after_ms", "dsn_some_name",
-               "dsn_trust_retired_keys"}
+NOT_METRICS = {"dsn_allow_upgrades", "dsn_next", "dsn_open_namespace", "dsn_open_with_key", "dsn_retry_after_ms",
+               "dsn_some_name", "dsn_trust_retired_keys"}
 PATH = re.compile(rf"`((?:{'|'.join(FOLDERS)}|docs)/[\w./-]*)`")
 findings = []
 

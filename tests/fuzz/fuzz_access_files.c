@@ -1,5 +1,6 @@
 #include "tests/fuzz/fuzz.h"
 
+#include "common/access/admitted.h"
 #include "common/access/allow_list.h"
 #include "common/access/token_table.h"
 #include "common/config/text_file.h"
@@ -40,6 +41,14 @@ static void check_tokens(struct bytes text)
     token_table_free(table);
 }
 
+static void check_admitted(struct bytes text)
+{
+    struct error_line error = {""};
+    const enum status status = admitted_check("file", text, &error);
+
+    check_line(status, &error);
+}
+
 static void check_keys(struct bytes text)
 {
     struct allow_list *list;
@@ -65,5 +74,6 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 
     check_tokens(text);
     check_keys(text);
+    check_admitted(text);
     return 0;
 }

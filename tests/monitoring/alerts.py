@@ -38,7 +38,7 @@ GOOD = {
     "dsn_sequencer_settings_pending_levels": -1, "dsn_sequencer_upgrade_pending_levels": -1, "dsn_sequencer_rollup_up": 1,
     "dsn_feeder_ready": 1, "dsn_feeder_requests_waiting": 0, "dsn_observer_members_up": 1, "dsn_observer_last_index": "+60",
     "dsn_observer_accused_keys": 0, "dsn_quota_refusals_total": 2, "dsn_sequencer_rollup_halted": 0,
-    "dsn_sequencer_replacement_pending_levels": -1,
+    "dsn_sequencer_replacement_pending_levels": -1, "dsn_observer_refusing_members": 0,
     "dsn_sequencer_commitment_period_levels": 150, "dsn_sequencer_challenge_window_levels": 201600,
     "dsn_sequencer_protocol_pending_seconds": -1, "dsn_sequencer_protocol_upgrades_needed": 0,
 }
@@ -79,6 +79,7 @@ FAULTS = {
     "FilesRunOut": {node("process_open_fds"): 14000},
     "ClientsTurnedAway": {node("dsn_connections_refused_total"): "+5"},
     "ProgramDown": {'up{job="dsn-sequencer",instance="sequencer"}': 0},
+    "MemberRefusesClient": {"dsn_observer_refusing_members": 1},
     "SequencerNotReady": {"dsn_sequencer_ready": 0},
     "BalanceLow": {"dsn_sequencer_balance_tez": 12},
     "PostsLost": {"dsn_sequencer_messages_posted_again_total": "+3", "dsn_sequencer_accepted_index": "+0"},

@@ -5,6 +5,7 @@
 
 #include "clients/grpc/client.h"
 #include "clients/grpc/members/nearest.h"
+#include "clients/grpc/members/refusals.h"
 #include "clients/grpc/members/submitter.h"
 #include "clients/grpc/members/tips.h"
 #include "common/clock.h"
@@ -40,6 +41,8 @@ struct members {
     bool lack_namespace;
     struct members_stream *streams;
     struct tips *tips;
+    struct refusals *read_refusals;
+    struct refusals *submit_refusals;
 };
 
 struct members_stream {
@@ -340,7 +343,8 @@ static void on_readable(evutil_socket_t fd, short what, void *context)
            (event->kind == CLIENT_EVENT_SUBMITTED || event->kind == CLIENT_EVENT_STREAM_DONE)) {
         if (event->kind == CLIENT_EVENT_SUBMITTED)
             submitter_take(members->submitter, event);
-        else
+        else if (!refusals_take(members->read_refusals, event) &&
+                 !refusals_take(members->submit_refusals, event))
             nearest_take(event);
         client_event_free(members->client, event);
     }
@@ -355,6 +359,12 @@ static void on_readable(evutil_socket_t fd, short what, void *context)
 bool members_lack_namespace(const struct members *members)
 {
     return members->lack_namespace;
+}
+
+uint32_t members_refusing(const struct members *members)
+{
+    return (uint32_t)u64_max(refusals_count(members->read_refusals),
+                             refusals_count(members->submit_refusals));
 }
 
 bool members_is_up(const struct members *members)
@@ -382,6 +392,8 @@ void members_close(struct members *members)
     client_close(members->client);
     submitter_free(members->submitter);
     tips_free(members->tips);
+    refusals_free(members->read_refusals);
+    refusals_free(members->submit_refusals);
     lineage_free(members->own);
     free(members);
 }
@@ -391,14 +403,25 @@ static bool is_only(const struct config_list *urls, const char *url)
     return urls != NULL && urls->count == 1 && strcmp(urls->items[0], url) == 0;
 }
 
+const struct config_list *members_named_urls(const struct config_list *urls, bool is_secured)
+{
+    static const struct config_list none;
+    const bool is_default =
+        is_only(urls, MEMBERS_DEFAULT_PRIMARY) || is_only(urls, MEMBERS_DEFAULT_WORKER);
+
+    return is_secured && is_default ? &none : urls;
+}
+
 static enum status open_rosters(struct members *members,
                                 const struct members_options *options,
                                 struct error_line *error)
 {
+    const bool is_secured =
+        options->network != NULL && (options->tls || client_access_knows_members(options->access));
     struct roster_options roster = {
         .client = members->client,
         .port = ROSTER_PREBLOCKS,
-        .urls = options->primaries,
+        .urls = members_named_urls(options->primaries, is_secured),
         .lineage = members->lineage,
         .first = options->network != NULL ? &options->network->first : NULL,
         .tls = options->tls,
@@ -411,18 +434,21 @@ static enum status open_rosters(struct members *members,
     if (roster_open(&members->primaries, &roster, &line) != OK)
         return error_line_set(error, ERR_CONFIG, "--export-url: %s", line.text);
     roster.port = ROSTER_TRANSACTIONS;
-    roster.urls = options->workers;
+    roster.urls = members_named_urls(options->workers, is_secured);
     roster.adds_first = is_only(options->workers, MEMBERS_DEFAULT_WORKER);
     if (roster.urls != NULL && roster_open(&members->workers, &roster, &line) != OK)
         return error_line_set(error, ERR_CONFIG, "--transactions-url: %s", line.text);
     return OK;
 }
 
-/* Each has a roster to itself, so that its stream never fails over to another node. */
+/* Each has a roster to itself, so that its stream never fails over to another node. It follows the committee only for that
+ * member's credentials. */
 static enum status open_own_members(struct members *members,
-                                    const struct config_list *urls,
+                                    const struct members_options *options,
                                     struct error_line *error)
 {
+    const struct config_list *urls = options->own;
+    const bool follows = options->network != NULL && client_access_knows_members(options->access);
     struct error_line line;
 
     if (urls->count > MEMBERS_OWN_MAX)
@@ -433,6 +459,8 @@ static enum status open_own_members(struct members *members,
         const struct roster_options roster = {.client = members->client,
                                               .port = ROSTER_PREBLOCKS,
                                               .urls = &own->url,
+                                              .lineage = follows ? members->lineage : NULL,
+                                              .first = follows ? &options->network->first : NULL,
                                               .named_only = true,
                                               .is_uncertified = true};
 
@@ -458,7 +486,7 @@ enum status members_open(struct members **ret,
         free(members);
         return error_line_set(error, status, "gRPC client: %s", status_text(status));
     }
-    client_secure(members->client, options->access->roots, options->access->token);
+    client_secure(members->client, options->access);
     if (options->network == NULL) {
         members->own = lineage_new(options->committee);
         lineage_set_namespace(members->own, options->namespace);
@@ -468,13 +496,19 @@ enum status members_open(struct members **ret,
     members->tips = tips_new(base);
     const bool has_own = options->own != NULL && options->own->count > 0;
     status = open_rosters(members, options, error);
-    if (status == OK && has_own) status = open_own_members(members, options->own, error);
+    if (status == OK && has_own) status = open_own_members(members, options, error);
     if (status != OK) {
         members_close(members);
         return status;
     }
     members->submitter = submitter_new(base, members, members->lineage, members->workers);
     if (has_own && members->workers != NULL) submitter_prefer_nearest(members->submitter);
+    if (options->checks_reading)
+        members->read_refusals =
+            refusals_new(base, members->primaries, ROSTER_PREBLOCKS, options->access);
+    if (options->checks_submitting)
+        members->submit_refusals =
+            refusals_new(base, members->workers, ROSTER_TRANSACTIONS, options->access);
     members->readable =
         event_new(base, client_fd(members->client), EV_READ | EV_PERSIST, on_readable, members);
     members->more = event_new(base, -1, 0, on_readable, members);

@@ -24,7 +24,10 @@ struct members_stream;
 #define MEMBERS_DEFAULT_PRIMARY "http://127.0.0.1:64011"
 #define MEMBERS_DEFAULT_WORKER  "http://127.0.0.1:64012"
 
-#define MEMBERS_OWN_MAX         4u
+/* `urls`, or an empty list in place of such a default if the members need TLS or credentials. */
+const struct config_list *members_named_urls(const struct config_list *urls, bool is_secured);
+
+#define MEMBERS_OWN_MAX 4u
 
 struct members_options {
     const struct config_list *primaries; /* URLs of pre-block ports; outlive the members */
@@ -35,6 +38,8 @@ struct members_options {
     bool trusts_retired;                 /* else certified_distrust_retired */
     bool skips_handovers;                /* as in roster_options */
     const struct client_access *access;  /* used while opening */
+    bool checks_reading;                 /* these two: for members_refusing */
+    bool checks_submitting;
 
     /* URLs of the pre-block ports of the operator's own members, for members_follow_own; or NULL. They outlive the members. With
      * any, transactions go to the nearest of the `workers` that is ready (nearest.h). */
@@ -118,6 +123,9 @@ void members_scout(struct members *members);
 
 /* For on_ended: the reason is that the servers do not serve the namespace. */
 bool members_lack_namespace(const struct members *members);
+
+/* How many members do not admit the client's credential (refusals.h). */
+uint32_t members_refusing(const struct members *members);
 
 /* Some stream of certified pre-blocks is connected. */
 bool members_is_up(const struct members *members);

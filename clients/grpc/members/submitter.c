@@ -226,9 +226,10 @@ static void go_on(struct submitter *submitter,
             nearest_note_commit(submitter->nearest, retry->place);
         pending_end(pending, SUBMITTED_OK, receipt, "");
     } else {
-        /* A node of another network or namespace is the operator's mistake, not the sender's. */
+        /* A node of another network or namespace, or a refused token, is the operator's mistake, not the sender's. */
         const bool is_misdirected =
-            retry->outcome == RETRY_DENIED && (is_foreign || retry->code == CLIENT_NOT_FOUND);
+            retry->outcome == RETRY_DENIED && (is_foreign || retry->code == CLIENT_NOT_FOUND ||
+                                               client_is_not_admitted(retry->code, retry->text));
 
         if (retry->outcome == RETRY_UNCERTAIN) submitter->worker = retry->place + 1;
         if (retry->outcome == RETRY_UNCERTAIN && submitter->nearest != NULL)
@@ -275,7 +276,7 @@ static void judge(struct submitter *submitter,
 /* With each of these codes the server has taken nothing. A limit or an envelope's key can be one transaction's. */
 static bool may_differ_alone(const struct client_event *event)
 {
-    return !event->is_foreign &&
+    return !event->is_foreign && !client_is_not_admitted(event->code, event->text) &&
            (event->code == CLIENT_INVALID_ARGUMENT || event->code == CLIENT_FAILED_PRECONDITION ||
             event->code == CLIENT_ALREADY_EXISTS || event->code == CLIENT_RESOURCE_EXHAUSTED ||
             event->code == CLIENT_UNAUTHENTICATED || event->code == CLIENT_PERMISSION_DENIED);

@@ -27,7 +27,7 @@
 struct node_http {
     const struct runtime *runtime; /* handlers read only what is constant after startup */
     struct snapshot_board *board;
-    const struct server_access *access;
+    struct access_guard *guard;
     struct http_server *server;
     pthread_mutex_t dag_lock; /* of the next line */
     uint64_t dag_turn_us;     /* when the next answer to /dag may be made */
@@ -37,7 +37,7 @@ static void write_metrics(void *context, FILE *out)
 {
     const struct node_http *http = context;
 
-    node_metrics(out, http->board, http->runtime->options.data_directory, http->access->guard);
+    node_metrics(out, http->board, http->runtime->options.data_directory, http->guard);
 }
 
 static void get_metrics(void *context, struct http_request *request)
@@ -407,24 +407,33 @@ static enum token_right right_of(const char *method, const char *path)
     return strcmp(path, "/healthz") == 0 || strcmp(path, "/readyz") == 0 ? TOKEN_OPEN : TOKEN_READ;
 }
 
-static enum status open_server(struct node_http *http, char *ret_error)
+static enum status open_server(struct node_http **ret_http,
+                               char *ret_error,
+                               struct node_http parts,
+                               const char *address_text,
+                               struct http_server_options options)
 {
-    const struct http_server_options options = {
-        .routes = routes,
-        .routes_count = sizeof routes / sizeof routes[0],
-        .context = http,
-        .yields = true, /* to who orders transactions */
-        .any_host = http->runtime->options.http_any_host,
-        .tls = http->access->tls,
-        .guard = http->access->guard,
-        .right_of = right_of,
-    };
+    struct node_http *http = malloc(sizeof *http);
     struct address address;
     struct error_line error = {""};
 
-    enum status status = address_parse(&address, http->runtime->options.http_address);
+    CHECK(http != NULL);
+    *http = parts;
+    CHECK(pthread_mutex_init(&http->dag_lock, NULL) == 0);
+    options.routes = routes;
+    options.routes_count = sizeof routes / sizeof routes[0];
+    options.context = http;
+    options.yields = true; /* to who orders transactions */
+    options.guard = http->guard;
+    options.right_of = right_of;
+    enum status status = address_parse(&address, address_text);
     if (status == OK) status = http_server_open(&http->server, &address, &options, &error);
-    if (status != OK) snprintf(ret_error, NODE_ERROR_BYTES, "http_listen: %.490s", error.text);
+    if (status == OK) {
+        *ret_http = http;
+        return OK;
+    }
+    snprintf(ret_error, NODE_ERROR_BYTES, "http_listen: %.490s", error.text);
+    node_http_close(http);
     return status;
 }
 
@@ -434,17 +443,26 @@ enum status node_http_open(struct node_http **ret_http,
                            struct snapshot_board *board,
                            const struct server_access *access)
 {
-    if (runtime->options.http_address == NULL) return OK;
-    struct node_http *http = malloc(sizeof *http);
+    const struct node_http parts = {.runtime = runtime, .board = board, .guard = access->guard};
+    const struct http_server_options options = {.any_host = runtime->options.http_any_host,
+                                                .tls = access->tls};
 
-    CHECK(http != NULL);
-    *http = (struct node_http){.runtime = runtime, .board = board, .access = access};
-    CHECK(pthread_mutex_init(&http->dag_lock, NULL) == 0);
-    const enum status status = open_server(http, ret_error);
-    if (status == OK)
-        *ret_http = http;
-    else
-        node_http_close(http);
+    if (runtime->options.http_address == NULL) return OK;
+    return open_server(ret_http, ret_error, parts, runtime->options.http_address, options);
+}
+
+enum status node_http_open_proxied(struct node_http **ret_http,
+                                   uint16_t *ret_port,
+                                   char *ret_error,
+                                   const struct runtime *runtime,
+                                   struct snapshot_board *board,
+                                   struct access_guard *guard)
+{
+    const struct node_http parts = {.runtime = runtime, .board = board, .guard = guard};
+    const enum status status = open_server(ret_http, ret_error, parts, "127.0.0.1:0",
+                                           (struct http_server_options){.any_host = true});
+
+    if (status == OK) *ret_port = http_server_port((*ret_http)->server);
     return status;
 }
 

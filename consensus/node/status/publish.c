@@ -48,16 +48,16 @@ void node_announce(const struct node *node)
                  file->committee.count);
 
     hex_encode(hex, file->committee.digest.bytes, 8);
-    log_info("node: dsn-node %s is %s, %s of committee %s...; mesh ports %u and %u, "
-             "pre-blocks "
-             "%s, transactions %s, HTTP %s; TLS %s, tokens %s, list of submitters %s, sync=%s",
-             DSN_VERSION, options->entry.name, place, hex, mesh_port(node, MESH_CONTROL),
-             mesh_port(node, MESH_BULK), options->api.export_address,
-             options->api.transactions_address,
-             options->http_address == NULL ? "off" : options->http_address,
-             on_off(node->access.set.tls != NULL), on_off(node->access.set.tokens != NULL),
-             on_off(node->access.set.allow != NULL),
-             options->sync == SYNC_ALWAYS ? "always" : "process");
+    const struct api_access *access = &node->runtime.options.api.access;
+    log_info(
+        "node: dsn-node %s is %s, %s of committee %s...; mesh ports %u and %u, "
+        "pre-blocks "
+        "%s, transactions %s, HTTP %s; TLS %s, tokens %s, list of submitters %s, sync=%s",
+        DSN_VERSION, options->entry.name, place, hex, mesh_port(node, MESH_CONTROL),
+        mesh_port(node, MESH_BULK), options->api.export_address, options->api.transactions_address,
+        options->http_address == NULL ? "off" : options->http_address,
+        on_off(access->tls != NULL || access->member_tls != NULL), on_off(access->tokens != NULL),
+        on_off(access->allow != NULL), options->sync == SYNC_ALWAYS ? "always" : "process");
 }
 
 /* A handover gets its certificates within a round. */

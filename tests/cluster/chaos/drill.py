@@ -216,6 +216,15 @@ def the_sequencer_is_cut_off(site):
     site.start_program("sequencer", *site.wrong_addresses(), member_url=f"http://{site.nowhere}")
 
 
+@drill("MemberRefusesClient", rollup="feeder")
+def a_member_has_not_admitted_the_observer(site):
+    key = site.directory / "observer.key"
+    site.run(site.tool("dsn"), "keygen", "--output", key)
+    site.restart(2, "--admitted", site.home(2) / "admitted")
+    site.start_program("observer", "--client-key", key,
+                       "--export-url", f"{site.url(1, EXPORT)},{site.url(2, EXPORT).replace('http', 'https')}")
+
+
 @drill("RollupHalted SequencerNotReady", "RollupStands ClockOff SubmissionsRefused", rollup="bridge")
 def all_members_clocks_jump_ahead(site):
     for n in site.members:

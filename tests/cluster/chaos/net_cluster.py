@@ -32,7 +32,8 @@ class NetCluster(Cluster):
                  "--host", address("{n}"), "--port-base", self.base)
 
     def node_arguments(self, n, *flags):
-        return super().node_arguments(n, "--http-listen", f"{address(n)}:{self.port(n, HTTP)}", *flags)
+        return super().node_arguments(n, "--http-listen", f"{address(n)}:{self.port(n, HTTP)}",
+                                      "--open-ports", "export,transactions", "--no-grpc-proxy", *flags)
 
     def inside(self, n):
         """For a child: in namespace n, with as many descriptors as is usual."""

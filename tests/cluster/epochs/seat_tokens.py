@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """An observer with a token follows a committee of two, whose ports only record what comes. The elected member gets
 requests on each port and never the token. The other, whose name only resembles a seat's, gets the token on each.
-`dsn snapshot export` gives it only to an appointed member on the host of its endpoint."""
+`dsn snapshot export` gives it only to an appointed member that its URL names."""
 
 import contextlib
 import json
@@ -51,14 +51,15 @@ def new_ports(cluster):
     return ports
 
 
-def export_recipients(cluster, token, host):
-    """Whether the elected and the appointed member get the token from an export whose endpoint is on `host`."""
-    members, endpoint = new_ports(cluster), Port("export")
+def export_recipients(cluster, token, names_member):
+    """Whether the elected and the appointed member get the token from an export whose URL may name the latter."""
+    members = new_ports(cluster)
+    endpoint = members[1][1] if names_member else Port("export")
     export = cluster.spawn([cluster.tool("dsn"), "snapshot", "export", "--committee", cluster.committee, "--token-file",
-                            token, "--export-url", f"http://{host}:{endpoint.server_address[1]}"], f"export-{host}")
+                            token, "--export-url", f"http://127.0.0.1:{endpoint.server_address[1]}"], "export")
     until(lambda: TOKEN in endpoint.received and all(ports[0].received for ports in members), 60, export.tail)
     export.kill()
-    return [any(TOKEN in port.received for port in ports) for ports in members]
+    return [TOKEN in ports[0].received for ports in members]
 
 
 def test(args, directory, clusters):
@@ -68,8 +69,8 @@ def test(args, directory, clusters):
     token = directory / "token"
     token.touch(0o600)
     token.write_bytes(TOKEN)
-    check(export_recipients(cluster, token, "localhost") == [False, False], "the export's token goes to another host")
-    check(export_recipients(cluster, token, "127.0.0.1") == [False, True], "the export's token on the endpoint's host")
+    check(export_recipients(cluster, token, False) == [False, False], "the export's token goes to an unnamed member")
+    check(export_recipients(cluster, token, True) == [False, True], "the export's token at the named member")
     elected, appointed = new_ports(cluster)
     observer = Observer(cluster, "observer", free_port_base(2), "--node-token-file", token)
 
@@ -83,6 +84,13 @@ def test(args, directory, clusters):
     for port in elected:
         check(TOKEN not in port.received, f"a token at the elected member's port {port.kind}")
     step("only the appointed member gets the token")
+
+    elected, appointed = new_ports(cluster)
+    url = f"http://127.0.0.1:{Port('export').server_address[1]}"
+    cluster.spawn(cluster.observer_command(directory / "named", free_port_base(2), "--node-token-file", token,
+                                           "--export-url", url, "--transactions-url", url), "named")
+    until(lambda: appointed[0].received, 60, "the observer asks for the member's status")
+    check(TOKEN not in appointed[0].received, "an observer with URLs sends its token to another member")
 
 
 if __name__ == "__main__":

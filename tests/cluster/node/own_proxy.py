@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""A node with the environment of its systemd unit runs HAProxy itself. TLS, tokens, reloading and limits by address
+"""A node that admits keys runs HAProxy itself. TLS, tokens, reloading and limits by address
 work through it, and the proxy lives as long as the node."""
 
 import argparse
@@ -64,7 +64,7 @@ def reloading_keeps_streams(cluster: Cluster, files: Files) -> None:
 
 
 def a_failing_proxy_stops_the_start(cluster: Cluster, files: Files) -> None:
-    files.write("haproxy", "#!/bin/sh\nexit 3\n", 0o700)
+    files.write("haproxy", '#!/bin/sh\n[ "$1" = -v ] || exit 3\n', 0o700)
     done = cluster.run("env", f"PATH={cluster.directory}", *cluster.node_arguments(1), code=1)
     check("haproxy exited with code 3" in done.stderr, done.stderr)
     step("a node does not start without its proxy")
@@ -77,8 +77,7 @@ def test(args: argparse.Namespace, directory: pathlib.Path, clusters: list[Clust
     clusters.append(cluster)
     cluster.make_committee()
     files = Files(cluster)
-    unit = (cluster.build / "packaging/dsn-node@.service").read_text()
-    os.environ.update(re.findall(r"^Environment=(\w+)=(.*)$", unit, re.MULTILINE))
+    os.environ["DSN_ADMITTED"] = str(cluster.home(1) / "admitted")
     cluster.tls, cluster.token = ssl.create_default_context(cafile=files.path("1.pem")), OPERATOR
     cluster.start_all("--init", *files.server_flags(), "--limit-address-bytes", 100)
     check(len(proxies(cluster)) == 1, "the node runs no proxy")
@@ -101,6 +100,7 @@ def test(args: argparse.Namespace, directory: pathlib.Path, clusters: list[Clust
     a_failing_proxy_stops_the_start(cluster, files)
 
     cluster.tls = None
+    del os.environ["DSN_ADMITTED"]
     cluster.start_all("--export-listen", "127.0.0.1:0", "--transactions-listen", "127.0.0.1:0")
     check(not proxies(cluster), "a node behind its operator's proxy runs a second one")
 

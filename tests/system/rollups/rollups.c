@@ -40,15 +40,10 @@ static const char *l1_command(const struct server *server)
 
 static const char *feeder_command(const struct server *server)
 {
-    const char *members = "";
-
-    for (uint32_t i = 0; i < members_count(); i++)
-        members = text("%s,http://%s:%u", members, sim_host_address(member_at(i)->host),
-                       member_at(i)->port_base + PORT_EXPORT);
     operator_copy_committee(server->host, KEYS_DIRECTORY);
-    return text("dsn-feeder --rpc-addr 0.0.0.0 --committee %s --namespace %u --export-url %s "
+    return text("dsn-feeder --rpc-addr 0.0.0.0 --committee %s --namespace %u --client-key %s "
                 "--pages-dir %s --data-dir /var/lib/feeder --keep 20s",
-                COMMITTEE, server->rollup->ns, members + 1, PAGES_DIRECTORY);
+                COMMITTEE, server->rollup->ns, OPERATOR_KEY, PAGES_DIRECTORY);
 }
 
 static const char *own_members_flag(uint64_t first)
@@ -56,7 +51,7 @@ static const char *own_members_flag(uint64_t first)
     const char *urls = "";
 
     for (uint64_t i = first; i < first + rollup_settings.own_members; i++)
-        urls = text("%shttp://%s:%u,", urls, sim_host_address(member_at(i)->host),
+        urls = text("%shttps://%s:%u,", urls, sim_host_address(member_at(i)->host),
                     member_at(i)->port_base + PORT_EXPORT);
     return text(" --own-node-url %shttp://" OWN_LIAR_ADDRESS, urls);
 }
@@ -77,7 +72,8 @@ static const char *sequencer_command(const struct server *server)
     if (settings->own_members > 0) flags = text("%s%s", flags, own_members_flag((uint64_t)id - 1));
     operator_copy_committee(server->host, KEYS_DIRECTORY);
     return text("dsn-sequencer --rpc-addr 0.0.0.0 --committee %s --namespace %u --data-dir %s "
-                "--rollup-node-url %s --node-id %ld --sequencers %" PRIu64
+                "--client-key " OPERATOR_KEY
+                " --rollup-node-url %s --node-id %ld --sequencers %" PRIu64
                 " --batching-keys %" PRIu64 " --backlog-levels %" PRIu64 "%s",
                 COMMITTEE, rollup->ns, SEQUENCER_DIRECTORY, url_of(&rollup->l1), id,
                 settings->sequencers, settings->batching_keys, settings->backlog_levels, flags);

@@ -78,7 +78,7 @@ static struct answer ask_library(struct payment *payment)
     /* A new client has not learnt yet whom to avoid. */
     if (library == NULL || random_below(&choices, 3) == 0) {
         dsn_close(library);
-        CHECK(dsn_open(&library, &library_options, &error) == DSN_OK);
+        CHECK(dsn_open_with_key(&library, &library_options, 0, OPERATOR_KEY, &error) == DSN_OK);
     }
     const enum dsn_result result = dsn_submit(library, &receipt, bytes.data, bytes.len,
                                               DSN_COMMITTED, LIBRARY_TIMEOUT_MS, &error);
@@ -238,8 +238,8 @@ void users_name_seat(const struct step *step)
     if (!seats.are_taken) return;
     const char *host = sim_host_address(seat->host);
     library_options.transaction_urls =
-        text("http://%s:%u", host, seat->port_base + PORT_TRANSACTIONS);
-    library_options.preblock_urls = text("http://%s:%u", host, seat->port_base + PORT_EXPORT);
+        text("https://%s:%u", host, seat->port_base + PORT_TRANSACTIONS);
+    library_options.preblock_urls = text("https://%s:%u", host, seat->port_base + PORT_EXPORT);
     rollup_settings.member_flags =
         text(" --transactions-url %s --export-url %s", library_options.transaction_urls,
              library_options.preblock_urls);

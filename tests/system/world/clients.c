@@ -3,6 +3,7 @@
 #include <stdlib.h>
 
 #include "clients/grpc/client.h"
+#include "common/access/client_access.h"
 #include "tests/system/world/checkers/checkers.h"
 #include "tests/system/world/steps.h"
 
@@ -40,15 +41,22 @@ static uint64_t traffic_held_until;
 
 /* ---- connections ----------------------------------------------------------------------------- */
 
-static struct client_channel *open_channel(struct client *client,
-                                           const struct machine *machine,
-                                           uint32_t port)
+void clients_open(struct client **ret)
+{
+    CHECK(client_open(ret, 0) == OK);
+    client_secure(*ret,
+                  &(struct client_access){.roots = &(struct tls_roots){0}, .token = WORLD_TOKEN});
+}
+
+struct client_channel *clients_open_channel(struct client *client,
+                                            const struct machine *machine,
+                                            uint32_t port)
 {
     struct client_channel *channel;
 
-    CHECK(client_channel_open(
-              &channel, client,
-              text("%s:%u", sim_host_address(machine->host), machine->port_base + port)) == OK);
+    CHECK(client_channel_open(&channel, client,
+                              text("https://%s:%u", sim_host_address(machine->host),
+                                   machine->port_base + port)) == OK);
     return channel;
 }
 
@@ -64,7 +72,7 @@ static struct reader_state *connect_to(const struct machine *machine, namespace_
         sim_sleep(SIM_MS);
     if (own->client == NULL) {
         own->is_opening = true;
-        CHECK(client_open(&own->client, 0) == OK);
+        clients_open(&own->client);
         own->is_opening = false;
         own->ns = ns;
         client_expect(own->client, &world.first_committee);
@@ -74,8 +82,8 @@ static struct reader_state *connect_to(const struct machine *machine, namespace_
     if (reader->port_base != machine->port_base) {
         reader->machine = machine;
         reader->port_base = machine->port_base;
-        reader->transactions = open_channel(own->client, machine, PORT_TRANSACTIONS);
-        reader->exports = open_channel(own->client, machine, PORT_EXPORT);
+        reader->transactions = clients_open_channel(own->client, machine, PORT_TRANSACTIONS);
+        reader->exports = clients_open_channel(own->client, machine, PORT_EXPORT);
     }
     return reader;
 }

@@ -47,4 +47,11 @@ uint64_t clients_read_position(const struct machine *machine, namespace_t ns);
 /* Reads the machine's pre-blocks again from this index on. */
 void clients_read_again(const struct machine *machine, namespace_t ns, uint64_t index);
 
+/* A client with the world's token, and its channel to one of a machine's ports. */
+struct client;
+void clients_open(struct client **ret);
+struct client_channel *clients_open_channel(struct client *client,
+                                            const struct machine *machine,
+                                            uint32_t port);
+
 #endif

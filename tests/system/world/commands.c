@@ -78,6 +78,7 @@ char *http_get_text(const char *host, uint16_t port, const char *path)
     struct event_base *base = event_base_new();
     char *body = NULL;
     struct http_call_options options = {.url.port = port,
+                                        .token = WORLD_TOKEN,
                                         .method = "GET",
                                         .path = path,
                                         .timeout_ms = REPLY_MS_MAX,

@@ -3,6 +3,7 @@
 #include <signal.h>
 #include <stdlib.h>
 
+#include "common/wallet/text.h"
 #include "consensus/history/ranges.h"
 #include "tests/system/programs/limits.h"
 #include "tests/system/world/checkers/checkers.h"
@@ -10,6 +11,7 @@
 
 #define PORT_BASE      64010u
 #define CONFIG_PATH    KEYS_DIRECTORY "/node.json"
+#define TOKENS_PATH    KEYS_DIRECTORY "/tokens"
 #define SIGNER_SOCKET  "/run/signer"
 #define RESTART_DELAY  SIM_SECOND
 #define SERVICE_PERIOD (100 * SIM_MS)
@@ -130,6 +132,9 @@ static const char *node_command(const struct machine *machine)
     fputs(machine->has_signer ? " --signer " SIGNER_SOCKET : " --key " KEYS_DIRECTORY "/key", out);
     if (machine->number >= settings->members)
         fputs(" --member " KEYS_DIRECTORY "/member.json", out);
+    fputs(" --admitted " KEYS_DIRECTORY "/admitted --accepted-tokens " TOKENS_PATH
+          " --no-grpc-proxy",
+          out);
     fprintf(out, " --http-listen 0.0.0.0:%u", machine->port_base + PORT_HTTP);
     fprintf(out, " --header-delay-min %" PRIu64 "us", settings->round_us);
     fprintf(out, " --batch-size %" PRIu64, settings->batch_bytes);
@@ -293,6 +298,7 @@ void machine_boot(struct machine *machine)
                             KEYS_DIRECTORY "/key"));
         CHECK(sim_disk_remove(machine->host, KEYS_DIRECTORY "/key"));
     }
+    sim_disk_write(machine->host, TOKENS_PATH, text_view("world " WORLD_TOKEN " read submit"));
     machine->follows = rollup_url(machine, 0) != NULL;
     machine_configure(machine);
     world_start(run_service_manager, machine);

@@ -20,6 +20,8 @@
 /* That a member may make without a quorum. */
 #define OWN_CHANGES_MAX 4u
 
+static char operator_public_key[2 * sizeof(struct public_key) + 1];
+
 static const char *committee_command(const char *words)
 {
     return text("dsn committee %s --committee %s", words, OPERATOR_COMMITTEE);
@@ -42,6 +44,7 @@ void operator_copy_committee(struct sim_host *host, const char *directory)
         sim_disk_copy(host, text("%s/committee.json", directory), world.host, OPERATOR_COMMITTEE));
     (void)sim_disk_copy(host, text("%s/committee.json" HANDOVERS_SUFFIX, directory), world.host,
                         OPERATOR_COMMITTEE HANDOVERS_SUFFIX);
+    CHECK(sim_disk_copy(host, OPERATOR_KEY, world.host, OPERATOR_KEY));
 }
 
 /* A machine with new keys, for the member of `old` or for a new member. */
@@ -53,10 +56,10 @@ static struct machine *join(const struct machine *old)
         machine->member = old->member;
         machine->own_changes = old->own_changes;
     }
-    (void)command_insist(machine->host,
-                         text("dsn committee join --name node-%u --host %s --dir %s",
-                              machine->member, sim_host_address(machine->host), KEYS_DIRECTORY));
-    sim_disk_make_directory(world.host, "/operator");
+    (void)command_insist(machine->host, text("dsn committee join --name node-%u --host %s --dir %s "
+                                             "--offline-key %s/offline-key --admit operator=%s",
+                                             machine->member, sim_host_address(machine->host),
+                                             KEYS_DIRECTORY, KEYS_DIRECTORY, operator_public_key));
     CHECK(sim_disk_copy(world.host, text("/operator/%u", machine->number), machine->host,
                         KEYS_DIRECTORY));
     return machine;
@@ -74,6 +77,10 @@ void operator_create_network(void)
     const char *propose = "dsn committee propose --output " OPERATOR_COMMITTEE;
     struct error_line error;
 
+    sim_disk_make_directory(world.host, "/operator");
+    (void)snprintf(
+        operator_public_key, sizeof operator_public_key, "%s",
+        sim_process_output(command_insist(world.host, "dsn keygen --output " OPERATOR_KEY)));
     for (uint32_t i = 0; i < world.settings.members; i++)
         propose = text("%s %s", propose, member_file(join(NULL)));
     (void)command_insist(world.host, propose);

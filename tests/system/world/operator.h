@@ -7,6 +7,9 @@
 /* On the world's host, with the newest handovers beside it. */
 #define OPERATOR_COMMITTEE "/operator/committee.json"
 
+/* The client key that every member admits. operator_copy_committee copies it to the same path. */
+#define OPERATOR_KEY "/operator/operator.key"
+
 /* For a plan without settings. */
 void settings_set_defaults(void);
 

@@ -5,6 +5,8 @@
 
 #include "clients/grpc/client.h"
 #include "common/wallet/text.h"
+#include "tests/system/world/clients.h"
+#include "tests/system/world/operator.h"
 #include "tests/system/world/steps.h"
 
 #define STREAM_MS_MAX       20000u
@@ -19,8 +21,9 @@ void tools_inspect(const struct step *step)
 
     for (size_t i = 0; i < sizeof paths / sizeof paths[0]; i++)
         json_decref(http_get_json(address, machine->port_base + PORT_HTTP, paths[i]));
-    (void)command_run(world.host, text("dsn submit --transactions-url %s:%u --text hello-%" PRIu64,
-                                       address, machine->port_base + PORT_TRANSACTIONS, sim_now()));
+    (void)command_run(world.host,
+                      text("dsn submit --committee %s --client-key %s --text hello-%" PRIu64,
+                           OPERATOR_COMMITTEE, OPERATOR_KEY, sim_now()));
 }
 
 static void send_in_stream(struct client_stream *stream, bool is_batched, uint64_t number)
@@ -42,14 +45,11 @@ void tools_stream(const struct step *step)
     const struct machine *machine = member_at(step_value(step, "member"));
     const uint64_t count = u64_min(step_value(step, "count"), 1000);
     const bool is_batched = step_value(step, "batched") > 0;
-    struct client_channel *channel;
     struct client_stream *stream;
     struct client *client;
 
-    CHECK(client_open(&client, 0) == OK);
-    CHECK(client_channel_open(&channel, client,
-                              text("%s:%u", sim_host_address(machine->host),
-                                   machine->port_base + PORT_TRANSACTIONS)) == OK);
+    clients_open(&client);
+    struct client_channel *channel = clients_open_channel(client, machine, PORT_TRANSACTIONS);
     CHECK(client_stream_open(&stream, channel,
                              is_batched ? CLIENT_STREAM_BATCHED : CLIENT_STREAM_SINGLE,
                              STREAM_WINDOW_BYTES, STREAM_MS_MAX, NULL) == OK);

@@ -16,8 +16,11 @@
 
 #define WORLD_ADDRESS "10.0.1.1"
 
-#define MEMBERS_MIN   4u
-#define MEMBERS_MAX   7u
+/* The world's own clients have this token at every member, so that they need not follow the committee. */
+#define WORLD_TOKEN "the-token-of-the-world"
+
+#define MEMBERS_MIN 4u
+#define MEMBERS_MAX 7u
 
 /* How long anything may take once the faults have ended. */
 #define PATIENCE (120 * SIM_SECOND)

@@ -19,7 +19,7 @@ grpc_call *call_new(grpc_completion_queue *queue, struct connection *connection,
     STAILQ_INIT(&call->messages);
     if (connection == NULL) return call;
     LIST_INSERT_HEAD(&connection->calls, call, entry);
-    if (connection->link.is_connecting) call->unsent = evbuffer_new();
+    if (!connection_is_open(connection)) call->unsent = evbuffer_new();
     return call;
 }
 
@@ -192,7 +192,7 @@ static bool has_failed(const grpc_call *call, grpc_op_type type)
 
 void call_advance(grpc_call *call)
 {
-    if (call->unsent != NULL && call->connection != NULL && !call->connection->link.is_connecting) {
+    if (call->unsent != NULL && call->connection != NULL && connection_is_open(call->connection)) {
         CHECK(evbuffer_add_buffer(call->connection->link.output, call->unsent) == 0);
         evbuffer_free(call->unsent);
         call->unsent = NULL;

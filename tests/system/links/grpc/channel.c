@@ -1,27 +1,9 @@
 /* A client's channel. It connects when a call finds it without a connection. */
-#include <grpc/grpc_security.h>
-#if __has_include(<grpc/credentials.h>)
-#include <grpc/credentials.h>
-#endif
 #include <stdlib.h>
 
 #include "tests/system/links/grpc/internal.h"
 
 #define TARGET_PREFIX "dns:///"
-
-/* gRPC's declaration is no prototype. */
-grpc_channel_credentials *grpc_insecure_credentials_create(void);
-grpc_channel_credentials *grpc_insecure_credentials_create(void)
-{
-    static char nothing;
-
-    return (grpc_channel_credentials *)&nothing;
-}
-
-void grpc_channel_credentials_release(grpc_channel_credentials *creds)
-{
-    (void)creds;
-}
 
 grpc_channel *grpc_lame_client_channel_create(const char *target,
                                               grpc_status_code code,
@@ -40,8 +22,9 @@ grpc_channel *grpc_channel_create(const char *target,
 {
     grpc_channel *channel = calloc(1, sizeof *channel);
 
-    (void)creds, (void)args;
+    (void)args;
     CHECK(channel != NULL && strncmp(target, TARGET_PREFIX, strlen(TARGET_PREFIX)) == 0);
+    channel->tls = tls_of_client(creds);
     CHECK(address_parse(&channel->address, target + strlen(TARGET_PREFIX)) == OK);
     return channel;
 }
@@ -70,6 +53,8 @@ grpc_call *grpc_channel_create_call(grpc_channel *channel,
         link_socket_dial(&link, &channel->address);
         channel->connection = connection_new(queue, &link);
         channel->connection->channel = channel;
+        channel->connection->tls = channel->tls;
+        channel->connection->awaits_certificate = channel->tls.is_on;
     }
     grpc_call *call = call_new(queue, channel->connection, ++channel->connection->last_call);
     call->method = method; /* the product passes static texts */

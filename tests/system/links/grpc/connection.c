@@ -44,6 +44,8 @@ static void take_frame(struct connection *connection,
 
     if (frame->type == FRAME_PING) {
         connection_write(connection->link.output, (struct frame){.type = FRAME_PONG}, NULL);
+    } else if (frame->type == FRAME_CERTIFICATE) {
+        tls_take_certificate(connection, (struct bytes){payload, frame->len});
     } else if (frame->type == FRAME_OPEN) {
         server_take_call(connection, frame->call,
                          grpc_slice_from_copied_buffer((const char *)payload, frame->len));
@@ -76,7 +78,7 @@ static bool is_abandoned(const struct connection *connection)
 
 static uint64_t silence_end_us(const struct connection *connection)
 {
-    if (connection->link.is_connecting) return connection->heard_us + CONNECT_US;
+    if (!connection_is_open(connection)) return connection->heard_us + CONNECT_US;
     return connection->heard_us + PING_US + (connection->has_pinged ? PING_ANSWER_US : 0);
 }
 
@@ -105,7 +107,7 @@ static void turn_calls(struct connection *connection, bool has_connected, uint64
 void connection_turn(struct connection *connection, short revents)
 {
     struct link_socket *link = &connection->link;
-    const bool was_connecting = link->is_connecting;
+    const bool was_open = connection_is_open(connection);
     const size_t before = evbuffer_get_length(link->input);
 
     link_socket_transfer(link, revents);
@@ -115,9 +117,11 @@ void connection_turn(struct connection *connection, short revents)
         connection->has_pinged = false;
         take_frames(connection);
     }
-    turn_calls(connection, was_connecting && !link->is_connecting, now_us);
+    turn_calls(connection, !was_open && connection_is_open(connection), now_us);
     const bool is_silent = now_us >= silence_end_us(connection);
-    if (link->is_connecting && (link->has_ended || is_silent)) {
+    if (connection->is_distrusted) {
+        connection_close(connection, "certificate verify failed");
+    } else if (!connection_is_open(connection) && (link->has_ended || is_silent)) {
         connection_close(connection, "failed to connect to all addresses");
     } else if (link->has_ended || is_abandoned(connection)) {
         connection_close(connection, "Socket closed");

@@ -25,6 +25,7 @@ enum frame_type {
     FRAME_CREDIT, /* value: bytes that the receiver has read */
     FRAME_PING,
     FRAME_PONG,
+    FRAME_CERTIFICATE,
 };
 
 struct frame {
@@ -53,6 +54,13 @@ struct grpc_completion_queue {
     bool is_shut_down;
 };
 
+#define CERTIFICATE_BYTES 65u
+
+struct tls_client {
+    bool is_on;
+    char roots[CERTIFICATE_BYTES];
+};
+
 struct connection {
     LIST_ENTRY(connection) entry;
     struct link_socket link;
@@ -63,7 +71,16 @@ struct connection {
     uint32_t last_call;
     uint64_t heard_us;
     bool has_pinged;
+    struct tls_client tls;
+    bool awaits_certificate;
+    bool is_distrusted; /* the server */
 };
+
+static inline bool connection_is_open(const struct connection *connection)
+{
+    return !connection->link.is_connecting && !connection->awaits_certificate &&
+           !connection->is_distrusted;
+}
 
 struct grpc_call {
     LIST_ENTRY(grpc_call) entry;
@@ -96,13 +113,15 @@ struct grpc_call {
 
 struct grpc_channel {
     struct address address; /* port 0: a lame channel */
+    struct tls_client tls;
     struct connection *connection;
 };
 
 struct grpc_server {
     LIST_ENTRY(grpc_server) entry;
     grpc_completion_queue *queue;
-    int listener; /* -1: none */
+    int listener;                         /* -1: none */
+    grpc_server_credentials *credentials; /* its own; NULL: plain */
     STAILQ_HEAD(, request) requests;
     STAILQ_HEAD(, grpc_call) backlog;
     size_t calls_count;
@@ -151,6 +170,12 @@ grpc_slice metadata_encode(grpc_slice first, const grpc_metadata *entries, size_
 
 /* Returns the first value. It and the entries are views into `encoded`. */
 grpc_slice metadata_decode(grpc_metadata_array *ret, grpc_slice encoded);
+
+/* ---- tls.c ---- */
+
+struct tls_client tls_of_client(const grpc_channel_credentials *credentials);
+void tls_send_certificate(struct connection *connection, grpc_server_credentials *credentials);
+void tls_take_certificate(struct connection *connection, struct bytes certificate);
 
 /* ---- server.c ---- */
 

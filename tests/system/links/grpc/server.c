@@ -70,7 +70,7 @@ int grpc_server_add_http2_port(grpc_server *server,
     struct sockaddr_in bound;
     socklen_t len = sizeof bound;
 
-    (void)creds;
+    server->credentials = creds;
     if (address_parse(&address, addr) != OK ||
         address_listen(&server->listener, &address, &unused) != OK)
         return 0;
@@ -97,6 +97,7 @@ void server_accept(grpc_server *server)
     link_socket_open(&link, fd);
     struct connection *connection = connection_new(server->queue, &link);
     connection->server = server;
+    if (server->credentials != NULL) tls_send_certificate(connection, server->credentials);
     (void)snprintf(connection->peer, sizeof connection->peer, "ipv4:%s:%u",
                    inet_ntop(AF_INET, &peer.sin_addr, host, sizeof host), ntohs(peer.sin_port));
 }
@@ -206,5 +207,6 @@ void grpc_server_destroy(grpc_server *server)
 {
     CHECK(server->listener < 0 && server->calls_count == 0);
     grpc_server_cancel_all_calls(server);
+    free(server->credentials);
     free(server);
 }

@@ -6,6 +6,7 @@
 #include <stdlib.h>
 
 #include "clients/grpc/client.h"
+#include "common/access/client_access.h"
 
 /* In sets of epochs: the server that was named. */
 #define NAMED (1u << 19)
@@ -23,7 +24,10 @@ static void begin(enum roster_port port, bool names, const char *token)
     options = (struct roster_options){
         .port = port, .urls = &urls, .lineage = epoch_lineage(0), .first = epoch_file(0)};
     assert_int_equal(client_open(&options.client, 0), OK);
-    client_secure(options.client, NULL, token);
+    struct client_access access = {0};
+
+    (void)snprintf(access.token, sizeof access.token, "%s", token != NULL ? token : "");
+    client_secure(options.client, &access);
     assert_int_equal(roster_open(&roster, &options, &error), OK);
 }
 

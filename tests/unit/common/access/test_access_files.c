@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "common/access/allow_list.h"
+#include "common/access/client_access.h"
 #include "common/access/tls_files.h"
 #include "common/access/token_table.h"
 #include "tests/unit/common/access/pki.h"
@@ -156,7 +157,7 @@ static void token_files_are_private(void **state)
     (void)state;
     struct token_table *table;
     struct error_line error;
-    char token[TOKEN_BYTES_MAX + 1];
+    struct client_access access;
     const char *path = path_of("tokens");
 
     write_file(path, "a " READER " read\n", 0644);
@@ -168,14 +169,14 @@ static void token_files_are_private(void **state)
     assert_int_equal(token_table_load(&table, directory, &error), ERR_CONFIG);
     assert_int_equal(token_table_load(&table, path_of("none"), &error), ERR_IO);
 
-    assert_int_equal(token_file_read(token, path, &error), ERR_MALFORMED);
+    assert_int_equal(client_access_load(&access, false, "", "", path, &error), ERR_CONFIG);
     write_file(path, READER "\n", 0600);
-    assert_int_equal(token_file_read(token, path, &error), OK);
-    assert_string_equal(token, READER);
+    assert_int_equal(client_access_load(&access, false, "", "", path, &error), OK);
+    assert_string_equal(access.token, READER);
     write_file(path, READER "\n", 0604);
-    assert_int_equal(token_file_read(token, path, &error), ERR_CONFIG);
+    assert_int_equal(client_access_load(&access, false, "", "", path, &error), ERR_CONFIG);
     write_file(path, READER "\n" WRITER "\n", 0600);
-    assert_int_equal(token_file_read(token, path, &error), ERR_MALFORMED);
+    assert_int_equal(client_access_load(&access, false, "", "", path, &error), ERR_CONFIG);
     unlink(path);
 }
 

@@ -14,7 +14,10 @@ static void open_client(struct world *world,
 {
     char url[64];
     assert_int_equal(client_open(&world->client, 4096), OK);
-    client_secure(world->client, roots, token);
+    struct client_access access = {.roots = (struct tls_roots *)(uintptr_t)roots};
+
+    (void)snprintf(access.token, sizeof access.token, "%s", token != NULL ? token : "");
+    client_secure(world->client, &access);
     (void)snprintf(url, sizeof url, "%s://127.0.0.1:%u", scheme, world->transactions_port);
     assert_int_equal(client_channel_open(&world->transactions, world->client, url), OK);
     (void)snprintf(url, sizeof url, "%s://127.0.0.1:%u/", scheme, world->export_port);
