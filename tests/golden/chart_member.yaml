@@ -1,4 +1,15 @@
 ---
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  name: acme-admitted
+  labels:
+    app.kubernetes.io/name: dsn-node
+    app.kubernetes.io/instance: "acme"
+    app.kubernetes.io/part-of: "dsn"
+data:
+  admitted: "# nobody yet\n"
+---
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:
@@ -25,7 +36,7 @@ metadata:
   annotations: {}
 spec:
   type: ClusterIP
-  publishNotReadyAddresses: false
+  publishNotReadyAddresses: true
   selector:
     app.kubernetes.io/name: dsn-node
     app.kubernetes.io/instance: "acme"
@@ -154,14 +165,17 @@ spec:
             - --committee=/network/committee.json
             - --key=/keys/key
             - --network-key=/keys/network-key
+            - --admitted=/access/admitted
             - --data-dir=/data/store
             - --primary-listen=0.0.0.0:64010
             - --worker-listen=0.0.0.0:64013
             - --http-listen=0.0.0.0:64014
-            - --export-listen=127.0.0.1:64015
-            - --transactions-listen=127.0.0.1:64016
+            - --export-listen=0.0.0.0:64011
+            - --transactions-listen=0.0.0.0:64012
           ports:
             - {name: primary, containerPort: 64010}
+            - {name: export, containerPort: 64011}
+            - {name: transactions, containerPort: 64012}
             - {name: worker, containerPort: 64013}
             - {name: http, containerPort: 64014}
           startupProbe:
@@ -182,32 +196,7 @@ spec:
             - {name: data, mountPath: /data}
             - {name: keys, mountPath: /keys, readOnly: true}
             - {name: network, mountPath: /network, readOnly: true}
-        - name: proxy
-          image: "dsn:test"
-          securityContext:
-            allowPrivilegeEscalation: false
-            readOnlyRootFilesystem: true
-            capabilities: {drop: [ALL]}
-          command: [haproxy, -W, -db, -m, "512", -f, /usr/local/share/dsn/grpc-proxy.cfg]
-          env:
-            - {name: EXPORT, value: "0.0.0.0:64011"}
-            - {name: EXPORT_NODE, value: "127.0.0.1:64015"}
-            - {name: TRANSACTIONS, value: "0.0.0.0:64012"}
-            - {name: TRANSACTIONS_NODE, value: "127.0.0.1:64016"}
-          ports:
-            - {name: export, containerPort: 64011}
-            - {name: transactions, containerPort: 64012}
-          readinessProbe:
-            exec:
-              command: [curl, -fsSk, -o, /dev/null, --http2-prior-knowledge, -H, "content-type: application/grpc", -H, "te: trailers", -d, "",
-                "http://127.0.0.1:64012/grpc.health.v1.Health/Check"]
-            periodSeconds: 5
-            timeoutSeconds: 5
-          livenessProbe:
-            tcpSocket: {port: transactions}
-            timeoutSeconds: 5
-            failureThreshold: 6
-          resources: {"limits":{"memory":"1Gi"},"requests":{"cpu":"100m","memory":"128Mi"}}
+            - {name: access, mountPath: /access, readOnly: true}
       volumes:
         - name: keys
           secret:
@@ -216,6 +205,8 @@ spec:
         - name: network
           configMap:
             name: "committee"
+        - name: access
+          configMap: {name: acme-admitted}
   volumeClaimTemplates:
     - metadata:
         name: data

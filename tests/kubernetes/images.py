@@ -33,9 +33,8 @@ def find(name, path=None):
 
 
 def dsn_files(build):
-    files = with_libraries([build / path for path in CHART_PROGRAMS]
-                           + [find(tool, "/usr/bin:/usr/sbin") for tool in TOOLS])
-    return files | {"/usr/local/share/dsn/grpc-proxy.cfg": ROOT / "docker/grpc-proxy.cfg"}
+    return with_libraries([build / path for path in CHART_PROGRAMS]
+                          + [find(tool, "/usr/bin:/usr/sbin") for tool in TOOLS])
 
 
 def operator_files():

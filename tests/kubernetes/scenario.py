@@ -16,6 +16,8 @@ from tests.kubernetes.traffic import Traffic, ask, wait_final
 MEMBERS = ["acme", "bolt", "corp", "dune"]
 PAY_PODS = 5  # three observers, the sequencer and the rollup node
 PAGE = b"a page that the guest reveals"
+CLIENT_KEY = pathlib.Path("operator.key").resolve()
+PUBLIC_KEY = CLIENT_KEY.with_suffix(".public")
 
 
 def url_of(release):
@@ -31,10 +33,17 @@ def share_committee(source, release):
     source.run(f"cp committee.json* {release.directory}")
 
 
+def join(member):
+    """The first member creates the client key, which all of them admit."""
+    if not PUBLIC_KEY.exists():
+        member.run(f"dsn keygen --output {CLIENT_KEY} >{PUBLIC_KEY}")
+    member.run(member.fill(manual("dsn committee join")).replace("KEY", PUBLIC_KEY.read_text().strip()))
+
+
 def install_members():
     members = [Release(name) for name in MEMBERS]
     for member in members:
-        member.follow("dsn committee join")
+        join(member)
     members[0].run("dsn committee propose " + " ".join(f"../{name}/{name}/member.json" for name in MEMBERS))
     for member in members[1:]:
         share_committee(members[0], member)
@@ -42,7 +51,8 @@ def install_members():
         check("WARNING" not in (said := member.follow("helm install acme")), said)
     for member in members:
         member.settle()
-    members[0].wait(lambda: members[0].attempt("dsn status --committee committee.json").returncode == 0, "dsn status")
+    status = f"dsn status --committee committee.json --client-key {CLIENT_KEY}"
+    members[0].wait(lambda: members[0].attempt(status).returncode == 0, "dsn status")
     step("four members are ready, and dsn status reaches them")
     return members
 
@@ -52,6 +62,8 @@ def prepare_services(name, member):
     share_committee(member, release)
     (release.directory / "rollup.yaml").write_text(release.fill(manual("rollupNode:")))
     release.run("kubectl create configmap committee --from-file committee.json")
+    release.run(f"cp {CLIENT_KEY} operator.key")
+    release.follow("client-key=operator.key")
     return release
 
 
@@ -89,7 +101,7 @@ def submit_motion(member):
 def replace_keys(member):
     member.run(
         member.fill("""
-        dsn committee rekey --committee committee.json --offline-key acme/offline-key --dir acme --output motion
+        dsn committee rekey --committee committee.json --offline-key acme.offline-key --dir acme --output motion
         kubectl create secret generic acme-keys $(printf -- '--from-file %s ' acme/key* acme/network-key*) \
             --dry-run=client -o yaml | kubectl replace -f -""")
     )
@@ -150,7 +162,7 @@ def run_pay(members):
 def admit_member(members):
     """The same handover adds namespace 1."""
     cato = Release("cato")
-    cato.follow("dsn committee join")
+    join(cato)
     share_committee(members[0], cato)
     install = manual("helm install acme").replace("--set image", "--set member=member.json,image")
     files = "committee.json --from-file committee.json.handovers --from-file acme/member.json"
@@ -159,7 +171,7 @@ def admit_member(members):
         export DSN_COMMITTEE=committee.json
         rm motion
         dsn committee next --add ../cato/cato/member.json --namespaces 2 --output motion
-        for name in acme bolt corp; do dsn committee sign motion --offline-key ../$name/$name/offline-key; done""")
+        for name in acme bolt corp; do dsn committee sign motion --offline-key ../$name/$name.offline-key; done""")
     submit_motion(members[0])
     cato.settle()
     step("a fifth member is admitted")
@@ -189,7 +201,7 @@ def reveal_page(shop):
 
 
 def repair_observers(member):
-    """A second rollup, wrapped and in mode reveal, whose observers first expect TLS from members that have none."""
+    """A second rollup, wrapped and in mode reveal, whose observers first lack the client key."""
     shop = prepare_services("shop", member)
     shop.run("""
         dsn kernel wrap ../../guest.wasm --no-pace
@@ -200,7 +212,7 @@ def repair_observers(member):
         kubectl create configmap kernel --from-file kernel.wasm=pages/installer.wasm
         helm install shop {CHART} -f rollup.yaml --set rollupNode.kind=local,rollupNode.kernelConfigMap=kernel \
             --set rollupNamespace=1,feeder.enabled=true,observer.replicas=2,rollupNode.preimagesClaim=pages \
-            --set 'observer.extraArgs={{--members-tls}}'""")
+            --set-json 'observer.extraArgs=["--client-key="]'""")
     readiness = "curl -s --max-time 10 http://shop-observer-first.shop.svc:64000/readyz"
     shop.wait(lambda: "the archive is empty" in shop.attempt(readiness).stdout, "replica 0 runs without a member")
     check(not any(is_ready(pod) for name, pod in shop.get("pods").items() if "observer" in name), "one is ready")
@@ -252,18 +264,29 @@ def apply_template(shop):
     step("autoscaling by helm template deletes no volume")
 
 
+def admit_client(member):
+    pods = member.uids("pods")
+    member.run(member.fill('dsn committee admit --dir acme late "$(dsn keygen --output late.key)"'))
+    member.upgrade(member.fill("--set-file admitted=acme/admitted"))
+    submit = "dsn submit --committee committee.json --client-key late.key --text hello"
+    member.wait(lambda: member.attempt(submit).returncode == 0, submit)
+    check(member.uids("pods") == pods, "admitting a client has replaced the pod")
+    step("a running member admits another key")
+
+
 def serve_tls(member):
     member.run("""
         openssl req -x509 -newkey rsa:2048 -nodes -subj /CN=cato-clients.cato.svc -keyout tls.key -out tls.crt
         kubectl create secret tls tls --cert tls.crt --key tls.key
+        umask 077 && openssl rand -hex 16 >token && echo "user $(cat token) submit" >tokens
         kubectl create secret generic cato-keys --from-file cato/key --from-file cato/network-key \
-            --from-file tls.crt --from-file tls.key --dry-run=client -o yaml | kubectl replace -f -""")
-    flags = json.dumps(["--tls-certificate=/keys/tls.crt", "--tls-key=/keys/tls.key"])
-    member.upgrade(f"--set proxy.tlsSecret=tls --set-json 'extraArgs={flags}'")
+            --from-file tokens --dry-run=client -o yaml | kubectl replace -f -""")
+    member.upgrade("--set proxy.tlsSecret=tls --set 'extraArgs={--accepted-tokens,/keys/tokens}'")
     member.settle()
-    submit = "dsn submit --transactions-url https://cato-clients.cato.svc:64012 --tls-ca tls.crt --text hello"
+    submit = ("dsn submit --transactions-url https://cato-clients.cato.svc:64012 --tls-ca tls.crt --token-file token "
+              "--text hello")
     member.wait(lambda: member.attempt(submit).returncode == 0, submit)
-    step("a member serves with TLS at its proxy and its node")
+    step("a member also takes a token, with a certificate of its own")
 
 
 def keep_history(members, shop):
@@ -287,6 +310,7 @@ def scenario():
     feeder = "dsn-feeder", "shop/shop-rollup-0/feeder", "1"
     check_discovery([*MEMBERS, "cato"], {*targets_of("pay", 4), *targets_of("shop", 2, "1"), feeder})
     apply_template(shop)
+    admit_client(members[1])
     serve_tls(members[-1])
     keep_history(members, shop)
 

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """What the chart renders is valid by Kubernetes' OpenAPI schemas, and its references resolve. A member's values
-render as they did before the chart had services, and wrong values are refused by name. The programs take
-the rendered flags. `make test-kubernetes` runs the chart."""
+render as the golden file, and wrong values are refused by name. The programs take the rendered flags, and the chart
+refuses the ports that a node would refuse. `make test-kubernetes` runs the chart."""
 
 import json
 import os
@@ -19,7 +19,8 @@ from tests.lib.pinned import pinned_program
 from tests.lib.release import CHART_PROGRAMS
 
 CHART = ROOT / "packaging/helm/dsn-node"
-REQUIRED = {"image": "dsn:test", "keysSecret": "keys", "committeeConfigMap": "committee"}
+REQUIRED = {"image": "dsn:test", "keysSecret": "keys", "committeeConfigMap": "committee", "admitted": "# nobody yet\n"}
+KEY = {"members": {"clientKeySecret": "operator"}}
 VERSIONS = ["1.27", "1.37"]
 ON = {"enabled": True}
 OCTEZ = {
@@ -33,7 +34,8 @@ OCTEZ = {
 SNAPSHOT = "http://files.invalid/rollup.snapshot"
 CONTRACTS = ["KT18amZmM5W7qDWVt2pH6uj7sCEd3kbzLrHT", "KT1BEqzn5Wx8uJrZNvuS9DVHmLvG9td3fDLi"]
 LOCAL = ON | {"kind": "local", "kernelConfigMap": "kernel"}
-EVERYTHING = {
+EVERYTHING = KEY | {
+    "openPorts": ["export"],
     "ipv6": True,
     "loadBbr": True,
     "retainBytes": "80GiB",
@@ -64,7 +66,7 @@ EVERYTHING = {
     },
 }
 EXAMPLE = yaml.safe_load(manual("rollupNode:"))
-NO_MEMBER = {"node": {"enabled": False}, "keysSecret": ""}
+NO_MEMBER = KEY | {"node": {"enabled": False}, "keysSecret": "", "admitted": ""}
 RELEASES = [
     EVERYTHING,
     EXAMPLE,
@@ -75,7 +77,7 @@ WRONG = {
     **{f"{name}: ": {name: ""} for name in REQUIRED},
     "--init": {"extraArgs": ["--init"]},
     "--rejoin": {"extraArgs": ["--rejoin=true"]},
-    "proxy.tlsSecret": {"extraArgs": ["--tls-certificate", "/keys/tls.crt"]},
+    "openPorts": {"openPorts": ["mesh"]},
     "retainBytes": {"retainBytes": "much"},
     "loadBbr": {"loadBbr": "yes"},
     "snapshot": {"rollupNode": {"octez": {"snapshot": "rollup.snapshot"}}},
@@ -84,9 +86,9 @@ WRONG = {
     "replicaz": {"observer": {"replicaz": 2}},
     "replicas": {"observer": {"replicas": 0}},
     "ipfsApi": {"observer": {"ipfsApi": "kubo"}},
-    "minReplicas": {"observer": ON | {"autoscaling": ON | {"minReplicas": 9}}},
-    "extraArgs": {"observer": ON | {"extraArgs": ["--tls-certificate=x"]}},
-    "rollupNode.url": {"sequencer": ON},
+    "minReplicas": KEY | {"observer": ON | {"autoscaling": ON | {"minReplicas": 9}}},
+    "extraArgs": KEY | {"observer": ON | {"extraArgs": ["--tls-certificate=x"]}},
+    "rollupNode.url": KEY | {"sequencer": ON},
     "kernelConfigMap": {"rollupNode": ON | {"kind": "local"}},
     **{f"octez.{name}": {"rollupNode": ON | {"octez": OCTEZ | {name: ""}}} for name in OCTEZ if name != "dalNodeUrl"},
 }
@@ -121,12 +123,15 @@ def check_references(objects):
         return found[0]
 
     for (kind, name), item in objects.items():
-        spec = item["spec"]
+        spec = item.get("spec")
         if kind == "Service":
             ports = ports_of(selected(spec["selector"]))
             check(all(ports[port["targetPort"]] == port["port"] for port in spec["ports"]), f"the ports of {name}")
-            is_balanced = name.endswith(("-observer", "-export", "-clients"))
+            is_balanced = name.endswith(("-observer", "-export"))
             check(spec["publishNotReadyAddresses"] != is_balanced, f"{name} and pods that are not ready")
+        elif kind == "ConfigMap":
+            volumes = [volume for pod in pods.values() for volume in pod["spec"]["volumes"]]
+            check({"name": name} in (volume.get("configMap") for volume in volumes), f"no pod has {name}")
         elif kind == "HorizontalPodAutoscaler":
             target = objects[spec["scaleTargetRef"]["kind"], spec["scaleTargetRef"]["name"]]
             check("replicas" not in target["spec"], "an upgrade would undo the autoscaler's choice")
@@ -156,6 +161,53 @@ def check_member(cluster, member):
     check("/data/init" in notes, notes)
 
 
+def check_ports(cluster):
+    """No node starts here. One that accepts its ports goes on to look for its store."""
+    home = cluster.directory / "net"
+    cluster.run(cluster.tool("dsn"), "committee", "new", "--nodes", 1, "--dir", home)
+    tokens, allowed = ["--accepted-tokens", "/keys/tokens"], ["--allow-file=/keys/allowed"]
+    certificate = ["--tls-certificate=/keys/tls.crt", "--tls-key=/keys/tls.key"]
+    secret = {"proxy": {"tlsSecret": "tls"}}
+    for refused, values in [
+        (None, {"admitted": REQUIRED["admitted"]}),
+        (None, {"openPorts": ["export", "transactions"]}),
+        (None, secret | {"extraArgs": tokens}),
+        (None, {"extraArgs": tokens + certificate}),
+        (None, secret | {"extraArgs": tokens + certificate}),
+        (None, secret | {"extraArgs": allowed, "openPorts": ["export"]}),
+        ("export", secret),
+        ("export", {"extraArgs": tokens}),
+        ("export", secret | {"extraArgs": allowed}),
+        ("transactions", {"openPorts": ["export"]}),
+    ]:
+        done = helm(cluster, "template acme", {"admitted": ""} | values, code=1 if refused else 0)
+        if refused:
+            check(f"the {refused} port needs" in done.stderr and "upgrading.md" in done.stderr, done.stderr)
+            continue
+        node = containers_of(by_name(done.stdout))[-1]
+        flags = [re.sub("^(.*=)?/[a-z]+/", rf"\g<1>{home}/node-1/", flag) for flag in node["args"]]
+        said = cluster.run(cluster.build / "consensus/node/dsn-node", *flags, code=2).stderr
+        check(re.search("--init|tls.crt: .*No such file", said), f"{values}: {said}")
+        is_https = node["readinessProbe"]["httpGet"]["scheme"] == "HTTPS"
+        check(is_https == ("--tls-certificate" in str(flags)), f"{values}: the probes' scheme")
+    step("the chart renders only ports that the node accepts")
+
+
+def check_client_key(cluster, everything):
+    holders = {container["name"] for container in containers_of(everything)
+               if "--client-key=/client/client-key" in container.get("args", [])}
+    mounts = {container["name"] for container in containers_of(everything)
+              if "/client" in (mount["mountPath"] for mount in container.get("volumeMounts", []))}
+    check(holders == mounts == {"sequencer", "observer", "feeder"}, f"the key: {holders}, {mounts}")
+    rollup = {"rollupNode": {"url": "http://rollup.invalid"}}
+    for name, flag in ("sequencer", "node-token-file"), ("observer", "node-token-file"), ("feeder", "token-file"):
+        said = helm(cluster, "template acme", rollup | {name: ON}, code=1).stderr
+        check("members.clientKeySecret" in said, said)
+        render(cluster, rollup | {name: ON | {"extraArgs": [f"--{flag}=/secrets/token"]}})
+    render(cluster, {"observer": ON, "openPorts": ["export"]})
+    render(cluster, {"observer": ON, "members": {"exportUrls": ["http://other.invalid:64001"]}})
+
+
 def containers_of(objects):
     pods = [item["spec"]["template"]["spec"] for (kind, _), item in objects.items() if kind == "StatefulSet"]
     return [container for pod in pods for container in pod.get("initContainers", []) + pod["containers"]]
@@ -163,13 +215,14 @@ def containers_of(objects):
 
 def check_flags(cluster, objects):
     """The programs parse their flags and exit, because there is no committee.json."""
+    cluster.run(cluster.tool("dsn"), "keygen", "--output", cluster.directory / "client-key")
     programs = {pathlib.Path(path).name: cluster.build / path for path in CHART_PROGRAMS}
     given = []
     for container in containers_of(objects):
         if "--committee=/network/committee.json" in container.get("args", []):
             name = container["command"][-1]
             words = ["snapshot", "fetch"] if name == "dsn" else []
-            flags = [re.sub("=/(data/|keys/|network/|(?=preimages))", f"={cluster.directory}/", flag)
+            flags = [re.sub("=/(data/|keys/|network/|client/|(?=preimages))", f"={cluster.directory}/", flag)
                      for flag in container["args"]]
             said = cluster.run(programs[name], *words, *flags, code=2).stderr
             check(re.search("committee.json: .*No such file", said), said)
@@ -224,11 +277,14 @@ def test(args, directory, _clusters):
     member = by_name((ROOT / "tests/golden/chart_member.yaml").read_text())
     check(render(cluster, {}) == member, "a member's release has changed")
     absent = dict.fromkeys(
-        ["observer", "sequencer", "feeder", "rollupNode", "members", "podMonitor", "retainBytes", "loadBbr"]
+        ["observer", "sequencer", "feeder", "rollupNode", "members", "podMonitor", "retainBytes", "loadBbr",
+         "openPorts", "proxy"]
     )
     check(render(cluster, absent) == member, "with --reuse-values, a member's release has changed")
     check_member(cluster, member)
     everything = render(cluster, EVERYTHING)
+    check_ports(cluster)
+    check_client_key(cluster, everything)
     check_flags(cluster, everything)
     check_octez(cluster, everything)
     check_bbr(everything)
@@ -241,7 +297,7 @@ def test(args, directory, _clusters):
         check_references(objects)
         check(bool(objects.keys() & member.keys()) == ("node" not in values), f"node.enabled: {list(objects)}")
         items += objects.values()
-    check(len({item["kind"] for item in items}) == 5, "a kind of object is missing")
+    check(len({item["kind"] for item in items}) == 6, "a kind of object is missing")
     said = validate(cluster, items)  # it only warns of an unknown kind
     check(said.count(" passed ") == len(items) * len(VERSIONS), said)
     member["StatefulSet", "acme"]["spec"]["template"]["spec"]["containers"][0]["readynessProbe"] = {}

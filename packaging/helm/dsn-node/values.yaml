@@ -11,7 +11,14 @@ committeeConfigMap: ""
 # For a node that committee.json does not name: what its member.json is called in that ConfigMap.
 member: ""
 
-# As given to `dsn committee join`: this port and the four after it. Behind the proxy the node has the next two.
+# Required for a member without tokens or open ports: its clients' keys, as in --set-file admitted=acme/admitted.
+# A change restarts nothing. The node follows when the kubelet has updated the file.
+admitted: ""
+# The members' gRPC ports that anybody may use: export, transactions or both. A member opens them, and the services
+# then need no key. Open the transaction port only in a private network.
+openPorts: []
+
+# As given to `dsn committee join`: this port and the four after it.
 portBase: 64010
 # For an IPv6 or dual-stack cluster: listen on both address families.
 ipv6: false
@@ -23,20 +30,16 @@ loadBbr: false
 retainBytes: ""
 # More flags of dsn-node, as in ["--accepted-tokens", "/keys/tokens"].
 # With a rollup, add "--rollup-node-url", "http://HOST:8932". Without it the node prunes nothing.
-# With "--tls-certificate" the HTTP port and its probes use TLS; set proxy.tlsSecret as well.
 extraArgs: []
+# For the node and its child HAProxy, which keeps itself below 512 MiB.
 resources:
   requests: {cpu: "1", memory: 1Gi}
   limits: {memory: 4Gi}
 
-# In front of the two gRPC ports.
 proxy:
-  # A Secret of the type kubernetes.io/tls; empty: no TLS.
+  # A Secret of the type kubernetes.io/tls, for clients that have tokens. The gRPC ports and the HTTP port show its
+  # certificate. Clients that have a key need none.
   tlsSecret: ""
-  resources:
-    requests: {cpu: 100m, memory: 128Mi}
-    # HAProxy keeps itself below 512 MiB; the rest is for socket buffers.
-    limits: {memory: 1Gi}
 
 storage:
   size: 100Gi
@@ -82,6 +85,8 @@ rollupNamespace: 0
 
 # How the services reach the members.
 members:
+  # A Secret with `client-key`, from `dsn keygen`. Required without tokens, exportUrls or openPorts.
+  clientKeySecret: ""
   # In failover order. Empty: the addresses in committee.json.
   exportUrls: []
   transactionUrls: []

@@ -14,7 +14,7 @@ app.kubernetes.io/part-of: {{ .Values.network | quote }}
 {{- end }}
 
 {{- define "dsn.ports" -}}
-{{- range $offset, $name := list "primary" "export" "transactions" "worker" "http" "exportNode" "transactionsNode" }}
+{{- range $offset, $name := list "primary" "export" "transactions" "worker" "http" }}
 {{ $name }}: {{ add $.Values.portBase $offset }}
 {{- end }}
 {{- end }}
@@ -27,7 +27,7 @@ securityContext:
   capabilities: {drop: [ALL]}
 {{- end }}
 
-{{/* The kernel loads tcp_bbr when root names it. The default is the pod's own, and also reaches the proxy's container. */}}
+{{/* The kernel loads tcp_bbr when root names it. The default is the pod's own. */}}
 {{- define "dsn.loadBbr" -}}
 - name: bbr
   image: {{ .Values.image | quote }}

@@ -62,6 +62,7 @@ volumeMounts:
 - name: secrets
   secret: {secretName: {{ quote . }}, defaultMode: 0440}
 {{- end }}
+{{- include "dsn.clientKeyVolume" . }}
 {{- end }}
 
 {{/* These two take the values of rollupNode. */}}

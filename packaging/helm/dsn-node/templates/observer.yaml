@@ -72,10 +72,10 @@ spec:
           command: [dsn-observer]
           args:
             - --replica
-            - --grpc-proxy
             - --data-dir=/data/archive
             - --export-listen={{ ternary "[::]" "0.0.0.0" .Values.ipv6 }}:{{ $exportPort }}
             {{- include "dsn.chainFlags" . | indent 12 }}
+            {{- include "dsn.clientKeyFlag" (list . $observer) | indent 12 }}
             {{- include "dsn.flags" (dict
                   "http-listen" (printf "%s:%d" (ternary "[::]" "0.0.0.0" .Values.ipv6) (int $observer.port))
                   "export-url" .Values.members.exportUrls
@@ -95,6 +95,7 @@ spec:
               exec: {command: [sleep, "10"]}
           resources: {{ toJson $observer.resources }}
           {{- include "dsn.mounts" . | nindent 10 }}
+            {{- include "dsn.clientKeyMount" . | indent 12 }}
       volumes: {{- include "dsn.volumes" . | nindent 8 }}
 ---
 {{ include "dsn.part.service" (dict "root" . "name" "observer" "readyOnly" true

@@ -76,6 +76,7 @@ spec:
             - --data-dir=/data/feeder
             - "--rollup-node-url={{ ternary (printf "http://127.0.0.1:%d" (int $node.port)) $node.url $node.enabled }}"
             {{- include "dsn.chainFlags" . | indent 12 }}
+            {{- include "dsn.clientKeyFlag" (list . $feeder) | indent 12 }}
             {{- include "dsn.flags" (dict
                   "http-listen" (printf "%s:%d" (ternary "[::]" "0.0.0.0" .Values.ipv6) (int $feeder.port))
                   "pages-dir" $pages
@@ -88,6 +89,7 @@ spec:
           {{- include "dsn.probes" "feeder" | nindent 10 }}
           resources: {{ toJson $feeder.resources }}
           {{- include "dsn.mounts" . | nindent 10 }}
+            {{- include "dsn.clientKeyMount" . | indent 12 }}
         {{- end }}
       volumes:
         {{- include "dsn.volumes" . | nindent 8 }}

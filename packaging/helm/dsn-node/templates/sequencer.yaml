@@ -21,6 +21,7 @@ spec:
           args:
             - --data-dir=/data/sequencer
             {{- include "dsn.chainFlags" . | indent 12 }}
+            {{- include "dsn.clientKeyFlag" (list . $sequencer) | indent 12 }}
             {{- include "dsn.flags" (dict
                   "http-listen" (printf "%s:%d" (ternary "[::]" "0.0.0.0" .Values.ipv6) (int $sequencer.port))
                   "export-url" .Values.members.exportUrls
@@ -37,6 +38,7 @@ spec:
           {{- include "dsn.probes" "http" | nindent 10 }}
           resources: {{ toJson $sequencer.resources }}
           {{- include "dsn.mounts" . | nindent 10 }}
+            {{- include "dsn.clientKeyMount" . | indent 12 }}
             {{- include "dsn.preimagesMount" .Values.rollupNode | indent 12 }}
       volumes: {{- include "dsn.volumes" . | nindent 8 }}
         {{- include "dsn.preimagesVolume" .Values.rollupNode | indent 8 }}

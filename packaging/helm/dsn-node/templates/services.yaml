@@ -18,8 +18,8 @@ spec:
   # Limits are by the address of who connects.
   externalTrafficPolicy: Local
   {{- end }}
-  # A node becomes ready through the mesh, and is watched most when it is not.
-  publishNotReadyAddresses: {{ ne $name "clients" }}
+  # A node becomes ready through the mesh, and is watched most when it is not, also at its export port.
+  publishNotReadyAddresses: true
   selector: {{- include "dsn.selector" $ | nindent 4 }}
   ports:
     {{- range $served }}

@@ -1,14 +1,9 @@
 {{- if .Values.node.enabled }}
 {{- $ports := include "dsn.ports" . | fromYaml }}
 {{- $any := ternary "[::]" "0.0.0.0" .Values.ipv6 }}
-{{- $scheme := "HTTP" }}
+{{- $scheme := ternary "HTTP" "HTTPS" (empty (include "dsn.hasCertificate" .)) }}
+{{- include "dsn.checkPorts" . }}
 {{- range .Values.extraArgs }}
-{{- if regexMatch "^--tls[-_]certificate(=.|$)" (toString .) }}
-{{- $scheme = "HTTPS" }}
-{{- if not $.Values.proxy.tlsSecret }}
-{{- fail "extraArgs: --tls-certificate needs proxy.tlsSecret, because gRPC clients connect to the proxy" }}
-{{- end }}
-{{- end }}
 {{- if regexMatch "^--(init|rejoin|config)(=|$)" (toString .) }}
 {{- fail (printf "extraArgs: %s could make a store at any start; see docs/operate/kubernetes.md" .) }}
 {{- end }}
@@ -89,20 +84,32 @@ spec:
             {{- end }}
             - --key=/keys/key
             - --network-key=/keys/network-key
+            {{- if .Values.admitted }}
+            - --admitted=/access/admitted
+            {{- end }}
+            {{- with .Values.openPorts }}
+            - --open-ports={{ join "," . }}
+            {{- end }}
             - --data-dir=/data/store
             - --primary-listen={{ $any }}:{{ $ports.primary }}
             - --worker-listen={{ $any }}:{{ $ports.worker }}
             - --http-listen={{ $any }}:{{ $ports.http }}
-            - --export-listen=127.0.0.1:{{ $ports.exportNode }}
-            - --transactions-listen=127.0.0.1:{{ $ports.transactionsNode }}
+            - --export-listen={{ $any }}:{{ $ports.export }}
+            - --transactions-listen={{ $any }}:{{ $ports.transactions }}
             {{- with .Values.retainBytes }}
             - --retain-bytes={{ . }}
             {{- end }}
             {{- range .Values.extraArgs }}
             - {{ kindIs "string" . | ternary . (toJson .) | quote }}
             {{- end }}
+            {{- if (.Values.proxy).tlsSecret }}
+            - --tls-certificate=/tls/tls.crt
+            - --tls-key=/tls/tls.key
+            {{- end }}
           ports:
             - {name: primary, containerPort: {{ $ports.primary }}}
+            - {name: export, containerPort: {{ $ports.export }}}
+            - {name: transactions, containerPort: {{ $ports.transactions }}}
             - {name: worker, containerPort: {{ $ports.worker }}}
             - {name: http, containerPort: {{ $ports.http }}}
           # Ten minutes to open a large store.
@@ -125,37 +132,12 @@ spec:
             - {name: data, mountPath: /data}
             - {name: keys, mountPath: /keys, readOnly: true}
             - {name: network, mountPath: /network, readOnly: true}
-        - name: proxy
-          {{- include "dsn.container" . | nindent 10 }}
-          command: [haproxy, -W, -db, -m, "512", -f, /usr/local/share/dsn/grpc-proxy.cfg]
-          env:
-            - {name: EXPORT, value: "{{ $any }}:{{ $ports.export }}"}
-            - {name: EXPORT_NODE, value: "127.0.0.1:{{ $ports.exportNode }}"}
-            - {name: TRANSACTIONS, value: "{{ $any }}:{{ $ports.transactions }}"}
-            - {name: TRANSACTIONS_NODE, value: "127.0.0.1:{{ $ports.transactionsNode }}"}
-          {{- if eq $scheme "HTTPS" }}
-            - {name: NODE_TLS, value: "1"}
-          {{- end }}
-          {{- if .Values.proxy.tlsSecret }}
-            - {name: TLS_PEM, value: /tls/proxy.pem}
-          volumeMounts:
+            {{- if .Values.admitted }}
+            - {name: access, mountPath: /access, readOnly: true}
+            {{- end }}
+            {{- if (.Values.proxy).tlsSecret }}
             - {name: tls, mountPath: /tls, readOnly: true}
-          {{- end }}
-          ports:
-            - {name: export, containerPort: {{ $ports.export }}}
-            - {name: transactions, containerPort: {{ $ports.transactions }}}
-          # A call through the proxy to the node. Kubernetes' own gRPC probe has no TLS.
-          readinessProbe:
-            exec:
-              command: [curl, -fsSk, -o, /dev/null, --http2-prior-knowledge, -H, "content-type: application/grpc", -H, "te: trailers", -d, "",
-                "http{{ if .Values.proxy.tlsSecret }}s{{ end }}://127.0.0.1:{{ $ports.transactions }}/grpc.health.v1.Health/Check"]
-            periodSeconds: 5
-            timeoutSeconds: 5
-          livenessProbe:
-            tcpSocket: {port: transactions}
-            timeoutSeconds: 5
-            failureThreshold: 6
-          resources: {{ toJson .Values.proxy.resources }}
+            {{- end }}
       volumes:
         - name: keys
           secret:
@@ -165,14 +147,15 @@ spec:
         - name: network
           configMap:
             name: {{ required "committeeConfigMap: name the ConfigMap with committee.json" .Values.committeeConfigMap | quote }}
-        {{- with .Values.proxy.tlsSecret }}
+        {{- if .Values.admitted }}
+        - name: access
+          configMap: {name: {{ .Release.Name }}-admitted}
+        {{- end }}
+        {{- with (.Values.proxy).tlsSecret }}
         - name: tls
           secret:
             secretName: {{ quote . }}
             defaultMode: 0440
-            items:
-              - {key: tls.crt, path: proxy.pem}
-              - {key: tls.key, path: proxy.pem.key}
         {{- end }}
   volumeClaimTemplates:
     - metadata:
