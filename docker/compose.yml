@@ -5,9 +5,17 @@
 #
 # With `--profile monitoring` also Prometheus (9090) with the alerts, and Grafana (3000) with the dashboard of monitoring/.
 #
-# The service `keys` makes the network once, into volumes: each node sees its own keys only. On this
-# machine (127.0.0.1) node N shows 640N1 (pre-blocks), 640N2 (transactions) and 640N4 (HTTP), the rollup node
-# 8932 and the sequencer 8080. The addresses inside are fixed, since a node resolves its peers once, at start.
+# The service `keys` makes the network once, into volumes: each node sees its own keys only. The members admit the
+# key of the sequencer and the observer, in whose containers `dsn` uses it too:
+#
+#   docker compose -f docker/compose.yml exec observer dsn status
+#
+# On this machine (127.0.0.1) node N shows 640N4 (HTTP), the rollup node 8932 and the sequencer 8080. The addresses
+# inside are fixed, since a node resolves its peers once, at start.
+x-client: &client
+  DSN_COMMITTEE: /network/committee.json
+  DSN_CLIENT_KEY: /keys/client-key
+
 x-node: &node
   image: dsn
   command: run-node.sh --rollup-node-url http://172.30.64.31:8932
@@ -41,6 +49,7 @@ services:
       - keys-5:/keys/5
       - keys-6:/keys/6
       - keys-7:/keys/7
+      - keys-client:/keys/client
 
   node-1:
     <<: *node
@@ -48,8 +57,6 @@ services:
       ID: "1"
       READY_URL: http://127.0.0.1:64014/readyz
     ports:
-      - "127.0.0.1:64011:64011"
-      - "127.0.0.1:64012:64012"
       - "127.0.0.1:64014:64014"
     volumes:
       - network:/network:ro
@@ -65,8 +72,6 @@ services:
       ID: "2"
       READY_URL: http://127.0.0.1:64024/readyz
     ports:
-      - "127.0.0.1:64021:64021"
-      - "127.0.0.1:64022:64022"
       - "127.0.0.1:64024:64024"
     volumes:
       - network:/network:ro
@@ -82,8 +87,6 @@ services:
       ID: "3"
       READY_URL: http://127.0.0.1:64034/readyz
     ports:
-      - "127.0.0.1:64031:64031"
-      - "127.0.0.1:64032:64032"
       - "127.0.0.1:64034:64034"
     volumes:
       - network:/network:ro
@@ -99,8 +102,6 @@ services:
       ID: "4"
       READY_URL: http://127.0.0.1:64044/readyz
     ports:
-      - "127.0.0.1:64041:64041"
-      - "127.0.0.1:64042:64042"
       - "127.0.0.1:64044:64044"
     volumes:
       - network:/network:ro
@@ -116,8 +117,6 @@ services:
       ID: "5"
       READY_URL: http://127.0.0.1:64054/readyz
     ports:
-      - "127.0.0.1:64051:64051"
-      - "127.0.0.1:64052:64052"
       - "127.0.0.1:64054:64054"
     volumes:
       - network:/network:ro
@@ -133,8 +132,6 @@ services:
       ID: "6"
       READY_URL: http://127.0.0.1:64064/readyz
     ports:
-      - "127.0.0.1:64061:64061"
-      - "127.0.0.1:64062:64062"
       - "127.0.0.1:64064:64064"
     volumes:
       - network:/network:ro
@@ -150,8 +147,6 @@ services:
       ID: "7"
       READY_URL: http://127.0.0.1:64074/readyz
     ports:
-      - "127.0.0.1:64071:64071"
-      - "127.0.0.1:64072:64072"
       - "127.0.0.1:64074:64074"
     volumes:
       - network:/network:ro
@@ -188,16 +183,16 @@ services:
       - node-2
     restart: on-failure
     command: >-
-      dsn-sequencer --committee /network/committee.json --kernel /network/kernel.wasm --http-listen 0.0.0.0:8080
+      dsn-sequencer --kernel /network/kernel.wasm --http-listen 0.0.0.0:8080
       --data-dir /data/sequencer --rollup-node-url http://172.30.64.31:8932
-      --export-url http://172.30.64.11:64011,http://172.30.64.12:64021
-      --transactions-url http://172.30.64.11:64012,http://172.30.64.12:64022
     environment:
+      <<: *client
       READY_URL: http://127.0.0.1:8080/healthz
     ports:
       - "127.0.0.1:8080:8080"
     volumes:
       - network:/network:ro
+      - keys-client:/keys:ro
       - sequencer:/data
     networks:
       mesh:
@@ -209,14 +204,16 @@ services:
       - sequencer
     restart: on-failure
     command: >-
-      dsn-observer --committee /network/committee.json --data-dir /data/observer --http-listen 0.0.0.0:64000
+      dsn-observer --data-dir /data/observer --http-listen 0.0.0.0:64000
       --sequencer-url http://172.30.64.32:8080 --public-rollup-node-url http://127.0.0.1:8932
     environment:
+      <<: *client
       READY_URL: http://127.0.0.1:64000/readyz
     ports:
       - "127.0.0.1:64000:64000"
     volumes:
       - network:/network:ro
+      - keys-client:/keys:ro
       - observer:/data
     networks:
       mesh:
@@ -270,6 +267,7 @@ volumes:
   data-6:
   keys-7:
   data-7:
+  keys-client:
   rollup:
   sequencer:
   observer:

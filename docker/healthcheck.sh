@@ -5,5 +5,8 @@ set -eu
 curl -fsSk -o /dev/null "$READY_URL"
 [ -n "${ID:-}" ] || exit 0
 # The proxy answers 503 when it cannot reach the node; every answer of the node is a 200.
-curl -fsSk -o /dev/null --http2-prior-knowledge -H 'content-type: application/grpc' -H 'te: trailers' -d '' \
-    "http${TLS_PEM:+s}://127.0.0.1:$((${PORT_BASE:-64000} + 10 * ID + 2))/grpc.health.v1.Health/Check"
+call() {
+    curl -fsSk -o /dev/null --http2-prior-knowledge -H 'content-type: application/grpc' -H 'te: trailers' -d '' \
+        "$1://127.0.0.1:$((${PORT_BASE:-64000} + 10 * ID + 2))/grpc.health.v1.Health/Check"
+}
+call https || call http # an open port may have no TLS

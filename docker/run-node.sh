@@ -12,16 +12,14 @@ base=$((${PORT_BASE:-64000} + 10 * id))
 data=${DATA:-/data}
 keys=${KEYS:-/keys}
 
+# Without the file, the node needs tokens and TLS, or --open-ports.
+[ ! -e "$keys/admitted" ] || set -- --admitted "$keys/admitted" "$@"
 set -- --committee "${COMMITTEE:-/network/committee.json}" --id "$id" \
     --key "$keys/key" --network-key "$keys/network-key" --data-dir "$data" \
-    --export-listen "127.0.0.1:$((base + 1001))" --transactions-listen "127.0.0.1:$((base + 1002))" \
+    --export-listen "0.0.0.0:$((base + 1))" --transactions-listen "0.0.0.0:$((base + 2))" \
     --http-listen "0.0.0.0:$((base + 4))" "$@"
 if [ -f "$keys/fresh" ]; then
     rm "$keys/fresh"
     [ -e "$data/meta" ] || set -- "$@" --init
 fi
-# Strangers meet the proxy; it ends with the container.
-EXPORT="0.0.0.0:$((base + 1))" EXPORT_NODE="127.0.0.1:$((base + 1001))" \
-    TRANSACTIONS="0.0.0.0:$((base + 2))" TRANSACTIONS_NODE="127.0.0.1:$((base + 1002))" \
-    haproxy -D -m 512 -f "${PROXY_CONFIG:-/usr/local/share/dsn/grpc-proxy.cfg}"
 exec dsn-node "$@"

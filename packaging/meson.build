@@ -70,7 +70,7 @@ launchers = {'dsn-node': 'sh -ec \'if [ -n "$$DSN_REJOIN" ] && [ -e "$$STATE_DIR
   + 'for word in init rejoin; do if rm "$$STATE_DIRECTORY/$$word" 2>/dev/null; then rm -f "$$STATE_DIRECTORY/rejoined"; '
   + 'set -- "$$@" --$$word; fi; done; exec "$$0" "$$@"\' '}
 memory = '\n'.join(['# HAProxy, a child process, bounds the memory that gRPC clients can take. It must outlive the last answer.',
-  'Environment=DSN_GRPC_PROXY=true', 'KillMode=mixed', 'MemoryMax=4G', 'MemorySwapMax=0'])
+  'KillMode=mixed', 'MemoryMax=4G', 'MemorySwapMax=0'])
 extras = {'dsn-observer': memory, 'dsn-node': memory}
 install_data('dsn-proxy@.service', install_dir: 'lib/systemd/system')
 foreach program, rest : {

@@ -165,6 +165,7 @@ cluster_inside() {
             sleep 1
         done
         finalizes || code=1
+        "${project[@]}" exec -T observer dsn submit --text admitted || code=1
         [ "$code" -eq 0 ] || "${project[@]}" logs --tail 5 >&2
     fi
     "${project[@]}" down --volumes >/dev/null 2>&1

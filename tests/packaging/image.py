@@ -1,8 +1,8 @@
 #!/usr/bin/env python3
 """The image's parts, without a container engine: the build stage runs on the files that .dockerignore leaves, its
 package has the programs of compose.yml, `make install` works from the same tree, the proxy serves on a machine of
-128 CPUs, and the health check fails without the proxy. The short form installs the existing build instead of
-building a second time."""
+128 CPUs, and the health check fails without the proxy. Compose's scripts make a member that serves only the client key.
+The short form installs the existing build instead of building a second time."""
 
 import argparse
 import fnmatch
@@ -11,6 +11,8 @@ import pathlib
 import re
 import shutil
 import sys
+
+import yaml
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2]))
 from first_use import builtin_kernel
@@ -98,6 +100,38 @@ def proxy_serves_on_a_large_machine(cluster: Cluster) -> None:
     step("the proxy serves with two threads, and the health check goes through it")
 
 
+def scripts_admit_the_client(cluster: Cluster) -> None:
+    """With folders for the volumes, and with every port on loopback."""
+    base, volumes = free_port_base(15), cluster.directory / "volumes"
+    network, keys = volumes / "network", volumes / "keys"
+    network.mkdir(parents=True)
+    env = ["env", f"PATH={cluster.build}/cli:{cluster.build}/consensus/node:{os.environ['PATH']}"]
+    make = [*env, "NODES=1", "HOST=127.0.0.1", f"NODE_UID={os.getuid()}", f"SHARED={network}", f"KEYS={keys}",
+            f"DSN_PORT_BASE={base}", f"SHARE={cluster.build}/rollup-kernel", ROOT / "docker/make-network.sh"]
+    cluster.run(*make)
+    check(not list(volumes.rglob("*offline*")), "an offline key is in a volume")
+    shutil.rmtree(keys / "client")  # as in the volumes of release 0.5.0
+    (keys / "1/admitted").unlink()
+    cluster.run(*make)
+    key = (keys / "client/client-key").read_bytes()
+    cluster.run(*make)
+    check((keys / "client/client-key").read_bytes() == key, "another start has replaced the client key")
+
+    env += ["ID=1", f"PORT_BASE={base}", f"READY_URL=http://127.0.0.1:{base + 14}/readyz"]
+    listen = [f"--{name}-listen=127.0.0.1:{base + 10 + port}"
+              for name, port in (("export", EXPORT), ("transactions", TRANSACTIONS), ("http", HTTP))]
+    cluster.spawn([*env, f"COMMITTEE={network}/committee.json", f"KEYS={keys}/1", f"DATA={volumes}/data",
+                   ROOT / "docker/run-node.sh", *listen], "compose-node")
+    cluster.run_until(lambda done: done.returncode == 0, *env, ROOT / "docker/healthcheck.sh")
+    client = yaml.safe_load((ROOT / "docker/compose.yml").read_text())["services"]["observer"]["environment"]
+    paths = [f"{name}={volumes}{path.replace('/keys', '/keys/client')}"
+             for name, path in client.items() if path[0] == "/"]
+    for words in ["status"], ["submit", "--text", "hello"]:
+        cluster.run_until(lambda done: done.returncode == 0, *env, *paths, "dsn", *words)
+    cluster.run(*env, "dsn", "submit", "--text", "junk", "--transactions-url", f"127.0.0.1:{base + 12}", code=1)
+    step("Compose's member serves the client key, and no stranger")
+
+
 def test(args: argparse.Namespace, directory: pathlib.Path, clusters: list[Cluster]) -> None:
     cluster = Cluster(directory, args.build, count=1)
     clusters.append(cluster)
@@ -106,6 +140,7 @@ def test(args: argparse.Namespace, directory: pathlib.Path, clusters: list[Clust
     cluster.make_committee()
     cluster.start_all("--init")
     proxy_serves_on_a_large_machine(cluster)
+    scripts_admit_the_client(cluster)
     if IS_SHORT:
         cluster.run("env", f"DESTDIR={directory}/staged", "scripts/install.sh", args.build, "/opt/dsn")
     else:

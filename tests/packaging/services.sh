@@ -21,8 +21,9 @@ until_true() { # COMMAND...: it succeeds at last
 }
 quietly() { "$@" >said 2>&1 || { tail -n 20 said >&2 && return 1; }; }
 node_answers() { until_true curl --silent --fail "http://127.0.0.1:64014/$1"; }
+as_node() { env -u DSN_COMMITTEE -u DSN_CLIENT_KEY setpriv --reuid dsn --regid dsn --clear-groups "$@"; }
 doctor_sees_node() {
-    setpriv --reuid dsn --regid dsn --clear-groups dsn doctor --config /etc/dsn/one.json --data-dir /var/lib/dsn/one |
+    as_node dsn doctor --config /etc/dsn/one.json --data-dir /var/lib/dsn/one |
         grep -q '^ok *ports *the node runs'
 }
 keeps_restarting() { [ "$(systemctl show --property NRestarts --value "$1")" -gt 6 ]; }
@@ -39,13 +40,17 @@ cp status /var/lib/dpkg/
 quietly dpkg --install dsn.deb
 for user in dsn dsn-sequencer dsn-feeder dsn-observer; do id "$user" >/dev/null; done
 
-dsn committee new --nodes 1 --dir net >/dev/null 2>&1
-cp net/committee.json /etc/dsn/
-install --owner dsn --mode 600 net/node-1/key net/node-1/network-key /etc/dsn/
+dsn committee new --nodes 1 --dir net --admit "operator=$(dsn keygen --output operator.key)" >/dev/null 2>&1
+export DSN_COMMITTEE=$PWD/net/committee.json DSN_CLIENT_KEY=$PWD/operator.key
+mv net/node-1 /etc/dsn/one
+chown -R dsn: /etc/dsn/one
+ln -s one/node.json /etc/dsn/one.json
+install --mode 644 net/committee.json /etc/dsn/
+for name in observer feeder; do install --owner "dsn-$name" --mode 600 operator.key "/etc/dsn/$name.key"; done
 committee='"committee": "/etc/dsn/committee.json"'
-echo "{$committee, \"key\": \"/etc/dsn/key\", \"network_key\": \"/etc/dsn/network-key\"}" >/etc/dsn/one.json
-echo "{$committee, \"export_listen\": \"0.0.0.0:64001\"}" >/etc/dsn/show.json
-echo "{$committee, \"rollup_node_url\": \"\", \"pages_dir\": \"/var/lib/dsn/pages/pages\"}" >/etc/dsn/pages.json
+key() { echo "\"client_key\": \"/etc/dsn/$1.key\""; }
+echo "{$committee, $(key observer), \"export_listen\": \"0.0.0.0:64001\"}" >/etc/dsn/show.json
+echo "{$committee, $(key feeder), \"rollup_node_url\": \"\", \"pages_dir\": \"/var/lib/dsn/pages/pages\"}" >/etc/dsn/pages.json
 echo '{"mock_consensus": true, "mock_rollup": true}' >/etc/dsn/post.json
 services=(dsn-node@one dsn-observer@show dsn-feeder@pages dsn-sequencer@post)
 
@@ -62,20 +67,24 @@ until_true curl --silent --fail http://127.0.0.1:8080/readyz
 until_true doctor_sees_node
 step "installed: ${services[*]} do their work"
 
-install -D --owner dsn-signer --mode 600 /etc/dsn/key /etc/dsn/signer/key
+as_node dsn committee admit --dir /etc/dsn/one late "$(dsn keygen --output late.key)" >/dev/null
+until_true dsn submit --client-key late.key --text late
+step "the running node admits another key"
+
+install -D --owner dsn-signer --mode 600 /etc/dsn/one/key /etc/dsn/signer/key
 echo '{"key": "/etc/dsn/signer/key"}' >/etc/dsn/pen.json
-sed -i 's|"key": "[^"]*"|"signer": "/run/dsn-signer/pen/socket"|' /etc/dsn/one.json
+sed -i 's|"key": "[^"]*"|"signer": "/run/dsn-signer/pen/socket"|' /etc/dsn/one/node.json
 services+=(dsn-signer@pen)
 systemctl restart dsn-signer@pen dsn-node@one || { journalctl --no-pager --lines 30; exit 1; }
 until_true dsn submit --text signed
 if setpriv --reuid dsn --regid dsn --clear-groups test -r /etc/dsn/signer/key; then exit 1; fi
 step "the node goes on with a signer, whose key it cannot read"
 
-printf '%s=127.0.0.1:%s\n' EXPORT 65011 EXPORT_NODE 64011 TRANSACTIONS 65012 TRANSACTIONS_NODE 64012 >/etc/dsn/one.proxy
-services+=(dsn-proxy@one)
-systemctl start dsn-proxy@one || { journalctl --no-pager --lines 30; exit 1; }
-until_true dsn submit --transactions-url 127.0.0.1:65012 --text proxied
-step "the proxy passes a transaction on"
+printf '%s=127.0.0.1:%s\n' EXPORT 65001 EXPORT_NODE 64001 >/etc/dsn/show.proxy
+services+=(dsn-proxy@show)
+systemctl start dsn-proxy@show || { journalctl --no-pager --lines 30; exit 1; }
+quietly timeout "$PATIENCE" dsn-listener --export-url 127.0.0.1:65001 --count 1
+step "a separate proxy passes a pre-block on"
 for service in dsn-node@one dsn-observer@show; do
     [ "$(systemctl show --property MemoryMax --value "$service")" != infinity ]
     systemctl status "$service" | grep -q 'haproxy -db'
@@ -148,6 +157,6 @@ for service in "${services[@]}"; do
     if systemctl is-active --quiet "$service"; then exit 1; fi
 done
 [ ! -e /usr/bin/dsn-node ]
-[ -s /etc/dsn/key ]
+[ -s /etc/dsn/one/key ]
 [ -d /var/lib/dsn/one/meta ]
 step "the package is gone; settings, keys and data are there"
