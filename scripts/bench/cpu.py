@@ -15,6 +15,16 @@ def read_stat(path: pathlib.Path) -> tuple[str, float]:
     return name, sum(map(int, fields.split()[11:13])) / TICKS
 
 
+def family_seconds(pid: int) -> float:
+    """Of a process and its running children, such as a node's proxy."""
+    total = read_stat(pathlib.Path(f"/proc/{pid}/stat"))[1]
+    for path in pathlib.Path("/proc").glob("[0-9]*/stat"):
+        with contextlib.suppress(OSError):  # it has ended
+            if int(path.read_bytes().rsplit(b")", 1)[1].split()[1]) == pid:
+                total += read_stat(path)[1]
+    return total
+
+
 class CpuMeter:
     """Counts from its creation. `pids` has the processes by name."""
 
@@ -23,7 +33,7 @@ class CpuMeter:
         self.programs, self.threads = self.read_programs(), self.read_threads()
 
     def read_programs(self) -> dict[str, float]:
-        found = {name: read_stat(pathlib.Path(f"/proc/{pid}/stat"))[1] for name, pid in self.pids.items()}
+        found = {name: family_seconds(pid) for name, pid in self.pids.items()}
         return found | {"load": time.process_time()}
 
     def read_threads(self) -> dict[str, float]:

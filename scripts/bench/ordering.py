@@ -18,6 +18,8 @@ import sys
 import time
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2]))
+from scripts.bench.access import add_plain, admits_keys
+from scripts.bench.cpu import family_seconds
 from scripts.bench.plot import plot
 from scripts.localnet.layout import EXPORT, ROOT, TRANSACTIONS, LaunchError
 from scripts.localnet.network import Network
@@ -55,7 +57,9 @@ def arguments():
     parser.add_argument("--against", default="", metavar="BUILD", help="another build, in turn with --build: prints ratios")
     parser.add_argument("--runs", type=int, default=4, help="of each build, with --against")
     parser.add_argument("--sweep", default="", metavar="RATE,..", help="one run for each rate, then one with all that is taken")
+    add_plain(parser)
     args = parser.parse_args()
+    args.admits_keys = admits_keys(args)
     args.clients = args.build  # also for the nodes of --against, so that both builds are measured alike
     if args.receipts and not args.rate:
         parser.error("--receipts needs --rate")
@@ -74,13 +78,8 @@ def new_network(args: argparse.Namespace, link_delay: int = 0, more_flags: str =
 
 
 def cpu_seconds(pids):
-    """User and system time of the processes together."""
-    total = 0
-    for pid in pids:
-        fields = pathlib.Path(f"/proc/{pid}/stat").read_text(encoding="ascii").rsplit(")", 1)[1]
-        user, system = fields.split()[11:13]
-        total += int(user) + int(system)
-    return total / TICKS
+    """User and system time of the processes together, with their proxies."""
+    return sum(map(family_seconds, pids))
 
 
 def lost_seconds():
@@ -111,7 +110,7 @@ def resident_mb(pids):
 
 def start(program, *flags):
     return subprocess.Popen(
-        [str(ROOT / program), *flags], stdout=subprocess.PIPE, stderr=subprocess.DEVNULL, text=True
+        [str(ROOT / program), *map(str, flags)], stdout=subprocess.PIPE, stderr=subprocess.DEVNULL, text=True
     )
 
 
@@ -131,18 +130,18 @@ def measure(args, cluster):
     total = args.warm_up + args.duration
     listeners = [start(
         f"{tools}/dsn-listener", "--export-url", cluster.url(n, EXPORT), "--warm-up", f"{args.warm_up}s",
-        "--duration", f"{args.duration}s", "--summary-json",
+        "--duration", f"{args.duration}s", "--summary-json", *cluster.client_flags(),
     ) for n in range(1, 1 + min(live, args.listeners or (live if args.rate and not args.receipts else 1)))]
     spammer = start(
         f"{tools}/dsn-spammer", "--transactions-url", ",".join(endpoints), *(["--rate", str(args.rate)] if args.rate else ["--max-rate"]),
         "--size", str(args.size), "--connections", str(args.streams), "--group", str(args.group),
-        "--duration", f"{total + 2}s", "--json",
+        "--duration", f"{total + 2}s", "--json", *cluster.client_flags(),
     )
     clients = [spammer]
     if args.receipts:
         clients.append(start(
             f"{tools}/dsn-spammer", "--transactions-url", ",".join(endpoints), "--rate", str(RECEIPTS_RATE), "--level", "committed",
-            "--size", str(args.size), "--duration", f"{total}s", "--json",
+            "--size", str(args.size), "--duration", f"{total}s", "--json", *cluster.client_flags(),
         ))
     try:
         time.sleep(args.warm_up)
@@ -173,6 +172,7 @@ def run(args):
         from scripts.bench.election import L1, open_election  # it needs the Python client's packages
         l1 = L1()
     cluster = new_network(args, args.link_delay, f"--l1-node-url {l1.url}" if l1 else "")
+    cluster.admits_keys = args.admits_keys
     cluster.start()
     try:
         if l1:
@@ -200,6 +200,7 @@ def run(args):
         "stolen_cores": round(lost["stolen"], 2),
         "rss_max_mb": round(rss, 1),
         "sync": args.sync,
+        "admits_keys": args.admits_keys,
         "sent": sent.get("sent", 0),
         "stream_errors": sent.get("stream_errors", 0),
     }
@@ -247,6 +248,7 @@ def summary_block(args, result, machine):
  Transaction size: {args.size:,} B
  Execution time: {args.duration:,} s
  Sync mode: {args.sync}
+ Access: {"client key, TLS and proxy" if args.admits_keys else "plain"}
  Connections: {args.streams}, {args.group} transactions per message
 
  + RESULTS:
@@ -281,9 +283,10 @@ def compare(args, machine):
     """Both builds in turn, so that what the machine does meanwhile meets both; each is the first of every other pair, so
     that neither has the better of a machine that gets slower."""
     pairs = []
+    other = {"build": args.against, "election": False, "admits_keys": admits_keys(args, is_against=True)}
     for number in range(1, args.runs + 1):
         step = 1 if number % 2 else -1
-        pair = [run_with(args, **side) for side in ({}, {"build": args.against, "election": False})[::step]][::step]
+        pair = [run_with(args, **side) for side in ({}, other)[::step]][::step]
         if None in pair:
             return None
         pairs.append(pair)

@@ -16,6 +16,9 @@ import threading
 import time
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2]))
+from scripts.bench.access import add_plain, admits_keys
+from scripts.localnet.layout import LaunchError
+from scripts.localnet.network import admit_client
 from tests.lib.bank import BRIDGE
 from tests.lib.harness import check, free_port_base, main, until
 from tests.lib.state_world import StateWorld
@@ -71,6 +74,8 @@ def start_guest(world: StateWorld, count: int) -> tuple[int, list[bytes]]:
 def bench(args: argparse.Namespace, directory: pathlib.Path, clusters: list[StateWorld]) -> None:
     check(args.rate > 0 and args.seconds > 1, "--rate, --seconds: expected at least 1 and 2")
     clusters.append(world := StateWorld(directory, args.build))
+    if admits_keys(args):
+        admit_client(world)
     world.new_members()
     port, payments = (start_guest if args.wrapped else start_payments)(world, args.rate * args.seconds)
     forwarder = start_forwarder(world)
@@ -107,7 +112,11 @@ def options(parser: argparse.ArgumentParser) -> None:
     parser.add_argument("--rate", type=int, default=200, help="payments a second")
     parser.add_argument("--wrapped", action="store_true", help="measure a small wrapped kernel instead")
     parser.add_argument("--seconds", type=int, default=20, help="duration of the load")
+    add_plain(parser, has_against=False)
 
 
 if __name__ == "__main__":
-    main(__doc__, bench, options)
+    try:
+        main(__doc__, bench, options)
+    except LaunchError as error:
+        sys.exit(f"bench: {error}")

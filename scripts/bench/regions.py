@@ -19,10 +19,13 @@ from collections.abc import Callable
 from typing import Any
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2]))
+from scripts.bench.access import add_plain, admits_keys
 from scripts.bench.load import Load
 from scripts.bench.ordering import cpu_seconds
 from scripts.bench.outcomes import start_payments
 from scripts.bench.wide_area import ADDRESS, REGIONS, WideArea, delays_ms, enter_private_network, lower_bound_ms
+from scripts.localnet.layout import LaunchError
+from scripts.localnet.network import admit_client, has_admission
 from tests.lib.harness import EXPORT, HTTP, ROOT, TRANSACTIONS, check, main, step
 from tests.lib.state_world import StateWorld
 
@@ -43,6 +46,11 @@ class World(StateWorld):
     def __init__(self, directory: pathlib.Path, build: pathlib.Path, network: WideArea, members: int) -> None:
         self.network = network
         super().__init__(directory, build, members)
+
+    def open_ports(self) -> None:
+        """The plain configuration, which is an earlier release's default."""
+        if has_admission(self):
+            self.flags += ["--open-ports", "export,transactions", "--no-grpc-proxy"]
 
     def host(self, n: int) -> str:
         return ADDRESS.format(n=n)
@@ -97,10 +105,11 @@ def commit(args: argparse.Namespace, world: World, live: range) -> Figures:
     transactions = world.directory / "transactions.csv"
     listeners = [world.spawn([*world.network.inside(n), tools / "dsn-listener", "--export-url", world.url(n, EXPORT),
                               "--summary-json", "--warm-up", f"{args.warm_up}s", "--duration", f"{args.duration}s",
+                              *world.client_flags(),
                               *(["--tx-output", transactions] if n == 1 else [])], f"listener-{n}") for n in live]
     spammer = world.spawn([tools / "dsn-spammer", "--transactions-url", world.endpoints(TRANSACTIONS, *live), "--json",
                            "--rate", args.rate, "--size", TRANSACTION_BYTES, "--connections", len(live),
-                           "--duration", f"{seconds}s"], "spammer")
+                           "--duration", f"{seconds}s", *world.client_flags()], "spammer")
     time.sleep(args.warm_up)
     world.network.lateness()
     members = [world.nodes[n].child.pid for n in live]
@@ -136,13 +145,18 @@ def outcome(args: argparse.Namespace, world: World, _live: range) -> Figures:
 MEASURES = {"commit": commit, "outcome": outcome}
 
 
-def run(args: argparse.Namespace, directory: pathlib.Path, build: pathlib.Path, measure: str, lanes: int) -> Figures:
+def run(args: argparse.Namespace, directory: pathlib.Path, build: pathlib.Path, measure: str, lanes: int,
+        has_keys: bool) -> Figures:
     live = range(1, args.nodes - args.down + 1)
     with contextlib.ExitStack() as stack:
         network = WideArea(args.build / "tests/bench/relay", args.delays, args.mbit, args.loss, args.burst)
         stack.callback(network.close)
         folder = pathlib.Path(tempfile.mkdtemp(dir=directory))
         world = stack.enter_context(contextlib.closing(World(folder, build, network, args.nodes)))
+        if has_keys:
+            admit_client(world)
+        else:
+            world.open_ports()
         if not args.congestion:
             network.default_to_cubic()
         world.start_all("--init", *(["--congestion", args.congestion] if args.congestion else []),
@@ -188,7 +202,8 @@ def bench(args: argparse.Namespace, directory: pathlib.Path, _clusters: list[Wor
         runs: dict[str, list[Figures]] = {name: [] for name in builds}
         for name in list(builds) * args.runs:
             lanes = args.lanes if name == "this build" else args.against_lanes or args.lanes
-            runs[name].append(punctual(functools.partial(run, args, directory, builds[name], measure, lanes)))
+            has_keys = admits_keys(args, is_against=name != "this build")
+            runs[name].append(punctual(functools.partial(run, args, directory, builds[name], measure, lanes, has_keys)))
             step(f"{measure}, {name}: {line(runs[name][-1])}")
         summary += [f"{measure}, {name}: {line(medians(runs[name]))}" for name in builds]
         if args.against:
@@ -226,8 +241,12 @@ def options(parser: argparse.ArgumentParser) -> None:
     parser.add_argument("--against", metavar="BUILD", help="another build directory, which runs in alternation")
     parser.add_argument("--against-lanes", type=int, choices=range(1, 5), help="of the other build; default: --lanes")
     parser.add_argument("--node-args", default="", help="more flags for every dsn-node")
+    add_plain(parser)
 
 
 if __name__ == "__main__":
     enter_private_network()
-    main(__doc__, bench, options)
+    try:
+        main(__doc__, bench, options)
+    except LaunchError as error:
+        sys.exit(f"bench: {error}")

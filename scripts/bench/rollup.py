@@ -29,6 +29,7 @@ import urllib.request
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2]))
 from scripts.bench import transfers
+from scripts.bench.access import add_plain, admits_keys
 from scripts.bench.cpu import TICKS, CpuMeter, by_program
 from scripts.bench.load import Load
 from scripts.bench.plot import plot
@@ -70,7 +71,9 @@ def arguments():
                         help="transfers: another build with its own kernel, in turn with --build; prints ratios")
     parser.add_argument("--against-rate", type=int, default=0, help="where that build's steps begin; 0: at --rate")
     parser.add_argument("--runs", type=int, default=3, help="of each build, with --against")
+    add_plain(parser)
     args = parser.parse_args()
+    args.admits_keys = admits_keys(args)
     if not re.fullmatch(r"[0-9]+%?", args.step):
         parser.error(f"--step {args.step}: expected a number of tx/s, or a percentage such as 10%")
     args.step_is_percent, args.step = args.step.endswith("%"), int(args.step.removesuffix("%"))
@@ -124,6 +127,7 @@ class World(Network):
         if args.transfers:
             self.flags += ["--bridge-node-url", self.urls["rollup"]]
         self.is_funding = args.transfers
+        self.admits_keys = args.admits_keys
 
     def pack_arguments(self):
         command = super().pack_arguments()
@@ -142,7 +146,8 @@ class World(Network):
     def start_funded(self):
         """Starts a copy of the stopped network in which the accounts were funded. Each build and kernel has its own."""
         args = self.args
-        key = repr((str(self.build.resolve()), args.accounts, args.mode, args.publishers, args.port_base))
+        key = repr((str(self.build.resolve()), args.accounts, args.mode, args.publishers, args.port_base,
+                    self.admits_keys))
         name = hashlib.sha256(key.encode() + (self.build / PAYMENTS).read_bytes()).hexdigest()[:16]
         funded = ROOT / "build/bench/funded" / name
         self.processes.stop()
@@ -249,13 +254,15 @@ def load(world):
     times = world.directory / "times.csv"
     with open(world.directory / "preblocks", "w", encoding="ascii") as out:
         listener = subprocess.Popen([tools / "dsn-listener", "--export-url", world.url(5, EXPORT), "--json", "--certified",
-                                     "--tx-output", times], stdout=out, stderr=subprocess.DEVNULL)
+                                     "--tx-output", times, *world.client_flags()],
+                                    stdout=out, stderr=subprocess.DEVNULL)
     begun = time.time()
     try:
         sent = subprocess.run(
             [tools / "dsn-spammer", "--transactions-url", world.endpoints(TRANSACTIONS), "--rate", str(args.rate),
              "--size", str(args.size), "--connections", "7", "--group", str(args.group), "--duration",
-             f"{args.duration}s", "--json"], stdout=subprocess.PIPE, stderr=subprocess.DEVNULL, text=True, check=True).stdout
+             f"{args.duration}s", "--json", *world.client_flags()],
+            stdout=subprocess.PIPE, stderr=subprocess.DEVNULL, text=True, check=True).stdout
         time.sleep(2)
     finally:
         listener.send_signal(signal.SIGINT)
@@ -399,6 +406,7 @@ def measure(world, heads):
     result = {
         "mode": args.mode, "offered_tps": args.rate, "tx_bytes": args.size, "duration_s": args.duration,
         "block_time_s": args.block_time, "acknowledged": sent.get("acknowledged", sent.get("accepted", 0)),
+        "admits_keys": args.admits_keys,
         "group": args.group, "batching_keys": args.batching_keys, "preblocks_per_s": round(len(preblocks) / args.duration, 1),
         **sent.get("transfers", {}), "ordered": len(stamps), "applied": len(found),
         "applied_tps": round(steady, 1), "payload_mb_s": round(steady * args.size / 1e6, 3),
@@ -487,7 +495,8 @@ def ratios_of(pairs):
 
 def compare(args):
     """Each build is the first of every other pair, so that a machine that gets slower favours neither."""
-    sides = [{"build": args.build}, {"build": args.against, "rate": args.against_rate or args.rate}]
+    sides = [{"build": args.build}, {"build": args.against, "rate": args.against_rate or args.rate,
+                                     "admits_keys": admits_keys(args, is_against=True)}]
     pairs = []
     for number in range(args.runs):
         order = -1 if number % 2 else 1

@@ -26,10 +26,13 @@ class LaunchError(Exception):
 class Nodes:
     """Nodes 1 to `count`, where `dsn committee new` puts them."""
 
+    admits_keys = False  # the guide's configuration: only `client_key` gets in, over TLS and through the proxy
+
     def __init__(self, directory: pathlib.Path, build: pathlib.Path, count: int, base: int,
                  flags: Iterable[object]) -> None:
         self.directory, self.build, self.count, self.base, self.flags = directory, build, count, base, list(flags)
         self.committee = directory / "committee.json"
+        self.client_key = directory / "operator.key"
 
     def tool(self, name: str) -> pathlib.Path:
         return self.build / "cli" / name
@@ -40,20 +43,36 @@ class Nodes:
     def data(self, n: int) -> pathlib.Path:
         return self.home(n) / "data"
 
+    def offline_key(self, n: int) -> pathlib.Path:
+        """Outside loopback it is beside the member's folder."""
+        beside = self.directory / f"node-{n}.offline-key"
+        return beside if beside.exists() else self.home(n) / "offline-key"
+
     def port(self, n: int, service: int) -> int:
         return self.base + 10 * n + service
 
+    def scheme(self, service: int) -> str:
+        return "https" if self.admits_keys and service in (EXPORT, TRANSACTIONS) else "http"
+
     def url(self, n: int, service: int) -> str:
-        return f"http://127.0.0.1:{self.port(n, service)}"
+        return f"{self.scheme(service)}://127.0.0.1:{self.port(n, service)}"
+
+    def key_flags(self) -> Command:
+        return ["--client-key", self.client_key] if self.admits_keys else []
+
+    def client_flags(self) -> Command:
+        """For a listener or a spammer, which otherwise has no committee file."""
+        return ["--committee", self.committee, *self.key_flags()] if self.admits_keys else []
 
     def committee_arguments(self) -> Command:
         return [self.tool("dsn"), "committee", "new", "--nodes", self.count, "--dir", self.directory,
                 "--port-base", self.base]
 
     def node_arguments(self, n: int, *flags: object) -> Command:
+        admitted = ["--admitted", self.home(n) / "admitted"] if self.admits_keys else []
         return [self.build / "consensus/node/dsn-node", "--committee", self.committee, "--id", n,
                 "--key", self.home(n) / "key", "--network-key", self.home(n) / "network-key",
-                "--data-dir", self.data(n), *self.flags, *flags]
+                "--data-dir", self.data(n), *admitted, *self.flags, *flags]
 
     def endpoints(self, service: int, *nodes: int) -> str:
         return ",".join(self.url(n, service) for n in nodes or range(1, self.count + 1))
@@ -64,17 +83,17 @@ class Nodes:
 
     def sequencer_command(self, port: int, rollup_url: str, *flags: object, nodes: Iterable[int] = (1,)) -> Command:
         return [self.build / "sequencer/dsn-sequencer", "--committee", self.committee, "--rollup-node-url", rollup_url,
-                "--export-url", self.endpoints(EXPORT, *nodes),
+                "--export-url", self.endpoints(EXPORT, *nodes), *self.key_flags(),
                 "--transactions-url", self.endpoints(TRANSACTIONS, *nodes), "--rpc-port", port, *flags]
 
     def feeder_command(self, port: int, rollup_url: str, *flags: object, nodes: Iterable[int] = (1,)) -> Command:
         return [self.build / "sequencer/dsn-feeder", "--committee", self.committee, "--rollup-node-url", rollup_url,
-                "--export-url", self.endpoints(EXPORT, *nodes), "--rpc-port", port, *flags]
+                "--export-url", self.endpoints(EXPORT, *nodes), *self.key_flags(), "--rpc-port", port, *flags]
 
     def observer_command(self, data: object, port: int, *flags: object) -> Command:
         """Its Export service takes the port after `port`."""
         return [self.build / "observer/dsn-observer", "--committee", self.committee, "--data-dir", data,
-                "--http-port", port, "--export-listen", f"127.0.0.1:{port + 1}", *flags]
+                "--http-port", port, "--export-listen", f"127.0.0.1:{port + 1}", *self.key_flags(), *flags]
 
 
 class Layout(Nodes):
@@ -126,4 +145,4 @@ class Layout(Nodes):
 
     def spammer_arguments(self) -> Command:
         return [self.tool("dsn-spammer"), "--transactions-url", self.endpoints(TRANSACTIONS), "--connections",
-                self.count, "--rate", 10, "--group", 1, "--min-size", 32, "--max-size", 128]
+                self.count, "--rate", 10, "--group", 1, "--min-size", 32, "--max-size", 128, *self.client_flags()]

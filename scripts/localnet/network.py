@@ -4,7 +4,7 @@ import subprocess
 import sys
 from collections.abc import Mapping
 
-from scripts.localnet.layout import DEFAULTS, HTTP, Command, LaunchError, Layout
+from scripts.localnet.layout import DEFAULTS, HTTP, Command, LaunchError, Layout, Nodes
 from scripts.localnet.pid_files import PidFiles
 from scripts.localnet.probes import http_get, poll
 
@@ -15,6 +15,21 @@ def run(command: Command) -> str:
         code = done.returncode if done.returncode > 0 else 128 - done.returncode
         raise LaunchError(f"{command[0]} {command[1]} failed with exit code {code}", code)
     return done.stdout
+
+
+def has_admission(nodes: Nodes) -> bool:
+    """Whether the build knows --admitted and --open-ports. A benchmark may run an earlier release."""
+    return "--admitted" in run([nodes.build / "consensus/node/dsn-node", "--help"])
+
+
+def admit_client(nodes: Nodes) -> None:
+    """Gives a new committee the guide's configuration."""
+    if not has_admission(nodes):
+        raise LaunchError(f"the nodes of {nodes.build} cannot admit keys; pass --plain", 2)
+    key = run([nodes.tool("dsn"), "keygen", "--output", nodes.client_key]).strip()
+    for n in range(1, nodes.count + 1):
+        run([nodes.tool("dsn"), "committee", "admit", "--dir", nodes.home(n), "operator", key])
+    nodes.admits_keys = True
 
 
 class Network(Layout):
@@ -35,6 +50,8 @@ class Network(Layout):
         run(["rm", "-rf", "--", local])  # unlike shutil.rmtree, it refuses "." and "/"
         self.directory.mkdir(parents=True, exist_ok=True)
         run(self.committee_arguments())
+        if self.admits_keys:
+            admit_client(self)
         try:
             for n in self.members:
                 self.start_node(n)

@@ -42,7 +42,7 @@ class Cluster(Nodes):
         return "127.0.0.1"
 
     def url(self, n, service):
-        return f"{'https' if self.tls else 'http'}://{self.host(n)}:{self.port(n, service)}"
+        return f"{'https' if self.tls else self.scheme(service)}://{self.host(n)}:{self.port(n, service)}"
 
     def make_committee(self, *flags):
         self.run(*self.committee_arguments(), *flags)
@@ -99,7 +99,7 @@ class Cluster(Nodes):
         # A benchmark may run the last release, which needs --lane-windows.
         operate("next", "--lanes", lanes, "--lane-windows", "scaled", "--output", motion)
         for n in members:
-            operate("sign", motion, "--offline-key", self.home(n) / "offline-key")
+            operate("sign", motion, "--offline-key", self.offline_key(n))
         operate("submit", motion)
         until(lambda: all(self.status(n).get("lanes") == lanes for n in members), 60, f"all have {lanes} lanes")
         self.wait_ready()

@@ -29,20 +29,30 @@ def test(args: argparse.Namespace, directory: pathlib.Path, clusters: list[Clust
     cluster = Cluster(directory, args.build, count=args.nodes)
     clusters.append(cluster)
     cluster.make_committee()
-    cluster.start_all("--init", *(["--grpc-proxy"] if args.proxy else []))
+    scheme, tls = "https" if args.proxy else "http", []
+    if args.proxy:
+        # On loopback only --admitted starts the proxy. A client key is for no relay's address, so the ports are open.
+        cluster.admits_keys = True
+        cluster.flags += ["--open-ports", "export,transactions"]
+        authority = cluster.run(cluster.tool("dsn"), "committee", "authority", "--committee", cluster.committee,
+                                "node-1")
+        tls = ["--tls-ca", directory / "authority.pem"]
+        tls[1].write_text(authority.stdout)
+    cluster.start_all("--init")
     port = cluster.port(1, TRANSACTIONS)
     if args.round_trip:
         port = start_relay(port, args.round_trip / 1000)
     rate = ["--rate", args.rate] if args.rate else ["--max-rate"]
-    done = cluster.run(cluster.tool("dsn-spammer"), "--transactions-url", f"127.0.0.1:{port}", *rate, "--size", SIZE,
-                       "--connections", args.streams, "--duration", f"{args.seconds}s", "--group", args.group, "--json")
+    done = cluster.run(cluster.tool("dsn-spammer"), "--transactions-url", f"{scheme}://127.0.0.1:{port}", *tls, *rate,
+                       "--size", SIZE, "--connections", args.streams, "--duration", f"{args.seconds}s",
+                       "--group", args.group, "--json")
     step(f"submitted {json.loads(done.stdout)['sent'] / args.seconds:.0f} tx/s")
     check(json.loads(done.stdout)["stream_errors"] == 0, "the node ended a stream")
     if args.export:
         sent = json.loads(done.stdout)["sent"]
         relay = start_relay(cluster.port(1, EXPORT), args.round_trip / 1000)
         begun = time.monotonic()
-        listener = Listener(cluster, [f"127.0.0.1:{relay}"])
+        listener = Listener(cluster, [f"{scheme}://127.0.0.1:{relay}"], *tls)
         until(lambda: listener.transactions >= sent, 60, "the listener has every transaction")
         step(f"exported {sent / (time.monotonic() - begun):.0f} tx/s")
     step(f"the node had at most {peak_kb(cluster.nodes[1]) // 1024} MB")
@@ -57,7 +67,7 @@ def options(parser: argparse.ArgumentParser) -> None:
     parser.add_argument("--group", type=int, default=100, help="transactions per message")
     parser.add_argument("--export", action="store_true", help="then read everything back over the same link")
     parser.add_argument("--seconds", type=int, default=8)
-    parser.add_argument("--proxy", action="store_true", help="through HAProxy")
+    parser.add_argument("--proxy", action="store_true", help="through HAProxy, with TLS")
 
 
 if __name__ == "__main__":

@@ -90,6 +90,7 @@ def test(args, directory, clusters):
     network = WideArea(args.build / "tests/cluster/relay", delays_ms, mbit=1000, loss_percent=2)
     world = Unprivileged(directory, args.build, network, 4)
     clusters += [world, network]
+    world.open_ports()
     network.default_to_cubic()
     world.run(*network.inside(4), "ip", "route", "change", SUBNET, "dev", "wan", "congctl", "lock", "cubic")
     has_proxy = shutil.which("haproxy")
