@@ -142,6 +142,8 @@ dsn_sources = files(
   'snapshot/archive_copy.c',
   'snapshot/dsn_snapshot.c',
   'snapshot/dsn_snapshot_fetch.c',
+  'snapshot/dsn_snapshot_import.c',
+  'snapshot/tally.c',
   'snapshot/staging.c',
   'state/dsn_state.c',
   'state/dsn_table.c',

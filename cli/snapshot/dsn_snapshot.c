@@ -1,5 +1,4 @@
-/* dsn snapshot: certified pre-blocks in a file that anybody can check (saved.h), from any node that has them into an observer's
- * archive. */
+/* dsn snapshot export: certified pre-blocks from any node that has them, into a file that anybody can check (saved.h). */
 #include <errno.h>
 #include <event2/event.h>
 #include <inttypes.h>
@@ -14,17 +13,15 @@
 
 #include "cli/connect.h"
 #include "cli/dsn.h"
-#include "cli/load/report.h"
 #include "cli/snapshot/saved.h"
+#include "cli/snapshot/tally.h"
 #include "clients/grpc/members/members.h"
 #include "common/clock.h"
 #include "common/config/fields.h"
 #include "common/directory.h"
 #include "common/election/election.h"
 #include "common/http/http.h"
-#include "common/json_hex.h"
 #include "common/membership/member_access.h"
-#include "observer/archive/archive.h"
 
 /* Progress is checked this often. */
 #define IDLE_S 5
@@ -44,7 +41,6 @@ struct settings {
     char *committee;
     uint32_t namespace;
     char *output;
-    char *data_dir;
     uint64_t from_id;
     uint64_t to_id;
     bool trust_retired_keys;
@@ -72,84 +68,13 @@ static const struct config_field export_fields[] = {
     CLIENT_KEY_FIELD(struct settings),
 };
 
-static const struct config_field import_fields[] = {
-    COMMITTEE_FIELD(struct settings, committee),
-    NAMESPACE_FIELD(struct settings),
-    {"data_dir", CONFIG_STRING, FIELD(data_dir), NULL, 0, 0, NULL,
-     "archive directory of a stopped observer; created if missing", 0},
-    {"trust_retired_keys", CONFIG_BOOL, FIELD(trust_retired_keys), "false", 0, 0, NULL,
-     "import pre-blocks that retired keys could have forged; only for your own snapshot", 0},
+static const struct config_program export_program = {
+    .name = "dsn snapshot export",
+    .about = "Fetches and verifies pre-blocks, and writes them with their certificates to a "
+             "snapshot file.",
+    .fields = export_fields,
+    .fields_count = sizeof export_fields / sizeof export_fields[0],
 };
-
-#define PROGRAM(word, text, table, words)                                   \
-    {                                                                       \
-        .name = "dsn snapshot " word, .arguments = words ? "[FILE]" : NULL, \
-        .arguments_max = words, .about = text, .fields = table,             \
-        .fields_count = sizeof table / sizeof table[0],                     \
-    }
-
-static const struct config_program export_program = PROGRAM(
-    "export",
-    "Fetches and verifies pre-blocks, and writes them with their certificates to a snapshot file.",
-    export_fields,
-    0);
-static const struct config_program import_program =
-    PROGRAM("import",
-            "Verifies the snapshot in FILE, or on stdin, and appends it to an observer's archive.",
-            import_fields,
-            1);
-static const struct config_program info_program = {
-    .name = "dsn snapshot info",
-    .arguments = "[FILE]",
-    .arguments_max = 1,
-    .about = "Shows what is in a snapshot (or stdin) as one JSON object; exit code 1 when it is "
-             "damaged.",
-};
-
-/* ---- what went by ---------------------------------------------------------------------------- */
-
-struct tally {
-    uint64_t first;
-    uint64_t last;
-    uint64_t transactions;
-    uint64_t bytes;
-    uint64_t first_ms; /* times of the first and the last pre-block */
-    uint64_t last_ms;
-    namespace_t namespace;
-    time_t shown;
-};
-
-/* Counts, and on a terminal says how far it is, once a second. */
-static void add_up(struct tally *tally, const struct preblock *preblock, size_t len)
-{
-    const time_t now = time(NULL);
-
-    if (tally->first == 0) {
-        tally->first = preblock->index;
-        tally->namespace = preblock->namespace;
-        tally->first_ms = preblock->timestamp;
-    }
-    tally->last = preblock->index;
-    tally->last_ms = preblock->timestamp;
-    tally->transactions += preblock->transactions;
-    tally->bytes += len;
-    if (now == tally->shown || !isatty(STDERR_FILENO)) return;
-    tally->shown = now;
-    fprintf(stderr, "\r\033[Kpre-block %" PRIu64 ", %" PRIu64 " MB", tally->last,
-            tally->bytes / 1000000);
-}
-
-static void print_tally(FILE *stream, const struct tally *tally, const char *what)
-{
-    if (tally->shown != 0) fprintf(stderr, "\r\033[K");
-    if (tally->first == 0)
-        fprintf(stream, "no pre-block %s\n", what);
-    else
-        fprintf(stream,
-                "pre-blocks %" PRIu64 " to %" PRIu64 " %s: %" PRIu64 " transactions, %" PRIu64
-                " bytes\n",
-                tally->first, tally->last, what, tally->transactions, tally->bytes);
-}
 
 /* ---- export ---------------------------------------------------------------------------------- */
 
@@ -211,7 +136,7 @@ static bool on_export_item(void *context, const struct verify_item *item, struct
     struct export *export = context;
 
     export->uncovered = !item->certified;
-    add_up(&export->tally, &item->preblock, subdag.len);
+    snapshot_tally_add(&export->tally, &item->preblock, subdag.len);
     export->idles = 0;
     event_add(export->idle, &idle);
     const bool is_first = export->tally.first == export->tally.last;
@@ -490,7 +415,8 @@ int dsn_snapshot_export(int argc, char **argv)
     if (status == OK) {
         run_export(&export);
         place_output(&export);
-        print_tally(stderr, &export.tally, export.error.text[0] == '\0' ? "written" : "read");
+        snapshot_tally_print(stderr, &export.tally,
+                             export.error.text[0] == '\0' ? "written" : "read");
     }
     code = EXIT_SUCCESS;
     if (export.error.text[0] != '\0')
@@ -504,202 +430,4 @@ int dsn_snapshot_export(int argc, char **argv)
     network_close(&network);
     config_free(&settings, &export_program);
     return code;
-}
-
-/* ---- import and info ------------------------------------------------------------------------- */
-
-struct import {
-    struct archive *archive;
-    struct certified *certified; /* NULL before the first item */
-    struct tally tally;
-    uint64_t before; /* last pre-block that was there */
-    uint64_t last;   /* of the file, when it is beyond that */
-    bool trusts_retired;
-    bool has_items;
-    bool has_older; /* the file begins before the archive */
-};
-
-static bool on_import_item(void *context, const struct verify_item *item, struct bytes subdag)
-{
-    struct import *import = context;
-
-    if (!archive_add(import->archive, item, subdag, clock_wall_ms())) return false;
-    archive_tend(import->archive, clock_wall_ms());
-    add_up(&import->tally, &item->preblock, subdag.len);
-    return true;
-}
-
-static enum status import_item(struct import *import,
-                               struct lineage *lineage,
-                               struct bytes subdag,
-                               struct error_line *error)
-{
-    char text[VERIFY_TEXT_BYTES];
-    struct subdag opened;
-
-    if (subdag_open(&opened, subdag) != OK)
-        return error_line_set(error, ERR_CORRUPT, "an item is no pre-block");
-    import->has_items = true;
-    if (opened.id < archive_first(import->archive)) import->has_older = true;
-    if (opened.id <= import->before) return OK;
-    import->last = opened.id;
-    if (import->certified == NULL) {
-        if (import->before > 0 && opened.id > import->before + 1)
-            return error_line_set(error, ERR_MISSING,
-                                  "the archive ends with pre-block %" PRIu64
-                                  ", and the snapshot begins with %" PRIu64,
-                                  import->before, opened.id);
-        struct archive_block last;
-        const struct certified_options options = {
-            .committee = lineage_first(lineage),
-            .lineage = lineage,
-            .previous = archive_block(import->archive, &last, import->before) ? &last.digest : NULL,
-            .from = opened.id - 1,
-            .on_item = on_import_item,
-            .context = import};
-        import->certified = certified_open(&options);
-        certified_distrust_retired(import->certified, !import->trusts_retired);
-    }
-    const enum status status = certified_take(import->certified, text, opened.id, subdag);
-    return status == OK
-               ? OK
-               : error_line_set(error, status, "pre-block %" PRIu64 ": %s", opened.id, text);
-}
-
-static enum status run_import(struct import *import,
-                              struct saved *saved,
-                              struct lineage *lineage,
-                              struct error_line *error)
-{
-    struct bytes subdag;
-    enum status status;
-
-    import->before = archive_last(import->archive);
-    while ((status = saved_read(saved, &subdag)) == OK)
-        if ((status = import_item(import, lineage, subdag, error)) != OK) return status;
-    if (status == ERR_CORRUPT)
-        return error_line_set(error, status, "the snapshot is damaged or cut");
-    if (!import->has_items)
-        return error_line_set(error, ERR_MISSING, "the snapshot holds no pre-block");
-    if (import->has_older && import->last == 0)
-        return error_line_set(
-            error, ERR_CONFLICT,
-            "an archive grows at its end: import what is older into an empty directory");
-    if (import->certified != NULL && certified_awaits_handover(import->certified))
-        return error_line_set(error, ERR_QUORUM,
-                              "retired keys could have forged the pre-blocks from %" PRIu64
-                              " on; expected a snapshot with the rest of their epoch, or "
-                              "--trust-retired-keys if you made this one",
-                              certified_last(import->certified) + 1);
-    if (import->last > archive_last(import->archive))
-        return error_line_set(error, ERR_QUORUM, "no certificate in it covers pre-block %" PRIu64,
-                              import->last);
-    return OK;
-}
-
-static const char *file_of(const struct config_arguments *arguments)
-{
-    return arguments->count == 0 ? "-" : arguments->items[0];
-}
-
-/* A compressed file gives exit code 1, as a damaged one does. */
-static enum status open_snapshot(struct saved **ret,
-                                 const struct config_arguments *arguments,
-                                 struct error_line *error)
-{
-    const enum status status = saved_open(ret, file_of(arguments), error);
-
-    return status == ERR_CORRUPT ? ERR_IO : status;
-}
-
-int dsn_snapshot_import(int argc, char **argv)
-{
-    static struct network network; /* large */
-    struct settings settings;
-    struct config_arguments arguments;
-    struct error_line error = {""};
-    struct import import = {0};
-    struct saved *saved = NULL;
-    int code = config_start(&settings, &arguments, &import_program, argc, argv);
-
-    if (code != CONFIG_RUN) return code;
-    const struct archive_options options = {.directory = settings.data_dir, .network = &network};
-    enum status status =
-        handovers_load_network(&network, settings.committee, settings.namespace, &error);
-    if (status == OK) status = open_snapshot(&saved, &arguments, &error);
-    if (status == OK) status = saved_check_network(saved, network.lineage, &error);
-    if (status == OK) status = archive_check_directory(settings.data_dir, true, &error);
-    if (status == OK) status = archive_open(&import.archive, &options, &error);
-    if (status == OK) {
-        import.trusts_retired = settings.trust_retired_keys;
-        status = run_import(&import, saved, network.lineage, &error);
-        if (archive_close(import.archive))
-            print_tally(stdout, &import.tally, "imported");
-        else
-            status = error_line_set(&error, ERR_IO, "%s: cannot be written", settings.data_dir);
-        if (status != OK) status = ERR_IO; /* exit code 1: it began, and what was good is there */
-    }
-    certified_close(import.certified);
-    saved_close(saved);
-    network_close(&network);
-    config_free(&settings, &import_program);
-    return status == OK ? EXIT_SUCCESS : dsn_fail("dsn snapshot import", &error, status);
-}
-
-static enum status read_info(struct tally *ret, struct saved *saved)
-{
-    struct bytes bytes;
-    enum status status;
-
-    while ((status = saved_read(saved, &bytes)) == OK) {
-        struct subdag subdag;
-        struct preblock preblock;
-        if (subdag_open(&subdag, bytes) != OK) return ERR_CORRUPT;
-        struct reader reader = reader_make(subdag.preblock_header.data, subdag.preblock_header.len);
-        preblock_decode(&preblock, &reader);
-        if (!reader_done(&reader)) return ERR_CORRUPT;
-        add_up(ret, &preblock, bytes.len);
-    }
-    return status == ERR_NOT_FOUND ? OK : status;
-}
-
-static void print_info(const struct tally *tally, const struct saved *saved)
-{
-    const struct network_name *name = saved_network(saved);
-
-    report_print_json((struct report_field[]){
-        {"first", report_count(tally->first)},
-        {"last", report_count(tally->last)},
-        {"transactions", report_count(tally->transactions)},
-        {"bytes", report_count(tally->bytes)},
-        {"first_ms", report_count(tally->first_ms)},
-        {"last_ms", report_count(tally->last_ms)},
-        {"sealed", json_boolean(saved_is_sealed(saved))},
-        {"namespace", tally->namespace > 0 ? report_count(tally->namespace) : NULL},
-        {"version", report_count(name != NULL ? SAVED_VERSION : 1)},
-        {"network", name != NULL ? json_hex(&name->id, sizeof name->id) : json_null()},
-        {"committee", name != NULL ? json_hex(&name->committee, sizeof name->id) : json_null()},
-        {NULL, NULL},
-    });
-}
-
-int dsn_snapshot_info(int argc, char **argv)
-{
-    struct config_arguments arguments;
-    struct error_line error = {""};
-    struct tally tally = {0};
-    struct saved *saved = NULL;
-    struct settings settings;
-    const int code = config_start(&settings, &arguments, &info_program, argc, argv);
-
-    if (code != CONFIG_RUN) return code;
-    enum status status = open_snapshot(&saved, &arguments, &error);
-    if (status == OK && read_info(&tally, saved) != OK)
-        status = error_line_set(&error, ERR_IO, "%s: damaged or cut after pre-block %" PRIu64,
-                                file_of(&arguments), tally.last);
-    if (status == OK && tally.first == 0)
-        status = error_line_set(&error, ERR_IO, "%s: holds no pre-block", file_of(&arguments));
-    if (status == OK) print_info(&tally, saved);
-    saved_close(saved);
-    return status == OK ? EXIT_SUCCESS : dsn_fail("dsn snapshot info", &error, status);
 }
