@@ -13,8 +13,10 @@
 static void refuse_unknown_token(struct call *call)
 {
     call->api->counters.refused_access[API_REFUSED_TOKEN]++;
-    call_finish(call, GRPC_STATUS_UNAUTHENTICATED,
-                "a bearer token of this node is needed (metadata: authorization)", NULL);
+    call_finish(
+        call, GRPC_STATUS_UNAUTHENTICATED,
+        "an admitted key, or a bearer token of this node, is needed (metadata: authorization)",
+        NULL);
 }
 
 static void refuse_right(struct call *call)
