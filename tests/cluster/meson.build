@@ -58,6 +58,10 @@ cluster_tests = {
   'cluster_seats_stale': ['seats/stale.py', 'full release', 800],
   'cluster_seats_guide': ['seats/guide.py', 'full release', 800],
 
+  'cluster_organisations': ['organisations/guide.py', 'ci release', 1200, wallets_built['payments']],
+  'cluster_organisations_flood': ['organisations/guide.py --flood-seconds 300', 'full release', 2400,
+    wallets_built['payments']],
+
   'cluster_faults': ['chaos/faults.py', 'full', 800],
   'cluster_distant_links': ['node/distant_links.py', 'ci release', 400, cluster_relay],
   'cluster_netns': ['chaos/netns.py --short', 'full release', 800],
