@@ -12,7 +12,7 @@
 #include "cli/dsn.h"
 #include "cli/output.h"
 #include "common/clock.h"
-#include "common/election/ballot.h"
+#include "common/election/election.h"
 #include "common/log.h"
 #include "rollup-kernel/host/host.h"
 

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
-"""Each member signs its own copy of a proposal, with the handovers that its machine happens to have. The signatures
-count by key, in any order, also those in the format of release 0.5.0. An error names the signers, and those who do not
-count."""
+"""Each member signs its own copy of a proposal, with the handovers that its machine happens to have. The
+signatures count by key, in any order, also those in the format of release 0.5.0. An error names the signers, and those
+who do not count."""
 
 import json
 import pathlib
