@@ -184,7 +184,7 @@ services:
     restart: on-failure
     command: >-
       dsn-sequencer --kernel /network/kernel.wasm --http-listen 0.0.0.0:8080
-      --data-dir /data/sequencer --rollup-node-url http://172.30.64.31:8932
+      --data-dir /data/sequencer --rollup-node-url http://172.30.64.31:8932 --trusted-proxy 172.30.64.33
     environment:
       <<: *client
       READY_URL: http://127.0.0.1:8080/healthz

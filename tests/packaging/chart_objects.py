@@ -88,6 +88,7 @@ WRONG = {
     "ipfsApi": {"observer": {"ipfsApi": "kubo"}},
     "minReplicas": KEY | {"observer": ON | {"autoscaling": ON | {"minReplicas": 9}}},
     "extraArgs": KEY | {"observer": ON | {"extraArgs": ["--tls-certificate=x"]}},
+    "sequencer.trustedProxy": KEY | {"sequencer": ON, "observer": ON, "rollupNode": {"url": "http://rollup:8932"}},
     "rollupNode.url": KEY | {"sequencer": ON},
     "kernelConfigMap": {"rollupNode": ON | {"kind": "local"}},
     **{f"octez.{name}": {"rollupNode": ON | {"octez": OCTEZ | {name: ""}}} for name in OCTEZ if name != "dalNodeUrl"},

@@ -1,6 +1,9 @@
 {{- if (.Values.sequencer).enabled }}
 {{- $sequencer := .Values.sequencer }}
 {{- $part := dict "root" . "name" "sequencer" "storage" $sequencer.storage "ports" (dict "http" $sequencer.port) }}
+{{- if and .Values.observer.enabled (not $sequencer.trustedProxy) }}
+{{- fail "sequencer.trustedProxy: set it to the subnet of your pods, or an observer's users all count as one address" }}
+{{- end }}
 {{- $publisherUrl := "" }}
 {{- if include "dsn.hasPublisher" . }}
 {{- $publisherUrl = printf "http://%s-rollup:%d" .Release.Name (add1 .Values.rollupNode.port) }}
