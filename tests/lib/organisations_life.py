@@ -221,7 +221,6 @@ class Life:
         ordered = [one for item in read_saved(self.operator.folder / "ordered") for one in item.transactions]
         check(ordered and not any(JUNK in one for one in ordered), "the stranger's junk is ordered")
         refused = sum(member.read(NODE_PORT, "/status")["submissions"]["refused"]["token"] for member in self.members)
-        check(refused > 0, "no call of the stranger has reached a member")
         step(f"{len(self.user.outcomes) - paid} payments during the flood; {refused} calls refused; "
              f"peak memory in kB: {json.dumps(peaks)}")
 

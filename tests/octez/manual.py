@@ -12,12 +12,12 @@ from tests.lib.sandbox import get, local, request
 
 # isort: split
 from payments import KERNEL
-from tests.lib.harness import EXPORT, HTTP, ROOT, TRANSACTIONS, Failure, check, free_port_base, step
+from tests.lib.harness import HTTP, ROOT, Failure, check, free_port_base, step
 
 PAGE = (ROOT / "docs/operate/tezos.md").read_text()
 MEMBERS = "acme", "bolt", "corp", "dyna"
 QUORUM = MEMBERS[:3]
-PRINTED = {"KT1...": r"KT1\w{33}", "sr1...": r"sr1\w{33}", "ROOT": r"\b[0-9a-f]{64}\b"}
+PRINTED = {"KT1...": r"KT1\w{33}", "sr1...": r"sr1\w{33}", "ROOT": r"\b[0-9a-f]{64}\b", "KEY": r"\b[0-9a-f]{64}\b"}
 
 
 def blocks(heading):
@@ -37,16 +37,15 @@ class Team:
         self.sequencer, self.observer = local(sequencer), local(sequencer + 1)
         self.words = {"http://10.0.0.5:8732": self.l1.url, "http://127.0.0.1:8732": self.l1.url,
                       "http://127.0.0.1:8080": self.sequencer, "http://127.0.0.1:64000": self.observer,
+                      "0.0.0.0:64000": f"127.0.0.1:{sequencer + 1}",
                       "8942": str(self.follower.port), "dsn.acme.example": "127.0.0.1", "tz1...": self.l1.user}
         programs = [world.build / part for part in ("consensus/node", "cli", "sequencer", "observer")]
         self.variables = {"PATH": ":".join(map(str, [self.folder, *programs, self.l1.environment["PATH"]]))}
         self.defaults = {
             "dsn": {"DSN_ROLLUP_NODE_URL": self.node.url, "DSN_BRIDGE_TIMEOUT": 1, "DSN_NOTICE": 3},
             "dsn-operator": {"RPC_PORT": self.node.port, "OPERATOR_HOME": self.folder / "operator"},
-            "dsn-sequencer": {"DSN_ROLLUP_NODE_URL": self.node.url, "DSN_RPC_PORT": sequencer,
-                              "DSN_EXPORT_URL": local(self.ports["acme"] + EXPORT),
-                              "DSN_TRANSACTIONS_URL": local(self.ports["acme"] + TRANSACTIONS)},
-            "dsn-observer": {"DSN_HTTP_PORT": sequencer + 1, "DSN_EXPORT_LISTEN": f"127.0.0.1:{sequencer + 2}"},
+            "dsn-sequencer": {"DSN_ROLLUP_NODE_URL": self.node.url, "DSN_RPC_PORT": sequencer},
+            "dsn-observer": {"DSN_EXPORT_LISTEN": f"127.0.0.1:{sequencer + 2}"},
         }
         (self.folder / "pages").mkdir(parents=True)
         for contract in (ROOT / "rollup-kernel/contracts").glob("*.tz"):
@@ -58,12 +57,13 @@ class Team:
         operator.chmod(0o755)
 
     def here(self, text):
-        return re.sub("|".join(map(re.escape, self.words)), lambda found: self.words[found[0]], text)
+        return re.sub("|".join(rf"(?<![A-Z_]){re.escape(word)}" for word in self.words),
+                      lambda found: self.words[found[0]], text)
 
     def shell(self, line, member):
         own = self.defaults.get(line.split()[0], {})
         if " join " in line:
-            own = {"DSN_PORT_BASE": self.ports[member]}
+            own = {"DSN_PORT_BASE": self.ports[member], "DSN_OFFLINE_KEY": f"{member}.offline-key"}
         settings = [f"{name}={value}" for name, value in (self.variables | own).items()]
         command = self.here(line).replace("acme", member)
         return "env", f"--chdir={self.folder}", *settings, "bash", "-c", f"exec {command}"
@@ -95,7 +95,8 @@ class Team:
 
 
 def originate(team):
-    ((join, propose, verify),) = blocks("1.")
+    (keygen,), (join, propose, verify) = blocks("1.")
+    team.type(keygen)
     team.each(join, MEMBERS)
     team.type(propose)
     team.each(verify, MEMBERS)

@@ -55,7 +55,7 @@ def founders_open(guide):
     guide.variables["SEATS"] = re.search(r"originated (KT1\w+)", guide.follow("--output motion"))[1]
     change = re.search(r"(?m)^change \w+", guide.follow("--output checked"))[0]
     for name in "acme", "bolt", "corp":
-        check(change in guide.follow(f"{name}/offline-key"), f"{name} signs another proposal")
+        check(change in guide.follow(f"{name}.offline-key"), f"{name} signs another proposal")
     guide.cluster.handed_over()
     step("the founders open an election")
 
@@ -79,7 +79,7 @@ def test(args, directory, clusters):
     cluster.start_all("--init")
     for n, name in enumerate(("acme", "bolt", "corp"), 1):
         (directory / name).mkdir()
-        (directory / name / "offline-key").symlink_to(cluster.home(n) / "offline-key")
+        (directory / f"{name}.offline-key").symlink_to(cluster.home(n) / "offline-key")
         (directory / name / "data").symlink_to(cluster.data(n))
     guide = Guide(cluster, chain)
     founders_open(guide)
