@@ -79,6 +79,50 @@ static void apply(struct node_access *access, struct runtime *runtime)
     if (runtime->api != NULL) api_set_access(runtime->api, api);
 }
 
+/* A client that asks for the host by name must get the certificate of --tls-certificate, if there is one. */
+static void take_network_key(struct node_access *access,
+                             const struct runtime *runtime,
+                             const uint8_t network_seed[KEY_SEED_BYTES])
+{
+    const char *host = access->files.set.tls == NULL ? runtime->options.entry.exporter.host : NULL;
+
+    if (access->identity != NULL && memcmp(access->network_seed, network_seed, KEY_SEED_BYTES) == 0)
+        return;
+    memcpy(access->network_seed, network_seed, KEY_SEED_BYTES);
+    tls_identity_free(access->identity);
+    access->identity = member_certificate_issue(network_seed, host);
+}
+
+/* False if this member has none in that committee. */
+static bool take_seat(struct node_access *access,
+                      const struct runtime *runtime,
+                      const struct committee_file *file)
+{
+    struct seat seat;
+    const bool has_seat =
+        keyring_find(&runtime->options.keyring, &seat, file, runtime->options.entry.name);
+
+    if (has_seat) take_network_key(access, runtime, seat.network_seed);
+    explicit_bzero(&seat, sizeof seat);
+    return has_seat;
+}
+
+/* A removed member still serves, and a new one waits with the key of its flag. */
+static void take_last_seat(struct node_access *access, const struct runtime *runtime)
+{
+    static struct committee_file file; /* large */
+    const struct network *network = runtime->network;
+    struct error_line unused;
+
+    access->has_seat = take_seat(access, runtime, &network->newest);
+    for (uint64_t epoch = network->newest.committee.epoch;
+         access->identity == NULL && epoch-- > network->first.committee.epoch;)
+        if (network_file(&file, network, epoch, &unused) == OK)
+            (void)take_seat(access, runtime, &file);
+    if (access->identity == NULL)
+        take_network_key(access, runtime, runtime->options.keyring.network.seed);
+}
+
 enum status node_access_open(struct node_access *access, struct runtime *runtime, char *ret_error)
 {
     const struct rates none = {0, 0};
@@ -93,7 +137,8 @@ enum status node_access_open(struct node_access *access, struct runtime *runtime
         return status;
     }
     if (admits_keys(runtime) && options->api.has_proxy) access->guard = access_guard_new(&none);
-    if (!admits_keys(runtime)) apply(access, runtime);
+    if (admits_keys(runtime)) take_last_seat(access, runtime);
+    apply(access, runtime);
     if (options->http_address != NULL) server_access_warn(&access->files, options->http_address);
     return OK;
 }
@@ -108,37 +153,24 @@ void node_access_close(struct node_access *access)
     explicit_bzero(access, sizeof *access);
 }
 
-/* A client that asks for the host by name must get the certificate of --tls-certificate, if there is one. */
-static void take_network_key(struct node_access *access,
-                             const struct runtime *runtime,
-                             const uint8_t network_seed[KEY_SEED_BYTES])
+void node_access_turn(struct node_access *access, struct runtime *runtime)
 {
-    const char *host = access->files.set.tls == NULL ? runtime->options.entry.exporter.host : NULL;
-
-    memcpy(access->network_seed, network_seed, KEY_SEED_BYTES);
-    tls_identity_free(access->identity);
-    access->identity = member_certificate_issue(network_seed, host);
-}
-
-void node_access_turn(struct node_access *access,
-                      struct runtime *runtime,
-                      const uint8_t network_seed[KEY_SEED_BYTES])
-{
+    const struct committee_file *newest = &runtime->network->newest;
     const char *path = runtime->options.admitted_file;
     struct error_line error;
 
     if (!admits_keys(runtime)) return;
-    const bool has_new_key =
-        access->identity == NULL || memcmp(access->network_seed, network_seed, KEY_SEED_BYTES) != 0;
+    const bool is_new_epoch = access->epoch != newest->committee.epoch;
     const bool has_new_file = has_admitted_changed(access, path);
+    const bool had_seat = access->has_seat && !is_new_epoch;
 
-    if (has_new_key) take_network_key(access, runtime, network_seed);
+    /* A member's new keys may come after its handover. */
+    if (!had_seat) access->has_seat = take_seat(access, runtime, newest);
     if (has_new_file && read_admitted(access, path, &error) == OK)
         log_info("access: read %s again", path);
     else if (has_new_file)
         log_error("access: %s; what was in force stays in force", error.text);
-    if (has_new_key || has_new_file || access->epoch != runtime->network->newest.committee.epoch)
-        apply(access, runtime);
+    if (is_new_epoch || has_new_file || access->has_seat != had_seat) apply(access, runtime);
 }
 
 void node_access_reload(struct node_access *access, struct runtime *runtime)

@@ -15,9 +15,10 @@ struct node_access {
 
     /* With --admitted. */
     struct text_file admitted;
-    struct stat admitted_stat; /* when it was last read */
-    uint64_t epoch;            /* whose members `tokens` has */
-    uint8_t network_seed[KEY_SEED_BYTES];
+    struct stat admitted_stat;            /* when it was last read */
+    uint64_t epoch;                       /* whose members `tokens` has */
+    bool has_seat;                        /* in that epoch */
+    uint8_t network_seed[KEY_SEED_BYTES]; /* of the last seat, by which clients know this member */
     struct tls_identity *identity;
     struct token_table *tokens;
     struct access_guard *guard; /* of the status that the proxy serves; NULL: it serves none */
@@ -27,10 +28,8 @@ struct node_access {
 enum status node_access_open(struct node_access *access, struct runtime *runtime, char *ret_error);
 void node_access_close(struct node_access *access); /* zeroed is fine */
 
-/* Before the API opens, and then each second. `network_seed` is the one that clients know this member by. */
-void node_access_turn(struct node_access *access,
-                      struct runtime *runtime,
-                      const uint8_t network_seed[KEY_SEED_BYTES]);
+/* Once a second. */
+void node_access_turn(struct node_access *access, struct runtime *runtime);
 
 /* Reads the files again: all of them take effect, or none and a line is logged. */
 void node_access_reload(struct node_access *access, struct runtime *runtime);

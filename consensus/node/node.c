@@ -60,15 +60,6 @@ static void on_bridge(void *context)
     if (epoch != NULL) epoch_feed(epoch, &(struct core_event){.kind = CORE_EVENT_TIMER});
 }
 
-static void turn_access(struct node *node)
-{
-    const struct epoch *newest = node->epochs.newest;
-
-    node_access_turn(&node->access, &node->runtime,
-                     newest != NULL ? newest->seat.network_seed
-                                    : node->runtime.options.keyring.network.seed);
-}
-
 /* Once a second. */
 static void on_housekeeping(evutil_socket_t fd, short what, void *context)
 {
@@ -77,7 +68,7 @@ static void on_housekeeping(evutil_socket_t fd, short what, void *context)
     (void)fd;
     (void)what;
     disk_turn(&node->history, node->quotas.wanted_bytes);
-    turn_access(node);
+    node_access_turn(&node->access, &node->runtime);
     rollups_turn(&node->rollups);
     for (struct epoch *epoch = node->epochs.oldest; epoch != NULL; epoch = epoch->next)
         if (epoch->core != NULL) epoch_turn(epoch);
@@ -146,7 +137,6 @@ static enum status open_api(struct node *node, char *ret_error)
 {
     struct api_options *options = &node->runtime.options.api;
 
-    turn_access(node);
     if (node->access.guard != NULL &&
         node_http_open_proxied(&node->proxied_http, &options->status_port, ret_error,
                                &node->runtime, node->board, node->access.guard) != OK)

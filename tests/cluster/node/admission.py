@@ -164,6 +164,19 @@ def new_keys_are_followed(network, sequencer, observer):
     tools_follow(network, "later")
 
 
+def a_removed_member_keeps_its_identity(network):
+    """Member 1 has replaced its keys, so its last one is not that of node.json."""
+    known = shutil.copy(network.directory / "operator.json", network.directory / "known.json")
+    shutil.copy(network.directory / "operator.json.handovers", f"{known}.handovers")
+    authority = network.dsn("committee", "ca", "--committee", known, "node-1").stdout
+    network.change(remove=[1])
+    network.kill9(1)
+    network.start(1)
+    until(lambda: send(network.secure_url(1, EXPORT) + "/status",
+                       tls=ssl.create_default_context(cadata=authority)).status == 401, 30, network.nodes[1].tail)
+    step("a removed member still shows its last network key after a restart")
+
+
 def tokens_and_authorities(network, files):
     """Each member has a certificate and a token of its own. Member 4 admits the key too."""
     lines = ""
@@ -240,6 +253,9 @@ def test(args, directory, clusters):
     for server in servers:
         server.process.kill()
     tokens_and_authorities(network, files)
+    network.kill9(1, 3, 4)
+    network.start_all()
+    a_removed_member_keeps_its_identity(network)
 
 
 if __name__ == "__main__":
