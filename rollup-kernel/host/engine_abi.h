@@ -75,6 +75,7 @@ enum engine_end {
 
 /* One run. The kernel's side fills memory and its size before each host function. */
 struct engine_call {
+    bool only_starts; /* instantiates the module without a host, and does not call kernel_run */
     const struct engine_host *host;
     void *context;
     uint8_t *memory;

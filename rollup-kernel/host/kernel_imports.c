@@ -120,7 +120,7 @@ static enum engine_end forward_and_catch(struct engine_call *call,
     const int end = setjmp(call->end);
 
     if (end != ENGINE_RETURNED) return (enum engine_end)end;
-    if (call->host == NULL) return ENGINE_SUSPENDED;        /* kernel_module_check_start */
+    if (call->only_starts) return ENGINE_SUSPENDED;
     values[0].i64 = (int64_t)forward(call, import, values); /* an i32 is the low half */
     return ENGINE_RETURNED;
 }

@@ -201,7 +201,7 @@ static enum engine_end run_module(const struct kernel_module *module,
                            DEFAULT_LIMIT, DEFAULT_LIMIT);
     errno = 0;
     wasmtime_error_t *error = instantiate_and_call(
-        &trap, &has_started, module, wasmtime_store_context(store), call->host == NULL);
+        &trap, &has_started, module, wasmtime_store_context(store), call->only_starts);
     enum engine_end end = imports.end;
 
     /* A lack of memory on this machine must not become a trap or a -1 in the rollup's state. */
@@ -225,7 +225,7 @@ enum status kernel_module_check_start(const struct kernel_module *module,
                                       char *ret_error,
                                       size_t error_len)
 {
-    struct engine_call call = {.host = NULL};
+    struct engine_call call = {.only_starts = true};
     char failure[FAILURE_BYTES];
     const enum engine_end end = run_module(module, &call, failure);
 
