@@ -54,6 +54,7 @@ class Guide:
         shutil.copy(cluster.build / "tests/kernel/kernel_bank.wasm", self.folder / "kernel.wasm")
         for n, name in enumerate(NAMES, 1):
             (self.folder / name).symlink_to(cluster.home(n))
+            (self.folder / f"{name}.offline-key").symlink_to(cluster.offline_key(n))
             self.configure(n, "")
 
     def close(self):
