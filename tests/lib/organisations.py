@@ -37,7 +37,7 @@ class Organisation:
         """The manual's lines are acme's."""
         words = self.world.words | {"acme": self.name if self.name != "operator" else "acme"}
         command = re.sub("|".join(rf"(?<!\w){re.escape(word)}" for word in words), lambda found: words[found[0]], line)
-        variables = {"PATH": f"{self.world.build / 'bin'}:{os.environ['PATH']}"} | self.variables
+        variables = {"PATH": self.world.path} | self.variables
         self.typed += 1
         step(f"{self.name}$ {command[:150]}")
         return ["nsenter", f"--net=/proc/{os.getpid()}/fd/{self.world.net.members[self.number]}", "env",
@@ -121,7 +121,7 @@ class World(Cluster):
     def __init__(self, directory, build):
         self.net = Net(len(NAMES))
         super().__init__(directory, build, count=0)
-        self.words = {}
+        self.path, self.words = f"{build / 'bin'}:{os.environ['PATH']}", {}
         self.of = {name: Organisation(self, name) for name in NAMES}
         hosts = directory / "hosts"
         hosts.write_text("127.0.0.1 localhost\n"

@@ -13,17 +13,15 @@ from tests.lib.sandbox import get, local, request
 # isort: split
 from payments import KERNEL
 from tests.lib.harness import HTTP, ROOT, Failure, check, free_port_base, step
+from tests.lib.organisations import PRINTED
+from tests.lib.organisations import blocks as page_blocks
 
-PAGE = (ROOT / "docs/operate/tezos.md").read_text()
 MEMBERS = "acme", "bolt", "corp", "dyna"
 QUORUM = MEMBERS[:3]
-PRINTED = {"KT1...": r"KT1\w{33}", "sr1...": r"sr1\w{33}", "ROOT": r"\b[0-9a-f]{64}\b", "KEY": r"\b[0-9a-f]{64}\b"}
 
 
 def blocks(heading):
-    """The lines of each indented block of the section whose heading begins so."""
-    section = PAGE.split(f"\n## {heading}")[1].split("\n## ")[0].replace("\\\n", "")
-    return [[line.strip() for line in block.splitlines()] for block in re.findall(r"(?:^    .*\n)+", section, re.M)]
+    return page_blocks("tezos.md", heading)
 
 
 class Team:

@@ -23,6 +23,7 @@ from manual import manual
 from migration import migration, migration_dal, migration_wrapped
 from namespace import namespace
 from order_book import run_order_book
+from organisations import organisations
 from payments import payments, sender
 from planted import planted
 from seats import seats
@@ -352,6 +353,6 @@ SCENARIOS = {each.__name__: each
                           bridge_74df9e1, bridge_0c1eeabe, bridge_8e774df4, payments_0c1eeabe, namespace, refutation,
                           bonds, planted, seats, explorer, verified, dishonest, failed_migration, governance, vote,
                           l1_faults, l1_faults_dal, l1_faults_wrapped, migration, migration_dal, migration_wrapped,
-                          order_book, large_slots, ignored_slots, manual, inbox_rules, traps, wrapped, wrapped_pace,
-                          wrapped_hostile, wrapped_frames, wrapped_key_order, wrapped_refutation,
+                          order_book, large_slots, ignored_slots, manual, organisations, inbox_rules, traps, wrapped,
+                          wrapped_pace, wrapped_hostile, wrapped_frames, wrapped_key_order, wrapped_refutation,
                           wrapped_life, wrapped_dal, evm, evm_history, evm_transfers, evm_loads, evm_migration)}
