@@ -10,6 +10,9 @@
 /* Entries of metadata with a status. */
 #define TRAILING_MAX 4u
 
+/* For the proxy (docker/grpc-proxy.cfg). */
+#define METADATA_ADMITTED "dsn-admitted"
+
 static void release(struct call *call)
 {
     CHECK(call->references >= 1);
@@ -18,7 +21,9 @@ static void release(struct call *call)
     CHECK(call->port->calls_count >= 1);
     call->port->calls_count--;
     call->port->calls_share.used[call->namespace]--;
-    if (call->namespace > 0) grpc_slice_unref(call->confirmation.value);
+    for (uint32_t i = 0; i < call->greeting_count; i++)
+        grpc_slice_unref(call->greeting[i].value);
+    grpc_slice_unref(call->authorization);
     link_remove(&call->link);
     grpc_byte_buffer_destroy(call->message);
     grpc_byte_buffer_destroy(call->sending_message);
@@ -124,8 +129,8 @@ static grpc_op initial_metadata(struct call *call)
     CHECK(!call->greeted);
     call->greeted = true;
     grpc_op op = {.op = GRPC_OP_SEND_INITIAL_METADATA};
-    op.data.send_initial_metadata.metadata = &call->confirmation;
-    op.data.send_initial_metadata.count = call->namespace > 0 ? 1 : 0;
+    op.data.send_initial_metadata.metadata = call->greeting;
+    op.data.send_initial_metadata.count = call->greeting_count;
     return op;
 }
 
@@ -183,6 +188,13 @@ static grpc_metadata number_metadata(const char *key, uint64_t number)
                            .value = grpc_slice_from_copied_string(text)};
 }
 
+/* A method that refuses a call needs no right. */
+static bool is_admitted(const struct call *call)
+{
+    return call->api->proxy != NULL && call->method->right != TOKEN_OPEN &&
+           port_is_guarded(call->port);
+}
+
 static grpc_metadata network_metadata(const struct api *api)
 {
     char text[NETWORK_NAME_TEXT_BYTES];
@@ -195,13 +207,14 @@ static grpc_metadata network_metadata(const struct api *api)
 void call_greet(struct call *call)
 {
     const struct api *api = call->api;
-    grpc_metadata metadata[4];
+    grpc_metadata metadata[5];
     size_t count = 0;
 
     if (call->finished || call->greeted) return;
     if (!digest_is_zero(&api->options.network.id)) metadata[count++] = network_metadata(api);
     if (call->namespace > 0)
         metadata[count++] = number_metadata(METADATA_NAMESPACE, call->namespace);
+    if (is_admitted(call)) metadata[count++] = number_metadata(METADATA_ADMITTED, 1);
     /* Any other server may be far behind. */
     if (api->ready && api->serving) {
         metadata[count++] = number_metadata(METADATA_NEWEST, call_chain(call)->made);
@@ -283,6 +296,7 @@ void call_start(struct port *port,
                 grpc_call *grpc,
                 const struct method *method,
                 const struct rate_address *forwarded_for,
+                grpc_slice authorization,
                 namespace_t ns)
 {
     struct call *call = calloc(1, sizeof *call);
@@ -292,8 +306,11 @@ void call_start(struct port *port,
     call->grpc = grpc;
     call->method = method;
     call->forwarded_for = *forwarded_for;
+    call->authorization = authorization;
     call->namespace = ns;
-    if (ns > 0) call->confirmation = number_metadata(METADATA_NAMESPACE, ns);
+    if (ns > 0) call->greeting[call->greeting_count++] = number_metadata(METADATA_NAMESPACE, ns);
+    if (is_admitted(call))
+        call->greeting[call->greeting_count++] = number_metadata(METADATA_ADMITTED, 1);
     call->references = 1; /* unfinished */
     call->receive_tag.run = on_received;
     call->send_tag.run = on_sent;

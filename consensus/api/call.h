@@ -41,8 +41,10 @@ struct call {
     const struct method *method;
     grpc_call *grpc;
     struct rate_address forwarded_for; /* the client, if the API has a proxy */
+    grpc_slice authorization;
     namespace_t namespace;
-    grpc_metadata confirmation; /* of a namespace above 0, in the initial metadata */
+    grpc_metadata greeting[2]; /* the initial metadata: a namespace above 0, and the admission */
+    uint32_t greeting_count;
     unsigned references;
     bool finished; /* a status was sent or the call was cut */
     bool ended;
@@ -71,11 +73,12 @@ struct call {
     int was_cancelled;
 };
 
-/* Takes over a grpc_call that was accepted on `port`. */
+/* Takes over a grpc_call that was accepted on `port`, and `authorization`. */
 void call_start(struct port *port,
                 grpc_call *grpc,
                 const struct method *method,
                 const struct rate_address *forwarded_for,
+                grpc_slice authorization,
                 namespace_t ns);
 
 /* Asks for the next message; `received` is called with it, owned by the service, or with NULL once

@@ -10,20 +10,20 @@
 /* ---- calls ----------------------------------------------------------------------------------- */
 
 /* Clients tell the refusal of a token from that of an envelope by the word "token" (client_is_not_admitted). */
+#define UNKNOWN_TOKEN \
+    "an admitted key, or a bearer token of this node, is needed (metadata: authorization)"
+#define MISSING_RIGHT "this token does not carry the right that this method needs"
+
 static void refuse_unknown_token(struct call *call)
 {
     call->api->counters.refused_access[API_REFUSED_TOKEN]++;
-    call_finish(
-        call, GRPC_STATUS_UNAUTHENTICATED,
-        "an admitted key, or a bearer token of this node, is needed (metadata: authorization)",
-        NULL);
+    call_finish(call, GRPC_STATUS_UNAUTHENTICATED, UNKNOWN_TOKEN, NULL);
 }
 
 static void refuse_right(struct call *call)
 {
     call->api->counters.refused_access[API_REFUSED_RIGHT]++;
-    call_finish(call, GRPC_STATUS_PERMISSION_DENIED,
-                "this token does not carry the right that this method needs", NULL);
+    call_finish(call, GRPC_STATUS_PERMISSION_DENIED, MISSING_RIGHT, NULL);
 }
 
 static const struct method method_unauthenticated = {"", refuse_unknown_token, TOKEN_OPEN};
@@ -52,6 +52,47 @@ const struct method *guard_method(const struct api_door *door,
         return &method_forbidden;
     }
     return method;
+}
+
+static bool uses_namespace(const struct method *method)
+{
+    return method->right == TOKEN_SUBMIT || method == exporter_methods;
+}
+
+grpc_slice guard_authorization(const grpc_metadata_array *metadata)
+{
+    const struct bytes text = find_metadata(metadata, "authorization");
+
+    return grpc_slice_from_copied_buffer((const char *)text.data, text.len);
+}
+
+static enum token_answer judge_again(const struct call *call)
+{
+    const struct api_door *door = call->api->door;
+    const struct bytes text = {GRPC_SLICE_START_PTR(call->authorization),
+                               GRPC_SLICE_LENGTH(call->authorization)};
+    const enum token_answer answer = api_door_judge_token(door, call->method->right, text);
+
+    return answer == TOKEN_GOOD && uses_namespace(call->method) &&
+                   !api_door_token_has_namespace(door, call->namespace, text)
+               ? TOKEN_FORBIDDEN
+               : answer;
+}
+
+void guard_review(struct port *port)
+{
+    if (!port_is_guarded(port)) return;
+    for (struct link *link = port->calls.next; link != &port->calls; link = link->next) {
+        struct call *call = LINK_ITEM(link, struct call, link);
+        const enum token_answer answer = call->finished ? TOKEN_GOOD : judge_again(call);
+
+        if (answer == TOKEN_GOOD) continue;
+        if (answer == TOKEN_UNKNOWN)
+            call_cut(call, GRPC_STATUS_UNAUTHENTICATED, UNKNOWN_TOKEN);
+        else
+            call_cut(call, GRPC_STATUS_PERMISSION_DENIED, MISSING_RIGHT);
+        link = &port->calls; /* the list may have changed */
+    }
 }
 
 /* Clients take this code as a reason to try another server. */
@@ -141,7 +182,7 @@ const struct method *guard_namespace(struct port *port,
     uint32_t ns;
 
     *ret_ns = 0;
-    if (method->right != TOKEN_SUBMIT && method != exporter_methods) return method;
+    if (!uses_namespace(method)) return method;
     if (!parse_namespace(&ns, find_metadata(metadata, METADATA_NAMESPACE))) return &unreadable;
     if (ns >= served.first && ns <= served.last) {
         *ret_ns = (namespace_t)ns;

@@ -107,6 +107,12 @@ const struct method *guard_method(const struct api_door *door,
                                   const struct method *method,
                                   const grpc_metadata_array *metadata);
 
+/* A copy of the call's credential, for guard_review. */
+grpc_slice guard_authorization(const grpc_metadata_array *metadata);
+
+/* After a change of the door: cuts the calls that it would now refuse. */
+void guard_review(struct port *port);
+
 /* The method, or one that refuses a call for another network. Start it before the next call is judged. */
 const struct method *guard_network(struct api *api,
                                    const struct method *method,

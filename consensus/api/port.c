@@ -77,6 +77,8 @@ static void on_accepted(struct queue_tag *tag, bool ok)
     grpc_call *call = accept->call;
     struct rate_address forwarded_for = {0};
     if (ok && port->api->proxy != NULL) forwarded_for = proxy_client_address(&accept->metadata);
+    const grpc_slice authorization =
+        ok ? guard_authorization(&accept->metadata) : grpc_empty_slice();
     grpc_call_details_destroy(&accept->details);
     grpc_metadata_array_destroy(&accept->metadata);
     if (!ok) return; /* the server is shutting down */
@@ -84,7 +86,7 @@ static void on_accepted(struct queue_tag *tag, bool ok)
     if (!port->api->closing) request_call(accept);
     if (port->api->closing) method = &method_closing;
     if (port->calls_count >= API_CALLS_MAX) method = &method_full;
-    call_start(port, call, method, &forwarded_for, ns);
+    call_start(port, call, method, &forwarded_for, authorization, ns);
 }
 
 /* ---- life ------------------------------------------------------------------------------------ */

@@ -188,6 +188,8 @@ static void run_command(struct command *command)
     case COMMAND_ACCESS:
         api_door_inherit(command->door, api->door);
         api->door = command->door;
+        guard_review(&api->export_port);
+        guard_review(&api->transactions_port);
         break;
     case COMMAND_STOP:
         run_stop(api);

@@ -1,4 +1,4 @@
-/* dsn.Transactions/Recover: what became of a SubmitAndWait with an id, for a client that got no answer.
+/* dsn.Transactions/Recover: what became of a call with an id, for a client that got no answer.
  *
  * A record follows its batch after the call has ended. An unknown id is barred, so that a late copy of its call is not taken. The
  * client may then submit again, if this node has remembered every id since before its first call. */
@@ -19,6 +19,7 @@ struct record {
     struct digest key; /* of its id */
     uint64_t created_us;
     enum { RECORD_BARRED, RECORD_OPEN, RECORD_ENDED } state;
+    bool may_be_repeated;
     namespace_t namespace;
     struct digest hash;
     struct intake_place place;
@@ -81,11 +82,18 @@ static struct record *record_add(const struct submit *submit)
     return record;
 }
 
+/* By a call with another id and the same transaction. */
+static bool may_be_repeated(const struct submit *submit)
+{
+    return submit->has_id && submit->kind == SUBMIT_WAIT && !submit->is_new;
+}
+
 static struct record *record_taken(struct submit *submit, const struct intake_place *place)
 {
     struct record *record = record_add(submit);
 
     record->state = RECORD_OPEN;
+    record->may_be_repeated = may_be_repeated(submit);
     record->hash = submit->hashes[0];
     record->place = *place;
     record->submit = submit;
@@ -108,8 +116,9 @@ void recover_note_taken(struct submit *submit, const struct intake_place *place)
 bool recover_join(struct submit *submit)
 {
     struct record *found =
-        submit->has_id ? digest_index_get(submit->call->api->records->unanswered, submit->hashes)
-                       : NULL;
+        may_be_repeated(submit)
+            ? digest_index_get(submit->call->api->records->unanswered, submit->hashes)
+            : NULL;
 
     if (found == NULL || found->namespace != submit->call->namespace) return false;
     const struct record earlier = *found; /* the new record may evict it */
@@ -142,7 +151,7 @@ void recover_leave(struct submit *submit, bool is_answered)
     if (record == NULL) return;
     record->submit = NULL;
     submit->record = NULL;
-    if (!is_answered && record->result.failed == NULL &&
+    if (!is_answered && record->may_be_repeated && record->result.failed == NULL &&
         digest_index_get(record->records->unanswered, &record->hash) == NULL)
         digest_index_add(record->records->unanswered, &record->hash, record);
 }

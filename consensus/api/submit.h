@@ -17,7 +17,7 @@ struct submit {
     uint32_t offset;       /* unary: of its first transaction in the batch */
     struct digest *hashes; /* for the receipts, one for each accepted transaction */
     uint64_t accepted;
-    bool has_id;
+    bool has_id, is_new;
     struct digest id;      /* the hash of the request's, which clients choose */
     struct record *record; /* that it waits for; or NULL */
     /* streams */

@@ -14,6 +14,7 @@ enum {
     TRANSACTIONS = 1, /* of Transaction, TransactionBatch and both requests alike */
     REQUEST_LEVEL = 2,
     REQUEST_ID = 3,
+    REQUEST_IS_NEW = 4,
 };
 
 static uint32_t transactions_max(const struct submit *submit)
@@ -48,7 +49,9 @@ static bool read_option(struct submit *submit,
         if (field->value > API_LEVEL_COMMITTED + 1) return refuse(refusal, "unknown level");
         if (field->value > 0) submit->level = (enum api_level)(field->value - 1);
     }
-    if (field->number == REQUEST_ID && field->kind == PB_BYTES && submit->kind == SUBMIT_WAIT &&
+    if (field->number == REQUEST_IS_NEW && field->kind == PB_VARINT)
+        submit->is_new = field->value != 0;
+    if (field->number == REQUEST_ID && field->kind == PB_BYTES && submit_has_receipts(submit) &&
         field->bytes.len > 0) {
         if (field->bytes.len != SUBMIT_ID_BYTES) return refuse(refusal, "id: expected 16 bytes");
         crypto_hash(&submit->id, &field->bytes, 1);

@@ -3,9 +3,11 @@
 work through it, and the proxy lives as long as the node."""
 
 import argparse
+import contextlib
 import os
 import pathlib
 import re
+import resource
 import shutil
 import signal
 import socket
@@ -63,6 +65,31 @@ def reloading_keeps_streams(cluster: Cluster, files: Files) -> None:
     step("a new certificate applies to new connections")
 
 
+def strangers_leave_room(cluster: Cluster) -> None:
+    """127.0.0.3 has had a call admitted."""
+    def is_cut(source: str) -> bool:
+        with socket.create_connection(port, 60, (source, 0)) as plain:
+            try:
+                ssl._create_unverified_context().wrap_socket(plain).close()
+            except OSError:
+                return True
+        return False
+
+    resource.setrlimit(resource.RLIMIT_NOFILE, (resource.getrlimit(resource.RLIMIT_NOFILE)[1],) * 2)
+    port = "127.0.0.1", cluster.port(1, TRANSACTIONS)
+    with contextlib.ExitStack() as idle:
+        for n in range(1600):
+            with contextlib.suppress(ConnectionResetError):
+                idle.enter_context(socket.create_connection(port, 60, (f"127.0.1.{1 + n % 8}", 0)))
+        until(lambda: is_cut("127.0.2.1"), 30, "the strangers have filled their part")
+        check(not is_cut("127.0.0.3"), "an admitted client gets no connection")
+    until(lambda: not is_cut("127.0.2.1"), 30, "the strangers have left")
+    done = cluster.run("curl", "-sk", "-XGET", "-d", "x", "-w", "%{http_code}", "-o", os.devnull,
+                       cluster.url(1, EXPORT) + "/healthz")
+    check(done.stdout == "400", f"a GET with a body reaches the node: {done.stdout}")
+    step("idle strangers do not keep an admitted client out")
+
+
 def a_failing_proxy_stops_the_start(cluster: Cluster, files: Files) -> None:
     files.write("haproxy", '#!/bin/sh\n[ "$1" = -v ] || exit 3\n', 0o700)
     done = cluster.run("env", f"PATH={cluster.directory}", *cluster.node_arguments(1), code=1)
@@ -87,6 +114,7 @@ def test(args: argparse.Namespace, directory: pathlib.Path, clusters: list[Clust
     check(submit_from(cluster, files, "127.0.0.2", claimed="127.0.0.8") == 8, "a forged header avoids the limit")
     check(submit_from(cluster, files, "127.0.0.3") == 0, "two addresses share a limit")
     step("limits apply to the client's address")
+    strangers_leave_room(cluster)
     reloading_keeps_streams(cluster, files)
 
     killed = proxies(cluster)[0]
