@@ -31,6 +31,14 @@ static bool is_untaken(const struct client_event *answer, const struct recoverab
            strtoull(answer->text + strlen(ANSWER_NOT_TAKEN), NULL, 10) > age_ms + age_ms / 1000 + 1;
 }
 
+enum recovery recovery_of(const struct client_event *answer, const struct recoverable *recoverable)
+{
+    if (answer->code == CLIENT_OK) return RECOVERY_RECEIPT;
+    if (answer->code == CLIENT_UNIMPLEMENTED) return RECOVERY_UNSUPPORTED;
+    if (answer->code != GRPC_STATUS_ABORTED) return RECOVERY_UNANSWERED;
+    return is_untaken(answer, recoverable) ? RECOVERY_UNTAKEN : RECOVERY_UNKNOWN;
+}
+
 enum recovery recover_submission(struct client_event **ret_answer,
                                  struct client *client,
                                  struct client_channel *channel,
@@ -47,17 +55,13 @@ enum recovery recover_submission(struct client_event **ret_answer,
                                     (uint32_t)u64_min(left_ms, UINT32_MAX), NULL) == OK);
         while ((answer = client_wait(client, -1)) == NULL)
             continue;
-        const int code = answer->code;
-        const bool is_new = code == GRPC_STATUS_ABORTED && is_untaken(answer, recoverable);
+        const enum recovery recovery = recovery_of(answer, recoverable);
 
-        if (code == CLIENT_OK) {
+        if (recovery == RECOVERY_RECEIPT)
             *ret_answer = answer;
-            return RECOVERY_RECEIPT;
-        }
-        client_event_free(client, answer);
-        if (is_new) return RECOVERY_UNTAKEN;
-        if (code == CLIENT_UNIMPLEMENTED) return RECOVERY_UNSUPPORTED;
-        if (code == GRPC_STATUS_ABORTED) break;
+        else
+            client_event_free(client, answer);
+        if (recovery != RECOVERY_UNANSWERED) return recovery;
         (void)poll(NULL, 0, (int)u64_min(PAUSE_MS, u64_minus(deadline_us, clock_now_us()) / 1000));
     }
     return RECOVERY_UNKNOWN;

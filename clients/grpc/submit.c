@@ -149,16 +149,19 @@ static void on_start(struct queue_tag *tag, bool unused)
     client_start(submission->client, submission->call, answers, 3, &submission->done_tag);
 }
 
-static enum status submit(struct client_channel *channel,
-                          enum client_level level,
-                          const struct bytes *transactions,
-                          uint32_t count,
-                          const uint8_t *id,
-                          uint32_t timeout_ms,
-                          void *user)
+enum status client_submit_all(struct client_channel *channel,
+                              enum client_level level,
+                              const struct bytes *transactions,
+                              uint32_t count,
+                              const struct recoverable *recoverable,
+                              uint32_t timeout_ms,
+                              void *user)
 {
     struct client *client = channel->client;
-    size_t size = id != NULL ? pb_bytes_bytes(SUBMIT_ID_BYTES) : 0;
+    const uint8_t *id = recoverable != NULL ? recoverable->id : NULL;
+    const bool is_new = recoverable != NULL && recoverable->is_new && count == 1;
+    size_t size =
+        (id != NULL ? pb_bytes_bytes(SUBMIT_ID_BYTES) : 0) + (is_new ? pb_uint_bytes(1) : 0);
     for (uint32_t i = 0; i < count; i++) {
         if (transactions[i].len > CLIENT_RECEIVE_BYTES_MAX) return ERR_TOO_LARGE;
         size += pb_bytes_bytes(transactions[i].len);
@@ -184,6 +187,7 @@ static enum status submit(struct client_channel *channel,
         pb_write_bytes(&writer, 1, transactions[i]);
     if (level > CLIENT_LEVEL_DEFAULT) pb_write_uint(&writer, 2, (uint64_t)level);
     if (id != NULL) pb_write_bytes(&writer, 3, (struct bytes){id, SUBMIT_ID_BYTES});
+    if (is_new) pb_write_uint(&writer, 4, 1);
     CHECK(!writer.failed);
     submission->request = grpc_raw_byte_buffer_create(&slice, 1);
     grpc_slice_unref(slice);
@@ -199,7 +203,8 @@ enum status client_submit(struct client_channel *channel,
                           uint32_t timeout_ms,
                           void *user)
 {
-    return submit(channel, level, &(struct bytes){transaction, len}, 1, NULL, timeout_ms, user);
+    return client_submit_all(channel, level, &(struct bytes){transaction, len}, 1, NULL, timeout_ms,
+                             user);
 }
 
 enum status client_submit_with_id(struct client_channel *channel,
@@ -210,8 +215,8 @@ enum status client_submit_with_id(struct client_channel *channel,
                                   void *user)
 {
     CHECK(level != CLIENT_LEVEL_PLAIN);
-    return submit(channel, level, &transaction, transaction.data != NULL, recoverable->id,
-                  timeout_ms, user);
+    return client_submit_all(channel, level, &transaction, transaction.data != NULL, recoverable,
+                             timeout_ms, user);
 }
 
 enum status client_submit_many(struct client_channel *channel,
@@ -222,7 +227,7 @@ enum status client_submit_many(struct client_channel *channel,
                                void *user)
 {
     CHECK(count >= 2 && count <= SUBMIT_MANY_MAX && level != CLIENT_LEVEL_PLAIN);
-    return submit(channel, level, transactions, count, NULL, timeout_ms, user);
+    return client_submit_all(channel, level, transactions, count, NULL, timeout_ms, user);
 }
 
 void submissions_cancel(struct client *client)

@@ -9,7 +9,7 @@ export class Network {
 
   /** Resolves when the transaction is ordered. After an uncertain answer it is resent in a way that cannot run it twice.
    * After `waitMs` that is `Unsure`, and the next call with these bytes continues. */
-  submit(transaction: string | Uint8Array, options?: { waitMs?: number }): Promise<Receipt>;
+  submit(transaction: string | Uint8Array, options?: { waitMs?: number; newCopy?: boolean }): Promise<Receipt>;
 
   /** Its places in the pre-blocks after index `after`; in the first of those, from `position` on. `Refused` (404) when no
    * observer has one: with `waitMs`, only after so long. */

@@ -24,6 +24,7 @@ const ARGUMENTS = {
   waitMs: DURATION,
   timeoutMs: DURATION,
   patienceMs: DURATION,
+  newCopy: ["a boolean", (value) => typeof value === "boolean"],
   options: OBJECT,
   committee: OBJECT,
   hash: ["a string", (value) => typeof value === "string"],
@@ -100,15 +101,15 @@ export class Network {
 
   /** Sends it to an observer that says it is ready, and after an uncertain answer only there again, with its ticket. */
   async submit(transaction, options = {}) {
-    const { waitMs = 60_000 } = options;
-    checkArguments({ transaction, options, waitMs });
+    const { waitMs = 60_000, newCopy = false } = options;
+    checkArguments({ transaction, options, waitMs, newCopy });
     const body = typeof transaction === "string" ? utf8ToBytes(transaction) : transaction;
     const end = Date.now() + waitMs;
     const hash = bytesToHex(digestOf(body));
     const earlier = this.#unsure.get(hash);
-    if (this.#unsure.delete(hash)) return this.#resend({ ...earlier, body, hash }, end);
+    if (this.#unsure.delete(hash) && !newCopy) return this.#resend({ ...earlier, body, hash }, end);
     for (;;) {
-      const answer = await this.first((server) => this.offer(server, body, end), end - Date.now());
+      const answer = await this.first((server) => this.offer(server, body, end, newCopy), end - Date.now());
       if (!(answer instanceof Refused)) return answer;
       const mayPass = answer.status === 429 || answer.code === "stale_ticket";
       if (!mayPass || Date.now() + (answer.retryAfterMs ?? 0) > end) throw answer;
@@ -150,16 +151,16 @@ export class Network {
   }
 
   /** Submits to one observer: a receipt or a refusal. Throws Refused or Unreachable only where the next observer may be tried. */
-  async offer(server, body, end) {
+  async offer(server, body, end, newCopy = false) {
     const hash = bytesToHex(digestOf(body));
     await server.ready(this.timeoutMs);
     const sent = { server, ticket: server.ticketPrefix && server.ticketPrefix + bytesToHex(randomBytes(16)), body, hash };
     try {
-      return await post(sent, end, this.timeoutMs);
+      return await post(newCopy ? { ...sent, ticket: "none" } : sent, end, this.timeoutMs);
     } catch (failure) {
       if (failure.code === "consensus_down" || failure.code === "sequencer_down") throw failure; // not taken
       if (failure instanceof Refused && failure.status < 500) return failure;
-      if (!sent.ticket) throw new Unsure(hash, failure);
+      if (newCopy || !sent.ticket) throw new Unsure(hash, failure);
       return this.#resend(sent, end, failure);
     }
   }

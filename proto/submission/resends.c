@@ -13,6 +13,7 @@
 #define CLOCK_SKEW_MS_MAX 10000u
 
 #define WAITING_TEXT      "an earlier copy of this transaction is not ordered yet"
+#define LOST_TEXT         "the member did not take the transaction; send it again"
 #define STALE_TEXT        "this server has restarted or forgotten the ticket"
 
 TAILQ_HEAD(attempts, attempt);
@@ -39,11 +40,13 @@ struct waiter {
 /* One forwarding of a transaction. */
 struct attempt {
     struct resends *resends;
+    uint64_t number;
     uint32_t references;   /* the members' answer, each waiter and ticket, and `is_open` */
     struct copies *copies; /* NULL once it is ordered and not open */
     struct attempts *list; /* of `copies`; or NULL */
     struct record *record; /* of its first ticket; or NULL */
     bool is_open;          /* to resends without its ticket; it is then in `resends.open` */
+    bool is_lost;          /* no member took it, so a ticket that names it is as new */
     bool is_ordered;       /* it has `receipt` */
     uint64_t uncertain_s;  /* `progress_s` when it became uncertain */
     struct receipt receipt;
@@ -63,8 +66,9 @@ struct resends {
     struct resends_limits limits;
     uint32_t references; /* the owner's, and one for each attempt */
     uint64_t run;
-    uint64_t serial;  /* of the newest record */
-    uint64_t evicted; /* that of the newest one that was forgotten */
+    uint64_t attempts; /* so far */
+    uint64_t serial;   /* of the newest record */
+    uint64_t evicted;  /* that of the newest one that was forgotten */
     struct digest_index *records_by_key, *copies_by_hash;
     TAILQ_HEAD(, record) records; /* oldest first */
     struct attempts open;         /* likewise */
@@ -145,8 +149,10 @@ static struct record *record_add(struct attempt *attempt, struct digest key)
 {
     struct resends *resends = attempt->resends;
     struct record *record = malloc(sizeof *record);
+    struct record *lost = digest_index_get(resends->records_by_key, &key);
 
     CHECK(record != NULL);
+    if (lost != NULL) record_free(resends, lost);
     *record = (struct record){.key = key, .serial = ++resends->serial, .attempt = attempt};
     attempt->references++;
     if (digest_index_count(resends->records_by_key) == resends->limits.kept) {
@@ -293,6 +299,24 @@ static void on_busy(void *attempt, const char *text, uint32_t retry_ms)
     fail(attempt, SUBMITTED_BUSY, text, retry_ms);
 }
 
+static void on_lost(const struct loss_watch *watch)
+{
+    const struct resends *resends = watch->context;
+    const struct copies *copies = digest_index_get(resends->copies_by_hash, &watch->hash);
+    struct attempt *attempt = copies != NULL ? TAILQ_FIRST(&copies->uncertain) : NULL;
+
+    while (attempt != NULL && attempt->number != watch->number)
+        attempt = TAILQ_NEXT(attempt, of_copies);
+    if (attempt == NULL) return;
+    attempt->references += 2; /* as if the members' answer were still to come, and ours */
+    attempt->is_lost = true;
+    move_to(attempt, NULL);
+    attempt_close(attempt);
+    fail(attempt, SUBMITTED_DOWN, LOST_TEXT, 0);
+    leave_copies(attempt);
+    attempt_release(attempt);
+}
+
 /* ---- requests -------------------------------------------------------------------------------- */
 
 void resends_issue(const struct resends *resends, char ret_prefix[RESENDS_PREFIX_DIGITS + 1])
@@ -313,7 +337,7 @@ static struct attempt *find_by_ticket(const struct resends *resends,
     const struct digest key = key_of(ticket, hash);
     const struct record *record = digest_index_get(resends->records_by_key, &key);
 
-    return record != NULL ? record->attempt : NULL;
+    return record != NULL && !record->attempt->is_lost ? record->attempt : NULL;
 }
 
 /* A record has a higher serial than its ticket. */
@@ -428,8 +452,10 @@ bool resends_attach_or_add(struct resends *resends,
     if (attach(resends, &hash, submission)) return true;
     struct attempt *attempt = malloc(sizeof *attempt);
     CHECK(attempt != NULL);
-    *attempt = (struct attempt){
-        .resends = resends, .references = 1, .copies = join_copies(resends, &hash)};
+    *attempt = (struct attempt){.resends = resends,
+                                .number = ++resends->attempts,
+                                .references = 1,
+                                .copies = join_copies(resends, &hash)};
     resends->references++;
     (void)add_waiter(attempt, submission);
     if (submission->ticket.kind == TICKET_GIVEN)
@@ -437,6 +463,7 @@ bool resends_attach_or_add(struct resends *resends,
     submission->done = on_done;
     submission->busy = on_busy;
     submission->context = attempt;
+    submission->loss = (struct loss_watch){on_lost, resends, hash, attempt->number};
     return false;
 }
 

@@ -2,9 +2,10 @@
  *
  * While members and the pre-blocks are honest:
  *
- * 1. All requests with the same ticket and bytes are forwarded at most once, unless the members certainly refused. That holds across
+ * 1. All requests with the same ticket and bytes are forwarded at most once, unless no member took them. That holds across
  *    restarts and evictions, because a ticket names a run of the server and a time, and is stale once its record could be gone.
- * 2. After an uncertain answer, the same bytes are not forwarded until a request has got their receipt, or they are given up.
+ * 2. After an uncertain answer, the same bytes are not forwarded until a request has got their receipt, their member says that
+ *    it never took them, or they are given up.
  * 3. Any other request is forwarded, so bytes that follow their receipt get their own position.
  * 4. An uncertain submission succeeds only when later pre-blocks have its bytes as often as they were forwarded. */
 #ifndef PROTO_SUBMISSION_RESENDS_H
@@ -32,7 +33,7 @@ struct resends_limits {
 struct resends *resends_open(struct event_base *base,
                              struct resends_limits limits); /* never NULL */
 
-/* Resends that wait end as uncertain. Forwarded submissions may end later. NULL is fine. */
+/* Resends that wait end as uncertain. Forwarded submissions may end later, but the loop must not run again. NULL is fine. */
 void resends_close(struct resends *resends);
 
 void resends_issue(const struct resends *resends, char ret_prefix[RESENDS_PREFIX_DIGITS + 1]);

@@ -31,6 +31,14 @@ struct sender {
     struct rate_address address;
 };
 
+/* For a submission that ended as uncertain. `tell` is called from the loop if its member turns out not to have taken it. */
+struct loss_watch {
+    void (*tell)(const struct loss_watch *watch); /* NULL: nobody asks */
+    void *context;
+    struct digest hash;
+    uint64_t number;
+};
+
 struct submission {
     /* Once. `receipt` with SUBMITTED_OK, else NULL; it names the pre-block when that was asked for. */
     void (*done)(void *context,
@@ -45,6 +53,7 @@ struct submission {
 
     struct ticket ticket;
     struct sender sender;
+    struct loss_watch loss;
 };
 
 /* Ends a submission as busy. With `retry_ms` 0 the client is told one second. */

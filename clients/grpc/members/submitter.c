@@ -5,6 +5,7 @@
 #include <sys/queue.h>
 
 #include "clients/grpc/members/confirmer.h"
+#include "clients/grpc/members/doubts.h"
 #include "clients/grpc/members/nearest.h"
 #include "common/clock.h"
 #include "common/log.h"
@@ -39,11 +40,14 @@ struct call {
     uint32_t count;
     size_t bytes;   /* encoded */
     uint64_t known; /* members_delivered, when it was sent */
+    bool has_id;    /* somebody watches for the loss of one of them */
+    struct recoverable recoverable;
 };
 
 struct submitter {
     struct members *members;
     struct confirmer *confirmer;
+    struct doubts *doubts;
     struct roster *workers;
     uint32_t worker;         /* that is asked first */
     struct nearest *nearest; /* which may change that; or NULL */
@@ -89,6 +93,7 @@ static void call_add(struct call *call, struct pending *pending)
 {
     STAILQ_INSERT_TAIL(&call->pendings, pending, link);
     call->count++;
+    call->has_id |= pending->submission.loss.tell != NULL;
     call->bytes += pb_bytes_bytes(pending->len);
 }
 
@@ -124,10 +129,11 @@ static void call_send(struct submitter *submitter, struct call *call)
         transactions[count++] = one->retry.transaction = (struct bytes){one->data, one->len};
     }
     call->known = members_delivered(submitter->members);
+    if (call->has_id) call->recoverable = recoverable_new();
+    call->recoverable.is_new = true;
     const enum status status =
-        count == 1
-            ? client_submit(worker, level, first->data, first->len, SUBMIT_TIMEOUT_MS, call)
-            : client_submit_many(worker, level, transactions, count, SUBMIT_TIMEOUT_MS, call);
+        client_submit_all(worker, level, transactions, count,
+                          call->has_id ? &call->recoverable : NULL, SUBMIT_TIMEOUT_MS, call);
     if (status == OK) {
         LIST_INSERT_HEAD(&submitter->calls, call, link);
         submitter->calls_count++;
@@ -282,14 +288,27 @@ static bool may_differ_alone(const struct client_event *event)
             event->code == CLIENT_UNAUTHENTICATED || event->code == CLIENT_PERMISSION_DENIED);
 }
 
+static void doubt(struct submitter *submitter, const struct call *call)
+{
+    const struct pending *first = STAILQ_FIRST(&call->pendings);
+    struct loss_watch losses[SUBMIT_MANY_MAX];
+    uint32_t count = 0;
+
+    for (const struct pending *one = first; one != NULL; one = STAILQ_NEXT(one, link))
+        if (one->submission.loss.tell != NULL) losses[count++] = one->submission.loss;
+    doubts_add(submitter->doubts, first->retry.place, &call->recoverable, losses, count);
+}
+
 void submitter_take(struct submitter *submitter, const struct client_event *event)
 {
+    if (doubts_take(submitter->doubts, event)) return;
     struct call *call = event->user;
     const bool is_split = call->count > 1 && may_differ_alone(event);
     struct pending *pending;
 
     LIST_REMOVE(call, link);
     submitter->calls_count--;
+    if (call->has_id && retry_classify(event) == RETRY_UNCERTAIN) doubt(submitter, call);
     for (uint32_t i = 0; (pending = call_take(call)) != NULL; i++) {
         if (is_split)
             send_alone(submitter, pending);
@@ -312,6 +331,7 @@ struct submitter *submitter_new(struct event_base *base,
     CHECK(submitter != NULL);
     submitter->members = members;
     submitter->confirmer = confirmer_new(base, members, lineage, on_verdict, submitter);
+    submitter->doubts = doubts_new(base, workers);
     submitter->workers = workers;
     submitter->due = evtimer_new(base, on_due, submitter);
     CHECK(submitter->due != NULL);
@@ -340,6 +360,7 @@ void submitter_free(struct submitter *submitter)
     }
     submitter->is_stopping = true;
     confirmer_free(submitter->confirmer);
+    doubts_free(submitter->doubts);
     nearest_free(submitter->nearest);
     event_free(submitter->due);
     free(submitter);

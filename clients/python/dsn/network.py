@@ -72,17 +72,17 @@ class Network:
         self._handovers = Handovers(namespace)
         self._unsure: Dict[str, Tuple[Server, str]] = {}  # by hash: who got it, and with which ticket
 
-    def submit(self, transaction: bytes, wait: float = 60.0) -> Receipt:
+    def submit(self, transaction: bytes, wait: float = 60.0, *, new_copy: bool = False) -> Receipt:
         """Returns when it is ordered. Sends it to an observer that says it is ready. If the answer is uncertain,
         resends it there in a way that cannot run it twice. After `wait` that is Unsure, and the next call with these
-        bytes continues."""
+        bytes continues. With `new_copy` they are sent once, even if an earlier copy may still run."""
         check_type("transaction", transaction, bytes, bytearray, memoryview)
         check_seconds("wait", wait)
         end = time.monotonic() + wait
-        if earlier := self._unsure.pop(hash_of(transaction), None):
+        if (earlier := self._unsure.pop(hash_of(transaction), None)) and not new_copy:
             return self._resend(*earlier, transaction, end, None)
         while True:
-            answer = self.first(lambda server: self.offer(server, transaction, end), end - time.monotonic())
+            answer = self.first(lambda server: self.offer(server, transaction, end, new_copy), end - time.monotonic())
             if isinstance(answer, Receipt):
                 return answer
             may_pass = answer.status == 429 or answer.code == "stale_ticket"
@@ -147,17 +147,17 @@ class Network:
     def ask(self, path: str, read: Callable[[Any], T], wait: float) -> T:
         return self.first(lambda server: server.call(path, read, self.timeout), wait)
 
-    def offer(self, server: Server, transaction: bytes, end: float) -> Union[Receipt, Refused]:
+    def offer(self, server: Server, transaction: bytes, end: float, new_copy: bool = False) -> Union[Receipt, Refused]:
         """Submits to one observer. Raises Refused or Unreachable only where the next observer may be tried."""
         ticket = server.ready(self.timeout).new_ticket()
         try:
-            return self._post(server, ticket, transaction, end)
+            return self._post(server, "none" if new_copy else ticket, transaction, end)
         except (Refused, Unreachable) as failure:
             if isinstance(failure, Refused) and failure.code in ("consensus_down", "sequencer_down"):  # not taken
                 raise
             if isinstance(failure, Refused) and failure.status < 500:
                 return failure
-            if not ticket:
+            if new_copy or not ticket:
                 raise Unsure(hash_of(transaction), failure) from failure
             return self._resend(server, ticket, transaction, end, failure)
 

@@ -263,6 +263,37 @@ def lost_at_a_member(world):
     step("libdsn and dsn submit recover a receipt, and send nothing twice to a member that has restarted")
 
 
+def lost_behind_a_server(world):
+    """The member never gets the observer's call. One that has restarted cannot say so."""
+    cutter = Cutter(world.cluster.port(4, TRANSACTIONS), b"dropped")
+    world.cluster.wait_ready()
+
+    def restart(_pass_on):
+        world.cluster.kill9(4)
+        STARTER.submit(world.cluster.start, 4).result()
+
+    for fault in lose_request, restart:
+        observer = Observer(world.cluster, fault.__name__, free_port_base(2), "--transactions-url", cutter.url)
+        network, transaction = dsn.Network(f"http://127.0.0.1:{observer.port}"), f"dropped {fault.__name__}".encode()
+        network.submit(b"connected", WAIT)
+        cutter.faults = [fault]
+        if fault is restart:
+            until(lambda network=network: is_unsure(network, b"dropped restart"), 60, "the result is uncertain")
+            world.cluster.wait_ready()
+        network.submit(transaction, WAIT, new_copy=fault is restart)
+        check(not cutter.faults, "nothing was lost")
+        world.expect(transaction, 1)
+        observer.process.kill()
+    step("a server forwards a resend once its member has denied the first copy, or if the user insists")
+
+
+def is_unsure(network, transaction):
+    try:
+        check(False, f"ordered: {network.submit(transaction, 1)}")
+    except dsn.Error as error:
+        return isinstance(error, dsn.Unsure)
+
+
 def test(args, directory, clusters):
     cluster = Cluster(directory, args.build.resolve(), count=4)
     clusters.append(cluster)
@@ -273,6 +304,7 @@ def test(args, directory, clusters):
     lost_on_the_way(world)
     lost_behind_the_observer(world)
     lost_at_a_member(world)
+    lost_behind_a_server(world)
 
 
 if __name__ == "__main__":

@@ -4,9 +4,11 @@
  * and the client's events in one thread, until a condition holds or 20 s are over. */
 #include "tests/unit/consensus/api/api_world.h"
 
+#include <grpc/status.h>
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "clients/grpc/recover.h"
 #include "common/clock.h"
 #include "common/format/batch.h"
 #include "consensus/pacing/allowance.h"
@@ -89,6 +91,33 @@ static void api_signs_what_it_promises(void **unused)
     assert_true(receipt_is_signed(&event->receipt, lineage));
     lineage_free(lineage);
     client_event_free(world.client, event);
+    close_world(&world);
+}
+
+static void api_recovers_a_call_of_many_by_its_id(void **unused)
+{
+    struct world world = open_world(sign_receipts);
+    const struct bytes many[] = {text_view("one"), text_view("two")};
+    const struct recoverable taken = recoverable_new(), untaken = recoverable_new();
+
+    (void)unused;
+    assert_int_equal(client_submit_all(world.transactions, CLIENT_LEVEL_COMMITTED, many, 2, &taken,
+                                       PATIENCE_MS, NULL),
+                     OK);
+    client_event_free(world.client, expect(&world, CLIENT_EVENT_SUBMITTED, CLIENT_OK));
+    assert_int_equal(client_submit_all(world.transactions, CLIENT_LEVEL_ACCEPTED, NULL, 0, &taken,
+                                       PATIENCE_MS, NULL),
+                     OK);
+    client_event_free(world.client, expect(&world, CLIENT_EVENT_SUBMITTED, CLIENT_OK));
+    assert_int_equal(client_submit_all(world.transactions, CLIENT_LEVEL_ACCEPTED, NULL, 0, &untaken,
+                                       PATIENCE_MS, NULL),
+                     OK);
+    client_event_free(world.client, expect(&world, CLIENT_EVENT_SUBMITTED, GRPC_STATUS_ABORTED));
+    assert_int_equal(client_submit_all(world.transactions, CLIENT_LEVEL_COMMITTED, many, 2,
+                                       &untaken, PATIENCE_MS, NULL),
+                     OK);
+    client_event_free(world.client,
+                      expect(&world, CLIENT_EVENT_SUBMITTED, CLIENT_INVALID_ARGUMENT));
     close_world(&world);
 }
 
@@ -627,6 +656,7 @@ int main(void)
         cmocka_unit_test(api_acknowledges_at_the_level_asked_for),
         cmocka_unit_test(api_holds_a_batch_unless_its_acceptance_is_waited_for),
         cmocka_unit_test(api_signs_what_it_promises),
+        cmocka_unit_test(api_recovers_a_call_of_many_by_its_id),
         cmocka_unit_test(api_signs_a_receipt_for_each_of_many_and_limits_them),
         cmocka_unit_test(api_limits_the_receipts_of_many_but_not_of_single_submissions),
         cmocka_unit_test(api_receipts_name_the_place_of_each_transaction),

@@ -1,5 +1,5 @@
 /* Goal: the invariants of resends.h. Method: users repeat one payment each, and resend until they have its receipt. A seeded
- * adversary delays, loses and refuses submissions, loses answers, holds back pre-blocks and restarts the server. */
+ * adversary delays, loses and refuses submissions, reports losses late, loses answers, holds back pre-blocks and restarts the server. */
 #include "tests/unit/unit.h"
 
 #include <event2/event.h>
@@ -28,6 +28,7 @@ struct copy {
     uint64_t index; /* 0: not ordered */
     bool is_answered;
     bool is_lost;
+    bool is_doubted; /* its member can still say that it is lost */
 };
 
 static struct world {
@@ -44,7 +45,7 @@ static struct world {
     bool is_calm;
 } world;
 
-static uint32_t stale_tickets, late_receipts;
+static uint32_t stale_tickets, late_receipts, losses;
 
 static bool one_in(uint64_t count)
 {
@@ -123,7 +124,8 @@ static void send_request(struct user *user)
     for (uint32_t i = 0; i < world.copies_count; i++)
         taken += world.copies[i].payment == user->payment;
     if (user->habit != TWIN) assert_int_equal(taken, user->receipts);
-    world.copies[world.copies_count++] = (struct copy){submission, user->payment, 0, false, false};
+    world.copies[world.copies_count++] =
+        (struct copy){submission, user->payment, 0, false, false, false};
 }
 
 static void answer(struct copy *copy, enum submitted result)
@@ -140,7 +142,13 @@ static void move_copy(struct copy *copy)
 {
     if (!copy->is_answered && one_in(3)) {
         answer(copy, SUBMITTED_UNCERTAIN);
-        copy->is_lost = copy->index == 0 && one_in(40);
+        copy->is_lost = copy->index == 0 && one_in(8);
+        copy->is_doubted = copy->is_lost && !one_in(5);
+    } else if (copy->is_doubted) {
+        copy->is_doubted = false;
+        copy->payment = UINT32_MAX;
+        copy->submission.loss.tell(&copy->submission.loss);
+        losses++;
     } else if (!copy->is_answered && copy->index == 0 && one_in(6)) {
         copy->payment = UINT32_MAX;
         copy->is_lost = true;
@@ -175,6 +183,8 @@ static void stop(void)
     resends_close(world.resends);
     for (uint32_t i = 0; i < world.copies_count; i++)
         if (!world.copies[i].is_answered) answer(&world.copies[i], SUBMITTED_UNCERTAIN);
+    for (uint32_t i = 0; i < world.copies_count; i++)
+        world.copies[i].is_doubted = false;
     for (uint32_t i = 0; i < USERS; i++)
         assert_int_equal(world.users[i].requests, 0);
 }
@@ -227,6 +237,11 @@ static void calm_down(void)
     for (struct user *user = world.users + 2; user < world.users + USERS; user++) {
         if (user->is_paying) send_request(user);
         assert_int_equal(runs_of(user->payment, world.tip), user->receipts);
+        if (!user->is_paying || world.limits.kept < STEPS) continue;
+        uint32_t taken = 0;
+        for (uint32_t i = 0; i < world.copies_count; i++)
+            taken += world.copies[i].payment == user->payment;
+        assert_int_equal(taken, user->receipts + 1); /* a reported loss blocks no resend */
     }
 }
 
@@ -254,7 +269,7 @@ static void each_payment_runs_once(void **state)
     for (uint64_t seed = 0; seed < SEEDS; seed++)
         play(seed, false);
     assert_int_equal(stale_tickets, 0);
-    assert_true(late_receipts > 10 * SEEDS);
+    assert_true(late_receipts > 10 * SEEDS && losses > SEEDS);
 }
 
 static void a_ticket_is_safe_across_restarts_and_evictions(void **state)
