@@ -291,11 +291,13 @@ groups:
   - name: backpressure
     rules:
       - alert: SubmissionsRefused
-        expr: increase(dsn_backlog_refusals_total[5m]) > 0 or increase(dsn_sequencer_backlog_refusals_total[5m]) > 0
+        expr: >-
+          increase(dsn_backlog_refusals_total[5m]) > 0 or increase(dsn_sequencer_backlog_refusals_total[5m]) > 0
+          or increase(dsn_sequencer_fee_share_refusals_total[5m]) > 0
         for: 10m
         labels: {severity: ticket}
         annotations:
-          summary: "{{ $labels.instance }} keeps refusing submissions because of the rollup's backlog."
+          summary: "{{ $labels.instance }} keeps refusing submissions because of the backlog or the fee budget's shares."
           runbook: docs/operate/runbook.md#submissionsrefused
 
       - alert: QuotaRefuses

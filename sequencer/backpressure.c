@@ -225,7 +225,7 @@ static struct pressure_view view_of(const struct backpressure *backpressure, boo
 
 /* Reserves the bytes and messages, and charges the share, if it admits them. */
 static struct pressure_verdict judge(struct backpressure *backpressure,
-                                     const struct forwarded *forwarded,
+                                     struct forwarded *forwarded,
                                      struct backpressure_load load,
                                      bool is_stale)
 {
@@ -243,6 +243,7 @@ static struct pressure_verdict judge(struct backpressure *backpressure,
     backpressure->refused_backlog += verdict.action == PRESSURE_REFUSE_BACKLOG;
     backpressure->refused_budget += verdict.action == PRESSURE_REFUSE_BUDGET;
     if (verdict.action == PRESSURE_ADMIT && forwarded->share_cost > 0) {
+        forwarded->share_cost += 1000 * pressure_level_increase(backpressure->pressure, &request);
         verdict = shares_take(backpressure->shares, &forwarded->submission.sender.address,
                               forwarded->share_cost, clock_now_us());
         backpressure->refused_share += verdict.action != PRESSURE_ADMIT;
@@ -253,6 +254,11 @@ static struct pressure_verdict judge(struct backpressure *backpressure,
         backpressure->reserved_us = now_us;
     }
     return verdict;
+}
+
+bool backpressure_is_covered(const struct backpressure *backpressure, uint64_t fee, size_t bytes)
+{
+    return backpressure == NULL || backpressure->mode != CONFIG_MODE_INBOX || fee >= bytes;
 }
 
 void backpressure_submit(struct backpressure *backpressure,

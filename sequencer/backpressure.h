@@ -55,6 +55,9 @@ struct backpressure_load {
     uint64_t runs; /* by which L1 is behind that state; a level's work counts as a level's runs */
 };
 
+/* Whether a fee of so many mutez pays for posting these bytes. */
+bool backpressure_is_covered(const struct backpressure *backpressure, uint64_t fee, size_t bytes);
+
 /* Forwards or refuses. `is_stale`: the rollup node is down or behind L1. */
 void backpressure_submit(struct backpressure *backpressure,
                          struct consensus *consensus,
@@ -71,7 +74,7 @@ struct backpressure_figures {
     uint64_t refused_share;
 };
 
-/* `has_fees`: the kernel's, so that the default budget is not shown. */
+/* `has_fees`: the kernel's fees cover every call, so that the default budget is not shown. */
 struct backpressure_figures backpressure_figures(const struct backpressure *backpressure,
                                                  bool has_fees);
 

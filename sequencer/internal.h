@@ -43,8 +43,8 @@ void sequencer_forward_own(void *sequencer,
                            struct bytes transaction,
                            const struct submission *submission);
 
-/* The kernel has an admission check, and charges for calls. */
-bool sequencer_has_fees(const struct sequencer *sequencer);
+/* The kernel has an admission check, and its fee for a call of that length pays for posting it. */
+bool sequencer_is_paid_for(const struct sequencer *sequencer, size_t call_bytes);
 
 /* The wrapper that runs this pre-block has at least this version; 0: not known. */
 uint32_t sequencer_least_wrapper(const struct sequencer *sequencer, uint64_t index);

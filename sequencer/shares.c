@@ -75,11 +75,21 @@ static struct pressure_verdict refusal(const char *whose, uint64_t wait_ns)
     return verdict;
 }
 
+/* A household gets many /64s of IPv6, so a share is for a /48. These two bytes of an IPv4 address are zero. */
+static struct rate_address owner_of(const struct rate_address *address)
+{
+    struct rate_address owner = *address;
+
+    owner.bytes[6] = owner.bytes[7] = 0;
+    return owner;
+}
+
 struct pressure_verdict shares_take(struct shares *shares,
-                                    const struct rate_address *address,
+                                    const struct rate_address *sender,
                                     uint64_t cost,
                                     uint64_t now_us)
 {
+    const struct rate_address owner = owner_of(sender), *address = &owner;
     const uint64_t now_ns = slow_ns(now_us);
     const uint64_t own_wait_ns = rate_table_wait_ns(shares->addresses, address, now_ns);
 
@@ -100,11 +110,13 @@ struct pressure_verdict shares_take(struct shares *shares,
 }
 
 void shares_give_back(struct shares *shares,
-                      const struct rate_address *address,
+                      const struct rate_address *sender,
                       uint64_t cost,
                       uint64_t now_us)
 {
-    rate_table_give_back(shares->addresses, address, &(struct rate_cost){.bytes = cost},
+    const struct rate_address owner = owner_of(sender);
+
+    rate_table_give_back(shares->addresses, &owner, &(struct rate_cost){.bytes = cost},
                          slow_ns(now_us));
     rate_bucket_give_back(&shares->all, &shares->all_rates, &(struct rate_cost){.bytes = cost});
 }

@@ -178,8 +178,8 @@ void sequencer_get_status(struct sequencer *sequencer, struct sequencer_status *
         .posting = posting_figures(sequencer->posting),
         .ahead = ahead_figures(sequencer->ahead),
         .balance_tez = balance_least(sequencer->options.balance),
-        .backpressure =
-            backpressure_figures(sequencer->backpressure, sequencer_has_fees(sequencer)),
+        .backpressure = backpressure_figures(
+            sequencer->backpressure, sequencer_is_paid_for(sequencer, WALLET_CALL_BYTES_MAX)),
         .wakeups = wakeups_figures(sequencer->wakeups),
         .health = sequencer->rollup.health,
         .monitor = rollup_monitor_figures(sequencer->monitor, sequencer->rollup.head_level),

@@ -80,12 +80,21 @@ static void on_call_busy(void *context, const char *text, uint32_t retry_ms)
     submission_end_busy(&submission, text, retry_ms);
 }
 
-bool sequencer_has_fees(const struct sequencer *sequencer)
+static bool has_fees(const struct sequencer *sequencer)
 {
     const struct outcome_features *features = ahead_features(sequencer->ahead);
 
     return features != NULL && (features->flags & OUTCOME_HAS_ADMISSION) != 0 &&
            (features->fees.call > 0 || features->fees.byte > 0 || features->fees.million_steps > 0);
+}
+
+bool sequencer_is_paid_for(const struct sequencer *sequencer, size_t call_bytes)
+{
+    if (!has_fees(sequencer)) return false;
+    const struct dsn_fees *fees = &ahead_features(sequencer->ahead)->fees;
+
+    return backpressure_is_covered(sequencer->backpressure,
+                                   fees->byte > 0 ? call_bytes : fees->call, call_bytes);
 }
 
 bool sequencer_is_call(const struct sequencer *sequencer, struct bytes transaction)
@@ -127,7 +136,7 @@ void sequencer_forward(struct sequencer *sequencer,
     if (check->result == CHECK_BUSY) {
         submission_end_busy(submission, check->text, BUSY_RETRY_MS);
     } else if (check->result == CHECK_SKIPPED && submission->sender.is_public &&
-               (sequencer_is_blind(sequencer) || sequencer_has_fees(sequencer))) {
+               (sequencer_is_blind(sequencer) || has_fees(sequencer))) {
         const char *blocked = find_obstacle(sequencer);
 
         submission->done(submission->context, SUBMITTED_DOWN, NULL,
@@ -141,7 +150,8 @@ void sequencer_forward(struct sequencer *sequencer,
         wrapped.done = on_call_done;
         wrapped.busy = on_call_busy;
         wrapped.context = call;
-        forward(sequencer, transaction, &wrapped, sequencer_has_fees(sequencer));
+        forward(sequencer, transaction, &wrapped,
+                sequencer_is_paid_for(sequencer, transaction.len));
     } else if (sequencer_is_call(sequencer, transaction) ||
                !resends_attach_or_add(sequencer->resends, transaction, &wrapped)) {
         forward(sequencer, transaction, &wrapped, false);

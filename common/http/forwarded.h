@@ -40,4 +40,6 @@ enum forwarded_origin {
 enum forwarded_origin forwarded_find_origin(struct sockaddr_in6 *ret_client,
                                             const struct http_request *request);
 
+bool forwarded_is_loopback(const struct in6_addr *address);
+
 #endif

@@ -221,7 +221,7 @@ static const struct sockaddr *find_client(struct forwarded *memory, const struct
                : INFO(exchange->connection, CLIENT_ADDRESS)->client_addr;
 }
 
-static bool is_loopback(const struct in6_addr *address)
+bool forwarded_is_loopback(const struct in6_addr *address)
 {
     return IN6_IS_ADDR_LOOPBACK(address) ||
            (IN6_IS_ADDR_V4MAPPED(address) && address->s6_addr[12] == 127);
@@ -240,11 +240,13 @@ enum forwarded_origin forwarded_find_origin(struct sockaddr_in6 *ret_client,
         ret_client->sin6_addr = ((const struct sockaddr_in6 *)peer)->sin6_addr;
     else
         memcpy(&ret_client->sin6_addr, rate_address_of(peer).bytes, sizeof ret_client->sin6_addr);
-    if (!find_forwarded_client(&forwarded, exchange) && is_loopback(&ret_client->sin6_addr))
+    if (!find_forwarded_client(&forwarded, exchange) &&
+        forwarded_is_loopback(&ret_client->sin6_addr))
         (void)MHD_get_connection_values(exchange->connection, MHD_HEADER_KIND, add_forwarded,
                                         &forwarded);
     if (forwarded.has_client) *ret_client = forwarded.client;
-    if (!is_loopback(&ret_client->sin6_addr) || forwarded.has_unreadable) return FORWARDED_REMOTE;
+    if (!forwarded_is_loopback(&ret_client->sin6_addr) || forwarded.has_unreadable)
+        return FORWARDED_REMOTE;
     if (forwarded.has_client) return FORWARDED_RELAYED;
     const struct access_request names = {.host = http_header(request, "Host"),
                                          .origin = http_header(request, "Origin"),

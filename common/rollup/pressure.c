@@ -205,19 +205,26 @@ static void charge(struct pressure *pressure, uint64_t payload_bytes, uint64_t n
 }
 
 /* What is paid once a level: a certificate, or DAL slots. */
+static uint64_t level_mutez(const struct pressure *pressure, uint64_t bytes)
+{
+    if (bytes == 0) return 0;
+    if (pressure->head.mode != CONFIG_MODE_DAL) return CERTIFICATE_MUTEZ;
+    if (bytes <= DAL_INBOX_BYTES_MAX) return CERTIFICATE_MUTEZ + bytes;
+    return divide_up(bytes, slot_bytes(pressure)) * SLOT_MUTEZ;
+}
+
 static void charge_level(struct pressure *pressure, uint64_t now_us)
 {
-    const uint64_t bytes = pressure->bytes_this_level;
-    struct fees *fees = current_fees(pressure, now_us);
-
-    if (bytes == 0) return;
+    current_fees(pressure, now_us)->estimated += level_mutez(pressure, pressure->bytes_this_level);
     pressure->bytes_this_level = 0;
-    if (pressure->head.mode != CONFIG_MODE_DAL)
-        fees->estimated += CERTIFICATE_MUTEZ;
-    else if (bytes <= DAL_INBOX_BYTES_MAX)
-        fees->estimated += CERTIFICATE_MUTEZ + bytes;
-    else
-        fees->estimated += divide_up(bytes, slot_bytes(pressure)) * SLOT_MUTEZ;
+}
+
+uint64_t pressure_level_increase(const struct pressure *pressure,
+                                 const struct pressure_request *request)
+{
+    const uint64_t before = pressure->bytes_this_level + request->unordered_bytes;
+
+    return u64_minus(level_mutez(pressure, before + request->bytes), level_mutez(pressure, before));
 }
 
 void pressure_note_posted(struct pressure *pressure, uint64_t total_mutez, uint64_t now_us)

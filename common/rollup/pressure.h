@@ -154,4 +154,8 @@ struct pressure_verdict {
 struct pressure_verdict pressure_judge(const struct pressure_view *view,
                                        const struct pressure_request *request);
 
+/* In mutez: what a submission adds to the fees that are paid once a level, for a certificate or for DAL slots. */
+uint64_t pressure_level_increase(const struct pressure *pressure,
+                                 const struct pressure_request *request);
+
 #endif

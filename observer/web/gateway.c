@@ -381,10 +381,13 @@ static void name_client(char *ret, size_t capacity, const struct forward *forwar
     char text[INET6_ADDRSTRLEN];
     const bool is_remote = forward->options.is_submission &&
                            forwarded_find_origin(&sender, forward->request) == FORWARDED_REMOTE;
+    const char *client = forward->client;
 
-    (void)snprintf(ret, capacity, "X-Forwarded-For: %s",
-                   is_remote ? inet_ntop(AF_INET6, &sender.sin6_addr, text, sizeof text)
-                             : forward->client);
+    if (is_remote)
+        client = forwarded_is_loopback(&sender.sin6_addr)
+                     ? "unknown"
+                     : inet_ntop(AF_INET6, &sender.sin6_addr, text, sizeof text);
+    (void)snprintf(ret, capacity, "X-Forwarded-For: %s", client);
 }
 
 static void start(struct forward *forward)

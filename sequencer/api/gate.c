@@ -77,6 +77,17 @@ static bool uses_optimistic_state(const struct http_api *api, const struct http_
     return strncmp(request->path, "/v1/", 4) == 0 || strncmp(request->path, "/state/", 7) == 0;
 }
 
+static void name_rollup(const struct http_api *api, struct http_request *request)
+{
+    const uint8_t *address = sequencer_address(api->sequencer);
+    char text[BASE58_TEXT_MAX];
+
+    if (dev_clock_is_used()) http_set_unexposed_header(request, DEV_HTTP_HEADER, "1");
+    if (address == NULL) return;
+    base58_encode(text, BASE58_ROLLUP, address);
+    http_set_header(request, HTTP_ROLLUP_HEADER, text);
+}
+
 static bool answer_when_current(void *owner, void *context, bool is_last)
 {
     struct http_api *api = owner;
@@ -89,6 +100,7 @@ static bool answer_when_current(void *owner, void *context, bool is_last)
     if (!is_last && is_submission(request) && sequencer_is_blind(api->sequencer) &&
         submission_sender(request).is_public)
         return false;
+    name_rollup(api, request); /* it may have learnt the address meanwhile */
     if (lag_us == 0)
         pass(api, request);
     else if (!is_last && lag_us <= SEQUENCER_LAG_US_MAX)
@@ -98,17 +110,6 @@ static bool answer_when_current(void *owner, void *context, bool is_last)
     else
         http_fail(request, 503, "behind", SEQUENCER_LAG_TEXT);
     return true;
-}
-
-static void name_rollup(const struct http_api *api, struct http_request *request)
-{
-    const uint8_t *address = sequencer_address(api->sequencer);
-    char text[BASE58_TEXT_MAX];
-
-    if (dev_clock_is_used()) http_set_unexposed_header(request, DEV_HTTP_HEADER, "1");
-    if (address == NULL) return;
-    base58_encode(text, BASE58_ROLLUP, address);
-    http_set_header(request, HTTP_ROLLUP_HEADER, text);
 }
 
 bool api_gate(void *context, struct http_request *request)

@@ -33,6 +33,7 @@ GOOD = {
     "dsn_sequencer_messages_posted_again_total": 3, "dsn_sequencer_accepted_index": "+60",
     "dsn_sequencer_applied_index": "+60", "dsn_sequencer_lag_preblocks": 70, "dsn_sequencer_divergences_total": 0,
     "dsn_backlog_refusals_total": 7, "dsn_backlog_stale": 0, "dsn_fee_spent_tez": 30, "dsn_fee_budget_tez": 100,
+    "dsn_sequencer_fee_share_refusals_total": 0,
     "dsn_sequencer_backlog_refusals_total": 0, "dsn_sequencer_fee_spent_tez": 30, "dsn_sequencer_fee_budget_tez": 0,
     "dsn_sequencer_published_age_levels": 160, "dsn_sequencer_cemented_age_levels": 201800, "dsn_sequencer_disputes": 0,
     "dsn_sequencer_settings_pending_levels": -1, "dsn_sequencer_upgrade_pending_levels": -1, "dsn_sequencer_rollup_up": 1,
@@ -190,6 +191,7 @@ def main():
     with tempfile.NamedTemporaryFile("w", suffix=".json") as file:
         json.dump({"rule_files": [str(RULES)], "evaluation_interval": "2m",
                    "tests": [case(*f) for f in [*(FAULTS | HARMLESS).items(), *OTHER_CAUSES.items()]]
+                   + [case("SubmissionsRefused", {"dsn_sequencer_fee_share_refusals_total": "+1"})]
                    + [two_namespace_case(alert) for alert in ("well", *PER_NAMESPACE)]
                    + [two_network_case(alert) for alert in AGGREGATING]}, file)
         file.flush()

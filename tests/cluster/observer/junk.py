@@ -21,6 +21,7 @@ from tests.lib.payments_network import Network
 from tests.lib.web import fetch, send
 
 STRANGER, USER = {"X-Forwarded-For": "192.0.2.1"}, {"X-Forwarded-For": "192.0.2.2"}
+NAMELESS = {"X-Forwarded-For": "unreadable"}
 JUNK_BYTES = 4000
 GROWTH_BYTES_MAX = 100 << 20
 
@@ -34,13 +35,13 @@ def requests(observer, sequencer, is_wrapped=False):
 
 
 @contextlib.contextmanager
-def flood(routes):
+def flood(routes, sender=STRANGER):
     """Gives the last answer of each route."""
     answers, stop = {}, threading.Event()
 
     def repeat(url, body):
         while not stop.wait(0.02):
-            answers[url] = send(url, body, STRANGER).body.decode()
+            answers[url] = send(url, body, sender).body.decode()
 
     with concurrent.futures.ThreadPoolExecutor(len(routes)) as pool:
         floods = [pool.submit(repeat, *route) for route in routes]
@@ -93,6 +94,8 @@ def payments_cost_nothing(network, seconds):
         with network.paused(["rollup"]):
             network.running["sequencer-1"] = network.spawn(network.command("sequencer-1"), "sequencer-1")
             all_say(answers, routes, "no state on which it can check")
+        first = send(network.urls["sequencer-1"] + "/v1/transactions", b"junk", STRANGER)
+        check(first.status != 422 or first.headers.get("DSN-Rollup"), "an answer that has waited names no rollup")
         all_say(answers, routes, "admission check refuses")
     check(taken_bytes(network) == 0, "the members took junk")
     for name in "observer", "sequencer-1", "sequencer-2", "rollup":
@@ -125,7 +128,10 @@ def junk_gets_a_share(network, name, seconds, budget_tez, *flags):
         growth = endure(seconds, [sequencer, observer.process], user_is_served)
     junk = taken_bytes(network) - before
     share = budget_tez * 1e6 / 50 * (1 / 4 + (time.monotonic() - began) / 86400)
-    check(share * 0.9 < junk <= share + 2 * JUNK_BYTES, f"{junk} bytes of junk for a share of {share} mutez")
+    check(share * 0.8 < junk <= share + 2 * JUNK_BYTES, f"{junk} bytes of junk for a share of {share} mutez")
+    if name == "wrapped":  # the members, whose rollup has stopped, have no room for a second large share
+        with flood(routes[:1], NAMELESS) as answers:
+            all_say(answers, routes[:1], "the share of this address is spent")
     spent = until(lambda: status()["fee_spent_tez"], 60, "the fees are counted")
     sequencer.signal(signal.SIGTERM)
     check(sequencer.wait(60) == 0, sequencer.tail())

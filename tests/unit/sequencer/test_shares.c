@@ -67,6 +67,7 @@ static void a_refusal_names_the_time_at_which_the_address_passes(void **state)
     assert_true(spend(shares, 1, TRANSACTION_BYTES_MAX, 0) > 0);
     const uint64_t wait_s = shares_take(shares, &address, 1, 0).retry_ms / 1000;
     assert_int_equal(spend(shares, 1, 1, wait_s - 2), 0);
+    assert_int_equal(spend(shares, 1 + (UINT64_C(1) << 56), 1, wait_s - 2), 0); /* the same /48 */
     assert_true(spend(shares, 1, 1, wait_s) > 0);
     shares_free(shares);
 }
@@ -149,6 +150,32 @@ static void only_unpaid_remote_transactions_that_a_member_took_use_a_share(void 
     backpressure_close(unlimited);
 }
 
+/* Each level's lone transaction goes through the inbox, with a certificate. */
+static void a_share_counts_what_a_level_costs(void **state)
+{
+    struct pressure *pressure = pressure_new(&(struct pressure_options){0});
+
+    (void)state;
+    pressure_note_head(pressure, &(struct pressure_head){.level = 1, .mode = CONFIG_MODE_DAL}, 1);
+    assert_int_equal(pressure_level_increase(pressure, &(struct pressure_request){.bytes = 1900}),
+                     2400);
+    assert_int_equal(
+        pressure_level_increase(pressure,
+                                &(struct pressure_request){.bytes = 1900, .unordered_bytes = 9000}),
+        0);
+    pressure_free(pressure);
+}
+
+static void a_fee_below_the_length_pays_nothing(void **state)
+{
+    struct backpressure *backpressure = start(BACKPRESSURE_AUTO, NULL);
+
+    (void)state;
+    assert_false(backpressure_is_covered(backpressure, 20, 2000));
+    assert_true(backpressure_is_covered(backpressure, 2000, 2000));
+    backpressure_close(backpressure);
+}
+
 static void a_spent_budget_survives_a_crash_and_by_default_lets_paid_calls_pass(void **state)
 {
     char directory[] = "/tmp/dsn-shares-XXXXXX", path[64];
@@ -199,6 +226,8 @@ int main(void)
         cmocka_unit_test(floods_are_bounded_and_leave_room_for_a_user),
         cmocka_unit_test(a_refusal_names_the_time_at_which_the_address_passes),
         cmocka_unit_test(only_unpaid_remote_transactions_that_a_member_took_use_a_share),
+        cmocka_unit_test(a_share_counts_what_a_level_costs),
+        cmocka_unit_test(a_fee_below_the_length_pays_nothing),
         cmocka_unit_test(a_spent_budget_survives_a_crash_and_by_default_lets_paid_calls_pass),
         cmocka_unit_test(stored_fees_of_version_1_count_for_24_hours),
     };
