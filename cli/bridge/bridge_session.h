@@ -9,6 +9,7 @@
 struct bridge_settings {
     char *rollup_node_url;
     char *rollup;
+    char *bridge;
     char *source;
     char *octez_client;
     char *sign_key;

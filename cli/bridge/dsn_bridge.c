@@ -27,6 +27,8 @@ static const struct config_field fields[] = {
     {"rollup_node_url", CONFIG_STRING, FIELD(rollup_node_url), "http://127.0.0.1:8932", 0, 0, NULL,
      "URL of a rollup node", 0},
     {"rollup", CONFIG_STRING, FIELD(rollup), "", 0, 0, NULL, ASK_ROLLUP_HELP, 0},
+    {"bridge", CONFIG_STRING, FIELD(bridge), "", 0, 0, NULL,
+     "address KT1... that the rollup's bridge must have; empty: believe the rollup node", 0},
     {"source", CONFIG_STRING, FIELD(source), "", 0, 0, NULL,
      "L1 account that pays; execute accepts several, separated by commas, and sends one message a "
      "block from each",
@@ -87,7 +89,8 @@ static const struct config_program program = {
         "TOKEN is KT1...:ID for FA2. A ticket is KT1...:ticket:NUMBER:none or "
         "KT1...:ticket:NUMBER:0xBYTES by its contents, or KT1...:ticket:HASH as the rollup names "
         "it.\n\n"
-        "With --octez-client, deposit and force need --rollup.\n\n"
+        "With --octez-client, deposit and force need --rollup. With a rollup node on another "
+        "machine, they also need --bridge.\n\n"
         "A wrapped kernel has no contract of DSN. For it, force sends DATA as a direct message, "
         "and withdrawals and execute take its guest's outbox messages. For the EVM example, "
         "deposit takes tez for a 0x address, and force pays 1 tez for a signed transaction and "
@@ -509,21 +512,48 @@ static const struct command {
     {"address", 1, 1, address, NULL, NULL, NULL},
 };
 
+static bool is_node_on_loopback(const struct session *session)
+{
+    struct url url;
+    struct address parsed;
+
+    return url_parse(&url, session->settings.rollup_node_url) == OK &&
+           address_of_host(&parsed, url.host, url.port) && address_is_loopback(&parsed);
+}
+
+/* Funds go only to a contract that the user, or a rollup node on the user's machine, has named. */
+static void check_contract(struct session *session, bool sends_funds)
+{
+    const char *expected = session->settings.bridge;
+
+    session_require(session, expected[0] == '\0' || strcmp(expected, session->contract) == 0,
+                    ERR_CONFIG, "--bridge: the rollup node names another bridge, or none");
+    session_require(session,
+                    expected[0] != '\0' || !sends_funds || session->contract[0] == '\0' ||
+                        session_is_local(session) || is_node_on_loopback(session),
+                    ERR_CONFIG,
+                    "--bridge: required with a rollup node on another machine, because it could "
+                    "name any contract; expected the address KT1... that dsn verify-rollup has "
+                    "checked");
+}
+
 /* A guest that has left DSN still has messages in the outbox, so `execute` takes any rollup. */
 static void run_command(struct session *session,
                         const struct command *command,
                         const char *const *arguments)
 {
-    session_require(session,
-                    session_is_local(session) || session->settings.rollup[0] != '\0' ||
-                        (command->run != deposit && command->run != force),
-                    ERR_CONFIG,
-                    "--rollup: required with --octez-client, because a rollup node could name any "
-                    "rollup; expected the address sr1... that dsn verify-rollup has checked");
+    const bool sends_funds = command->run == deposit || command->run == force;
+
+    session_require(
+        session, session_is_local(session) || session->settings.rollup[0] != '\0' || !sends_funds,
+        ERR_CONFIG,
+        "--rollup: required with --octez-client, because a rollup node could name any "
+        "rollup; expected the address sr1... that dsn verify-rollup has checked");
     if (command->run != address && session->status == OK)
         find_bridge(session, command->run != execute);
     const bool is_evm = session->status == OK && session->is_wrapped && command->run_evm != NULL &&
                         bridge_evm_find(session);
+    if (command->run != address) check_contract(session, sends_funds);
     if (session->status != OK) return;
     if (is_evm)
         command->run_evm(session, arguments);

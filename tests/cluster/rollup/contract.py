@@ -12,6 +12,7 @@ import shutil
 import sys
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[3]))
+from tests.cluster.observer.resends import Relay
 from tests.lib.bank import BRIDGE, USER, Rollup, older, unbase58
 from tests.lib.contracts import CONTRACTS
 from tests.lib.harness import Cluster, check, main, step, until
@@ -178,6 +179,11 @@ def the_way_in(rollup, contract, address):
     client.chmod(0o755)
     said = rollup.dsn("deposit", "2.5", "61", "--octez-client", client, "--rollup", address)
     check(said.startswith(f'transfer 2.5 from {USER} to {BRIDGE} --entrypoint deposit --arg Pair "{address}" 0x61 --burn-cap'), said)
+    on_tezos = "deposit", "2.5", "61", "--octez-client", client, "--rollup", address
+    check(rollup.dsn(*on_tezos, "--bridge", BRIDGE) == said, "the right --bridge")
+    check("another bridge" in rollup.dsn(*on_tezos, "--bridge", "KT1RJ6PbjHpwc3M5rw5s2Nbmefwbuwbdxton", code=2), "a false one")
+    said = rollup.dsn(*on_tezos, "--rollup-node-url", Relay(rollup.url).url.replace("127.0.0.1", "0.0.0.0"), code=2)
+    check("--bridge: required" in said, f"a rollup node outside loopback names the contract: {said}")
     step("in")
 
 
