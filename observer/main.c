@@ -163,7 +163,9 @@ static enum status open_members(struct program *program, struct error_line *erro
         .tls = program->members_tls,
         .access = &program->client_access,
         .checks_reading = true,
-        .checks_submitting = settings->sequencer_url[0] == '\0',
+        /* Otherwise it takes no remote user's transaction, and may have a key that only reads. */
+        .checks_submitting = settings->sequencer_url[0] == '\0' &&
+                             (!settings->require_sequencer || program->access.set.tokens != NULL),
     };
     program->servers = options;
     return members_open(&program->members, program->base, &options, error);

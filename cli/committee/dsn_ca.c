@@ -17,7 +17,8 @@ static const struct config_program program = {
     .arguments = "MEMBER",
     .arguments_max = 1,
     .about = "Prints the PEM certificate with which any TLS client can verify a member that runs "
-             "with --admitted. It changes with the member's network key.",
+             "with --admitted. It changes with the member's network key, so this asks the "
+             "running members for the newest one.",
     .fields = fields,
     .fields_count = sizeof fields / sizeof fields[0],
 };
@@ -34,6 +35,7 @@ int dsn_committee_ca(int argc, char **argv)
 
     if (code != CONFIG_RUN) return code;
     enum status status = network_load(&network, settings.committee, &error);
+    if (status == OK && arguments.count == 1) status = network_ask(&network, &error);
     if (status == OK && (arguments.count != 1 ||
                          committee_file_named(&member, &network.newest, arguments.items[0]) != OK))
         status = error_line_set(&error, ERR_CONFIG,

@@ -360,7 +360,7 @@ static void check_ports(struct doctor *doctor)
     size_t held_count = 0;
     bool are_free = true;
 
-    if (own->json != NULL || own->code == 401 || own->code == 403) {
+    if (own->json != NULL) {
         good("ports", "the node runs on them");
         return;
     }

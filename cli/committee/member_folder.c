@@ -1,9 +1,11 @@
 #include "cli/committee/member_folder.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <jansson.h>
 #include <limits.h>
 #include <stdlib.h>
+#include <sys/file.h>
 #include <unistd.h>
 
 #include "cli/dsn.h"
@@ -12,6 +14,7 @@
 
 #define ADMITTED_FILE  "admitted"
 #define DEFAULT_RIGHTS "read submit"
+#define HEADING        "# NAME KEY RIGHT..., from dsn committee admit\n"
 
 struct path {
     char text[PATH_MAX];
@@ -42,7 +45,7 @@ static char *admitted_text(const struct config_list *clients)
     FILE *out = open_memstream(&text, &(size_t){0});
 
     CHECK(out != NULL);
-    (void)fputs("# NAME KEY RIGHT..., from dsn committee admit\n", out);
+    (void)fputs(HEADING, out);
     for (size_t i = 0; i < clients->count; i++) {
         const char *client = clients->items[i];
         const size_t name_len = strcspn(client, "=");
@@ -66,6 +69,11 @@ static enum status check_admitted(const char *text, const char *what, struct err
 
 enum status member_folder_check(const struct folder_flags *flags, struct error_line *error)
 {
+    for (size_t i = 0; i < flags->admit.count; i++)
+        if (strpbrk(flags->admit.items[i], " \t\r\n") != NULL)
+            return error_line_set(
+                error, ERR_CONFIG,
+                "--admit: expected NAME=KEY; dsn committee admit sets other rights");
     char *text = admitted_text(&flags->admit);
     const enum status status = check_admitted(text, "--admit NAME=KEY", error);
     struct url url;
@@ -187,10 +195,15 @@ static enum status change_admitted(const struct admit *settings,
     enum status status = OK;
     char *text;
 
-    if (access(path.text, F_OK) == 0) status = admitted_read(&before, path.text, error);
+    if (access(path.text, F_OK) == 0)
+        status = admitted_read(&before, path.text, error);
+    else if (access(path_in(settings->dir, "network-key").text, F_OK) != 0)
+        status = error_line_set(error, ERR_CONFIG, "--dir: %s: has no member's network-key",
+                                settings->dir);
     if (status != OK) return status;
     FILE *out = open_memstream(&text, &(size_t){0});
     CHECK(out != NULL);
+    if (before.text == NULL || before.text[0] != '#') (void)fputs(HEADING, out);
     const bool is_found = before.text != NULL && copy_others(out, before.text, words->items[0]);
     for (size_t i = 0; !settings->revoke && i < words->count; i++)
         (void)fprintf(out, "%s%s", i > 0 ? " " : "", words->items[i]);
@@ -208,6 +221,21 @@ static enum status change_admitted(const struct admit *settings,
     return status;
 }
 
+/* The lock keeps two commands from undoing each other's change. */
+static enum status change_in_turn(const struct admit *settings,
+                                  const struct config_arguments *words,
+                                  struct error_line *error)
+{
+    const int folder = open(settings->dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    const enum status status =
+        folder >= 0 && flock(folder, LOCK_EX) == 0
+            ? change_admitted(settings, words, error)
+            : error_line_set(error, ERR_CONFIG, "--dir: %s: %s", settings->dir, strerror(errno));
+
+    if (folder >= 0) (void)close(folder);
+    return status;
+}
+
 int dsn_committee_admit(int argc, char **argv)
 {
     struct config_arguments words;
@@ -221,7 +249,7 @@ int dsn_committee_admit(int argc, char **argv)
         text_is_name((struct bytes){(const uint8_t *)words.items[0], strlen(words.items[0])},
                      TOKEN_NAME_BYTES_MAX);
     const enum status status =
-        is_complete ? change_admitted(&settings, &words, &error)
+        is_complete ? change_in_turn(&settings, &words, &error)
                     : error_line_set(&error, ERR_CONFIG,
                                      "expected NAME KEY, or --revoke NAME; a name has at most 32 "
                                      "letters, digits, dots, dashes and underscores");

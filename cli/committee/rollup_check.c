@@ -122,8 +122,9 @@ static struct rollup_finding judge_progress(const struct rollup_case *rollup,
                      "%s has applied %" PRIu64 " pre-blocks; the committee is for sale "
                      "and the kernel is not wrapped, so " SALE_DANGER,
                      url, applied);
-    return found(rollup, NULL, "%s has applied %" PRIu64 " pre-blocks%s", url, applied,
-                 read->is_wrapped ? " to a wrapped kernel" : "");
+    return found(rollup, NULL, "%s has applied %" PRIu64 " pre-blocks%s%s", url, applied,
+                 read->is_wrapped ? " to a wrapped kernel" : "",
+                 own_chain(rollup) == NULL ? "; this member's history was not checked" : "");
 }
 
 static struct rollup_finding judge(const struct rollup_case *rollup, const char *url)

@@ -107,7 +107,7 @@ enum status admitted_read(struct text_file *ret, const char *path, struct error_
     enum status status = text_file_read(ret, path, TOKEN_FILE_BYTES_MAX, false, error);
 
     if (status != OK) return status;
-    status = text_file_normalize(ret, path, error);
+    if (strspn(ret->text, " \t\r\n") < ret->len) status = text_file_normalize(ret, path, error);
     if (status == OK)
         status = admitted_check(path, (struct bytes){(uint8_t *)ret->text, ret->len}, error);
     if (status != OK) text_file_free(ret);

@@ -39,6 +39,15 @@ static void add_extension(X509 *certificate, int kind, const char *value)
     X509_EXTENSION_free(extension);
 }
 
+/* Strict verifiers want these extensions. */
+static ASN1_OCTET_STRING *key_identifier(const struct public_key *network_key)
+{
+    ASN1_OCTET_STRING *identifier = ASN1_OCTET_STRING_new();
+
+    CHECK(identifier != NULL && ASN1_OCTET_STRING_set(identifier, network_key->bytes, 8) == 1);
+    return identifier;
+}
+
 static void add_name(GENERAL_NAMES *names, const char *host)
 {
     GENERAL_NAME *name = GENERAL_NAME_new();
@@ -87,6 +96,9 @@ void member_certificate_authority(char ret[MEMBER_AUTHORITY_BYTES_MAX],
 
     add_extension(certificate, NID_basic_constraints, "critical,CA:TRUE");
     add_extension(certificate, NID_key_usage, "critical,keyCertSign");
+    ASN1_OCTET_STRING *identifier = key_identifier(network_key);
+    CHECK(X509_add1_ext_i2d(certificate, NID_subject_key_identifier, identifier, 0, 0) == 1);
+    ASN1_OCTET_STRING_free(identifier);
     char *text = sign(certificate, any_seed);
     CHECK(strlen(text) < MEMBER_AUTHORITY_BYTES_MAX);
     memcpy(ret, text, strlen(text) + 1);
@@ -118,6 +130,9 @@ struct tls_identity *member_certificate_issue(const uint8_t network_seed[KEY_SEE
     if (host != NULL) add_name(names, host);
     CHECK(X509_add1_ext_i2d(certificate, NID_subject_alt_name, names, 0, 0) == 1);
     add_extension(certificate, NID_ext_key_usage, "serverAuth");
+    AUTHORITY_KEYID authority = {.keyid = key_identifier(&network_key)};
+    CHECK(X509_add1_ext_i2d(certificate, NID_authority_key_identifier, &authority, 0, 0) == 1);
+    ASN1_OCTET_STRING_free(authority.keyid);
     CHECK(PEM_write_bio_PrivateKey(key_text, key, NULL, NULL, 0, NULL, NULL) == 1);
     *identity = (struct tls_identity){sign(certificate, network_seed), text_of(key_text)};
     GENERAL_NAMES_free(names);

@@ -11,7 +11,7 @@
 /* Every such certificate has this name. A client asks for it, which selects it from the member's certificates. */
 #define MEMBER_TLS_NAME            "member.dsn.invalid"
 
-#define MEMBER_AUTHORITY_BYTES_MAX 640u
+#define MEMBER_AUTHORITY_BYTES_MAX 704u
 
 /* The authority's certificate, in PEM. */
 void member_certificate_authority(char ret[MEMBER_AUTHORITY_BYTES_MAX],

@@ -33,7 +33,7 @@ bool member_access_find(authority_t *ret,
     return is_found;
 }
 
-/* Rule 3. A member chooses its own HTTP address, which may be on any host. */
+/* Rule 3. A member chooses its own addresses, so one of them may be another member's. */
 static bool gets_bare_token(const struct member_target *target, const struct address *address)
 {
     const struct authority_entry *entry = &target->file->entries[target->member];
@@ -41,9 +41,14 @@ static bool gets_bare_token(const struct member_target *target, const struct add
 
     if (target->is_elected) return false;
     if (target->urls == NULL || target->urls->count == 0) return address_is_loopback(address);
-    for (size_t i = 0; i < target->urls->count; i++)
-        is_named |= member_access_is_at(entry, target->urls->items[i]);
-    return is_named && strcasecmp(address->host, entry->exporter.host) == 0;
+    for (size_t i = 0; i < target->urls->count; i++) {
+        struct url url;
+
+        is_named |= member_access_is_at(entry, target->urls->items[i]) &&
+                    url_parse(&url, target->urls->items[i]) == OK &&
+                    strcasecmp(address->host, url.host) == 0;
+    }
+    return is_named;
 }
 
 void member_access_get(struct member_access *ret,

@@ -3,7 +3,7 @@
  *
  * 1. A line of the token file with an appointed member's name, or with a star, gives that token.
  * 2. A client key gives the member's own token (common/access/admitted.h), over TLS that only this member can answer.
- * 3. A token without a name goes to the members that the user named by a URL. If the user named none, it goes to the
+ * 3. A token without a name goes to the members that the user named by a URL, on that host. If the user named none, it goes to the
  *    appointed members on loopback.
  *
  * Outside loopback a token always implies TLS, unless the user's own URL says http. */

@@ -180,6 +180,7 @@ def check_ports(cluster):
         ("export", {"extraArgs": tokens}),
         ("export", secret | {"extraArgs": allowed}),
         ("transactions", {"openPorts": ["export"]}),
+        ("transactions", {"openPorts": ["export", "transactions"], "extraArgs": tokens}),
     ]:
         done = helm(cluster, "template acme", {"admitted": ""} | values, code=1 if refused else 0)
         if refused:

@@ -64,7 +64,9 @@ bool refusals_take(struct refusals *refusals, const struct client_event *event)
         place++;
     if (place == ROSTER_PLACES_MAX) return false;
     struct server *server = &refusals->servers[place];
-    const bool refuses = client_is_not_admitted(event->code, event->text);
+    /* A member that shows no certificate of its network key cannot take the client's key either. */
+    const bool refuses = client_is_not_admitted(event->code, event->text) ||
+                         strstr(event->text, "Ssl handshake failed") != NULL;
     const bool admits = event->code == CLIENT_OK || event->code == CLIENT_INVALID_ARGUMENT;
     const char *url = roster_url(refusals->roster, place);
     const char *action = refusals->port == ROSTER_PREBLOCKS ? "read" : "submit";

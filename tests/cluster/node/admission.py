@@ -3,10 +3,12 @@
 client follows them without a URL, also after a new network key, and says who refuses it. The same holds with a token
 for each member and a certificate authority. A node refuses to start with a port that strangers could use."""
 
+import concurrent.futures
 import hashlib
 import json
 import os
 import pathlib
+import re
 import shutil
 import ssl
 import sys
@@ -94,6 +96,12 @@ def folders_keep_their_format(network):
     for words in ("second", key), ("second", key[2:]), ("operator", key, "write"), ("--revoke", "nobody"), ("a b", key):
         network.dsn("committee", "admit", "--dir", home, *words, code=2)
     check((home / "admitted").read_text() == (ROOT / "tests/golden/admitted_v1.txt").read_text(), "a refusal wrote")
+    network.dsn("committee", "admit", "--dir", network.directory, "operator", key, code=2)
+    (home / "admitted").write_text("")
+    keys = [network.dsn("keygen", "--output", home / f"{n}.key").stdout.strip() for n in range(8)]
+    with concurrent.futures.ThreadPoolExecutor(8) as pool:
+        list(pool.map(lambda one: network.dsn("committee", "admit", "--dir", home, one[:8], one), keys))
+    check(all(one in (home / "admitted").read_text() for one in keys), "commands at once lose a change")
 
 
 def strangers_are_refused(network):
@@ -114,9 +122,10 @@ def a_token_is_for_one_member(network):
     tokens = [token_by_specification(seed, key, bytes.fromhex(member["network_key"])) for member in members]
 
     def status(n, trusted, token):
-        authority = network.dsn("committee", "ca", "--committee", network.committee, f"node-{trusted}").stdout
-        return send(network.secure_url(n, EXPORT) + "/status", headers={"Authorization": f"Bearer {token}"},
-                    tls=ssl.create_default_context(cadata=authority))
+        authority = network.insist("committee", "ca", "--committee", network.committee, f"node-{trusted}")
+        strict = ssl.create_default_context(cadata=authority)
+        strict.verify_flags |= ssl.VERIFY_X509_STRICT
+        return send(network.secure_url(n, EXPORT) + "/status", headers={"Authorization": f"Bearer {token}"}, tls=strict)
 
     check(json.loads(status(1, 1, tokens[0]).body)["name"] == "node-1", "the specification's token")
     check(status(2, 2, tokens[0]).status == 401, "one member's token works at another")
@@ -141,10 +150,16 @@ def refusals_show(network, sequencer, observer):
     for n in 2, 3, 4:
         network.admit(n, "operator", network.public_key, "read")
     sequencer.expect_refusing(3)
+    observer.expect_refusing(0)
     check(f"{network.secure_url(2, TRANSACTIONS)} does not admit the key {network.public_key} to submit"
           in sequencer.process.log.read_text(), sequencer.process.tail())
     sequencer.expect_taken("one member is enough")
+    reader = network.spawn([network.tool("dsn-listener"), *network.credentials, "--export-url",
+                            network.secure_url(1, EXPORT)], "revoked")
+    until(lambda: "Received" in reader.log.read_text(), 30, reader.tail)
     network.admit(1, "--revoke", "operator")
+    until(lambda: "an admitted key" in reader.log.read_text(), 30, lambda: f"the open stream ends: {reader.tail()}")
+    reader.kill()
     for server in sequencer, observer:
         code, text = server.submit("nobody admits it")
         check(code == 503 and "bad_transaction" not in text, f"{server.name}: {code}: {text}")
@@ -166,9 +181,8 @@ def new_keys_are_followed(network, sequencer, observer):
 
 def a_removed_member_keeps_its_identity(network):
     """Member 1 has replaced its keys, so its last one is not that of node.json."""
-    known = shutil.copy(network.directory / "operator.json", network.directory / "known.json")
-    shutil.copy(network.directory / "operator.json.handovers", f"{known}.handovers")
-    authority = network.dsn("committee", "ca", "--committee", known, "node-1").stdout
+    first = shutil.copy(network.committee, network.directory / "first.json")
+    authority = network.insist("committee", "ca", "--committee", first, "node-1")
     network.change(remove=[1])
     network.kill9(1)
     network.start(1)
@@ -201,8 +215,8 @@ def tokens_and_authorities(network, files):
                            "http_listen": f"0.0.0.0:{network.port(3, HTTP)}", "committee": str(network.committee),
                            "key": str(network.home(3) / "key"), "network_key": str(network.home(3) / "network-key"),
                            "data_dir": str(network.data(3))})
-    network.run_until(lambda done: "the node runs on them\n" in done.stdout, network.tool("dsn"), "doctor",
-                      "--config", config, "--tls-ca", files.path("1.pem"))
+    network.run_until(lambda done: re.search("the node runs on them.*code 401", done.stdout), network.tool("dsn"),
+                      "doctor", "--config", config, "--tls-ca", files.path("1.pem"))
     done = network.dsn("doctor", "--config", config, code=None)
     check(not any(line.startswith("ok") and "not shown" in line for line in done.stdout.splitlines()), done.stdout)
     done = network.dsn("upgrade", "status", "--rollup-node-url", sequencer.url, "--tls-ca", files.path("1.pem"), code=1)
@@ -222,6 +236,7 @@ def open_ports_are_explicit(network, files):
     for flags, said in (((), "transactions port 192.0.2.1:64012 is not on loopback, and has no access control"),
                         (behind_proxy, "has no access control"), (tokens, "has no TLS"),
                         (("--open-ports", "transactions"), "--open-ports export"),
+                        ((*tokens, "--open-ports", "export,transactions"), "despite --accepted-tokens"),
                         (("--open-ports", "all"), "expected export or transactions")):
         done = network.run(*node, "--admitted=", *flags, code=2)
         check(said in done.stderr, f"{flags}: {done.stderr}")

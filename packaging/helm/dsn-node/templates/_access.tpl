@@ -10,6 +10,10 @@
 
 {{/* The node's own rule. It fails here before an upgrade has replaced a running pod. */}}
 {{- define "dsn.checkPorts" -}}
+{{- $hasPlainTokens := and (include "dsn.hasFlag" (list "accepted-tokens" .Values.extraArgs)) (not (or .Values.admitted (include "dsn.hasCertificate" .))) }}
+{{- if and $hasPlainTokens (has "transactions" (.Values.openPorts | default list)) }}
+{{- fail "openPorts: the transactions port needs TLS to keep its tokens, so set admitted or proxy.tlsSecret. To open the port, remove --accepted-tokens. See \"Access to members\" in docs/operate/upgrading.md" }}
+{{- end }}
 {{- range $port, $flag := dict "export" "accepted-tokens" "transactions" "(accepted-tokens|allow-file)" }}
 {{- $isGuarded := and (include "dsn.hasFlag" (list $flag $.Values.extraArgs)) (include "dsn.hasCertificate" $) }}
 {{- if not (or $.Values.admitted $isGuarded (has $port ($.Values.openPorts | default list))) }}

@@ -75,6 +75,12 @@ static void a_bare_token_goes_only_to_named_members(void **state)
             i == FAR ? BARE : "");
         assert_int_equal(got.tls != NULL, i == FAR);
     }
+    const struct address own = file.entries[NEAR].transactions;
+    file.entries[NEAR].transactions = file.entries[FAR].exporter;
+    assert_string_equal(
+        token_for(&access, (struct member_target){.member = NEAR, .urls = &urls}, MEMBER_STATUS),
+        "");
+    file.entries[NEAR].transactions = own;
     (void)address_of_host(&file.entries[FAR].http, "elsewhere.example", 4);
     assert_string_equal(
         token_for(&access, (struct member_target){.member = FAR, .urls = &urls}, MEMBER_STATUS),
