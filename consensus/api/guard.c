@@ -79,7 +79,7 @@ static enum token_answer judge_again(const struct call *call)
                : answer;
 }
 
-void guard_review(struct port *port)
+static void review(struct port *port)
 {
     if (!port_is_guarded(port)) return;
     for (struct link *link = port->calls.next; link != &port->calls; link = link->next) {
@@ -93,6 +93,14 @@ void guard_review(struct port *port)
             call_cut(call, GRPC_STATUS_PERMISSION_DENIED, MISSING_RIGHT);
         link = &port->calls; /* the list may have changed */
     }
+}
+
+void guard_replace_door(struct api *api, struct api_door *door)
+{
+    api_door_inherit(door, api->door);
+    api->door = door;
+    review(&api->export_port);
+    review(&api->transactions_port);
 }
 
 /* Clients take this code as a reason to try another server. */

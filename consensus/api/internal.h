@@ -107,11 +107,11 @@ const struct method *guard_method(const struct api_door *door,
                                   const struct method *method,
                                   const grpc_metadata_array *metadata);
 
-/* A copy of the call's credential, for guard_review. */
+/* A copy of the call's credential, for guard_replace_door. */
 grpc_slice guard_authorization(const grpc_metadata_array *metadata);
 
-/* After a change of the door: cuts the calls that it would now refuse. */
-void guard_review(struct port *port);
+/* Takes over `door`, and cuts the calls that it would refuse. */
+void guard_replace_door(struct api *api, struct api_door *door);
 
 /* The method, or one that refuses a call for another network. Start it before the next call is judged. */
 const struct method *guard_network(struct api *api,

@@ -186,10 +186,7 @@ static void run_command(struct command *command)
         intake_set_pace(api->intake, command->pace);
         break;
     case COMMAND_ACCESS:
-        api_door_inherit(command->door, api->door);
-        api->door = command->door;
-        guard_review(&api->export_port);
-        guard_review(&api->transactions_port);
+        guard_replace_door(api, command->door);
         break;
     case COMMAND_STOP:
         run_stop(api);

@@ -91,7 +91,8 @@ class Life:
 
     def wait_complete(self, member):
         member.wait_ready("dsn-node", NODE_PORT)
-        until(lambda: member.read(NODE_PORT, "/status")["missing_preblocks"] == 0, 120, f"{member.name} has its history")
+        until(lambda: member.read(NODE_PORT, "/status")["missing_preblocks"] == 0, 120,
+              f"{member.name} has its history")
         self.user.is_served()
 
     def start_sequencer(self):

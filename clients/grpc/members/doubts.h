@@ -4,7 +4,6 @@
 #define CLIENTS_GRPC_MEMBERS_DOUBTS_H
 
 #include "clients/grpc/recover.h"
-#include "clients/grpc/roster.h"
 #include "proto/submission/submission.h"
 
 struct doubts;

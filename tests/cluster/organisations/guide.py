@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
-"""Four members and an operator follow docs/operate/tezos.md and committee.md on separate hosts, with dsn-rollup in place
-of Octez. tests/lib/organisations_life.py has what they go through."""
+"""Four members and an operator follow docs/operate/tezos.md and committee.md on separate hosts, with dsn-rollup in
+place of Octez. tests/lib/organisations_life.py has what they go through."""
 
 import pathlib
 import sys
