@@ -76,7 +76,7 @@ static void set_up(void)
     ended.runtime = present.runtime = &runtime;
     ended.list = present.list = &epochs;
     ended.core = present.core = (struct core *)&runtime; /* only compared with NULL */
-    ended.carry.outcome = &outcome;
+    ended.carry.own = (struct carry_question){ended.number, ended.seat.self, &outcome, 0};
     present.number = 1;
 }
 

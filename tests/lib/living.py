@@ -74,12 +74,12 @@ class LivingCluster(Cluster):
               and status["missing_batches"] == status["lag_preblocks"] == 0, 60,
               lambda: f"node {n} has recovered: {self.status(n)}")
 
-    def accept_alone(self, n):
+    def accept_alone(self, n, prefix="alone"):
         """Node n accepts 20 transactions that no peer receives, and stays down. Returns their receipts."""
         others = [other for other in self.running() if other != n]
         for other in others:
             self.nodes[other].signal(signal.SIGSTOP)
-        promises = self.submit([n], "alone", "--count", 20, "--window", 1, level="accepted").finish()
+        promises = self.submit([n], prefix, "--count", 20, "--window", 1, level="accepted").finish()
         check(len(promises) == 20, f"{len(promises)} of 20 are accepted")
         self.kill9(*others, n)
         for other in others:

@@ -32,8 +32,9 @@ bool carry_is_over(const struct epoch *epoch)
 
 void carry_close(struct epoch *epoch)
 {
-    free(epoch->carry.outcome);
-    epoch->carry.outcome = NULL;
+    free(epoch->carry.own.outcome);
+    free(epoch->carry.skipped.outcome);
+    epoch->carry.own.outcome = epoch->carry.skipped.outcome = NULL;
 }
 
 void carry_give_up(struct epoch *epoch)
@@ -91,25 +92,52 @@ static void write_question(struct writer *writer, uint8_t kind, uint64_t number,
     writer_u16(writer, member);
 }
 
-/* The first call only starts the timer: in an ordinary handover, the own core knows the answer a moment later. */
-static void ask_peers(struct epoch *epoch)
+static void ask_peers(const struct epoch *epoch, struct carry_question *question)
 {
     const struct epoch *present = epochs_present(epoch->list);
-    const bool is_first = epoch->carry.asked_us == 0;
     uint8_t body[QUESTION_BYTES];
     struct writer writer = writer_make(body, sizeof body);
 
-    if (present == NULL || (!is_first && clock_now_us() - epoch->carry.asked_us < ASK_EVERY_US))
+    if (present == NULL ||
+        (question->asked_us > 0 && clock_now_us() - question->asked_us < ASK_EVERY_US))
         return;
-    epoch->carry.asked_us = clock_now_us();
-    if (is_first) return;
-    if (epoch->carry.outcome == NULL)
-        epoch->carry.outcome = calloc(1, sizeof *epoch->carry.outcome);
-    CHECK(epoch->carry.outcome != NULL);
-    write_question(&writer, WIRE_WANT_EXECUTED, epoch->number, epoch->seat.self);
+    question->asked_us = clock_now_us();
+    if (question->outcome == NULL) question->outcome = calloc(1, sizeof *question->outcome);
+    CHECK(question->outcome != NULL);
+    write_question(&writer, WIRE_WANT_EXECUTED, question->epoch, question->member);
     struct buffer *frame = buffer_frame(writer_view(&writer));
     mesh_broadcast(present->mesh, MESH_CONTROL, frame);
     buffer_unref(frame);
+}
+
+/* The first call only starts the timer: in an ordinary handover, the own core knows the answer a moment later. */
+static void ask_about_own(struct epoch *epoch)
+{
+    if (epoch->carry.own.asked_us > 0)
+        ask_peers(epoch, &epoch->carry.own);
+    else
+        epoch->carry.own =
+            (struct carry_question){epoch->number, epoch->seat.self, NULL, clock_now_us()};
+}
+
+static const struct executed *answer_to(const struct carry_question *question)
+{
+    return question->outcome != NULL && question->outcome->is_known ? &question->outcome->executed
+                                                                    : NULL;
+}
+
+static struct epoch_outcome *find_outcome(const struct epoch_list *epochs,
+                                          uint64_t number,
+                                          authority_t member)
+{
+    for (const struct epoch *epoch = epochs->oldest; epoch != NULL; epoch = epoch->next) {
+        const struct carry_question *question =
+            epoch->number == number ? &epoch->carry.own : &epoch->carry.skipped;
+
+        if (question->outcome != NULL && question->epoch == number && question->member == member)
+            return question->outcome;
+    }
+    return NULL;
 }
 
 static void answer(const struct epoch *link, authority_t peer, uint64_t number, authority_t member)
@@ -140,14 +168,12 @@ static bool take_answer(const struct epoch *link,
                         authority_t member,
                         struct bytes executed)
 {
-    const struct epoch *epoch = running(link->list, number);
+    struct epoch_outcome *outcome = find_outcome(link->list, number, member);
 
     /* Only the present committee is trusted: the keys of an earlier one may be retired. */
-    if (epoch == NULL || epoch->carry.outcome == NULL || member != epoch->seat.self ||
-        link != epochs_present(link->list))
-        return true;
+    if (outcome == NULL || link != epochs_present(link->list)) return true;
     runtime_wake(link->runtime);
-    return outcome_add(epoch->carry.outcome, &link->file.committee, peer, executed) == OK;
+    return outcome_add(outcome, &link->file.committee, peer, executed) == OK;
 }
 
 void carry_receive(struct epoch *link, authority_t peer, struct bytes body)
@@ -167,9 +193,43 @@ void carry_receive(struct epoch *link, authority_t peer, struct bytes body)
 static const struct executed *own_executed(const struct epoch *epoch)
 {
     if (epoch->preblocks[0].last > 0) return &core_executed(epoch->core)[epoch->seat.self];
-    return epoch->carry.outcome != NULL && epoch->carry.outcome->is_known
-               ? &epoch->carry.outcome->executed
-               : NULL;
+    return answer_to(&epoch->carry.own);
+}
+
+/* ---- skipped epochs -------------------------------------------------------------------------- */
+
+/* Turns to the next epoch before `end` in which the member had a seat, or else to `end`. */
+static void pass_skipped(struct epoch *epoch, uint64_t end)
+{
+    static struct committee_file file; /* large */
+    struct carry_question *question = &epoch->carry.skipped;
+    const char *name = epoch->file.entries[epoch->seat.self].name;
+    struct error_line unused;
+
+    free(question->outcome);
+    *question = (struct carry_question){.epoch = u64_max(question->epoch, epoch->number) + 1};
+    epoch->carry.skipped_us = clock_now_us();
+    while (question->epoch < end &&
+           network_file(&file, epoch->runtime->network, question->epoch, &unused) == OK &&
+           committee_file_named(&question->member, &file, name) != OK)
+        question->epoch++;
+}
+
+/* This directory may be an old copy, and the original may have carried the batches into an epoch that we skip. So they go on
+ * only if none of those epochs executed a batch of this member. CARRY_READ once that is known. */
+static enum carry_step check_skipped(struct epoch *epoch, uint64_t successor)
+{
+    struct carry_question *question = &epoch->carry.skipped;
+    const struct executed *executed = answer_to(question);
+    const struct epoch *present = epochs_present(epoch->list);
+
+    if (executed != NULL && executed_top(executed) > 0) return CARRY_GIVE_UP;
+    if (executed != NULL || question->epoch == 0) pass_skipped(epoch, successor);
+    if (question->epoch >= successor) return CARRY_READ;
+    if (present == NULL || !present->ready) epoch->carry.skipped_us = clock_now_us();
+    if (clock_now_us() - epoch->carry.skipped_us > RETIREMENT_STUCK_US) return CARRY_GIVE_UP;
+    ask_peers(epoch, question);
+    return CARRY_WAIT;
 }
 
 /* ---- carrying -------------------------------------------------------------------------------- */
@@ -195,12 +255,14 @@ bool carry_on(struct epoch *epoch)
         .is_successor_rejoined = next != NULL && store_is_rejoined(storage_store(next->storage)),
         .successor_number = next != NULL ? epoch_last_number(next) : 0,
     };
+    enum carry_step step = carry_next(carry, &source);
 
-    switch (carry_next(carry, &source)) {
+    if (step == CARRY_READ && next != NULL) step = check_skipped(epoch, next->number);
+    switch (step) {
     case CARRY_WAIT:
         break;
     case CARRY_ASK:
-        ask_peers(epoch);
+        ask_about_own(epoch);
         break;
     case CARRY_READ:
         carry->is_reading = storage_submit_read(

@@ -13,11 +13,21 @@
 struct epoch;
 struct epoch_list;
 
+/* To the present committee: which batches of this member did that epoch execute? */
+struct carry_question {
+    uint64_t epoch;
+    authority_t member;
+    struct epoch_outcome *outcome; /* NULL: no peer was asked for it */
+    uint64_t asked_us;
+};
+
 /* Its address is the context of its storage requests. */
 struct carry_over {
     struct carry progress;
-    struct epoch_outcome *outcome; /* NULL: no peer was asked for it */
-    uint64_t asked_us;
+    struct carry_question own;
+    struct carry_question
+        skipped;         /* about each epoch between this one and its successor, in turn */
+    uint64_t skipped_us; /* since when that question is open */
     bool is_executed_saved;
 };
 
