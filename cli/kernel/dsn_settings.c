@@ -42,15 +42,18 @@ static const struct config_field propose_fields[] = {
 
 static const struct config_field sign_fields[] = {
     PROPOSAL_COMMITTEE_FIELD,
+    PROPOSAL_EPOCH_FIELD,
     PROPOSAL_KEY_FIELD,
 };
 
 static const struct config_field message_fields[] = {
     PROPOSAL_COMMITTEE_FIELD,
+    PROPOSAL_EPOCH_FIELD,
     PROPOSAL_NODE_FIELDS(
         "",
-        "rollup node, to check that its kernel accepts a quorum of the appointed "
-        "members in an election, which needs it, and that a governed rollup allows the change"),
+        "rollup node, to learn the rollup's epoch, and to check that its kernel accepts a quorum "
+        "of the appointed members in an election, which needs it, and that a governed rollup "
+        "allows the change"),
 };
 
 static const struct config_program propose_program = PROPOSAL_PROGRAM(

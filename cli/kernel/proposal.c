@@ -117,6 +117,16 @@ struct signers {
     bool has_appointed; /* with a smaller quorum */
 };
 
+static enum status take_signers(struct signers *signers,
+                                const struct committee *committee,
+                                struct error_line *error)
+{
+    signers->has_appointed =
+        terms_appointed(&signers->appointed, signers->network.lineage, committee->epoch) &&
+        signers->appointed.quorum < committee->quorum;
+    return network_file(&signers->all, &signers->network, committee->epoch, error);
+}
+
 /* Close the network in any case. If `asks` and no member answers, the handovers beside committee.json must do. */
 static enum status load_signers(struct signers *ret,
                                 const struct proposal_flags *flags,
@@ -124,7 +134,7 @@ static enum status load_signers(struct signers *ret,
                                 struct error_line *error)
 {
     struct network *network = &ret->network;
-    const char *epoch = flags->epoch != NULL ? flags->epoch : "";
+    const char *epoch = flags->epoch;
     const enum status status = network_load(network, flags->committee, error);
 
     if (status != OK) return status;
@@ -133,9 +143,7 @@ static enum status load_signers(struct signers *ret,
 
     if (found == NULL)
         return error_line_set(error, ERR_CONFIG, "--epoch: %s: no such one is known", epoch);
-    ret->has_appointed = terms_appointed(&ret->appointed, network->lineage, found->epoch) &&
-                         ret->appointed.quorum < found->quorum;
-    return network_file(&ret->all, network, found->epoch, error);
+    return take_signers(ret, found, error);
 }
 
 int proposal_command(void *flags,
@@ -272,6 +280,38 @@ static enum status choose_quorum(struct quorum *ret_quorum,
     return error_line_set(error, status, "%.200s: %.200s", lack.text, why.text);
 }
 
+/* A kernel numbers the signers by the committee of its own epoch. That is not the newest while a handover waits there. */
+static enum status follow_rollup(struct signers *signers,
+                                 const struct proposal_flags *flags,
+                                 struct error_line *error)
+{
+    const struct server node = proposal_node(flags);
+    const struct rollup_source source = {.prefix = text_view(flags->prefix)};
+    const uint64_t newest = signers->all.committee.epoch;
+    struct rollup_read rollup;
+
+    if (node.url[0] == '\0' || flags->epoch[0] != '\0' ||
+        newest == signers->network.first.committee.epoch)
+        return OK;
+    if (ask_values(&rollup, &node, &source, "head", ROLLUP_EPOCH) != OK)
+        return error_line_set(error, rollup.status, "%s", rollup.error.text);
+    if ((rollup.values.present & ROLLUP_EPOCH) == 0)
+        return error_line_set(error, ERR_CONFIG,
+                              "the rollup shows no epoch; expected --epoch, or --prefix for a "
+                              "custom kernel");
+    const struct committee *found =
+        lineage_committee(signers->network.lineage, rollup.values.epoch);
+    if (found == NULL)
+        return error_line_set(error, ERR_CONFIG,
+                              "the rollup is in epoch %" PRIu64 ", which --committee does not know",
+                              rollup.values.epoch);
+    if (found->epoch != newest)
+        fprintf(stderr,
+                "the rollup is still in epoch %" PRIu64 ", so the members of that epoch count\n",
+                found->epoch);
+    return take_signers(signers, found, error);
+}
+
 enum status proposal_write(const struct proposal *proposal,
                            struct writer *writer,
                            const struct proposal_flags *flags,
@@ -282,6 +322,7 @@ enum status proposal_write(const struct proposal *proposal,
     struct signatories signatories;
     enum status status = load_signers(&signers, flags, true, error);
 
+    if (status == OK) status = follow_rollup(&signers, flags, error);
     if (status == OK)
         proposal_count_signatures(&valid, &signatories, proposal, &signers.all, &signers.network);
     network_close(&signers.network);

@@ -22,7 +22,7 @@ struct proposal_flags {
     uint64_t number;
     uint32_t until;
     char *committee;
-    char *epoch; /* whose committee signs; NULL or "": the newest */
+    char *epoch; /* whose committee signs; "": the rollup's, or without a rollup node the newest */
     char *key;
     char *rollup_node_url; /* "": none */
     char *prefix;
@@ -45,9 +45,10 @@ struct proposal_flags {
 #define PROPOSAL_OUTPUT_FIELD PROPOSAL_FIELD(output, CONFIG_STRING, NULL, 0, "file to write", 'o')
 #define PROPOSAL_COMMITTEE_FIELD \
     PROPOSAL_FIELD(committee, CONFIG_STRING, NULL, 0, "committee.json of the network", 0)
-#define PROPOSAL_EPOCH_FIELD                                                                      \
-    PROPOSAL_FIELD(epoch, CONFIG_STRING, "", 0,                                                   \
-                   "the rollup's epoch, if a handover is waiting there; empty: the newest epoch", \
+#define PROPOSAL_EPOCH_FIELD                                                                     \
+    PROPOSAL_FIELD(epoch, CONFIG_STRING, "", 0,                                                  \
+                   "the rollup's epoch, if a handover is waiting there; empty: the newest one, " \
+                   "but a message follows the rollup node",                                      \
                    0)
 #define PROPOSAL_KEY_FIELD PROPOSAL_FIELD(key, CONFIG_STRING, NULL, 0, "key file of the member", 0)
 #define PROPOSAL_NODE_FIELDS(initial, help)                                                \

@@ -143,7 +143,7 @@ def named_too_early(cluster, args):
     check(rollup.number("/epoch") == cluster.epoch - 1, "it did not wait")
     halt = until(lambda: world.status()["halt"], 90, "the sequencer reports the wait")
     check((halt["cause"], halt["exits_work"]) == ("handover", True), halt)
-    quorum.upgrade("post", "--kernel", rollup.kernel, "--epoch", cluster.epoch - 1, *quorum.file)
+    quorum.upgrade("post", "--kernel", rollup.kernel, *quorum.file)  # numbered for the epoch of the rollup
     until(lambda: "executable" in rollup.dsn("withdrawals"), 60, "the exit can be paid, for which the kernel waits")
     rollup.dsn("execute")
     until(lambda: rollup.number("/index") == last, 90, lambda: f"it goes on after the notice: {world.status()}")
