@@ -2,9 +2,9 @@
 # run-node.sh [flags]: node ID with the committee, keys and data of its volumes.
 #
 # The first store is made only while /keys/fresh (from make-network.sh) is there. A container without its data
-# volume is refused. If that volume is lost, start the container once with --init:
+# volume is refused. If that volume is lost, start the container once with --rejoin:
 #
-#   docker compose run node-3 run-node.sh --init
+#   docker compose run node-3 run-node.sh --rollup-node-url http://172.30.64.31:8932 --rejoin
 set -eu
 
 id=${ID:?run-node: set ID to the number of the node, from 1}

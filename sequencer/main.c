@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include "common/access/access.h"
+#include "common/config/alarm_file.h"
 #include "common/config/config.h"
 #include "common/config/fields.h"
 #include "common/directory.h"
@@ -47,7 +48,8 @@ struct program {
     char fees_path[1024 + 16];
     struct spending earlier_fees;
     int scratch_lock; /* if `temporary` */
-    bool temporary;   /* it is removed at the end */
+    bool has_unstored_alarm;
+    bool temporary; /* it is removed at the end */
 };
 
 static enum status parse_publisher(struct sequencer_options *options,
@@ -269,6 +271,28 @@ static enum status open_wakeups(struct wakeups_settings *wakeups,
     return OK;
 }
 
+static void keep_alarm(void *context, const char *text)
+{
+    struct program *program = context;
+
+    if (is_set(program->settings.data_dir))
+        alarm_file_write(program->directory, 0, text);
+    else
+        program->has_unstored_alarm = true;
+}
+
+static enum status check_alarm(const struct program *program, struct error_line *error)
+{
+    struct stored_alarm alarm;
+
+    if (!is_set(program->settings.data_dir) || alarm_file_read(&alarm, program->directory) != OK)
+        return OK;
+    return error_line_set(error, ERR_CONFIG,
+                          "%.200s: has stopped with a safety alarm: %s. Remove its cause "
+                          "(docs/operate/runbook.md#safety-alarms), then delete the file \"alarm\"",
+                          program->directory, alarm.reason);
+}
+
 static enum status open_program(void *context, struct event_base *base, struct error_line *error)
 {
     struct program *program = context;
@@ -284,6 +308,8 @@ static enum status open_program(void *context, struct event_base *base, struct e
         .sequencers = settings->sequencers,
         .self = settings->node_id - 1,
         .outcome_bytes_max = settings->outcome_bytes,
+        .on_alarm = keep_alarm,
+        .context = program,
     };
     const struct address address = settings->http_listen;
 
@@ -297,6 +323,7 @@ static enum status open_program(void *context, struct event_base *base, struct e
     enum status status = open_access(program, &address, error);
     if (status == OK) status = open_wakeups(&options.wakeups, settings, error);
     if (status == OK) status = open_directory(program, error);
+    if (status == OK) status = check_alarm(program, error);
     if (status == OK && is_set(settings->preimages))
         status = preimages_open(&program->preimages, settings->preimages, NULL, error);
     if (status == OK) status = open_consensus(program, error);
@@ -340,6 +367,7 @@ static int run(void *context)
     mocks_serve(program->mocks);
     service_serve(program->base, &reload, "sequencer: API on port %u", http_api_port(program->api));
     const enum mocks_end end = mocks_end(program->mocks);
+    if (program->has_unstored_alarm) return EXIT_USAGE; /* which the units do not restart */
     if (end == MOCKS_END_FAILED || sequencer_has_stopped(program->sequencer)) return EXIT_FAILURE;
     if (end == MOCKS_END_NONE) log_info("sequencer: stopped");
     return EXIT_SUCCESS;

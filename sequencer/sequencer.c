@@ -16,15 +16,24 @@
 /* Time between levels until it is measured: mainnet's. */
 #define LEVEL_US_INITIAL 6000000u
 
-/* Logs the alarm once and leaves the loop. */
+/* Logs the alarm once and leaves the loop. For a cause that the next start finds again, or that it resolves. */
+static void sequencer_stop(struct sequencer *sequencer, const char *text)
+{
+    if (sequencer->rollup.stopped) return;
+    log_error("ALARM: %s; stopping", text);
+    sequencer->rollup.stopped = true;
+    event_base_loopbreak(sequencer->base);
+}
+
+/* For a cause that a restart would forget. */
 static void sequencer_alarm(void *context, const char *text)
 {
     struct sequencer *sequencer = context;
 
     if (sequencer->rollup.stopped) return;
-    log_error("ALARM: %s; stopping", text);
-    sequencer->rollup.stopped = true;
-    event_base_loopbreak(sequencer->base);
+    if (sequencer->options.on_alarm != NULL)
+        sequencer->options.on_alarm(sequencer->options.context, text);
+    sequencer_stop(sequencer, text);
 }
 
 /* ---- heads ----------------------------------------------------------------------------------- */
@@ -89,7 +98,7 @@ static bool is_open(struct sequencer *sequencer, const struct rollup_state *stat
 static void take_wrapper(struct sequencer *sequencer)
 {
     if (sequencer->rollup.state.is_ours) {
-        sequencer_alarm(sequencer, "the rollup's kernel is now wrapped, and begins a new chain");
+        sequencer_stop(sequencer, "the rollup's kernel is now wrapped, and begins a new chain");
         return;
     }
     log_info("rollup: its kernel is wrapped");
@@ -139,7 +148,7 @@ static void on_state(void *context,
 
     if (sequencer->rollup.stopped) return;
     if (status == ERR_CONFIG) {
-        sequencer_alarm(sequencer, failure);
+        sequencer_stop(sequencer, failure);
         return;
     }
     if (log_changed(&sequencer->read_logged, status != OK) && status != OK)
@@ -224,7 +233,7 @@ static bool take_address(struct sequencer *sequencer, const json_t *json)
     struct error_line line = {"the rollup node's smart_rollup_address is not sr1..."};
 
     if (!rollup_read_address(address, json)) {
-        sequencer_alarm(sequencer, line.text);
+        sequencer_stop(sequencer, line.text);
     } else if (!sequencer->rollup.has_address) {
         memcpy(sequencer->rollup.address, address, sizeof address);
         sequencer->rollup.has_address = true;

@@ -41,6 +41,8 @@ struct sequencer_options {
         kernel_state; /* of a kernel that is not ours: paths, the prefix of ours first */
     uint32_t batching_keys;
     struct pressure_options pressure;
+    void (*on_alarm)(void *context, const char *text); /* one that must outlast the process */
+    void *context;
     const char *fees_path;               /* NULL: they are not kept; outlives the sequencer */
     const struct spending *earlier_fees; /* with that; used while opening */
     uint32_t sequencers;                 /* S, and which of them this is */

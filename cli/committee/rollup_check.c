@@ -95,6 +95,11 @@ static struct rollup_finding judge_progress(const struct rollup_case *rollup,
     const uint64_t certified = own_number(rollup, "certified_index");
     const char *state = own_state(rollup);
 
+    if (state != NULL && strcmp(state, "other_history") == 0)
+        return found(rollup, "see docs/operate/runbook.md#safety-alarms",
+                     "%s has applied %" PRIu64 " pre-blocks, and the committee has another history "
+                     "of %" PRIu64 ", so this member signs nothing",
+                     url, applied, certified);
     if (rollup->namespace > 0 && state != NULL && strcmp(state, "ok") != 0)
         return found(rollup, "restart the node with these settings; a flag overrides its --config",
                      "%s works, but the running node reports its rollup node as %s", url, state);
@@ -102,6 +107,11 @@ static struct rollup_finding judge_progress(const struct rollup_case *rollup,
         return found(rollup, "set --rollup-node-url to this member's own rollup node",
                      "the rollup has %s, and this member reports none of its deposits",
                      read->is_wrapped ? "a wrapped kernel" : "a bridge");
+    if (own_chain(rollup) != NULL && applied > certified &&
+        !json_is_true(json_object_get(rollup->status, "ready")))
+        return found(rollup, "wait until the node has caught up; else read its log",
+                     "%s has applied %" PRIu64 " pre-blocks, and this member has only %" PRIu64,
+                     url, applied, certified);
     if (oldest > applied + 1)
         return found(rollup, "give the sequencer a member or an observer that still has it",
                      "the rollup needs pre-block %" PRIu64 ", and this member's oldest is %" PRIu64,

@@ -1,13 +1,14 @@
 #include "cli/committee/space_check.h"
 
-#include "common/metrics.h"
+#include "consensus/node/disk.h"
 
 /* Below this, no node starts. */
 #define START_BYTES (24u << 20)
 
 struct space_finding space_check(const struct check_report *node, const char *directory)
 {
-    const uint64_t free_bytes = metrics_disk_free(directory);
+    const uint64_t measured = disk_free_bytes(directory);
+    const uint64_t free_bytes = measured == UINT64_MAX ? 0 : measured;
     const double free_gb = (double)free_bytes / 1e9;
     struct space_finding finding = {.remedy = NULL};
     struct space space = {0};

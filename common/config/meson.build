@@ -4,6 +4,7 @@ setting_names = custom_target('setting_names', input: 'setting_names.py', output
 
 common_config = static_library('common_config',
   'address.c',
+  'alarm_file.c',
   'completion.c',
   'config.c',
   'descriptors.c',

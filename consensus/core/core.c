@@ -239,7 +239,7 @@ static void note_ready(struct core *core)
 {
     struct authority_set heard = {{0, 0}};
 
-    if (core->ready || core->rejoin.active || core->check.is_open || core->halted) return;
+    if (core->ready || core->rejoin.active || core_abstains(core) || core->halted) return;
     if (core_quorum_round(core) < core->floor) return;
     if (core_quorum_round(core) < core_passed_round(core)) return;
     authority_set_add(&heard, core->self);
@@ -342,6 +342,8 @@ static void begin(struct core *core, const struct core_event *event)
     core->full = event->full | accounts_needed_limits(&core->accounts);
     accounts_set_clock(&core->accounts, event->wall_ms, event->now_us);
     core->restore.may_skip = event->may_skip;
+    if (core->is_paused && !event->is_paused) core->candidates_dirty = true;
+    core->is_paused = event->is_paused;
     core->wish = event->wish;
     core->approved = event->approved;
     core->batch_due_us = event->batch_due_us;

@@ -67,8 +67,7 @@ struct core_parameters {
     uint64_t clock_tolerance_ms;              /* headers further in the future than this wait */
     struct core_quota quotas[NAMESPACES_MAX]; /* equal at all members of an epoch */
     struct core_seats seats;                  /* the same */
-    uint64_t
-        disk_bytes; /* of this member's file system, for its round limit (fullness.h); 0: none */
+    uint64_t disk_bytes; /* that this member may fill, for its round limit (fullness.h); 0: none */
 };
 
 struct core_parameters core_parameters_default(void);
@@ -124,8 +123,10 @@ struct core_event {
     uint32_t full; /* a bit for each namespace that is over its quota here (fullness.h) */
     bool
         has_lossy_links; /* they carry little, so a late batch is not requested early (pacing/throttle.h) */
-    bool may_skip;    /* if far behind, start from a checkpoint even though peers have the rounds */
-    authority_t peer; /* MESSAGE, PEER_UP, PEER_DOWN: who */
+    bool may_skip; /* if far behind, start from a checkpoint even though peers have the rounds */
+    bool
+        is_paused; /* make no header, give no new vote, and do not become ready; catching up goes on */
+    authority_t peer;                  /* MESSAGE, PEER_UP, PEER_DOWN: who */
     struct bytes message;              /* MESSAGE; alive until the step returns */
     const struct signature *signature; /* SIGNED; NULL: refused, which costs that one alone */
     struct {                           /* BATCH_STORED; BATCH_LOST: the digest */

@@ -40,15 +40,25 @@ static stake_t closed_stake(const struct fullness *fullness,
     return stake;
 }
 
-static stake_t full_stake(const struct fullness *fullness,
-                          const struct committee *committee,
-                          uint32_t bit)
+static bool is_absent(const struct fullness *fullness, authority_t member, uint64_t now_us)
 {
-    stake_t stake = 0;
+    return fullness->absent_at_us[member] > 0 && now_us >= fullness->absent_at_us[member];
+}
 
-    for (authority_t a = 0; a < committee->count; a++)
-        if (has(fullness->claims[a].full, bit)) stake += committee->members[a].stake;
-    return stake;
+static bool must_close(const struct fullness *fullness,
+                       const struct committee *committee,
+                       uint32_t bit,
+                       uint64_t now_us)
+{
+    stake_t full = 0, absent = 0;
+
+    for (authority_t a = 0; a < committee->count; a++) {
+        if (has(fullness->claims[a].full, bit))
+            full += committee->members[a].stake;
+        else if (bit < NAMESPACES_MAX && is_absent(fullness, a, now_us))
+            absent += committee->members[a].stake;
+    }
+    return full > 0 && full + absent >= committee->validity;
 }
 
 bool fullness_settle(struct fullness *fullness,
@@ -71,8 +81,7 @@ bool fullness_settle(struct fullness *fullness,
     fullness->locked = 0;
     for (uint32_t bit = 0; bit < FULLNESS_BITS; bit++) {
         if (!has(claimed, bit)) continue;
-        if (full_stake(fullness, committee, bit) >= committee->validity)
-            own->closed |= UINT64_C(1) << bit;
+        if (must_close(fullness, committee, bit, now_us)) own->closed |= UINT64_C(1) << bit;
         const stake_t closed = closed_stake(fullness, committee, bit, 0);
         if (closed >= committee->validity) fullness->refused |= UINT64_C(1) << bit;
         if (closed >= committee->quorum) fullness->locked |= UINT64_C(1) << bit;

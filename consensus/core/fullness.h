@@ -1,12 +1,16 @@
 /* Which namespaces take no more batches. Members differ in what they hold, so they tell each other, in steps:
  *
  *     full      the member's own view, which its driver gives
- *     closed    stake V is full, so an honest member is
+ *     closed    stake V is full, so an honest member is; or some are full, and with the absent ones they have stake V
  *     refused   this member is full, or stake V is closed: it admits nothing
  *     locked    stake Q is closed: it gives each author only an overdraft (accounts.h)
  *
  * Stake Q includes honest stake V, which tells everybody. So once any honest member has locked a namespace, all refuse it.
- * If honest stake V is full, all lock it. Faulty members alone cause neither. Sets of namespaces have a bit for each.
+ * If honest stake V is full, all lock it. Faulty members alone cause neither while the honest ones are connected. Sets of
+ * namespaces have a bit for each.
+ *
+ * A full member exits if the others go on ordering, and then claims nothing. So absent members count with the full ones: the
+ * next exit would leave no quorum. This needs no memory of their claims, and so holds across restarts and epochs.
  *
  * The bits above them stand for round limits, and pass through the same steps. A round limit is what each author may order in
  * an average round. A member says `full` for the limit that its disk needs, and for all higher ones. An author keeps to the
@@ -19,6 +23,9 @@
 /* A claim is repeated while it names a namespace, and lapses, because the one that ends it may be lost. */
 #define FULLNESS_REPEAT_US 1000000u
 #define FULLNESS_LAPSE_US  30000000u
+
+/* A member whose link has been down so long is absent. That is before its last claim lapses, and after a usual restart. */
+#define FULLNESS_ABSENT_US 20000000u
 
 /* A namespace stays closed so long after each own claim. A faulty member that keeps changing its claim would otherwise make
  * honest members fill their links with theirs. */
@@ -46,6 +53,7 @@ struct fullness_claim {
 /* Begins zero-filled. */
 struct fullness {
     struct fullness_claim claims[AUTHORITIES_MAX]; /* also the own */
+    uint64_t absent_at_us[AUTHORITIES_MAX];        /* 0: the link is up */
     uint64_t refused;
     uint64_t locked;
 };

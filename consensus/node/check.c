@@ -1,7 +1,6 @@
 #include "consensus/node/check.h"
 
 #include <errno.h>
-#include <ftw.h>
 #include <inttypes.h>
 #include <libgen.h>
 #include <stdio.h>
@@ -12,6 +11,7 @@
 #include "common/access/admitted.h"
 #include "common/log.h"
 #include "consensus/node/data_dir.h"
+#include "consensus/node/disk.h"
 #include "consensus/node/internal.h"
 #include "consensus/node/preblocks/loss.h"
 #include "consensus/node/settings.h"
@@ -169,26 +169,6 @@ static void check_data_dir(struct check_report *report, const struct node_option
              "it fits the settings, and is in use, so no second node can start on it");
 }
 
-static uint64_t counted_bytes;
-
-static int count_file(const char *path, const struct stat *found, int kind, struct FTW *walk)
-{
-    (void)path;
-    (void)walk;
-    if (kind == FTW_F) counted_bytes += (uint64_t)found->st_blocks * S_BLKSIZE;
-    return 0;
-}
-
-static uint64_t stored_bytes(const char *directory)
-{
-    char path[PATH_MAX];
-
-    (void)snprintf(path, sizeof path, "%s/.", directory); /* which may be a link */
-    counted_bytes = 0;
-    (void)nftw(path, count_file, 16, FTW_PHYS);
-    return counted_bytes;
-}
-
 /* ---- all ------------------------------------------------------------------------------------- */
 
 static void check_settings(struct check_report *report, const struct settings *settings)
@@ -218,7 +198,7 @@ void check_node(struct check_report *ret,
     *ret = (struct check_report){0};
     if (!read_config(&settings, &ret->of[CHECK_CONFIG], guest, argc, argv)) return;
     ret->retain_bytes = settings.retain_bytes;
-    ret->stored_bytes = stored_bytes(settings.data_dir);
+    ret->stored_bytes = disk_stored_bytes(settings.data_dir);
     settings.signer_timeout = u64_min(settings.signer_timeout, timeout_us);
     /* The node's log would tell of a start that does not happen. */
     while (level > LOG_LEVEL_ERROR && !log_is_on(level))

@@ -7,9 +7,9 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "common/config/alarm_file.h"
 #include "common/directory.h"
 #include "common/log.h"
-#include "consensus/node/alarm_file.h"
 #include "consensus/node/epochs/marks.h"
 #include "consensus/node/internal.h"
 #include "consensus/node/rejoin_mark.h"

@@ -1,7 +1,10 @@
 #include "consensus/node/disk.h"
 
+#include <dirent.h>
 #include <fcntl.h>
+#include <ftw.h>
 #include <inttypes.h>
+#include <libgen.h>
 #include <stdio.h>
 #include <sys/stat.h>
 #include <sys/statvfs.h>
@@ -16,11 +19,11 @@
 #define RESERVE_BYTES (24u * MIB)
 
 /* With more free space than this, a node allocates no reserve. */
-#define LOW_BYTES                (1024u * MIB)
+#define LOW_BYTES          (1024u * MIB)
 
-#define SEGMENT_BYTES_MIN        (2u * MIB)
-#define SEGMENTS_PER_LIMIT       8u
-#define SEGMENTS_PER_FILE_SYSTEM 32u
+#define SEGMENT_BYTES_MIN  (2u * MIB)
+#define SEGMENTS_PER_LIMIT 8u
+#define SEGMENTS_PER_ROOM  32u
 
 /* Turns of disk_make_room without a change after which it ends: with room, and without. Two polls of a rollup node fit
  * the second. */
@@ -37,21 +40,67 @@ static uint64_t free_bytes(const char *directory)
     return (uint64_t)(geteuid() == 0 ? found.f_bfree : found.f_bavail) * found.f_frsize;
 }
 
-uint64_t disk_size_bytes(const char *directory)
+uint64_t disk_free_bytes(const char *directory)
 {
-    struct statvfs found;
+    static const char *const volumes[] = {"batches", "meta"};
+    uint64_t bytes = free_bytes(directory);
+    char path[PATH_MAX];
 
-    return statvfs(directory, &found) == 0 ? (uint64_t)found.f_blocks * found.f_frsize : 0;
+    for (size_t i = 0; i < sizeof volumes / sizeof volumes[0]; i++) {
+        snprintf(path, sizeof path, "%s/%s", directory, volumes[i]);
+        bytes = u64_min(bytes, free_bytes(path));
+    }
+    return bytes;
 }
 
-uint64_t disk_segment_bytes(const struct node_options *options)
+static uint64_t counted_bytes;
+
+static int count_file(const char *path, const struct stat *found, int kind, struct FTW *walk)
 {
-    const uint64_t size = disk_size_bytes(options->data_directory);
+    (void)path;
+    (void)walk;
+    if (kind == FTW_F) counted_bytes += (uint64_t)found->st_blocks * S_BLKSIZE;
+    return 0;
+}
+
+static bool is_of_history(const char *name)
+{
+    return strcmp(name, "batches") == 0 || strcmp(name, "meta") == 0 ||
+           strcmp(name, "history") == 0 || strncmp(name, "epoch-", strlen("epoch-")) == 0;
+}
+
+uint64_t disk_stored_bytes(const char *directory)
+{
+    DIR *entries = opendir(directory);
+    char path[PATH_MAX];
+
+    counted_bytes = 0;
+    for (const struct dirent *entry; entries != NULL && (entry = readdir(entries)) != NULL;) {
+        /* The folder may be a link. */
+        (void)snprintf(path, sizeof path, "%s/%s/.", directory, entry->d_name);
+        if (is_of_history(entry->d_name)) (void)nftw(path, count_file, 16, FTW_PHYS | FTW_DEPTH);
+    }
+    if (entries != NULL) (void)closedir(entries);
+    return counted_bytes;
+}
+
+uint64_t disk_room_bytes(const char *directory)
+{
+    uint64_t bytes = disk_free_bytes(directory);
+    char path[PATH_MAX];
+
+    snprintf(path, sizeof path, "%s", directory);
+    if (access(directory, F_OK) != 0) bytes = free_bytes(dirname(path)); /* before --init */
+    return bytes == UINT64_MAX ? 0 : u64_max(bytes + disk_stored_bytes(directory), 1);
+}
+
+uint64_t disk_segment_bytes(const struct node_options *options, uint64_t room_bytes)
+{
     uint64_t bytes = BATCH_LOG_SEGMENT_BYTES;
 
     if (options->retain_bytes > 0)
         bytes = u64_min(bytes, options->retain_bytes / SEGMENTS_PER_LIMIT);
-    if (size > 0) bytes = u64_min(bytes, size / SEGMENTS_PER_FILE_SYSTEM);
+    if (room_bytes > 0) bytes = u64_min(bytes, room_bytes / SEGMENTS_PER_ROOM);
     return u64_max(bytes, SEGMENT_BYTES_MIN);
 }
 
@@ -80,7 +129,7 @@ bool disk_release_reserve(const char *directory)
 {
     char path[PATH_MAX];
 
-    if (free_bytes(directory) >= RESERVE_BYTES) return false;
+    if (disk_free_bytes(directory) >= RESERVE_BYTES) return false;
     (void)unlink(reserve_path(path, directory));
     return true;
 }
@@ -88,7 +137,7 @@ bool disk_release_reserve(const char *directory)
 /* If the file system does not answer, the last measurement stands. */
 static void measure(struct node_history *history, uint64_t taken_bytes, uint64_t wanted_bytes)
 {
-    const uint64_t bytes = free_bytes(history->runtime->options.data_directory);
+    const uint64_t bytes = disk_free_bytes(history->runtime->options.data_directory);
 
     if (bytes != UINT64_MAX)
         space_update(&history->space, retention_used_bytes(history), u64_minus(bytes, taken_bytes),

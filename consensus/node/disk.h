@@ -8,11 +8,17 @@
 
 #include "consensus/node/preblocks/history.h"
 
-/* Of the whole file system; 0: unknown. */
-uint64_t disk_size_bytes(const char *directory);
+/* The least of the data directory's, and of `batches` and `meta`, which may be volumes of their own. UINT64_MAX: unknown. */
+uint64_t disk_free_bytes(const char *directory);
 
-/* Of the batch log: a node frees whole segments, so they are a small part of --retain-bytes and of the file system. */
-uint64_t disk_segment_bytes(const struct node_options *options);
+/* Of the stores and the fetched history. It visits all their files. */
+uint64_t disk_stored_bytes(const char *directory);
+
+/* The sum of the two; 0: unknown. Other programs may have the rest of the file system. */
+uint64_t disk_room_bytes(const char *directory);
+
+/* Of the batch log: a node frees whole segments, so they are a small part of --retain-bytes and of the room. */
+uint64_t disk_segment_bytes(const struct node_options *options, uint64_t room_bytes);
 
 /* After the stores are opened: sets `space`. ERR_CONFIG with a line if nothing would limit the history. */
 enum status disk_open(struct node_history *history, char *ret_error);

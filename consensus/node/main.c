@@ -7,6 +7,7 @@
 
 #include "common/access/access.h"
 #include "common/buffer.h"
+#include "common/config/alarm_file.h"
 #include "common/config/config.h"
 #include "common/format/format.h"
 #include "common/hangup.h"
@@ -14,7 +15,6 @@
 #include "common/key_tables/key_tables.h"
 #include "common/log.h"
 #include "consensus/api/api.h"
-#include "consensus/node/alarm_file.h"
 #include "consensus/node/node.h"
 #include "consensus/node/rejoin_mark.h"
 #include "consensus/node/settings.h"

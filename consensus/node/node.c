@@ -57,7 +57,9 @@ static void on_bridge(void *context)
     const struct node *node = context;
     struct epoch *epoch = epochs_present(&node->epochs);
 
-    if (epoch != NULL) epoch_feed(epoch, &(struct core_event){.kind = CORE_EVENT_TIMER});
+    /* On a full disk, rollup nodes answer before the epoch starts. */
+    if (epoch != NULL && epoch->mesh != NULL)
+        epoch_feed(epoch, &(struct core_event){.kind = CORE_EVENT_TIMER});
 }
 
 /* Once a second. */
@@ -236,7 +238,8 @@ enum status node_open(struct node **ret_node, char *ret_error, const struct node
     node->runtime.options = *options;
     node->runtime.network = options->network;
     node->runtime.started_us = clock_now_us();
-    node->runtime.segment_bytes = disk_segment_bytes(options);
+    node->runtime.room_bytes = disk_room_bytes(options->data_directory);
+    node->runtime.segment_bytes = disk_segment_bytes(options, node->runtime.room_bytes);
     node->runtime.base = open_base();
     node->board = snapshot_board_new();
     node->publisher = publish_open(node);

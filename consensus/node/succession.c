@@ -265,7 +265,7 @@ static void on_succession(evutil_socket_t fd, short what, void *context)
          epoch = epoch->next) {
         if (epoch->core == NULL) continue;
         note_closing(node, epoch);
-        carried += epoch->carry.progress.place;
+        carried += epoch->carry.progress.place + epoch->carry.skipped.epoch;
         if (epoch->end != NULL && is_to_retire(epoch, carried))
             status = retire(node, epoch, &error);
         else
@@ -273,7 +273,7 @@ static void on_succession(evutil_socket_t fd, short what, void *context)
     }
     if (status != OK) runtime_stop(&node->runtime, status, error.text);
     if (node->runtime.stopping) return;
-    if (submissions_turn(node->submissions)) {
+    if (submissions_turn(node->submissions, node->rollups.is_contradicted)) {
         if (node->runtime.options.has_rejoin_flag)
             rejoin_mark_write(node->runtime.options.data_directory);
         publish_now(node->publisher);

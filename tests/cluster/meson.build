@@ -146,6 +146,7 @@ cluster_tests = {
   'cluster_signer': ['node/signer.py', 'ci', 400],
   'cluster_stored_data': ['node/stored_data.py', 'ci waits', 800],
   'cluster_stores': ['node/stores.py', 'ci waits', 800],
+  'cluster_witness': ['node/witness.py', 'ci waits', 800],
   'cluster_strangers': ['node/strangers.py', 'ci', 800],
 
   'cluster_answers': ['observer/answers.py', 'ci', 600, wallets_built['payments']],

@@ -13,16 +13,18 @@ def settings(mode: int, number: int = 0) -> str:
     return f"{mode:02x}" + "00" * 45 + number.to_bytes(8, "little").hex()
 
 
-def serve_as_rollup(record: str, applied: Callable[[], int]) -> int:
+def serve_as_rollup(record: str, applied: Callable[[], int],
+                    digest: Callable[[], str | None] = lambda: None, level: Callable[[], int] = lambda: 1) -> int:
     """Answers --retain-for as a rollup in mode inbox that has applied so many pre-blocks. Returns the port.
 
     `record` is that of the committee, or above namespace 0 the value of /namespace."""
 
     class Handler(http.server.BaseHTTPRequestHandler):
         def do_GET(self) -> None:
-            answer = ({"level": 0} if "commitment" in self.path else 1 if self.path.endswith("/level")
+            answer = ({"level": 0} if "commitment" in self.path else level() if self.path.endswith("/level")
                       else BLOCK if self.path.endswith("/hash") else "02" if self.path.endswith("/format")
                       else None if self.path.endswith("/bridge")
+                      else digest() if self.path.endswith("/digest")
                       else record if "/authorities/" in self.path or self.path.endswith("/namespace")
                       else settings(0) if "settings" in self.path else f"{applied():016x}")
             body = json.dumps(answer).encode()

@@ -218,6 +218,9 @@ def foreign_nodes(world):
     check(request(world.api_url + "/state/final?path=/index")[0] != 200, "its state is not served")
     check(world.sequencer.wait(60) == 1 and f"serves the rollup {OTHER}" in world.sequencer.tail(),
           world.sequencer.tail())
+    world.start_sequencer()
+    check(world.sequencer.wait(60) == 2 and "safety alarm: the rollup node now serves" in world.sequencer.tail(),
+          f"a restart forgets the alarm: {world.sequencer.tail()}")
 
 
 def test(args, directory, clusters):

@@ -96,6 +96,9 @@ def stops_at_a_lie(world, user):
     check(world.sequencer.wait(60) == 1 and f"ALARM: --own-node-url http://{address} sent another pre-block {index} "
           "than the committee certified" in world.sequencer.log.read_text(), world.sequencer.tail())
     liar.kill()
+    world.start_sequencer("--own-node-url", world.url(1, EXPORT))
+    check(world.sequencer.wait(60) == 2 and 'delete the file "alarm"' in world.sequencer.tail(), world.sequencer.tail())
+    (world.store.parent / "alarm").unlink()
     user = world.restart(world.url(1, EXPORT))
     check(user.balance(CAROL, index) == 0 and user.ask(f"/v1/outcomes/{false['hash']}")[0] == 404, "the lie is gone")
     check(user.ask(f"/v1/outcomes?after={cursor}")[0] == 409, "a cursor that has passed it is refused")

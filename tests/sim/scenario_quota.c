@@ -186,6 +186,34 @@ static void play_return(void)
     end();
 }
 
+static bool is_refused_at(authority_t member)
+{
+    return (core_refused_namespaces(world.nodes[member].core) >> LIMITED & 1u) != 0;
+}
+
+/* If the others went on, its disk would fill too, and its exit would leave no quorum. */
+static void play_exit(void)
+{
+    begin_with("a full member has exited, and later another one is full", NULL, NULL, 0);
+    play.is_idle = true;
+    node_crash(&world.nodes[BAD]);
+    run(FULLNESS_LAPSE_US / SECOND_US + 2);
+    expect(!is_refused_at(2), "refusals while nobody is full", is_refused_at(2));
+    play.full = 1;
+    run(5);
+    expect(is_refused_at(2), "refusals of a member with room", is_refused_at(2));
+    for (authority_t member = 0; member < BAD; member++) {
+        node_crash(&world.nodes[member]);
+        node_start(&world.nodes[member]);
+    }
+    run(FULLNESS_ABSENT_US / SECOND_US + 2);
+    expect(is_refused_at(2), "the same after all have restarted", is_refused_at(2));
+    node_start(&world.nodes[BAD]);
+    run(3);
+    expect(!is_refused_at(2), "refusals once the first is back with room", is_refused_at(2));
+    end();
+}
+
 static void play_restart(void)
 {
     begin("all lose power, and each member remembers what it has used", limit_rate, NULL);
@@ -360,6 +388,7 @@ int main(void)
     play_one_lock();
     play_adopted();
     play_return();
+    play_exit();
     play_restart();
     play_carried();
     play_waver();

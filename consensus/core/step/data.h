@@ -228,6 +228,7 @@ struct core {
     bool more_work;        /* the step was cut */
     bool broadcasts;       /* the step sends something to everybody */
     bool ready;
+    bool is_paused; /* of the last event */
     bool meta_preblock_dirty;
     bool meta_quota_dirty;
     uint64_t deadline_us;

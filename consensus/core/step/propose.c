@@ -310,7 +310,7 @@ uint64_t core_propose(struct core *core)
     uint64_t deadline;
 
     if (core->halted || !core_may_sign(core, next)) return UINT64_MAX;
-    if (core->check.is_open || core->proposal.round > 0) return UINT64_MAX;
+    if (core_abstains(core) || core->proposal.round > 0) return UINT64_MAX;
     if (!proposer_has_free_lane(&core->proposer) || core_is_over(core)) return UINT64_MAX;
     if (round > core->options.genesis_round &&
         committee_stake(core->committee, &parents) < core->committee->quorum) {

@@ -34,6 +34,7 @@ void core_send_fullness(struct core *core, authority_t peer)
 {
     const struct fullness_claim *own = &core->fullness.claims[core->self];
 
+    core->fullness.absent_at_us[peer] = 0;
     core->fullness.claims[peer].is_of_old_link = true;
     if ((own->full | own->closed) != 0) core_send(core, peer, own_claim(core));
 }

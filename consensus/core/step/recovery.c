@@ -470,6 +470,8 @@ void core_start(struct core *core)
     CHECK(!core->started);
     core->started = true;
     core->start_round = core_quorum_round(core);
+    for (authority_t a = 0; a < core->committee->count; a++)
+        if (a != core->self) core->fullness.absent_at_us[a] = core->now_us + FULLNESS_ABSENT_US;
     if (orderer_replay_end(core->orderer) != OK) core_alarm(core, "ordering records do not agree");
     if (orderer_round(core->orderer) != core->stored.ordering_last) {
         core_alarm(core, "the last ordering record is missing");

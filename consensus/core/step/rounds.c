@@ -40,6 +40,11 @@ round_t core_passed_round(const struct core *core)
     return u64_minus(core->check.highest, 2 * core_lanes(core));
 }
 
+bool core_abstains(const struct core *core)
+{
+    return core->check.is_open || core->is_paused;
+}
+
 bool core_may_sign(const struct core *core, round_t round)
 {
     if (!core->started || core->halted || core->rejoin.active) return false;

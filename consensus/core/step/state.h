@@ -126,6 +126,9 @@ round_t core_highest_useful(const struct core *core);
 /* The own header of a round, or NULL when there is none or the certifier has forgotten it. */
 const struct certifier_header *core_own_header(const struct core *core, round_t round);
 
+/* True while the check of the store or the driver holds back new headers and votes. */
+bool core_abstains(const struct core *core);
+
 /* True when a header or vote of this round may be signed. */
 bool core_may_sign(const struct core *core, round_t round);
 

@@ -87,7 +87,7 @@ static bool is_passed_by(const struct core *core)
 static bool is_waiting(const struct core *core)
 {
     if (core->committee->count == 1) return false;
-    if (core->check.is_open) return true;
+    if (core_abstains(core)) return true;
     if (core->rejoin.active || !core_may_sign(core, core_quorum_round(core) + 1)) return true;
     for (const struct chain *chain = core->chains; chain < core->chains_end; chain++)
         if (chain->attestor.certified < chain->attestor.made) return true;
@@ -151,6 +151,7 @@ void core_peer_down(struct core *core, authority_t peer)
 {
     CHECK(peer < core->committee->count);
     core->synchronizer.peers[peer].up = false;
+    core->fullness.absent_at_us[peer] = core->now_us + FULLNESS_ABSENT_US;
     core->synchronizer.peers[peer].owed = 0;
     core->read_refusals[peer] = 0;
     core->proofs_due[peer] = 0;

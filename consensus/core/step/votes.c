@@ -115,7 +115,7 @@ static bool judge_candidate(struct core *core, struct core_candidate *candidate)
     enum vote_verdict verdict;
 
     if (slot == NULL || slot->headers_count == 0) return true;
-    if (core->rejoin.active || core->check.is_open || core->halted) return false;
+    if (core->rejoin.active || core_abstains(core) || core->halted) return false;
     verdict =
         voter_judge(&core->voter, &context, slot->headers[0].header, &slot->headers[0].digest);
     if (verdict == VOTE_WAIT_CLOCK && candidate->verdict != VOTE_WAIT_CLOCK)

@@ -8,7 +8,6 @@
 #include "common/format/lanes.h"
 #include "common/log.h"
 #include "common/timer.h"
-#include "consensus/node/disk.h"
 #include "consensus/node/driver/internal.h"
 #include "consensus/node/preblocks/retention.h"
 
@@ -142,7 +141,7 @@ static enum status open_core(struct epoch *epoch, struct store *store, char *ret
     options.parameters.header_bytes = committee_file_header_bytes(&epoch->file);
     /* A round limit would only delay the day on which the disk of a node that keeps everything is full. */
     if (retention_may_prune(&epoch->runtime->options))
-        options.parameters.disk_bytes = disk_size_bytes(epoch->runtime->options.data_directory);
+        options.parameters.disk_bytes = epoch->runtime->room_bytes;
     set_quotas(&options.parameters, epoch);
     for (namespace_t ns = 0; ns <= options.last_namespace; ns++)
         options.after[ns] = handover_before(epoch, ns);

@@ -59,6 +59,7 @@ void epoch_feed(struct epoch *epoch, struct core_event *event)
         reports[ns] = node->rollups.bridges[ns].count;
     event->reports = reports;
     event->full = node->quotas.full;
+    event->is_paused = rollups_pause(&node->rollups, epoch);
     event->may_skip = epoch->may_skip && has_suppliers(epoch);
     if (epoch->end == NULL) event->wish = motions_wish(node->motions, epoch);
     event->approved = motions_approved(node->motions, epoch);

@@ -1,6 +1,6 @@
 #include "common/clock.h"
+#include "common/config/alarm_file.h"
 #include "consensus/core/core.h"
-#include "consensus/node/alarm_file.h"
 #include "consensus/node/driver/internal.h"
 
 static void perform_send(struct epoch *epoch, const struct core_action *action)

@@ -72,7 +72,7 @@ static bool is_all_carried(const struct submissions *submissions)
     return true;
 }
 
-bool submissions_turn(struct submissions *submissions)
+bool submissions_turn(struct submissions *submissions, bool refuses)
 {
     struct epoch *present = epochs_present(submissions->epochs);
 
@@ -85,7 +85,7 @@ bool submissions_turn(struct submissions *submissions)
         worker_number_after(present->worker, epoch_last_number(present));
     }
     if (submissions->takes !=
-        (present != NULL && !present->is_leaving && submissions->taker != NULL)) {
+        (!refuses && present != NULL && !present->is_leaving && submissions->taker != NULL)) {
         submissions->takes = !submissions->takes;
         api_set_ready(submissions->runtime->api, submissions->takes);
     }

@@ -13,8 +13,9 @@ void submissions_close(struct submissions *submissions);
 /* A batch that the API sealed; takes the request over. */
 void submissions_add(struct submissions *submissions, struct api_request *request);
 
-/* Continues the carry-over. True when that is done and the present epoch begins to take batches. */
-bool submissions_turn(struct submissions *submissions);
+/* Continues the carry-over. True when that is done and the present epoch begins to take batches. `refuses`: the API
+ * takes no submissions. */
+bool submissions_turn(struct submissions *submissions, bool refuses);
 
 /* After each turn: gives the waiting batches to the epoch that takes them. A node that is no member refuses them. */
 void submissions_flush(struct submissions *submissions);

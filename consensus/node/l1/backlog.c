@@ -1,7 +1,10 @@
 #include "consensus/node/l1/backlog.h"
 
 #include "common/clock.h"
+#include "consensus/node/l1/applied_file.h"
 #include "consensus/node/l1/rollup_watch.h"
+
+#define SAVE_EVERY_US 30000000u
 
 void backlog_publish(struct backlog *backlog)
 {
@@ -39,25 +42,22 @@ static void publish_wrapper(struct backlog *backlog)
     api_set_wrapper(backlog->runtime->api, wrapper, backlog->namespace);
 }
 
-static void on_poll(void *context, const struct pressure_head *head)
-{
-    struct backlog *backlog = context;
-
-    if (head != NULL) pressure_note_head(backlog->pressure, head, clock_now_us());
-    backlog_publish(backlog);
-    publish_wrapper(backlog);
-}
-
 void backlog_add(struct backlog *backlog, const struct preblock *header)
 {
     if (backlog->pressure == NULL) return;
+    if (backlog->witness != NULL) witness_note_own(backlog->witness, header);
     pressure_note_ordered(backlog->pressure, header->index, header->bytes, clock_now_us());
     backlog_publish(backlog);
 }
 
 static void note_stored(void *context, const struct preblock_record *record)
 {
-    pressure_note_ordered(context, record->header.index, record->header.bytes, clock_now_us());
+    const struct backlog *backlog = context;
+    const struct preblock *header = &record->header;
+
+    if (backlog->witness != NULL) witness_note_own(backlog->witness, header);
+    if (header->index > backlog->applied)
+        pressure_note_ordered(backlog->pressure, header->index, header->bytes, clock_now_us());
 }
 
 /* Pre-blocks in run files and closed stores count at their mean size, as long as they are older than the open stores'. */
@@ -70,18 +70,54 @@ static void recover_past(struct backlog *backlog, const struct past_view *past)
     for (const struct epoch *epoch = backlog->epochs->oldest; epoch != NULL; epoch = epoch->next)
         if (epoch->preblocks[ns].oldest <= epoch->preblocks[ns].made)
             end = u64_min(end, epoch->preblocks[ns].oldest);
-    for (uint64_t index = ranges_next(&past->held[ns], u64_minus(end, EPOCHS_RECENT_MAX));
-         index > 0 && index < end; index = ranges_next(&past->held[ns], index + 1))
+    const uint64_t first =
+        u64_max(u64_minus(end, EPOCHS_RECENT_MAX), tagged(ns, backlog->applied) + 1);
+    for (uint64_t index = ranges_next(&past->held[ns], first); index > 0 && index < end;
+         index = ranges_next(&past->held[ns], index + 1))
         pressure_note_ordered(backlog->pressure, tagged_number(index), past->bytes.of[ns] / count,
                               clock_now_us());
 }
 
-/* The first poll removes the pre-blocks that the rollup has applied. */
-static void recover(struct backlog *backlog, const struct stores *stores)
+/* The backlog begins as the stored pre-blocks above `applied`. */
+static void recover(struct backlog *backlog)
 {
+    const struct stores *stores = backlog->stores;
+
+    pressure_free(backlog->pressure);
+    backlog->pressure = pressure_new(&backlog->runtime->options.pressure);
     if (stores->epochs->newest == NULL) return;
     recover_past(backlog, past_view(stores->past));
-    epochs_read_recent(stores->epochs, backlog->namespace, note_stored, backlog->pressure);
+    epochs_read_recent(stores->epochs, backlog->namespace, note_stored, backlog);
+}
+
+static void save(struct backlog *backlog)
+{
+    if (backlog->saved == backlog->applied) return;
+    applied_file_write(backlog->runtime->options.data_directory, backlog->namespace,
+                       backlog->applied);
+    backlog->saved = backlog->applied;
+    backlog->saved_us = clock_now_us();
+}
+
+static void take_head(struct backlog *backlog, const struct pressure_head *head)
+{
+    const bool was_overrated = backlog->view.is_assumed && head->applied < backlog->applied;
+
+    backlog->applied = head->applied;
+    if (was_overrated) recover(backlog);
+    pressure_note_head(backlog->pressure, head, clock_now_us());
+}
+
+static void on_poll(void *context, const struct pressure_head *head)
+{
+    struct backlog *backlog = context;
+
+    if (head != NULL) take_head(backlog, head);
+    if (backlog->saved_us == 0 || clock_now_us() - backlog->saved_us >= SAVE_EVERY_US)
+        save(backlog);
+    backlog_publish(backlog);
+    publish_wrapper(backlog);
+    if (backlog->witness != NULL) backlog->on_witnessed(backlog->context);
 }
 
 void backlog_open(struct backlog *backlog,
@@ -95,6 +131,7 @@ void backlog_open(struct backlog *backlog,
         .l1_node = runtime->options.l1_node,
         .prefix = ns == 0 ? runtime->options.rollup_prefix : (struct bytes){(const uint8_t *)"", 0},
         .namespace = ns,
+        .witness = backlog->witness,
         .committee = &runtime->network->first.committee,
         .on_poll = on_poll,
         .context = backlog,
@@ -105,8 +142,10 @@ void backlog_open(struct backlog *backlog,
     backlog->epochs = stores->epochs;
     backlog->namespace = ns;
     if (backlog->pressure == NULL) {
-        backlog->pressure = pressure_new(&runtime->options.pressure);
-        recover(backlog, stores);
+        backlog->stores = stores;
+        backlog->saved = applied_file_read(runtime->options.data_directory, ns);
+        backlog->applied = u64_min(backlog->saved, TAGGED_NUMBER_MAX);
+        recover(backlog);
     }
     rollup_watch_close(backlog->watch);
     backlog->watch = rollup_watch_open(runtime->base, &options);
@@ -115,6 +154,7 @@ void backlog_open(struct backlog *backlog,
 
 void backlog_close(struct backlog *backlog)
 {
+    save(backlog);
     rollup_watch_close(backlog->watch);
     pressure_free(backlog->pressure);
 }

@@ -4,6 +4,7 @@
 #define CONSENSUS_NODE_L1_BACKLOG_H
 
 #include "common/rollup/rollup.h"
+#include "consensus/node/l1/witness.h"
 #include "consensus/node/preblocks/stores.h"
 
 struct backlog {
@@ -14,6 +15,14 @@ struct backlog {
     struct rollup_watch *watch;
     struct pressure_view view; /* the latest */
     uint32_t wrapper;          /* as given to api_set_wrapper */
+    const struct stores *stores;
+    uint64_t applied;         /* as last seen, also before this start */
+    uint64_t saved, saved_us; /* applied_file.h */
+
+    /* The caller may set these before backlog_open. The function is called after each poll. */
+    struct witness *witness;
+    void (*on_witnessed)(void *context);
+    void *context;
 };
 
 /* After the stores and the API are open. Port 0: no rollup node. A second call changes the node, and keeps the backlog. */

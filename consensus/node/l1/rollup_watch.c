@@ -38,7 +38,10 @@ static void finish(struct rollup_watch *watch,
                    const char *problem)
 {
     const struct url *node = &watch->options.node;
+    struct witness *witness = watch->options.witness;
 
+    if (witness != NULL) witness->awaited_until_us = 0;
+    if (witness != NULL && problem == wrong_rollup) witness->applied.index = 0;
     watch->is_up = problem == NULL;
     watch->was_up |= watch->is_up;
     watch->is_wrong = problem == wrong_rollup;
@@ -104,14 +107,19 @@ static void on_state(void *context, const struct rollup_read *read)
     watch->head.applied = u64_min(read->values.applied, TAGGED_NUMBER_MAX);
     pressure_take_wrapper(&watch->head, read->is_wrapped, read->values.cursor);
     watch->wrapper = read->progress.options.version;
+    if (watch->options.witness != NULL)
+        watch->options.witness->applied = (struct witnessed){
+            (read->values.present & ROLLUP_APPLIED_DIGEST) != 0 ? watch->head.applied : 0,
+            read->values.applied_digest};
     finish(watch, &watch->head, NULL);
 }
 
 static void on_level(void *context, const struct tezos_reply *reply)
 {
     struct rollup_watch *watch = context;
-    const uint32_t keys =
-        NEEDED_KEYS | ROLLUP_FORMAT | (watch->head.is_wrapped ? ROLLUP_CURSOR : 0);
+    const uint32_t keys = NEEDED_KEYS | ROLLUP_FORMAT |
+                          (watch->head.is_wrapped ? ROLLUP_CURSOR : 0) |
+                          (watch->options.witness != NULL ? ROLLUP_APPLIED_DIGEST : 0);
     char block[16];
 
     if (!rollup_read_level(&watch->head.level, reply->json)) {

@@ -5,6 +5,7 @@
 
 #include "common/config/config.h"
 #include "common/rollup/rollup.h"
+#include "consensus/node/l1/witness.h"
 
 struct event_base;
 struct rollup_watch;
@@ -16,6 +17,7 @@ enum rollup_node_state {
     ROLLUP_NODE_WRONG_ROLLUP, /* of another namespace or network, or its kernel has not run */
     ROLLUP_NODE_BEHIND,       /* it does not follow L1 */
     ROLLUP_NODE_OK,
+    ROLLUP_NODE_OTHER_HISTORY, /* than this member's (witness.h); only rollups_node_state says so */
 };
 
 /* The pointers outlive the watch. */
@@ -25,6 +27,7 @@ struct rollup_watch_options {
     struct bytes prefix;               /* of the kernel's paths */
     const struct committee *committee; /* the network's first */
     namespace_t namespace;
+    struct witness *witness; /* that is told the last applied pre-block; may be NULL */
     /* After each poll. `head` is NULL if the poll failed or found no new level. */
     void (*on_poll)(void *context, const struct pressure_head *head);
     void *context;

@@ -1,5 +1,8 @@
 #include "consensus/node/l1/rollups.h"
 
+#include <inttypes.h>
+
+#include "common/clock.h"
 #include "common/log.h"
 #include "consensus/node/settings.h"
 
@@ -30,6 +33,19 @@ static void follow(struct rollups *rollups, namespace_t ns, const struct url *no
     hold_expect(rollups->holds.of[ns], first);
 }
 
+/* Only the member's own rollup node of namespace 0. A tenant's kernel, or a node of --retain-for that several members share,
+ * could otherwise stop the whole committee. */
+static void call_witness(struct rollups *rollups)
+{
+    struct backlog *backlog = &rollups->backlogs[0];
+
+    if (rollups->runtime->options.bridge_node.port == 0) return;
+    rollups->witness.awaited_until_us = clock_now_us() + WITNESS_PATIENCE_US;
+    backlog->witness = &rollups->witness;
+    backlog->on_witnessed = rollups->on_more;
+    backlog->context = rollups->context;
+}
+
 void rollups_open(struct rollups *rollups,
                   const struct runtime *runtime,
                   const struct stores *stores,
@@ -41,6 +57,7 @@ void rollups_open(struct rollups *rollups,
     rollups->epochs = stores->epochs;
     rollups->on_more = on_more;
     rollups->context = context;
+    call_witness(rollups);
     for (namespace_t ns = 0; ns < NAMESPACES_MAX; ns++) {
         const struct url *node = &runtime->options.rollup_nodes[ns];
 
@@ -62,7 +79,55 @@ void rollups_close(struct rollups *rollups)
 
 enum rollup_node_state rollups_node_state(const struct rollups *rollups, namespace_t ns)
 {
+    if (ns == 0 && rollups->is_contradicted) return ROLLUP_NODE_OTHER_HISTORY;
     return rollup_watch_state(rollups->backlogs[ns].watch);
+}
+
+bool rollups_pause(const struct rollups *rollups, const struct epoch *epoch)
+{
+    const struct witness *witness = &rollups->witness;
+    const uint64_t made = epoch->preblocks[0].made;
+    const uint64_t known =
+        witness->applied.index > made ? core_chain_status(epoch->core, 0).network : made;
+
+    return epoch->end == NULL && witness_pauses(witness, known, clock_now_us());
+}
+
+static bool reaches_quorum(const struct epoch *epoch)
+{
+    struct authority_set reached = {0};
+
+    for (authority_t a = 0; a < epoch->file.committee.count; a++) {
+        struct mesh_peer_status peer = {.up = true};
+
+        if (a != epoch->seat.self) mesh_get_peer(&peer, epoch->mesh, a);
+        if (peer.up) authority_set_add(&reached, a);
+    }
+    return committee_stake(&epoch->file.committee, &reached) >= epoch->file.committee.quorum;
+}
+
+static void hear_witness(struct rollups *rollups)
+{
+    const struct epoch *epoch = epochs_present(rollups->epochs);
+    const bool runs = epoch != NULL && epoch->mesh != NULL;
+    const struct chain_status chain =
+        runs ? core_chain_status(epoch->core, 0) : (struct chain_status){0};
+    const bool is_settled =
+        runs && chain.handover == 0 && chain.made >= chain.network && reaches_quorum(epoch);
+    const bool was_contradicted = rollups->is_contradicted;
+
+    if (rollups->witness.awaited_until_us > 0) rollups->on_more(rollups->context);
+    rollups->is_contradicted =
+        witness_turn(&rollups->witness, chain.network, is_settled, clock_now_us());
+    if (rollups->is_contradicted && !was_contradicted)
+        log_error("rollups: the rollup has applied a pre-block %" PRIu64
+                  " that is not in the committee's history, which ends at %" PRIu64
+                  ". This member signs nothing and takes no transactions. Either a quorum has lost "
+                  "its stores or runs on old copies, or the rollup node is wrong: "
+                  "docs/operate/runbook.md#safety-alarms",
+                  rollups->witness.applied.index, chain.network);
+    if (was_contradicted && !witness_objects(&rollups->witness, chain.network))
+        log_info("rollups: the rollup agrees with the committee's history again");
 }
 
 /* False if there is no file, or it is invalid. An editor may be writing it. */
@@ -120,6 +185,7 @@ void rollups_begin_epoch(struct rollups *rollups)
 
 void rollups_turn(struct rollups *rollups)
 {
+    hear_witness(rollups);
     follow_new_entries(rollups);
     report_missing_nodes(rollups);
     for (namespace_t ns = 0; ns < NAMESPACES_MAX; ns++)

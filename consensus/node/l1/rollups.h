@@ -14,6 +14,8 @@ struct rollups {
     struct holds holds;
     struct bridge_watch bridges[NAMESPACES_MAX];
     struct backlog backlogs[NAMESPACES_MAX];
+    struct witness witness;
+    bool is_contradicted; /* by the witness, and being behind does not explain it */
 
     const struct runtime *runtime;
     const struct stores *stores;
@@ -24,7 +26,7 @@ struct rollups {
     struct error_line file_problem;   /* as last logged; "": none */
 };
 
-/* After the stores and the API are open. `on_more`: a bridge's log has grown. */
+/* After the stores and the API are open. `on_more`: a bridge's log has grown, or rollups_pause may have changed. */
 void rollups_open(struct rollups *rollups,
                   const struct runtime *runtime,
                   const struct stores *stores,
@@ -37,6 +39,9 @@ void rollups_begin_epoch(struct rollups *rollups);
 
 /* Once a second, before anything is pruned. */
 void rollups_turn(struct rollups *rollups);
+
+/* True while the epoch's core must sign nothing (witness.h). */
+bool rollups_pause(const struct rollups *rollups, const struct epoch *epoch);
 
 enum rollup_node_state rollups_node_state(const struct rollups *rollups, namespace_t ns);
 

@@ -160,7 +160,7 @@ static void put_quota(json_t *json, const struct namespace_status *status)
     json_object_set_new(json, "is_over_daily_quota", json_boolean(status->is_over_daily_quota));
 }
 
-static json_t *namespaces_json(const struct snapshot *snapshot)
+static void put_rollup_node(json_t *json, const struct namespace_status *status)
 {
     static const char *const states[] = {
         [ROLLUP_NODE_NONE] = "none",
@@ -168,7 +168,14 @@ static json_t *namespaces_json(const struct snapshot *snapshot)
         [ROLLUP_NODE_WRONG_ROLLUP] = "wrong_rollup",
         [ROLLUP_NODE_BEHIND] = "behind",
         [ROLLUP_NODE_OK] = "ok",
+        [ROLLUP_NODE_OTHER_HISTORY] = "other_history",
     };
+
+    json_object_set_new(json, "rollup_node", json_string(states[status->rollup_node]));
+}
+
+static json_t *namespaces_json(const struct snapshot *snapshot)
+{
     json_t *list = json_array();
 
     for (uint32_t ns = 0; ns < snapshot->namespaces_count; ns++) {
@@ -184,7 +191,7 @@ static json_t *namespaces_json(const struct snapshot *snapshot)
         put(json, "held_bytes", status->held_bytes);
         put_quota(json, status);
         put(json, "backlog_bytes", status->pressure.backlog_bytes);
-        json_object_set_new(json, "rollup_node", json_string(states[status->rollup_node]));
+        put_rollup_node(json, status);
         json_array_append_new(list, json);
     }
     return list;
@@ -247,6 +254,7 @@ static void get_status(void *context, struct http_request *request)
         json_string(http->runtime->options.sync == SYNC_ALWAYS ? "always" : "process"));
     json_object_set_new(json, "submissions", submissions_json(&snapshot.api));
     put_quota(json, &snapshot.namespaces[0]);
+    put_rollup_node(json, &snapshot.namespaces[0]);
     if (snapshot.namespaces_count > 1)
         json_object_set_new(json, "namespaces", namespaces_json(&snapshot));
     json_object_set_new(json, "peers", peers);

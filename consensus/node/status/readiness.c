@@ -86,6 +86,7 @@ const char *readiness_code(const struct readiness *readiness)
     case READINESS_FETCHING_HISTORY:
     case READINESS_MIGRATING:
     case READINESS_LOST_BATCHES:
+    case READINESS_OTHER_HISTORY:
     case READINESS_NO_QUORUM:
         return "not_ready";
     case READINESS_ROUNDS_BEHIND:
@@ -131,6 +132,10 @@ void readiness_text(char *ret, const struct readiness *readiness)
     case READINESS_LOST_BATCHES:
         (void)snprintf(ret, READINESS_TEXT_BYTES,
                        "ordering waits for lost batches; restore the batch files");
+        break;
+    case READINESS_OTHER_HISTORY:
+        (void)snprintf(ret, READINESS_TEXT_BYTES,
+                       "the rollup has pre-blocks that the committee lacks");
         break;
     case READINESS_ROUNDS_BEHIND:
         (void)snprintf(ret, READINESS_TEXT_BYTES, "%" PRIu64 " rounds behind", readiness->behind);

@@ -11,8 +11,9 @@
  *   stuck handover     the last pre-block of the epoch has waited for its certificate for seconds
  *   fetching history   it lacks earlier pre-blocks that it should keep, and is getting them
  *   lost batches       it or its peers have lost batches, and its rounds or pre-blocks have waited for one for seconds
+ *   other history      its rollup has applied a pre-block that the committee does not have (l1/witness.h)
  *
- * Only the first of these refuses submissions: the others can pass within a second, and what was
+ * Only the first and the last refuse submissions: the others can pass within a second, and what was
  * taken in meanwhile waits. */
 #ifndef CONSENSUS_NODE_STATUS_READINESS_H
 #define CONSENSUS_NODE_STATUS_READINESS_H
@@ -41,6 +42,7 @@ enum readiness_kind {
     READINESS_FETCHING_HISTORY,
     READINESS_MIGRATING,
     READINESS_LOST_BATCHES,
+    READINESS_OTHER_HISTORY,
 };
 
 struct readiness {

@@ -94,6 +94,10 @@ def faults_of_the_machine(cluster, patient):
     mount = ["unshare", "--mount", "sh", "-c", f'mount -t tmpfs -o size=4M none {small} && exec "$0" "$@"']
     if subprocess.run([*mount, "true"], capture_output=True, check=False).returncode == 0:
         patient.suffers("space", "0.0 GB are free", "--data-dir", small, before=mount)
+        volume = [*mount[:-1], f'mount -t tmpfs -o size=4M none {small}/batches && exec "$0" "$@"']
+        (small / "batches").mkdir()
+        found = patient.ask("--data-dir", small, before=volume)
+        check("0.0 GB are free" in found.get("space", ""), f"batches/ is a full volume of its own: {found}")
     else:
         step("no small file system can be mounted here")
 

@@ -140,6 +140,21 @@ def alarm_stays(cluster):
     step("only a --rejoin after the alarm ends it")
 
 
+def others_have_the_disk(cluster):
+    """The whole file system would allow rounds of 64 KiB."""
+    data = cluster.data(4)
+    mount = ["unshare", "--mount", "sh", "-c", f'mount -t tmpfs -o size=420M,mode=700 none {data} && '
+             f'fallocate -l 30M {data}/other && exec "$0" "$@"']
+    if cluster.run(*mount, "true", code=None).returncode != 0:
+        step("no small file system can be mounted here")
+        return
+    cluster.nodes[4] = cluster.spawn([*mount, *cluster.node_arguments(4, "--rejoin", "--retain-for", "none")], "node-4")
+    cluster.wait_ready([4], 60)
+    limit = cluster.metric(4, "dsn_round_limit_bytes")
+    check(limit == 32 * 1024, f"the round limit is {limit}")
+    step("the round limit follows the room that other files leave")
+
+
 def test(args, directory, clusters):
     cluster = Cluster(directory, args.build, COUNT)
     clusters.append(cluster)
@@ -155,6 +170,7 @@ def test(args, directory, clusters):
     refuse(cluster, listener)
     put_back(cluster, listener)
     alarm_stays(cluster)
+    others_have_the_disk(cluster)
 
 
 if __name__ == "__main__":

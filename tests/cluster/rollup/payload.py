@@ -126,6 +126,8 @@ def a_quorum_withholds(cluster, rollup):
     change(cluster, rollup, 3, "--mode", "inbox")
     time.sleep(3)
     check(rollup.level() == level, "the rollup went on without the page")
+    # What the committee makes at that place is another pre-block.
+    cluster.submit([3], "after", "--count", "1").finish()
     for name, page in zip(names, pages):
         part = cluster.directory / "pages.part"
         part.write_bytes(bytes.fromhex(page))
@@ -133,9 +135,8 @@ def a_quorum_withholds(cluster, rollup):
     until(lambda: rollup.applied() == index + 1, 60, lambda: f"it goes on with them: {rollup.applied()}")
     until(lambda: rollup.value("/settings")[:2] == "00", 60, "and takes the way back to the inbox")
     step(f"a quorum withheld pre-block {index + 1}: all stood still until its {len(pages)} pages were there")
-    # What the committee makes at that place is another pre-block.
-    cluster.submit([3], "after", "--count", "1").finish()
     until(lambda: "ALARM" in (cluster.directory / "sequencer.log").read_text(errors="replace"), 60, "the sequencer says so")
+    until(lambda: cluster.status(3).get("rollup_node") == "other_history", 60, "and so do the members")
 
 
 def reveal(cluster, rollup):

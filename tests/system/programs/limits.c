@@ -12,8 +12,9 @@ uint32_t limits_ranges = RANGES_MAX;
 uint32_t limits_fetch_us = FETCH_TIMEOUT_US;
 uint32_t limits_short_refs_members = SHORT_REFS_MEMBERS_MIN;
 
-static uint64_t segment_bytes(const struct node_options *options)
+static uint64_t segment_bytes(const struct node_options *options, uint64_t room_bytes)
 {
+    (void)room_bytes;
     (void)options;
     return limits_segment_bytes;
 }

@@ -57,6 +57,9 @@ static void manage(void *argument)
             check_log(server);
             if (sim_process_status(service->process) == SIM_RUNNING) continue;
             check_exit(server);
+            /* The operator clears it. An earlier life may have stored it, and been killed before it could say so. */
+            if (server->rollup->was_lied_to)
+                (void)sim_disk_remove(server->host, SEQUENCER_DIRECTORY "/alarm");
             server->has_caught_liar = false;
             service->process = NULL;
             if (service->down_until == 0) service->down_until = sim_now() + RESTART_DELAY;

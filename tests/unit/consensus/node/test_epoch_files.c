@@ -1,12 +1,13 @@
-/* Goal: the files `epochs`, `executed-N` and `alarm` keep their formats, and damaged ones are refused. Method: golden files, and
+/* Goal: the files `epochs`, `executed-N`, `applied-N` and `alarm` keep their formats, and damaged ones are refused. Method: golden files, and
  * changed copies of them in a temporary directory. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <unistd.h>
 
-#include "consensus/node/alarm_file.h"
+#include "common/config/alarm_file.h"
 #include "consensus/node/epochs/executed_file.h"
 #include "consensus/node/epochs/marks.h"
+#include "consensus/node/l1/applied_file.h"
 #include "tests/unit/unit.h"
 
 static char directory[] = "/tmp/dsn-epoch-files-XXXXXX";
@@ -61,6 +62,20 @@ static void marks_keep_their_format(void **state)
     assert_int_equal(marks_read(&read, directory, &error), OK);
     assert_true(read.from == 3 && read.next == 10 && read.forgot && read.open_count == 2);
     assert_int_equal(marks_successor(&read, 4), 9);
+}
+
+static void the_applied_index_keeps_its_format(void **state)
+{
+    static const char later[] = "version 2\napplied 7\n";
+    (void)state;
+
+    applied_file_write(directory, 2, 152);
+    expect_golden("applied-2", GOLDEN "/applied_v1.txt");
+    assert_int_equal(applied_file_read(directory, 2), 152);
+    assert_int_equal(applied_file_read(directory, 0), 0);
+    put("applied-2", later, strlen(later));
+    assert_int_equal(applied_file_read(directory, 2), 0);
+    assert_int_equal(unlink(path_of("applied-2")), 0);
 }
 
 static void an_alarm_keeps_its_format_and_a_damaged_one_still_counts(void **state)
@@ -158,6 +173,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(marks_keep_their_format),
+        cmocka_unit_test(the_applied_index_keeps_its_format),
         cmocka_unit_test(an_alarm_keeps_its_format_and_a_damaged_one_still_counts),
         cmocka_unit_test(marks_of_version_1_have_their_last_epochs_open),
         cmocka_unit_test(wrong_marks_are_refused),

@@ -1,4 +1,4 @@
-#include "consensus/node/alarm_file.h"
+#include "common/config/alarm_file.h"
 
 #include <inttypes.h>
 #include <limits.h>
@@ -25,7 +25,7 @@ void alarm_file_write(const char *directory, uint64_t epoch, const char *reason)
 
     if (file_replace(path_of(path, directory), (struct bytes){(uint8_t *)text, (size_t)len},
                      &error) != OK)
-        log_error("node: the alarm is not stored, so a restart would forget it: %s", error.text);
+        log_error("the alarm is not stored, so a restart would forget it: %s", error.text);
 }
 
 enum status alarm_file_read(struct stored_alarm *ret, const char *directory)

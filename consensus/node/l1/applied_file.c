@@ -1,0 +1,40 @@
+#include "consensus/node/l1/applied_file.h"
+
+#include <inttypes.h>
+#include <limits.h>
+#include <stdio.h>
+
+#include "common/config/config.h"
+
+#define FILE_BYTES_MAX 64u
+#define FORM           "version 1\napplied %" PRIu64 "\n"
+
+static const char *path_of(char ret[PATH_MAX], const char *directory, namespace_t ns)
+{
+    snprintf(ret, PATH_MAX, "%s/applied-%u", directory, ns);
+    return ret;
+}
+
+uint64_t applied_file_read(const char *directory, namespace_t ns)
+{
+    struct error_line unused;
+    struct text_file file;
+    char path[PATH_MAX];
+    uint64_t applied = 0;
+
+    if (text_file_read(&file, path_of(path, directory, ns), FILE_BYTES_MAX, false, &unused) != OK)
+        return 0;
+    if (sscanf(file.text, FORM, &applied) != 1) applied = 0;
+    text_file_free(&file);
+    return applied;
+}
+
+void applied_file_write(const char *directory, namespace_t ns, uint64_t applied)
+{
+    char path[PATH_MAX], text[FILE_BYTES_MAX];
+    struct error_line unused;
+    const int len = snprintf(text, sizeof text, FORM, applied);
+
+    (void)file_replace(path_of(path, directory, ns), (struct bytes){(uint8_t *)text, (size_t)len},
+                       &unused);
+}
