@@ -13,6 +13,7 @@
 #include "common/file.h"
 
 #define ADMITTED_FILE  "admitted"
+#define BINDING_FILE   "bound-to"
 #define DEFAULT_RIGHTS "read submit"
 #define HEADING        "# NAME KEY RIGHT..., from dsn committee admit\n"
 
@@ -121,6 +122,29 @@ enum status member_folder_write(const char *folder,
     return status;
 }
 
+/* A DAG header names no network, so a faulty member could show one of a rehearsal as proof that this key runs twice. */
+static enum status bind_keys(const char *folder,
+                             const struct committee *first,
+                             struct error_line *error)
+{
+    const struct path path = path_in(folder, BINDING_FILE);
+    char hex[2 * sizeof first->digest + 1], text[sizeof hex + 32];
+    struct text_file file;
+
+    hex_encode(hex, first->digest.bytes, sizeof first->digest);
+    (void)snprintf(text, sizeof text, "version 1\ncommittee %s\n", hex);
+    if (access(path.text, F_OK) != 0) return write_text(path.text, text, error);
+    const enum status status = text_file_read(&file, path.text, 4096, false, error);
+    if (status != OK) return status;
+    const bool is_same = strcmp(file.text, text) == 0;
+    text_file_free(&file);
+    if (is_same) return OK;
+    return error_line_set(error, ERR_CONFLICT,
+                          "%.300s: these keys are of another network, and must never sign in two. "
+                          "Make new ones, or delete this file if no node has run with them",
+                          path.text);
+}
+
 enum status member_folder_put_network(const char *folder,
                                       const char *path,
                                       struct error_line *error)
@@ -134,9 +158,11 @@ enum status member_folder_put_network(const char *folder,
     if (status == OK && exists) status = committee_file_load(&there, copy.text, error);
     if (status == OK && exists &&
         !digest_equal(&there.committee.digest, &network.first.committee.digest))
-        status = error_line_set(error, ERR_CONFLICT,
-                                "%s: is of another network; delete it if no node has used it",
-                                copy.text);
+        status = error_line_set(
+            error, ERR_CONFLICT,
+            "%s: is of another network; if no node has used it, delete it and " BINDING_FILE,
+            copy.text);
+    if (status == OK) status = bind_keys(folder, &network.first.committee, error);
     if (status == OK && !exists) status = committee_file_save(&network.first, copy.text, error);
     if (status == OK && !exists && network.newest.committee.epoch > network.first.committee.epoch)
         status =

@@ -2,7 +2,8 @@
  *
  *     node.json        the node's settings, with paths that move with the folder
  *     admitted         the clients' keys (common/access/admitted.h)
- *     committee.json   and its handovers, once the network exists */
+ *     committee.json   and its handovers, once the network exists
+ *     bound-to         "version 1", and "committee DIGEST" of that network, so that the keys serve no other */
 #ifndef CLI_COMMITTEE_MEMBER_FOLDER_H
 #define CLI_COMMITTEE_MEMBER_FOLDER_H
 
@@ -38,7 +39,7 @@ enum status member_folder_write(const char *folder,
                                 enum folder_kind kind,
                                 struct error_line *error);
 
-/* Copies the committee file at `path` with its handovers. ERR_CONFLICT if the folder has another network's. */
+/* Copies the committee file at `path` with its handovers. ERR_CONFLICT if the folder has another network's, or has had it. */
 enum status member_folder_put_network(const char *folder,
                                       const char *path,
                                       struct error_line *error);

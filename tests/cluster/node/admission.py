@@ -104,6 +104,18 @@ def folders_keep_their_format(network):
     check(all(one in (home / "admitted").read_text() for one in keys), "commands at once lose a change")
 
 
+def keys_serve_one_network(network):
+    home, golden = network.directory / "rehearsed", (ROOT / "tests/golden/bound_to_v1.txt").read_text()
+    network.dsn("committee", "join", "--name", "a", "--host", "127.0.0.1", "--dir", home)
+    for name, code in ("rehearsal", 0), ("real", 2):
+        path = network.directory / f"{name}.json"
+        network.dsn("committee", "propose", home / "member.json", "--output", path)
+        (home / "committee.json").unlink(missing_ok=True)
+        done = network.dsn("committee", "check", "--dir", home, path, code=code)
+    check("these keys are of another network" in done.stderr, done.stderr)
+    check(re.sub("[0-9a-f]{64}", "ab" * 32, (home / "bound-to").read_text()) == golden, "the format of bound-to")
+
+
 def strangers_are_refused(network):
     other = network.directory / "stranger.key"
     network.dsn("keygen", "--output", other)
@@ -256,6 +268,7 @@ def test(args, directory, clusters):
     files = Files(network)
     open_ports_are_explicit(network, files)
     folders_keep_their_format(network)
+    keys_serve_one_network(network)
     network.start_all("--init")
     strangers_are_refused(network)
     a_token_is_for_one_member(network)
