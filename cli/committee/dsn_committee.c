@@ -28,6 +28,7 @@ struct join {
     char *offline_key;
     char *committee;
     struct folder_flags folder;
+    bool is_one_of_new; /* whose operator may give the nodes other settings than node.json */
 };
 
 static const struct config_field join_fields[] = {
@@ -173,6 +174,8 @@ static enum status make_member(struct committee_file *file,
     file->committee.count = 1;
     file->committee.members[0].stake = settings->stake;
     if (status == OK) status = member_folder_check(&settings->folder, error);
+    if (status == OK && !settings->is_one_of_new)
+        status = member_folder_check_rollup(&settings->folder, &entry->transactions, error);
     if (status == OK) status = make_directory(settings->dir, error);
     if (status == OK && is_newcomer)
         status = member_folder_put_network(settings->dir, settings->committee, error);
@@ -187,7 +190,7 @@ int dsn_committee_join(int argc, char **argv)
 {
     static struct committee_file file; /* large */
     char offline_key[PATH_MAX];
-    struct join settings;
+    struct join settings = {0};
     struct error_line error;
     int code = config_start(&settings, NULL, &join_program, argc, argv);
 
@@ -271,7 +274,8 @@ static enum status make_node(struct committee_file *file,
                         .stake = 1,
                         .offline_key = none,
                         .committee = none,
-                        .folder = settings->folder};
+                        .folder = settings->folder,
+                        .is_one_of_new = true};
 
     if (join.port_base + 4 > UINT16_MAX)
         return error_line_set(error, ERR_CONFIG, "--port-base: node %u would need port %u", node,

@@ -75,6 +75,10 @@ enum status member_folder_check(const struct folder_flags *flags, struct error_l
             return error_line_set(
                 error, ERR_CONFIG,
                 "--admit: expected NAME=KEY; dsn committee admit sets other rights");
+    for (size_t i = 0; i < flags->retain_for.count; i++)
+        if (strcmp(flags->retain_for.items[i], "none") != 0 || flags->rollup_node_url[0] != '\0')
+            return error_line_set(error, ERR_CONFIG,
+                                  "--retain-for: expected none, and no --rollup-node-url");
     char *text = admitted_text(&flags->admit);
     const enum status status = check_admitted(text, "--admit NAME=KEY", error);
     struct url url;
@@ -82,6 +86,19 @@ enum status member_folder_check(const struct folder_flags *flags, struct error_l
     free(text);
     if (status != OK || flags->rollup_node_url[0] == '\0') return status;
     return url_read_flag(&url, "--rollup-node-url", flags->rollup_node_url, error);
+}
+
+enum status member_folder_check_rollup(const struct folder_flags *flags,
+                                       const struct address *transactions,
+                                       struct error_line *error)
+{
+    if (address_is_loopback(transactions) || flags->rollup_node_url[0] != '\0' ||
+        flags->retain_for.count > 0)
+        return OK;
+    return error_line_set(error, ERR_CONFIG,
+                          "outside loopback, expected --rollup-node-url with this member's own "
+                          "rollup node, which need not run yet, or --retain-for none if the "
+                          "network has no rollup");
 }
 
 /* The caller frees it. */
@@ -94,6 +111,8 @@ static char *settings_text(const struct folder_flags *flags, enum folder_kind ki
         kind == FOLDER_CANDIDATE ? NULL : CONFIG_FOLDER "key", "network_key",
         CONFIG_FOLDER "network-key", "admitted", CONFIG_FOLDER ADMITTED_FILE, "data_dir",
         CONFIG_FOLDER "data", "rollup_node_url", url[0] == '\0' ? NULL : url);
+    if (flags->retain_for.count > 0)
+        json_object_set_new(json, "retain_for", json_pack("[s]", "none"));
     char *object = json_dumps(json, JSON_INDENT(2)), *text;
 
     CHECK(object != NULL && asprintf(&text, "%s\n", object) > 0);

@@ -13,6 +13,7 @@
 struct folder_flags {
     struct config_list admit;
     char *rollup_node_url;
+    struct config_list retain_for;
 };
 
 /* clang-format off */
@@ -21,7 +22,10 @@ struct folder_flags {
                "NAME=KEY: a client that may read and submit, with the public key that dsn keygen " \
                "printed"),                                                                         \
     FIELDS_ROW("rollup_node_url", CONFIG_STRING, T, member.rollup_node_url, "",                    \
-               "the member's own rollup node, for node.json; it need not run yet")
+               "the member's own rollup node, for node.json; it need not run yet"),               \
+    FIELDS_ROW("retain_for", CONFIG_LIST, T, member.retain_for, "",                                \
+               "none: the network has no rollup; outside loopback, a member needs this or "        \
+               "--rollup-node-url")
 /* clang-format on */
 
 enum folder_kind {
@@ -32,6 +36,11 @@ enum folder_kind {
 
 /* Before anything is written. ERR_CONFIG. */
 enum status member_folder_check(const struct folder_flags *flags, struct error_line *error);
+
+/* ERR_CONFIG if a node that takes transactions at this address would refuse these settings. */
+enum status member_folder_check_rollup(const struct folder_flags *flags,
+                                       const struct address *transactions,
+                                       struct error_line *error);
 
 /* Writes node.json and admitted. ERR_IO. */
 enum status member_folder_write(const char *folder,

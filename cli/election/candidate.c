@@ -32,7 +32,8 @@ static enum status run_join(struct election_session *session, struct error_line 
         return error_line_set(error, ERR_CONFIG, "--ip: expected a numeric IPv4 or IPv6 address");
     if (election_require_open(session, error) != OK ||
         entry_check(&entry, &session->terms, error) != OK ||
-        member_folder_check(&flags->folder, error) != OK)
+        member_folder_check(&flags->folder, error) != OK ||
+        member_folder_check_rollup(&flags->folder, &first, error) != OK)
         return ERR_CONFIG;
     if (access(path_of(session, "member.json"), F_OK) == 0)
         return error_line_set(error, ERR_CONFLICT, "%s/member.json: exists already", flags->dir);

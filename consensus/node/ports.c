@@ -78,3 +78,11 @@ enum status ports_protect(struct api_options *api,
     api->has_proxy = needs_proxy && settings->grpc_proxy;
     return api->has_proxy ? api_check_proxy(error) : OK;
 }
+
+bool ports_are_local(const struct settings *settings, const struct authority_entry *self)
+{
+    const struct address *listen = &settings->transactions_listen;
+
+    return address_is_loopback(&self->transactions) &&
+           (listen->host[0] == '\0' || address_is_loopback(listen));
+}

@@ -10,4 +10,7 @@ enum status ports_protect(struct api_options *api,
                           const struct authority_entry *self,
                           struct error_line *error);
 
+/* True if only this machine can submit transactions. */
+bool ports_are_local(const struct settings *settings, const struct authority_entry *self);
+
 #endif

@@ -562,6 +562,11 @@ static enum status apply_rollups(struct node_options *options,
             ret_error,
             "--retain and --retain-bytes need to know which pre-blocks a rollup needs: add "
             "--rollup-node-url URL, or --retain-for none if namespace 0 has no rollup");
+    if (!options->has_no_rollup && !ports_are_local(settings, &options->entry))
+        return refuse(ret_error,
+                      "outside loopback, a member must limit its rollup's backlog: add "
+                      "--rollup-node-url with its own rollup node, or --retain-for none if "
+                      "namespace 0 has no rollup");
     return OK;
 }
 

@@ -46,6 +46,8 @@ class World(StateWorld):
     def __init__(self, directory: pathlib.Path, build: pathlib.Path, network: WideArea, members: int) -> None:
         self.network = network
         super().__init__(directory, build, members)
+        if has_admission(self):  # an earlier release neither needs nor knows this
+            self.flags += ["--retain-for", "none"]
 
     def open_ports(self) -> None:
         """The plain configuration, which is an earlier release's default."""

@@ -172,6 +172,7 @@ spec:
             - --http-listen=0.0.0.0:64014
             - --export-listen=0.0.0.0:64011
             - --transactions-listen=0.0.0.0:64012
+            - --rollup-node-url=http://rollup.invalid:8932
           ports:
             - {name: primary, containerPort: 64010}
             - {name: export, containerPort: 64011}

@@ -39,6 +39,8 @@ class Release:
         places = {
             "YOUR_IMAGE": IMAGE,
             "YOUR_OPERATOR_IMAGE": OPERATOR_IMAGE,
+            "--rollup-node-url YOUR_ROLLUP_NODE": "--retain-for none",
+            "YOUR_ROLLUP_NODE": "none",
             "YOUR_NAMESPACE": self.name,
             "YOUR_HOST": f"{self.name}-mesh.{self.name}.svc",
         }

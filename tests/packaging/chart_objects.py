@@ -19,7 +19,8 @@ from tests.lib.pinned import pinned_program
 from tests.lib.release import CHART_PROGRAMS
 
 CHART = ROOT / "packaging/helm/dsn-node"
-REQUIRED = {"image": "dsn:test", "keysSecret": "keys", "committeeConfigMap": "committee", "admitted": "# nobody yet\n"}
+REQUIRED = {"image": "dsn:test", "keysSecret": "keys", "committeeConfigMap": "committee", "admitted": "# nobody yet\n",
+            "ownRollupNode": "http://rollup.invalid:8932"}
 KEY = {"members": {"clientKeySecret": "operator"}}
 VERSIONS = ["1.27", "1.37"]
 ON = {"enabled": True}
@@ -158,6 +159,10 @@ def check_member(cluster, member):
     text = helm(cluster, "template acme", values).stdout
     check("0.0.0.0" not in text and text.count("[::]:") == 5 and "PreferDualStack" in text, f"ipv6: {text}")
     check("PodDisruptionBudget" not in text and "--retain-bytes=80GiB" in text, text)
+    check("--retain-for=none" in helm(cluster, "template acme", {"ownRollupNode": "none"}).stdout, "without a rollup")
+    helm(cluster, "template acme", {"ownRollupNode": None, "extraArgs": ["--rollup-node-url", "http://rollup.invalid"]})
+    said = helm(cluster, "template acme", {"ownRollupNode": None}, code=1).stderr
+    check("ownRollupNode: name the member's" in said, said)
     notes = helm(cluster, "install acme --dry-run=client", {}).stdout.partition("NOTES:")[2]
     check("/data/init" in notes, notes)
 

@@ -25,11 +25,12 @@ ipv6: false
 # Set it if members are in different regions. An init container of members and observers then loads the host's module
 # tcp_bbr, and makes BBR the pod's default. It is privileged, which the Pod Security levels baseline and restricted refuse.
 loadBbr: false
-# A lower limit of the history, such as 20GiB. It needs "--rollup-node-url" or "--retain-for=none" in extraArgs.
+# Required for a member: its own rollup node, as in http://HOST:8932, or "none" if the network has no rollup.
+ownRollupNode: ""
+# A lower limit of the history, such as 20GiB.
 # Empty: the node keeps its history until the volume is nearly full.
 retainBytes: ""
 # More flags of dsn-node, as in ["--accepted-tokens", "/keys/tokens"].
-# With a rollup, add "--rollup-node-url", "http://HOST:8932". Without it the node prunes nothing.
 extraArgs: []
 # For the node and its child HAProxy, which keeps itself below 512 MiB.
 resources:

@@ -33,7 +33,8 @@ class NetCluster(Cluster):
 
     def node_arguments(self, n, *flags):
         return super().node_arguments(n, "--http-listen", f"{address(n)}:{self.port(n, HTTP)}",
-                                      "--open-ports", "export,transactions", "--no-grpc-proxy", *flags)
+                                      "--open-ports", "export,transactions", "--no-grpc-proxy",
+                                      "--retain-for", "none", *flags)
 
     def inside(self, n):
         """For a child: in namespace n, with as many descriptors as is usual."""

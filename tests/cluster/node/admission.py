@@ -252,6 +252,13 @@ def open_ports_are_explicit(network, files):
                         (("--open-ports", "all"), "expected export or transactions")):
         done = network.run(*node, "--admitted=", *flags, code=2)
         check(said in done.stderr, f"{flags}: {done.stderr}")
+    remedy = "or --retain-for none if"
+    check(remedy in network.run(*node, "--no-grpc-proxy", code=2).stderr, "a node without a rollup node")
+    join = "committee", "join", "--name", "a", "--host", "192.0.2.1", "--dir", home / "a"
+    check(remedy in network.dsn(*join, code=2).stderr and not (home / "a").exists(), "join without a rollup node")
+    network.dsn(*join, "--retain-for", "none", "--committee", home / "committee.json")
+    said = network.run(node[0], "--config", home / "a/node.json", "--no-grpc-proxy", code=2).stderr
+    check("no store here" in said, said)
     files.write("haproxy", "#!/bin/sh\nexit 1\n", 0o700)
     done = network.run("env", f"PATH={network.directory}", *node, code=2)
     check("haproxy is not installed" in done.stderr, done.stderr)

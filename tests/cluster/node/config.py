@@ -211,7 +211,8 @@ def names_that_do_not_resolve(cluster, refusals):
     check("is node-1, member 1 of 7 of committee" in node.log.read_text(), f"it says who it is: {node.log.read_text()}")
     node.signal(signal.SIGTERM)
     check(node.wait(20) == 0, f"it ended badly: {node.tail()}")
-    own = cluster.node_arguments(1, "--committee", changed_committee(cluster, "own", gone([0])))
+    own = cluster.node_arguments(1, "--committee", changed_committee(cluster, "own", gone([0])),
+                                 "--retain-for", "none")
     refusals.expect("own name", own, ["primary_listen", "node-1.gone.invalid"], code=1)
 
 

@@ -63,7 +63,7 @@ def other_kinds_stay(cluster):
 
 def each_address_gets_its_host(cluster):
     dsn, home = cluster.tool("dsn"), cluster.directory / "apart"
-    join = dsn, "committee", "join", "--name", "apart", "--dir", home, "--host", "mesh.invalid"
+    join = dsn, "committee", "join", "--name", "apart", "--dir", home, "--host", "mesh.invalid", "--retain-for", "none"
     for flag in "--client-host", "--http-host":
         check(f"{flag}: x:1: expected" in cluster.run(*join, flag, "x:1", code=2).stderr, f"{flag} with a port")
     cluster.run(*join, "--client-host", "grpc.invalid", "--http-host", "http.invalid")

@@ -61,6 +61,7 @@ def founders_open(guide):
 
 
 def newcomer_applies(guide):
+    guide.variables["ROLLUP_NODE"] = f"http://127.0.0.1:{guide.cluster.rollup_port}"  # it need not run
     guide.variables["KEY"] = re.search(r"key (\w+)", guide.follow("election join"))[1]
     wait_line(guide.start("dsn-signer"), "serving on")
     guide.cluster.nodes[5] = guide.start("dsn-node")

@@ -56,10 +56,11 @@ static struct machine *join(const struct machine *old)
         machine->member = old->member;
         machine->own_changes = old->own_changes;
     }
-    (void)command_insist(machine->host, text("dsn committee join --name node-%u --host %s --dir %s "
-                                             "--offline-key %s/offline-key --admit operator=%s",
-                                             machine->member, sim_host_address(machine->host),
-                                             KEYS_DIRECTORY, KEYS_DIRECTORY, operator_public_key));
+    (void)command_insist(machine->host,
+                         text("dsn committee join --name node-%u --host %s --dir %s "
+                              "--offline-key %s/offline-key --admit operator=%s --retain-for none",
+                              machine->member, sim_host_address(machine->host), KEYS_DIRECTORY,
+                              KEYS_DIRECTORY, operator_public_key));
     CHECK(sim_disk_copy(world.host, text("/operator/%u", machine->number), machine->host,
                         KEYS_DIRECTORY));
     return machine;

@@ -96,6 +96,13 @@ spec:
             - --http-listen={{ $any }}:{{ $ports.http }}
             - --export-listen={{ $any }}:{{ $ports.export }}
             - --transactions-listen={{ $any }}:{{ $ports.transactions }}
+            {{- if eq (.Values.ownRollupNode | default "") "none" }}
+            - --retain-for=none
+            {{- else if .Values.ownRollupNode }}
+            - {{ print "--rollup-node-url=" .Values.ownRollupNode | quote }}
+            {{- else if not (include "dsn.hasFlag" (list "((rollup|bridge)-node-url|retain-for|namespace-rollups)" .Values.extraArgs)) }}
+            {{- fail "ownRollupNode: name the member's own rollup node, or none if the network has no rollup. See \"Members and services\" in docs/operate/upgrading.md" }}
+            {{- end }}
             {{- with .Values.retainBytes }}
             - --retain-bytes={{ . }}
             {{- end }}
