@@ -120,6 +120,9 @@ class Life:
         self.start_sequencer()
         self.operator.start(self.service_lines[1])
         self.operator.wait_ready("dsn-observer", OBSERVER_PORT)
+        # It has no outcome of a deposit that is in its first copy of the state.
+        until(lambda: "running the kernel from" in self.operator.programs["dsn-sequencer"].log.read_text(), WAIT,
+              "the sequencer has the rollup's state")
         self.chain.deposit(self.operator, self.user.payer.address, 100)
         self.user.rollup.outcome("item-1", wait=WAIT)
         self.user.start()
