@@ -14,8 +14,8 @@ import threading
 import time
 
 import tests.lib.package  # noqa: F401
-from tests.cluster.organisations.stranger import JUNK
 from tests.lib.harness import ROOT, check, read_saved, step, until
+from tests.lib.http2_floods import JUNK
 from tests.lib.living import ALARM
 from tests.lib.organisations import blocks
 

@@ -5,6 +5,7 @@ requests on each port and never the token. The other, whose name only resembles 
 
 import contextlib
 import json
+import os
 import pathlib
 import socketserver
 import sys
@@ -75,7 +76,7 @@ def test(args, directory, clusters):
     observer = Observer(cluster, "observer", free_port_base(2), "--node-token-file", token)
 
     def unasked():
-        observer.ask("/v1/transactions", b"hello")
+        observer.ask("/v1/transactions", os.urandom(8))  # the same bytes would only be asked for again
         return [port.kind for port in elected + appointed if REQUESTS[port.kind] not in port.received]
 
     until(lambda: not unasked(), 60, lambda: f"every port is asked, but for {unasked()}")

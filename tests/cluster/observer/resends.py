@@ -5,7 +5,6 @@ answer, and across a restart. Bytes that follow their receipt are ordered again.
 import concurrent.futures
 import contextlib
 import hashlib
-import http.server
 import json
 import os
 import pathlib
@@ -19,6 +18,7 @@ import threading
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[3]))
 from tests.lib.harness import TRANSACTIONS, Cluster, check, free_port_base, main, step, until
+from tests.lib.lossy_relay import Relay
 from tests.lib.observer import Observer
 from tests.lib.package import javascript
 from tests.lib.web import fetch, send
@@ -35,34 +35,8 @@ console.log(await submit(), await submit());
 """
 
 
-class Relay(http.server.ThreadingHTTPServer):
-    """Passes requests on. For a submission, the next of `faults` gets the function that does so. No answer follows."""
-
-    def __init__(self, target):
-        super().__init__(("127.0.0.1", 0), Relayed)
-        self.target, self.faults, self.url = target, [], f"http://127.0.0.1:{self.server_port}"
-        threading.Thread(target=self.serve_forever, daemon=True).start()
-
-
-class Relayed(http.server.BaseHTTPRequestHandler):
-    def pass_on(self):
-        body = self.rfile.read(int(self.headers["Content-Length"])) if self.command == "POST" else None
-        if self.path.startswith("/v1/transactions") and self.server.faults:
-            self.server.faults.pop(0)(lambda: send(self.server.target + self.path, body))
-        elif (reply := send(self.server.target + self.path, body)).status:
-            self.send_response(reply.status)
-            self.send_header("DSN-Ticket", reply.headers.get("DSN-Ticket", ""))
-            self.end_headers()
-            self.wfile.write(reply.body)
-
-    do_GET = do_POST = pass_on
-
-    def log_message(self, *_):
-        pass
-
-
 class Cutter(socketserver.ThreadingTCPServer):
-    """The same for a member's gRPC port: a fault gets each request that has the text, and the connection ends."""
+    """A relay for a member's gRPC port: a fault gets each request that has the text, and the connection ends."""
 
     daemon_threads = True
 

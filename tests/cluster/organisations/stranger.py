@@ -14,18 +14,16 @@ import time
 import types
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[3]))
-from tests.cluster.node import proxy
+from tests.lib.http2_floods import ATTACKS, DATA, END_HEADERS, END_STREAM, HEADERS, JUNK, SETTINGS, call_headers, frame
 
-JUNK = b"a stranger's junk "
 MESH, GRPC, WEB = (64010, 64013), (64001, 64011, 64012), (8080, 8090, 8932, 8942, 64000, 64014)
 IDLE_CONNECTIONS = 200
 
 
 def junk_call(stream):
     message = b"\0" + (2 + len(JUNK)).to_bytes(4, "big") + b"\x0a" + bytes([len(JUNK)]) + JUNK
-    headers = proxy.call_headers("/narwhal.Transactions/SubmitTransaction")
-    return (proxy.frame(proxy.HEADERS, proxy.END_HEADERS, stream, headers)
-            + proxy.frame(proxy.DATA, proxy.END_STREAM, stream, message))
+    headers = call_headers("/narwhal.Transactions/SubmitTransaction")
+    return frame(HEADERS, END_HEADERS, stream, headers) + frame(DATA, END_STREAM, stream, message)
 
 
 def submit_one(_, sock):
@@ -47,7 +45,7 @@ def grpc_attack(attack):
 
     def run(stranger, place, seconds=2):
         with context.wrap_socket(socket.create_connection(place, seconds)) as sock:
-            sock.sendall(b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n" + proxy.frame(proxy.SETTINGS, 0, 0))
+            sock.sendall(b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n" + frame(SETTINGS, 0, 0))
             attack(stranger, sock)
     return run
 
@@ -80,7 +78,7 @@ def repeat(attack, place, ends):
 
 
 def attacks_on(port):
-    calls = submit_junk, proxy.reset_streams, proxy.begin_messages, proxy.abort_calls, proxy.endless_headers
+    calls = submit_junk, *ATTACKS.values()
     own = [noise] if port in MESH else map(grpc_attack, calls) if port in GRPC else [post_junk] * 4
     return [hold_connections, *own]
 

@@ -12,10 +12,10 @@ import shutil
 import sys
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[3]))
-from tests.cluster.observer.resends import Relay
 from tests.lib.bank import BRIDGE, USER, Rollup, older, unbase58
 from tests.lib.contracts import CONTRACTS
 from tests.lib.harness import Cluster, check, main, step, until
+from tests.lib.lossy_relay import Relay
 from tests.lib.origination_tools import ROLLUP, JsonServer, Tools, recorded
 from tests.lib.pypi import install
 from tests.lib.web import ask, fetch
