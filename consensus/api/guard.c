@@ -87,7 +87,10 @@ static void review(struct port *port)
         const enum token_answer answer = call->finished ? TOKEN_GOOD : judge_again(call);
 
         if (answer == TOKEN_GOOD) continue;
-        if (answer == TOKEN_UNKNOWN)
+        /* A refusal would tell the client that nothing was taken, and it would go to another member. */
+        if (call->method->right == TOKEN_SUBMIT)
+            call_cut(call, GRPC_STATUS_UNAVAILABLE, "the credential was revoked during this call");
+        else if (answer == TOKEN_UNKNOWN)
             call_cut(call, GRPC_STATUS_UNAUTHENTICATED, UNKNOWN_TOKEN);
         else
             call_cut(call, GRPC_STATUS_PERMISSION_DENIED, MISSING_RIGHT);

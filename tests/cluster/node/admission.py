@@ -10,6 +10,7 @@ import os
 import pathlib
 import re
 import shutil
+import signal
 import ssl
 import sys
 
@@ -179,6 +180,25 @@ def refusals_show(network, sequencer, observer):
     step("a refused key is logged and counted, and is never the user's fault")
 
 
+def a_revoked_submission_is_uncertain(network):
+    """A refusal would send it to another member, although this one has taken it."""
+    def taken():
+        return network.status(1)["submissions"]["accepted"]
+
+    before = taken()
+    for n in 3, 4:
+        network.nodes[n].signal(signal.SIGSTOP)
+    sender = network.spawn([network.tool("dsn"), "submit", "--text", "cut", "--timeout", "5m", *network.credentials,
+                            "--transactions-url", network.secure_url(1, TRANSACTIONS)], "cut")
+    until(lambda: taken() > before, 30, sender.tail)
+    network.admit(1, "--revoke", "operator")
+    until(lambda: not sender.is_alive(), 60, sender.tail)
+    check("revoked during this call" in sender.log.read_text(), sender.tail())
+    for n in 3, 4:
+        network.nodes[n].signal(signal.SIGCONT)
+    network.admit(1, "operator", network.public_key)
+
+
 def new_keys_are_followed(network, sequencer, observer):
     """Only member 1 takes submissions now."""
     network.rekey(1)
@@ -284,6 +304,7 @@ def test(args, directory, clusters):
     servers = (Server(network, "sequencer", *key, "--own-node-url", network.secure_url(1, EXPORT)),
                Server(network, "observer", *key))
     refusals_show(network, *servers)
+    a_revoked_submission_is_uncertain(network)
     new_keys_are_followed(network, *servers)
     for server in servers:
         server.process.kill()
