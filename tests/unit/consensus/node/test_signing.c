@@ -40,7 +40,7 @@ static void the_new_key_signs_before_a_batch_is_carried(void **state)
 
     present.core = (struct core *)state; /* only compared with NULL */
     api_key = &ended.seat.key;
-    assert_false(submissions_turn(submissions));
+    assert_false(submissions_turn(submissions, false));
     assert_ptr_equal(key_at_carry, &present.seat.key);
     assert_true(submissions_need_epoch(submissions, &present));
     submissions_close(submissions);
