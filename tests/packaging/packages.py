@@ -122,7 +122,8 @@ def check_manual_pages(cluster):
 
 def check_completion(cluster):
     """What bash offers for the last of the words."""
-    for words, expected in (("dsn committee", "check join move new next propose rekey show sign submit update"), ("dsn-node --sync", "always process"),
+    for words, expected in (("dsn committee", "admit ca check join move new next propose rekey show sign submit update"),
+                            ("dsn-node --sync", "always process"),
                             ("dsn-node --wor", "--worker-listen"), ("dsn status --jso", "--json")):
         empty = "" if "--wor" in words or "--jso" in words else " ''"
         done = cluster.run("env", f"PATH={cluster.usr}/bin:/usr/bin:/bin", "bash", "-c", f"""

@@ -34,8 +34,11 @@ def refuse_other_rules(cluster):
 
 def check_proposed(cluster):
     path, dsn = cluster.directory / "proposed.json", (cluster.tool("dsn"), "committee")
-    cluster.run(*dsn, "propose", "--lanes", 3, "--output", path, *map(cluster.member_file, ALL))
-    said = cluster.run(*dsn, "check", path, "--dir", cluster.home(1)).stdout
+    homes = [cluster.directory / f"joined-{n}" for n in ALL]
+    for n, home in enumerate(homes):
+        cluster.run(*dsn, "join", "--name", home.name, "--host", f"127.0.0.{n + 1}", "--dir", home)
+    cluster.run(*dsn, "propose", "--lanes", 3, "--output", path, *(home / "member.json" for home in homes))
+    said = cluster.run(*dsn, "check", path, "--dir", homes[0]).stdout
     check("3 lanes, with scaled windows" in said, said)
     said = cluster.run(*dsn, "new", "--dir", cluster.directory / "refused", "--lanes", 5, code=2).stderr
     check("--lanes: expected 1 to 4" in said and not (cluster.directory / "refused").exists(), said)
