@@ -94,9 +94,7 @@ static const char *explain(const char *details)
 {
     if (strstr(details, "wrong version number") != NULL)
         return "it speaks no TLS there (http:// in place of https://?)";
-    if (strstr(details, "certificate verify failed") != NULL)
-        return "its TLS certificate has expired, or neither a trusted authority nor that member "
-               "signed it";
+    if (strstr(details, "certificate verify failed") != NULL) return CLIENT_UNTRUSTED_TEXT;
     if (strstr(details, "failed to connect") != NULL && strstr(details, "Socket closed") != NULL)
         return "it closes connections at once (https:// in place of http://? or --client-key?)";
     return details;

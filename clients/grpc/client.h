@@ -140,6 +140,9 @@ static inline bool client_lacks_namespace(const struct client_event *event)
     return event->is_foreign && event->code != CLIENT_PERMISSION_DENIED;
 }
 
+#define CLIENT_UNTRUSTED_TEXT \
+    "its TLS certificate has expired, or neither a trusted authority nor that member signed it"
+
 /* The server does not admit this client's token. It answers a bad envelope with the same codes. */
 static inline bool client_is_not_admitted(int code, const char *text)
 {

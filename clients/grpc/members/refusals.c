@@ -66,6 +66,7 @@ bool refusals_take(struct refusals *refusals, const struct client_event *event)
     struct server *server = &refusals->servers[place];
     /* A member that shows no certificate of its network key cannot take the client's key either. */
     const bool refuses = client_is_not_admitted(event->code, event->text) ||
+                         strcmp(event->text, CLIENT_UNTRUSTED_TEXT) == 0 ||
                          strstr(event->text, "Ssl handshake failed") != NULL;
     const bool admits = event->code == CLIENT_OK || event->code == CLIENT_INVALID_ARGUMENT;
     const char *url = roster_url(refusals->roster, place);

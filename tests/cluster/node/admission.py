@@ -237,6 +237,7 @@ def tokens_and_authorities(network, files):
     network.run_until(lambda done: done.stdout.count(" yes ") == 4, network.tool("dsn"), "status", *flags,
                       "--token-file", files.write("own-tokens", lines))
     network.run_until(lambda done: done.stdout.count(" yes ") == 1, network.tool("dsn"), "status", *network.credentials)
+    Server(network, "sequencer", "--client-key", network.key).expect_refusing(3)
     sequencer = Server(network, "sequencer", *flags, "--node-token-file",
                        files.write("two-tokens", lines.replace("member-1", "member-2").replace("member-3", "member-2")))
     sequencer.expect_refusing(2)
