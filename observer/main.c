@@ -27,7 +27,7 @@ struct settings {
     char *ipfs_api;
     char *ipfs_token_file;
     char *export_listen;
-    bool grpc_proxy;
+    struct config_switch grpc_proxy;
     uint32_t readers;
     bool replica;
     struct address http_listen;
@@ -86,8 +86,8 @@ static const struct config_field fields[] = {
      "file (mode 0600) with the bearer token to send to --ipfs-api; empty: none", 0},
     {"export_listen", CONFIG_STRING, FIELD(export_listen), "127.0.0.1:64001", 0, 0, NULL,
      "gRPC address that streams pre-blocks, like a member's export port", 0},
-    {"grpc_proxy", CONFIG_BOOL, FIELD(grpc_proxy), "true", 0, 0, NULL,
-     "run HAProxy in front of --export-listen, unless that is on loopback", 0},
+    {"grpc_proxy", CONFIG_BOOL, FIELD(grpc_proxy), "auto", 0, 0, NULL,
+     "run HAProxy in front of --export-listen; auto: unless that is on loopback", 0},
     {"readers", CONFIG_U32, FIELD(readers), "1000", 1, 100000, NULL,
      "maximum number of concurrent gRPC streams", 0},
     {"replica", CONFIG_BOOL, FIELD(replica), "false", 0, 0, NULL,

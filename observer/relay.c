@@ -42,7 +42,7 @@ enum status relay_open(struct relay **ret,
                        struct archive *archive,
                        const struct lineage *lineage,
                        const char *address,
-                       bool wants_proxy,
+                       struct config_switch proxy,
                        uint32_t readers_max,
                        const struct api_access *access,
                        struct error_line *error)
@@ -55,8 +55,8 @@ enum status relay_open(struct relay **ret,
     relay->archive = archive;
     relay->namespace = lineage_namespace(lineage);
     options.export_address = address;
-    options.has_proxy =
-        wants_proxy && address_parse(&parsed, address) == OK && !address_is_loopback(&parsed);
+    options.has_proxy = config_switch_or(proxy, address_parse(&parsed, address) == OK &&
+                                                    !address_is_loopback(&parsed));
     options.exports_max = readers_max;
     options.access = *access;
     options.network = network_name_of(lineage_first(lineage));

@@ -2,6 +2,7 @@
 #ifndef OBSERVER_RELAY_H
 #define OBSERVER_RELAY_H
 
+#include "common/config/config.h"
 #include "consensus/api/api.h"
 #include "observer/archive/archive.h"
 
@@ -14,7 +15,7 @@ enum status relay_open(struct relay **ret,
                        struct archive *archive,
                        const struct lineage *lineage,
                        const char *address,
-                       bool wants_proxy,
+                       struct config_switch proxy,
                        uint32_t readers_max,
                        const struct api_access *access,
                        struct error_line *error);

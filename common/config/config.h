@@ -48,6 +48,17 @@ struct config_list {
     size_t count;
 };
 
+/* What a CONFIG_BOOL with the default "auto" is stored in. */
+struct config_switch {
+    bool value;
+    bool is_auto;
+};
+
+static inline bool config_switch_or(struct config_switch setting, bool automatic)
+{
+    return setting.is_auto ? automatic : setting.value;
+}
+
 enum config_kind {
     CONFIG_BOOL,     /* bool; on the command line --name, --no-name or --name=false */
     CONFIG_U32,      /* uint32_t */

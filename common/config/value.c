@@ -46,11 +46,18 @@ static bool store_number(const struct config_field *field, void *at, uint64_t va
     return true;
 }
 
-static bool store_bool(void *at, const char *text)
+static bool defaults_to_auto(const struct config_field *field)
 {
-    bool value = strcmp(text, "true") == 0;
-    if (!value && strcmp(text, "false") != 0) return false;
-    memcpy(at, &value, sizeof value);
+    return field->initial != NULL && strcmp(field->initial, "auto") == 0;
+}
+
+static bool store_bool(const struct config_field *field, void *at, const char *text)
+{
+    const struct config_switch setting = {strcmp(text, "true") == 0,
+                                          defaults_to_auto(field) && strcmp(text, "auto") == 0};
+
+    if (!setting.value && !setting.is_auto && strcmp(text, "false") != 0) return false;
+    memcpy(at, &setting, defaults_to_auto(field) ? sizeof setting : sizeof setting.value);
     return true;
 }
 
@@ -122,14 +129,13 @@ static bool store_text(const struct config_field *field, void *at, const char *t
     uint64_t number = 0;
 
     /* A number whose default is "auto" leaves the choice to the program, which finds UINT32_MAX. */
-    if (field->kind == CONFIG_U32 && field->initial != NULL &&
-        strcmp(field->initial, "auto") == 0 && strcmp(text, "auto") == 0) {
+    if (field->kind == CONFIG_U32 && defaults_to_auto(field) && strcmp(text, "auto") == 0) {
         memset(at, 0xff, sizeof(uint32_t));
         return true;
     }
     switch (field->kind) {
     case CONFIG_BOOL:
-        return store_bool(at, text);
+        return store_bool(field, at, text);
     case CONFIG_U32:
     case CONFIG_U64:
     case CONFIG_SIZE:
@@ -209,7 +215,8 @@ bool config_set_json(const struct config_field *field, void *values, const json_
 
     switch (field->kind) {
     case CONFIG_BOOL:
-        return json_is_boolean(json) && store_bool(at, json_is_true(json) ? "true" : "false");
+        return json_is_boolean(json) &&
+               store_bool(field, at, json_is_true(json) ? "true" : "false");
     case CONFIG_U32:
     case CONFIG_U64:
         return json_is_integer(json) && json_integer_value(json) >= 0 &&

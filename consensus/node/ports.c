@@ -75,7 +75,7 @@ enum status ports_protect(struct api_options *api,
         if (check_port(port, has_tokens, has_tls, error) != OK) return ERR_CONFIG;
         needs_proxy |= !address_is_loopback(bound_address(port));
     }
-    api->has_proxy = needs_proxy && settings->grpc_proxy;
+    api->has_proxy = config_switch_or(settings->grpc_proxy, needs_proxy);
     return api->has_proxy ? api_check_proxy(error) : OK;
 }
 

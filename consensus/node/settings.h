@@ -23,7 +23,7 @@ struct settings {
     struct address worker_listen;
     struct address export_listen;
     struct address transactions_listen;
-    bool grpc_proxy;
+    struct config_switch grpc_proxy;
     struct address http_listen;
     uint32_t commit_rule;
     uint64_t header_delay_min;
