@@ -140,7 +140,7 @@ def next_steps(author: Author) -> None:
         author.launch(*flags).ready().stop()
         said = author.log()
         check("dsn advance" in said and ("dsn rewind" in said) == (not flags), said)
-        check('/alice.key" --action' in said and "--funded" not in said, said)
+        check("/alice.key --action" in said and "--funded" not in said, said)
     step("the suggested commands fit a resumed network and a rehearsal")
 
 
