@@ -40,17 +40,22 @@ static uint64_t free_bytes(const char *directory)
     return (uint64_t)(geteuid() == 0 ? found.f_bfree : found.f_bavail) * found.f_frsize;
 }
 
-uint64_t disk_free_bytes(const char *directory)
+const char *disk_fullest(char ret[PATH_MAX], const char *directory)
 {
     static const char *const volumes[] = {"batches", "meta"};
-    uint64_t bytes = free_bytes(directory);
     char path[PATH_MAX];
 
+    snprintf(ret, PATH_MAX, "%s", directory);
     for (size_t i = 0; i < sizeof volumes / sizeof volumes[0]; i++) {
         snprintf(path, sizeof path, "%s/%s", directory, volumes[i]);
-        bytes = u64_min(bytes, free_bytes(path));
+        if (free_bytes(path) < free_bytes(ret)) memcpy(ret, path, sizeof path);
     }
-    return bytes;
+    return ret;
+}
+
+uint64_t disk_free_bytes(const char *directory)
+{
+    return free_bytes(disk_fullest((char[PATH_MAX]){0}, directory));
 }
 
 static uint64_t counted_bytes;

@@ -6,9 +6,14 @@
 #ifndef CONSENSUS_NODE_DISK_H
 #define CONSENSUS_NODE_DISK_H
 
+#include <limits.h>
+
 #include "consensus/node/preblocks/history.h"
 
-/* The least of the data directory's, and of `batches` and `meta`, which may be volumes of their own. UINT64_MAX: unknown. */
+/* The data directory, or its `batches` or `meta` if that is a volume with less free space. Returns `ret`. */
+const char *disk_fullest(char ret[PATH_MAX], const char *directory);
+
+/* Of that one. UINT64_MAX: unknown. */
 uint64_t disk_free_bytes(const char *directory);
 
 /* Of the stores and the fetched history. It visits all their files. */

@@ -2,7 +2,7 @@
  *
  * If a quorum loses its stores, or restores old copies, nothing among the members shows that. The rollup still has what they
  * certified. A member therefore signs nothing while its rollup has applied a pre-block that it knows nothing of, or another
- * one than its own. Nothing is stored, so a rollup node that lies stops the member only while it does.
+ * one than its own. Nothing is stored, so a wrong rollup node stops the member only until a right answer or a restart.
  * docs/spec/recovery.md#the-rollup-as-a-witness. */
 #ifndef CONSENSUS_NODE_L1_WITNESS_H
 #define CONSENSUS_NODE_L1_WITNESS_H

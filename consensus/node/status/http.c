@@ -14,6 +14,7 @@
 #include "common/version.h"
 #include "consensus/api/api.h"
 #include "consensus/core/core.h"
+#include "consensus/node/disk.h"
 #include "consensus/node/status/metrics.h"
 
 /* Rounds that one /dag answer shows at the most. */
@@ -37,7 +38,9 @@ static void write_metrics(void *context, FILE *out)
 {
     const struct node_http *http = context;
 
-    node_metrics(out, http->board, http->runtime->options.data_directory, http->guard);
+    node_metrics(out, http->board,
+                 disk_fullest((char[PATH_MAX]){0}, http->runtime->options.data_directory),
+                 http->guard);
 }
 
 static void get_metrics(void *context, struct http_request *request)
@@ -247,7 +250,9 @@ static void get_status(void *context, struct http_request *request)
     put(json, "uptime_s", (clock_now_us() - http->runtime->started_us) / 1000000u);
     put(json, "store_bytes", snapshot.storage.store_bytes);
     put(json, "batch_log_bytes", snapshot.storage.log.bytes);
-    put(json, "disk_free_bytes", metrics_disk_free(http->runtime->options.data_directory));
+    put(json, "disk_free_bytes",
+        metrics_disk_free(
+            disk_fullest((char[PATH_MAX]){0}, http->runtime->options.data_directory)));
     put(json, "time_ms", clock_wall_ms());
     json_object_set_new(
         json, "sync",
