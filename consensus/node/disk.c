@@ -31,22 +31,34 @@
 #define IDLE_TURNS         4u
 #define IDLE_TURNS_IF_FULL 48u
 
-/* UINT64_MAX: unknown, as before the directory exists. */
-static uint64_t free_bytes(const char *directory)
+static bool measure_volume(struct space_volume *ret, const char *directory)
 {
     struct statvfs found;
 
-    if (statvfs(directory, &found) != 0 || found.f_blocks == 0) return UINT64_MAX;
-    return (uint64_t)(geteuid() == 0 ? found.f_bfree : found.f_bavail) * found.f_frsize;
+    if (statvfs(directory, &found) != 0 || found.f_blocks == 0) return false;
+    ret->used_bytes = (uint64_t)(found.f_blocks - found.f_bfree) * found.f_frsize;
+    ret->free_bytes = (uint64_t)(geteuid() == 0 ? found.f_bfree : found.f_bavail) * found.f_frsize;
+    return true;
 }
+
+/* UINT64_MAX: unknown, as before the directory exists. */
+static uint64_t free_bytes(const char *directory)
+{
+    struct space_volume volume;
+
+    return measure_volume(&volume, directory) ? volume.free_bytes : UINT64_MAX;
+}
+
+/* The data directory, and the folders that may be volumes of their own. */
+static const char *const volumes[] = {".", "batches", "meta"};
+#define VOLUMES (sizeof volumes / sizeof volumes[0])
 
 const char *disk_fullest(char ret[PATH_MAX], const char *directory)
 {
-    static const char *const volumes[] = {"batches", "meta"};
     char path[PATH_MAX];
 
     snprintf(ret, PATH_MAX, "%s", directory);
-    for (size_t i = 0; i < sizeof volumes / sizeof volumes[0]; i++) {
+    for (size_t i = 1; i < VOLUMES; i++) {
         snprintf(path, sizeof path, "%s/%s", directory, volumes[i]);
         if (free_bytes(path) < free_bytes(ret)) memcpy(ret, path, sizeof path);
     }
@@ -56,6 +68,19 @@ const char *disk_fullest(char ret[PATH_MAX], const char *directory)
 uint64_t disk_free_bytes(const char *directory)
 {
     return free_bytes(disk_fullest((char[PATH_MAX]){0}, directory));
+}
+
+static uint64_t growth_bytes(const char *directory, uint64_t history_bytes)
+{
+    struct space_volume measured[VOLUMES];
+    char path[PATH_MAX];
+    size_t count = 0;
+
+    for (size_t i = 0; i < VOLUMES; i++) {
+        snprintf(path, sizeof path, "%s/%s", directory, volumes[i]);
+        if (measure_volume(&measured[count], path)) count++;
+    }
+    return space_growth(measured, count, history_bytes);
 }
 
 static uint64_t counted_bytes;
@@ -91,12 +116,13 @@ uint64_t disk_stored_bytes(const char *directory)
 
 uint64_t disk_room_bytes(const char *directory)
 {
-    uint64_t bytes = disk_free_bytes(directory);
+    const uint64_t stored = disk_stored_bytes(directory);
+    uint64_t bytes = growth_bytes(directory, stored);
     char path[PATH_MAX];
 
     snprintf(path, sizeof path, "%s", directory);
     if (access(directory, F_OK) != 0) bytes = free_bytes(dirname(path)); /* before --init */
-    return bytes == UINT64_MAX ? 0 : u64_max(bytes + disk_stored_bytes(directory), 1);
+    return bytes == UINT64_MAX ? 0 : u64_max(bytes + stored, 1);
 }
 
 uint64_t disk_segment_bytes(const struct node_options *options, uint64_t room_bytes)
@@ -142,11 +168,11 @@ bool disk_release_reserve(const char *directory)
 /* If the file system does not answer, the last measurement stands. */
 static void measure(struct node_history *history, uint64_t taken_bytes, uint64_t wanted_bytes)
 {
-    const uint64_t bytes = disk_free_bytes(history->runtime->options.data_directory);
+    const uint64_t used = retention_used_bytes(history);
+    const uint64_t bytes = growth_bytes(history->runtime->options.data_directory, used);
 
     if (bytes != UINT64_MAX)
-        space_update(&history->space, retention_used_bytes(history), u64_minus(bytes, taken_bytes),
-                     wanted_bytes);
+        space_update(&history->space, used, u64_minus(bytes, taken_bytes), wanted_bytes);
 }
 
 enum status disk_open(struct node_history *history, char *ret_error)

@@ -19,7 +19,7 @@ uint64_t disk_free_bytes(const char *directory);
 /* Of the stores and the fetched history. It visits all their files. */
 uint64_t disk_stored_bytes(const char *directory);
 
-/* The sum of the two; 0: unknown. Other programs may have the rest of the file system. */
+/* That, and as much more as the volumes can take; 0: unknown. Other programs may have the rest of the file system. */
 uint64_t disk_room_bytes(const char *directory);
 
 /* Of the batch log: a node frees whole segments, so they are a small part of --retain-bytes and of the room. */

@@ -6,6 +6,26 @@
 /* RocksDB frees deleted rows late. A limit that followed the free space at once would go on pruning until then. */
 #define TURNS_TO_FALL 1000u
 
+/* A store may write so much at once, however little it holds. */
+#define BURST_BYTES (24u << 20)
+
+uint64_t space_growth(const struct space_volume *volumes, size_t count, uint64_t history_bytes)
+{
+    uint64_t least = UINT64_MAX, most_used = 0;
+
+    for (size_t i = 0; i < count; i++)
+        most_used = u64_max(most_used, volumes[i].used_bytes);
+    for (size_t i = 0; i < count; i++) {
+        const uint64_t free_bytes = volumes[i].free_bytes;
+        const uint64_t parts =
+            u64_min(history_bytes, most_used) / u64_max(volumes[i].used_bytes, BURST_BYTES);
+
+        least =
+            u64_min(least, free_bytes + u64_minus(free_bytes, BURST_BYTES) * u64_minus(parts, 1));
+    }
+    return least;
+}
+
 static uint64_t margin_bytes(uint64_t room)
 {
     return u64_max(room / 10, u64_min(room / 2, MARGIN_BYTES_MIN));

@@ -65,12 +65,27 @@ static void history_makes_room_for_what_is_wanted(void **state)
     assert_int_equal(space.limit_bytes, 70 * GB);
 }
 
+static void a_volume_counts_by_its_part_of_the_history(void **state)
+{
+    struct space_volume volumes[] = {{100 * GB, 500 * GB}, {1 * GB, 9 * GB}};
+
+    (void)state;
+    assert_int_equal(space_growth(volumes, 1, 300 * GB), 500 * GB); /* it compresses */
+    assert_int_equal(space_growth(volumes, 2, 101 * GB), 500 * GB);
+    volumes[1].free_bytes = 1 * GB;
+    assert_in_range(space_growth(volumes, 2, 101 * GB), 95 * GB, 100 * GB);
+    volumes[1].free_bytes = 10 * MB;
+    assert_int_equal(space_growth(volumes, 2, 101 * GB), 10 * MB);
+    assert_int_equal(space_growth(volumes, 0, 101 * GB), UINT64_MAX);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(the_marks_are_those_of_the_manual),
         cmocka_unit_test(space_that_is_freed_late_costs_no_more_history),
         cmocka_unit_test(history_makes_room_for_what_is_wanted),
+        cmocka_unit_test(a_volume_counts_by_its_part_of_the_history),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
