@@ -17,7 +17,7 @@ from typing import Any
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2]))
 from tests.lib.explorer_visit import PHONE, Visit
 from tests.lib.webdriver import Browser, find_programs
-from tests.lib.harness import Cluster, check, main, step, until
+from tests.lib.harness import TRANSACTIONS, Cluster, check, main, step, until
 from tests.lib.observer import Observer
 from tests.lib.scripted_sequencer import Exchange, ScriptedSequencer
 
@@ -70,7 +70,10 @@ OUTBOXES: list[dict[str, Any]] = []
 
 def order(observer: Observer, transaction: bytes, **values: object) -> Outcome:
     digest = hashlib.blake2b(transaction, digest_size=32).hexdigest()
-    preblock = observer.ask("/v1/transactions", transaction)[1]["preblock"]
+    cluster = observer.cluster  # the observer takes nothing while its sequencer is down
+    done = cluster.run_until(lambda done: done.returncode == 0, cluster.tool("dsn"), "submit", "--text",
+                             transaction.decode(), "--transactions-url", cluster.url(1, TRANSACTIONS))
+    preblock = json.loads(done.stdout)["index"]
     until(lambda: observer.last() >= preblock, 30, "the observer has the transaction")
     return {**BLANK, "id": digest, "hash": digest, "preblock": preblock, **values}
 
