@@ -17,6 +17,7 @@ struct folder_flags {
 };
 
 /* clang-format off */
+/* NOLINTBEGIN(bugprone-macro-parentheses): offsetof takes none */
 #define FOLDER_FIELDS(T, member)                                                                   \
     FIELDS_ROW("admit", CONFIG_LIST, T, member.admit, "",                                          \
                "NAME=KEY: a client that may read and submit, with the public key that dsn keygen " \
@@ -26,6 +27,7 @@ struct folder_flags {
     FIELDS_ROW("retain_for", CONFIG_LIST, T, member.retain_for, "",                                \
                "none: the network has no rollup; outside loopback, a member needs this or "        \
                "--rollup-node-url")
+/* NOLINTEND(bugprone-macro-parentheses) */
 /* clang-format on */
 
 enum folder_kind {

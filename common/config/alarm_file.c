@@ -3,13 +3,14 @@
 #include <inttypes.h>
 #include <limits.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <unistd.h>
 
 #include "common/directory.h"
 #include "common/log.h"
 
 #define FILE_BYTES_MAX 256u
-#define HEAD           "version 1\nepoch %" PRIu64 "\n"
+#define HEAD           "version 1\nepoch "
 
 static const char *path_of(char ret[PATH_MAX], const char *directory)
 {
@@ -21,7 +22,7 @@ void alarm_file_write(const char *directory, uint64_t epoch, const char *reason)
 {
     char path[PATH_MAX], text[FILE_BYTES_MAX];
     struct error_line error;
-    const int len = snprintf(text, sizeof text, HEAD "%.127s\n", epoch, reason);
+    const int len = snprintf(text, sizeof text, HEAD "%" PRIu64 "\n%.127s\n", epoch, reason);
 
     if (file_replace(path_of(path, directory), (struct bytes){(uint8_t *)text, (size_t)len},
                      &error) != OK)
@@ -33,13 +34,16 @@ enum status alarm_file_read(struct stored_alarm *ret, const char *directory)
     struct error_line unused;
     struct stored_alarm found;
     struct text_file file;
-    char path[PATH_MAX];
+    char path[PATH_MAX], epoch[21];
 
     /* Whoever opens the stores reports a directory that cannot be searched. */
     if (access(path_of(path, directory), F_OK) != 0) return ERR_NOT_FOUND;
     *ret = (struct stored_alarm){UINT64_MAX, "its file \"alarm\" cannot be read"};
     if (text_file_read(&file, path, FILE_BYTES_MAX, false, &unused) != OK) return OK;
-    if (sscanf(file.text, HEAD "%127[ -~]", &found.epoch, found.reason) == 2) *ret = found;
+    if (sscanf(file.text, HEAD "%20[0-9]\n%127[ -~]", epoch, found.reason) == 2) {
+        found.epoch = strtoull(epoch, NULL, 10);
+        *ret = found;
+    }
     text_file_free(&file);
     return OK;
 }

@@ -250,8 +250,10 @@ int main(int count, char **words)
 
     if (count == 3 && strcmp(words[1], "--seed") == 0) {
         first = last = strtoull(words[2], NULL, 10);
-    } else if (count != 1 && (count != 3 || strcmp(words[1], "--seeds") != 0 ||
-                              sscanf(words[2], "%llu..%llu", &first, &last) != 2)) {
+    } else if (count == 3 && strcmp(words[1], "--seeds") == 0 && strstr(words[2], "..") != NULL) {
+        first = strtoull(words[2], NULL, 10);
+        last = strtoull(strstr(words[2], "..") + 2, NULL, 10);
+    } else if (count != 1) {
         fputs("Usage: scenario_old_store [--seeds A..B | --seed N]\n", stderr);
         return 2;
     }

@@ -3,11 +3,12 @@
 #include <inttypes.h>
 #include <limits.h>
 #include <stdio.h>
+#include <stdlib.h>
 
 #include "common/config/config.h"
 
 #define FILE_BYTES_MAX 64u
-#define FORM           "version 1\napplied %" PRIu64 "\n"
+#define HEAD           "version 1\napplied "
 
 static const char *path_of(char ret[PATH_MAX], const char *directory, namespace_t ns)
 {
@@ -19,12 +20,12 @@ uint64_t applied_file_read(const char *directory, namespace_t ns)
 {
     struct error_line unused;
     struct text_file file;
-    char path[PATH_MAX];
+    char path[PATH_MAX], digits[21];
     uint64_t applied = 0;
 
     if (text_file_read(&file, path_of(path, directory, ns), FILE_BYTES_MAX, false, &unused) != OK)
         return 0;
-    if (sscanf(file.text, FORM, &applied) != 1) applied = 0;
+    if (sscanf(file.text, HEAD "%20[0-9]", digits) == 1) applied = strtoull(digits, NULL, 10);
     text_file_free(&file);
     return applied;
 }
@@ -33,7 +34,7 @@ void applied_file_write(const char *directory, namespace_t ns, uint64_t applied)
 {
     char path[PATH_MAX], text[FILE_BYTES_MAX];
     struct error_line unused;
-    const int len = snprintf(text, sizeof text, FORM, applied);
+    const int len = snprintf(text, sizeof text, HEAD "%" PRIu64 "\n", applied);
 
     (void)file_replace(path_of(path, directory, ns), (struct bytes){(uint8_t *)text, (size_t)len},
                        &unused);
