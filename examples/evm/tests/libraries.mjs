@@ -1,6 +1,7 @@
 // viem and ethers, with their defaults, deploy and use the token and the NFT.
 import assert from 'node:assert/strict';
 import test from 'node:test';
+import {setTimeout} from 'node:timers/promises';
 import * as ethers from 'ethers';
 import * as viem from 'viem';
 import {privateKeyToAccount} from 'viem/accounts';
@@ -66,7 +67,10 @@ test('ethers', async (t) => {
 
   // ethers repeats a nonce for 250 ms, which is longer than a transaction takes.
   const sent = [];
-  for (let i = 0; i < 5; i++) sent.push(await token.transfer(friend, 1n));
+  for (let i = 0; i < 5; i++) {
+    sent.push(await token.transfer(friend, 1n));
+    await setTimeout(0); // on a busy machine, Node can read the answer before it runs ethers' overdue timer
+  }
   await sent.at(-1).wait();
   assert.equal(await token.balanceOf(friend), 10n);
 
