@@ -75,7 +75,7 @@ def endure(seconds, processes, meanwhile):
         meanwhile()
         if time.monotonic() >= end:
             break
-        time.sleep(1)
+        time.sleep(seconds / 30)  # a user, too, has only a share
     growth = resident_bytes(processes) - before
     check(not seconds or growth < GROWTH_BYTES_MAX, f"the memory grew by {growth} bytes")
     return growth
