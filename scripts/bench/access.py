@@ -5,7 +5,7 @@ import argparse
 
 def add_plain(parser: argparse.ArgumentParser, has_against: bool = True) -> None:
     """Sets `plain` to "", "all" or "against"."""
-    text = "without client keys, TLS and the proxy, as an earlier release needs"
+    text = "without client keys, TLS and the proxy"
     if has_against:
         parser.add_argument("--plain", nargs="?", const="all", default="", choices=["all", "against"],
                             help=f"{text}; --plain=against: only the build of --against")

@@ -25,7 +25,7 @@ from scripts.bench.ordering import cpu_seconds
 from scripts.bench.outcomes import start_payments
 from scripts.bench.wide_area import ADDRESS, REGIONS, WideArea, delays_ms, enter_private_network, lower_bound_ms
 from scripts.localnet.layout import LaunchError
-from scripts.localnet.network import admit_client, has_admission
+from scripts.localnet.network import admit_client
 from tests.lib.harness import EXPORT, HTTP, ROOT, TRANSACTIONS, check, main, step
 from tests.lib.state_world import StateWorld
 
@@ -46,13 +46,10 @@ class World(StateWorld):
     def __init__(self, directory: pathlib.Path, build: pathlib.Path, network: WideArea, members: int) -> None:
         self.network = network
         super().__init__(directory, build, members)
-        if has_admission(self):  # an earlier release neither needs nor knows this
-            self.flags += ["--retain-for", "none"]
+        self.flags += ["--retain-for", "none"]
 
     def open_ports(self) -> None:
-        """The plain configuration, which is an earlier release's default."""
-        if has_admission(self):
-            self.flags += ["--open-ports", "export,transactions", "--no-grpc-proxy"]
+        self.flags += ["--open-ports", "export,transactions", "--no-grpc-proxy"]
 
     def host(self, n: int) -> str:
         return ADDRESS.format(n=n)

@@ -17,15 +17,8 @@ def run(command: Command) -> str:
     return done.stdout
 
 
-def has_admission(nodes: Nodes) -> bool:
-    """Whether the build knows --admitted and --open-ports. A benchmark may run an earlier release."""
-    return "--admitted" in run([nodes.build / "consensus/node/dsn-node", "--help"])
-
-
 def admit_client(nodes: Nodes) -> None:
     """Gives a new committee the guide's configuration."""
-    if not has_admission(nodes):
-        raise LaunchError(f"the nodes of {nodes.build} cannot admit keys; pass --plain", 2)
     key = run([nodes.tool("dsn"), "keygen", "--output", nodes.client_key]).strip()
     for n in range(1, nodes.count + 1):
         run([nodes.tool("dsn"), "committee", "admit", "--dir", nodes.home(n), "operator", key])
