@@ -1,4 +1,4 @@
-/* The space on the data directory's file system.
+/* The space on the data directory's file systems.
  *
  * Opening a store and deleting from it both write. So when space gets low, a node allocates the file DATA/reserve. A start on
  * a full disk gives that file up, prunes, and allocates it again before it joins consensus. Consensus never gets the reserve,
