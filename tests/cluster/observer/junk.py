@@ -69,13 +69,13 @@ def resident_bytes(processes):
     return sum(int(pathlib.Path(f"/proc/{each.child.pid}/statm").read_text().split()[1]) * 4096 for each in processes)
 
 
-def endure(seconds, processes, meanwhile):
+def endure(seconds, processes, meanwhile, pause=1):
     before, end = resident_bytes(processes), time.monotonic() + seconds
     while True:
         meanwhile()
         if time.monotonic() >= end:
             break
-        time.sleep(seconds / 30)  # a user, too, has only a share
+        time.sleep(pause)
     growth = resident_bytes(processes) - before
     check(not seconds or growth < GROWTH_BYTES_MAX, f"the memory grew by {growth} bytes")
     return growth
@@ -125,7 +125,7 @@ def junk_gets_a_share(network, name, seconds, budget_tez, *flags):
     routes = requests(front, url, name == "wrapped")
     with flood(routes) as answers:
         all_say(answers, routes, "the share of this address is spent")
-        growth = endure(seconds, [sequencer, observer.process], user_is_served)
+        growth = endure(seconds, [sequencer, observer.process], user_is_served, 50 / budget_tez)  # within the share
     junk = taken_bytes(network) - before
     share = budget_tez * 1e6 / 50 * (1 / 4 + (time.monotonic() - began) / 86400)
     check(share * 0.8 < junk <= share + 2 * JUNK_BYTES, f"{junk} bytes of junk for a share of {share} mutez")
