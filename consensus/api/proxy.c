@@ -85,7 +85,10 @@ enum status proxy_listen(struct proxy *proxy,
     if (status != OK) return status;
     CHECK(listen(*fd, SOMAXCONN) == 0);
     CHECK(getsockname(*fd, (struct sockaddr *)&bound, &len) == 0);
-    if (!is_loopback(&bound)) congestion_begin_far(*fd);
+    if (is_loopback(&bound))
+        congestion_begin(*fd);
+    else
+        congestion_begin_far(*fd);
     proxy->backends[which] = *port;
     *port = ntohs(bound.sin6_port);
     return OK;
