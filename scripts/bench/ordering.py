@@ -130,18 +130,18 @@ def measure(args, cluster):
     total = args.warm_up + args.duration
     listeners = [start(
         f"{tools}/dsn-listener", "--export-url", cluster.url(n, EXPORT), "--warm-up", f"{args.warm_up}s",
-        "--duration", f"{args.duration}s", "--summary-json", *cluster.client_flags(),
+        "--duration", f"{args.duration}s", "--summary-json", *cluster.listener_flags(),
     ) for n in range(1, 1 + min(live, args.listeners or (live if args.rate and not args.receipts else 1)))]
     spammer = start(
         f"{tools}/dsn-spammer", "--transactions-url", ",".join(endpoints), *(["--rate", str(args.rate)] if args.rate else ["--max-rate"]),
         "--size", str(args.size), "--connections", str(args.streams), "--group", str(args.group),
-        "--duration", f"{total + 2}s", "--json", *cluster.client_flags(),
+        "--duration", f"{total + 2}s", "--json", *cluster.spammer_flags(),
     )
     clients = [spammer]
     if args.receipts:
         clients.append(start(
             f"{tools}/dsn-spammer", "--transactions-url", ",".join(endpoints), "--rate", str(RECEIPTS_RATE), "--level", "committed",
-            "--size", str(args.size), "--duration", f"{total}s", "--json", *cluster.client_flags(),
+            "--size", str(args.size), "--duration", f"{total}s", "--json", *cluster.spammer_flags(),
         ))
     try:
         time.sleep(args.warm_up)

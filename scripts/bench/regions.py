@@ -104,11 +104,11 @@ def commit(args: argparse.Namespace, world: World, live: range) -> Figures:
     transactions = world.directory / "transactions.csv"
     listeners = [world.spawn([*world.network.inside(n), tools / "dsn-listener", "--export-url", world.url(n, EXPORT),
                               "--summary-json", "--warm-up", f"{args.warm_up}s", "--duration", f"{args.duration}s",
-                              *world.client_flags(),
+                              *world.listener_flags(),
                               *(["--tx-output", transactions] if n == 1 else [])], f"listener-{n}") for n in live]
     spammer = world.spawn([tools / "dsn-spammer", "--transactions-url", world.endpoints(TRANSACTIONS, *live), "--json",
                            "--rate", args.rate, "--size", TRANSACTION_BYTES, "--connections", len(live),
-                           "--duration", f"{seconds}s", *world.client_flags()], "spammer")
+                           "--duration", f"{seconds}s", *world.spammer_flags()], "spammer")
     time.sleep(args.warm_up)
     world.network.lateness()
     members = [world.nodes[n].child.pid for n in live]

@@ -254,14 +254,14 @@ def load(world):
     times = world.directory / "times.csv"
     with open(world.directory / "preblocks", "w", encoding="ascii") as out:
         listener = subprocess.Popen([tools / "dsn-listener", "--export-url", world.url(5, EXPORT), "--json", "--certified",
-                                     "--tx-output", times, *world.client_flags()],
+                                     "--tx-output", times, *world.listener_flags()],
                                     stdout=out, stderr=subprocess.DEVNULL)
     begun = time.time()
     try:
         sent = subprocess.run(
             [tools / "dsn-spammer", "--transactions-url", world.endpoints(TRANSACTIONS), "--rate", str(args.rate),
              "--size", str(args.size), "--connections", "7", "--group", str(args.group), "--duration",
-             f"{args.duration}s", "--json", *world.client_flags()],
+             f"{args.duration}s", "--json", *world.spammer_flags()],
             stdout=subprocess.PIPE, stderr=subprocess.DEVNULL, text=True, check=True).stdout
         time.sleep(2)
     finally:

@@ -60,8 +60,11 @@ class Nodes:
     def key_flags(self) -> Command:
         return ["--client-key", self.client_key] if self.admits_keys else []
 
-    def client_flags(self) -> Command:
-        """For a listener or a spammer, which otherwise has no committee file."""
+    def listener_flags(self) -> Command:
+        """It verifies with and without keys, so that benchmarks of both do the same work."""
+        return ["--committee", self.committee, *self.key_flags()]
+
+    def spammer_flags(self) -> Command:
         return ["--committee", self.committee, *self.key_flags()] if self.admits_keys else []
 
     def committee_arguments(self) -> Command:
@@ -145,4 +148,4 @@ class Layout(Nodes):
 
     def spammer_arguments(self) -> Command:
         return [self.tool("dsn-spammer"), "--transactions-url", self.endpoints(TRANSACTIONS), "--connections",
-                self.count, "--rate", 10, "--group", 1, "--min-size", 32, "--max-size", 128, *self.client_flags()]
+                self.count, "--rate", 10, "--group", 1, "--min-size", 32, "--max-size", 128, *self.spammer_flags()]
