@@ -128,7 +128,7 @@ if [ $mode = plain ]; then
     small_field="-include private/ed25519_ref10.h -include $kernel/shim/small_field.h"
     small_link="-mllvm -disable-lsr -mllvm -inline-threshold=0 -mllvm -disable-machine-sink
         -mllvm -enable-pre=false -mllvm -enable-load-pre=false"
-    small_passes="--flatten --rereloop -Oz -Oz --const-hoisting --reorder-functions --reorder-locals"
+    small_passes="--converge --flatten --rereloop -Oz -Oz --const-hoisting --reorder-functions --reorder-locals"
 fi
 
 cache=$(command -v ccache || true) # most kernels share most objects
@@ -292,7 +292,7 @@ link() { wasm-ld --no-entry --gc-sections --stack-first --lto-O2 $small_link $me
 link --strip-all -o "$work/linked.wasm"
 is_mvp "$work/linked.wasm" 2>/dev/null || lower_to_mvp "$work/linked.wasm"
 # Conversions of floats pass here, so that the check below can name the problem.
-wasm-opt -Oz --mvp-features --enable-nontrapping-float-to-int --low-memory-unused --converge $small_passes \
+wasm-opt -Oz --mvp-features --enable-nontrapping-float-to-int --low-memory-unused $small_passes \
     "$work/linked.wasm" -o "$work/kernel.wasm"
 # The step counter prices stack frames, so nothing may inline functions after it.
 if [ $mode = application ]; then
