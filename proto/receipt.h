@@ -21,6 +21,7 @@
 /* The texts with UNAVAILABLE when a submission was refused; with another one it may have been taken. */
 #define ANSWER_NOT_READY "the node is not ready"
 #define ANSWER_CLOSED    "the node is stopping, and takes no more"
+#define ANSWER_REPLACED  "the rollup has replaced this committee"
 
 /* Of dsn.Transactions/Recover: the id, and the text with ABORTED, before its number. */
 #define SUBMIT_ID_BYTES  16u

@@ -143,7 +143,8 @@ static struct rollup_finding judge(const struct rollup_case *rollup, const char 
     const struct rollup_source source = {.committee = rollup->first,
                                          .namespace = rollup->namespace,
                                          .prefix = rollup->prefix,
-                                         .or_no_prefix = rollup->or_no_prefix};
+                                         .or_no_prefix = rollup->or_no_prefix,
+                                         .asks_if_replaced = true};
     struct rollup_read read = {.status = ERR_IO};
     json_t *json = ask(&server, "/health", NULL, &read.error);
     const struct rollup_health health = rollup_health_read(json);
@@ -155,6 +156,9 @@ static struct rollup_finding judge(const struct rollup_case *rollup, const char 
     json_decref(json);
     if (read.status == ERR_IO)
         return found(rollup, "start the rollup node, or correct its URL", "%s", read.error.text);
+    if (read.has_replaced)
+        return found(rollup, "see docs/operate/lost-committee.md",
+                     "%s: the rollup has replaced this committee", url);
     if (read.status == ERR_CONFIG || read.status == ERR_MALFORMED)
         return found(rollup, CORRECT_THE_URL, "%s: %s", url, read.error.text);
     if (health.is_degraded)

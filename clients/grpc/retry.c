@@ -141,7 +141,8 @@ enum retry_outcome retry_classify(const struct client_event *answer)
     case CLIENT_UNIMPLEMENTED:
         return RETRY_UNREACHABLE;
     default:
-        if (strcmp(answer->text, ANSWER_NOT_READY) == 0 || strcmp(answer->text, ANSWER_CLOSED) == 0)
+        if (strcmp(answer->text, ANSWER_NOT_READY) == 0 ||
+            strcmp(answer->text, ANSWER_CLOSED) == 0 || strcmp(answer->text, ANSWER_REPLACED) == 0)
             return RETRY_UNREACHABLE;
         return answer->sent ? RETRY_UNCERTAIN : RETRY_UNREACHABLE;
     }

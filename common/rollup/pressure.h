@@ -122,6 +122,8 @@ struct pressure_view {
     uint64_t pace_wait_us;   /* until the backlog is within the rollup's pace; 0: it is */
     bool is_assumed;         /* there was no head yet */
     bool is_stale;           /* set by the caller: its rollup node is down or behind L1 */
+    bool is_replaced;        /* set by a member: the rollup has replaced its committee */
+    bool awaits_answer; /* set by a member: the first poll, which may show that, has not ended */
 };
 struct pressure_view pressure_view(const struct pressure *pressure, uint64_t now_us);
 

@@ -2,6 +2,8 @@
 
 #include <stdio.h>
 
+#include "common/format/governance.h"
+
 /* One write of a kernel. A later wrapper may append fields to its progress. */
 #define PROGRESS_BYTES_MAX 2048u
 
@@ -50,6 +52,17 @@ static void value_path(struct rollup_request *request,
                            prefix.len > 0 ? (const char *)prefix.data : "", key);
 }
 
+static void chain_path(struct rollup_request *request, const struct rollup_read *read)
+{
+    const struct rollup_source *source = &read->source;
+    const struct digest id = namespace_chain_id(&source->committee->digest, source->namespace);
+    const struct digest name = successor_chain_key(&id, source->namespace);
+    char key[sizeof CHAINS_PATH "/" + 2 * sizeof name] = CHAINS_PATH "/";
+
+    hex_encode(key + strlen(key), &name, sizeof name);
+    value_path(request, read, key);
+}
+
 bool rollup_read_next(struct rollup_read *read, struct rollup_request *ret_request)
 {
     const uint32_t lowest = read->unsent & (~read->unsent + 1);
@@ -67,6 +80,8 @@ bool rollup_read_next(struct rollup_read *read, struct rollup_request *ret_reque
     } else if (read->stage == READ_IDENTITY) {
         network_rollup_key(identity, read->source.committee, read->source.namespace);
         value_path(ret_request, read, identity);
+    } else if (read->stage == READ_CHAINS) {
+        chain_path(ret_request, read);
     } else {
         value_path(ret_request, read, rollup_key_path(lowest));
     }
@@ -153,6 +168,13 @@ static enum status take_value(struct rollup_read *read, enum rollup_key key, con
     return read->stage == READ_OWNER && is_last ? judge_owner(read) : OK;
 }
 
+/* The line of the identity's check stays. */
+static enum status take_chain(struct rollup_read *read, const json_t *json)
+{
+    read->has_replaced = json_is_string(json) && json_string_length(json) == 0;
+    return ERR_CONFIG;
+}
+
 void rollup_read_take(struct rollup_read *read,
                       const struct rollup_request *request,
                       const json_t *json,
@@ -169,9 +191,16 @@ void rollup_read_take(struct rollup_read *read,
         read->status = take_wrapper(read, json);
     else if (read->stage == READ_IDENTITY)
         read->status = take_identity(read, json);
+    else if (read->stage == READ_CHAINS)
+        read->status = take_chain(read, json);
     else
         read->status = take_value(read, request->key, json);
     if (read->status == OK) return;
+    if (read->status == ERR_CONFIG && read->source.asks_if_replaced && read->stage != READ_CHAINS) {
+        read->stage = READ_CHAINS;
+        read->unsent = 1;
+        return;
+    }
     read->stage = READ_ENDED;
     read->unsent = 0;
     read->values = (struct rollup_values){0};

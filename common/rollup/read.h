@@ -20,14 +20,15 @@ struct rollup_source {
      * two keys. */
     const struct committee *committee;
     namespace_t namespace;
-    struct bytes prefix; /* of the kernel's paths */
-    bool or_no_prefix;   /* if no kernel has run under the prefix, look at the root */
-    const char *log;     /* the whole path of ROLLUP_ITEMS; NULL: the usual one */
+    struct bytes prefix;   /* of the kernel's paths */
+    bool or_no_prefix;     /* if no kernel has run under the prefix, look at the root */
+    const char *log;       /* the whole path of ROLLUP_ITEMS; NULL: the usual one */
+    bool asks_if_replaced; /* see `has_replaced` */
 };
 
 struct rollup_request {
     uint32_t
-        key; /* enum rollup_key; 0: the block's hash, the wrapper's progress, or the identity */
+        key; /* enum rollup_key; 0: the block's hash, the wrapper's progress, or a chain's name */
     char path[TEZOS_PATH_BYTES];
 };
 
@@ -41,6 +42,8 @@ struct rollup_read {
     enum status status;
     struct error_line error;
     struct rollup_values values;
+    bool
+        has_replaced; /* with ERR_CONFIG, if the source asks: it has followed our chain, and never will again */
 
     /* These three also hold after a later failure. */
     bool is_wrapped;
@@ -48,7 +51,15 @@ struct rollup_read {
     struct rollup_source source;      /* with the prefix that was used */
 
     char block[ROLLUP_HASH_BYTES];
-    enum { READ_HASH, READ_WRAPPER, READ_IDENTITY, READ_OWNER, READ_VALUES, READ_ENDED } stage;
+    enum {
+        READ_HASH,
+        READ_WRAPPER,
+        READ_IDENTITY,
+        READ_OWNER,
+        READ_CHAINS,
+        READ_VALUES,
+        READ_ENDED
+    } stage;
     uint32_t keys;   /* that the caller chose */
     uint32_t unsent; /* keys of this stage; before the keys, 1 for the one request */
     uint32_t open;   /* requests */

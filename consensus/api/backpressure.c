@@ -6,6 +6,10 @@
 #include "common/clock.h"
 #include "consensus/api/submit.h"
 
+/* A member that starts after its replacement learns of it from its rollup node's first answer. */
+#define FIRST_ANSWER_MS_MAX  2000u
+#define FIRST_ANSWER_POLL_MS 20u
+
 static struct pressure_verdict judge_pressure(const struct submit *submit,
                                               uint64_t bytes,
                                               uint64_t delayed_ms)
@@ -13,6 +17,9 @@ static struct pressure_verdict judge_pressure(const struct submit *submit,
     const struct api_pressure *pressure = &call_chain(submit->call)->pressure;
 
     if (pressure->members == 0) return (struct pressure_verdict){.action = PRESSURE_ADMIT};
+    if (pressure->view.awaits_answer && delayed_ms < FIRST_ANSWER_MS_MAX)
+        return (struct pressure_verdict){.action = PRESSURE_DELAY,
+                                         .retry_ms = FIRST_ANSWER_POLL_MS};
     const struct pressure_request request = {
         .bytes = bytes,
         .unordered_bytes = intake_unordered_bytes(call_intake(submit->call)),
@@ -86,6 +93,10 @@ bool backpressure_admit(struct submit *submit, struct refusal *refusal, size_t l
         submit->kind == SUBMIT_BATCHES ? len : u64_min(len, TRANSACTION_BYTES_MAX);
     const uint64_t largest = quota_largest_bytes(&call_chain(submit->call)->quota);
 
+    if (call_chain(submit->call)->pressure.view.is_replaced) {
+        *refusal = (struct refusal){.code = GRPC_STATUS_UNAVAILABLE};
+        return refuse(submit, refusal, ANSWER_REPLACED);
+    }
     if (bytes > largest) {
         char text[PRESSURE_TEXT_BYTES];
 

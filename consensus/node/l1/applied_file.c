@@ -9,6 +9,7 @@
 
 #define FILE_BYTES_MAX 64u
 #define HEAD           "version 1\napplied "
+#define REPLACED       "replaced\n"
 
 static const char *path_of(char ret[PATH_MAX], const char *directory, namespace_t ns)
 {
@@ -16,26 +17,29 @@ static const char *path_of(char ret[PATH_MAX], const char *directory, namespace_
     return ret;
 }
 
-uint64_t applied_file_read(const char *directory, namespace_t ns)
+struct applied_file applied_file_read(const char *directory, namespace_t ns)
 {
     struct error_line unused;
     struct text_file file;
     char path[PATH_MAX], digits[21];
-    uint64_t applied = 0;
+    struct applied_file content = {0};
 
     if (text_file_read(&file, path_of(path, directory, ns), FILE_BYTES_MAX, false, &unused) != OK)
-        return 0;
-    if (sscanf(file.text, HEAD "%20[0-9]", digits) == 1) applied = strtoull(digits, NULL, 10);
+        return content;
+    if (sscanf(file.text, HEAD "%20[0-9]", digits) == 1)
+        content = (struct applied_file){strtoull(digits, NULL, 10),
+                                        strstr(file.text, "\n" REPLACED) != NULL};
     text_file_free(&file);
-    return applied;
+    return content;
 }
 
-void applied_file_write(const char *directory, namespace_t ns, uint64_t applied)
+bool applied_file_write(const char *directory, namespace_t ns, struct applied_file content)
 {
     char path[PATH_MAX], text[FILE_BYTES_MAX];
     struct error_line unused;
-    const int len = snprintf(text, sizeof text, HEAD "%" PRIu64 "\n", applied);
+    const int len = snprintf(text, sizeof text, HEAD "%" PRIu64 "\n%s", content.applied,
+                             content.is_replaced ? REPLACED : "");
 
-    (void)file_replace(path_of(path, directory, ns), (struct bytes){(uint8_t *)text, (size_t)len},
-                       &unused);
+    return file_replace(path_of(path, directory, ns), (struct bytes){(uint8_t *)text, (size_t)len},
+                        &unused) == OK;
 }

@@ -1,7 +1,7 @@
 #include "consensus/node/l1/backlog.h"
 
 #include "common/clock.h"
-#include "consensus/node/l1/applied_file.h"
+#include "common/log.h"
 #include "consensus/node/l1/rollup_watch.h"
 
 #define SAVE_EVERY_US 30000000u
@@ -13,6 +13,8 @@ void backlog_publish(struct backlog *backlog)
 
     backlog->view = pressure_view(backlog->pressure, clock_now_us());
     backlog->view.is_stale = !rollup_watch_is_current(backlog->watch);
+    backlog->view.is_replaced = backlog->is_replaced;
+    backlog->view.awaits_answer = !backlog->has_polled;
     if (backlog->view.is_assumed && backlog->runtime->options.allows_absent_rollup)
         backlog->view.limit_bytes = 0;
     if (epoch != NULL)
@@ -92,11 +94,30 @@ static void recover(struct backlog *backlog)
 
 static void save(struct backlog *backlog)
 {
-    if (backlog->saved == backlog->applied) return;
-    applied_file_write(backlog->runtime->options.data_directory, backlog->namespace,
-                       backlog->applied);
-    backlog->saved = backlog->applied;
+    const struct applied_file content = {backlog->applied, backlog->is_replaced};
+
+    if (backlog->saved.applied == content.applied &&
+        backlog->saved.is_replaced == content.is_replaced)
+        return;
+    if (applied_file_write(backlog->runtime->options.data_directory, backlog->namespace, content))
+        backlog->saved = content;
     backlog->saved_us = clock_now_us();
+}
+
+/* Only a node that follows L1 takes a replacement back: after a reorganization, or as the node of another rollup. */
+static void note_replacement(struct backlog *backlog)
+{
+    const enum rollup_node_state state = rollup_watch_state(backlog->watch);
+
+    if (state == ROLLUP_NODE_REPLACED && !backlog->is_replaced)
+        log_error("rollups: the rollup of namespace %u has replaced this committee, so this member "
+                  "takes no transactions for it: docs/operate/lost-committee.md",
+                  backlog->namespace);
+    if (state == ROLLUP_NODE_OK && backlog->is_replaced)
+        log_info("rollups: the rollup of namespace %u follows this committee again",
+                 backlog->namespace);
+    if (state == ROLLUP_NODE_REPLACED || state == ROLLUP_NODE_OK)
+        backlog->is_replaced = state == ROLLUP_NODE_REPLACED;
 }
 
 static void take_head(struct backlog *backlog, const struct pressure_head *head)
@@ -113,7 +134,10 @@ static void on_poll(void *context, const struct pressure_head *head)
     struct backlog *backlog = context;
 
     if (head != NULL) take_head(backlog, head);
-    if (backlog->saved_us == 0 || clock_now_us() - backlog->saved_us >= SAVE_EVERY_US)
+    backlog->has_polled = true;
+    note_replacement(backlog);
+    if (backlog->saved_us == 0 || backlog->saved.is_replaced != backlog->is_replaced ||
+        clock_now_us() - backlog->saved_us >= SAVE_EVERY_US)
         save(backlog);
     backlog_publish(backlog);
     publish_wrapper(backlog);
@@ -144,7 +168,8 @@ void backlog_open(struct backlog *backlog,
     if (backlog->pressure == NULL) {
         backlog->stores = stores;
         backlog->saved = applied_file_read(runtime->options.data_directory, ns);
-        backlog->applied = u64_min(backlog->saved, TAGGED_NUMBER_MAX);
+        backlog->applied = u64_min(backlog->saved.applied, TAGGED_NUMBER_MAX);
+        backlog->is_replaced = backlog->saved.is_replaced;
         recover(backlog);
     }
     rollup_watch_close(backlog->watch);

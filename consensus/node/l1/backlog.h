@@ -4,6 +4,7 @@
 #define CONSENSUS_NODE_L1_BACKLOG_H
 
 #include "common/rollup/rollup.h"
+#include "consensus/node/l1/applied_file.h"
 #include "consensus/node/l1/witness.h"
 #include "consensus/node/preblocks/stores.h"
 
@@ -16,8 +17,11 @@ struct backlog {
     struct pressure_view view; /* the latest */
     uint32_t wrapper;          /* as given to api_set_wrapper */
     const struct stores *stores;
-    uint64_t applied;         /* as last seen, also before this start */
-    uint64_t saved, saved_us; /* applied_file.h */
+    uint64_t applied; /* as last seen, also before this start */
+    bool is_replaced; /* likewise: the rollup has replaced the committee */
+    bool has_polled;
+    struct applied_file saved;
+    uint64_t saved_us;
 
     /* The caller may set these before backlog_open. The function is called after each poll. */
     struct witness *witness;

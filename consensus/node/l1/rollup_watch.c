@@ -10,6 +10,7 @@
 static const struct timeval period = {.tv_sec = 1};
 static const char no_answer[] = "does not answer";
 static const char wrong_rollup[] = "shows no rollup of this committee";
+static const char replaced[] = "shows that the rollup has replaced this committee";
 
 #define TIMEOUT_MS         10000u
 #define RESPONSE_BYTES_MAX 65536u
@@ -27,7 +28,8 @@ struct rollup_watch {
     uint32_t wrapper;          /* its version there; 0: none */
     bool is_up;                /* the last poll succeeded */
     bool was_up;
-    bool is_wrong; /* the last poll found no rollup of this committee and namespace */
+    bool is_wrong;    /* the last poll found no rollup of this committee and namespace */
+    bool is_replaced; /* and that one has been */
     struct log_change logged;
     struct log_change foreign_logged;
 };
@@ -41,10 +43,11 @@ static void finish(struct rollup_watch *watch,
     struct witness *witness = watch->options.witness;
 
     if (witness != NULL) witness->awaited_until_us = 0;
-    if (witness != NULL && problem == wrong_rollup) witness->applied.index = 0;
     watch->is_up = problem == NULL;
     watch->was_up |= watch->is_up;
-    watch->is_wrong = problem == wrong_rollup;
+    watch->is_replaced = problem == replaced;
+    watch->is_wrong = problem == wrong_rollup || problem == replaced;
+    if (witness != NULL && watch->is_wrong) witness->applied.index = 0;
     if (head != NULL) watch->level = head->level;
     if (log_changed(&watch->logged, watch->is_up ? 0 : watch->is_wrong ? 1 : 2)) {
         if (watch->is_up)
@@ -98,7 +101,7 @@ static void on_state(void *context, const struct rollup_read *read)
     if (log_changed(&watch->foreign_logged, is_foreign) && is_foreign)
         log_warn("backpressure: %s:%u: %s", node->host, node->port, read->error.text);
     if ((read->values.present & NEEDED_KEYS) != NEEDED_KEYS) {
-        finish(watch, NULL, wrong_rollup);
+        finish(watch, NULL, read->has_replaced ? replaced : wrong_rollup);
         return;
     }
     pressure_take_settings(&watch->head, &read->values.settings);
@@ -168,7 +171,8 @@ struct rollup_watch *rollup_watch_open(struct event_base *base,
     watch->constants = tezos_constants_assumed();
     watch->poll.source = (struct rollup_source){.committee = options->committee,
                                                 .namespace = options->namespace,
-                                                .prefix = options->prefix};
+                                                .prefix = options->prefix,
+                                                .asks_if_replaced = true};
     watch->poll.client = (struct tezos_client){.base = base,
                                                .url = options->node,
                                                .timeout_ms = TIMEOUT_MS,
@@ -203,6 +207,7 @@ uint32_t rollup_watch_wrapper(const struct rollup_watch *watch)
 enum rollup_node_state rollup_watch_state(const struct rollup_watch *watch)
 {
     if (watch == NULL) return ROLLUP_NODE_NONE;
+    if (watch->is_replaced) return ROLLUP_NODE_REPLACED;
     if (!watch->is_up) return watch->is_wrong ? ROLLUP_NODE_WRONG_ROLLUP : ROLLUP_NODE_UNREACHABLE;
     return rollup_watch_is_current(watch) ? ROLLUP_NODE_OK : ROLLUP_NODE_BEHIND;
 }

@@ -18,6 +18,7 @@ enum rollup_node_state {
     ROLLUP_NODE_BEHIND,       /* it does not follow L1 */
     ROLLUP_NODE_OK,
     ROLLUP_NODE_OTHER_HISTORY, /* than this member's (witness.h); only rollups_node_state says so */
+    ROLLUP_NODE_REPLACED,      /* the rollup has followed this committee, and follows another */
 };
 
 /* The pointers outlive the watch. */

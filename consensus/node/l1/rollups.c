@@ -80,7 +80,15 @@ void rollups_close(struct rollups *rollups)
 enum rollup_node_state rollups_node_state(const struct rollups *rollups, namespace_t ns)
 {
     if (ns == 0 && rollups->is_contradicted) return ROLLUP_NODE_OTHER_HISTORY;
+    if (rollups->backlogs[ns].is_replaced) return ROLLUP_NODE_REPLACED;
     return rollup_watch_state(rollups->backlogs[ns].watch);
+}
+
+bool rollups_have_all_left(const struct rollups *rollups)
+{
+    for (namespace_t ns = 0; ns <= epochs_last_namespace(rollups->epochs); ns++)
+        if (!rollups->backlogs[ns].is_replaced) return false;
+    return true;
 }
 
 bool rollups_pause(const struct rollups *rollups, const struct epoch *epoch)

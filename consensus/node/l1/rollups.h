@@ -45,6 +45,9 @@ bool rollups_pause(const struct rollups *rollups, const struct epoch *epoch);
 
 enum rollup_node_state rollups_node_state(const struct rollups *rollups, namespace_t ns);
 
+/* True if the rollup of every namespace has replaced the committee. One tenant alone must not make the members unready. */
+bool rollups_have_all_left(const struct rollups *rollups);
+
 /* True when a rollup node is named for each namespace of the epoch. */
 bool rollups_are_named(const struct rollups *rollups, const struct epoch *epoch);
 

@@ -172,6 +172,7 @@ static void put_rollup_node(json_t *json, const struct namespace_status *status)
         [ROLLUP_NODE_BEHIND] = "behind",
         [ROLLUP_NODE_OK] = "ok",
         [ROLLUP_NODE_OTHER_HISTORY] = "other_history",
+        [ROLLUP_NODE_REPLACED] = "replaced",
     };
 
     json_object_set_new(json, "rollup_node", json_string(states[status->rollup_node]));

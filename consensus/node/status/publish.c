@@ -119,6 +119,8 @@ static struct readiness judge(struct publisher *publisher,
     if (readiness.kind == READINESS_READY && fetching > 0)
         readiness = (struct readiness){READINESS_FETCHING_HISTORY, fetching};
     if (node->rollups.is_contradicted) readiness = (struct readiness){READINESS_OTHER_HISTORY, 0};
+    if (rollups_have_all_left(&node->rollups))
+        readiness = (struct readiness){READINESS_REPLACED, 0};
     if (migrator_is_waiting(node->history.migrator))
         readiness = (struct readiness){READINESS_MIGRATING, 0};
     const bool serving = readiness.kind == READINESS_READY;

@@ -87,6 +87,7 @@ const char *readiness_code(const struct readiness *readiness)
     case READINESS_MIGRATING:
     case READINESS_LOST_BATCHES:
     case READINESS_OTHER_HISTORY:
+    case READINESS_REPLACED:
     case READINESS_NO_QUORUM:
         return "not_ready";
     case READINESS_ROUNDS_BEHIND:
@@ -136,6 +137,9 @@ void readiness_text(char *ret, const struct readiness *readiness)
     case READINESS_OTHER_HISTORY:
         (void)snprintf(ret, READINESS_TEXT_BYTES,
                        "the rollup has pre-blocks that the committee lacks");
+        break;
+    case READINESS_REPLACED:
+        (void)snprintf(ret, READINESS_TEXT_BYTES, "the rollup has replaced this committee");
         break;
     case READINESS_ROUNDS_BEHIND:
         (void)snprintf(ret, READINESS_TEXT_BYTES, "%" PRIu64 " rounds behind", readiness->behind);

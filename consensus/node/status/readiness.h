@@ -12,8 +12,9 @@
  *   fetching history   it lacks earlier pre-blocks that it should keep, and is getting them
  *   lost batches       it or its peers have lost batches, and its rounds or pre-blocks have waited for one for seconds
  *   other history      its rollup has applied a pre-block that the committee does not have (l1/witness.h)
+ *   replaced           its rollups have replaced the committee
  *
- * Only the first and the last refuse submissions: the others can pass within a second, and what was
+ * Only the first and the last two refuse submissions: the others can pass within a second, and what was
  * taken in meanwhile waits. */
 #ifndef CONSENSUS_NODE_STATUS_READINESS_H
 #define CONSENSUS_NODE_STATUS_READINESS_H
@@ -43,6 +44,7 @@ enum readiness_kind {
     READINESS_MIGRATING,
     READINESS_LOST_BATCHES,
     READINESS_OTHER_HISTORY,
+    READINESS_REPLACED,
 };
 
 struct readiness {

@@ -56,6 +56,9 @@ static void only_a_certain_refusal_is_retried(void **state)
         (struct client_event){.code = CLIENT_UNAVAILABLE, .sent = true, .text = ANSWER_NOT_READY}));
     assert_true(first_answer(
         (struct client_event){.code = CLIENT_UNAVAILABLE, .sent = true, .text = ANSWER_CLOSED}));
+    assert_int_equal(RETRY_UNREACHABLE,
+                     retry_classify(&(struct client_event){
+                         .code = CLIENT_UNAVAILABLE, .sent = true, .text = ANSWER_REPLACED}));
 }
 
 static void busy_yields_only_to_a_final_answer_or_an_earlier_time(void **state)

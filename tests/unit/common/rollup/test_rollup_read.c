@@ -2,6 +2,7 @@
  * requests from a table of paths. */
 #include "tests/unit/unit.h"
 
+#include "common/format/governance.h"
 #include "common/json_hex.h"
 #include "common/rollup/rollup.h"
 #include "tests/unit/proto/verify_world.h"
@@ -110,6 +111,29 @@ static void another_rollup_gives_no_values(void **state)
                  ERR_CONFIG, "packed for another committee");
     assert_fails(read_from(json_pack("{s:s}", "/index", NINE), source_of(0, ""), ROLLUP_APPLIED),
                  ERR_NOT_FOUND, "names no committee");
+}
+
+static void only_a_chain_that_was_followed_counts_as_replaced(void **state)
+{
+    (void)state;
+    for (namespace_t ns = 0; ns < 2; ns++) {
+        const struct digest id = namespace_chain_id(&verify_world_committee()->digest, ns);
+        const struct digest name = successor_chain_key(&id, ns);
+        char key[80] = "/chains/";
+        struct rollup_source source = source_of(ns, "");
+
+        hex_encode(key + strlen(key), &name, sizeof name);
+        source.asks_if_replaced = true;
+        struct rollup_read read =
+            read_from(json_pack("{s:s, s:s}", "/accepted", NINE, key, ""), source, ROLLUP_APPLIED);
+        assert_fails(read, ERR_CONFIG, ns == 0 ? "another committee" : "expected namespace 1");
+        assert_true(read.has_replaced);
+        read = read_from(json_pack("{s:s}", "/accepted", NINE), source, ROLLUP_APPLIED);
+        assert_true(read.status == ERR_CONFIG && !read.has_replaced);
+        read = read_from(json_pack("{s:s, s:b}", "/accepted", NINE, key, false), source,
+                         ROLLUP_APPLIED);
+        assert_true(read.status == ERR_IO && !read.has_replaced);
+    }
 }
 
 static void a_prefix_applies_to_the_identity_and_the_values(void **state)
@@ -239,6 +263,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(values_of_our_rollup_are_read_at_one_block),
         cmocka_unit_test(another_rollup_gives_no_values),
+        cmocka_unit_test(only_a_chain_that_was_followed_counts_as_replaced),
         cmocka_unit_test(a_prefix_applies_to_the_identity_and_the_values),
         cmocka_unit_test(the_mode_stands_in_for_settings_only_without_a_prefix),
         cmocka_unit_test(one_bad_answer_voids_the_read),

@@ -69,12 +69,16 @@ static void the_applied_index_keeps_its_format(void **state)
     static const char later[] = "version 2\napplied 7\n";
     (void)state;
 
-    applied_file_write(directory, 2, 152);
+    assert_true(applied_file_write(directory, 2, (struct applied_file){152, true}));
+    expect_golden("applied-2", GOLDEN "/applied_v1_replaced.txt");
+    assert_true(applied_file_read(directory, 2).is_replaced);
+    assert_true(applied_file_write(directory, 2, (struct applied_file){152, false}));
+    assert_false(applied_file_read(directory, 2).is_replaced);
     expect_golden("applied-2", GOLDEN "/applied_v1.txt");
-    assert_int_equal(applied_file_read(directory, 2), 152);
-    assert_int_equal(applied_file_read(directory, 0), 0);
+    assert_int_equal(applied_file_read(directory, 2).applied, 152);
+    assert_int_equal(applied_file_read(directory, 0).applied, 0);
     put("applied-2", later, strlen(later));
-    assert_int_equal(applied_file_read(directory, 2), 0);
+    assert_int_equal(applied_file_read(directory, 2).applied, 0);
     assert_int_equal(unlink(path_of("applied-2")), 0);
 }
 
