@@ -91,6 +91,7 @@ static bool is_open(struct sequencer *sequencer, const struct rollup_state *stat
     if (!is_closed) return true;
     rollup->has_state = false;
     ahead_suspend(sequencer->ahead);
+    if (state->is_foreign && !rollup->state.is_ours) ahead_prepare(sequencer->ahead, state);
     return false;
 }
 

@@ -52,6 +52,9 @@ void ahead_take_head(struct ahead *ahead);
 /* The view has no state any more. Stops the machine until the next ahead_take_head. */
 void ahead_suspend(struct ahead *ahead);
 
+/* At a head whose rollup follows another committee, and may follow ours next. Compiles its kernel. */
+void ahead_prepare(struct ahead *ahead, const struct rollup_state *head);
+
 /* For each certified pre-block of any stream. False with a line if another one was executed in its place. No state is served
  * after that, and the program must stop. */
 bool ahead_note_certified(struct ahead *ahead,

@@ -9,6 +9,7 @@
 #include "sequencer/ahead/recording.h"
 #include "sequencer/ahead/resume.h"
 #include "sequencer/ahead/state_saver.h"
+#include "sequencer/ahead/takeover.h"
 
 /* What failed for a reason that levels do not mend (history that is gone, another kernel) is tried again after so long. */
 #define RETRY_US 30000000u
@@ -45,6 +46,9 @@ struct ahead_start {
     char block[ROLLUP_HASH_BYTES];
     uint64_t copy_us; /* when it began */
     uint64_t copies;
+    struct takeover takeover;
+    struct rollup_copy *preview; /* of the kernel, before a takeover */
+    bool has_previewed;
 };
 
 struct ahead {

@@ -22,5 +22,6 @@ sequencer_ahead_sources = files(
   'state_saver.c',
   'state_store.c',
   'stepper.c',
+  'takeover.c',
   'verified.c',
 )

@@ -21,7 +21,8 @@ static void start_history(struct recording *recording)
     const struct state_identity identity = shared_identity(recording->shared);
     const struct durable *view = optimistic_view(recording->shared->optimistic);
     struct outcomes_start start = {.index = read_number(view, "/index"),
-                                   .is_resumed = recording->is_resumed};
+                                   .is_resumed = recording->origin == RECORDING_RESUMED,
+                                   .begins_chain = recording->origin == RECORDING_TAKEOVER};
 
     /* A copy can be in the middle of the next pre-block. */
     if (!start.is_resumed && read_number(view, "/accepted") > start.index) start.index++;
@@ -50,7 +51,7 @@ static void start_tracker(struct recording *recording)
     call_tracker_start(recording->shared->tracker, &digest,
                        takes_calls(recording) ? optimistic_view(recording->shared->optimistic)
                                               : NULL,
-                       recording->is_resumed);
+                       recording->origin == RECORDING_RESUMED);
     /* On an idle rollup no pre-block would come to tell the time. */
     if (takes_calls(recording))
         committee_clock_note_preblock(
@@ -84,14 +85,14 @@ static void ask_for_features(struct recording *recording)
     note_kernel(recording);
 }
 
-void recording_start(struct recording *recording, bool is_resumed)
+void recording_start(struct recording *recording, enum recording_origin origin)
 {
     struct pvm_options machine = {.slow_vm_fallback = true};
 
     memcpy(machine.address, recording->shared->rollup->address, sizeof machine.address);
     pvm_close(recording->queries);
     recording->queries = pvm_new(&machine, recording->shared->engine, durable_new());
-    recording->is_resumed = is_resumed;
+    recording->origin = origin;
     recording->is_started = false;
     ask_for_features(recording);
     start_tracker(recording);

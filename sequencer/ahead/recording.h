@@ -5,6 +5,9 @@
 #include "sequencer/ahead/anchor.h"
 #include "sequencer/ahead/replay.h"
 
+/* Of the machine's first state. */
+enum recording_origin { RECORDING_COPIED, RECORDING_RESUMED, RECORDING_TAKEOVER };
+
 struct recording {
     const struct ahead_shared *shared;
     struct anchor *anchor;
@@ -13,7 +16,7 @@ struct recording {
     struct pvm *queries; /* the model for their machines; NULL before the first machine */
     struct in_flight *in_flight;
     struct committee_clock clock;
-    bool is_resumed;  /* the machine began with the saved state */
+    enum recording_origin origin;
     bool is_started;  /* the history knows the machine */
     bool is_reported; /* its kernel reports outcomes, */
     struct outcome_features features;
@@ -33,7 +36,7 @@ void recording_open(struct recording *ret,
 void recording_close(struct recording *recording);
 
 /* For a new machine, and around each of its runs. */
-void recording_start(struct recording *recording, bool is_resumed);
+void recording_start(struct recording *recording, enum recording_origin origin);
 void recording_before_run(struct recording *recording, struct durable *durable);
 void recording_after_run(struct recording *recording, struct durable *durable);
 

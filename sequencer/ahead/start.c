@@ -79,11 +79,40 @@ static void cancel_copy(struct ahead *ahead)
     end_copy(ahead, "");
 }
 
+/* The forcings that were collected during the copy can continue one that the replacement has dropped. They are read again. */
+static void add_copied_news(struct ahead *ahead, bool was_replaced)
+{
+    const struct durable *collected = copier_news(ahead->start.copier);
+
+    if (collected == NULL) return;
+    struct durable *news = durable_snapshot(collected);
+    if (was_replaced) durable_delete(news, durable_path("/forced"));
+    (void)optimistic_add_log(ahead->shared.optimistic, news);
+    durable_close(news);
+}
+
+/* Takes the copy, and returns the state of our chain that it leads to, or NULL. */
+static struct durable *enter_chain(struct ahead *ahead, struct durable *copy)
+{
+    const bool is_foreign =
+        ahead->start.takeover.attempts > 0 && !takeover_is_done(copy, &ahead->shared);
+
+    ahead->start.takeover = (struct takeover){0};
+    if (takeover_is_ahead_of(copy, &ahead->shared)) return takeover_replace(copy, &ahead->shared);
+    if (!is_foreign) return copy;
+    durable_close(copy);
+    return NULL;
+}
+
 static void on_copied(void *context, struct durable *durable, const char *failure)
 {
     struct ahead *ahead = context;
     const uint64_t took_us = clock_now_us() - ahead->start.copy_us;
+    const bool is_replaced_here = failure == NULL && takeover_is_ahead_of(durable, &ahead->shared);
 
+    if (failure == NULL) durable = enter_chain(ahead, durable);
+    if (failure == NULL && durable == NULL)
+        failure = "the kernel does not repeat the committee's replacement; copying a later state";
     if (failure != NULL) {
         log_warn("optimistic: %s", failure);
         end_copy(ahead, failure);
@@ -95,12 +124,11 @@ static void on_copied(void *context, struct durable *durable, const char *failur
     ahead_stop_machine(ahead, "");
     ahead_start_machine(ahead, durable, NULL);
     ahead->start.stage = SEARCH_FOUND;
-    recording_start(&ahead->recording, false);
+    recording_start(&ahead->recording, is_replaced_here ? RECORDING_TAKEOVER : RECORDING_COPIED);
     if (!ahead->replay.is_wanted) replay_drop(&ahead->replay);
     finality_note_copy(&ahead->finality);
     ahead->start.copied_index = optimistic_index(ahead->shared.optimistic);
-    const struct durable *news = copier_news(ahead->start.copier);
-    if (news != NULL) (void)optimistic_add_log(ahead->shared.optimistic, news);
+    add_copied_news(ahead, is_replaced_here);
     ahead_follow(ahead);
     ahead_announce(ahead);
     ahead->start.copies++;
@@ -146,7 +174,7 @@ static void on_kernel(void *context, struct durable *durable, const char *failur
     durable_close(durable);
 }
 
-static void on_finalized(void *context, const json_t *json, const char *failure)
+static void on_block(void *context, const json_t *json, const char *failure)
 {
     struct ahead *ahead = context;
     struct ahead_start *start = &ahead->start;
@@ -157,7 +185,7 @@ static void on_finalized(void *context, const json_t *json, const char *failure)
     if (failure == NULL && rollup_read_hash(start->block, json))
         start->copy = ahead_fetch_kernel(ahead, on_kernel, start->block);
     else
-        end_copy(ahead, "the rollup node does not name its finalized block");
+        end_copy(ahead, "the rollup node does not name the block to copy");
 }
 
 /* What came through the bridge may still be undone at the head, and so may the L1 time from which a guest counts levels. */
@@ -181,10 +209,13 @@ static void begin_copy(struct ahead *ahead)
     const char *unfinished = copier_block(start->copier, &identity);
 
     ahead->start.is_copying = true;
+    if (unfinished == NULL && takeover_is_pending(&start->takeover, &ahead->shared)) {
+        takeover_find_block(&start->takeover, &ahead->shared, on_block, ahead);
+        return;
+    }
     if (unfinished == NULL &&
         (ahead->shared.rollup->state.items > 0 || ahead->shared.rollup->is_wrapped)) {
-        rollup_get(ahead->shared.rollup->client, on_finalized, ahead,
-                   "/global/block/finalized/hash");
+        rollup_get(ahead->shared.rollup->client, on_block, ahead, "/global/block/finalized/hash");
         return;
     }
     (void)snprintf(start->block, sizeof start->block, "%s",
@@ -209,6 +240,30 @@ void ahead_suspend(struct ahead *ahead)
     cancel_copy(ahead);
     ahead_stop_machine(ahead, ahead->shared.rollup->closed);
     ahead_announce(ahead);
+}
+
+static void on_preview(void *context, struct durable *durable, const char *failure)
+{
+    struct ahead *ahead = context;
+    const char *cause;
+
+    ahead->start.preview = NULL;
+    if (failure != NULL) return; /* asked again at the next head */
+    ahead->start.has_previewed = true;
+    const enum status status = ahead_load_kernel(&cause, ahead, durable);
+    if (status != OK && status != ENGINE_COMPILING)
+        log_warn("optimistic: after a replacement, the rollup's kernel could not run here: %s",
+                 cause);
+    durable_close(durable);
+}
+
+void ahead_prepare(struct ahead *ahead, const struct rollup_state *head)
+{
+    struct ahead_start *start = &ahead->start;
+
+    start->takeover = (struct takeover){.foreign_level = head->level};
+    if (!start->has_previewed && start->preview == NULL)
+        start->preview = ahead_fetch_kernel(ahead, on_preview, head->hash);
 }
 
 /* ---- from the disk --------------------------------------------------------------------------- */
@@ -325,7 +380,8 @@ static void begin_resume(struct ahead *ahead, const struct saved_state *saved)
         if (status == ERR_IO) replay_keep(&ahead->replay, saved);
     } else {
         ahead_start_machine(ahead, durable_snapshot(saved->view), saved->base);
-        recording_start(&ahead->recording, true);
+        ahead->start.takeover = (struct takeover){0};
+        recording_start(&ahead->recording, RECORDING_RESUMED);
         resume_begin(&ahead->start.resume, ahead->shared.optimistic, ahead->shared.rollup->prefix,
                      clock_now_us());
         ahead->start.stage = SEARCH_RESUMING;
@@ -523,6 +579,7 @@ void ahead_close(struct ahead *ahead)
     state_saver_close(ahead->start.saver);
     copier_close(ahead->start.copier);
     rollup_copy_cancel(ahead->start.copy);
+    rollup_copy_cancel(ahead->start.preview);
     ahead_stop_machine(ahead, "");
     replay_drop(&ahead->replay);
     anchor_stop(&ahead->anchor);

@@ -303,7 +303,8 @@ bool outcomes_start(struct outcomes *outcomes, const struct outcomes_start *star
     const bool can_replay = !is_new && start->has_replay && start->replay_index <= header->through;
     const bool skips = place_compare(first, outcome_header_final(header)) > 0;
     /* 1 promises every outcome, also of items that L1 forced before the first pre-block. */
-    const uint64_t complete_from = u64_max(start->index, start->items > 0) + 1;
+    const uint64_t complete_from =
+        u64_max(start->index, start->items > 0 && !start->begins_chain) + 1;
     if (is_new) header->complete_from = complete_from;
     header->identity = start->identity;
     outcomes->machine_through = start->index;

@@ -31,10 +31,11 @@ void outcomes_discard(struct outcomes *outcomes);
 
 struct outcomes_start {
     struct digest identity;
-    uint64_t index;  /* runs will report everything after this pre-block, */
-    bool is_resumed; /* from the saved state, and not from a copy */
-    uint64_t items;  /* and after this item of the bridge's log */
-    bool has_replay; /* an older state can run what a copy skips; it is at pre-block */
+    uint64_t index;    /* runs will report everything after this pre-block, */
+    bool is_resumed;   /* from the saved state, and not from a copy */
+    uint64_t items;    /* and after this item of the bridge's log */
+    bool begins_chain; /* those items are all of the chain that this one has replaced */
+    bool has_replay;   /* an older state can run what a copy skips; it is at pre-block */
     uint64_t replay_index;
 };
 

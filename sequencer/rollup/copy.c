@@ -43,7 +43,7 @@ static const char *const roots[] = {
     "/state",        "/application", "/run",         "/blocks",       "/counter",
     "/fault",        "/bridge",      "/log",         "/forced",       "/boot",
     "/format",       "/mode",        "/namespace",   TABLE_LIST_PATH, UPGRADE_TRIAL_PATH,
-    GOVERNANCE_PATH,
+    GOVERNANCE_PATH, SUCCESSOR_PATH,
 };
 
 /* Below these every name is a value without children that a copy needs. The seat terms below /authorities/E only judge

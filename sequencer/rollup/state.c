@@ -61,6 +61,7 @@ static void find_closure(struct read *read, const struct rollup_read *head)
     struct rollup_state *state = &read->state;
 
     if (head->status == ERR_IO) return;
+    state->is_foreign = head->status == ERR_CONFIG;
     if (!head->is_wrapped && read->was_wrapped)
         (void)snprintf(state->closed, sizeof state->closed, "the rollup has left DSN");
     else if ((head->progress.options.flags & WRAPPED_LEAVE) != 0)

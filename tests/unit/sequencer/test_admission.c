@@ -43,7 +43,7 @@ static int set_up(void **unused)
     while (ahead_load_kernel(&reason, ahead, pvm_durable(calls_rig.pvm)) == ENGINE_COMPILING)
         event_base_loop(base, EVLOOP_ONCE);
     ahead_start_machine(ahead, durable_snapshot(pvm_durable(calls_rig.pvm)), NULL);
-    recording_start(&ahead->recording, false);
+    recording_start(&ahead->recording, RECORDING_COPIED);
     event_base_dispatch(base);
     admission = admission_open(ahead);
     return sem_init(&released, 0, 0);

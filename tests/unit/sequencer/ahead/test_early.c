@@ -109,7 +109,7 @@ static int set_up(void **unused)
     while (ahead_load_kernel(&reason, ahead, pvm_durable(calls_rig.pvm)) == ENGINE_COMPILING)
         event_base_loop(base, EVLOOP_ONCE);
     ahead_start_machine(ahead, durable_snapshot(pvm_durable(calls_rig.pvm)), NULL);
-    recording_start(&ahead->recording, false);
+    recording_start(&ahead->recording, RECORDING_COPIED);
     ahead_follow(ahead);
     first = optimistic_given(ahead->shared.optimistic) + 1;
     rollup.state.installed = true;
